@@ -3,18 +3,10 @@
  * The analyzer: from a history to verdicts, offline.  It is a library above
  * base, and the headers beside this one are all that the driver includes.
  *
- *   history --table--> operations --facts--> checkers (threads) --> JSON
+ *   history --table--> operations --facts--> checkers (threads) --> result
  *
- * The result (schema in docs/CHECKERS.md):
- *   {"verdict": "valid|invalid|unknown",
- *    "checkers": [{"checker", "verdict", "count", "reason"?, "witness"?:
- *                  {"text", "events": [...]}}],
- *    "findings": [{"signature", "former"?, "checker", "anomaly", "key"?,
- *                  "nodes", "events", "time_ns"?, "text"}],
- *    "suspects": [{"signature", "kind", "count", "text", ...}], (of a run)
- *    "properties": [...], (properties.h)
- *    "operations": {...}, "evidence": {...}}
- * The verdict is the worst of all checkers: invalid > unknown > valid.
+ * analysis.h and result.h have the result, and docs/CHECKERS.md its JSON. The
+ * verdict is the worst of all checkers: invalid > unknown > valid.
  *
  * Threads: calls are independent of each other.
  */
@@ -27,11 +19,13 @@
 #include "base/clock.h"
 #include "base/error.h"
 
+struct analysis;
 struct check_progress;
 struct opportunities;
 struct read_limit;
 struct run_settings;
 struct table;
+struct workload_result;
 
 /* Enough for ten million operations; a check that needs more is stuck. */
 #define ANALYZER_DEADLINE_DEFAULT_NS (120 * NS_PER_S)
@@ -83,8 +77,8 @@ struct analyzer_options {
      * directory and the file for its standard error may be NULL. */
     const char *program, *program_directory, *program_log;
     int64_t program_timeout_ns; /* 0: ANALYZER_DEADLINE_DEFAULT_NS */
-    /* Without a program: the "checkers" of the run's own result, or NULL. */
-    const json_t *recorded;
+    /* Without a program: the run's own result, or NULL. */
+    const struct workload_result *recorded;
     /* The "explanation" leaves out the engines, and fits so many columns (0:
      * 100). Neither is for a result that is stored or printed as JSON. */
     bool brief;
@@ -93,7 +87,7 @@ struct analyzer_options {
 
 /*
  * Judges the history at 'path', whoever wrote it: a file, or a bundle (a
- * directory with history.ordeal).  0 and a new reference, or -1 when there is
+ * directory with history.ordeal).  0 and a new analysis, or -1 when there is
  * no history to judge (CONFIG: no such file, not a history, no such checker),
  * or when evidence that was asked for could not be written and nothing is
  * invalid.  A damaged or malformed history is judged up to the damage and never
@@ -103,20 +97,21 @@ struct analyzer_options {
  * the options is about it: whatever is asked for, all checkers are heard.
  */
 int analyzer_run(const char *path, const struct analyzer_options *options,
-                 json_t **ret, struct error *err);
+                 struct analysis **ret, struct error *err);
 
 /* The same of a finished table (analyzer/table/table.h). */
 int analyzer_judge(const struct table *t,
-                   const struct analyzer_options *options, json_t **ret,
-                   struct error *err);
+                   const struct analyzer_options *options,
+                   struct analysis **ret, struct error *err);
 
 /*
- * Returns the findings of a bundle as a new array: one for each distinct
- * anomaly, without repeated signatures. A manifest of an older release has
+ * Returns the result in a bundle's manifest, with one finding for each
+ * distinct signature. A manifest of an older release has
  * none, so the history is checked again; 'bundle' may be NULL if it is gone.
  * Each checker that the manifest has as invalid gives at least one finding.
  */
-json_t *analyzer_bundle_findings(const char *bundle, const json_t *manifest);
+struct workload_result *analyzer_bundle_result(const char *bundle,
+                                               const json_t *manifest);
 
 /* The checker of a scenario's row of the failure matrix. */
 #define FAILURE_CHECKER "failure_outcome"
@@ -135,14 +130,7 @@ bool analyzer_level_is_real_time(const char *level);
  * caller frees. */
 char *analyzer_history_path(const char *path);
 
-/* 0 valid, 1 invalid, 2 unknown: the exit status of 'ordeal check'. */
-int analyzer_exit_status(const json_t *result);
-
 /* The command 'ordeal check'; argv[0] is "check".  Returns the exit status. */
 int analyzer_cli(int argc, char **argv);
-
-/* Both are by signature. Returns a new list of the suspects that are not
- * routine: serious ones first, then the rarest. */
-json_t *analyzer_rank_suspects(json_t *all, const json_t *routine);
 
 #endif

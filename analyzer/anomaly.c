@@ -219,7 +219,7 @@ anomaly_find(const char *id, const char **ret_suffix)
 
         if (strncmp(id, anomalies[a].id, len) == 0 &&
             (id[len] == '\0' || strcmp(id + len, "-process") == 0 ||
-             strcmp(id + len, "-realtime") == 0)) {
+             strcmp(id + len, ANOMALY_REAL_TIME) == 0)) {
             *ret_suffix = id + len;
             return (enum anomaly)a;
         }
@@ -247,7 +247,7 @@ anomaly_name(const char *id, enum rank *ret_rank)
     enum anomaly a = anomaly_find(id, &suffix);
 
     *ret_rank = anomaly_lookup(id)->rank;
-    if (a == FOUND_G_SINGLE && strcmp(suffix, "-realtime") == 0) {
+    if (a == FOUND_G_SINGLE && strcmp(suffix, ANOMALY_REAL_TIME) == 0) {
         *ret_rank = RANK_SYMPTOM;
         return "stale read (G-single-realtime)";
     }

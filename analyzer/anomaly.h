@@ -19,6 +19,9 @@
 /* Stands for the findings beyond a limit, so that known ones hide no other. */
 #define FINDINGS_OVERFLOW "more than can be listed"
 
+/* Ends the id of a cycle that has an edge of real time. */
+#define ANOMALY_REAL_TIME "-realtime"
+
 /* The anomalies that several files name. A checker declares its others itself.
  */
 enum anomaly {

@@ -87,10 +87,11 @@ report_workload_of(const struct run_report *r, const json_t *checker)
     size_t alike = (size_t)tally_matches(all, "verdict",
                                          json_get_text(checker, "verdict"));
 
-    return json_get_string_or(checker, "workload",
-                              alike < json_array_size(all)
-                                  ? analyzer_leading_workload(r->analysis)
-                                  : NULL);
+    return json_get_string_or(
+        checker, "workload",
+        alike < json_array_size(all)
+            ? json_get_string(json_array_get(all, 0), "name")
+            : NULL);
 }
 
 /* False when the verdict asks for no status. */

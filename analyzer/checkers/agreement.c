@@ -13,7 +13,7 @@ agreement_check(struct checker_run *run)
     const struct remark *note = table_last_note(run->table, "converged");
     const char *difference = fields_text(&note->fields, "difference");
 
-    run->finding.details = json_pack("{s:s}", "reason", difference);
+    run->finding.entry.reason = result_text(difference);
     if (fields_get(&note->fields, "difference") == NULL)
         return;
     checker_violation(run, "%.0f s after the last fault was healed, %s",

@@ -134,8 +134,9 @@ availability_check(struct checker_run *run)
     const char *missing = fields_text(&note->fields, "missing");
     CLEANUP(buf_release) struct buf unread = {.max = WITNESS_TEXT_MAX};
 
-    run->finding.details =
-        json_pack("{s:s, s:f}", "reason", missing, "recovery_seconds",
+    run->finding.entry.reason = result_text(missing);
+    run->finding.entry.details =
+        json_pack("{s:f}", "recovery_seconds",
                   (double)fields_number(&note->fields, "waited_ns") / 1e9);
     if (fields_get(&note->fields, "missing") == NULL) {
         if (stuck != NULL)
@@ -145,8 +146,7 @@ availability_check(struct checker_run *run)
         for (uint32_t i = 0; i < run->table->remark_count; i++)
             availability_check_reads(run, &run->table->remarks[i]);
         if (run->finding.verdict == VERDICT_INVALID)
-            json_object_set_new(run->finding.details, "reason",
-                                json_string(run->finding.text));
+            string_set(&run->finding.entry.reason, run->finding.text);
         return;
     }
     if (!fields_flag(&note->fields, "serves"))

@@ -19,6 +19,7 @@
 #include "analyzer/anomaly.h"
 #include "analyzer/checkers/facts.h"
 #include "analyzer/opportunities/opportunities.h"
+#include "analyzer/result.h"
 #include "analyzer/verdict.h"
 #include "base/buf.h"
 
@@ -52,8 +53,8 @@ struct finding {
     /* INVALID only because something took too long in this span. */
     bool timed;
     int64_t from_ns, to_ns;
-    json_t
-        *details; /* further keys of the result, or NULL; report_add takes it */
+    /* What the checker adds to its entry itself; report_add takes it. */
+    struct checker_result entry;
 };
 
 /* One execution of a checker. */

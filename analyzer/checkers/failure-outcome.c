@@ -167,10 +167,10 @@ failure_outcome_check(struct checker_run *run)
     if (observed != NULL && run->finding.verdict == VERDICT_INVALID &&
         strcmp(observed, "fails_closed") == 0)
         checker_timed(run, t->first_ns, t->last_ns);
-    run->finding.details =
-        json_pack("{s:s, s:s, s:s?, s:s}", "failure", json_get_text(row, "id"),
-                  "expected", json_get_text(row, "expected"), "observed",
-                  observed, "reason", why);
+    run->finding.entry.reason = result_text(why);
+    run->finding.entry.details = json_pack(
+        "{s:s, s:s, s:s?}", "failure", json_get_text(row, "id"), "expected",
+        json_get_text(row, "expected"), "observed", observed);
 }
 
 static void

@@ -1,43 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Findings and evidence as JSON, and JSON as text for people. */
+/* Puts what checkers and models found into a result, and prints it. */
 #ifndef ORDEAL_ANALYZER_CHECKERS_REPORT_H
 #define ORDEAL_ANALYZER_CHECKERS_REPORT_H
 
 #include <stdio.h>
 
+#include "analyzer/analysis.h"
 #include "analyzer/checkers/checker.h"
 
-/* The verdict of a checker without data. It does not affect the history's. */
-#define REPORT_NOT_APPLICABLE "not_applicable"
+/* Returns a result that has only the operations and the evidence. */
+struct workload_result *report_new(const struct table *t);
 
-/* A result without findings: verdict valid, operations and evidence. */
-json_t *report_new(const struct table *t);
-void report_add(json_t *result, const struct checker_ops *ops,
+/* Replaces the counts in *ret. */
+void report_count_operations(const struct table *t,
+                             struct result_operations *ret);
+
+/* Takes finding->entry. */
+void report_add(struct workload_result *result, const struct checker_ops *ops,
                 const struct finding *finding);
 
-/* A checker that is not in the registry: undecided, for this reason. */
-void report_add_unknown(json_t *result, const char *name, const char *reason);
-
 /*
- * Adds what judge_model() found (borrowed): its checker, and how it came to
- * that.  Where a checker of that name is there already the worse one stays, or,
- * if it is 'proven', that one.
+ * Takes what judge_model() found: its checker, and how it came to that. Where a
+ * checker of that name is there already the worse one stays, or, if it is
+ * 'proven', that one.
  */
-void report_merge(json_t *result, const json_t *judged, bool proven);
-
-/* Whether a checker of that name is there; and came to that verdict. */
-bool report_has(const json_t *result, const char *checker);
-bool report_is(const json_t *result, const char *checker, enum verdict verdict);
-
-/* The result is not valid, for a reason that no checker has. */
-void report_undecided(json_t *result, const char *reason);
-
-/* An entry that somebody else made; nothing follows from one that did not
- * apply. */
-void report_add_entry(json_t *result, json_t *checker); /* takes */
+void report_merge(struct workload_result *result,
+                  struct workload_result *judged, bool proven);
 
 /* For a terminal; the first line is the verdict. */
-void report_print(const json_t *result, const char *path, FILE *out);
+void report_print(const struct analysis *a, const char *path, FILE *out);
 
 /* What the history shows besides verdicts (evidence.c). */
 json_t *evidence_new(const struct table *t);

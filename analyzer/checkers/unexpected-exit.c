@@ -357,7 +357,7 @@ unexpected_exit_check(struct checker_run *run)
         host_withdraw(run, buf_text(&why));
         return;
     }
-    run->finding.details = json_pack("{s:s}", "reason", "");
+    string_set(&run->finding.entry.reason, "");
     if (table_last_note(t, "console_lost") != NULL)
         checker_unknown(run, "a console could not be read");
 }

@@ -11,8 +11,6 @@
 
 #include "analyzer/checkers/checker.h"
 #include "analyzer/cli/bundle-look.h"
-#include "analyzer/judge/findings.h"
-#include "analyzer/own/own.h"
 #include "artifacts/bundle.h"
 #include "base/cleanup.h"
 #include "base/json-get.h"
@@ -32,7 +30,7 @@ look_compare(struct bundle_look *look, const char *dir)
     json_object_set_new(look->found, "differences", differences);
     if (manifest == NULL)
         manifest = json_load_file(path, 0, NULL);
-    look->checkers = json_incref(json_object_get(manifest, "checkers"));
+    look->recorded = result_load(manifest);
 }
 
 void
@@ -58,7 +56,7 @@ void
 bundle_look_release(struct bundle_look *look)
 {
     json_decref(look->found);
-    json_decref(look->checkers);
+    result_free(look->recorded);
 }
 
 size_t
@@ -68,26 +66,21 @@ bundle_look_differences(const struct bundle_look *look)
 }
 
 void
-bundle_look_add(const struct bundle_look *look, bool all_checkers,
-                json_t *result)
+bundle_look_add(const struct bundle_look *look, struct workload_result *result)
 {
-    json_t *checker;
-    size_t i;
-
-    if (look->found != NULL)
-        json_object_set(result, "bundle", look->found);
-    json_array_foreach (look->checkers, i, checker) {
-        const char *name = json_get_string(checker, "checker");
-        const struct checker_ops *ops =
-            name == NULL ? NULL : checker_find(name);
+    if (look->recorded == NULL)
+        return;
+    FOR_EACH (entry, look->recorded->checkers) {
+        const struct checker_ops *ops = checker_find(entry->checker);
 
         /* The analyzer repeats a checker program's entries, or runs one. */
-        if (all_checkers && name != NULL &&
-            strncmp(name, OWN_CHECKER, strlen(OWN_CHECKER)) != 0 &&
-            (ops == NULL || ops->note != NULL) && !report_has(result, name))
-            report_add_entry(result, json_deep_copy(checker));
+        if (entry->checker[0] != '\0' &&
+            !checker_names_anomalies(entry->checker) &&
+            (ops == NULL || ops->note != NULL) &&
+            result_checker(result, entry->checker) == NULL)
+            LIST_ADD(result->checkers,
+                     schema_copy(&checker_result_schema, entry));
     }
-    findings_add(result, NULL);
 }
 
 void

@@ -13,11 +13,13 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "analyzer/result.h"
+
 struct bundle_look {
     /* {"state": "finished|running|abandoned", "phase": ..., "differences":
      * [{"path", "what"}]}, as it stands in the result; NULL: no bundle. */
     json_t *found;
-    json_t *checkers; /* of the run, or NULL */
+    struct workload_result *recorded; /* of the run, or NULL */
 };
 
 void bundle_look_init(struct bundle_look *look, const char *path);
@@ -26,10 +28,9 @@ void bundle_look_release(struct bundle_look *look);
 /* How many files differ from the manifest. */
 size_t bundle_look_differences(const struct bundle_look *look);
 
-/* Adds what was found to a result of the analyzer; the driver's checkers only
- * when all were asked for. */
-void bundle_look_add(const struct bundle_look *look, bool all_checkers,
-                     json_t *result);
+/* Adds the verdicts of the run that the history cannot repeat. */
+void bundle_look_add(const struct bundle_look *look,
+                     struct workload_result *result);
 
 /* Each difference as a line. */
 void bundle_look_warn(const struct bundle_look *look, const char *path,

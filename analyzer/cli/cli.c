@@ -23,6 +23,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/ordeal/export.h"
 #include "analyzer/imports/import.h"
+#include "analyzer/judge/findings.h"
 #include "analyzer/judge/judge-model.h"
 #include "analyzer/properties.h"
 #include "artifacts/held.h"
@@ -276,9 +277,9 @@ cli_worst(int a, int b)
 }
 
 static void
-cli_print_properties(const json_t *result, FILE *out)
+cli_print_properties(const json_t *saved, FILE *out)
 {
-    json_auto_t *properties = held_of_run(result);
+    json_auto_t *properties = held_of_run(saved);
     CLEANUP(buf_release) struct buf text = {.max = PROPERTIES_TEXT_MAX};
 
     buf_puts(&text, "  held: ");
@@ -291,32 +292,35 @@ cli_print_properties(const json_t *result, FILE *out)
 
 static void
 cli_print(const struct cli *cli, const struct source *s,
-          const struct bundle_look *look, json_t *result)
+          const struct bundle_look *look, const struct analysis *a)
 {
+    const struct workload_result *result = a->whole;
+    json_auto_t *saved = analysis_save(a);
     CLEANUP_FREE char *text = NULL;
     size_t len;
     FILE *out;
 
     if (cli->json) {
-        json_object_set_new(result, "history", json_string(s->name));
+        json_object_set(saved, "bundle", look->found);
+        json_object_set_new(saved, "history", json_string(s->name));
         if (s->lines != NULL)
-            json_object_set_new(result, "joined_lines", json_string(s->lines));
-        print_json(stdout, result);
+            json_object_set_new(saved, "joined_lines", json_string(s->lines));
+        print_json(stdout, saved);
         return;
     }
     out = open_memstream(&text, &len);
     if (out == NULL)
         arena_out_of_memory(0);
-    if (json_object_get(result, "evidence") != NULL) {
-        report_print(result, s->name, out);
+    if (result->evidence != NULL) {
+        report_print(a, s->name, out);
         judge_model_print_how(result, out);
     } else {
         judge_model_print(result, s->name, out);
     }
     bundle_look_print(look, out);
-    if (analyzer_exit_status(result) == 0)
-        cli_print_properties(result, out);
-    if (s->lines != NULL && analyzer_exit_status(result) != 0)
+    if (result_verdict(result) == VERDICT_VALID)
+        cli_print_properties(saved, out);
+    if (s->lines != NULL && result_verdict(result) != VERDICT_VALID)
         fprintf(out, "\nlines: %s\n", s->lines);
     fclose(out);
     terminal_print(stdout, text, strlen("INVALID  "));
@@ -326,18 +330,16 @@ cli_print(const struct cli *cli, const struct source *s,
 static void
 cli_print_unread(const struct cli *cli, const char *name)
 {
-    json_t *result;
+    CLEANUP(analysis_free_p)
+    struct analysis *a = analysis_undecided(cli->limit.reached);
+    json_auto_t *saved = analysis_save(a);
 
     if (!cli->json) {
         printf("unknown: %s\n  %s\n", name, cli->limit.reached);
         return;
     }
-    result =
-        json_pack("{s:s, s:s, s:s, s:[], s:{s:i, s:i, s:i}}", "verdict",
-                  "unknown", "reason", cli->limit.reached, "history", name,
-                  "checkers", "operations", "total", 0, "ok", 0, "unknown", 0);
-    print_json(stdout, result);
-    json_decref(result);
+    json_object_set_new(saved, "history", json_string(name));
+    print_json(stdout, saved);
 }
 
 /* What is read from another place than people know it by has its name in
@@ -364,30 +366,30 @@ cli_fail(struct cli *cli, const struct source *s, const struct error *err)
  * JSONL needs no seal, and a run that is under way has none yet. */
 static void
 cli_expect_seal(const struct source *s, const struct bundle_look *look,
-                json_t *result)
+                struct workload_result *result)
 {
-    const json_t *evidence = json_object_get(result, "evidence");
+    const json_t *evidence = result->evidence;
     CLEANUP(input_close_p) struct input *in = NULL;
     struct error ignored;
 
     if (evidence == NULL || json_get_bool(evidence, "sealed") ||
-        analyzer_exit_status(result) != 0 ||
+        result_verdict(result) != VERDICT_VALID ||
         json_get_is(look->found, "state", "running"))
         return;
     in = input_open(s->path, &ignored);
     if (json_get_bool(evidence, "exported") ||
         (in != NULL && format_guess(in, &ignored) == &format_ordeal))
-        report_undecided(result, UNSEALED_REASON);
+        string_set(&result->reason, UNSEALED_REASON);
 }
 
 /* The export of a run is checked as that run, unless it has been edited or an
  * option asks for another reading of its op maps. */
 static int
-cli_analyze(const struct source *s, struct analyzer_options o, json_t **ret,
-            struct error *err)
+cli_analyze(const struct source *s, struct analyzer_options o,
+            struct analysis **ret, struct error *err)
 {
     CLEANUP(export_release) struct run_export export = {0};
-    json_auto_t *certified = NULL;
+    CLEANUP(analysis_free_p) struct analysis *certified = NULL;
 
     if (!o.joined && o.idempotency_key == NULL && o.version_order == NULL &&
         export_restore(&export, s->path, o.limit, err) < 0)
@@ -411,13 +413,30 @@ cli_analyze(const struct source *s, struct analyzer_options o, json_t **ret,
 }
 
 static void
+cli_conclude(struct cli *cli, const struct source *s,
+             const struct bundle_look *look, struct analysis *a)
+{
+    const struct model_result *m = a->whole->by_model;
+
+    if (cli->options.checkers == NULL)
+        bundle_look_add(look, a->whole);
+    findings_add(a->whole, NULL);
+    cli_expect_seal(s, look, a->whole);
+    cli->status = cli_worst(cli->status, result_exit_status(a->whole));
+    cli_print(cli, s, look, a);
+    if (m != NULL && m->only_process.present)
+        map_intern(&cli->only_processes,
+                   map_key((uint64_t)m->only_process.value));
+}
+
+static void
 cli_check_source(void *arg, const struct source *s)
 {
     struct cli *cli = arg;
     struct analyzer_options options = cli->options;
     struct progress_line line;
     struct bundle_look look;
-    json_t *result = NULL, *only;
+    CLEANUP(analysis_free_p) struct analysis *a = NULL;
     struct error err = {0};
 
     options.name = s->name;
@@ -427,28 +446,19 @@ cli_check_source(void *arg, const struct source *s)
         options.from = format_jepsen_edn.name;
     bundle_look_init(&look, s->path);
     bundle_look_warn(&look, s->name, stderr);
-    options.recorded = look.checkers;
+    options.recorded = look.recorded;
     progress_line_start(&line);
     options.progress = &line.progress;
-    int status = cli_analyze(s, options, &result, &err);
+    int status = cli_analyze(s, options, &a, &err);
     progress_line_stop(&line);
-    if (status < 0) {
+    if (status < 0)
         cli_fail(cli, s, &err);
-    } else {
-        bundle_look_add(&look, cli->options.checkers == NULL, result);
-        cli_expect_seal(s, &look, result);
-        cli->status = cli_worst(cli->status, analyzer_exit_status(result));
-        cli_print(cli, s, &look, result);
-    }
+    else
+        cli_conclude(cli, s, &look, a);
     if (bundle_look_differences(&look) > 0)
         cli->status = cli_worst(cli->status, CLI_EXIT_DIFFERS);
-    only = json_object_get(result, "only_process");
-    if (only != NULL)
-        map_intern(&cli->only_processes,
-                   map_key((uint64_t)json_integer_value(only)));
     cli->judged++;
     bundle_look_release(&look);
-    json_decref(result);
 }
 
 static void

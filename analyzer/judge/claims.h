@@ -4,8 +4,10 @@
 #define ORDEAL_ANALYZER_JUDGE_CLAIMS_H
 
 #include "analyzer/opportunities/opportunities.h"
+#include "analyzer/result.h"
 
-/* Adds "properties" to a result that has all its checkers and findings. */
-void claims_add_properties(json_t *result, struct opportunities *o);
+/* Adds the properties to a result that has all its checkers and findings. */
+void claims_add_properties(struct workload_result *result,
+                           struct opportunities *o);
 
 #endif

@@ -16,9 +16,8 @@
 #include <signal.h>
 #include <sys/param.h>
 
-#include "analyzer/analyzer.h"
+#include "analyzer/analysis.h"
 #include "analyzer/calls/access.h"
-#include "analyzer/checkers/report.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/judge/findings.h"
 #include "analyzer/losses/losses.h"
@@ -29,24 +28,34 @@
 #define SIGNATURE_MAX 1024
 
 struct findings {
-    json_t *all;
+    struct result_findings *all;
     const char *workload;
     const struct table *table; /* or NULL */
-    const json_t *entry;
-    const char *checker; /* the entry's name */
-    const char *setting; /* of the next finding */
+    const struct checker_result *entry;
 };
+
+/* Returns the first finding of the anomaly, or NULL. A NULL checker is any. */
+static struct result_finding *
+findings_of(const struct result_findings *all, const char *checker,
+            enum anomaly a)
+{
+    FOR_EACH (f, *all)
+        if (f->found == a &&
+            (checker == NULL || string_is(f->checker, checker)))
+            return f;
+    return NULL;
+}
 
 /* ---- where and when ---- */
 
 static void
-findings_add_node(const struct table *t, uint32_t node, json_t *nodes)
+findings_add_node(const struct table *t, uint32_t node, struct strings *nodes)
 {
-    if (node != 0 && !json_array_has(nodes, t->names[node]))
-        json_array_append_new(nodes, json_string(t->names[node]));
+    if (node != 0)
+        strings_add(nodes, t->names[node]);
 }
 
-static int64_t
+int64_t
 findings_time_ns(const struct table *t, int64_t event)
 {
     return (int64_t)((uint64_t)table_time(t, (uint32_t)event) -
@@ -56,16 +65,15 @@ findings_time_ns(const struct table *t, int64_t event)
 /* Adds the nodes of the events, and the time of the last one or of its
  * response. */
 static void
-findings_locate(const struct table *t, json_t *finding)
+findings_locate(const struct table *t, struct result_finding *finding)
 {
-    json_t *nodes = json_object_get(finding, "nodes"), *event;
+    struct strings *nodes = &finding->nodes;
     const struct attempts *a = &t->attempts;
     struct map events = {0};
     int64_t last = -1;
-    size_t k;
 
-    json_array_foreach (json_object_get(finding, "events"), k, event) {
-        int64_t number = json_integer_value(event);
+    for (size_t k = 0; k < finding->events.count; k++) {
+        int64_t number = finding->events.items[k];
 
         if (number < 0 || number >= t->event_count)
             continue;
@@ -89,16 +97,14 @@ findings_locate(const struct table *t, json_t *finding)
         if (map_get(&events, map_key(t->remarks[i].event)) != MAP_NONE)
             findings_add_node(t, t->remarks[i].node, nodes);
     if (last >= 0)
-        json_object_set_new(finding, "time_ns",
-                            json_integer(findings_time_ns(t, last)));
+        finding->time_ns = optional_int_of(findings_time_ns(t, last));
     map_release(&events);
 }
 
 static void
-findings_backdate(json_t *finding, int64_t time_ns)
+findings_backdate(struct result_finding *finding, int64_t time_ns)
 {
-    if (time_ns < json_get_int(finding, "time_ns"))
-        json_integer_set(json_object_get(finding, "time_ns"), time_ns);
+    finding->time_ns.value = MIN(finding->time_ns.value, time_ns);
 }
 
 static bool
@@ -117,135 +123,141 @@ findings_reads_are_linearizable(const struct table *t)
 
 /* Returns the time of the first stale read, or INT64_MAX. */
 static int64_t
-findings_first_stale_ns(const json_t *all)
+findings_first_stale_ns(const struct result_findings *all)
 {
     int64_t first_ns = INT64_MAX;
-    const json_t *f;
-    size_t i;
 
-    json_array_foreach (all, i, f)
-        if (json_get_is(f, "checker", "stale_read") ||
-            strstr(json_get_text(f, "signature"), "-realtime") != NULL)
-            first_ns = MIN(first_ns, json_get_int(f, "time_ns"));
+    FOR_EACH (f, *all)
+        if (f->real_time || checker_decides(checker_declaration(f->checker),
+                                            PROPERTY_STALE_READ))
+            first_ns = MIN(first_ns, f->time_ns.value);
     return first_ns;
 }
 
 static void
-findings_backdate_loss(json_t *result, const struct table *t,
+findings_backdate_loss(struct workload_result *result, const struct table *t,
                        const char *history)
 {
-    CLEANUP_FREE char *signature =
-        xasprintf("%s: %s", t->model, anomaly_info(FOUND_LOST)->signature);
-    json_t *loss = json_array_find(json_object_get(result, "findings"),
-                                   "signature", signature);
+    struct result_finding *loss =
+        findings_of(&result->findings, t->model, FOUND_LOST);
     int64_t shown_ns;
 
     if (loss == NULL || !findings_reads_are_linearizable(t))
         return;
     shown_ns = losses_first_shown_ns(history, json_get_int(t->meta, "zero_ns"));
-    if (shown_ns < findings_first_stale_ns(json_object_get(result, "findings")))
+    if (shown_ns < findings_first_stale_ns(&result->findings))
         findings_backdate(loss, shown_ns);
 }
 
 /* Returns the invalid checker that can mistake a loss for a stale read, or
  * NULL. */
 static const char *
-findings_loss_checker(const json_t *result, const struct model_ops *m)
+findings_loss_checker(const struct workload_result *result,
+                      const struct model_ops *m)
 {
-    const char *name = m->step != NULL            ? "linearizable"
+    const char *name = m->step != NULL            ? CHECKER_LINEARIZABLE
                        : m->access == access_bank ? "stale_read"
                                                   : m->name;
 
-    return report_is(result, name, VERDICT_INVALID) ? name : NULL;
-}
-
-static json_t *
-findings_of_retry(const json_t *all, enum anomaly a)
-{
-    CLEANUP_FREE char *signature =
-        xasprintf("duplicate_execution: %s", anomaly_info(a)->signature);
-
-    return json_array_find(all, "signature", signature);
+    return result_checker_is(result, name, CHECKED_INVALID) ? name : NULL;
 }
 
 void
-findings_add_loss(json_t *result, const struct table *t, const char *history)
+findings_add_loss(struct workload_result *result, const struct table *t,
+                  const char *history)
 {
     const struct model_ops *m = model_find(t->model);
     const char *checker = m == NULL || m->access == NULL
                               ? NULL
                               : findings_loss_checker(result, m);
-    json_t *all = json_object_get(result, "findings"), *loss;
-    CLEANUP_FREE char *named =
-        xasprintf("%s: %s", checker ?: "", anomaly_info(FOUND_LOST)->signature);
+    struct result_findings *all = &result->findings;
+    const struct result_finding *missing =
+        findings_of(all, NULL, FOUND_EFFECT_MISSING);
+    struct result_finding *loss;
 
     findings_backdate_loss(result, t, history);
     /* A repeated transfer looks like the loss of its reverse. */
-    if (checker == NULL || json_array_find(all, "signature", named) != NULL ||
+    if (checker == NULL || findings_of(all, m->name, FOUND_LOST) != NULL ||
         (m->access == access_bank &&
-         findings_of_retry(all, FOUND_EFFECT_TWICE) != NULL))
+         findings_of(all, NULL, FOUND_EFFECT_TWICE) != NULL))
         return;
     loss = losses_find(history, json_get_int(t->meta, "zero_ns"), checker);
+    if (loss == NULL)
+        return;
     /* A broken invariant already says that the balances are wrong. */
     if (m->access == access_bank &&
-        report_is(result, m->name, VERDICT_INVALID) &&
-        !json_get_is(loss, "anomaly", anomaly_info(FOUND_LOST)->name))
-        json_decref(TAKE(loss));
+        result_checker_is(result, m->name, CHECKED_INVALID) &&
+        loss->found != FOUND_LOST) {
+        schema_free(&result_finding_schema, loss);
+        return;
+    }
     /* A known retry without effect has always stood for its lost amount. */
-    if (m->access == access_bank || m->access == access_counter)
-        json_object_set(
-            loss, "former",
-            json_object_get(findings_of_retry(all, FOUND_EFFECT_MISSING),
-                            "signature"));
-    json_array_append_new(all, loss);
+    if (missing != NULL &&
+        (m->access == access_bank || m->access == access_counter))
+        string_set(&loss->former, missing->signature);
+    LIST_ADD(*all, loss);
 }
 
 /* ---- signatures ---- */
 
-static void
-findings_append(struct findings *f, const char *signature, const char *former,
-                const char *anomaly, const json_t *witness)
-{
-    const json_t *events = json_object_get(witness, "events");
-    json_t *same = json_array_find(f->all, "signature", signature);
-    int64_t first = json_get_int(witness, "first_event");
-    json_auto_t *finding = NULL;
+/* What a finding is called, and how a user can accept it. */
+struct finding_name {
+    const char *signature, *former, *anomaly, *setting;
+    enum anomaly found;
+    bool real_time;
+};
 
-    if (events == NULL) /* a foreign history */
-        events = json_object_get(witness, "lines");
-    finding = json_pack(
-        "{s:s, s:s*, s:s, s:s, s:s*, s:[], s:o, s:s}", "signature", signature,
-        "former", strcmp(former, signature) == 0 ? NULL : former, "checker",
-        f->checker, "anomaly", anomaly, "key", json_get_string(witness, "key"),
-        "nodes", "events",
-        json_is_array(events) ? json_deep_copy(events) : json_array(), "text",
-        json_get_text(witness, "text"));
-    json_object_set_new(finding, "setting", json_string(f->setting));
+/* The entries of older releases may have no witness. */
+static void
+findings_append(struct findings *f, struct finding_name name,
+                const struct result_witness *witness)
+{
+    static const struct result_witness none;
+    const struct result_witness *w = witness ?: &none;
+    const struct event_list *events =
+        w->events.present ? &w->events : &w->lines;
+    struct result_finding *finding = xcalloc(1, sizeof(*finding)), *same;
+
+    *finding = (struct result_finding){.signature = result_text(name.signature),
+                                       .checker = xstrdup(f->entry->checker),
+                                       .anomaly = result_text(name.anomaly),
+                                       .key = result_text(w->key),
+                                       .text = xstrdup(w->text ?: ""),
+                                       .setting = result_text(name.setting),
+                                       .found = name.found,
+                                       .real_time = name.real_time};
+    if (!string_is(name.former, name.signature))
+        finding->former = result_text(name.former);
+    for (size_t i = 0; i < events->count; i++)
+        event_list_add(&finding->events, events->items[i]);
     if (f->table != NULL)
         findings_locate(f->table, finding);
     /* The witness is the shortest cycle, which need not be the first. */
-    if (f->table != NULL && first > 0 && first < f->table->event_count)
-        findings_backdate(finding, findings_time_ns(f->table, first));
+    if (f->table != NULL && w->first_event > 0 &&
+        w->first_event < f->table->event_count)
+        findings_backdate(finding, findings_time_ns(f->table, w->first_event));
+    same = result_finding(f->all, finding->signature);
     if (same == NULL)
-        json_array_append(f->all, finding);
-    else if (json_object_get(finding, "time_ns") != NULL)
-        findings_backdate(same, json_get_int(finding, "time_ns"));
+        LIST_ADD(*f->all, TAKE(finding));
+    else if (finding->time_ns.present)
+        findings_backdate(same, finding->time_ns.value);
+    schema_free(&result_finding_schema, finding);
 }
 
 /* No setting is offered for the signal of a defect, such as SIGSEGV. */
 static const char *
-findings_crash_setting(const struct findings *f, const json_t *crash)
+findings_crash_setting(const struct findings *f,
+                       const struct result_witness *crash)
 {
-    const json_t *last =
-        json_array_get(json_object_get(crash, "events"),
-                       json_array_size(json_object_get(crash, "events")) - 1);
+    const struct event_list *events = &crash->events;
+    int64_t last = events->count == 0 ? -1 : events->items[events->count - 1];
 
-    if (!checker_is(f->checker, CHECKER_CRASH))
-        return checker_declaration(f->checker)->setting;
+    if (!checker_is(f->entry->checker, CHECKER_CRASH))
+        return checker_declaration(f->entry->checker)->setting;
     for (uint32_t i = 0; f->table != NULL && i < f->table->remark_count; i++) {
         const struct remark *r = &f->table->remarks[i];
 
-        if (remark_is_note(r, "exit") && r->event == json_integer_value(last) &&
+        if (remark_is_note(r, "exit") && r->event == last &&
             (fields_get(&r->fields, "status") != NULL ||
              fields_number(&r->fields, "signal") == SIGABRT))
             return "exits";
@@ -256,67 +268,72 @@ findings_crash_setting(const struct findings *f, const json_t *crash)
 /* Adds the finding of an anomaly of the table. Without one, the finding is
  * named after its checker. */
 static void
-findings_add_anomaly(struct findings *f, const char *id, const json_t *witness)
+findings_add_anomaly(struct findings *f, const char *id,
+                     const struct result_witness *witness)
 {
-    bool linearizable = strcmp(f->checker, "linearizable") == 0;
-    CLEANUP_FREE char *bare =
-        xasprintf("%s%s%s", f->checker, linearizable ? ": " : "",
-                  linearizable ? f->workload : "");
-    CLEANUP_FREE char *family =
-        xasprintf("%.*s", (int)strcspn(f->checker, ":"), f->checker);
-    const char *suffix;
+    const char *checker = f->entry->checker, *suffix;
     const struct anomaly_info *info = anomaly_lookup(id);
-    bool unnamed = anomaly_info(anomaly_find(id, &suffix)) == info &&
-                   info == anomaly_info(FOUND_NONE);
-    CLEANUP_FREE char *whole = xasprintf(
-        "%s%s%s%s", bare, linearizable ? ", " : ": ", info->signature, suffix);
-    CLEANUP_FREE char *former =
-        xasprintf("%s%s %s", bare, linearizable ? "," : ":",
-                  json_get_text(witness, "former"));
+    struct finding_name name = {.found = anomaly_find(id, &suffix)};
+    bool linearizable = string_is(checker, CHECKER_LINEARIZABLE);
+    const char *joint = linearizable ? ", " : ": ";
+    CLEANUP_FREE char *bare = linearizable
+                                  ? xasprintf("%s: %s", checker, f->workload)
+                                  : xstrdup(checker);
+    CLEANUP_FREE char *family =
+        xasprintf("%.*s", (int)strcspn(checker, ":"), checker);
+    CLEANUP_FREE char *whole =
+        xasprintf("%s%s%s%s", bare, joint, info->signature, suffix);
+    CLEANUP_FREE char *former = NULL;
     enum rank rank;
-    const char *name = anomaly_name(id, &rank);
 
-    f->setting =
-        linearizable
-            ? NULL
-            : json_get_string_or(
-                  f->entry, "setting",
-                  info->setting ?: checker_declaration(f->checker)->setting);
-    findings_append(
-        f, unnamed || names_alike(f->checker, id) ? bare : whole,
-        json_object_get(witness, "former") != NULL                     ? former
-        : info->released != NULL && names_have(info->released, family) ? whole
-                                                                       : bare,
-        name != NULL ? name : info->signature, witness);
+    name.signature =
+        info == anomaly_info(FOUND_NONE) || names_alike(checker, id) ? bare
+                                                                     : whole;
+    name.former = info->released != NULL && names_have(info->released, family)
+                      ? whole
+                      : bare;
+    if (witness != NULL && witness->former != NULL)
+        name.former = former =
+            xasprintf("%s%s%s", bare, joint, witness->former);
+    name.anomaly = anomaly_name(id, &rank) ?: info->signature;
+    name.real_time = string_is(suffix, ANOMALY_REAL_TIME);
+    if (!linearizable)
+        name.setting = f->entry->setting ?: info->setting ?: checker_declaration(checker)->setting;
+    findings_append(f, name, witness);
+}
+
+/* Appends a part of a signature, unless it is absent or empty. */
+static void
+findings_put_part(struct buf *out, const char *before, const char *part,
+                  const char *after)
+{
+    if (part != NULL && part[0] != '\0')
+        buf_printf(out, "%s%s%s", before, part, after);
 }
 
 /* Each crash is a finding, so that a known one does not hide a new one. */
 static void
-findings_add_crash(struct findings *f, const json_t *crash)
+findings_add_crash(struct findings *f, const struct result_witness *crash)
 {
-    static const char *const parts[][2] = {
-        {"exit", ": "}, {"line", ": "}, {"frame", " at "}};
     CLEANUP(buf_release) struct buf masked = {.max = SIGNATURE_MAX};
-    const char *test = json_get_text(crash, "test");
-    CLEANUP_FREE char *named = xasprintf("%s: %s", f->checker, test);
+    const char *test = crash->test ?: "";
+    CLEANUP_FREE char *named = xasprintf("%s: %s", f->entry->checker, test);
     CLEANUP_FREE char *former = NULL;
     enum rank rank;
-    const char *name = anomaly_name(json_get_text(f->entry, "anomaly"), &rank);
+    struct finding_name name = {
+        .anomaly = anomaly_name(f->entry->anomaly ?: "", &rank) ?: "crash",
+        .setting = findings_crash_setting(f, crash)};
 
-    buf_puts(&masked, f->checker);
-    for (size_t k = 0; k < ARRAY_LEN(parts); k++)
-        if (json_get_text(crash, parts[k][0])[0] != '\0')
-            buf_printf(&masked, "%s%s", parts[k][1],
-                       json_get_text(crash, parts[k][0]));
-    former = xstrdup(buf_text(&masked));
-    if (json_get_text(crash, "error")[0] != '\0')
-        buf_printf(&masked, ": %s", json_get_text(crash, "error"));
-    if (json_get_text(crash, "shape")[0] != '\0')
-        buf_printf(&masked, " (%s)", json_get_text(crash, "shape"));
-    f->setting = findings_crash_setting(f, crash);
+    buf_puts(&masked, f->entry->checker);
+    findings_put_part(&masked, ": ", crash->exit, "");
+    findings_put_part(&masked, ": ", crash->line, "");
+    findings_put_part(&masked, " at ", crash->frame, "");
+    name.former = former = xstrdup(buf_text(&masked));
+    findings_put_part(&masked, ": ", crash->error, "");
+    findings_put_part(&masked, " (", crash->shape, ")");
     /* A test goes by its name: its line may have a message that varies. */
-    findings_append(f, test[0] == '\0' ? buf_text(&masked) : named, former,
-                    name != NULL ? name : "crash", crash);
+    name.signature = test[0] == '\0' ? buf_text(&masked) : named;
+    findings_append(f, name, crash);
 }
 
 /* Whether the entry's name has the anomaly depends on the order of witnesses.
@@ -324,56 +341,55 @@ findings_add_crash(struct findings *f, const json_t *crash)
 static void
 findings_add_own(struct findings *f)
 {
-    CLEANUP_FREE char *name =
-        xstrdup(json_get_string_or(f->entry, "anomaly", f->checker));
+    CLEANUP_FREE char *name = xstrdup(f->entry->anomaly ?: f->entry->checker);
     CLEANUP_FREE char *signature =
         xasprintf(OWN_CHECKER ": %s, %s", f->workload, name);
 
     for (char *c = name; (c = strchr(c, '-')) != NULL;)
         *c = ' ';
-    f->setting = NULL;
-    findings_append(f, signature, signature, name,
-                    json_object_get(f->entry, "witness"));
+    findings_append(
+        f, (struct finding_name){.signature = signature, .anomaly = name},
+        f->entry->witness);
 }
 
 static void
 findings_add_entry(struct findings *f)
 {
-    json_t *items = json_object_get(f->entry, "witnesses"), *item;
-    size_t i;
+    const struct checker_result *entry = f->entry;
+    const struct result_witnesses *items =
+        entry->witnesses.count > 0 ? &entry->witnesses : &entry->crashes;
 
-    if (json_array_size(items) == 0)
-        items = json_object_get(f->entry, "crashes");
-    if (strncmp(f->checker, OWN_CHECKER, strlen(OWN_CHECKER)) == 0)
+    if (checker_names_anomalies(entry->checker))
         findings_add_own(f);
-    else if (json_array_size(items) == 0)
-        findings_add_anomaly(f, json_get_text(f->entry, "anomaly"),
-                             json_object_get(f->entry, "witness"));
-    json_array_foreach (items, i, item) {
-        if (json_object_get(f->entry, "crashes") != NULL)
+    else if (items->count == 0)
+        findings_add_anomaly(f, entry->anomaly ?: "", entry->witness);
+    FOR_EACH (item, *items) {
+        if (entry->crashes.count > 0)
             findings_add_crash(f, item);
         else
-            findings_add_anomaly(f, json_get_text(item, "anomaly"), item);
+            findings_add_anomaly(f, item->anomaly ?: "", item);
     }
 }
 
 static void
-findings_add_checkers(struct findings *f, const json_t *checkers)
+findings_add_checkers(struct workload_result *result, const char *workload,
+                      const struct table *t)
 {
-    size_t i;
+    FOR_EACH (entry, result->checkers) {
+        bool wanted = entry->verdict == CHECKED_INVALID;
 
-    json_array_foreach ((json_t *)checkers, i, f->entry) {
-        f->checker = json_get_text(f->entry, "checker");
-        if (json_get_is(f->entry, "verdict", "invalid") &&
-            !json_array_find(f->all, "checker", f->checker))
-            findings_add_entry(f);
+        FOR_EACH (finding, result->findings)
+            wanted &= !string_is(finding->checker, entry->checker);
+        if (wanted)
+            findings_add_entry(
+                &(struct findings){&result->findings, workload, t, entry});
     }
 }
 
 /* A model reports the effect of a wrong retry too, under a signature that users
  * may have stored. That signature also matches the retry's finding. */
 static void
-findings_link_effects(json_t *all)
+findings_link_effects(struct result_findings *all)
 {
     static const enum anomaly links[][2] = {
         {FOUND_EFFECT_TWICE, FOUND_COUNTER_HIGH},
@@ -386,66 +402,64 @@ findings_link_effects(json_t *all)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(links); i++) {
-        const struct anomaly_info *symptom = anomaly_info(links[i][1]);
-        json_t *retry = findings_of_retry(all, links[i][0]);
-        json_t *model = json_array_find(all, "anomaly",
-                                        symptom->name ?: symptom->signature);
+        struct result_finding *retry = findings_of(all, NULL, links[i][0]);
+        const struct result_finding *model =
+            findings_of(all, NULL, links[i][1]);
 
         if (retry != NULL && model != NULL)
-            json_object_set(retry, "former",
-                            json_object_get(model, "signature"));
+            string_set(&retry->former, model->signature);
     }
+}
+
+static const char *
+findings_workload(const struct table *t)
+{
+    return json_get_string_or(t->meta, "workload", t->model);
 }
 
 void
-findings_add(json_t *result, const struct table *t)
+findings_add(struct workload_result *result, const struct table *t)
 {
-    struct findings f = {
-        .workload = t == NULL
-                        ? json_get_text(result, "model")
-                        : json_get_string_or(t->meta, "workload", t->model),
-        .table = t};
-
-    if (json_object_get(result, "findings") == NULL)
-        json_object_set_new(result, "findings", json_array());
-    f.all = json_object_get(result, "findings");
-    findings_add_checkers(&f, json_object_get(result, "checkers"));
-    findings_link_effects(f.all);
+    findings_add_checkers(result, t != NULL ? findings_workload(t) : result->model ?: "", t);
+    findings_link_effects(&result->findings);
 }
 
-json_t *
-findings_excused(const json_t *result, const struct table *t)
+/* Takes the finding. */
+static struct result_suspect
+findings_to_suspect(struct result_finding *f)
 {
-    json_auto_t *all = json_array();
-    struct findings f = {.all = all,
-                         .workload =
-                             json_get_string_or(t->meta, "workload", t->model),
-                         .table = t};
-    json_t *ret = json_object(), *item;
-    size_t i, k;
+    struct result_suspect s = {.signature =
+                                   xasprintf("excused: %s", f->signature),
+                               .former = xstrdup(f->signature),
+                               .kind = xstrdup("excused"),
+                               .text = xstrdup(f->text),
+                               .serious = true,
+                               .count = 1,
+                               .events = f->events,
+                               .time_ns = f->time_ns};
 
-    json_array_foreach (json_object_get(result, "checkers"), i, f.entry) {
-        json_t *crashes = json_object_get(f.entry, "excused");
+    strings_add_all(&s.nodes, &f->nodes);
+    f->events = (struct event_list){0};
+    schema_free(&result_finding_schema, f);
+    return s;
+}
 
-        f.checker = json_get_text(f.entry, "checker");
-        json_array_foreach (crashes, k, item)
-            findings_add_crash(&f, item);
-        if (crashes == NULL && json_get_bool(f.entry, "infra"))
+void
+findings_add_excused(struct workload_result *result, const struct table *t)
+{
+    struct result_findings all = {0};
+
+    FOR_EACH (entry, result->checkers) {
+        struct findings f = {&all, findings_workload(t), t, entry};
+
+        FOR_EACH (crash, entry->excused)
+            findings_add_crash(&f, crash);
+        if (entry->excused.count == 0 && entry->infra)
             findings_add_entry(&f);
     }
-    json_array_foreach (all, i, item) {
-        const char *own = json_get_text(item, "signature");
-        json_t *suspect = json_pack(
-            "{s:s+, s:s, s:s, s:b, s:i, s:O, s:O, s:O*, s:O}", "signature",
-            "excused: ", own, "former", own, "kind", "excused", "serious", true,
-            "count", 1, "nodes", json_object_get(item, "nodes"), "events",
-            json_object_get(item, "events"), "time_ns",
-            json_object_get(item, "time_ns"), "text",
-            json_object_get(item, "text"));
-
-        json_object_set_new(ret, json_get_text(suspect, "signature"), suspect);
-    }
-    return ret;
+    FOR_EACH (finding, all)
+        *LIST_NEW(result->suspects) = findings_to_suspect(finding);
+    list_release(&all.list);
 }
 
 /* ---- bundles ---- */
@@ -453,7 +467,8 @@ findings_excused(const json_t *result, const struct table *t)
 /* Older histories have no "zero_ns": their first event began the first phase.
  */
 static void
-findings_shift(const char *bundle, const json_t *manifest, json_t *all)
+findings_shift(const char *bundle, const json_t *manifest,
+               struct result_findings *all)
 {
     CLEANUP_FREE char *history = analyzer_history_path(bundle);
     const json_t *phase =
@@ -461,42 +476,37 @@ findings_shift(const char *bundle, const json_t *manifest, json_t *all)
     struct error ignored = {0};
     struct history_reader *r = history_reader_open(history, &ignored);
     struct event first;
-    json_t *finding;
-    size_t i;
 
     if (r != NULL &&
         json_object_get(history_reader_meta(r), "zero_ns") == NULL &&
         history_next(r, &first, &ignored) > 0) {
-        json_array_foreach (all, i, finding)
-            json_integer_set(
-                json_object_get(finding, "time_ns"),
-                (int64_t)((uint64_t)json_get_int(finding, "time_ns") -
-                          (uint64_t)first.time_ns +
-                          (uint64_t)json_get_int(phase, "start_ns")));
+        FOR_EACH (finding, *all)
+            if (finding->time_ns.present)
+                finding->time_ns.value =
+                    (int64_t)((uint64_t)finding->time_ns.value -
+                              (uint64_t)first.time_ns +
+                              (uint64_t)json_get_int(phase, "start_ns"));
     }
     history_reader_free(r);
 }
 
-json_t *
-analyzer_bundle_findings(const char *bundle, const json_t *manifest)
+struct workload_result *
+analyzer_bundle_result(const char *bundle, const json_t *manifest)
 {
-    const json_t *checkers = json_object_get(manifest, "checkers");
-    const json_t *stored = json_object_get(manifest, "findings");
+    struct workload_result *stored = result_load(manifest);
     const struct analyzer_options options = {.origin = ORIGIN_RUN,
-                                             .recorded = checkers};
-    struct findings f = {.workload = json_get_text(manifest, "workload")};
-    json_auto_t *result = NULL;
+                                             .recorded = stored};
+    CLEANUP(analysis_free_p) struct analysis *again = NULL;
     struct error ignored = {0};
 
-    if (json_is_array(stored))
-        return json_deep_copy(stored);
-    if (bundle != NULL && json_array_find(checkers, "verdict", "invalid") &&
-        analyzer_run(bundle, &options, &result, &ignored) == 0) {
-        f.all = json_incref(json_object_get(result, "findings"));
-        findings_shift(bundle, manifest, f.all);
-    } else {
-        f.all = json_array();
+    if (json_is_array(json_object_get(manifest, "findings")))
+        return stored;
+    if (bundle != NULL && result_verdict(stored) == VERDICT_INVALID &&
+        analyzer_run(bundle, &options, &again, &ignored) == 0) {
+        stored->findings = again->whole->findings;
+        again->whole->findings = (struct result_findings){0};
+        findings_shift(bundle, manifest, &stored->findings);
     }
-    findings_add_checkers(&f, checkers);
-    return f.all;
+    findings_add_checkers(stored, json_get_text(manifest, "workload"), NULL);
+    return stored;
 }

@@ -39,40 +39,36 @@ inquiry_wants(const struct inquiry *q, const struct checker_ops *ops)
 
 /* The witnesses of an imported history have lines in place of events. */
 static void
-inquiry_name_lines(const struct table *t, json_t *witness)
+inquiry_name_lines(const struct table *t, struct result_witness *w)
 {
-    json_t *events = json_object_get(witness, "events"), *event;
-    size_t i;
-
-    json_array_foreach (events, i, event)
-        json_integer_set(event,
-                         table_place(t, (uint32_t)json_integer_value(event)));
-    json_object_set(witness, "lines", events);
-    json_object_del(witness, "events");
+    w->lines = w->events;
+    w->events = (struct event_list){0};
+    for (size_t i = 0; i < w->lines.count; i++)
+        w->lines.items[i] = table_place(t, (uint32_t)w->lines.items[i]);
 }
 
 static void
 inquiry_report(const struct inquiry *q, const struct checker_ops *ops,
-               struct finding *f, json_t *result)
+               struct finding *f, struct workload_result *result)
 {
-    json_t *all = json_object_get(result, "checkers"), *entry, *witness;
-    size_t i;
+    struct checker_result *entry;
 
     if (f->verdict == VERDICT_INVALID && q->doubt[0] != '\0') {
         f->verdict = VERDICT_UNKNOWN;
         memcpy(f->reason, q->doubt, sizeof(f->reason));
     }
     report_add(result, ops, f);
-    entry = json_array_get(all, json_array_size(all) - 1);
-    inquiry_name_lines(q->import.table, json_object_get(entry, "witness"));
-    json_array_foreach (json_object_get(entry, "witnesses"), i, witness)
+    entry = result->checkers.items[result->checkers.count - 1];
+    if (entry->witness != NULL)
+        inquiry_name_lines(q->import.table, entry->witness);
+    FOR_EACH (witness, entry->witnesses)
         inquiry_name_lines(q->import.table, witness);
 }
 
 /* Returns whether a checker finds a violation. Without a result, nothing is
  * reported or counted. */
 static bool
-inquiry_check(const struct inquiry *q, json_t *result)
+inquiry_check(const struct inquiry *q, struct workload_result *result)
 {
     CLEANUP(opportunities_free_p)
     struct opportunities *scratch = opportunities_new(NULL);
@@ -104,7 +100,7 @@ inquiry_check(const struct inquiry *q, json_t *result)
         if (result != NULL)
             inquiry_report(q, ops, &run.finding, result);
         else
-            json_decref(run.finding.details);
+            schema_release(&checker_result_schema, &run.finding.entry);
     }
     return invalid;
 }
@@ -162,7 +158,7 @@ inquiry_find_doubt(struct inquiry *q)
 /* ---- beside a model ---- */
 
 int
-judge_import_retries(const struct judgement *j, json_t *result,
+judge_import_retries(const struct judgement *j, struct workload_result *result,
                      struct error *err)
 {
     const struct calls *c = j->calls;
@@ -253,41 +249,40 @@ import_refuse_options(const char *path, const struct analyzer_options *o,
 }
 
 /* Returns the result before the checkers, with the verdict on the values. */
-static json_t *
+static struct workload_result *
 inquiry_begin_result(struct inquiry *q, struct error *err)
 {
     struct import *im = &q->import;
-    json_auto_t *counts = report_new(im->table);
     struct analyzer_options own = *q->options;
-    json_t *result = NULL;
+    struct workload_result *result = NULL;
 
     own.idempotency_key = NULL;
     if (im->calls != NULL && own.checkers == NULL &&
         judge_calls(q->path, &own, im->format, TAKE(im->calls), &result, err) <
             0)
         return NULL;
-    if (result == NULL)
-        result = json_pack("{s:s, s:[]}", "verdict", "valid", "checkers");
-    json_object_update_new(
-        result,
-        json_pack("{s:s, s:s, s:s, s:O, s:s*}", "model", im->model->name,
-                  "format", im->format->name, "semantics",
-                  own.knossos ? "knossos" : "strict", "operations",
-                  json_object_get(counts, "operations"), "unjudged_fields",
-                  im->file.unjudged.names[0] == '\0'
-                      ? NULL
-                      : im->file.unjudged.names));
+    if (result == NULL) {
+        result = xcalloc(1, sizeof(*result));
+        result->by_model = xcalloc(1, sizeof(*result->by_model));
+    }
+    report_count_operations(im->table, &result->operations);
+    string_set(&result->model, im->model->name);
+    string_set(&result->by_model->format, im->format->name);
+    string_set(&result->by_model->semantics,
+               own.knossos ? "knossos" : "strict");
+    if (im->file.unjudged.names[0] != '\0')
+        string_set(&result->by_model->unjudged_fields, im->file.unjudged.names);
     return result;
 }
 
 static int
 judge_by_checkers(const char *path, const struct analyzer_options *o,
-                  const struct import_model *model, json_t **ret,
-                  struct error *err)
+                  const struct import_model *model,
+                  struct workload_result **ret, struct error *err)
 {
     CLEANUP(inquiry_release) struct inquiry q = {.path = path, .options = o};
     int64_t started_ns = clock_now_ns(clock_monotonic()), read_ns;
-    json_t *result;
+    struct workload_result *result;
 
     if (import_refuse_options(path, o, model, err) < 0 ||
         inquiry_read(&q, model, import_reading(o), err) < 0)
@@ -303,21 +298,19 @@ judge_by_checkers(const char *path, const struct analyzer_options *o,
     if ((result = inquiry_begin_result(&q, err)) == NULL)
         return -1;
     inquiry_check(&q, result);
-    if (!q.import.changed && analyzer_exit_status(result) == 0)
-        report_undecided(result, "nothing was tested: no change succeeded");
-    json_object_set_new(
-        result, "timings",
-        json_pack("{s:f, s:f}", "read_seconds",
-                  (double)(read_ns - started_ns) / NS_PER_S, "check_seconds",
-                  (double)(clock_now_ns(clock_monotonic()) - read_ns) /
-                      NS_PER_S));
+    if (!q.import.changed && result_verdict(result) == VERDICT_VALID)
+        string_set(&result->reason, "nothing was tested: no change succeeded");
+    result->by_model->timings = (struct model_timings){
+        .read_seconds = (double)(read_ns - started_ns) / NS_PER_S,
+        .check_seconds =
+            (double)(clock_now_ns(clock_monotonic()) - read_ns) / NS_PER_S};
     *ret = result;
     return 0;
 }
 
 int
-judge_import(const char *path, const struct analyzer_options *o, json_t **ret,
-             struct error *err)
+judge_import(const char *path, const struct analyzer_options *o,
+             struct workload_result **ret, struct error *err)
 {
     const struct import_model *model = import_model_find(o->model);
 

@@ -12,10 +12,10 @@
 
 /* As judge_model(), and also for the models that only checkers decide. */
 int judge_import(const char *path, const struct analyzer_options *options,
-                 json_t **ret, struct error *err);
+                 struct workload_result **ret, struct error *err);
 
 /* Adds duplicate_execution to the result of a model. */
-int judge_import_retries(const struct judgement *j, json_t *result,
-                         struct error *err);
+int judge_import_retries(const struct judgement *j,
+                         struct workload_result *result, struct error *err);
 
 #endif

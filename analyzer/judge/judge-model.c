@@ -386,7 +386,7 @@ judge_names(const char *path, const struct analyzer_options *o,
     const char *const *names = o->checkers;
 
     for (; names != NULL && *names != NULL; names++)
-        if (strcmp(*names, "linearizable") != 0 &&
+        if (strcmp(*names, CHECKER_LINEARIZABLE) != 0 &&
             (o->idempotency_key == NULL ||
              strcmp(*names, "duplicate_execution") != 0))
             return error_set(err, ERROR_CONFIG,
@@ -406,19 +406,20 @@ judge_verdict(struct judgement *j)
 }
 
 static int
-judge_conclude(const struct judgement *j, json_t **ret, struct error *err)
+judge_conclude(const struct judgement *j, struct workload_result **ret,
+               struct error *err)
 {
     if (judge_write(j, err) < 0)
         return -1;
     if (j->options->opportunities != NULL)
         opportunities_count_calls(j->options->opportunities, j->calls,
                                   j->format->untimed);
-    json_auto_t *result = judge_result(j);
+    CLEANUP(result_free_p) struct workload_result *result = judge_result(j);
 
     if (j->options->idempotency_key != NULL &&
         judge_import_retries(j, result, err) < 0)
         return -1;
-    *ret = json_incref(result);
+    *ret = TAKE(result);
     return 0;
 }
 
@@ -664,7 +665,7 @@ judge_begin(struct judgement *first, struct analyzer_options *o,
 
 int
 judge_model(const char *path, const struct analyzer_options *given,
-            json_t **ret, struct error *err)
+            struct workload_result **ret, struct error *err)
 {
     struct analyzer_options settled = *given, *options = &settled;
     struct run_effect run;
@@ -701,7 +702,7 @@ judge_model(const char *path, const struct analyzer_options *given,
     else if (chosen >= 0)
         result = judge_conclude(&all[chosen], ret, err);
     if (result == 0 && run.said[0] != '\0')
-        json_object_set_new(*ret, "run_settings", json_string(run.said));
+        (*ret)->by_model->run_settings = result_text(run.said);
     for (int i = 0; i < count; i++)
         judge_release(&all[i]);
     return result;
@@ -734,8 +735,8 @@ judge_calls_new(const struct analyzer_options *o)
 
 int
 judge_calls(const char *path, const struct analyzer_options *options,
-            const struct format_ops *format, struct calls *calls, json_t **ret,
-            struct error *err)
+            const struct format_ops *format, struct calls *calls,
+            struct workload_result **ret, struct error *err)
 {
     CLEANUP(judge_release)
     struct judgement j = {

@@ -2,7 +2,7 @@
 /*
  * From any history, in any format, to a verdict by a model:
  *
- *   file --format--> records --model--> calls --check_calls--> JSON, evidence
+ *   file --format--> records --model--> calls --check_calls--> result, evidence
  *
  * Threads: calls are independent of each other.
  */
@@ -11,6 +11,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/explain/check.h"
+#include "analyzer/result.h"
 
 /*
  * The models that a history may be about, the strongest first: what it allows
@@ -49,12 +50,12 @@ int judge_apply_run(struct analyzer_options *o,
                     int count, struct run_effect *ret);
 
 /*
- * Judges the history at 'path'.  The result (docs/dev/OUTPUT-FILES.md, "The
- * result") has the shape of analyzer_run's.  -1: there is no history to judge,
+ * Judges the history at 'path'.  The result has no findings and no
+ * properties yet.  -1: there is no history to judge,
  * or evidence that was asked for could not be written.
  */
 int judge_model(const char *path, const struct analyzer_options *options,
-                json_t **ret, struct error *err);
+                struct workload_result **ret, struct error *err);
 
 /* The same in two steps, for a caller that reads the history itself: empty
  * calls of options->model (NULL: judge_model says why there are none), and the
@@ -62,13 +63,14 @@ int judge_model(const char *path, const struct analyzer_options *options,
 struct calls *judge_calls_new(const struct analyzer_options *options);
 int judge_calls(const char *path, const struct analyzer_options *options,
                 const struct format_ops *format, struct calls *calls,
-                json_t **ret, struct error *err);
+                struct workload_result **ret, struct error *err);
 
 /* Whether a check of the history reads it literally (struct record_reading). */
 bool judge_is_literal(const char *path, const struct analyzer_options *options);
 
 /* The result for a terminal; and its end alone: who decided, and why. */
-void judge_model_print(const json_t *result, const char *path, FILE *out);
-void judge_model_print_how(const json_t *result, FILE *out);
+void judge_model_print(const struct workload_result *result, const char *path,
+                       FILE *out);
+void judge_model_print_how(const struct workload_result *result, FILE *out);
 
 #endif

@@ -20,7 +20,7 @@ struct judgement {
 };
 
 /* The result of judge_model. */
-json_t *judge_result(const struct judgement *j);
+struct workload_result *judge_result(const struct judgement *j);
 
 /* coverage.c: appends remarks on how little a valid history shows. */
 void coverage_remarks(const struct calls *c, struct buf *out);

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analyzer/analyzer.h"
+#include "analyzer/analysis.h"
 #include "analyzer/checkers/report.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/formats/formats.h"
@@ -24,11 +24,7 @@
 #include "analyzer/judge/suspects.h"
 #include "analyzer/own/own.h"
 #include "analyzer/table/load.h"
-#include "analyzer/workloads.h"
 #include "base/json-get.h"
-
-/* The checker of a model's judgement, where the table has none of its own. */
-#define RUN_LINEARIZABLE "linearizable"
 
 /* A core is an addition to a verdict that stands. */
 #define CORE_DEADLINE_NS (20 * NS_PER_S)
@@ -131,7 +127,7 @@ choose(struct work *w, const struct analyzer_options *options,
         const struct checker_ops *ops = choose_by_name(*names, t);
         bool twice = false;
 
-        if (ops == NULL && strcmp(*names, RUN_LINEARIZABLE) == 0)
+        if (ops == NULL && strcmp(*names, CHECKER_LINEARIZABLE) == 0)
             continue; /* by the model itself */
         if (ops == NULL && checker_find(*names) != NULL &&
             checker_find(*names)->note != NULL)
@@ -171,8 +167,8 @@ apply_cut(struct checker_run *run)
 /* 'l' has the model's calls, or is NULL. */
 static int
 run_checkers(const struct table *t, const struct load *l,
-             const struct analyzer_options *options, json_t **ret,
-             struct error *err)
+             const struct analyzer_options *options,
+             struct workload_result **ret, struct error *err)
 {
     struct clock *clock = clock_monotonic();
     int64_t deadline_ns =
@@ -211,16 +207,18 @@ run_checkers(const struct table *t, const struct load *l,
 
 int
 analyzer_judge(const struct table *t, const struct analyzer_options *options,
-               json_t **ret, struct error *err)
+               struct analysis **ret, struct error *err)
 {
     CLEANUP(opportunities_free_p)
     struct opportunities *o = opportunities_new(t);
     struct analyzer_options own = *options;
+    struct workload_result *result;
 
     own.opportunities = o;
-    if (run_checkers(t, NULL, &own, ret, err) < 0)
+    if (run_checkers(t, NULL, &own, &result, err) < 0)
         return -1;
-    claims_add_properties(*ret, o);
+    claims_add_properties(result, o);
+    *ret = analysis_new(result);
     return 0;
 }
 
@@ -230,10 +228,10 @@ run_needs_model(const struct table *t, const struct analyzer_options *options)
 {
     const char *const *names = options->checkers;
 
-    if (t->promises.no_model || choose_by_name(RUN_LINEARIZABLE, t) != NULL)
+    if (t->promises.no_model || choose_by_name(CHECKER_LINEARIZABLE, t) != NULL)
         return false;
     for (; names != NULL && *names != NULL; names++)
-        if (strcmp(*names, RUN_LINEARIZABLE) == 0)
+        if (strcmp(*names, CHECKER_LINEARIZABLE) == 0)
             return true;
     return names == NULL;
 }
@@ -284,64 +282,60 @@ run_model_options(const struct table *t, const struct analyzer_options *options)
  */
 static int
 run_ask_model(const char *path, struct load *l,
-              const struct analyzer_options *options, json_t *result,
-              struct error *err)
+              const struct analyzer_options *options,
+              struct workload_result *result, struct error *err)
 {
     const struct table *t = l->table;
     bool asked = run_asks_model(options);
     struct analyzer_options own = run_model_options(t, options);
-    json_t *judged = NULL;
+    struct workload_result *judged = NULL;
     struct error why = {0};
 
-    own.explained = options->model == NULL && options->initial == NULL &&
-                    report_is(result, RUN_LINEARIZABLE, VERDICT_VALID);
+    own.explained =
+        options->model == NULL && options->initial == NULL &&
+        result_checker_is(result, CHECKER_LINEARIZABLE, CHECKED_VALID);
     if (t->cut != NULL && !asked) {
-        report_add_unknown(result, RUN_LINEARIZABLE, t->cut);
+        result_add_unknown(result, CHECKER_LINEARIZABLE, t->cut);
         return 0;
     }
     if ((l->calls != NULL
              ? judge_calls(path, &own, l->format, TAKE(l->calls), &judged, &why)
              : judge_model(path, &own, &judged, &why)) == 0) {
         report_merge(result, judged, own.explained);
-        json_decref(judged);
         return 0;
     }
-    if (asked && analyzer_exit_status(result) != 1) {
+    if (asked && result_verdict(result) != VERDICT_INVALID) {
         *err = why;
         return -1;
     }
-    report_add_unknown(result, RUN_LINEARIZABLE, why.text);
+    result_add_unknown(result, CHECKER_LINEARIZABLE, why.text);
     return 0;
 }
 
 /* A run in which nothing succeeded has tested nothing. */
 static void
-run_expect_success(const struct table *t, json_t *result)
+run_expect_success(const struct table *t, struct workload_result *result)
 {
     const struct operations *o = &t->operations;
     uint32_t op = 0;
 
     while (op < o->count && o->outcome[op] != OUTCOME_OK)
         op++;
-    if (op == o->count && analyzer_exit_status(result) != 1)
-        report_undecided(result,
-                         o->count == 0
-                             ? "nothing was tested: no operation began"
-                             : "nothing was tested: no operation succeeded");
+    if (op == o->count && result_verdict(result) != VERDICT_INVALID)
+        string_set(&result->reason,
+                   o->count == 0
+                       ? "nothing was tested: no operation began"
+                       : "nothing was tested: no operation succeeded");
 }
 
 /* The user may have named only checkers that lack their data. */
 static void
-run_expect_checker(json_t *result)
+run_expect_checker(struct workload_result *result)
 {
-    const json_t *checker;
-    size_t i;
-
-    json_array_foreach (json_object_get(result, "checkers"), i, checker) {
-        if (!json_get_is(checker, "verdict", REPORT_NOT_APPLICABLE))
+    FOR_EACH (checker, result->checkers)
+        if (checker->verdict != CHECKED_NOT_APPLICABLE)
             return;
-    }
-    report_undecided(result, "nothing was tested: no checker is applicable");
+    string_set(&result->reason, "nothing was tested: no checker is applicable");
 }
 
 /*
@@ -350,31 +344,28 @@ run_expect_checker(json_t *result)
  */
 static void
 run_add_core(const char *path, const struct table *t,
-             const struct analyzer_options *options, json_t *result)
+             const struct analyzer_options *options,
+             struct workload_result *result)
 {
-    static const char *const keys[] = {
-        "model",   "core", "core_size", "core_unfinished",
-        "because", "due",  "anomalies"};
     struct analyzer_options own = {.deadline_ns = CORE_DEADLINE_NS,
                                    .memory_bytes = options->memory_bytes,
                                    .stop = options->stop,
                                    .model = t->model};
     struct error ignored = {0};
-    json_t *judged = NULL;
+    struct workload_result *judged = NULL;
 
     if (judge_model(path, &own, &judged, &ignored) < 0)
         return;
-    if (json_get_is(judged, "verdict", "invalid"))
-        for (unsigned i = 0; i < ARRAY_LEN(keys); i++)
-            if (json_object_get(judged, keys[i]) != NULL)
-                json_object_set(result, keys[i],
-                                json_object_get(judged, keys[i]));
-    json_decref(judged);
+    if (result_verdict(judged) == VERDICT_INVALID) {
+        string_set(&result->model, judged->model);
+        result->core = TAKE(judged->core);
+    }
+    result_free(judged);
 }
 
 int
 analyzer_run(const char *path, const struct analyzer_options *given,
-             json_t **ret, struct error *err)
+             struct analysis **ret, struct error *err)
 {
     struct analyzer_options counting = *given, *options = &counting;
     CLEANUP(opportunities_free_p) struct opportunities *o = NULL;
@@ -382,7 +373,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     CLEANUP_FREE char *history = analyzer_history_path(path);
     bool asked, by_model;
     const struct table *t;
-    json_t *result = NULL;
+    struct workload_result *result = NULL;
 
     if (load_open(&l, path, options->origin == ORIGIN_RUN, err) < 0 ||
         run_settle_options(path, l.table, options, err) < 0)
@@ -404,16 +395,17 @@ analyzer_run(const char *path, const struct analyzer_options *given,
                          "%s: --program needs the history of an Ordeal run",
                          path);
     if (t == NULL) {
-        if (judge_import(history, options, ret, err) < 0)
+        if (judge_import(history, options, &result, err) < 0)
             return -1;
-        findings_add(*ret, NULL);
-        claims_add_properties(*ret, o);
+        findings_add(result, NULL);
+        claims_add_properties(result, o);
+        *ret = analysis_new(result);
         return 0;
     }
     if (run_checkers(t, &l, options, &result, err) < 0)
         return -1;
     if (by_model && run_ask_model(history, &l, options, result, err) < 0) {
-        json_decref(result);
+        result_free(result);
         return -1;
     }
     own_check(history, t, options, result);
@@ -423,8 +415,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
         (options->origin == ORIGIN_FROM_META && t->promises.run))
         run_expect_success(t, result);
     if (options->core_wanted && !t->promises.no_model &&
-        analyzer_exit_status(result) == 1 &&
-        json_object_get(result, "core") == NULL)
+        result_verdict(result) == VERDICT_INVALID && result->core == NULL)
         run_add_core(history, t, options, result);
     findings_add(result, t);
     if (!options->growing)
@@ -432,7 +423,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     if (t->promises.run)
         suspects_add(result, t);
     claims_add_properties(result, o);
-    analyzer_join_bundle(result, path, t->meta, given);
-    *ret = result;
+    *ret = analysis_new(result);
+    analysis_join_bundle(*ret, path, t->meta, given);
     return 0;
 }

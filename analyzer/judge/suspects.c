@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "analyzer/analyzer.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/judge/findings.h"
 #include "analyzer/judge/suspects.h"
@@ -12,40 +11,39 @@
 /* So often an error must alternate with successful writes to be lasting. */
 #define SUSPECTS_LASTING_MIN 4
 
+struct suspect_row {
+    const char *name; /* the signature */
+    struct result_suspect *suspect;
+};
+
 struct suspects {
     const struct table *table;
     int64_t first_fault_ns; /* INT64_MAX: there was none */
-    json_t *all, *routine;  /* by signature */
-    uint32_t last_fault;    /* its last event */
-    const json_t *checkers;
+    DICT_OF(struct suspect_row) all;
+    struct counts routine; /* by signature */
+    uint32_t last_fault;   /* its last event */
+    const struct workload_result *result;
 };
 
 /* Returns the suspect of that signature. The first event is its example. */
-static json_t *
+static struct result_suspect *
 suspects_see(struct suspects *s, const char *kind, const char *signature,
              const char *text, uint32_t event, uint16_t node, int64_t count)
 {
-    json_t *suspect = json_object_get(s->all, signature), *nodes;
-    size_t i = 0;
+    struct suspect_row *row = DICT_PUT(s->all, signature);
+    struct result_suspect *suspect = row->suspect;
 
     if (suspect == NULL) {
-        suspect = json_pack(
-            "{s:s, s:s, s:i, s:[], s:[I], s:I, s:s}", "signature", signature,
-            "kind", kind, "count", 0, "nodes", "events", (json_int_t)event,
-            "time_ns",
-            (json_int_t)((uint64_t)table_time(s->table, event) -
-                         (uint64_t)json_get_int(s->table->meta, "zero_ns")),
-            "text", text);
-        json_object_set_new(s->all, signature, suspect);
+        suspect = row->suspect = xcalloc(1, sizeof(*suspect));
+        suspect->signature = result_text(signature);
+        suspect->kind = xstrdup(kind);
+        suspect->text = result_text(text);
+        suspect->time_ns = optional_int_of(findings_time_ns(s->table, event));
+        event_list_add(&suspect->events, event);
     }
-    json_integer_set(json_object_get(suspect, "count"),
-                     json_get_int(suspect, "count") + count);
-    nodes = json_object_get(suspect, "nodes");
-    while (i < json_array_size(nodes) &&
-           !json_string_is(json_array_get(nodes, i), s->table->names[node]))
-        i++;
-    if (node != 0 && i == json_array_size(nodes))
-        json_array_append_new(nodes, json_string(s->table->names[node]));
+    suspect->count += count;
+    if (node != 0)
+        strings_add(&suspect->nodes, s->table->names[node]);
     return suspect;
 }
 
@@ -56,13 +54,11 @@ suspects_see(struct suspects *s, const char *kind, const char *signature,
 static bool
 suspects_is_crash_message(const struct suspects *s, const char *template)
 {
-    size_t len = strlen(template), i, k;
-    json_t *checker, *crash;
+    size_t len = strlen(template);
 
-    json_array_foreach (s->checkers, i, checker) {
-        json_array_foreach (json_object_get(checker, "crashes"), k, crash) {
-            const char *message = json_get_string_or(
-                crash, "error", json_get_text(crash, "line"));
+    FOR_EACH (checker, s->result->checkers) {
+        FOR_EACH (crash, checker->crashes) {
+            const char *message = crash->error ?: crash->line ?: "";
 
             if (len > 0 && len <= strlen(message) &&
                 strcmp(message + strlen(message) - len, template) == 0)
@@ -82,17 +78,16 @@ suspects_take_log(struct suspects *s, const struct remark *r)
         xasprintf("logged %s: %s", is_line ? "error" : "exception",
                   fields_text(&r->fields, "template"));
     CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
-    const struct value *quote = fields_get(&r->fields, "quote");
     int64_t count = fields_number(&r->fields, "count");
-    json_t *suspect;
+    struct result_suspect *suspect;
 
-    if (repeated ? json_object_get(s->all, signature) == NULL || count < 1 ||
+    if (repeated ? DICT_GET(s->all, signature) == NULL || count < 1 ||
                        count > UINT32_MAX
                  : crash_is_provoked(s->table, r))
         return;
     if (is_line && !repeated && r->time_ns < s->first_fault_ns &&
         strcmp(fields_text(&r->fields, "template"), FINDINGS_OVERFLOW) != 0)
-        json_object_set_new(s->routine, signature, json_true());
+        counts_add(&s->routine, signature, 1);
     if (suspects_is_crash_message(s, fields_text(&r->fields, "template")))
         return;
     buf_printf(&text, "%s logged ", s->table->names[r->node]);
@@ -100,18 +95,17 @@ suspects_take_log(struct suspects *s, const struct remark *r)
     suspect = suspects_see(s, is_line ? "error" : "exception", signature,
                            buf_text(&text), r->event, r->node,
                            repeated ? count - 1 : 1);
-    if (fields_flag(&r->fields, "serious"))
-        json_object_set_new(suspect, "serious", json_true());
-    if (quote != NULL && json_object_get(suspect, "quote") == NULL)
-        json_object_set_new(suspect, "quote", value_to_json(quote));
+    suspect->serious |= fields_flag(&r->fields, "serious");
+    if (suspect->quote == NULL)
+        suspect->quote = crash_quote(r);
 }
 
 static void
 suspects_take_exit(struct suspects *s, const struct remark *r)
 {
-    json_auto_t *text = deaths_describe_one(s->table, r), *how = crash_exit(r);
-    CLEANUP_FREE char *signature =
-        xasprintf("unexplained exit: %s", json_string_value(how));
+    json_auto_t *text = deaths_describe_one(s->table, r);
+    CLEANUP_FREE char *how = crash_exit(r);
+    CLEANUP_FREE char *signature = xasprintf("unexplained exit: %s", how);
 
     if (text != NULL)
         suspects_see(s, "exit", signature, json_string_value(text), r->event,
@@ -128,9 +122,8 @@ suspects_take_spared(struct suspects *s, const struct remark *r)
                   "so its durability is not tested: keep data in {data}",
                   s->table->names[r->node], file);
 
-    json_object_set_new(
-        suspects_see(s, "data", signature, text, r->event, r->node, 1),
-        "serious", json_true());
+    suspects_see(s, "data", signature, text, r->event, r->node, 1)->serious =
+        true;
 }
 
 /* ---- errors of clients ---- */
@@ -203,7 +196,7 @@ suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count,
     const char *error = t->names[a->error[attempt]];
     CLEANUP_FREE char *signature = NULL, *text = NULL;
     char masked[LOG_TEMPLATE_MAX];
-    json_t *suspect;
+    struct result_suspect *suspect;
 
     log_template(error, strlen(error), masked);
     if (suspects_is_explained(error, lasting) ||
@@ -213,16 +206,17 @@ suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count,
     signature = xasprintf("client error: %s",
                           strchr(error, ' ') == NULL ? error : masked);
     if (table_time(t, a->complete[attempt]) < s->first_fault_ns)
-        json_object_set_new(s->routine, signature, json_true());
+        counts_add(&s->routine, signature, 1);
     text = xasprintf("an attempt through %s ended with the error '%s'",
                      t->names[a->node[attempt]], error);
     suspect = suspects_see(s, "client", signature, text, a->complete[attempt],
                            a->node[attempt], count);
     /* Known findings may name an HTTP error by its status alone. */
-    if (strncmp(error, "http_", 5) == 0 && strchr(error, ' ') != NULL)
-        json_object_set_new(suspect, "former",
-                            json_sprintf("client error: %.*s",
-                                         (int)strcspn(error, ": "), error));
+    if (strncmp(error, "http_", 5) == 0 && strchr(error, ' ') != NULL) {
+        free(suspect->former);
+        suspect->former =
+            xasprintf("client error: %.*s", (int)strcspn(error, ": "), error);
+    }
 }
 
 static void
@@ -252,53 +246,33 @@ suspects_take_errors(struct suspects *s)
 
 /* ---- the list ---- */
 
-static int
-suspects_compare(const void *a, const void *b)
+/* Moves all that was seen into the result. */
+static void
+suspects_conclude(struct suspects *s, struct workload_result *result)
 {
-    static const char *const rarity[] = {"runs", "count"};
-    const json_t *x = *(json_t *const *)a, *y = *(json_t *const *)b;
-
-    if (json_get_bool(x, "serious") != json_get_bool(y, "serious"))
-        return json_get_bool(x, "serious") ? -1 : 1;
-    for (size_t i = 0; i < ARRAY_LEN(rarity); i++)
-        if (json_get_int(x, rarity[i]) != json_get_int(y, rarity[i]))
-            return json_get_int(x, rarity[i]) < json_get_int(y, rarity[i]) ? -1
-                                                                           : 1;
-    return strcmp(json_get_text(x, "signature"), json_get_text(y, "signature"));
-}
-
-json_t *
-analyzer_rank_suspects(json_t *all, const json_t *routine)
-{
-    CLEANUP_FREE json_t **sorted =
-        xcalloc(json_object_size(all) + 1, sizeof(json_t *));
-    json_t *list = json_array(), *suspect;
-    const char *signature;
-    size_t count = 0;
-
-    json_object_foreach (all, signature, suspect) {
-        if (json_object_get(routine, signature) == NULL)
-            sorted[count++] = suspect;
+    FOR_EACH (row, s->all) {
+        if (counts_get(&s->routine, row->name) == 0)
+            LIST_ADD(result->suspects, row->suspect);
+        else
+            schema_free(&result_suspect_schema, row->suspect);
     }
-    qsort(sorted, count, sizeof(json_t *), suspects_compare);
-    for (size_t i = 0; i < count; i++)
-        json_array_append(list, sorted[i]);
-    return list;
+    FOR_EACH (row, s->routine)
+        strings_append(&result->routine, row->name);
+    result_rank_suspects(&result->suspects);
+    result->is_run = true;
+    dict_release(&s->all.dict);
+    counts_release(&s->routine);
 }
 
 void
-suspects_add(json_t *result, const struct table *t)
+suspects_add(struct workload_result *result, const struct table *t)
 {
-    json_auto_t *all = findings_excused(result, t), *routine = json_object();
     struct suspects s = {
-        t,
-        t->faults.count == 0 ? INT64_MAX : t->faults.items[0].begun.time_ns,
-        all,
-        routine,
-        t->faults.last_event,
-        json_object_get(result, "checkers")};
-    json_t *usual = json_array(), *unused;
-    const char *signature;
+        .table = t,
+        .first_fault_ns =
+            t->faults.count == 0 ? INT64_MAX : t->faults.items[0].begun.time_ns,
+        .last_fault = t->faults.last_event,
+        .result = result};
 
     for (uint32_t i = 0; i < t->remark_count; i++) {
         const struct remark *r = &t->remarks[i];
@@ -311,9 +285,6 @@ suspects_add(json_t *result, const struct table *t)
             suspects_take_spared(&s, r);
     }
     suspects_take_errors(&s);
-    json_object_foreach (routine, signature, unused)
-        json_array_append_new(usual, json_string(signature));
-    json_object_set_new(result, "suspects",
-                        analyzer_rank_suspects(all, routine));
-    json_object_set_new(result, "routine", usual);
+    findings_add_excused(result, t);
+    suspects_conclude(&s, result);
 }

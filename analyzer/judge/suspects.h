@@ -6,10 +6,11 @@
 #ifndef ORDEAL_ANALYZER_JUDGE_SUSPECTS_H
 #define ORDEAL_ANALYZER_JUDGE_SUSPECTS_H
 
+#include "analyzer/result.h"
 #include "analyzer/table/table.h"
 
 /* Adds "suspects", the most telling first, and "routine": the signatures that
  * would be suspects if they had not occurred before any fault. */
-void suspects_add(json_t *result, const struct table *t);
+void suspects_add(struct workload_result *result, const struct table *t);
 
 #endif

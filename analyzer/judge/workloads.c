@@ -1,128 +1,217 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "analyzer/checkers/report.h"
-#include "analyzer/properties.h"
-#include "analyzer/workloads.h"
+#include <assert.h>
+
+#include "analyzer/analysis.h"
 #include "base/file.h"
+#include "base/history.h"
 #include "base/tally.h"
 
 /* The checker that stands for a workload which no other checker decided on. */
 #define JOIN_CHECKER "history"
 
-static int
-join_severity(const json_t *entry)
+struct analysis *
+analysis_new(struct workload_result *only)
 {
-    static const char *const order[] = {REPORT_NOT_APPLICABLE, "valid",
-                                        "unknown", "invalid"};
+    struct analysis *a = xcalloc(1, sizeof(*a));
 
-    for (size_t i = 0; i < ARRAY_LEN(order); i++)
-        if (json_get_is(entry, "verdict", order[i]))
-            return (int)i;
-    return -1;
+    a->whole = LIST_ADD(a->workloads, only);
+    return a;
 }
 
-static void
-join_clear_events(json_t *json)
+struct analysis *
+analysis_undecided(const char *reason)
 {
-    const char *key;
-    json_t *item;
-    size_t i;
+    struct workload_result *r = xcalloc(1, sizeof(*r));
 
-    json_array_clear(json_object_get(json, "events"));
-    json_object_foreach (json, key, item)
-        join_clear_events(item);
-    json_array_foreach (json, i, item)
-        join_clear_events(item);
+    r->reason = result_text(reason);
+    return analysis_new(r);
 }
 
-static json_t *
-join_copy(const json_t *item, const char *name)
+void
+analysis_free(struct analysis *a)
 {
-    json_t *copy = json_deep_copy(item);
+    if (a == NULL)
+        return;
+    if (a->whole != a->workloads.items[0])
+        result_free(a->whole);
+    FOR_EACH (w, a->workloads)
+        result_free(w);
+    list_release(&a->workloads.list);
+    free(a);
+}
 
-    join_clear_events(copy);
-    json_object_set_new(copy, "workload", json_string(name));
-    return copy;
+void
+analysis_free_p(struct analysis **a)
+{
+    analysis_free(*a);
+}
+
+const struct workload_result *
+analysis_whole(const struct analysis *a)
+{
+    static const struct workload_result empty;
+
+    return a == NULL ? &empty : a->whole;
+}
+
+const char *
+analysis_leading_workload(const struct analysis *a)
+{
+    return a == NULL ? NULL : a->workloads.items[0]->name;
+}
+
+/* ---- the joint result ---- */
+
+static bool
+join_is_worse(const struct checker_result *a, const struct checker_result *b)
+{
+    static const int severity[] = {[CHECKED_NOT_APPLICABLE] = 0,
+                                   [CHECKED_VALID] = 1,
+                                   [CHECKED_UNKNOWN] = 2,
+                                   [CHECKED_INVALID] = 3};
+
+    return severity[a->verdict] > severity[b->verdict];
+}
+
+static struct checker_result *
+join_copy_checker(const struct checker_result *entry, const char *name)
+{
+    struct checker_result *c = schema_copy(&checker_result_schema, entry);
+    struct result_witnesses *lists[] = {&c->witnesses, &c->crashes,
+                                        &c->excused};
+
+    string_set(&c->workload, name);
+    if (c->witness != NULL)
+        c->witness->events.count = 0;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        FOR_EACH (w, *lists[i])
+            w->events.count = 0;
+    return c;
 }
 
 /* The violation may be a known one, and must not hide what is undecided. */
 static void
-join_keep_doubt(json_t *kept, const json_t *dropped, const char *name)
+join_keep_doubt(struct checker_result *kept,
+                const struct checker_result *dropped, const char *name)
 {
-    const char *why = json_get_is(dropped, "verdict", "unknown")
-                          ? json_get_text(dropped, "reason")
-                          : json_get_string(dropped, "unchecked");
+    const char *why = dropped->verdict == CHECKED_UNKNOWN
+                          ? dropped->reason ?: ""
+                          : dropped->unchecked;
 
-    if (why != NULL && json_get_is(kept, "verdict", "invalid") &&
-        json_object_get(kept, "unchecked") == NULL)
-        json_object_set_new(kept, "unchecked",
-                            json_sprintf("workload %s: %s", name, why));
+    if (why != NULL && kept->verdict == CHECKED_INVALID &&
+        kept->unchecked == NULL)
+        kept->unchecked = xasprintf("workload %s: %s", name, why);
 }
 
 static void
-join_checker(json_t *result, const char *name, const json_t *entry)
+join_checker(struct analysis *a, const char *name,
+             const struct checker_result *entry)
 {
-    json_t *all = json_object_get(result, "checkers");
-    json_t *old =
-        json_array_find(all, "checker", json_get_text(entry, "checker"));
-    json_t *copy;
+    struct workload_result *whole = a->whole;
+    struct checker_result *old = result_checker(whole, entry->checker), *copy;
+    size_t at = 0;
 
-    if (join_severity(entry) <= join_severity(old)) {
+    if (old != NULL && !join_is_worse(entry, old)) {
         join_keep_doubt(old, entry, name);
         return;
     }
-    copy = join_copy(entry, name);
-    join_keep_doubt(
-        copy, old,
-        json_get_string_or(old, "workload", analyzer_leading_workload(result)));
-    for (size_t i = json_array_size(all); i-- > 0;)
-        if (json_array_get(all, i) == old)
-            json_array_remove(all, i);
-    report_add_entry(result, copy);
+    copy = LIST_ADD(whole->checkers, join_copy_checker(entry, name));
+    if (old == NULL)
+        return;
+    join_keep_doubt(copy, old, old->workload ?: analysis_leading_workload(a));
+    while (whole->checkers.items[at] != old)
+        at++;
+    schema_free(&checker_result_schema, list_remove(&whole->checkers.list, at));
 }
 
-/* Adds the items of the list 'key' whose signatures are new. A repeated one
- * gets the earlier time, since a known finding covers only what follows its
- * faults. */
 static void
-join_signatures(json_t *result, const char *key, const char *name,
-                const json_t *other)
+join_checkers(struct analysis *a, const struct workload_result *w)
 {
-    json_t *all = json_object_get(result, key), *item;
-    size_t i;
+    FOR_EACH (entry, w->checkers)
+        join_checker(a, w->name, entry);
+    if (result_verdict(w) == VERDICT_UNKNOWN &&
+        result_first(w, CHECKED_UNKNOWN) == NULL)
+        join_checker(a, w->name,
+                     &(struct checker_result){.checker = (char[]){JOIN_CHECKER},
+                                              .verdict = CHECKED_UNKNOWN,
+                                              .count = 1,
+                                              .reason = w->reason});
+}
 
-    json_array_foreach (json_object_get(other, key), i, item) {
-        json_t *same =
-            json_array_find(all, "signature", json_get_text(item, "signature"));
-        int64_t time_ns = json_get_int(item, "time_ns");
+/* A repeated signature gets the earlier time, since a known finding covers only
+ * what follows its faults. */
+static void
+join_time(struct optional_int *kept, struct optional_int other)
+{
+    if (other.value > 0 && other.value < kept->value)
+        *kept = other;
+}
 
-        if (all == NULL)
-            json_object_set_new(result, key, all = json_array());
-        if (same == NULL)
-            json_array_append_new(all, join_copy(item, name));
-        else if (time_ns > 0 && time_ns < json_get_int(same, "time_ns"))
-            json_object_set_new(same, "time_ns", json_integer(time_ns));
+static void
+join_finding(struct workload_result *whole, const char *name,
+             const struct result_finding *f)
+{
+    struct result_finding *same =
+        result_finding(&whole->findings, f->signature);
+
+    if (same != NULL) {
+        join_time(&same->time_ns, f->time_ns);
+        return;
     }
+    same = LIST_ADD(whole->findings, schema_copy(&result_finding_schema, f));
+    same->events.count = 0;
+    string_set(&same->workload, name);
+}
+
+static void
+join_suspect(struct workload_result *whole, const char *name,
+             const struct result_suspect *s)
+{
+    struct result_suspect *copy;
+
+    FOR_EACH (same, whole->suspects) {
+        if (string_is(same->signature, s->signature)) {
+            join_time(&same->time_ns, s->time_ns);
+            return;
+        }
+    }
+    copy = LIST_ADD(whole->suspects, schema_copy(&result_suspect_schema, s));
+    copy->events.count = 0;
+    string_set(&copy->workload, name);
 }
 
 /* All histories have the same opportunities for a property of the cluster, so
  * only its worst result counts. */
 static void
-join_property(json_t *all, const char *name, const json_t *item)
+join_property(struct workload_result *whole, const char *name,
+              const struct result_property *p)
 {
-    const char *id = json_get_text(item, "property");
-    json_t *same = !property_has(property_find(id), PROPERTY_OF_CLUSTER)
-                       ? NULL
-                       : json_array_find(all, "property", id);
+    struct result_property *place = NULL;
+    CLEANUP_FREE struct result_property *copy = NULL;
 
-    if (same == NULL) {
-        json_array_append_new(all, join_copy(item, name));
-    } else if (json_get_is(item, "state", "violated") &&
-               !json_get_is(same, "state", "violated")) {
-        json_object_clear(same);
-        json_object_update_new(same, join_copy(item, name));
-    }
+    if (property_has(property_find(p->property), PROPERTY_OF_CLUSTER))
+        place = result_property(whole, p->property);
+    if (place == NULL)
+        place = LIST_NEW(whole->properties);
+    else if (p->state != PROPERTY_VIOLATED || place->state == PROPERTY_VIOLATED)
+        return;
+    copy = schema_copy(&result_property_schema, p);
+    schema_release(&result_property_schema, place);
+    *place = *copy;
+    string_set(&place->workload, name);
+}
+
+static void
+join_operations(struct result_operations *sum,
+                const struct result_operations *more)
+{
+    sum->total += more->total;
+    sum->ok += more->ok;
+    sum->fail.value += more->fail.value;
+    sum->unknown += more->unknown;
+    counts_add_all(&sum->by_function, &more->by_function);
 }
 
 /* Adds a count, or an object of counts. */
@@ -139,63 +228,13 @@ join_counts(json_t *sums, const json_t *counts, const char *key)
 }
 
 static void
-join_list(json_t *result, const char *name, const json_t *own)
-{
-    json_array_append_new(
-        json_object_get(result, ANALYZER_WORKLOADS),
-        json_pack("{s:s, s:s, s:I}", "name", name, "verdict",
-                  json_get_text(own, "verdict"), "window_operations",
-                  json_integer_value(
-                      json_get_path(own, "evidence", "window_operations"))));
-}
-
-void
-analyzer_join_begin(json_t *result, const char *name)
-{
-    json_t *item;
-    size_t i;
-
-    json_object_set_new(result, ANALYZER_WORKLOADS, json_array());
-    join_list(result, name, result);
-    json_array_foreach (json_object_get(result, "properties"), i, item)
-        json_object_set_new(item, "workload", json_string(name));
-}
-
-void
-analyzer_join(json_t *result, const char *name, const json_t *other)
+join_evidence(json_t *evidence, const json_t *more)
 {
     static const char *const counts[] = {
         "window_operations", "operations",  "attempts",    "client_errors",
         "mutations",         "ambiguities", "error_counts"};
-    json_t *evidence = json_object_get(result, "evidence"), *item;
-    const json_t *more = json_object_get(other, "evidence");
-    const json_t *checkers = json_object_get(other, "checkers");
-    size_t i;
 
-    join_list(result, name, other);
-    json_array_foreach (checkers, i, item)
-        join_checker(result, name, item);
-    if (json_get_is(other, "verdict", "unknown") &&
-        json_array_find(checkers, "verdict", "unknown") == NULL) {
-        json_auto_t *entry = json_pack(
-            "{s:s, s:s, s:i, s:s}", "checker", JOIN_CHECKER, "verdict",
-            "unknown", "count", 1, "reason", json_get_text(other, "reason"));
-
-        join_checker(result, name, entry);
-    }
-    join_signatures(result, "findings", name, other);
-    join_signatures(result, "suspects", name, other);
-    json_array_foreach (json_object_get(other, "routine"), i, item) {
-        if (json_object_get(result, "routine") == NULL)
-            json_object_set_new(result, "routine", json_array());
-        if (!json_array_has(json_object_get(result, "routine"),
-                            json_string_value(item)))
-            json_array_append(json_object_get(result, "routine"), item);
-    }
-    json_array_foreach (json_object_get(other, "properties"), i, item)
-        join_property(json_object_get(result, "properties"), name, item);
-    join_counts(result, other, "operations");
-    for (i = 0; i < ARRAY_LEN(counts); i++)
+    for (size_t i = 0; i < ARRAY_LEN(counts); i++)
         join_counts(evidence, more, counts[i]);
     if (json_is_false(json_object_get(more, "sealed")))
         json_object_set_new(evidence, "sealed", json_false());
@@ -203,28 +242,65 @@ analyzer_join(json_t *result, const char *name, const json_t *other)
         json_object_set_new(evidence, "complete", json_false());
 }
 
-static json_t *
+void
+analysis_lead(struct analysis *a, const char *name)
+{
+    string_set(&a->whole->name, name);
+    a->whole = result_copy(a->whole);
+    FOR_EACH (p, a->whole->properties)
+        string_set(&p->workload, name);
+}
+
+void
+analysis_join(struct analysis *a, const char *name, struct analysis *other)
+{
+    struct workload_result *w = LIST_ADD(a->workloads, other->whole);
+
+    assert(analysis_leading_workload(a) != NULL);
+    assert(analysis_leading_workload(other) == NULL);
+    list_release(&other->workloads.list);
+    free(other);
+    string_set(&w->name, name);
+    join_checkers(a, w);
+    FOR_EACH (f, w->findings)
+        join_finding(a->whole, name, f);
+    FOR_EACH (s, w->suspects)
+        join_suspect(a->whole, name, s);
+    FOR_EACH (signature, w->routine)
+        strings_add(&a->whole->routine, signature);
+    FOR_EACH (p, w->properties)
+        join_property(a->whole, name, p);
+    a->whole->is_run |= w->is_run;
+    join_operations(&a->whole->operations, &w->operations);
+    join_evidence(a->whole->evidence, w->evidence);
+}
+
+/* ---- bundles ---- */
+
+static struct analysis *
 join_check(const char *bundle, const char *name, struct analyzer_options o)
 {
     CLEANUP_FREE char *dir =
         xasprintf("%s/" ANALYZER_WORKLOADS "/%s", bundle, name);
     CLEANUP_FREE char *history = xasprintf("%s/" HISTORY_FILE_NAME, dir);
-    CLEANUP_FREE char *saved = xasprintf("%s/analysis.json", dir);
-    json_auto_t *recorded = NULL;
+    CLEANUP_FREE char *inner = xasprintf("%s/" HISTORY_FILE_NAME, history);
+    CLEANUP_FREE char *path = xasprintf("%s/analysis.json", dir);
+    CLEANUP(result_free_p) struct workload_result *recorded = NULL;
+    json_auto_t *saved = NULL;
     struct error err = {0};
-    json_t *result;
+    struct analysis *a;
 
     if (strchr(name, '/') != NULL)
-        return json_pack("{s:s, s:s}", "verdict", "unknown", "reason",
-                         "this is not the name of a workload");
-    recorded = json_load_file(saved, 0, NULL);
-    o.recorded = json_object_get(recorded, "checkers");
+        return analysis_undecided("this is not the name of a workload");
+    if (path_exists(inner))
+        return analysis_undecided("its history is a directory");
+    saved = json_load_file(path, 0, NULL);
+    o.recorded = recorded = result_load(saved);
     o.name = o.certificate = o.html = o.core = NULL;
     o.origin = ORIGIN_RUN;
-    if (analyzer_run(history, &o, &result, &err) == 0)
-        return result;
-    return json_pack("{s:s, s:o*}", "verdict", "unknown", "reason",
-                     json_string(err.text));
+    if (analyzer_run(history, &o, &a, &err) < 0)
+        return analysis_undecided(err.text);
+    return a;
 }
 
 /* Returns false for a file, and for the folder of one workload in a bundle. */
@@ -242,7 +318,7 @@ join_is_bundle(const char *path, const char *workload)
 }
 
 void
-analyzer_join_bundle(json_t *result, const char *bundle, const json_t *meta,
+analysis_join_bundle(struct analysis *a, const char *bundle, const json_t *meta,
                      const struct analyzer_options *options)
 {
     const char *leading = json_get_text(meta, "workload");
@@ -254,21 +330,11 @@ analyzer_join_bundle(json_t *result, const char *bundle, const json_t *meta,
         options->model != NULL || options->initial != NULL ||
         options->program != NULL)
         return;
-    analyzer_join_begin(result, leading);
+    analysis_lead(a, leading);
     json_array_foreach (json_object_get(meta, ANALYZER_WORKLOADS), i, item) {
         const char *name = json_string_value(item) ?: "";
-        json_auto_t *other = strcmp(name, leading) == 0
-                                 ? NULL
-                                 : join_check(bundle, name, *options);
 
-        if (other != NULL)
-            analyzer_join(result, name, other);
+        if (strcmp(name, leading) != 0)
+            analysis_join(a, name, join_check(bundle, name, *options));
     }
-}
-
-const char *
-analyzer_leading_workload(const json_t *result)
-{
-    return json_get_string(
-        json_array_get(json_object_get(result, ANALYZER_WORKLOADS), 0), "name");
 }

@@ -81,7 +81,7 @@ losses_witness(const struct recall *r, struct arena *arena,
         recall_node(r, missed), l->symptom, missed->from);
 }
 
-json_t *
+struct result_finding *
 losses_finding(const struct recall *r, struct arena *arena,
                const struct losses *all, const char *checker)
 {
@@ -95,6 +95,7 @@ losses_finding(const struct recall *r, struct arena *arena,
                      json_get_string_or(t->meta, "workload", t->model));
     const struct loss *l = all->items;
     CLEANUP(buf_release) struct buf text = {.max = LOSSES_TEXT_MAX};
+    struct result_finding *f = xcalloc(1, sizeof(*f));
     const char *witness;
 
     for (size_t i = 1; i < all->count; i++)
@@ -102,25 +103,32 @@ losses_finding(const struct recall *r, struct arena *arena,
             l = &all->items[i];
     witness = losses_witness(r, arena, all, l);
     text_plain(&text, witness, strlen(witness));
-    return json_pack(
-        "{s:s, s:s*, s:s, s:s, s:[s*], s:[i, i], s:I, s:o}", "signature",
-        linearizable ? arena_printf(arena, "%s, %s", former, name)
-                     : arena_printf(arena, "%s: %s", model_find(r->model)->name,
-                                    info->signature),
-        "former", linearizable ? former : NULL, "checker", checker, "anomaly",
-        name, "nodes", recall_node(r, &a[l->missed]), "events",
-        (int)losses_voucher(r, all, l)->from, (int)a[l->missed].from, "time_ns",
-        (json_int_t)a[l->missed].end_ns, "text", json_string(buf_text(&text)));
+    *f = (struct result_finding){
+        .signature = linearizable
+                         ? xasprintf("%s, %s", former, name)
+                         : xasprintf("%s: %s", model_find(r->model)->name,
+                                     info->signature),
+        .former = linearizable ? xstrdup(former) : NULL,
+        .checker = xstrdup(checker),
+        .anomaly = xstrdup(name),
+        .found = all->anomaly,
+        .text = result_text(buf_text(&text)),
+        .time_ns = optional_int_of(a[l->missed].end_ns)};
+    if (recall_node(r, &a[l->missed]) != NULL)
+        strings_append(&f->nodes, recall_node(r, &a[l->missed]));
+    event_list_add(&f->events, losses_voucher(r, all, l)->from);
+    event_list_add(&f->events, a[l->missed].from);
+    return f;
 }
 
-json_t *
+struct result_finding *
 losses_find(const char *history, int64_t zero_ns, const char *checker)
 {
     struct recall *r = recall_new(history, zero_ns);
     const struct loss_search search = {
         history, r, fault_spans_of(r, &r->arena), &r->arena, NULL, false};
     struct losses all = {0};
-    json_t *finding;
+    struct result_finding *finding;
 
     losses_by_value(&search, &all);
     finding = all.count == 0 || all.unproven

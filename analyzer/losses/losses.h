@@ -11,6 +11,7 @@
 
 #include "analyzer/anomaly.h"
 #include "analyzer/losses/fault-spans.h"
+#include "analyzer/result.h"
 #include "base/map.h"
 
 struct loss_search {
@@ -60,11 +61,14 @@ const char *losses_witness(const struct recall *r, struct arena *arena,
 
 /* Returns the first of the losses as a finding of the checker that proved the
  * violation. */
-json_t *losses_finding(const struct recall *r, struct arena *arena,
-                       const struct losses *all, const char *checker);
+struct result_finding *losses_finding(const struct recall *r,
+                                      struct arena *arena,
+                                      const struct losses *all,
+                                      const char *checker);
 
 /* Returns that finding for a run's history, or NULL if no loss lasts. */
-json_t *losses_find(const char *history, int64_t zero_ns, const char *checker);
+struct result_finding *losses_find(const char *history, int64_t zero_ns,
+                                   const char *checker);
 
 /* For a set, list or queue whose reads are linearizable: returns the time of
  * the first response that lacks a lost element, or INT64_MAX. */

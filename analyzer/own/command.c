@@ -10,8 +10,8 @@
 #include <inttypes.h>
 
 #include "analyzer/own/own.h"
+#include "base/json-get.h"
 #include "base/log-template.h"
-#include "base/tally.h"
 
 #define COMMAND_ANOMALY "failed-test"
 #define COMMAND_FAILURES_MAX 16
@@ -29,7 +29,7 @@ command_names_test(const char *line)
 
 /* Returns the first line that names a failed test, else the last one. */
 static char *
-command_quote(const char *output, json_t *quote)
+command_quote(const char *output, struct strings *quote)
 {
     CLEANUP_FREE char *copy = xstrdup(output);
     const char *best = "";
@@ -40,9 +40,9 @@ command_quote(const char *output, json_t *quote)
         CLEANUP_FREE char *plain = own_line(line, COMMAND_LINE_MAX);
 
         best = command_names_test(best) ? best : line;
-        json_array_append_new(quote, json_string(plain));
-        if (json_array_size(quote) > COMMAND_QUOTE_LINES)
-            json_array_remove(quote, 0);
+        strings_append(quote, plain);
+        if (quote->count > COMMAND_QUOTE_LINES)
+            free(list_remove(&quote->list, 0));
     }
     return own_line(best, COMMAND_LINE_MAX);
 }
@@ -120,45 +120,53 @@ command_error_name(const char *line)
     return NULL;
 }
 
+static struct result_witness *
+command_witness(const char *text, const json_t *invoke, const struct event *e)
+{
+    struct result_witness *w = result_witness_new(NULL, text);
+
+    event_list_add(&w->events, json_get_int(invoke, "index"));
+    event_list_add(&w->events, (int64_t)e->index);
+    return w;
+}
+
 /* Adds a witness, unless the test has one. 'test' may be "". */
 static void
-command_add_test(json_t *entry, const char *line, const char *test,
-                 const json_t *invoke, const struct event *e)
+command_add_test(struct checker_result *entry, const char *line,
+                 const char *test, const json_t *invoke, const struct event *e)
 {
-    json_t *all = json_object_get(entry, "witnesses"), *other;
+    struct result_witnesses *all = &entry->witnesses;
     /* An error of unittest alone is named by the summary of its run. */
     const char *alone = test[0] != '\0' && strncmp(line, "ERROR: ", 7) == 0
                             ? "FAILED (errors=1)"
                             : line;
     char masked[LOG_TEMPLATE_MAX], text[WITNESS_TEXT_MAX];
-    size_t i;
+    struct result_witness *w;
 
     log_template(alone, strlen(alone), masked);
-    json_array_foreach (all, i, other) {
-        if (json_get_is(other, "line", masked) &&
-            json_get_is(other, "test", test))
+    FOR_EACH (other, *all)
+        if (string_is(other->line, masked) && string_is(other->test, test))
             return;
-    }
     anomaly_say(text, sizeof(text),
                 "run %" PRId64 " ended with exit status %" PRId64 "%s%s",
                 json_get_int(invoke, "run"), fields_number(&e->fields, "exit"),
                 line[0] == '\0' ? "" : ": ", line);
-    if (json_array_size(all) == COMMAND_TESTS_MAX) {
+    if (all->count == COMMAND_TESTS_MAX) {
         test = FINDINGS_OVERFLOW;
         snprintf(masked, sizeof(masked), "%s", test);
     }
-    if (json_array_size(all) <= COMMAND_TESTS_MAX)
-        json_array_append_new(
-            all, json_pack("{s:s, s:s, s:s, s:[I, I], s:s}", "anomaly",
-                           COMMAND_ANOMALY, "test", test, "line", masked,
-                           "events", (json_int_t)json_get_int(invoke, "index"),
-                           (json_int_t)e->index, "text", text));
+    if (all->count > COMMAND_TESTS_MAX)
+        return;
+    w = LIST_ADD(*all, command_witness(text, invoke, e));
+    w->anomaly = xstrdup(COMMAND_ANOMALY);
+    w->test = result_text(test);
+    w->line = result_text(masked);
 }
 
 /* 'best' stands for a run whose output names no test. */
 static void
-command_add_tests(json_t *entry, const char *best, const json_t *invoke,
-                  const struct event *e)
+command_add_tests(struct checker_result *entry, const char *best,
+                  const json_t *invoke, const struct event *e)
 {
     CLEANUP_FREE char *copy =
         xasprintf("%s\n%s", fields_text(&e->fields, "earlier"),
@@ -191,10 +199,10 @@ command_add_tests(json_t *entry, const char *best, const json_t *invoke,
 }
 
 static void
-command_add_failure(json_t *entry, const json_t *invoke, const struct event *e)
+command_add_failure(struct checker_result *entry, const json_t *invoke,
+                    const struct event *e)
 {
-    json_t *failures = json_object_get(entry, "crashes");
-    json_auto_t *quote = json_array();
+    struct strings *quote = xcalloc(1, sizeof(*quote));
     CLEANUP_FREE char *line =
         command_quote(fields_text(&e->fields, "output"), quote);
     CLEANUP_FREE char *text = xasprintf(
@@ -202,25 +210,27 @@ command_add_failure(json_t *entry, const json_t *invoke, const struct event *e)
         json_get_int(invoke, "run"), fields_number(&e->fields, "exit"),
         line[0] == '\0' ? "" : ": ", line);
     char masked[LOG_TEMPLATE_MAX];
+    struct result_witness *failure = result_witness_new(NULL, text);
+    bool wanted = entry->crashes.count < COMMAND_FAILURES_MAX;
 
-    tally_add(entry, "count", 1);
-    if (json_object_get(entry, "witness") == NULL)
-        json_object_set_new(entry, "witness",
-                            json_pack("{s:s, s:[I, I]}", "text", text, "events",
-                                      (json_int_t)json_get_int(invoke, "index"),
-                                      (json_int_t)e->index));
+    if (entry->count++ == 0)
+        entry->witness = command_witness(text, invoke, e);
     command_add_tests(entry, line, invoke, e);
-    log_template(line, strlen(line), masked);
-    if (json_array_find(failures, "line", masked) == NULL &&
-        json_array_size(failures) < COMMAND_FAILURES_MAX)
-        json_array_append_new(
-            failures, json_pack("{s:s, s:s, s:s, s:O}", "line", masked, "frame",
-                                "", "text", text, "quote", quote));
+    failure->line = result_text(log_template(line, strlen(line), masked));
+    failure->frame = xstrdup("");
+    failure->quote = quote;
+    FOR_EACH (other, entry->crashes)
+        wanted &= !string_is(other->line, failure->line);
+    if (wanted)
+        LIST_ADD(entry->crashes, failure);
+    else
+        schema_free(&result_witness_schema, failure);
 }
 
 /* Returns the number of runs that passed. */
 static uint64_t
-command_read(struct history_reader *reader, uint32_t event_count, json_t *entry)
+command_read(struct history_reader *reader, uint32_t event_count,
+             struct checker_result *entry)
 {
     json_auto_t *invokes = json_object();
     struct error ignored = {0}; /* the table is cut at the same place */
@@ -248,13 +258,11 @@ command_read(struct history_reader *reader, uint32_t event_count, json_t *entry)
 }
 
 void
-own_check_command(const char *history, const struct table *t, json_t *result)
+own_check_command(const char *history, const struct table *t,
+                  struct workload_result *result)
 {
     const struct remark *broken = table_last_note(t, "workload_broken");
-    json_auto_t *entry =
-        json_pack("{s:s, s:s, s:i, s:s, s:[], s:[]}", "checker", OWN_COMMAND,
-                  "verdict", "invalid", "count", 0, "anomaly", COMMAND_ANOMALY,
-                  "crashes", "witnesses");
+    CLEANUP_FREE struct checker_result *entry = xcalloc(1, sizeof(*entry));
     struct error err = {0};
     struct history_reader *reader = history_reader_open(history, &err);
     const char *doubt = reader == NULL ? err.text : NULL;
@@ -262,17 +270,18 @@ own_check_command(const char *history, const struct table *t, json_t *result)
     if (reader != NULL && command_read(reader, t->event_count, entry) == 0)
         doubt = "no run of the test command passed";
     history_reader_free(reader);
-    if (broken != NULL) {
-        CLEANUP_FREE char *line =
-            own_line(fields_text(&broken->fields, "text"), WITNESS_TEXT_MAX);
-
+    if (broken != NULL)
         doubt = fields_text(&broken->fields, "text");
-        json_object_set_new(entry, "undecided", json_string(line));
-    }
-    if (json_get_int(entry, "count") > 0)
-        report_add_entry(result, TAKE(entry));
-    else
+    if (entry->count == 0) {
         own_conclude(t, OWN_COMMAND, doubt, result);
+        return;
+    }
+    entry->checker = xstrdup(OWN_COMMAND);
+    entry->verdict = CHECKED_INVALID;
+    entry->anomaly = xstrdup(COMMAND_ANOMALY);
+    if (broken != NULL)
+        entry->undecided = own_line(doubt, WITNESS_TEXT_MAX);
+    LIST_ADD(result->checkers, TAKE(entry));
 }
 
 const struct checker_ops checker_own_command_ops = {

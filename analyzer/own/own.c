@@ -20,42 +20,39 @@ own_line(const char *text, size_t max)
 
 void
 own_conclude(const struct table *t, const char *checker, const char *reason,
-             json_t *result)
+             struct workload_result *result)
 {
     CLEANUP_FREE char *line = NULL;
 
     if (reason == NULL && t->cut == NULL) {
-        report_add_entry(result,
-                         json_pack("{s:s, s:s, s:i}", "checker", checker,
-                                   "verdict", "valid", "count", 0));
+        result_add_checker(result, checker, CHECKED_VALID);
         return;
     }
     line = own_line(reason == NULL ? t->cut : reason, WITNESS_TEXT_MAX);
-    report_add_unknown(result, checker, line);
+    result_add_unknown(result, checker, line);
 }
 
 /* Repeats what the program said in the run, if that is known. */
 static void
-own_recall_program(const struct table *t, const json_t *recorded,
-                   json_t *result)
+own_recall_program(const struct table *t,
+                   const struct workload_result *recorded,
+                   struct workload_result *result)
 {
     CLEANUP_FREE char *reason =
         xasprintf("the run's checker program (%s) was not run; to run one, "
                   "use 'ordeal check --program COMMAND'",
                   json_get_text(t->meta, "checker_program"));
     bool found = false;
-    json_t *entry;
-    size_t i;
 
-    json_array_foreach ((json_t *)recorded, i, entry) {
-        if (strncmp(json_get_text(entry, "checker"), OWN_CHECKER,
-                    strlen(OWN_CHECKER)) != 0 ||
-            json_object_get(entry, "workload") != NULL)
+    for (size_t i = 0; recorded != NULL && i < recorded->checkers.count; i++) {
+        const struct checker_result *entry = recorded->checkers.items[i];
+        struct checker_result *copy;
+
+        if (!checker_names_anomalies(entry->checker) || entry->workload != NULL)
             continue;
-        entry = json_deep_copy(entry);
-        json_object_set_new(entry, "recorded", json_true());
-        report_add_entry(result, entry);
-        found = true;
+        copy = LIST_ADD(result->checkers,
+                        schema_copy(&checker_result_schema, entry));
+        copy->recorded = found = true;
     }
     if (!found)
         own_conclude(t, OWN_CHECKER, reason, result);
@@ -63,7 +60,8 @@ own_recall_program(const struct table *t, const json_t *recorded,
 
 void
 own_check(const char *history, const struct table *t,
-          const struct analyzer_options *options, json_t *result)
+          const struct analyzer_options *options,
+          struct workload_result *result)
 {
     const struct remark *broken = table_last_note(t, "workload_broken");
 

@@ -20,14 +20,16 @@
 
 /* Adds the entries of those that apply. 'history' is the table's file. */
 void own_check(const char *history, const struct table *t,
-               const struct analyzer_options *options, json_t *result);
+               const struct analyzer_options *options,
+               struct workload_result *result);
 
 /* ---- between the files of this folder ---- */
 
 void own_check_program(const char *history, const struct table *t,
-                       const struct analyzer_options *options, json_t *result);
+                       const struct analyzer_options *options,
+                       struct workload_result *result);
 void own_check_command(const char *history, const struct table *t,
-                       json_t *result);
+                       struct workload_result *result);
 
 /* Writes the history as a checker program gets it. */
 int own_feed(const char *history, const struct table *t, FILE *out,
@@ -40,6 +42,6 @@ char *own_line(const char *text, size_t max);
 /* Adds an entry whose verdict is unknown, or valid if 'reason' is NULL and the
  * history is whole. */
 void own_conclude(const struct table *t, const char *checker,
-                  const char *reason, json_t *result);
+                  const char *reason, struct workload_result *result);
 
 #endif

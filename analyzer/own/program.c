@@ -11,9 +11,9 @@
 #include <errno.h>
 
 #include "analyzer/own/own.h"
+#include "base/json-get.h"
 #include "base/params.h"
 #include "base/program/talk.h"
-#include "base/tally.h"
 
 #define PROGRAM_ANOMALIES_MAX 48
 #define PROGRAM_ANOMALY_MAX 60
@@ -48,7 +48,7 @@ program_anomaly(const json_t *witness)
 }
 
 /* Numbers that are no events of the history are left out. */
-static json_t *
+static struct result_witness *
 program_witness(const struct table *t, const json_t *witness)
 {
     CLEANUP_FREE char *dump = json_dumps(witness, JSON_ENCODE_ANY);
@@ -56,54 +56,64 @@ program_witness(const struct table *t, const json_t *witness)
         json_is_string(witness) ? json_string_value(witness)
                                 : json_get_string_or(witness, "text", dump),
         WITNESS_TEXT_MAX);
-    json_t *events = json_array(), *event;
+    struct result_witness *w = result_witness_new(NULL, text);
+    json_t *event;
     size_t i;
 
     json_array_foreach (json_object_get(witness, "events"), i, event) {
         if (json_is_integer(event) && json_integer_value(event) >= 0 &&
             json_integer_value(event) < t->event_count &&
-            json_array_size(events) < WITNESS_EVENTS_MAX)
-            json_array_append(events, event);
+            w->events.count < WITNESS_EVENTS_MAX)
+            event_list_add(&w->events, json_integer_value(event));
     }
-    return json_pack("{s:s, s:o}", "text", text, "events", events);
+    w->events.present = true;
+    return w;
+}
+
+/* Returns the program's entry for the anomaly, or NULL. */
+static struct checker_result *
+program_entry(const struct workload_result *result, const char *anomaly)
+{
+    FOR_EACH (entry, result->checkers)
+        if (string_is(entry->anomaly, anomaly) &&
+            checker_names_anomalies(entry->checker))
+            return entry;
+    return NULL;
 }
 
 static void
 program_add_witnesses(const struct table *t, const json_t *witnesses,
-                      json_t *result)
+                      struct workload_result *result)
 {
-    json_auto_t *entries = json_object();
     json_auto_t *overflow = json_pack("{s:s}", "anomaly", FINDINGS_OVERFLOW);
-    const char *name;
-    json_t *witness, *entry;
-    size_t i;
+    json_t *witness;
+    size_t i, count = 0;
 
     json_array_foreach ((json_t *)witnesses, i, witness) {
         CLEANUP_FREE char *anomaly = program_anomaly(witness);
-        size_t count = json_object_size(entries);
+        struct checker_result *entry = program_entry(result, anomaly);
 
-        if (json_object_get(entries, anomaly) == NULL &&
-            count >= PROGRAM_ANOMALIES_MAX) {
+        if (entry == NULL && count >= PROGRAM_ANOMALIES_MAX) {
             free(anomaly);
             anomaly = program_anomaly(overflow);
+            entry = program_entry(result, anomaly);
         }
-        if (json_object_get(entries, anomaly) == NULL)
-            json_object_set_new(
-                entries, anomaly,
-                json_pack("{s:s++, s:s, s:i, s:s, s:o}", "checker", OWN_CHECKER,
-                          count == 0 ? "" : ":", count == 0 ? "" : anomaly,
-                          "verdict", "invalid", "count", 0, "anomaly", anomaly,
-                          "witness", program_witness(t, witness)));
-        entry = json_object_get(entries, anomaly);
-        tally_add(entry, "count", 1);
+        if (entry == NULL) {
+            CLEANUP_FREE char *name = xasprintf(OWN_CHECKER ":%s", anomaly);
+
+            entry = result_add_checker(
+                result, count++ == 0 ? OWN_CHECKER : name, CHECKED_INVALID);
+            entry->anomaly = TAKE(anomaly);
+            entry->witness = program_witness(t, witness);
+        }
+        entry->count++;
     }
-    json_object_foreach (entries, name, entry)
-        report_add_entry(result, json_incref(entry));
 }
 
 /* A violation stands, whatever else is wrong with the output. */
 static void
-program_add_invalid(const struct table *t, json_t *output, json_t *result)
+program_add_invalid(const struct table *t, json_t *output,
+                    struct workload_result *result)
 {
     json_t *witnesses = json_object_get(output, "witnesses");
     json_t *reason = json_object_get(output, "reason");
@@ -179,7 +189,8 @@ program_start(struct talk *talk, const char *history, const struct table *t,
 
 void
 own_check_program(const char *history, const struct table *t,
-                  const struct analyzer_options *o, json_t *result)
+                  const struct analyzer_options *o,
+                  struct workload_result *result)
 {
     int64_t timeout_ns = o->program_timeout_ns > 0
                              ? o->program_timeout_ns

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "analyzer/analysis.h"
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/fault-traits.h"
 #include "base/json-get.h"
@@ -132,7 +133,7 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
     json_array_remove(all, best_at);
     json_object_set(ret, "others", all);
     recall_free(q.recall);
-    json_decref(q.rechecked);
+    analysis_free(q.rechecked);
     free(q.faults.items);
     arena_release(&q.arena);
     return ret;

@@ -15,7 +15,8 @@ struct inquiry {
     const char *history, *model;
     int64_t zero_ns;
     const json_t *analysis;
-    json_t *rechecked; /* the result of diagnosis_identify's check, or NULL */
+    struct analysis
+        *rechecked; /* the result of diagnosis_identify's check, or NULL */
     struct recall *recall;
     struct fault_spans faults;
     struct arena arena;

@@ -387,8 +387,13 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     d->rank = RANK_LOSS;
     d->lost_write = true;
     d->count = (int64_t)all->count;
-    if (json_get_is(d->checker, "checker", "linearizable"))
-        d->finding = losses_finding(q->recall, &q->arena, all, "linearizable");
+    if (json_get_is(d->checker, "checker", "linearizable")) {
+        struct result_finding *f =
+            losses_finding(q->recall, &q->arena, all, CHECKER_LINEARIZABLE);
+
+        d->finding = schema_save(&result_finding_schema, f);
+        schema_free(&result_finding_schema, f);
+    }
     if (all->observed) {
         d->anomaly = "lost write";
         buf_printf(&d->headline,

@@ -2,7 +2,7 @@
 /* Names the anomaly of a checker by the analyzer's table. */
 #include "config.h"
 
-#include "analyzer/analyzer.h"
+#include "analyzer/analysis.h"
 #include "analyzer/checkers.h"
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/json-get.h"
@@ -13,15 +13,14 @@ static const char *
 names_recheck(struct inquiry *q, const char *checker)
 {
     const struct analyzer_options options = {0};
+    const struct checker_result *entry;
     struct error ignored = {0};
 
     if (q->rechecked == NULL &&
         analyzer_run(q->history, &options, &q->rechecked, &ignored) < 0)
         return "";
-    return json_get_text(
-        json_array_find(json_object_get(q->rechecked, "checkers"), "checker",
-                        checker),
-        "anomaly");
+    entry = result_checker(q->rechecked->whole, checker);
+    return entry != NULL && entry->anomaly != NULL ? entry->anomaly : "";
 }
 
 void

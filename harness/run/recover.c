@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "analyzer/analysis.h"
 #include "analyzer/analyzer.h"
-#include "analyzer/workloads.h"
 #include "artifacts/bundle.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
@@ -219,15 +219,18 @@ recover_hand(const char *runtime)
 }
 
 /* What the dead driver could not: the verdict on what it recorded. */
-static json_t *
+static struct analysis *
 recover_analyse(struct bundle *bundle)
 {
     struct analyzer_options options = {.origin = ORIGIN_RUN};
     struct error err = {0};
-    json_t *analysis = NULL;
+    struct analysis *analysis = NULL;
+    json_auto_t *saved = NULL;
 
-    if (analyzer_run(bundle_dir(bundle), &options, &analysis, &err) < 0 ||
-        bundle_add_json(bundle, "analysis.json", analysis, &err) < 0)
+    if (analyzer_run(bundle_dir(bundle), &options, &analysis, &err) == 0)
+        saved = analysis_save(analysis);
+    if (saved == NULL ||
+        bundle_add_json(bundle, "analysis.json", saved, &err) < 0)
         log_warning("recover", "%s, continuing", err.text);
     return analysis;
 }
@@ -262,7 +265,8 @@ recover_finish(struct recover_run *run, struct bundle *bundle,
 {
     const json_t *status = run->status;
     CLEANUP_FREE char *died = recover_reason(run);
-    json_t *analysis = recover_analyse(bundle);
+    CLEANUP(analysis_free_p) struct analysis *a = recover_analyse(bundle);
+    json_t *analysis = analysis_save(a);
     json_auto_t *faults = faults_fold(run->dir, NULL, NULL);
     struct report_reason reasons[RECOVER_REASONS_MAX] = {
         {.status = STATUS_INFRA, .text = died}};
@@ -273,8 +277,8 @@ recover_finish(struct recover_run *run, struct bundle *bundle,
         .scenario = json_get_string(status, "scenario"),
         .scenario_is_file = json_get_bool(status, "scenario_is_file"),
         .system = json_get_string(status, "system"),
-        .workload = analyzer_leading_workload(analysis)
-                        ?: json_get_string(status, "workload"),
+        .workload =
+            analysis_leading_workload(a) ?: json_get_string(status, "workload"),
         .provider = json_get_string(status, "provider"),
         .bug = json_get_string(status, "bug"),
         .seed = (uint64_t)json_get_int(status, "seed"),

@@ -126,13 +126,14 @@ run_guest_adopt(struct trial *t)
 {
     struct trial_verdict *v = &t->verdict;
     const char *dir = bundle_dir(t->records.bundle);
+    json_auto_t *saved = json_load_file(
+        arena_printf(&v->arena, "%s/analysis.json", dir), 0, NULL);
     struct error unknown = {0};
     json_t *item;
     size_t i;
 
     v->manifest = bundle_manifest(dir);
-    v->analysis = json_load_file(
-        arena_printf(&v->arena, "%s/analysis.json", dir), 0, NULL);
+    v->analysis = analysis_new(result_load(saved));
     json_array_foreach (json_object_get(v->manifest, "reasons"), i, item) {
         struct report_reason reason = {STATUS_INTERNAL,
                                        json_get_text(item, "text"),

@@ -213,6 +213,18 @@ run_is_other(const json_t *diagnosis, const struct report_reason *reason)
            own != diagnosis;
 }
 
+static void
+run_put_types(const struct result_core *core, struct buf *out)
+{
+    CLEANUP(buf_release) struct buf types = {.max = out->max};
+
+    if (core == NULL || core->anomalies == NULL || core->anomalies->count < 2)
+        return;
+    FOR_EACH (anomaly, *core->anomalies)
+        buf_printf(&types, "%s%s", types.len > 0 ? ", " : "", anomaly->type);
+    run_put_text(out, "types", buf_text(&types));
+}
+
 /* A terminal gets only the names of further anomalies, to keep the headline on
  * the screen. */
 static void
@@ -250,12 +262,7 @@ run_put_reasons(const struct trial *t, struct buf *out)
             buf_printf(&others, "%s%s", others.len > 0 ? ", " : "", name);
     }
     run_put_text(out, "also", buf_text(&others));
-    buf_reset(&others);
-    json_array_foreach (json_object_get(t->verdict.analysis, "anomalies"), i,
-                        item)
-        buf_printf(&others, "%s%s", i > 0 ? ", " : "",
-                   json_get_text(item, "type"));
-    run_put_text(out, "types", i > 1 ? buf_text(&others) : "");
+    run_put_types(trial_result(t)->core, out);
 }
 
 /* A terminal gets each line cut to its width. */
@@ -328,7 +335,6 @@ run_put_next(const struct trial *t, struct buf *out)
 static void
 run_put_checked(const struct trial *t, const json_t *manifest, struct buf *out)
 {
-    const json_t *done = json_object_get(t->verdict.analysis, "operations");
     json_auto_t *properties = held_of_run(manifest);
     json_auto_t *counts = json_object();
     const char *kind, *before = " under";
@@ -341,7 +347,7 @@ run_put_checked(const struct trial *t, const json_t *manifest, struct buf *out)
     buf_puts(out, "held    ");
     properties_put_held(properties, out);
     buf_printf(out, "; %" PRId64 " successful operations%s",
-               json_get_int(done, "ok"),
+               trial_result(t)->operations.ok,
                json_object_size(counts) == 0 ? " under no fault" : "");
     json_object_foreach (counts, kind, item) {
         buf_printf(out, "%s %s (%" PRId64 ")", before, kind,

@@ -287,14 +287,12 @@ system_ask_steps(struct system_test *t, struct trial *trial)
 
 /* Returns the text of the first violation in an analysis, or NULL. */
 static const char *
-system_violation(const json_t *analysis)
+system_violation(const struct analysis *analysis)
 {
-    const json_t *guilty = live_judge_guilty(analysis);
+    const struct checker_result *guilty =
+        result_first(analysis_whole(analysis), CHECKED_INVALID);
 
-    return guilty == NULL
-               ? NULL
-               : json_get_string_or(json_object_get(guilty, "witness"), "text",
-                                    "they contradict each other");
+    return guilty == NULL ? NULL : checker_result_text(guilty);
 }
 
 struct system_node_filter {
@@ -321,7 +319,8 @@ system_node_violates(const struct trial *trial, const char *node)
     const char *all = trial->records.history_path;
     CLEANUP_FREE char *path = xasprintf("%s.%s", all, node);
     struct error err = {0};
-    json_auto_t *meta = trial_history_meta(trial), *analysis = NULL;
+    json_auto_t *meta = trial_history_meta(trial);
+    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
     struct history_writer *w =
         history_writer_open(path, meta, clock_monotonic(), &err);
 
@@ -362,28 +361,22 @@ system_report_own(struct system_test *t, const struct trial *trial)
 {
     const char *workload = trial->workload->ops->name;
     bool reported = false;
-    json_t *c;
-    size_t i;
 
-    json_array_foreach (json_object_get(trial->verdict.analysis, "checkers"), i,
-                        c) {
-        const char *name = json_get_text(c, "checker");
-        bool invalid = json_get_is(c, "verdict", "invalid");
-        const char *why = json_get_string_or(
-            json_object_get(c, "witness"), "text", json_get_text(c, "reason"));
+    FOR_EACH (c, trial_result(trial)->checkers) {
+        const char *name = c->checker;
+        bool invalid = c->verdict == CHECKED_INVALID;
+        const char *why = checker_result_text(c);
 
-        if (strncmp(name, "own_", 4) != 0 &&
-            strcmp(name, "test_command") != 0 &&
-            (trial->workload->own == NULL ||
-             !json_get_is(c, "verdict", "unknown")))
+        if (!checker_is_users(name) &&
+            (trial->workload->own == NULL || c->verdict != CHECKED_UNKNOWN))
             continue;
         reported |= invalid;
-        t->troubled |= !json_get_is(c, "verdict", "valid");
+        t->troubled |= c->verdict != CHECKED_VALID;
         if (!t->used || !t->troubled)
-            system_point(t, json_get_is(c, "verdict", "valid"),
+            system_point(t, c->verdict == CHECKED_VALID,
                          "workload '%s': %s: %s%s%s", workload, name,
-                         json_get_text(c, "verdict"),
-                         why[0] == '\0' ? "" : ": ", why);
+                         checked_names[c->verdict], why[0] == '\0' ? "" : ": ",
+                         why);
     }
     return reported;
 }

@@ -8,9 +8,8 @@
 #include <stdatomic.h>
 #include <stdio.h>
 
-#include "analyzer/analyzer.h"
+#include "analyzer/analysis.h"
 #include "base/arena.h"
-#include "base/json-get.h"
 #include "base/log.h"
 #include "harness/trial/live-judge.h"
 
@@ -26,13 +25,6 @@ struct live_judge {
     atomic_bool stopping, found;
     pthread_t thread;
 };
-
-const json_t *
-live_judge_guilty(const json_t *analysis)
-{
-    return json_array_find(json_object_get(analysis, "checkers"), "verdict",
-                           "invalid");
-}
 
 static int64_t
 live_event_ns(const char *path, uint64_t index)
@@ -50,23 +42,22 @@ live_event_ns(const char *path, uint64_t index)
 }
 
 static void
-live_describe(struct live_judge *j, const json_t *checker, uint64_t judged)
+live_describe(struct live_judge *j, const struct checker_result *checker,
+              uint64_t judged)
 {
     struct live_violation *v = &j->violation;
-    const json_t *witness = json_object_get(checker, "witness");
-    const json_t *event;
-    size_t i;
+    size_t count =
+        checker->witness == NULL ? 0 : checker->witness->events.count;
 
-    snprintf(v->checker, sizeof(v->checker), "%s",
-             json_get_string(checker, "checker"));
-    snprintf(v->text, sizeof(v->text), "%s", json_get_text(witness, "text"));
-    json_array_foreach (json_object_get(witness, "events"), i, event) {
-        uint64_t index = (uint64_t)json_integer_value(event);
+    snprintf(v->checker, sizeof(v->checker), "%s", checker->checker);
+    snprintf(v->text, sizeof(v->text), "%s", checker_result_text(checker));
+    for (size_t i = 0; i < count; i++) {
+        uint64_t index = (uint64_t)checker->witness->events.items[i];
 
         if (index > v->event)
             v->event = index;
     }
-    if (json_array_size(json_object_get(witness, "events")) == 0)
+    if (count == 0)
         v->event = judged - 1;
     v->event_ns = live_event_ns(j->path, v->event);
 }
@@ -81,16 +72,17 @@ live_look(struct live_judge *j, uint64_t judged)
                                              .stop = &j->stopping,
                                              .jobs = 1};
     struct error ignored = {0};
-    json_t *analysis = NULL;
-    const json_t *guilty;
+    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
+    const struct checker_result *guilty;
 
     j->violation.looks++;
     if (analyzer_run(j->path, &options, &analysis, &ignored) < 0)
         return false;
-    guilty = atomic_load(&j->stopping) ? NULL : live_judge_guilty(analysis);
+    guilty = atomic_load(&j->stopping)
+                 ? NULL
+                 : result_first(analysis->whole, CHECKED_INVALID);
     if (guilty != NULL)
         live_describe(j, guilty, judged);
-    json_decref(analysis);
     return guilty != NULL;
 }
 

@@ -27,9 +27,6 @@ struct live_violation {
 
 struct live_judge;
 
-/* The first checker of an analysis that says invalid, or NULL. */
-const json_t *live_judge_guilty(const json_t *analysis);
-
 /* Borrows all but the path. */
 struct live_judge *
 live_judge_start(const char *path, struct history_writer *history,

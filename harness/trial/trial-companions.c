@@ -79,7 +79,7 @@ trial_free_companions(struct trial *t)
         if (c->workload != NULL)
             c->workload->ops->free(c->workload);
         arena_release(&c->verdict.arena);
-        json_decref(c->verdict.analysis);
+        analysis_free(c->verdict.analysis);
         free(c->spec.scenario);
         free(c);
     }
@@ -199,12 +199,11 @@ trial_run_each(struct trial *t, int (*run)(struct trial *t, struct error *err),
 static size_t
 companion_rank(const struct trial *t)
 {
-    const json_t *analysis = t->verdict.analysis;
+    const struct workload_result *r = trial_result(t);
 
-    if (json_object_get(analysis, "checkers") == NULL)
+    if (r->checkers.count == 0)
         return 0;
-    return 2 * json_array_size(json_object_get(analysis, "findings")) +
-           !json_get_is(analysis, "verdict", "valid");
+    return 2 * r->findings.count + (result_verdict(r) != VERDICT_VALID);
 }
 
 /* With a link, a driver that is killed here leaves every history in place. */
@@ -226,7 +225,7 @@ int
 trial_join_companions(struct trial *t, struct error *err)
 {
     struct trial *lead = t;
-    json_t *joint;
+    struct analysis *joint;
     int result = 0;
 
     if (t->next == NULL)
@@ -236,20 +235,21 @@ trial_join_companions(struct trial *t, struct error *err)
             lead = c;
     if (lead != t && (result = companion_promote(t, lead, err)) < 0)
         lead = t;
-    joint = json_deep_copy(lead->verdict.analysis);
-    analyzer_join_begin(joint, lead->workload->ops->name);
-    for (struct trial *m = t; m != NULL; m = m->next) {
+    for (struct trial *m = t; m != NULL && result == 0; m = m->next) {
         CLEANUP_FREE char *name = companion_file(m, "analysis.json");
+        json_auto_t *saved = analysis_save(m->verdict.analysis);
 
+        result = bundle_add_json(t->records.bundle, name, saved, err);
+    }
+    joint = TAKE(lead->verdict.analysis);
+    analysis_lead(joint, lead->workload->ops->name);
+    for (struct trial *m = t; m != NULL; m = m->next) {
         if (m != lead)
-            analyzer_join(joint, m->workload->ops->name, m->verdict.analysis);
-        if (result == 0)
-            result = bundle_add_json(t->records.bundle, name,
-                                     m->verdict.analysis, err);
+            analysis_join(joint, m->workload->ops->name,
+                          TAKE(m->verdict.analysis));
         if (m->verdict.complete_sweeps < t->verdict.complete_sweeps)
             t->verdict.complete_sweeps = m->verdict.complete_sweeps;
     }
-    json_decref(t->verdict.analysis);
     t->verdict.analysis = joint;
     trial_remark(t,
                  "timeline and event numbers are those of workload %s; the "

@@ -318,9 +318,9 @@ trial_phase_sweep_again(struct trial *t, struct error *err)
 void
 trial_explain_unread(struct trial *t)
 {
-    const char *why = json_get_string(
-        json_object_get(t->verdict.analysis, "evidence"), "final_reads_failed");
+    const char *why =
+        json_get_string(trial_result(t)->evidence, "final_reads_failed");
 
-    if (why != NULL && !json_get_is(t->verdict.analysis, "verdict", "invalid"))
+    if (why != NULL && result_verdict(trial_result(t)) != VERDICT_INVALID)
         trial_mark(t, STATUS_INSUFFICIENT, "the final reads failed: %s", why);
 }

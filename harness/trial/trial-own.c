@@ -69,13 +69,11 @@ bool
 trial_command_requests(const struct trial *t, uint64_t *ret_count,
                        uint64_t *ret_minimum)
 {
-    const json_t *runs = json_object_get(t->verdict.analysis, "operations");
-
     if (!trial_has_command(t) || trial_network_requests(t) < 0)
         return false;
     *ret_count = (uint64_t)trial_network_requests(t);
     /* A command that never ran to its end has another reason already. */
-    *ret_minimum = json_get_int(runs, "ok") > 0;
+    *ret_minimum = trial_result(t)->operations.ok > 0;
     return true;
 }
 
@@ -83,18 +81,8 @@ trial_command_requests(const struct trial *t, uint64_t *ret_count,
 static bool
 trial_command_hides_break(const struct trial *t)
 {
-    json_t *checker;
-    size_t i;
-
-    if (!trial_has_command(t) || t->workload->broken == NULL)
-        return false;
-    json_array_foreach (json_object_get(t->verdict.analysis, "checkers"), i,
-                        checker) {
-        if (json_get_is(checker, "checker", "test_command") &&
-            json_get_is(checker, "verdict", "unknown"))
-            return false;
-    }
-    return true;
+    return trial_has_command(t) && t->workload->broken != NULL &&
+           !result_checker_is(trial_result(t), "test_command", CHECKED_UNKNOWN);
 }
 
 void

@@ -53,7 +53,7 @@ remark_quote_client(const struct trial *t, struct buf *out)
 static void
 remark_clients(struct trial *t)
 {
-    const json_t *evidence = json_object_get(t->verdict.analysis, "evidence");
+    const json_t *evidence = trial_result(t)->evidence;
     json_t *errors = json_object_get(evidence, "client_errors"), *count;
     long long total =
         json_get_int(json_object_get(evidence, "attempts"), "total");
@@ -94,7 +94,7 @@ static void
 remark_workload(struct trial *t)
 {
     const json_t *mutations =
-        json_get_path(t->verdict.analysis, "evidence", "mutations");
+        json_get_path(trial_result(t)->evidence, "mutations");
 
     if (t->workload->vacuous != NULL)
         trial_mark(t, STATUS_INSUFFICIENT, "%s", t->workload->vacuous);
@@ -110,7 +110,7 @@ remark_workload(struct trial *t)
 static void
 remark_host(struct trial *t)
 {
-    const json_t *host = json_get_path(t->verdict.analysis, "evidence", "host");
+    const json_t *host = json_get_path(trial_result(t)->evidence, "host");
     double starved_s = json_get_number(host, "starved_seconds");
 
     if (starved_s >= REMARK_STARVED_S)
@@ -167,8 +167,8 @@ remark_spared(struct trial *t, const struct plan_entry *e, node_set could)
     json_t *fault;
     size_t i;
 
-    json_array_foreach (
-        json_get_path(t->verdict.analysis, "evidence", "faults"), i, fault) {
+    json_array_foreach (json_get_path(trial_result(t)->evidence, "faults"), i,
+                        fault) {
         for (unsigned n = 0; n < l->node_count; n++)
             if (json_get_is(fault, "fault", e->ops->name) &&
                 json_array_has(json_object_get(fault, "nodes"),
@@ -229,15 +229,14 @@ remark_sometimes(struct trial *t, json_t *sometimes)
 void
 trial_remark_analysis(struct trial *t)
 {
-    json_t *checker, *text;
+    json_t *text;
     size_t i;
 
     json_array_foreach (
-        json_get_path(t->verdict.analysis, "evidence", "unexplained_exits"), i,
-        text)
+        json_get_path(trial_result(t)->evidence, "unexplained_exits"), i, text)
         trial_remark(t, "%s", json_string_value(text));
     if (json_is_true(
-            json_get_path(t->verdict.analysis, "evidence", "assertions_empty")))
+            json_get_path(trial_result(t)->evidence, "assertions_empty")))
         trial_remark(t, "a daemon created its file of assertions and left it "
                         "empty: an SDK that buffers "
                         "its output, such as version 0.4.5 for C++, loses "
@@ -247,7 +246,6 @@ trial_remark_analysis(struct trial *t)
     remark_host(t);
     remark_containers(t);
     remark_groups(t);
-    json_array_foreach (json_object_get(t->verdict.analysis, "checkers"), i,
-                        checker)
-        remark_sometimes(t, json_object_get(checker, "sometimes"));
+    FOR_EACH (checker, trial_result(t)->checkers)
+        remark_sometimes(t, json_object_get(checker->details, "sometimes"));
 }

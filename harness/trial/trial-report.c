@@ -156,15 +156,14 @@ trial_explain_durability(struct trial *t)
 {
     const json_t *power =
         json_array_find(t->spec.scenario->untested_faults, "class", "power");
-    json_t *durability =
-        json_array_find(json_object_get(t->verdict.analysis, "properties"),
-                        "property", "durability");
+    struct result_property *durability =
+        result_property(trial_result(t), "durability");
 
-    if (power != NULL && json_get_is(durability, "state", "untested"))
-        json_object_update_new(
-            durability,
-            json_pack("{s:s, s:s}", "reason", "no power cut is possible here",
-                      "remedy", json_get_text(power, "remedy")));
+    if (power == NULL || durability == NULL ||
+        durability->state != PROPERTY_UNTESTED)
+        return;
+    string_set(&durability->reason, "no power cut is possible here");
+    string_set(&durability->remedy, json_get_text(power, "remedy"));
 }
 
 int
@@ -175,9 +174,8 @@ trial_phase_analyse(struct trial *t, struct error *err)
         .origin = ORIGIN_RUN,
         .core_wanted = true,
     };
-    json_t **analysis = &t->verdict.analysis, *checker;
+    json_auto_t *saved = NULL;
     bool infra = false;
-    size_t i;
 
     if (trial_analyse(t, options, err) < 0)
         return -1;
@@ -186,18 +184,16 @@ trial_phase_analyse(struct trial *t, struct error *err)
 
         /* A failure here must not hide what the other workloads found. */
         if (trial_analyse(c, options, &why) < 0)
-            c->verdict.analysis = json_pack("{s:s, s:o*}", "verdict", "unknown",
-                                            "reason", json_string(why.text));
+            c->verdict.analysis = analysis_undecided(why.text);
     }
-    json_array_foreach (json_object_get(*analysis, "checkers"), i, checker) {
-        infra |= json_get_bool(checker, "infra");
-        if (!infra && json_get_is(checker, "checker", FAILURE_CHECKER) &&
-            json_get_string(checker, "observed") == NULL)
+    FOR_EACH (checker, trial_result(t)->checkers) {
+        infra |= checker->infra;
+        if (!infra && string_is(checker->checker, FAILURE_CHECKER) &&
+            json_get_string(checker->details, "observed") == NULL)
             trial_mark(t, STATUS_INTERNAL,
                        "the failure '%s' ended in a way that its row does not "
                        "list: %s",
-                       t->spec.scenario->failure,
-                       json_get_text(checker, "reason"));
+                       t->spec.scenario->failure, checker->reason ?: "");
     }
     trial_remark_analysis(t);
     for (struct trial *m = t; m != NULL; m = m->next) {
@@ -207,7 +203,8 @@ trial_phase_analyse(struct trial *t, struct error *err)
     trial_explain_command(t);
     if (trial_join_companions(t, err) < 0 || trial_walk_report(t, err) < 0)
         return -1;
-    return bundle_add_json(t->records.bundle, "analysis.json", *analysis, err);
+    saved = analysis_save(t->verdict.analysis);
+    return bundle_add_json(t->records.bundle, "analysis.json", saved, err);
 }
 
 struct trial_evidence {
@@ -228,9 +225,9 @@ trial_evidence_add(struct trial_evidence *e, const char *name, uint64_t value,
 /* A run with a planted bug is meant to find it. Runs that record disks leave
  * that to 'ordeal crash-states'. */
 static void
-trial_weigh_bug(const struct trial *t, struct trial_evidence *e)
+trial_weigh_bug(const struct trial *t, const json_t *checkers,
+                struct trial_evidence *e)
 {
-    const json_t *checkers = json_object_get(t->verdict.analysis, "checkers");
     struct error ignored = {0}; /* the bug's name was checked at the start */
     json_auto_t *expectation = NULL;
 
@@ -247,7 +244,7 @@ static void
 trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
 {
     const struct scenario_evidence *m = &t->verdict.minimum;
-    const json_t *found = json_object_get(t->verdict.analysis, "evidence");
+    const json_t *found = trial_result(t)->evidence;
     const json_t *ambiguities = json_object_get(found, "ambiguities");
     const json_t *faults = json_object_get(found, "faults");
     const json_t *mutations = json_object_get(found, "mutations");
@@ -262,11 +259,8 @@ trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
         confirmed += counts;
         primary_hits += counts && json_get_bool(fault, "primary");
     }
-    trial_evidence_add(
-        e, "operations",
-        (uint64_t)json_get_int(
-            json_object_get(t->verdict.analysis, "operations"), "ok"),
-        m->operations);
+    trial_evidence_add(e, "operations",
+                       (uint64_t)trial_result(t)->operations.ok, m->operations);
     if (m->window_operations > 0 &&
         json_object_get(found, "window_operations") != NULL)
         trial_evidence_add(e, "window_operations",
@@ -467,8 +461,8 @@ int
 trial_phase_report(struct trial *t, struct error *err)
 {
     struct trial_verdict *v = &t->verdict;
-    const json_t *ambiguities =
-        json_get_path(v->analysis, "evidence", "ambiguities");
+    json_auto_t *saved = analysis_save(v->analysis);
+    const json_t *ambiguities = json_get_path(saved, "evidence", "ambiguities");
     json_auto_t *host = trial_host_facts(t), *claims = NULL;
     json_auto_t *faults =
         faults_fold(bundle_dir(t->records.bundle), NULL, NULL);
@@ -477,9 +471,9 @@ trial_phase_report(struct trial *t, struct error *err)
     struct report_function functions[32];
     struct run_report report;
 
-    diagnosis_attach(v->analysis, bundle_dir(t->records.bundle), faults);
+    diagnosis_attach(saved, bundle_dir(t->records.bundle), faults);
     trial_weigh_evidence(t, &evidence);
-    trial_weigh_bug(t, &evidence);
+    trial_weigh_bug(t, json_object_get(saved, "checkers"), &evidence);
     report = (struct run_report){
         .run_id = bundle_id(t->records.bundle),
         .scenario = t->spec.scenario->id,
@@ -489,7 +483,7 @@ trial_phase_report(struct trial *t, struct error *err)
                                scenario_is_file(t->spec.system_option),
         .system = trial_system(t)->name,
         .workload =
-            analyzer_leading_workload(v->analysis) ?: t->workload->ops->name,
+            analysis_leading_workload(v->analysis) ?: t->workload->ops->name,
         .provider = t->deployment->spec.provider->name,
         .bug = t->spec.bug,
         .seed = t->spec.seed,
@@ -503,18 +497,18 @@ trial_phase_report(struct trial *t, struct error *err)
         .phase_count = v->phase_count,
         .functions = functions,
         .function_count =
-            report_functions(v->analysis, functions, ARRAY_LEN(functions)),
+            report_functions(saved, functions, ARRAY_LEN(functions)),
         .ambiguous_count = (uint64_t)json_get_int(ambiguities, "total"),
         .resolved_count = (uint64_t)json_get_int(ambiguities, "resolved"),
         .notes = v->remarks,
         .note_count = v->remark_count,
         .evidence = evidence.items,
         .evidence_count = evidence.count,
-        .checkers = json_object_get(v->analysis, "checkers"),
+        .checkers = json_object_get(saved, "checkers"),
         .faults = faults,
         .untested_faults = t->spec.scenario->untested_faults,
         .host = host,
-        .analysis = v->analysis,
+        .analysis = saved,
     };
     v->reason_count +=
         report_judge(&report, &v->arena, v->reasons + v->reason_count,

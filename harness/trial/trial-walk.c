@@ -23,36 +23,29 @@ walk_remark_episodes(struct trial *t, json_t *episodes)
 
 /* What the analysis says about the crash points. */
 struct walk_evidence {
-    bool intact;   /* the final reads were complete, and no data was harmed */
-    bool serves;   /* all nodes came back */
-    bool outage;   /* some did not, and the host does not explain it */
-    json_t *nodes; /* whose daemon exited */
+    bool intact; /* the final reads were complete, and no data was harmed */
+    bool serves; /* all nodes came back */
+    bool outage; /* some did not, and the host does not explain it */
+    struct strings nodes; /* whose daemon exited */
 };
 
 static struct walk_evidence
 walk_weigh(const struct trial *t)
 {
-    struct walk_evidence e = {.intact = t->verdict.complete_sweeps == 2,
-                              .nodes = json_array()};
-    json_t *item;
-    size_t i;
+    struct walk_evidence e = {.intact = t->verdict.complete_sweeps == 2};
 
-    json_array_foreach (json_object_get(t->verdict.analysis, "checkers"), i,
-                        item) {
-        bool valid = json_get_is(item, "verdict", "valid") ||
-                     json_get_is(item, "verdict", "not_applicable");
+    FOR_EACH (c, trial_result(t)->checkers) {
+        bool valid = checked_verdict(c->verdict) == VERDICT_VALID;
 
-        if (json_get_is(item, "checker", "availability"))
+        if (string_is(c->checker, "availability"))
             e.serves = valid;
-        else if (!json_get_is(item, "checker", "unexpected_exit") &&
-                 !json_get_is(item, "checker", "fatal_log"))
+        else if (!checker_is(c->checker, CHECKER_CRASH | CHECKER_PANIC))
             e.intact &= valid;
     }
-    json_array_foreach (json_object_get(t->verdict.analysis, "findings"), i,
-                        item) {
-        e.outage |= json_get_is(item, "checker", "availability");
-        if (json_get_is(item, "checker", "unexpected_exit"))
-            json_array_extend(e.nodes, json_object_get(item, "nodes"));
+    FOR_EACH (f, trial_result(t)->findings) {
+        e.outage |= string_is(f->checker, "availability");
+        if (checker_is(f->checker, CHECKER_CRASH))
+            strings_add_all(&e.nodes, &f->nodes);
     }
     return e;
 }
@@ -61,13 +54,12 @@ walk_weigh(const struct trial *t)
 static const char *
 walk_result(const struct walk_evidence *e, const json_t *point)
 {
-    bool exited = json_array_has(e->nodes, json_get_text(point, "node"));
+    bool exited = strings_have(&e->nodes, json_get_text(point, "node"));
 
     if (json_get_bool(point, "recovered") || (e->serves && !exited))
         return e->intact ? "survived" : "undecided";
-    return exited || (e->outage && json_array_size(e->nodes) == 0)
-               ? "failed"
-               : "undecided";
+    return exited || (e->outage && e->nodes.count == 0) ? "failed"
+                                                        : "undecided";
 }
 
 /* An operation was survived only if it was both lost and done. The point after
@@ -127,7 +119,7 @@ trial_walk_report(struct trial *t, struct error *err)
                 json_get_text(point, "node"), json_get_text(point, "fault"),
                 name);
     }
-    json_decref(evidence.nodes);
+    strings_release(&evidence.nodes);
     t->verdict.unvisited_points =
         json_object_size(points) - t->verdict.crash_points;
     trial_remark(t,

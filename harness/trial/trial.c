@@ -168,7 +168,7 @@ trial_free(struct trial *t)
         t->workload->ops->free(t->workload);
     plan_release(&t->plan);
     arena_release(&t->verdict.arena);
-    json_decref(t->verdict.analysis);
+    analysis_free(t->verdict.analysis);
     json_decref(t->verdict.manifest);
     json_decref(t->progress.nodes);
     pthread_mutex_destroy(&t->progress.lock);

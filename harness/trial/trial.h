@@ -25,6 +25,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "analyzer/analysis.h"
 #include "artifacts/bundle.h"
 #include "base/clock-since.h"
 #include "harness/deployment/deployment.h"
@@ -85,8 +86,8 @@ struct trial_verdict {
     const char *remarks[TRIAL_REMARKS_MAX];
     struct report_phase phases[TRIAL_PHASES_MAX];
     size_t reason_count, remark_count, phase_count;
-    json_t *analysis; /* the analyzer's result */
-    json_t *manifest; /* without its files; NULL before the report */
+    struct analysis *analysis; /* or NULL */
+    json_t *manifest;          /* without its files; NULL before the report */
 };
 
 /* What the phases after the load know of the nodes. */
@@ -204,6 +205,13 @@ char *trial_scenario_text(const struct trial_spec *spec);
 int trial_open_bundle(struct trial *t, const char *output, struct error *err);
 /* Replaces the scratch records. 'meta' is borrowed; NULL: the trial's own. */
 int trial_open_scratch(struct trial *t, json_t *meta, struct error *err);
+/* Returns an empty result if the trial was not analysed. */
+static inline const struct workload_result *
+trial_result(const struct trial *t)
+{
+    return analysis_whole(t->verdict.analysis);
+}
+
 /* Seals the history and sets verdict.analysis. */
 int trial_judge_scratch(struct trial *t, struct error *err);
 

@@ -380,7 +380,7 @@ bench_judge(const char *path, const struct bench *b, struct error *err)
     struct analyzer_options options = {.jobs = 1, .model = "lease-kernel"};
     double seconds;
     struct rusage usage;
-    json_t *result = NULL;
+    struct workload_result *result = NULL;
     char moving[64] = "";
     int status;
 
@@ -399,13 +399,13 @@ bench_judge(const char *path, const struct bench *b, struct error *err)
         " ambiguous, %u resources,%s %s | %.3f s CPU, %.0f MB | %d s | nobody "
         "| %.0f operations/s\n",
         b->count, b->ambiguous, b->resources, moving,
-        json_string_value(json_object_get(result, "verdict")), seconds,
+        verdict_name(result_verdict(result)), seconds,
         (double)usage.ru_maxrss / 1024, TARGET_S, (double)b->count / seconds);
     fflush(stdout);
-    status = analyzer_exit_status(result) - (b->wrong ? 1 : 0);
+    status = result_exit_status(result) - (b->wrong ? 1 : 0);
     if (status != 0)
-        json_dumpf(result, stderr, JSON_INDENT(1));
-    json_decref(result);
+        judge_model_print(result, path, stderr);
+    result_free(result);
     return status;
 }
 

@@ -116,14 +116,14 @@ bench_judge(const char *path, uint64_t count, struct error *err)
 {
     struct analyzer_options options = {.jobs = 1, .initial = "0"};
     double seconds = 0, rate;
-    json_t *result = NULL;
+    struct workload_result *result = NULL;
     struct rusage usage;
     int status;
 
     for (int i = 0; i < ROUNDS; i++) {
         double begin = cpu_seconds(), took;
 
-        json_decref(result);
+        result_free(result);
         if (judge_model(path, &options, &result, err) < 0)
             return 70;
         took = cpu_seconds() - begin;
@@ -132,14 +132,14 @@ bench_judge(const char *path, uint64_t count, struct error *err)
             getrusage(RUSAGE_SELF, &usage);
     }
     rate = (double)count / seconds;
-    status = analyzer_exit_status(result);
+    status = result_exit_status(result);
     printf("8 | binary history to verdict, %" PRIu64
            " operations, %s | %.2f M operations/s/core, %.0f bytes an "
            "operation | %.0f M | LiMo %.2f M | %.1f times the peer\n",
-           count, json_string_value(json_object_get(result, "verdict")),
-           rate / 1e6, (double)usage.ru_maxrss * 1024 / (double)count,
-           TARGET / 1e6, PEER / 1e6, rate / PEER);
-    json_decref(result);
+           count, verdict_name(result_verdict(result)), rate / 1e6,
+           (double)usage.ru_maxrss * 1024 / (double)count, TARGET / 1e6,
+           PEER / 1e6, rate / PEER);
+    result_free(result);
     return status;
 }
 

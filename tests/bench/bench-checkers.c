@@ -21,6 +21,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/checkers/checker.h"
+#include "tests/lib/saved-result.h"
 
 #define CLIENTS 8
 #define ROUNDS 7
@@ -232,13 +233,13 @@ bench_judge(const struct bench *b, const char *checker, uint64_t count)
     json_t *result;
     int status;
 
-    if (analyzer_judge(b->table, &options, &result, &err) < 0) {
+    if (saved_result_of_table(b->table, &options, &result, &err) < 0) {
         fprintf(stderr, "bench-checkers: %s\n", err.text);
         return 70;
     }
     bench_line(checker == NULL ? "(all)" : checker, count,
                seconds_since(start_ns));
-    status = analyzer_exit_status(result);
+    status = saved_result_status(result);
     if (status != 0)
         json_dumpf(result, stderr, JSON_INDENT(1));
     json_decref(result);

@@ -16,6 +16,7 @@
 #include "analyzer/anomaly.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "base/json-get.h"
+#include "tests/lib/saved-result.h"
 
 #define NONSENSE                                                               \
     "lost: G0, so not n1 twice; total overdrawn: a lost update had failed"
@@ -51,9 +52,10 @@ stored(const char *bundle)
 {
     CLEANUP_FREE char *path = xasprintf("%s/manifest.json", bundle);
     json_auto_t *manifest = json_load_file(path, 0, NULL);
+    CLEANUP(result_free_p)
+    struct workload_result *r = analyzer_bundle_result(bundle, manifest);
 
-    return json_pack("{s:o}", "findings",
-                     analyzer_bundle_findings(bundle, manifest));
+    return result_save(r);
 }
 
 int
@@ -69,7 +71,7 @@ main(int argc, char **argv)
     nonsense = strcmp(argv[1], "nonsense") == 0;
     if (strcmp(argv[1], "stored") == 0) {
         result = stored(argv[2]);
-    } else if (analyzer_run(argv[2], &options, &result, &err) < 0) {
+    } else if (saved_result_of(argv[2], &options, &result, &err) < 0) {
         fprintf(stderr, "%s\n", err.text);
         return 1;
     } else {

@@ -19,6 +19,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/checkers/checker.h"
+#include "tests/lib/saved-result.h"
 
 #define BUILDER_PROCESSES 64
 #define AT(view, at) ((struct position){true, (view), (at)})
@@ -158,8 +159,8 @@ judge(struct builder *b, const struct analyzer_options *options)
     struct error err;
 
     table_finish(b->table, true, 0, NULL);
-    if (analyzer_judge(b->table, options == NULL ? &all : options, &b->result,
-                       &err) < 0)
+    if (saved_result_of_table(b->table, options == NULL ? &all : options,
+                              &b->result, &err) < 0)
         return NULL;
     return b->result;
 }

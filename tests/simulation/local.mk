@@ -9,7 +9,7 @@ simulation_sources = \
 	%D%/shrink.c \
 	%D%/sim.c %D%/sim.h \
 	%D%/toy.c %D%/toy.h \
-	tests/lib/table-builder.h
+	tests/lib/saved-result.h tests/lib/table-builder.h
 simulation_libs = $(ORDEAL_VSR_LIBS) $(ORDEAL_REPLICA_LIBS) \
 	$(ORDEAL_ANALYZER_LIBS)
 

@@ -328,7 +328,7 @@ pool_leak_check(struct checker_run *run)
     else if (!granted)
         checker_not_applicable(run, "nothing was granted after the last heal");
     used_up = !audit.held && !leak_granted_since(t, leak_first_heal(t));
-    run->finding.details = json_pack("{s:b}", "used_up", used_up);
+    run->finding.entry.details = json_pack("{s:b}", "used_up", used_up);
     opportunities_list(run->opportunities, run->property, used_up);
     if (used_up)
         opportunities_explain(

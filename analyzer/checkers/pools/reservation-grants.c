@@ -109,14 +109,14 @@ grants_find_defended(const struct reservations *r, uint32_t op)
 
 /* A service may protect only confirmed reservations, or only the others.
  * Returns the names of the kinds that no other holder asked for. */
-static json_t *
+static struct strings *
 grants_list_untested(struct checker_run *run, const struct reservations *r)
 {
     static const char *const kinds[] = {"unconfirmed reservations",
                                         "confirmed reservations"};
     const struct operations *o = &run->table->operations;
     bool exists[2] = {true, false}, tested[2] = {false, false};
-    json_t *untested = json_array();
+    struct strings *untested = xcalloc(1, sizeof(*untested));
 
     for (uint32_t op = 0; op < o->count; op++) {
         const struct tenure *a = grants_find_defended(r, op);
@@ -135,7 +135,7 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
                                    : "; lower 'keys', or raise 'ttl_ms'");
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         if (exists[i] && !tested[i])
-            json_array_append_new(untested, json_string(kinds[i]));
+            strings_append(untested, kinds[i]);
     return untested;
 }
 
@@ -263,9 +263,9 @@ grants_check(struct checker_run *run)
                         excuse);
     grants_count(run->opportunities, &r);
     f->anomaly = f->rules[f->first_rule].anomaly;
-    f->details =
-        json_pack("{s:o, s:s*}", "untested", grants_list_untested(run, &r),
-                  "setting", overlaps && ttl_explains ? "ttl_ms" : NULL);
+    f->entry.untested = grants_list_untested(run, &r);
+    if (overlaps && ttl_explains)
+        string_set(&f->entry.setting, "ttl_ms");
 }
 
 const struct checker_ops checker_reservation_grants_ops = {

@@ -171,8 +171,7 @@ reservations_check_reads(struct checker_run *run)
     }
     f->anomaly = f->rules[f->first_rule].anomaly;
     if (f->verdict == VERDICT_INVALID && (ttl_explains || !any_holder))
-        f->details =
-            json_pack("{s:s}", "setting", any_holder ? "ttl_ms" : "value");
+        string_set(&f->entry.setting, any_holder ? "ttl_ms" : "value");
     if (!tested)
         checker_not_applicable(run, "no read followed a grant or a release");
     else if (json_get_bool(t->meta, "stale_reads"))

@@ -256,10 +256,11 @@ slots_check_listings(struct checker_run *run)
         witness_event(run, o->invoke[h->op]);
         witness_event(run, h->from);
     }
-    if (l.tested)
-        run->finding.details =
-            json_pack("{s:[s], s:s*}", "untested", "freed slots", "setting",
-                      l.any_listed ? NULL : "value");
-    else
+    if (l.tested) {
+        run->finding.entry.untested = xcalloc(1, sizeof(struct strings));
+        strings_append(run->finding.entry.untested, "freed slots");
+        string_set(&run->finding.entry.setting, l.any_listed ? NULL : "value");
+    } else {
         checker_not_applicable(run, "no read succeeded while a slot was held");
+    }
 }

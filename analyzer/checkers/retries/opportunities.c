@@ -166,21 +166,21 @@ count_operation(struct retried *o, uint32_t op, bool observed)
                           t->attempts.invoke[t->operations.attempt_last[op]]);
 }
 
-static json_t *
-opportunities_to_json(const struct retried *o)
+static void
+opportunities_describe(const struct retried *o, struct checker_result *entry)
 {
-    json_t *untested = json_array();
+    struct strings *untested = xcalloc(1, sizeof(*untested));
 
     for (const struct function_facts *f = o->functions;
          f < o->functions + o->function_count; f++)
         if (f->acknowledged > 0 && f->opportunities == 0 &&
             results_are_kept(o->table))
-            json_array_append_new(untested, json_string(f->name));
+            strings_append(untested, f->name);
     if (o->table->remembers.reuse != KEY_REUSE_UNSTATED && !o->reuse_answered)
-        json_array_append_new(untested, json_string("reused keys"));
-    return json_pack("{s:I, s:I, s:o}", "retried", (json_int_t)o->retried,
-                     "opportunities", (json_int_t)o->count, "untested",
-                     untested);
+        strings_append(untested, "reused keys");
+    entry->untested = untested;
+    entry->details = json_pack("{s:I, s:I}", "retried", (json_int_t)o->retried,
+                               "opportunities", (json_int_t)o->count);
 }
 
 static void
@@ -237,7 +237,7 @@ opportunities_count(struct checker_run *run, const bool *observed)
     measure_results(&o);
     for (uint32_t op = 0; op < t->operations.count; op++)
         count_operation(&o, op, observed[op]);
-    run->finding.details = opportunities_to_json(&o);
+    opportunities_describe(&o, &run->finding.entry);
     list_property(&o, run->calls != NULL);
     if (o.count == 0)
         explain_lack(run, &o);

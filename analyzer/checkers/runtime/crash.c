@@ -85,22 +85,35 @@ crash_describe(const struct remark *log, struct buf *out)
                frame[0] == '\0' ? "" : " at ", frame);
 }
 
-static json_t *
+static char *
 crash_masked(const struct remark *log, const char *key)
 {
     const char *text = log == NULL ? "" : fields_text(&log->fields, key);
     char masked[LOG_TEMPLATE_MAX];
 
-    return json_string(log_template(text, strlen(text), masked));
+    return result_text(log_template(text, strlen(text), masked));
 }
 
-json_t *
+struct strings *
+crash_quote(const struct remark *log)
+{
+    const struct value *quote =
+        log == NULL ? NULL : fields_get(&log->fields, "quote");
+    json_auto_t *json = quote == NULL ? NULL : value_to_json(quote);
+    struct strings *lines = json == NULL ? NULL : xcalloc(1, sizeof(*lines));
+
+    if (lines != NULL)
+        schema_load(&strings_schema, json, lines);
+    return lines;
+}
+
+char *
 crash_exit(const struct remark *ended)
 {
     const struct fields *f = &ended->fields;
     bool signalled = fields_get(f, "signal") != NULL;
 
-    return json_sprintf(
+    return xasprintf(
         "%s, %s %lld", fields_text(f, "service"),
         signalled ? "signal" : "exit status",
         (long long)fields_number(f, signalled ? "signal" : "status"));
@@ -139,74 +152,77 @@ crash_failed_start(const struct table *t, const struct remark *ended)
 
 /* A crash report says more than the last error. */
 static void
-crash_add_start(json_t *crash, const struct remark *start, bool reported)
+crash_add_start(struct result_witness *crash, const struct remark *start,
+                bool reported)
 {
     if (start == NULL)
         return;
     if (!reported)
-        json_object_set_new(crash, "error", crash_masked(start, "text"));
-    json_object_set_new(crash, "shape",
-                        json_string(fields_text(&start->fields, "shape")));
+        crash->error = crash_masked(start, "text");
+    crash->shape = result_text(fields_text(&start->fields, "shape"));
 }
 
 static bool
-crash_same(const json_t *a, const json_t *b)
+crash_same(const struct result_witness *a, const struct result_witness *b)
 {
-    static const char *const keys[] = {"exit", "line", "frame", "error",
-                                       "shape"};
-
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
-        if (strcmp(json_get_text(a, keys[i]), json_get_text(b, keys[i])) != 0)
-            return false;
-    return true;
+    return string_is(a->exit ?: "", b->exit ?: "") &&
+           string_is(a->line ?: "", b->line ?: "") &&
+           string_is(a->frame ?: "", b->frame ?: "") &&
+           string_is(a->error ?: "", b->error ?: "") &&
+           string_is(a->shape ?: "", b->shape ?: "");
 }
 
-static void
-crash_list(struct checker_run *run, const char *list, const struct remark *log,
-           const struct remark *ended, const char *text)
+static struct result_witness *
+crash_new(const struct remark *log, const struct remark *ended,
+          const char *text)
 {
-    const struct value *quote =
-        log == NULL ? NULL : fields_get(&log->fields, "quote");
-    json_auto_t *crash = json_pack(
-        "{s:o*, s:o, s:o, s:s, s:o*, s:[]}", "exit",
-        ended == NULL ? NULL : crash_exit(ended), "line",
-        crash_masked(log, "text"), "frame", crash_masked(log, "frame"), "text",
-        text, "quote", quote == NULL ? NULL : value_to_json(quote), "events");
-    json_t *all, *other;
-    size_t i;
+    struct result_witness *crash = result_witness_new(NULL, text);
 
+    crash->line = crash_masked(log, "text");
+    crash->frame = crash_masked(log, "frame");
+    crash->quote = crash_quote(log);
     if (log != NULL)
-        json_array_append_new(json_object_get(crash, "events"),
-                              json_integer(log->event));
-    if (ended != NULL)
-        json_array_append_new(json_object_get(crash, "events"),
-                              json_integer(ended->event));
-    if (ended != NULL && strcmp(list, "crashes") == 0)
-        crash_add_start(crash, crash_failed_start(run->table, ended),
-                        log != NULL);
-    if (run->finding.details == NULL)
-        run->finding.details = json_object();
-    if (json_object_get(run->finding.details, list) == NULL)
-        json_object_set_new(run->finding.details, list, json_array());
-    all = json_object_get(run->finding.details, list);
-    json_array_foreach (all, i, other) {
-        if (crash_same(other, crash))
-            return;
+        event_list_add(&crash->events, log->event);
+    if (ended != NULL) {
+        event_list_add(&crash->events, ended->event);
+        crash->exit = crash_exit(ended);
     }
-    if (json_array_size(all) < CRASHES_MAX)
-        json_array_append(all, crash);
-    else if (json_array_size(all) == CRASHES_MAX)
-        json_array_append_new(all, json_pack("{s:s, s:s, s:s, s:O}", "line",
-                                             FINDINGS_OVERFLOW, "frame", "",
-                                             "text", text, "events",
-                                             json_object_get(crash, "events")));
+    return crash;
+}
+
+/* Takes the crash. */
+static void
+crash_list(struct result_witnesses *all, struct result_witness *crash)
+{
+    bool listed = false;
+
+    FOR_EACH (other, *all)
+        listed |= crash_same(other, crash);
+    if (!listed && all->count < CRASHES_MAX) {
+        LIST_ADD(*all, crash);
+        return;
+    }
+    if (!listed && all->count == CRASHES_MAX) {
+        struct result_witness *rest =
+            LIST_ADD(*all, crash_new(NULL, NULL, crash->text));
+
+        string_set(&rest->line, FINDINGS_OVERFLOW);
+        rest->events = crash->events;
+        crash->events = (struct event_list){0};
+    }
+    schema_free(&result_witness_schema, crash);
 }
 
 void
 crash_add(struct checker_run *run, const struct remark *log,
           const struct remark *ended, const char *text)
 {
-    crash_list(run, "crashes", log, ended, text);
+    struct result_witness *crash = crash_new(log, ended, text);
+
+    if (ended != NULL)
+        crash_add_start(crash, crash_failed_start(run->table, ended),
+                        log != NULL);
+    crash_list(&run->finding.entry.crashes, crash);
 }
 
 void
@@ -215,5 +231,5 @@ crash_excuse(struct checker_run *run, const struct remark *log,
 {
     CLEANUP_FREE char *both = xasprintf("%s, which can explain: %s", why, text);
 
-    crash_list(run, "excused", log, ended, both);
+    crash_list(&run->finding.entry.excused, crash_new(log, ended, both));
 }

@@ -183,9 +183,7 @@ host_withdraw(struct checker_run *run, const char *why)
         len--;
     snprintf(f->reason, sizeof(f->reason), "%.*s", (int)len, reason);
     f->verdict = VERDICT_UNKNOWN;
-    if (f->details == NULL)
-        f->details = json_object();
-    json_object_set_new(f->details, "infra", json_true());
+    f->entry.infra = true;
 }
 
 /* A pool that answered each request of the audit was running, so only lasting
@@ -241,59 +239,51 @@ host_review(struct checker_run *run)
 
 /* Whether an anomaly takes for granted that the nodes had converged. */
 static bool
-host_needs_convergence(const json_t *entry, const json_t *witness)
+host_needs_convergence(const struct checker_result *entry, const char *anomaly)
 {
-    return json_get_is(witness, "anomaly", anomaly_info(FOUND_WRONG_SUM)->id) ||
-           json_get_is(witness, "anomaly", anomaly_info(FOUND_SUM_LOW)->id) ||
-           json_get_is(witness, "anomaly", anomaly_info(FOUND_SUM_HIGH)->id) ||
-           (json_get_is(entry, "checker", "set-full") &&
-            json_get_is(witness, "anomaly", anomaly_info(FOUND_LOST)->id));
+    return string_is(anomaly, anomaly_info(FOUND_WRONG_SUM)->id) ||
+           string_is(anomaly, anomaly_info(FOUND_SUM_LOW)->id) ||
+           string_is(anomaly, anomaly_info(FOUND_SUM_HIGH)->id) ||
+           (string_is(entry->checker, "set-full") &&
+            string_is(anomaly, anomaly_info(FOUND_LOST)->id));
 }
 
 /* Removes such anomalies from a model's entry; the others stand. */
 static void
-host_withdraw_early(json_t *entry, json_t *result)
+host_withdraw_early(struct checker_result *entry,
+                    struct workload_result *result)
 {
-    json_t *all = json_object_get(entry, "witnesses"), *first;
+    struct result_witnesses *all = &entry->witnesses;
 
-    for (size_t i = json_array_size(all); i-- > 0;)
-        if (host_needs_convergence(entry, json_array_get(all, i)))
-            json_array_remove(all, i);
-    if (!host_needs_convergence(entry, entry))
+    for (size_t i = all->count; i-- > 0;)
+        if (host_needs_convergence(entry, all->items[i]->anomaly))
+            schema_free(&result_witness_schema, list_remove(&all->list, i));
+    if (!host_needs_convergence(entry, entry->anomaly))
         return;
-    first = json_array_get(all, 0);
-    if (first == NULL) {
-        json_object_update_new(
-            entry,
-            json_pack("{s:s, s:b, s:s}", "verdict", "unknown", "infra", true,
-                      "reason",
-                      "the final reads came before the nodes had converged"));
+    schema_free(&result_core_schema, TAKE(result->core));
+    if (all->count == 0) {
+        entry->verdict = CHECKED_UNKNOWN;
+        entry->infra = true;
+        string_set(&entry->reason,
+                   "the final reads came before the nodes had converged");
         return;
     }
-    json_object_set(entry, "anomaly", json_object_get(first, "anomaly"));
-    json_object_set(entry, "witness", first);
-    json_object_del(result, "core");
+    string_set(&entry->anomaly, all->items[0]->anomaly);
+    schema_free(&result_witness_schema, entry->witness);
+    entry->witness = schema_copy(&result_witness_schema, all->items[0]);
 }
 
 void
-host_review_final_reads(const struct table *t, json_t *result)
+host_review_final_reads(const struct table *t, struct workload_result *result)
 {
-    json_t *checkers = json_object_get(result, "checkers"), *entry;
-    bool early = false, invalid = false;
-    size_t i;
+    const struct checker_result *agreement =
+        result_checker(result, "agreement");
 
-    json_array_foreach (checkers, i, entry)
-        early |= json_get_is(entry, "checker", "agreement") &&
-                 json_get_bool(entry, "infra");
-    json_array_foreach (checkers, i, entry) {
-        if (early && json_get_is(entry, "verdict", "invalid"))
+    if (agreement == NULL || !agreement->infra)
+        return;
+    FOR_EACH (entry, result->checkers)
+        if (entry->verdict == CHECKED_INVALID)
             host_withdraw_early(entry, result);
-        invalid |= json_get_is(entry, "verdict", "invalid");
-    }
-    if (early && !invalid) {
-        json_object_set_new(result, "verdict", json_string("unknown"));
-        json_object_del(result, "core");
-    }
 }
 
 static void

@@ -40,8 +40,11 @@ void crash_excuse(struct checker_run *run, const struct remark *log,
                   const struct remark *ended, const char *text,
                   const char *why);
 
-/* Returns "SERVICE, signal 6" of a note "exit". */
-json_t *crash_exit(const struct remark *ended);
+/* Returns "SERVICE, signal 6" of a note "exit". The caller frees. */
+char *crash_exit(const struct remark *ended);
+
+/* Returns a copy of the lines in the "quote" of a note, or NULL. */
+struct strings *crash_quote(const struct remark *log);
 
 /* Whether the report shows a defect on any host: that of a sanitizer, a failed
  * assertion, or data that cannot be parsed. 'log' may be NULL. */
@@ -108,7 +111,8 @@ void host_review(struct checker_run *run);
 
 /* If it withdrew 'agreement': withdraws what models found in the final reads.
  */
-void host_review_final_reads(const struct table *t, json_t *result);
+void host_review_final_reads(const struct table *t,
+                             struct workload_result *result);
 
 /* Returns the summary of the notes "host" for the evidence. */
 json_t *host_summary(const struct table *t);

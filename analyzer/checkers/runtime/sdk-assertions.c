@@ -59,9 +59,7 @@ sdk_assertions_check(struct checker_run *run)
     }
     if (table_last_note(t, "log_unread") != NULL)
         checker_unknown(run, "not all output of the nodes was read");
-    if (run->finding.details == NULL)
-        run->finding.details = json_object();
-    json_object_set_new(run->finding.details, "sometimes", sometimes);
+    run->finding.entry.details = json_pack("{s:o}", "sometimes", sometimes);
 }
 
 static void

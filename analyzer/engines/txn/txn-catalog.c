@@ -14,7 +14,6 @@
 #include "analyzer/engines/txn/txn-catalog.h"
 #include "analyzer/engines/txn/txn-lost.h"
 #include "analyzer/engines/txn/txn-run.h"
-#include "base/json-get.h"
 
 #define CATALOG_HOPS_MAX 12          /* longer cycles explain nothing */
 #define CATALOG_STEPS_MAX (1u << 20) /* edges that one search follows */
@@ -22,30 +21,30 @@
 
 struct txn_catalog {
     struct catalog_entry {
-        json_t *json;
+        struct result_anomaly *example;
         uint32_t hops;       /* 0: the anomaly has no cycle */
         uint32_t first_line; /* on which its first example was complete */
     } entries[ORDER_REAL_TIME + 1][ANOMALY_COUNT];
 };
 
-static json_t *
+static struct result_call
 catalog_transaction(const struct calls *c, uint32_t call)
 {
     CLEANUP(buf_release) struct buf text = {.max = CATALOG_TEXT_MAX};
 
     model_describe(c, call, &text);
-    return json_pack("{s:I, s:I, s:o?}", "line", (json_int_t)c->line[call],
-                     "client", (json_int_t)call_client(c, call), "text",
-                     json_string(buf_text(&text)));
+    return (struct result_call){.line = c->line[call],
+                                .client = call_client(c, call),
+                                .text = result_text(buf_text(&text))};
 }
 
 /* Returns the n of the call's name Tn. */
-static json_int_t
+static int64_t
 catalog_number(const struct txn_case *t, uint32_t call)
 {
     for (uint32_t i = 0; i < t->witness.txn_count; i++)
         if (txn_case_call(t, t->witness.txns[i]) == call)
-            return (json_int_t)i + 1;
+            return (int64_t)i + 1;
     return 0;
 }
 
@@ -55,36 +54,33 @@ catalog_keep(struct txn_case *t, uint32_t hops)
 {
     struct txn_witness *w = &t->witness;
     struct catalog_entry *entry;
-    json_t *transactions, *edges;
+    struct result_anomaly *example;
 
     if (w->anomaly == ANOMALY_NONE)
         return;
-    transactions = json_array();
-    edges = json_array();
+    example = xcalloc(1, sizeof(*example));
     for (uint32_t i = 0; i < w->txn_count; i++)
-        json_array_append_new(
-            transactions,
-            catalog_transaction(t->calls, txn_case_call(t, w->txns[i])));
+        *LIST_NEW(example->transactions) =
+            catalog_transaction(t->calls, txn_case_call(t, w->txns[i]));
     for (uint32_t i = 0; i < w->edge_count; i++)
-        json_array_append_new(
-            edges, json_pack("{s:I, s:I, s:s}", "from",
-                             catalog_number(t, w->edges[i].from), "to",
-                             catalog_number(t, w->edges[i].to), "kind",
-                             edge_kind_name(w->edges[i].kind)));
+        *LIST_NEW(example->edges) = (struct result_edge){
+            .from = catalog_number(t, w->edges[i].from),
+            .to = catalog_number(t, w->edges[i].to),
+            .kind = xstrdup(edge_kind_name(w->edges[i].kind))};
     entry = &t->catalog->entries[w->order][w->anomaly];
-    for (uint32_t i = 0; entry->json == NULL && i < w->txn_count; i++) {
+    for (uint32_t i = 0; entry->example == NULL && i < w->txn_count; i++) {
         uint32_t call = txn_case_call(t, w->txns[i]);
         uint32_t end = MAX(t->calls->line[call], t->calls->end_line[call]);
 
         entry->first_line = MAX(entry->first_line, end);
     }
-    json_decref(entry->json);
+    schema_free(&result_anomaly_schema, entry->example);
     entry->hops = hops;
-    entry->json = json_pack(
-        "{s:s+, s:o?, s:o, s:o, s:I}", "type", txn_anomaly_name(w->anomaly),
-        txn_order_suffix(w->order), "text", json_string(buf_text(&w->text)),
-        "transactions", transactions, "edges", edges, "first_line",
-        (json_int_t)entry->first_line);
+    entry->example = example;
+    example->type = xasprintf("%s%s", txn_anomaly_name(w->anomaly),
+                              txn_order_suffix(w->order));
+    example->text = result_text(buf_text(&w->text));
+    example->first_line = entry->first_line;
     txn_case_clear(t);
     w->anomaly = ANOMALY_NONE;
     w->order = ORDER_NONE;
@@ -94,7 +90,7 @@ bool
 txn_catalog_found(struct txn_case *t, enum txn_anomaly a)
 {
     catalog_keep(t, 0);
-    if (t->catalog->entries[ORDER_NONE][a].json != NULL ||
+    if (t->catalog->entries[ORDER_NONE][a].example != NULL ||
         !txn_level_excludes(t->level, a))
         return false;
     t->witness.anomaly = a;
@@ -122,7 +118,7 @@ catalog_visit(void *arg, const struct txn_cycle *cycle)
     if ((kinds & (TXN_BIT(TXN_RW) | TXN_BIT(TXN_UPDATE))) == 0)
         a = (kinds & TXN_BIT(TXN_WR)) != 0 ? ANOMALY_G1C : ANOMALY_G0;
     entry = &t->catalog->entries[order][a];
-    if (entry->json != NULL && entry->hops <= cycle->count)
+    if (entry->example != NULL && entry->hops <= cycle->count)
         return;
     t->witness.anomaly = a;
     t->witness.order = order;
@@ -170,25 +166,26 @@ txn_catalog_cycles(struct txn_case *t)
 
 /* The verdict may rest on inferred edges, which the searches here lack. */
 static void
-catalog_add_verdict(json_t *all, const struct decision *d)
+catalog_add_verdict(struct result_anomalies *all, const struct decision *d)
 {
     CLEANUP_FREE char *type = NULL;
+    struct result_anomaly *first;
 
     if (d->txn.suffix == NULL)
         return;
     type =
         xasprintf("%s%s", anomaly_info(d->anomaly)->signature, d->txn.suffix);
-    if (json_array_find(all, "type", type) != NULL)
+    if (result_anomaly(all, type) != NULL)
         return;
-    json_array_insert_new(
-        all, 0,
-        json_pack(
-            "{s:s, s:o?, s:[], s:[]}", "type", type, "text",
-            json_string(d->headline + strnlen(d->headline, d->txn.example_at)),
-            "transactions", "edges"));
+    first = LIST_NEW(*all);
+    memmove(all->items + 1, all->items, (all->count - 1) * sizeof(*all->items));
+    all->items[0] = first;
+    first->type = TAKE(type);
+    first->text =
+        result_text(d->headline + strnlen(d->headline, d->txn.example_at));
 }
 
-json_t *
+struct result_anomalies *
 txn_catalog(const struct calls *c, const struct decision *verdict,
             struct budget *b)
 {
@@ -201,7 +198,7 @@ txn_catalog(const struct calls *c, const struct decision *verdict,
                            : rw_register_judge;
     struct decision d = {.verdict = VERDICT_UNKNOWN};
     struct txn_catalog catalog = {0};
-    json_t *ret = json_array();
+    struct result_anomalies *ret = xcalloc(1, sizeof(*ret));
     struct txn_case t;
 
     if (verdict->anomaly == FOUND_LOST && txn_lost_find(&whole, b, &lost))
@@ -216,8 +213,8 @@ txn_catalog(const struct calls *c, const struct decision *verdict,
     decision_release(&d);
     for (unsigned order = ORDER_NONE; order <= ORDER_REAL_TIME; order++)
         for (unsigned a = 0; a < ANOMALY_COUNT; a++)
-            if (catalog.entries[order][a].json != NULL)
-                json_array_append_new(ret, catalog.entries[order][a].json);
+            if (catalog.entries[order][a].example != NULL)
+                LIST_ADD(*ret, catalog.entries[order][a].example);
     catalog_add_verdict(ret, verdict);
     return ret;
 }

@@ -8,17 +8,17 @@
 #ifndef ORDEAL_ANALYZER_ENGINES_TXN_TXN_CATALOG_H
 #define ORDEAL_ANALYZER_ENGINES_TXN_TXN_CATALOG_H
 
-#include <jansson.h>
-
 #include "analyzer/engines/engine.h"
+#include "analyzer/result-model.h"
 
 /*
- * Returns a new array with one example of each type that the level excludes,
+ * Returns a new list with one example of each type that the level excludes,
  * the worst first (docs/TRANSACTIONS.md has the keys). The type of
  * the verdict is always listed. The list is shorter if the budget
  * ends.
  */
-json_t *txn_catalog(const struct calls *c, const struct decision *verdict,
-                    struct budget *b);
+struct result_anomalies *txn_catalog(const struct calls *c,
+                                     const struct decision *verdict,
+                                     struct budget *b);
 
 #endif

@@ -283,15 +283,12 @@ restart_run(struct restart *r, struct error *err)
 }
 
 /* No client retries the operations that the crash has cut off. */
-static const json_t *
-restart_find_unsure(const json_t *analysis)
+static const struct checker_result *
+restart_find_unsure(const struct workload_result *result)
 {
-    const json_t *checker;
-    size_t i;
-
-    json_array_foreach (json_object_get(analysis, "checkers"), i, checker)
-        if (json_get_is(checker, "verdict", "unknown") &&
-            !json_get_is(checker, "checker", "unresolved_ambiguity"))
+    FOR_EACH (checker, result->checkers)
+        if (checker->verdict == CHECKED_UNKNOWN &&
+            !string_is(checker->checker, "unresolved_ambiguity"))
             return checker;
     return NULL;
 }
@@ -299,23 +296,20 @@ restart_find_unsure(const json_t *analysis)
 static void
 restart_conclude(const struct restart *r, struct crash_outcome *o)
 {
-    const json_t *analysis = r->trial->verdict.analysis;
-    const json_t *guilty = live_judge_guilty(analysis);
-    const json_t *unsure = restart_find_unsure(analysis);
+    const struct workload_result *result = trial_result(r->trial);
+    const struct checker_result *guilty = result_first(result, CHECKED_INVALID);
+    const struct checker_result *unsure = restart_find_unsure(result);
 
     if (guilty != NULL) {
         o->result =
             r->trial->ending.all_serve ? CRASH_VIOLATION : CRASH_DOES_NOT_SERVE;
-        snprintf(o->checker, sizeof(o->checker), "%s",
-                 json_get_text(guilty, "checker"));
-        snprintf(o->why, sizeof(o->why), "%s: %s",
-                 json_get_text(guilty, "checker"),
-                 json_get_text(json_object_get(guilty, "witness"), "text"));
+        snprintf(o->checker, sizeof(o->checker), "%s", guilty->checker);
+        snprintf(o->why, sizeof(o->why), "%s: %s", guilty->checker,
+                 checker_result_text(guilty));
     } else if (unsure != NULL) {
         o->result = CRASH_UNDECIDED;
-        snprintf(o->why, sizeof(o->why), "%s: %s",
-                 json_get_text(unsure, "checker"),
-                 json_get_text(unsure, "reason"));
+        snprintf(o->why, sizeof(o->why), "%s: %s", unsure->checker,
+                 unsure->reason ?: "");
     } else if (r->unread || !r->trial->ending.all_serve) {
         o->result = CRASH_UNDECIDED;
         snprintf(o->why, sizeof(o->why), "not all reads were answered");
@@ -367,8 +361,9 @@ restart_write_evidence(const struct trial *t, const char *dir,
                        struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/analysis.json", dir);
+    json_auto_t *saved = analysis_save(t->verdict.analysis);
 
-    if (json_dump_file(t->verdict.analysis, path, JSON_COMPACT) < 0)
+    if (json_dump_file(saved, path, JSON_COMPACT) < 0)
         return error_set(err, ERROR_ENVIRONMENT, "%s cannot be written", path);
     return restart_copy(t, BUNDLE_HISTORY, dir, err);
 }
@@ -403,7 +398,7 @@ restart_write_bundle(const struct restart *r, struct cluster_start *start,
         history_copy(t->deployment->runtime_dir, t->records.history, NULL, NULL,
                      err) < 0)
         return -1;
-    json_decref(TAKE(t->verdict.analysis));
+    analysis_free(TAKE(t->verdict.analysis));
     t->verdict.cut_short = true;
     t->verdict.minimum = (struct scenario_evidence){0};
     trial_remark(

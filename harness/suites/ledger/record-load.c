@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "analyzer/analyzer.h"
-#include "analyzer/anomaly.h"
+#include "analyzer/result.h"
 #include "base/fault-traits.h"
 #include "base/json-get.h"
 #include "harness/suites/ledger/ledger.h"
@@ -16,10 +16,8 @@
 #define BUNDLE_SUSPECTS_MAX 64
 
 static const char *
-bundle_copy_text(struct arena *a, const json_t *object, const char *key)
+bundle_copy(struct arena *a, const char *text)
 {
-    const char *text = json_get_string(object, key);
-
     return text == NULL ? NULL : arena_strdup(a, text);
 }
 
@@ -46,56 +44,52 @@ build_was_seen_whole(const struct ledger_trial *t)
 /* ---- what the trial showed ---- */
 
 static void
-bundle_read_findings(struct ledger_trial *t, const json_t *manifest,
+bundle_read_findings(struct ledger_trial *t, const struct workload_result *r,
                      struct arena *a)
 {
-    json_auto_t *findings = analyzer_bundle_findings(t->bundle, manifest);
-    json_t *checkers = json_object_get(manifest, "checkers"), *item;
-    size_t i, most = json_array_size(findings) + json_array_size(checkers) + 1;
+    size_t most = r->findings.count + r->checkers.count + 1;
 
     t->findings = arena_alloc(a, most * sizeof(*t->findings));
-    json_array_foreach (findings, i, item)
-        t->findings[t->finding_count++] = (struct ledger_finding){
-            .signature = arena_strdup(a, json_get_text(item, "signature")),
-            .former = bundle_copy_text(a, item, "former"),
-            .checker = arena_strdup(a, json_get_text(item, "checker")),
-            .setting = bundle_copy_text(a, item, "setting"),
-            .anomaly = bundle_copy_text(a, item, "anomaly"),
-            .text = bundle_copy_text(a, item, "text"),
-            .time_ns = MAX(json_get_int(item, "time_ns"), 0)};
+    FOR_EACH (f, r->findings)
+        t->findings[t->finding_count++] =
+            (struct ledger_finding){.signature = bundle_copy(a, f->signature),
+                                    .former = bundle_copy(a, f->former),
+                                    .checker = bundle_copy(a, f->checker),
+                                    .setting = bundle_copy(a, f->setting),
+                                    .anomaly = bundle_copy(a, f->anomaly),
+                                    .text = bundle_copy(a, f->text),
+                                    .time_ns = MAX(f->time_ns.value, 0)};
     /* A verdict goes by the findings, so a violation must have one. */
     if (t->status == STATUS_VIOLATION && t->finding_count == 0)
         t->findings[t->finding_count++] =
             (struct ledger_finding){.signature = "violation", .checker = ""};
-    json_array_foreach (checkers, i, item) {
-        if (json_get_bool(item, "infra"))
-            t->findings[t->finding_count++] = (struct ledger_finding){
-                .signature = json_get_text(item, "checker"),
-                .checker = json_get_text(item, "checker"),
-                .text = json_get_string(item, "reason"),
-                .excused = true};
+    FOR_EACH (c, r->checkers) {
+        if (c->infra)
+            t->findings[t->finding_count++] =
+                (struct ledger_finding){.signature = bundle_copy(a, c->checker),
+                                        .checker = bundle_copy(a, c->checker),
+                                        .text = bundle_copy(a, c->reason),
+                                        .excused = true};
     }
 }
 
 static void
-bundle_read_suspects(struct ledger_trial *t, const json_t *manifest,
+bundle_read_suspects(struct ledger_trial *t, const struct workload_result *r,
                      struct arena *a)
 {
-    json_t *suspects = json_object_get(manifest, "suspects");
-    json_t *routine = json_object_get(manifest, "routine"), *item;
-    size_t i;
-
     t->suspects =
         arena_alloc(a, (2 * BUNDLE_SUSPECTS_MAX + 1) * sizeof(*t->suspects));
-    json_array_foreach (suspects, i, item) {
+    for (size_t i = 0; i < r->suspects.count; i++) {
+        const struct result_suspect *s = r->suspects.items[i];
+
         if (i < BUNDLE_SUSPECTS_MAX)
             t->suspects[t->suspect_count++] = (struct ledger_suspect){
-                .signature = json_get_text(item, "signature"),
-                .former = json_get_string(item, "former"),
-                .kind = json_get_text(item, "kind"),
-                .text = json_get_text(item, "text"),
-                .count = MIN(MAX(json_get_int(item, "count"), 1), INT32_MAX),
-                .serious = json_get_bool(item, "serious")};
+                .signature = bundle_copy(a, s->signature),
+                .former = bundle_copy(a, s->former),
+                .kind = bundle_copy(a, s->kind),
+                .text = bundle_copy(a, s->text),
+                .count = MIN(MAX(s->count, 1), INT32_MAX),
+                .serious = s->serious};
         else if (i == BUNDLE_SUSPECTS_MAX)
             t->suspects[t->suspect_count++] = (struct ledger_suspect){
                 .signature = "suspects: " FINDINGS_OVERFLOW,
@@ -103,11 +97,9 @@ bundle_read_suspects(struct ledger_trial *t, const json_t *manifest,
                 .text = "the manifest has the rest",
                 .count = 1};
     }
-    json_array_foreach (routine, i, item) {
-        if (i < BUNDLE_SUSPECTS_MAX && json_is_string(item))
-            t->suspects[t->suspect_count++] = (struct ledger_suspect){
-                .signature = json_string_value(item), .routine = true};
-    }
+    for (size_t i = 0; i < r->routine.count && i < BUNDLE_SUSPECTS_MAX; i++)
+        t->suspects[t->suspect_count++] = (struct ledger_suspect){
+            .signature = bundle_copy(a, r->routine.items[i]), .routine = true};
 }
 
 /* Older manifests name no causes. Their last reasons are those of the evidence
@@ -204,29 +196,23 @@ bundle_read_faults(struct ledger_trial *t, const json_t *manifest,
 }
 
 static struct ledger_property
-bundle_read_property(const json_t *item, struct arena *a)
+bundle_read_property(const struct result_property *item, struct arena *a)
 {
-    struct ledger_property p = {
-        .property = json_get_text(item, "property"),
-        .workload = json_get_string(item, "workload"),
-        .text = json_get_string(item, "text"),
-        .reason = json_get_string(item, "reason"),
-        .remedy = json_get_string(item, "remedy"),
-        .state = PROPERTY_UNKNOWN,
-        .promised = json_get_bool(item, "promised"),
-        .opportunities = MAX(json_get_int(item, "opportunities"), 0)};
-    const char *fault;
-    json_t *count, *part;
-    size_t k;
+    struct ledger_property p = {.property = bundle_copy(a, item->property),
+                                .workload = bundle_copy(a, item->workload),
+                                .text = bundle_copy(a, item->text),
+                                .reason = bundle_copy(a, item->reason),
+                                .remedy = bundle_copy(a, item->remedy),
+                                .state = item->state,
+                                .promised = item->promised,
+                                .opportunities = item->opportunities};
 
-    for (unsigned i = 0; property_state_names[i] != NULL; i++)
-        if (json_get_is(item, "state", property_state_names[i]))
-            p.state = i;
-    json_object_foreach (json_object_get(item, "by_fault"), fault, count)
-        ledger_counts_add(&p.by_class, fault_names_class(fault),
-                          json_integer_value(count), a);
-    json_array_foreach (json_object_get(item, "untested_for"), k, part)
-        ledger_counts_add(&p.untested_for, json_string_value(part) ?: "", 1, a);
+    FOR_EACH (fault, item->by_fault)
+        ledger_counts_add(&p.by_class,
+                          fault_names_class(bundle_copy(a, fault->name)),
+                          fault->value, a);
+    FOR_EACH (part, item->untested_for)
+        ledger_counts_add(&p.untested_for, bundle_copy(a, part), 1, a);
     /* Two faults of a class may have put the same observation at risk. */
     for (size_t i = 0; i < p.by_class.count; i++)
         p.by_class.items[i].value =
@@ -235,15 +221,12 @@ bundle_read_property(const json_t *item, struct arena *a)
 }
 
 static void
-bundle_read_properties(struct ledger_trial *t, const json_t *manifest,
+bundle_read_properties(struct ledger_trial *t, const struct workload_result *r,
                        struct arena *a)
 {
-    json_t *properties = json_object_get(manifest, "properties"), *item;
-    size_t i;
-
-    t->properties = arena_alloc(a, (json_array_size(properties) + 1) *
-                                       sizeof(*t->properties));
-    json_array_foreach (properties, i, item)
+    t->properties =
+        arena_alloc(a, (r->properties.count + 1) * sizeof(*t->properties));
+    FOR_EACH (item, r->properties)
         t->properties[t->property_count++] = bundle_read_property(item, a);
 }
 
@@ -251,6 +234,9 @@ void
 ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
                   struct arena *a)
 {
+    CLEANUP(result_free_p)
+    struct workload_result *result =
+        analyzer_bundle_result(t->bundle, manifest);
     json_t *item;
     size_t i;
 
@@ -263,12 +249,12 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
         if (json_get_is(item, "name", "operations"))
             t->operations = json_get_int(item, "value");
     }
-    bundle_read_findings(t, manifest, a);
-    bundle_read_suspects(t, manifest, a);
+    bundle_read_findings(t, result, a);
+    bundle_read_suspects(t, result, a);
     bundle_read_reasons(t, manifest, a);
     bundle_read_faults(t, manifest, a);
     if (t->purpose != PURPOSE_SHRINK)
-        bundle_read_properties(t, manifest, a);
+        bundle_read_properties(t, result, a);
     if (t->bundle == NULL)
         return;
     t->build = build_load(t->bundle, manifest, a);

@@ -1,9 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "analyzer/analyzer.h"
-#include "base/tally.h"
+#include "analyzer/result.h"
+#include "base/json-get.h"
 #include "harness/suites/ledger/suspects.h"
+
+struct suspect_row {
+    const char *name;
+    struct result_suspect sum;
+};
+
+struct suspect_rows {
+    DICT_OF(struct suspect_row);
+};
+
+#define SCHEMA_OF struct result_suspect
+static const struct schema sum_schema =
+    SCHEMA(MEMBER(signature), MEMBER(kind, .nullable = true), MEMBER(serious),
+           MEMBER(text, .nullable = true), MEMBER(count), MEMBER(runs),
+           MEMBER(bundle));
+#undef SCHEMA_OF
 
 bool
 suspects_is_known(const struct known *known, const struct ledger_trial *t,
@@ -16,33 +32,53 @@ suspects_is_known(const struct known *known, const struct ledger_trial *t,
 }
 
 static void
-suspects_count(json_t *all, const struct ledger_trial *t,
+suspects_count(struct suspect_rows *all, const struct ledger_trial *t,
                const struct ledger_suspect *s, const json_t *kept)
 {
-    json_t *item = json_object_get(all, s->signature);
+    struct result_suspect *sum = &DICT_PUT(*all, s->signature)->sum;
     const char *bundle = json_get_string_or(kept, s->signature,
                                             t->purpose == PURPOSE_SEARCH ||
                                                     t->purpose == PURPOSE_STATES
                                                 ? NULL
                                                 : t->bundle);
 
-    if (item == NULL) {
-        item =
-            json_pack("{s:s, s:s?, s:b, s:s?}", "signature", s->signature,
-                      "kind", s->kind, "serious", s->serious, "text", s->text);
-        json_object_set_new(all, s->signature, item);
+    if (sum->runs++ == 0) {
+        string_set(&sum->signature, s->signature);
+        string_set(&sum->kind, s->kind);
+        string_set(&sum->text, s->text);
+        sum->serious = s->serious;
     }
-    tally_add(item, "count", s->count);
-    tally_add(item, "runs", 1);
-    if (json_object_get(item, "bundle") == NULL)
-        json_object_set_new(item, "bundle", json_string(bundle));
+    sum->count += s->count;
+    if (sum->bundle == NULL)
+        string_set(&sum->bundle, bundle);
+}
+
+/* Returns the ranked suspects that are not routine, and releases all. */
+static json_t *
+suspects_save(struct suspect_rows *all, const struct counts *routine)
+{
+    struct result_suspects ranked = {0};
+    json_t *list = json_array();
+
+    FOR_EACH (row, *all)
+        LIST_ADD(ranked, &row->sum);
+    result_rank_suspects(&ranked);
+    FOR_EACH (sum, ranked) {
+        if (counts_get(routine, sum->signature) == 0)
+            json_array_append_new(list, schema_save(&sum_schema, sum));
+        schema_release(&sum_schema, sum);
+    }
+    list_release(&ranked.list);
+    dict_release(&all->dict);
+    return list;
 }
 
 json_t *
 suspects_list(const struct ledger *l, const struct verdict_plan *plan,
               const struct known *known, const json_t *kept)
 {
-    json_auto_t *all = json_object(), *routine = json_object();
+    CLEANUP(counts_release) struct counts routine = {0};
+    struct suspect_rows all = {0};
 
     for (size_t i = 0; i < l->count; i++) {
         const struct ledger_trial *t = l->trials[i];
@@ -60,7 +96,7 @@ suspects_list(const struct ledger *l, const struct verdict_plan *plan,
 
             if (verdict_finding_is_suspect(row, t, f) &&
                 !suspects_is_known(known, t, &crash))
-                suspects_count(all, t, &crash, kept);
+                suspects_count(&all, t, &crash, kept);
         }
         if (t->purpose == PURPOSE_SHRINK ||
             (row != NULL && row->expectation != NULL))
@@ -69,10 +105,10 @@ suspects_list(const struct ledger *l, const struct verdict_plan *plan,
             const struct ledger_suspect *s = &t->suspects[k];
 
             if (s->routine)
-                json_object_set_new(routine, s->signature, json_true());
+                counts_add(&routine, s->signature, 1);
             else if (!suspects_is_known(known, t, s))
-                suspects_count(all, t, s, kept);
+                suspects_count(&all, t, s, kept);
         }
     }
-    return analyzer_rank_suspects(all, routine);
+    return suspects_save(&all, &routine);
 }

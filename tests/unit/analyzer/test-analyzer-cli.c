@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/history.h"
 #include "base/process.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/tap.h"
 
 static char dir[] = "/tmp/ordeal-check-XXXXXX";
@@ -523,8 +524,8 @@ test_known_runs(void)
                    (const char *const[]){"--html", in_dir("run.html"),
                                          "--certificate", in_dir("run.json"),
                                          "--core", in_dir("run.edn"), NULL});
-        CHECK_OK(analyzer_run(path, &run, &result, &err), &err);
-        CHECK_INT(analyzer_exit_status(result), runs[i].expected);
+        CHECK_OK(saved_result_of(path, &run, &result, &err), &err);
+        CHECK_INT(saved_result_status(result), runs[i].expected);
         json_decref(result);
     }
 }

@@ -182,7 +182,7 @@ is_cut(void (*bad)(struct builder *), const char *reason)
     cut = b.table->cut != NULL && strstr(b.table->cut, reason) != NULL;
     if (!cut)
         printf("# cut: %s\n", b.table->cut == NULL ? "none" : b.table->cut);
-    cut = cut && analyzer_exit_status(b.result) == 2 &&
+    cut = cut && saved_result_status(b.result) == 2 &&
           strcmp(verdict_of(&b, "stale_read"), "unknown") == 0;
     builder_release(&b);
     return cut;
@@ -288,7 +288,7 @@ test_violation_before_the_cut_stands(void)
     bad_twice(&b);
     judge(&b, NULL);
     CHECK_STR(verdict_of(&b, "position_conflict"), "invalid");
-    CHECK_INT(analyzer_exit_status(b.result), 1);
+    CHECK_INT(saved_result_status(b.result), 1);
     builder_release(&b);
 }
 
@@ -322,7 +322,7 @@ test_chosen_checkers_only(void)
     judge(&b, &options);
     CHECK_INT(json_array_size(json_object_get(b.result, "checkers")), 1);
     options.checkers = wrong;
-    CHECK(analyzer_judge(b.table, &options, &result, &err) < 0);
+    CHECK(saved_result_of_table(b.table, &options, &result, &err) < 0);
     CHECK(strstr(err.text, "no_such_checker") != NULL);
     builder_release(&b);
 }

@@ -9,7 +9,6 @@
 
 #include <stdlib.h>
 
-#include "analyzer/checkers/report.h"
 #include "base/rng.h"
 #include "replica/engine-lease.h"
 #include "tests/lib/table-builder.h"
@@ -405,13 +404,13 @@ test_clean_engine(void)
         struct world w;
 
         play(&w, BUG_NONE, seed, OPERATIONS);
-        if (analyzer_exit_status(w.b.result) != 0) {
+        if (saved_result_status(w.b.result) != 0) {
             printf("# seed %llu\n", (unsigned long long)seed);
-            report_print(w.b.result, "clean", stdout);
+            json_dumpf(w.b.result, stderr, JSON_INDENT(2));
         }
         CHECK(w.b.table->cut == NULL);
         CHECK_STR(verdict_of(&w.b, "linearizable"), "valid");
-        CHECK_INT(analyzer_exit_status(w.b.result), 0);
+        CHECK_INT(saved_result_status(w.b.result), 0);
         world_release(&w);
     }
 }

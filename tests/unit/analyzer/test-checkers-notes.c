@@ -8,6 +8,7 @@
 #include "analyzer/judge/suspects.h"
 #include "analyzer/table/table.h"
 #include "base/json-get.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/tap.h"
 
 /* Events of JSONL without their times, with ' for ". */
@@ -80,8 +81,9 @@ check(const char *checker, const char *events)
     fill(t, events);
     CHECK(t->cut == NULL);
     json_decref(TAKE(result));
-    CHECK_OK(analyzer_judge(t, &(struct analyzer_options){0}, &result, &err),
-             &err);
+    CHECK_OK(
+        saved_result_of_table(t, &(struct analyzer_options){0}, &result, &err),
+        &err);
     json_array_foreach (json_object_get(result, "checkers"), i, item) {
         if (json_get_is(item, "checker", checker))
             return item;
@@ -540,8 +542,10 @@ count_suspects(const char *events)
 
     check("unexpected_exit", events);
     fill(t, events);
-    suspects_add(result, t);
-    return json_array_size(json_object_get(result, "suspects"));
+    CLEANUP(result_free_p) struct workload_result *r = result_load(result);
+
+    suspects_add(r, t);
+    return r->suspects.count;
 }
 
 static void

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 
 #include "tests/lib/random-trial.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
@@ -550,7 +551,7 @@ show(const struct trial *t, const struct builder *b, uint64_t number,
 static bool
 alarmed(const struct builder *b)
 {
-    return analyzer_exit_status(b->result) == 1;
+    return saved_result_status(b->result) == 1;
 }
 
 static void
@@ -597,7 +598,7 @@ corrupted_trial(struct tally *y, uint64_t number)
     judge(&b, NULL);
     y->trials++;
     found = brute_force(&s, &t);
-    proven = analyzer_exit_status(b.result) == 0;
+    proven = saved_result_status(b.result) == 0;
     y->gave_up += found == GAVE_UP;
     y->alarms += alarmed(&b);
     y->caught += found == NO && alarmed(&b);
@@ -743,7 +744,7 @@ test_garbage_is_judged(void)
             table_add(b.table, &e);
         }
         CHECK(judge(&b, NULL) != NULL);
-        CHECK(b.table->cut == NULL || analyzer_exit_status(b.result) != 0);
+        CHECK(b.table->cut == NULL || saved_result_status(b.result) != 0);
         cut += b.table->cut != NULL;
         builder_release(&b);
     }

@@ -244,7 +244,7 @@ test_open_release_explains_reuse(void)
     unknown(&b, 1);
     reserve(2, 12, 4, AT(1, 5), 5, 0);
     judge(&b, &foreign);
-    CHECK_INT(analyzer_exit_status(b.result), 0);
+    CHECK_INT(saved_result_status(b.result), 0);
     CHECK_STR(verdict_of(&b, "unresolved_ambiguity"), "absent");
     builder_release(&b);
 }
@@ -263,7 +263,7 @@ test_open_reserve_explains_reads(void)
     get_resource(2, STRICT, 6, 0, "'state':'reserved','version':1,'lease':4");
     command(2, 13, "confirm", 4, 3, 1, AT(1, 7), "ok", 0, 1);
     judge(&b, &foreign);
-    CHECK_INT(analyzer_exit_status(b.result), 0);
+    CHECK_INT(saved_result_status(b.result), 0);
     CHECK_STR(verdict_of(&b, "linearizable"), "valid");
     builder_release(&b);
 }
@@ -687,7 +687,7 @@ test_unknown_not_invalid(void)
     judge(&b, NULL);
     CHECK_STR(verdict_of(&b, "unresolved_ambiguity"), "unknown");
     CHECK_STR(verdict_of(&b, "missing_operation_id"), "unknown");
-    CHECK_INT(analyzer_exit_status(b.result), 2);
+    CHECK_INT(saved_result_status(b.result), 2);
     builder_release(&b);
 }
 

@@ -24,6 +24,7 @@
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/rng.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
@@ -383,7 +384,7 @@ compare_run(const struct play *p, const char *path, const char *order)
     json_t *result, *ambiguities;
     const char *verdict;
 
-    CHECK_OK(analyzer_run(path, &options, &result, &err), &err);
+    CHECK_OK(saved_result_of(path, &options, &result, &err), &err);
     verdict = json_string_value(json_object_get(result, "verdict"));
     if (strcmp(verdict, expected) != 0)
         report_failure(p, "the run's judgement", verdict);
@@ -433,7 +434,7 @@ compare_converted(const struct play *p, const char *path, const char *format,
         &err);
     CHECK_OK(record_writer_close(writer, &err), &err);
     snprintf(converted, sizeof(converted), "/proc/self/fd/%d", fileno(out));
-    CHECK_OK(judge_model(converted, &options, &result, &err), &err);
+    CHECK_OK(saved_result_of(converted, &options, &result, &err), &err);
     verdict = json_string_value(json_object_get(result, "verdict"));
     if (nothing_was_tested(result))
         verdict = "valid"; /* there is an order, and nobody saw anything */

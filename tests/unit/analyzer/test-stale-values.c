@@ -13,6 +13,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/rng.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
@@ -171,8 +172,9 @@ verdict(enum kind kind, uint64_t seed, bool lags, const char *meta)
         step(w, &w->ops[rng_below(&w->rng, CLIENTS)], i >= STEPS / 2);
     }
     fclose(w->out);
-    CHECK_OK(analyzer_run(path, &(struct analyzer_options){.checkers = names},
-                          &result, &err),
+    CHECK_OK(saved_result_of(path,
+                             &(struct analyzer_options){.checkers = names},
+                             &result, &err),
              &err);
     CHECK(json_object_get(json_object_get(result, "evidence"), "cut") == NULL);
     snprintf(

@@ -7,6 +7,7 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "base/history.h"
 #include "base/json-get.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/tap.h"
 
 #define PATH "test-diagnosis.ordeal"
@@ -251,7 +252,7 @@ last_finding(void)
 
     CHECK(history_seal(writer, &err) == 0);
     json_decref(TAKE(found));
-    CHECK_OK(analyzer_run(PATH, &(struct analyzer_options){0}, &found, &err),
+    CHECK_OK(saved_result_of(PATH, &(struct analyzer_options){0}, &found, &err),
              &err);
     unlink(PATH);
     all = json_object_get(found, "findings");

@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "harness/suites/ledger/known.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/tap.h"
 
 #define DAY_NS (86400 * NS_PER_S)
@@ -32,7 +33,10 @@ put(const char *name, const char *text)
 static void
 check_signature(json_t *manifest, const char *expected)
 {
-    json_auto_t *findings = analyzer_bundle_findings(NULL, manifest);
+    CLEANUP(result_free_p)
+    struct workload_result *r = analyzer_bundle_result(NULL, manifest);
+    json_auto_t *saved = result_save(r);
+    const json_t *findings = json_object_get(saved, "findings");
 
     CHECK_INT(json_array_size(findings), 1);
     CHECK_STR(json_get_string(json_array_get(findings, 0), "signature"),
@@ -70,7 +74,7 @@ test_anomalies(void)
         json_auto_t *result = NULL;
         struct error err = {0};
 
-        CHECK_OK(analyzer_run(path, &options, &result, &err), &err);
+        CHECK_OK(saved_result_of(path, &options, &result, &err), &err);
         json_object_set_new(result, "workload", json_string("register"));
         json_object_del(result, "findings");
         check_signature(result, cases[i][1]);
@@ -86,7 +90,10 @@ test_each_crash_is_a_finding(void)
         "crashes", "exit", "db, signal 6", "line", "panic: index #", "frame",
         "main.apply", "exit", "db, exit status 2", "exit", "db, exit status 2",
         "checker", "availability", "verdict", "valid");
-    json_auto_t *findings = analyzer_bundle_findings(NULL, manifest);
+    CLEANUP(result_free_p)
+    struct workload_result *r = analyzer_bundle_result(NULL, manifest);
+    json_auto_t *saved = result_save(r);
+    const json_t *findings = json_object_get(saved, "findings");
 
     CHECK_INT(json_array_size(findings), 2);
     CHECK_STR(json_get_string(json_array_get(findings, 0), "signature"),

@@ -10,6 +10,7 @@
 #include "base/program/any-json.h"
 #include "base/value-text.h"
 #include "base/yaml.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/tap.h"
 #include "workloads/catalog.h"
 
@@ -321,7 +322,7 @@ expect(const char *program, const char *verdict, const char *part)
     CLEANUP_FREE char *text = NULL;
     struct error err = {0};
 
-    CHECK_OK(analyzer_run(HISTORY, &options, &result, &err), &err);
+    CHECK_OK(saved_result_of(HISTORY, &options, &result, &err), &err);
     text = json_dumps(result, JSON_COMPACT);
     CHECK_HAS(text, part);
     CHECK_STR(json_get_text(result, "verdict"), verdict);

@@ -10,6 +10,7 @@
 
 #include "analyzer/analyzer.h"
 #include "base/history.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/tap.h"
 #include "workloads/workload.h"
 
@@ -432,7 +433,7 @@ judge(const struct trial *t, bool wrong, char ret[static 64])
     s->wrong = wrong && t->wrong_params == NULL;
     play(t, w, s, h);
     CHECK_OK(history_seal(h, &err), &err);
-    CHECK_OK(analyzer_run(PATH, &options, &result, &err), &err);
+    CHECK_OK(saved_result_of(PATH, &options, &result, &err), &err);
     snprintf(ret, 64, "%s",
              json_string_value(json_object_get(result, "verdict")));
     json_array_foreach (json_object_get(result, "checkers"), i, checker) {

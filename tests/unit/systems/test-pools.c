@@ -11,6 +11,7 @@
 #include "analyzer/analyzer.h"
 #include "base/json-get.h"
 #include "base/map.h"
+#include "tests/lib/saved-result.h"
 #include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 #include "workloads/workload.h"
@@ -388,8 +389,8 @@ simulate(unsigned traits, enum bug bug, uint64_t seed)
     json_auto_t *stalled = json_boolean(audit(w));
 
     history_seal(w->history, &err);
-    analyzer_run(PATH, &(struct analyzer_options){.origin = ORIGIN_RUN},
-                 &result, &err);
+    saved_result_of(PATH, &(struct analyzer_options){.origin = ORIGIN_RUN},
+                    &result, &err);
     json_object_set(result, "stalled", stalled);
     ops->free(w->workload);
     map_release(&w->keys);
