@@ -115,6 +115,9 @@ struct model_ops {
     const char *name, *description; /* one line */
     const char *const *aliases;     /* NULL-terminated, or NULL */
     const char *const *functions;   /* names by number, NULL-terminated */
+    /* A sentence for bug reports, if it has no 'step' and so reports under its
+     * own name; or NULL. */
+    const char *expects;
     /* A bit for each function that may succeed in any state: when its answer
      * has no result it tells nothing. */
     uint32_t mute;

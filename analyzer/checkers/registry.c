@@ -93,7 +93,10 @@ checker_names_anomalies(const char *name)
 const char *
 checker_expects(const char *name)
 {
-    return checker_declaration(name)->expects;
+    const struct checker_ops *ops = checker_declaration(name);
+    const struct model_ops *model = ops->name == NULL ? model_find(name) : NULL;
+
+    return model == NULL ? ops->expects : model->expects;
 }
 
 enum property

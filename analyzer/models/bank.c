@@ -169,6 +169,7 @@ static const struct engine_ops *const bank_exact[] = {&engine_bank, NULL};
 const struct model_ops model_bank = {
     .name = "bank",
     .description = "transfers between accounts; the total never changes",
+    .expects = "Every read shows the same total balance.",
     .functions = bank_functions,
     .mute = 1u << BANK_TRANSFER,
     .pairs = true,

@@ -247,6 +247,7 @@ const struct model_ops model_kafka = {
     .name = "kafka",
     .description = "logs that are polled by offsets: nothing lost, moved or "
                    "made up",
+    .expects = "No acknowledged message is lost, moved or skipped.",
     .functions = kafka_functions,
     .decode = kafka_decode,
     .access = access_log,

@@ -26,7 +26,9 @@ static const struct engine_ops *const list_append_engines[] = {
 
 #define LIST_APPEND(level_name)                                                \
     {                                                                          \
-        .name = level_name, .functions = list_append_functions,                \
+        .name = level_name,                                                    \
+        .expects = "Transactions keep the claimed isolation level.",           \
+        .functions = list_append_functions,                                    \
         .description = "transactions that append to lists and read them",      \
         .decode = list_append_decode, .access = access_lists,                  \
         .describe = txn_describe, .exact = list_append_engines,                \

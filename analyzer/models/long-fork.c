@@ -108,6 +108,7 @@ static const struct engine_ops *const long_fork_exact[] = {&engine_long_fork,
 const struct model_ops model_long_fork = {
     .name = "long-fork",
     .description = "all reads agree on the order of writes to several keys",
+    .expects = "All reads agree on the order of writes.",
     .functions = long_fork_functions,
     .mute = 1u << LONG_FORK_WRITE,
     .decode = long_fork_decode,

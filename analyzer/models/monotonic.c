@@ -183,6 +183,7 @@ static const struct engine_ops *const monotonic_exact[] = {&engine_monotonic,
 const struct model_ops model_monotonic = {
     .name = "monotonic",
     .description = "values that only grow: increments, timestamps, logs",
+    .expects = "No transaction sees a counter go back.",
     .functions = monotonic_functions,
     .pairs = true,
     .issues = true,

@@ -291,7 +291,9 @@ static const struct engine_ops *const rw_register_engines[] = {
 
 #define RW_REGISTER(level_name)                                                \
     {                                                                          \
-        .name = level_name, .functions = rw_register_functions,                \
+        .name = level_name,                                                    \
+        .expects = "Transactions keep the claimed isolation level.",           \
+        .functions = rw_register_functions,                                    \
         .description = "transactions that read and write registers",           \
         .decode = rw_register_decode, .access = access_registers,              \
         .prepare = rw_register_prepare, .initial = model_initial_value,        \

@@ -88,6 +88,7 @@ static const struct engine_ops *const set_full_exact[] = {&engine_set_full,
 const struct model_ops model_set_full = {
     .name = "set-full",
     .description = "a set that loses no element once it was seen",
+    .expects = "No acknowledged or observed element is lost.",
     .functions = set_full_functions,
     .mute = 1u << SET_FULL_ADD,
     .pairs = true,

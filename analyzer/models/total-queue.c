@@ -102,6 +102,7 @@ static const struct engine_ops *const total_queue_exact[] = {
 #define TOTAL_QUEUE(its_name, its_description)                                 \
     {                                                                          \
         .name = its_name, .description = its_description,                      \
+        .expects = "Each acknowledged message is delivered.",                  \
         .functions = total_queue_functions, .mute = 1u << TOTAL_QUEUE_ENQUEUE, \
         .pairs = true, .decode = total_queue_decode, .access = access_queue,   \
         .prepare = queue_prepare, .describe = total_queue_describe,            \

@@ -228,6 +228,7 @@ static const struct engine_ops *const unique_ids_exact[] = {&engine_unique_ids,
 const struct model_ops model_unique_ids = {
     .name = "unique-ids",
     .description = "ids that are never given out twice",
+    .expects = "No id is generated twice.",
     .functions = unique_ids_functions,
     .issues = true,
     .decode = unique_ids_decode,

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "analyzer/checkers.h"
 #include "analyzer/table/outline.h"
 #include "artifacts/bundle.h"
 #include "artifacts/diagnosis/diagnosis.h"
@@ -195,36 +196,6 @@ markdown_state(const struct issue *issue, struct buf *out)
 static void
 markdown_expected(const struct issue *issue, struct buf *out)
 {
-    static const char *const promises[][2] = {
-        {"linearizable", "Operations are linearizable: each takes effect "
-                         "atomically between its request and its response."},
-        {"stale_read", "A read reflects every write that was acknowledged "
-                       "before the read began."},
-        {"lost_write", "No acknowledged write is lost."},
-        {"set-full", "No acknowledged or observed element is lost."},
-        {"kafka", "No acknowledged message is lost, moved or skipped."},
-        {"monotonic", "No transaction sees a counter go back."},
-        {"long-fork", "All reads agree on the order of writes."},
-        {"list-append", "Transactions keep the claimed isolation level."},
-        {"rw-register", "Transactions keep the claimed isolation level."},
-        {"bank", "Every read shows the same total balance."},
-        {"total-queue", "Each acknowledged message is delivered."},
-        {"unique-ids", "No id is generated twice."},
-        {"duplicate_execution", "A retried operation is executed once."},
-        {"double_allocation", "A resource has at most one holder."},
-        {"pool_leak", "What no client holds can be granted again."},
-        {"position_conflict",
-         "Each log index belongs to one write, in real-time order."},
-        {"agreement", "Replicas converge after the last write."},
-        {"dual_primary", "A term has at most one primary."},
-        {"replica_divergence", "Replicas have the same state at the same log "
-                               "index."},
-        {"availability",
-         "The cluster serves again after all faults are healed."},
-        {"quorum_liveness", "A connected majority makes progress."},
-        {"unexpected_exit", "No process exits unless it is stopped or killed."},
-        {"fatal_log", "No node logs a crash or a failed assertion."},
-    };
     CLEANUP_FREE char *text = issue_read(issue->bundle, "analysis.json");
     json_auto_t *analysis = json_loads(text, 0, NULL);
     const char *due = json_get_string(analysis, "due");
@@ -234,13 +205,11 @@ markdown_expected(const struct issue *issue, struct buf *out)
     buf_puts(out, "\n## Expected behaviour\n\n");
     json_array_foreach (json_object_get(issue->manifest, "checkers"), i,
                         checker) {
-        const char *name = json_get_text(checker, "checker"), *promise = NULL;
+        const char *name = json_get_text(checker, "checker");
+        const char *promise = checker_expects(name);
 
         if (!json_get_is(checker, "verdict", "invalid"))
             continue;
-        for (size_t p = 0; p < ARRAY_LEN(promises); p++)
-            if (strcmp(promises[p][0], name) == 0)
-                promise = promises[p][1];
         if (promise != NULL)
             buf_printf(out, "* %s\n", promise);
         else
