@@ -278,6 +278,7 @@ const struct checker_ops checker_bundle_atomicity_ops = {
     .name = "bundle_atomicity",
     .description = "the members of a bundle change together",
     .needs = CHECKER_NEEDS(RESERVE_BUNDLE),
+    .model = "allocator",
     .expects = "The resources of a bundle change together.",
     .kind = CHECKER_DATA,
     .property = {.id = "bundle_atomicity",

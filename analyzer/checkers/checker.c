@@ -38,13 +38,12 @@ checker_find(const char *name)
 bool
 checker_judges(const struct checker_ops *ops, const struct table *t)
 {
-    const char *own = ops->model == NULL ? "allocator" : ops->model;
-
     if ((ops->needs_memory && !t->promises.remembers) ||
         (ops->applies != NULL && !ops->applies(t)) ||
         (ops->note != NULL && table_last_note(t, ops->note) == NULL))
         return false;
-    return strcmp(own, CHECKER_EVERY_MODEL) == 0 || strcmp(own, t->model) == 0;
+    return strcmp(ops->model, CHECKER_EVERY_MODEL) == 0 ||
+           strcmp(ops->model, t->model) == 0;
 }
 
 bool

@@ -104,8 +104,7 @@ struct checker_ops {
      * checker is not applicable. */
     uint64_t needs;
     bool runs_only; /* judges how a run was driven, not the system */
-    /* Of which histories, by the model of their meta: NULL: the allocator's;
-     * CHECKER_EVERY_MODEL: all. */
+    /* The model in the meta of its histories, or CHECKER_EVERY_MODEL. */
     const char *model;
     /* It applies only to histories with a note of this name; NULL: to all. */
     const char *note;

@@ -53,6 +53,7 @@ const struct checker_ops checker_double_allocation_ops = {
     .description = "a resource has one lease at a time",
     .needs = CHECKER_NEEDS(RESERVE) | CHECKER_NEEDS(RESERVE_BUNDLE),
     .anomaly = FOUND_DOUBLE_ALLOCATION,
+    .model = "allocator",
     .expects = "A resource has at most one holder.",
     .kind = CHECKER_DATA,
     .decides = PROPERTY_BIT(DOUBLE_ALLOCATION),

@@ -120,6 +120,7 @@ const struct checker_ops checker_early_expiration_ops = {
     .name = "early_expiration",
     .description = "no lease expires before its deadline or once confirmed",
     .needs = CHECKER_NEEDS(TICK),
+    .model = "allocator",
     .expects =
         "No lease expires before its deadline, or after it was confirmed.",
     .kind = CHECKER_DATA,

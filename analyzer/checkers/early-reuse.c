@@ -58,6 +58,7 @@ const struct checker_ops checker_early_reuse_ops = {
     .name = "early_reuse",
     .description = "what was revoked is granted again only when reclaimed",
     .needs = CHECKER_NEEDS(REVOKE),
+    .model = "allocator",
     .expects = "A resource of a revoked lease is granted again only after the "
                "lease is reclaimed.",
     .kind = CHECKER_DATA,

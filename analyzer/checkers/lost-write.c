@@ -271,6 +271,7 @@ const struct checker_ops checker_lost_write_ops = {
     .name = "lost_write",
     .description = "what was acknowledged is there after the heal",
     .anomaly = FOUND_LOST_WRITE,
+    .model = "allocator",
     .expects = "No acknowledged write is lost.",
     .kind = CHECKER_DATA,
     .decides = PROPERTY_BITS_LOSS,

@@ -155,6 +155,7 @@ phantom_result_tested_by(const struct response *r)
 const struct checker_ops checker_phantom_result_ops = {
     .name = "phantom_result",
     .description = "everything an answer shows was made by some operation",
+    .model = "allocator",
     .expects = "A response shows only what some operation created.",
     .kind = CHECKER_DATA,
     .property = {.id = "phantom_result",

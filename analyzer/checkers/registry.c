@@ -7,6 +7,11 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/models/registry.h"
 
+/* test-declarations registers its sample here. */
+#ifndef BY_TESTS
+#define BY_TESTS(X)
+#endif
+
 /* X(NAME) stands for checker_NAME_ops. Results have them in this order. */
 #define REGISTERED(X)                                                          \
     X(duplicate_execution)                                                     \
@@ -40,7 +45,8 @@
     X(agreement)                                                               \
     X(replica_repair)                                                          \
     X(forbidden_error)                                                         \
-    X(failure_outcome)
+    X(failure_outcome)                                                         \
+    BY_TESTS(X)
 
 #define BY_USERS(X) X(own_program) X(own_command) X(own_generator)
 

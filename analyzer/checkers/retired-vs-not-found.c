@@ -138,6 +138,7 @@ const struct checker_ops checker_retired_vs_not_found_ops = {
     .needs = CHECKER_NEEDS(GET_LEASE) | CHECKER_NEEDS(CONFIRM) |
              CHECKER_NEEDS(RELEASE) | CHECKER_NEEDS(REVOKE) |
              CHECKER_NEEDS(RECLAIM),
+    .model = "allocator",
     .expects = "Only a lease that has ended and left the history is reported "
                "as retired.",
     .kind = CHECKER_DATA,

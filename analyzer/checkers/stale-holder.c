@@ -143,6 +143,7 @@ const struct checker_ops checker_stale_holder_ops = {
     .description = "an old epoch, a wrong holder or an ended lease is refused",
     .needs = CHECKER_NEEDS(CONFIRM) | CHECKER_NEEDS(RELEASE),
     .anomaly = FOUND_STALE_HOLDER,
+    .model = "allocator",
     .expects = "A command with an old epoch, a wrong holder or an ended lease "
                "is refused.",
     .kind = CHECKER_DATA,

@@ -1010,6 +1010,7 @@ const struct checker_ops checker_linearizable_ops = {
     .description = "the allocator model explains every answer, in some order "
                    "of executions",
     .anomaly = FOUND_NON_LINEARIZABLE,
+    .model = "allocator",
     .expects = "Operations are linearizable: each takes effect atomically "
                "between its request and its response.",
     .kind = CHECKER_DATA,
