@@ -3,6 +3,8 @@ noinst_LIBRARIES += libordeal-analyzer.a
 libordeal_analyzer_a_SOURCES = \
 	%D%/analyzer.h \
 	%D%/anomaly.c %D%/anomaly.h \
+	%D%/analysis.h %D%/checkers.h \
+	%D%/result.c %D%/result.h %D%/result-file.c %D%/result-model.h \
 	%D%/history-tool.h \
 	%D%/promises.c %D%/promises.h \
 	%D%/properties.c %D%/properties.h \

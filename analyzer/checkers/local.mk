@@ -42,7 +42,6 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/position-conflict.c \
 	%D%/quota-overspend.c \
 	%D%/registry.c \
-	analyzer/analysis.h analyzer/checkers.h analyzer/result.c analyzer/result.h analyzer/result-file.c analyzer/result-model.h \
 	%D%/replica-divergence.c \
 	%D%/retired-vs-not-found.c \
 	%D%/runtime/crash.c \
