@@ -252,6 +252,7 @@ seam() {
 }
 
 seams() {
+    seam 'a checker' 'retired[_-]vs[_-]not[_-]found|RETIRED_VS' 'analyzer/checkers/retired-vs-not-found.c|scenarios/'
     seam 'a system' 'systems/etcd|%D%/etcd|system_etcd|^## .etcd' systems/etcd/
     seam 'a provider' 'provider_local_ops|%D%/local-node\.h|^## .local`' 'harness/nodes/provider/local(-node)?\.[ch]'
 }
@@ -270,6 +271,12 @@ built() {
     } | awk '$1 == "rule" { built[$2] = 1; next }
              { name = $0; sub(/.*\//, "/", name) }
              !(name in built) { print $0 " is in no local.mk" }'
+}
+
+registered() {
+    sources | grep '^analyzer/' | search -ohP '^const struct checker_ops checker_\K\w+(?=_ops =)' | while read -r name; do
+        grep -qF "X($name)" analyzer/checkers/registry.c || echo "X($name) is not in analyzer/checkers/registry.c"
+    done
 }
 
 private_names() {
@@ -385,6 +392,7 @@ point 'the analyzer and the ledger name no fault' fault_names
 point 'the manual draws these layers' picture
 point 'no folder has more than 35 .c files' crowded
 point 'every source file is built' built
+point 'every checker is registered' registered
 point 'a new part touches few files' seams
 point 'nothing above the providers names their tools' above_providers
 point 'no path or host of a machine is named' private_names

@@ -82,6 +82,8 @@ check 'a cycle in the analyzer fails' \
 check 'artifacts in the analyzer fail' \
     with_file analyzer/judge/j.c '#include "artifacts/bundle.h"' \
     finds 'artifacts is not below analyzer' layers
+check 'a checker without its registration fails' with_file analyzer/checkers/registry.c 'X(other)' \
+    with_file analyzer/checkers/new.c 'const struct checker_ops checker_new_ops = {' finds 'new. is not in' registered
 check 'a private header of the analyzer fails' \
     with_file harness/run/r.c '#include "analyzer/table/table.h"' finds 'r.c:1:' public_headers
 check 'a report that opens the history fails' \
