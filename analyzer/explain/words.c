@@ -703,7 +703,8 @@ explain_words(const struct problem *p, struct decision *d)
         buf_init(&s.out, DECISION_HEADLINE_MAX - 1);
         /* What the engine says of a core that was since shrunk may speak of
          * calls that are gone. */
-        bool told = d->core_firm != NULL && d->former == FOUND_NONE &&
+        bool told = d->core_firm != NULL &&
+                    (d->former == FOUND_NONE || d->anomaly == FOUND_NONE) &&
                     headline_of_family(&s);
         if (!told && d->headline[0] == '\0') {
             buf_reset(&s.out);

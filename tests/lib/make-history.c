@@ -9,7 +9,8 @@
  * TYPE is register, stock (the mix of the workload register), stock-twin (the
  * same with writes for its deletes), chain (no plain writes), set, counter,
  * queue or list-append. BUG is none, lost (a change is dropped), or stale (a
- * response is outdated). With forgetting, a tenth of the later reads find nil.
+ * response is outdated). With forgetting, a register loses its value once more
+ * than indeterminate deletes can explain.
  * With refusing, a tenth of the later compare-and-sets fail without a reason.
  */
 #include "config.h"
@@ -52,7 +53,8 @@ struct store {
     struct object *objects;
     unsigned object_count, object_cap, live[KEYS_MAX];
     unsigned keys, clients, operations, serial;
-    double indeterminate, refusing, forgetting;
+    double indeterminate, refusing;
+    unsigned open_deletes; /* of key 0 */
 };
 
 static unsigned
@@ -135,8 +137,6 @@ apply(struct store *s, struct step *p)
         (o->value != p->expected || rng_chance(&s->rng, s->refusing)))
         return false;
     if (p->function == READ) {
-        if (s->forgetting > 0 && rng_chance(&s->rng, s->forgetting))
-            o->value = 0;
         p->result = s->type == SET || s->type == LIST ? o->count : o->value;
     } else if (p->function == DEQUEUE) {
         p->result = o->value < o->count ? o->items[o->value++] : 0;
@@ -225,6 +225,8 @@ execute(struct store *s, struct call *c)
 
     for (unsigned i = 0; ok && i < c->count; i++)
         ok = apply(s, &c->steps[i]);
+    s->open_deletes +=
+        unknown && c->steps[0].function == DELETE && c->steps[0].key == 0;
     c->outcome = unknown ? "info" : ok ? "ok" : "fail";
 }
 
@@ -285,6 +287,15 @@ plant(struct store *s, bool lost)
     alone(s, look(s, key), false);
 }
 
+static void
+forget(struct store *s)
+{
+    for (unsigned i = 0; i <= s->open_deletes; i++) {
+        alone(s, change(s, 0), false);
+        alone(s, look(s, 0), true);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -317,7 +328,7 @@ main(int argc, char **argv)
     if (strcmp(argv[2], "refusing") == 0)
         s.refusing = 0.1;
     else if (strcmp(argv[2], "forgetting") == 0)
-        s.forgetting = 0.1;
+        forget(&s);
     else if (strcmp(argv[2], "none") != 0)
         plant(&s, strcmp(argv[2], "lost") == 0);
     load(&s, n[1]);

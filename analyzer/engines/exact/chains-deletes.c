@@ -203,12 +203,13 @@ matching_witness(struct matching *m, struct decision *d)
     chains_witness_store(s, &firm, &context, d);
     if (s->c->function[culprit] == REGISTER_READ)
         d->anomaly = FOUND_STALE_READ;
-    if (end - first > 2)
-        anomaly_say(d->headline, sizeof(d->headline),
-                    "the register lost its value %td times up to '%s', but "
-                    "only %td deletes can explain that",
-                    end - first, exact_call(s->c, culprit).text,
-                    end - first - 1);
+    if (end - first == 1)
+        return;
+    d->former = FOUND_NON_LINEARIZABLE;
+    anomaly_say(d->headline, sizeof(d->headline),
+                "the register lost its value %td times up to '%s', but "
+                "deletes can explain only %td of them",
+                end - first, exact_call(s->c, culprit).text, end - first - 1);
 }
 
 enum verdict

@@ -163,6 +163,28 @@ witness_overwritten(const struct chains *s, const struct chain_flaw *f)
     return w;
 }
 
+/* Returns whether explain/shrink.c meets a read of another value in a smaller
+ * window than the partner of a wrong compare-and-set. On keys with deletes,
+ * users have stored its name for that. */
+static bool
+witness_has_nearer_read(const struct chains *s, uint32_t cas, uint32_t partner)
+{
+    uint64_t window = WITNESS_WINDOW_OF_CAS, seen = 1;
+    bool read = false;
+
+    for (uint32_t i = s->applied; i-- > 0 && seen < window;) {
+        uint32_t call = (uint32_t)s->responses[i];
+
+        if (call == partner)
+            return false;
+        read |= s->c->function[call] == REGISTER_READ &&
+                s->c->result[call] != s->c->a[cas];
+        seen += !chains_is_refusal(s->c, call);
+        window *= seen == window && !read ? 2 : 1;
+    }
+    return read;
+}
+
 void
 chains_witness(const struct chains *s, const struct chain_flaw *f,
                struct decision *d)
@@ -182,6 +204,9 @@ chains_witness(const struct chains *s, const struct chain_flaw *f,
             chains_ended(s, next->writer) < by ? next->writer : next->settler;
     }
     witness_store(s, &w, context, d);
+    if (s->deletes && w.count > 1 && s->c->function[f->call] == REGISTER_CAS &&
+        witness_has_nearer_read(s, f->call, w.firm[1]))
+        d->former = FOUND_NON_LINEARIZABLE;
 }
 
 /* ---- refusals ---- */
