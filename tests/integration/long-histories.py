@@ -91,6 +91,20 @@ def long_chains() -> Iterator[Point]:
                check()["findings"][0]["former"], f"linearizable: cas-register{former}")
 
 
+def deletes() -> Iterator[Point]:
+    for bug, verdict in ("none", "valid"), ("stale", "invalid"), ("forgetting", "invalid"):
+        generate("stock", bug, 1000, 100, 1, 10, 3, SEED)
+        result = check("--certificate=c.json")
+        yield (f"the stock mix, {bug}: the exact engine's certificate is accepted",
+               (result["verdict"], result["engine"], verified()),
+               (verdict, "register-chains", True))
+    write(call("write", 1), call("cas", [1, 2]), call("delete", None), *[call("read", None)] * 4,
+          call("cas", [1, 3]))
+    yield ("a lost update behind a delete keeps its stored signature",
+           check()["findings"][0]["former"],
+           "linearizable: cas-register, non-linearizable response")
+
+
 def lost_appends() -> Iterator[Point]:
     lost = [*(call("txn", [["append", 1, n]]) for n in (5, 6, 7)),
             call("txn", [["r", 1, None]], [["r", 1, [5, 7]]])]
@@ -325,7 +339,8 @@ def main() -> int:
         for number, (text, got, wanted) in enumerate(itertools.chain(
                 late_functions(), lost_appends(), mismatches(), behind_wrong_reads(), remarks(),
                 echoes(), initial_values(), numbers_as_text(), drains(), refusals(),
-                long_chains(), version_orders(rng), padding(rng), interruption(rng)), 1):
+                long_chains(), deletes(),
+                version_orders(rng), padding(rng), interruption(rng)), 1):
             print(f"ok {number} - {text}" if got == wanted else
                   f"not ok {number} - {text}\n#   got {got}, wanted {wanted}", flush=True)
             failed |= got != wanted
