@@ -14,7 +14,6 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "base/keys/keys.h"
 #include "base/limits.h"
 #include "base/output.h"
 #include "base/paths.h"
@@ -559,15 +558,7 @@ scenario_change_system(json_t *params, json_t *own)
 {
     CLEANUP_FREE char *here = get_current_dir_name();
 
-    FOR_EACH_KEY (k, AT_TOP) {
-        const char *path = json_get_string(own, k->name);
-
-        if (path != NULL &&
-            (key_is_one_path(k) ? path[0] != '/'
-                                : (k->type & KEY_IMAGE) != 0 && path[0] == '.'))
-            json_object_set_new(own, k->name,
-                                json_sprintf("%s/%s", here, path));
-    }
+    system_paths_make_absolute(own, here);
     if (json_object_get(own, "binary") != NULL)
         json_object_del(params, "packages");
     scenario_add_workloads(params, own, here);

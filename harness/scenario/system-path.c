@@ -28,19 +28,41 @@ struct system_path {
     const char *inside;   /* of a pinned or portable path, or NULL */
 };
 
-/* Returns false if that key of the system has no path. */
+static void
+path_add_values(json_t *all, const json_t *map, unsigned place, unsigned type)
+{
+    FOR_EACH_KEY (k, place) {
+        json_t *value = json_object_get(map, k->name);
+
+        if (k->shape != KEY_ONE || k->build == KEY_BUILD_CREDENTIAL)
+            continue;
+        if ((k->type & type) != 0 && json_is_string(value))
+            json_array_append(all, value);
+        path_add_values(all, value, key_nested_place(k, value), type);
+    }
+}
+
+/* Returns the system's name, and then its paths. */
+static json_t *
+path_list(json_t *system)
+{
+    json_t *all = json_pack("[O?]", json_is_string(system)
+                                        ? system
+                                        : json_object_get(system, "name"));
+
+    path_add_values(all, system, AT_TOP, KEY_PATH);
+    return all;
+}
+
+/* Returns false if that item of path_list() is no path. */
 static bool
-path_parse(json_t *system, const struct key *k, struct arena *a,
+path_parse(const json_t *paths, size_t index, struct arena *a,
            struct system_path *p)
 {
     const char *pin;
 
-    *p = (struct system_path){.is_name = strcmp(k->name, "name") == 0};
-    if (!p->is_name && !key_is_one_path(k))
-        return false;
-    p->value = p->is_name && json_is_string(system)
-                   ? system
-                   : json_object_get(system, k->name);
+    *p = (struct system_path){.is_name = index == 0,
+                              .value = json_array_get(paths, index)};
     if (!json_is_string(p->value))
         return false;
     p->text = arena_strdup(a, json_string_value(p->value));
@@ -192,10 +214,11 @@ int
 system_paths_resolve(json_t *system, const char *file, struct error *err)
 {
     CLEANUP(arena_release) struct arena a = {0};
+    json_auto_t *paths = path_list(system);
     struct system_path p;
 
-    FOR_EACH_KEY (k, AT_TOP) {
-        if (!path_parse(system, k, &a, &p))
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        if (!path_parse(paths, i, &a, &p))
             continue;
         if (p.checkout != NULL)
             path_resolve_pinned(&p, file, &a);
@@ -205,6 +228,25 @@ system_paths_resolve(json_t *system, const char *file, struct error *err)
         path_warn_of_namesake(&p, file, &a);
     }
     return 0;
+}
+
+void
+system_paths_make_absolute(json_t *system, const char *dir)
+{
+    json_auto_t *values = json_array();
+    size_t path_count, i;
+    json_t *value;
+
+    path_add_values(values, system, AT_TOP, KEY_PATH);
+    path_count = json_array_size(values);
+    path_add_values(values, system, AT_TOP, KEY_IMAGE);
+    json_array_foreach (values, i, value) {
+        const char *text = json_string_value(value);
+        CLEANUP_FREE char *whole = xasprintf("%s/%s", dir, text);
+
+        if (i < path_count ? text[0] != '/' : text[0] == '.')
+            json_string_set(value, whole);
+    }
 }
 
 /* ---- saving ---- */
@@ -240,12 +282,11 @@ system_paths_pin(json_t *system)
 {
     CLEANUP(arena_release) struct arena a = {0};
     CLEANUP_FREE char *cwd = get_current_dir_name();
+    json_auto_t *paths = path_list(system);
     struct system_path p;
 
-    if (cwd == NULL)
-        return;
-    FOR_EACH_KEY (k, AT_TOP) {
-        if (!path_parse(system, k, &a, &p) || p.text[0] == '/' ||
+    for (size_t i = 0; cwd != NULL && i < json_array_size(paths); i++) {
+        if (!path_parse(paths, i, &a, &p) || p.text[0] == '/' ||
             !path_exists(p.text))
             continue;
         if (!path_split_from_within(&p, &a)) {
@@ -345,10 +386,11 @@ system_paths_make_portable(json_t *system, const char *file, bool in_output)
 {
     CLEANUP(arena_release) struct arena a = {0};
     const char *noted = NULL;
+    json_auto_t *paths = path_list(system);
     struct system_path p;
 
-    FOR_EACH_KEY (k, AT_TOP) {
-        if (!path_parse(system, k, &a, &p) ||
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        if (!path_parse(paths, i, &a, &p) ||
             (p.checkout == NULL && !path_find_checkout(&p, &a)))
             continue;
         if (!path_is_found_from(&p, file, &a) &&

@@ -26,6 +26,9 @@
  * file). Warns if another checkout may be meant. CONFIG: nothing was found. */
 int system_paths_resolve(json_t *system, const char *file, struct error *err);
 
+/* Puts 'dir' before the relative paths, also those of images; not the name. */
+void system_paths_make_absolute(json_t *system, const char *dir);
+
 /* Pins the relative paths, for a bundle. */
 void system_paths_pin(json_t *system);
 

@@ -164,6 +164,13 @@ def misplaced_keys() -> Iterator[str]:
             yield f"{key}: {done.stderr}"
 
 
+def unfound_overrides() -> Iterator[str]:
+    Path("server").touch()
+    done = plan(["name: nats", "binary: server", "previous: {binary: server}"], "--nemesis", "none")
+    if done.returncode != 0:
+        yield done.stderr
+
+
 def lacking_help() -> Iterator[str]:
     for key, text in (("recovery_s", "a whole number from 1 to 600 (default: 45)"),
                       ("stop_signal", "at the top level, in a role or in a service"),
@@ -187,6 +194,7 @@ POINTS = {
     "the manual has each key": undocumented(),
     "help gives a key's text, places, type and default": lacking_help(),
     "a role refuses the keys of the top level": misplaced_keys(),
+    "nested paths of an override start at the working directory": unfound_overrides(),
     "lines of a system": wrong_lines(SYSTEM, "--nemesis", "none"),
     "lines of HTTP requests": wrong_lines(HTTP, "--nemesis", "none"),
     "lines of a scenario": wrong_lines(SCENARIO),
