@@ -11,6 +11,7 @@ include tests/diagnosis/local.mk
 include tests/disk/local.mk
 include tests/examples/local.mk
 include tests/images/local.mk
+include tests/upgrades/local.mk
 include tests/dedupe/local.mk
 include tests/mutants/local.mk
 include tests/protocols/local.mk
