@@ -115,6 +115,10 @@ read_once(struct reading *r, const char *path, const char *from,
     if (r->file.unsealed)
         r->calls->unproven = UNSEALED_REASON;
     unjudged_merge(&r->calls->unjudged, &r->file.unjudged);
+    if (names_have(r->file.unjudged.names, "idempotency-key"))
+        r->calls->remark =
+            "each attempt was taken for an operation of its own; "
+            "--idempotency-key FIELD checks the retries";
     if (r->file.late && !r->file.reading.by_time && !r->file.reading.literal) {
         r->file.reading.by_time = true;
         return read_once(r, path, from, ret_format, err);

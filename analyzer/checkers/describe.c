@@ -60,7 +60,11 @@ describe_with(const struct table *t, uint32_t op, uint32_t answer)
     if (number >= 0 && !t->promises.imported)
         snprintf(client.s, sizeof(client.s), "client %lld, ",
                  (long long)number);
-    if (answered)
+    if (answered && table_place(t, o->invoke[op]) ==
+                        table_place(t, t->answers[answer].event))
+        snprintf(end.s, sizeof(end.s), "line %u",
+                 table_place(t, o->invoke[op]));
+    else if (answered)
         snprintf(end.s, sizeof(end.s), "%ss %u to %u", table_unit(t),
                  table_place(t, o->invoke[op]),
                  table_place(t, t->answers[answer].event));

@@ -125,6 +125,14 @@ fencing_translate(struct import *im, struct import_attempt *a,
         e->kind = EVENT_FAIL;
         call.type = RECORD_FAIL;
     }
+    /* What seem to be the names of locks may be those of their owners. */
+    if (e->kind == EVENT_INVOKE && f == WRITE && r->key == NULL &&
+        import_field(im, r, "lock") == NULL &&
+        import_recall(im, FACT_SEVERAL, 0, 0) == true)
+        return error_set(
+            err, ERROR_CONFIG,
+            "there are several locks, so a write needs its 'lock'; "
+            "if acquire is invoked with an owner, call that 'owner'");
     if (e->kind == EVENT_INVOKE && (f == ACQUIRE || f == WRITE))
         fencing_invoke(im, a, r, e);
     if (e->kind == EVENT_OK && f == ACQUIRE)

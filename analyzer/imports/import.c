@@ -131,17 +131,31 @@ import_recall(const struct import *im, unsigned kind, uint32_t a, uint32_t b)
     return map_get(&im->facts, (struct id128){kind, (uint64_t)a << 32 | b});
 }
 
+const struct tree *
+import_status(const struct record *r)
+{
+    static const char *const names[] = {"error", "code", "status", "result"};
+
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        const struct tree *said = tree_get(r->value, names[i]);
+
+        if (said != NULL &&
+            (said->kind == TREE_INT || (tree_is_text(said) && said->count > 0)))
+            return said;
+    }
+    return r->value;
+}
+
 bool
 import_is_refusal(const struct record *r)
 {
-    const struct tree *v = r->value, *code = tree_get(v, "code");
+    const struct tree *v = import_status(r);
 
-    if (v->kind == TREE_MAP)
-        v = code ?: tree_get(v, "status") ?: tree_get(v, "result") ?: v;
     if (v != r->value && v->kind == TREE_INT)
         return v->integer >= 400 && v->integer < 500;
-    return tree_is_text(v) ? names_have(IMPORT_REFUSALS, v->text)
-                           : tree_denies(v) && tree_get(v, "error") == NULL;
+    return tree_is_text(v)
+               ? names_have(IMPORT_REFUSALS, v->text)
+               : tree_denies(v) && tree_is_nil(tree_get(v, "error"));
 }
 
 bool
@@ -185,7 +199,7 @@ import_list_unknown(struct import *im, struct record *r)
     for (uint32_t i = 0; v->kind == TREE_MAP && i < v->count; i++) {
         const struct tree *key = &v->items[2 * i];
 
-        if (!tree_is_text(key) ||
+        if (!tree_is_text(key) || tree_is(key + 1, "ok") ||
             names_have("value val id client", key->text) ||
             names_listed(im->file.reading.ignore, key->text))
             continue;

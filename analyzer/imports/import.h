@@ -111,6 +111,10 @@ uint32_t *import_fact(struct import *im, unsigned kind, uint32_t a, uint32_t b);
 uint32_t import_recall(const struct import *im, unsigned kind, uint32_t a,
                        uint32_t b);
 
+/* Returns the field of a value that says how the request ended, or the value.
+ */
+const struct tree *import_status(const struct record *r);
+
 /* Returns whether an 'ok' says that the request was refused. */
 bool import_is_refusal(const struct record *r);
 

@@ -14,6 +14,9 @@
 #define RESOURCES "resource resource-id seat seat-id slot item room"
 #define HOLDERS "holder holder-id owner customer customer-id user user-id"
 #define RESERVATION_IDS "reservation reservation-id booking booking-id"
+#define SUCCESSES                                                              \
+    "ok success done created granted reserved booked confirmed released "      \
+    "cancelled canceled"
 
 enum { RESERVE, CONFIRM, RELEASE, READ };
 
@@ -30,7 +33,7 @@ enum fact {
     FACT_ID_RESOURCE, /* by the id of a reservation */
     FACT_ID_HOLDER,   /* by resource and that id */
     FACT_KEY_HOLDER,  /* by operation id */
-    FACT_TTL,         /* the history has one */
+    FACT_TTL,         /* the shortest one, in ms */
     FACT_WHOLE,       /* it is not an export that lacks refusals and reads */
 };
 
@@ -95,10 +98,10 @@ reservations_ttl(struct import *im, const struct record *r, struct event *e,
     if (ms > 0 && r->time_ns < 0)
         return error_set(err, ERROR_CONFIG,
                          "a reserve with a TTL needs 'time', in nanoseconds");
-    if (ms > 0)
-        *import_fact(im, FACT_TTL, 0, 0) = true;
-    fields_set_int(&im->arena, &e->fields, "ttl_ms",
-                   (int64_t)ceil(MIN(ms, INT32_MAX)));
+    n = (int64_t)ceil(MIN(ms, INT32_MAX));
+    if (n > 0 && n < import_recall(im, FACT_TTL, 0, 0))
+        *import_fact(im, FACT_TTL, 0, 0) = (uint32_t)n;
+    fields_set_int(&im->arena, &e->fields, "ttl_ms", n);
     return 0;
 }
 
@@ -225,6 +228,27 @@ reservations_is_defence(const struct record *r)
              names_have(IMPORT_REFUSALS " held reserved", r->error->text)));
 }
 
+/* Returns whether an 'ok' has a word that may be an id, or may be a refusal. */
+static bool
+reservations_is_unclear(struct import *im, const struct import_attempt *a,
+                        const struct record *r)
+{
+    const struct tree *word = import_status(r);
+
+    if (!tree_is_text(word) || word->count < 2 ||
+        strpbrk(word->text, "0123456789") != NULL ||
+        names_have(SUCCESSES, word->text) ||
+        names_listed(im->ignore, "answer") ||
+        import_label(im, word) == a->object ||
+        import_label(im, word) == a->holder)
+        return false;
+    unjudged_doubt(&im->file.unjudged, DOUBT_OUTCOME, r->line,
+                   "the response '%.40s' may be a refusal; if so, record it as "
+                   "'fail'; if not: --ignore answer",
+                   word->text);
+    return true;
+}
+
 static int
 reservations_translate(struct import *im, struct import_attempt *a,
                        const struct record *r, struct event *e,
@@ -257,24 +281,32 @@ reservations_translate(struct import *im, struct import_attempt *a,
                          "'%s' needs the field 'holder', because its process "
                          "has not reserved the resource",
                          e->function);
-    return f == RESERVE && r->type == RECORD_OK
+    if (r->type == RECORD_OK && reservations_is_unclear(im, a, r) &&
+        im->lenient)
+        e->kind = EVENT_UNKNOWN;
+    return f == RESERVE && e->kind == EVENT_OK
                ? reservations_grant(im, a, r, e, err)
                : 0;
 }
 
-/* No service responds within a microsecond. */
+/* No service responds within a microsecond. The unit does not matter if no TTL
+ * could pass even in seconds. */
 static bool
-reservations_has_nanoseconds(const struct table *t)
+reservations_doubts_unit(const struct import *im)
 {
-    return t->last_ns - t->first_ns >=
-           MAX(NS_PER_MS, t->event_count * NS_PER_US);
+    const struct table *t = im->table;
+    int64_t span = t->last_ns - t->first_ns;
+    uint32_t ttl_ms = import_recall(im, FACT_TTL, 0, 0);
+
+    return ttl_ms != MAP_NONE &&
+           span < MAX(NS_PER_MS, t->event_count * NS_PER_US) &&
+           span * 1000 >= ttl_ms / 2;
 }
 
 static int
 reservations_finish(struct import *im, struct error *err)
 {
-    if (*import_fact(im, FACT_TTL, 0, 0) != MAP_NONE &&
-        !reservations_has_nanoseconds(im->table))
+    if (reservations_doubts_unit(im))
         unjudged_doubt(&im->file.unjudged, DOUBT_HISTORY, im->table->lines[0],
                        "the times are too close together for nanoseconds, "
                        "which a TTL needs");
