@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <ctype.h>
+
 #include "analyzer/formats/idempotency-key.h"
 #include "analyzer/formats/input.h"
 #include "analyzer/formats/print.h"
@@ -66,11 +68,17 @@ idempotency_key_remove(struct arena *a, const char *name, struct tree *map)
 }
 
 void
-idempotency_key_apply(const char *key, struct record *r)
+idempotency_key_apply(struct arena *a, const char *key, struct record *r)
 {
     if (key == NULL ||
         names_have(NAMES_READ " contains member has exists peek", r->function))
         return;
+    /* A retry may spell its function in another case. */
+    char *function = arena_strdup(a, r->function);
+
+    for (char *p = function; *p != '\0'; p++)
+        *p = (char)tolower((unsigned char)*p);
+    r->function = function;
     r->operation_id = key;
     r->unremembered = false;
     r->first_counts = true;

@@ -16,6 +16,6 @@ const char *idempotency_key_remove(struct arena *a, const char *name,
                                    struct tree *map);
 
 /* Makes the key, which may be NULL, the operation id of a mutation. */
-void idempotency_key_apply(const char *key, struct record *r);
+void idempotency_key_apply(struct arena *a, const char *key, struct record *r);
 
 #endif

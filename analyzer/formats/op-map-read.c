@@ -140,7 +140,7 @@ op_map_deliver(struct op_map_reader *o, const struct tree *map, uint64_t line,
         return 0;
     if (is == OP_MAP_ERROR)
         return input_error(o->in, line, err, "%s", o->scratch.what);
-    idempotency_key_apply(key, &r);
+    idempotency_key_apply(&o->keyless, key, &r);
     if (o->adjust != NULL)
         o->adjust(&r);
     r.function_number = op_map_function_number(o, r.function);

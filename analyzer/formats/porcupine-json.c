@@ -726,7 +726,7 @@ tell(struct input *in, struct operations *all, record_sink *sink, void *arg,
         if (moments[i].end && !wait)
             busy[o->client] = false;
         record_finish(all, o, moments[i].end, room, &r);
-        idempotency_key_apply(o->idempotency_key, &r);
+        idempotency_key_apply(&all->arena, o->idempotency_key, &r);
         status = sink(arg, &r, err);
     }
     free(busy);

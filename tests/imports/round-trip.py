@@ -81,6 +81,7 @@ def corners() -> None:
     read = next(one for one in maps if (one["type"], one["f"]) == ("ok", "read"))
     for name, text, verdict, said in (
             ("sorted and indented", json.dumps(maps, indent=1, sort_keys=True), "valid", ""),
+            ("a comment above it", "// a run\n" + json.dumps(maps[:50]), "unknown", ""),
             ("one function only", lines([m for m in maps if m["f"] != "add"]), "invalid", ""),
             ("an export that was cut short", lines(maps[:50]), "unknown", ""),
             ("an edited value", lines([{**m, "value": -7} if m is read else m for m in maps]),

@@ -109,19 +109,23 @@ amounts_check(const struct effects *e)
             first = s;
     }
     if (first.cause != NULL)
-        effects_report(
-            e, first.rule, first.cause->call, first.read->call,
-            "its amount of %" PRId64 "%s explains why %s %s is %" PRId64
-            ", and not %s%" PRId64,
-            first.cause->amount,
-            first.alone == 1   ? ""
-            : first.alone == 0 ? ", with other retries,"
-                               : ", or that of another retry,",
-            access_shape(c) == SHAPE_ACCOUNTS ? "account" : "counter",
-            value_print(c, first.read->key, key, sizeof(key)),
-            first.read->amount,
-            first.read->low == first.read->high ? ""
-            : sum_excess(first.read) > 0        ? "at most "
-                                                : "at least ",
-            first.read->amount - sum_excess(first.read));
+        effects_report(e, first.rule, first.cause->call, first.read->call,
+                       "its amount of %" PRId64
+                       "%s explains why %s %s is %" PRId64
+                       ", and not %s%" PRId64,
+                       first.cause->amount,
+                       first.alone == 1   ? ""
+                       : first.alone == 0 ? ", with other retries,"
+                                          : ", or that of another retry,",
+                       first.read->key == VALUE_ABSENT     ? "the"
+                       : access_shape(c) == SHAPE_ACCOUNTS ? "account"
+                                                           : "counter",
+                       first.read->key == VALUE_ABSENT
+                           ? "counter"
+                           : value_print(c, first.read->key, key, sizeof(key)),
+                       first.read->amount,
+                       first.read->low == first.read->high ? ""
+                       : sum_excess(first.read) > 0        ? "at most "
+                                                           : "at least ",
+                       first.read->amount - sum_excess(first.read));
 }

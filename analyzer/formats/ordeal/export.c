@@ -215,7 +215,9 @@ export_copy_lines(struct run_export *x, struct parse_stream *s,
             fprintf(x->file, "%s\n", line->text);
         count += line != NULL;
     }
-    return status < 0 || x->file == NULL ? status : print_finish(x->file, err);
+    if (x->file == NULL)
+        return 0; /* its own reader says what is wrong with it */
+    return status < 0 ? status : print_finish(x->file, err);
 }
 
 int
@@ -232,10 +234,13 @@ export_restore(struct run_export *x, const char *path, struct read_limit *limit,
     struct parse_stream s;
     int status;
 
-    if (!edn && format != &format_jepsen_json)
+    if (!edn && format != &format_jepsen_json && format != &format_printed)
         return 0;
     input_set_limit(in, limit);
-    parse_stream_init(&s, in, edn ? SYNTAX_EDN : SYNTAX_JSON);
+    parse_stream_init(&s, in,
+                      edn                         ? SYNTAX_EDN
+                      : format == &format_printed ? SYNTAX_PRINTED
+                                                  : SYNTAX_JSON);
     status = export_copy_lines(x, &s, &shown, err);
     if (status == 0 && x->file != NULL &&
         (format_read(x->path, format_ordeal_jsonl.name, &format, &file,
