@@ -78,12 +78,15 @@ inquiry_check(const struct inquiry *q, struct workload_result *result)
         clock_now_ns(clock_monotonic()) +
         read_limit_left_ns(o->limit,
                            o->deadline_ns ?: ANALYZER_DEADLINE_DEFAULT_NS);
+    CLEANUP(facts_release) struct facts facts;
     bool invalid = false;
 
+    facts_init(&facts, im->table);
     for (unsigned i = 0; checker_registry[i] != NULL; i++) {
         const struct checker_ops *ops = checker_registry[i];
         struct checker_run run = {
             .table = im->table,
+.facts = &facts,
             .calls = q->effects,
             .opportunities = result == NULL ? scratch : o->opportunities ?: scratch,
             .property = checker_property(ops),
@@ -177,6 +180,7 @@ judge_import_retries(const struct judgement *j, struct workload_result *result,
     json_object_set_new(q.import.table->meta, "stale_reads",
                         json_boolean(c->model->step == NULL &&
                                      !model_has_transactions(c->model)));
+    by_event.binary = true;
     by_event.line = c->invoke;
     by_event.end_line = c->complete;
     if (!q.import.padded)
