@@ -12,6 +12,7 @@
 
 #include <sys/param.h>
 
+#include "base/json-get.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
 #include "nemesis/node/boot.h"
@@ -155,6 +156,18 @@ pace_postpone(struct nemesis *n)
     pthread_mutex_unlock(&n->lock);
 }
 
+/* Returns the most starts that the heal of an active fault may need. */
+static int64_t
+pace_count_starts(const struct nemesis *n)
+{
+    int64_t crashes = 0;
+
+    for (unsigned i = 0; i < n->active_count; i++)
+        crashes =
+            MAX(crashes, json_get_int(n->active[i]->entry->params, "crashes"));
+    return 1 + crashes;
+}
+
 int64_t
 nemesis_pace(struct nemesis *n)
 {
@@ -176,7 +189,7 @@ nemesis_pace(struct nemesis *n)
     }
     pace_note_duration(n, took_ns);
     if (n->options.await_restarts_ns == 0 ||
-        took_ns > n->options.await_restarts_ns +
+        took_ns > n->options.await_restarts_ns * pace_count_starts(n) +
                       (n->restarting_machine ? boot_timeout_ns(&n->world) : 0))
         n->options.await_restarts_ns = 0;
     else

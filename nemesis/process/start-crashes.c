@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <signal.h>
+#include <sys/param.h>
 
 #include "base/json-get.h"
 #include "base/signals.h"
@@ -11,6 +12,7 @@
 
 #define CRASHES_FIRST_DELAY_NS (20 * NS_PER_MS)
 #define CRASHES_LOOK_NS (300 * NS_PER_MS)
+#define CRASHES_START_NS (60 * NS_PER_S) /* or the recovery time */
 #define CRASHES_GONE_POLL_NS (20 * NS_PER_MS)
 /* A kill before an operation's second call leaves a half-written file. */
 #define CRASHES_OCCURRENCES 2
@@ -23,6 +25,10 @@ struct crashes {
     int slots[CRASHES_OCCURRENCES];
     unsigned slot_count;
     int64_t delay_ns;
+    /* A status query may outlast a held call, so another thread asks. */
+    pthread_t prober;
+    bool has_prober;
+    atomic_bool over;
 };
 
 /* Also lets the held calls go on. */
@@ -37,6 +43,9 @@ static void
 crashes_release(struct crashes *c)
 {
     crashes_disarm(c);
+    c->over = true;
+    if (c->has_prober)
+        pthread_join(c->prober, NULL);
     board_close(c->board);
 }
 
@@ -59,22 +68,37 @@ crashes_arm(struct crashes *c, struct error *err)
     return 0;
 }
 
-/* Returns whether the daemon serves, or has exited. */
 static bool
-crashes_start_is_over(const struct crashes *c)
+crashes_node_serves(const struct crashes *c)
 {
     const struct fault_world *w = c->world;
-    node_set node = (node_set)1 << c->node;
     char missing[SYSTEM_MISSING_MAX];
 
-    if (signals_came() ||
-        system_exited_nodes(w->system, w->cluster, w->remotes, node) != 0)
-        return true;
     if (w->system->ops->serves == NULL)
         return target_ask(w, c->node).role != ROLE_UNKNOWN;
     return system_nodes_serve(
-        w->system, w->cluster, node, SYSTEM_SERVES,
+        w->system, w->cluster, (node_set)1 << c->node, SYSTEM_SERVES,
         system_patience_ns(w->cluster, TARGET_STATUS_TIMEOUT_NS), missing);
+}
+
+static bool
+crashes_daemon_exited(const struct crashes *c)
+{
+    const struct fault_world *w = c->world;
+
+    return system_exited_nodes(w->system, w->cluster, w->remotes,
+                               (node_set)1 << c->node) != 0;
+}
+
+static void *
+crashes_probe(void *ctx)
+{
+    struct crashes *c = ctx;
+
+    while (!c->over && !crashes_node_serves(c))
+        clock_sleep_ns(c->world->clock, CRASHES_LOOK_NS);
+    c->over = true;
+    return NULL;
 }
 
 /* Returns whether a call is held that has had no kill. The others go on. */
@@ -100,16 +124,18 @@ static bool
 crashes_await_call(struct crashes *c)
 {
     struct clock *clock = c->world->clock;
-    int64_t deadline_ns = clock_now_ns(clock) + FAULT_HEAL_TIMEOUT_NS;
+    int64_t deadline_ns = clock_now_ns(clock) +
+                          MAX(CRASHES_START_NS, c->world->system->recovery_ns);
 
-    while (clock_now_ns(clock) < deadline_ns &&
-           c->board->phase != BOARD_SERVING) {
+    if (!c->has_prober)
+        c->has_prober = pthread_create(&c->prober, NULL, crashes_probe, c) == 0;
+    while (clock_now_ns(clock) < deadline_ns && !c->over && !signals_came()) {
         uint32_t seen = c->board->changes;
 
         if (crashes_hold_new_call(c))
             return true;
         board_wait(c->board, seen, CRASHES_LOOK_NS);
-        if (seen == c->board->changes && crashes_start_is_over(c))
+        if (seen == c->board->changes && crashes_daemon_exited(c))
             break;
     }
     return false;
@@ -119,7 +145,8 @@ static bool
 crashes_await_delay(struct crashes *c)
 {
     clock_sleep_ns(c->world->clock, c->delay_ns);
-    if (c->delay_ns > FAULT_HEAL_TIMEOUT_NS / 2 || crashes_start_is_over(c))
+    if (c->delay_ns > FAULT_HEAL_TIMEOUT_NS / 2 || crashes_daemon_exited(c) ||
+        (json_array_size(c->moments) > 0 && crashes_node_serves(c)))
         return false;
     json_array_append_new(
         c->moments,

@@ -138,7 +138,7 @@ static void
 promises_update_cell(const struct gate_state *state,
                      const struct gate_promise *p, struct promise_cell *cell)
 {
-    const char *why = cell->untestable ?: "no row tests it";
+    const char *why = cell->untestable ?: "no row tests it", *undone = NULL;
     bool passed = false, violated = false, known = false;
 
     row_numbers_release(&cell->rows);
@@ -148,6 +148,8 @@ promises_update_cell(const struct gate_state *state,
             continue;
         why = gate_row_reason(row)[0] != '\0' ? gate_row_reason(row)
                                               : "its row has not run";
+        if (!gate_outcome_is(row->outcome, STATUS_PASSED))
+            undone = why;
         if (row->state != ROW_DONE)
             continue;
         row_numbers_add(&cell->rows, row->number);
@@ -158,7 +160,10 @@ promises_update_cell(const struct gate_state *state,
         violated |= gate_outcome_is(row->outcome, STATUS_VIOLATION);
         known |= row->known;
     }
-    if (passed)
+    /* Each path of an upgrade finds bugs that the others cannot. */
+    if (undone != NULL && string_is(cell->name, RELEASE_CLASS_UPGRADE))
+        why = undone;
+    else if (passed)
         why = promises_doubt(state, p, cell->name);
     cell->state = violated || known ? CELL_VIOLATED
                   : why == NULL     ? CELL_PROVEN

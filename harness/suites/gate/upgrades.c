@@ -31,7 +31,6 @@ struct steps {
     int64_t at_ns;     /* of the next step */
     int64_t hold_ns;   /* a fault of this length causes a failover */
     int64_t settle_ns; /* from a heal to the next step */
-    int64_t spare_ns;  /* for steps whose length is not known */
     unsigned order[NODE_COUNT_MAX], node_count; /* of the nodes to upgrade */
     json_t *faults;                             /* for mixed versions */
     size_t next_fault;
@@ -306,7 +305,6 @@ steps_interrupt(struct steps *s)
     json_object_set_new(
         steps_add_restart(s, steps_entry_at_all("release-upgrade")), "crashes",
         json_integer(crashes));
-    s->spare_ns += crashes * s->settle_ns / 2;
     if (cut != NULL && steps_allow(s, cut))
         steps_add_restart(s, json_deep_copy(cut));
 }
@@ -424,7 +422,7 @@ upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
                   "optional", true, "duration", "1ms", "on", "fault",
                   UPGRADES_LAST_LABEL, "step", "proved_healed", "after",
                   steps_duration(s.hold_ns)));
-    window_ns = s.at_ns * 3 / 2 + s.spare_ns + PLAN_HEAL_RESERVE_NS;
+    window_ns = s.at_ns * 3 / 2 + PLAN_HEAL_RESERVE_NS;
     json_object_update_new(
         scenario,
         json_pack("{s:o, s:b, s:{s:I}, s:{s:s, s:{s:s}, s:O}}", "window",
