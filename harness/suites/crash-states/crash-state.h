@@ -38,6 +38,8 @@ struct recording {
     int64_t first_ns, last_ns; /* when writes were acknowledged; 0: none was */
     /* Until then the logs are whole, and no fault has damaged the data. */
     int64_t intact_ns;
+    /* The last acknowledged write before any fault; 0: there is none. */
+    int64_t calm_ns;
     char dir[64]; /* scratch space until recording_close() */
 
     json_t *meta;            /* of the history */

@@ -133,7 +133,7 @@ recording_read_history(struct recording *r, struct error *err)
 {
     struct history_reader *reader = history_reader_open(r->bundle, err);
     struct event e;
-    bool has_notes = false;
+    bool has_notes = false, calm = true;
     int more;
 
     if (reader == NULL)
@@ -149,6 +149,7 @@ recording_read_history(struct recording *r, struct error *err)
                              r->bundle);
         }
         recording_note_read(r, &e);
+        calm &= e.kind != EVENT_FAULT || fields_get(&e.fields, "nodes") == NULL;
         has_notes |= keeper_noted(&e, KEEPER_WATCH);
         if ((e.kind == EVENT_FAULT && recording_is_damage(&e)) ||
             recording_is_intervention(r, &e, has_notes))
@@ -158,6 +159,7 @@ recording_read_history(struct recording *r, struct error *err)
         if (e.kind == EVENT_OK && !id128_is_zero(e.operation)) {
             r->first_ns = r->last_ns == 0 ? e.time_ns : r->first_ns;
             r->last_ns = e.time_ns;
+            r->calm_ns = calm ? e.time_ns : r->calm_ns;
         }
     }
     history_reader_free(reader);

@@ -283,6 +283,10 @@ sweep_choose_sources(struct sweeper *s, struct error *err)
 {
     const struct recording *r = s->recording;
     int64_t to_ns = MIN(r->last_ns, r->intact_ns);
+    /* Right before an intervention, the cluster is in need of one. */
+    int64_t control_ns = r->system->keeper == NULL || r->calm_ns == 0
+                             ? to_ns
+                             : MIN(to_ns, r->calm_ns);
 
     s->all_lose_power = r->node_count > 1;
     for (unsigned i = 0; i < MIN(r->node_count, NODE_COUNT_MAX); i++) {
@@ -305,7 +309,7 @@ sweep_choose_sources(struct sweeper *s, struct error *err)
             .kills = crashes && s->sweep->kills,
             .power_cuts = crashes && s->sweep->power_cuts && power};
         s->undamaged[i] = (struct candidate){
-            .source = &s->sources[i], .at_ns = to_ns, .policy = CUT_KEEP};
+            .source = &s->sources[i], .at_ns = control_ns, .policy = CUT_KEEP};
         s->all_lose_power &= s->sources[i].power_cuts;
     }
     return 0;

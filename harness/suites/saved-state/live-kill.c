@@ -38,6 +38,7 @@ live_kill_run(const struct recording *r, const char *output, struct buf *report,
     process_result_init(&result);
     if (scenario == NULL)
         return -1;
+    json_object_del(scenario, "evidence"); /* it is about other faults */
     json_object_update_new(
         scenario, json_pack("{s:s, s:s, s:s, s:i, s:o}", "id", "kill-all",
                             "window", "30s", "provider", r->provider->name,
