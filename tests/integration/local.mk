@@ -60,6 +60,7 @@ EXTRA_DIST += tests/lib/made_up_parts.py
 EXTRA_DIST += tests/roles/client.py tests/roles/server.py \
 	tests/roles/system.yaml
 EXTRA_DIST += %D%/own-etcd/system.yaml %D%/own-etcd/client.py
+EXTRA_DIST += %D%/standby/system.yaml %D%/standby/client.py %D%/standby/server.py
 
 check_PROGRAMS += test-fabric
 test_fabric_SOURCES = %D%/test-fabric.c
