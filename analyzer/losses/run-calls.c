@@ -4,6 +4,7 @@
 #include "analyzer/formats/ordeal/typed.h"
 #include "analyzer/losses/run-calls.h"
 #include "analyzer/table/outline.h"
+#include "base/value-text.h"
 
 struct reading {
     const struct recall *recall;
@@ -102,10 +103,19 @@ run_calls_release(struct run_calls *r)
 const char *
 run_calls_text(const struct run_calls *r, uint32_t value)
 {
-    char text[LOSSES_VALUE_MAX];
+    CLEANUP(buf_release) struct buf text = {.max = LOSSES_VALUE_MAX};
+    struct value v = {.type = VALUE_STRING};
+    char other[LOSSES_VALUE_MAX];
 
-    return arena_strdup(r->q->arena,
-                        value_print(r->calls,
+    v.string.text = value_to_text(r->calls, value, &v.string.len);
+    if (v.string.text != NULL) {
+        v.string.text =
+            arena_printf(r->q->arena, "%.*s", (int)v.string.len, v.string.text);
+        value_text(&text, &v);
+    } else {
+        buf_puts(&text, value_print(r->calls,
                                     value == VALUE_ABSENT ? VALUE_NIL : value,
-                                    text, sizeof(text)));
+                                    other, sizeof(other)));
+    }
+    return arena_strdup(r->q->arena, buf_text(&text));
 }

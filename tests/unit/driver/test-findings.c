@@ -61,7 +61,7 @@ test_anomalies(void)
          SAME("enqueue", "1") CALL("drain", "nil", "[]")},
         {"total-queue", "total-queue: duplicated",
          SAME("enqueue", "1") CALL("drain", "nil", "[1 1]")},
-        {"bank", "bank: wrong total",
+        {"bank", "bank: wrong total, too high",
          CALL("read", "nil", "{0 5, 1 5}") CALL("read", "nil", "{0 5, 1 6}")},
         {"list-append", "list-append: G1c",
          SAME("txn", "[[:append 1 1] [:r 2 [1]]]")
@@ -235,6 +235,10 @@ test_former_signatures(void)
              &err);
     CHECK_INT(known_find(&known, &t, &f).fit, KNOWN_ACCEPTED);
     CHECK(known_find(&known, &t, &f).pattern == NULL);
+    renamed.signature = "pn-counter: wrong final value, too low";
+    renamed.former = "pn-counter: wrong final value";
+    CHECK_OK(load("- {signature: pn-counter, link: a}\n", 0, &err), &err);
+    CHECK_INT(known_find(&known, &t, &renamed).fit, KNOWN_ACCEPTED);
 }
 
 static void
