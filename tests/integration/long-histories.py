@@ -93,7 +93,7 @@ def long_chains() -> Iterator[Point]:
 
 def deletes() -> Iterator[Point]:
     for bug, verdict in ("none", "valid"), ("stale", "invalid"), ("forgetting", "invalid"):
-        generate("stock", bug, 1000, 100, 1, 10, 3, SEED)
+        generate("stock", bug, 7000, 100, 1, 10, 3, SEED)
         result = check("--certificate=c.json")
         yield (f"the stock mix, {bug}: the exact engine's certificate is accepted",
                (result["verdict"], result["engine"], verified()),
@@ -295,6 +295,10 @@ def behind_wrong_reads() -> Iterator[Point]:
                                           ("read", {}, {"value": 901})]
     write_run("cas-register", stale("write", list(range(2, 500))) + late)
     yield "all anomalies of a register", outcome(), (
+        ["lost update", "stale read", "value never written"], False)
+    write_run("cas-register", [("delete", {}, {}), ("write", {"value": 1}, {}), ("read", {}, {}),
+                               ("write", {"value": 2}, {}), *late])
+    yield "all anomalies of a register with deletes", outcome(), (
         ["lost update", "stale read", "value never written"], False)
     write_run("cas-register", stale("write", [2, 2]) + late)
     yield "a key that was not checked to its end", outcome(), (["lost update", "stale read"], True)
