@@ -130,7 +130,6 @@ program_check_service(const json_t *params, const json_t *keys,
     if (program_check_ports(
             keys, keys == params && json_object_get(params, ROLES_KEY) == NULL,
             err) < 0 ||
-
         container_check(params, keys, err) < 0)
         return -1;
     if (json_object_get(keys, "start") == NULL && !container_is(keys))

@@ -252,7 +252,6 @@ roles_check_map(const struct system *s, struct error *err)
                          "'" ROLES_KEY
                          "' must be a map of names to their keys");
     json_object_foreach (map, name, keys) {
-
         if (roles_check_keys(s, name, keys, err) < 0 ||
             roles_claim_host(&s->layout, hosts, name, err) < 0 ||
             roles_check_aliases(&s->layout, hosts, name,

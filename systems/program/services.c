@@ -220,7 +220,6 @@ static int
 services_check_one(const struct system *s, const json_t *keys,
                    struct error *err)
 {
-
     if (!json_is_object(keys))
         return error_set(err, ERROR_CONFIG,
                          "it must be a map with the command 'start'");
