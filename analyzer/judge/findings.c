@@ -297,8 +297,12 @@ findings_add_anomaly(struct findings *f, const char *id,
             xasprintf("%s%s%s", bare, joint, witness->former);
     name.anomaly = anomaly_name(id, &rank) ?: info->signature;
     name.real_time = string_is(suffix, ANOMALY_REAL_TIME);
-    if (!linearizable)
-        name.setting = f->entry->setting ?: info->setting ?: checker_declaration(checker)->setting;
+    if (!linearizable) {
+        const char *declared =
+            info->setting ?: checker_declaration(checker)->setting;
+
+        name.setting = f->entry->setting ?: declared;
+    }
     findings_append(f, name, witness);
 }
 
@@ -420,7 +424,9 @@ findings_workload(const struct table *t)
 void
 findings_add(struct workload_result *result, const struct table *t)
 {
-    findings_add_checkers(result, t != NULL ? findings_workload(t) : result->model ?: "", t);
+    const char *workload = t != NULL ? findings_workload(t) : result->model;
+
+    findings_add_checkers(result, workload ?: "", t);
     findings_link_effects(&result->findings);
 }
 
