@@ -28,7 +28,7 @@ EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
 EXTRA_DIST += %D%/lib/seed.h %D%/lib/chance.py %D%/lib/chance.sh
 EXTRA_DIST += %D%/lib/virtual-clock.h %D%/lib/jobs.py
 EXTRA_DIST += %D%/ci/helpers %D%/allowed-skips %D%/older-python
-EXTRA_DIST += %D%/older-javascript %D%/eslint.json
+EXTRA_DIST += %D%/older-javascript %D%/eslint.json %D%/lib/cppcheck-macros.h
 EXTRA_DIST += %D%/histories/answers.txt %D%/histories/runs \
 	%D%/histories/late-retry.jsonl \
 	%D%/histories/old.fressian \

@@ -298,7 +298,14 @@ pages() {
 
 scripts() {
     files | xargs awk 'FNR == 1 && /^#!.*[\/ ](sh|bash)$/ { print FILENAME } { nextfile }' |
-        xargs shellcheck -x -e SC2317,SC2016 -f gcc
+        xargs -r shellcheck -x -e SC2317,SC2016 -f gcc
+    # A script without "#!" may be sourced, and then shares its variables.
+    files | filter -E '\.(ba)?sh$' | filter -v '^tests/released/.*/' | while read -r file; do
+        [ "$(head -c 2 "$file")" != '#!' ] || continue
+        shell=--shell=sh
+        ! grep -q '^# shellcheck.* shell=' "$file" || shell=
+        shellcheck -x $shell -e SC2317,SC2016,SC2034,SC2154 -f gcc "$file"
+    done
 }
 
 # C tests go by the names of their programs.  Other tests are executable.
@@ -374,7 +381,7 @@ static_analysis() {
     sources | grep '\.c$' | cppcheck -q -j2 --cppcheck-build-dir="$build/cppcheck" --std=c11 \
         --enable=warning,portability --inline-suppr \
         --suppress=missingInclude --suppress=missingIncludeSystem \
-        --suppress=unknownMacro --suppress=preprocessorErrorDirective \
+        --suppress=preprocessorErrorDirective --include="$here/lib/cppcheck-macros.h" \
         --suppress=ctunullpointer --suppress=ctuuninitvar --suppress=ctuArrayIndex \
         --template='{file}:{line}: {id}: {message}' \
         -I. --file-list=-

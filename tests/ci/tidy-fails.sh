@@ -102,6 +102,16 @@ check 'the page as it is passes' with_page '' "$tidy" picture
 check 'a missing layer of the analyzer on the page fails' \
     with_page '/^analyzer\/own /d' finds 'Inside the analyzer' picture
 
+if have 'cppcheck and ShellCheck' cppcheck shellcheck; then
+    loop='void f(json_t *all) { json_t *one; size_t i; int a[2];
+        json_array_foreach (all, i, one) if (g(one)) a[2] = 0; }'
+    check "an overrun in one of jansson's loops fails" \
+        with_file base/b.c "$loop" finds 'b.c:2: arrayIndexOutOfBounds' static_analysis
+    check 'a file that cppcheck cannot parse fails' \
+        with_file base/b.c 'void f(void) { EACH(a, b) if (g(a)) h(); }' finds 'b.c:1:' static_analysis
+    check 'a script without #! is checked' with_file base/s.sh 'rm $1' finds 's.sh:1:.*SC2086' scripts
+fi
+
 need /usr/bin/flake8 /usr/bin/mypy
 unused='import os'
 mistyped='number: int = "text"'
