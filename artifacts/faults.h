@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "base/fault-timeline.h"
+#include "base/faults/fault-timeline.h"
 
 /* 'fault' is the object that the line was folded into, or NULL. */
 typedef void faults_visitor(void *arg, const json_t *line, json_t *fault);

@@ -15,8 +15,8 @@ libordeal_base_a_SOURCES = \
 	%D%/dial.c %D%/dial.h \
 	%D%/digest.c %D%/digest.h \
 	%D%/error.c %D%/error.h \
-	%D%/fault-timeline.c %D%/fault-timeline.h \
-	%D%/fault-traits.c %D%/fault-traits.h \
+	%D%/faults/fault-timeline.c %D%/faults/fault-timeline.h \
+	%D%/faults/fault-traits.c %D%/faults/fault-traits.h \
 	%D%/file.c %D%/file.h \
 	%D%/hash.h %D%/heap.h \
 	%D%/history/format.c %D%/history-format.h \
@@ -24,7 +24,7 @@ libordeal_base_a_SOURCES = \
 	%D%/history/reader.c \
 	%D%/history/writer.c \
 	%D%/history.h \
-	%D%/host-load.c %D%/host-load.h \
+	%D%/host/host-load.c %D%/host/host-load.h \
 	%D%/id128.c %D%/id128.h \
 	%D%/json-get.h \
 	%D%/keys/check.c %D%/keys/keys.c %D%/keys/keys.h %D%/keys/table.c \
@@ -40,7 +40,7 @@ libordeal_base_a_SOURCES = \
 	%D%/parse.c %D%/parse.h %D%/parse-json.c \
 	%D%/paths.c %D%/paths.h \
 	%D%/print.c %D%/print.h \
-	%D%/proc-stat.c %D%/proc-stat.h \
+	%D%/host/proc-stat.c %D%/host/proc-stat.h \
 	%D%/process.c %D%/process.h \
 	%D%/program/any-json.c %D%/program/any-json.h \
 	%D%/program/python.c %D%/program/python.h \

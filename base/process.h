@@ -15,7 +15,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/proc-stat.h"
+#include "base/host/proc-stat.h"
 
 struct process_options {
     const char *input; /* standard input; NULL: none */

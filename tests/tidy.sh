@@ -207,10 +207,10 @@ replica_name() {
         search -nE '"replica"|\bsystem_(replica|custom)\b|[=!]= *SCENARIO_SYSTEM_DEFAULT|(strcmp|_is)\(.*SCENARIO_SYSTEM_DEFAULT'
 }
 
-# They ask base/fault-traits.h.  Names that are also common words count only
+# They ask base/faults/fault-traits.h.  Names that are also common words count only
 # where a line compares them with a fault's.
 fault_names() {
-    all=$(sed -nE 's/^ *\{"([a-z-]+)",.*/\1/p' base/fault-traits.c)
+    all=$(sed -nE 's/^ *\{"([a-z-]+)",.*/\1/p' base/faults/fault-traits.c)
     compound=$(grep -e - <<<"$all" | paste -sd'|')
     simple=$(grep -ve - <<<"$all" | paste -sd'|')
     prefixes=$(sed -n 's/-.*/-/p' <<<"$all" | sort | uniq -d | paste -sd'|')

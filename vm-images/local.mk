@@ -6,7 +6,7 @@ GUEST_COMPILE = $(AM_CFLAGS) -fno-sanitize=all \
 GUEST_LINK = -static -s -Wl,--build-id=none
 GUEST_BASE = \
 	base/arena.c base/buf.c base/clock.c \
-	base/error.c base/file.c base/proc-stat.c
+	base/error.c base/file.c base/host/proc-stat.c
 SUPERVISOR = \
 	%D%/crash-watch.c %D%/crash-watch.h \
 	%D%/process-tree.c %D%/process-tree.h \

@@ -17,7 +17,7 @@
 #include <sys/syscall.h>
 
 #include "base/error.h"
-#include "base/proc-stat.h"
+#include "base/host/proc-stat.h"
 
 /* A branch that still forks after so many passes fails its proof. */
 #define TREE_BRANCH_PASSES 3

@@ -10,7 +10,7 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/judge/claims.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 
 /* So many attempts of a function do not all fail by chance. */

@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "analyzer/opportunities/opportunities.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 
 void
 opportunities_find_upgrade(struct opportunities *o)

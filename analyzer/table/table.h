@@ -32,7 +32,7 @@
 #include <string.h>
 
 #include "analyzer/promises.h"
-#include "base/fault-timeline.h"
+#include "base/faults/fault-timeline.h"
 #include "base/history.h"
 #include "base/map.h"
 #include "base/program/remembers.h"

@@ -8,7 +8,7 @@
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "artifacts/faults.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 
 /* After this long, a later fault of the primary is the more likely cause. */

@@ -3,7 +3,7 @@
 
 #include "analyzer/analysis.h"
 #include "artifacts/diagnosis/inquiry.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 

@@ -11,7 +11,7 @@
 #include "config.h"
 
 #include "artifacts/diagnosis/inquiry.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 
 #define LOSSES_FAULT_STEPS_MAX 4

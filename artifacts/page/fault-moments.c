@@ -10,7 +10,7 @@
 
 #include "artifacts/faults.h"
 #include "artifacts/page/timeline.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/file.h"
 #include "base/json-get.h"
 

@@ -18,7 +18,7 @@
 #include "artifacts/page/timeline.h"
 #include "base/clock.h"
 #include "base/compare.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 
 #define POINTS_MAX 24000u

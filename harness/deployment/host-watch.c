@@ -9,7 +9,7 @@
 #include <sys/param.h>
 #include <sys/statvfs.h>
 
-#include "base/host-load.h"
+#include "base/host/host-load.h"
 #include "harness/deployment/host-watch.h"
 #include "harness/deployment/run-delay.h"
 

@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 #include "base/clock.h"
-#include "base/proc-stat.h"
+#include "base/host/proc-stat.h"
 #include "harness/deployment/run-delay.h"
 
 /* Nine JVMs with their clients have fewer. */

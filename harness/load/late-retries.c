@@ -14,7 +14,7 @@
  */
 #include "config.h"
 
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "harness/load/load-internal.h"
 
 /* A waiting client must leave enough others to contend with each other. */

@@ -7,7 +7,7 @@
  */
 #include "config.h"
 
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/signals.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"

@@ -24,7 +24,7 @@
 #include <time.h>
 
 #include "base/file.h"
-#include "base/proc-stat.h"
+#include "base/host/proc-stat.h"
 #include "nemesis/harm/harm.h"
 
 #define NS_PER_S INT64_C(1000000000)

@@ -25,7 +25,7 @@
 #include <time.h>
 
 #include "base/file.h"
-#include "base/proc-stat.h"
+#include "base/host/proc-stat.h"
 #include "nemesis/harm/harm.h"
 
 #define NS_PER_MS INT64_C(1000000)

@@ -12,8 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/host/proc-stat.h"
 #include "base/json-get.h"
-#include "base/proc-stat.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
 

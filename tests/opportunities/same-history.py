@@ -11,7 +11,7 @@ from typing import Any, Callable, Iterator
 from worlds import STAGES, History, Json, World
 
 SEED = int(os.environ.get("ORDEAL_SEED", "1"))
-TABLE = Path(__file__).resolve().parent / "../../base/fault-traits.c"
+TABLE = Path(__file__).resolve().parent / "../../base/faults/fault-traits.c"
 Point = tuple[str, Any, Any]  # what is claimed, the result, the right result
 
 

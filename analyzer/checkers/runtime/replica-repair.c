@@ -9,7 +9,7 @@
 #include "config.h"
 
 #include "analyzer/checkers/runtime/runtime.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 
 static bool
 repair_is_action(const struct remark *r, const char *action)

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/host/proc-stat.h"
 #include "base/log-template.h"
-#include "base/proc-stat.h"
 #include "harness/devices/datafs/coverage.h"
 #include "harness/devices/datafs/intercept.h"
 

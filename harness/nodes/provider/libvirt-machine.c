@@ -26,9 +26,9 @@
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "base/host/proc-stat.h"
 #include "base/json-get.h"
 #include "base/orphans.h"
-#include "base/proc-stat.h"
 #include "harness/nodes/provider/libvirt-connection.h"
 #include "harness/nodes/provider/libvirt-machine.h"
 

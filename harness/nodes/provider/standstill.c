@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/arena.h"
+#include "base/host/proc-stat.h"
 #include "base/log.h"
-#include "base/proc-stat.h"
 #include "harness/nodes/provider/machine.h"
 #include "harness/nodes/provider/standstill.h"
 #include "harness/nodes/remote/local.h"

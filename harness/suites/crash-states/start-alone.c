@@ -18,8 +18,8 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/host/proc-stat.h"
 #include "base/log-template.h"
-#include "base/proc-stat.h"
 #include "base/signals.h"
 #include "harness/deployment/deployment.h"
 #include "harness/deployment/logs/scan.h"

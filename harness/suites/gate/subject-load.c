@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/paths.h"

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/file.h"
 #include "harness/suites/hunt/hunt-internal.h"
 #include "harness/suites/ledger/suspects.h"

@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 
 #include "base/cleanup.h"
-#include "base/proc-stat.h"
+#include "base/host/proc-stat.h"
 #include "harness/suites/jobs/foreign-cpu.h"
 
 #define FOREIGN_DEPTH_MAX 64

@@ -12,7 +12,7 @@
 #define ORDEAL_HARNESS_JOBS_LANES_AUTO_H
 
 #include "base/error.h"
-#include "base/host-load.h"
+#include "base/host/host-load.h"
 #include "harness/suites/jobs/foreign-cpu.h"
 
 /* Three machines each: a large host. */

@@ -7,7 +7,7 @@
 
 #include "analyzer/checkers.h"
 #include "base/compare.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "harness/suites/ledger/groups.h"
 
 /* Checkers whose signatures have the text of a crash or an assertion. */

@@ -7,7 +7,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/result.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 #include "harness/suites/ledger/ledger.h"
 #include "nemesis/plan/fault-names.h"

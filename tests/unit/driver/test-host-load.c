@@ -6,7 +6,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "base/host-load.h"
+#include "base/host/host-load.h"
 #include "tests/lib/tap.h"
 
 static char root[] = "test-host-load.XXXXXX";

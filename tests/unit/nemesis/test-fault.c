@@ -7,7 +7,7 @@
 #include "config.h"
 
 #include "base/arena.h"
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "harness/devices/fabric/shape.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
@@ -156,7 +156,7 @@ traits_problem(const struct fault_ops *f)
     unsigned traits = fault_traits(f->name);
 
     if (traits & FAULT_UNKNOWN)
-        return "add its row to base/fault-traits.c";
+        return "add its row to base/faults/fault-traits.c";
     if (f->breaks_durability && !(traits & FAULT_MAY_LOSE_FILES))
         return "it breaks durability, so it may lose files";
     if ((f->reboots || f->hides & FAULT_HOLDS_DAEMON) &&

@@ -14,7 +14,7 @@
 #ifndef ORDEAL_BASE_FAULT_TIMELINE_H
 #define ORDEAL_BASE_FAULT_TIMELINE_H
 
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 #include "base/history.h"
 #include "base/map.h"
 

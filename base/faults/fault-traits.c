@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/fault-traits.h"
+#include "base/faults/fault-traits.h"
 
 #define ENDS (FAULT_MAY_END_DAEMON | FAULT_MAY_LOSE_MEMORY)
 #define RESTART (ENDS | FAULT_RESTARTS)

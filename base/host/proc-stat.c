@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "base/proc-stat.h"
+#include "base/host/proc-stat.h"
 
 #define STAT_BYTES_MAX 2048 /* a name, and 50 numbers of 20 digits */
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "base/fault-timeline.h"
+#include "base/faults/fault-timeline.h"
 
 void
 fault_timeline_release(struct fault_timeline *t)

@@ -15,7 +15,7 @@
 
 #include "base/cleanup.h"
 #include "base/clock.h"
-#include "base/host-load.h"
+#include "base/host/host-load.h"
 
 #define HOST_CGROUPS "/sys/fs/cgroup"
 #define HOST_TEXT_MAX 16384 /* /proc/vmstat has about 4 KiB */
