@@ -26,6 +26,8 @@
 #define DERIVE_COMBINED_FAULTS_MIN 4
 #define DERIVE_FAULTS_MIN 2
 #define DERIVE_COMMIT_KILLS_NS (20 * NS_PER_S)
+/* A kill follows so many, so slow restarts leave few more in any window. */
+#define DERIVE_COMMIT_KILLS_OPERATIONS 10
 #define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
 
 struct derive {
@@ -351,6 +353,9 @@ derive_commit_kills(struct derive *d, const char *family)
     row = derive_add(
         d, family, "commit-crash",
         MAX(DERIVE_COMMIT_KILLS_NS, derive_window(d, DERIVE_FAULTS_MIN)), 0);
+    json_object_set_new(json_get_path(row, "scenario", "evidence"),
+                        "operations",
+                        json_integer(DERIVE_COMMIT_KILLS_OPERATIONS));
     json_object_set_new(row, "class", json_string("crash"));
     json_object_set_new(json_object_get(row, "scenario"), "nemesis",
                         json_pack("{s:{s:s}, s:O}", "budget", "nodes_down",
