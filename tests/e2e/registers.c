@@ -8,12 +8,17 @@
 #include <err.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static int file;
+static bool syncs;
 
 /* The file has one for each key. It never spans two sectors. */
 struct slot {
@@ -35,7 +40,7 @@ field(const char *request, const char *label)
 }
 
 static void
-serve(int client, const char *request, int file, bool syncs)
+serve(int client, const char *request)
 {
     const struct slot wanted = field(request, "\"value\":");
     const struct slot expected = field(request, "\"expected\":");
@@ -59,12 +64,26 @@ serve(int client, const char *request, int file, bool syncs)
         dprintf(client, "{\"code\":\"ok\"}\n");
 }
 
+static void *
+attend(void *client)
+{
+    char request[512];
+
+    if (fgets(request, sizeof(request), client) != NULL &&
+        strchr(request, '\n') != NULL) {
+        pthread_mutex_lock(&lock);
+        serve(fileno(client), request);
+        pthread_mutex_unlock(&lock);
+    }
+    fclose(client);
+    return NULL;
+}
+
 int
 main(int argc, char **argv)
 {
-    const struct timeval patience = {.tv_sec = 1};
     struct sockaddr_in address = {.sin_family = AF_INET};
-    int file, listener = socket(AF_INET, SOCK_STREAM, 0);
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
 
     if (argc < 3)
         errx(1, "usage: registers PORT FILE [fsync]");
@@ -76,18 +95,12 @@ main(int argc, char **argv)
         bind(listener, (struct sockaddr *)&address, sizeof(address)) < 0 ||
         listen(listener, SOMAXCONN) < 0)
         err(1, "start");
-    for (;;) {
-        int client = accept(listener, NULL, NULL);
-        FILE *in = fdopen(client, "r");
-        char request[512];
+    syncs = argc > 3;
+    for (pthread_t thread;; pthread_detach(thread)) {
+        FILE *client = fdopen(accept(listener, NULL, NULL), "r");
 
-        if (in == NULL)
+        if (client == NULL ||
+            pthread_create(&thread, NULL, attend, client) != 0)
             err(1, "accept");
-        setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &patience,
-                   sizeof(patience));
-        if (fgets(request, sizeof(request), in) != NULL &&
-            strchr(request, '\n') != NULL)
-            serve(client, request, file, argc > 3);
-        fclose(in);
     }
 }
