@@ -101,7 +101,8 @@ fencing_add_call(struct import *im, struct record r, struct error *err)
         *import_fact(im, FACT_SEVERAL, 0, 0) == true)
         *import_fact(im, FACT_KEYLESS, 0, 0) = calls_line(r.line);
     if (r.value->kind == TREE_MAP)
-        r.value = tree_get(r.value, "value") ?: tree_get(r.value, "val") ?: &pair[1];
+        r.value = tree_get(r.value, "value") ?: tree_get(r.value, "val");
+    r.value = r.value ?: &pair[1];
     if (expected != NULL && r.value->kind != TREE_LIST) {
         pair[0] = *expected;
         pair[1] = *r.value;

@@ -106,10 +106,11 @@ import_field(const struct import *im, const struct record *r, const char *names)
 {
     const struct tree *written =
         r->map == NULL ? NULL : tree_get(r->map, "value");
+    const struct tree *found = import_field_of(im, r->value, names);
 
-    return import_field_of(im, r->value, names)
-               ?: import_field_of(im, written == r->value ? NULL : written, names)
-               ?: import_field_of(im, r->map, names);
+    if (found == NULL && written != r->value)
+        found = import_field_of(im, written, names);
+    return found ?: import_field_of(im, r->map, names);
 }
 
 uint32_t

@@ -269,10 +269,12 @@ reservations_translate(struct import *im, struct import_attempt *a,
         return 0;
     }
     /* A service need not remember the key of a request that it has refused. */
-    if (refused || (f == RESERVE && reservations_is_defence(r)))
-        refused |= import_retire_key(im, a);
-    if (refused) {
-        e->kind = f == RELEASE ? EVENT_FAIL : EVENT_OK;
+    bool only_attempt =
+        (refused || (f == RESERVE && reservations_is_defence(r))) &&
+        import_retire_key(im, a);
+
+    if (refused || only_attempt) {
+        e->kind = f == RELEASE && only_attempt ? EVENT_FAIL : EVENT_OK;
         fields_set_string(&im->arena, &e->fields, "code", "refused");
         return 0;
     }

@@ -79,19 +79,20 @@ inquiry_check(const struct inquiry *q, struct workload_result *result)
         read_limit_left_ns(o->limit,
                            o->deadline_ns ?: ANALYZER_DEADLINE_DEFAULT_NS);
     CLEANUP(facts_release) struct facts facts;
+    struct opportunities *counts =
+        result != NULL && o->opportunities != NULL ? o->opportunities : scratch;
     bool invalid = false;
 
     facts_init(&facts, im->table);
     for (unsigned i = 0; checker_registry[i] != NULL; i++) {
         const struct checker_ops *ops = checker_registry[i];
-        struct checker_run run = {
-            .table = im->table,
-.facts = &facts,
-            .calls = q->effects,
-            .opportunities = result == NULL ? scratch : o->opportunities ?: scratch,
-            .property = checker_property(ops),
-            .clock = clock_monotonic(),
-            .deadline_ns = deadline_ns};
+        struct checker_run run = {.table = im->table,
+                                  .facts = &facts,
+                                  .calls = q->effects,
+                                  .opportunities = counts,
+                                  .property = checker_property(ops),
+                                  .clock = clock_monotonic(),
+                                  .deadline_ns = deadline_ns};
 
         if (!inquiry_wants(q, ops))
             continue;

@@ -224,7 +224,7 @@ fuzz_import(int fd, const char *from, size_t len)
         .jobs = 1,
         .idempotency_key = len % 2 == 0 ? "request" : NULL};
     CLEANUP(export_release) struct run_export export = {0};
-    json_auto_t *result = NULL;
+    CLEANUP(result_free_p) struct workload_result *result = NULL;
     struct error err = {0};
     char path[64];
 
