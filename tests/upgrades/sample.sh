@@ -43,6 +43,8 @@ check 'so is one without a difference' refused 'changes no node' 'previous: {rol
 check 'and one that no role inherits' refused 'changes no node' \
     'previous: {binary: v1}' 'roles: {db: {count: 3, binary: v2}}'
 check 'and one beside other_binary' refused other_binary 'previous: {binary: v1}' 'other_binary: v1'
+"$ordeal" plan ./data-bug ci --write suite.yaml >said 2>&1
+check 'a written suite loads from another directory' env -C other "$ordeal" plan ../suite.yaml
 
 check_status 'a candidate that ignores the old data is caught' 1 upgrade data-bug 'target: all'
 check 'as a violation of the upgrade' upgrade_is violated

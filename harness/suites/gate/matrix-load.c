@@ -323,9 +323,18 @@ matrix_row_identify(struct matrix_row *row, const json_t *run,
 }
 
 static struct scenario *
-matrix_scenario(const json_t *named, const char *where, struct error *err)
+matrix_scenario(const json_t *named, const struct target *target,
+                const char *where, struct error *err)
 {
-    return json_is_object(named) ? scenario_from_json(where, named, err)
+    json_auto_t *own = json_copy((json_t *)named);
+    const json_t *system = json_object_get(own, "system");
+
+    /* A row may choose only knobs of the suite's system. Its run applies them.
+     */
+    if (target->system != NULL && json_object_size(system) == 1 &&
+        json_object_get(system, "knobs") != NULL)
+        json_object_del(own, "system");
+    return json_is_object(named) ? scenario_from_json(where, own, err)
                                  : scenario_load(json_string_value(named), err);
 }
 
@@ -346,7 +355,8 @@ matrix_row_target(const json_t *named, const struct target *target)
         const struct target one =
             provider_list_narrow(*target, list.items[i]->name);
         CLEANUP(scenario_free_p)
-        struct scenario *s = matrix_scenario(named, "", &(struct error){0});
+        struct scenario *s =
+            matrix_scenario(named, target, "", &(struct error){0});
         CLEANUP_FREE char *blocked = NULL;
 
         if (s != NULL && target_apply(&one, s, &(struct error){0}) == 0 &&
@@ -372,7 +382,7 @@ matrix_row_load(const json_t *run, size_t number,
         return error_set(err, ERROR_CONFIG, "%s names no scenario", where);
     if (matrix_row_check_keys(run, number, err) < 0)
         return -1;
-    s = matrix_scenario(named, where, err);
+    s = matrix_scenario(named, &o->target, where, err);
     if (s == NULL)
         return error_at(err, "scenario");
     target = matrix_row_target(named, &o->target);

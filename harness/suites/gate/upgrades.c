@@ -394,7 +394,7 @@ upgrades_lower_knobs(const struct subject *s, json_t *scenario)
     }
     if (json_object_size(chosen) > 0)
         json_object_set_new(scenario, "system",
-                            knobs_apply(json_string(s->target.system), chosen));
+                            json_pack("{s:O}", KNOBS_KEY, chosen));
 }
 
 void
