@@ -491,6 +491,32 @@ trial_blame_operator(struct trial *t)
     return true;
 }
 
+/* The recovery time begins anew after a rejoin, which may copy all data. */
+static bool
+trial_wait_recovered(struct trial *t, struct error *err)
+{
+    const struct cluster *c = trial_cluster(t);
+
+    for (unsigned round = 0;; round++) {
+        struct keeper_summary before = keeper_summary(t->keeper), now;
+        int64_t until_ns;
+
+        if (deploy_wait_recovered(c, trial_system(t), t->deployment->remotes,
+                                  trial_recovery_ns(t), signals_hurry,
+                                  err) == 0)
+            return true;
+        until_ns = clock_now_ns(clock_monotonic()) + TRIAL_HEAL_TIMEOUT_NS;
+        while (interlock_is_taken(c) && !signals_hurry() &&
+               clock_now_ns(clock_monotonic()) < until_ns)
+            clock_sleep_ns(clock_monotonic(), TRIAL_POLL_NS);
+        now = keeper_summary(t->keeper);
+        if (round > 0 ||
+            now.counts[KEEPER_REJOIN] == before.counts[KEEPER_REJOIN])
+            return false;
+        *err = (struct error){0};
+    }
+}
+
 /* Records whether all nodes serve again, for the checker availability. */
 static void
 trial_await_recovery(struct trial *t)
@@ -498,9 +524,7 @@ trial_await_recovery(struct trial *t)
     struct note note = {.name = "ready"};
     struct error err = {0};
     int64_t waited_ns = -clock_now_ns(clock_monotonic());
-    bool all = deploy_wait_recovered(
-                   trial_cluster(t), trial_system(t), t->deployment->remotes,
-                   trial_recovery_ns(t), signals_hurry, &err) == 0;
+    bool all = trial_wait_recovered(t, &err);
 
     if (!all && (signals_hurry() || trial_blame_operator(t)))
         return;

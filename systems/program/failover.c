@@ -78,19 +78,21 @@ failover_exec(const struct failover *f, unsigned node, const char *key,
               struct exec_result *ret, struct error *err)
 {
     static const char logged[] =
-        "out=$(timeout -s KILL " FAILOVER_COMMAND_S
-        " sh -ec \"$2\" 2>&1 </dev/null)\n"
+        "out=/tmp/ordeal-operator.out\n"
+        "timeout -s KILL $3 sh -ec \"$2\" >$out 2>&1 </dev/null\n"
         "status=$?\n"
-        "printf '%s: status %s\\n%s\\n' \"$1\" $status \"$out\" >>" PROGRAM_LOGS
+        "[ $status != 137 ] || echo \"(the time limit is $3 s)\" >>$out\n"
+        "{ echo \"$1: status $status\"; cat $out; } >>" PROGRAM_LOGS
         "/operator.txt\n"
-        "printf %s \"$out\" | tail -c 300\n"
+        "printf %s \"$(tail -c 300 $out)\"\n"
         "exit $status\n";
     const struct exec_options options = {.timeout_ns = FAILOVER_EXEC_NS};
     const struct system_node n = keeper_node(f->site, node);
     const json_t *params = n.system->params;
     struct words_place place = program_place(n.cluster, node, params);
     CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
-    const char *argv[] = {"sh", "-c", logged, "sh", key, NULL, NULL};
+    const char *argv[] = {
+        "sh", "-c", logged, "sh", key, NULL, FAILOVER_COMMAND_S, NULL};
 
     place.primary = &n.cluster->nodes[f->memory->primary];
     if (environment_begin(&text, params, &place, err) < 0 ||

@@ -11,7 +11,7 @@ need env:ORDEAL_ALLOCDB
 need_local_nodes
 
 printf 'name: allocdb\nbinary: "%s"\n' "$ORDEAL_ALLOCDB" >"$work/allocdb.yaml"
-check_status 'it passes without faults' 0 "$ordeal" run reservation_contention-control \
+check_status 'it passes without faults' 0 "${ordeal:?}" run reservation_contention-control \
     --provider local --system "$work/allocdb.yaml" --window 20s
 
 # kill_at NODE DURATION: after an fsync of its WAL.

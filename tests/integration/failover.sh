@@ -36,7 +36,9 @@ print(found := ", ".join(e["fields"]["action"] + " " + e["node"] for e in notes)
 sys.exit(found != sys.argv[2])' "$1/history.jsonl" "$2"
 }
 says() {
-    grep -E "$2" "$1.out" "$1.err" || ! tail -n 20 "$1.out" "$1.err"
+    grep -E "$2" "$1.out" "$1.err" && return 0
+    tail -n 20 "$1.out" "$1.err"
+    return 1
 }
 lacks() {
     grep -r "$@"
@@ -110,7 +112,8 @@ copies() {
 }
 states() {
     seeded run run ./kv --nemesis kill:target=primary --time 20s --record-disks
-    step sweep crash-states runs/latest --moments 2
+    step sweep crash-states runs/latest --moments 2 --states 2
+    step late crash-states runs/latest --at 10m
 }
 redis() {
     sed -n '/^name: cache/,/^  position:/p' "$ORDEAL_SRCDIR/docs/SYSTEM-YAML.md" >kv/system.yaml
@@ -130,6 +133,7 @@ if [ -n "${ORDEAL_NIGHTLY-}" ] && have "gates and power cuts" fuse; then
     check "the operator's file operations fire no trigger" lacks '"kill".*"triggered"' copies/runs/latest/faults.jsonl
     check 'and are no crash points' lacks unlink copies/runs/latest/nodes --include=file-operations.json
     check 'a state sweep passes' exits states/sweep 0
+    check 'and ends at the first failover' says states/late "before the operator's first"
     check "the manual's Redis loses writes" says redis/run 'violation: not linearizable'
 fi
 check 'nothing is left' nothing_left

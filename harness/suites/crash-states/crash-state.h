@@ -40,7 +40,8 @@ struct recording {
     int64_t intact_ns;
     /* The last acknowledged write before any fault; 0: there is none. */
     int64_t calm_ns;
-    char dir[64]; /* scratch space until recording_close() */
+    int64_t operated_ns; /* an operator's first intervention, or INT64_MAX */
+    char dir[64];        /* scratch space until recording_close() */
 
     json_t *meta;            /* of the history */
     uint32_t process;        /* above all processes of the history */

@@ -143,12 +143,13 @@ crash_choose_moments(const struct recording *r, const struct crash_options *o,
 {
     const json_t *nodes = json_object_get(r->meta, "nodes");
     json_auto_t *one = o->node == NULL ? NULL : json_pack("[s]", o->node);
+    int64_t last_ns = r->last_ns < r->operated_ns ? r->last_ns : r->operated_ns;
 
     if (o->moments == 0 && !o->each_class)
         return json_pack("[{s:I}]", "at_ns",
-                         (json_int_t)(o->at_ns < 0 ? r->last_ns : o->at_ns));
+                         (json_int_t)(o->at_ns < 0 ? last_ns : o->at_ns));
     return crash_moments(r->bundle, one == NULL ? nodes : one, r->first_ns,
-                         r->last_ns, o->moments, err);
+                         last_ns, o->moments, err);
 }
 
 int
@@ -169,6 +170,12 @@ crash_states(struct recording *r, const struct crash_options *o,
             err, ERROR_CONFIG,
             "%s: no write was acknowledged; choose a moment with --at",
             r->bundle);
+    if (o->at_ns > r->operated_ns)
+        return error_set(
+            err, ERROR_CONFIG,
+            "--at: choose a moment before the operator's first intervention at "
+            "%.3f s; later disks do not tell which nodes are fenced",
+            (double)r->operated_ns / NS_PER_S);
     moments = crash_choose_moments(r, o, err);
     if (moments == NULL)
         return -1;

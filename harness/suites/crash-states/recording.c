@@ -143,6 +143,7 @@ recording_read_history(struct recording *r, struct error *err)
     while ((more = history_next(reader, &e, err)) == 1) {
         if (e.kind == EVENT_NOTE && strcmp(e.function, "upgrade") == 0) {
             history_reader_free(reader);
+            r->intact_ns = MIN(r->intact_ns, r->operated_ns);
             return error_set(err, ERROR_CONFIG,
                              "%s: the run changed releases, so its disks "
                              "cannot be restarted",
@@ -151,8 +152,9 @@ recording_read_history(struct recording *r, struct error *err)
         recording_note_read(r, &e);
         calm &= e.kind != EVENT_FAULT || fields_get(&e.fields, "nodes") == NULL;
         has_notes |= keeper_noted(&e, KEEPER_WATCH);
-        if ((e.kind == EVENT_FAULT && recording_is_damage(&e)) ||
-            recording_is_intervention(r, &e, has_notes))
+        if (recording_is_intervention(r, &e, has_notes))
+            r->operated_ns = MIN(r->operated_ns, e.time_ns);
+        if (e.kind == EVENT_FAULT && recording_is_damage(&e))
             r->intact_ns = MIN(r->intact_ns, e.time_ns);
         if (e.process != HISTORY_PROCESS_NONE && e.process >= r->process)
             r->process = e.process + 1;
@@ -244,7 +246,7 @@ recording_open(const char *bundle, const char *disk_model, struct error *err)
 
     r->bundle = arena_strdup(&r->arena, real == NULL ? bundle : real);
     r->reads = arena_alloc(&r->arena, RECORDING_READS_MAX * sizeof(*r->reads));
-    r->intact_ns = INT64_MAX;
+    r->intact_ns = r->operated_ns = INT64_MAX;
     if (recording_find_system(r, disk_model, err) < 0 ||
         recording_read_history(r, err) < 0)
         return NULL;
