@@ -49,6 +49,13 @@ def test_machines_get_the_walk_and_the_hunt_from_local_nodes(w: World) -> None:
     assert w.load("runs/hunts/*/hunt.json")["provider"] == "local"
 
 
+def test_so_do_the_aimed_kills_of_an_upgrade(w: World) -> None:
+    w.append("kv/old", "")
+    w.append("kv/system.yaml", "previous: {files: {/data/opt/server: old}}\n")
+    gate = w.run("gate ./kv --provider libvirt,local --only 'local-*' --format json").json
+    assert providers(gate) == {"local-kv-register-interrupted-upgrade": "local"}
+
+
 def test_a_written_row_gets_the_first_provider_that_has_its_faults(w: World) -> None:
     promise_power(w)
     rows = [scenario("kill", "kill"), scenario("cut", "power-cut"), scenario("named", "kill")]

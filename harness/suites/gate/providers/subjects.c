@@ -45,35 +45,48 @@ subjects_calibration(const struct subjects *all)
     return c;
 }
 
-/* Notes each kind of fault in the schedule of the row 'id', with the kind of
- * its trigger. */
-static void
-subjects_note_faults(struct counts *seen, const char *id, json_t *schedule)
+/* Returns the kind of event that an entry's fault is aimed at, or "". */
+static const char *
+subjects_trigger_kind(const struct subject *s, json_t *entry)
 {
-    json_t *on = json_object_get(schedule, "on"), *inner;
-    const char *key;
+    json_t *on = json_object_get(entry, "on");
+    json_t *last = json_array_get(on, json_array_size(on) - 1) ?: on;
+
+    /* The kills during an upgrade follow file operations where they can. */
+    if (json_get_int(entry, "crashes") > 0 &&
+        (s->provider->traits & NODE_FILES) != 0)
+        return "file";
+    return json_object_iter_key(json_object_iter(last)) ?: "";
+}
+
+/* Notes each pair of fault and trigger in the schedule of the row 'id'. */
+static void
+subjects_note_faults(struct counts *seen, const struct subject *s,
+                     const char *id, json_t *schedule)
+{
+    const char *key, *fault = json_get_string(schedule, "fault");
+    json_t *inner;
     size_t i;
 
-    if (json_get_string(schedule, "fault") != NULL) {
-        json_t *trigger = json_array_get(on, json_array_size(on) - 1) ?: on;
-        CLEANUP_FREE char *name =
-            xasprintf("%s %s %s", id, json_get_text(schedule, "fault"),
-                      json_object_iter_key(json_object_iter(trigger)) ?: "");
+    if (fault != NULL) {
+        CLEANUP_FREE char *name = xasprintf("%s %s %s", id, fault,
+                                            subjects_trigger_kind(s, schedule));
 
         counts_add(seen, name, 1);
         return;
     }
     json_object_foreach (schedule, key, inner)
-        subjects_note_faults(seen, id, inner);
+        subjects_note_faults(seen, s, id, inner);
     json_array_foreach (schedule, i, inner)
-        subjects_note_faults(seen, id, inner);
+        subjects_note_faults(seen, s, id, inner);
 }
 
 /* Appends the rows of one provider's suite that add something. */
 static void
-subjects_add_rows(json_t *runs, struct counts *seen, const json_t *suite)
+subjects_add_rows(json_t *runs, struct counts *seen, const struct subject *s,
+                  const json_t *suite)
 {
-    const char *provider = json_get_text(suite, "provider");
+    const char *provider = s->provider->name;
     bool is_first = json_array_size(runs) == 0;
     json_t *row;
     size_t i;
@@ -83,7 +96,7 @@ subjects_add_rows(json_t *runs, struct counts *seen, const json_t *suite)
         const char *id = json_get_text(scenario, "id");
         size_t before = seen->count;
 
-        subjects_note_faults(seen, id, json_object_get(scenario, "nemesis"));
+        subjects_note_faults(seen, s, id, json_object_get(scenario, "nemesis"));
         if (!is_first && seen->count == before)
             continue;
         if (!is_first)
@@ -105,14 +118,14 @@ subjects_derive(const struct subjects *all, const char *suite,
 
     if (whole == NULL || all->count == 1)
         return TAKE(whole);
-    subjects_add_rows(runs, &seen, whole);
+    subjects_add_rows(runs, &seen, &all->items[0], whole);
     for (size_t i = 1; i < all->count; i++) {
         json_auto_t *further =
             derive_suite(suite, &all->items[i], &all->calibrations[i], err);
 
         if (further == NULL)
             return NULL;
-        subjects_add_rows(runs, &seen, further);
+        subjects_add_rows(runs, &seen, &all->items[i], further);
     }
     json_object_set(whole, "runs", runs);
     json_object_set_new(whole, "provider", json_string(all->names));
