@@ -5,7 +5,7 @@ cd "${work:?}" || exit 99
 
 # releases CHANGE bug|honest: writes the system ./CHANGE-bug or ./CHANGE-honest.
 releases() {
-    "$ORDEAL_SRCDIR/tests/upgrades/releases.py" "$1" "$2" "$1-$2" || bail_out "releases.py $*"
+    python3 "$ORDEAL_SRCDIR/tests/upgrades/releases.py" "$1" "$2" "$1-$2" || bail_out "releases.py $*"
 }
 
 # gate SYSTEM WORD...: runs a gate, and links its result as gate.json.

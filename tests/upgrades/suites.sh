@@ -25,8 +25,9 @@ check_status 'an other_binary that ignores the old data is caught' 1 \
     gate ./other ci --only '*-all-nodes-upgrade'
 
 check_status 'a hunt finds a candidate that does' 1 \
-    "$ordeal" hunt ./data-bug --nemesis upgrade --time 4m --lanes 1 --seed "$ORDEAL_SEED"
-scenario=$(find runs/hunts -name 'shrunk.yaml' | head -n 1)
+    "$ordeal" hunt ./data-bug --nemesis upgrade --time 150s --lanes 1 --seed "$ORDEAL_SEED"
+"$ordeal" shrink runs/hunts/*Z-*/finding-1/*Z-* --budget 4m --lanes 1 --output shrink >said 2>&1
+scenario=$(find shrink -name shrunk.yaml)
 check 'the shrunk scenario has the upgrade' grep release-upgrade "$scenario"
 check_status 'and fails again' 1 "$ordeal" run "$scenario"
 check_status 'but not with the fix' 0 "$ordeal" run "$scenario" --system ./data-honest
