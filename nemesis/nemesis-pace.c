@@ -55,6 +55,14 @@ nemesis_pace_measure(struct nemesis *n, const struct nemesis_active *a)
     n->restarting_since_ns = a->heal_ns;
 }
 
+/* Whether the heal is overdue because the operator is restarting nodes. */
+static bool
+pace_awaits_operator(const struct nemesis *n, const struct nemesis_active *a)
+{
+    return a->heal_ns != 0 && a->changing &&
+           interlock_is_taken(n->world.cluster);
+}
+
 /* Follows the active faults. Returns whether one's heal is restarting nodes. A
  * node that another fault takes down no longer counts as restarting. */
 static bool
@@ -68,7 +76,8 @@ pace_follow_faults(struct nemesis *n)
         if (a->gone)
             continue;
         /* After a reset, the guest boots during the injection. */
-        if (pace_is_restart(a) || (pace_reboots_machine(a) && !a->injected)) {
+        if (pace_is_restart(a) || pace_awaits_operator(n, a) ||
+            (pace_reboots_machine(a) && !a->injected)) {
             n->restarting_since_ns = a->heal_ns ?: a->start_ns;
             n->restarting_machine = pace_reboots_machine(a);
             healing = true;

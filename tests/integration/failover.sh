@@ -115,6 +115,14 @@ states() {
     step sweep crash-states runs/latest --moments 2 --states 2
     step late crash-states runs/latest --at 10m
 }
+slow() {
+    sed -i 's/rejoin: rm/rejoin: sleep 14; rm/' kv/system.yaml
+    printf '%s\n' 'id: case' 'system: ./kv' 'provider: local' 'window: 16s' 'await_restarts: true' \
+        'workload: {name: register, clients: 2, rate: 30}' 'nemesis:' '  faults:' \
+        '    - {fault: partition, shape: isolate, target: primary, at: 2s, duration: 4s}' \
+        '    - {fault: kill, target: primary, at: 9s, duration: 100ms}' >case.yaml
+    seeded run run case.yaml
+}
 redis() {
     sed -n '/^name: cache/,/^  position:/p' "$ORDEAL_SRCDIR/docs/SYSTEM-YAML.md" >kv/system.yaml
     cp "$(command -v redis-check-rdb)" kv/redis-server # the same program
@@ -123,7 +131,7 @@ redis() {
     isolated
 }
 if [ -n "${ORDEAL_NIGHTLY-}" ] && have "gates and power cuts" fuse; then
-    for case in correct twin misspelt wiped copies states redis; do begin $case; done
+    for case in correct twin misspelt wiped copies states slow redis; do begin $case; done
     wait
     check 'the gate passes' exits correct/gate 0
     check 'but not with asynchronous replication' exits twin/gate 1
@@ -132,6 +140,7 @@ if [ -n "${ORDEAL_NIGHTLY-}" ] && have "gates and power cuts" fuse; then
     check 'so is one without power' exits copies/run 0
     check "the operator's file operations fire no trigger" lacks '"kill".*"triggered"' copies/runs/latest/faults.jsonl
     check 'and are no crash points' lacks unlink copies/runs/latest/nodes --include=file-operations.json
+    check 'the next fault waits for a slow rejoin' exits slow/run 0
     check 'a state sweep passes' exits states/sweep 0
     check 'and ends at the first failover' says states/late "before the operator's first"
     check "the manual's Redis loses writes" says redis/run 'violation: not linearizable'
