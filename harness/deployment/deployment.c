@@ -12,6 +12,7 @@
 #include "harness/deployment/deployment.h"
 #include "harness/deployment/monitor.h"
 #include "harness/nodes/provider/cluster.h"
+#include "harness/nodes/provider/machine.h"
 #include "harness/nodes/provider/runtime-dir.h"
 #include "systems/program/containers.h"
 #include "systems/program/protocol.h"
@@ -166,6 +167,20 @@ deployment_primaries(const struct deployment *d)
                             MONITOR_STATUS_TIMEOUT_NS);
 }
 
+/* A migration ends an idle session without a reset, so that its next call would
+ * time out. */
+static void
+deployment_renew_remotes(struct deployment *d)
+{
+    for (unsigned i = 0; i < d->provider.cluster.node_count; i++) {
+        bool (*given_up)(void) = d->remotes[i].given_up;
+
+        remote_close(&d->remotes[i]);
+        provider_remote(&d->provider, i, &d->remotes[i]);
+        d->remotes[i].given_up = given_up;
+    }
+}
+
 int
 deployment_collect(struct deployment *d, const char *dir, struct error *err)
 {
@@ -173,6 +188,8 @@ deployment_collect(struct deployment *d, const char *dir, struct error *err)
 
     if (dir_make(dir, 0755, err) < 0)
         return -1;
+    if (machine_can(&d->provider, MACHINE_MIGRATE))
+        deployment_renew_remotes(d);
     deploy_collect(c, d->spec.system, d->remotes, dir);
     for (unsigned i = 0; i < c->node_count; i++) {
         CLEANUP_FREE char *own = xasprintf("%s/%s", dir, c->nodes[i].name);

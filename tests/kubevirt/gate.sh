@@ -24,4 +24,5 @@ done
 for fault in vm-kill vm-reset vm-evict vm-pause vm-migrate; do
     check "with $fault" confirmed runs $fault
 done
+check 'the log of a migrated machine is collected' ls runs/*-pause/*/nodes/n1/kv.log
 done_testing
