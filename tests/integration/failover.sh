@@ -97,6 +97,10 @@ twin() {
     plant async
     seeded gate gate ./kv ci --lanes 1 --only '*-partition'
 }
+fallback() {
+    plant semi-sync
+    seeded gate gate ./kv ci --lanes 1 --only '*-stale-standby'
+}
 misspelt() {
     sed -i 's/promote: rm/promote: mr/' kv/system.yaml
     set_key recovery_s 10
@@ -131,10 +135,11 @@ redis() {
     isolated
 }
 if [ -n "${ORDEAL_NIGHTLY-}" ] && have "gates and power cuts" fuse; then
-    for case in correct twin misspelt wiped copies states slow redis; do begin $case; done
+    for case in correct twin fallback misspelt wiped copies states slow redis; do begin $case; done
     wait
     check 'the gate passes' exits correct/gate 0
     check 'but not with asynchronous replication' exits twin/gate 1
+    check 'nor with a fallback to it' exits fallback/gate 1
     check 'its calibration names a wrong command' says misspelt/gate "calibration: .*'promote' ended with 127"
     check 'a primary without data is replaced' exits wiped/run 0
     check 'so is one without power' exits copies/run 0

@@ -29,6 +29,9 @@
 /* A kill follows so many, so slow restarts leave few more in any window. */
 #define DERIVE_COMMIT_KILLS_OPERATIONS 10
 #define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
+/* Longer than the 10 s after which MySQL gives up semi-synchronous replication.
+ */
+#define DERIVE_STANDBYS_AWAY_NS (13 * NS_PER_S)
 
 struct derive {
     const struct subject *subject;
@@ -362,6 +365,35 @@ derive_commit_kills(struct derive *d, const char *family)
                                   "all", "faults", kills));
 }
 
+/* The standbys return only when their primary is down, so an operator's
+ * failover loses each write that the primary has acknowledged alone. */
+static void
+derive_stale_standby(struct derive *d, const char *family)
+{
+    int64_t crash_ns = DERIVE_QUIET_NS + DERIVE_STANDBYS_AWAY_NS;
+    int64_t window_ns = crash_ns + derive_window(d, 2);
+    json_t *row;
+
+    if (d->subject->system->keeper == NULL ||
+        subject_node_count(d->subject) < 2 ||
+        subject_untested(d->subject, family, "crash") != NULL)
+        return;
+    row = derive_add(d, family, "stale-standby", window_ns, 0);
+    json_object_set_new(row, "class", json_string("crash"));
+    json_object_set(row, "min_window",
+                    json_get_path(row, "scenario", "window"));
+    json_object_set_new(
+        json_object_get(row, "scenario"), "nemesis",
+        json_pack("{s:i, s:{s:s}, s:[{s:s, s:s, s:o, s:{s:s}}, {s:s, s:s, s:s, "
+                  "s:o, s:o}]}",
+                  "max_concurrent", 2, "budget", "nodes_down", "all", "faults",
+                  "fault", "kill", "target", "backups", "at",
+                  derive_duration(DERIVE_QUIET_NS), "until", "fault", "crash",
+                  "fault", "kill", "label", "crash", "target", "primary", "at",
+                  derive_duration(crash_ns), "duration",
+                  derive_duration(d->period_ns)));
+}
+
 static void
 derive_calm(struct derive *d, const char *family)
 {
@@ -451,6 +483,7 @@ derive_rows(struct derive *d)
         derive_class(d, first, name);
     }
     derive_commit_kills(d, first);
+    derive_stale_standby(d, first);
     json_object_foreach (d->subject->families, name, item) {
         if (name != first && subject_has_canary(d->subject, name))
             derive_canary(d, name);

@@ -96,6 +96,8 @@ def serve(request: dict) -> dict:
     needed = len(entries)
     if BUG == "async" or changed.wait_for(lambda: replicated >= needed, 1):
         return {"outcome": "ok", "result": result}
+    if BUG == "semi-sync":
+        return {"outcome": "ok", "result": result}
     return {"outcome": "unknown", "error": "timeout"}
 
 

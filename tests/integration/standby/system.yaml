@@ -10,7 +10,7 @@ files: {/data/opt/server.py: server.py}
 ports: [7000]
 data: [log]
 knobs:
-  bug: [none] # or: async, no-recovery
+  bug: [none] # or: async, semi-sync, no-recovery
 install: test {node} = n1 || echo {n1.address} >{data}/upstream
 start: exec python3 -S /data/opt/server.py {data} {bug}
 failover:
