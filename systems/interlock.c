@@ -16,6 +16,14 @@ interlock_fenced(const struct cluster *c)
     return c->interlock == NULL ? 0 : c->interlock->fenced;
 }
 
+bool
+interlock_is_settled(const struct cluster *c)
+{
+    return c->interlock == NULL ||
+           (!c->interlock->intervening && c->interlock->joining == 0 &&
+            c->interlock->fenced == 0);
+}
+
 void
 interlock_set_survey(const struct cluster *c, fault_survey_fn *survey,
                      void *ctx)

@@ -35,6 +35,7 @@ typedef void fault_survey_fn(void *ctx, struct fault_survey *ret);
 struct interlock {
     atomic_bool intervening;
     _Atomic node_set fenced;
+    _Atomic node_set joining; /* released, and their role is not known yet */
     _Atomic node_set guarded; /* are fenced when a fault destroys their data */
     pthread_mutex_t lock;     /* guards: */
     fault_survey_fn *survey;
@@ -43,6 +44,8 @@ struct interlock {
 
 bool interlock_is_taken(const struct cluster *c);
 node_set interlock_fenced(const struct cluster *c);
+/* Whether the operator has nothing left to do for any node. */
+bool interlock_is_settled(const struct cluster *c);
 
 /* ---- the nemesis ---- */
 

@@ -301,7 +301,7 @@ system_ready(const struct system *s, const struct cluster *c,
 {
     bool ready = s->ops->ready(s, c, timeout_ns, missing);
 
-    if (ready && (interlock_is_taken(c) || interlock_fenced(c) != 0)) {
+    if (ready && !interlock_is_settled(c)) {
         snprintf(missing, SYSTEM_MISSING_MAX, "the operator is still at work");
         return false;
     }

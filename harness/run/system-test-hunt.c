@@ -121,7 +121,7 @@ hunt_rejoin_is_over(void *ctx)
 {
     struct trial *trial = ctx;
 
-    return interlock_fenced(&trial->deployment->provider.cluster) == 0 ||
+    return interlock_is_settled(&trial->deployment->provider.cluster) ||
            keeper_summary(trial->keeper).failure[0] != '\0' || signals_came();
 }
 

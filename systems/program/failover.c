@@ -53,6 +53,7 @@ struct failover_memory {
     bool has_commit;   /* a status has reported a position */
     node_set outdated; /* fenced by a failover: they have no later write */
     node_set broken;   /* fenced for a repair */
+    node_set rivals;   /* fenced for good: "rejoin" has left them primaries */
     uint64_t floor;    /* the primary's position at the last rejoin */
     bool floor_missed;
     /* Since when each condition holds; 0: it does not. */
@@ -202,6 +203,8 @@ failover_look(struct failover *f, node_set nodes)
 
         f->primaries |= role == ROLE_PRIMARY ? NODE(i) : 0;
         f->backups |= role == ROLE_BACKUP ? NODE(i) : 0;
+        if (role == ROLE_BACKUP || role == ROLE_OTHER)
+            k->cluster->interlock->joining &= ~NODE(i);
     }
     f->down = f->faults.off |
               system_exited_nodes(k->system, k->cluster, k->remotes,
@@ -225,6 +228,7 @@ failover_find_primary(const struct failover *f)
         (m->group != 0 && !node_set_has(f->backups, m->primary)))
         return;
     m->primary = node_set_at(f->primaries, 0);
+    c->interlock->joining &= ~f->primaries;
     m->group =
         layout_group(&f->site->system->layout, c->node_count, m->primary);
     c->interlock->guarded = m->group;
@@ -396,6 +400,7 @@ failover_rejoin(const struct failover *f, unsigned node, struct error *err)
         failover_read_position(f, m->primary, &m->floor, err) < 0 ||
         failover_release(f, node, err) < 0)
         return -1;
+    n.cluster->interlock->joining |= NODE(node);
     m->outdated &= ~NODE(node);
     m->broken &= ~NODE(node);
     m->exited_ns[node] = 0;
@@ -442,6 +447,26 @@ failover_lower_floor(const struct failover *f, struct error *err)
     return 0;
 }
 
+/* Another "rejoin" would only repeat the split brain, so the operator gives up.
+ */
+static int
+failover_fence_rivals(const struct failover *f, struct error *err)
+{
+    const struct cluster *c = f->site->cluster;
+    node_set rivals = f->memory->rivals;
+    node_set running = rivals & ~interlock_fenced(c);
+
+    if (running != 0 && interlock_begin(c, &f->faults)) {
+        for (; running != 0; running &= running - 1)
+            failover_fence(f, node_set_at(running, 0), &(struct error){0});
+        interlock_end(c);
+    }
+    return error_set(err, ERROR_CONFIG,
+                     "%s started as a second primary after the command "
+                     "'rejoin', which must make it a standby",
+                     c->nodes[node_set_at(rivals, 0)].name);
+}
+
 static int
 failover_tend(const struct keeper_site *k, struct error *err)
 {
@@ -464,6 +489,9 @@ failover_tend(const struct keeper_site *k, struct error *err)
             node_set_count(f.primaries));
     if (m->group == 0)
         return 0;
+    m->rivals |= f.primaries & c->interlock->joining;
+    if (m->rivals != 0)
+        return failover_fence_rivals(&f, err);
     why = failover_reason(&f);
     if (!failover_has_lasted(&m->lost_ns, why != NULL, FAILOVER_OUTAGE_NS))
         why = NULL;

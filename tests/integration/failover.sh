@@ -65,6 +65,8 @@ fragile() {
 typo() {
     sed -i 's/rejoin: rm/rejoin: mr/' kv/system.yaml
     step test system test ./kv
+    sed -i 's/rejoin: .*/rejoin: "true"/' kv/system.yaml
+    step idle system test ./kv
     set_key status false
     step status system test ./kv
 }
@@ -77,6 +79,7 @@ check "the operator's kills are no suspects" lacks 'unexplained exit' isolated/r
 check 'asynchronous replication loses writes' says asynchronous/run 'violation: not linearizable'
 check 'a repair is a finding' says fragile/run 'violation: replica_repair: n3 .* cannot resume'
 check "'system test' names a wrong command" says typo/test "'rejoin' ended with 127 on n.*mr: not found"
+check 'one without effect' says typo/idle 'n1 started as a second primary'
 check 'and a missing status' says typo/status "'failover' needs 'status: true'"
 
 # repair_is VERDICT FAULT [EDIT]: of that history, with another fault and an edit by sed.
