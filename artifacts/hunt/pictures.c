@@ -296,6 +296,11 @@ timeline_select(struct finding_timeline *t, const json_t *manifest)
     const json_t *item;
     size_t i;
 
+    /* The time of a lost write is its acknowledgement, before its cause. */
+    json_array_foreach (json_object_get(manifest, "faults"), i, item)
+        if (json_equal(json_object_get(item, "id"),
+                       json_get_path(t->diagnosis, "fault", "id")))
+            end_s = MAX(end_s, timeline_seconds(item, "injected_ns", 0));
     json_array_foreach (json_object_get(manifest, "faults"), i, item) {
         double at_s = timeline_seconds(item, "injected_ns", -1);
 

@@ -238,7 +238,8 @@ gate_page_put_candidate(const struct gate_page *p)
     candidate_put_builds(p->out, &now);
     buf_puts(p->out, "<dt>last pass</dt><dd>");
     if (last.state == NULL) {
-        buf_puts(p->out, "none in this output directory</dd>\n</dl>\n");
+        buf_puts(p->out, "none in this output directory (gates with --only or "
+                         "--nemesis do not count)</dd>\n</dl>\n");
         return;
     }
     gate_page_put_link(p, last.dir, last.state->started_at);

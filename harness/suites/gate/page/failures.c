@@ -146,7 +146,7 @@ failures_put_row(const struct gate_page *p, const struct gate_row *row,
         return;
     manifest = bundle_manifest(attempt->bundle);
     picture_draw_finding(manifest, lead->signature, lead->checker,
-                         "The faults before the violation.", p->out);
+                         "The faults that lead up to the violation.", p->out);
 }
 
 static void
