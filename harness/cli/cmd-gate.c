@@ -99,8 +99,10 @@ gate_choose_classes(const struct command *self, struct gate_options *o,
     if (subjects_open(&all, &o->target, &err) < 0)
         return command_failed(self, &err);
     for (char *rest = words, *word; (word = strsep(&rest, ",")) != NULL;) {
-        bool found = false;
+        bool found = strcmp(word, CLASS_COMBINED) == 0;
 
+        if (found)
+            strings_add(&classes, word);
         for (size_t i = 0; i < all.count; i++)
             found |= gate_add_classes(&all.items[i], names, word, &classes);
         if (!found)

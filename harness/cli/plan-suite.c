@@ -77,6 +77,7 @@ static void
 plan_print_text(const struct gate_state *state, const char *basis,
                 int64_t total_ns, unsigned lanes)
 {
+    int64_t blocked_ns = 0, overhead_ns = budget_overhead_ns(state);
 
     printf("%-40s %-8s %-9s %7s  %s\n", "SCENARIO", "SYSTEM", "PROVIDER",
            "WINDOW", "STATE");
@@ -87,6 +88,12 @@ plan_print_text(const struct gate_state *state, const char *basis,
     printf("\nThe rows take about %lld min in %u %s.\n",
            (long long)(total_ns / NS_PER_S + 59) / 60, lanes,
            lanes == 1 ? "lane" : "lanes");
+    FOR_EACH (row, state->rows)
+        if (row->state == ROW_BLOCKED)
+            blocked_ns += (row->window_ns + overhead_ns) / lanes;
+    if (blocked_ns > 0)
+        printf("Those that cannot run here would add about %lld min.\n",
+               (long long)(blocked_ns / NS_PER_S + 59) / 60);
     if (!state->plan.scope.release)
         printf("\nSuite '%s' counts for no release.\n", state->plan.suite);
 }

@@ -166,7 +166,7 @@ adhoc_add_class(struct adhoc_schedule *s, const char *word, struct error *err)
     json_auto_t *hunt = yaml_load_data("scenarios/derived/hunt.yaml", err);
     size_t before = json_array_size(s->kinds);
     struct suggestion close = fault_names_suggest(word);
-    bool known = false;
+    bool known = strcmp(word, RELEASE_CLASS_ROLLBACK) == 0; /* has no kind */
     const char *name;
     json_t *kind;
 

@@ -49,7 +49,12 @@ def test_machines_get_the_walk_and_the_hunt_from_local_nodes(w: World) -> None:
     assert w.load("runs/hunts/*/hunt.json")["provider"] == "local"
 
 
-def test_so_do_the_aimed_kills_of_an_upgrade(w: World) -> None:
+def test_the_combined_rows_can_be_chosen(w: World) -> None:
+    gate = w.run("gate ./kv --nemesis combined --format json", PASSED).json
+    assert [*providers(gate)] == ["kv-register-canary", "kv-register-combined"]
+
+
+def test_local_nodes_add_the_aimed_kills_of_an_upgrade(w: World) -> None:
     w.append("kv/old", "")
     w.append("kv/system.yaml", "previous: {files: {/data/opt/server: old}}\n")
     gate = w.run("gate ./kv --provider libvirt,local --only 'local-*' --format json").json
