@@ -68,7 +68,7 @@ jobs:
           retention-days: 30
   notify:
     needs: gate
-    if: always() && needs.gate.result != 'success'
+    if: always() && needs.gate.result != 'success' # a timeout counts as cancelled
     runs-on: ubuntu-24.04
     permissions:
       issues: write

@@ -38,6 +38,16 @@ spec:
     requests:
       storage: 10Gi
 ---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: ordeal-releases # for release.yaml, which may run beside a nightly
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests:
+      storage: 10Gi
+---
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The release gate, with the settings and the claim of nightly.yaml. On a tag, your
+# The release gate, with the settings and the second claim of nightly.yaml. On a tag, your
 # pipeline pushes that file's image under the tag, and then runs:
 #   job=$(sed "s/:TAG$/:$TAG/" release.yaml | kubectl create -f - -o name)
 #   kubectl wait "$job" --for=jsonpath='{.status.conditions[0].status}'=True --timeout=24h
@@ -34,7 +34,7 @@ spec:
       volumes:
       - name: runs
         persistentVolumeClaim:
-          claimName: ordeal-runs
+          claimName: ordeal-releases
       - name: settings
         configMap:
           name: ordeal-settings
