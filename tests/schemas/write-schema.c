@@ -9,7 +9,7 @@
 #include "base/keys/keys.h"
 #include "base/yaml.h"
 
-#define DURATION "^([0-9][0-9.e]*|([0-9][0-9.e]*(us|ms|s|m|h))+)$"
+#define DURATION "^([0-9][0-9.e]*|([0-9][0-9.e]*(us|ms|s|m|h|d))+)$"
 #define PROTOCOLS "systems/protocols/protocols.yaml"
 
 static json_t *
