@@ -55,6 +55,7 @@ describe_with(const struct table *t, uint32_t op, uint32_t answer)
                              : t->attempts.node[o->attempt_last[op]];
     struct text id = describe_number(t, o->id[op]), client = {""}, end, ret;
     bool has_id = !id128_is_zero(o->id[op]);
+    const char *before_id = t->promises.imported ? " with key " : " ";
     int64_t number = operation_client(t, op);
 
     if (number >= 0 && !t->promises.imported)
@@ -72,7 +73,7 @@ describe_with(const struct table *t, uint32_t op, uint32_t answer)
         snprintf(end.s, sizeof(end.s), "%s %u, no answer", table_unit(t),
                  table_place(t, o->invoke[op]));
     snprintf(ret.s, sizeof(ret.s), "%.32s%s%.40s (%.32s%.32s%s%.40s)",
-             operation_name(t, op), has_id ? " " : "", has_id ? id.s : "",
+             operation_name(t, op), has_id ? before_id : "", has_id ? id.s : "",
              client.s, t->names[node], node != 0 ? ", " : "", end.s);
     return ret;
 }

@@ -171,6 +171,13 @@ columns_line(struct columns *c, struct parse *ps, char *line, struct tree *ret)
         key.count = (uint32_t)strlen(key.text);
         parse_push(ps, &key);
         cell = cell_tree(ps, cells[i]);
+        if (c->verbatim != NULL &&
+            (cell.kind == TREE_INT || cell.kind == TREE_REAL) &&
+            names_alike(c->verbatim, key.text)) {
+            cell =
+                (struct tree){.kind = TREE_STRING, .text = cell_trim(cells[i])};
+            cell.count = (uint32_t)strlen(cell.text);
+        }
         parse_push(ps, &cell);
     }
     return parse_close(ps, TREE_MAP, 0, ret);

@@ -9,6 +9,11 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 
+#define KEY_HEADERS "headers header metadata meta"
+#define KEY_ATTEMPT_HEADERS                                                    \
+    "attempt attempts retry retries retry-count x-attempt x-retry-count "      \
+    "request-id x-request-id trace-id traceparent date time timestamp"
+
 /* Gives the map a copy of its items, and returns that. */
 static struct tree *
 key_copy_items(struct arena *a, struct tree *map)
@@ -18,6 +23,23 @@ key_copy_items(struct arena *a, struct tree *map)
 
     map->items = items;
     return items;
+}
+
+/* Headers that describe one attempt are no arguments of its operation. */
+static void
+key_drop_attempt_headers(struct arena *a, struct tree *map)
+{
+    struct tree *items = key_copy_items(a, map);
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < 2 * map->count; i += 2) {
+        if (tree_is_text(&items[i]) &&
+            names_have(KEY_ATTEMPT_HEADERS, items[i].text))
+            continue;
+        items[kept++] = items[i];
+        items[kept++] = items[i + 1];
+    }
+    map->count = kept / 2;
 }
 
 static const struct tree *
@@ -42,6 +64,9 @@ key_remove(struct arena *a, const char *name, struct tree *map)
 
         if (found == NULL)
             continue;
+        if (inner.count > 0 && tree_is_text(&items[i - 1]) &&
+            names_have(KEY_HEADERS, items[i - 1].text))
+            key_drop_attempt_headers(a, &inner);
         /* The map may have been there only to hold the key. */
         if (inner.count == 0)
             inner = (struct tree){0};

@@ -192,6 +192,7 @@ op_map_read(struct input *in, enum syntax syntax, struct record_file *file,
     arena_init(&o->arena);
     arena_init(&o->keyless);
     parse_stream_init(&s, in, syntax);
+    s.columns.verbatim = file->reading.idempotency_key;
     s.parse.exact_key = file->reading.version_order;
     while ((status = parse_stream_next(&s, &map, err)) > 0) {
         status = op_map_deliver(o, &map, s.line, file->reading.by_time, err);

@@ -47,6 +47,7 @@ enum syntax { SYNTAX_JSON, SYNTAX_EDN, SYNTAX_COLUMNS, SYNTAX_PRINTED };
 struct columns {
     char header[COLUMNS_HEADER_SIZE], *names[COLUMNS_MAX], separator;
     unsigned count, fewest; /* of names; 0: before the first line */
+    const char *verbatim;   /* the column in which 007 is not 7, or NULL */
 };
 
 struct parse_stream {

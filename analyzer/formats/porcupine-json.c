@@ -229,6 +229,7 @@ read_all(struct input *in, enum syntax syntax, struct operations *all,
     int status;
 
     parse_stream_init(&s, in, syntax);
+    s.columns.verbatim = name;
     while ((status = parse_stream_next(&s, &t, err)) > 0) {
         uint32_t before = all->count;
         const char *key =

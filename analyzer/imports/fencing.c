@@ -32,6 +32,11 @@ enum fact {
     FACT_SEVERAL,     /* there is more than one lock */
     FACT_KEYLESS,     /* the line of an access that then names only its lock */
     FACT_OBSERVED,    /* a read or compare-and-set has seen a value */
+    FACT_GRANTED,     /* by grant: the event of its response */
+    FACT_CONTENT,     /* by the event that invoked a write: its key and value */
+    FACT_WRITERS, /* by content: how many writes may have stored it, less 1 */
+    FACT_COUNTED, /* by content and idempotency key: the token */
+    FACT_READ,    /* by content: the first event that shows it */
 };
 
 static void
@@ -76,16 +81,81 @@ fencing_invoke(struct import *im, struct import_attempt *a,
 
 static void
 fencing_grant(struct import *im, const struct import_attempt *a,
-              const struct record *r, const struct event *e)
+              const struct record *r, struct event *e)
 {
     uint32_t token = import_label(im, import_field(im, r, IMPORT_TOKENS));
+    bool named = token != VALUE_NIL;
+    char text[128];
+    int64_t n;
 
-    if (token == VALUE_NIL && r->value->kind != TREE_MAP &&
+    if (!named && r->value->kind != TREE_MAP &&
         import_label(im, r->value) != a->object)
         token = import_label(im, r->value);
     *import_fact(im, FACT_TOKEN, a->id, 0) = token;
     *import_fact(im, FACT_OWN_GRANT, a->object, e->process) = a->id;
     *import_fact(im, FACT_TOKEN_GRANT, a->object, token) = a->id;
+    *import_fact(im, FACT_GRANTED, a->id, 0) = (uint32_t)e->index;
+    /* A retry must repeat the token. A bare word may be an acknowledgement. */
+    if (values_to_int(im->table->labels, token, &n))
+        fields_set_int(&im->arena, &e->fields, "token", n);
+    else if (named)
+        fields_set_string(
+            &im->arena, &e->fields, "token",
+            values_to_text(im->table->labels, token, &(size_t){0})
+                ?: values_print(im->table->labels, token, text, sizeof(text)));
+}
+
+/* Returns a label for the key and the value that is written or read. It is
+ * VALUE_NIL for what a register may hold without any write. */
+static uint32_t
+fencing_content(struct import *im, uint32_t key, const struct tree *v)
+{
+    if (v->kind == TREE_MAP)
+        v = tree_get(v, "value") ?: tree_get(v, "val");
+    while (v != NULL && v->kind == TREE_LIST && v->count == 2)
+        v = &v->items[1];
+    if (tree_is_nil(v) || tree_is(v, "") || import_label(im, v) == 0 ||
+        (im->calls != NULL && value_number(im->calls, v) == im->calls->initial))
+        return VALUE_NIL;
+    const struct tree pair[] = {{.kind = TREE_INT, .integer = key}, *v};
+
+    return import_label(
+        im, &(struct tree){.kind = TREE_LIST, .count = 2, .items = pair});
+}
+
+/* Notes who may have written each value, and where it is read. */
+static void
+fencing_trace_value(struct import *im, struct import_attempt *a,
+                    const struct record *r, const struct event *e)
+{
+    bool keyed = !id128_is_zero(a->operation);
+    uint32_t content, token, *cell;
+
+    if (a->function == &fencing_functions[READ]) {
+        if (e->kind == EVENT_INVOKE || r->key != NULL)
+            a->object = import_label(im, r->key);
+        if (e->kind != EVENT_OK)
+            return;
+        cell = import_fact(im, FACT_READ,
+                           fencing_content(im, a->object, r->value), 0);
+        if (*cell == MAP_NONE)
+            *cell = (uint32_t)e->index;
+    } else if (e->kind == EVENT_INVOKE) {
+        content = fencing_content(im, import_label(im, r->key), r->value);
+        token = import_recall(im, FACT_TOKEN, a->id, 0);
+        *import_fact(im, FACT_CONTENT, a->id, 0) = content;
+        if (keyed && token != VALUE_NIL) {
+            cell = import_fact(im, FACT_COUNTED, content,
+                               (uint32_t)a->operation.lo);
+            if (*cell == token)
+                return;
+            *cell = token;
+        }
+        ++*import_fact(im, FACT_WRITERS, content, 0);
+    } else if (e->kind == EVENT_FAIL && !keyed) {
+        content = import_recall(im, FACT_CONTENT, a->id, 0);
+        --*import_fact(im, FACT_WRITERS, content, 0);
+    }
 }
 
 /* Hands a read or write to the model of the registers, without its token. */
@@ -138,6 +208,8 @@ fencing_translate(struct import *im, struct import_attempt *a,
         fencing_invoke(im, a, r, e);
     if (e->kind == EVENT_OK && f == ACQUIRE)
         fencing_grant(im, a, r, e);
+    if (f == READ || f == WRITE)
+        fencing_trace_value(im, a, r, e);
     return im->calls != NULL && (f == READ || f == WRITE)
                ? fencing_add_call(im, call, err)
                : 0;
@@ -172,10 +244,33 @@ fencing_finish(struct import *im, struct error *err)
  * so are its writes of one key. */
 struct fence {
     bool known, grants;
-    int64_t token;
-    uint32_t scope;
+    __int128 token;
+    uint32_t label, scope;
     struct id128 series;
 };
+
+#define TOKEN_DIGITS_MAX 38
+
+/* Integers beyond 63 bits, and those with leading zeros, are labelled as text.
+ */
+static bool
+fence_parse(const struct values *labels, uint32_t label, __int128 *ret)
+{
+    size_t len = 0;
+    const char *text = values_to_text(labels, label, &len);
+    int64_t n = 0;
+    bool small = values_to_int(labels, label, &n);
+
+    *ret = n;
+    if (text == NULL || len == 0 || len > TOKEN_DIGITS_MAX)
+        return small;
+    for (size_t i = 0; i < len; i++) {
+        if (text[i] < '0' || text[i] > '9')
+            return false;
+        *ret = *ret * 10 + (text[i] - '0');
+    }
+    return true;
+}
 
 static struct fence
 fence_of(const struct import *im, uint32_t op)
@@ -185,10 +280,61 @@ fence_of(const struct import *im, uint32_t op)
     struct fence f = {.grants = o->function[op] == FUNCTION_ACQUIRE,
                       .scope = import_recall(im, FACT_SCOPE, o->invoke[op], 0)};
 
-    f.known =
-        token != VALUE_NIL && values_to_int(im->table->labels, token, &f.token);
+    f.label = token;
+    f.known = fence_parse(im->table->labels, token, &f.token);
     f.series = (struct id128){o->holder[op], f.grants ? UINT64_MAX : f.scope};
     return f;
+}
+
+/* Returns the event that shows that the operation took effect, or TABLE_NONE.
+ * For an indeterminate write, that is a read of a value that only it wrote. */
+static uint32_t
+fencing_proof(const struct import *im, uint32_t op)
+{
+    const struct operations *o = &im->table->operations;
+    uint32_t content = import_recall(im, FACT_CONTENT, o->invoke[op], 0);
+    uint32_t read = import_recall(im, FACT_READ, content, 0);
+
+    if (o->outcome[op] == OUTCOME_OK)
+        return o->end[op];
+    return o->outcome[op] == OUTCOME_UNKNOWN && content != VALUE_NIL &&
+                   read != MAP_NONE && read > o->invoke[op] &&
+                   import_recall(im, FACT_WRITERS, content, 0) == 0
+               ? read
+               : TABLE_NONE;
+}
+
+/* Reports 'op' if it took effect, and returns whether it did. */
+static bool
+fencing_report(const struct import *im, struct checker_run *run,
+               uint32_t before, uint32_t op)
+{
+    const struct table *t = run->table;
+    struct fence a = fence_of(im, before), b = fence_of(im, op);
+    uint32_t proof = fencing_proof(im, op);
+    char one[48], other[48];
+
+    if (proof == TABLE_NONE)
+        return false;
+    if (b.grants)
+        checker_rule(run, FOUND_OWN(0) /* the nonmonotonic token */);
+    if (checker_violation_at(
+            run, proof, TABLE_NONE,
+            "%s %s with fencing token %s, %s %s with token %s",
+            describe_operation(t, op).s,
+            t->operations.outcome[op] == OUTCOME_OK
+                ? "succeeded"
+                : "took effect, as a read shows,",
+            values_print(t->labels, b.label, one, sizeof(one)),
+            t->operations.end[before] < t->operations.invoke[op] ? "after"
+                                                                 : "during",
+            describe_operation(t, before).s,
+            values_print(t->labels, a.label, other, sizeof(other)))) {
+        witness_operation(run, before);
+        witness_operation(run, op);
+        witness_event(run, proof);
+    }
+    return true;
 }
 
 /* 'before' is the operation with the highest token that ended before 'op'
@@ -205,18 +351,39 @@ fencing_compare(const struct import *im, struct checker_run *run,
     if (t->operations.outcome[op] == OUTCOME_FAIL && im->model->weaker == NULL)
         opportunities_add(run->opportunities, run->property,
                           t->operations.end[before], t->operations.invoke[op]);
-    if (t->operations.outcome[op] != OUTCOME_OK)
-        return;
-    if (b.grants)
-        checker_rule(run, FOUND_OWN(0) /* the nonmonotonic token */);
-    if (!checker_violation_at(
-            run, t->operations.end[op], TABLE_NONE,
-            "%s succeeded with fencing token %lld, after %s with token %lld",
-            describe_operation(t, op).s, (long long)b.token,
-            describe_operation(t, before).s, (long long)a.token))
-        return;
-    witness_operation(run, before);
-    witness_operation(run, op);
+    fencing_report(im, run, before, op);
+}
+
+/* Concurrent grants have no order, but their tokens must differ. */
+static void
+fencing_check_unique(const struct import *im, struct checker_run *run,
+                     struct map *owners, uint32_t op)
+{
+    const struct operations *o = &run->table->operations;
+    struct fence f = fence_of(im, op);
+    uint32_t *last = map_put(owners, (struct id128){o->holder[op], f.label});
+
+    if (*last != MAP_NONE && o->end[*last] > o->invoke[op] &&
+        fence_of(im, *last).scope != f.scope)
+        fencing_report(im, run, *last, op);
+    *last = op;
+}
+
+/* The rule of runs knows only acknowledged writes. Returns whether it reports
+ * an indeterminate one that began after the lock had passed on. */
+static bool
+fencing_check_late(const struct import *im, struct checker_run *run,
+                   const struct map *newest, uint32_t op)
+{
+    const struct operations *o = &run->table->operations;
+    uint32_t rival = map_get(newest, map_key(o->holder[op]));
+    uint32_t granted = import_recall(
+        im, FACT_GRANTED, (uint32_t)operation_client(run->table, op), 0);
+
+    return o->outcome[op] == OUTCOME_UNKNOWN && rival != MAP_NONE &&
+           o->invoke[rival] > granted &&
+           fence_of(im, rival).label != fence_of(im, op).label &&
+           fencing_report(im, run, rival, op);
 }
 
 static void
@@ -224,9 +391,11 @@ fencing_check(const struct import *im, struct checker_run *run,
               void (*rule)(struct checker_run *run))
 {
     const struct table *t = run->table;
-    CLEANUP(map_release) struct map highest = {0};
+    CLEANUP(map_release) struct map highest = {0}, owners = {0}, newest = {0};
     uint32_t at = 0;
 
+    run->opportunities->of[run->property].remedy =
+        "write with an old token, and record the refusal as 'fail'";
     if (im->model->weaker != NULL)
         rule(run);
     for (uint32_t op = 0; op < t->operations.count && !checker_expired(run);
@@ -238,11 +407,29 @@ fencing_check(const struct import *im, struct checker_run *run,
             uint32_t ended = t->answers[at++].operation;
             struct fence e = fence_of(im, ended);
             uint32_t *top = map_put(&highest, e.series);
+            uint32_t *grant =
+                map_put(&newest, map_key(t->operations.holder[ended]));
 
+            if (e.grants && (*grant == MAP_NONE || *grant < ended))
+                *grant = ended;
             if (e.known &&
                 (*top == MAP_NONE || fence_of(im, *top).token < e.token))
                 *top = ended;
         }
+        if (im->model->weaker != NULL &&
+            fencing_check_late(im, run, &newest, op))
+            continue;
+        if (im->model->weaker == NULL && !f.grants && !f.known &&
+            f.label != VALUE_NIL && fencing_proof(im, op) != TABLE_NONE &&
+            run->finding.verdict == VERDICT_VALID) {
+            checker_unknown(run,
+                            "the token of %s is no integer, so it has no "
+                            "order; --model fencing needs none",
+                            describe_operation(t, op).s);
+            witness_operation(run, op);
+        }
+        if (f.known && f.grants)
+            fencing_check_unique(im, run, &owners, op);
         if (f.known && map_get(&highest, f.series) != MAP_NONE)
             fencing_compare(im, run, map_get(&highest, f.series), op);
     }

@@ -33,14 +33,47 @@ enum fact {
     FACT_ID_RESOURCE, /* by the id of a reservation */
     FACT_ID_HOLDER,   /* by resource and that id */
     FACT_KEY_HOLDER,  /* by operation id */
-    FACT_TTL,         /* the shortest one, in ms */
-    FACT_WHOLE,       /* it is not an export that lacks refusals and reads */
+    FACT_ASKED,       /* by resource and holder: it has tried to reserve it */
+    FACT_PART,  /* by process and field: how its reserve names the resource */
+    FACT_TTL,   /* the shortest one, in ms */
+    FACT_WHOLE, /* it is not an export that lacks refusals and reads */
 };
 
 static const struct tree *
 pair_item(const struct tree *t, unsigned i)
 {
     return t->kind == TREE_LIST && t->count == 2 ? &t->items[i] : NULL;
+}
+
+/* An empty cell says nothing. */
+static const struct tree *
+reservations_given(const struct import *im, const struct record *r,
+                   const char *names)
+{
+    const struct tree *field = import_field(im, r, names);
+
+    return tree_is_nil(field) ? NULL : field;
+}
+
+/* Notes how an invocation names its resource. Returns whether a response has
+ * another value in one of those fields. */
+static bool
+reservations_track_resource(struct import *im, const struct record *r,
+                            uint32_t process)
+{
+    char names[] = "key " RESOURCES, *rest = names;
+
+    for (char *name; (name = strsep(&rest, " ")) != NULL;) {
+        uint32_t part = import_label(im, import_field(im, r, name));
+        uint32_t *asked =
+            import_fact(im, FACT_PART, process, (uint32_t)(name - names));
+
+        if (r->type == RECORD_INVOKE)
+            *asked = part;
+        else if (part != VALUE_NIL && *asked != VALUE_NIL && part != *asked)
+            return true;
+    }
+    return false;
 }
 
 /* Several fields may name the resource together, as a room and a seat do.
@@ -78,7 +111,7 @@ static int
 reservations_ttl(struct import *im, const struct record *r, struct event *e,
                  struct error *err)
 {
-    const struct tree *seconds = import_field(im, r, "ttl-s");
+    const struct tree *seconds = reservations_given(im, r, "ttl-s");
     const struct tree *ttl = seconds ?: import_field(im, r, "ttl-ms ttl");
     double unit_ms = seconds != NULL ? 1000 : 1, ms = -1;
     int64_t n;
@@ -134,9 +167,12 @@ reservations_invoke(struct import *im, struct import_attempt *a,
     const struct tree *rest;
 
     a->object = reservations_resource(im, r, &rest);
-    a->holder = import_label(im, import_field(im, r, HOLDERS)
+    a->holder = import_label(im, reservations_given(im, r, HOLDERS)
                                      ?: tree_get(r->value, "client") ?: rest);
-    a->id = id;
+    /* A read has no id, and keeps the value that its response may echo. */
+    a->id = a->function == &reservations_functions[READ]
+                ? import_label(im, r->value)
+                : id;
     if (a->object == VALUE_NIL)
         a->object = *import_fact(im, FACT_ID_RESOURCE, id, 0);
     if (a->object == VALUE_NIL)
@@ -153,15 +189,23 @@ reservations_invoke(struct import *im, struct import_attempt *a,
     if (!reserves)
         return 0;
     *import_fact(im, FACT_HOLDER, a->object, e->process) = a->holder;
+    *import_fact(im, FACT_ASKED, a->object, a->holder) = true;
+    reservations_track_resource(im, r, e->process);
     a->expires = import_field(im, r, "ttl-s ttl-ms ttl") != NULL;
     return reservations_ttl(im, r, e, err);
 }
 
 static void
-reservations_read(struct import *im, const struct record *r, struct event *e)
+reservations_read(struct import *im, const struct import_attempt *a,
+                  const struct record *r, struct event *e)
 {
     const struct tree *v = r->value, *holder = import_field(im, r, HOLDERS);
+    uint32_t plain = import_label(im, pair_item(v, 1) ?: v);
 
+    /* Beside an empty holder, the value may also be an echo or a status. */
+    if (tree_is_nil(holder) && plain != a->id &&
+        import_recall(im, FACT_ASKED, a->object, plain) == true)
+        holder = NULL;
     if (holder == NULL && v->kind == TREE_MAP)
         holder = tree_get(v, "client") ?: tree_get(v, "value");
     else if (holder == NULL)
@@ -197,6 +241,12 @@ reservations_grant(struct import *im, const struct import_attempt *a,
             err, ERROR_CONFIG,
             "the response names another holder than its invocation "
             "on line %llu; record a refusal as 'fail'",
+            (unsigned long long)a->line);
+    if (reservations_track_resource(im, r, e->process))
+        return error_set(
+            err, ERROR_CONFIG,
+            "the response names another resource than its invocation on line "
+            "%llu; record the granted one in both",
             (unsigned long long)a->line);
     if (token != NULL && tree_whole(token, &n))
         fields_set_int(&im->arena, &e->fields, "token", n);
@@ -265,7 +315,7 @@ reservations_translate(struct import *im, struct import_attempt *a,
         return reservations_invoke(im, a, r, e, err);
     if (f == READ) {
         if (r->type == RECORD_OK)
-            reservations_read(im, r, e);
+            reservations_read(im, a, r, e);
         return 0;
     }
     /* A service need not remember the key of a request that it has refused. */
@@ -279,10 +329,11 @@ reservations_translate(struct import *im, struct import_attempt *a,
         return 0;
     }
     if (r->type != RECORD_FAIL && a->holder == VALUE_NIL)
-        return error_set(err, ERROR_CONFIG,
-                         "'%s' needs the field 'holder', because its process "
-                         "has not reserved the resource",
-                         e->function);
+        return error_set(
+            err, ERROR_CONFIG,
+            "'%.40s' needs the field 'holder', because its process "
+            "has not reserved the resource",
+            r->function);
     if (r->type == RECORD_OK && reservations_is_unclear(im, a, r) &&
         im->lenient)
         e->kind = EVENT_UNKNOWN;

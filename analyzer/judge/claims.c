@@ -227,7 +227,8 @@ claims_list_checker(struct opportunities *o,
             continue;
         opportunities_discard(o, p);
         if (o->of[p].reason == NULL)
-            opportunities_explain(o, p, NULL, "%s", checker->reason ?: "");
+            opportunities_explain(o, p, o->of[p].remedy, "%s",
+                                  checker->reason ?: "");
     }
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/calls/txn.h"
 #include "analyzer/checkers/report.h"
 #include "analyzer/imports/import.h"
@@ -187,8 +188,12 @@ judge_import_retries(const struct judgement *j, struct workload_result *result,
     if (!q.import.padded)
         q.effects = &by_event;
     /* The rules for effects assume the unique values of a run. So here they
-     * only explain what the model has found. */
-    if (j->result.verdict != VERDICT_INVALID && inquiry_check(&q, NULL))
+     * only explain what the model has found. That for accounts assumes nothing.
+     */
+    if (j->result.verdict != VERDICT_INVALID &&
+        (access_shape(c) != SHAPE_ACCOUNTS ||
+         unjudged_has_doubt(&c->unjudged)) &&
+        inquiry_check(&q, NULL))
         q.effects = NULL;
     inquiry_check(&q, result);
     return 0;

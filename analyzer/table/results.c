@@ -110,6 +110,44 @@ results_text(struct table *t, const json_t *json)
                         strlen(text) > RESULT_TEXT_MAX ? "..." : "");
 }
 
+/* A response of another shape may say with a word, a code or a flag that it is
+ * a replay, so those are left out. */
+static struct span
+results_digest_fields(struct table *t, json_t *same)
+{
+    uint32_t first = t->list_count;
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (same, key, value) {
+        if (json_is_null(value) || json_is_boolean(value) ||
+            strcmp(key, "code") == 0 ||
+            (json_is_string(value) &&
+             strpbrk(json_string_value(value), "0123456789") == NULL))
+            continue;
+        table_list_push(t, (uint32_t)bytes_hash(key, strlen(key), 0));
+        table_list_push(t, (uint32_t)remembers_hash(value));
+    }
+    return (struct span){first, t->list_count - first};
+}
+
+bool
+results_differ(const struct table *t, const struct result *a,
+               const struct result *b)
+{
+    if (a->same_keys == b->same_keys)
+        return a->same != b->same;
+    for (uint32_t i = 0; i < a->fields.count; i += 2)
+        for (uint32_t j = 0; j < b->fields.count; j += 2) {
+            const uint32_t *x = &t->lists[a->fields.first + i];
+            const uint32_t *y = &t->lists[b->fields.first + j];
+
+            if (x[0] == y[0] && x[1] != y[1])
+                return true;
+        }
+    return false;
+}
+
 void
 results_add(struct table *t, const struct event *e, uint32_t op)
 {
@@ -127,6 +165,8 @@ results_add(struct table *t, const struct event *e, uint32_t op)
     same = results_select(t, (enum function)t->operations.function[op], all);
     json_object_foreach (same, key, value)
         r.same_keys += bytes_hash(key, strlen(key), 0);
+    if (t->promises.imported && results_are_opaque(t))
+        r.fields = results_digest_fields(t, same);
     r.same = remembers_hash(same);
     r.same_news = results_news(t, same, arguments);
     r.all = remembers_hash(all);

@@ -15,7 +15,8 @@ struct result {
     uint32_t answer;
     uint64_t same_keys, same, same_news;
     uint64_t all, all_news;
-    const char *text; /* shortened JSON */
+    struct span fields; /* of an import: hashes of names and values, in turn */
+    const char *text;   /* shortened JSON */
 };
 
 static inline bool
@@ -38,5 +39,9 @@ void results_add(struct table *t, const struct event *e, uint32_t op);
 
 /* Returns NULL for an answer without a digest. */
 const struct result *results_find(const struct table *t, uint32_t answer);
+
+/* Returns whether two results cannot come from one execution. */
+bool results_differ(const struct table *t, const struct result *a,
+                    const struct result *b);
 
 #endif

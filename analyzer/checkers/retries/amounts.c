@@ -91,14 +91,116 @@ amounts_find_shift(const struct effects *e, const struct sum_entry *x,
     return best;
 }
 
+/* ---- imported accounts: no known opening balance, and reads may be stale ----
+ */
+
+/* Returns the most that single executions can move the balance from one read to
+ * a later one, up or down, however stale both are. */
+static int64_t
+balances_reach(const struct sum_entry *x, uint32_t count,
+               const struct sum_entry *from, const struct sum_entry *to)
+{
+    bool up = to->amount > from->amount;
+    int64_t reach = 0;
+
+    for (; count > 0; x++, count--)
+        if (!x->read && x->begin < ((x->amount > 0) == up ? to : from)->end)
+            reach += llabs(x->amount);
+    return reach;
+}
+
+/* Compares the last read of an account with the most exact one before it. */
+static void
+balances_check_account(const struct effects *e, const struct sum_entry *x,
+                       uint32_t count)
+{
+    const struct sum_entry *base = NULL;
+    struct sum_entry last = {0};
+    struct shift s = {.read = &last, .rule = FOUND_EFFECT_TWICE};
+    char key[64];
+
+    for (const struct sum_entry *r = x; r < x + count; r++)
+        if (r->read)
+            last = *r;
+    for (const struct sum_entry *r = x; r < x + count; r++)
+        if (r->read && r->end < last.begin &&
+            (base == NULL || r->high - r->low < base->high - base->low))
+            base = r;
+    if (base == NULL)
+        return;
+    last.low += base->amount - base->high;
+    last.high += base->amount - base->low;
+    if (sum_excess(&last) == 0) {
+        for (const struct sum_entry *r = x; r < x + count; r++) {
+            struct sendings sent = effects_sendings(e, r->call, last.begin);
+
+            if (sent.count > 1 && sent.last_invoke > base->end &&
+                llabs(r->amount) > last.high - last.low)
+                e->observed[sent.operation] = true;
+        }
+        return;
+    }
+    amounts_explain(e, x, count, base->begin, &s);
+    if (s.cause == NULL)
+        return;
+    const char *account = value_print(e->calls, last.key, key, sizeof(key));
+
+    if (llabs(last.amount - base->amount) >
+        balances_reach(x, count, base, &last)) {
+        effects_report(e, s.rule, s.cause->call, last.call,
+                       "one execution of each transfer cannot take account %s "
+                       "from %" PRId64 " to %" PRId64,
+                       account, base->amount, last.amount);
+    } else if (e->run->finding.verdict == VERDICT_VALID) {
+        checker_unknown(e->run,
+                        "account %s is off by %" PRId64
+                        " between lines %u and %u: a retried transfer, as on "
+                        "line %u, took effect twice, or a read is stale",
+                        account, sum_excess(&last),
+                        table_place(e->run->table, base->end),
+                        table_place(e->run->table, last.end),
+                        table_place(e->run->table, s.cause->begin));
+        witness_event(e->run, last.end);
+    }
+}
+
+/* It takes one bank, whose reads name the accounts as its transfers do. */
+static void
+balances_check(const struct effects *e)
+{
+    struct calls c = *e->calls;
+    CLEANUP(sums_release) struct sums all;
+    bool read = false;
+
+    c.initial = VALUE_ABSENT; /* only differences count */
+    sums_init(&all, &c, e->run->table);
+    for (uint32_t i = 0; i < all.count; i++) {
+        const struct sum_entry *x = &all.items[i];
+        bool ends = i + 1 == all.count || x[1].key != x->key;
+
+        read |= x->read;
+        if (c.key[x->call] != c.key[0] || (ends && !read))
+            return;
+        read &= !ends;
+    }
+    for (uint32_t at = 0;
+         at < all.count && e->run->finding.verdict != VERDICT_INVALID;
+         at += sums_key_count(&all, at))
+        balances_check_account(e, all.items + at, sums_key_count(&all, at));
+}
+
 void
 amounts_check(const struct effects *e)
 {
     const struct calls *c = e->calls;
-    CLEANUP(sums_release) struct sums all;
+    CLEANUP(sums_release) struct sums all = {0};
     struct shift first = {0};
     char key[64];
 
+    if (e->run->table->promises.imported && access_shape(c) == SHAPE_ACCOUNTS) {
+        balances_check(e);
+        return;
+    }
     sums_init(&all, c, e->run->table);
     for (uint32_t at = 0; at < all.count; at += sums_key_count(&all, at)) {
         struct shift s =

@@ -109,7 +109,7 @@ compare_answers(struct duplicates *d, uint32_t first, uint32_t second)
 
     if (window_has_closed(d, a, b))
         return;
-    if (x != NULL ? x->same_keys == y->same_keys && x->same != y->same
+    if (x != NULL ? results_differ(t, x, y)
                   : columns_differ && slots_are_known(t, a, b)) {
         report_two_results(d->run, first, second);
     } else if (columns_differ && !t->promises.retries) {

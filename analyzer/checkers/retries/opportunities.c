@@ -214,6 +214,9 @@ list_property(const struct retried *o, bool sees_effects)
         o->table->promises.retries &&
             (o->count > 0 || (o->answered_twice == 0 && o->error != 0)));
 
+    if (o->table->promises.imported)
+        n->remedy =
+            "record retries with their results, and read before and after them";
     /* Other anomalies of the model can hide a second effect. */
     n->by_model = results_are_kept(o->table);
     /* Without a model, a result that the key determines looks the same. */
