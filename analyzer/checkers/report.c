@@ -195,6 +195,36 @@ print_checker(const struct checker_result *c, FILE *out)
     fputc('\n', out);
 }
 
+/* Returns whether the model's list of anomaly types has the finding. */
+static bool
+report_core_lists(const struct result_core *core,
+                  const struct result_finding *f)
+{
+    if (core == NULL || core->anomalies == NULL || core->anomalies->count < 2)
+        return false;
+    FOR_EACH (anomaly, *core->anomalies)
+        if (strstr(f->text, anomaly->text) != NULL)
+            return true;
+    return false;
+}
+
+/* Prints the checker's findings other than that of its first witness. */
+static void
+print_other_findings(const struct workload_result *r,
+                     const struct checker_result *c, FILE *out)
+{
+    bool first = true;
+
+    FOR_EACH (f, r->findings) {
+        if (!string_is(f->checker, c->checker))
+            continue;
+        if (!first && !report_core_lists(r->core, f))
+            fprintf(out, "           also found: %s\n             %s\n",
+                    f->signature, f->text);
+        first = false;
+    }
+}
+
 static void
 print_workloads(const struct analysis *a, FILE *out)
 {
@@ -237,8 +267,10 @@ report_print(const struct analysis *a, const char *path, FILE *out)
     fprintf(out, "%s: %s\n", verdict_name(result_verdict(r)), path);
     if (r->reason != NULL)
         fprintf(out, "  %s\n", r->reason);
-    FOR_EACH (c, r->checkers)
+    FOR_EACH (c, r->checkers) {
         print_checker(c, out);
+        print_other_findings(r, c, out);
+    }
     print_workloads(a, out);
     fprintf(out, "  operations: %lld (ok %lld, fail %lld, unknown %lld)\n",
             (long long)r->operations.total, (long long)r->operations.ok,

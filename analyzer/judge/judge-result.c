@@ -546,6 +546,9 @@ judge_model_print_how(const struct workload_result *result, FILE *out)
     if (m->explanation != NULL)
         fprintf(out, "\n%s", m->explanation);
     judge_print_anomalies(result->core, out);
+    if (m->decided_prefix.present && result->findings.count > 0)
+        fprintf(out, "INVALID  the model is undecided, but '%s' is proven\n",
+                result->findings.items[0]->signature);
 }
 
 void

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "analyzer/losses/balances.h"
 
@@ -12,14 +13,39 @@ struct account {
     int64_t settled, rest, out, in;
 };
 
+static void
+bank_mark_unsure(struct bank *b, const struct table *t)
+{
+    const struct attempts *a = &t->attempts;
+    CLEANUP_FREE bool *by_event = xcalloc(t->event_count + 1ul, sizeof(bool));
+
+    for (uint32_t op = 0; op < t->operations.count; op++) {
+        bool unsure = false;
+
+        for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
+             at = attempt_next(t, at))
+            unsure |= a->answer[at] == TABLE_NONE
+                          ? a->outcome[at] != OUTCOME_FAIL
+                          : t->answers[a->answer[at]].code == CODE_OK;
+        for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
+             at = attempt_next(t, at))
+            by_event[MIN(a->complete[at], t->event_count)] = unsure;
+    }
+    for (uint32_t i = 0; i < b->calls->count; i++)
+        b->unsure[i] = b->refused[i] && by_event[call_end_event(b->calls, i)];
+}
+
 void
 bank_init(struct bank *b, const struct calls *c, const struct table *t)
 {
     *b = (struct bank){.calls = c,
                        .refused = calls_refused(c, t),
+                       .unsure = xcalloc(c->count + 1ul, sizeof(*b->unsure)),
                        .settled = xcalloc(c->count + 1ul, sizeof(*b->settled)),
                        .unsettled =
                            xcalloc(c->count + 1ul, sizeof(*b->unsettled))};
+    if (!t->outline)
+        bank_mark_unsure(b, t);
     map_intern(&b->names, map_key(VALUE_NIL));
     for (uint32_t i = 0; i < c->count; i++) {
         const struct access a = access_first(c, i);
@@ -37,6 +63,7 @@ bank_release(struct bank *b)
 {
     map_release(&b->names);
     free(b->refused);
+    free(b->unsure);
     free(b->accounts);
     free(b->settled);
     free(b->unsettled);
@@ -105,7 +132,7 @@ bank_advance(struct bank *b, uint32_t read)
         const struct access a = access_first(c, i);
         struct amount from, to;
 
-        if (a.kind != ACCESS_ADD)
+        if (a.kind != ACCESS_ADD || (b->refused[i] && !b->unsure[i]))
             continue;
         if (!access_amount(c, &a, 0, &from) || !access_amount(c, &a, 1, &to) ||
             !to.usable || to.number < 0)

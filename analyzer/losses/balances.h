@@ -27,7 +27,9 @@ struct transfer {
 
 struct bank {
     const struct calls *calls;
-    bool *refused; /* by call */
+    /* By call. A refused transfer moves nothing, but is indeterminate if it is
+     * also unsure: another attempt with its id may have taken effect. */
+    bool *refused, *unsure;
     struct map names;
     struct account *accounts;
     struct transfer *settled;   /* the newest is last */
@@ -37,6 +39,7 @@ struct bank {
     uint32_t next_call, steps;
 };
 
+/* An outline has no ids, so with one the caller fills in b->unsure. */
 void bank_init(struct bank *b, const struct calls *c, const struct table *t);
 void bank_release(struct bank *b);
 

@@ -205,6 +205,14 @@ lost_sums_find(const struct run_calls *r, struct losses *ret)
 
 /* ---- accounts ---- */
 
+static void
+transfers_init(struct bank *b, const struct run_calls *r)
+{
+    bank_init(b, r->calls, r->q->recall->table);
+    for (uint32_t i = 0; i < r->calls->count; i++)
+        b->unsure[i] = r->of[i].effective;
+}
+
 static bool
 transfers_is_read(const struct run_calls *r, uint32_t call)
 {
@@ -220,7 +228,7 @@ transfers_find_difference(const struct run_calls *r)
     uint32_t open_at_miss = 0, passes = 0;
     char why[BANK_WHY_MAX];
 
-    bank_init(&b, r->calls, r->q->recall->table);
+    transfers_init(&b, r);
     for (uint32_t i = 0; i < r->calls->count; i++) {
         if (!transfers_is_read(r, i))
             continue;
@@ -288,7 +296,7 @@ lost_transfers_find(const struct run_calls *r, struct losses *ret)
     CLEANUP(bank_release) struct bank b;
     const struct transfer *lost;
 
-    bank_init(&b, r->calls, r->q->recall->table);
+    transfers_init(&b, r);
     if (!difference_lasts(&d) || !bank_advance(&b, d.first) ||
         b.settled_count == 0)
         return;

@@ -24,13 +24,18 @@ reading_add_attempt(struct reading *r, const struct event *e, uint32_t attempt)
 
     r->by_attempt[attempt] = (struct run_call){
         .attempt = attempt,
+        .origin = attempt,
         .weak = claim[0] != '\0' && strcmp(claim, "linearizable") != 0};
     if (id128_is_zero(e->operation) ||
         r->recall->attempts[attempt].outcome == RECALL_FAIL)
         return;
     earlier = map_put(&r->sent, e->operation);
-    if (*earlier != MAP_NONE)
+    if (*earlier != MAP_NONE) {
         r->by_attempt[*earlier].retried = r->by_attempt[attempt].retried = true;
+        r->by_attempt[attempt].origin = r->by_attempt[*earlier].origin;
+    }
+    r->by_attempt[r->by_attempt[attempt].origin].effective |=
+        !r->recall->table->attempts.outline[attempt].refused;
     *earlier = attempt;
 }
 
@@ -85,6 +90,7 @@ run_calls_init(struct run_calls *all, const struct loss_search *q)
                                  : call_end_event(c, i);
 
             all->of[i] = r.by_attempt[after[event] - 1];
+            all->of[i].effective = r.by_attempt[all->of[i].origin].effective;
         }
     }
     calls_free(r.calls);

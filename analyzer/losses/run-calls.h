@@ -16,6 +16,8 @@ struct run_calls {
     struct calls *calls; /* NULL: the model has no accesses */
     struct run_call {
         uint32_t attempt; /* that got the response, or else the first */
+        uint32_t origin;  /* the first attempt with its id that did not fail */
+        bool effective;   /* an attempt with its id may have taken effect */
         bool weak;        /* it may read stale values */
         bool retried;     /* several attempts may have taken effect */
     } * of;

@@ -7,6 +7,8 @@ Known findings match by signature, so the loss needs one that no stale read has 
 import copy
 import os
 import re
+import subprocess
+import tempfile
 from pathlib import Path
 from typing import Any, Iterator, Optional
 
@@ -86,6 +88,40 @@ class Rollback(World):
                           }.get(self.model, ("read", args))]
             for read in reads:
                 self.interleave([self.call(*read)])
+
+
+class PoorBank(World):
+    """A short run without faults or timeouts, in which many transfers are
+    refused. Three others take effect so many times, and reads may lag."""
+
+    def __init__(self, seed: int, times: int, stale: bool) -> None:
+        self.times, self.wrong = times, 0
+        super().__init__("bank", seed)
+        old = self.apply("read", {})
+        self.wrong = 3
+        self.interleave([self.client(number) for number in range(3)])
+        if stale:
+            self.done("read", {}, old)
+        self.record("note", "phase", {"name": "sweep"})
+        self.interleave([self.call("read", {})])
+
+    def client(self, number: int) -> Iterator[None]:
+        for _ in range(30):
+            source, target = self.rng.sample(range(3), 2)
+            yield from self.call(*self.draw())
+            yield from self.call("transfer", {
+                "from": source, "to": target,
+                "amount": self.rng.randrange(1, 2 * 10**8)})
+
+    def apply(self, f: str, args: Json) -> Optional[Json]:
+        if args.get("from") is None:
+            return super().apply(f, args)
+        if self.state[args["from"]] < 2 * args["amount"]:
+            return {"code": "refused"}
+        self.wrong -= 1
+        for _ in range(self.times if self.wrong >= 0 else 1):
+            super().apply(f, args)
+        return {}
 
 
 def signatures(h: History) -> list[str]:
@@ -193,7 +229,52 @@ def examples() -> Iterator[Point]:
     yield "a lost one", reservation({}), ["double_allocation: lost reservation", "stale_read"]
 
 
-POINTS = [*examples(), *law()]
+def retried(outcomes: str, moved: int) -> list[str]:
+    """One transfer of 5 has several attempts, and another is acknowledged."""
+    h = story("bank", "+5")
+    h.meta["remembers"] = True
+    args = {"from": 0, "to": 1, "amount": 5}
+    for attempt, outcome in enumerate(outcomes.split(), 1):
+        same = h.invoke("transfer", args)
+        refused = outcome == "refused"
+        h.record("ok" if refused else outcome,
+                 fields={"code": outcome} if refused else {}, **same)
+        for event in h.events[-2:]:
+            event.update(op="1" * 32, attempt=attempt)
+    h.record("note", "phase", {"name": "sweep"})
+    h.done("read", {}, {"value": [[0, 100 - moved], [1, 100 + moved]]})
+    return signatures(h)
+
+
+def refusals() -> Iterator[Point]:
+    lasting = {"bank: lost", "bank: wrong final value"}
+    for times in range(3):
+        for stale in (False, True):
+            found = [set(signatures(PoorBank(seed, times, stale)))
+                     for seed in SEEDS]
+            rest = {"stale_read"} if stale or times != 1 else set()
+            yield (f"among refusals: {times} effects, stale reads {stale}",
+                   [(bool(one & lasting), one - lasting) for one in found],
+                   [(times != 1, rest)] * len(SEEDS))
+    for outcomes in ("refused", "refused refused", "fail refused"):
+        yield (f"'{outcomes}' moves nothing",
+               bool(lasting & set(retried(outcomes, 10))), True)
+    for outcomes in ("unknown refused", "refused unknown"):
+        yield (f"'{outcomes}' is indeterminate",
+               retried(outcomes, 5) + retried(outcomes, 10), [])
+
+
+def texts() -> Iterator[Point]:
+    for model in ("counter", "bank", "rw-register"):
+        with tempfile.NamedTemporaryFile(suffix=".jsonl") as file:
+            Rollback(model, SEED, True).save(file.name)
+            text = subprocess.run(
+                [f"{os.environ['ORDEAL_BUILDDIR']}/ordeal", "check", file.name],
+                stdout=subprocess.PIPE, text=True, check=False).stdout
+        yield f"the text has '{LOSSES[model]}'", LOSSES[model] in text, True
+
+
+POINTS = [*examples(), *law(), *refusals(), *texts()]
 for n, (claim, got, wanted) in enumerate(POINTS, 1):
     print(f"ok {n} - {claim}" if got == wanted else f"not ok {n} - {claim}\n# {got}")
 print(f"1..{len(POINTS)}")
