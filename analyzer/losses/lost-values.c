@@ -283,12 +283,14 @@ values_read_whole(struct tracing *s, uint32_t key, uint32_t call)
     k->reads[k->count++] = s->run->of[call].attempt;
 }
 
-/* Splits a text into the longest pieces that were written. */
-static void
+/* Splits a text into the longest pieces that were written. Returns the first
+ * one, or MAP_NONE if a part of the text is no piece. */
+static uint32_t
 values_pieces(struct tracing *s, uint32_t key, uint32_t value, uint32_t call)
 {
     size_t len = 0;
     const char *text = value_to_text(s->run->calls, value, &len);
+    uint32_t first = MAP_NONE;
 
     if (text != NULL || value == VALUE_NIL)
         values_read_whole(s, key, call);
@@ -300,7 +302,10 @@ values_pieces(struct tracing *s, uint32_t key, uint32_t value, uint32_t call)
             piece =
                 map_get(&s->write_ids, values_text_id(key, text + at, --size));
         values_see(s, piece, call);
+        if (at == 0 || piece == MAP_NONE)
+            first = piece;
     }
+    return first;
 }
 
 /* Returns the first read that began after the element was last known to be
@@ -362,8 +367,12 @@ values_read_register(struct tracing *s, uint32_t key, uint32_t call,
 
     if (a->found == VALUE_ABSENT || s->run->of[call].weak)
         return;
-    if (s->piece_len > 0 && a->kind != ACCESS_WRITE)
-        values_pieces(s, key, a->found, call);
+    if (s->piece_len > 0 && a->kind != ACCESS_WRITE) {
+        uint32_t first = values_pieces(s, key, a->found, call);
+
+        /* A later write would have replaced the start of the text. */
+        found = found == MAP_NONE ? first : found;
+    }
     if (found != MAP_NONE || (a->found == VALUE_NIL &&
                               a->kind != ACCESS_WRITE && !s->keys[key].deleted))
         values_observe(s, key, found, s->run->of[call].attempt);
