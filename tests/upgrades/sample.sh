@@ -38,6 +38,14 @@ check 'releases need not mix' rows_are 'full-stop-upgrade interrupted-upgrade' \
 check 'a cache is never stopped as a whole' rows_are rolling-upgrade \
     'previous: {binary: v1}' 'tolerates: [partition]'
 check 'other_binary gains a row' rows_are 'all-nodes-upgrade upgrade' 'other_binary: v1'
+describe 'previous: {binary: v1}' 'deletes: true'
+sed -i 's/^capabilities:.*/capabilities: [register, kv]/' other/system.yaml
+"$ordeal" plan ./other ci --write two.yaml >said 2>&1
+check 'a further workload is upgraded once' \
+    test "$(grep -o 'kv-[a-z-]*upgrade' two.yaml)" = kv-full-stop-upgrade
+echo 'tolerates: [partition, pause]' >>other/system.yaml
+"$ordeal" plan ./other ci >said 2>&1
+check 'in a cache, node by node' grep kv-rolling-upgrade said
 check 'a missing release is refused' refused 'there is no' 'previous: {binary: v0}'
 check 'so is one without a difference' refused 'changes no node' 'previous: {rollback: true}'
 check 'and one that no role inherits' refused 'changes no node' \

@@ -212,9 +212,11 @@ derive_reach_roles(struct derive *d, json_t *faults)
     d->roles_reached = true;
 }
 
-/* A shorter window would leave an upgrade unfinished. */
+/* Adds the first paths that the system allows. A shorter window would leave an
+ * upgrade unfinished. */
 static void
-derive_upgrades(struct derive *d, const char *family, const char *class)
+derive_upgrades(struct derive *d, const char *family, const char *class,
+                unsigned count_max)
 {
     struct upgrade_spec spec = {.subject = d->subject,
                                 .calibration = d->calibration,
@@ -222,12 +224,13 @@ derive_upgrades(struct derive *d, const char *family, const char *class)
                                 .rounds =
                                     (unsigned)json_get_int(d->spec, "rounds")};
 
-    for (; spec.path < UPGRADE_PATH_COUNT; spec.path++) {
+    for (; spec.path < UPGRADE_PATH_COUNT && count_max > 0; spec.path++) {
         json_t *row;
 
         if (strcmp(upgrades_class(spec.path), class) != 0 ||
             !upgrades_allow(d->subject, spec.path))
             continue;
+        count_max--;
         row = derive_add(d, family, upgrades_name(spec.path), 0, 0);
         upgrades_plan(&spec, json_object_get(row, "scenario"));
         json_object_set_new(row, "class", json_string(class));
@@ -248,7 +251,7 @@ derive_class(struct derive *d, const char *family, const char *name)
 
     if (subject_untested(d->subject, family, name) != NULL)
         return;
-    derive_upgrades(d, family, name);
+    derive_upgrades(d, family, name, UPGRADE_PATH_COUNT);
     if (release_declares(d->subject->system, name))
         return;
     json_array_foreach (json_object_get(class, "faults"), i, entry)
@@ -464,7 +467,8 @@ derive_canary(struct derive *d, const char *family)
 /*
  * The first workload under each class; a canary and a combined row for each
  * further one; then the rest of the matrix by diagonals, so that any prefix
- * covers workloads and classes evenly.
+ * covers workloads and classes evenly. A sparse suite still upgrades each
+ * workload once, since each has its own data to migrate.
  */
 static void
 derive_rows(struct derive *d)
@@ -489,6 +493,10 @@ derive_rows(struct derive *d)
             derive_canary(d, name);
         if ((!derive_combined(d, name) || !sparse) && name != first)
             json_array_append_new(later, json_string(name));
+        else if (name != first &&
+                 subject_untested(d->subject, name, RELEASE_CLASS_UPGRADE) ==
+                     NULL)
+            derive_upgrades(d, name, RELEASE_CLASS_UPGRADE, 1);
     }
     derive_calm(d, first);
     derive_walk(d, first);
