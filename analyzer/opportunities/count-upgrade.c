@@ -60,15 +60,19 @@ opportunities_count_upgrade(struct opportunities *o)
 {
     const struct property_count *writes = &o->of[PROPERTY_LOST_WRITE];
     struct property_count *n = &o->of[PROPERTY_UPGRADE];
+    const struct remark *note = table_last_note(o->table, "upgrade");
 
-    if (table_last_note(o->table, "upgrade") == NULL)
+    if (note == NULL)
         return;
     opportunities_list(o, PROPERTY_UPGRADE,
                        o->upgrade_done != 0 &&
                            o->of[PROPERTY_DURABILITY].promised);
     n->by_model = true;
     n->helpers = writes->listed ? writes->helpers : "own_checker test_command";
-    if (o->upgrade_done == 0)
+    if (fields_flag(&note->fields, "identical"))
+        opportunities_explain(o, PROPERTY_UPGRADE, "name an older release",
+                              "'previous' is identical to the candidate");
+    else if (o->upgrade_done == 0)
         opportunities_explain(o, PROPERTY_UPGRADE, "upgrade all nodes",
                               "not all nodes served on the candidate");
     else if (!writes->listed)

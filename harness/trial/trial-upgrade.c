@@ -77,6 +77,10 @@ trial_end_upgrade(struct trial *t)
                    err.text);
         seen = false;
     }
+    if (release_is_unchanged(trial_system(t))) {
+        note_bool(&note, "identical", true);
+        seen = false;
+    }
     note_bool(&note, "complete", seen && look.previous == 0);
     note_record(&note, t->records.history);
 }

@@ -63,6 +63,15 @@ check_status 'a migration that is not crash-safe is caught' 1 \
 check_status 'a safe one-way migration passes' 0 upgrade migration-honest 'target: all, crashes: 3'
 check 'with old data read on the candidate' upgrade_is held
 
+describe 'previous: {binary: copy}'
+cp -r other/v2 other/copy
+check_status 'identical releases can run' 0 upgrade other 'target: all'
+check 'but test no upgrade' upgrade_is untested
+printf '%s\n' 'id: same' 'release: true' 'runs: [{scenario: ./run.yaml}]' \
+    >same.yaml
+check_status 'and pass no release gate' 4 gate ./same.yaml
+check 'which says why' grep "'previous' is identical to the candidate" out err
+
 describe 'previous: {binary: v1}'
 sed -i 's|exec raftd|exec /data/opt/fixed/bin/raftd|; s|^files:.*|&\n  /data/opt/fixed: v2|' other/system.yaml
 check_status 'a start that bypasses the releases proves nothing' 3 upgrade other 'target: all'

@@ -421,6 +421,11 @@ verdict_owes(const struct exposure *exposure, const struct verdict_plan *plan,
     for (size_t i = 0; i < plan->row_count; i++)
         planned |= string_is(plan->rows[i].workload, item->workload) &&
                    plan->rows[i].blocking && !plan->rows[i].skipped;
+    /* An upgrade to an identical build promises nothing, which is too little
+     * for a release. */
+    if (plan->release && planned && !item->promised &&
+        property_find(item->property) == PROPERTY_UPGRADE)
+        return !exposure_covers(exposure, item->property, NULL, NULL);
     if (!item->promised || !planned)
         return false;
     /* Only a run with a power cut promises durability. */
