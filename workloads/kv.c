@@ -14,22 +14,52 @@ enum kv_action { KV_GET, KV_PUT, KV_APPEND, KV_DELETE };
 static const char *const kv_actions[] = {"get", "put", "append", "delete"};
 static const int kv_weights[] = {45, 10, 45, 3};
 
+struct kv_workload {
+    struct plain plain;
+    int64_t
+        deleted_keys; /* follow the first keys, and only setup writes them */
+};
+
 static struct workload *
 kv_new(const json_t *params, uint64_t seed, unsigned client_count,
        struct error *err)
 {
+    struct kv_workload *w = xcalloc(1, sizeof(*w));
+    const struct generator_param own = {"deleted_keys", 0, PLAIN_KEYS_MAX,
+                                        &w->deleted_keys};
     const struct plain_words words = {kv_actions, kv_weights,
-                                      ARRAY_LEN(kv_weights), NULL, 0};
-    struct plain *p = xcalloc(1, sizeof(*p));
+                                      ARRAY_LEN(kv_weights), &own, 1};
+    struct plain *p = &w->plain;
 
     p->keys = 4;
     p->read_action = "get";
     p->key_writes = 64;
     if (plain_begin(p, &workload_kv_ops, &words, params, seed, client_count,
-                    err) == 0)
-        return &p->base;
-    free(p);
-    return NULL;
+                    err) < 0) {
+        free(w);
+        return NULL;
+    }
+    p->key_next += w->deleted_keys;
+    return &p->base;
+}
+
+static bool
+kv_setup(struct workload *base, struct arena *a, struct workload_step *ret)
+{
+    struct kv_workload *w = (struct kv_workload *)base;
+    struct plain *p = &w->plain;
+    enum kv_action action = p->set_up % 2 == 0 ? KV_PUT : KV_DELETE;
+
+    if (p->set_up == 2 * w->deleted_keys || !base->deletes ||
+        workload_omits(base, "delete"))
+        return false;
+    if (action == KV_PUT && workload_omits(base, "put"))
+        action = KV_APPEND;
+    plain_mutation(p, p->client_count, kv_actions[action], ret);
+    fields_set_int(a, &ret->op.args, "key", p->keys + p->set_up++ / 2);
+    if (action != KV_DELETE)
+        fields_set_string(a, &ret->op.args, "value", "x1");
+    return true;
 }
 
 static void
@@ -81,7 +111,7 @@ const struct workload_ops workload_kv_ops = {
     .key_read = "get",
     .checkers = kv_checkers,
     .new_ = kv_new,
-    .setup = plain_no_setup,
+    .setup = kv_setup,
     .next = kv_next,
     .done = plain_done,
     .sweep = kv_sweep,

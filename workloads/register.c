@@ -35,12 +35,13 @@ static const int register_weights[] = {45, 30, 18, 7, 3};
 
 #define REGISTER_COLD_KEYS 16
 #define REGISTER_LATEST_PERCENT 75
-#define REGISTER_KEYS_MAX (3 * PLAIN_KEYS_MAX)
+#define REGISTER_KEYS_MAX (4 * PLAIN_KEYS_MAX)
 
 struct register_workload {
     struct plain plain;
     int64_t cold_keys, oldest; /* the ring follows the other keys */
     int64_t frozen_keys;       /* follow the ring, and are written once */
+    int64_t deleted_keys;      /* come last, and are written and deleted once */
     int64_t latest;            /* the key of the last acknowledged change */
     /* Last seen, and the one before. */
     int64_t seen[REGISTER_KEYS_MAX], before[REGISTER_KEYS_MAX];
@@ -54,6 +55,7 @@ register_new(const json_t *params, uint64_t seed, unsigned client_count,
     const struct generator_param own[] = {
         {"cold_keys", 0, PLAIN_KEYS_MAX, &w->cold_keys},
         {"frozen_keys", 0, PLAIN_KEYS_MAX, &w->frozen_keys},
+        {"deleted_keys", 0, PLAIN_KEYS_MAX, &w->deleted_keys},
     };
     const struct plain_words words = {register_actions, register_weights,
                                       ARRAY_LEN(register_weights), own,
@@ -68,7 +70,7 @@ register_new(const json_t *params, uint64_t seed, unsigned client_count,
         free(w);
         return NULL;
     }
-    w->plain.key_next += w->cold_keys + w->frozen_keys;
+    w->plain.key_next += w->cold_keys + w->frozen_keys + w->deleted_keys;
     return &w->plain.base;
 }
 
@@ -119,11 +121,15 @@ register_setup(struct workload *base, struct arena *a,
                struct workload_step *ret)
 {
     struct register_workload *w = (struct register_workload *)base;
+    bool deletes = w->plain.set_up >= w->plain.key_next;
+    int64_t key = w->plain.set_up - (deletes ? w->deleted_keys : 0);
 
-    if (w->plain.set_up == w->plain.key_next)
+    if (key == w->plain.key_next ||
+        (deletes && (!base->deletes || workload_omits(base, "delete"))))
         return false;
-    register_mutate(w, w->plain.client_count, REGISTER_WRITE, w->plain.set_up++,
-                    a, ret);
+    w->plain.set_up++;
+    register_mutate(w, w->plain.client_count,
+                    deletes ? REGISTER_DELETE : REGISTER_WRITE, key, a, ret);
     return true;
 }
 

@@ -13,6 +13,7 @@ need fuse
 for change; do
     case $change in
     message) row=rolling ;;
+    fsync) row=power-cut ;;
     migration) row=interrupted ;;
     *) row=full-stop ;;
     esac

@@ -19,6 +19,12 @@ BOTH: Edits = [
     ("raftd", "self.log.install(snapshot)", "self.log.install(snapshot); self.load_keys(snapshot)"),
     ("raftd", '"values": dict(self.values)', '"values": dict(self.values), "done": {**self.done}'),
     ("raftd", "self.execute(command)", "self.execute_once(command)"),
+    ("raftd", '"write", "cas"', '"write", "cas", "delete"'),
+    ("raftd", "found = self.values.get(key)", '''found = self.values.get(key)
+        if found and found < 0:  # a tombstone
+            found = None
+        if command["function"] == "delete" and found:
+            command = {**command, "value": -found}'''),
     ("raftd", "    def status(", '''\
     def load_keys(self, snapshot):
         self.done = dict(snapshot.get("done", {}))
@@ -54,6 +60,28 @@ def migration(bug: bool) -> Edits:
     return migrate('new = open(self.path + "%s", "wb", 0)' % ("" if bug else ".tmp"),
                    'new.write(open(old, "rb").read())', "os.fsync(new.fileno())",
                    "os.rename(new.name, self.path)")
+
+
+def fsync(bug: bool) -> Edits:
+    """The bug flushes the rewritten log only with the first new command."""
+    flush = "os.fsync(self.file.fileno())"
+    return data(False) + [
+        ("storage.py", "class Log:", f"class Log:\n    lazy = {bug}"),
+        ("storage.py", flush, "self.lazy or " + flush),
+        ("storage.py", 'self.write({"after"',
+         'self.lazy &= not any(e["command"] for e in entries); '
+         'self.write({"after"')]
+
+
+def tombstones(bug: bool) -> Edits:
+    """The bug takes the tombstones in an old snapshot for values."""
+    load = 'self.snapshot = record["snapshot"]'
+    return migrate("os.rename(old, self.path)", f"self.revives = {bug}") + [
+        ("storage.py", "class Log:", "class Log:\n    revives = False"),
+        ("storage.py", load, load + '''
+            for key, value in self.snapshot["values"].items():
+                if self.revives and value:
+                    self.snapshot["values"][key] = abs(value)''')]
 
 
 def snapshot(bug: bool) -> Edits:
@@ -96,7 +124,8 @@ def apply(directory: Path, edits: Edits) -> None:
 
 
 def main() -> None:
-    changes = {change.__name__: change for change in (data, migration, snapshot, keys, message)}
+    changes = {change.__name__: change for change in
+               (data, migration, fsync, tombstones, snapshot, keys, message)}
     candidate = changes[sys.argv[1]]({"bug": True, "honest": False}[sys.argv[2]])
     top = Path(sys.argv[3])
     for release, edits in (("v1", PREVIOUS), ("v2", candidate)):
@@ -115,6 +144,8 @@ def main() -> None:
         ("system.yaml", "  /data/opt/storage.py: storage.py\n", ""),
         ("system.yaml", "ports:",
          "remembers: {for: forever}\nbinary: v2\nprevious: {binary: v1}\nports:")])
+    if sys.argv[1] == "tombstones":
+        apply(top, [("system.yaml", "ports:", "deletes: true\nports:")])
 
 
 if __name__ == "__main__":

@@ -30,10 +30,11 @@ refused() {
     [ $? = 64 ] && grep -F -- "$words" said || ! cat said
 }
 
-all='full-stop-upgrade rolling-upgrade interrupted-upgrade'
+all='full-stop-upgrade rolling-upgrade interrupted-upgrade power-cut-upgrade'
 check 'no rollback is tested by default' rows_are "$all" 'previous: {binary: v1}'
 check 'a promised one is' rows_are "$all rollback" 'previous: {binary: v1, rollback: mixed}'
-check 'releases need not mix' rows_are 'full-stop-upgrade interrupted-upgrade' \
+check 'releases need not mix' rows_are \
+    'full-stop-upgrade interrupted-upgrade power-cut-upgrade' \
     'previous: {binary: v1, rolling: false}'
 check 'a cache is never stopped as a whole' rows_are rolling-upgrade \
     'previous: {binary: v1}' 'tolerates: [partition]'
@@ -43,6 +44,10 @@ sed -i 's/^capabilities:.*/capabilities: [register, kv]/' other/system.yaml
 "$ordeal" plan ./other ci --write two.yaml >said 2>&1
 check 'a further workload is upgraded once' \
     test "$(grep -o 'kv-[a-z-]*upgrade' two.yaml)" = kv-full-stop-upgrade
+check 'clients wait for the power cut after a migration' \
+    test "$(grep -c idle-power-cut two.yaml)" = 2
+check 'each upgrade has deleted keys' \
+    test "$(grep -c deleted_keys two.yaml)" = 5
 echo 'tolerates: [partition, pause]' >>other/system.yaml
 "$ordeal" plan ./other ci >said 2>&1
 check 'in a cache, node by node' grep kv-rolling-upgrade said

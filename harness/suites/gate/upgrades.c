@@ -15,13 +15,17 @@
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
 #include "systems/release.h"
+#include "workloads/catalog.h"
 
+#define UPGRADES_DELETED_KEYS 4
 #define UPGRADES_FILL_NS (3 * NS_PER_S)
 #define UPGRADES_FILL_ROUND_NS (2 * NS_PER_S)
 #define UPGRADES_ACTION_NS (300 * NS_PER_MS)
 #define UPGRADES_DOWN_NS (100 * NS_PER_MS)
 #define UPGRADES_CRASHES_MIN 12
 #define UPGRADES_CRASHES_ROUND 8
+#define UPGRADES_DRAIN_NS (300 * NS_PER_MS)
+#define UPGRADES_CUT_LABEL "idle-power-cut"
 #define UPGRADES_LAST_LABEL "last-step"
 
 struct steps {
@@ -31,6 +35,7 @@ struct steps {
     int64_t at_ns;     /* of the next step */
     int64_t hold_ns;   /* a fault of this length causes a failover */
     int64_t settle_ns; /* from a heal to the next step */
+    int64_t idle_ns;   /* how long the clients send nothing */
     unsigned order[NODE_COUNT_MAX], node_count; /* of the nodes to upgrade */
     json_t *faults;                             /* for mixed versions */
     size_t next_fault;
@@ -43,6 +48,7 @@ upgrades_name(enum upgrade_path path)
         [UPGRADE_FULL_STOP] = "full-stop-upgrade",
         [UPGRADE_ROLLING] = "rolling-upgrade",
         [UPGRADE_INTERRUPTED] = "interrupted-upgrade",
+        [UPGRADE_POWER_CUT] = "power-cut-upgrade",
         [UPGRADE_ROLLBACK] = "rollback",
         [UPGRADE_OTHER_BINARY] = "all-nodes-upgrade"};
 
@@ -82,6 +88,10 @@ upgrades_allow(const struct subject *s, enum upgrade_path path)
     if (path == UPGRADE_ROLLBACK)
         return rollback == ROLLBACK_ALWAYS ||
                (rollback == ROLLBACK_MIXED && upgrades_can_mix(s));
+    if (path == UPGRADE_POWER_CUT)
+        return system_tolerates(s->system, "crash") &&
+               subject_untested(s, "", "power") == NULL &&
+               json_get_path(s->classes, "power", "blocked") == NULL;
     return (path == UPGRADE_FULL_STOP && upgrades_can_stop(s)) ||
            (path == UPGRADE_ROLLING && upgrades_can_mix(s)) ||
            (path == UPGRADE_INTERRUPTED &&
@@ -290,23 +300,51 @@ steps_roll_back(struct steps *s)
     steps_switch_all(s, "release-upgrade");
 }
 
-/* The power fails as soon as the nodes serve, before the kernel would flush a
- * migration that lacks an fsync. */
+/* Returns a power cut of all nodes that this trial may have, or NULL. */
+static const json_t *
+steps_find_cut(const struct steps *s)
+{
+    const json_t *cut =
+        json_array_find(steps_class(s, "power"), "target", "all");
+
+    return cut != NULL && steps_allow(s, cut) ? cut : NULL;
+}
+
+/* The power cut loses the new writes if it undoes the migration. */
 static void
 steps_interrupt(struct steps *s)
 {
     unsigned crashes =
         UPGRADES_CRASHES_MIN + s->spec->rounds * UPGRADES_CRASHES_ROUND;
-    const json_t *cut =
-        json_array_find(steps_class(s, "power"), "target", "all");
+    const json_t *cut = steps_find_cut(s);
 
     if (s->spec->rng != NULL)
         crashes = 1 + (unsigned)rng_below(s->spec->rng, 2 * crashes);
     json_object_set_new(
         steps_add_restart(s, steps_entry_at_all("release-upgrade")), "crashes",
         json_integer(crashes));
-    if (cut != NULL && steps_allow(s, cut))
+    if (cut != NULL)
         steps_add_restart(s, json_deep_copy(cut));
+}
+
+/* The power fails before the kernel or a new write flushes a migration that
+ * lacks an fsync. Kills would hide that bug: a repeated migration truncates its
+ * file, which ext4 then flushes on close. A second cut tests new writes. */
+static void
+steps_cut_idle(struct steps *s, const json_t *cut)
+{
+    int64_t begin_ns = s->at_ns;
+
+    json_array_append_new(
+        s->entries, json_pack("{s:s, s:s, s:o, s:{s:s}}", "fault", "load",
+                              "rate", "none", "at", steps_duration(s->at_ns),
+                              "until", "fault", UPGRADES_CUT_LABEL));
+    s->at_ns += UPGRADES_DRAIN_NS;
+    steps_add_restart(s, steps_entry_at_all("release-upgrade"));
+    s->idle_ns = s->at_ns - begin_ns;
+    json_object_set_new(steps_add_restart(s, json_deep_copy(cut)), "label",
+                        json_string(UPGRADES_CUT_LABEL));
+    steps_add_restart(s, json_deep_copy(cut));
 }
 
 static void
@@ -366,6 +404,8 @@ steps_follow_path(struct steps *s)
         steps_roll_with_faults(s);
     else if (path == UPGRADE_INTERRUPTED)
         steps_interrupt(s);
+    else if (path == UPGRADE_POWER_CUT && steps_find_cut(s) != NULL)
+        steps_cut_idle(s, steps_find_cut(s));
     else if (path == UPGRADE_ROLLBACK)
         steps_roll_back(s);
     else
@@ -395,6 +435,19 @@ upgrades_lower_knobs(const struct subject *s, json_t *scenario)
     if (json_object_size(chosen) > 0)
         json_object_set_new(scenario, "system",
                             json_pack("{s:O}", KNOBS_KEY, chosen));
+}
+
+/* Other keys are soon written again, which hides a lost tombstone. */
+static void
+upgrades_keep_deleted(const struct system *system, json_t *workload)
+{
+    const struct workload_ops *ops =
+        workload_stock(system->params, json_get_text(workload, "name"));
+
+    if (system->deletes &&
+        (ops == &workload_register_ops || ops == &workload_kv_ops))
+        json_object_set_new(workload, "deleted_keys",
+                            json_integer(UPGRADES_DELETED_KEYS));
 }
 
 void
@@ -428,13 +481,15 @@ upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
         json_pack("{s:o, s:b, s:{s:I}, s:{s:s, s:{s:s}, s:O}}", "window",
                   json_sprintf("%llds", (long long)(window_ns / NS_PER_S + 1)),
                   "await_restarts", true, "evidence", "window_operations",
-                  (json_int_t)subject_window_operations(spec->subject,
-                                                        spec->family, s.at_ns),
+                  (json_int_t)subject_window_operations(
+                      spec->subject, spec->family, s.at_ns - s.idle_ns),
                   "nemesis", "start_after", "0s", "budget", "nodes_down", "all",
                   "faults", entries));
     /* The actions and faults suit one workload. */
     json_object_del(scenario, MORE_WORKLOADS_KEY);
     walk_adapt_workload(json_object_get(scenario, "workload"));
+    upgrades_keep_deleted(spec->subject->system,
+                          json_object_get(scenario, "workload"));
     if (spec->rng == NULL &&
         (spec->path == UPGRADE_FULL_STOP || spec->path == UPGRADE_ROLLING))
         upgrades_lower_knobs(spec->subject, scenario);

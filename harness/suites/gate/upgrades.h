@@ -23,6 +23,7 @@ enum upgrade_path {
     UPGRADE_FULL_STOP,
     UPGRADE_ROLLING,
     UPGRADE_INTERRUPTED, /* a full stop, and crashes in the first start */
+    UPGRADE_POWER_CUT,   /* a full stop, and a cut before any new write */
     UPGRADE_ROLLBACK,
     UPGRADE_OTHER_BINARY, /* all nodes switch to it, and back */
     UPGRADE_PATH_COUNT,
