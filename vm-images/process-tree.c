@@ -48,7 +48,7 @@ tree_process_read(pid_t pid, struct tree_process *ret)
                                  .ended = proc_stat_has_ended(&s) &&
                                           s.thread_count <= 1};
     ret->wait_status = ret->ended ? s.wait_status : 0;
-    for (size_t i = 0; s.name[i] != '\0' && i < sizeof(ret->name) - 1; i++) {
+    for (size_t i = 0; i < sizeof(ret->name) - 1 && s.name[i] != '\0'; i++) {
         char c = s.name[i];
 
         ret->name[i] = c < ' ' || c > '~' || strchr("(),", c) ? '?' : c;

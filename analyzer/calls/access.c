@@ -35,9 +35,11 @@ access_with_list(const struct calls *c, uint32_t call, bool adds,
 struct access
 access_first(const struct calls *c, uint32_t call)
 {
-    struct access a;
+    struct access a = {0};
 
-    return access_next(c, call, &(uint32_t){0}, &a) ? a : (struct access){0};
+    if (!access_next(c, call, &(uint32_t){0}, &a))
+        return (struct access){0};
+    return a;
 }
 
 enum shape

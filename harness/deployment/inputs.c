@@ -468,7 +468,9 @@ inputs_hash_link(const char *path)
     char target[PATH_MAX];
     ssize_t len = readlink(path, target, sizeof(target));
 
-    return len < 0 ? (struct digest){0} : digest_of(target, (size_t)len);
+    if (len < 0)
+        return (struct digest){0};
+    return digest_of(target, (size_t)len);
 }
 
 /* The same files share a cache, whatever else their definition says. */

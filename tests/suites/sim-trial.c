@@ -247,14 +247,15 @@ sim_draw(struct sim_trial *t)
     static const struct world_bug canary = {"linearizable: canary",
                                             .probability = 1};
     struct rng *luck = &world.state->entropy;
-    int64_t window_ns = t->run.spec.window_ns;
+    int64_t window_ns = t->run.spec.window_ns, episodes_ns;
 
     rng_init(&t->rng, world.seed);
     t->rng = rng_fork(&t->rng, "trial", t->run.spec.seed);
     sim_add(t, (struct sim_moment){SIM_DEPLOY_NS, .step = SIM_LOAD});
     sim_add(t, (struct sim_moment){SIM_DEPLOY_NS, .step = SIM_OPERATION});
-    window_ns = sim_draw_episodes(t) ?: window_ns;
-    window_ns = MIN(window_ns, t->run.spec.window_ns);
+    episodes_ns = sim_draw_episodes(t);
+    if (episodes_ns != 0)
+        window_ns = MIN(episodes_ns, window_ns);
     if (json_object_size(t->episodes) == 0)
         sim_draw_faults(t);
     for (size_t i = 0; i < world.bug_count; i++)

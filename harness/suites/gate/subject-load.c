@@ -451,5 +451,7 @@ subject_roles(const struct subject *s)
         if (!r->helper && roles.count < ARRAY_LEN(roles.names))
             snprintf(roles.names[roles.count++], sizeof(roles.names[0]),
                      "%.63s", r->name);
-    return roles.count == 1 ? (struct gap_roles){0} : roles;
+    if (roles.count == 1)
+        return (struct gap_roles){0};
+    return roles;
 }

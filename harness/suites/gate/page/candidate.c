@@ -79,7 +79,8 @@ last_pass_find(const struct gate_page *p)
         same_suite = string_is(one.state->plan.suite, p->state->plan.suite);
         if (same_suite || last.state == NULL) {
             last_pass_release(&last);
-            last = (struct last_pass){TAKE(one.dir), TAKE(one.state)};
+            last.dir = TAKE(one.dir);
+            last.state = TAKE(one.state);
         }
     }
     globfree(&found);
