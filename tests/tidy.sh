@@ -304,7 +304,7 @@ scripts() {
         [ "$(head -c 2 "$file")" != '#!' ] || continue
         shell=--shell=sh
         ! grep -q '^# shellcheck.* shell=' "$file" || shell=
-        shellcheck -x $shell -e SC2317,SC2016,SC2034,SC2154 -f gcc "$file"
+        shellcheck -x ${shell:+"$shell"} -e SC2317,SC2016,SC2034,SC2154 -f gcc "$file"
     done
 }
 
