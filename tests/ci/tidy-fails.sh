@@ -108,7 +108,7 @@ if have 'cppcheck and ShellCheck' cppcheck shellcheck; then
     check "an overrun in one of jansson's loops fails" \
         with_file base/b.c "$loop" finds 'b.c:2: arrayIndexOutOfBounds' static_analysis
     check 'a file that cppcheck cannot parse fails' \
-        with_file base/b.c 'void f(void) { EACH(a, b) if (g(a)) h(); }' finds 'b.c:1:' static_analysis
+        with_file base/b.c 'void f(void) { EACH (a, b) h(); }' finds 'b.c:1:' static_analysis
     check 'a script without #! is checked' with_file base/s.sh 'rm $1' finds 's.sh:1:.*SC2086' scripts
 fi
 
