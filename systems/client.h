@@ -33,8 +33,10 @@ struct attempt_result {
     bool again;
     /* Of FAIL: no new operation id fits into the system's memory. */
     bool memory_full;
-    bool forbidden; /* the client says that this error must never occur */
-    bool duplicate; /* the system says that it has seen this key before */
+    bool forbidden;  /* the client says that this error must never occur */
+    bool duplicate;  /* the system says that it has seen this key before */
+    bool misread;    /* the response does not fit the declared request */
+    int http_status; /* of the last response; 0: none */
     struct fields fields;
     struct position position;
     /* Leadership in which it was answered, growing with each new leader; 0: not
