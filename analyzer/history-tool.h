@@ -47,10 +47,10 @@ int history_cat(FILE *out, const char *path, bool json,
  */
 int history_stat(FILE *out, const char *path, bool json, struct error *err);
 
-/* Writes a history of any format ('read_as'; NULL: detected) in the format 'as'
- * (NULL: "jsonl"), without the fields in the NULL-terminated list 'ignore'. */
-int history_rewrite(FILE *out, const char *path, const char *read_as,
-                    const char *as, const char *const *ignore,
-                    struct error *err);
+/* Writes a history of any format in the format 'as' (NULL: "jsonl"). It is read
+ * as a check with these options would read it. */
+struct analyzer_options;
+int history_rewrite(FILE *out, const char *path, const char *as,
+                    const struct analyzer_options *o, struct error *err);
 
 #endif

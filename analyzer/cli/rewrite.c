@@ -9,6 +9,7 @@
 #include "analyzer/formats/input.h"
 #include "analyzer/formats/ordeal/export.h"
 #include "analyzer/history-tool.h"
+#include "analyzer/imports/import.h"
 #include "analyzer/judge/judge-model.h"
 #include "analyzer/promises.h"
 #include "analyzer/workloads.h"
@@ -35,35 +36,55 @@ history_can_reread(const char *path)
     return stat(path, &st) == 0 && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode));
 }
 
+/* Returns the model that checkers decide, if no other fits; else import_none.
+ */
+static const struct import_model *
+history_guess_import(const char *path, const struct analyzer_options *o,
+                     struct record_reading reading)
+{
+    const struct model_ops *models[MODEL_GUESSES_MAX];
+    CLEANUP(guess_free_p) struct guess *guess = NULL;
+    struct error ignored;
+
+    if (guess_first(&guess, path, o, models, &ignored) > 0)
+        return &import_none;
+    return import_model_guess(path, o->from, reading) ?: &import_none;
+}
+
 /* What a file is about, and whether its lines are in the order of time, is
  * known at its end: so it is read twice, unless it is a pipe. */
 static int
-history_rewrite_records(FILE *out, const char *path, const char *read_as,
-                        const char *as, const char *const *ignore,
-                        struct error *err)
+history_rewrite_records(FILE *out, const char *path, const char *as,
+                        const struct analyzer_options *o, struct error *err)
 {
     struct record_writer *writer =
         record_writer_new(out, as == NULL ? "jsonl" : as, err);
     CLEANUP_FREE char *from = input_resolve(path);
+    const struct import_model *model = &import_none;
+    CLEANUP_FREE const char **known = NULL;
     const struct format_ops *format;
-    struct record_file file = {.reading.ignore = ignore};
+    struct record_file file = {
+        .reading = {.ignore = o->ignore,
+                    .idempotency_key = o->idempotency_key,
+                    .version_order = o->version_order}};
     struct error ignored;
     int result;
 
     if (writer == NULL)
         return -1;
     if (history_can_reread(from)) {
-        format_read(from, read_as, &format, &file, history_skip_record, NULL,
+        format_read(from, o->from, &format, &file, history_skip_record, NULL,
                     &ignored);
         sources_settings(from, NULL, &file.run);
+        model = history_guess_import(from, o, file.reading);
     }
     file.reading.by_time = file.late;
     file.reading.literal =
-        file.reshaped[0] != '\0' &&
-        judge_is_literal(from, &(struct analyzer_options){.from = read_as,
-                                                          .ignore = ignore});
+        file.reshaped[0] != '\0' && judge_is_literal(from, o);
+    file.reading.beside = model->fields;
     record_writer_describe(writer, &file);
-    result = format_read(from, read_as, &format, &file, history_write_record,
+    file.reading.ignore = known = import_list_known(model, o->ignore);
+    result = format_read(from, o->from, &format, &file, history_write_record,
                          writer, err);
     if (record_writer_close(writer, result == 0 ? err : &ignored) < 0)
         result = -1;
@@ -89,8 +110,8 @@ history_warn_unexported(const json_t *meta)
 }
 
 int
-history_rewrite(FILE *out, const char *path, const char *read_as,
-                const char *as, const char *const *ignore, struct error *err)
+history_rewrite(FILE *out, const char *path, const char *as,
+                const struct analyzer_options *o, struct error *err)
 {
     CLEANUP(export_release) struct run_export export = {0};
     struct history_reader *run = NULL;
@@ -112,7 +133,7 @@ history_rewrite(FILE *out, const char *path, const char *read_as,
         history_warn_unexported(history_reader_meta(run));
         result = export_write(run, out, as ?: "jsonl", err);
     } else {
-        result = history_rewrite_records(out, path, read_as, as, ignore, err);
+        result = history_rewrite_records(out, path, as, o, err);
     }
     history_reader_free(run);
     return result;

@@ -146,6 +146,7 @@ explain_core_history(const struct calls *c, const struct check_result *r,
      * transactions of a cycle read values whose writers are left out. */
     struct record_file about = {
         .model = c->model->name,
+        .reading.idempotency_key = c->reading.idempotency_key,
         .from_empty = c->initial >= VALUE_ABSENT &&
                       (c->model->step != NULL || d->core_count == 1)};
     int status;

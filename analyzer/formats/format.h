@@ -86,7 +86,8 @@ struct record_reading {
     const char *split;           /* unknown fields that name the object */
     const char *version_order;   /* the field that gives record.position */
     const char *idempotency_key; /* the field that gives operation_id */
-    bool by_time; /* deliver records in the order of their times */
+    const char *beside; /* fields beside the value that the model reads */
+    bool by_time;       /* deliver records in the order of their times */
     bool literal; /* an op map's 'value' is the value, whatever it holds and
                      whatever stands beside it */
     bool joined;  /* the file is several files, so each record needs a time */
@@ -175,7 +176,7 @@ struct record_writer *record_writer_new(FILE *out, const char *format,
                                         struct error *err); /* borrows out */
 /* Before the first record: "jsonl" keeps 'model', 'run' and 'from_empty' in its
  * meta, the first two under these keys.  The key "model" would promise a run's
- * fields. */
+ * fields. All formats keep the fields that the file's 'reading' names. */
 #define FORMAT_JUDGE_BY "judge_by"
 #define FORMAT_RUN_SETTINGS "run_settings"
 void record_writer_describe(struct record_writer *w,

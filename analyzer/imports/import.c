@@ -302,19 +302,17 @@ import_add(void *arg, const struct record *r, struct error *err)
     return 0;
 }
 
-/* Returns the user's ignored fields and the model's own, which the reader must
- * leave alone. A name may end at a space. */
-static const char **
-import_list_known(const struct import *im)
+const char **
+import_list_known(const struct import_model *m, const char *const *ignore)
 {
-    const char *fields = im->model->fields ?: "", **all;
+    const char *fields = m->fields ?: "", **all;
     size_t count = 0;
 
-    while (im->ignore != NULL && im->ignore[count] != NULL)
+    while (ignore != NULL && ignore[count] != NULL)
         count++;
     all = xcalloc(count + strlen(fields) + 1, sizeof(*all));
     for (size_t i = 0; i < count; i++)
-        all[i] = im->ignore[i];
+        all[i] = ignore[i];
     for (; *fields != '\0'; fields += *fields == ' ') {
         all[count++] = fields;
         fields += strcspn(fields, " ");
@@ -336,7 +334,7 @@ import_read(struct import *im, const char *path, const char *from,
     im->table->labels = values_new();
     arena_init(&im->arena);
     im->ignore = im->file.reading.ignore;
-    im->file.reading.ignore = known = import_list_known(im);
+    im->file.reading.ignore = known = import_list_known(im->model, im->ignore);
     status =
         format_read(path, from, &im->format, &im->file, import_add, im, err);
     im->file.reading.ignore = im->ignore;

@@ -90,6 +90,11 @@ const struct import_model *import_model_guess(const char *path,
                                               const char *from,
                                               struct record_reading reading);
 
+/* Returns the user's ignored fields and the model's own, which the reader must
+ * leave alone. A name may end at a space. The caller frees the list. */
+const char **import_list_known(const struct import_model *m,
+                               const char *const *ignore);
+
 /* Builds the table. 'im' is released even after an error. */
 int import_read(struct import *im, const char *path, const char *from,
                 struct error *err);

@@ -419,6 +419,12 @@ judge_conclude(const struct judgement *j, struct workload_result **ret,
     if (j->options->idempotency_key != NULL &&
         judge_import_retries(j, result, err) < 0)
         return -1;
+    if (j->result.verdict != VERDICT_INVALID &&
+        result_verdict(result) == VERDICT_INVALID &&
+        (j->options->core != NULL || j->options->certificate != NULL))
+        fputs("ordeal check: only the retries are wrong; a core or certificate "
+              "covers only the model\n",
+              stderr);
     *ret = TAKE(result);
     return 0;
 }

@@ -18,6 +18,7 @@
 #include "analyzer/checkers/report.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/formats/formats.h"
+#include "analyzer/imports/import.h"
 #include "analyzer/judge/claims.h"
 #include "analyzer/judge/findings.h"
 #include "analyzer/judge/judge-import.h"
@@ -248,9 +249,15 @@ run_asks_model(const struct analyzer_options *o)
 /* A run has its operation ids, and needs no option for a model that only
  * checkers decide. */
 static int
-run_settle_options(const char *path, const struct table *t,
-                   struct analyzer_options *o, struct error *err)
+run_settle_options(const char *path, struct load *l, struct analyzer_options *o,
+                   struct error *err)
 {
+    /* A converted history is not a run's, although it has our format. */
+    if (!l->sure &&
+        (o->idempotency_key != NULL || import_model_find(o->model) != NULL))
+        table_free(TAKE(l->table));
+    const struct table *t = l->table;
+
     if (t == NULL)
         return 0;
     if (t->promises.no_model && o->model != NULL &&
@@ -376,7 +383,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     struct workload_result *result = NULL;
 
     if (load_open(&l, path, options->origin == ORIGIN_RUN, err) < 0 ||
-        run_settle_options(path, l.table, options, err) < 0)
+        run_settle_options(path, &l, options, err) < 0)
         return -1;
     asked = run_asks_model(options);
     by_model = l.table != NULL && (asked || run_needs_model(l.table, options));

@@ -18,7 +18,7 @@
 
 struct history_command {
     const char *operation, *node, *function, *key, *kind, *to, *as, *format;
-    const char *ignore[2];
+    const char *ignore[2], *idempotency_key, *version_order;
     uint64_t process, limit, event;
     int64_t from_ns, to_ns, at_ns;
     bool json;
@@ -66,8 +66,13 @@ history_run_convert(const struct command *self, const struct history_command *c,
                                  "out --as and --read-as");
     terminal_filter(isatty(STDOUT_FILENO)); /* a file gets exact values */
     if (c->as != NULL || c->format != NULL)
-        result =
-            history_rewrite(stdout, path, c->format, c->as, c->ignore, &err);
+        result = history_rewrite(
+            stdout, path, c->as,
+            &(struct analyzer_options){.from = c->format,
+                                       .ignore = c->ignore,
+                                       .idempotency_key = c->idempotency_key,
+                                       .version_order = c->version_order},
+            &err);
     else if (c->to == NULL)
         result = history_export_jsonl(path, stdout, &err);
     else
@@ -147,6 +152,10 @@ history_main(const struct command *self, int argc, char **argv)
          "convert: clients' records as edn or json (Jepsen), or jsonl (ours)"},
         {"ignore", 0, OPTION_STRING, &c.ignore[0], "FIELD",
          "convert: a field of operations to leave out"},
+        {"idempotency-key", 0, OPTION_STRING, &c.idempotency_key, "FIELD",
+         "convert: keep this field for the same option of 'ordeal check'"},
+        {"version-order", 0, OPTION_STRING, &c.version_order, "FIELD",
+         "convert: keep this field for the same option of 'ordeal check'"},
         {"read-as", 0, OPTION_STRING, &c.format, "FORMAT",
          "convert: how FILE is written ('ordeal check --list-formats')"},
         {"format", 0, OPTION_FORMAT, &c.json, "text|json", "how to print"},

@@ -27,6 +27,7 @@ typed_meta(const json_t *meta, struct typed *t, struct record_file *ret)
     run_settings_from_json(&ret->run,
                            json_object_get(meta, FORMAT_RUN_SETTINGS));
     t->promises = promises_of(meta);
+    t->reading = ret->reading;
     t->drops_versions = ret->reading.unversioned && model != NULL &&
                         strcmp(model->name, "kv:versioned") == 0;
     if (t->drops_versions)
@@ -61,6 +62,7 @@ enum typed_name {
     NAME_KEY,
     NAME_EDN_KEY,
     NAME_EDN_ERROR,
+    NAME_EDN_BESIDE,
     NAME_OPERATION_ID,
     NAME_ATTEMPT_OF,
     NAME_REFUSED,
@@ -95,6 +97,7 @@ typed_name(const struct tree *key)
     case 10:
         return typed_is(key, "attempt-of")   ? NAME_ATTEMPT_OF
                : typed_is(key, "final-read") ? NAME_FINAL
+               : typed_is(key, "edn-beside") ? NAME_EDN_BESIDE
                                              : NAME_OTHER;
     case 12:
         return typed_is(key, "operation-id") ? NAME_OPERATION_ID : NAME_OTHER;
@@ -132,6 +135,32 @@ typed_wrong(struct parse *ps, const char *what)
     return TYPED_ERROR;
 }
 
+static const char *
+typed_beside_text(const struct typed *t, const char *name)
+{
+    const struct tree *found = name == NULL ? NULL : tree_get(&t->beside, name);
+
+    return found != NULL && tree_is_text(found) ? found->text : NULL;
+}
+
+static enum typed_status
+typed_beside(struct parse *ps, const struct tree *text, struct typed *t,
+             struct record *r)
+{
+    const char *key;
+
+    if (!typed_edn(ps, text, &t->beside) || t->beside.kind != TREE_MAP)
+        return typed_wrong(ps, "'edn-beside' is not one EDN map");
+    r->map = &t->beside;
+    r->version = typed_beside_text(t, t->reading.version_order);
+    if ((key = typed_beside_text(t, t->reading.idempotency_key)) != NULL) {
+        r->operation_id = key;
+        r->unremembered = false;
+        r->first_counts = true;
+    }
+    return TYPED_RECORD;
+}
+
 /* A field that stands for something else than a part of the value. */
 static enum typed_status
 typed_special(struct parse *ps, enum typed_name name, const struct tree *value,
@@ -152,6 +181,8 @@ typed_special(struct parse *ps, enum typed_name name, const struct tree *value,
         return typed_edn(ps, value, &t->error)
                    ? TYPED_RECORD
                    : typed_wrong(ps, "'edn-error' is not one EDN value");
+    case NAME_EDN_BESIDE:
+        return typed_beside(ps, value, t, r);
     case NAME_OPERATION_ID:
     case NAME_ATTEMPT_OF:
         if (value->kind != TREE_STRING)
@@ -460,8 +491,8 @@ typed_identity(struct arena *a, const struct record *r, struct event *e)
 }
 
 int
-typed_event(struct arena *a, const struct record *r, struct event *ret,
-            struct error *err)
+typed_event(struct arena *a, const struct record *r, const struct tree *beside,
+            struct event *ret, struct error *err)
 {
     static const enum event_kind kinds[] = {EVENT_INVOKE, EVENT_OK, EVENT_FAIL,
                                             EVENT_UNKNOWN};
@@ -492,6 +523,9 @@ typed_event(struct arena *a, const struct record *r, struct event *ret,
         return -1;
     if (r->value->kind != TREE_NIL && !typed_put_map(a, &e.fields, r->value) &&
         typed_put(a, &e.fields, "value", "edn", r->value, err) < 0)
+        return -1;
+    if (beside->count > 0 &&
+        typed_put_edn(a, &e.fields, "edn-beside", beside, err) < 0)
         return -1;
     *ret = e;
     return 0;

@@ -10,6 +10,7 @@
  *   edn              alone: the value as EDN text, when fields cannot hold it
  *   key, edn-key     the record's key
  *   edn-error        an error that is no text
+ *   edn-beside       a map of the fields beside the value, such as a token
  *   operation-id     an operation id that is not 32 hex digits
  *   attempt-of       the operation id of an attempt that is an execution of its
  *                    own (record.unremembered)
@@ -44,7 +45,8 @@
 struct typed {
     struct promises promises; /* of the meta; set by the reader */
     bool drops_versions; /* values have versions that the model does not use */
-    struct tree value, key, error;
+    struct record_reading reading;
+    struct tree value, key, error, beside;
 };
 
 /* Whether the model has nothing to do with this function. */
@@ -73,7 +75,8 @@ enum typed_status ordeal_record(struct parse *ps, const struct event *e,
 struct tree typed_id(struct parse *ps, struct id128 id);
 
 /* The other way.  'a' holds what the event points to; 'e' is zeroed. */
-int typed_event(struct arena *a, const struct record *r, struct event *ret,
+int typed_event(struct arena *a, const struct record *r,
+                const struct tree *beside, struct event *ret,
                 struct error *err);
 
 /* What the meta of a history says of its events, and of the whole. */

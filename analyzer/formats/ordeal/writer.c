@@ -24,7 +24,58 @@ struct record_writer {
     bool begun;
     struct buf line;
     struct arena arena;
+    struct record_reading reading;
+    struct tree beside; /* of the record that is being written */
+    struct tree items[2 * OP_MAP_ARGUMENTS_MAX];
 };
+
+static struct tree
+writer_text(enum tree_kind kind, const char *text)
+{
+    return (struct tree){
+        .kind = kind, .count = (uint32_t)strlen(text), .text = text};
+}
+
+static void
+writer_keep(struct record_writer *w, const char *name, struct tree value)
+{
+    if (w->beside.count == OP_MAP_ARGUMENTS_MAX ||
+        tree_get(&w->beside, name) != NULL)
+        return;
+    w->items[2 * w->beside.count] = writer_text(TREE_KEYWORD, name);
+    w->items[2 * w->beside.count++ + 1] = value;
+}
+
+static void
+writer_keep_fields(struct record_writer *w, const struct tree *map)
+{
+    if (map == NULL || map->kind != TREE_MAP)
+        return;
+    for (const struct tree *key = map->items; key < map->items + 2 * map->count;
+         key += 2)
+        if (tree_is_text(key) && names_have(w->reading.beside, key->text) &&
+            !names_listed(w->reading.ignore, key->text))
+            writer_keep(w, key->text, key[1]);
+}
+
+/* Collects the fields that a verdict needs, and the record's value lacks. */
+static void
+writer_collect_beside(struct record_writer *w, const struct record *r)
+{
+    w->beside = (struct tree){.kind = TREE_MAP, .items = w->items};
+    if (w->reading.idempotency_key != NULL && r->first_counts &&
+        r->operation_id != NULL)
+        writer_keep(w, w->reading.idempotency_key,
+                    writer_text(TREE_STRING, r->operation_id));
+    if (w->reading.version_order != NULL && r->version != NULL)
+        writer_keep(w, w->reading.version_order,
+                    writer_text(TREE_STRING, r->version));
+    if (w->reading.beside == NULL || r->map == NULL)
+        return;
+    if (tree_get(r->map, "value") != r->value)
+        writer_keep_fields(w, tree_get(r->map, "value"));
+    writer_keep_fields(w, r->map);
+}
 
 static int
 writer_flush_line(struct record_writer *w, struct error *err)
@@ -67,6 +118,7 @@ record_writer_new(FILE *out, const char *format, struct error *err)
 void
 record_writer_describe(struct record_writer *w, const struct record_file *file)
 {
+    w->reading = file->reading;
     if (w->writing != WRITING_JSONL)
         return;
     json_t *meta = json_pack(
@@ -89,7 +141,7 @@ write_jsonl(struct record_writer *w, const struct record *r, struct error *err)
     char *text;
 
     arena_reset(&w->arena);
-    if (typed_event(&w->arena, r, &e, err) < 0)
+    if (typed_event(&w->arena, r, &w->beside, &e, err) < 0)
         return -1;
     e.index = w->count;
     json = event_to_json(&e);
@@ -134,6 +186,10 @@ write_edn(struct record_writer *w, const struct record *r)
     if (r->key != NULL)
         edn_pair(b, "key", r->key);
     edn_pair(b, "value", r->value);
+    for (uint32_t i = 0; i < 2 * w->beside.count; i++) {
+        buf_puts(b, i % 2 == 0 ? ", " : " ");
+        edn_print(b, &w->items[i]);
+    }
     if (r->error != NULL)
         edn_pair(b, "error", r->error);
     if (op != NULL) {
@@ -155,8 +211,19 @@ write_edn(struct record_writer *w, const struct record *r)
 static bool
 json_pair(struct buf *b, const char *key, const struct tree *t)
 {
-    buf_printf(b, ",\"%s\":", key);
+    buf_puts(b, ",");
+    json_print_text(b, key, strlen(key));
+    buf_puts(b, ":");
     return json_print(b, t);
+}
+
+static bool
+json_pairs(struct buf *b, const struct tree *map)
+{
+    for (uint32_t i = 0; i < 2 * map->count; i += 2)
+        if (!json_pair(b, map->items[i].text, &map->items[i + 1]))
+            return false;
+    return true;
 }
 
 static int
@@ -170,7 +237,7 @@ write_json(struct record_writer *w, const struct record *r, struct error *err)
                record_type_names[r->type], (long long)r->process);
     json_print_text(b, r->function, strlen(r->function));
     if ((r->key != NULL && !json_pair(b, "key", r->key)) ||
-        !json_pair(b, "value", r->value) ||
+        !json_pair(b, "value", r->value) || !json_pairs(b, &w->beside) ||
         (r->error != NULL && !json_pair(b, "error", r->error)))
         return error_set(
             err, ERROR_CONFIG,
@@ -248,6 +315,7 @@ int
 record_writer_add(struct record_writer *w, const struct record *r,
                   struct error *err)
 {
+    writer_collect_beside(w, r);
     if (w->writing != WRITING_JSONL)
         return record_writer_add_extra(w, r, &(struct record_extra){0}, err);
     if (write_jsonl(w, r, err) < 0 || writer_flush_line(w, err) < 0)
