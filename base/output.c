@@ -84,6 +84,21 @@ output_is_in(const char *dir)
     return real != NULL && top != NULL && strcmp(real, top) == 0;
 }
 
+bool
+output_owns(const char *path)
+{
+    static const char files[] =
+        "@(.latest.*|.current.*|*.@(log|prom)|*junit*.xml)";
+    glob_t found;
+
+    if (dir_glob(path, "*[0-9]T[0-9]*Z-*", &found) == 0) {
+        globfree(&found);
+        return true;
+    }
+    return output_name_is_reserved(basename(path)) ||
+           fnmatch(files, basename(path), FNM_EXTMATCH) == 0;
+}
+
 char *
 output_below(const char *dir)
 {

@@ -21,6 +21,10 @@ int output_latest(const char *given, char **argv, int count);
  * earlier one. */
 bool output_is_in(const char *dir);
 
+/* Returns whether this entry of such a directory is output. A user may keep
+ * code there, too. */
+bool output_owns(const char *path);
+
 /* Returns the path from 'dir' to this command's output directory, or NULL if
  * that lies elsewhere. The caller frees. */
 char *output_below(const char *dir);

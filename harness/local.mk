@@ -35,6 +35,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/deployment/order.c %D%/deployment/order.h \
 	%D%/deployment/hash-cache.c %D%/deployment/hash-cache.h \
 	%D%/deployment/inputs.c %D%/deployment/inputs.h \
+	%D%/deployment/same-releases.c %D%/deployment/same-releases.h \
 	%D%/deployment/readiness.c %D%/deployment/readiness.h \
 	%D%/deployment/restarter.c %D%/deployment/restarter.h \
 	%D%/deployment/starts.c %D%/deployment/starts.h \

@@ -4,13 +4,10 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
-#include "base/keys/keys.h"
-#include "base/process.h"
 #include "systems/release.h"
 
 /* The file exists while the node has the previous release. */
 #define RELEASE_MARKER "/data/opt/.previous-release"
-#define RELEASE_COMPARE_NS (300 * NS_PER_S)
 
 struct release_promises
 release_promises(const struct system *s)
@@ -50,71 +47,6 @@ release_nodes(const struct system *s, unsigned node_count)
         if (system_at(s, i)->releases != NULL)
             nodes |= (node_set)1 << i;
     return nodes;
-}
-
-/* Paths are equal if their contents are. */
-static bool
-release_values_equal(const struct system *s, const struct key *k,
-                     const json_t *a, const json_t *b)
-{
-    static const char script[] =
-        "cd \"$1\" && exec diff -rq --no-dereference "
-        "\"$(realpath -- \"$2\")\" \"$(realpath -- \"$3\")\" >/dev/null";
-    const char *directory = json_get_string_or(s->params, "directory", ".");
-    const char *const argv[] = {"sh",
-                                "-c",
-                                script,
-                                "compare",
-                                directory,
-                                json_string_value(a),
-                                json_string_value(b),
-                                NULL};
-
-    return json_equal(a, b) ||
-           (k->build == KEY_BUILD_COPIED && json_is_string(a) &&
-            json_is_string(b) &&
-            process_must(argv, RELEASE_COMPARE_NS, &(struct error){0}) == 0);
-}
-
-/* Returns whether "previous" only repeats these keys of a node or service. */
-static bool
-release_repeats_keys(const struct system *s, const json_t *keys)
-{
-    FOR_EACH_KEY (k, AT_PREVIOUS) {
-        json_t *old = json_get_path(keys, RELEASE_KEY, k->name), *value;
-        const json_t *own = json_object_get(keys, k->name);
-        const char *name;
-
-        if (old == NULL || (k->places & AT_TOP) == 0)
-            continue;
-        if ((k->flags & KEY_MERGED) == 0 &&
-            !release_values_equal(s, k, old, own))
-            return false;
-        json_object_foreach (old, name, value)
-            if (!release_values_equal(s, k, value, json_object_get(own, name)))
-                return false;
-    }
-    return true;
-}
-
-bool
-release_is_unchanged(const struct system *s)
-{
-    for (unsigned i = 0; i < MAX(s->layout.role_count, 1); i++) {
-        const struct system *part = s->parts == NULL ? s : &s->parts[i];
-        const char *name;
-        json_t *keys;
-
-        if (part->releases == NULL)
-            continue;
-        if (!release_repeats_keys(part, part->params))
-            return false;
-        json_object_foreach (json_object_get(part->params, "services"), name,
-                             keys)
-            if (!release_repeats_keys(part, keys))
-                return false;
-    }
-    return s->releases != NULL;
 }
 
 int

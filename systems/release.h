@@ -47,10 +47,6 @@ bool release_declares(const struct system *s, const char *class);
 /* Returns the nodes that have a previous release. */
 node_set release_nodes(const struct system *s, unsigned node_count);
 
-/* Returns whether both releases have the same programs, files and settings on
- * all nodes. Images are compared by name. */
-bool release_is_unchanged(const struct system *s);
-
 /* The node's daemons must be down. The choice survives a power cut. */
 int release_choose(const struct system_node *n, enum release r,
                    struct error *err);

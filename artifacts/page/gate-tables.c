@@ -48,11 +48,31 @@ html_gate_claims(struct buf *out, const json_t *gate)
     buf_puts(out, "</tbody></table>\n");
 }
 
+/* Violated classes come first, since a wide table scrolls. */
+static struct strings
+gate_order_classes(json_t *promises)
+{
+    struct strings classes = {0};
+    json_t *promise, *cell;
+    const char *class;
+    size_t i;
+
+    json_array_foreach (promises, i, promise)
+        json_object_foreach (json_object_get(promise, "cells"), class, cell)
+            if (json_get_is(cell, "state", "violated"))
+                strings_add(&classes, class);
+    json_object_foreach (json_object_get(json_array_get(promises, 0), "cells"),
+                         class, cell)
+        strings_add(&classes, class);
+    return classes;
+}
+
 void
 html_gate_promises(struct buf *out, const json_t *gate)
 {
-    json_t *promises = json_object_get(gate, "promises"), *promise, *cell;
-    const char *class;
+    json_t *promises = json_object_get(gate, "promises"), *promise;
+    CLEANUP(strings_release)
+    struct strings classes = gate_order_classes(promises);
     size_t i;
 
     if (json_array_size(promises) == 0)
@@ -61,8 +81,7 @@ html_gate_promises(struct buf *out, const json_t *gate)
                   "tabindex=\"0\" role=\"region\" "
                   "aria-label=\"promises\"><table><thead><tr><th>"
                   "promise</th><th>canary");
-    json_object_foreach (json_object_get(json_array_get(promises, 0), "cells"),
-                         class, cell) {
+    FOR_EACH (class, classes) {
         buf_puts(out, "</th><th>");
         text_xml(out, class);
     }
@@ -71,12 +90,15 @@ html_gate_promises(struct buf *out, const json_t *gate)
         buf_puts(out, "<tr><td>");
         html_put(out, "", json_get_text(promise, "promise"), "</td>");
         gate_state_cell(out, json_get_text(promise, "canary"), "");
-        json_object_foreach (json_object_get(promise, "cells"), class, cell)
+        FOR_EACH (class, classes) {
+            const json_t *cell = json_get_path(promise, "cells", class);
+
             gate_state_cell(out,
                             json_get_bool(cell, "known")
                                 ? "known"
                                 : json_get_text(cell, "state"),
                             json_get_text(cell, "why"));
+        }
         buf_puts(out, "</tr>\n");
     }
     buf_puts(out, "</tbody></table></div>\n");

@@ -127,8 +127,7 @@ inputs_wants_directory(const struct inputs *in, enum input_kind kind,
     if (kind == INPUT_MODULE)
         return strcmp(name, "lib") == 0 ||
                path_exists(inputs_join(in, path, "__init__.py"));
-    return (kind == INPUT_COPIED || !inputs_match(".*cache", name)) &&
-           !output_is_in(path);
+    return kind == INPUT_COPIED || !inputs_match(".*cache", name);
 }
 
 /* Returns whether a link in 'dir' leads to 'dir' or one of its ancestors. */
@@ -148,6 +147,7 @@ static void
 inputs_add_below(struct inputs *in, struct input dir, const char *pattern)
 {
     DIR *entries = opendir(inputs_locate(in, dir.path));
+    bool is_output = output_is_in(inputs_locate(in, dir.path));
 
     if (entries == NULL)
         return;
@@ -161,7 +161,8 @@ inputs_add_below(struct inputs *in, struct input dir, const char *pattern)
         struct stat st;
 
         /* In a submodule or a worktree, .git is a file. */
-        if (strcmp(e->d_name, ".git") == 0 || lstat(path, &st) < 0)
+        if (strcmp(e->d_name, ".git") == 0 ||
+            (is_output && output_owns(path)) || lstat(path, &st) < 0)
             continue;
         if (S_ISLNK(st.st_mode) && dir.kind == INPUT_COPIED) {
             below.kind = INPUT_LINK;
@@ -184,6 +185,17 @@ inputs_add_below(struct inputs *in, struct input dir, const char *pattern)
     closedir(entries);
 }
 
+static void
+inputs_add_tree(struct inputs *in, struct input root)
+{
+    struct stat st;
+
+    if (stat(inputs_locate(in, root.path), &st) == 0 && S_ISREG(st.st_mode))
+        inputs_add(in, root);
+    else
+        inputs_add_below(in, root, "*");
+}
+
 /* ---- what the definition names ---- */
 
 static void
@@ -199,17 +211,13 @@ inputs_add_path(struct inputs *in, enum input_kind kind, json_t *value)
 {
     const char *path = json_string_value(value);
     struct input root = {.kind = kind};
-    struct stat st;
 
     if (path == NULL || path[0] == '\0')
         return;
     root.path = inputs_join(in, path[0] == '/' ? "" : ".", path);
     root.name = inputs_portable_name(root.path);
     inputs_make_portable(value);
-    if (stat(inputs_locate(in, root.path), &st) == 0 && S_ISREG(st.st_mode))
-        inputs_add(in, root);
-    else
-        inputs_add_below(in, root, "*");
+    inputs_add_tree(in, root);
 }
 
 /* ---- commands ---- */
@@ -493,6 +501,23 @@ inputs_hash_files(struct inputs *in)
                                           : hash_cache_digest(&cache, path);
     }
     hash_cache_close(&cache);
+}
+
+char *
+inputs_hash_path(const json_t *params, const char *path)
+{
+    CLEANUP(arena_release) struct arena scratch = {0};
+    struct inputs in = {.arena = &scratch,
+                        .directory =
+                            json_get_string_or(params, "directory", ".")};
+    const struct input root = {.kind = INPUT_COPIED, .path = path, .name = ""};
+    char *lines;
+
+    inputs_add_tree(&in, root);
+    inputs_hash_files(&in);
+    lines = xstrdup(in.count == 0 ? "" : inputs_list_all(&in));
+    free(in.files);
+    return lines;
 }
 
 void

@@ -33,6 +33,10 @@ struct input_hashes {
 /* A file that cannot be read is left out. Texts are the arena's. */
 struct input_hashes inputs_hash(const json_t *params, struct arena *a);
 
+/* Returns such lines for a file or directory that is copied to nodes, without
+ * its own name. The caller frees. */
+char *inputs_hash_path(const json_t *params, const char *path);
+
 /* Removes the knobs and directories from a system's parameters. */
 void inputs_strip_definition(json_t *params);
 

@@ -101,9 +101,11 @@ inventory_add_images(const char *bundle, json_t *facts)
     size_t i;
 
     json_array_foreach (records, i, record) {
+        const char *previous = json_get_string(record, "previous_id");
         CLEANUP_FREE char *one =
-            xasprintf("%s %s", json_get_text(record, "image"),
-                      json_get_text(record, "id"));
+            xasprintf("%s %s%s%s", json_get_text(record, "image"),
+                      json_get_text(record, "id"),
+                      previous == NULL ? "" : ", previous ", previous ?: "");
 
         if (strstr(buf_text(&all), one) == NULL)
             buf_printf(&all, "%s%s", all.len > 0 ? "; " : "", one);

@@ -8,6 +8,7 @@
 #include "config.h"
 
 #include "harness/deployment/note.h"
+#include "harness/deployment/same-releases.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/node/fanout.h"
 #include "systems/release.h"
@@ -77,7 +78,7 @@ trial_end_upgrade(struct trial *t)
                    err.text);
         seen = false;
     }
-    if (release_is_unchanged(trial_system(t))) {
+    if (releases_are_identical(trial_system(t))) {
         note_bool(&note, "identical", true);
         seen = false;
     }

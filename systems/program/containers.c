@@ -77,6 +77,21 @@ container_open_image(const struct system *s, const json_t *keys, bool pull,
     return oci_open(&request, ret, err);
 }
 
+char *
+container_image_id(const struct system *s, const char *reference)
+{
+    const struct oci_request request = {
+        .reference = reference,
+        .directory = json_get_string(s->params, "directory"),
+        .offline = true};
+    CLEANUP(oci_release) struct oci_image image = {0};
+    struct error absent = {0};
+
+    if (reference == NULL || oci_open(&request, &image, &absent) < 0)
+        return NULL;
+    return xstrdup(json_get_text(image.facts, "id"));
+}
+
 /* 'sizes' maps the references so far to their bytes. */
 static int
 containers_fetch_part(const struct system *s, bool pull, bool (*given_up)(void),
@@ -458,6 +473,13 @@ container_collect(const struct system_node *n, const char *dir,
     exec_result_init(&list);
     if (record == NULL)
         return 0;
+    CLEANUP_FREE char *previous = container_image_id(
+        n->system, json_string_value(json_get_path(
+                       program_service_keys(n->system, service_selected(n)),
+                       RELEASE_KEY, "image")));
+
+    if (previous != NULL)
+        json_object_set_new(record, "previous_id", json_string(previous));
     if (remote_exec(n->remote, argv, NULL, &list, &off) == 0)
         json_object_set(record, "outside", outside);
     for (size_t at = 0;

@@ -13,7 +13,8 @@
 #include "systems/words.h"
 
 /* In a bundle, nodes/NODE/SERVICE CONTAINER_RECORD has "image", "id", "digest",
- * "user", "volumes" and "outside", the files written outside the volumes. */
+ * "user", "volumes" and "outside", the files written outside the volumes.
+ * "previous_id" is that of the previous release's image. */
 #define CONTAINER_RECORD ".image.json"
 
 /* container-keys.c */
@@ -39,6 +40,9 @@ int container_signal(const char *name);
  */
 int containers_fetch(const struct system *s, bool pull, bool (*given_up)(void),
                      unsigned *ret_mib, struct error *err);
+
+/* Returns the id of an image that needs no pull, or NULL. The caller frees. */
+char *container_image_id(const struct system *s, const char *reference);
 
 /* These work on the service that n selects. */
 int container_install(const struct system_node *n, struct error *err);

@@ -160,6 +160,20 @@ def test_git_and_the_output_are_not_part_of_the_build(w: World) -> None:
     merge(w, PASSED, dirs="first second")
 
 
+def test_code_beside_the_output_is_part_of_the_build(w: World) -> None:
+    copy_whole_directory(w)
+    w.append("kv/lib/store.py", "one")
+    two_rows(w)
+    w.run(f"{ROWS} -o kv/lib", PASSED)
+    w.run(ROWS, PASSED)
+    resume, before = f"gate --resume {w.last('runs/gates/*')}", len(w.trials())
+    w.run(resume, PASSED)
+    assert len(w.trials()) == before
+    w.append("kv/lib/store.py", "two")
+    w.run(resume, PASSED)
+    assert len(w.trials()) == before + 2
+
+
 def test_a_build_without_a_program_gets_a_warning(w: World) -> None:
     two_rows(w)
     assert "no server program" not in w.run(ROWS, PASSED).err

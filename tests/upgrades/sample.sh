@@ -70,6 +70,7 @@ check 'with old data read on the candidate' upgrade_is held
 
 describe 'previous: {binary: copy}'
 cp -r other/v2 other/copy
+echo "gitdir: elsewhere" >other/copy/.git
 check_status 'identical releases can run' 0 upgrade other 'target: all'
 check 'but test no upgrade' upgrade_is untested
 printf '%s\n' 'id: same' 'release: true' 'runs: [{scenario: ./run.yaml}]' \

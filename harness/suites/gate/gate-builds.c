@@ -4,6 +4,7 @@
 
 #include "base/keys/keys.h"
 #include "base/log.h"
+#include "harness/deployment/same-releases.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/page/commit.h"
 #include "harness/suites/gate/providers/list.h"
@@ -125,6 +126,9 @@ gate_check_given_system(struct gate *g, struct checkouts *seen)
 
     if (loaded && !g->checked_system)
         gate_warn_of_empty_build(s.system->params);
+    if (loaded && !g->checked_system && releases_are_identical(s.system))
+        log_warning("gate", "'previous' is identical to the candidate, so the "
+                            "upgrade stays untested");
     g->checked_system = true;
     gate_check_build(g, seen, loaded ? s.system->params : NULL, &why, 0,
                      &g->state->plan.fingerprint);

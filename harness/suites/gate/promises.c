@@ -349,6 +349,23 @@ promises_markdown_reasons(struct buf *out, const struct gate_state *state)
     dict_release(&reasons.dict);
 }
 
+/* A violated cell names only the rows that show it. */
+static void
+promises_put_rows(struct buf *out, const struct gate_state *state,
+                  const struct promise_cell *cell)
+{
+    CLEANUP(row_numbers_release) struct row_numbers shown = {0};
+
+    FOR_EACH (number, cell->rows) {
+        const struct gate_row *row = gate_state_row(state, *number);
+
+        if (cell->state != CELL_VIOLATED || row->known ||
+            gate_outcome_is(row->outcome, STATUS_VIOLATION))
+            row_numbers_add(&shown, *number);
+    }
+    table_numbers(out, &shown);
+}
+
 void
 promises_markdown(struct buf *out, const struct gate_state *state)
 {
@@ -367,7 +384,7 @@ promises_markdown(struct buf *out, const struct gate_state *state)
         table_cell(out, canary_state_names[p->canary]);
         FOR_EACH (cell, p->cells) {
             buf_printf(out, " %s", promises_word(cell));
-            table_numbers(out, &cell->rows);
+            promises_put_rows(out, state, cell);
             buf_puts(out, " |");
         }
     }

@@ -232,7 +232,8 @@ gate_screen(struct buf *out, const struct gate_state *state, const char *dir,
     if (!state->plan.scope.release)
         screen_line(&v, "note     suite '%s' counts for no release%s",
                     state->plan.suite,
-                    state->plan.only == NULL ? "" : " with --only");
+                    state->plan.only == NULL ? ""
+                                             : " with --only or --nemesis");
     if (state->other_build_trials > 0)
         screen_line(&v,
                     "note     the system has changed: %" PRId64

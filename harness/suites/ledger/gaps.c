@@ -87,7 +87,8 @@ gaps_add_classes(struct gaps *gaps, const struct verdict_plan *plan)
         return;
     FOR_EACH (class, *plan->untestable) {
         CLEANUP_FREE char *text =
-            xasprintf("'tolerates' has %.40s, which no row can test (--nemesis "
+            xasprintf("'tolerates' has %.40s, which no row can test (the "
+                      "gate's --nemesis "
                       "can leave it out): ",
                       class->name);
 

@@ -11,6 +11,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/signals.h"
+#include "base/text/quote.h"
 #include "base/text/terminal.h"
 #include "harness/scenario/scenario.h"
 #include "harness/suites/jobs/pool.h"
@@ -130,7 +131,7 @@ pin_print_text(struct pin *p)
     if (p->bundle != NULL) {
         const char *bundle = scratch_relative(p->bundle, ".", &p->arena);
 
-        shrink_quote_path(&quoted, bundle);
+        text_shell_word(&quoted, bundle);
         printf("pinned  %s, in try %u\nbundle  %s\nnext    ordeal replay %s\n",
                p->signature, p->try_count, bundle, buf_text(&quoted));
     } else {

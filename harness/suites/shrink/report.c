@@ -50,20 +50,11 @@ report_command(const struct shrink_report *r)
     CLEANUP(buf_release) struct buf text = {.max = SHRINK_TEXT_BYTES_MAX};
 
     buf_puts(&text, "ordeal run ");
-    shrink_quote_path(&text, r->dir);
+    text_shell_word(&text, r->dir);
     buf_puts(&text, "/" SHRINK_SCENARIO);
     if (r->state->bug != NULL)
         buf_printf(&text, " --bug %s", r->state->bug);
     return buf_take(&text);
-}
-
-void
-shrink_quote_path(struct buf *out, const char *path)
-{
-    if (strpbrk(path, " \t\n\"'\\$`&|;<>()*?[]{}#~!") != NULL)
-        text_shell(out, path);
-    else
-        buf_puts(out, path);
 }
 
 /* Only the runs that confirm the result count: the others have selected it. */

@@ -61,9 +61,6 @@ void shrink_report_release(struct shrink_report *r);
 json_t *shrink_report_saved_state(const struct shrink_report *r);
 void shrink_report_text(const struct shrink_report *r, struct buf *out);
 
-/* Quotes the path for a shell, if it needs that. */
-void shrink_quote_path(struct buf *out, const char *path);
-
 /* tell.c: "0 of 5: without 3 and 7": the case beside the one it was made from.
  * The caller frees. */
 char *tell_case(const struct search *s, size_t number);
