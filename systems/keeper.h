@@ -46,7 +46,7 @@ struct system_keeper_ops {
 struct system_node keeper_node(const struct keeper_site *k, unsigned node);
 
 /* Kills the node's services, and waits for their end. The history has these
- * exits as requested ones, so they are no suspects. */
+ * exits as requested ones, so they are not suspects. */
 int keeper_kill(const struct system_node *n, struct error *err);
 
 #endif

@@ -25,7 +25,7 @@ key_copy_items(struct arena *a, struct tree *map)
     return items;
 }
 
-/* Headers that describe one attempt are no arguments of its operation. */
+/* Headers that describe one attempt are not arguments of its operation. */
 static void
 key_drop_attempt_headers(struct arena *a, struct tree *map)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The field that --idempotency-key names. It may stand beside the value, in it,
- * or deeper, as in a map of headers. It is no part of what a model reads.
+ * or deeper, as in a map of headers. It is not part of what a model reads.
  *
  * Threads: pure functions.
  */

@@ -423,7 +423,7 @@ fencing_check(const struct import *im, struct checker_run *run,
             f.label != VALUE_NIL && fencing_proof(im, op) != TABLE_NONE &&
             run->finding.verdict == VERDICT_VALID) {
             checker_unknown(run,
-                            "the token of %s is no integer, so it has no "
+                            "the token of %s is not an integer, so it has no "
                             "order; --model fencing needs none",
                             describe_operation(t, op).s);
             witness_operation(run, op);

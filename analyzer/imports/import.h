@@ -65,7 +65,7 @@ struct import {
     struct table *table;
     bool keyed;   /* some operation has an id */
     bool changed; /* some mutation has succeeded */
-    bool padded;  /* the table has events that are no records */
+    bool padded;  /* the table has events that are not records */
     char qualifiers[NAMES_LIST_SIZE]; /* unknown fields in the values of
                                          requests */
 

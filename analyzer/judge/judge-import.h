@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The verdict on a history that is no run's: by its model, and by the checkers
- * that analyzer/imports/import.h makes available.
+ * The verdict on a history that is not a run's: by its model, and by the
+ * checkers that analyzer/imports/import.h makes available.
  *
  * Threads: calls are independent of each other.
  */

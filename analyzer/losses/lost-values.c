@@ -284,7 +284,7 @@ values_read_whole(struct tracing *s, uint32_t key, uint32_t call)
 }
 
 /* Splits a text into the longest pieces that were written. Returns the first
- * one, or MAP_NONE if a part of the text is no piece. */
+ * one, or MAP_NONE if a part of the text is not a piece. */
 static uint32_t
 values_pieces(struct tracing *s, uint32_t key, uint32_t value, uint32_t call)
 {

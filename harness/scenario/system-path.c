@@ -54,7 +54,7 @@ path_list(json_t *system)
     return all;
 }
 
-/* Returns false if that item of path_list() is no path. */
+/* Returns false if that item of path_list() is not a path. */
 static bool
 path_parse(const json_t *paths, size_t index, struct arena *a,
            struct system_path *p)

@@ -7,8 +7,8 @@
 
 /*
  * Follows the error's path as far as the file has it, and returns that line, or
- * 0. A step that is no key or index may be a name that the file has as a value
- * further down, such as that of a fault.
+ * 0. A step that is not a key or index may be a name that the file has as a
+ * value further down, such as that of a fault.
  */
 unsigned yaml_line_of(const char *path, const struct error *err);
 

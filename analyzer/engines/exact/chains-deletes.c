@@ -24,7 +24,7 @@ struct gap {
 
 struct matching {
     const struct chains *s;
-    /* Of the first n chains with a value, that with the last invocation. */
+    /* The last invoked among the first n chains with a value. */
     uint32_t *latest;
     struct exact_list deletes; /* calls, by invocation */
     struct heap pending;       /* response and call */
@@ -70,7 +70,7 @@ matching_release(struct matching *m)
     budget_give(m->s->b, m->bytes);
 }
 
-/* Of the chains with a response before the time, returns the latest. */
+/* Returns the latest chain that has a response before the time. */
 static uint32_t
 matching_latest(const struct matching *m, uint32_t time)
 {

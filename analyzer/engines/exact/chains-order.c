@@ -8,7 +8,7 @@
  *   a state ends     a refusal or an empty read needs a pending write early
  *
  * A chain that never becomes the content is hidden at some change within its
- * zone, so the order of concurrent writes is no part of a state. The sweep
+ * zone, so the order of concurrent writes is not part of a state. The sweep
  * keeps the states that no other one dominates, which are few. Beyond its width
  * it drops states, and can only prove VALID; or it merges them into better
  * ones, and can only prove INVALID. If neither succeeds, the width grows.
@@ -513,7 +513,7 @@ order_states_end(struct order *o, uint32_t time)
     o->event = heap_pair(time, UINT32_MAX);
     order_keep(o, time + 1);
     if (order_horizon(o, ORDER_ANY_SPARE) <= time)
-        return; /* The chain that was due has to be the content. */
+        return; /* The expected chain has to be the content. */
     for (uint32_t i = 0; i < o->states.count && !o->exhausted; i++) {
         struct order_state x = o->states.items[i];
         uint32_t head;

@@ -67,7 +67,7 @@ export_put_events(const struct exporter *x, struct history_reader *run,
 
         if (is == TYPED_ERROR && x->maps != NULL)
             return error_set(err, ERROR_CONFIG,
-                             "event %llu is no op map: %s; use --as jsonl",
+                             "event %llu is not an op map: %s; use --as jsonl",
                              (unsigned long long)e.index, ps.what);
         if (e.kind == EVENT_NOTE && !names_have(EXPORT_NOTES, e.function))
             continue;

@@ -18,7 +18,7 @@ int export_write(struct history_reader *run, FILE *out, const char *format,
 
 /* The JSONL that op maps carry. */
 struct run_export {
-    FILE *file;    /* temporary; NULL: the op maps are no export */
+    FILE *file;    /* temporary; NULL: the op maps are not an export */
     char path[32]; /* of that file */
     char *model;   /* of the run */
     /* The first op map that differs from its event, or 0. The JSONL does not

@@ -33,7 +33,7 @@ saved_step_ns(const struct fault_step *s)
     return s->event == FAULT_NEVER ? 0 : s->time_ns;
 }
 
-/* Of the crashes, a saved state can repeat only these two. */
+/* A saved state can repeat only these two kinds of crash. */
 static void
 saved_add_fault(struct saved *s, const struct fault_record *r,
                 const json_t *proofs)

@@ -2,7 +2,7 @@
 /*
  * What a gate tested, and how that differs from the last pass. That is the
  * newest passed gate of the same system beside this one. A gate of the same
- * suite is preferred; a part, or a gate with --only, is no pass.
+ * suite is preferred; a part, or a gate with --only, is not a pass.
  */
 #include "config.h"
 
