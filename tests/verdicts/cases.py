@@ -1,0 +1,128 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""cases.py [PATTERN...]: correct and broken variants of depot.py get the right verdicts.
+
+A case named ok_* is a correct service, and one named bad_* has a bug. ORDEAL_PROGRAM names another
+build to run them with.
+"""
+import concurrent.futures
+import dataclasses
+import fnmatch
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+from collections.abc import Callable
+from typing import Any
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "lib"))
+import host  # noqa: E402
+
+Json = dict[str, Any]
+ORDEAL = os.environ.get("ORDEAL_PROGRAM") or os.environ["ORDEAL_BUILDDIR"] + "/ordeal"
+START = "exec /usr/bin/python3 -SB /data/opt/depot.py {data} "
+VALUE, REFUSED = {"value": "/value"}, {"refused": [404, 409]}
+TOKEN = {"result": {"token": "/value"}}
+KEYS = {"for": "24h"}
+# By workload and function: the arguments, and the further keys of the request.
+API: dict[str, dict[str, tuple[str, Json]]] = {
+    "register": {"read": ("key", VALUE), "write": ("key value", {}),
+                 "cas": ("key expected value", {"mismatch": [409]})},
+    "set": {"read": ("key", VALUE), "add": ("key value", {})},
+    "counter": {"read": ("key", VALUE), "add": ("key value", {})},
+    "queue": {"enqueue": ("key value", {}), "dequeue": ("key", VALUE), "drain": ("key", VALUE)},
+    "bank": {"read": ("", VALUE), "transfer": ("from to amount", {"refused": [409]})},
+    "unique_ids": {"generate": ("", VALUE)},
+    "slots": {"allocate": ("", VALUE), "free": ("value", {})},
+    "reservations": {"read": ("resource", VALUE),
+                     "reserve": ("resource holder ttl_ms", REFUSED | TOKEN),
+                     "confirm": ("resource holder", REFUSED),
+                     "release": ("resource holder", REFUSED)},
+    "lock": {"acquire": ("lock owner ttl_ms", {"fail": [409]} | TOKEN),
+             "release": ("lock owner", {"absent": [404]})},
+}
+API["lease"] = API["lock"] | {"renew": ("lock owner", {"fail": [404]})}
+
+
+@dataclasses.dataclass
+class Case:
+    system: Json
+    command: str | Json  # the arguments of ordeal, or the keys of a scenario
+    finds: str = ""  # a signature; the exit status is then 1, and otherwise 0
+    holds: Callable[[Json], bool] = lambda result: True  # of manifest.json or gate.json
+
+
+def system(workloads: str, switches: str = "", fail: tuple[int, ...] = (),
+           http: Json | None = None, **keys: Any) -> Json:
+    def request(path: str, args: str, more: Json) -> Json:
+        codes = [*more.get("fail", []), *fail]
+        return ({"method": "POST", "path": path} | more | ({"fail": codes} if codes else {})
+                | ({"json": {name: "{%s}" % name for name in args.split()}} if args else {}))
+
+    protocol = {"name": "http", **(http or {}), "requests": {
+        name: {f: request(f"/{name}/{f}", *one) for f, one in API[name].items()}
+        for name in workloads.split()}}
+    if "remembers" in keys:
+        protocol["headers"] = {"Idempotency-Key": "{operation}"}
+    return ({"name": "depot", "files": {"/data/opt/depot.py": "depot.py"}, "ports": [8200],
+             "protocol": protocol}
+            | ({} if "roles" in keys else {"nodes": 1, "start": START + switches}) | keys)
+
+
+def scenario(workload: str, seconds: int, *faults: Json, **params: Any) -> Json:
+    return ({"workload": {"name": workload, "clients": 3, "rate": 40, **params},
+             "window": f"{seconds}s"} | ({"nemesis": {"faults": faults}} if faults else {}))
+
+
+def fault(name: str, at: str = "2s", duration: str = "500ms", **params: Any) -> Json:
+    return {"fault": name, "target": "n1", "at": at, "duration": duration, **params}
+
+
+CASES = {
+    "ok_plain": Case(system("register"), scenario("register", 4, fault("kill"))),
+}
+
+
+def run(name: str, work: pathlib.Path) -> tuple[bool, str]:
+    case, at = CASES[name], work / name
+    (at / "s").mkdir(parents=True)
+    shutil.copy(HERE / "depot.py", at / "s")
+    (at / "s/system.yaml").write_text(json.dumps(case.system, indent=1))
+    command = case.command
+    if not isinstance(command, str):
+        (at / "case.yaml").write_text(json.dumps({"id": "case", "system": "./s", **command}))
+        command = "run ./case.yaml"
+    done = subprocess.run(
+        [ORDEAL, *command.split(), "--seed", os.environ.get("ORDEAL_SEED", "1")], cwd=at,
+        env=os.environ | {"ORDEAL_OUTPUT": str(at / "runs"), "ORDEAL_PROVIDER": "local"},
+        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    (at / "output").write_text(done.stdout)
+    paths = [*at.glob("runs/gates/*/gate.json"), *at.glob("runs/*/*/manifest.json")]
+    if not paths or done.returncode != int(bool(case.finds)):
+        return False, f"{done.stdout}exit status {done.returncode}"
+    result = json.loads(paths[0].read_text())
+    found = [finding["signature"] for finding in result.get("findings", [])]
+    return (not case.finds or case.finds in found) and case.holds(result), f"{done.stdout}{found}"
+
+
+def main() -> int:
+    host.need("namespaces", "fuse")
+    names = [name for name in CASES
+             if any(fnmatch.fnmatch(name, pattern) for pattern in sys.argv[1:] or ["*"])]
+    failed = not names
+    print(f"1..{len(names)}")
+    with host.work_directory() as work, concurrent.futures.ThreadPoolExecutor(host.CASES) as pool:
+        results = pool.map(lambda name: run(name, pathlib.Path(work)), names)
+        for number, (name, (right, output)) in enumerate(zip(names, results), 1):
+            print(f"{'ok' if right else 'not ok'} {number} - {name}", flush=True)
+            if not right:
+                failed = True
+                print("\n".join("# " + line for line in output.splitlines()[-25:]))
+    return int(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
