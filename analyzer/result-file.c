@@ -67,7 +67,7 @@ const struct schema result_witness_schema = SCHEMA(
     MEMBER_EVENTS(events, events_save_present),
     MEMBER_EVENTS(lines, events_save_present), MEMBER(former),
     MEMBER_SPARSE(first_event), MEMBER_SPARSE(first_line), MEMBER(error),
-    MEMBER(shape));
+    MEMBER(shape), MEMBER_SPARSE(accused));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct result_span
@@ -95,7 +95,7 @@ const struct schema result_finding_schema =
     SCHEMA(MEMBER_TEXT(signature), MEMBER(former), MEMBER_TEXT(checker),
            MEMBER(anomaly), MEMBER(key), MEMBER(nodes),
            MEMBER_EVENTS(events, events_save), MEMBER(text), MEMBER(setting),
-           MEMBER_OPTIONAL(time_ns), MEMBER(workload));
+           MEMBER_OPTIONAL(time_ns), MEMBER(workload), MEMBER_SPARSE(accused));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct result_suspect

@@ -27,6 +27,7 @@ struct result_witness {
     char *text, *key;
     char *former; /* its words in the signature of an older release */
     struct event_list events, lines;
+    struct strings accused; /* operation ids; several: at least one of them */
     int64_t first_event, first_line; /* where it first showed, or 0 */
     /* The parts of the signature of a crash or a test. */
     char *exit, *line, *frame, *error, *shape, *test;
@@ -74,7 +75,7 @@ struct result_finding {
     char *signature, *former, *checker, *workload;
     char *anomaly; /* its name */
     char *text, *key, *setting;
-    struct strings nodes;
+    struct strings nodes, accused;
     struct event_list events;
     struct optional_int time_ns;
     /* These two are not saved. */

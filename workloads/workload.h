@@ -48,6 +48,10 @@ struct workload_step {
      * system answers.  A refusal is recorded as 'unknown': the system may take
      * it back by itself, as it does when a lease ends. */
     bool gives_back;
+    /* Its success grants or renews a lock for so long; 0: it does neither. */
+    int64_t ttl_ns;
+    bool unlocks; /* it releases that lock */
+    bool once;    /* it is not retried after a failure */
     /* The clients send such steps at the same instant. */
     bool races;
 };
@@ -86,6 +90,9 @@ struct workload_ops {
     /* Operations that must be recorded before clients start; false: done. */
     bool (*setup)(struct workload *w, struct arena *a,
                   struct workload_step *ret);
+    /* Makes 'setup' yield its last step again, with a new value. NULL: the same
+     * arguments may be sent again. */
+    void (*setup_again)(struct workload *w);
     /* Always yields a step for this client (0..client_count-1). */
     void (*next)(struct workload *w, unsigned client, struct arena *a,
                  struct workload_step *ret);
@@ -149,6 +156,10 @@ struct workload {
     /* Set by workload_new(), for workload_omits(). */
     const json_t *system_params;
     bool one_key; /* all operations use the same object */
+    /* The runner may discard steps of 'next', to find one of a certain kind. */
+    bool stateless;
+    /* Set by the runner while it does: no key is retired. */
+    bool keeps_keys;
     /* Nothing changes any more: what is read now is final. */
     bool settled;
     /* Not NULL: why the responses so far could show no violation. */

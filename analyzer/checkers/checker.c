@@ -88,7 +88,7 @@ checker_record(struct checker_run *run, uint32_t event, const char *fmt,
     f->rule_count += at == f->rule_count;
     f->rules[at].anomaly = rule;
     f->rules[at].shown_at = event;
-    f->rules[at].event_count = 0;
+    f->rules[at].event_count = f->rules[at].accused_count = 0;
     if (!first && event >= f->shown_at) {
         f->open_rule = at + 1;
         anomaly_vsay(f->rules[at].text, WITNESS_TEXT_MAX, fmt, ap);
@@ -195,6 +195,20 @@ witness_event(struct checker_run *run, uint32_t event)
     }
     events[at] = event;
     ++*count;
+}
+
+void
+witness_accuse(struct checker_run *run, uint32_t op)
+{
+    struct finding *f = &run->finding;
+    struct rule_witness *w =
+        &f->rules[f->open_rule == 0 ? f->first_rule : f->open_rule - 1];
+
+    if (op == TABLE_NONE || id128_is_zero(run->table->operations.id[op]))
+        w->accused_count = WITNESS_ACCUSED_MAX;
+    if (w->accused_count < WITNESS_ACCUSED_MAX)
+        w->accused[w->accused_count] = run->table->operations.id[op];
+    w->accused_count++;
 }
 
 void

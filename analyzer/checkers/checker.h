@@ -24,6 +24,7 @@
 #include "base/buf.h"
 
 #define WITNESS_EVENTS_MAX 16
+#define WITNESS_ACCUSED_MAX 16
 
 #define CHECKER_RULES_MAX 4
 
@@ -33,6 +34,8 @@ struct rule_witness {
     char text[WITNESS_TEXT_MAX];
     uint32_t events[WITNESS_EVENTS_MAX];
     uint32_t event_count, shown_at;
+    struct id128 accused[WITNESS_ACCUSED_MAX];
+    uint32_t accused_count; /* above the maximum: too many to name */
 };
 
 /* The result of a checker. */
@@ -190,6 +193,9 @@ void checker_timed(struct checker_run *run, int64_t from_ns, int64_t to_ns);
 /* Adds an event, or all events of an operation, to the first witness. */
 void witness_event(struct checker_run *run, uint32_t event);
 void witness_operation(struct checker_run *run, uint32_t op);
+
+/* Adds an operation to those of which at least one was executed wrongly. */
+void witness_accuse(struct checker_run *run, uint32_t op);
 
 /* Of blocks (block-values.c): versions and values that linearizable reads show,
  * those of the sweeps or the others; and, with the sweeps, versions that were
