@@ -170,10 +170,11 @@ struct answer {
     struct number index, term;
     struct number applied;
     struct number slot, epoch, deadline, version;
-    uint32_t details;                        /* row + 1; 0: none */
-    uint16_t node;                           /* in table->names; 0: none */
-    uint8_t code;                            /* enum code */
-    uint8_t state : 5;                       /* enum state, of reads */
+    uint32_t details;         /* row + 1; 0: none */
+    uint16_t node;            /* in table->names; 0: none */
+    uint8_t code : 7;         /* enum code */
+    bool client_compared : 1; /* a mismatch that no server decided */
+    uint8_t state : 5;        /* enum state, of reads */
     bool cached : 1, found : 1, retired : 1; /* found: also by a dequeue */
 };
 static_assert(sizeof(struct answer) == 48, "bytes an answer");
