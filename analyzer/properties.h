@@ -136,8 +136,7 @@ json_t *property_untested_parts(const json_t *item);
 void properties_put_held(const json_t *properties, struct buf *out);
 
 /* Appends a line "PREFIXdurability: REASON; REMEDY" for each reason that left
- * properties untested. Minor ones that are not promised need 'all'. A last
- * line names the faults that held properties have not met. */
+ * properties untested. Minor ones that are not promised need 'all'. */
 void properties_put_untested(const json_t *properties, bool all,
                              const char *prefix, struct buf *out);
 

@@ -10,6 +10,7 @@
 #define ORDEAL_ANALYZER_RESULT_H
 
 #include "analyzer/anomaly.h"
+#include "analyzer/bug-triggers.h"
 #include "analyzer/properties.h"
 #include "analyzer/result-model.h"
 #include "analyzer/verdict.h"
@@ -111,6 +112,7 @@ struct result_property {
     int64_t opportunities;
     struct counts by_fault;
     struct strings checkers, untested_for;
+    struct bug_triggers triggers;
 };
 
 struct result_operations {

@@ -23,6 +23,7 @@ struct property_count {
     bool by_model;       /* the model's checker decides it */
     const char *helpers; /* further checkers that do: "a b", or NULL */
     uint32_t total, without_fault, by_fault[RISK_NAMES_MAX];
+    struct bug_triggers triggers; /* beside those of by_fault */
     /* These replace the defaults of property_info(), unless they are NULL. */
     const char *text, *remedy;
     char *reason;
@@ -118,6 +119,11 @@ void opportunities_find_upgrade(struct opportunities *o);
 void opportunities_add_old_write(struct opportunities *o, uint32_t acknowledged,
                                  uint32_t read);
 void opportunities_count_upgrade(struct opportunities *o);
+
+/* count-triggers.c: adds all triggers of a run's property, once its
+ * opportunities are counted. */
+void opportunities_list_triggers(const struct opportunities *o, enum property p,
+                                 struct bug_triggers *all);
 
 /* Counts what a model checks. 'untimed': the calls have no real-time order. */
 void opportunities_count_calls(struct opportunities *o, const struct calls *c,

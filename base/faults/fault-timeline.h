@@ -20,6 +20,13 @@
 
 #define FAULT_NEVER UINT32_MAX
 
+/* Flags of the stage "journalled". A daemon's file operation or flush waits for
+ * the fault; or all of them do, and a write was acknowledged nevertheless. */
+#define FAULT_AT_HELD_CALL "at_held_call"
+#define FAULT_AT_EARLY_ACK "at_early_ack"
+/* This note says that each such "call" has been held since "from_ns". */
+#define FAULT_HOLD_NOTE "hold"
+
 /* A stage that was not reached has FAULT_NEVER, INT64_MAX and no fields. */
 struct fault_step {
     uint32_t event;

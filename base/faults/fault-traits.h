@@ -27,14 +27,15 @@ enum fault_trait {
     FAULT_CRASHES = 1 << 5,       /* and had no warning */
     FAULT_CUTS_POWER = 1 << 6,    /* and the page cache is lost */
     FAULT_CHANGES_BUILD = 1 << 7, /* the targets run another version */
+    FAULT_PAUSES = 1 << 8,        /* the daemon is frozen for a while */
 
-    FAULT_MAY_END_DAEMON = 1 << 8,  /* if only by a watchdog or OOM kill */
-    FAULT_MAY_LOSE_MEMORY = 1 << 9, /* it ends the daemon itself */
-    FAULT_MAY_LOSE_FILES = 1 << 10, /* or damage them, synced or not */
-    FAULT_MAY_FAIL_WRITES = 1 << 11,
-    FAULT_MAY_MOVE_CLOCKS = 1 << 12,
+    FAULT_MAY_END_DAEMON = 1 << 9,   /* if only by a watchdog or OOM kill */
+    FAULT_MAY_LOSE_MEMORY = 1 << 10, /* it ends the daemon itself */
+    FAULT_MAY_LOSE_FILES = 1 << 11,  /* or damage them, synced or not */
+    FAULT_MAY_FAIL_WRITES = 1 << 12,
+    FAULT_MAY_MOVE_CLOCKS = 1 << 13,
 
-    FAULT_UNKNOWN = 1 << 13, /* the name has no row */
+    FAULT_UNKNOWN = 1 << 14, /* the name has no row */
 };
 
 #define FAULT_MAY_LOSE_STATE (FAULT_MAY_LOSE_MEMORY | FAULT_MAY_LOSE_FILES)

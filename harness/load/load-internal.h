@@ -43,6 +43,20 @@ struct kept {
     int64_t next_ns;
 };
 
+#define LATE_SAMPLE_MAX 24
+
+/* Each 2^n-th acknowledged mutation. A full sample drops every other one. */
+struct late_sample {
+    struct late_sampled {
+        struct operation op;
+        struct window_mark mark;
+        struct load_client *by;
+    } items[LATE_SAMPLE_MAX];
+    unsigned count, halvings;
+    uint64_t offered;
+    struct arena arena;
+};
+
 struct repeat_counts {
     _Atomic unsigned answered, unanswered;
 };
@@ -110,6 +124,7 @@ struct load {
     json_t *forbidden;             /* the errors that were noted, or NULL */
     struct error error;
     struct mix mix;
+    struct late_sample sample;
     struct load_open *open[LOAD_OPEN_MAX];
 
     /* Of the sweep under way; the cursor under workload_lock. */

@@ -77,6 +77,7 @@ extern const struct trigger_source trigger_source_log;
 extern const struct trigger_source trigger_source_net;
 extern const struct trigger_source trigger_source_disk;
 extern const struct trigger_source trigger_source_file;
+extern const struct trigger_source trigger_source_early_ack;
 extern const struct trigger_source trigger_source_crash_point;
 extern const struct trigger_source trigger_source_episode;
 

@@ -23,6 +23,9 @@
 
 #include "nemesis/fault/fault.h"
 
+struct event;
+struct history_writer;
+
 /* A held call is released by then, whatever became of its fault. */
 #define TRIGGER_HOLD_MAX_NS (5 * NS_PER_S)
 
@@ -49,6 +52,7 @@ struct trigger_wait {
     const struct fault_world *world; /* its remotes belong to the faults */
     const json_t *spec;              /* the trigger; check() accepted it */
     void *state;                     /* the source's own */
+    struct history_writer *history;  /* for its notes, or NULL */
     /* Set by an arm() that cannot watch here: matches() is used instead. */
     bool passive;
     enum trigger_answer (*fire)(struct trigger_wait *w, unsigned node,
@@ -69,6 +73,8 @@ trigger_fire(struct trigger_wait *w, unsigned node, const char *cause,
 struct trigger_source {
     /* FAULT_KEYS("file", "operation", "when"): the first selects the source. */
     const char *const *keys;
+    /* The history's flag for a fault that its held call waits for, or NULL. */
+    const char *held_flag;
     /* ERROR_CONFIG: a value of its own keys is invalid; the system or the
      * provider cannot produce the event. */
     int (*check)(const json_t *spec, struct error *err);
@@ -79,6 +85,10 @@ struct trigger_source {
     bool (*matches)(const json_t *spec, const struct trigger_event *e);
     /* An error fails the run before the window starts. */
     int (*arm)(struct trigger_wait *w, struct error *err);
+    /* Sees each event of a client, an invocation before it is sent. 'wanted':
+     * a fault could start now. It must be quick, and must not fire. */
+    void (*observe)(struct trigger_wait *w, const struct event *e,
+                    unsigned node, bool wanted);
     /*
      * All faults that the event started are active, failed or skipped.
      * 'killed': one of them ended the daemon of that node, so the call must not

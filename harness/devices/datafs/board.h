@@ -26,6 +26,7 @@
 #define BOARD_RULES_MAX 64
 #define BOARD_OUTPUTS_MAX 32
 #define BOARD_ESCAPED_MAX 8
+#define BOARD_ARCHIVES_MAX 8
 #define BOARD_COVERED_BITS (1 << 16)
 #define BOARD_LINE_PATTERN_MAX 1025
 /* A held call goes on after this time, also if the driver never releases it. */
@@ -108,6 +109,9 @@ struct board {
     uint64_t serial;      /* the last number of a rule or a held call */
     /* The first data file in /data/log that a daemon read during recovery. */
     char spared[FILE_PATTERN_MAX];
+    /* The last compressed files that were created in /data/log. */
+    char archives[BOARD_ARCHIVES_MAX][FILE_PATTERN_MAX];
+    unsigned archive_count;
     atomic_bool sees_sync_calls; /* sync-calls.h */
     atomic_bool lost_unseen;     /* without that, a cut has lost something */
     /* The files that take the output of services, which is not recorded. */

@@ -40,6 +40,7 @@ struct exposure_item {
     int64_t opportunities;
     struct counts by_class;
     struct strings untested_for; /* the exceptions of all trials that held */
+    struct bug_triggers triggers;
     char *reason, *remedy; /* from a trial without opportunities, or NULL */
     int reason_rank;
     /* The classes of the trials in which a known finding obscured it. */
@@ -58,6 +59,9 @@ void exposure_add(struct exposure *exposure, const struct ledger_trial *t,
 /* Adds only what was violated, for a trial whose evidence does not count. */
 void exposure_add_violations(struct exposure *exposure,
                              const struct ledger_trial *t);
+/* Notes what a trial without a verdict tried, which proves nothing. */
+void exposure_add_undecided(struct exposure *exposure,
+                            const struct ledger_trial *t);
 /* Withdraws what held for a workload whose canary was missed. */
 void exposure_distrust(struct exposure *exposure, const char *workload);
 /* Replaces 'to' with the finished sums, which keep a reason only for what was

@@ -15,6 +15,7 @@
 #ifndef ORDEAL_HARNESS_LEDGER_LEDGER_H
 #define ORDEAL_HARNESS_LEDGER_LEDGER_H
 
+#include "analyzer/bug-triggers.h"
 #include "analyzer/properties.h"
 #include "artifacts/report.h"
 #include "base/collections.h"
@@ -77,6 +78,11 @@ struct ledger_counts {
     size_t count;
 };
 
+struct ledger_triggers {
+    struct bug_trigger *items;
+    size_t count;
+};
+
 struct ledger_property {
     const char *property;
     const char *text, *reason, *remedy; /* may be NULL */
@@ -86,6 +92,7 @@ struct ledger_property {
     int64_t opportunities;
     struct ledger_counts by_class;     /* of the faults that put them at risk */
     struct ledger_counts untested_for; /* 1 for each exception to what held */
+    struct ledger_triggers triggers;   /* older releases recorded none */
 };
 
 /* Texts may be NULL where they are not known, except for the id. */
@@ -183,6 +190,9 @@ bool ledger_trial_has_cause(const struct ledger_trial *t,
 bool ledger_counts_have(const struct ledger_counts *c, const char *name);
 void ledger_counts_add(struct ledger_counts *c, const char *name, int64_t value,
                        struct arena *a);
+/* Adds a copy of the trigger, or adds to the count of the same one. */
+void ledger_triggers_add(struct ledger_triggers *all,
+                         const struct bug_trigger *t, struct arena *a);
 
 /* Orders trials by their start, wherever their records stand. */
 bool ledger_trial_is_newer(const struct ledger_trial *a,
