@@ -81,6 +81,7 @@ struct trial_verdict {
     bool failed;               /* a phase did */
     bool hurried;              /* a signal has made it skip phases */
     bool cut_short;            /* the rest of the evidence is not needed */
+    const char *exchange;      /* what went wrong before the load, or NULL */
     struct arena arena;
     struct report_reason reasons[TRIAL_REASONS_MAX];
     const char *remarks[TRIAL_REMARKS_MAX];
