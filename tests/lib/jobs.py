@@ -28,7 +28,9 @@ class Runner:
         self.checkout.mkdir(parents=True)
         self.bin = home / "ordeal/build"
         self.bin.mkdir(parents=True)
-        self.add_program("ordeal", f'exec {shlex.quote(str(BUILD / "ordeal"))} "$@"')
+        # Ordeal builds its guest image with the real apt-get.
+        self.add_program("ordeal", f'PATH={shlex.quote(os.environ["PATH"])} '
+                                   f'exec {shlex.quote(str(BUILD / "ordeal"))} "$@"')
         for name in "apt-get", "useradd", "gh":
             self.add_program(name, f'echo {name} "$@" >>"$HOME/noted"')
         debs = home / "debs.tar"
