@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/json-get.h"
+#include "base/log.h"
 #include "harness/devices/datafs/board.h"
 #include "systems/crash-rules.h"
 #include "systems/interlock.h"
 #include "systems/release.h"
 #include "systems/system.h"
+
+/* For a killed service to disappear. */
+#define SYSTEM_KILL_NS (10 * NS_PER_S)
+#define SYSTEM_KILL_POLL_NS (100 * NS_PER_MS)
 
 int
 system_check(const struct system *s, struct error *err)
@@ -183,6 +189,38 @@ system_resume_setup(const struct system_node *n, struct error *err)
     return ops->resume_setup == NULL ? 0 : ops->resume_setup(n, err);
 }
 
+static bool
+system_has_ended(void *ctx)
+{
+    const struct system_node *n = ctx;
+    struct process_id now = {0};
+    struct error ignored = {0};
+
+    return n->system->process->look(n, &now, &ignored) == 0 && now.pid == 0;
+}
+
+/* Kills a service that outlasts its grace period, as an init system does. */
+static int
+system_stop_service(struct system_node *n, int64_t grace_ns, struct error *err)
+{
+    struct clock *clock = clock_monotonic();
+    int64_t deadline_ns = clock_now_ns(clock) + grace_ns;
+    struct error failure = {0}, ignored = {0};
+
+    if (n->system->ops->stop(n, grace_ns, &failure) == 0)
+        return 0;
+    if (clock_now_ns(clock) >= deadline_ns) {
+        log_info("fault", "%s did not stop within %g s, and gets SIGKILL",
+                 n->cluster->nodes[n->index].name, (double)grace_ns / 1e9);
+        n->system->process->signal(n, SIGKILL, &ignored);
+        if (clock_poll(clock, clock_now_ns(clock) + SYSTEM_KILL_NS,
+                       SYSTEM_KILL_POLL_NS, system_has_ended, n))
+            return 0;
+    }
+    *err = failure;
+    return -1;
+}
+
 int
 system_stop_set(const struct system_node *n, service_set set,
                 int64_t timeout_ns, struct error *err)
@@ -196,7 +234,7 @@ system_stop_set(const struct system_node *n, service_set set,
 
         if ((set >> i & 1) != 0 && system_node_service(n, i, &one) &&
             (s->process->look(&one, &now, err) < 0 ||
-             (now.pid != 0 && s->ops->stop(&one, timeout_ns, err) < 0)))
+             (now.pid != 0 && system_stop_service(&one, timeout_ns, err) < 0)))
             return -1;
     }
     return 0;

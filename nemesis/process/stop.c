@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stop: the daemon is asked to end (SIGTERM), ends in time, and stays down
+ * stop: the daemon is asked to end (SIGTERM), and stays down
  * until the heal starts it again.  svc ends the processes that it leaves
  * behind.
  *
- * Failure modes: a daemon that does not end within "timeout" fails the inject:
- * whether that is the system's fault is for the run to judge, not for us.
+ * Failure modes: a daemon that does not end within "timeout" gets SIGKILL.
  */
 #include "config.h"
 
