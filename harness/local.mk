@@ -151,6 +151,8 @@ libordeal_driver_a_SOURCES = \
 	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
 	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
 	%D%/load/load-internal.h %D%/load/late-retries.c \
+	%D%/load/backlog.c %D%/load/backlog.h %D%/load/expiry.c \
+	%D%/load/endpoints.c %D%/load/endpoints.h %D%/load/setup.c \
 	%D%/load/provoke.c %D%/load/window.c \
 	%D%/load/tamper.c %D%/load/tamper.h \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \
@@ -233,6 +235,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-remarks.c \
 	%D%/trial/trial-report.c \
 	%D%/trial/trial-restart.c %D%/trial/trial-restart.h \
+	%D%/trial/patience.c %D%/trial/patience.h \
 	%D%/trial/trial-settle.c \
 	%D%/trial/trial-status.c \
 	%D%/trial/trial-stop.c \

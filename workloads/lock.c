@@ -30,6 +30,11 @@
  * clients on, the last one stands by and asks for a lock after each heal. */
 #define LOCK_STANDBY_CLIENTS_MIN 6
 
+/* A late holder of a lease is silent for this share of its TTL. Then it renews
+ * or releases, while another client may have the lease. */
+#define LOCK_SILENCE_PERCENT 150
+#define LOCK_LATE_LEASES_PERCENT 10
+
 /* More than the keys that any workload of locks or registers uses. */
 #define LOCK_KEY_RANGE 1000000
 
@@ -37,6 +42,7 @@
 enum lock_step {
     LOCK_ACQUIRE,
     LOCK_RENEW,
+    LOCK_LATE,
     LOCK_READ,
     LOCK_WRITE,
     LOCK_RELEASE
@@ -49,6 +55,7 @@ struct lock_client {
     int64_t count;   /* of acquisitions */
     int64_t left_ns; /* of the work under it */
     bool known;      /* 'expected' is a value: the key had been written */
+    bool late;       /* it lets its lease expire */
     bool unanswered; /* its last acquisition was indeterminate */
     struct value token;
     struct arena arena; /* of the token */
@@ -57,7 +64,7 @@ struct lock_client {
 struct lock_workload {
     struct plain plain;
     int64_t ttl_ms, work_ms, renew_ms, late_percent, fenced;
-    int64_t probe_count;
+    int64_t probe_count, late_count;
     struct lock_client clients[CLIENT_COUNT_MAX];
 };
 
@@ -91,6 +98,8 @@ lock_begin(const struct workload_ops *ops, const json_t *params, uint64_t seed,
     w->work_ms = 1000;
     w->renew_ms = 300;
     w->fenced = 1;
+    if (ops == &workload_lease_ops)
+        w->late_percent = LOCK_LATE_LEASES_PERCENT;
     for (unsigned i = 0; i < CLIENT_COUNT_MAX; i++)
         arena_init(&w->clients[i].arena);
     if (plain_begin(&w->plain, ops, &words, params, seed, client_count, err) ==
@@ -139,7 +148,8 @@ lock_work_ns(struct lock_workload *w, unsigned client)
     struct rng *rng = &w->plain.clients[client].rng;
     int64_t ms = (int64_t)rng_below(rng, (uint64_t)w->work_ms + 1);
 
-    if ((int64_t)rng_below(rng, 100) < w->late_percent)
+    w->clients[client].late = (int64_t)rng_below(rng, 100) < w->late_percent;
+    if (w->clients[client].late)
         ms += 2 * w->ttl_ms;
     return ms * NS_PER_MS;
 }
@@ -193,6 +203,7 @@ lock_acquire(struct lock_workload *w, unsigned client, struct arena *a,
     }
     lock_name(c, a, ret);
     fields_set_int(a, &ret->op.args, "ttl_ms", w->ttl_ms);
+    ret->ttl_ns = w->ttl_ms * NS_PER_MS;
 }
 
 /* Works until the next renewal, or to its end. */
@@ -204,6 +215,7 @@ lock_renew(struct lock_workload *w, unsigned client, struct arena *a,
 
     plain_mutation(&w->plain, client, "renew", ret);
     lock_name(c, a, ret);
+    ret->ttl_ns = w->ttl_ms * NS_PER_MS;
     ret->pause_ns = w->renew_ms * NS_PER_MS;
     c->left_ns -= ret->pause_ns;
 }
@@ -216,6 +228,19 @@ lock_release(struct lock_workload *w, unsigned client, struct arena *a,
     lock_name(&w->clients[client], a, ret);
     /* An owner of a lease may be told that it is over. */
     ret->gives_back = w->plain.base.ops == &workload_lock_ops;
+    ret->unlocks = true;
+}
+
+static void
+lock_return_late(struct lock_workload *w, unsigned client, struct arena *a,
+                 struct workload_step *ret)
+{
+    if (w->late_count++ % 2 == 0 && !workload_omits(&w->plain.base, "renew"))
+        lock_renew(w, client, a, ret);
+    else
+        lock_release(w, client, a, ret);
+    ret->pause_ns = w->ttl_ms * NS_PER_MS * LOCK_SILENCE_PERCENT / 100;
+    ret->once = true;
 }
 
 static void
@@ -232,6 +257,9 @@ lock_next(struct workload *base, unsigned client, struct arena *a,
         return;
     case LOCK_RENEW:
         lock_renew(w, client, a, ret);
+        return;
+    case LOCK_LATE:
+        lock_return_late(w, client, a, ret);
         return;
     case LOCK_READ:
         plain_read("read", a, ret);
@@ -259,8 +287,9 @@ lock_leave(struct workload *base, unsigned client, struct arena *a,
 
     if (w->clients[client].step == LOCK_ACQUIRE)
         return false;
-    w->clients[client].step = LOCK_RELEASE;
     lock_release(w, client, a, ret);
+    ret->once = w->clients[client].step == LOCK_LATE;
+    w->clients[client].step = LOCK_RELEASE;
     return true;
 }
 
@@ -320,8 +349,13 @@ lock_done(struct workload *base, unsigned client, const struct operation *op,
             return;
         lock_take_token(c, r);
         c->step = base->ops == &workload_locked_register_ops ? LOCK_READ
-                  : base->ops == &workload_lease_ops         ? LOCK_RENEW
-                                                             : LOCK_RELEASE;
+                  : base->ops == &workload_lock_ops          ? LOCK_RELEASE
+                  : c->late                                  ? LOCK_LATE
+                                                             : LOCK_RENEW;
+        return;
+    case LOCK_LATE:
+        c->step = ok && strcmp(op->function, "renew") == 0 ? LOCK_RELEASE
+                                                           : LOCK_ACQUIRE;
         return;
     case LOCK_RENEW:
         if (r->kind == EVENT_FAIL && !r->again)

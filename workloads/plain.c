@@ -46,6 +46,7 @@ plain_begin(struct plain *p, const struct workload_ops *ops,
     p->base.ops = ops;
     p->base.duplicate_percent = WORKLOAD_DUPLICATE_PERCENT;
     p->base.holds_locks = p->blocks;
+    p->base.stateless = ops->probe == NULL && ops->audit == NULL;
     p->client_count = client_count;
     generator_mix_init(&p->mix, words->actions, words->weights,
                        words->action_count);
@@ -138,7 +139,8 @@ plain_key_to_write(struct plain *p, unsigned client, int64_t *ret)
     int64_t at = plain_place(p, client), key = p->key[at];
 
     *ret = ++p->written[at];
-    if (p->written[at] == p->key_writes) {
+    if (p->key_writes > 0 && p->written[at] >= p->key_writes &&
+        !p->base.keeps_keys) {
         p->key[at] = p->key_next++;
         p->written[at] = 0;
     }

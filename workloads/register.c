@@ -134,6 +134,12 @@ register_setup(struct workload *base, struct arena *a,
 }
 
 static void
+register_setup_again(struct workload *base)
+{
+    ((struct plain *)base)->set_up--;
+}
+
+static void
 register_next(struct workload *base, unsigned client, struct arena *a,
               struct workload_step *ret)
 {
@@ -187,6 +193,7 @@ const struct workload_ops workload_register_ops = {
     .checkers = register_checkers,
     .new_ = register_new,
     .setup = register_setup,
+    .setup_again = register_setup_again,
     .next = register_next,
     .done = register_done,
     .sweep = plain_sweep_read,

@@ -118,8 +118,8 @@ bool
 remembers_expects_error(const char *error)
 {
     static const char *const errors[] = {
-        REMEMBERS_DUPLICATE, REMEMBERS_HUNG_UP, REMEMBERS_REPLAYED,
-        REMEMBERS_DECLINED,  "in_progress",     "key_reused"};
+        REMEMBERS_DUPLICATE, REMEMBERS_HUNG_UP,     REMEMBERS_REPLAYED,
+        REMEMBERS_DECLINED,  REMEMBERS_IN_PROGRESS, "key_reused"};
 
     for (size_t i = 0; i < ARRAY_LEN(errors); i++)
         if (strcmp(error, errors[i]) == 0)

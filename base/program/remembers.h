@@ -21,6 +21,8 @@
 
 /* The error of a response that says "duplicate" and lacks the first result. */
 #define REMEMBERS_DUPLICATE "duplicate"
+/* The first request with the key has not ended. */
+#define REMEMBERS_IN_PROGRESS "in_progress"
 /* The errors with which the driver records the attempts that it provoked. */
 #define REMEMBERS_HUNG_UP "hung_up"
 #define REMEMBERS_REPLAYED "key_replayed"

@@ -50,7 +50,8 @@ struct monitor {
     struct crash_rules *rules;
     struct restarter *restarter; /* NULL: no exit is by design */
     struct host_watch *host;
-    atomic_bool starved, started;
+    _Atomic int64_t starved_ns;
+    atomic_bool started;
     pthread_mutex_t lock; /* guards: */
     struct history_writer *history;
     struct assertions assertions;
@@ -351,7 +352,7 @@ monitor_record(void *ctx, struct note *note)
     struct monitor *m = ctx;
 
     if (fields_get(&note->fields, "starved") != NULL)
-        atomic_store(&m->starved, true);
+        m->starved_ns += fields_number(&note->fields, "span_ms") * NS_PER_MS;
     monitor_add_note(m, note);
 }
 
@@ -369,10 +370,10 @@ monitor_end_start(struct monitor *m)
     atomic_store(&m->started, true);
 }
 
-bool
-monitor_was_starved(struct monitor *m)
+int64_t
+monitor_starved_ns(struct monitor *m)
 {
-    return atomic_load(&m->starved);
+    return m == NULL ? 0 : atomic_load(&m->starved_ns);
 }
 
 static void

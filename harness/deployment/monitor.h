@@ -40,8 +40,8 @@ void monitor_end_start(struct monitor *m);
 /* note_record() into the current history, from any thread. */
 void monitor_add_note(struct monitor *m, struct note *note);
 
-/* Whether the host has been starved at some time. */
-bool monitor_was_starved(struct monitor *m);
+/* Returns for how long the host has been starved so far. NULL is fine. */
+int64_t monitor_starved_ns(struct monitor *m);
 
 /* Queries a node's status, and records it if it changed. */
 struct system_status monitor_sample(struct monitor *m, unsigned node,

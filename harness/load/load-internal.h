@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "base/program/remembers.h"
+#include "harness/load/backlog.h"
+#include "harness/load/endpoints.h"
 #include "harness/load/latency.h"
 #include "harness/load/load.h"
 #include "harness/load/mix.h"
@@ -61,6 +63,18 @@ struct repeat_counts {
     _Atomic unsigned answered, unanswered;
 };
 
+/* What an operation does to its client's lock (expiry.c). */
+struct lock_timing {
+    int64_t ttl_ns; /* of a grant or a renewal */
+    bool unlocks;
+    int64_t expiry_ns; /* of the lock that it releases */
+    /* The start of its first attempt that may have had an effect, and the
+     * faults that had ended by then. */
+    int64_t sent_ns;
+    uint64_t faults_ended;
+    unsigned refusals; /* in a row, without a fault */
+};
+
 struct load_client {
     struct load *load;
     unsigned index;
@@ -72,7 +86,10 @@ struct load_client {
     struct rng rng;
     int64_t last_ns, spaced_ns; /* when the last operation was due, and was
                                    spaced */
-    int64_t due_ns; /* when the operation under way was to be sent */
+    int64_t due_ns;    /* when the operation under way was to be sent */
+    int64_t expiry_ns; /* its lock cannot expire before */
+    int64_t
+        release_ns; /* when it must be released at the latest; 0: any time */
     pthread_t thread;
     bool running;
     struct load_counted counted[LOAD_COUNTED_MAX];
@@ -90,6 +107,7 @@ struct load_open {
     struct operation op;
     unsigned client;
     struct window_mark mark;
+    struct lock_timing timing;
 };
 
 struct load {
@@ -107,6 +125,7 @@ struct load {
         resolved, open_dropped, leader_changes, term;
     _Atomic unsigned open_count;
     struct spread readers, writers;
+    struct endpoints endpoints;
     atomic_bool wrote;         /* any write has succeeded */
     struct latency latency;    /* of recorded answers in the window */
     _Atomic int64_t median_ns; /* running estimate, of answered attempts */
@@ -124,6 +143,7 @@ struct load {
     json_t *forbidden;             /* the errors that were noted, or NULL */
     struct error error;
     struct mix mix;
+    struct backlog backlog;
     struct late_sample sample;
     struct load_open *open[LOAD_OPEN_MAX];
 
@@ -147,12 +167,15 @@ struct delivery {
     int64_t timeout_ns; /* of an attempt; 0: the load's */
     struct window_mark mark;
     unsigned node;
-    bool pinned;     /* the first attempt goes to 'node' */
-    bool sticky;     /* so do the others, while a fault is active */
-    bool windowed;   /* ends with the load's window */
-    bool doubt;      /* some attempt was unknown */
-    bool gives_back; /* struct workload_step */
-    /* Does not wait for room in the system's memory, but makes it. */
+    bool pinned;           /* the first attempt goes to 'node' */
+    bool sticky;           /* so do the others, while a fault is active */
+    bool windowed;         /* ends with the load's window */
+    bool doubt;            /* some attempt was unknown */
+    bool gives_back, once; /* struct workload_step */
+    struct lock_timing timing;
+    bool discounted; /* a response was recorded as indeterminate */
+    /* It is the resolver's, which makes room in the system's memory, and comes
+     * back later to a key that is in progress. */
     bool makes_room;
     bool last;    /* no retry can resolve the doubt, or none is safe */
     bool repeats; /* another attempt may have executed it */
@@ -170,7 +193,32 @@ load_faults_active(const struct load *l)
     return l->o.faults != NULL && l->o.faults->active != 0;
 }
 
+static inline uint64_t
+load_faults_ended(const struct load *l)
+{
+    return l->o.faults == NULL ? 0 : l->o.faults->ended;
+}
+
+static inline bool
+load_is_drain(const struct load *l, const struct operation *op)
+{
+    return l->o.workload->own == NULL && strcmp(op->function, "drain") == 0;
+}
+
+static inline bool
+load_is_in_progress(const struct attempt_result *r)
+{
+    return r->kind == EVENT_FAIL && r->error != NULL &&
+           strcmp(r->error, REMEMBERS_IN_PROGRESS) == 0;
+}
+
 /* ---- load.c ---- */
+
+enum ending {
+    ENDING_RECORDED,
+    ENDING_REFUSED, /* every attempt failed, or it cannot happen */
+    ENDING_OPEN,
+};
 
 int64_t load_now(struct load *l);
 bool load_halted(struct load *l);
@@ -182,6 +230,18 @@ uint32_t load_attempt_number(struct load_client *c, struct id128 id);
 unsigned load_first_node(struct load_client *c, enum route route);
 int64_t load_short_timeout_ns(struct load *l);
 int load_attempt(struct delivery *p);
+enum ending load_deliver(struct delivery *p);
+int64_t load_backoff(struct load_client *c, unsigned round);
+int load_check(struct load *l, struct error *err);
+void load_tell_workload(struct load *l, unsigned client,
+                        const struct operation *op,
+                        const struct attempt_result *r);
+void load_leave(struct load_client *c);
+/* Sends a step of client 0 once, as load_probe() does. With 'refusable', a
+ * failure that is about the operation itself counts as declined. */
+int load_probe_step(struct load *l, const struct workload_step *step,
+                    bool refusable, unsigned node, enum load_probed *ret,
+                    struct error *err);
 void load_retire_in_doubt(struct delivery *p);
 /* Returns whether an 'ok' says that nothing changed, as a CAS mismatch does. */
 bool load_declined(const struct delivery *p);
@@ -190,6 +250,16 @@ struct operation load_copy_operation(struct arena *a,
 /* Records that the mutation stays indeterminate, through no fault of the
  * system. */
 void load_note_unresolvable(struct load *l, const struct operation *op);
+
+/* ---- expiry.c ---- */
+
+/* Call it once for each step, before its first attempt. */
+void expiry_begin(struct delivery *p, const struct workload_step *step);
+void expiry_sending(struct delivery *p);
+/* Returns the outcome with which the attempt is recorded. */
+enum event_kind expiry_outcome(struct delivery *p);
+/* Returns whether the system seems to replay a refusal under the key. */
+bool expiry_is_refused(const struct delivery *p);
 
 /* ---- window.c ---- */
 

@@ -55,12 +55,6 @@
 /* More than the checker lists, so that it knows of the rest. */
 #define LOAD_FORBIDDEN_MAX 64
 
-enum ending {
-    ENDING_RECORDED,
-    ENDING_REFUSED, /* every attempt failed, or it cannot happen */
-    ENDING_OPEN,
-};
-
 /* ---- small parts ---- */
 
 int64_t
@@ -146,7 +140,7 @@ load_append(struct load *l, struct event *e, enum history_append_mode mode)
     return -1;
 }
 
-static int
+int
 load_check(struct load *l, struct error *err)
 {
     int failed = 0;
@@ -458,6 +452,7 @@ load_attempt(struct delivery *p)
     if (load_record_invoke(p, attempt) < 0)
         return -1;
     memory_sending(l->memory, p->op);
+    expiry_sending(p);
     c->client->ops->invoke(c->client, p->op, p->node, timeout_ns, &c->arena,
                            &p->result);
     assert(p->result.kind == EVENT_OK || p->result.kind == EVENT_FAIL ||
@@ -466,17 +461,27 @@ load_attempt(struct delivery *p)
         load_track_doubt(p, load_now(l) - started_ns >=
                                 MIN(timeout_ns, LOAD_STALLED_NS));
     provoke_interpret(p);
-    kind = p->gives_back && p->result.kind == EVENT_FAIL ? EVENT_UNKNOWN
-                                                         : p->result.kind;
+    kind = expiry_outcome(p);
     if (load_record_completion(p, attempt, kind) < 0)
         return -1;
     if (p->result.forbidden)
         load_note_forbidden(l, p);
-    if (kind != p->result.kind)
+    if (kind != p->result.kind) {
         c->process = load_fresh_process(l);
+        if (!p->discounted)
+            load_note_unresolvable(l, p->op);
+        p->discounted = true;
+    }
     atomic_fetch_add(&l->attempts[kind], 1);
     memory_answered(l->memory, &p->result);
     load_track_spread(l, p);
+    if (!p->repeats || p->races)
+        endpoints_observe(l, p->op, &p->result);
+    if (l->backlog.kind != BACKLOG_NONE) {
+        pthread_mutex_lock(&l->lock);
+        backlog_observe(&l->backlog, p->op, &p->result);
+        pthread_mutex_unlock(&l->lock);
+    }
     if (p->result.kind == EVENT_OK) {
         load_track_median(l, load_now(l) - started_ns);
         load_see_term(l, load_server(p), &p->result);
@@ -496,7 +501,7 @@ load_cannot_happen(const struct attempt_result *r)
     return r->kind == EVENT_FAIL && !r->again;
 }
 
-static int64_t
+int64_t
 load_backoff(struct load_client *c, unsigned round)
 {
     int64_t ns = LOAD_BACKOFF_MIN_NS << (round < 6 ? round : 6);
@@ -527,7 +532,7 @@ load_may_retry(const struct delivery *p)
  * Attempts until an answer is recorded, the operation cannot succeed, or
  * p->until_ns.  At least one attempt unless everything is halted.
  */
-static enum ending
+enum ending
 load_deliver(struct delivery *p)
 {
     struct load *l = p->by->load;
@@ -548,12 +553,15 @@ load_deliver(struct delivery *p)
             return ENDING_REFUSED;
         }
         if (!p->op->mutation || load_late(p) || !load_may_retry(p) ||
-            (p->result.memory_full && p->makes_room))
+            (p->once && !p->doubt) ||
+            (p->makes_room &&
+             (p->result.memory_full || load_is_in_progress(&p->result))))
             break;
         clock_sleep_ns(l->o.clock, load_backoff(p->by, round));
         if (p->windowed)
             load_keep_silent(l);
-        if (load_late(p) || !load_may_retry(p))
+        p->last |= expiry_is_refused(p);
+        if (load_late(p) || !load_may_retry(p) || expiry_is_refused(p))
             break;
         if (!p->result.memory_full && !load_sticks(p))
             p->node = load_next_node(l, p->node);
@@ -561,7 +569,7 @@ load_deliver(struct delivery *p)
     return p->doubt ? ENDING_OPEN : ENDING_REFUSED;
 }
 
-static void
+void
 load_tell_workload(struct load *l, unsigned client, const struct operation *op,
                    const struct attempt_result *r)
 {
@@ -635,6 +643,7 @@ load_keep_open(struct delivery *p)
     o->op = load_copy_operation(&o->arena, p->op);
     o->client = c->index;
     o->mark = p->mark;
+    o->timing = p->timing;
     load_open_put(l, o);
 }
 
@@ -687,6 +696,7 @@ load_reopen(struct load_client *c, struct load_open *o, int64_t until_ns,
                          .route = ROUTE_PRIMARY,
                          .until_ns = until_ns,
                          .mark = o->mark,
+                         .timing = o->timing,
                          .doubt = true,
                          .makes_room = ret_full != NULL};
     enum ending ending;
@@ -745,12 +755,12 @@ load_run_step(struct load_client *c, const struct workload_step *step)
                          .op = &step->op,
                          .route = step->route,
                          .until_ns = load_now(l) + l->o.give_up_ns,
-                         .windowed = true,
-                         .gives_back = step->gives_back};
+                         .windowed = true};
     enum workload_role role =
         workload_role(l->o.workload, c->index, l->o.client_count);
     enum ending ending;
 
+    expiry_begin(&p, step);
     if (role != WORKLOAD_PATIENT)
         p.timeout_ns = load_short_timeout_ns(l);
     if (role == WORKLOAD_READER) {
@@ -783,6 +793,8 @@ load_run_step(struct load_client *c, const struct workload_step *step)
         load_retire_in_doubt(&p);
     }
     load_tell_workload(l, c->index, &step->op, &p.result);
+    if (p.discounted) /* the response to a repeat would count */
+        return;
     /* A system need not remember a refusal. */
     if (ending == ENDING_RECORDED && provoke_is_on(l) && !load_declined(&p)) {
         late_keep(&p);
@@ -854,7 +866,7 @@ load_space(struct load_client *c, int64_t spacing_ns)
 
 /* Or a client that waits would get it when its time is over, although none gave
  * it back. */
-static void
+void
 load_leave(struct load_client *c)
 {
     struct load *l = c->load;
@@ -876,7 +888,7 @@ load_leave(struct load_client *c)
         return;
     p.route = step.route;
     p.mark = window_open(c, &step.op);
-    p.gives_back = step.gives_back;
+    expiry_begin(&p, &step);
     if (load_deliver(&p) == ENDING_RECORDED)
         atomic_fetch_add(&l->operations, 1);
     else if (p.doubt && window_covers(l, p.op))
@@ -908,6 +920,12 @@ load_await_heal(struct load_client *c)
     c->due_ns = load_now(l);
 }
 
+static void
+load_work_until(struct load_client *c, int64_t until_ns)
+{
+    load_wait_until(c->load, MIN(until_ns, c->release_ns ?: INT64_MAX));
+}
+
 static void *
 load_client_main(void *ctx)
 {
@@ -937,9 +955,9 @@ load_client_main(void *ctx)
         if (step.races)
             step.pause_ns += load_race_delay_ns(l);
         load_space(c, step.spacing_ns);
-        load_wait_until(l, load_now(l) + step.pause_ns);
+        load_work_until(c, load_now(l) + step.pause_ns);
         if (step.span_ns > 0 && load_is_outage(l))
-            load_wait_until(l, began_ns + step.span_ns);
+            load_work_until(c, began_ns + step.span_ns);
         if (step.spacing_ns + step.pause_ns > 0) {
             load_keep_silent(l);
             c->due_ns = load_now(l);
@@ -1064,6 +1082,8 @@ load_new(const struct load_options *options, struct error *err)
     l->o.limits = NULL;
     if (l->o.system->promises.retries != NULL)
         l->remembers = *l->o.system->promises.retries;
+    if (l->o.system->promises.eventual)
+        l->backlog.kind = backlog_kind_of(l->o.workload->ops->model);
     l->began_ns = load_now(l);
     atomic_store(&l->rate, options->rate);
     atomic_store(&l->primary, -1);
@@ -1198,6 +1218,7 @@ load_free(struct load *l)
     for (unsigned i = 0; i < LOAD_OPEN_MAX; i++)
         load_open_free(l->open[i]);
     memory_free(l->memory);
+    backlog_release(&l->backlog);
     json_decref(l->forbidden);
     pthread_mutex_destroy(&l->workload_lock);
     pthread_mutex_destroy(&l->lock);
@@ -1205,65 +1226,7 @@ load_free(struct load *l)
     free(l);
 }
 
-/* ---- setup, sweep, resolve ---- */
-
-/* Before the first fault a slow answer is no failure, and a write of unknown
- * outcome that must not be sent again would end the run. */
-static int64_t
-load_setup_timeout_ns(struct load *l, const struct operation *op,
-                      int64_t deadline_ns)
-{
-    int64_t ns = MAX(LOAD_SETUP_ATTEMPT_NS, (deadline_ns - load_now(l)) / 2);
-
-    return (window_covers(l, op) && !window_is_short(l)) ||
-                   l->o.attempt_timeout_ns > ns
-               ? 0
-               : ns;
-}
-
-/* They began at the same time; the last is the one that sets up. */
-static void
-load_prepare_clients(struct load *l)
-{
-    for (unsigned i = 0; i <= l->o.client_count; i++) {
-        struct client *client = l->clients[i].client;
-
-        if (client->ops->prepare != NULL && !load_halted(l))
-            client->ops->prepare(client);
-    }
-}
-
-int
-load_setup(struct load *l, int64_t deadline_ns, struct error *err)
-{
-    struct load_client *c = &l->clients[l->o.client_count];
-    struct workload *w = l->o.workload;
-    struct workload_step step;
-
-    load_prepare_clients(l);
-    for (;;) {
-        struct delivery p = {.by = c,
-                             .op = &step.op,
-                             .route = ROUTE_PRIMARY,
-                             .until_ns = deadline_ns};
-
-        arena_reset(&c->arena);
-        if (!w->ops->setup(w, &c->arena, &step))
-            return 0;
-        p.timeout_ns = load_setup_timeout_ns(l, &step.op, deadline_ns);
-        p.mark = window_open(c, &step.op);
-        if (load_deliver(&p) != ENDING_RECORDED) {
-            if (load_check(l, err) < 0)
-                return -1;
-            return error_set(err, ERROR_TRANSIENT,
-                             "setup: '%s' did not succeed (last error: %s)",
-                             step.op.function,
-                             p.result.error ? p.result.error : "none");
-        }
-        atomic_fetch_add(&l->operations, 1);
-        load_tell_workload(l, 0, &step.op, &p.result);
-    }
-}
+/* ---- sweep, probe, resolve ---- */
 
 /* Each attempt of a read is an operation of its own. */
 static bool
@@ -1405,10 +1368,10 @@ load_send(struct load *l, const struct load_request *request,
         .mark = window_open(c, &request->step->op),
         .node =
             node_set_from(l->nodes, request->node % l->o.cluster->node_count),
-        .pinned = true,
-        .gives_back = request->step->gives_back};
+        .pinned = true};
 
     assert(!c->running);
+    expiry_begin(&p, request->step);
     arena_reset(&c->arena);
     load_insist(&p, request->persistent);
     return load_conclude(&p, started_ns, ret, err);
@@ -1432,16 +1395,37 @@ load_single(struct load_client *c, const struct operation *op, unsigned node)
                                                : 0};
 }
 
+/* Returns whether a drain may have left messages behind. 'last' has its
+ * previous page: one that removes nothing would never end. */
+static bool
+load_drain_goes_on(const struct delivery *p, json_t **last)
+{
+    const struct value *page = fields_get(&p->result.fields, "value");
+    json_auto_t *before = TAKE(*last);
+
+    if (!load_is_drain(p->by->load, p->op) || p->result.kind != EVENT_OK ||
+        page == NULL)
+        return false;
+    *last = value_to_json(page);
+    return json_array_size(*last) > 0 && !json_equal(*last, before);
+}
+
 int
 load_read(struct load *l, unsigned client, const struct operation *op,
           unsigned node, enum event_kind *ret, struct error *err)
 {
-    struct delivery p = load_single(&l->clients[client], op, node);
+    json_auto_t *page = NULL;
+    uint64_t pages_left = l->mutations;
+    struct delivery p;
 
-    if (load_attempt(&p) < 0)
-        return load_check(l, err);
-    atomic_fetch_add(&l->operations, p.result.kind == EVENT_OK);
-    load_retire_in_doubt(&p);
+    do {
+        p = load_single(&l->clients[client], op, node);
+        if (load_attempt(&p) < 0)
+            return load_check(l, err);
+        atomic_fetch_add(&l->operations, p.result.kind == EVENT_OK);
+        load_retire_in_doubt(&p);
+    } while (load_drain_goes_on(&p, &page) && pages_left-- > 0 &&
+             !load_halted(l));
     *ret = p.result.kind;
     return 0;
 }
@@ -1471,29 +1455,48 @@ int
 load_probe(struct load *l, unsigned node, enum load_probed *ret,
            struct error *err)
 {
+    CLEANUP(arena_release) struct arena a = {0};
     struct workload_step step = {0};
-    struct load_client *c = &l->clients[0];
-    struct delivery p = load_single(c, &step.op, node);
+
+    if (atomic_load(&l->wrote) && load_draw_write(l, &a, &step))
+        return load_probe_step(l, &step, l->o.workload->own != NULL, node, ret,
+                               err);
+    *ret = PROBE_NO_WRITES;
+    return 0;
+}
+
+/* A declared conflict or the like is the response of a working service. */
+static bool
+load_is_about_operation(const struct attempt_result *r)
+{
+    int status = r->kind == EVENT_FAIL ? r->http_status : 0;
+
+    return load_cannot_happen(r) || status == 402 || status == 404 ||
+           status == 409 || status == 412 || status == 422;
+}
+
+int
+load_probe_step(struct load *l, const struct workload_step *step,
+                bool refusable, unsigned node, enum load_probed *ret,
+                struct error *err)
+{
+    struct delivery p = load_single(&l->clients[0], &step->op, node);
     const struct attempt_result *r = &p.result;
 
-    if (!atomic_load(&l->wrote) || !load_draw_write(l, &c->arena, &step)) {
-        *ret = PROBE_NO_WRITES;
-        return 0;
-    }
-    p.mark = window_open(c, &step.op);
+    expiry_begin(&p, step);
+    p.mark = window_open(p.by, p.op);
     if (load_attempt(&p) < 0)
         return load_check(l, err);
     atomic_fetch_add(&l->operations, r->kind == EVENT_OK);
     if (r->kind == EVENT_UNKNOWN)
         load_give_up(&p);
     if (l->o.workload->ops->probe == NULL)
-        load_tell_workload(l, 0, &step.op, r);
+        load_tell_workload(l, 0, p.op, r);
     if (r->kind == EVENT_OK)
-        *ret = load_wrote(l, &step.op, r) ? PROBE_WROTE : PROBE_DECLINED;
+        *ret = load_wrote(l, p.op, r) ? PROBE_WROTE : PROBE_DECLINED;
     else if (l->o.workload->broken != NULL)
         *ret = PROBE_NO_WRITES;
-    else if (r->memory_full ||
-             (l->o.workload->own != NULL && load_cannot_happen(r)) ||
+    else if (r->memory_full || (refusable && load_is_about_operation(r)) ||
              (r->error != NULL && strcmp(r->error, LOAD_NO_SPACE) == 0))
         *ret = PROBE_DECLINED;
     else
@@ -1566,15 +1569,21 @@ load_resolve(struct load *l, int64_t deadline_ns,
              struct load_resolve_result *ret, struct error *err)
 {
     struct load_resolve_result result = {0};
+    int64_t patience_ns = deadline_ns - load_now(l);
 
-    for (;;) {
+    for (unsigned round = 0;; round++) {
+        uint64_t before = result.resolved;
         bool full = load_resolve_round(l, deadline_ns, &result);
 
+        if (result.resolved > before)
+            deadline_ns = load_now(l) + patience_ns;
         if (result.unresolved == result.outside_window || load_halted(l) ||
             load_now(l) >= deadline_ns)
             break;
         if (full)
             load_make_room(l, deadline_ns);
+        else
+            clock_sleep_ns(l->o.clock, load_backoff(l->clients, round));
     }
     for (unsigned i = 0; i < LOAD_OPEN_MAX; i++) {
         const struct load_open *o = l->open[i];
@@ -1608,6 +1617,17 @@ load_stats(struct load *l, struct load_stats *ret)
     ret->leader_changes = atomic_load(&l->leader_changes);
     ret->term = atomic_load(&l->term);
     ret->primary = atomic_load(&l->primary);
+}
+
+int64_t
+load_backlog(struct load *l)
+{
+    int64_t size;
+
+    pthread_mutex_lock(&l->lock);
+    size = backlog_size(&l->backlog);
+    pthread_mutex_unlock(&l->lock);
+    return size;
 }
 
 int

@@ -27,7 +27,8 @@
  *
  * Threads: load_stats(), load_primary(), load_latency_ns(), load_failed(),
  * load_set_rate(), load_rate(), load_cancel() and load_abort() from any; the
- * rest from one. Memory, threads and descriptors do not grow with time.
+ * rest from one. Threads and descriptors do not grow with time, and memory
+ * does so only for the backlog.
  */
 #ifndef ORDEAL_HARNESS_LOAD_LOAD_H
 #define ORDEAL_HARNESS_LOAD_LOAD_H
@@ -97,7 +98,8 @@ struct load;
 struct load *load_new(const struct load_options *options, struct error *err);
 void load_free(struct load *l); /* NULL is fine; joins what still runs */
 
-/* Runs the workload's setup to recorded answers, one after the other. */
+/* Runs the workload's setup to recorded answers, one after the other. It waits
+ * for a system that is not ready yet, unless load_sweep() does. */
 int load_setup(struct load *l, int64_t deadline_ns, struct error *err);
 
 /* Starts the client threads; they end at the deadline. */
@@ -165,7 +167,7 @@ int load_send(struct load *l, const struct load_request *request,
 
 /*
  * One attempt of a read at one node, while no client thread runs. Any thread
- * may call it with a client of its own.
+ * may call it with a client of its own. A drain is repeated until it is empty.
  */
 int load_read(struct load *l, unsigned client, const struct operation *op,
               unsigned node, enum event_kind *ret, struct error *err);
@@ -199,12 +201,17 @@ struct load_resolve_result {
 /*
  * Retries what is open, with the same operation ids, in rounds.  While the
  * system's memory of ids is full it also makes room there, a step a round.
+ * Each round that resolves an operation renews the time until the deadline.
  */
 int load_resolve(struct load *l, int64_t deadline_ns,
                  struct load_resolve_result *ret, struct error *err);
 
 void load_stats(struct load *l, struct load_stats *ret);
 int load_primary(struct load *l);
+
+/* Returns how much of what an eventually consistent system has acknowledged is
+ * missing from its last reads (backlog.h). */
+int64_t load_backlog(struct load *l);
 
 /*
  * From when an operation of the window was to be sent ('rate') to its recorded

@@ -96,6 +96,8 @@ companion_shares_event(const struct event *e)
                                                  "progress",
                                                  "quorum",
                                                  "audit",
+                                                 "unresolved",
+                                                 "outage",
                                                  "workload_broken",
                                                  "converged",
                                                  REMEMBERS_UNRESOLVABLE};

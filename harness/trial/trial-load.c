@@ -17,12 +17,14 @@
 #include "harness/deployment/keeper.h"
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
+#include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/node/fanout.h"
 
 #define TRIAL_SETUP_TIMEOUT_NS (30 * NS_PER_S)
 #define TRIAL_POLL_NS (100 * NS_PER_MS)
-#define TRIAL_RESOLVE_TIMEOUT_NS (60 * NS_PER_S)
+/* For the last retries, however short the recovery time is. */
+#define TRIAL_RESOLVE_MIN_NS (10 * NS_PER_S)
 
 /*
  * How long this system may take over what others do in 'ns': where an operator
@@ -549,7 +551,7 @@ trial_await_recovery(struct trial *t)
     note_int(&note, "waited_ns", waited_ns);
     note_bool(&note, "serves", t->verdict.serves);
     note_record(&note, t->records.history);
-    if (!all && monitor_was_starved(t->deployment->monitor))
+    if (!all && monitor_starved_ns(t->deployment->monitor) > 0)
         deploy_retry_starts(trial_cluster(t), trial_system(t),
                             t->deployment->remotes, trial_recovery_ns(t),
                             signals_hurry);
@@ -610,17 +612,34 @@ trial_phase_heal(struct trial *t, struct error *err)
     return 0;
 }
 
+/* The note "unresolved" says that retries had their time on a system that
+ * otherwise works. */
 static int
 trial_resolve(struct trial *t, struct error *err)
 {
-    struct load_resolve_result resolved;
+    const struct patience wait =
+        patience_begin(t->deployment->monitor,
+                       MAX(trial_recovery_ns(t), TRIAL_RESOLVE_MIN_NS));
+    struct note note = {.name = "unresolved"};
+    struct load_resolve_result r;
+    bool timed_out;
 
     if (!t->verdict.serves || t->workload->broken != NULL)
         return 0;
-    if (load_resolve(t->load,
-                     clock_now_ns(clock_monotonic()) + TRIAL_RESOLVE_TIMEOUT_NS,
-                     &resolved, err) < 0)
-        return -1;
+    do {
+        int64_t deadline_ns = patience_deadline_ns(&wait);
+
+        if (load_resolve(t->load, deadline_ns, &r, err) < 0)
+            return -1;
+        timed_out = r.unresolved > r.outside_window &&
+                    clock_now_ns(clock_monotonic()) >= deadline_ns;
+    } while (timed_out && !patience_is_over(&wait));
+    if (timed_out && t->ending.all_serve && !t->ending.troubled) {
+        note_int(&note, "waited_ns",
+                 clock_now_ns(clock_monotonic()) - wait.began_ns);
+        patience_note(&wait, &note);
+        note_record(&note, t->records.history);
+    }
     return trial_audit_pool(t, err);
 }
 

@@ -3,7 +3,8 @@
  * Progress: after the last heal a write must succeed within the recovery time.
  * If the nodes took writes side by side, each of them must take one; otherwise
  * any one node is enough. The note "progress" has the result, for the checker
- * availability.
+ * availability. Then each key and function must work again (load/endpoints.h);
+ * the note "outage" names the first that does not.
  *
  * The first sweep comes before these writes, which could hide lost ones.
  *
@@ -12,8 +13,12 @@
  */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "base/signals.h"
 #include "harness/deployment/note.h"
+#include "harness/load/endpoints.h"
+#include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"
 
@@ -23,11 +28,14 @@
 #define PROGRESS_PAUSE_MAX_NS (200 * NS_PER_MS)
 /* So many declined writes in a row mean that a node is full, not stuck. */
 #define PROGRESS_DECLINED_MAX 24
+/* On a slow system, the endpoints that fit into this time are a sample. */
+#define PROGRESS_ENDPOINTS_NS (3 * NS_PER_S)
 
 struct progress {
-    node_set asked;   /* may take a write */
-    node_set waiting; /* must take one */
-    bool wrote;       /* any node did */
+    const struct endpoint *endpoint; /* NULL: any write */
+    node_set asked;                  /* may take a write */
+    node_set waiting;                /* must take one */
+    bool wrote;                      /* any node did */
     const char *untested;
     int64_t renew_ns; /* the leases of faults that stay; INT64_MAX: none */
 };
@@ -65,7 +73,11 @@ progress_try_node(struct trial *t, struct progress *p, unsigned node,
         if (nemesis_heal_majority(t->nemesis, p->renew_ns, &same, err) < 0)
             return -1;
     }
-    for (unsigned i = 0; probed == PROBE_DECLINED && i < PROGRESS_DECLINED_MAX;
+    if (p->endpoint != NULL &&
+        endpoints_probe(t->load, p->endpoint, node, &probed, err) < 0)
+        return -1;
+    for (unsigned i = 0; p->endpoint == NULL && probed == PROBE_DECLINED &&
+                         i < PROGRESS_DECLINED_MAX;
          i++)
         if (load_probe(t->load, node, &probed, err) < 0)
             return -1;
@@ -84,7 +96,7 @@ progress_try_node(struct trial *t, struct progress *p, unsigned node,
 
 /* The last round begins after the deadline, so that every node had its time. */
 static int
-progress_await(struct trial *t, struct progress *p, int64_t deadline_ns,
+progress_await(struct trial *t, struct progress *p, const struct patience *wait,
                struct error *err)
 {
     unsigned count = trial_cluster(t)->node_count;
@@ -92,7 +104,7 @@ progress_await(struct trial *t, struct progress *p, int64_t deadline_ns,
     int64_t pause_ns = PROGRESS_PAUSE_MIN_NS;
 
     for (;;) {
-        bool last = clock_now_ns(clock_monotonic()) >= deadline_ns;
+        bool last = patience_is_over(wait);
 
         for (unsigned i = 0; i < count && !signals_hurry(); i++) {
             unsigned node = (i + (unsigned)(primary < 0 ? 0 : primary)) % count;
@@ -111,6 +123,18 @@ progress_await(struct trial *t, struct progress *p, int64_t deadline_ns,
     }
 }
 
+/* Returns what is left of the recovery time. */
+static struct patience
+progress_patience(const struct trial *t)
+{
+    int64_t recovery_ns = trial_recovery_ns(t);
+    int64_t used_ns = clock_now_ns(clock_monotonic()) - t->ending.healed_ns;
+
+    return patience_begin(
+        t->deployment->monitor,
+        MAX(recovery_ns - used_ns, MIN(recovery_ns, PROGRESS_GRACE_NS)));
+}
+
 /* Writes through 'nodes', and adds the result to the note. */
 static int
 progress_test(struct trial *t, node_set nodes, struct note *note,
@@ -119,13 +143,8 @@ progress_test(struct trial *t, node_set nodes, struct note *note,
     struct progress p = {.asked = nodes & trial_client_nodes(t),
                          .waiting = t->ending.writers & nodes,
                          .renew_ns = t->ending.all_serve ? INT64_MAX : 0};
-    int64_t recovery_ns = trial_recovery_ns(t);
-    int64_t deadline_ns = t->ending.healed_ns + recovery_ns;
-    int64_t grace_ns =
-        clock_now_ns(clock_monotonic()) +
-        (recovery_ns < PROGRESS_GRACE_NS ? recovery_ns : PROGRESS_GRACE_NS);
-    int result = progress_await(
-        t, &p, deadline_ns > grace_ns ? deadline_ns : grace_ns, err);
+    const struct patience wait = progress_patience(t);
+    int result = progress_await(t, &p, &wait, err);
     bool stalled = result == 0 && progress_wanted(&p) != 0;
     CLEANUP_FREE char *names = trial_node_names(t, p.waiting);
 
@@ -133,6 +152,7 @@ progress_test(struct trial *t, node_set nodes, struct note *note,
     t->ending.stalled = stalled;
     note_int(note, "waited_ns",
              clock_now_ns(clock_monotonic()) - t->ending.healed_ns);
+    patience_note(&wait, note);
     note_bool(note, "stalled", stalled);
     if (stalled && p.wrote)
         note_text(note, "nodes", names);
@@ -151,6 +171,47 @@ progress_test_healed(struct trial *t, struct error *err)
                          err);
 }
 
+static void
+progress_note_outage(struct trial *t, const struct endpoint *endpoint,
+                     const struct patience *wait)
+{
+    struct note note = {.name = "outage"};
+
+    note_text(&note, "function", endpoint->function);
+    if (endpoint->key >= 0)
+        note_int(&note, "key", endpoint->key);
+    note_int(&note, "waited_ns",
+             clock_now_ns(clock_monotonic()) - wait->began_ns);
+    patience_note(wait, &note);
+    note_record(&note, t->records.history);
+    t->ending.troubled = true;
+}
+
+/* Each endpoint gets the whole recovery time, since the probes of the others
+ * may have used up a rate limit. */
+static int
+progress_test_endpoints(struct trial *t, struct error *err)
+{
+    int64_t until_ns = clock_now_ns(clock_monotonic()) + PROGRESS_ENDPOINTS_NS;
+    struct endpoint endpoint;
+
+    while (!t->ending.troubled && !signals_came() &&
+           clock_now_ns(clock_monotonic()) < until_ns &&
+           endpoints_find_unproven(t->load, &endpoint)) {
+        const struct patience wait =
+            patience_begin(t->deployment->monitor, trial_recovery_ns(t));
+        struct progress p = {.endpoint = &endpoint,
+                             .asked = trial_client_nodes(t),
+                             .renew_ns = INT64_MAX};
+
+        if (progress_await(t, &p, &wait, err) < 0)
+            return -1;
+        if (progress_wanted(&p) != 0)
+            progress_note_outage(t, &endpoint, &wait);
+    }
+    return 0;
+}
+
 int
 trial_phase_progress(struct trial *t, struct error *err)
 {
@@ -158,7 +219,9 @@ trial_phase_progress(struct trial *t, struct error *err)
         return 0;
     if (trial_run_each(t, progress_test_healed, err) < 0)
         return -1;
-    return t->ending.stalled ? 0 : trial_await_catch_up(t, err);
+    if (!t->ending.stalled && trial_await_catch_up(t, err) < 0)
+        return -1;
+    return trial_run_each(t, progress_test_endpoints, err);
 }
 
 /* ---- liveness of a quorum ---- */

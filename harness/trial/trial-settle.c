@@ -2,17 +2,33 @@
 /*
  * Systems whose nodes agree only after a while (the promise 'eventual', or an
  * isolation level without real-time order).  What clients read at the end
- * counts when all nodes answer alike, or when they had their time for it.
+ * counts when all nodes answer alike and show all that was acknowledged, or
+ * when they had their time for it. That time begins anew while the backlog
+ * shrinks.
  */
 #include "config.h"
+
+#include <sys/param.h>
 
 #include "base/signals.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/model.h"
+#include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"
 
 #define SETTLE_POLL_NS (100 * NS_PER_MS)
+#define SETTLE_POLL_MAX_NS NS_PER_S
+/* The effects of the last retries are in no backlog. So the reads of a system
+ * that promises 'eventual' must also have stopped changing for so long. */
+#define SETTLE_QUIET_NS NS_PER_S
+#define SETTLE_QUIET_TRIES 10
+
+/* One read of each object from each node. */
+struct settle_round {
+    uint64_t digest;
+    char difference[160]; /* "": all nodes answered alike */
+};
 
 static uint64_t
 settle_hash(const json_t *json)
@@ -57,9 +73,9 @@ settle_nodes(const struct trial *t)
                : 0;
 }
 
-/* False: a node answers otherwise than the first, or not, as 'ret' says. */
+/* Returns false if a node does not answer. */
 static bool
-settle_agrees(struct trial *t, const struct operation *op, char ret[static 160])
+settle_read(struct trial *t, const struct operation *op, struct settle_round *r)
 {
     const struct cluster *c = trial_cluster(t);
     node_set nodes = settle_nodes(t);
@@ -75,51 +91,87 @@ settle_agrees(struct trial *t, const struct operation *op, char ret[static 160])
             continue;
         if (load_ask(t->load, op, (int)i, &answer, &err) < 0 ||
             answer.result.kind != EVENT_OK) {
-            snprintf(ret, 160, "%s does not answer", c->nodes[i].name);
+            snprintf(r->difference, sizeof(r->difference), "%s does not answer",
+                     c->nodes[i].name);
             return false;
         }
         digest = settle_digest(&answer.result.fields);
         first = i == lowest ? digest : first;
-        if (digest == first)
+        r->digest = 31 * r->digest + digest;
+        if (digest == first || r->difference[0] != '\0')
             continue;
-        snprintf(ret, 160, "%.32s and %.32s still answer a '%s' differently",
+        snprintf(r->difference, sizeof(r->difference),
+                 "%.32s and %.32s still answer a '%s' differently",
                  c->nodes[lowest].name, c->nodes[i].name, op->function);
-        return false;
     }
     return true;
 }
 
-static bool
-settle_all(struct trial *t, char ret[static 160])
+static struct settle_round
+settle_read_all(struct trial *t)
 {
     CLEANUP(arena_release) struct arena a = {0};
+    struct settle_round r = {0};
     struct workload_step step;
     unsigned cursor = 0;
 
     while (t->workload->ops->sweep(t->workload, &cursor, &a, &step))
-        if (!settle_agrees(t, &step.op, ret))
-            return false;
-    return true;
+        if (!settle_read(t, &step.op, &r))
+            break;
+    return r;
+}
+
+/* Returns the last round. */
+static struct settle_round
+settle_await(struct trial *t, struct patience *wait)
+{
+    int64_t least = INT64_MAX, pause_ns = SETTLE_POLL_NS;
+
+    for (;;) {
+        bool last = patience_is_over(wait);
+        struct settle_round r = settle_read_all(t);
+        int64_t backlog = load_backlog(t->load);
+
+        if ((backlog == 0 && r.difference[0] == '\0') || signals_came() ||
+            (last && backlog >= least))
+            return r;
+        if (backlog < least) {
+            least = backlog;
+            *wait = patience_begin(wait->monitor, wait->length_ns);
+            pause_ns = SETTLE_POLL_NS;
+        }
+        clock_sleep_ns(clock_monotonic(), pause_ns);
+        pause_ns = MIN(pause_ns + SETTLE_POLL_NS / 2, SETTLE_POLL_MAX_NS);
+    }
 }
 
 void
 trial_settle(struct trial *t, int64_t patience_ns)
 {
-    int64_t start_ns = clock_now_ns(clock_monotonic());
+    struct patience wait = patience_begin(t->deployment->monitor, patience_ns);
+    int64_t start_ns = wait.began_ns;
     struct note note = {.name = "converged"};
-    char why[160] = "";
-    bool settled;
+    unsigned tries =
+        trial_system(t)->promises.eventual ? SETTLE_QUIET_TRIES : 0;
+    struct settle_round r;
 
     if (settle_nodes(t) == 0 || t->workload->ops->sweep == NULL)
         return;
-    while (!(settled = settle_all(t, why)) && !signals_came() &&
-           clock_now_ns(clock_monotonic()) < start_ns + patience_ns)
-        clock_sleep_ns(clock_monotonic(), SETTLE_POLL_NS);
+    r = settle_await(t, &wait);
+    while (tries-- > 0 && !patience_is_over(&wait) && !signals_came()) {
+        uint64_t before = r.digest;
+
+        clock_sleep_ns(clock_monotonic(), SETTLE_QUIET_NS);
+        r = settle_await(t, &wait);
+        if (r.digest == before)
+            break;
+    }
     if (signals_came())
         return;
     t->workload->settled = true;
     note_int(&note, "waited_ns", clock_now_ns(clock_monotonic()) - start_ns);
-    if (!settled)
-        note_text(&note, "difference", why);
+    patience_note(&wait, &note);
+    if (r.difference[0] != '\0')
+        note_text(&note, "difference", r.difference);
     note_record(&note, t->records.history);
 }

@@ -8,6 +8,7 @@ workload:
   keys: 6
   ttl_ms: 8000
   renew_ms: 200
+  late_percent: 0
   work_ms: 60000
   attempt_timeout_ms: 60000
   give_up_ms: 60000

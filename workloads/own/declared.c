@@ -293,6 +293,7 @@ declared_new(const struct own_spec *spec, struct error *err)
     struct declared *d = xcalloc(1, sizeof(*d));
 
     own_init(&d->own, spec, &ops);
+    d->own.base.stateless = true;
     d->sources = json_object();
     for (unsigned i = 0; i < spec->client_count; i++)
         d->unique[i] = i;

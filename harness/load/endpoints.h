@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Here, an endpoint is one mutating function on one key. An endpoint that has
+ * worked must work again after the last heal: one successful write says nothing
+ * about another shard or function.
+ *
+ * Only a stateless workload can be asked for a write of a given endpoint. A
+ * user's arguments mean nothing here, so those endpoints are whole functions.
+ *
+ * Threads: endpoints_observe() from any; the rest while no client thread runs.
+ */
+#ifndef ORDEAL_HARNESS_LOAD_ENDPOINTS_H
+#define ORDEAL_HARNESS_LOAD_ENDPOINTS_H
+
+#include "harness/load/load.h"
+
+#define ENDPOINTS_MAX 4096
+
+/* Starts zeroed. An endpoint replaces an older one in its slot. */
+struct endpoints {
+    _Atomic uint64_t ids[ENDPOINTS_MAX];
+    /* 1 + the faults that had ended at its last response; 0: it failed since.
+     */
+    _Atomic uint64_t proven[ENDPOINTS_MAX];
+};
+
+struct endpoint {
+    uint64_t id;
+    char function[64];
+    int64_t key; /* -1: none */
+};
+
+void endpoints_observe(struct load *l, const struct operation *op,
+                       const struct attempt_result *r);
+
+/* Finds an endpoint that is still in use, and has worked, but not since the
+ * last heal or its last failure. Returns false if there is none. */
+bool endpoints_find_unproven(struct load *l, struct endpoint *ret);
+
+/* Does what load_probe() does, with a new write of that endpoint. */
+int endpoints_probe(struct load *l, const struct endpoint *endpoint,
+                    unsigned node, enum load_probed *ret, struct error *err);
+
+#endif
