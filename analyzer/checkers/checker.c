@@ -204,7 +204,8 @@ witness_accuse(struct checker_run *run, uint32_t op)
     struct rule_witness *w =
         &f->rules[f->open_rule == 0 ? f->first_rule : f->open_rule - 1];
 
-    if (op == TABLE_NONE || id128_is_zero(run->table->operations.id[op]))
+    if (op == TABLE_NONE || !run->table->promises.run ||
+        id128_is_zero(run->table->operations.id[op]))
         w->accused_count = WITNESS_ACCUSED_MAX;
     if (w->accused_count < WITNESS_ACCUSED_MAX)
         w->accused[w->accused_count] = run->table->operations.id[op];

@@ -48,10 +48,17 @@ report_anomaly(const struct checker_ops *ops, const struct finding *f,
 
 static struct result_witness *
 report_witness(const char *anomaly, const char *text, const uint32_t *events,
-               uint32_t count)
+               uint32_t count, const struct rule_witness *rule)
 {
     struct result_witness *w = result_witness_new(anomaly, text);
+    char id[ID128_TEXT_SIZE];
 
+    for (uint32_t i = 0;
+         rule->accused_count <= WITNESS_ACCUSED_MAX && i < rule->accused_count;
+         i++) {
+        id128_format(rule->accused[i], id);
+        strings_add(&w->accused, id);
+    }
     w->events.present = true;
     for (uint32_t i = 0; i < count; i++)
         event_list_add(&w->events, events[i]);
@@ -69,13 +76,13 @@ report_add_rules(struct checker_result *entry, const struct checker_ops *ops,
         return;
     LIST_ADD(entry->witnesses,
              report_witness(report_anomaly(ops, f, first->anomaly), f->text,
-                            f->events, f->event_count));
+                            f->events, f->event_count, first));
     for (const struct rule_witness *w = f->rules; w < f->rules + f->rule_count;
          w++)
         if (w != first)
             LIST_ADD(entry->witnesses,
                      report_witness(report_anomaly(ops, f, w->anomaly), w->text,
-                                    w->events, w->event_count));
+                                    w->events, w->event_count, w));
 }
 
 void
@@ -105,8 +112,9 @@ report_add(struct workload_result *result, const struct checker_ops *ops,
         entry->timed->to_ns = optional_int_of(f->to_ns);
     }
     if (invalid || f->event_count > 0)
-        entry->witness = report_witness(NULL, invalid ? f->text : f->reason,
-                                        f->events, f->event_count);
+        entry->witness =
+            report_witness(NULL, invalid ? f->text : f->reason, f->events,
+                           f->event_count, &f->rules[f->first_rule]);
 }
 
 /* Of our own histories a line is the number of an event; in their JSONL two

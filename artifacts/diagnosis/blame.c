@@ -3,6 +3,10 @@
  * Chooses the fault to blame, in this order: one that was active on the node or
  * being injected there, a recent one on the node, one that was active
  * elsewhere, the last one before. One run cannot prove it to be the cause.
+ *
+ * It is called the likely cause only if the witness bounds the time at which
+ * the anomaly arose, and no other fault fits as well. Damage can stay hidden
+ * for long, so otherwise the anomaly was "first seen after" it.
  */
 #include "config.h"
 
@@ -74,6 +78,30 @@ blame(const struct inquiry *q, const char *node, int64_t from_ns, int64_t to_ns)
                : own;
 }
 
+unsigned
+blame_count(const struct inquiry *q, const char *node, enum destroys least,
+            int64_t from_ns, int64_t to_ns)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < q->faults.count; i++) {
+        const struct fault_span *f = &q->faults.items[i];
+
+        count += f->begun_ns <= to_ns && f->to_ns >= from_ns &&
+                 f->destroys >= least && fault_span_hits(f, node);
+    }
+    return count;
+}
+
+const char *
+blame_name(const struct diagnosis *d)
+{
+    return d->fault == NULL                          ? "none"
+           : d->possible_faults > 1                  ? "one_of"
+           : d->only_precedes || d->failover != NULL ? "first_seen_after"
+                                                     : "likely";
+}
+
 const char *
 blame_relation(const struct fault_span *f, int64_t time_ns)
 {
@@ -118,8 +146,13 @@ blame_put(struct diagnosis *d, const char *relation)
                            d->time_ns < d->fault->from_ns
                        ? "during"
                        : blame_relation(d->fault, d->time_ns);
+    /* The time of a lost write is not that of its evidence. */
+    if (d->only_precedes && !d->lost_write)
+        buf_puts(&d->headline, "first seen ");
     buf_printf(&d->headline, "%s ", relation);
     blame_put_fault(d->fault, d->node, &d->headline);
-    buf_printf(&d->headline, " at %.1f s (likely cause)",
-               (double)d->fault->from_ns / 1e9);
+    buf_printf(&d->headline, " at %.1f s%s", (double)d->fault->from_ns / 1e9,
+               !d->only_precedes ? " (likely cause)"
+               : d->lost_write   ? " (the loss was first seen after it)"
+                                 : "");
 }

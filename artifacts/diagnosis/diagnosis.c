@@ -20,6 +20,13 @@ diagnosis_has_core(const json_t *analysis, const json_t *checker)
             json_get_is(analysis, "model", name));
 }
 
+bool
+diagnosis_names_cause(const json_t *diagnosis)
+{
+    return json_get_bool(diagnosis, "failover") ||
+           !json_get_is(diagnosis, "blame", "first_seen_after");
+}
+
 const char *
 diagnosis_witness(const json_t *checker)
 {
@@ -41,7 +48,7 @@ diagnosis_to_json(struct diagnosis *d)
 {
     return json_pack(
         "{s:o, s:o, s:s, s:I, s:o?, s:s?, s:O?, s:o?, s:o, s:o*, s:o*, s:o*, "
-        "s:o*, s:o*, s:o*}",
+        "s:o*, s:o*, s:o*, s:s}",
         "anomaly", diagnosis_line(d->anomaly), "headline",
         diagnosis_line(buf_text(&d->headline)), "checker",
         json_get_text(d->checker, "checker"), "count", (json_int_t)d->count,
@@ -52,7 +59,7 @@ diagnosis_to_json(struct diagnosis *d)
         d->possible_faults > 1 ? json_integer(d->possible_faults) : NULL,
         "agreed_position", TAKE(d->agreed_position), "witness_events",
         TAKE(d->own_events), "finding", TAKE(d->finding), "failover",
-        d->failover == NULL ? NULL : json_true());
+        d->failover == NULL ? NULL : json_true(), "blame", blame_name(d));
 }
 
 static void

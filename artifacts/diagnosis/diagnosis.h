@@ -41,6 +41,9 @@ const json_t *diagnosis_of_finding(const json_t *diagnosis,
  * that shows it; the diagnosis knows whether it lasted. */
 const char *diagnosis_anomaly(const json_t *manifest, const json_t *finding);
 
+/* Returns false if its fault only precedes the violation. */
+bool diagnosis_names_cause(const json_t *diagnosis);
+
 /* Returns whether the analysis has the whole core of this checker. */
 bool diagnosis_has_core(const json_t *analysis, const json_t *checker);
 

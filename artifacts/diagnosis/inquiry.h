@@ -36,6 +36,8 @@ struct diagnosis {
     const char *node;               /* NULL: unknown */
     const struct fault_span *fault; /* NULL: none */
     unsigned possible_faults;       /* if above 1, 'fault' is just one */
+    /* The history only shows that 'fault' came before the first evidence. */
+    bool only_precedes;
     /* The note of a new primary, if that is a likelier cause than 'fault'. */
     const struct remark *failover;
     struct buf headline;
@@ -79,7 +81,8 @@ void diagnosis_add_failover_steps(const struct inquiry *q, json_t *steps,
                                   int64_t from_ns,
                                   const struct recall_attempt *missed);
 
-/* retries.c: adds the steps of a duplicate execution. */
+/* retries.c: blames a duplicate execution, and adds its steps. */
+void diagnosis_blame_retry(const struct inquiry *q, struct diagnosis *d);
 void diagnosis_from_retries(struct inquiry *q, struct diagnosis *d);
 
 /* ---- blame.c ---- */
@@ -93,6 +96,14 @@ bool blame_lists(const char *list, const char *name);
  * NULL if no fault began before its end. */
 const struct fault_span *blame(const struct inquiry *q, const char *node,
                                int64_t from_ns, int64_t to_ns);
+
+/* Returns how many faults were under way in the span, on the node (or NULL for
+ * any), that destroy at least so much. */
+unsigned blame_count(const struct inquiry *q, const char *node,
+                     enum destroys least, int64_t from_ns, int64_t to_ns);
+
+/* Returns how surely the fault is blamed, as the key "blame" says it. */
+const char *blame_name(const struct diagnosis *d);
 
 /* Returns "before", "during" or "after". */
 const char *blame_relation(const struct fault_span *f, int64_t time_ns);

@@ -358,6 +358,21 @@ losses_put_count(const struct inquiry *q, const struct losses *all,
                all->count, plural);
 }
 
+/* A harmless restart can expose what an earlier fault did to the files. A fault
+ * that cannot lose the write is blamed only on the writer's own node. */
+static bool
+losses_only_follow(const struct inquiry *q, const struct loss *l,
+                   const struct fault_span *f)
+{
+    const char *node = inquiry_node(q, &q->recall->attempts[l->write]);
+
+    if (f->destroys == DESTROYS_MEMORY &&
+        blame_count(q, node, DESTROYS_DISK, 0, f->begun_ns) > 0)
+        return true;
+    return !losses_can_cause(q, l, f) &&
+           (f->destroys != DESTROYS_NOTHING || !fault_span_hits(f, node));
+}
+
 static void
 losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
 {
@@ -370,6 +385,7 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     d->event = missed->from;
     d->node = inquiry_node(q, all->doubtful ? missed : w);
     d->fault = losses_blame(q, l, &d->possible_faults);
+    d->only_precedes = d->fault != NULL && losses_only_follow(q, l, d->fault);
     if (losses_only_delays(d->fault))
         d->failover = losses_failover(q, l, d->fault);
     d->steps = losses_steps(q, d, l);

@@ -50,6 +50,45 @@ retries_fault_steps(const struct inquiry *q, json_t *steps, int64_t from_ns,
     return count > 0;
 }
 
+/* A fault can cause a second execution only between the first attempt and a
+ * retry. If a retry had ended before it began, that one may have done the harm.
+ */
+void
+diagnosis_blame_retry(const struct inquiry *q, struct diagnosis *d)
+{
+    const struct recall_attempt *first = NULL, *second = NULL, *last = NULL;
+    const struct fault_span *cause = NULL;
+
+    for (size_t i = 0; i < q->recall->count; i++) {
+        const struct recall_attempt *a = &q->recall->attempts[i];
+
+        if (!diagnosis_shows(d, a) ||
+            !q->recall->table->attempts.outline[i].mutation ||
+            (first != NULL && a->function != first->function))
+            continue;
+        second = second == NULL && first != NULL ? a : second;
+        first = first ?: a;
+        last = a;
+    }
+    d->only_precedes = true;
+    for (size_t i = q->faults.count; second != NULL && i-- > 0;) {
+        const struct fault_span *f = &q->faults.items[i];
+
+        /* An acknowledged key goes missing with the state, or at another node.
+         */
+        if (f->to_ns >= first->start_ns && f->begun_ns <= second->end_ns &&
+            (first->outcome != RECALL_OK || f->destroys != DESTROYS_NOTHING ||
+             first->node != last->node))
+            cause = f;
+    }
+    if (cause == NULL)
+        return;
+    d->fault = cause;
+    d->only_precedes = false;
+    d->possible_faults = blame_count(q, NULL, DESTROYS_NOTHING, first->start_ns,
+                                     MAX(second->end_ns, last->end_ns));
+}
+
 void
 diagnosis_from_retries(struct inquiry *q, struct diagnosis *d)
 {
@@ -61,8 +100,8 @@ diagnosis_from_retries(struct inquiry *q, struct diagnosis *d)
 
         if (!diagnosis_shows(d, a))
             continue;
-        if (first == NULL || (a->function == first->function &&
-                              q->recall->table->attempts.outline[i].mutation)) {
+        if (q->recall->table->attempts.outline[i].mutation &&
+            (first == NULL || a->function == first->function)) {
             retries_attempt_steps(q, d->steps, i, first == NULL);
             first = first ?: a;
             last = a;

@@ -8,6 +8,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/json-get.h"
@@ -56,6 +57,23 @@ diagnosis_collect(const struct inquiry *q, struct diagnosis *d)
 
 /* ---- operations ---- */
 
+/* Returns whether the fault stands out among those between the witness's first
+ * response and the wrong one. A single response may show damage of any age. */
+static bool
+witness_singles_out(const struct inquiry *q, const struct diagnosis *d,
+                    const struct recall_attempt *first,
+                    const struct recall_attempt *wrong)
+{
+    const struct fault_span *f = d->fault;
+
+    if (first == wrong || f->to_ns < first->start_ns)
+        return false;
+    return (f->to_ns >= wrong->start_ns && f->destroys == DESTROYS_NOTHING &&
+            f->begun_ns <= first->end_ns && fault_span_hits(f, d->node)) ||
+           blame_count(q, NULL, MIN(f->destroys, DESTROYS_MEMORY),
+                       first->start_ns, wrong->end_ns) == 1;
+}
+
 static bool
 witness_operations(const struct inquiry *q, struct diagnosis *d)
 {
@@ -100,6 +118,10 @@ witness_operations(const struct inquiry *q, struct diagnosis *d)
             q->faults.items[i].from_ns >= first->start_ns &&
             q->faults.items[i].begun_ns <= wrong->end_ns)
             d->fault = &q->faults.items[i];
+    d->only_precedes =
+        d->fault != NULL && !witness_singles_out(q, d, first, wrong);
+    if (retries && r->table->promises.retries)
+        diagnosis_blame_retry(q, d);
     return true;
 }
 
@@ -317,8 +339,14 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
     if (json_get_is(note, "f", "progress") || json_get_is(note, "f", "ready") ||
         json_get_is(note, "f", "quorum"))
         witness_outage(q, w, note, d);
-    if (d->fault == NULL)
+    if (d->fault == NULL) {
         d->fault = blame(q, d->node, d->time_ns, d->time_ns);
+        /* A restart can expose what an earlier fault has damaged. */
+        d->only_precedes =
+            d->fault != NULL &&
+            (!fault_span_hits(d->fault, d->node) ||
+             blame_count(q, d->node, DESTROYS_NOTHING, 0, d->time_ns) > 1);
+    }
     /* Any earlier loss of state may have broken an invariant. */
     for (const struct fault_span *f = q->faults.items;
          json_get_is(note, "f", "assertion") &&
@@ -344,7 +372,7 @@ diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
         buf_printf(&d->headline,
                    w.by_vote ? " of %s from the majority" : " on %s", d->node);
     /* A busy client's last write comes just before the fault that stalls it. */
-    if (witness_is_stall(d) && d->fault != NULL &&
+    if (witness_is_stall(d) && d->fault != NULL && !d->only_precedes &&
         d->time_ns < d->fault->from_ns &&
         d->fault->from_ns - d->time_ns < NS_PER_S) {
         blame_put(d, " since");

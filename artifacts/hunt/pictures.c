@@ -399,7 +399,8 @@ picture_draw_finding(const json_t *manifest, const char *signature,
                    t.faults.count == 0 ? "No fault came before the violation."
                                        : caption,
                    json_get_path(t.diagnosis, "fault", "id") != NULL &&
-                           !json_get_bool(t.diagnosis, "failover")
+                           !json_get_bool(t.diagnosis, "failover") &&
+                           diagnosis_names_cause(t.diagnosis)
                        ? " The likely cause has a bold border."
                        : "");
     }

@@ -309,7 +309,10 @@ violation_cause(struct page *p, const json_t *diagnosis)
         buf_printf(p->out, "last at position <strong>%" PRId64 "</strong></dd>",
                    json_get_int(diagnosis, "agreed_position"));
     }
-    violation_row(p, "fault", json_is_object(fault) ? "likely cause" : "fault");
+    violation_row(p, "fault",
+                  !json_is_object(fault)             ? "fault"
+                  : diagnosis_names_cause(diagnosis) ? "likely cause"
+                                                     : "first seen after");
     if (json_get_bool(diagnosis, "failover"))
         buf_puts(p->out, "a <strong>failover</strong>; the nearest fault was ");
     if (json_is_object(fault))

@@ -4,6 +4,9 @@
  * changes bound each read. A wrong execution shifts all later reads, so a key
  * counts only if its last read is out of bounds. Retries explain that if those
  * around the first of the shifted reads make up for the difference.
+ *
+ * A sum does not show whose amount it has twice. So a retry is named as the
+ * cause only if no other change, retried or not, can have shifted the read.
  */
 #include "config.h"
 
@@ -16,6 +19,9 @@
 /* A read out of bounds, and the retry that explains it. */
 struct shift {
     const struct sum_entry *read, *cause;
+    const struct sum_entry *entries; /* of its key */
+    uint32_t count;
+    uint32_t since; /* no shift had happened before this event */
     enum anomaly rule;
     unsigned
         alone; /* retries that explain it singly; 0: only several together */
@@ -32,6 +38,9 @@ amounts_explain(const struct effects *e, const struct sum_entry *x,
     int64_t excess = sum_excess(read), sum = 0;
     bool twice = ret->rule == FOUND_EFFECT_TWICE;
 
+    ret->entries = x;
+    ret->count = count;
+    ret->since = since;
     for (; count > 0 && x->begin < read->end; x++, count--) {
         struct sendings s = effects_sendings(e, x->call, read->end);
         int64_t shift = twice ? x->amount : -x->amount;
@@ -91,6 +100,64 @@ amounts_find_shift(const struct effects *e, const struct sum_entry *x,
     return best;
 }
 
+/* Returns whether a wrong execution of the change can be part of the shift. If
+ * effects are delayed, it may come at any time. */
+static bool
+amounts_is_suspect(const struct effects *e, const struct shift *s,
+                   const struct sum_entry *x)
+{
+    const struct sum_entry *read = s->read;
+    int64_t shift = s->rule == FOUND_EFFECT_TWICE ? x->amount : -x->amount;
+
+    if (x->read || x->begin > read->end ||
+        (shift > 0) != (sum_excess(read) > 0))
+        return false;
+    return x == s->cause || !e->fresh_reads ||
+           (llabs(shift) <= llabs(sum_excess(read)) + read->high - read->low &&
+            MAX(x->end, effects_sendings(e, x->call, read->end).last_end) >=
+                s->since);
+}
+
+/* 'symptom' says what is wrong with the read. */
+static void
+amounts_report(const struct effects *e, const struct shift *s,
+               const char *symptom)
+{
+    const struct table *t = e->run->table;
+    const struct sum_entry *end = s->entries + s->count;
+    uint32_t op = effects_sendings(e, s->cause->call, 0).operation;
+    bool example = s->alone > 0 && e->fresh_reads;
+    struct text who = describe_operation(t, op);
+    unsigned suspects = 0;
+
+    for (const struct sum_entry *x = s->entries; x < end; x++)
+        suspects += amounts_is_suspect(e, s, x);
+    if (suspects == 1) {
+        effects_report(e, s->rule, s->cause->call, s->read->call,
+                       "its amount of %" PRId64 " explains why %s",
+                       s->cause->amount, symptom);
+        return;
+    }
+    checker_rule(e->run, s->rule);
+    if (!checker_violation_at(
+            e->run, effects_end(e, s->read->call), TABLE_NONE,
+            "%s (%s %u): at least one of %u operations %s%s%s%s", symptom,
+            table_unit(t), table_place(t, effects_end(e, s->read->call)),
+            suspects,
+            s->rule == FOUND_EFFECT_TWICE ? "took effect twice"
+                                          : "never took effect",
+            example ? "; the retry of " : "", example ? who.s : "",
+            example ? " would explain it" : ""))
+        return;
+    for (const struct sum_entry *x = s->entries; x < end; x++)
+        if (amounts_is_suspect(e, s, x))
+            witness_accuse(e->run, effects_sendings(e, x->call, 0).operation);
+    if (example)
+        effects_witness(e->run, op, s->read->end);
+    witness_event(e->run, effects_begin(e, s->read->call));
+    witness_event(e->run, effects_end(e, s->read->call));
+}
+
 /* ---- imported accounts: no known opening balance, and reads may be stale ----
  */
 
@@ -147,10 +214,12 @@ balances_check_account(const struct effects *e, const struct sum_entry *x,
 
     if (llabs(last.amount - base->amount) >
         balances_reach(x, count, base, &last)) {
-        effects_report(e, s.rule, s.cause->call, last.call,
-                       "one execution of each transfer cannot take account %s "
-                       "from %" PRId64 " to %" PRId64,
-                       account, base->amount, last.amount);
+        CLEANUP_FREE char *symptom = xasprintf(
+            "account %s went from %" PRId64 " to %" PRId64
+            ", further than one execution of each transfer can take it",
+            account, base->amount, last.amount);
+
+        amounts_report(e, &s, symptom);
     } else if (e->run->finding.verdict == VERDICT_VALID) {
         checker_unknown(e->run,
                         "account %s is off by %" PRId64
@@ -194,6 +263,7 @@ amounts_check(const struct effects *e)
 {
     const struct calls *c = e->calls;
     CLEANUP(sums_release) struct sums all = {0};
+    CLEANUP_FREE char *symptom = NULL;
     struct shift first = {0};
     char key[64];
 
@@ -210,24 +280,19 @@ amounts_check(const struct effects *e)
             (first.read == NULL || s.read->end < first.read->end))
             first = s;
     }
-    if (first.cause != NULL)
-        effects_report(e, first.rule, first.cause->call, first.read->call,
-                       "its amount of %" PRId64
-                       "%s explains why %s %s is %" PRId64
-                       ", and not %s%" PRId64,
-                       first.cause->amount,
-                       first.alone == 1   ? ""
-                       : first.alone == 0 ? ", with other retries,"
-                                          : ", or that of another retry,",
-                       first.read->key == VALUE_ABSENT     ? "the"
-                       : access_shape(c) == SHAPE_ACCOUNTS ? "account"
-                                                           : "counter",
-                       first.read->key == VALUE_ABSENT
-                           ? "counter"
-                           : value_print(c, first.read->key, key, sizeof(key)),
-                       first.read->amount,
-                       first.read->low == first.read->high ? ""
-                       : sum_excess(first.read) > 0        ? "at most "
-                                                           : "at least ",
-                       first.read->amount - sum_excess(first.read));
+    if (first.cause == NULL)
+        return;
+    symptom = xasprintf("%s %s is %" PRId64 ", and not %s%" PRId64,
+                        first.read->key == VALUE_ABSENT     ? "the"
+                        : access_shape(c) == SHAPE_ACCOUNTS ? "account"
+                                                            : "counter",
+                        first.read->key == VALUE_ABSENT
+                            ? "counter"
+                            : value_print(c, first.read->key, key, sizeof(key)),
+                        first.read->amount,
+                        first.read->low == first.read->high ? ""
+                        : sum_excess(first.read) > 0        ? "at most "
+                                                            : "at least ",
+                        first.read->amount - sum_excess(first.read));
+    amounts_report(e, &first, symptom);
 }

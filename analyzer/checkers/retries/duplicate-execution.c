@@ -93,6 +93,9 @@ report_two_results(struct checker_run *run, uint32_t first, uint32_t second)
     witness_event(run, a->event);
     witness_event(run, t->attempts.invoke[answer_attempt(t, b)]);
     witness_event(run, b->event);
+    /* One of the results may be the replay of an earlier attempt's. */
+    effects_witness(run, a->operation, MIN(a->event, b->event));
+    witness_accuse(run, a->operation);
 }
 
 static void

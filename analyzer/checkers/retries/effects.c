@@ -65,21 +65,22 @@ effects_sendings(const struct effects *e, uint32_t call, uint32_t before)
     return s;
 }
 
-/* Adds the first attempt that was sent, and the last two before the event. */
-static void
+void
 effects_witness(struct checker_run *run, uint32_t op, uint32_t before)
 {
     const struct attempts *a = &run->table->attempts;
-    uint32_t shown[3] = {TABLE_NONE, TABLE_NONE, TABLE_NONE};
+    uint32_t shown[] = {TABLE_NONE, TABLE_NONE, TABLE_NONE, TABLE_NONE};
+    unsigned sent = 0;
 
     for (uint32_t at = attempt_first(run->table, op);
          at != TABLE_NONE && a->invoke[at] < before;
          at = attempt_next(run->table, at)) {
         if (a->outcome[at] == OUTCOME_FAIL)
             continue;
-        shown[0] = MIN(shown[0], at);
-        shown[1] = shown[2];
-        shown[2] = at;
+        if (sent < 2)
+            shown[sent++] = at;
+        shown[2] = shown[3];
+        shown[3] = at;
     }
     for (size_t i = 0; i < ARRAY_LEN(shown); i++) {
         if (shown[i] == TABLE_NONE)
@@ -111,6 +112,7 @@ effects_report(const struct effects *e, enum anomaly rule, uint32_t write,
             shown, table_unit(e->run->table),
             table_place(e->run->table, effects_end(e, read))))
         return;
+    witness_accuse(e->run, op);
     effects_witness(e->run, op, effects_end(e, read));
     witness_event(e->run, effects_begin(e, read));
     witness_event(e->run, effects_end(e, read));

@@ -47,6 +47,10 @@ struct sendings effects_sendings(const struct effects *e, uint32_t call,
 uint32_t effects_begin(const struct effects *e, uint32_t call);
 uint32_t effects_end(const struct effects *e, uint32_t call);
 
+/* Adds the first two attempts that were sent, and the last two before the
+ * event, to the witness. */
+void effects_witness(struct checker_run *run, uint32_t op, uint32_t before);
+
 /* Reports that the call 'read' shows the effect of 'write' twice or not at all.
  */
 void effects_report(const struct effects *e, enum anomaly rule, uint32_t write,

@@ -811,6 +811,54 @@ test_divergence_has_the_last_agreement(void)
     CHECK_INT(json_get_int(found, "agreed_position"), 3);
 }
 
+static void
+test_a_restart_may_only_expose_damage(void)
+{
+    static const char faults[] =
+        "[" FAULT("power-cut", "n1", 1, 2) "," FAULT("kill", "n1", 4, 5) "]";
+
+    begin("set-full");
+    note(6, "n1", "exit", "{'signal':6}");
+    CHECK_STR(
+        headline("[" INVALID("unexpected_exit", "crash", "0") "]", faults),
+        "crash on n1 at 6.0 s, first seen after its kill at 4.0 s: signal 6");
+    begin("set-full");
+    put(3, "n1", "add", "1");
+    get(9, "n1", "[]");
+    headline("[" INVALID("set-full", "lost", "0,2") "]", faults);
+    CHECK_STR(json_get_text(found, "blame"), "first_seen_after");
+}
+
+/* Returns the blame for three attempts, at 2 s, 5 s and 9 s. */
+static const char *
+blame_of_retries(const char *faults)
+{
+    json_auto_t *meta =
+        parse("{'model':'unique-ids','scenario':'test','retries':{}}");
+    struct error err = {0};
+
+    writer = history_writer_open(PATH, meta, clock_monotonic(), &err);
+    put(2, "n1", "generate", "1");
+    put(5, "n1", "generate", "1");
+    put(9, "n1", "generate", "1");
+    headline(
+        "[" INVALID("duplicate_execution", "duplicate-execution", "0,2,4") "]",
+        faults);
+    return json_get_text(found, "blame");
+}
+
+static void
+test_a_fault_must_precede_the_first_retry(void)
+{
+    CHECK_STR(blame_of_retries("[" FAULT("kill", "n1", 3, 4) "]"), "likely");
+    CHECK_STR(blame_of_retries("[" FAULT("kill", "n1", 6, 7) "]"),
+              "first_seen_after");
+    CHECK_STR(blame_of_retries("[" FAULT("kill", "n1", 3,
+                                         4) "," FAULT("kill", "n1", 6, 7) "]"),
+              "one_of");
+    CHECK_STR(blame_of_retries("[]"), "none");
+}
+
 int
 main(void)
 {
@@ -848,6 +896,8 @@ main(void)
     RUN(test_no_recovery_of_one_node);
     RUN(test_split_brain_leads_what_the_same_response_breaks);
     RUN(test_no_progress);
+    RUN(test_a_restart_may_only_expose_damage);
+    RUN(test_a_fault_must_precede_the_first_retry);
     RUN(test_divergence_blames_the_minority);
     RUN(test_divergence_has_the_last_agreement);
     json_decref(found);
