@@ -2,7 +2,9 @@
 /*
  * availability: all nodes serve again in time after the last heal (note
  * "ready"), and writes succeed (note "progress"), and no replica is stuck (note
- * "stuck"), and the final reads are answered (note "unread"). The driver writes
+ * "stuck"), and the final reads are answered (note "unread"), and each key
+ * and function works again (note "outage"), and no idempotency key stays in
+ * progress (note "unresolved"). The driver writes
  * these notes only after every heal is proven, so a failure is the system's.
  *
  * quorum_liveness: writes succeed on a connected majority while the faults on
@@ -13,7 +15,7 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/table/errors.h"
 
-enum { STUCK_REPLICA, NO_READS };
+enum { STUCK_REPLICA, NO_READS, PARTIAL_OUTAGE, STUCK_KEY };
 
 /* Without final reads, lost writes can go unnoticed: the witness says so. */
 static void
@@ -126,6 +128,69 @@ availability_check_reads(struct checker_run *run, const struct remark *note)
 }
 
 static void
+availability_check_outage(struct checker_run *run, const struct remark *note)
+{
+    CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
+    int64_t key;
+
+    if (note == NULL || errors_blame_client(run->table, note))
+        return;
+    buf_printf(&text, "'%s'", fields_text(&note->fields, "function"));
+    if (fields_int(&note->fields, "key", &key))
+        buf_printf(&text, " on key %lld", (long long)key);
+    buf_printf(&text,
+               " had worked, but failed for %.0f s after the last heal, "
+               "although another write succeeded",
+               (double)fields_number(&note->fields, "waited_ns") / 1e9);
+    errors_describe(run->table, note, &text);
+    availability_break(run, FOUND_OWN(PARTIAL_OUTAGE), note);
+    checker_violation(run, "partial outage: %s", buf_text(&text));
+    witness_event(run, note->event);
+}
+
+/* Returns whether the system still called the operation in progress in the last
+ * quarter of the wait. Any other error may be a stored response. */
+static bool
+availability_key_is_stuck(const struct table *t, uint32_t op,
+                          const struct remark *note)
+{
+    uint32_t last = t->operations.attempt_last[op];
+
+    return t->operations.outcome[op] == OUTCOME_UNKNOWN &&
+           strcmp(t->names[t->attempts.error[last]], REMEMBERS_IN_PROGRESS) ==
+               0 &&
+           (double)note->time_ns -
+                   (double)table_time(t, t->attempts.invoke[last]) <
+               (double)fields_number(&note->fields, "waited_ns") / 4;
+}
+
+static void
+availability_check_keys(struct checker_run *run, const struct remark *note)
+{
+    const struct table *t = run->table;
+
+    for (uint32_t op = 0; note != NULL && op < t->operations.count; op++) {
+        struct text who;
+
+        if (!availability_key_is_stuck(t, op, note))
+            continue;
+        who = describe_operation(t, op);
+        availability_break(run, FOUND_OWN(STUCK_KEY), note);
+        checker_violation(
+            run,
+            "stuck idempotency key: %s was still in progress "
+            "after %.0f s of retries without a fault",
+            who.s, (double)fields_number(&note->fields, "waited_ns") / 1e9);
+        witness_event(run, t->operations.invoke[op]);
+        witness_event(run,
+                      t->attempts.complete[t->operations.attempt_last[op]]);
+        witness_event(run, note->event);
+        witness_accuse(run, op);
+        return;
+    }
+}
+
+static void
 availability_check(struct checker_run *run)
 {
     const struct remark *note = table_last_note(run->table, "ready");
@@ -143,6 +208,12 @@ availability_check(struct checker_run *run)
             availability_check_catch_up(run, stuck);
         if (progress != NULL)
             availability_check_progress(run, progress, "after the last heal");
+        if (run->finding.verdict != VERDICT_INVALID) {
+            availability_check_outage(run,
+                                      table_last_note(run->table, "outage"));
+            availability_check_keys(run,
+                                    table_last_note(run->table, "unresolved"));
+        }
         for (uint32_t i = 0; i < run->table->remark_count; i++)
             availability_check_reads(run, &run->table->remarks[i]);
         if (run->finding.verdict == VERDICT_INVALID)
@@ -218,7 +289,17 @@ const struct checker_ops checker_availability_ops = {
                                 .signature = "no-reads",
                                 .name = "no reads",
                                 .rank = RANK_OUTAGE,
-                                .released = "availability"}},
+                                .released = "availability"},
+                  [PARTIAL_OUTAGE] = {.id = "partial-outage",
+                                      .signature = "partial-outage",
+                                      .name = "partial outage",
+                                      .rank = RANK_OUTAGE,
+                                      .released = "availability"},
+                  [STUCK_KEY] = {.id = "stuck-key",
+                                 .signature = "stuck-key",
+                                 .name = "stuck idempotency key",
+                                 .rank = RANK_OUTAGE,
+                                 .released = "availability"}},
     .check = availability_check,
 };
 

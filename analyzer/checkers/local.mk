@@ -26,6 +26,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/facts.c %D%/facts.h \
 	%D%/failure-outcome.c %D%/failure-outcome.h \
 	%D%/fencing.c \
+	%D%/fencing-tokens.c \
 	%D%/hold-misuse.c \
 	%D%/holds.c %D%/holds.h \
 	%D%/judge-read.c %D%/judge-read.h \

@@ -25,6 +25,7 @@
     X(early_expiration)                                                        \
     X(stale_holder)                                                            \
     X(fencing)                                                                 \
+    X(fencing_tokens)                                                          \
     X(lost_write)                                                              \
     X(phantom_result)                                                          \
     X(position_conflict)                                                       \

@@ -18,6 +18,7 @@
 
 #include "analyzer/analysis.h"
 #include "analyzer/calls/access.h"
+#include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/formats/names.h"
 #include "analyzer/judge/findings.h"
 #include "analyzer/losses/losses.h"
@@ -230,6 +231,7 @@ findings_append(struct findings *f, struct finding_name name,
         finding->former = result_text(name.former);
     for (size_t i = 0; i < events->count; i++)
         event_list_add(&finding->events, events->items[i]);
+    strings_add_all(&finding->accused, &w->accused);
     if (f->table != NULL)
         findings_locate(f->table, finding);
     /* The witness is the shortest cycle, which need not be the first. */
@@ -244,25 +246,31 @@ findings_append(struct findings *f, struct finding_name name,
     schema_free(&result_finding_schema, finding);
 }
 
-/* No setting is offered for the signal of a defect, such as SIGSEGV. */
+/* No setting is offered for a defect, such as SIGSEGV or a failed assertion, or
+ * for a failed start. */
 static const char *
 findings_crash_setting(const struct findings *f,
                        const struct result_witness *crash)
 {
     const struct event_list *events = &crash->events;
     int64_t last = events->count == 0 ? -1 : events->items[events->count - 1];
+    const char *setting = NULL;
 
     if (!checker_is(f->entry->checker, CHECKER_CRASH))
         return checker_declaration(f->entry->checker)->setting;
     for (uint32_t i = 0; f->table != NULL && i < f->table->remark_count; i++) {
         const struct remark *r = &f->table->remarks[i];
 
+        if (events->count > 1 && r->event == events->items[0] &&
+            crash_is_defect(r))
+            return NULL;
         if (remark_is_note(r, "exit") && r->event == last &&
             (fields_get(&r->fields, "status") != NULL ||
-             fields_number(&r->fields, "signal") == SIGABRT))
-            return "exits";
+             fields_number(&r->fields, "signal") == SIGABRT) &&
+            crash_failed_start(f->table, r) == NULL)
+            setting = "exits";
     }
-    return NULL;
+    return setting;
 }
 
 /* Adds the finding of an anomaly of the table. Without one, the finding is
@@ -421,6 +429,19 @@ findings_workload(const struct table *t)
     return json_get_string_or(t->meta, "workload", t->model);
 }
 
+/* No wait helps a daemon that has crashed. */
+static void
+findings_drop_waits(struct result_findings *all)
+{
+    bool crashed = false;
+
+    FOR_EACH (f, *all)
+        crashed |= checker_is(f->checker, CHECKER_CRASH);
+    FOR_EACH (f, *all)
+        if (crashed && checker_is(f->checker, CHECKER_OUTAGE))
+            free(TAKE(f->setting));
+}
+
 void
 findings_add(struct workload_result *result, const struct table *t)
 {
@@ -428,6 +449,7 @@ findings_add(struct workload_result *result, const struct table *t)
 
     findings_add_checkers(result, workload ?: "", t);
     findings_link_effects(&result->findings);
+    findings_drop_waits(&result->findings);
 }
 
 /* Takes the finding. */

@@ -140,21 +140,25 @@ decode_register_invocation(struct table *t, const struct event *e,
     for (i = 0; i < ARRAY_LEN(keys); i++)
         register_push_value(t, fields_get(&e->fields, keys[i]));
     ret->resources.count = t->list_count - ret->resources.first;
-    if (t->promises.registers && !t->promises.own)
+    if ((t->promises.registers || t->promises.run) && !t->promises.own)
         register_decode_lock(t, e, ret);
     return t->promises.allocations ? decode_allocation_invocation(t, e, ret)
                                    : 0;
 }
 
+/* The 'epoch' of an acquisition is its token, if that is an integer. */
 void
 decode_register_answer(struct table *t, const struct event *e, enum function f,
                        struct answer *ret)
 {
     const char *code;
-    int64_t applied;
+    int64_t applied, token;
 
     ret->slot = ret->epoch = ret->deadline = ret->version = NUMBER_NONE;
     ret->found = function_is_read(f);
+    if (f == FUNCTION_ACQUIRE && t->promises.run &&
+        fields_int(&e->fields, "token", &token))
+        ret->epoch = table_narrow(t, token);
     if (function_takes(f)) {
         const struct value *value = fields_get(&e->fields, "value");
 

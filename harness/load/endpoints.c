@@ -83,7 +83,7 @@ endpoints_draw(struct load *l, uint64_t id, struct arena *a,
 }
 
 bool
-endpoints_find_unproven(struct load *l, struct endpoint *ret)
+endpoints_find_unproven(struct load *l, struct load_endpoint *ret)
 {
     CLEANUP(arena_release) struct arena a = {0};
     struct workload_step step;
@@ -100,8 +100,8 @@ endpoints_find_unproven(struct load *l, struct endpoint *ret)
 }
 
 int
-endpoints_probe(struct load *l, const struct endpoint *endpoint, unsigned node,
-                enum load_probed *ret, struct error *err)
+endpoints_probe(struct load *l, const struct load_endpoint *endpoint,
+                unsigned node, enum load_probed *ret, struct error *err)
 {
     CLEANUP(arena_release) struct arena a = {0};
     struct workload_step step;

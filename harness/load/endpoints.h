@@ -24,7 +24,7 @@ struct endpoints {
     _Atomic uint64_t proven[ENDPOINTS_MAX];
 };
 
-struct endpoint {
+struct load_endpoint {
     uint64_t id;
     char function[64];
     int64_t key; /* -1: none */
@@ -35,10 +35,10 @@ void endpoints_observe(struct load *l, const struct operation *op,
 
 /* Finds an endpoint that is still in use, and has worked, but not since the
  * last heal or its last failure. Returns false if there is none. */
-bool endpoints_find_unproven(struct load *l, struct endpoint *ret);
+bool endpoints_find_unproven(struct load *l, struct load_endpoint *ret);
 
 /* Does what load_probe() does, with a new write of that endpoint. */
-int endpoints_probe(struct load *l, const struct endpoint *endpoint,
+int endpoints_probe(struct load *l, const struct load_endpoint *endpoint,
                     unsigned node, enum load_probed *ret, struct error *err);
 
 #endif

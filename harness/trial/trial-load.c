@@ -23,7 +23,8 @@
 
 #define TRIAL_SETUP_TIMEOUT_NS (30 * NS_PER_S)
 #define TRIAL_POLL_NS (100 * NS_PER_MS)
-/* For the last retries, however short the recovery time is. */
+/* For the last retries: without a stated recovery time, and at least. */
+#define TRIAL_RESOLVE_NS (60 * NS_PER_S)
 #define TRIAL_RESOLVE_MIN_NS (10 * NS_PER_S)
 
 /*
@@ -617,9 +618,12 @@ trial_phase_heal(struct trial *t, struct error *err)
 static int
 trial_resolve(struct trial *t, struct error *err)
 {
+    bool stated =
+        json_object_get(trial_system(t)->params, "recovery_s") != NULL;
     const struct patience wait =
         patience_begin(t->deployment->monitor,
-                       MAX(trial_recovery_ns(t), TRIAL_RESOLVE_MIN_NS));
+                       MAX(trial_recovery_ns(t),
+                           stated ? TRIAL_RESOLVE_MIN_NS : TRIAL_RESOLVE_NS));
     struct note note = {.name = "unresolved"};
     struct load_resolve_result r;
     bool timed_out;

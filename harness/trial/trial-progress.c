@@ -32,10 +32,10 @@
 #define PROGRESS_ENDPOINTS_NS (3 * NS_PER_S)
 
 struct progress {
-    const struct endpoint *endpoint; /* NULL: any write */
-    node_set asked;                  /* may take a write */
-    node_set waiting;                /* must take one */
-    bool wrote;                      /* any node did */
+    const struct load_endpoint *endpoint; /* NULL: any write */
+    node_set asked;                       /* may take a write */
+    node_set waiting;                     /* must take one */
+    bool wrote;                           /* any node did */
     const char *untested;
     int64_t renew_ns; /* the leases of faults that stay; INT64_MAX: none */
 };
@@ -172,7 +172,7 @@ progress_test_healed(struct trial *t, struct error *err)
 }
 
 static void
-progress_note_outage(struct trial *t, const struct endpoint *endpoint,
+progress_note_outage(struct trial *t, const struct load_endpoint *endpoint,
                      const struct patience *wait)
 {
     struct note note = {.name = "outage"};
@@ -193,7 +193,7 @@ static int
 progress_test_endpoints(struct trial *t, struct error *err)
 {
     int64_t until_ns = clock_now_ns(clock_monotonic()) + PROGRESS_ENDPOINTS_NS;
-    struct endpoint endpoint;
+    struct load_endpoint endpoint;
 
     while (!t->ending.troubled && !signals_came() &&
            clock_now_ns(clock_monotonic()) < until_ns &&

@@ -66,6 +66,8 @@ trial_history_meta(const struct trial *t)
                             json_deep_copy(json_object_get(
                                 trial_system(t)->params, REMEMBERS_KEY))
                                 ?: json_object());
+    if (trial_system(t)->promises.at_least_once)
+        json_object_set_new(meta, "at_least_once", json_true());
     if (t->workload->checks_duplicates)
         json_object_set_new(meta, "checks_duplicates", json_true());
     json_object_set_new(meta, "primary",

@@ -81,8 +81,70 @@ def fault(name: str, at: str = "2s", duration: str = "500ms", **params: Any) -> 
     return {"fault": name, "target": "n1", "at": at, "duration": duration, **params}
 
 
+def blames(how: str, name: str) -> Callable[[Json], bool]:
+    return lambda result: (result["diagnosis"].get("blame"),
+                           result["diagnosis"]["fault"]["fault"]) == (how, name)
+
+
+KILLS = [fault("kill", f"{2 + 4 * i}s", "1500ms") for i in range(3)]
+SHORT_LOCKS = {"clients": 5, "ttl_ms": 1200, "work_ms": 200}
+LATE_LEASES = {"clients": 8, "ttl_ms": 600, "work_ms": 50, "renew_ms": 50}
+EVENTUAL = {"promises": ["eventual"], "recovery_s": 4}
+CLAIMS = {"http": {"in_progress": [425]}, "remembers": KEYS}
+TWO_HOLDERS = "linearizable: %s, mutual exclusion violation"
+
 CASES = {
-    "ok_plain": Case(system("register"), scenario("register", 4, fault("kill"))),
+    # Readiness
+    "ok_warm_up": Case(system("register", "warm=5"), scenario("register", 3)),
+    "ok_warm_up_bank": Case(system("bank", "warm=5"), scenario("bank", 3)),
+    "ok_warm_up_ids": Case(system("unique_ids", "warm=8"), scenario("unique_ids", 3)),
+    "ok_sidecar_502": Case(
+        system("register", f"load=5 port=8201 & {START} upstream=127.0.0.1:8201"),
+        scenario("register", 3)),
+    "ok_setup_504": Case(system("register", "timeout-at=3"), scenario("register", 3)),
+    "ok_floats": Case(system("reservations", "floats"), scenario("reservations", 3)),
+    # Grace periods and backlogs
+    "ok_drain": Case(system("set", "drain=5", (503,), recovery_s=10),
+                     scenario("set", 8, fault("stop", timeout="2s"))),
+    "ok_paged_drain": Case(system("queue", "page=10"),
+                           scenario("queue", 3, weights={"enqueue": 80, "dequeue": 20})),
+    "ok_late_worker": Case(system("counter", "lag=2", **EVENTUAL), scenario("counter", 3)),
+    "ok_long_backlog": Case(system("set", "lag=0 work=0.15", **EVENTUAL), scenario("set", 3)),
+    "ok_late_queue": Case(system("queue", "lag=2", **EVENTUAL), scenario("queue", 3)),
+    "bad_dropped_job": Case(system("set", "lag=1 bug-drop-job=9", **EVENTUAL), scenario("set", 3),
+                            "set-full: lost", lambda result: result["diagnosis"]["count"] == 1),
+    # Liveness
+    "bad_shard_stuck": Case(system("register", "bug-stuck=shard", (503,), recovery_s=4),
+                            scenario("register", 4, fault("kill")), "availability: partial-outage"),
+    "bad_shard_stuck_gate": Case(system("register", "bug-stuck=shard", (503,), recovery_s=5),
+                                 "gate ./s ci --lanes 1 --nemesis crash",
+                                 "availability: partial-outage"),
+    "bad_cas_stuck": Case(system("register", "bug-stuck=cas", recovery_s=4),
+                          scenario("register", 7, fault("kill"), fault("pause", "5s")),
+                          "availability: partial-outage", blames("first_seen_after", "pause")),
+    "ok_key_lock": Case(system("counter", "claim=80", recovery_s=120, **CLAIMS),
+                        scenario("counter", 12, *KILLS, clients=6, rate=100)),
+    "bad_stuck_key": Case(system("counter", "claim=1e9", recovery_s=10, **CLAIMS),
+                          scenario("counter", 12, *KILLS, clients=6, rate=100),
+                          "availability: stuck-key"),
+    # Locks and leases
+    "ok_lock_expiry": Case(system("lock"), scenario("lock", 14, *KILLS, **SHORT_LOCKS)),
+    "ok_lock_delayed_grant": Case(
+        system("lock", "slow-grant=0.1"),
+        scenario("lock", 14, *(kill | {"fault": "pause"} for kill in KILLS), **SHORT_LOCKS)),
+    "ok_lock_keys": Case(system("lock", remembers=KEYS),
+                         scenario("lock", 14, *KILLS, **SHORT_LOCKS)),
+    "ok_lease_expiry": Case(system("lease"),
+                            scenario("lease", 14, *KILLS, **LATE_LEASES, late_percent=20)),
+    "bad_late_renewal": Case(system("lease", "bug-any-holder=renew"),
+                             scenario("lease", 20, **LATE_LEASES), TWO_HOLDERS % "lease"),
+    "bad_lock_in_memory": Case(
+        system("lock", "bug-memory"),
+        scenario("lock", 14, *(kill | {"duration": "1s"} for kill in KILLS), ttl_ms=8000),
+        TWO_HOLDERS % "lock"),
+    "bad_token_reset": Case(system("lock", "bug-token-reset"),
+                            scenario("lock", 8, fault("kill", "4s"), **SHORT_LOCKS),
+                            "fencing_tokens: nonmonotonic token", blames("likely", "kill")),
 }
 
 

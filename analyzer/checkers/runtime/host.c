@@ -51,15 +51,30 @@ host_starved_seconds(const struct table *t, int64_t time_ns, double from_s,
     return seconds;
 }
 
+/* Returns the starved seconds by which the driver extended the wait that ended
+ * at this time. */
+static double
+host_extension_seconds(const struct table *t, int64_t to_ns)
+{
+    int64_t ns;
+
+    for (uint32_t i = 0; i < t->remark_count; i++)
+        if (t->remarks[i].time_ns == to_ns &&
+            fields_int(&t->remarks[i].fields, "extended_ns", &ns))
+            return (double)ns / 1e9;
+    return 0;
+}
+
 static bool
 host_starved_wait(const struct table *t, int64_t to_ns, double wait_s,
                   double share, struct buf *why)
 {
     const char *cause = "";
     double starved = host_starved_seconds(t, to_ns, -wait_s, 0, &cause);
+    double extension = host_extension_seconds(t, to_ns);
     int decimals = starved < 1;
 
-    if (starved <= 0 || starved < share * wait_s)
+    if (starved <= 0 || starved - extension < share * (wait_s - extension))
         return false;
     buf_printf(why, "the host was starved for %.*f of %.*f s (%s)", decimals,
                starved, decimals, wait_s, cause);

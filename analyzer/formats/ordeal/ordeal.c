@@ -14,6 +14,7 @@
 #include "analyzer/formats/ordeal/typed.h"
 #include "analyzer/promises.h"
 #include "base/history-format.h"
+#include "base/map.h"
 
 static unsigned
 ordeal_sniff(const char *bytes, size_t len, const char *path)
@@ -139,6 +140,27 @@ ordeal_fields(struct parse *ps, const struct event *e, struct typed *t,
     return status;
 }
 
+/* Leaves each number in the list once. */
+__attribute__((noinline)) static void
+ordeal_drop_repeats(struct parse *ps, struct tree *list)
+{
+    struct tree *kept = parse_alloc(ps, (list->count + 1ul) * sizeof(*kept));
+    struct map seen = {0};
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct tree *item = &list->items[i];
+        uint32_t known = seen.count;
+
+        if (item->kind != TREE_INT ||
+            map_intern(&seen, map_key((uint64_t)item->integer)) == known)
+            kept[count++] = *item;
+    }
+    list->items = kept;
+    list->count = count;
+    map_release(&seen);
+}
+
 enum typed_status
 ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
               struct record *r)
@@ -149,7 +171,9 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
         [EVENT_FAIL] = RECORD_FAIL,
         [EVENT_UNKNOWN] = RECORD_INFO,
     };
+    enum typed_status status;
 
+    t->drops_repeats |= t->redelivers && e->kind == EVENT_FAULT;
     if (e->kind > EVENT_UNKNOWN || e->process == HISTORY_PROCESS_NONE ||
         typed_ignores(t, e->function))
         return TYPED_SKIP;
@@ -178,8 +202,11 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
         t->error = ordeal_text(e->error, strlen(e->error));
         r->error = &t->error;
     }
-    return ordeal_plain(ps, e, t, r) ? TYPED_RECORD
-                                     : ordeal_fields(ps, e, t, r);
+    status =
+        ordeal_plain(ps, e, t, r) ? TYPED_RECORD : ordeal_fields(ps, e, t, r);
+    if (t->drops_repeats && e->kind == EVENT_OK && t->value.kind == TREE_LIST)
+        ordeal_drop_repeats(ps, &t->value);
+    return status;
 }
 
 /* Flat: calls are a tenth of the time of a record. */

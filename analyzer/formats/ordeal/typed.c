@@ -27,6 +27,8 @@ typed_meta(const json_t *meta, struct typed *t, struct record_file *ret)
     run_settings_from_json(&ret->run,
                            json_object_get(meta, FORMAT_RUN_SETTINGS));
     t->promises = promises_of(meta);
+    t->redelivers = json_get_bool(meta, "at_least_once") &&
+                    json_get_is(meta, "model", "set-full");
     t->reading = ret->reading;
     t->drops_versions = ret->reading.unversioned && model != NULL &&
                         strcmp(model->name, "kv:versioned") == 0;

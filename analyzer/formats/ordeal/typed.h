@@ -46,6 +46,9 @@ struct typed {
     struct promises promises; /* of the meta; set by the reader */
     bool drops_versions; /* values have versions that the model does not use */
     struct record_reading reading;
+    /* A set that is filled at least once may list an element again, once a
+     * fault has begun. */
+    bool redelivers, drops_repeats;
     struct tree value, key, error, beside;
 };
 

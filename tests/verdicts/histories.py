@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""What small histories say about liveness and fencing tokens, and whom they accuse."""
+import os
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../opportunities"))
+from worlds import History, Json  # noqa: E402
+
+Point = tuple[str, Any, Any]
+RETRIES = {"remembers": True, "retries": {"for": "24h"}}
+
+
+def signatures(h: History) -> list[str]:
+    return [finding["signature"] for finding in h.analyze()["findings"]]
+
+
+def add(h: History, number: int, amount: int, *outcomes: str) -> None:
+    """Each outcome is that of one attempt: 'ok', 'unknown', or the error of a failure."""
+    for outcome in outcomes:
+        same = {"process": len(h.events), "node": "n1", "op": f"{number:032x}"}
+        h.record("invoke", "add", {"key": 0, "value": amount, "mutation": True}, **same)
+        if outcome in ("ok", "unknown"):
+            h.record(outcome, "add", {}, **same)
+        else:
+            h.record("fail", "add", {}, error=outcome, **same)
+
+
+def tokens() -> Iterator[Point]:
+    for name, sequence, expected in (
+            ("rise", [1, 2, 3, 4, None, 5], "held"),
+            ("start again after a kill", [1, 2, 3, 4, None, 1, 2], "violated"),
+            ("repeat after a kill", [1, 2, 3, 4, None, 4], "violated"),
+            ("fall once without a fault", [*range(20), 7], "violated"),
+            ("are handles", [70, 12, 55, 81, 3, 40, None, 9], "untested"),
+            ("are ids of leases", [2**60 + n for n in (5, 6, 7, 8)] + [None, 2**60], None)):
+        h = History("mutex")
+        for owner, token in enumerate(sequence):
+            if token is None:
+                h.fault("kill")
+                continue
+            h.done("acquire", {"lock": 0, "owner": owner}, {"token": token})
+            h.done("release", {"lock": 0, "owner": owner})
+        states = {item["property"]: item["state"] for item in h.analyze()["properties"]}
+        yield f"tokens that {name}", states.get("fencing_tokens"), expected
+
+
+def healed() -> History:
+    h = History("counter", **RETRIES)
+    add(h, 1, 1, "ok")
+    add(h, 2, 1, "unknown")
+    h.record("note", "ready", {"serves": True})
+    return h
+
+
+def liveness() -> Iterator[Point]:
+    waited: Json = {"waited_ns": 20 * 10**9}
+    for outcome, expected in ("in_progress", ["availability: stuck-key"]), ("http_500", []):
+        h = healed()
+        h.ms += 20000
+        add(h, 2, 1, outcome)
+        h.record("note", "unresolved", waited)
+        yield f"retries that end with {outcome}", signatures(h), expected
+    for starved, extended, counts in (0, 0, True), (6, 0, False), (6, 6, True), (18, 10, False):
+        h = healed()
+        h.ms += 20000
+        h.record("note", "host", {"starved": "busy", "span_ms": 1000 * starved})
+        h.record("note", "outage", waited | {"function": "add", "extended_ns": extended * 10**9})
+        yield (f"an outage with {starved} s of starvation, {extended} s made up for",
+               signatures(h), ["availability: partial-outage"] * counts)
+
+
+def hints() -> Iterator[Point]:
+    for kind, expected in ("fatal", {"exits", None}), ("assertion", {None}):
+        h = History("counter")
+        h.record("note", "services", {})
+        add(h, 1, 1, "ok")
+        h.record("note", "log", {"kind": kind, "text": "x", "finding": True}, node="n1")
+        h.record("note", "exit", {"service": "db", "signal": 6}, node="n1")
+        h.record("note", "ready", {"missing": "n1", "nodes": "n1"})
+        yield (f"the hints after an exit ({kind})",
+               {finding.get("setting") for finding in h.analyze()["findings"]}, expected)
+
+
+def accusations() -> Iterator[Point]:
+    """The retried operation 2 adds 4, and the read is too high by 'excess'."""
+    for name, others, excess, expected in (("the only operation", [], 4, [2]),
+                                           ("the only amount that fits", [5], 4, [2]),
+                                           ("one of two equal amounts", [4], 4, [2, 3]),
+                                           ("an amount that does not fit", [1, 1], 2, [2, 3, 4])):
+        h = History("counter", **RETRIES)
+        add(h, 1, 4, "ok")
+        h.done("read", {"key": 0}, {"value": 4})
+        add(h, 2, 4, "unknown", "ok")
+        for number, amount in enumerate(others, 3):
+            add(h, number, amount, "ok")
+        h.done("read", {"key": 0}, {"value": 8 + sum(others) + excess})
+        found = h.analyze()["findings"][0]
+        yield (f"a retry with {name}",
+               ([int(op, 16) for op in found.get("accused", [])], "one of" in found["text"]),
+               (expected, len(expected) > 1))
+
+
+def redeliveries() -> Iterator[Point]:
+    for promised, killed in (True, True), (True, False), (False, True):
+        h = History("set-full", at_least_once=promised)
+        add(h, 1, 7, "ok")
+        if killed:
+            h.fault("kill")
+        h.done("read", {"key": 0}, {"value": [7, 7]})
+        yield (f"an element twice: at_least_once {promised}, kill {killed}", signatures(h),
+               [] if promised and killed else ["set-full: duplicated"])
+
+
+def main() -> None:
+    points = [*tokens(), *liveness(), *hints(), *accusations(), *redeliveries()]
+    for number, (name, result, expected) in enumerate(points, 1):
+        print(f"{'ok' if result == expected else 'not ok'} {number} - {name}")
+        if result != expected:
+            print(f"# expected {expected}, got {result}")
+    print(f"1..{len(points)}")
+
+
+if __name__ == "__main__":
+    main()
