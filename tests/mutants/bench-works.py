@@ -9,6 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import draws
 import score
 from cases import BUGS, HERE, SETUPS, WORKLOADS, Case, draw
 
@@ -31,9 +32,12 @@ def check_data() -> None:
           [name for name, bug in BUGS.items() if f'"{name}"' not in source
            or not bug["report"].startswith("https://") or bug["workload"] not in WORKLOADS], [])
     check("each switch is a listed bug",
-          set(re.findall(r'(?:bug\(|BUG [!=]= )"(.+?)"', source)) - set(BUGS), set())
-    check("each oddity has code", set(re.findall(r'oddity\("(.+?)"', source)) | {None},
-          {one.get("system", {}).get("env", {}).get("ODDITY") for one in SETUPS.values()})
+          set(re.findall(r'(?:bug\(|BUG [!=]= )"(.+?)"', source)) - {*BUGS, *draws.BUGS},
+          {"none"})
+    coded = set(re.findall(r'oddity\("(.+?)"', source)) | {None}
+    listed = {one.get("system", {}).get("env", {}).get("ODDITY") for one in SETUPS.values()}
+    check("each oddity has code, and is listed",
+          (listed - coded, coded - listed - set(draws.FEATURES)), (set(), set()))
     first, again, other = (draw("gate", list(BUGS), list(SETUPS), 30, seed) for seed in (1, 1, 2))
     check("the seed fixes the sample", (len(set(first)), first == again, set(first) == set(other)),
           (len(BUGS) + 30, True, False))

@@ -7,31 +7,15 @@ Exits with 1 after a false alarm, or if a bug that always acts was claimed altho
 import argparse
 import json
 import resource
-import shlex
 import shutil
-import signal
-import subprocess
 import sys
-import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import score
-from cases import BUGS, MODES, NO_BUG, SETUPS, Case, Json, draw, write_system
-
-EXIT_USAGE = 64
-stopping = threading.Event()
-
-
-def read_lines(path: Path) -> list[Json]:
-    """Returns the complete lines of a JSONL file that may still grow."""
-    return [json.loads(line) for line in path.read_bytes().split(b"\n")[:-1]]
-
-
-def violated_rows(directory: Path) -> list[Json]:
-    return [trial for ledger in directory.glob("runs/gates/*/ledger.jsonl")
-            for trial in read_lines(ledger) if trial.get("status") == "violation"
-            and trial["purpose"] == "row" and not trial["scenario"].endswith("-canary")]
+from cases import BUGS, MODES, NO_BUG, SETUPS, Case, Json, draw, system_of
+from launch import (EXIT_USAGE, launch, read_lines, stop_on_signals, stopping, store_json,
+                    violated_rows)
 
 
 def run_ordeal(case: Case, directory: Path, args: argparse.Namespace) -> int:
@@ -41,18 +25,8 @@ def run_ordeal(case: Case, directory: Path, args: argparse.Namespace) -> int:
     if case.mode != "gate" and "--time" not in options:
         options = [*options, "--time", args.walk_time if case.mode == "walk" else args.time]
     command = [*setup.get("wrapper", []), str(args.ordeal.resolve()), *MODES[case.mode], *options,
-               "--seed", str(int(case.rank(args.seed) * 2**32)), "--provider", "local",
-               "--output", "runs", "--format", "json"]
-    (directory / "command").write_text(shlex.join(command) + "\n")
-    with open(directory / "stdout", "w") as out, open(directory / "stderr", "w") as err:
-        # In its own session, Ordeal gets one SIGINT for a Ctrl-C, not two.
-        process = subprocess.Popen(command, cwd=directory, stdin=subprocess.DEVNULL, stdout=out,
-                                   stderr=err, start_new_session=True)
-    while process.poll() is None:
-        if stopping.wait(0.3) or ("known" not in setup and violated_rows(directory)):
-            process.send_signal(signal.SIGINT)
-            break
-    return process.wait()
+               "--seed", str(int(case.rank(args.seed) * 2**32))]
+    return launch(command, system_of(case), directory, "known" not in setup, setup.get("known"))
 
 
 def read_result(case: Case, directory: Path, exit_status: int) -> Json:
@@ -68,8 +42,8 @@ def read_result(case: Case, directory: Path, exit_status: int) -> Json:
         findings = report.get("findings", [])
     return {"status": report["status"], "properties": report.get("properties", []),
             "signatures": sorted({one["signature"] for one in findings}),
-            "reached": any(b"reached the mutation" in log.read_bytes()
-                           for log in directory.glob("runs/**/nodes/*/mutant.log"))}
+            "reached": any(one["event"] == "acted"
+                           for one in read_lines(directory / "truth.jsonl"))}
 
 
 def measure(case: Case, args: argparse.Namespace) -> Json | None:
@@ -80,14 +54,11 @@ def measure(case: Case, args: argparse.Namespace) -> Json | None:
     if args.report or stopping.is_set() or (
             result and score.outcome(case, result) != score.NO_VERDICT):
         return result
-    shutil.rmtree(directory, ignore_errors=True)
-    write_system(case, directory / "system")
     exit_status = run_ordeal(case, directory, args)
     if stopping.is_set():
         return None
     result = read_result(case, directory, exit_status)
-    (directory / "result").write_text(json.dumps(result) + "\n")
-    (directory / "result").rename(stored)
+    store_json(stored, result)
     print(score.describe(case, result), file=sys.stderr, flush=True)
     outcome = score.outcome(case, result)
     if outcome in score.RIGHT and (outcome, case.setup) != (score.UNTESTED, "sound"):
@@ -135,8 +106,7 @@ def main() -> int:
     add("--report", action="store_true", help="only print the stored results")
     args = parser.parse_args()
     cases = select_cases(args, parser)
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda *_: stopping.set())
+    stop_on_signals()
     with ThreadPoolExecutor(args.jobs) as pool:
         measured = pool.map(lambda case: measure(case, args), cases)
         results = {case: result for case, result in zip(cases, measured) if result}

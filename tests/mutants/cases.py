@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The cases of the benchmark: which there are, and the system directory of each."""
+"""The cases of the benchmark: which there are, and the system of each."""
 import random
-import shutil
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -78,8 +77,8 @@ def merge(target: Any, patch: Any) -> Any:
     return {key: value for key, value in merged.items() if value is not None}
 
 
-def write_system(case: Case, directory: Path) -> None:
-    """Writes a system that offers only the case's workload."""
+def system_of(case: Case) -> Json:
+    """Returns a system that offers only the case's workload."""
     setup, bug = SETUPS[case.setup], BUGS.get(case.bug, {})
     system = merge(merge(SYSTEM, bug.get("system", {})), setup.get("system", {}))
     others = dict.fromkeys(set(WORKLOADS) - {case.workload})
@@ -92,9 +91,4 @@ def write_system(case: Case, directory: Path) -> None:
         system = merge(system, {"workloads": {case.workload: {"params": setup["params"]}}})
     if not system["workloads"]:
         del system["workloads"]
-    (directory / "service").mkdir(parents=True)
-    for source in (HERE / "caching_client.py", *HERE.glob("service/*.py")):
-        shutil.copyfile(source, directory / source.relative_to(HERE))
-    (directory / "system.yaml").write_text(yaml.safe_dump(system, sort_keys=False))
-    if "known" in setup:
-        (directory / "known-findings.yaml").write_text(yaml.safe_dump(setup["known"]))
+    return dict(system)

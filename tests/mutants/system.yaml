@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-# The sound set-up, with all workloads and no bug. bench.py derives its cases from this file.
+# The sound set-up, without a bug. bench.py derives its cases from this file.
 name: mutant
 description: a replicated HTTP service with switchable bugs
 packages: [python3]
 files: {/data/opt/service: service}
 env: {BUG: none, DATA: '{data}', BEFORE: 'true', LAUNCH: exec}
 start:
-  - eval "$BEFORE"; $LAUNCH /usr/bin/python3 -SB /data/opt/service/server.py "$DATA" {address}
+  - eval "$BEFORE"; $LAUNCH /usr/bin/python3 -SB /data/opt/service/server.py "$DATA" node {address}
   - {each: '{address}', by: ' '}
 ports: [8080]
 peer_port: 8081

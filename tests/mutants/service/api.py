@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from time import monotonic, time
 
-from machine import Machine
+from machine import Machine, is_read
 from raft import ELECTION_S, HEARTBEAT_S, NOT_LEADER, Raft
-from switches import BUG, bug
+from switches import BUG, bug, oddity, planted
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -25,20 +25,24 @@ CHECK_THEN_ACT = {"cas-race": "register_cas", "slot-race": "slots_allocate",
                   "lost-update": "append_txn", "write-skew": "append_txn",
                   "abort-keeps-writes": "append_txn"}
 ID_RANGE = 16
+IN_PROGRESS = 425
 
 
 class Api:
     def __init__(self, raft: Raft) -> None:
         self.raft, self.machine = raft, raft.machine
-        self.deadlines: dict[tuple[str, int], float] = {}
+        self.deadlines: dict[tuple[str, float], float] = {}
         self.cache: dict[Any, Any] = {}  # only bugs use it
+        self.last_keys = [one["key"] for one in raft.log.entries if one.get("key")][-1:]
 
     def is_serving(self) -> bool:
         return self.raft.role == "leader" and self.raft.is_current()
 
     def serve(self, command: Json, reply: Reply) -> None:
-        reads = command["f"].endswith("_read")
-        if reads and self.skips_quorum():
+        reads = is_read(command)
+        if self.is_stuck(command):
+            reply(NOT_LEADER, None)
+        elif reads and self.skips_quorum():
             reply(*self.machine.execute(command))
         elif not self.is_serving():
             dropped = command["f"] == "slots_free" and not self.raft.leader and bug("free-dropped")
@@ -46,22 +50,37 @@ class Api:
         elif reads:
             if not self.read_wrongly(command, reply):
                 self.raft.read(command, reply)
+        elif self.is_in_progress(command.get("key")):
+            reply(IN_PROGRESS, None)
         elif not self.retry_wrongly(command, reply) and not self.write_wrongly(command, reply):
             self.raft.propose(command, reply)
 
+    def is_in_progress(self, key: str | None) -> bool:
+        if not key or not oddity("key-locks"):
+            return False
+        return any(key == one.get("key") for one in self.raft.uncommitted()) or (
+            key in self.last_keys and bug("key-lock-survives-crash"))
+
+    def is_stuck(self, command: Json) -> bool:
+        return self.raft.recovered > 0 and not is_read(command) and (
+            (command["args"].get("key", 0) % 2 == 1 and bug("keys-stuck-after-restart"))
+            or (command["f"] == "register_cas" and bug("cas-stuck-after-restart")))
+
     def expire_reservations(self) -> None:
-        """Only the leader keeps deadlines, so each TTL starts again after a failover."""
+        """Only the leader keeps deadlines, so by default a TTL starts again after a failover."""
         if not self.is_serving():
             lapsed = self.machine.unconfirmed() if BUG == "election-expires-all" else {}
             self.deadlines = dict.fromkeys(lapsed, 0.0)
             return
         now = time if bug("ttl-on-wall-clock") else monotonic
-        self.deadlines = {seat: self.deadlines.get(seat, now() + ttl_ms / 1000)
-                          for seat, ttl_ms in self.machine.unconfirmed().items()}
-        for (name, holder), deadline in self.deadlines.items():
+        self.deadlines = {
+            (name, since): self.deadlines.get(
+                (name, since), (since if oddity("stored-deadlines") else now()) + ttl_ms / 1000)
+            for (name, since), ttl_ms in self.machine.unconfirmed().items()}
+        for (name, since), deadline in self.deadlines.items():
             if deadline < now() and (deadline or bug("election-expires-all")):
-                self.deadlines[name, holder] = float("inf")
-                self.raft.propose({"f": "expire", "args": {"name": name, "holder": holder}})
+                self.deadlines[name, since] = float("inf")
+                self.raft.propose({"f": "expire", "args": {"name": name, "since": since}})
 
     def skips_quorum(self) -> bool:
         raft = self.raft
@@ -114,7 +133,7 @@ class Api:
         return True
 
     def retry_wrongly(self, command: Json, reply: Reply) -> bool:
-        key, args = command["key"], command["args"]
+        key, args = command.get("key"), command["args"]
         if not key or key in self.machine.keys:
             return False
         pending = any(args == one.get("args") and key == one.get("key")
@@ -122,6 +141,7 @@ class Api:
 
         def store_key(status: int, value: Any) -> None:
             if status != 200:
+                del self.cache[key]
                 return reply(status, value)
             self.raft.propose({"f": "remember", "args": {"key": key, "record": [args, 200, value]}},
                               lambda stored, _: reply(stored, value))
@@ -134,7 +154,7 @@ class Api:
             return True
         if BUG == "key-before-effect":
             self.cache[key] = True
-        if bug("key-after-effect"):
+        if planted("key-after-effect"):
             if self.cache.get(key) == self.raft.log.term:  # a lock keeps concurrent retries out
                 reply(NOT_LEADER, None)
             else:

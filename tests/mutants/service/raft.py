@@ -11,7 +11,7 @@ from time import monotonic
 
 from machine import Machine
 from storage import Storage
-from switches import BUG, bug, oddity
+from switches import BUG, Handling, bug, oddity
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -21,7 +21,8 @@ if TYPE_CHECKING:
     from storage import Json
     Reply = Callable[[int, Any], None]
 
-ROUND_S = 0.02  # the least time between rounds; it bounds the throughput, and so a gate's load
+# The least time between rounds. It bounds the throughput, and so a gate's load.
+ROUND_S = 0.08 if oddity("group-commit") else 0.02
 HEARTBEAT_S = 0.1
 ELECTION_S = 3 if oddity("slow-failover") else 0.4  # up to twice as long
 STEP_DOWN_S = 4 * ELECTION_S
@@ -51,6 +52,9 @@ class Raft:
         if self.log.entries and bug("replayed-twice"):
             for entry in self.log.entries:
                 self.machine.execute(entry | {"key": None})
+        if not peers:
+            self.campaign()
+            self.begin_round()
 
     def send(self, peer: str, kind: str, **fields: Any) -> None:
         self.transmit(peer, {"kind": kind, "peer": self.me, "term": self.log.term, **fields})
@@ -150,7 +154,7 @@ class Raft:
 
     def begin_round(self) -> None:
         self.round_at = monotonic()
-        self.unanswered_rounds += 1
+        self.unanswered_rounds += bool(self.peers)
         if self.batch:
             self.log.append(self.batch)
             self.batch = []
@@ -224,8 +228,9 @@ class Raft:
                 entry = {"f": "remember",
                          "args": {"key": entry["key"] or "", "record": [entry["args"], 200, None]}}
             response = self.machine.execute(entry)
-            if self.commit <= self.recovered and bug("keys-not-replayed"):
-                self.machine.keys.pop(entry.get("key", ""), None)
+            with Handling(entry):
+                if self.commit <= self.recovered and entry.get("key") and bug("keys-not-replayed"):
+                    self.machine.keys.pop(entry["key"], None)
             reply = self.writes.pop(self.commit, None)
             if reply and (self.role == "leader" or bug("ack-by-index")):
                 reply(*response)

@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""usage: server.py DATA ADDRESS ALL_ADDRESSES...
+"""usage: server.py DATA PART ADDRESS...
 
-Clients POST JSON arguments to /WORKLOAD/FUNCTION. Peers exchange lines of JSON.
+PART is one of these:
+  node    a store with an HTTP server. The first address is its own, the others are its replicas
+  store   the same without HTTP
+  proxy   an HTTP server in front of stores. Each address is a shard
+  api     the same, but it leaves additions to a worker
+  worker  runs the jobs of a store
 """
 from __future__ import annotations
 
-import json
 import os
 import signal
 import sys
@@ -13,92 +17,92 @@ import time
 
 import network
 from api import Api
+from gateway import STORE_PORT, Gateway
 from network import Connection
-from raft import NOT_LEADER, Raft
+from raft import Raft
 from storage import sync_directory
-from switches import oddity
+from switches import Handling, oddity
+from web import Web, one_in
+from worker import Worker
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
-
+    from raft import Reply
     from storage import Json
 
-CLIENT_PORT, PEER_PORT = 8080, 8081
+PEER_PORT = 8081
+DRAIN_S = 12  # longer than the default timeout of the fault 'stop'
 
 
-def one_in(count: int) -> bool:
-    return os.urandom(1)[0] % count == 0
-
-
-class Server:
-    def __init__(self, me: str, addresses: list[str]) -> None:
+class Store:
+    def __init__(self, me: str, *addresses: str) -> None:
+        if oddity("slow-store"):
+            time.sleep(1.5)
         self.links: dict[str, Connection] = {}
         self.raft = Raft(me, [one for one in addresses if one != me], self.send)
         self.api = Api(self.raft)
+        network.listen(PEER_PORT, self.parse_messages)
+        network.listen(STORE_PORT, self.parse_calls)
 
     def send(self, peer: str, message: Json) -> None:
         if peer not in self.links or self.links[peer].closed:
             self.links[peer] = network.connect(peer, PEER_PORT, self.parse_messages)
-        self.links[peer].write(json.dumps(message).encode() + b"\n")
+        self.links[peer].write_json(message)
 
     def parse_messages(self, connection: Connection) -> None:
-        *lines, connection.input = connection.input.split(b"\n")
-        for line in lines:
-            self.raft.receive(**json.loads(line))
+        for message in connection.read_json():
+            self.raft.receive(**message)
 
-    def parse_request(self, connection: Connection) -> None:
-        head, complete, body = connection.input.partition(b"\r\n\r\n")
-        first, *lines = head.decode().lower().split("\r\n")
-        headers = dict(line.partition(": ")[::2] for line in lines)
-        if not complete or len(body) < int(headers.get("content-length", 0)):
-            return
-        connection.input = b""
-        function = first.split()[1][1:].replace("/", "_")
+    def parse_calls(self, connection: Connection) -> None:
+        def answer(number: int) -> Reply:
+            return lambda status, value: connection.write_json(
+                {"id": number, "status": status, "value": value})
 
-        def reply(status: int, value: Any) -> None:
-            failed = oddity("error-after-commit") and one_in(16)
-            self.respond(connection, 500 if failed else status, value)
+        for call in connection.read_json():
+            self.serve(call["command"], answer(call["id"]))
 
-        if function == "status":
-            self.respond(connection, 200, {"role": self.raft.role, "term": self.raft.log.term,
-                                           "commit": self.raft.commit})
-        elif not hasattr(self.raft.machine, function):
-            reply(404, None)
-        elif oddity("rate-limit") and one_in(8):
-            reply(429, None)
-        else:
-            self.api.serve({"f": function, "args": json.loads(body or "{}"),
-                            "key": headers.get("idempotency-key")}, reply)
+    def leader(self) -> str:
+        return self.raft.leader if self.raft.peers else ""
 
-    def respond(self, connection: Connection, status: int, value: Any) -> None:
-        if oddity("numbers-as-text") and isinstance(value, int):
-            value = str(value)
-        body = json.dumps({"value": value})
-        head = [f"HTTP/1.1 {status} -", f"Content-Length: {len(body)}"]
-        if status == NOT_LEADER and self.raft.leader:
-            head.append(f"Location: http://{self.raft.leader}:{CLIENT_PORT}/")
-        if oddity("no-keep-alive"):
-            head.append("Connection: close")
-        if oddity("alarming-log") and status != 200:
-            print(f"ERROR request failed with {status} (not fatal, panic=false)", flush=True)
-        connection.write("\r\n".join([*head, "", body]).encode())
+    def status(self, reply: Reply) -> None:
+        reply(200, {"role": self.raft.role, "term": self.raft.log.term, "commit": self.raft.commit})
 
-    def run(self) -> None:
-        network.listen(CLIENT_PORT, self.parse_request)
-        network.listen(PEER_PORT, self.parse_messages)
-        while True:
-            network.dispatch(self.raft.due_at() - time.monotonic())
-            if time.monotonic() >= self.raft.due_at():
-                self.api.expire_reservations()
-                self.raft.tick()
-                if oddity("gc-pauses") and one_in(64):
-                    time.sleep(0.7)
+    def serve(self, command: Json, reply: Reply) -> None:
+        with Handling(command):
+            self.api.serve(command, reply)
+
+    def step(self) -> float:
+        """Does what is due, and returns the seconds until more is."""
+        if time.monotonic() >= self.raft.due_at():
+            self.api.expire_reservations()
+            self.raft.tick()
+            if oddity("gc-pauses") and one_in(64):
+                time.sleep(0.7)
+        return self.raft.due_at() - time.monotonic()
+
+
+def main(data: str, part: str, *addresses: str) -> None:
+    def stop(*_: object) -> None:
+        if not web or not oddity("long-drain"):
+            os._exit(0)
+        web.drain()
+        network.later(DRAIN_S, lambda: os._exit(0))
+
+    web = None
+    signal.signal(signal.SIGTERM, stop)
+    os.makedirs(data, exist_ok=True)
+    os.chdir(data)
+    store = None
+    if part in ("node", "store"):
+        sync_directory("..")
+        store = Store(*addresses)
+    if part == "worker":
+        Worker(*addresses)
+    elif part != "store":
+        web = Web(store or Gateway(list(addresses), defers=part == "api"))
+    while True:
+        network.dispatch(store.step() if store else 1)
 
 
 if __name__ == "__main__":
-    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
-    os.makedirs(sys.argv[1], exist_ok=True)
-    os.chdir(sys.argv[1])
-    sync_directory("..")
-    Server(sys.argv[2], sys.argv[3:]).run()
+    main(*sys.argv[1:])

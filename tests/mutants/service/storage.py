@@ -10,6 +10,7 @@ import os
 import time
 from zlib import crc32
 
+import network
 from switches import BUG, bug, oddity
 
 TYPE_CHECKING = False  # importing 'typing' would double the start time
@@ -121,6 +122,8 @@ class Storage:
         self.wal.write(records)
         if time.monotonic() < self.synced_at + 1 and bug("fsync-each-second"):
             return
+        if bug("fsync-after-reply"):
+            return network.later(0.01, lambda: os.fdatasync(self.wal.fileno()))
         if sync and not oddity("o-dsync") and not bug("wal-not-synced"):
             os.fdatasync(self.wal.fileno())
             self.synced_at = time.monotonic()

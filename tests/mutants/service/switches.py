@@ -1,20 +1,64 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The planted bug (../bugs.yaml) and the harmless oddity (../setups.yaml) of this process."""
-import os
+"""The planted bug and the harmless oddities of this process, and the log of the ground truth.
 
-BUG = os.environ.get("BUG", "")
-ODDITY = os.environ.get("ODDITY", "")
-reached: set[str] = set()
+The log goes to a socket of the test (../launch.py), so Ordeal can neither read nor damage it.
+"""
+from __future__ import annotations
+
+import json
+import os
+import socket
+import time
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from storage import Json
+
+BUG = os.environ.get("BUG", "none")
+ENDPOINT = os.environ.get("BUG_ENDPOINT", "")  # if set, the requests of others are correct
+ODDITIES = os.environ.get("ODDITY", "").split()
+TRUTH = os.environ.get("TRUTH", "")
+channel = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+commands: list[Json] = [{}]  # the last one is being handled
+
+
+class Handling:
+    """Attributes what a block logs to a command."""
+
+    def __init__(self, command: Json) -> None:
+        self.command = command
+
+    def __enter__(self) -> None:
+        commands.append(self.command)
+
+    def __exit__(self, *_: object) -> None:
+        commands.pop()
+
+
+def log_truth(event: str) -> None:
+    if BUG == "none" or not TRUTH:
+        return
+    record = {"event": event, "time_ns": time.monotonic_ns(), "node": socket.gethostname(),
+              "function": commands[-1].get("f"), "operation": commands[-1].get("key"),
+              "request": commands[-1].get("at")}
+    try:
+        channel.sendto(json.dumps(record).encode(), TRUTH)
+    except (FileNotFoundError, ConnectionRefusedError):
+        pass  # a kept case was started by hand
+
+
+def planted(name: str) -> bool:
+    """Returns whether the bug is on for the current command."""
+    return name == BUG and ENDPOINT in ("", commands[-1].get("endpoint", ENDPOINT))
 
 
 def bug(name: str) -> bool:
-    """Returns whether the bug is on, and logs once that its code was reached. Call it last in a
-    condition. Code that only prepares a bug compares BUG instead."""
-    if name == BUG and name not in reached:
-        reached.add(name)
-        print("reached the mutation", flush=True)
-    return name == BUG
+    """As planted(), and logs that the bug acts. Call it last in a condition."""
+    if not planted(name):
+        return False
+    log_truth("acted")
+    return True
 
 
 def oddity(name: str) -> bool:
-    return name == ODDITY
+    return name in ODDITIES

@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The truthful system.yaml of a draw, and where its parts run."""
+import random
+from dataclasses import dataclass
+
+from cases import SYSTEM, Json, merge
+from draws import FEATURES, SHAPES, TABLE, Draw
+
+START = "$LAUNCH /usr/bin/python3 -SB /data/opt/service/server.py {data}"
+CLIENT_PORT, STORE_PORT = 8080, 8082
+DEFINITE = [429, 503]
+SERVES_CLIENTS = ("node", "proxy", "api")
+TWIN_NAMES = {"store": "alpha", "proxy": "zeta", "api": "worker", "worker": "db",
+              "credits": "wallet", "orders": "basket"}
+
+
+def request_of(endpoint: str, function: str, short: Json) -> Json:
+    body = {name: "{%s}" % name for name in short.get("args", [])}
+    return dict(merge({"method": "POST", "path": f"/{endpoint}/{function}"},
+                      short | {"args": None, "json": body or None}))
+
+
+REQUESTS = SYSTEM["protocol"]["requests"] | {
+    endpoint: {name: request_of(endpoint, name, one) for name, one in functions.items()}
+    for endpoint, functions in TABLE["endpoints"].items()}
+
+
+@dataclass(frozen=True)
+class Description:
+    draw: Draw
+    is_twin: bool = False
+
+    def name(self, word: str) -> str:
+        """Returns what system.yaml calls a part or an endpoint."""
+        return TWIN_NAMES.get(word, word) if self.is_twin else word
+
+    def ordered(self, words: list[str]) -> list[str]:
+        shuffled = sorted(words, key=lambda one: random.Random(f"{self.draw.seed} {one}").random())
+        return shuffled[::-1] if self.is_twin else shuffled
+
+    @property
+    def workload(self) -> str:
+        return self.name(self.draw.endpoints[0])
+
+    @property
+    def front(self) -> str:
+        return next(one for one in SERVES_CLIENTS if one in SHAPES[self.draw.shape]["parts"])
+
+    @property
+    def data_part(self) -> str:
+        """The part whose nodes have the data."""
+        return "store" if "store" in self.nodes() else self.front
+
+    def nodes(self) -> dict[str, list[str]]:
+        """Returns the nodes of each part that has its own."""
+        counts = dict(SHAPES[self.draw.shape]["parts"])
+        counts[self.front] += "two-gateways" in self.draw
+        if "data-in-side-service" in self.draw:
+            del counts["store"]
+        numbers = iter(range(1, sum(counts.values()) + 1))
+        return {part: [f"n{next(numbers)}" for _ in range(counts[part])]
+                for part in self.ordered(list(counts))}
+
+    def role(self, part: str) -> Json:
+        stores = " ".join("{%s.address}" % one for one in self.nodes()[self.data_part])
+        store = {"start": f"{START} store {{address}}", "ports": [STORE_PORT]}
+        if part == "store":
+            return store | {"helper" if "data-in-helper" in self.draw else "clients":
+                            "data-in-helper" in self.draw}
+        own = "{address} " if part == "node" else ""
+        role: Json = {"start": f"{START} {part} {own}{stores}"}
+        if part == self.front:
+            role["ports"] = [CLIENT_PORT]
+            if "data-in-side-service" in self.draw:
+                role["services"] = {self.name("store"): store}
+        if part != self.data_part and "any-start-order" not in self.draw:
+            role["after"] = [self.name(self.data_part)]
+        return role
+
+    def layout(self) -> Json:
+        nodes = self.nodes()
+        if len(nodes) == 1:
+            return self.role(self.front) | {"nodes": len(nodes[self.front])}
+        return {"roles": {self.name(part): self.role(part) | {"count": len(nodes[part])}
+                          for part in nodes}}
+
+    def with_errors(self, request: Json) -> Json:
+        own = [one for one in request.get("fail", []) if one not in DEFINITE]
+        definite = own if "no-definite-errors" in self.draw else own + DEFINITE
+        return dict(merge(request, {"fail": definite or None}))
+
+    def system(self) -> Json:
+        draw, requests = self.draw, REQUESTS
+        system = {key: SYSTEM[key] for key in ("name", "files", "recovery_s")} | self.layout() | {
+            "failover": False, "protocol": {"name": "http"}, "promises": [],
+            "workloads": SYSTEM["workloads"] | TABLE["own"],
+            "env": {"LAUNCH": "exec", "ODDITY": " ".join(draw.features), "BUG": draw.bug,
+                    "BUG_ENDPOINT": draw.endpoints[0]}}
+        for item in SHAPES[draw.shape], *(FEATURES[one] for one in draw.features):
+            system = merge(system, item.get("system", {}))
+            system["promises"] += item.get("promises", [])
+            requests = merge(requests, item.get("requests", {}))
+        endpoints = self.ordered(list(draw.endpoints))
+        system["workloads"] = {self.name(one): system["workloads"][one]
+                               for one in endpoints if one in system["workloads"]}
+        system["protocol"]["requests"] = {
+            self.name(one): {name: self.with_errors(request)
+                             for name, request in requests[one].items()} for one in endpoints}
+        return {key: value for key, value in system.items() if value not in ([], {})}

@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: Apache-2.0
+# What a generated service is drawn from. README.md describes the keys.
+
+# The simplest comes first. 'parts' are those of service/server.py, with their numbers of nodes.
+shapes:
+  single: {weight: 3, parts: {node: 1}}
+  proxy: {weight: 2, parts: {store: 1, proxy: 1}}
+  shards: {weight: 1, parts: {store: 2, proxy: 1}}
+  worker:
+    weight: 2
+    parts: {store: 1, api: 1, worker: 1}
+    promises: [eventual]
+    endpoints: [counter, set]
+  replicas: {weight: 2, parts: {node: 3}, promises: [one_primary], system: {failover: null}}
+
+# These add to the requests of system.yaml. 'args' stands for a JSON body with those arguments.
+endpoints:
+  kv:
+    get: {args: [key], value: /value}
+    put: {args: [key, value]}
+    append: {args: [key, value]}
+  queue:
+    enqueue: {args: [key, value]}
+    dequeue: {args: [key], value: /value}
+    drain: {args: [key], value: /value}
+  log:
+    send: {args: [key, value], value: /value}
+    poll: {args: [key, offset], value: /value}
+  rw: &txn
+    txn: {args: [value], value: /value}
+  long_fork: *txn
+  watch:
+    write: {args: [value]}
+    watch: {args: [value], value: /value}
+  monotonic:
+    inc: {args: [counter], value: /value}
+    read: {value: /value}
+  lock:
+    acquire: &acquire {args: [lock, ttl_ms], result: {token: /value}, fail: [409, 423]}
+    release: &release {args: [lock, token], absent: [410]}
+  lease:
+    acquire: *acquire
+    renew: {args: [lock, token], result: {ttl_ms: /value}, fail: [410]}
+    release: *release
+  locked_register:
+    acquire: *acquire
+    release: *release
+    read: {args: [key], value: /value}
+    cas: {args: [key, value, lock, token], fail: [410]}
+  credits:
+    add: {args: [key, value]}
+    read: {args: [key], value: /value}
+  orders:
+    place: {args: [item], value: /value}
+
+# The endpoints that are not stock workloads. A twin gives them other names.
+own:
+  credits:
+    model: counter
+    operations:
+      add: {args: {key: 1000000, value: {range: [1, 9]}}}
+      read: {mutation: false, args: {key: 1000000}}
+    final: [{function: read, args: {key: 1000000}}]
+  orders:
+    model: none
+    operations:
+      place: {args: {item: {range: [0, 99]}}}
+
+# A feature comes after those that it names.
+features:
+  # Where the parts run
+  data-in-helper: {percent: 15, requires: [&tiers [proxy, shards, worker]]}
+  data-in-side-service: {percent: 25, requires: [[proxy, worker]], excludes: [data-in-helper]}
+  two-gateways: {percent: 25, requires: [*tiers], excludes: [data-in-side-service]}
+  any-start-order: {percent: 30, requires: [*tiers]}
+
+  # The description
+  status: {percent: 50, system: {protocol: {status: {path: /status}}}}
+  status-with-role:
+    percent: 80
+    requires: [status, [single, replicas]]
+    system: {protocol: {status: {role: /value/role, term: /value/term, commit: /value/commit}}}
+  remembers:
+    percent: 50
+    system: {remembers: {for: 24h}, protocol: {headers: {Idempotency-Key: '{operation}'}}}
+  reuse-refused:
+    percent: 40
+    requires: [remembers]
+    excludes: [shards]
+    system: {remembers: {reuse: refused}, protocol: {reused: [422]}}
+  independent: {percent: 30, promises: [independent_workloads]}
+  no-definite-errors: {percent: 20, excludes: [replicas]}
+  etags:
+    percent: 30
+    requires: [register]
+    requests: {register: {read: {version: /value}, cas: {json: {expected: '{version}'}}}}
+  strict-release:
+    percent: 30
+    requires: [&locks [lock, lease, locked_register]]
+    requests: {lock: &strict {release: {absent: null, fail: [410]}}, lease: *strict, locked_register: *strict}
+
+  # Habits of correct services
+  warm-up: {percent: 12}
+  slow-store: {percent: 12, excludes: [warm-up]}
+  deep-health-check: {percent: 40, requires: [status, *tiers]}
+  long-drain: {percent: 4, options: [--nemesis, stop]}
+  key-ttl: {percent: 15, requires: [remembers], system: {remembers: {for: 6s}}}
+  key-locks: {percent: 30, requires: [remembers], system: {protocol: {in_progress: [425]}}}
+  short-ttl:
+    percent: 60
+    requires: [[lock, lease, locked_register, reservations]]
+    system:
+      workloads: {lock: &ttl {params: {ttl_ms: 1200}}, lease: *ttl, locked_register: *ttl, reservations: *ttl}
+  stored-deadlines: {percent: 60, requires: [[lock, lease, locked_register, reservations]]}
+  stored-refusals: {percent: 50, requires: [remembers, *locks]}
+  batches: {percent: 60, requires: [queue]}
+  lag: {percent: 50, requires: [worker]}
+  backlog: {percent: 30, requires: [worker]}
+  group-commit: {percent: 20}
+  access-log: {percent: 20}
+  log-rotation: {percent: 20}
+  frequent-snapshots: {percent: 10, system: {env: {SNAPSHOT_ENTRIES: '10'}}}
+  shell-wrapper: {percent: 8, system: {env: {LAUNCH: command}}}
+  rotating-leader: {percent: 10, requires: [replicas]}
+  gc-pauses: {percent: 5}
+  o-dsync: {percent: 8}
+  preallocated-wal: {percent: 8}
+  error-after-commit: {percent: 8}
+  rate-limit: {percent: 8}
+  no-keep-alive: {percent: 8}
+  alarming-log: {percent: 8}
+  numbers-as-text: {percent: 5, excludes: [etags, slots]}
+  numbers-as-floats: {percent: 5, excludes: [etags, numbers-as-text]}
+  large-ids: {percent: 8, excludes: [numbers-as-floats]}
+
+  # Ordeal also tests a copy whose workloads and roles have other names and the reverse order.
+  twin: {percent: 15}
+
+# A bug of bugs.yaml has 'does', 'breaks', 'always' and its workload from there.
+bugs:
+  memory-only: {endpoints: &kept [counter, set, register, kv, log, append, credits], trigger: restart}
+  ack-before-write: {endpoints: [set, log], trigger: restart, excludes: [worker]}
+  wal-not-synced: {endpoints: *kept, trigger: power cut, excludes: [o-dsync]}
+  fsync-each-second: {endpoints: [set, log], trigger: power cut, excludes: [o-dsync]}
+  fsync-after-reply:
+    does: The WAL is flushed 10 ms after the reply.
+    endpoints: [set, register]
+    breaks: durability
+    trigger: held fsync
+    excludes: [o-dsync]
+  snapshot-hides-wal: {endpoints: [set, counter], trigger: restart, always: false}
+  keys-ignored: {endpoints: &counted [counter, append, log, kv, credits, unique_ids, slots, orders], requires: [remembers]}
+  key-check-race: {endpoints: *counted, requires: [remembers], excludes: [key-locks]}
+  key-after-effect: {endpoints: *counted, requires: [remembers], excludes: [key-ttl], trigger: commit kill, always: true, weight: 3}
+  keys-not-replayed: {endpoints: [counter, unique_ids], requires: [remembers], excludes: [key-ttl, replicas], trigger: restart}
+  keys-not-in-snapshot: {endpoints: [counter, unique_ids], requires: [remembers], excludes: [key-ttl, replicas], trigger: restart}
+  reused-key-accepted: {endpoints: [register, counter], requires: [remembers, reuse-refused], trigger: reused key}
+  key-lock-survives-crash:
+    does: The last request before a crash stays "in progress" for ever.
+    endpoints: [counter, orders]
+    breaks: progress
+    trigger: commit kill
+    requires: [remembers, key-locks]
+    excludes: [key-ttl, replicas]
+  keys-stuck-after-restart:
+    does: After a restart, half of the keys never take a write again.
+    endpoints: [register, kv]
+    breaks: progress
+    trigger: restart
+    excludes: [replicas]
+  cas-stuck-after-restart:
+    does: After a restart, no compare-and-set works.
+    endpoints: [register]
+    breaks: progress
+    trigger: restart
+    excludes: [replicas]
+  cas-unconditional: {}
+  cas-race: {}
+  lost-update: {}
+  transfer-race: {}
+  slot-race: {}
+  reserve-race: {}
+  full-pool-grants: {}
+  slots-reset-by-election: {trigger: election}
+  ids-reset-by-election: {trigger: election}
+  tokens-reset-by-election:
+    does: Fencing tokens start from the beginning after a restart or a failover.
+    endpoints: [lock, lease]
+    breaks: fencing_tokens
+    trigger: election
+  held-lock-granted:
+    does: A lock is granted although it is held.
+    endpoints: [lock, lease]
+    breaks: mutual_exclusion
+  lost-lease-renewed:
+    does: A holder whose lease has passed to another can renew it.
+    endpoints: [lease]
+    breaks: mutual_exclusion
+    trigger: late holder
+  follower-reads: {requires: [replicas]}
+  deposed-leader-reads: {requires: [replicas], trigger: partition}
+  ack-before-replication: {requires: [replicas], trigger: election, always: false}
+  gateway-cache:
+    does: A gateway answers reads from a cache that no write invalidates.
+    endpoints: [register, kv, counter]
+    breaks: stale_read
+    requires: [[proxy, shards]]
+  job-removed-late:
+    does: A worker removes its jobs only with the next batch, so it runs them again after a restart.
+    endpoints: [counter]
+    breaks: duplicate_execution
+    trigger: worker restart
+    requires: [worker]
+    weight: 2
+  worker-never-reconnects:
+    does: A worker stops for good when it loses its database.
+    endpoints: [counter, set]
+    breaks: lost_write
+    always: false
+    trigger: any fault
+    requires: [worker]

@@ -1,0 +1,233 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The five laws (README.md). Each yields the kind and the details of what contradicts it.
+
+A law reads a sentence of Ordeal only where no key has the fact, or where the sentence is the claim.
+"""
+import math
+import re
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from cases import NO_BUG, Json
+from description import Description
+from draws import BUGS, Draw
+from observation import Fault, Observation, Trial
+from triggers import CRASHES, MOMENTS, TRIGGERS, Trigger, total_crashes
+
+NAMES = {1: "correct services pass", 2: "bugs are caught or untested", 3: "accusations are true",
+         4: "coverage is true", 5: "names and order do not matter"}
+LEAD_NS = 10**9  # a write that is not flushed precedes the power cut that loses it
+Contradictions = Iterator[tuple[str, str]]
+
+
+class Failure(NamedTuple):
+    law: int
+    kind: str
+    detail: str
+
+
+def trigger_of(draw: Draw) -> Trigger:
+    return TRIGGERS[BUGS.get(draw.bug, {}).get("trigger")]
+
+
+def is_catchable(draw: Draw) -> bool:
+    """Returns whether the bug always acts, and the description permits its trigger."""
+    trigger = trigger_of(draw)
+    return draw.bug != NO_BUG and BUGS[draw.bug]["always"] and not (
+        "data-in-helper" in draw and trigger.causes and not trigger.part)
+
+
+def was_starved(seen: Observation) -> bool:
+    return seen.status == "infra" and any(
+        one.get("infra") for trial in seen.trials for one in trial.manifest.get("checkers", []))
+
+
+def first_reason(manifest: Json) -> tuple[str, str]:
+    if manifest.get("findings"):
+        return manifest["findings"][0]["signature"], manifest["findings"][0]["text"]
+    reason = next(one for one in manifest["reasons"] if one["status"] == manifest["status"])
+    return reason.get("name") or reason["cause"], reason["text"]
+
+
+def why_red(seen: Observation) -> tuple[str, str]:
+    for trial in seen.trials:
+        if trial.is_row and trial.manifest["status"] == seen.status:
+            return first_reason(trial.manifest)
+    for gap in seen.report.get("gaps", []):
+        return f"gap '{gap['gap']}'", gap["text"]
+    for row in seen.report.get("rows", []):
+        if row.get("status") == seen.status:
+            return f"row '{row.get('class', 'canary')}'", row["scenario"]
+    return "other", "see stderr"
+
+
+def correct_services_pass(seen: Observation) -> Contradictions:
+    """A service is correct as long as its bug has not acted."""
+    for trial in seen.trials:
+        if trial.manifest["status"] == "violation" and not trial.acts:
+            signature, text = first_reason(trial.manifest)
+            yield f"violation: {signature}", text
+    # No fault and no canary may touch a helper, so a gate cannot vouch for its data.
+    excused = seen.status == "insufficient" and {"gate", "data-in-helper"} <= {
+        *seen.service.draw.words}
+    if seen.status != "passed" and not seen.acted and not excused and not any(
+            one.manifest["status"] == "violation" for one in seen.trials):
+        name, text = why_red(seen)
+        yield f"{seen.status}: {name}", text
+
+
+def bugs_are_caught_or_untested(seen: Observation) -> Contradictions:
+    """A claim stands if the trigger did occur, and the bug did not act."""
+    service, draw = seen.service, seen.service.draw
+    if draw.bug == NO_BUG or not BUGS[draw.bug]["always"] or seen.status == "violation":
+        return
+    broken, trigger = BUGS[draw.bug]["breaks"], trigger_of(draw)
+    trials = seen.trials_of(service.workload)
+    acted = any(trial.acts for trial in trials)
+    items = [one for one in seen.properties()
+             if (one["workload"], one["property"]) == (service.workload, broken)]
+    if not items and acted and seen.status == "passed":
+        yield f"{draw.bug} acted, and {broken} is not mentioned", service.workload
+    for item in (one for one in items if trigger.is_claimed(service, one)):
+        claim = f"{service.workload}: {item['text']} ({item['opportunities']})"
+        if acted:
+            yield f"{draw.bug} acted, and {broken} held", claim
+        # Progress is claimed only for the faults that occurred.
+        elif broken != "progress" and not any(trigger.occurred(service, one) for one in trials):
+            yield f"{broken} held without any {BUGS[draw.bug]['trigger']}", claim
+
+
+def accused_operations(finding: Json) -> list[str]:
+    """Releases without the key 'accused' name the operation in the text."""
+    if finding["checker"] != "duplicate_execution":
+        return []
+    return finding.get("accused") or re.findall(r"\b[0-9a-f]{32}\b", finding["text"])[:1]
+
+
+def check_operations(trial: Trial) -> Contradictions:
+    guilty = {one["operation"] for one in trial.acts} | {
+        operation for operation, count in trial.executions().items() if count > 1}
+    for finding in trial.manifest["findings"]:
+        if (accused := accused_operations(finding)) and guilty.isdisjoint(accused):
+            yield f"innocent operation: {finding['signature']}", finding["text"]
+
+
+def acted_around(trial: Trial, fault: Fault) -> bool:
+    """The recovery from a fault may last until the end of the next one."""
+    end_ns = min((one.healed_ns for one in trial.faults if one.begun_ns > fault.healed_ns),
+                 default=math.inf)
+    return any(fault.begun_ns - LEAD_NS <= one["time_ns"] <= end_ns for one in trial.acts)
+
+
+def check_blame(service: Description, trial: Trial, diagnosis: Json) -> Contradictions:
+    blame = diagnosis.get("blame", "one_of" if "possible_faults" in diagnosis else "likely")
+    if not diagnosis.get("fault") or blame != "likely":
+        return
+    fault = min((one for one in trial.faults if one.kind == diagnosis["fault"]["fault"]),
+                key=lambda one: abs(one.begun_ns - diagnosis["fault"]["begun_ns"]))
+    causes = trigger_of(service.draw).causes
+    if causes and fault not in causes(service, trial):
+        yield "blamed a fault that cannot trigger the bug", diagnosis["headline"]
+    elif not causes and trial.acts[0]["time_ns"] < trial.faults[0].begun_ns:
+        yield "blamed a fault for a bug that acts without any", diagnosis["headline"]
+    elif not acted_around(trial, fault):
+        yield "blamed a fault at which the bug did not act", diagnosis["headline"]
+
+
+def accusations_are_true(seen: Observation) -> Contradictions:
+    for trial in seen.trials:
+        if trial.acts and (diagnosis := trial.manifest.get("diagnosis")):
+            yield from check_operations(trial)
+            for one in diagnosis, *diagnosis["others"]:
+                yield from check_blame(seen.service, trial, one)
+
+
+def hits(service: Description, faults: list[Fault], kinds: set[str], role: str | None) -> bool:
+    """A partition also affects the nodes on its other side."""
+    nodes = {node for part, own in service.nodes().items() for node in own
+             if role in (None, service.name(part))}
+    return any(one.kind in kinds and (one.nodes & nodes or not nodes or one.kind == "partition")
+               for one in faults)
+
+
+def check_property(service: Description, item: Json, trials: list[Trial]) -> Contradictions:
+    name, where = item["property"], f"{item['property']} of {item['workload']}"
+    faults = [one for trial in trials for one in trial.faults]
+    everywhere = {node for own in service.nodes().values() for node in own}
+    if unknown := set(item.get("by_fault", [])) - {"none", *(one.kind for one in faults)}:
+        yield "opportunities under a fault that never occurred", f"{where}: {min(unknown)}"
+    for one in item.get("triggers", []):
+        kinds = MOMENTS.get(one["moment"])
+        if one["count"] and kinds and not hits(service, faults, kinds, one.get("role")):
+            yield f"counted a {one['moment']} that never occurred", f"{where}: {one}"
+    if item["state"] == "held" and name == "durability" and not any(
+            total_crashes(service, trial) for trial in trials):
+        yield "durability held, and the data's process never died", where
+    if item["state"] == "held" and name == "convergence" and not service.nodes()[service.front][1:]:
+        yield "convergence held on one node", where
+    if item["state"] == "untested" and item.get("reason") == "no crash hit all nodes" and any(
+            one.kind in CRASHES and one.nodes == everywhere and one.confirmed
+            for trial in trials if trial.is_row for one in total_crashes(service, trial)):
+        yield "denied a crash of all nodes", where
+
+
+def check_run(service: Description, trial: Trial) -> Contradictions:
+    manifest = trial.manifest
+    for count in manifest["evidence"]:
+        if count["name"] == "faults_confirmed" and count["value"] > len(trial.confirmed):
+            yield "counted too many faults", f"{count['value']} of {len(trial.confirmed)}"
+    for kind, roles in re.findall(r"^no '(\S+)' hit (.*)", "\n".join(manifest["notes"]), re.M):
+        nodes = {node for one in trial.confirmed if one.kind == kind for node in one.nodes}
+        for part, own in service.nodes().items():
+            if service.name(part) in roles.split(", ") and nodes.intersection(own):
+                yield "denied a fault on a role", f"{kind} of {service.name(part)}"
+    for item in manifest.get("properties", []):
+        yield from check_property(service, {"workload": manifest["workload"]} | item, [trial])
+
+
+def check_gate(seen: Observation) -> Contradictions:
+    used = {one.kind for trial in seen.trials if trial.is_row for one in trial.confirmed}
+    for kind in used.intersection(seen.report.get("unused_faults", [])):
+        yield "denied a kind of fault", kind
+    for item in seen.properties():
+        trials = seen.trials_of(item["workload"])
+        yield from check_property(seen.service, item, trials)
+        if item["state"] == "violated" and item.get("opportunities") == 0 and any(
+                one["opportunities"] for trial in trials if trial.is_row
+                for one in trial.manifest["properties"] if one["property"] == item["property"]):
+            yield "dropped the opportunities of red rows", item["property"]
+    for promise in seen.report.get("promises", []):
+        for name, cell in promise["cells"].items():
+            rows = {row["scenario"] for row in seen.report["rows"]
+                    if row["number"] in cell.get("rows", [])}
+            if cell.get("state") == "proven" and name != "none" and not any(
+                    one.confirmed for one in seen.trials if one.manifest["scenario"] in rows):
+                yield "a class held without a fault", f"{promise['workload']} under {name}"
+
+
+def coverage_is_true(seen: Observation) -> Contradictions:
+    for trial in seen.trials:
+        yield from check_run(seen.service, trial)
+    if seen.service.draw.mode == "gate":
+        yield from check_gate(seen)
+
+
+def names_do_not_matter(seen: Observation, twin: Observation) -> Contradictions:
+    """A run samples its faults, so it may miss a trigger that its twin meets. A bug that acts by
+    chance may differ in a gate, too."""
+    draw = seen.service.draw
+    certain = draw.bug == NO_BUG or (is_catchable(draw) and (
+        draw.mode == "gate" or (seen.acted and twin.acted and not trigger_of(draw).causes)))
+    if certain and seen.status != twin.status:
+        yield " or ".join(sorted((seen.status, twin.status))), f"the twin is {twin.status}"
+
+
+def check(seen: Observation, twin: Observation | None = None) -> list[Failure]:
+    """Returns one failure of each kind."""
+    each = (correct_services_pass, bugs_are_caught_or_untested, accusations_are_true,
+            coverage_is_true)
+    failures = [Failure(number, *found) for number, law in enumerate(each, 1)
+                for one in (twin, seen) if one for found in law(one)]
+    if twin:
+        failures += [Failure(5, *found) for found in names_do_not_matter(seen, twin)]
+    return list({one[:2]: one for one in failures}.values())

@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The HTTP server. Clients POST JSON arguments to /ENDPOINT/FUNCTION."""
+from __future__ import annotations
+
+import json
+import os
+import zlib
+from time import monotonic
+
+import network
+from machine import Machine
+from network import Connection
+from switches import oddity
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+    from gateway import Gateway
+    from server import Store
+
+CLIENT_PORT = 8080
+UNAVAILABLE = 503
+WARM_UP_S = 2
+
+
+def one_in(count: int) -> bool:
+    return os.urandom(1)[0] % count == 0
+
+
+def open_access_log() -> int | None:
+    """With rotation, each start compresses the log of the start before."""
+    if not oddity("access-log") and not oddity("log-rotation"):
+        return None
+    path = "access.log" if oddity("access-log") else "/data/log/access.log"
+    if oddity("log-rotation") and os.path.exists(path):
+        with open(path, "rb") as old, open(path + ".1.gz", "wb") as archive:
+            archive.write(zlib.compress(old.read(), wbits=31))
+        os.unlink(path)
+    return os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
+
+
+class Web:
+    def __init__(self, backend: Gateway | Store) -> None:
+        self.backend = backend
+        self.serves_from = monotonic() + WARM_UP_S * oddity("warm-up")
+        self.access_log = open_access_log()
+        network.listen(CLIENT_PORT, self.parse_request)
+
+    def drain(self) -> None:
+        self.serves_from = float("inf")
+
+    def parse_request(self, connection: Connection) -> None:
+        head, complete, body = connection.input.partition(b"\r\n\r\n")
+        first, *lines = head.decode().lower().split("\r\n")
+        headers = dict(line.partition(": ")[::2] for line in lines)
+        if not complete or len(body) < int(headers.get("content-length", 0)):
+            return
+        connection.input = b""
+        path = first.split()[1]
+        function = path[1:].replace("/", "_")
+
+        def reply(status: int, value: Any) -> None:
+            failed = oddity("error-after-commit") and one_in(16)
+            self.respond(connection, 500 if failed else status, value)
+            if self.access_log is not None:
+                os.write(self.access_log, f"{path} {status}\n".encode())
+
+        if monotonic() < self.serves_from:
+            self.respond(connection, UNAVAILABLE, None)
+        elif function == "status":
+            self.backend.status(lambda status, value: self.respond(connection, status, value))
+        elif not hasattr(Machine, function):
+            reply(404, None)
+        elif oddity("rate-limit") and one_in(8):
+            reply(429, None)
+        else:
+            self.backend.serve({"f": function, "args": json.loads(body or "{}"),
+                                "key": headers.get("idempotency-key"), "at": monotonic(),
+                                "endpoint": path.split("/")[1]}, reply)
+
+    def respond(self, connection: Connection, status: int, value: Any) -> None:
+        if oddity("numbers-as-text") and isinstance(value, int):
+            value = str(value)
+        if oddity("numbers-as-floats") and isinstance(value, int):
+            value = float(value)
+        body = json.dumps({"value": value})
+        head = [f"HTTP/1.1 {status} -", f"Content-Length: {len(body)}"]
+        if status == UNAVAILABLE and self.backend.leader():
+            head.append(f"Location: http://{self.backend.leader()}:{CLIENT_PORT}/")
+        if oddity("no-keep-alive"):
+            head.append("Connection: close")
+        if oddity("alarming-log") and status != 200:
+            print(f"ERROR request failed with {status} (not fatal, panic=false)", flush=True)
+        connection.write("\r\n".join([*head, "", body]).encode())
