@@ -228,49 +228,6 @@ properties_is_reported(const json_t *item, bool all)
             property_has(p, PROPERTY_MAJOR));
 }
 
-/* Appends the faults to a list if a held property has not met them. It names
- * those properties unless they are all, and returns whether they are. */
-static bool
-properties_list_unmet(const json_t *properties, const char *faults,
-                      struct buf *list)
-{
-    CLEANUP(buf_release) struct buf names = {.max = PROPERTIES_TEXT_MAX};
-    const json_t *item;
-    bool all = true;
-    size_t i;
-
-    json_array_foreach (properties, i, item) {
-        if (!json_get_is(item, "state", "held") ||
-            !property_concerns_data(json_get_text(item, "property")))
-            continue;
-        if (property_is_untested_for(item, faults))
-            properties_put(&names, names.len > 0 ? ", " : "",
-                           property_subject(json_get_text(item, "text")));
-        else
-            all = false;
-    }
-    if (names.len == 0)
-        return false;
-    properties_put(list, list->len > 0 ? ", " : "", faults);
-    if (!all)
-        buf_printf(list, " (%s)", buf_text(&names));
-    return all;
-}
-
-static void
-properties_put_unmet(const json_t *properties, const char *prefix,
-                     struct buf *out)
-{
-    CLEANUP(buf_release) struct buf list = {.max = PROPERTIES_TEXT_MAX};
-    bool absent = properties_list_unmet(properties, PROPERTY_PARTITIONS, &list);
-
-    absent |= properties_list_unmet(properties, PROPERTY_RESTARTS, &list);
-    if (list.len > 0)
-        buf_printf(out, "%sunder %s; %s\n", prefix, buf_text(&list),
-                   absent ? "add them with --nemesis, or hunt longer"
-                          : "run longer");
-}
-
 void
 properties_put_untested(const json_t *properties, bool all, const char *prefix,
                         struct buf *out)
@@ -300,5 +257,4 @@ properties_put_untested(const json_t *properties, bool all, const char *prefix,
                        json_get_text(json_array_get(group, 0), "remedy"));
         buf_puts(out, "\n");
     }
-    properties_put_unmet(properties, prefix, out);
 }

@@ -2,65 +2,42 @@
 #include "config.h"
 
 #include "analyzer/properties.h"
-#include "analyzer/workloads.h"
 #include "artifacts/held.h"
+#include "artifacts/unmet.h"
 #include "base/collections.h"
 #include "base/json-get.h"
+#include "base/tally.h"
 #include "base/text/quote.h"
 
 #define HELD_OBSCURED_REMEDY "fix that bug, or test without those faults"
 
-/* One property in all workloads. */
-struct held_sum {
+/* The classes of fault and the workloads in which a known finding obscured a
+ * property. */
+struct held_obscured {
     const char *name;
-    const json_t *model; /* the item with the fewest exceptions */
-    int64_t opportunities;
-    bool violated, known;
-    bool met_partitions, met_restarts;
-    struct strings obscured, obscured_workloads;
+    struct strings classes, workloads;
 };
 
 static void
-held_sum_release(struct held_sum *sum)
+held_obscured_release(struct held_obscured *o)
 {
-    strings_release(&sum->obscured);
-    strings_release(&sum->obscured_workloads);
-}
-
-static int
-held_rank(const json_t *item)
-{
-    json_auto_t *parts = property_untested_parts(item);
-
-    if (json_get_int(item, "opportunities") > 0)
-        return 3 + (json_array_size(parts) == 0);
-    return item == NULL ? 0 : 1 + json_get_bool(item, "promised");
+    strings_release(&o->classes);
+    strings_release(&o->workloads);
 }
 
 static void
-held_add(struct held_sum *sum, const json_t *item)
+held_add_obscured(struct held_obscured *o, const json_t *item)
 {
     json_t *name;
     size_t i;
 
-    sum->violated |= json_get_is(item, "state", "violated");
-    sum->known |= json_get_is(item, "state", "known");
-    sum->opportunities += json_get_int(item, "opportunities");
-    if (json_get_int(item, "opportunities") > 0) {
-        sum->met_partitions |=
-            !property_is_untested_for(item, PROPERTY_PARTITIONS);
-        sum->met_restarts |= !property_is_untested_for(item, PROPERTY_RESTARTS);
-    }
-    if (held_rank(item) > held_rank(sum->model))
-        sum->model = item;
     json_array_foreach (json_object_get(item, "obscured"), i, name) {
         const char *text = json_string_value(name) ?: "";
 
-        strings_add(&sum->obscured,
+        strings_add(&o->classes,
                     string_is(text, PROPERTY_NO_FAULT) ? "no fault" : text);
         if (json_get_text(item, "workload")[0] != '\0')
-            strings_add(&sum->obscured_workloads,
-                        json_get_text(item, "workload"));
+            strings_add(&o->workloads, json_get_text(item, "workload"));
     }
 }
 
@@ -73,121 +50,197 @@ held_put_obscured(struct buf *out, const struct strings *classes)
                    classes->items[i]);
 }
 
-static json_t *
-held_untested_for(const struct held_sum *sum)
+/* Returns whether the item's property has this state in some workload. */
+static bool
+held_is_anywhere(const json_t *properties, const json_t *item,
+                 const char *state)
 {
-    json_t *parts = property_untested_parts(sum->model);
-
-    if (!sum->met_partitions)
-        json_array_append_new(parts, json_string(PROPERTY_PARTITIONS));
-    if (!sum->met_restarts)
-        json_array_append_new(parts, json_string(PROPERTY_RESTARTS));
-    return parts;
-}
-
-/* Appends the sum as the items of a single run's properties. */
-static void
-held_list(json_t *list, const struct held_sum *sum)
-{
-    CLEANUP(buf_release) struct buf why = {.max = PROPERTIES_TEXT_MAX};
-    json_auto_t *item = json_deep_copy(sum->model);
-
-    if (sum->violated)
-        return;
-    held_put_obscured(&why, &sum->obscured);
-    for (size_t i = 0; i < sum->obscured_workloads.count; i++)
-        buf_printf(&why, "%s %s", i == 0 ? " in the workload" : " and",
-                   sum->obscured_workloads.items[i]);
-    if (why.len > 0)
-        json_array_append_new(
-            list, json_pack("{s:s, s:s, s:b, s:s, s:s}", "text", sum->name,
-                            "state", "untested", "promised", true, "reason",
-                            buf_text(&why), "remedy", HELD_OBSCURED_REMEDY));
-    json_object_set_new(item, "opportunities",
-                        json_integer(sum->opportunities));
-    if (sum->opportunities > 0)
-        json_object_set_new(item, "untested_for", held_untested_for(sum));
-    if (sum->opportunities > 0
-            ? !sum->known
-            : why.len == 0 && json_object_get(item, "reason") != NULL)
-        json_array_append(list, item);
-}
-
-/* Names the workloads that a sum must not speak for. */
-static void
-held_add_exceptions(json_t *sum, const json_t *properties)
-{
-    bool durability =
-        property_find(json_get_text(sum, "property")) == PROPERTY_DURABILITY;
-    json_t *item;
+    const json_t *other;
     size_t i;
 
-    json_array_foreach (properties, i, item) {
-        if (!json_get_is(item, "text", json_get_text(sum, "text")) ||
-            !json_get_is(item, "state", "untested") ||
-            !(durability || json_get_bool(item, "promised")))
-            continue;
-        if (json_object_get(sum, "untested_for") == NULL)
-            json_object_set_new(sum, "untested_for", json_array());
-        json_array_append(json_object_get(sum, "untested_for"),
-                          json_object_get(item, "workload"));
-    }
+    json_array_foreach (properties, i, other)
+        if (json_get_is(other, "text", json_get_text(item, "text")) &&
+            json_get_is(other, "state", state))
+            return true;
+    return false;
 }
 
-json_t *
-held_sum_workloads(const json_t *properties)
+/* ---- what has held ---- */
+
+/* A property of the cluster does not depend on the workload. */
+static void
+held_add_to_cluster(json_t *cluster, json_t *item)
 {
-    json_t *list = json_array();
-    DICT_OF(struct held_sum) sums = {0};
+    json_t *same =
+        json_array_find(cluster, "text", json_get_text(item, "text"));
+
+    if (same == NULL)
+        json_array_append_new(cluster, json_copy(item));
+    else
+        tally_add(same, "opportunities", json_get_int(item, "opportunities"));
+}
+
+void
+held_put_claims(struct buf *out, const json_t *properties, const char *between)
+{
+    const char *first =
+        json_get_text(json_array_get(properties, 0), "workload");
+    json_auto_t *lists = json_object(), *cluster = json_array();
+    const char *name, *before = "";
+    bool several = false;
     json_t *item;
     size_t i;
 
     json_array_foreach (properties, i, item)
-        held_add(DICT_PUT(sums, json_get_text(item, "text")), item);
-    FOR_EACH (sum, sums) {
-        held_list(list, sum);
-        held_sum_release(sum);
+        several |= !string_is(json_get_text(item, "workload"), first);
+    json_array_foreach (properties, i, item) {
+        enum property p = property_find(json_get_text(item, "property"));
+
+        name = json_get_text(item, "workload");
+        if (!json_get_is(item, "state", "held") || p == PROPERTY_FUNCTIONS ||
+            held_is_anywhere(properties, item, "violated") ||
+            held_is_anywhere(properties, item, "known"))
+            continue;
+        if (several && property_has(p, PROPERTY_OF_CLUSTER))
+            held_add_to_cluster(cluster, item);
+        else if (json_array_append(json_object_get(lists, name), item) < 0)
+            json_object_set_new(lists, name, json_pack("[O]", item));
     }
-    dict_release(&sums.dict);
-    json_array_foreach (list, i, item)
-        if (json_get_is(item, "state", "held"))
-            held_add_exceptions(item, properties);
-    return list;
+    if (json_array_size(cluster) > 0)
+        json_object_set(lists, "all workloads", cluster);
+    if (json_object_size(lists) == 0)
+        properties_put_held(NULL, out);
+    json_object_foreach (lists, name, item) {
+        if (several) {
+            buf_puts(out, before);
+            text_plain(out, name, strlen(name));
+            buf_puts(out, ": ");
+        }
+        properties_put_held(item, out);
+        before = between;
+    }
 }
 
-json_t *
-held_of_run(const json_t *result)
-{
-    json_t *properties = json_object_get(result, "properties");
+/* ---- what was not tested ---- */
 
-    return json_object_get(result, ANALYZER_WORKLOADS) == NULL
-               ? json_incref(properties)
-               : held_sum_workloads(properties);
+static void
+held_list_obscured(json_t *list, const json_t *properties)
+{
+    DICT_OF(struct held_obscured) all = {0};
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (properties, i, item)
+        if (!held_is_anywhere(properties, item, "violated"))
+            held_add_obscured(DICT_PUT(all, json_get_text(item, "text")), item);
+    FOR_EACH (o, all) {
+        CLEANUP(buf_release) struct buf why = {.max = PROPERTIES_TEXT_MAX};
+
+        held_put_obscured(&why, &o->classes);
+        for (i = 0; i < o->workloads.count; i++)
+            buf_printf(&why, "%s %s", i == 0 ? " in the workload" : " and",
+                       o->workloads.items[i]);
+        if (why.len > 0)
+            json_array_append_new(
+                list,
+                json_pack("{s:s, s:s, s:b, s:s, s:s}", "text", o->name, "state",
+                          "untested", "promised", true, "reason",
+                          buf_text(&why), "remedy", HELD_OBSCURED_REMEDY));
+        held_obscured_release(o);
+    }
+    dict_release(&all.dict);
+}
+
+/* What held in one workload is worth a line for another only if a reader would
+ * take it for a property of the whole system. */
+static bool
+held_is_gap(const json_t *properties, const json_t *item)
+{
+    enum property p = property_find(json_get_text(item, "property"));
+
+    if (!json_get_is(item, "state", "untested") ||
+        json_object_get(item, "reason") == NULL ||
+        json_object_get(item, "obscured") != NULL ||
+        held_is_anywhere(properties, item, "violated"))
+        return false;
+    return json_get_bool(item, "promised") || p == PROPERTY_DURABILITY ||
+           p == PROPERTY_DUPLICATE_EXECUTION ||
+           !held_is_anywhere(properties, item, "held");
+}
+
+/* Lists the item once for all workloads with its reason. It names them, unless
+ * they are all that have the property. */
+static void
+held_list_gap(json_t *list, const json_t *properties, json_t *item)
+{
+    CLEANUP(buf_release) struct buf names = {.max = PROPERTIES_TEXT_MAX};
+    const char *text = json_get_text(item, "text");
+    json_auto_t *copy = json_copy(item);
+    bool everywhere = true;
+    const json_t *other;
+    size_t i;
+
+    json_array_foreach (properties, i, other) {
+        if (!json_get_is(other, "property", json_get_text(item, "property")))
+            continue;
+        if (!json_get_is(other, "reason", json_get_text(item, "reason")) ||
+            !held_is_gap(properties, other)) {
+            everywhere = false;
+            continue;
+        }
+        if (names.len == 0 && other != item)
+            return;
+        buf_printf(&names, "%s %s", names.len == 0 ? "in" : ",",
+                   json_get_text(other, "workload"));
+        if (json_get_bool(other, "promised"))
+            json_object_set_new(copy, "promised", json_true());
+    }
+    if (!everywhere)
+        json_object_set_new(copy, "text",
+                            json_sprintf("%s (%s)", text, buf_text(&names)));
+    json_array_append(list, copy);
+}
+
+void
+held_put_untested(struct buf *out, const json_t *properties, bool all,
+                  const char *prefix)
+{
+    json_auto_t *list = json_array();
+    json_t *item;
+    size_t i;
+
+    held_list_obscured(list, properties);
+    json_array_foreach (properties, i, item)
+        if (held_is_gap(properties, item))
+            held_list_gap(list, properties, item);
+    properties_put_untested(list, all, prefix, out);
+    unmet_put(out, properties, all, prefix);
 }
 
 void
 held_text(struct buf *out, const json_t *properties, int indent)
 {
-    json_auto_t *list = held_sum_workloads(properties);
+    CLEANUP_FREE char *label = xasprintf("\n%-*s", indent, "held");
 
-    if (json_array_size(list) == 0)
+    if (json_array_size(properties) == 0)
         return;
-    buf_printf(out, "%-*s", indent, "held");
-    properties_put_held(list, out);
+    buf_puts(out, label + 1);
+    held_put_claims(out, properties, label);
     buf_puts(out, "\n");
-    properties_put_untested(list, false, "not tested: ", out);
+    held_put_untested(out, properties, false, "not tested: ");
 }
+
+/* ---- tables ---- */
 
 void
 held_put_limits(struct buf *out, const json_t *item)
 {
-    struct held_sum sum = {0};
+    CLEANUP(held_obscured_release) struct held_obscured obscured = {0};
     json_t *part;
     size_t i;
 
-    held_add(&sum, item);
-    held_put_obscured(out, &sum.obscured);
-    held_sum_release(&sum);
+    held_add_obscured(&obscured, item);
+    held_put_obscured(out, &obscured.classes);
     if (out->len == 0 && json_get_is(item, "state", "untested") &&
         json_get_string(item, "reason") != NULL)
         buf_printf(out, "%s; %s", json_get_text(item, "reason"),
@@ -226,8 +279,23 @@ held_put_row(struct buf *out, const json_t *item)
 }
 
 void
+held_markdown_lines(struct buf *out, const char *text)
+{
+    CLEANUP_FREE char *lines = xstrdup(text);
+    char *rest = NULL;
+
+    for (const char *line = strtok_r(lines, "\n", &rest); line != NULL;
+         line = strtok_r(NULL, "\n", &rest)) {
+        buf_puts(out, line == lines ? "\n* " : "* ");
+        text_markdown(out, line);
+        buf_puts(out, "\n");
+    }
+}
+
+void
 held_markdown(struct buf *out, const json_t *properties)
 {
+    CLEANUP(buf_release) struct buf unmet = {.max = PROPERTIES_TEXT_MAX};
     json_t *item;
     size_t i;
 
@@ -237,4 +305,6 @@ held_markdown(struct buf *out, const json_t *properties)
                       "|\n|---|---|---|---|---|\n");
     json_array_foreach (properties, i, item)
         held_put_row(out, item);
+    unmet_put(&unmet, properties, true, "Not tested: ");
+    held_markdown_lines(out, buf_text(&unmet));
 }

@@ -74,25 +74,17 @@ summary_diagnosis(const json_t *diagnosis, struct buf *out)
 static void
 summary_properties(const json_t *analysis, struct buf *out)
 {
-    json_auto_t *properties = held_of_run(analysis);
+    const json_t *properties = json_object_get(analysis, "properties");
     CLEANUP(buf_release) struct buf text = {.max = PROPERTIES_TEXT_MAX};
-    CLEANUP_FREE char *lines = NULL;
-    char *rest = NULL;
 
     if (properties == NULL)
         return;
     buf_puts(&text, "Held: ");
-    properties_put_held(properties, &text);
+    held_put_claims(&text, properties, "\nHeld: ");
     buf_puts(&text, "\n");
-    properties_put_untested(properties, true, "Not tested: ", &text);
-    lines = xstrdup(buf_text(&text));
-    buf_puts(out, "\n## Properties\n\n");
-    for (const char *line = strtok_r(lines, "\n", &rest); line != NULL;
-         line = strtok_r(NULL, "\n", &rest)) {
-        buf_puts(out, "* ");
-        text_markdown(out, line);
-        buf_puts(out, "\n");
-    }
+    held_put_untested(&text, properties, true, "Not tested: ");
+    buf_puts(out, "\n## Properties\n");
+    held_markdown_lines(out, buf_text(&text));
 }
 
 static void

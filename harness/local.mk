@@ -156,6 +156,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/load/provoke.c %D%/load/window.c \
 	%D%/load/tamper.c %D%/load/tamper.h \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \
+	%D%/run/aimed.c %D%/run/aimed.h \
 	%D%/run/guest.c %D%/run/guest.h %D%/run/run-guest.c \
 	%D%/run/walk.c %D%/run/walk.h \
 	%D%/run/parts.c %D%/run/parts.h \
@@ -455,7 +456,7 @@ dist_nemeses_DATA = \
 	scenarios/nemesis/power-cut.yaml
 deriveddir = $(pkgdatadir)/scenarios/derived
 dist_derived_DATA = scenarios/derived/fault-classes.yaml \
-	scenarios/derived/commit-kills.yaml \
+	scenarios/derived/aimed.yaml \
 	scenarios/derived/fault-names.yaml \
 	scenarios/derived/hunt.yaml scenarios/derived/sequences.yaml \
 	scenarios/derived/walk.yaml scenarios/derived/moves.yaml \

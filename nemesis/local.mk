@@ -18,6 +18,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/net/net-trigger.c \
 	%D%/node/fanout.c %D%/node/fanout.h \
 	%D%/fault/fault.c %D%/fault/fault.h \
+	%D%/fault/early-ack.c \
 	%D%/fault/file-calls.c %D%/fault/file-calls.h \
 	%D%/disk/file-faults.c \
 	%D%/disk/io-faults.c \

@@ -288,8 +288,14 @@ nemesis_record_history(struct nemesis *n, const struct nemesis_step *s,
     fields_set_string(&a, &event.fields, "stage", s->stage);
     if (s->active != NULL)
         nemesis_record_nodes(n, &a, &event.fields, s->active);
-    if (s->active != NULL && strcmp(s->stage, "journalled") == 0)
+    if (s->active != NULL && strcmp(s->stage, "journalled") == 0) {
+        const struct nemesis_hold *hold = s->active->hold;
+
         nemesis_record_may_exit(&a, &event.fields, &s->active->fault);
+        if (hold != NULL && hold->call.wait->source->held_flag != NULL)
+            fields_set_bool(&a, &event.fields,
+                            hold->call.wait->source->held_flag, true);
+    }
     if (s->result != NULL)
         fields_set_string(&a, &event.fields, "result", s->result);
     if (s->active != NULL && strcmp(s->stage, "proved") == 0)

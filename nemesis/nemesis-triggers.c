@@ -342,6 +342,46 @@ nemesis_let_go(struct nemesis *n, struct nemesis_hold **hold, bool killed)
     free(h);
 }
 
+/* Returns whether the next event of this wait would count. */
+static bool
+triggers_await(const struct nemesis *n, const struct trigger_wait *w)
+{
+    int64_t now_ns = nemesis_now_ns(n);
+
+    for (unsigned i = 0; i < n->trigger_count; i++) {
+        const struct nemesis_trigger *t = &n->triggers[i];
+
+        if (triggers_is_open(n, t, now_ns) &&
+            triggers_has_begun(n, t, now_ns) &&
+            &t->cursor.chain->waits[t->cursor.link] == w &&
+            now_ns >= t->cursor.from_ns)
+            return n->active_count < n->options.plan->concurrent_max;
+    }
+    for (unsigned i = 0; i < n->active_count; i++) {
+        const struct nemesis_cursor *c = &n->active[i]->until;
+
+        if (c->chain != NULL && &c->chain->waits[c->link] == w)
+            return true;
+    }
+    return false;
+}
+
+static void
+triggers_show(struct nemesis *n, const struct event *event, unsigned node)
+{
+    for (size_t i = 0; i < n->chain_count; i++)
+        for (unsigned k = 0; k < n->chains[i]->trigger.count; k++) {
+            struct trigger_wait *w = &n->chains[i]->waits[k];
+
+            if (w->source->observe == NULL)
+                continue;
+            pthread_mutex_lock(&n->lock);
+            if (atomic_load(&n->armed) && n->chains[i]->armed[k])
+                w->source->observe(w, event, node, triggers_await(n, w));
+            pthread_mutex_unlock(&n->lock);
+        }
+}
+
 void
 nemesis_note_history(struct nemesis *n, const struct event *event)
 {
@@ -357,6 +397,8 @@ nemesis_note_history(struct nemesis *n, const struct event *event)
     for (unsigned i = 0; event->node != NULL && i < c->node_count; i++)
         if (strcmp(c->nodes[i].name, event->node) == 0)
             e.nodes = (node_set)1 << i;
+    if (e.nodes != 0)
+        triggers_show(n, event, node_set_at(e.nodes, 0));
     nemesis_note_event(n, &e);
 }
 
@@ -409,6 +451,7 @@ triggers_chain(struct nemesis *n, const json_t *json)
         c->waits[i] = (struct trigger_wait){.source = l->source,
                                             .world = &n->world,
                                             .spec = l->spec,
+                                            .history = n->options.history,
                                             .passive = l->source->arm == NULL,
                                             .fire = triggers_fire,
                                             .ctx = n};

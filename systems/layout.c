@@ -97,9 +97,10 @@ layout_to_json(const struct layout *l)
 
     for (const struct role *r = l->roles; r < l->roles + l->role_count; r++)
         json_array_append_new(
-            list, json_pack("{s:s, s:i, s:s, s:b}", "name", r->name, "count",
-                            (int)node_set_count(r->nodes), "group", r->group,
-                            "helper", r->helper));
+            list,
+            json_pack("{s:s, s:i, s:s, s:b, s:o*}", "name", r->name, "count",
+                      (int)node_set_count(r->nodes), "group", r->group,
+                      "helper", r->helper, "job", r->job ? json_true() : NULL));
     return list;
 }
 

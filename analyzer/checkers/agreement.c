@@ -27,8 +27,15 @@ static void
 agreement_count(struct opportunities *o, enum property p)
 {
     const struct table *t = o->table;
+    const struct remark *note = table_last_note(t, "converged");
+    bool compared =
+        note != NULL && fields_get(&note->fields, "difference") != NULL;
     uint32_t write = 0;
 
+    /* The only node that serves clients always agrees with itself. */
+    for (uint32_t i = 1; i < t->attempts.count && !compared; i++)
+        compared = t->attempts.node[i] != t->attempts.node[0];
+    o->of[p].listed &= compared;
     while (write < t->answer_count &&
            !t->operations.mutation[t->answers[write].operation])
         write++;

@@ -19,6 +19,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/dual-primary.c \
 	%D%/retries/amounts.c %D%/retries/duplicate-execution.c \
 	%D%/retries/effects.c %D%/retries/elements.c \
+	%D%/retries/moments.c \
 	%D%/retries/opportunities.c \
 	%D%/retries/retries.h %D%/retries/rewrites.c \
 	%D%/early-expiration.c \

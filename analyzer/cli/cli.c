@@ -279,14 +279,14 @@ cli_worst(int a, int b)
 static void
 cli_print_properties(const json_t *saved, FILE *out)
 {
-    json_auto_t *properties = held_of_run(saved);
+    const json_t *properties = json_object_get(saved, "properties");
     CLEANUP(buf_release) struct buf text = {.max = PROPERTIES_TEXT_MAX};
 
     buf_puts(&text, "  held: ");
-    properties_put_held(properties, &text);
+    held_put_claims(&text, properties, "\n  held: ");
     buf_puts(&text, "\n");
-    properties_put_untested(properties, terminal_is_verbose(),
-                            "  not tested: ", &text);
+    held_put_untested(&text, properties, terminal_is_verbose(),
+                      "  not tested: ");
     fputs(buf_text(&text), out);
 }
 

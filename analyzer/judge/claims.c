@@ -190,7 +190,9 @@ claims_add_property(struct workload_result *result, struct opportunities *o,
     item->property = xstrdup(info->id);
     item->text = result_text(n->text ?: info->text);
     item->promised = n->promised;
-    item->opportunities = n->total;
+    /* Counts are lower bounds, and a violation had its opportunity. */
+    item->opportunities = n->total ?: item->state == PROPERTY_VIOLATED;
+    opportunities_list_triggers(o, p, &item->triggers);
     item->at_least = o->partial;
     if (n->without_fault > 0)
         counts_add(&item->by_fault, PROPERTY_NO_FAULT, n->without_fault);
@@ -266,6 +268,19 @@ claims_count_functions(const struct workload_result *result,
                           worst);
 }
 
+static void
+claims_explain_survivors(struct opportunities *o)
+{
+    CLEANUP(buf_release) struct buf names = {.max = PROPERTIES_TEXT_MAX};
+
+    FOR_EACH (name, o->risks.survivors)
+        buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", name);
+    opportunities_explain(
+        o, PROPERTY_DURABILITY,
+        "faults spare helpers, and services without 'hit_by_default'",
+        "%s survived each crash, and may hold the data", buf_text(&names));
+}
+
 /* Only a run with power cuts promises durability. A system may keep its data in
  * memory, and the kill of a single node may be meant to test something else. */
 static void
@@ -278,7 +293,10 @@ claims_explain_durability(struct opportunities *o)
     n->promised &= o->risks.any_total && o->risks.power_names != 0;
     if (escaped[0] != '\0')
         opportunities_list(o, PROPERTY_DURABILITY, true);
-    if (escaped[0] != '\0' || o->risks.cut_nothing) {
+    if (escaped[0] == '\0' && !o->risks.any_total &&
+        o->risks.survivors.count > 0) {
+        claims_explain_survivors(o);
+    } else if (escaped[0] != '\0' || o->risks.cut_nothing) {
         opportunities_discard(o, PROPERTY_DURABILITY);
         opportunities_explain(
             o, PROPERTY_DURABILITY, "keep the data in {data}",

@@ -31,8 +31,10 @@ opportunities_free_p(struct opportunities **o)
 {
     if (*o == NULL)
         return;
-    for (enum property p = 0; p < PROPERTY_COUNT; p++)
+    for (enum property p = 0; p < PROPERTY_COUNT; p++) {
         free((*o)->of[p].reason);
+        bug_triggers_release(&(*o)->of[p].triggers);
+    }
     risks_release(&(*o)->risks);
     free((*o)->nodes);
     free((*o)->inconclusive);

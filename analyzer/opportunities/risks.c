@@ -7,44 +7,74 @@
 #include "base/compare.h"
 #include "base/json-get.h"
 
-#define RISK_NODES_MAX 64
 #define RISK_FILES_NAMED 3
 
 COMPARATOR(risk_compare, struct risk, ASC(injected));
 
-/* Returns the nodes that can hold data: all but those of helper roles. */
-static uint64_t
-risks_data_nodes(const struct table *t)
+static void
+risks_add_to_role(struct risks *r, const char *group, uint64_t node)
 {
+    unsigned i = 0;
+
+    while (i < r->role_count && strcmp(r->roles[i].name, group) != 0)
+        i++;
+    r->roles[i].name = group;
+    r->roles[i].nodes |= node;
+    r->role_count = MAX(r->role_count, i + 1);
+}
+
+/* Returns the nodes that faults may hit: all but those of helper roles. */
+static uint64_t
+risks_read_roles(struct risks *r)
+{
+    const json_t *meta = r->table->meta, *role;
     size_t count =
-        MIN(json_array_size(json_object_get(t->meta, "nodes")), RISK_NODES_MAX);
+        MIN(json_array_size(json_object_get(meta, "nodes")), RISK_NODES_MAX);
     uint64_t nodes = count == 0 ? 0 : UINT64_MAX >> (RISK_NODES_MAX - count);
-    const json_t *role;
     size_t i, node = 0;
 
-    json_array_foreach (json_object_get(t->meta, "roles"), i, role)
+    json_array_foreach (json_object_get(meta, "roles"), i, role)
         for (int64_t k = 0; k < json_get_int(role, "count") && node < count;
              k++, node++)
             if (json_get_bool(role, "helper"))
                 nodes &= ~(UINT64_C(1) << node);
+            else
+                risks_add_to_role(r, json_get_text(role, "group"),
+                                  UINT64_C(1) << node);
+    if (r->role_count < 2) {
+        r->roles[0] = (struct risk_role){.nodes = nodes};
+        r->role_count = 1;
+    }
     return nodes;
 }
 
-/* A fault of one service leaves the others running. */
 static uint64_t
-risks_crashed_nodes(const struct table *t, const struct fault_record *f)
+risks_hit_nodes(const struct table *t, const struct fault_record *f)
 {
     const json_t *all = json_object_get(t->meta, "nodes");
     uint64_t nodes = 0;
 
-    if (!(f->traits & FAULT_CRASHES) ||
-        fields_get(&f->injected.fields, "service") != NULL)
-        return 0;
     for (size_t k = 0; k < MIN(json_array_size(all), RISK_NODES_MAX); k++)
         if (fault_record_hits(f,
                               json_string_value(json_array_get(all, k)) ?: ""))
             nodes |= UINT64_C(1) << k;
     return nodes;
+}
+
+static bool
+risks_hits_all_services(const struct fault_record *f)
+{
+    return (f->traits & FAULT_CUTS_POWER) != 0 ||
+           string_is(fields_text(&f->injected.fields, "service"), "all");
+}
+
+/* A fault of one service leaves the others running. */
+static bool
+risks_crashes_nodes(const struct fault_record *f)
+{
+    return (f->traits & FAULT_CRASHES) != 0 &&
+           (fields_get(&f->injected.fields, "service") == NULL ||
+            risks_hits_all_services(f));
 }
 
 /* Fills 'items' with the proven faults. Returns their number. */
@@ -67,7 +97,8 @@ risks_collect(struct risks *r)
             .healed = f->healed.event,
             .proven_to =
                 f->reproved.event == FAULT_NEVER ? 0 : f->reproved.event,
-            .crashed = risks_crashed_nodes(t, f),
+            .nodes = risks_hit_nodes(t, f),
+            .crashed = risks_crashes_nodes(f) ? risks_hit_nodes(t, f) : 0,
             .cuts_power = f->traits & FAULT_CUTS_POWER};
     }
     qsort(r->items, count, sizeof(*r->items), risk_compare);
@@ -133,6 +164,55 @@ risks_is_total(const struct risks *r, const struct risk *f, uint64_t nodes)
     return f->crashed != 0 && (nodes & ~down) == 0;
 }
 
+/* Returns whether a process outlives this crash of all nodes, and names it. Any
+ * process may keep data in its memory; a job has ended long ago. */
+static bool
+risks_name_survivors(struct risks *r, const struct risk *f)
+{
+    const json_t *meta = r->table->meta, *item;
+    bool any = false;
+    size_t i;
+
+    json_array_foreach (json_object_get(meta, "roles"), i, item) {
+        if (json_get_bool(item, "helper") && !json_get_bool(item, "job")) {
+            strings_add(&r->survivors, json_get_text(item, "name"));
+            any = true;
+        }
+    }
+    if (risks_hits_all_services(f->fault))
+        return any;
+    json_array_foreach (json_object_get(meta, "side_services"), i, item)
+        strings_add(&r->survivors, json_string_value(item) ?: "");
+    return any || i > 0;
+}
+
+/* Gives the fault the bits of its kinds on the roles that it hit. */
+static void
+risks_mark_roles(struct risks *r, struct risk *f)
+{
+    static const unsigned traits[BUG_FAULT_MOMENTS] = {
+        [AT_FAULT_CRASH] = FAULT_CRASHES,
+        [AT_FAULT_PAUSE] = FAULT_PAUSES,
+        [AT_FAULT_PARTITION] = FAULT_PARTITIONS,
+        [AT_FAULT_POWER_CUT] = FAULT_CUTS_POWER,
+        [AT_FAULT_RESTART] = FAULT_RESTARTS};
+
+    for (enum bug_moment m = 0; m < BUG_FAULT_MOMENTS; m++)
+        for (unsigned i = 0; i < r->role_count; i++) {
+            uint64_t *bit = &r->roles[i].bits[m];
+
+            if ((f->fault->traits & traits[m]) == 0 ||
+                (f->nodes & r->roles[i].nodes) == 0)
+                continue;
+            if (*bit == 0 && r->bit_count < RISK_NAMES_MAX)
+                *bit = UINT64_C(1) << r->bit_count++;
+            r->occurred[m] = true;
+            f->name |= *bit;
+        }
+    if (f->fault->traits & FAULT_RESTARTS)
+        r->restart_names |= f->name;
+}
+
 /* Returns whether data escaped the cut, and names the files of the first such
  * cut. The note "spared" is about all cuts of the run. */
 static bool
@@ -158,19 +238,20 @@ risks_name_escaped(struct risks *r, const struct risk *f,
 void
 risks_init(struct risks *r, const struct table *t)
 {
-    uint64_t nodes = risks_data_nodes(t);
+    uint64_t nodes;
     const struct remark *spared = table_last_note(t, "spared");
     uint32_t count, reach = 0;
 
     *r = (struct risks){.table = t,
                         .escaped.max = RISK_FILES_NAMED * PATH_MAX,
                         .bypass = TABLE_NONE};
+    nodes = risks_read_roles(r);
     count = risks_collect(r);
     for (uint32_t i = 0; i < count; i++) {
         struct risk f = r->items[i];
         int64_t files = -1;
 
-        f.total = risks_is_total(r, &f, nodes);
+        f.total = risks_is_total(r, &f, nodes) && !risks_name_survivors(r, &f);
         r->any_total |= f.total;
         if (f.total && f.crashed == nodes &&
             json_get_bool(t->meta, "one_daemon"))
@@ -182,18 +263,20 @@ risks_init(struct risks *r, const struct table *t)
             continue;
         f.name = risks_intern_name(r, f.fault->name);
         r->power_names |= f.cuts_power ? f.name : 0;
-        if (f.fault->traits & FAULT_RESTARTS)
-            r->restart_names |= f.name;
         f.recovered = risks_find_recovery(t, f.healed);
         f.reach = reach = MAX(reach, f.recovered);
         r->items[r->count++] = f;
     }
+    r->bit_count = r->name_count;
+    for (uint32_t i = 0; i < r->count; i++)
+        risks_mark_roles(r, &r->items[i]);
 }
 
 void
 risks_release(struct risks *r)
 {
     free(r->items);
+    strings_release(&r->survivors);
     buf_release(&r->escaped);
 }
 
@@ -208,10 +291,28 @@ risks_between(const struct risks *r, uint32_t from, uint32_t to, bool recovery)
 
         if ((recovery ? f->recovered : f->healed) >= from)
             names |= f->name;
-        if (names == UINT64_MAX >> (RISK_NAMES_MAX - r->name_count))
+        if (names == UINT64_MAX >> (RISK_NAMES_MAX - r->bit_count))
             break;
     }
     return names;
+}
+
+/* A client may notice a crash before its injection is recorded. */
+uint64_t
+risks_nodes_between(const struct risks *r, uint32_t from, uint32_t to,
+                    enum fault_trait trait, const char *flag)
+{
+    uint64_t nodes = 0;
+
+    for (uint32_t at = LOWER_BOUND(r->count, i, r->items[i].injected < from);
+         at < r->count && r->items[at].begun < to; at++) {
+        const struct risk *f = &r->items[at];
+
+        if (f->begun > from && (f->fault->traits & trait) != 0 &&
+            (flag == NULL || fields_flag(&f->fault->begun.fields, flag)))
+            nodes |= f->nodes;
+    }
+    return nodes;
 }
 
 uint64_t

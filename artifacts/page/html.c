@@ -151,24 +151,24 @@ static void
 html_list_untested(struct buf *out, const json_t *properties)
 {
     CLEANUP(buf_release) struct buf text = {.max = PROPERTIES_TEXT_MAX};
-    json_auto_t *sums = held_sum_workloads(properties);
     CLEANUP_FREE char *lines = NULL;
     const json_t *item;
     char *rest = NULL;
     size_t i;
 
-    properties_put_untested(sums, false, "", &text);
+    held_put_untested(&text, properties, false, "");
     lines = xstrdup(buf_text(&text));
     for (const char *line = strtok_r(lines, "\n", &rest); line != NULL;
          line = strtok_r(NULL, "\n", &rest))
         html_put(out, "<li>", line, "</li>\n");
-    json_array_foreach (sums, i, item) {
+    json_array_foreach (properties, i, item) {
         json_auto_t *parts = property_untested_parts(item);
 
         if (!json_get_is(item, "state", "held") || json_array_size(parts) == 0)
             continue;
         html_put(out, "<li>", property_subject(json_get_text(item, "text")),
                  "");
+        html_put_key(out, " in ", item, "workload", "");
         html_list_names(out, " for ", parts);
     }
 }

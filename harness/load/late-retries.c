@@ -8,6 +8,8 @@
  *   old      one that outlives several faults, and so a snapshot of its key; it
  *            is also sent again when half of its window has passed
  *
+ * The load also keeps a sample of all ages, and sends it again at the end.
+ *
  * Where the system remembers only a client's last requests, one client for
  * each kind waits instead of pushing its mutation out of the window. The other
  * clients take over its share of the rate.
@@ -103,6 +105,25 @@ late_is_wanted(const struct load_client *c, enum kept_kind kind)
             k->pending != 0 || k->epoch != late_epoch(c->load));
 }
 
+static void
+late_offer_sample(const struct delivery *p)
+{
+    struct load *l = p->by->load;
+    struct late_sample *s = &l->sample;
+
+    pthread_mutex_lock(&l->lock);
+    if (s->count == LATE_SAMPLE_MAX) {
+        s->count /= 2;
+        s->halvings++;
+        for (unsigned i = 1; i < s->count; i++)
+            s->items[i] = s->items[2 * i];
+    }
+    if (s->offered++ % (UINT64_C(1) << s->halvings) == 0)
+        s->items[s->count++] = (struct late_sampled){
+            load_copy_operation(&s->arena, p->op), p->mark, p->by};
+    pthread_mutex_unlock(&l->lock);
+}
+
 void
 late_keep(const struct delivery *p)
 {
@@ -110,6 +131,7 @@ late_keep(const struct delivery *p)
 
     if (!provoke_applies(c->load, p->op) || c->load->o.workload->holds_locks)
         return;
+    late_offer_sample(p);
     if (late_is_keeper(c, KEPT_RECENT) && !late_is_wanted(c, KEPT_RECENT))
         kept_store(&c->kept[KEPT_RECENT], p);
     else if ((c->index < LATE_CLIENTS_MAX || late_is_keeper(c, KEPT_OLD)) &&
@@ -221,9 +243,31 @@ late_step(struct load_client *c)
     return true;
 }
 
+/* One response is enough for each. A mutation that no node answers ends it. */
+static void
+late_repeat_sample(struct load *l, int64_t deadline_ns)
+{
+    bool answered = true;
+
+    for (unsigned i = 0; i < l->sample.count && answered; i++) {
+        const struct late_sampled *s = &l->sample.items[i];
+        const struct kept k = {.op = s->op, .mark = s->mark};
+        unsigned node = load_first_node(s->by, ROUTE_PRIMARY);
+
+        answered = !window_holds(s->by, &s->mark);
+        for (unsigned n = node_set_count(l->nodes);
+             n > 0 && !answered && !load_halted(l) && load_now(l) < deadline_ns;
+             n--) {
+            answered = late_repeat(s->by, &k, node);
+            node = node_set_from(l->nodes, node + 1);
+        }
+    }
+}
+
 void
 late_finish(struct load *l, int64_t deadline_ns)
 {
+    late_repeat_sample(l, deadline_ns);
     for (unsigned i = 0; i < l->o.client_count; i++) {
         struct load_client *c = &l->clients[i];
 

@@ -1217,6 +1217,7 @@ load_free(struct load *l)
         load_client_release(&l->clients[i]);
     for (unsigned i = 0; i < LOAD_OPEN_MAX; i++)
         load_open_free(l->open[i]);
+    arena_release(&l->sample.arena);
     memory_free(l->memory);
     backlog_release(&l->backlog);
     json_decref(l->forbidden);

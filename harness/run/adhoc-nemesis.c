@@ -11,6 +11,7 @@
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/run/adhoc.h"
+#include "harness/run/aimed.h"
 #include "harness/run/walk.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/scenario-compose.h"
@@ -26,10 +27,12 @@
 /* A walk assumes this many failovers in an interval. */
 #define ADHOC_FAILOVERS_PER_INTERVAL 4
 
-/* A standard run of a system that deduplicates ends with kills between commit
- * and reply, for this share of a window that is long enough. */
-#define ADHOC_COMMIT_KILLS_SHARE 3
-#define ADHOC_COMMIT_KILLS_WINDOW_NS_MIN (15 * NS_PER_S)
+/* The shares of a standard run's window for its aimed phases: for one alone,
+ * and for each of two. */
+#define ADHOC_AIMED_SHARE 3
+#define ADHOC_AIMED_SHARE_OF_TWO 4
+#define ADHOC_AIMED_WINDOW_NS_MIN (15 * NS_PER_S)
+#define ADHOC_ROLE_PERIOD_NS_MIN (2 * NS_PER_S)
 
 /* The faults of a run without --nemesis, and of "all", with their class in a
  * system's "tolerates". */
@@ -341,25 +344,97 @@ adhoc_set_walk(json_t *root, const struct adhoc_schedule *s,
                       err));
 }
 
-/* Returns the block of those kills that the nodes support, or NULL. */
+/* Takes the entries, and returns those that the nodes support. */
 static json_t *
-adhoc_commit_kills(const struct adhoc_schedule *s, const struct adhoc *a)
+adhoc_filter(const struct adhoc_schedule *s, json_t *entries)
 {
     struct adhoc_schedule own = *s;
-    json_auto_t *file = NULL;
     json_t *entry;
     size_t i;
 
-    if (a->nemesis != NULL || s->system->promises.retries == NULL ||
-        a->window_ns < ADHOC_COMMIT_KILLS_WINDOW_NS_MIN ||
-        !system_tolerates(s->system, "crash"))
-        return NULL;
-    file = yaml_load_data("scenarios/derived/commit-kills.yaml",
-                          &(struct error){0});
     own.kinds = json_array();
-    json_array_foreach (file, i, entry)
+    json_array_foreach (entries, i, entry)
         adhoc_try_entry(&own, entry, NULL);
-    return json_pack("{s:o}", "faults", own.kinds);
+    json_decref(entries);
+    return own.kinds;
+}
+
+/* Returns a phase in which each kind of fault hits the roles that the mix may
+ * miss, or NULL. The mix begins with the primary, or with a role that serves
+ * clients. */
+static json_t *
+adhoc_role_phase(const struct adhoc_schedule *s, int64_t length_ns)
+{
+    node_set reached = aimed_primary_candidates(s->system)
+                           ?: layout_clients(&s->system->layout, s->node_count);
+    json_auto_t *faults = json_array();
+    int64_t period_ns = 0;
+    json_t *entry;
+    size_t i;
+
+    for (unsigned most = AIMED_ROLE_FAULTS_MAX;
+         most > 0 && period_ns < ADHOC_ROLE_PERIOD_NS_MIN; most--) {
+        json_array_clear(faults);
+        json_array_foreach (s->kinds, i, entry) {
+            const char *class =
+                fault_names_class(json_get_text(entry, "fault"));
+            json_auto_t *each = adhoc_filter(
+                s, aimed_at_roles(s->system, entry, class, reached, most));
+
+            if (json_object_get(entry, "target") == NULL)
+                json_array_extend(faults, each);
+        }
+        if (json_array_size(faults) == 0)
+            return NULL;
+        period_ns = length_ns / (int64_t)json_array_size(faults);
+    }
+    json_array_foreach (faults, i, entry)
+        json_object_set_new(entry, "duration", adhoc_duration(period_ns / 2));
+    return json_pack("{s:o, s:{s:o, s:O}}", "length", adhoc_duration(length_ns),
+                     "flip_flop", "period", adhoc_duration(period_ns), "faults",
+                     faults);
+}
+
+/*
+ * Returns the schedule of a run without --nemesis. It looks for early
+ * acknowledgements until its mix begins. A window that is long enough ends with
+ * the other roles, and with kills between commit and reply.
+ */
+static json_t *
+adhoc_standard(const struct adhoc_schedule *s, const struct adhoc *a)
+{
+    json_auto_t *cuts = adhoc_filter(s, aimed_early_acks(s->system, "power"));
+    json_auto_t *kills = NULL, *roles = NULL, *phases = json_array();
+    int64_t share_ns = a->window_ns / ADHOC_AIMED_SHARE, mix_ns = a->window_ns;
+    int64_t shared_ns = a->window_ns / ADHOC_AIMED_SHARE_OF_TWO;
+    json_t *mix, *whole;
+
+    if (a->window_ns >= ADHOC_AIMED_WINDOW_NS_MIN) {
+        kills = adhoc_filter(s, aimed_commit_kills(s->system, a->workload));
+        roles = adhoc_role_phase(s, json_array_size(kills) > 0
+                                        ? shared_ns
+                                        : share_ns - PLAN_HEAL_RESERVE_NS);
+    }
+    if (roles != NULL && json_array_size(kills) > 0)
+        mix_ns -= 2 * shared_ns;
+    else if (roles != NULL || json_array_size(kills) > 0)
+        mix_ns -= share_ns;
+    mix = adhoc_mix(s, adhoc_interval_ns(a, s->system), mix_ns);
+    json_array_append_new(phases, mix);
+    if (mix_ns == a->window_ns && json_array_size(cuts) == 0)
+        return json_incref(mix);
+    whole = adhoc_phases(phases, mix_ns);
+    if (mix_ns == a->window_ns)
+        json_object_del(mix, "length");
+    if (json_array_size(cuts) > 0)
+        json_object_set_new(whole, "tracks",
+                            json_pack("[{s:[{s:o, s:O}]}]", "phases", "length",
+                                      adhoc_duration(ADHOC_START_NS), "faults",
+                                      cuts));
+    json_array_append(phases, roles);
+    if (json_array_size(kills) > 0)
+        json_array_append_new(phases, json_pack("{s:O}", "faults", kills));
+    return whole;
 }
 
 static void
@@ -369,25 +444,18 @@ adhoc_set_schedule(json_t *root, struct adhoc_schedule *s,
     size_t kinds = json_array_size(s->kinds);
     size_t nemeses = json_array_size(s->blocks), count = nemeses + (kinds > 0);
     int64_t length_ns = a->window_ns / (int64_t)MAX(count, 1);
-    int64_t interval_ns = adhoc_interval_ns(a, s->system);
-    json_auto_t *kills = kinds > 0 ? adhoc_commit_kills(s, a) : NULL;
 
-    if (kills != NULL)
-        length_ns -= length_ns / ADHOC_COMMIT_KILLS_SHARE;
     if (kinds > 0)
-        json_array_append_new(s->blocks, adhoc_mix(s, interval_ns, length_ns));
-    if (kills != NULL) {
-        json_array_append(s->blocks, kills);
-        count++;
-    }
+        json_array_append_new(
+            s->blocks,
+            a->nemesis == NULL
+                ? adhoc_standard(s, a)
+                : adhoc_mix(s, adhoc_interval_ns(a, s->system), length_ns));
     if (count > 0)
         json_object_set_new(root, "nemesis",
                             count == 1
                                 ? json_incref(json_array_get(s->blocks, 0))
                                 : adhoc_phases(s->blocks, length_ns));
-    if (kills != NULL)
-        json_object_set_new(kills, "length",
-                            adhoc_duration(a->window_ns - length_ns));
     json_object_set_new(json_object_get(root, "evidence"), "faults",
                         json_integer((json_int_t)(kinds + nemeses)));
     json_object_set_new(root, "id", json_string(buf_text(&s->id)));

@@ -19,10 +19,12 @@
 #include "base/tally.h"
 #include "base/text/quote.h"
 #include "base/text/terminal.h"
+#include "harness/run/adhoc.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/scenario/expectation.h"
 #include "systems/program/requests.h"
+#include "workloads/catalog.h"
 
 #define RUN_LONG_S 300
 /* The column after the labels of the verdict. */
@@ -335,7 +337,7 @@ run_put_next(const struct trial *t, struct buf *out)
 static void
 run_put_checked(const struct trial *t, const json_t *manifest, struct buf *out)
 {
-    json_auto_t *properties = held_of_run(manifest);
+    const json_t *properties = json_object_get(manifest, "properties");
     json_auto_t *counts = json_object();
     const char *kind, *before = " under";
     json_t *item;
@@ -345,7 +347,7 @@ run_put_checked(const struct trial *t, const json_t *manifest, struct buf *out)
         if (json_get_is(item, "effect", "confirmed"))
             tally_add(counts, json_get_text(item, "fault"), 1);
     buf_puts(out, "held    ");
-    properties_put_held(properties, out);
+    held_put_claims(out, properties, "\nheld    ");
     buf_printf(out, "; %" PRId64 " successful operations%s",
                trial_result(t)->operations.ok,
                json_object_size(counts) == 0 ? " under no fault" : "");
@@ -355,8 +357,26 @@ run_put_checked(const struct trial *t, const json_t *manifest, struct buf *out)
         before = ",";
     }
     buf_puts(out, "\n");
-    properties_put_untested(properties, terminal_is_verbose(),
-                            "not tested: ", out);
+    held_put_untested(out, properties, terminal_is_verbose(), "not tested: ");
+}
+
+/* Without --workload, the order of a system's workloads chooses one. */
+static void
+run_put_other_workloads(const struct run *r, struct buf *out)
+{
+    json_auto_t *others = workloads_of(trial_system(r->trial));
+    const char *name, *before = "not tested: other workloads (";
+    json_t *unused;
+
+    json_object_del(others, r->scenario->workload);
+    if (r->options->adhoc == NULL || r->options->adhoc->workload != NULL ||
+        json_object_size(others) == 0)
+        return;
+    json_object_foreach (others, name, unused) {
+        buf_printf(out, "%s%s", before, name);
+        before = ", ";
+    }
+    buf_puts(out, "); use --workload, or 'ordeal gate'\n");
 }
 
 static void
@@ -417,8 +437,10 @@ run_print_verdict(const struct run *r, const json_t *suspects)
     }
     buf_printf(&out, "%-7s %s  (seed %" PRIu64 ")\n", run_status_name(status),
                r->scenario->id, r->spec.seed);
-    if (status == STATUS_PASSED)
+    if (status == STATUS_PASSED) {
         run_put_checked(t, manifest, &out);
+        run_put_other_workloads(r, &out);
+    }
     run_put_omitted(t, &out);
     run_put_untested_faults(r->scenario, &out);
     run_put_reasons(t, &out);

@@ -34,6 +34,27 @@ trial_add_workloads_meta(const struct trial *t, json_t *meta)
     json_object_set_new(meta, "first_client", json_integer(t->first_client));
 }
 
+/* Names the services that a fault spares unless it names them. */
+static void
+trial_add_services_meta(const struct trial *t, json_t *meta)
+{
+    json_auto_t *names = json_array();
+
+    for (unsigned node = 0; node < t->deployment->spec.node_count; node++) {
+        const struct system *s = system_at(trial_system(t), node);
+        service_set spared =
+            system_select(s, SERVICE_ALL) & ~system_select(s, NULL);
+
+        for (unsigned i = 0; i < s->service_count; i++)
+            if ((spared >> i & 1) != 0 &&
+                service_runs_on(&s->services[i], node) &&
+                !json_array_has(names, s->services[i].name))
+                json_array_append_new(names, json_string(s->services[i].name));
+    }
+    if (json_array_size(names) > 0)
+        json_object_set(meta, "side_services", names);
+}
+
 json_t *
 trial_history_meta(const struct trial *t)
 {
@@ -85,6 +106,7 @@ trial_history_meta(const struct trial *t)
     if (json_object_size(limits) > 0)
         json_object_set(meta, "limits", limits);
     json_decref(limits);
+    trial_add_services_meta(t, meta);
     trial_add_own_meta(t, meta);
     if (t->first->next != NULL)
         trial_add_workloads_meta(t, meta);

@@ -18,6 +18,7 @@
 #include <stdatomic.h>
 
 #include "base/arena.h"
+#include "base/faults/fault-timeline.h"
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/params.h"
@@ -173,6 +174,7 @@ flush_check_provider(const json_t *spec, const struct provider_ops *p,
 
 const struct trigger_source trigger_source_disk = {
     .keys = FAULT_KEYS("disk"),
+    .held_flag = FAULT_AT_HELD_CALL,
     .check = flush_check,
     .check_provider = flush_check_provider,
     .arm = flush_arm,

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/faults/fault-timeline.h"
 #include "base/json-get.h"
 #include "base/params.h"
 #include "nemesis/fault/file-calls.h"
@@ -236,18 +237,24 @@ source_file_check(const json_t *spec, struct error *err)
     return file_calls_parse_trigger(spec, &(struct board_match){0}, err);
 }
 
-static int
-source_file_check_provider(const json_t *spec, const struct provider_ops *p,
-                           struct error *err)
+int
+file_calls_check_provider(const char *key, const struct provider_ops *p,
+                          struct error *err)
 {
     if ((p->traits & NODE_FILES) == 0)
         return error_set(err, ERROR_CONFIG,
                          "a trigger with '%s' needs local nodes (--provider "
                          "local); provider '%s' shows no file operations",
-                         json_object_get(spec, "file") != NULL ? "file"
-                                                               : "crash_point",
-                         p->name);
+                         key, p->name);
     return p->check_trait(NODE_FILES, err);
+}
+
+static int
+source_file_check_provider(const json_t *spec, const struct provider_ops *p,
+                           struct error *err)
+{
+    return file_calls_check_provider(
+        json_object_get(spec, "file") != NULL ? "file" : "crash_point", p, err);
 }
 
 static int
@@ -263,6 +270,7 @@ source_file_arm(struct trigger_wait *w, struct error *err)
 const struct trigger_source trigger_source_file = {
     .keys = FAULT_KEYS("file", "operation", "when", "during", "multi_sector",
                        "same_file"),
+    .held_flag = FAULT_AT_HELD_CALL,
     .check = source_file_check,
     .check_provider = source_file_check_provider,
     .arm = source_file_arm,
@@ -274,6 +282,7 @@ const struct trigger_source trigger_source_crash_point = {
     .keys = FAULT_KEYS("crash_point", "operation", "when", "during",
                        "occurrence", "sparse", "revisit", "multi_sector", "not",
                        "part", "parts", "episode_part", "episode_parts"),
+    .held_flag = FAULT_AT_HELD_CALL,
     .check = source_file_check,
     .check_provider = source_file_check_provider,
     .arm = source_file_arm,

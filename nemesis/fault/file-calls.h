@@ -17,6 +17,10 @@ int file_calls_parse(const json_t *params, struct board_match *ret,
 /* Returns whether the nodes have a data file system. */
 bool file_calls_available(const struct fault_world *w);
 
+/* Fails unless the provider's nodes can have the trigger with this key. */
+int file_calls_check_provider(const char *key, const struct provider_ops *p,
+                              struct error *err);
+
 /* For the source "log"; it is passive where nodes have no such file system. */
 int file_calls_arm_log(struct trigger_wait *w, struct error *err);
 void file_calls_release(struct trigger_wait *w, unsigned node, uint64_t call,

@@ -88,6 +88,7 @@ static const struct trigger_source *const registry_sources[] = {
     &trigger_source_net,
     &trigger_source_disk,
     &trigger_source_file,
+    &trigger_source_early_ack,
     &trigger_source_crash_point,
     &trigger_source_episode,
     NULL,

@@ -7,8 +7,10 @@
 # durability. Combined rows overlap the classes with 'background' and those
 # without it; a class with 'alone' never overlaps another. A single node need
 # not survive a class with 'between_nodes'. A class has the entries under
-# 'if_declared' only if the system's 'tolerates' names it.
+# 'if_declared' only if the system's 'tolerates' names it. A sparse suite aims
+# only the classes with 'each_role' at each role.
 crash:
+  each_role: true
   faults:
     - {fault: kill, target: primary}
     - {fault: kill, target: all, duration: 1s}
@@ -16,6 +18,7 @@ crash:
     - {fault: kill, target: majority, duration: 1s, min_nodes: 3}
     - {fault: stop, target: one, timeout: 60s, duration: 1s}
 partition:
+  each_role: true
   between_nodes: true
   background: true
   faults:
@@ -29,6 +32,7 @@ partition:
     - {fault: vm-link-down, target: one, min_nodes: 2}
     - {fault: vm-unplug, target: one, min_nodes: 2}
 pause:
+  each_role: true
   faults:
     - {fault: pause, target: primary}
     - {fault: pause, target: one}

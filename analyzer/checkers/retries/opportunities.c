@@ -7,8 +7,11 @@
  */
 #include "config.h"
 
+#include "analyzer/calls/access.h"
 #include "analyzer/checkers/retries/retries.h"
+#include "analyzer/models/registry.h"
 #include "analyzer/table/results.h"
+#include "base/json-get.h"
 
 /* The first scalars of a request, and as the last one all of them together. */
 #define ARGUMENTS_TRIED 8
@@ -29,7 +32,8 @@ struct function_facts {
 struct retried {
     const struct table *table;
     struct opportunities *out;
-    bool opaque; /* no model reads the results */
+    bool opaque;     /* no model reads the results */
+    bool overwrites; /* two executions in a row have the effect of one */
     struct function_facts *functions;
     uint32_t function_count;
     uint32_t retried, answered_twice, count;
@@ -145,6 +149,7 @@ count_operation(struct retried *o, uint32_t op, bool observed)
     const struct table *t = o->table;
     struct function_facts *f = facts_of(o, op);
     bool reuses = operation_same_id(t, op) != TABLE_NONE, twice, shows;
+    struct visibility visible = {.in_effects = observed && !o->overwrites};
 
     f->name = operation_name(t, op);
     f->acknowledged += !id128_is_zero(t->operations.id[op]) &&
@@ -152,9 +157,11 @@ count_operation(struct retried *o, uint32_t op, bool observed)
     if (!reuses && attempt_first(t, op) == t->operations.attempt_last[op])
         return;
     twice = was_answered_twice(o, op);
-    shows = results_are_kept(t)
-                ? observed || (twice && results_tell_executions_apart(f))
-                : twice || reuses;
+    visible.in_results = twice && results_tell_executions_apart(f);
+    shows =
+        results_are_kept(t) ? observed || visible.in_results : twice || reuses;
+    if (shows && results_are_kept(t) && t->promises.run)
+        moments_count(o->out, op, visible);
     o->reuse_answered |= reuses && t->operations.outcome[op] != OUTCOME_UNKNOWN;
     o->retried++;
     o->answered_twice += twice;
@@ -184,6 +191,19 @@ opportunities_describe(const struct retried *o, struct checker_result *entry)
 }
 
 static void
+list_triggers(const struct retried *o)
+{
+    const struct table *t = o->table;
+
+    for (const struct function_facts *f = o->functions;
+         f < o->functions + o->function_count; f++)
+        if (f->acknowledged > 0 && results_are_kept(t) &&
+            remembers_function(&t->remembers,
+                               json_get_text(t->meta, "workload"), f->name))
+            moments_list(o->out, f->name);
+}
+
+static void
 explain_lack(struct checker_run *run, const struct retried *o)
 {
     if (o->retried == 0)
@@ -207,7 +227,7 @@ explain_lack(struct checker_run *run, const struct retried *o)
 /* Some workloads cannot show a second execution, whatever the system does. They
  * make no promise. */
 static void
-list_property(const struct retried *o, bool sees_effects)
+list_property(const struct retried *o, const struct calls *calls)
 {
     struct property_count *n = opportunities_list(
         o->out, PROPERTY_DUPLICATE_EXECUTION,
@@ -219,8 +239,11 @@ list_property(const struct retried *o, bool sees_effects)
             "record retries with their results, and read before and after them";
     /* Other anomalies of the model can hide a second effect. */
     n->by_model = results_are_kept(o->table);
-    /* Without a model, a result that the key determines looks the same. */
-    if (o->opaque && !sees_effects)
+    /* Without a model, a result that the key determines looks the same. An id
+     * or a slot whose response was lost shows nowhere. */
+    if (calls == NULL
+            ? o->opaque
+            : access_shape(calls) == SHAPE_IDS || calls->model == &model_slots)
         n->text = "one result for all retries";
 }
 
@@ -234,6 +257,9 @@ opportunities_count(struct checker_run *run, const bool *observed)
     struct retried o = {.table = t,
                         .out = run->opportunities,
                         .opaque = results_are_opaque(t),
+                        .overwrites =
+                            run->calls != NULL &&
+                            run->calls->model->access == access_register,
                         .functions = functions,
                         .function_count = count};
 
@@ -241,7 +267,8 @@ opportunities_count(struct checker_run *run, const bool *observed)
     for (uint32_t op = 0; op < t->operations.count; op++)
         count_operation(&o, op, observed[op]);
     opportunities_describe(&o, &run->finding.entry);
-    list_property(&o, run->calls != NULL);
+    list_property(&o, run->calls);
+    list_triggers(&o);
     if (o.count == 0)
         explain_lack(run, &o);
     /* This may be a timestamp, or the very bug. */

@@ -34,6 +34,21 @@ struct effects {
 /* Makes the checker not applicable if no second execution could have shown. */
 void opportunities_count(struct checker_run *run, const bool *observed);
 
+/* ---- moments.c ---- */
+
+/* Where each execution of an operation would show. Without either, only one
+ * that follows an overwrite would. */
+struct visibility {
+    bool in_results; /* if its response arrives */
+    bool in_effects;
+};
+
+/* Lists the triggers of a function that the system deduplicates. */
+void moments_list(struct opportunities *o, const char *function);
+/* Counts those of a retried operation that is an opportunity. */
+void moments_count(struct opportunities *o, uint32_t op,
+                   struct visibility shows);
+
 /* ---- effects.c ---- */
 
 /* Checks the effects if the model shows them, and fills in 'observed'. */

@@ -20,6 +20,7 @@
                      */
 #define INTERCEPT_LINE_MAX 4096
 #define INTERCEPT_ANCESTORS_MAX 64
+#define INTERCEPT_ARCHIVES "log/*.@(gz|bz2|xz|zst|zip)?(.tmp)"
 
 /* ---- the caller ---- */
 
@@ -291,6 +292,39 @@ intercept_installs(const struct intercept *i, const struct intercept_call *c)
             (!c->mapped && !intercept_is_daemon(i, c->caller)));
 }
 
+/* Returns whether "log/a.log", or a glob for it, was compressed to a name such
+ * as "log/a.log.1.gz" or "log/a-2027.log.gz". The caller has the lock. */
+static bool
+intercept_was_rotated(const struct board *b, const char *path)
+{
+    const char *extension = strstr(path, ".log");
+    char glob[FILE_PATTERN_MAX];
+
+    if (extension == NULL ||
+        fnmatch(INTERCEPT_ARCHIVES, path, FNM_EXTMATCH) == 0)
+        return false;
+    snprintf(glob, sizeof(glob), "%.*s[-._]*", (int)(extension - path), path);
+    for (size_t k = 0; k < BOARD_ARCHIVES_MAX; k++)
+        if (fnmatch(glob, b->archives[k], 0) == 0)
+            return true;
+    return false;
+}
+
+/* A daemon that rotates its log reads it, before or after it creates the
+ * archive. That does not make it data. */
+static void
+intercept_note_archive(struct board *b, const char *path)
+{
+    if (fnmatch(INTERCEPT_ARCHIVES, path, FNM_EXTMATCH) != 0)
+        return;
+    board_lock(b);
+    snprintf(b->archives[b->archive_count++ % BOARD_ARCHIVES_MAX],
+             FILE_PATTERN_MAX, "%s", path);
+    if (intercept_was_rotated(b, b->spared))
+        b->spared[0] = '\0';
+    board_unlock(b);
+}
+
 int
 intercept_before(const struct intercept *i, struct intercept_call *c)
 {
@@ -306,6 +340,8 @@ intercept_before(const struct intercept *i, struct intercept_call *c)
         board_unlock(b);
         return 0;
     }
+    if (c->operation == FILE_CREATE)
+        intercept_note_archive(b, c->path);
     c->installs = intercept_installs(i, c);
     if (b->phase != BOARD_INSTALLING && !c->installs && !file_is_own(c->path)) {
         board_lock(b);
@@ -345,7 +381,7 @@ intercept_recovery_read(const struct intercept *i, pid_t caller,
          intercept_is_text_tool(i, caller)))
         return;
     board_lock(i->board);
-    if (i->board->spared[0] == '\0')
+    if (i->board->spared[0] == '\0' && !intercept_was_rotated(i->board, path))
         file_mask(path, i->board->spared);
     board_unlock(i->board);
 }

@@ -10,6 +10,7 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/yaml.h"
+#include "harness/run/aimed.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/upgrades.h"
@@ -25,9 +26,13 @@
 #define DERIVE_COMBINED_RANKS 2
 #define DERIVE_COMBINED_FAULTS_MIN 4
 #define DERIVE_FAULTS_MIN 2
+/* The workloads of a sparse suite share these windows, down to a minimum. */
 #define DERIVE_COMMIT_KILLS_NS (20 * NS_PER_S)
-/* A kill follows so many, so slow restarts leave few more in any window. */
-#define DERIVE_COMMIT_KILLS_OPERATIONS 10
+#define DERIVE_COMMIT_KILLS_MIN_NS (11 * NS_PER_S)
+#define DERIVE_EARLY_ACKS_NS (12 * NS_PER_S)
+#define DERIVE_EARLY_ACKS_MIN_NS (7 * NS_PER_S)
+/* A crash follows so many, so slow restarts leave few more in any window. */
+#define DERIVE_AIMED_OPERATIONS 10
 #define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
 /* Longer than the 10 s after which MySQL gives up semi-synchronous replication.
  */
@@ -212,6 +217,35 @@ derive_reach_roles(struct derive *d, json_t *faults)
     d->roles_reached = true;
 }
 
+/* Aims the first fault on any one node at each role, so early that even the
+ * shortest row has them all. Returns the number of faults in that row. */
+static size_t
+derive_spread(const struct derive *d, const char *class, json_t *faults)
+{
+    const struct system *s = d->subject->system;
+    bool sparse = json_get_bool(d->spec, "sparse");
+    json_auto_t *each = NULL;
+    size_t at = 0, i;
+    json_t *entry;
+
+    while ((entry = json_array_get(faults, at)) != NULL &&
+           !json_get_is(entry, "target", "one"))
+        at++;
+    if (entry == NULL || (sparse && json_get_path(d->subject->classes, class,
+                                                  "each_role") == NULL))
+        return DERIVE_FAULTS_MIN;
+    each = aimed_at_roles(
+        s, entry, class,
+        derive_aims(faults, "primary") ? aimed_primary_candidates(s) : 0,
+        sparse ? AIMED_ROLE_FAULTS_MAX : NODE_COUNT_MAX);
+    if (json_array_size(subject_filter_entries(d->subject, each)) == 0)
+        return DERIVE_FAULTS_MIN;
+    at = MIN(at, DERIVE_FAULTS_MIN);
+    json_array_foreach (each, i, entry)
+        json_array_insert(faults, at++, entry);
+    return MAX(at, DERIVE_FAULTS_MIN);
+}
+
 /* Adds the first paths that the system allows. A shorter window would leave an
  * upgrade unfinished. */
 static void
@@ -247,7 +281,7 @@ derive_class(struct derive *d, const char *family, const char *name)
     const json_t *class = json_object_get(d->subject->classes, name);
     json_auto_t *faults = json_array();
     json_t *entry, *schedule, *evidence;
-    size_t i;
+    size_t i, count_min;
 
     if (subject_untested(d->subject, family, name) != NULL)
         return;
@@ -261,13 +295,15 @@ derive_class(struct derive *d, const char *family, const char *name)
     i = json_array_size(faults);
     if (!json_get_bool(class, "alone"))
         derive_reach_roles(d, faults);
+    count_min = DERIVE_FAULTS_MIN + json_array_size(faults) - i;
+    if (!json_get_bool(class, "alone") && count_min == DERIVE_FAULTS_MIN)
+        count_min = derive_spread(d, name, faults);
     schedule = derive_track(faults, d->period_ns);
     if (!json_get_bool(class, "alone") || subject_node_count(d->subject) < 3)
         json_object_set_new(schedule, "budget",
                             json_pack("{s:s}", "nodes_down", "all"));
-    evidence = derive_add_faults(
-        d, family, name, schedule, json_array_size(faults),
-        DERIVE_FAULTS_MIN + (int64_t)(json_array_size(faults) - i));
+    evidence = derive_add_faults(d, family, name, schedule,
+                                 json_array_size(faults), (int64_t)count_min);
     if (derive_aims(json_object_get(class, "faults"), "primary"))
         json_object_set_new(evidence, "primary_hits", json_integer(1));
 }
@@ -345,27 +381,58 @@ derive_walk(struct derive *d, const char *family)
     json_object_set_new(row, "min_window", derive_duration(DERIVE_WALK_MIN_NS));
 }
 
-/* A timed kill seldom falls between a commit and its reply. These wait for
- * events that a slow system may not reach, so the row requires none. */
-static void
-derive_commit_kills(struct derive *d, const char *family)
+static int64_t
+derive_share(const struct derive *d, int64_t full_ns, int64_t min_ns)
 {
-    json_auto_t *kills = subject_commit_kills(d->subject);
+    int64_t count = (int64_t)json_object_size(d->subject->families);
+
+    return MAX(json_get_bool(d->spec, "sparse") ? full_ns / count : full_ns,
+               min_ns);
+}
+
+/* Takes the entries. They wait for events that a slow or a correct system may
+ * not reach, so the row requires no fault. */
+static void
+derive_aimed(struct derive *d, const char *family, const char *moment,
+             const char *class, json_t *entries, int64_t window_ns)
+{
+    json_auto_t *faults = subject_filter_entries(d->subject, entries);
+    CLEANUP_FREE char *name = xasprintf("%s-%s", moment, class);
     json_t *row;
 
-    if (json_array_size(kills) == 0 || subject_is_command(d->subject, family) ||
-        subject_untested(d->subject, family, "crash") != NULL)
+    if (json_array_size(faults) == 0 ||
+        subject_is_command(d->subject, family) ||
+        subject_untested(d->subject, family, class) != NULL)
         return;
-    row = derive_add(
-        d, family, "commit-crash",
-        MAX(DERIVE_COMMIT_KILLS_NS, derive_window(d, DERIVE_FAULTS_MIN)), 0);
-    json_object_set_new(json_get_path(row, "scenario", "evidence"),
-                        "operations",
-                        json_integer(DERIVE_COMMIT_KILLS_OPERATIONS));
-    json_object_set_new(row, "class", json_string("crash"));
+    row = derive_add(d, family, name, window_ns, 0);
+    json_object_set_new(
+        json_get_path(row, "scenario", "evidence"), "operations",
+        json_integer(MIN(DERIVE_AIMED_OPERATIONS, window_ns / NS_PER_S / 2)));
+    json_object_set_new(row, "class", json_string(class));
     json_object_set_new(json_object_get(row, "scenario"), "nemesis",
-                        json_pack("{s:{s:s}, s:O}", "budget", "nodes_down",
-                                  "all", "faults", kills));
+                        json_pack("{s:{s:s}, s:s, s:O}", "budget", "nodes_down",
+                                  "all", "start_after", "0s", "faults",
+                                  faults));
+}
+
+/* A timed crash seldom falls between a commit and its reply, or between an
+ * acknowledgement and its fsync. Each workload has its own code for both. A
+ * power cut loses all that a kill does. */
+static void
+derive_moments(struct derive *d, const char *family)
+{
+    const struct system *s = d->subject->system;
+    const char *class =
+        subject_untested(d->subject, family, CLASS_POWER) == NULL ? CLASS_POWER
+                                                                  : "crash";
+
+    derive_aimed(
+        d, family, "commit", "crash", aimed_commit_kills(s, family),
+        MAX(derive_share(d, DERIVE_COMMIT_KILLS_NS, DERIVE_COMMIT_KILLS_MIN_NS),
+            derive_window(d, DERIVE_FAULTS_MIN) - DERIVE_QUIET_NS));
+    derive_aimed(
+        d, family, "early-ack", class, aimed_early_acks(s, class),
+        derive_share(d, DERIVE_EARLY_ACKS_NS, DERIVE_EARLY_ACKS_MIN_NS));
 }
 
 /* The standbys return only when their primary is down, so an operator's
@@ -466,9 +533,10 @@ derive_canary(struct derive *d, const char *family)
 
 /*
  * The first workload under each class; a canary and a combined row for each
- * further one; then the rest of the matrix by diagonals, so that any prefix
- * covers workloads and classes evenly. A sparse suite still upgrades each
- * workload once, since each has its own data to migrate.
+ * further one, and then their aimed rows; then the rest of the matrix by
+ * diagonals, so that any prefix covers workloads and classes evenly. A sparse
+ * suite still upgrades each workload once, since each has its own data to
+ * migrate.
  */
 static void
 derive_rows(struct derive *d)
@@ -486,7 +554,7 @@ derive_rows(struct derive *d)
             json_array_append_new(classes, json_string(name));
         derive_class(d, first, name);
     }
-    derive_commit_kills(d, first);
+    derive_moments(d, first);
     derive_stale_standby(d, first);
     json_object_foreach (d->subject->families, name, item) {
         if (name != first && subject_has_canary(d->subject, name))
@@ -498,6 +566,9 @@ derive_rows(struct derive *d)
                      NULL)
             derive_upgrades(d, name, RELEASE_CLASS_UPGRADE, 1);
     }
+    json_object_foreach (d->subject->families, name, item)
+        if (name != first)
+            derive_moments(d, name);
     derive_calm(d, first);
     derive_walk(d, first);
     for (size_t k = 0, count = json_array_size(classes); k < count; k++)

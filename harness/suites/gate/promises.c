@@ -155,6 +155,9 @@ promises_update_cell(const struct gate_state *state,
         row_numbers_add(&cell->rows, row->number);
         if (!row->faults && strcmp(cell->name, CLASS_NONE) != 0)
             why = "its row has no fault";
+        else if (row->faults && gate_outcome_is(row->outcome, STATUS_PASSED) &&
+                 gate_row_attempt(row)->faults_confirmed == 0)
+            why = "no event set off a fault of its row";
         else
             passed |= gate_outcome_is(row->outcome, STATUS_PASSED);
         violated |= gate_outcome_is(row->outcome, STATUS_VIOLATION);

@@ -300,18 +300,13 @@ subject_host_lack(const struct subject *s)
 }
 
 json_t *
-subject_commit_kills(const struct subject *s)
+subject_filter_entries(const struct subject *s, json_t *entries)
 {
-    json_t *kills =
-        s->system->promises.retries == NULL
-            ? NULL
-            : subject_table("derived/commit-kills", &(struct error){0});
-
-    for (size_t i = json_array_size(kills); i-- > 0;)
-        if (subject_check_entry(s, json_array_get(kills, i),
+    for (size_t i = json_array_size(entries); i-- > 0;)
+        if (subject_check_entry(s, json_array_get(entries, i),
                                 &(struct error){0}) < 0)
-            json_array_remove(kills, i);
-    return kills;
+            json_array_remove(entries, i);
+    return entries;
 }
 
 /* ---- the whole ---- */

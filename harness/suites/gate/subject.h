@@ -88,9 +88,8 @@ int subject_check_entry(const struct subject *s, json_t *entry,
 /* Returns the number of nodes that faults may hit. */
 unsigned subject_node_count(const struct subject *s);
 
-/* Returns those kills between commit and reply that the nodes support; none
- * unless the system deduplicates retries. New reference. */
-json_t *subject_commit_kills(const struct subject *s);
+/* Removes the entries that the nodes cannot have, and returns the list. */
+json_t *subject_filter_entries(const struct subject *s, json_t *entries);
 
 struct gap_roles subject_roles(const struct subject *s);
 

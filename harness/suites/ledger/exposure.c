@@ -14,7 +14,8 @@ const struct schema exposure_item_schema = SCHEMA(
     MEMBER(workload, .never_null = true), MEMBER(property, .never_null = true),
     MEMBER(text, .never_null = true), MEMBER_WORD(state, exposure_states),
     MEMBER(promised), MEMBER(opportunities), MEMBER(by_class), MEMBER(reason),
-    MEMBER(remedy), MEMBER_SPARSE(untested_for), MEMBER_SPARSE(obscured));
+    MEMBER(remedy), MEMBER_SPARSE(untested_for), MEMBER_SPARSE(obscured),
+    MEMBER_LIST(triggers, bug_trigger_schema, .sparse = true));
 #undef SCHEMA_OF
 
 /* ---- one trial ---- */
@@ -95,7 +96,8 @@ exposure_put(struct exposure *exposure, const char *workload,
 }
 
 static void
-exposure_add_held(struct exposure_item *item, const struct ledger_property *p)
+exposure_add_decided(struct exposure_item *item,
+                     const struct ledger_property *p)
 {
     struct strings *rest = &item->untested_for;
 
@@ -122,19 +124,45 @@ exposure_add_obscured(struct exposure_item *item, const struct ledger_trial *t)
         strings_add(&item->obscured, CLASS_NONE);
 }
 
-/* A trial that came nearer to an opportunity has the more useful reason. */
+static void
+exposure_add_triggers(struct exposure_item *item,
+                      const struct ledger_property *p, bool count)
+{
+    for (size_t i = 0; i < p->triggers.count; i++) {
+        const struct bug_trigger *t = &p->triggers.items[i];
+
+        bug_triggers_add(&item->triggers, t->moment, t->function, t->role,
+                         count ? t->count : 0);
+    }
+}
+
+/* A reason speaks for all trials, so it must come from the one that was nearest
+ * to a result. */
+enum exposure_nearness {
+    NEAR_RAN = 1 << 0,
+    NEAR_FAULT = 1 << 1,
+    NEAR_PROMISED = 1 << 2,
+    NEAR_TOTAL_CRASH = 1 << 3,
+    NEAR_UNDECIDED = 1 << 4,
+};
+
 static void
 exposure_add_reason(struct exposure_item *item, const struct ledger_trial *t,
-                    const struct ledger_property *p)
+                    const struct ledger_property *p, bool undecided)
 {
-    int rank =
-        p->reason == NULL ? 0 : 1 + (t->fault_count > 0) + 2 * p->promised;
+    int rank = NEAR_RAN | (t->fault_count > 0 ? NEAR_FAULT : 0) |
+               (p->promised ? NEAR_PROMISED : 0) |
+               (undecided ? NEAR_UNDECIDED : 0);
 
-    if (rank <= item->reason_rank)
+    for (size_t i = 0; i < p->triggers.count; i++)
+        if (p->triggers.items[i].moment == AT_TOTAL_CRASH)
+            rank |= NEAR_TOTAL_CRASH;
+    if (rank <= item->reason_rank || (p->reason == NULL && !undecided))
         return;
     item->reason_rank = rank;
-    string_set(&item->reason, p->reason);
-    string_set(&item->remedy, p->remedy);
+    string_set(&item->reason,
+               undecided ? "another failure left it undecided" : p->reason);
+    string_set(&item->remedy, undecided ? "fix that first" : p->remedy);
 }
 
 void
@@ -145,12 +173,16 @@ exposure_add(struct exposure *exposure, const struct ledger_trial *t,
         const struct ledger_property *p = &t->properties[i];
         struct exposure_item *item =
             exposure_put(exposure, p->workload ?: t->workload ?: "", p);
+        bool decided = p->state == PROPERTY_HELD ||
+                       (p->state == PROPERTY_VIOLATED && !known);
 
         item->promised |= p->promised;
         item->missed |= p->promised && p->state == PROPERTY_UNTESTED;
-        exposure_add_reason(item, t, p);
-        if (p->state == PROPERTY_HELD)
-            exposure_add_held(item, p);
+        exposure_add_reason(item, t, p, p->state == PROPERTY_UNKNOWN);
+        exposure_add_triggers(item, p,
+                              decided || p->state == PROPERTY_UNTESTED);
+        if (decided)
+            exposure_add_decided(item, p);
         else if (known && p->state != PROPERTY_UNTESTED)
             exposure_add_obscured(item, t);
         if (p->state == PROPERTY_VIOLATED)
@@ -165,9 +197,29 @@ exposure_add_violations(struct exposure *exposure, const struct ledger_trial *t)
     for (size_t i = 0; i < t->property_count; i++) {
         const struct ledger_property *p = &t->properties[i];
         const char *workload = p->workload ?: t->workload ?: "";
+        struct exposure_item *item;
 
-        if (p->state == PROPERTY_VIOLATED)
-            exposure_put(exposure, workload, p)->state = EXPOSURE_VIOLATED;
+        if (p->state != PROPERTY_VIOLATED)
+            continue;
+        item = exposure_put(exposure, workload, p);
+        exposure_add_decided(item, p);
+        exposure_add_triggers(item, p, true);
+        item->state = EXPOSURE_VIOLATED;
+    }
+}
+
+void
+exposure_add_undecided(struct exposure *exposure, const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->property_count; i++) {
+        const struct ledger_property *p = &t->properties[i];
+        struct exposure_item *item;
+
+        if (p->triggers.count == 0)
+            continue;
+        item = exposure_put(exposure, p->workload ?: t->workload ?: "", p);
+        exposure_add_reason(item, t, p, p->state != PROPERTY_UNTESTED);
+        exposure_add_triggers(item, p, false);
     }
 }
 
@@ -182,6 +234,8 @@ exposure_distrust(struct exposure *exposure, const char *workload)
         item->state = EXPOSURE_UNTESTED;
         item->opportunities = 0;
         counts_release(&item->by_class);
+        FOR_EACH (trigger, item->triggers)
+            trigger->count = 0;
         string_set(&item->reason, "the workload's canary was missed");
         string_set(&item->remedy, "see the canary's row");
     }

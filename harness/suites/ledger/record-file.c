@@ -16,6 +16,7 @@ enum record_type {
     RECORD_FLAG,
     RECORD_WORD, /* an enum; it must be there */
     RECORD_COUNTS,
+    RECORD_TRIGGERS,
 };
 
 struct record_field {
@@ -115,6 +116,13 @@ static const struct record_field record_fault[] = {
     FAULT(injected, RECORD_NUMBER), FAULT(confirmed, RECORD_NUMBER),
     FAULT(begun_ns, RECORD_NUMBER), {0},
 };
+static const struct record_field record_trigger[] = {
+    FIELD(bug_trigger, moment, RECORD_WORD, bug_moment_names),
+    FIELD(bug_trigger, function, RECORD_TEXT, NULL),
+    FIELD(bug_trigger, role, RECORD_TEXT, NULL),
+    FIELD(bug_trigger, count, RECORD_NUMBER, NULL),
+    {0},
+};
 static const struct record_field record_property[] = {
     PROPERTY(property, RECORD_NAME),
     PROPERTY(workload, RECORD_TEXT),
@@ -124,6 +132,7 @@ static const struct record_field record_property[] = {
     PROPERTY(opportunities, RECORD_NUMBER),
     PROPERTY(by_class, RECORD_COUNTS),
     PROPERTY(untested_for, RECORD_COUNTS),
+    PROPERTY(triggers, RECORD_TRIGGERS),
     PROPERTY(reason, RECORD_TEXT),
     PROPERTY(remedy, RECORD_TEXT),
     {0},
@@ -144,6 +153,17 @@ record_write_counts(const struct ledger_counts *c)
     return object;
 }
 
+static json_t *record_write_list(const struct record_field *fields,
+                                 const void *items, size_t size, size_t count);
+
+static json_t *
+record_write_triggers(const struct ledger_triggers *t)
+{
+    return t->count == 0 ? NULL
+                         : record_write_list(record_trigger, t->items,
+                                             sizeof(*t->items), t->count);
+}
+
 /* Returns NULL for what is left out: no text, 0 and false. */
 static json_t *
 record_write_value(const struct record_field *f, const void *at)
@@ -161,6 +181,8 @@ record_write_value(const struct record_field *f, const void *at)
         return json_string(f->words[*(const unsigned *)at]);
     case RECORD_COUNTS:
         return record_write_counts(at);
+    case RECORD_TRIGGERS:
+        return record_write_triggers(at);
     default:
         text = *(const char *const *)at;
         json = json_string(text);
@@ -245,6 +267,19 @@ record_read_counts(const struct tree *map, struct arena *a,
     return true;
 }
 
+static void *record_read_list(const struct record_field *fields,
+                              const struct tree *list, size_t size,
+                              struct arena *a, size_t *ret_count);
+
+static bool
+record_read_triggers(const struct tree *list, struct arena *a,
+                     struct ledger_triggers *into)
+{
+    into->items = record_read_list(record_trigger, list, sizeof(*into->items),
+                                   a, &into->count);
+    return into->items != NULL;
+}
+
 static bool
 record_read_value(const struct record_field *f, const struct tree *value,
                   struct arena *a, void *at)
@@ -267,6 +302,8 @@ record_read_value(const struct record_field *f, const struct tree *value,
         return f->words[word] != NULL;
     case RECORD_COUNTS:
         return record_read_counts(value, a, at);
+    case RECORD_TRIGGERS:
+        return record_read_triggers(value, a, at);
     default:
         if (value->kind == TREE_STRING)
             *(const char **)at = arena_strndup(a, value->text, value->count);

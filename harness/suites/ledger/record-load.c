@@ -213,6 +213,8 @@ bundle_read_property(const struct result_property *item, struct arena *a)
                           fault->value, a);
     FOR_EACH (part, item->untested_for)
         ledger_counts_add(&p.untested_for, bundle_copy(a, part), 1, a);
+    FOR_EACH (trigger, item->triggers)
+        ledger_triggers_add(&p.triggers, trigger, a);
     /* Two faults of a class may have put the same observation at risk. */
     for (size_t i = 0; i < p.by_class.count; i++)
         p.by_class.items[i].value =

@@ -47,6 +47,26 @@ ledger_trial_has_cause(const struct ledger_trial *t, enum report_cause cause)
     return false;
 }
 
+void
+ledger_triggers_add(struct ledger_triggers *all, const struct bug_trigger *t,
+                    struct arena *a)
+{
+    struct bug_trigger *grown, copy = *t;
+
+    for (size_t i = 0; i < all->count; i++)
+        if (bug_trigger_same(&all->items[i], t)) {
+            all->items[i].count += t->count;
+            return;
+        }
+    copy.function = t->function == NULL ? NULL : arena_strdup(a, t->function);
+    copy.role = t->role == NULL ? NULL : arena_strdup(a, t->role);
+    grown = arena_alloc(a, (all->count + 1) * sizeof(*grown));
+    for (size_t i = 0; i < all->count; i++)
+        grown[i] = all->items[i];
+    grown[all->count++] = copy;
+    all->items = grown;
+}
+
 bool
 ledger_trial_is_newer(const struct ledger_trial *a,
                       const struct ledger_trial *b)

@@ -407,6 +407,8 @@ verdict_sum_exposure(struct ledger_verdict *v, const struct ledger *l,
             exposure_add(&v->exposure, t,
                          status != STATUS_VIOLATION &&
                              ledger_trial_violates(t));
+        else if (v->counts[i] && t->purpose != PURPOSE_CALIBRATION)
+            exposure_add_undecided(&v->exposure, t);
     }
 }
 

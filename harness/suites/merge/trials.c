@@ -294,6 +294,9 @@ trials_add_property(struct joint *j, const char *workload,
                 sum->untested_for.items[k] =
                     sum->untested_for.items[--sum->untested_for.count];
         sum->opportunities += p->opportunities;
+        for (size_t k = 0; k < p->triggers.count; k++)
+            ledger_triggers_add(&sum->triggers, &p->triggers.items[k],
+                                &j->ledger.arena);
         for (size_t k = 0; k < p->by_class.count; k++)
             ledger_counts_add(&sum->by_class, p->by_class.items[k].name,
                               p->by_class.items[k].value, &j->ledger.arena);

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "base/buf.h"
+#include "base/json-get.h"
+#include "base/program/remembers.h"
+#include "base/yaml.h"
+#include "harness/run/aimed.h"
+#include "nemesis/fault/target.h"
+#include "systems/functions.h"
+#include "workloads/catalog.h"
+
+static void
+aimed_append(json_t *entries, const char *section, const char *list)
+{
+    json_auto_t *table =
+        yaml_load_data("scenarios/derived/aimed.yaml", &(struct error){0});
+
+    json_array_extend(entries, json_get_path(table, section, list));
+}
+
+static node_set
+aimed_first_group(const struct layout *l, node_set nodes)
+{
+    return layout_group(l, l->node_count, node_set_at(nodes, 0));
+}
+
+static bool
+aimed_spans_groups(const struct layout *l, node_set nodes)
+{
+    return nodes != 0 && (nodes & ~aimed_first_group(l, nodes)) != 0;
+}
+
+/* A workload whose functions are not known here may be deduplicated. */
+static bool
+aimed_deduplicates(const struct system *s, const char *workload)
+{
+    const struct workload_ops *stock = workload_stock(s->params, workload);
+    json_t *functions =
+        stock != NULL
+            ? functions_of(stock->capability)
+            : json_object_get(workload_own(s, workload), "operations");
+    const char *name;
+    json_t *unused;
+
+    if (s->promises.retries == NULL)
+        return false;
+    json_object_foreach (functions, name, unused)
+        if (remembers_function(s->promises.retries, workload, name))
+            return true;
+    return json_object_size(functions) == 0;
+}
+
+json_t *
+aimed_commit_kills(const struct system *s, const char *workload)
+{
+    const struct layout *l = &s->layout;
+    bool worker = false, services = s->service_count > 1;
+    json_t *kills = json_array();
+
+    for (unsigned i = 0; i < l->role_count; i++) {
+        worker |= l->roles[i].port == 0 && !l->roles[i].helper;
+        services |= s->parts[i].service_count > 1;
+    }
+    if (!system_tolerates(s, "crash") ||
+        (!worker && !aimed_deduplicates(s, workload)))
+        return kills;
+    aimed_append(kills, "commit_kills", "always");
+    if (aimed_spans_groups(l, node_set_all(l->node_count)))
+        aimed_append(kills, "commit_kills", "with_roles");
+    if (services && system_tolerates(s, "power"))
+        aimed_append(kills, "commit_kills", "with_services");
+    return kills;
+}
+
+json_t *
+aimed_early_acks(const struct system *s, const char *class)
+{
+    json_t *crashes = json_array();
+
+    if (system_tolerates(s, class))
+        aimed_append(crashes, "early_acks", class);
+    return crashes;
+}
+
+/* Returns a target with one of the nodes from each of their groups. */
+static json_t *
+aimed_target(const struct layout *l, node_set nodes)
+{
+    CLEANUP(buf_release) struct buf list = {.max = TARGET_SPEC_MAX};
+    const char *group = layout_role(l, node_set_at(nodes, 0))->group;
+
+    if (layout_named(l, group) == nodes)
+        return json_sprintf("one of %s", group);
+    for (; nodes != 0; nodes &= ~aimed_first_group(l, nodes))
+        buf_printf(&list, "%sn%u", list.len > 0 ? "," : "",
+                   node_set_at(nodes, 0) + 1);
+    return json_sprintf("[%s]", buf_text(&list));
+}
+
+json_t *
+aimed_at_roles(const struct system *s, const json_t *model, const char *class,
+               node_set reached, unsigned most)
+{
+    const struct layout *l = &s->layout;
+    node_set left = layout_targets(l, l->node_count);
+    node_set shares[NODE_COUNT_MAX] = {0};
+    json_t *entries = json_array();
+
+    if (!aimed_spans_groups(l, left) || most == 0)
+        return entries;
+    for (unsigned i = 0; i < l->role_count; i++)
+        if (!system_tolerates(&s->parts[i], class))
+            left &= ~l->roles[i].nodes;
+    if (reached != 0 && !aimed_spans_groups(l, reached))
+        left &= ~aimed_first_group(l, reached);
+    for (unsigned i = 0; left != 0; left &= ~aimed_first_group(l, left))
+        shares[i++ % most] |= left & aimed_first_group(l, left);
+    for (unsigned i = 0; i < NODE_COUNT_MAX && shares[i] != 0; i++) {
+        json_t *entry = json_deep_copy(model);
+
+        json_object_set_new(entry, "target", aimed_target(l, shares[i]));
+        json_array_append_new(entries, entry);
+    }
+    return entries;
+}
+
+node_set
+aimed_primary_candidates(const struct system *s)
+{
+    node_set nodes = 0;
+
+    for (unsigned i = 0; i < s->layout.role_count; i++)
+        if (s->parts[i].status != NULL && !s->layout.roles[i].helper)
+            nodes |= s->layout.roles[i].nodes;
+    return nodes;
+}

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The trigger "early_ack" catches an acknowledgement that does not wait for its
+ * write or fsync. Just before a client sends a mutation, all nodes begin to
+ * hold these calls. A system that waits for them merely stalls for a moment. If
+ * it acknowledges a new mutation meanwhile, the trigger fires, and the calls
+ * stay held until the fault is active. The checkers decide whether that lost
+ * anything.
+ *
+ *   idle -> holding -> closing [fire ... release] -> a rest -> idle
+ *
+ * Failure modes: ordeal-datafs lets a call go on after BOARD_HOLD_NS. A node
+ * without a free rule prevents the hold.
+ */
+#include "config.h"
+
+#include <assert.h>
+
+#include "base/faults/fault-timeline.h"
+#include "base/history.h"
+#include "base/json-get.h"
+#include "base/params.h"
+#include "nemesis/fault/file-calls.h"
+#include "nemesis/fault/registry.h"
+
+/* Well above a usual latency, and below a usual election timeout. */
+#define EARLY_HOLD_NS (120 * NS_PER_MS)
+/* Lets the requests that have queued finish. */
+#define EARLY_REST_NS (80 * NS_PER_MS)
+#define EARLY_POLL_NS (10 * NS_PER_MS)
+#define EARLY_SENT_MAX 64
+
+enum early_stage { EARLY_IDLE, EARLY_HOLDING, EARLY_CLOSING };
+
+struct early_ack {
+    struct trigger_wait *wait;
+    struct board_rule rule;
+    struct board *boards[NODE_COUNT_MAX];
+    int slots[NODE_COUNT_MAX];
+    unsigned board_count, slot_count;
+    pthread_t thread;
+    atomic_bool stopping, released;
+    _Atomic enum early_stage stage;
+
+    pthread_mutex_t lock; /* guards changes of the stage, and: */
+    int64_t from_ns;      /* on the history's clock */
+    struct early_sent {
+        uint32_t process;
+        struct id128 operation;
+    } sent[EARLY_SENT_MAX];
+    unsigned sent_count;
+    int acknowledger; /* a node, or -1 */
+};
+
+static void
+early_remove_rules(struct early_ack *h)
+{
+    for (unsigned i = 0; i < h->slot_count; i++)
+        board_remove_rule(h->boards[i], h->slots[i]);
+    h->slot_count = 0;
+}
+
+static void
+early_begin(struct early_ack *h, int64_t from_ns)
+{
+    struct error full = {0};
+
+    for (unsigned i = 0; i < h->board_count; i++, h->slot_count++) {
+        h->slots[i] = board_add_rule(h->boards[i], &h->rule, &full);
+        if (h->slots[i] < 0) {
+            early_remove_rules(h);
+            return;
+        }
+    }
+    h->from_ns = from_ns;
+    h->sent_count = 0;
+    h->acknowledger = -1;
+    h->stage = EARLY_HOLDING;
+}
+
+/* A refusal, or a request that found nothing to take, needs no write. */
+static bool
+early_acknowledges_change(const struct event *e)
+{
+    const struct value *value = fields_get(&e->fields, "value");
+    const char *code = "ok";
+
+    fields_string(&e->fields, "code", &code);
+    return e->kind == EVENT_OK && strcmp(code, "ok") == 0 &&
+           (value == NULL || value->type != VALUE_NULL);
+}
+
+static void
+early_observe(struct trigger_wait *w, const struct event *e, unsigned node,
+              bool wanted)
+{
+    struct early_ack *h = w->state;
+    bool sends = e->kind == EVENT_INVOKE && e->attempt == 1 &&
+                 fields_flag(&e->fields, "mutation");
+
+    pthread_mutex_lock(&h->lock);
+    if (sends && wanted && h->stage == EARLY_IDLE)
+        early_begin(h, e->time_ns);
+    if (sends && h->stage == EARLY_HOLDING && h->sent_count < EARLY_SENT_MAX)
+        h->sent[h->sent_count++] =
+            (struct early_sent){e->process, e->operation};
+    for (unsigned i = 0; h->stage == EARLY_HOLDING && i < h->sent_count; i++) {
+        if (e->kind == EVENT_INVOKE || h->sent[i].process != e->process ||
+            !id128_equal(h->sent[i].operation, e->operation))
+            continue;
+        if (early_acknowledges_change(e))
+            h->acknowledger = (int)node;
+        h->sent[i] = h->sent[--h->sent_count];
+    }
+    pthread_mutex_unlock(&h->lock);
+}
+
+static void
+early_set_stage(struct early_ack *h, enum early_stage stage)
+{
+    pthread_mutex_lock(&h->lock);
+    h->stage = stage;
+    pthread_mutex_unlock(&h->lock);
+}
+
+static bool
+early_is_released(void *ctx)
+{
+    const struct early_ack *h = ctx;
+
+    return h->released || h->stopping;
+}
+
+/* The clients report a history that cannot be written. */
+static void
+early_close(struct early_ack *h)
+{
+    const char *call = json_get_text(h->wait->spec, "early_ack");
+    CLEANUP(arena_release) struct arena a = {0};
+    const char *cause = arena_printf(&a, "acknowledgement before %s", call);
+    struct clock *clock = clock_monotonic();
+    struct event note = {.process = HISTORY_PROCESS_NONE,
+                         .kind = EVENT_NOTE,
+                         .function = FAULT_HOLD_NOTE};
+
+    early_set_stage(h, EARLY_CLOSING);
+    fields_set_string(&a, &note.fields, "call", call);
+    fields_set_int(&a, &note.fields, "from_ns", h->from_ns);
+    if (h->wait->history != NULL)
+        history_append(h->wait->history, &note, HISTORY_BUFFERED,
+                       &(struct error){0});
+    h->released = false;
+    if (h->acknowledger >= 0 && trigger_fire(h->wait, (unsigned)h->acknowledger,
+                                             cause, 0) == TRIGGER_HOLD)
+        clock_poll(clock, clock_now_ns(clock) + TRIGGER_HOLD_MAX_NS,
+                   EARLY_POLL_NS, early_is_released, h);
+    early_remove_rules(h);
+}
+
+static void *
+early_main(void *arg)
+{
+    struct early_ack *h = arg;
+
+    while (!h->stopping) {
+        clock_sleep_ns(clock_monotonic(), EARLY_POLL_NS);
+        if (h->stage != EARLY_HOLDING)
+            continue;
+        clock_sleep_ns(clock_monotonic(), EARLY_HOLD_NS);
+        early_close(h);
+        clock_sleep_ns(clock_monotonic(), EARLY_REST_NS);
+        early_set_stage(h, EARLY_IDLE);
+    }
+    return NULL;
+}
+
+static void
+early_free(struct early_ack *h)
+{
+    early_remove_rules(h);
+    for (unsigned i = 0; i < h->board_count; i++)
+        board_close(h->boards[i]);
+    pthread_mutex_destroy(&h->lock);
+    free(h);
+}
+
+static int
+early_arm(struct trigger_wait *w, struct error *err)
+{
+    const struct cluster *c = w->world->cluster;
+    node_set nodes = layout_targets(&w->world->system->layout, c->node_count);
+    struct early_ack *h = xcalloc(1, sizeof(*h));
+
+    h->wait = w;
+    h->rule.action = BOARD_DELAY;
+    h->rule.delay_ns = BOARD_HOLD_NS;
+    h->rule.match.operations =
+        1u << (json_get_is(w->spec, "early_ack", "write") ? FILE_WRITE
+                                                          : FILE_FSYNC);
+    pthread_mutex_init(&h->lock, NULL);
+    for (unsigned i = 0; i < node_set_count(nodes); i++, h->board_count++) {
+        h->boards[i] =
+            board_open(c->nodes[node_set_at(nodes, i)].endpoint.directory, err);
+        if (h->boards[i] == NULL) {
+            early_free(h);
+            return -1;
+        }
+    }
+    w->state = h;
+    if (pthread_create(&h->thread, NULL, early_main, h) != 0)
+        assert(!"cannot start a thread");
+    return 0;
+}
+
+static void
+early_release(struct trigger_wait *w, unsigned node, uint64_t call, bool killed)
+{
+    ((struct early_ack *)w->state)->released = true;
+}
+
+static void
+early_disarm(struct trigger_wait *w)
+{
+    struct early_ack *h = w->state;
+
+    h->stopping = true;
+    pthread_join(h->thread, NULL);
+    early_free(TAKE(w->state));
+}
+
+static int
+early_check(const json_t *spec, struct error *err)
+{
+    static const char *const calls[] = {"fsync", "write", NULL};
+    unsigned ignored = 0;
+
+    return params_choice(spec, "early_ack", calls, &ignored, err);
+}
+
+static int
+early_check_provider(const json_t *spec, const struct provider_ops *p,
+                     struct error *err)
+{
+    return file_calls_check_provider("early_ack", p, err);
+}
+
+const struct trigger_source trigger_source_early_ack = {
+    .keys = FAULT_KEYS("early_ack"),
+    .held_flag = FAULT_AT_EARLY_ACK,
+    .check = early_check,
+    .check_provider = early_check_provider,
+    .arm = early_arm,
+    .observe = early_observe,
+    .release = early_release,
+    .disarm = early_disarm,
+};

@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: Apache-2.0
+# The faults that standard runs and gates aim at short moments (harness/run/aimed.h).
+
+# Kills between commit and reply (docs/RETRIES.md). A request may commit in
+# several steps, so the kills follow different calls.
+commit_kills:
+  # Local nodes show file operations, and the disk server shows flushes. The last
+  # entry needs neither.
+  always:
+    - {fault: kill, target: event, duration: 10ms, optional: true, on: [{event: ok, nth: 10}, {file: '*', operation: fsync, when: after, during: serving, limit: 12}]}
+    - {fault: kill, target: event, duration: 10ms, optional: true, on: [{event: ok, nth: 30}, {file: '*', operation: fsync, when: after, during: serving, nth: 2, limit: 6}]}
+    - {fault: kill, target: event, duration: 10ms, optional: true, on: [{event: ok, nth: 40}, {file: '*', operation: write, when: after, during: serving, limit: 6}]}
+    - {fault: kill, target: event, duration: 10ms, optional: true, on: [{event: ok, nth: 10}, {disk: flush, node: event, limit: 12}]}
+    - {fault: kill, target: event, duration: 10ms, optional: true, on: [{event: ok, nth: 25}, {disk: flush, node: event, nth: 3, limit: 6}]}
+    - {fault: kill, target: event, duration: 10ms, optional: true, on: [{event: ok, nth: 50}, {event: invoke, limit: 8}]}
+  # An API or a worker commits in another role's database.
+  with_roles:
+    - {fault: kill, target: others, duration: 10ms, optional: true, on: [{event: ok, nth: 15}, {file: '*', operation: fsync, when: after, during: serving, nth: 2, limit: 12}]}
+    - {fault: kill, target: others, duration: 10ms, optional: true, on: [{event: ok, nth: 25}, {file: '*', operation: fsync, when: after, during: serving, limit: 6}]}
+    - {fault: kill, target: others, duration: 10ms, optional: true, on: [{event: ok, nth: 15}, {disk: flush, nth: 3, limit: 12}]}
+  # A system that survives power cuts survives a kill of all services of a node.
+  with_services:
+    - {fault: kill, service: all, target: event, duration: 10ms, optional: true, on: [{event: ok, nth: 15}, {file: '*', operation: fsync, when: after, during: serving, limit: 12}]}
+
+# By class of fault. A later write may hide the loss, so one crash is not enough.
+early_acks:
+  power:
+    - {fault: power-cut, target: all, policy: drop, duration: 10ms, optional: true, on: [{event: ok, nth: 10}, {early_ack: fsync, limit: 6}]}
+  crash:
+    - {fault: kill, target: all, duration: 10ms, optional: true, on: [{event: ok, nth: 10}, {early_ack: write, limit: 6}]}
