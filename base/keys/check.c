@@ -14,6 +14,7 @@
 
 /* Users move keys between these places. */
 #define KEYS_ALIKE (AT_TOP | AT_ROLE | AT_SERVICE)
+#define KEYS_OF_HTTP (AT_REQUEST | AT_LOGIN | AT_SETUP_REQUEST)
 
 /* ---- phrases ---- */
 
@@ -88,7 +89,7 @@ key_describe_item(const struct key *k, struct buf *out)
 void
 key_describe_type(const struct key *k, struct buf *out)
 {
-    if (k->shape != KEY_ONE) {
+    if (k->shape == KEY_LIST || k->shape == KEY_NAMED) {
         buf_puts(out, k->shape == KEY_LIST ? "a list of " : "a map of ");
         if (k->count_max > 0)
             buf_printf(out, "at most %u ", k->count_max);
@@ -96,6 +97,8 @@ key_describe_type(const struct key *k, struct buf *out)
                  k->shape == KEY_LIST ? "values, each " : "names, each with ");
     }
     key_describe_item(k, out);
+    if (k->shape == KEY_ONE_OR_LIST)
+        buf_puts(out, " or a list of maps");
     if (k->example != NULL)
         buf_printf(out, ", for example %s", k->example);
 }
@@ -173,17 +176,35 @@ key_check_item(const struct key *k, const char *name, const json_t *value,
     return error_wrap(err, "%s", k->name);
 }
 
+/* Checks the names of keys. The code that reads it refuses what is not a map.
+ */
+static int
+key_check_inner_maps(const struct key *k, const char *outer, json_t *maps,
+                     struct error *err)
+{
+    const char *name;
+    json_t *item;
+
+    json_object_foreach (maps, name, item) {
+        if (json_is_object(item) && keys_check(item, k->nested, err) < 0) {
+            error_wrap_key(err, name);
+            return error_wrap(err, "%s: %.64s", k->name, outer);
+        }
+    }
+    return 0;
+}
+
 static int
 key_check_value(const struct key *k, json_t *value, struct error *err)
 {
     size_t count = json_array_size(value) + json_object_size(value), i;
+    enum key_shape shape = key_shape_of(k, value);
     const char *name;
     json_t *item;
 
-    if (k->shape == KEY_ONE)
+    if (shape == KEY_ONE)
         return key_check_item(k, NULL, value, err);
-    if (json_typeof(value) !=
-            (k->shape == KEY_LIST ? JSON_ARRAY : JSON_OBJECT) ||
+    if (json_typeof(value) != (shape == KEY_LIST ? JSON_ARRAY : JSON_OBJECT) ||
         (k->count_max > 0 && count > k->count_max))
         return key_refuse(k, NULL, err);
     if ((k->flags & KEY_OWN_ITEM_CHECK) != 0)
@@ -193,7 +214,8 @@ key_check_value(const struct key *k, json_t *value, struct error *err)
             return error_at_index(err, i);
     }
     json_object_foreach (value, name, item) {
-        if (key_check_item(k, name, item, err) < 0)
+        if ((shape == KEY_NAMED_TWICE ? key_check_inner_maps(k, name, item, err)
+                                      : key_check_item(k, name, item, err)) < 0)
             return error_at(err, name);
     }
     return 0;
@@ -218,11 +240,18 @@ keys_refuse_name(const json_t *map, unsigned place, const char *name,
                  struct error *err)
 {
     CLEANUP(buf_release) struct buf text = {.max = ERROR_TEXT_MAX};
-    const struct key *elsewhere = key_find(KEYS_ALIKE, name);
+    bool alike = (place & KEYS_ALIKE) != 0;
+    /* params_check_keys() explains a no-break space. */
+    bool guessable = (alike || (place & KEYS_OF_HTTP) != 0) &&
+                     strstr(name, "\u00a0") == NULL;
+    const struct key *elsewhere =
+        key_find(KEYS_ALIKE, name) ?: key_find(AT_PROTOCOL, name);
+    struct suggestion close = {.word = name,
+                               .guesses = alike ? "keys" : "request keys"};
     CLEANUP_FREE const char **names = NULL;
     size_t count = 0;
 
-    if (elsewhere != NULL && (place & KEYS_ALIKE) != 0) {
+    if (elsewhere != NULL && alike) {
         key_describe_places(elsewhere->places, &text);
         return error_key(err, name, "'%s' belongs %s", name, buf_text(&text));
     }
@@ -230,9 +259,28 @@ keys_refuse_name(const json_t *map, unsigned place, const char *name,
         count++;
     names = xcalloc(count + 1, sizeof(*names));
     count = 0;
-    FOR_EACH_KEY (k, place)
+    FOR_EACH_KEY (k, place) {
         names[count++] = k->name;
+        if (guessable)
+            suggest_consider(&close, k->name);
+    }
+    if (close.text[0] != '\0')
+        return error_key(err, name, "unknown key '%s'%s", name, close.text);
+    /* These places have too many keys for a message. */
+    if ((place & (AT_TOP | AT_ROLE)) != 0 && guessable)
+        return error_key(err, name,
+                         "unknown key '%.64s'; docs/%s.md lists the keys", name,
+                         place == AT_ROLE ? "ROLES" : "SYSTEM-YAML");
     return params_check_keys(map, names, err);
+}
+
+static int
+keys_refuse_without_image(const char *name, struct error *err)
+{
+    struct suggestion advice = {.word = name, .guesses = "keys"};
+
+    suggest_consider(&advice, "");
+    return error_key(err, name, "'%s' needs an 'image'%s", name, advice.text);
 }
 
 int
@@ -253,7 +301,7 @@ keys_check(const json_t *map, unsigned place, struct error *err)
         if (!given && (k->flags & KEY_REQUIRED) != 0)
             return error_key(err, k->name, "'%s' is missing", k->name);
         if (given && of_image && image == NULL)
-            return error_key(err, k->name, "'%s' needs an 'image'", k->name);
+            return keys_refuse_without_image(k->name, err);
         if ((k->flags & KEY_OWN_CHECK) == 0 &&
             !(of_image && json_is_null(image)) &&
             keys_check_one(map, place, k->name, err) < 0)

@@ -27,6 +27,23 @@ key_row(unsigned place, const char *name)
     return row_in_key_table;
 }
 
+enum key_shape
+key_shape_of(const struct key *k, const json_t *value)
+{
+    const char *name;
+    json_t *item;
+
+    if (k->shape == KEY_ONE_OR_LIST)
+        return json_is_array(value) ? KEY_LIST : KEY_ONE;
+    if (k->shape != KEY_ONE_OR_NAMED)
+        return k->shape;
+    json_object_foreach ((json_t *)value, name, item) {
+        if (!json_is_object(item))
+            return KEY_ONE;
+    }
+    return KEY_NAMED;
+}
+
 unsigned
 key_nested_place(const struct key *k, const json_t *value)
 {
@@ -57,6 +74,10 @@ keys_add_paths(json_t *all, json_t *above, unsigned places, unsigned entered)
         json_auto_t *steps = json_copy(above);
 
         json_array_append_new(steps, json_string(k->name));
+        if (k->shape == KEY_ONE_OR_LIST || k->shape == KEY_ONE_OR_NAMED)
+            keys_add_paths(all, steps, k->nested, entered | places);
+        if (k->shape == KEY_NAMED_TWICE)
+            json_array_append_new(steps, json_string("*"));
         if (k->shape != KEY_ONE)
             json_array_append_new(steps, json_string("*"));
         if ((k->type & KEY_PATH) != 0)
@@ -127,13 +148,19 @@ keys_visit(const json_t *map, unsigned place,
     FOR_EACH_KEY (k, place) {
         json_t *whole = json_object_get(map, k->name);
         struct key_value v = {k, place, (json_t *)map, whole};
-        const char *name;
+        enum key_shape shape = key_shape_of(k, whole);
+        const char *name, *outer;
+        json_t *inner;
         size_t i;
 
-        if (k->shape == KEY_LIST) {
+        if (shape == KEY_LIST) {
             json_array_foreach (whole, i, v.value)
                 keys_visit_value(&v, visit, context);
-        } else if (k->shape == KEY_NAMED) {
+        } else if (shape == KEY_NAMED_TWICE) {
+            json_object_foreach (whole, outer, inner)
+                json_object_foreach (inner, name, v.value)
+                    keys_visit_value(&v, visit, context);
+        } else if (shape == KEY_NAMED) {
             json_object_foreach (whole, name, v.value)
                 keys_visit_value(&v, visit, context);
         } else if (whole != NULL) {

@@ -39,6 +39,11 @@ enum {
     AT_FAILOVER = 1 << 18,
     AT_PREVIOUS = 1 << 19,
     AT_PREVIOUS_SERVICE = 1 << 20,
+    AT_REQUEST = 1 << 21,
+    AT_LOGIN = 1 << 22,
+    AT_SETUP_REQUEST = 1 << 23,
+    AT_NEXT = 1 << 24,
+    AT_POLL = 1 << 25,
 };
 
 struct key_place {
@@ -69,6 +74,10 @@ enum key_shape {
     KEY_ONE,
     KEY_LIST,  /* a list of such values */
     KEY_NAMED, /* a map from the user's names to such values */
+    /* These three are for maps with 'nested'. */
+    KEY_ONE_OR_LIST,
+    KEY_ONE_OR_NAMED, /* named if all its values are maps */
+    KEY_NAMED_TWICE,
 };
 
 enum {
@@ -125,6 +134,9 @@ bool key_is_one_path(const struct key *k);
 /* Returns the keys that lead to each path below a place, for programs in other
  * languages: [["binary"], ["files", "*"], ...]. */
 json_t *keys_list_paths(unsigned place);
+
+/* Returns the value's shape, where the row allows two. */
+enum key_shape key_shape_of(const struct key *k, const json_t *value);
 
 /* Returns which of the row's nested places the value is, or 0. */
 unsigned key_nested_place(const struct key *k, const json_t *value);

@@ -11,6 +11,8 @@
 #define AT_ANY_DAEMON (AT_DAEMON | AT_PREVIOUS | AT_PREVIOUS_SERVICE)
 #define AT_FUNCTIONS (AT_DECLARED_WORKLOAD | AT_GENERATED_WORKLOAD)
 #define AT_OWN_WORKLOAD (AT_FUNCTIONS | AT_TEST_COMMAND)
+#define AT_SESSION (AT_LOGIN | AT_SETUP_REQUEST)
+#define AT_HTTP (AT_REQUEST | AT_SESSION)
 
 #define KEY_SECRET_TEXT (KEY_TEXT | KEY_EMPTY | KEY_MAP)
 #define KEY_RESPONSES (KEY_WHOLE | KEY_TEXT | KEY_MAP | KEY_ARRAY)
@@ -19,6 +21,13 @@
      KEY_NULL)
 
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* The HTTP client checks these values (systems/protocols/http_request.py). */
+#define HTTP_VALUE(type) (type), .flags = KEY_OWN_CHECK
+#define HTTP_PLACE                                                             \
+    HTTP_VALUE(KEY_TEXT), .words = WORDS("/id", "body", "header:ETag")
+#define HTTP_RESPONSES HTTP_VALUE(KEY_RESPONSES)
+#define HTTP_FIELDS HTTP_VALUE(KEY_ANY), .shape = KEY_NAMED, .nested = AT_SECRET
 
 const struct key_place key_places[] = {
     {AT_TOP, "system", "at the top level", NULL},
@@ -33,6 +42,11 @@ const struct key_place key_places[] = {
     {AT_REMEMBERS, "remembers", "in 'remembers'", NULL},
     {AT_PROTOCOL, "protocol", "in 'protocol'", NULL},
     {AT_TLS, "tls", "in 'tls'", NULL},
+    {AT_REQUEST, "request", "in a request", NULL},
+    {AT_LOGIN, "login", "in 'login'", NULL},
+    {AT_SETUP_REQUEST, "setup_request", "in the protocol's 'setup'", NULL},
+    {AT_NEXT, "next", "in 'next'", NULL},
+    {AT_POLL, "poll", "in 'poll'", NULL},
     {AT_STOCK_WORKLOAD, "stock_workload", "in a stock workload", NULL},
     {AT_DECLARED_WORKLOAD, "workload", "in a workload with 'operations'", NULL},
     {AT_GENERATED_WORKLOAD, "generated_workload",
@@ -248,6 +262,15 @@ const struct key key_table[] = {
     {"init", AT_ROLE, KEY_COMMAND,
      .help = "A command that runs once, on the role's first node, when its "
              "nodes accept connections."},
+    {"database", AT_ROLE, KEY_TEXT, .flags = KEY_OWN_CHECK,
+     .help = "Instead of 'start': Ordeal runs this database from its Debian "
+             "package. Other roles reach it at {ROLE.url}."},
+    {"migrations", AT_ROLE, KEY_PATH, .build = KEY_BUILD_COPIED,
+     .help = "With 'database: postgres': an SQL file, or a directory of them. "
+             "A migration tool's command goes into 'init'."},
+    {"standby", AT_ROLE, KEY_FLAG,
+     .help = "With 'database': true adds a node with an asynchronous standby, "
+             "at {ROLE.standby_url}."},
 
     /* ---- further services ---- */
     {"nodes", AT_SERVICE | AT_PROCESS, KEY_TEXT, .shape = KEY_LIST,
@@ -393,19 +416,35 @@ const struct key key_table[] = {
     {"deduplicate", AT_PROTOCOL, KEY_FLAG,
      .help = "true: writes carry the server's kind of idempotency key, and "
              "Ordeal retries them."},
-    {"duplicate", AT_PROTOCOL, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
+    {"duplicate", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES,
+     .flags = KEY_OWN_CHECK,
      .help =
          "The HTTP responses that mean that a request was executed before."},
-    {"in_progress", AT_PROTOCOL, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
+    {"in_progress", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES,
+     .flags = KEY_OWN_CHECK,
      .help = "The HTTP responses that mean that the first request with this "
              "key is still in progress."},
-    {"reused", AT_PROTOCOL, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
+    {"reused", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
      .help = "The HTTP responses that mean that the key was used with other "
              "arguments."},
-    {"requests", AT_PROTOCOL, KEY_MAP,
+    {"requests", AT_PROTOCOL, KEY_MAP, .shape = KEY_NAMED_TWICE,
+     .nested = AT_REQUEST,
      .help = "For each workload, the HTTP request of each function."},
-    {"status", AT_PROTOCOL, KEY_MAP,
-     .help = "The HTTP request of the function 'status'."},
+    {"status", AT_PROTOCOL, KEY_MAP, .shape = KEY_ONE_OR_NAMED,
+     .nested = AT_REQUEST, .example = "{path: /health}",
+     .help =
+         "The HTTP request of the function 'status', or one for each role."},
+    {"login", AT_PROTOCOL, KEY_MAP, .shape = KEY_ONE_OR_LIST,
+     .nested = AT_LOGIN,
+     .help = "The HTTP requests that log in. All workloads use their cookies "
+             "and captures."},
+    {"expired", AT_PROTOCOL, HTTP_RESPONSES,
+     .help = "The HTTP responses after which the client logs in again "
+             "(default: 401)."},
+    {"setup", AT_PROTOCOL, KEY_MAP, .shape = KEY_ONE_OR_LIST,
+     .nested = AT_SETUP_REQUEST,
+     .help = "HTTP requests that run once, and capture ids for the other "
+             "requests."},
     {"ca", AT_TLS, KEY_PATH, .build = KEY_BUILD_CREDENTIAL,
      .flags = KEY_OWN_CHECK,
      .help = "The certificates of the authorities that the client trusts."},
@@ -415,6 +454,83 @@ const struct key key_table[] = {
      .flags = KEY_OWN_CHECK, .help = "The client's private key."},
     {"name", AT_TLS, KEY_TEXT, .flags = KEY_OWN_CHECK,
      .help = "The name that the servers' certificates must have."},
+
+    /* ---- HTTP requests ---- */
+    {"path", AT_HTTP | AT_POLL, HTTP_VALUE(KEY_TEXT),
+     .help = "The request's path, with placeholders such as {key}."},
+    {"method", AT_HTTP, HTTP_VALUE(KEY_TEXT),
+     .words = WORDS("GET", "POST", "PUT", "PATCH", "DELETE"),
+     .help = "The method (default: GET, or POST with a body)."},
+    {"headers", AT_HTTP, HTTP_FIELDS, .help = "The headers of this request."},
+    {"query", AT_HTTP, HTTP_FIELDS,
+     .help = "The query parameters, which Ordeal escapes."},
+    {"form", AT_HTTP, HTTP_FIELDS,
+     .help = "The body, as the fields of a URL-encoded form."},
+    {"json", AT_HTTP, HTTP_VALUE(KEY_ANY),
+     .help = "The body, as a JSON document. A placeholder that stands alone "
+             "keeps its type."},
+    {"body", AT_HTTP, HTTP_VALUE(KEY_TEXT | KEY_EMPTY),
+     .help = "The body, as text."},
+    {"ok", AT_HTTP, HTTP_RESPONSES, .help = "The responses that mean success."},
+    {"fail", AT_REQUEST | AT_POLL, HTTP_RESPONSES,
+     .help = "The responses that certainly mean that nothing happened."},
+    {"absent", AT_REQUEST, HTTP_RESPONSES,
+     .help = "The responses for a missing key."},
+    {"mismatch", AT_REQUEST | AT_POLL, HTTP_RESPONSES,
+     .help = "The responses to a compare-and-set that did not swap."},
+    {"refused", AT_REQUEST | AT_POLL, HTTP_RESPONSES,
+     .help = "The responses with which the service declines, as when a seat is "
+             "taken."},
+    {"value", AT_REQUEST, HTTP_PLACE,
+     .help = "The place of the result: a JSON pointer, body, or header:NAME."},
+    {"decode", AT_REQUEST, HTTP_VALUE(KEY_WORD), .words = WORDS("base64"),
+     .help = "How the result is encoded."},
+    {"match", AT_REQUEST, HTTP_VALUE(KEY_TEXT),
+     .help = "A regular expression whose one group extracts the value from the "
+             "result."},
+    {"result", AT_REQUEST, HTTP_PLACE, .shape = KEY_NAMED,
+     .help = "The places of further result fields, by name."},
+    {"succeeded", AT_REQUEST, HTTP_PLACE,
+     .help = "The place that says whether the request succeeded."},
+    {"version", AT_REQUEST, HTTP_PLACE,
+     .help = "In 'read': the place of the key's version, which conditional "
+             "writes send as {version}."},
+    {"position", AT_REQUEST, HTTP_PLACE,
+     .help = "The place of the write's log position."},
+    {"term", AT_REQUEST, HTTP_PLACE, .help = "The place of the leader's term."},
+    {"role", AT_REQUEST, HTTP_PLACE,
+     .help = "In 'status': the place of the node's role."},
+    {"primary", AT_REQUEST, HTTP_PLACE,
+     .help =
+         "In 'status': the place of a boolean that is true on the primary."},
+    {"commit", AT_REQUEST, HTTP_PLACE,
+     .help = "In 'status': the place of the commit position."},
+    {"next", AT_REQUEST, KEY_FLAG | KEY_TEXT | KEY_MAP, .nested = AT_NEXT,
+     .words = WORDS("header:Link", "/next"),
+     .help = "How to get the next page: the place of its URL, or a map. false: "
+             "there is only one page."},
+    {"poll", AT_REQUEST, KEY_TEXT | KEY_MAP, .nested = AT_POLL,
+     .words = WORDS("header:Location"),
+     .help = "How to wait for the result after a 202: the place of the URL to "
+             "poll, or a map."},
+    {"captures", AT_SESSION | AT_POLL, HTTP_PLACE, .shape = KEY_NAMED,
+     .help = "Places in the response, by name. Later requests send their "
+             "values as {NAME}."},
+    {"each", AT_SETUP_REQUEST, HTTP_VALUE(KEY_TEXT),
+     .words = WORDS("key", "resource"),
+     .help = "The request runs once for each value of this argument."},
+    {"url", AT_NEXT | AT_POLL, HTTP_PLACE,
+     .help = "The place of the URL to follow."},
+    {"cursor", AT_NEXT, HTTP_PLACE,
+     .help = "The place of the cursor, which the request sends as {cursor}."},
+    {"offset", AT_NEXT, HTTP_VALUE(KEY_WHOLE),
+     .help = "The offset of the first item. The request sends {offset}."},
+    {"page", AT_NEXT, HTTP_VALUE(KEY_WHOLE),
+     .help = "The number of the first page. The request sends {page}."},
+    {"while", AT_NEXT, HTTP_RESPONSES,
+     .help = "The responses that have a next page."},
+    {"until", AT_POLL, HTTP_RESPONSES,
+     .help = "The responses that mean that the operation has succeeded."},
 
     /* ---- workloads ---- */
     {"description", AT_OWN_WORKLOAD, KEY_TEXT,

@@ -43,11 +43,14 @@ listed_words(const struct key *k)
 {
     json_auto_t *protocols = load(PROTOCOLS);
     json_auto_t *classes = load("scenarios/derived/fault-classes.yaml");
+    json_auto_t *databases = load("systems/databases.yaml");
     json_t *words = json_array(), *one;
     const char *name;
 
     if (k == key_row(AT_TOP, "tolerates"))
         add_names(words, classes);
+    if (k == key_row(AT_ROLE, "database"))
+        add_names(words, databases);
     if (k == key_row(AT_TOP, "protocol") || k == key_row(AT_PROTOCOL, "name"))
         add_names(words, protocols);
     json_object_foreach (k->places == AT_PROTOCOL ? protocols : NULL, name, one)
@@ -170,22 +173,84 @@ default_value(const struct key *k)
     return value ?: json_string(k->fallback);
 }
 
+/* Takes 'schema'. */
+static json_t *
+described(const char *text, json_t *schema)
+{
+    json_t *whole = json_pack("{s:s}", "description", text);
+
+    if (json_object_get(schema, "$ref") != NULL) /* it hides its siblings */
+        schema = json_pack("{s:[o]}", "allOf", schema);
+    json_object_update_new(whole, schema);
+    return whole;
+}
+
+/* Takes 'item'. An editor offers the names in 'usual', which may be NULL. */
+static json_t *
+named_schema(json_t *item, json_t *usual)
+{
+    json_t *properties = usual == NULL ? NULL : json_object(), *unused;
+    const char *name;
+
+    json_object_foreach (usual, name, unused)
+        json_object_set_new(
+            properties, name,
+            described("The request of this function.", json_incref(item)));
+    return json_pack("{s:s, s:o, s:o*}", "type", "object",
+                     "additionalProperties", item, "properties", properties);
+}
+
+static json_t *
+requests_schema(const struct key *k)
+{
+    json_auto_t *all = load("systems/functions.yaml");
+    json_t *schema = named_schema(named_schema(item_schema(k), NULL), NULL);
+    json_t *workloads = json_object(), *functions;
+    const char *name;
+
+    json_object_foreach (json_object_get(all, "stock"), name, functions)
+        json_object_set_new(
+            workloads, name,
+            described("The requests of this workload, by function.",
+                      named_schema(item_schema(k), functions)));
+    json_object_set_new(schema, "properties", workloads);
+    return schema;
+}
+
+static json_t *
+shape_schema(const struct key *k, enum key_shape shape)
+{
+    switch (shape) {
+    case KEY_LIST:
+        return json_pack("{s:s, s:o}", "type", "array", "items",
+                         item_schema(k));
+    case KEY_NAMED:
+        return named_schema(item_schema(k), NULL);
+    case KEY_ONE_OR_LIST:
+        return json_pack("{s:o, s:o, s:o}", "if", typed("array"), "then",
+                         shape_schema(k, KEY_LIST), "else", item_schema(k));
+    case KEY_ONE_OR_NAMED:
+        return json_pack("{s:{s:s, s:i, s:o}, s:o, s:o}", "if", "type",
+                         "object", "minProperties", 1, "additionalProperties",
+                         typed("object"), "then", shape_schema(k, KEY_NAMED),
+                         "else", item_schema(k));
+    case KEY_NAMED_TWICE:
+        return requests_schema(k);
+    case KEY_ONE:
+        break;
+    }
+    return item_schema(k);
+}
+
 static json_t *
 key_schema(const struct key *k)
 {
-    json_t *schema = json_pack("{s:s}", "description", k->help);
-    json_t *value = item_schema(k);
-    bool list = k->shape == KEY_LIST;
+    json_t *schema = described(k->help, shape_schema(k, k->shape));
 
-    if (k->shape != KEY_ONE)
-        value =
-            json_pack("{s:s, s:o, s:o*}", "type", list ? "array" : "object",
-                      list ? "items" : "additionalProperties", value,
-                      list ? "maxItems" : "maxProperties",
-                      k->count_max == 0 ? NULL : json_integer(k->count_max));
-    else if (json_object_get(value, "$ref") != NULL) /* it hides its siblings */
-        value = json_pack("{s:[o]}", "allOf", value);
-    json_object_update_new(schema, value);
+    if (k->count_max > 0)
+        json_object_set_new(schema,
+                            k->shape == KEY_LIST ? "maxItems" : "maxProperties",
+                            json_integer(k->count_max));
     if (k->fallback != NULL)
         json_object_set_new(schema, "default", default_value(k));
     return schema;

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+# The values of a role's key 'database' (docs/ROLES.md). The role's second node is the standby.
+#   package     Debian's
+#   url         the text around ADDRESS:PORT
+#   migrations  where a node gets the role's 'migrations'
+#   system      defaults for the top level
+#   prelude     what each command of the role begins with
+#   role        defaults for the role. 'install' and 'init' are left to the user
+postgres:
+  package: postgresql
+  url: {prefix: 'postgresql://postgres@', suffix: /postgres}
+  migrations: /data/opt/.migrations
+  system: {memory_mib: 384}
+  # The server refuses to run as root. The application's PG variables are not meant for it.
+  prelude: |
+    bin=$(ls -d /usr/lib/postgresql/*/bin/postgres | sort -t/ -k5n | tail -n 1)
+    unset $(env | sed -n 's/^\(PG[A-Z_]*\)=.*/\1/p') PGDATA
+    export PATH="${bin%/*}:$PATH" PGDATA={data}/postgres PGHOST=127.0.0.1 PGPORT={client_port} PGUSER=postgres
+    as="unshare --user --map-user=$(id -u postgres) --map-group=$(id -g postgres) --"
+  role:
+    ports: [5432]
+    # Both nodes get a copy of this data, so the standby needs no base backup.
+    prepare: |
+      $as initdb --encoding=UTF8 --locale=C.UTF-8 --data-checksums --no-sync --auth=trust --wal-segsize=1 >/dev/null
+      echo 'host all,replication all all trust' >>$PGDATA/pg_hba.conf
+      cat >>$PGDATA/postgresql.conf <<END
+      listen_addresses = '*'
+      unix_socket_directories = ''
+      shared_buffers = 16MB
+      wal_keep_size = 64MB
+      wal_retrieve_retry_interval = 500ms
+      # A client that has lost power must not keep its locks for two hours.
+      tcp_keepalives_idle = 5
+      tcp_keepalives_interval = 2
+      END
+      from=/data/opt/.migrations
+      [ -e $from ] || exit 0
+      find $from -type f \( -path $from -o -iname '*.sql' \) ! -name down.sql ! -name '*.down.sql' \
+        ! -name 'U[0-9]*__*' ! -name '._*' |
+        awk '{ key = $0; sub(/\/R__/, "/zzz", key); sub(/__.*/, "", key); print key "\t" $0 }' |
+        sort -t "$(printf '\t')" -k1,1V | cut -f2 >/tmp/migrations
+      [ -s /tmp/migrations ] ||
+        { echo "'migrations' has no .sql file; the command of a migration tool goes into 'init'"; exit 1; }
+      $as pg_ctl start -s -t 300 -l /tmp/migrations.log -o '-F -h 127.0.0.1' || { cat /tmp/migrations.log; exit 1; }
+      trap '$as pg_ctl stop -s -t 300' EXIT
+      while read -r file; do
+        awk '{ line = tolower($0) }
+          line ~ /^--[- ]*(down migration|(\+goose |\+migrate |migrate:)down)/ { down = 1 }
+          line ~ /^--[- ]*(up migration|(\+goose |\+migrate |migrate:)up)/ { down = 0 }
+          { print down ? "" : $0 }' "$file" | PGCLIENTENCODING=UTF8 psql -Xq -v ON_ERROR_STOP=1 -f - >/dev/null ||
+          { echo "in migrations${file#$from}"; exit 1; }
+      done </tmp/migrations
+    start: |
+      rm -f $PGDATA/postmaster.pid # after a reboot, another process may have that pid
+      [ {role_number} = 1 ] || [ -e $PGDATA/standby.signal ] || touch $PGDATA/standby.signal
+      exec $as postgres -c 'primary_conninfo=host={role}-1 port={client_port} user=postgres'
+    # The port opens before the server takes queries.
+    setup: until pg_isready -q; do sleep 0.1; done
+    # After SIGTERM it would wait until all clients have disconnected.
+    stop: kill -INT "$(head -n 1 $PGDATA/postmaster.pid)" || true
+redis:
+  package: redis-tools
+  url: {prefix: 'redis://', suffix: ''}
+  role:
+    ports: [6379]
+    prepare: |
+      cat >{data}/redis.conf <<END
+      appendonly yes
+      appendfsync always
+      protected-mode no
+      repl-diskless-sync-delay 0
+      END
+    # Debian's redis-check-rdb is the server under another name, and its package starts no service.
+    start: |
+      ln -sf "$(command -v redis-server || command -v redis-check-rdb)" /tmp/redis-server
+      [ {role_number} = 1 ] || set -- --replicaof {role}-1 {client_port}
+      exec /tmp/redis-server {data}/redis.conf --dir {data} --port {client_port} "$@"
+    setup: until redis-cli -p {client_port} ping 2>&1 | grep -qE 'PONG|NOAUTH'; do sleep 0.1; done
