@@ -125,6 +125,7 @@ struct load {
         resolved, open_dropped, leader_changes, term;
     _Atomic unsigned open_count;
     struct spread readers, writers;
+    struct exchange *exchange; /* sees each attempt, or NULL */
     struct endpoints endpoints;
     atomic_bool wrote;         /* any write has succeeded */
     struct latency latency;    /* of recorded answers in the window */
@@ -260,6 +261,10 @@ void expiry_sending(struct delivery *p);
 enum event_kind expiry_outcome(struct delivery *p);
 /* Returns whether the system seems to replay a refusal under the key. */
 bool expiry_is_refused(const struct delivery *p);
+
+/* ---- exchange.c ---- */
+
+void exchange_observe(struct exchange *x, const struct delivery *p);
 
 /* ---- window.c ---- */
 
