@@ -20,6 +20,7 @@
 #include "nemesis/fault/registry.h"
 
 #define FILE_OCCURRENCE_MAX 1000000
+#define FILE_PROBE_NS (100 * NS_PER_MS)
 
 /* ---- the keys ---- */
 
@@ -126,6 +127,24 @@ struct file_watch {
     pthread_t thread;
 };
 
+/* Nothing else polls a daemon without 'status', so a trigger that waits for the
+ * end of its restart has to. Returns how long the watch may sleep. */
+static int64_t
+file_calls_probe(const struct file_watch *f, const struct board_rule *rule)
+{
+    const struct fault_world *w = f->wait->world;
+    struct system_status status;
+    struct error silent = {0};
+
+    if (rule->match.phases != 1u << BOARD_SERVING ||
+        system_at(w->system, f->node)->status != NULL)
+        return NS_PER_S;
+    if (f->board->phase == BOARD_RESTART)
+        system_ask(w->system, w->cluster, f->node, FILE_PROBE_NS, &status,
+                   &silent);
+    return FILE_PROBE_NS;
+}
+
 static void *
 file_calls_watch(void *arg)
 {
@@ -140,7 +159,7 @@ file_calls_watch(void *arg)
         if (f->stopping)
             break;
         if (rule.holding == 0 || rule.holding == reported) {
-            board_wait(f->board, seen, NS_PER_S);
+            board_wait(f->board, seen, file_calls_probe(f, &rule));
             continue;
         }
         reported = rule.holding;

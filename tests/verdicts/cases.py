@@ -86,6 +86,23 @@ def blames(how: str, name: str) -> Callable[[Json], bool]:
                            result["diagnosis"]["fault"]["fault"]) == (how, name)
 
 
+def tiers(db: str = "", api: str = "", **db_keys: Any) -> Json:
+    return {"db": {"start": START + db, **db_keys},
+            "api": {"after": ["db"], "clients": True, "start": f"{START} upstream=db:8200 {api}"}}
+
+
+def triggers(name: str, *moments: str, **met: bool) -> Callable[[Json], bool]:
+    """The property lists each moment for just these roles, or else functions."""
+    return lambda result: all(
+        met == {t.get("role", t.get("function")): t["count"] > 0
+                for p in result["properties"] if p["property"] == name
+                for t in p.get("triggers", []) if t["moment"] == moment} for moment in moments)
+
+
+GATE = "gate ./s ci --lanes 1 --nemesis "
+TWICE = "duplicate_execution: effect applied twice"
+WORKER = {"worker": {"start": "exec sleep 1000", "ports": []}}
+EACH_ROLE = triggers("lost_write", "crash", "pause", "partition", db=True, api=True, worker=True)
 KILLS = [fault("kill", f"{2 + 4 * i}s", "1500ms") for i in range(3)]
 SHORT_LOCKS = {"clients": 5, "ttl_ms": 1200, "work_ms": 200}
 LATE_LEASES = {"clients": 8, "ttl_ms": 600, "work_ms": 50, "renew_ms": 50}
@@ -113,6 +130,41 @@ CASES = {
     "ok_late_queue": Case(system("queue", "lag=2", **EVENTUAL), scenario("queue", 3)),
     "bad_dropped_job": Case(system("set", "lag=1 bug-drop-job=9", **EVENTUAL), scenario("set", 3),
                             "set-full: lost", lambda result: result["diagnosis"]["count"] == 1),
+    # Triggers
+    "bad_second_endpoint_gate": Case(
+        system("register counter", "bug-key-after=counter", remembers=KEYS), GATE + "crash", TWICE),
+    "bad_orders_twice_gate": Case(
+        system("unique_ids", "bug-key-after=/", remembers=KEYS), GATE + "crash",
+        holds=triggers("duplicate_execution", "commit-crash", generate=False)),
+    "bad_slots_twice": Case(
+        system("slots", "bug-key-after=allocate", remembers=KEYS), "run ./s --time 15s",
+        holds=triggers("duplicate_execution", "commit-crash", allocate=False, free=False)),
+    "ok_all_retries": Case(
+        system("counter", remembers=KEYS), "run ./s --time 21s",
+        holds=triggers("duplicate_execution", "commit-crash", "late-retry", "concurrent-retry",
+                       "retry-after-restart", add=True)),
+    "bad_old_keys": Case(
+        system("counter", "bug-key-lru=300", remembers=KEYS),
+        scenario("counter", 20, *(fault("pause", f"{s}s", "100ms") for s in range(1, 18)),
+                 clients=2, rate=60), TWICE),
+    "bad_helper_db": Case(
+        system("set", roles=tiers("bug-memory", "access-log={data}/access.log", helper=True)),
+        "run ./s --time 12s", holds=triggers("durability", "total-crash", db=False)),
+    "bad_side_service": Case(
+        system("set", "upstream=127.0.0.1:8201",
+               services={"db": {"start": START + "port=8201 bug-memory", "ports": [8201]}}),
+        scenario("set", 5, fault("kill")), holds=triggers("durability", "total-crash", db=False)),
+    "bad_flush_10ms_gate": Case(system("register", "bug-flush-every=0.01"),
+                                "gate ./s ci --only *-early-ack-power",
+                                "linearizable: register, stale read"),
+    "bad_flush_10ms": Case(system("set", "bug-flush-every=0.01"), "run ./s --time 12s",
+                           "set-full: lost"),
+    "ok_log_rotation_gate": Case(
+        system("set", "access-log=/data/log/access.log rotate"), GATE + "power",
+        holds=triggers("durability", "held-fsync", add=True)),
+    "ok_worker_reached": Case(system("set", roles=WORKER | tiers()), "run ./s", holds=EACH_ROLE),
+    "ok_worker_reached_gate": Case(system("set", roles=tiers() | WORKER),
+                                   GATE + "crash,pause,partition", holds=EACH_ROLE),
     # Liveness
     "bad_shard_stuck": Case(system("register", "bug-stuck=shard", (503,), recovery_s=4),
                             scenario("register", 4, fault("kill")), "availability: partial-outage"),
