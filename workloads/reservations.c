@@ -6,6 +6,9 @@
  * Most reservations are soon confirmed or released. A few confirmed ones are
  * kept across faults. With a TTL, a few are abandoned: their client confirms or
  * releases only after another has got the resource, like one that was paused.
+ *
+ * With a stock, clients keep what they get of the contested resource until it
+ * is sold out, so that they race for its last unit.
  */
 #include "config.h"
 
@@ -23,6 +26,8 @@
 #define RESERVATIONS_KEPT_STEPS 800
 /* A run does not wait for a longer TTL to pass. */
 #define RESERVATIONS_AWAITED_TTL_MS 10000
+/* The audit reserves and releases each unit of each resource. */
+#define RESERVATIONS_STOCK_MAX 100
 
 enum holding_state { HOLDING_ACTIVE, HOLDING_KEPT, HOLDING_ABANDONED };
 
@@ -39,17 +44,19 @@ struct holding {
 
 struct reservations_workload {
     struct plain plain;
-    int64_t ttl_ms, fenced;
+    int64_t ttl_ms, fenced, stock;
     struct holding *holdings;
     size_t count, cap;
     uint64_t steps;
     bool bare; /* grants have no id or token, so a release needs none */
     int64_t contested, changed; /* the resources to race for, and to read */
+    bool sold_out; /* the contested resource, at its last reserve */
     /* How many indeterminate operations may keep each resource taken. */
     unsigned doubts[PLAIN_KEYS_MAX];
     struct map open; /* by operation id; 1: it counts in 'doubts' */
     bool auditing;
-    int64_t audited; /* resources */
+    int64_t audited;       /* resources */
+    int64_t audited_units; /* of the next one; their holdings are the last */
 };
 
 enum { ACTION_RESERVE, ACTION_CONFIRM, ACTION_RELEASE, ACTION_READ };
@@ -65,6 +72,7 @@ reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
     const struct generator_param own[] = {
         {"ttl_ms", 0, INT32_MAX, &w->ttl_ms},
         {"fenced", 0, 1, &w->fenced},
+        {"stock", 1, RESERVATIONS_STOCK_MAX, &w->stock},
     };
     const struct plain_words words = {
         reservations_actions, reservations_weights,
@@ -72,7 +80,7 @@ reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
 
     w->plain.keys = 24;
     w->plain.read_action = "read";
-    w->fenced = 1;
+    w->fenced = w->stock = 1;
     if (plain_begin(&w->plain, &workload_reservations_ops, &words, params, seed,
                     client_count, err) == 0)
         return &w->plain.base;
@@ -105,6 +113,8 @@ reservations_infer_params(const json_t *requests)
 static bool
 reservations_sends(const struct reservations_workload *w, unsigned action)
 {
+    if (action == ACTION_READ && w->stock > 1)
+        return false; /* it shows a single holder */
     return w->plain.mix.weights[action] > 0 &&
            !workload_omits(&w->plain.base, reservations_actions[action]);
 }
@@ -121,6 +131,8 @@ reservations_reserve(struct reservations_workload *w, unsigned client,
     fields_set_int(a, &ret->op.args, "holder", plain_value(&w->plain, client));
     if (w->ttl_ms > 0)
         fields_set_int(a, &ret->op.args, "ttl_ms", w->ttl_ms);
+    if (w->stock > 1)
+        fields_set_int(a, &ret->op.args, "stock", w->stock);
 }
 
 /* Makes the confirm or the release of a reservation. */
@@ -163,7 +175,8 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
 {
     struct reservations_workload *w = (struct reservations_workload *)base;
     unsigned action = plain_action(&w->plain, client), active = 0;
-    bool aimed = rng_below(&w->plain.clients[client].rng, 2) == 0;
+    bool aimed =
+        rng_below(&w->plain.clients[client].rng, 2) == 0 || w->stock > 1;
     int64_t any = plain_key(&w->plain, client);
     struct holding *oldest = NULL;
 
@@ -173,6 +186,9 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
 
         if (h->state == HOLDING_KEPT && h->kept_until <= w->steps)
             h->state = HOLDING_ACTIVE;
+        if (w->stock > 1 && h->resource == w->contested && !w->sold_out &&
+            action != ACTION_CONFIRM)
+            continue;
         if (h->client == client && h->state == HOLDING_ACTIVE && active++ == 0)
             oldest = h;
     }
@@ -216,10 +232,13 @@ reservations_audit(struct workload *base, struct workload_audit *audit,
     if (!reservations_sends(w, ACTION_RELEASE))
         return false;
     w->auditing = true;
-    while (w->audited < w->plain.keys && w->doubts[w->audited] > 0)
+    while (w->audited < w->plain.keys && w->doubts[w->audited] > 0) {
         w->audited++;
-    audit->remaining = (int64_t)w->count + w->plain.keys - w->audited;
-    for (size_t i = 0; i < w->count; i++) {
+        w->audited_units = 0;
+    }
+    audit->remaining = (int64_t)w->count - w->audited_units +
+                       (w->plain.keys - w->audited) * w->stock;
+    for (size_t i = 0; i + (size_t)w->audited_units < w->count; i++) {
         struct holding *h = &w->holdings[i];
 
         if (h->state == HOLDING_ABANDONED && !audit->clocks_moved) {
@@ -267,10 +286,14 @@ reservations_record_grant(struct reservations_workload *w, struct holding *h,
               fields_get(result, "token") == NULL;
     h->release = (struct id128){0, 0};
     for (size_t i = 0; i < w->count; i++)
-        if (w->holdings[i].resource == h->resource)
+        if (w->holdings[i].resource == h->resource &&
+            (w->stock == 1 || w->holdings[i].state == HOLDING_ABANDONED))
             w->holdings[i].state = HOLDING_ACTIVE;
-    if (w->auditing && h->resource == w->audited)
+    if (w->auditing && h->resource == w->audited &&
+        ++w->audited_units == w->stock) {
         w->audited++;
+        w->audited_units = 0;
+    }
     if (w->ttl_ms == 0)
         reservations_draw_idle(w, h, HOLDING_KEPT);
     else if (w->fenced && w->ttl_ms <= RESERVATIONS_AWAITED_TTL_MS)
@@ -304,6 +327,21 @@ reservations_track_doubt(struct reservations_workload *w, struct id128 id,
         w->doubts[resource]--;
 }
 
+/* Follows a reserve of the contested resource, before its grant is recorded. */
+static void
+reservations_move_contest(struct reservations_workload *w, unsigned client,
+                          bool accepted)
+{
+    int64_t held = 0, before = w->contested;
+
+    for (size_t i = 0; i < w->count; i++)
+        held += w->holdings[i].resource == w->contested;
+    w->sold_out = !accepted || held >= w->stock;
+    if (w->sold_out || w->stock == 1)
+        w->contested = plain_key(&w->plain, client);
+    w->sold_out &= w->contested == before;
+}
+
 static void
 reservations_done(struct workload *base, unsigned client,
                   const struct operation *op, const struct attempt_result *r)
@@ -331,7 +369,7 @@ reservations_done(struct workload *base, unsigned client,
     } else {
         reservations_track_doubt(w, op->id, resource, open);
         if (resource == w->contested)
-            w->contested = plain_key(&w->plain, client);
+            reservations_move_contest(w, client, accepted);
         if (h == NULL && (accepted || (open && w->fenced && w->bare))) {
             ARRAY_GROW(w->holdings, w->count, w->cap, 32);
             h = &w->holdings[w->count++];

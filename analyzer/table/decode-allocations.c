@@ -37,6 +37,7 @@ int
 decode_allocation_invocation(struct table *t, const struct event *e,
                              struct invocation *ret)
 {
+    int64_t stock = fields_number(&e->fields, "stock");
     uint32_t resource;
 
     if (!t->promises.reservations) {
@@ -55,6 +56,10 @@ decode_allocation_invocation(struct table *t, const struct event *e,
         ret->amount = fields_number(&e->fields, "ttl_ms");
     ret->resources = (struct span){t->list_count, 1};
     table_list_push(t, resource);
+    if (stock > 1) {
+        table_list_push(t, table_intern(t, map_key((uint64_t)stock)));
+        ret->resources.count++;
+    }
     return 0;
 }
 
@@ -67,7 +72,7 @@ decode_allocation_answer(struct table *t, const struct event *e,
 
     if (f == FUNCTION_RESERVE && fields_int(&e->fields, "token", &token))
         ret->created = table_narrow(t, token);
-    if (f == FUNCTION_ALLOCATE ||
+    if (f == FUNCTION_ALLOCATE || f == FUNCTION_RESERVE ||
         (f == FUNCTION_READ && t->promises.reservations)) {
         ret->holder = allocation_intern(t, value);
     } else if (f == FUNCTION_READ && value != NULL &&

@@ -78,6 +78,22 @@ leak_was_testable(const struct reservations *r)
     return false;
 }
 
+/* Returns whether releases were refused, and none was accepted. */
+static bool
+leak_refuses_releases(const struct table *t)
+{
+    bool refused = false;
+
+    for (uint32_t op = 0; op < t->operations.count; op++) {
+        if (t->operations.function[op] != FUNCTION_RELEASE)
+            continue;
+        if (operation_accepted(t, op) != NULL)
+            return false;
+        refused |= t->operations.outcome[op] == OUTCOME_OK;
+    }
+    return refused;
+}
+
 static void
 leak_check_reservations(struct checker_run *run, struct audit *audit)
 {
@@ -85,7 +101,7 @@ leak_check_reservations(struct checker_run *run, struct audit *audit)
     CLEANUP(reservations_release) struct reservations r = {0};
     CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
     const struct tenure *last;
-    uint32_t resource, sent;
+    uint32_t resource, sent, held = 0;
 
     reservations_init(&r, t);
     for (uint32_t i = 0; i < r.tenure_count; i++)
@@ -98,15 +114,30 @@ leak_check_reservations(struct checker_run *run, struct audit *audit)
     resource = operation_resource(t, audit->stuck);
     sent = t->operations.invoke[audit->stuck];
     for (const struct reservation *v = r.all; v < r.all + r.count; v++)
-        if (v->resource == resource && v->gone > sent &&
-            !leak_has_expired(&r, v, sent))
-            return;
+        held += v->resource == resource && v->gone > sent &&
+                !leak_has_expired(&r, v, sent);
+    if (held >= operation_stock(t, audit->stuck))
+        return;
+    if (leak_refuses_releases(t)) {
+        checker_unknown(
+            run,
+            "every release was refused, so either its request or the server is "
+            "wrong; an id with slashes needs {reservation|path}");
+        return;
+    }
     last = reservations_before(&r, resource, sent);
     buf_printf(&text, "resource %s was refused, but ",
                describe_id(t, resource).s);
     if (last == NULL)
         buf_puts(&text, "no client was ever given it; the resources from 0 to "
                         "'keys' - 1 must exist and begin free");
+    else if (operation_stock(t, audit->stuck) > 1)
+        buf_printf(&text, "clients held at most %u of its stock of %llu", held,
+                   (unsigned long long)operation_stock(t, audit->stuck));
+    else if (last->of->gone < sent &&
+             operation_accepted(t, last->of->gone_by) == NULL)
+        buf_printf(&text, "so was the release by its last holder, %s",
+                   describe_operation(t, last->of->gone_by).s);
     else if (last->of->gone < sent)
         buf_printf(&text, "its last reservation had ended with %s",
                    describe_operation(t, last->of->gone_by).s);

@@ -7,6 +7,8 @@
  */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "analyzer/checkers/pools/reservations.h"
 #include "base/json-get.h"
 
@@ -41,6 +43,30 @@ grants_report_overlap(struct checker_run *run, const struct tenure *b)
 }
 
 static void
+grants_report_oversold(struct checker_run *run, const struct reservations *r,
+                       const struct tenure *b)
+{
+    const struct table *t = run->table;
+    struct map others = {0};
+
+    reservations_count_holders(r, b->of->resource, b->of->holder,
+                               MIN(b->from, b->until), b->from, &others);
+    checker_rule(run, FOUND_DOUBLE_ALLOCATION);
+    if (checker_violation_at(
+            run, b->from, TABLE_NONE,
+            "resource %s has a stock of %llu, but it was granted to holder %s "
+            "by %s while %u others held it",
+            describe_id(t, b->of->resource).s,
+            (unsigned long long)operation_stock(t, b->of->reserve),
+            describe_id(t, b->of->holder).s, describe_operation(t, b->op).s,
+            others.count))
+        for (uint32_t i = 0; i < others.count; i++)
+            grants_add_witness(
+                run, &r->tenures[map_get(&others, others.keys[i])], b);
+    map_release(&others);
+}
+
+static void
 grants_check_token(struct checker_run *run, const struct reservations *r,
                    const struct tenure *b)
 {
@@ -53,7 +79,7 @@ grants_check_token(struct checker_run *run, const struct reservations *r,
     if (a == NULL || b->of->token == SLOT_NONE || a->of == b->of ||
         a->of->token < b->of->token ||
         (a->of->holder == b->of->holder && a->of->token == b->of->token) ||
-        (confirms && b->of->reused) ||
+        (confirms && b->of->reused) || operation_stock(t, b->of->reserve) > 1 ||
         (confirms && a->of->granted < b->of->granted))
         return;
     checker_rule(run,
@@ -102,6 +128,11 @@ grants_find_defended(const struct reservations *r, uint32_t op)
     if (o->function[op] != FUNCTION_RESERVE || o->outcome[op] != OUTCOME_OK ||
         operation_accepted(t, op) != NULL)
         return NULL;
+    if (operation_stock(t, op) > 1 &&
+        reservations_count_holders(r, operation_resource(t, op), TABLE_NONE,
+                                   o->end[op], o->end[op],
+                                   NULL) < operation_stock(t, op))
+        return NULL;
     last = reservations_before(r, operation_resource(t, op), o->end[op]);
     return last != NULL && last->longest->until > o->end[op] ? last->longest
                                                              : NULL;
@@ -146,10 +177,12 @@ grants_find_read(const struct reservations *r, uint32_t op)
     const struct table *t = r->table;
     const struct operations *o = &t->operations;
     const struct tenure *last;
+    uint32_t holder;
 
     if (o->function[op] != FUNCTION_READ || o->outcome[op] != OUTCOME_OK ||
         o->claim[op] != CLAIM_LINEARIZABLE ||
-        json_get_bool(t->meta, "stale_reads"))
+        json_get_bool(t->meta, "stale_reads") ||
+        !reservations_read_holder(r, &t->answers[o->answer[op]], &holder))
         return NULL;
     last = reservations_before(r, operation_resource(t, op), o->invoke[op]);
     return last != NULL && last->longest->until > o->end[op] ? last->longest
@@ -175,7 +208,7 @@ grants_check_final_reads(struct checker_run *run, const struct reservations *r)
 
         if (a == NULL || a->of->contested)
             continue;
-        holder = answer_details(t, &t->answers[o->answer[op]])->holder;
+        reservations_read_holder(r, &t->answers[o->answer[op]], &holder);
         any_holder |= holder != TABLE_NONE;
         if (facts_in_sweep(run->facts, o->invoke[op]))
             of[a - r->tenures].missed = op + 1;
@@ -245,7 +278,10 @@ grants_check(struct checker_run *run)
         const struct tenure *one = &r.tenures[i];
 
         if (one->conflict != NULL) {
-            grants_report_overlap(run, one);
+            if (operation_stock(run->table, one->of->reserve) > 1)
+                grants_report_oversold(run, &r, one);
+            else
+                grants_report_overlap(run, one);
             overlaps = true;
             ttl_explains &= reservation_may_be_shorter(
                 run->table, one->conflict->op, one->from);
@@ -273,7 +309,7 @@ const struct checker_ops checker_reservation_grants_ops = {
     .description = "a resource has one reservation at a time",
     .model = "reservations",
     .anomaly = FOUND_DOUBLE_ALLOCATION,
-    .expects = "A resource has at most one holder.",
+    .expects = "A resource has at most one holder, or as many as its stock.",
     .kind = CHECKER_DATA,
     .decides = PROPERTY_BIT(DOUBLE_ALLOCATION),
     .anomalies = {[LOST_RESERVATION] = {.id = "lost-reservation",

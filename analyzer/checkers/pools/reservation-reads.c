@@ -42,7 +42,8 @@ reads_classify(const struct reservations *r, const struct answer *read)
 {
     const struct table *t = r->table;
     const struct operations *o = &t->operations;
-    uint32_t op = read->operation, holder = answer_details(t, read)->holder;
+    uint32_t op = read->operation, holder;
+    bool understood = reservations_read_holder(r, read, &holder);
     uint32_t resource = operation_resource(t, op);
     const struct reservation *last =
         reservations_find(r, resource, holder, read->event);
@@ -51,7 +52,7 @@ reads_classify(const struct reservations *r, const struct answer *read)
     uint32_t refused = map_get(&r->refused, (struct id128){resource, holder});
     struct wrong_read right = {.retry = TABLE_NONE};
 
-    if (o->function[op] != FUNCTION_READ)
+    if (o->function[op] != FUNCTION_READ || !understood)
         return right;
     if (v == NULL && refused != MAP_NONE)
         return (struct wrong_read){.anomaly = FOUND_DUPLICATE_EXECUTION,
@@ -73,14 +74,15 @@ reads_classify(const struct reservations *r, const struct answer *read)
 }
 
 static void
-reads_report(struct checker_run *run, const struct answer *read,
-             const struct wrong_read *w)
+reads_report(struct checker_run *run, const struct reservations *r,
+             const struct answer *read, const struct wrong_read *w)
 {
     const struct table *t = run->table;
-    uint32_t holder = answer_details(t, read)->holder;
+    uint32_t holder;
     bool again = w->anomaly == FOUND_DUPLICATE_EXECUTION;
     CLEANUP(buf_release) struct buf why = {.max = WITNESS_TEXT_MAX};
 
+    reservations_read_holder(r, read, &holder);
     if (holder == TABLE_NONE)
         buf_puts(&why, "no holder");
     else
@@ -125,9 +127,10 @@ reads_count(struct opportunities *out, const struct reservations *r,
     uint32_t op = read->operation;
     const struct tenure *last =
         reservations_before(r, operation_resource(r->table, op), o->invoke[op]);
-    uint32_t changed;
+    uint32_t changed, holder;
 
-    if (o->claim[op] != CLAIM_LINEARIZABLE || last == NULL)
+    if (o->claim[op] != CLAIM_LINEARIZABLE || last == NULL ||
+        !reservations_read_holder(r, read, &holder))
         return false;
     changed = last->longest->until > read->event ? last->longest->from
                                                  : last->of->gone;
@@ -167,12 +170,16 @@ reservations_check_reads(struct checker_run *run)
         if (w.anomaly == FOUND_STALE_READ && retries_explain)
             w.anomaly = FOUND_DUPLICATE_EXECUTION;
         if (w.anomaly != FOUND_NONE)
-            reads_report(run, &t->answers[i], &w);
+            reads_report(run, &r, &t->answers[i], &w);
     }
     f->anomaly = f->rules[f->first_rule].anomaly;
     if (f->verdict == VERDICT_INVALID && (ttl_explains || !any_holder))
         string_set(&f->entry.setting, any_holder ? "ttl_ms" : "value");
-    if (!tested)
+    if (r.reads == READS_SHOW_NEITHER)
+        checker_unknown(
+            run, "reads return neither a holder nor the id of a reservation; "
+                 "check where 'read' takes its 'value' from");
+    else if (!tested)
         checker_not_applicable(run, "no read followed a grant or a release");
     else if (json_get_bool(t->meta, "stale_reads"))
         checker_not_applicable(

@@ -12,6 +12,8 @@
 #define RESERVATION_SKEW_MIN_NS NS_PER_S
 /* Nobody is suspected of a TTL below this. */
 #define RESERVATION_TTL_MIN_NS (400 * NS_PER_MS)
+/* In place of a holder: the service has reused the id, as SQLite does. */
+#define RESERVATION_SEVERAL (MAP_NONE - 1)
 
 const struct answer *
 operation_accepted(const struct table *t, uint32_t op)
@@ -76,6 +78,88 @@ reservations_before(const struct reservations *r, uint32_t resource,
                                                             : NULL;
 }
 
+uint32_t
+reservations_count_holders(const struct reservations *r, uint32_t resource,
+                           uint32_t except, uint32_t from, uint32_t until,
+                           struct map *ret)
+{
+    const struct tenure *last = reservations_before(r, resource, from);
+    struct map own = {0}, *holders = ret ?: &own;
+    uint32_t count;
+
+    for (uint32_t i = last == NULL ? 0 : (uint32_t)(last - r->tenures) + 1;
+         i-- > 0;) {
+        const struct tenure *a = &r->tenures[i];
+
+        if (a->of->resource != resource || a->longest->until <= until)
+            break;
+        if (a->until > until && a->of->holder != except)
+            *map_put(holders, map_key(a->of->holder)) = i;
+    }
+    count = holders->count;
+    map_release(&own);
+    return count;
+}
+
+/* ---- reads ---- */
+
+/* A service shows either holders or its ids of reservations. Both may be small
+ * numbers, so the meaning that explains more reads applies to all. */
+static void
+reservations_classify_reads(struct reservations *r)
+{
+    const struct table *t = r->table;
+    uint32_t holders = 0, ids = 0, texts = 0;
+
+    for (const struct answer *a = t->answers; a < t->answers + t->answer_count;
+         a++) {
+        uint32_t resource = operation_resource(t, a->operation);
+        uint32_t shown = answer_details(t, a)->holder;
+
+        if (shown == TABLE_NONE)
+            continue;
+        if (t->operations.function[a->operation] == FUNCTION_RESERVE) {
+            uint32_t *named =
+                map_put(&r->named, (struct id128){resource, shown});
+            uint32_t holder = t->operations.holder[a->operation];
+
+            *named = *named == MAP_NONE || *named == holder
+                         ? holder
+                         : RESERVATION_SEVERAL;
+            continue;
+        }
+        holders += reservations_find(r, resource, shown, a->event) != NULL;
+        ids += map_get(&r->named, (struct id128){resource, shown}) != MAP_NONE;
+        texts += t->ids[shown].hi != 0;
+    }
+    if (ids > holders)
+        r->reads = READS_SHOW_IDS;
+    else if (holders == 0 && texts > 0 && !t->promises.imported)
+        r->reads = READS_SHOW_NEITHER;
+}
+
+bool
+reservations_read_holder(const struct reservations *r,
+                         const struct answer *read, uint32_t *ret)
+{
+    const struct table *t = r->table;
+    uint32_t resource = operation_resource(t, read->operation), holder;
+
+    *ret = answer_details(t, read)->holder;
+    if (r->reads == READS_SHOW_NEITHER ||
+        operation_stock(t, read->operation) > 1)
+        return false;
+    if (r->reads == READS_SHOW_HOLDERS || *ret == TABLE_NONE)
+        return true;
+    /* Such a reserve may have got any id, also one that was used before. */
+    if (map_get(&r->unnamed, map_key(resource)) < read->event)
+        return false;
+    holder = map_get(&r->named, (struct id128){resource, *ret});
+    if (holder != MAP_NONE)
+        *ret = holder;
+    return holder != RESERVATION_SEVERAL;
+}
+
 /* ---- reservations ---- */
 
 static void
@@ -103,6 +187,8 @@ reservations_add_reserve(struct reservations *r, uint32_t op)
                     op;
         return;
     }
+    if (grant == NULL && map_get(&r->unnamed, map_key(v.resource)) == MAP_NONE)
+        *map_put(&r->unnamed, map_key(v.resource)) = t->operations.invoke[op];
     r->sorted[r->count] = &r->all[r->count];
     r->all[r->count++] = v;
 }
@@ -112,10 +198,13 @@ static void
 reservations_add_read(struct reservations *r, const struct answer *read)
 {
     const struct table *t = r->table;
-    struct reservation *v =
-        reservations_find(r, operation_resource(t, read->operation),
-                          answer_details(t, read)->holder, read->event);
+    struct reservation *v;
+    uint32_t holder;
 
+    if (!reservations_read_holder(r, read, &holder))
+        return;
+    v = reservations_find(r, operation_resource(t, read->operation), holder,
+                          read->event);
     if (v != NULL && v->previous == NULL)
         v->granted = MIN(v->granted, read->event);
 }
@@ -255,6 +344,7 @@ reservations_link_tenures(struct reservations *r)
 
     qsort(r->tenures, r->tenure_count, sizeof(*r->tenures), tenure_compare);
     for (struct tenure *b = r->tenures; b < r->tenures + r->tenure_count; b++) {
+        uint64_t stock = operation_stock(r->table, b->of->reserve);
         struct tenure *a;
 
         b->longest = b->newest = b;
@@ -271,7 +361,11 @@ reservations_link_tenures(struct reservations *r)
         for (a = oldest;
              a < b && (a->of->holder == b->of->holder || a->until <= b->from);)
             a++;
-        if (a < b && a->from < b->until) {
+        if (a < b && a->from < b->until &&
+            (stock == 1 ||
+             reservations_count_holders(r, b->of->resource, b->of->holder,
+                                        MIN(b->from, b->until), b->from,
+                                        NULL) >= stock)) {
             b->conflict = a;
             a->of->contested = b->of->contested = true;
         }
@@ -295,6 +389,7 @@ reservations_build(struct reservations *r, const struct table *t,
         if (o->function[op] == FUNCTION_RESERVE)
             reservations_add_reserve(r, op);
     reservations_link_holders(r);
+    reservations_classify_reads(r);
     for (uint32_t op = 0; op < o->count; op++)
         if (o->function[op] == FUNCTION_READ && o->answer[op] != TABLE_NONE)
             reservations_add_read(r, &t->answers[o->answer[op]]);
@@ -350,4 +445,6 @@ reservations_release(struct reservations *r)
     free(r->tenures);
     free(r->sorted);
     map_release(&r->refused);
+    map_release(&r->named);
+    map_release(&r->unnamed);
 }

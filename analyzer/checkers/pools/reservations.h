@@ -39,7 +39,8 @@ struct tenure {
     struct reservation *of;
     uint32_t op;          /* the reserve or confirm */
     uint32_t from, until; /* empty if 'until' is not after 'from' */
-    /* An earlier tenure of another holder that it overlaps, or NULL. */
+    /* If earlier tenures of other holders leave no stock for it, the first of
+     * them; otherwise NULL. */
     const struct tenure *conflict;
     /* Of the resource's tenures up to this one: that with the latest end, and
      * that with the highest token. */
@@ -55,6 +56,14 @@ struct reservations {
     struct tenure *tenures;      /* by resource, then by 'from' */
     uint32_t tenure_count;
     uint32_t clocks_moved; /* the first fault that can move a clock */
+    struct map
+        unnamed;      /* by resource: its first indeterminate reserve's event */
+    struct map named; /* by resource and the reservation's id: its holder */
+    enum {
+        READS_SHOW_HOLDERS,
+        READS_SHOW_IDS,
+        READS_SHOW_NEITHER /* only text that no reserve sent or got */
+    } reads;
 };
 
 void reservations_init(struct reservations *r, const struct table *t);
@@ -73,6 +82,18 @@ struct reservation *reservations_find(const struct reservations *r,
 const struct tenure *reservations_before(const struct reservations *r,
                                          uint32_t resource, uint32_t event);
 
+/* Counts the holders but 'except' whose tenures began before 'from' and last
+ * beyond 'until'. Unless it is NULL, 'ret' maps each to one such tenure. */
+uint32_t reservations_count_holders(const struct reservations *r,
+                                    uint32_t resource, uint32_t except,
+                                    uint32_t from, uint32_t until,
+                                    struct map *ret);
+
+/* Gets the holder that a read shows, or TABLE_NONE. Returns false if the read
+ * is not evidence of either. */
+bool reservations_read_holder(const struct reservations *r,
+                              const struct answer *read, uint32_t *ret);
+
 /* Returns the operation's first response that is no refusal, or NULL. */
 const struct answer *operation_accepted(const struct table *t, uint32_t op);
 
@@ -87,6 +108,15 @@ static inline uint32_t
 operation_resource(const struct table *t, uint32_t op)
 {
     return t->lists[t->operations.resources[op].first];
+}
+
+/* Returns how many holders the operation's resource may have at a time. */
+static inline uint64_t
+operation_stock(const struct table *t, uint32_t op)
+{
+    struct span list = t->operations.resources[op];
+
+    return list.count < 2 ? 1 : t->ids[t->lists[list.first + 1]].lo;
 }
 
 /* Returns the reservation's TTL; 0: it has none. */

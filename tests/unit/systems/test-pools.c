@@ -18,6 +18,7 @@
 
 #define CLIENTS 5u
 #define RESOURCES 12
+#define STOCK 3
 #define TICKS 3000u
 #define TTL_MS 2500
 #define AUDIT_REPEATS 10
@@ -52,7 +53,9 @@ enum trait {
     TRAITS_END = 64,
     SHORT_TTL = 64,
     INSTANT_TTL = 128,
-    HEALS = 256, /* a fault ends early in the run */
+    HEALS = 256,      /* a fault ends early in the run */
+    STOCKED = 512,    /* a resource has STOCK rows */
+    SHOWS_IDS = 1024, /* reads return a reservation's id */
 };
 
 struct message {
@@ -135,14 +138,32 @@ serve_slots(struct world *w, const struct operation *op, struct fields *ret)
     }
 }
 
+/* Returns the holder's row of the resource, or else a free one, or any. */
+static struct row *
+find_row(struct world *w, int64_t resource, int64_t holder)
+{
+    int64_t stock = w->traits & STOCKED ? STOCK : 1;
+    struct row *first = &w->rows[resource * stock], *found = first;
+
+    for (struct row *row = first; row < first + stock; row++) {
+        if (row->holder == holder)
+            return row;
+        if (row->expires_ns <= w->now_ns + w->skew_ns)
+            found = row;
+    }
+    return found;
+}
+
 /* Expiry is lazy: a holder can confirm until another takes the resource.
  * Returns false for a refusal. */
 static bool
 serve_reservations(struct world *w, const struct operation *op,
                    struct fields *ret)
 {
-    struct row *row = &w->rows[fields_number(&op->args, "resource")];
     int64_t holder = fields_number(&op->args, "holder");
+    struct row *row = find_row(w, fields_number(&op->args, "resource"), holder);
+    bool ids =
+        w->traits & SHOWS_IDS; /* an id is the number of the next holder */
     int64_t ttl_ns = fields_number(&op->args, "ttl_ms") * NS_PER_MS;
     int64_t now_ns = w->now_ns + w->skew_ns;
     int64_t current = row->expires_ns > now_ns ? row->holder : 0;
@@ -150,7 +171,7 @@ serve_reservations(struct world *w, const struct operation *op,
     if (!op->mutation) {
         current = w->bug == READS_OLD && one_in(w, 5) ? row->former : current;
         if (current != 0 && w->bug != READS_NOTHING)
-            fields_set_int(&w->arena, ret, "value", current);
+            fields_set_int(&w->arena, ret, "value", current + ids);
     } else if (strcmp(op->function, "reserve") == 0) {
         if (w->bug == GRANTS_UNCONFIRMED && row->expires_ns != INT64_MAX)
             current = 0;
@@ -166,6 +187,8 @@ serve_reservations(struct world *w, const struct operation *op,
             row->holder = 0;
         w->token += w->bug != REPEATS_TOKENS;
         fields_set_int(&w->arena, ret, "token", w->token);
+        if (ids)
+            fields_set_int(&w->arena, ret, "value", holder + 1);
     } else if (strcmp(op->function, "confirm") == 0) {
         if (row->holder != holder)
             return w->bug == CONFIRMS_STALE && current == 0;
@@ -376,6 +399,9 @@ simulate(unsigned traits, enum bug bug, uint64_t seed)
     if (traits & REMEMBERS)
         json_object_set_new(meta, "retries",
                             json_pack("{s:s}", "for", "forever"));
+    if (traits & STOCKED)
+        json_object_update_new(params, json_pack("{s:i, s:i}", "stock", STOCK,
+                                                 "keys", RESOURCES / STOCK));
     w->clock.now_ns = world_now;
     w->now_ns = 1000 * NS_PER_S;
     w->traits = traits;
@@ -403,8 +429,11 @@ static void
 test_honest_services_pass_without_a_stalled_audit(void)
 {
     for (unsigned i = 0; i < test_trials(3 * TRAITS_END); i++) {
+        static const unsigned kinds[] = {0, STOCKED, SHOWS_IDS};
+        unsigned kind =
+            i & SLOTS ? 0 : kinds[i / TRAITS_END % ARRAY_LEN(kinds)];
         json_auto_t *result =
-            simulate(i % TRAITS_END, HONEST, test_case_seed(i));
+            simulate(i % TRAITS_END | kind, HONEST, test_case_seed(i));
 
         if (!json_get_is(result, "verdict", "valid") ||
             json_get_bool(result, "stalled"))
@@ -427,6 +456,9 @@ test_planted_bugs_are_found_by_name(void)
     } cases[] = {
         {LOSSY | READS, GRANTS_TAKEN, "double allocation"},
         {REMEMBERS | EXPIRES | JUMPS, GRANTS_TAKEN, "double allocation"},
+        {STOCKED | LOSSY | REMEMBERS, GRANTS_TAKEN, "double allocation"},
+        {STOCKED | REMEMBERS, LEAKS, "pool leak"},
+        {SHOWS_IDS | READS, READS_OLD, "stale read"},
         {SHORT_TTL, GRANTS_UNCONFIRMED, "double allocation"},
         {SLOTS | READS, READS_NOTHING, "stale read"},
         {SLOTS | REMEMBERS | LOSSY | READS, READS_OLD, "stale read"},
