@@ -12,6 +12,7 @@
 #include "analyzer/calls/functions.h"
 #include "analyzer/opportunities/scan.h"
 #include "base/array.h"
+#include "base/compare.h"
 
 /* Bounds the work for one access. */
 #define VERSIONS_PER_KEY 16
@@ -181,6 +182,20 @@ versions_read(struct versions *all, uint32_t at, uint32_t call,
     }
 }
 
+/* A mismatch that the client found by a read says nothing about the server. */
+static bool
+versions_server_refused(const struct scan *s, uint32_t call)
+{
+    const struct table *t = s->out->table;
+    uint32_t event = call_end_event(s->calls, call), at;
+
+    if (t == NULL)
+        return true;
+    at = LOWER_BOUND(t->answer_count, i, t->answers[i].event < event);
+    return at == t->answer_count || t->answers[at].event != event ||
+           !t->answers[at].client_compared;
+}
+
 /* The refusal was necessary if a write had replaced the expected value, or if
  * another compare-and-set won the race for it. */
 static void
@@ -189,6 +204,8 @@ versions_refuse(struct versions *all, uint32_t at, uint32_t call,
 {
     const struct calls *c = all->scan->calls;
 
+    if (!versions_server_refused(all->scan, call))
+        return;
     for (; at != SCAN_NONE && c->b[call] != a->value;
          at = all->items[at].next) {
         uint32_t rival = all->items[at].call;

@@ -166,6 +166,9 @@ decode_register_answer(struct table *t, const struct event *e, enum function f,
     }
     if (fields_string(&e->fields, "code", &code))
         ret->code = (uint8_t)code_find(code);
+    ret->client_compared =
+        ret->code == CODE_VALUE_MISMATCH &&
+        strcmp(fields_text(&e->fields, "compared"), "client") == 0;
     if (!function_is_read(f) && ret->code != CODE_VALUE_MISMATCH &&
         !(t->promises.reservations && ret->code != CODE_OK))
         return;

@@ -10,6 +10,7 @@ import time
 from typing import Any
 
 from attempt import BadOption, Client, Failed, Indeterminate, Message, error_name, is_idle
+from versions import Conflict, Versions
 
 TOO_LARGE, WRONG_LAST_SEQUENCE, NO_MESSAGE, NO_STREAM = 10054, 10071, 10037, 10059
 IN_PROGRESS = 10158
@@ -104,6 +105,7 @@ class Protocol(Client):
         self.connections: dict[str, Connection] = {}
         self.server: Any = None
         self.publishing = False
+        self.versions = Versions()
 
     def api(self, name: str, request: Message | None) -> Message:
         text = "" if request is None else json.dumps(request)
@@ -129,7 +131,8 @@ class Protocol(Client):
         if code_of(reply) == IN_PROGRESS:
             raise Failed("in_progress")
         if after is not None and is_overtaken(reply, after):
-            raise Failed("conflict")
+            self.publishing, self.server.deadline = False, self.deadline
+            raise Conflict
         # The size is checked before the proposal (processClusteredInboundMsg).
         definite = code_of(reply) == TOO_LARGE or not reply
         raise (Failed if definite else Indeterminate)(error_of(reply))
@@ -147,13 +150,16 @@ class Protocol(Client):
         if function == "write":
             self.publish(args["key"], args["value"])
             return {}
-        value, sequence = self.get(last_by_subj=f"{self.stream}.{args['key']}")
+
+        def read() -> tuple[int | None, int]:
+            value, sequence = self.get(last_by_subj=f"{self.stream}.{args['key']}")
+            self.versions.remember(args["key"], value, sequence)
+            return value, sequence
+
         if function == "read":
-            return {"value": value}
-        if value != args["expected"]:
-            return {"code": "value_mismatch", "value": value}
-        self.publish(args["key"], args["value"], sequence)
-        return {"code": "ok"}
+            return {"value": read()[0]}
+        return self.versions.compare_and_set(
+            args, read, lambda sequence: self.publish(args["key"], args["value"], sequence))
 
     def set(self, function: str, args: Message) -> Message:
         """The leader lists the subjects. It may be deposed or behind, so it must know a message

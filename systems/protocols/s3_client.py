@@ -11,6 +11,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
 from attempt import Failed, Indeterminate, Message
+from versions import Conflict, Versions
 from web import WebClient
 from web_messages import Headers, Response
 
@@ -42,6 +43,7 @@ class Protocol(WebClient):
         self.probe_etag: str | None = None
         self.etag_form = ""
         self.conditions_work = False
+        self.versions = Versions()
 
     def signed(self, method: str, path: str, body: bytes | None, headers: Headers) -> Response:
         path = f"/{quote(str(self.options['bucket']), safe='')}{path}"
@@ -136,23 +138,32 @@ class Protocol(WebClient):
         if function == "write":
             self.call("PUT", path, b"%d" % args["value"])
             return {}
-        if function == "cas":
-            self.require_conditions()
-        value, etag = None, ""
-        try:
-            found = self.call("GET", path)
+
+        def read() -> tuple[str | None, str]:
+            try:
+                found = self.call("GET", path)
+            except Failed as error:
+                if str(error) != "NoSuchKey":
+                    raise
+                return None, ""
             value, etag = found.body.decode(errors="replace"), found.headers.get("ETag", "")
-        except Failed as error:
-            if str(error) != "NoSuchKey":
+            if function == "cas" and not etag:  # a server may take an empty If-Match for none
+                raise Failed("no_etag")
+            self.versions.remember(args["key"], value, etag)
+            return value, etag
+
+        def write(etag: str) -> None:
+            try:
+                self.call("PUT", path, b"%d" % args["value"], **self.if_match(etag))
+            except Failed as error:
+                if str(error) in UNMET["If-Match"]:
+                    raise Conflict(str(error)) from error
                 raise
+
         if function == "read":
-            return {"value": value}
-        if value != str(args["expected"]):
-            return {"code": "value_mismatch", "value": value}
-        if not etag:  # a server may take an empty If-Match for none
-            raise Failed("no_etag")
-        self.call("PUT", path, b"%d" % args["value"], **self.if_match(etag))
-        return {"code": "ok"}
+            return {"value": read()[0]}
+        self.require_conditions()
+        return self.versions.compare_and_set(args, read, write)
 
     def set(self, function: str, args: Message) -> Message:
         if function == "read":

@@ -17,6 +17,7 @@ from kazoo.exceptions import BadVersionError, KazooException, NodeExistsError, N
 from kazoo.handlers.threading import KazooTimeoutError
 
 from attempt import Client, Failed, Indeterminate, Message, error_name
+from versions import Conflict, Versions
 
 SESSION_S = 4.0
 ERRORS = (KazooException, KazooTimeoutError)
@@ -39,6 +40,7 @@ class Protocol(Client):
         super().__init__(greeting, options)
         self.sessions: dict[str, Any] = {}
         self.session: Any = None
+        self.versions = Versions()
 
     # ---- sessions ----
 
@@ -123,17 +125,22 @@ class Protocol(Client):
         if function == "write":
             self.write(path, str(args["value"]).encode())
             return {}
-        found = self.look("get", path)
-        value = int(found[0]) if found else None
+
+        def read() -> tuple[Any, Any]:
+            found = self.look("get", path)
+            value, version = (int(found[0]), found[1].version) if found else (None, None)
+            self.versions.remember(args["key"], value, version)
+            return value, version
+
+        def write(version: int) -> None:
+            try:
+                self.change("set", path, str(args["value"]).encode(), version=version)
+            except BadVersionError as error:
+                raise Conflict from error
+
         if function == "read":
-            return {"value": value}
-        if value != args["expected"] or not found:
-            return {"code": "value_mismatch", "value": value}
-        try:
-            self.change("set", path, str(args["value"]).encode(), version=found[1].version)
-        except BadVersionError as error:
-            raise Failed("conflict") from error
-        return {"code": "ok"}
+            return {"value": read()[0]}
+        return self.versions.compare_and_set(args, read, write)
 
     def set(self, function: str, args: Message) -> Message:
         path = f"/sets/{args['key']}"

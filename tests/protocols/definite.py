@@ -265,7 +265,8 @@ def nats() -> None:
             (10060, "", UNKNOWN), (10070, "", UNKNOWN), (10077, "", UNKNOWN), (10023, "", UNKNOWN)):
         module.Connection = mock.Mock(**{"return_value.ask.side_effect": [
             {"message": {"data": "NA==", "seq": 7}},
-            {"seq": 0, "error": {"err_code": code, "description": text}} if code else {}]})
+            {"seq": 0, "error": {"err_code": code, "description": text}} if code else {},
+            {"message": {"data": "NA==", "seq": 8}}]})
         expect(f"nats: {code} after message 7 ({text})", outcome(start(module), "cas"), wanted)
     module.Connection = mock.Mock(**{"return_value.ask.side_effect": [
         {"seq": 0, "error": {"err_code": 10077}}, {"state": {"last_seq": 3}}]})

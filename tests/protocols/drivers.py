@@ -57,7 +57,8 @@ def use_server(forks: socket.socket, value: int) -> None:
     assert client.ask(WRITE, value=value)["outcome"] == "ok"
     if NAME not in ("amqp", "http"):
         for code in "ok", "value_mismatch":
-            assert client.ask("cas", expected=value, value=-value)["result"]["code"] == code
+            result = client.ask("cas", expected=value, value=-value)["result"]
+            assert result["code"] == code and "compared" not in result
         value = -value
     assert int(client.ask(READ)["result"]["value"]) == value
     stranger = Client(forks, tls=TLS | {"name": "n2"})
