@@ -4,7 +4,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/bundle.c %D%/bundle.h \
 	%D%/diagnosis/blame.c \
 	%D%/diagnosis/diagnosis.c %D%/diagnosis/diagnosis.h \
-	%D%/diagnosis/inquiry.h \
+	%D%/diagnosis/exchange.c %D%/diagnosis/inquiry.h \
 	%D%/diagnosis/losses.c \
 	%D%/diagnosis/lost-positions.c \
 	%D%/diagnosis/names.c \

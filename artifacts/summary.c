@@ -252,6 +252,11 @@ summary_witnesses(const struct run_report *r, struct buf *out)
         }
         summary_proof(diagnosis_witness(checker),
                       json_get_path(checker, "witness", "events"), out);
+        if (json_object_get(own, "exchange") != NULL &&
+            json_object_get(checker, "workload") == NULL) {
+            buf_puts(out, "\nWhat the clients sent and received:\n\n");
+            diagnosis_put_exchange(own, "    ", out);
+        }
     }
 }
 

@@ -27,7 +27,8 @@ libordeal_base_a_SOURCES = \
 	%D%/host/host-load.c %D%/host/host-load.h \
 	%D%/id128.c %D%/id128.h \
 	%D%/json-get.h \
-	%D%/keys/check.c %D%/keys/keys.c %D%/keys/keys.h %D%/keys/table.c \
+	%D%/keys/check.c %D%/keys/keys.c %D%/keys/keys.h %D%/keys/secrets.c %D%/keys/secrets.h \
+	%D%/keys/table.c \
 	%D%/limits.h \
 	%D%/log.c %D%/log.h \
 	%D%/log-template.c %D%/log-template.h \
@@ -43,6 +44,7 @@ libordeal_base_a_SOURCES = \
 	%D%/host/proc-stat.c %D%/host/proc-stat.h \
 	%D%/process.c %D%/process.h \
 	%D%/program/any-json.c %D%/program/any-json.h \
+	%D%/program/exchange.h \
 	%D%/program/python.c %D%/program/python.h \
 	%D%/program/talk.c %D%/program/talk.h \
 	%D%/text/quantity.c %D%/text/quantity.h \

@@ -14,6 +14,9 @@
 #   advised    those that it should send, though a history can be valid without them
 #   from       the arguments that repeat a field of an earlier result, as [function, field]
 #   anonymous  its arguments cannot serve as an idempotency key
+#   deferrable a 202 acknowledges it, because no read must show it at once
+#   grows      nothing else removes items from its list, so its pages need not be a snapshot
+#   partial    it may return only the first items, because the workload asks for the rest
 stock:
   register:
     read: {args: {key: number}, reads: true, alias: get, value: number}
@@ -29,17 +32,19 @@ stock:
     delete: {args: {key: number}, removes: true, optional: extra}
   set:
     add: {args: {key: number, value: number}, alias: put}
-    read: {args: {key: number}, reads: true, alias: get, value: numbers}
+    read: {args: {key: number}, reads: true, alias: get, value: numbers, grows: true}
   counter:
     add: {args: {key: number, value: number}, alias: put, anonymous: true}
     read: {args: {key: number}, reads: true, alias: get, value: number}
   queue:
-    enqueue: {args: {key: number, value: number}, alias: put}
+    enqueue: {args: {key: number, value: number}, alias: put, deferrable: true}
     dequeue: {args: {key: number}, alias: get, value: number, optional: true, anonymous: true}
-    drain: {args: {key: number}, reads: true, value: numbers}
+    drain: {args: {key: number}, reads: true, value: numbers, grows: true, partial: true}
   log:
     send: {args: {key: number, value: number}, alias: put, value: number}
-    poll: {args: {key: number, offset: number}, reads: true, value: pairs, spare: [offset]}
+    poll:
+      {args: {key: number, offset: number}, reads: true, value: pairs, spare: [offset], grows: true,
+       partial: true}
   append:
     txn: {args: {value: appends}, value: steps}
   rw:
@@ -58,15 +63,15 @@ stock:
     inc: {args: {counter: number}, value: pairs, advised: [counter], anonymous: true}
     read: {args: {counters: 'number?'}, reads: true, value: pairs}
   unique_ids:
-    generate: {value: any, anonymous: true}
+    generate: {value: any, anonymous: true, deferrable: true}
   slots:
     allocate: {value: token, anonymous: true}
     free: {args: {value: token}, removes: true, optional: true, advised: [value]}
     read: {reads: true, value: tokens, optional: extra}
   reservations:
     reserve:
-      {args: {resource: number, holder: number, ttl_ms: 'number?'}, value: 'token?',
-       refusal: refused, decides: true, spare: [holder]}
+      {args: {resource: number, holder: number, ttl_ms: 'number?', stock: 'number?'},
+       value: 'token?', refusal: refused, decides: true, spare: [holder]}
     confirm:
       {args: {resource: number, holder: number, reservation: 'token?', token: 'token?'},
        from: {reservation: [reserve, value], token: [reserve, token]}, refusal: refused,
@@ -75,7 +80,7 @@ stock:
       {args: {resource: number, holder: number, reservation: 'token?', token: 'token?'},
        from: {reservation: [reserve, value], token: [reserve, token]}, refusal: refused,
        spare: [holder]}
-    read: {args: {resource: number}, reads: true, value: number, optional: true}
+    read: {args: {resource: number}, reads: true, value: token, optional: true}
   lock:
     acquire: {args: {lock: number, owner: 'number?', ttl_ms: number}, spare: [lock, ttl_ms]}
     release:

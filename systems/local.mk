@@ -44,6 +44,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/previous.c %D%/program/previous.h \
 	%D%/program/program.c %D%/program/program.h \
 	%D%/program/protocol.c %D%/program/protocol.h \
+	%D%/program/session.c %D%/program/session.h \
 	%D%/program/requests.c %D%/program/requests.h \
 	%D%/program/roles.c \
 	%D%/program/services.c \
@@ -85,6 +86,9 @@ dist_protocols_DATA = \
 	%D%/protocols/s3_client.py %D%/protocols/sql.py %D%/protocols/web.py \
 	%D%/protocols/http_request.py %D%/protocols/http_slips.py \
 	%D%/protocols/http_values.py %D%/protocols/workers.py \
+	%D%/protocols/http_follow.py %D%/protocols/http_session.py \
+	%D%/protocols/http_signs.py %D%/protocols/http_wire.py \
+	%D%/protocols/versions.py \
 	%D%/protocols/http_places.py %D%/protocols/templates.py \
 	%D%/protocols/web_messages.py %D%/protocols/zookeeper_client.py
 composedir = $(pkgdatadir)/systems/compose

@@ -11,6 +11,7 @@
 #include "base/compare.h"
 #include "base/json-get.h"
 #include "base/program/any-json.h"
+#include "base/program/exchange.h"
 
 #define RESULT_TEXT_MAX 120
 #define RESULT_ARGUMENTS_MAX 64 /* scalars that are recognized in a result */
@@ -157,7 +158,8 @@ results_add(struct table *t, const struct event *e, uint32_t op)
     const char *key;
     json_t *value;
 
-    json_object_del(all, "request");
+    json_object_del(all, EXCHANGE_TEXT);
+    json_object_del(all, EXCHANGE_CAPTURES);
     json_object_del(all, "shard");
     if (e->position.known && json_array_has(t->remembers.same, "position"))
         json_object_set_new(all, "position",

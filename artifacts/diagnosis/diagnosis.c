@@ -99,7 +99,7 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
     struct inquiry q = {
         .history = history, .zero_ns = zero_ns, .analysis = analysis};
     json_auto_t *all = json_array();
-    json_t *checker, *ret;
+    json_t *checker, *exchange, *ret;
     struct diagnosis best = {0};
     size_t i, best_at = 0;
 
@@ -130,7 +130,10 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
             best = d;
             best_at = json_array_size(all);
         }
+        exchange = diagnosis_find_exchange(&q, &d);
         json_array_append_new(all, diagnosis_to_json(&d));
+        json_object_set_new(json_array_get(all, json_array_size(all) - 1),
+                            "exchange", exchange);
         buf_release(&d.headline);
         map_release(&d.events);
     }

@@ -58,4 +58,8 @@ int64_t diagnosis_client(const json_t *call);
 void diagnosis_put_steps(const json_t *diagnosis, const char *prefix,
                          struct buf *out);
 
+/* Appends the requests and responses of the witness, one a line. */
+void diagnosis_put_exchange(const json_t *diagnosis, const char *prefix,
+                            struct buf *out);
+
 #endif

@@ -32,6 +32,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/keys/keys.h"
+#include "base/keys/secrets.h"
 #include "base/process.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
@@ -377,7 +378,13 @@ pack_learn_secret(struct pack *p, json_t *value)
 static void
 pack_learn_secrets(const struct key_value *v, void *context)
 {
-    if ((v->key->nested & (AT_SECRET | AT_PROTOCOL)) != 0)
+    json_auto_t *below = (v->key->nested & AT_PROTOCOL) != 0
+                             ? keys_protocol_secrets(v->map)
+                             : NULL;
+
+    for (size_t i = 0; i < json_array_size(below); i++)
+        pack_learn_secret(context, json_array_get(below, i));
+    if ((v->key->nested & AT_SECRET) != 0)
         pack_learn_secret(context, v->value);
 }
 

@@ -16,6 +16,7 @@
 #include "artifacts/state-record.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/program/exchange.h"
 #include "base/text/quote.h"
 
 /* Trackers limit the size of an issue; the archive has the rest. */
@@ -226,9 +227,11 @@ static void
 markdown_event(const struct event *e, int64_t zero_ns, struct buf *out)
 {
     json_auto_t *fields = fields_to_json(&e->fields);
+    CLEANUP_FREE char *sent = xstrdup(fields_text(&e->fields, EXCHANGE_TEXT));
     CLEANUP_FREE char *text = NULL;
 
-    json_object_del(fields, "request");
+    json_object_del(fields, EXCHANGE_TEXT);
+    json_object_del(fields, EXCHANGE_CAPTURES);
     json_object_del(fields, "mutation");
     text = json_dumps(fields, JSON_COMPACT);
     if (text != NULL && strlen(text) > MARKDOWN_DATA_MAX)
@@ -243,7 +246,11 @@ markdown_event(const struct event *e, int64_t zero_ns, struct buf *out)
         buf_printf(out, " at position %" PRIu64 "/%" PRIu64, e->position.term,
                    e->position.index);
     markdown_put(out, " ", e->error == NULL ? "" : e->error, " | ");
-    markdown_put(out, "", fields_text(&e->fields, "request"), " |\n");
+    for (char *rest = sent; rest != NULL;) {
+        const char *line = strsep(&rest, "\n");
+
+        markdown_put(out, "", line, rest == NULL ? " |\n" : "<br>");
+    }
 }
 
 struct markdown_rows {

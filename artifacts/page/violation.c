@@ -425,11 +425,19 @@ because_table(struct page *p, const struct page_finding *f)
 static void
 finding_body(struct page *p, const struct page_finding *f)
 {
+    CLEANUP(buf_release) struct buf exchange = {.max = p->out->max};
+
     finding_draw(p, f);
     if (f->ladder->left_out > 0)
         buf_printf(p->out, "<p class=\"dim\">The last %u of %u operations.</p>",
                    f->ladder->count, f->ladder->count + f->ladder->left_out);
     because_table(p, f);
+    diagnosis_put_exchange(f->diagnosis, "", &exchange);
+    if (exchange.len > 0)
+        page_put(p,
+                 "<details><summary>What the clients sent and "
+                 "received</summary><pre>",
+                 buf_text(&exchange), "</pre></details>\n");
 }
 
 /* The checker's own witness of a leading loss is its proof. */

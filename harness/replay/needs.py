@@ -75,8 +75,10 @@ def _commands(tree: object) -> Iterator[str]:
 def secret_references(tree: object) -> Iterator[Json]:
     if isinstance(tree, dict) and isinstance(tree.get("secret"), str):
         yield tree
-    elif isinstance(tree, dict):
-        for inner in tree.values():
+    if isinstance(tree, str):
+        yield from ({"secret": name} for name in re.findall(r"\$\{secret:(\w+)\}", tree))
+    elif isinstance(tree, (dict, list)):
+        for inner in tree.values() if isinstance(tree, dict) else tree:
             yield from secret_references(inner)
 
 

@@ -28,6 +28,7 @@
 
 #define RUN_LONG_S 300
 /* The column after the labels of the verdict. */
+#define RUN_EXCHANGE_LINES 4
 #define RUN_INDENT 8
 #define RUN_CUT_LINES 4
 
@@ -227,6 +228,29 @@ run_put_types(const struct result_core *core, struct buf *out)
     run_put_text(out, "types", buf_text(&types));
 }
 
+/* A terminal gets the last lines, each cut to its width. */
+static void
+run_put_exchange(const json_t *diagnosis, struct buf *out)
+{
+    CLEANUP(buf_release) struct buf lines = {.max = REPORT_TEXT_BYTES_MAX};
+    size_t width = terminal_columns(STDOUT_FILENO), left = 0;
+    const char *label = "sent";
+
+    diagnosis_put_exchange(diagnosis, "", &lines);
+    for (size_t i = 0; i < lines.len; i++)
+        left += lines.data[i] == '\n';
+    for (char *rest = lines.data; left > 0; left--) {
+        CLEANUP_FREE char *line =
+            xasprintf("%-*s%s", RUN_INDENT, label, strsep(&rest, "\n"));
+        CLEANUP_FREE char *cut = terminal_cut(line, width);
+
+        if (width > 0 && left > RUN_EXCHANGE_LINES)
+            continue;
+        buf_printf(out, "%s\n", cut);
+        label = "";
+    }
+}
+
 /* A terminal gets only the names of further anomalies, to keep the headline on
  * the screen. */
 static void
@@ -263,6 +287,7 @@ run_put_reasons(const struct trial *t, struct buf *out)
         if (brief && !json_get_is(diagnosis, "anomaly", name))
             buf_printf(&others, "%s%s", others.len > 0 ? ", " : "", name);
     }
+    run_put_exchange(diagnosis, out);
     run_put_text(out, "also", buf_text(&others));
     run_put_types(trial_result(t)->core, out);
 }

@@ -18,6 +18,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -25,6 +26,7 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/program/any-json.h"
+#include "base/program/exchange.h"
 #include "base/program/remembers.h"
 #include "base/program/talk.h"
 #include "base/text/redact.h"
@@ -34,6 +36,7 @@
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
+#include "systems/program/session.h"
 #include "systems/program/workers.h"
 
 /* An interpreter on a busy host takes its time. */
@@ -45,6 +48,14 @@
 #define PROGRAM_ERROR_MAX 64       /* of the name of an error */
 #define PROGRAM_HTTP_ERROR_MAX 160 /* with the message of a web server */
 #define PROGRAM_REQUEST_MAX 1024
+/* Well below what http_wire.py passes on, so that its cut splits no secret. */
+#define PROGRAM_RESPONSE_MAX 240
+#define PROGRAM_EXCHANGE_MAX 8192
+
+/* Attempts of all clients. A read that is not a snapshot must overlap none. */
+static struct {
+    atomic_ulong begun, ended;
+} program_mutations;
 
 struct program_client {
     struct client base;
@@ -53,6 +64,8 @@ struct program_client {
     struct layout layout;
     const char *capability;
     const json_t *own; /* the workload, if the user has named its functions */
+    char *session;     /* its directory */
+    bool eventual;     /* the promise */
     uint64_t client_id;
     int from; /* dial()'s */
     struct talk talk;
@@ -160,6 +173,11 @@ program_greeting(const struct program_client *pc, json_t *nodes)
             greeting, "functions",
             json_deep_copy(json_object_get(functions_stock(), pc->capability)));
     json_object_set_new(greeting, "hosts", json_string(pc->hosts));
+    json_object_set_new(greeting, "session", json_string(pc->session));
+    /* Without a model or a checker, nothing expects to see a write. */
+    if (pc->eventual || (pc->own != NULL && own_model(pc->own) == NULL &&
+                         json_object_get(pc->own, "checker") == NULL))
+        json_object_set_new(greeting, "eventual", json_true());
     json_object_set_new(greeting, "servers",
                         json_integer(node_set_count(servers)));
     return greeting;
@@ -417,7 +435,7 @@ program_take_outcome(const json_t *json, enum event_kind *ret)
 
 /* Cuts at a character boundary. It redacts first, because the beginning of a
  * secret is not recognized. */
-static const char *
+static char *
 program_shorten(struct arena *a, const char *text, size_t max)
 {
     char *copy = arena_strndup(a, text, strnlen(text, max + 2 * REDACT_WINDOW));
@@ -430,15 +448,64 @@ program_shorten(struct arena *a, const char *text, size_t max)
     return copy;
 }
 
+/* Returns the lines for a list of [REQUEST, RESPONSE] and [REQUEST]. */
+static const char *
+program_format_exchange(const json_t *exchange, struct arena *a)
+{
+    CLEANUP(buf_release) struct buf out = {.max = PROGRAM_EXCHANGE_MAX};
+    const json_t *pair, *part;
+    size_t i, k;
+
+    json_array_foreach (exchange, i, pair) {
+        json_array_foreach (pair, k, part) {
+            size_t max = k == 0 ? PROGRAM_REQUEST_MAX : PROGRAM_RESPONSE_MAX;
+            char *line = program_shorten(a, json_string_value(part) ?: "", max);
+
+            for (char *c = line; (c = strpbrk(c, "\r\n\t")) != NULL;)
+                *c = ' ';
+            buf_puts(&out, k > 0 ? "\n-> " : i > 0 ? "\n" : "");
+            buf_puts(&out, line);
+            buf_puts(&out, json_string_length(part) > max ? "..." : "");
+        }
+    }
+    return arena_strdup(a, buf_text(&out));
+}
+
+static void
+program_record_exchange(const json_t *json, struct arena *a,
+                        struct attempt_result *ret)
+{
+    const json_t *exchange = json_object_get(json, "exchange");
+    const json_t *captures = json_object_get(json, "captures");
+    const char *request = json_get_string(json, "request");
+
+    ret->http_status = (int)json_get_int(json, "http_status");
+    ret->misread = json_get_bool(json, "misread");
+    if (exchange != NULL || request != NULL)
+        fields_set_string(
+            a, &ret->fields, EXCHANGE_TEXT,
+            exchange != NULL
+                ? program_format_exchange(exchange, a)
+                : program_shorten(a, request, PROGRAM_REQUEST_MAX));
+    if (json_is_object(captures)) {
+        CLEANUP_FREE char *text = json_dumps(captures, JSON_COMPACT);
+
+        fields_set_string(a, &ret->fields, EXCHANGE_CAPTURES,
+                          arena_strdup(a, text));
+    }
+}
+
 /* NULL, or what is wrong with it. */
 static const char *
 program_take_answer(const struct program_client *pc, const json_t *json,
                     struct arena *a, struct attempt_result *ret)
 {
+    enum { SHIPPED_ONLY = 6 }; /* the first keys are not for users' programs */
     static const char *const known[] = {
-        "id",       "outcome",   "result",    "error",   "again",
-        "redirect", "position",  "term",      "request", "served_by",
-        "shard",    "violation", "duplicate", NULL};
+        "exchange",  "http_status", "misread",   "secrets",   "captures",
+        "snapshot",  "id",          "outcome",   "result",    "error",
+        "again",     "redirect",    "position",  "term",      "request",
+        "served_by", "shard",       "violation", "duplicate", NULL};
     const json_t *result = json_object_get(json, "result");
     const json_t *again = json_object_get(json, "again");
     const char *error = json_get_string(json, "error");
@@ -446,7 +513,8 @@ program_take_answer(const struct program_client *pc, const json_t *json,
 
     if (!json_is_object(json))
         return "it is not a JSON object";
-    if (params_check_keys(json, known, &err) < 0)
+    if (params_check_keys(
+            json, known + (pc->workers == NULL ? SHIPPED_ONLY : 0), &err) < 0)
         return arena_strdup(a, err.text);
     if ((uint64_t)json_get_int(json, "id") != pc->asked)
         return "its 'id' differs from the question's";
@@ -516,6 +584,7 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
     struct error err = {0};
     struct dial_way way;
     const char *why = NULL;
+    unsigned long ended = program_mutations.ended;
 
     *ret = (struct attempt_result){.kind = EVENT_FAIL,
                                    .error = "client_not_started",
@@ -523,16 +592,19 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
                                    .redirect = -1};
     if (program_start(pc, node, &err) < 0 || !program_way(pc, node, &way))
         return;
+    program_mutations.begun += op->mutation;
     outcome = program_talk(
         pc, program_question(pc, op, node, &way, timeout_ns),
         (timeout_ns > c->usual_timeout_ns ? timeout_ns : c->usual_timeout_ns) +
             PROGRAM_GRACE_NS);
+    program_mutations.ended += op->mutation;
     *ret = (struct attempt_result){.redirect = -1};
     if (outcome == TALK_ANSWERED) {
         json_error_t syntax;
         json_auto_t *json = json_loadb(buf_text(&pc->answer), pc->answer.len,
                                        JSON_REJECT_DUPLICATES, &syntax);
 
+        session_hide(pc->cluster, json_object_get(json, "secrets"));
         why = json == NULL &&
                       json_error_code(&syntax) == json_error_numeric_overflow
                   ? "a number does not fit in 64 bits with a sign; send it as "
@@ -545,12 +617,13 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
         if (why == NULL)
             why = program_take_server(pc, json, a, ret);
         if (why == NULL) {
-            const char *request = json_get_string(json, "request");
-
-            if (request != NULL)
-                fields_set_string(
-                    a, &ret->fields, "request",
-                    program_shorten(a, request, PROGRAM_REQUEST_MAX));
+            if (json_is_false(json_object_get(json, "snapshot")) &&
+                program_mutations.begun != ended)
+                *ret = (struct attempt_result){.kind = EVENT_FAIL,
+                                               .error = "pages_conflict",
+                                               .again = true,
+                                               .redirect = -1};
+            program_record_exchange(json, a, ret);
             return;
         }
     }
@@ -593,6 +666,7 @@ program_free(struct client *c)
     buf_release(&pc->answer);
     json_decref(pc->params);
     free(pc->hosts);
+    free(pc->session);
     free(pc);
 }
 
@@ -613,9 +687,9 @@ program_open(const struct system *s, const struct cluster *c,
              const char *log, struct error *err)
 {
     struct program_client *pc = xcalloc(1, sizeof(*pc));
-    CLEANUP_FREE char *dir =
-        xasprintf("%s/" SYSTEM_CLIENTS_DIR, c->runtime_dir);
-    CLEANUP_FREE char *path = xasprintf("%s/%s.log", dir, log);
+    CLEANUP_FREE char *dir = session_directory(c);
+    CLEANUP_FREE char *path =
+        xasprintf("%s/" SYSTEM_CLIENTS_DIR "/%s.log", c->runtime_dir, log);
 
     pc->base.ops = &program_client_ops;
     pc->cluster = c;
@@ -630,6 +704,8 @@ program_open(const struct system *s, const struct cluster *c,
         free(pc);
         return NULL;
     }
+    pc->session = TAKE(dir);
+    pc->eventual = s->promises.eventual;
     /* A status program lives as long as the cluster, not the instance. */
     pc->params = json_incref(s->params);
     pc->talk.hosts = pc->hosts = environment_host_names(s, c, from);

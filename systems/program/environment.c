@@ -17,6 +17,7 @@
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
+#include "systems/program/session.h"
 #include "systems/service.h"
 
 #define ENVIRONMENT_SAVED "secrets.json" /* in the runtime directory */
@@ -187,22 +188,27 @@ environment_hide_escaped(const char *secret, const char *escaped, bool bytes)
     redact_add_form(buf_text(&text), text.len);
 }
 
+void
+environment_hide_one(const json_t *secret)
+{
+    redact_add(json_string_value(secret), json_string_length(secret));
+    environment_hide_quoted(secret, 0, false, true);
+    environment_hide_quoted(secret, JSON_ENSURE_ASCII, false, true);
+    environment_hide_quoted(secret, JSON_ENSURE_ASCII, true, true);
+    environment_hide_encoded(json_string_value(secret));
+    for (int form = 0; form < 4; form++)
+        environment_hide_escaped(json_string_value(secret),
+                                 form & 1 ? "\\'" : "\\", form & 2);
+}
+
 static void
 environment_hide_all(json_t *secrets)
 {
     const char *name;
     json_t *secret;
 
-    json_object_foreach (secrets, name, secret) {
-        redact_add(json_string_value(secret), json_string_length(secret));
-        environment_hide_quoted(secret, 0, false, true);
-        environment_hide_quoted(secret, JSON_ENSURE_ASCII, false, true);
-        environment_hide_quoted(secret, JSON_ENSURE_ASCII, true, true);
-        environment_hide_encoded(json_string_value(secret));
-        for (int form = 0; form < 4; form++)
-            environment_hide_escaped(json_string_value(secret),
-                                     form & 1 ? "\\'" : "\\", form & 2);
-    }
+    json_object_foreach (secrets, name, secret)
+        environment_hide_one(secret);
 }
 
 /* Returns {NAME: SECRET} of those that are set. */
@@ -238,11 +244,12 @@ environment_find_secrets(json_t *map, json_t *found)
 static json_t *
 environment_references(const json_t *params)
 {
+    json_auto_t *of_protocol = keys_protocol_secrets(params);
     json_t *found = json_array(), *role;
     const char *name;
 
     environment_find_secrets(json_object_get(params, "env"), found);
-    environment_find_secrets(json_object_get(params, PROTOCOL_KEY), found);
+    json_array_extend(found, of_protocol);
     json_object_foreach (json_object_get(params, ROLES_KEY), name, role)
         environment_find_secrets(json_object_get(role, "env"), found);
     return found;
@@ -277,6 +284,9 @@ environment_hide_login(const json_t *protocol)
                                             : environment_secret(user);
     CLEANUP_FREE char *login = NULL, *encoded = NULL;
 
+    /* An API key may be the user name, without a password. */
+    if (password == NULL && environment_secret(user) != NULL)
+        password = json_get_text(protocol, "password");
     if (password == NULL || name == NULL ||
         !json_get_is(protocol, "name", "http"))
         return;
@@ -312,6 +322,7 @@ environment_hide_saved(const struct cluster *c)
     json_auto_t *secrets = json_load_file(path, 0, NULL);
 
     environment_hide_all(secrets);
+    session_hide_saved(c);
 }
 
 /* 'ordeal recover' collects logs, and may lack the driver's environment. */

@@ -10,11 +10,12 @@
 #ifndef ORDEAL_SYSTEMS_PROGRAM_ENVIRONMENT_H
 #define ORDEAL_SYSTEMS_PROGRAM_ENVIRONMENT_H
 
+#include "base/keys/secrets.h"
 #include "systems/system.h"
 #include "systems/words.h"
 
 #define ENVIRONMENT_SECRETS_FILE "/run/ordeal/secrets" /* on a node */
-#define ENVIRONMENT_REFERENCE "${secret:"
+#define ENVIRONMENT_REFERENCE KEYS_SECRET_IN_TEXT
 
 int environment_check(const json_t *params, struct error *err);
 
@@ -22,6 +23,8 @@ int environment_check(const json_t *params, struct error *err);
 int environment_check_secret(const json_t *params, const json_t *value,
                              struct error *err);
 
+/* Masks a string, and its usual encodings. */
+void environment_hide_one(const json_t *secret);
 /* Makes the secrets known to base/text/redact.h. */
 void environment_hide(const json_t *params);
 /* The same in another process, for the secrets that the cluster has got. */

@@ -137,6 +137,10 @@ protocol_add_to_roles(json_t *params, json_t *defaults, const json_t *options)
             json_object_set_new(
                 role, "status",
                 protocol_http_status(json_get_path(options, "status", name)));
+        /* A role without ports, such as a worker, answers no request. */
+        serves &= json_object_get(role, "ports") ||
+                  json_object_get(params, "ports") ||
+                  json_object_get(defaults, "ports");
         for (size_t i = 0; serves && i < ARRAY_LEN(keys); i++)
             if (!json_object_get(role, keys[i]) &&
                 !json_object_get(params, keys[i]))
@@ -220,13 +224,27 @@ protocol_check_option(const json_t *params, const char *option, json_t *value,
                    ? error_wrap_key(err, option)
                    : 0;
     json_object_foreach (value, key, item) {
-        if (json_object_get(item, "secret") != NULL &&
+        if (strcmp(option, "headers") == 0 &&
+            json_object_get(item, "secret") != NULL &&
             environment_check_secret(params, item, err) < 0) {
             error_wrap(err, "'%s': %.80s", option, key);
             error_at(err, key);
             return error_at(err, option);
         }
     }
+    return 0;
+}
+
+static int
+protocol_check_secrets(const json_t *params, struct error *err)
+{
+    json_auto_t *secrets = keys_protocol_secrets(params);
+    const json_t *secret;
+    size_t i;
+
+    json_array_foreach (secrets, i, secret)
+        if (environment_check_secret(params, secret, err) < 0)
+            return error_wrap_key(err, PROTOCOL_KEY);
     return 0;
 }
 
@@ -264,8 +282,8 @@ protocol_check(const json_t *params, struct error *err)
         json_object_size(json_object_get(given, "requests")) == 0)
         return error_key(err, "protocol",
                          "protocol: 'http' needs 'requests' "
-                         "(docs/PROTOCOLS.md)");
-    return 0;
+                         "(docs/HTTP.md)");
+    return protocol_check_secrets(params, err);
 }
 
 /* ---- the program ---- */

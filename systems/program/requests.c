@@ -69,12 +69,17 @@ requests_mention(const json_t *json, const char *name)
     return false;
 }
 
-/* The retry of a "cas" by version would read the value that it wrote itself. */
+/* The retry of a write by version would read what it wrote itself. */
 static bool
-requests_can_retry(const json_t *params, const char *function,
-                   const json_t *request)
+requests_can_retry(const json_t *params, const json_t *requests,
+                   const json_t *function, const json_t *request)
 {
-    if (strcmp(function, "cas") == 0 && requests_mention(request, "version"))
+    const json_t *read =
+        json_object_get(requests, "read") ?: json_object_get(requests, "get");
+
+    if (json_object_get(read, "version") != NULL &&
+        json_get_path(function, "args", "version") == NULL &&
+        requests_mention(request, "version"))
         return false;
     return requests_mention(request, "operation") ||
            requests_mention(json_get_path(params, PROTOCOL_KEY, "headers"),
@@ -98,7 +103,7 @@ requests_limit_retries(json_t *params)
             if (json_get_bool(function, "reads") ||
                 json_is_false(json_object_get(function, "mutation")))
                 continue;
-            if (requests_can_retry(params, name, request))
+            if (requests_can_retry(params, requests, function, request))
                 json_array_append_new(retried,
                                       json_sprintf("%s.%s", workload, name));
             else

@@ -31,16 +31,26 @@ class Secret(str):
     """An option's text that comes from a secret. It has no placeholders."""
 
 
+def is_secret_reference(value: Any) -> bool:
+    """A request's body may have a field of this name too."""
+    return (isinstance(value, dict) and value.keys() <= {"secret", "file"}
+            and isinstance(value.get("secret"), str) and value["secret"].isidentifier())
+
+
 class Failed(Exception):
     """The attempt certainly had no effect. With again=False a retry would fail too."""
 
-    def __init__(self, error: str, again: bool = True) -> None:
+    def __init__(self, error: str, again: bool = True, misread: bool = False) -> None:
         super().__init__(error)
-        self.again = again
+        self.again, self.misread = again, misread
 
 
 class Indeterminate(Exception):
     """The attempt may have taken effect, or may do so later."""
+
+
+class Misread(Indeterminate):
+    """The response does not fit what the user has declared."""
 
 
 def error_name(error: Exception) -> str:
@@ -183,8 +193,12 @@ class Client:
             response = {"outcome": "fail", "error": str(error)}
             if not error.again:
                 response["again"] = False
+            if error.misread:
+                response["misread"] = True
         except Indeterminate as error:
             response = {"outcome": "unknown", "error": str(error)}
+            if isinstance(error, Misread):
+                response["misread"] = True
         if "error" in response:
             self.facts.pop("position", None)
         if self.sent:

@@ -16,7 +16,7 @@ from typing import Any, TextIO
 if sys.version_info < (3, 10):  # load() may have chosen it
     sys.exit(f"it needs its driver in Python 3.10 or later, but '{sys.executable}' is older")
 
-from attempt import BadOption, Client, Links, Secret
+from attempt import BadOption, Client, Links, Secret, is_secret_reference
 
 # The Debian package and the PyPI project of each driver's module.
 DRIVERS = {
@@ -53,9 +53,11 @@ def load(name: str) -> Any:
 
 
 def reveal(value: Any) -> Any:
+    if isinstance(value, list):
+        return list(map(reveal, value))
     if not isinstance(value, dict):
         return value
-    if "secret" in value:
+    if is_secret_reference(value):
         return Secret(os.environ[value["secret"]])
     return {key: reveal(item) for key, item in value.items()}
 

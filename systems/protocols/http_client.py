@@ -1,27 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests that system.yaml declares (docs/PROTOCOLS.md). What it does not declare is
-indeterminate."""
+"""Requests that system.yaml declares (docs/HTTP.md). What it does not declare is indeterminate."""
 
 import base64
 import re
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
 
-from attempt import Failed, Indeterminate, Message
-from http_places import NOTHING, is_false, pick
-from http_request import Request, parse_headers, parse_requests, parse_statuses
-from http_values import Reader, boolean, error_text, one_line
-from templates import Template, text_of
-from web import WebClient
-from web_messages import Response, encode
+import http_signs
+from attempt import Failed, Indeterminate, Message, Misread
+from http_follow import ACCEPTED, await_job, read_pages, without_key
+from http_places import NOTHING, find, is_false, pick
+from http_request import Request, parse_requests, parse_statuses
+from http_session import Session, before_the_write
+from http_values import Reader, error_of, error_text, one_line, success, without_floats
+from http_wire import Wire
+from templates import text_of, uuid_of
+from versions import Conflict, Versions
+from web_messages import Response
 
 CODES = {"mismatch": "value_mismatch", "refused": "refused"}
-USUALLY_DEFINITE = (301, 302, 307, 308, 429)
-
-
-def error_of(response: Response, hint: str = "") -> str:
-    return ": ".join(filter(None, (f"http_{response.status}{hint}", error_text(response))))
+HINTS = {401: " (declare a 'login')",
+         **dict.fromkeys((301, 302, 307, 308, 429), " (list it under 'fail' if nothing happened)")}
+SAYS_ABSENT = re.compile("(?i)not.?found|no.?such|not.exist|no.?key|missing")
 
 
 def read_place(response: Response, place: str, what: str = "",
@@ -30,15 +32,15 @@ def read_place(response: Response, place: str, what: str = "",
     try:
         found = pick(response, place)
     except ValueError as error:
-        raise Indeterminate(f"malformed_reply: no JSON: {error_text(response)}") from error
+        raise Misread(f"malformed_reply: no JSON: {error_text(response)}") from error
     if found is NOTHING and optional:
         return None
     if found is NOTHING:
-        raise Indeterminate(f"no {place} in the response: {one_line(pick(response, 'body'))}")
+        raise Misread(f"no {place} in the response: {one_line(pick(response, 'body'))}")
     try:
         return convert(found)
     except (ValueError, TypeError, OverflowError) as error:
-        raise Indeterminate(f"{place} is not {what}: {one_line(text_of(found))}") from error
+        raise Misread(f"{place} is not {what}: {one_line(text_of(found))}") from error
 
 
 def decode(declared: Message, value: Any) -> Any:
@@ -48,12 +50,12 @@ def decode(declared: Message, value: Any) -> Any:
         value = base64.b64decode(value, validate=True).decode()
     if isinstance(value, str) and "match" in declared:
         if not (found := re.search(declared["match"], value)):
-            raise Indeterminate(f"the value does not match: {one_line(value)}")
+            raise Misread(f"the value does not match: {one_line(value)}")
         return found[1]
     return value
 
 
-class Protocol(WebClient):
+class Protocol(Wire):
     def __init__(self, greeting: Message, options: Message) -> None:
         super().__init__(greeting, options)
         declared = options["requests"].get(self.capability)
@@ -64,29 +66,16 @@ class Protocol(WebClient):
                         if "value" in one}
         self.number = greeting.get("client", 0)
         self.failed = ""  # the operation of the last request, if that certainly had no effect
-        self.headers = parse_headers(options["headers"])
-        if options["user"]:
-            login = encode(f"{options['user']}:{options['password']}")
-            self.headers["Authorization"] = Template([f"Basic {login}"])
-
-    def shared_headers(self, values: Message) -> dict[str, Template]:
-        """A read gets no idempotency key. Braces around anything but an argument are text."""
-        return {name: one if one.names <= values.keys() else
-                Template([str(self.options["headers"][name])])
-                for name, one in self.headers.items()
-                if "operation" in values or "operation" not in one.names}
+        self.eventual = greeting.get("eventual", False)  # a write need not be visible at once
+        self.session, self.versions = Session(self, greeting, options), Versions()
+        self.versioned = ""  # the last operation that sent a version
+        self.accepted: Response | None = None  # this attempt's response before it polled
 
     def exchange(self, request: Request, values: Message) -> tuple[str, Response]:
-        """Returns a response with its declared meaning, which is no failure."""
-        shared = self.shared_headers(values)
-        mutation, values = "operation" in values, {"operation": "", **values}
-        headers = dict({name.lower(): (name, one.fill(values))
-                        for name, one in (shared | request.headers).items()}.values())
-        method, path = request.method, request.path.fill(values)
-        body = request.body.fill(values) if request.body else None
-        self.sent.append(f"{method} {path} {body or ''}".rstrip())
+        """Returns the last response with its declared meaning, which is not a failure."""
+        mutation = "operation" in values
         failed, self.failed = self.failed, ""
-        response = self.send(method, path, None if body is None else body.encode(), headers)
+        response = self.session.send(request, values)
         meaning = request.meaning(response, mutation)
         if meaning == "in_progress":
             raise Failed("in_progress")
@@ -98,20 +87,38 @@ class Protocol(WebClient):
             self.facts["duplicate"] = True
             raise Indeterminate("duplicate")
         if meaning == "fail":
-            self.failed = values["operation"]
+            self.failed = values.get("operation", "")
             if leader := urlsplit(response.headers.get("Location", "")).netloc:
                 self.facts["redirect"] = leader
             raise Failed(error_of(response))
         if meaning is None:
-            hint = " (list it under 'fail' if nothing happened)"
-            raise Indeterminate(error_of(response, hint * (response.status in USUALLY_DEFINITE)))
+            raise Indeterminate(error_of(response, HINTS.get(response.status, "")))
+        if request.poll and meaning == "duplicate" and response.status >= 300:
+            self.facts["duplicate"] = True  # the first request's job may still be running
+            raise Indeterminate("duplicate")
+        if request.poll and meaning in ("ok", "duplicate"):
+            self.accepted = response
+            return await_job(self.session, request.poll, values, response)
         return meaning, response
+
+    def require_success(self, function: str, request: Request, response: Response) -> None:
+        """Raises Misread if the response says that the work is not done."""
+        if response.status == ACCEPTED and not (
+                self.eventual or "ok" in request.declared or request.poll
+                or "deferrable" in self.stock.get(function, {})):
+            raise Misread("http_202 (declare 'poll', or 'ok: [202]' if the write is visible at "
+                          "once, or 'promises: [eventual]')")
+        place = request.undeclared_error(response, "operation" in self.request)
+        if place and not (request.allows_missing("absent")
+                          and SAYS_ABSENT.search(text_of(find(response, place)))):
+            raise Misread(error_of(
+                response, f" with {one_line(place)} (list it under 'fail', 'refused' or 'ok')"))
 
     def refusal_key(self, function: str, request: Request) -> str:
         """Returns the key of CODES with which the function can be refused, or ""."""
         if function in self.stock and "refusable" not in self.stock[function]:
             return str(self.stock[function].get("refusal", ""))
-        return "mismatch" if function == "cas" else "refused" * ("refused" in request.declared)
+        return "mismatch" if function == "cas" else "refused" * request.declares("refused")
 
     def interpret(self, function: str, request: Request, meaning: str,
                   response: Response) -> Message:
@@ -125,9 +132,12 @@ class Protocol(WebClient):
             return {"code": CODES[meaning]}
         if meaning in (*CODES, "absent"):
             raise Indeterminate(error_of(response))
+        if meaning == "ok" and function != "status":
+            self.require_success(function, request, response)
         if "succeeded" in declared and not read_place(
                 response, declared["succeeded"], "a boolean",
-                (lambda value: not is_false(value)) if function == "status" else boolean,
+                (lambda value: not is_false(value)) if function == "status" else
+                partial(success, declared["succeeded"]),
                 request.allows_missing(refusal or "mismatch")):
             if not refusal:
                 raise Indeterminate(f"not_succeeded: {error_text(response)}")
@@ -137,13 +147,17 @@ class Protocol(WebClient):
     def read_result(self, function: str, request: Request, response: Response) -> Message:
         declared, reader, result = request.declared, self.readers.get(function), {}
         what, typed = (reader.name, reader.read) if reader else ("base64", lambda value: value)
+
+        def source(place: str) -> Response:
+            return self.accepted if self.accepted and find(response, place) is NOTHING else response
+
         if "value" in declared:
-            result["value"] = read_place(response, declared["value"], what,
+            result["value"] = read_place(source(declared["value"]), declared["value"], what,
                                          lambda value: typed(decode(declared, value)),
                                          request.allows_missing("absent"))
         for name, place in declared.get("result", {}).items():
-            result[name] = (read_place(response, place, what, typed) if name == "value" else
-                            read_place(response, place))
+            result[name] = (read_place(source(place), place, what, typed) if name == "value" else
+                            read_place(source(place), place))
         if "role" in declared:
             result["role"] = str(read_place(response, declared["role"]))
         if "primary" in declared:
@@ -153,7 +167,7 @@ class Protocol(WebClient):
             if key in declared:
                 (result if function == "status" else self.facts)[key] = read_place(
                     response, declared[key], "an integer", int)
-        return result
+        return {name: without_floats(one) for name, one in result.items()} if self.stock else result
 
     def interpret_duplicate(self, function: str, request: Request, meaning: str,
                             response: Response) -> Message:
@@ -169,21 +183,98 @@ class Protocol(WebClient):
         except Indeterminate as error:
             raise Indeterminate("duplicate") from error
 
-    def swap_version(self, request: Request, values: Message) -> Message:
-        """A compare-and-set by version: a read comes first, and a lost race is a failure."""
-        read = self.requests["read"]
-        try:
-            meaning, response = self.exchange(
-                read, {name: one for name, one in values.items() if name != "operation"})
-            value = self.interpret("read", read, meaning, response).get("value")
-            if value is None or text_of(value) != text_of(values["expected"]):
-                return {"code": "value_mismatch", "value": value}
-            values["version"] = read_place(response, read.declared["version"])
-        except Indeterminate as error:
-            raise Failed(str(error)) from error
-        result = self.interpret("cas", request, *self.exchange(request, values))
-        if result["code"] != "ok":
-            raise Failed("conflict")
+    # ---- versions ----
+
+    def read_version(self, values: Message) -> tuple[Any, Any]:
+        """Returns a key's value and version, or two None."""
+        function = "read" if "read" in self.requests else "get"
+        read = self.requests[function]
+        with before_the_write():
+            meaning, response = self.exchange(read, without_key(values))
+            value = self.interpret(function, read, meaning, response).get("value")
+            version = None if meaning == "absent" else read_place(
+                response, read.declared["version"], optional=value is None)
+        self.versions.remember(values.get("key"), value, version)
+        return value, version
+
+    def write_version(self, function: str, request: Request, values: Message,
+                      version: Any) -> Message:
+        """Each version makes another request, which needs its own idempotency key."""
+        values = {**values, "version": "" if version is None else version}
+        if self.versioned and self.versioned == values.get("operation"):
+            values["operation"] = uuid_of([self.versioned, version]).replace("-", "")
+        self.versioned = self.request.get("operation", "")
+        meaning, response = self.exchange(
+            request.without("version") if version is None else request, values)
+        if meaning == "mismatch":
+            raise Conflict
+        result = self.interpret(function, request, meaning, response)
+        if result.get("code") == CODES["mismatch"]:
+            raise Conflict
+        return result
+
+    def change_by_version(self, function: str, request: Request, values: Message) -> Message:
+        write = partial(self.write_version, function, request, values)
+        if function == "cas":
+            return self.versions.compare_and_set(values, partial(self.read_version, values), write)
+        version = self.read_version(values)[1]
+        if version is None and "removes" in self.stock.get(function, {}):
+            return {}
+        return write(version)
+
+    # ---- pages ----
+
+    def read_all_pages(self, function: str, request: Request,
+                       values: Message) -> tuple[Message, int]:
+        pages, first = request.pages, request
+        assert pages
+        if pages.kind == "cursor":
+            first, values = request.without("cursor"), {**values, "cursor": ""}
+        elif pages.kind != "url":
+            values = {**values, pages.kind: pages.source}
+        meaning, response = self.exchange(first, values)
+        result, count = self.interpret(function, request, meaning, response), 1
+        if meaning == "ok":
+            result["value"], count = read_pages(
+                self.session, request, values, response,
+                lambda page: self.interpret(function, request, "ok", page).get("value"),
+                "grows" in self.stock.get(function, {}))
+        return result, count
+
+    def read_list(self, function: str, request: Request, values: Message) -> Message:
+        """Several pages are not a snapshot. Unless the list only grows, they count only if a second
+        pass agrees, and if Ordeal has sent no mutation meanwhile."""
+        result, count = self.read_all_pages(function, request, values)
+        if count > 1 and "grows" not in self.stock.get(function, {}):
+            if self.read_all_pages(function, request, values)[0]["value"] != result["value"]:
+                raise Failed("pages_conflict")
+            self.facts["snapshot"] = False
+        return result
+
+    def require_last_page(self, function: str, request: Request, response: Response,
+                          items: list[Any]) -> None:
+        """A client that can ask for the rest may get a part of the list."""
+        if "next" in request.declared or "operation" in self.request or (
+                "partial" in self.stock.get(function, {})
+                and not (function == "poll" and "final-read" in self.request["args"])):
+            return
+        for place in http_signs.further_pages(response, len(items)):
+            if place not in request.results:
+                raise Misread(f"{one_line(place)} shows a further page (declare 'next', or "
+                              "'next: false' if the list is whole)")
+
+    # ---- an attempt ----
+
+    def call(self, function: str, request: Request, values: Message) -> Message:
+        meaning, response = self.exchange(request, values)
+        if "operation" in values and request.is_duplicate(self.accepted or response):
+            return self.interpret_duplicate(function, request, meaning, response)
+        result = self.interpret(function, request, meaning, response)
+        if lists := [one for one in result.values() if isinstance(one, list)]:
+            self.require_last_page(function, request, response, max(lists, key=len))
+        if "version" in request.declared and (
+                version := find(response, request.declared["version"])) is not NOTHING:
+            self.versions.remember(values.get("key"), result.get("value"), version)
         return result
 
     def attempt(self, function: str, args: Message) -> Message:
@@ -194,12 +285,12 @@ class Protocol(WebClient):
             raise Failed("not_declared", again=False)
         values = {key: self.request[key] for key in ("node", "operation") if key in self.request}
         values |= {"client": self.number, **args}
+        self.accepted = None
         try:
-            if function == "cas" and "version" in request.names - values.keys():
-                return self.swap_version(request, values)
-            meaning, response = self.exchange(request, values)
-            if "operation" in values and request.is_duplicate(response):
-                return self.interpret_duplicate(function, request, meaning, response)
-            return self.interpret(function, request, meaning, response)
+            if function != "status":
+                values = self.session.prepare(values)
+            if "version" in request.names - values.keys() - self.captured:
+                return self.change_by_version(function, request, values)
+            return (self.read_list if request.pages else self.call)(function, request, values)
         except (ValueError, TypeError, RecursionError) as error:
             raise Indeterminate("malformed_reply") from error

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Places in an HTTP response, and the conditions that give it a meaning (docs/PROTOCOLS.md)."""
+"""Places in an HTTP response, and the conditions that give it a meaning (docs/HTTP.md)."""
 
 import json
 import re
+from functools import lru_cache
 from typing import Any
+from urllib.parse import unquote
 
 from attempt import BadOption
 from templates import text_of
@@ -18,12 +20,13 @@ def integer_or_text(digits: str) -> int | str:
     return int(digits) if len(digits) <= 20 and -2**63 <= int(digits) < 2**63 else digits
 
 
+@lru_cache(maxsize=2)  # many places are read from one response
 def parse_json(text: str | bytes) -> Any:
     return json.loads(text, parse_int=integer_or_text)
 
 
 def is_place(text: Any) -> bool:
-    return isinstance(text, str) and bool(re.match("body$|header:.|/", text))
+    return isinstance(text, str) and bool(re.match("body$|header:.|cookie:.|/", text))
 
 
 def follow(document: Any, steps: list[str]) -> Any:
@@ -32,7 +35,8 @@ def follow(document: Any, steps: list[str]) -> Any:
         if isinstance(document, list) and step == "*":
             items = [follow(item, steps[index + 1:]) for item in document]
             return NOTHING if NOTHING in items else items
-        if isinstance(document, list) and step.isdigit() and int(step) < len(document):
+        if isinstance(document, list) and step.removeprefix("-").isdecimal() and (
+                -len(document) <= int(step) < len(document)):
             document = document[int(step)]
         elif isinstance(document, dict):
             document = document.get(step.replace("~1", "/").replace("~0", "~"), NOTHING)
@@ -41,13 +45,44 @@ def follow(document: Any, steps: list[str]) -> Any:
     return document
 
 
+def cookies_of(response: Response) -> dict[str, str]:
+    pairs = (line.split(";")[0].partition("=")
+             for line in response.headers.get_all("Set-Cookie", []))
+    return {name.strip(): value.strip() for name, equals, value in pairs if equals}
+
+
+def next_link(response: Response) -> Any:
+    """Returns the target of rel="next" (RFC 8288), or NOTHING."""
+    links = ",".join(response.headers.get_all("Link", []))
+    for target, parameters in re.findall(r'<([^<>]*)>((?:"[^"]*"|[^<"])*)', links):
+        for name, value in re.findall(r';\s*(\w+)\s*=\s*("[^"]*"|[^\s;,]*)', parameters.lower()):
+            if name == "rel" and "next" in value.strip('"').split():
+                return target
+    return NOTHING
+
+
 def pick(response: Response, place: str) -> Any:
     """Returns what is at the place, or NOTHING. Raises ValueError if a pointer meets no JSON."""
     if place == "body":
         return response.body.decode(errors="replace").strip()
     if place.startswith("header:"):
         return response.headers.get(place[len("header:"):].strip(), NOTHING)
+    if place.startswith("cookie:"):
+        return unquote(cookies_of(response).get(place[len("cookie:"):].strip(), "")) or NOTHING
     return follow(parse_json(response.body), place.split("/")[1:] if place != "/" else [])
+
+
+def find(response: Response, place: str) -> Any:
+    """Like pick(), but a body that is not JSON has NOTHING."""
+    try:
+        return pick(response, place)
+    except (ValueError, RecursionError):
+        return NOTHING
+
+
+def find_link(response: Response, place: str) -> Any:
+    is_link = place.lower().replace(" ", "") == "header:link"
+    return next_link(response) if is_link else find(response, place)
 
 
 def is_false(value: Any) -> bool:
@@ -73,10 +108,7 @@ class Condition:
             self.place_holds(response, place) for place in self.places)
 
     def place_holds(self, response: Response, place: str) -> bool:
-        try:
-            found, wanted = pick(response, place), self.places[place]
-        except ValueError:
-            return False
+        found, wanted = find(response, place), self.places[place]
         if NOTHING in (found, wanted):
             return not is_false(found)
         return text_of(wanted) in found if place == "body" else text_of(wanted) == text_of(found)

@@ -1,21 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A request that system.yaml declares, parsed (docs/PROTOCOLS.md)."""
+"""A request that system.yaml declares, parsed (docs/HTTP.md). base/keys/table.c has its keys."""
 
 import re
 from collections.abc import Iterable
 from typing import Any
-from urllib.parse import quote
 
+import http_signs
 from attempt import BadOption, Message, Secret
 from http_places import MISSING, Condition, is_place, listed
-from templates import Template, json_pieces, text_pieces
+from templates import Template, form_pieces, in_url, json_pieces, text_pieces
 from web_messages import Response
 
 PLACES = ("value", "version", "succeeded", "position", "term", "role", "primary", "commit")
 RETRIES = ("in_progress", "reused", "duplicate")  # they may stand once for all requests
 MEANINGS = ("fail", "mismatch", "refused", "absent", *RETRIES, "ok")  # an earlier one wins a tie
-KEYS = ("method", "path", "headers", "body", "json", "decode", "match", "result",
-        *PLACES, *MEANINGS)
+SENT = ("path", "query", "headers", "body", "json", "form")
+FORM = "application/x-www-form-urlencoded"
+LOGGED_IN = [200, 201, 202, 204, 302, 303]  # a login form redirects
 
 
 def suggest(word: str, known: Iterable[str]) -> str:
@@ -25,20 +26,21 @@ def suggest(word: str, known: Iterable[str]) -> str:
     return f"did you mean '{close[0]}'?" if close else f"there are {', '.join(known)}"
 
 
+def check_place(key: str, place: Any) -> None:
+    if not is_place(place):
+        raise BadOption(f"'{key}' must be body, header:NAME, or a JSON pointer: /a/0/b", key)
+
+
 def check(declared: Any) -> None:
     if not isinstance(declared, dict):
         raise BadOption("it must be a map with a 'path' that begins with /")
     for key, value in declared.items():
-        if key not in KEYS:
-            raise BadOption(f"unknown key '{key}'; {suggest(key, KEYS)}", key)
-        if key in ("headers", "result") and not isinstance(value, dict):
+        if key in ("headers", "query", "form", "result", "captures") and type(value) is not dict:
             raise BadOption(f"'{key}' must be a map", key)
         if key in ("method", "body", "match") and not isinstance(value, str):
             raise BadOption(f"'{key}' must be text; text that begins with {{ needs quotes", key)
-        for place in value.values() if key == "result" else [value] if key in PLACES else []:
-            if not is_place(place):
-                raise BadOption(f"'{key}' must be body, header:NAME, or a JSON pointer: /a/0/b",
-                                key)
+        for place in value.values() if key in ("result", "captures") else [value] * (key in PLACES):
+            check_place(key, place)
     if not str(declared.get("path")).startswith("/"):
         raise BadOption("'path' must begin with /", "path")
     if not re.fullmatch(r"[!-~]+", declared["path"]):
@@ -47,8 +49,8 @@ def check(declared: Any) -> None:
         raise BadOption("'method' must be a word, such as PUT", "method")
     if declared.get("decode", "base64") != "base64":
         raise BadOption("'decode' must be base64", "decode")
-    if "body" in declared and "json" in declared:
-        raise BadOption("it has 'body' or 'json', not both")
+    if len(bodies := [key for key in ("body", "json", "form") if key in declared]) > 1:
+        raise BadOption(f"it has '{bodies[0]}' or '{bodies[1]}', not both")
     try:
         if "match" in declared and re.compile(declared["match"]).groups != 1:
             raise BadOption("'match' must have one group", "match")
@@ -66,22 +68,139 @@ def parse_rules(given: Message, keys: Iterable[str]) -> list[tuple[str, Conditio
             for one in listed(given[key]) if one != MISSING]
 
 
+def mentions(template: Any, name: str) -> bool:
+    return isinstance(template, str) and name in Template(text_pieces(template)).names
+
+
+def omit(template: Any, name: str) -> Any:
+    """Returns the map without the members that have the placeholder."""
+    if not isinstance(template, dict):
+        return template
+    return {key: omit(item, name) for key, item in template.items() if not mentions(item, name)}
+
+
+def follow_up(declared: Message, path: Any) -> "Request":
+    """Returns a GET with those headers of a request that are not about its write."""
+    headers = omit(omit(declared.get("headers", {}), "operation"), "version")
+    return Request({"path": path, "headers": {
+        name: value for name, value in headers.items()
+        if not name.lower().startswith(("content-", "if-"))}}, {})
+
+
+def one_of(given: Any, kinds: tuple[str, ...]) -> tuple[str, Message]:
+    """Returns which of the keys a map has, and the map. A place is short for {url: PLACE}."""
+    given = {"url": given} if isinstance(given, str) else given
+    found = [kind for kind in kinds if isinstance(given, dict) and kind in given]
+    if len(found) != 1:
+        raise BadOption(f"it must be the place of a URL, or a map with one of {', '.join(kinds)}")
+    if found[0] in ("url", "cursor"):
+        check_place(found[0], given[found[0]])
+    return found[0], given
+
+
+class Pages:
+    """The key 'next'. Its 'source' is a place, or the first offset or page number."""
+
+    def __init__(self, declared: Message, names: set[str]) -> None:
+        self.kind, given = one_of(declared["next"], ("url", "cursor", "offset", "page"))
+        self.source = given[self.kind]
+        self.conditions = [one for _, one in parse_rules(given, ["while"])]
+        self.request = follow_up(declared, "/")
+        if self.kind != "url" and self.kind not in names:
+            raise BadOption(f"the request never sends {{{self.kind}}}")
+        if "value" not in declared:
+            raise BadOption("the request needs a 'value', the place of a page's items")
+
+
+class Poll:
+    """The key 'poll'. Its 'places' are read from the first response."""
+
+    def __init__(self, declared: Message) -> None:
+        kind, self.declared = one_of(declared["poll"], ("url", "path"))
+        self.places: dict[str, str] = (
+            {"url": self.declared["url"]} if kind == "url" else self.declared.get("captures", {}))
+        for place in self.places.values():
+            check_place("captures", place)
+        self.request = follow_up(declared, self.declared.get("path", "/"))
+        self.rules = parse_rules(self.declared, ("fail", "mismatch", "refused", "until"))
+        self.rules.sort(key=lambda rule: (rule[0] == "until", -len(rule[1].places)))
+
+
 class Request:
-    def __init__(self, declared: Any, options: Message) -> None:
+    def __init__(self, declared: Any, options: Message, preparatory: bool = False) -> None:
         check(declared)
         self.declared: Message = declared
-        self.path = Template(text_pieces(declared["path"], lambda text: quote(text, safe="")))
-        self.body = (Template(json_pieces(declared["json"])) if "json" in declared else
-                     Template(text_pieces(declared["body"])) if "body" in declared else None)
-        self.method: str = declared.get("method", "POST" if self.body else "GET").upper()
-        self.headers = parse_headers(
-            ({"Content-Type": "application/json"} if "json" in declared else {})
-            | declared.get("headers", {}))
-        self.names = {name for one in (self.path, self.body, *self.headers.values()) if one
-                      for name in one.names}
+        self.options, self.preparatory = options, preparatory
+        self.captures: dict[str, str] = declared.get("captures", {})
+        self.parse_message(declared)
         self.rules = parse_rules(declared, MEANINGS) + parse_rules(
             options, [key for key in RETRIES if key not in declared])
         self.rules.sort(key=lambda rule: -len(rule[1].places))
+        self.variants: dict[str, Request] = {}
+        try:
+            key = "poll"
+            self.poll = Poll(declared) if "poll" in declared else None
+            key = "next"
+            self.pages = (None if declared.get("next", False) is False else
+                          Pages(declared, self.names))
+        except BadOption as error:
+            raise error.below(key) from None
+        self.results: list[str] = [*(declared[key] for key in PLACES if key in declared),
+                                   *declared.get("result", {}).values()]
+        places = [*self.results, *(place for _, one in self.rules for place in one.places),
+                  *(self.poll.places.values() if self.poll else ()),
+                  str(self.pages and self.pages.source)]
+        self.read_headers = sorted({place[len("header:"):].strip() for place in places
+                                    if place.startswith("header:")})
+
+    def parse_message(self, declared: Message) -> None:
+        headers = ({"Content-Type": "application/json"} if "json" in declared else
+                   {"Content-Type": FORM} if "form" in declared else {})
+        headers |= declared.get("headers", {})
+        effective = {name.lower(): str(value).lower() for name, value in (
+            *self.options.get("headers", {}).items(), *headers.items())}
+        path = list(text_pieces(declared["path"], in_url))
+        if declared.get("query"):
+            path += ["&" if "?" in declared["path"] else "?", *form_pieces(declared["query"])]
+        is_form = FORM in effective.get("content-type", "") and "=" in declared.get("body", "")
+        self.path, self.headers = Template(path), parse_headers(headers)
+        self.body = (Template(json_pieces(declared["json"])) if "json" in declared else
+                     Template(form_pieces(declared["form"])) if "form" in declared else
+                     Template(text_pieces(declared["body"], in_url if is_form else str))
+                     if "body" in declared else None)
+        self.compressed = effective.get("content-encoding") == "gzip"
+        self.method: str = declared.get("method", "POST" if self.body else "GET").upper()
+        self.names = {name for one in (self.path, self.body, *self.headers.values()) if one
+                      for name in one.names}
+
+    def without(self, name: str) -> "Request":
+        """Returns the request for the first page, or for a key that has no version yet."""
+        if name not in self.variants:
+            path, _, query = self.declared["path"].partition("?")
+            query = "&".join(one for one in query.split("&") if not mentions(one, name))
+            declared = {key: omit(one, name) if key in SENT else one
+                        for key, one in self.declared.items() if key != "next"}
+            if any(key.lower() == "if-match" and name in one.names
+                   for key, one in self.headers.items()):
+                declared["headers"]["If-None-Match"] = "*"
+            self.variants[name] = Request(declared | {"path": f"{path}?{query}".rstrip("?")},
+                                          self.options)
+        return self.variants[name]
+
+    def declares(self, key: str) -> bool:
+        return key in self.declared or bool(self.poll and key in self.poll.declared)
+
+    def declares_success(self, response: Response) -> bool:
+        """Returns whether 'ok' recognizes the response by more than its status."""
+        return any(key == "ok" and one.places and one.holds(response) for key, one in self.rules)
+
+    def undeclared_error(self, response: Response, mutation: bool) -> str:
+        """Returns the place of an error that no key of the request reads, or ""."""
+        for place in http_signs.errors(response, mutation):
+            if not ("succeeded" in self.declared or self.declares_success(response) or any(
+                    one == "/" or f"{one}/".startswith(f"{place}/") for one in self.results)):
+                return place
+        return ""
 
     def meaning(self, response: Response, mutation: bool) -> str | None:
         """Returns the key with the most specific condition that holds. A 'duplicate' without a
@@ -90,6 +209,8 @@ class Request:
             if (mutation or key not in RETRIES) and (
                     key != "duplicate" or one.status) and one.holds(response):
                 return key
+        if self.poll and response.status == 202:
+            return "ok"
         return "ok" if "ok" not in self.declared and 200 <= response.status < 300 else None
 
     def is_duplicate(self, response: Response) -> bool:
@@ -109,6 +230,17 @@ def parse_requests(where: list[str], functions: Any, options: Message) -> dict[s
         except BadOption as error:
             raise error.below(*where, function) from None
     return parsed
+
+
+def parse_steps(key: str, options: Message) -> list[Request]:
+    """Returns the requests of 'login' or 'setup'."""
+    usual = {"ok": LOGGED_IN} if key == "login" else {}
+    try:
+        return [Request(usual | step if isinstance(step, dict) else step,
+                        {"headers": options.get("headers", {})}, preparatory=True)
+                for step in listed(options.get(key) or [])]
+    except BadOption as error:
+        raise error.below(key) from None
 
 
 def parse_statuses(given: Message) -> dict[str, Request]:

@@ -13,12 +13,11 @@ from typing import Any, NamedTuple
 
 import caller
 from attempt import BadOption, Message
-from http_request import (RETRIES, Request, parse_headers, parse_requests, parse_rules,
-                          parse_statuses, suggest)
+from http_request import (RETRIES, SENT, Request, parse_headers, parse_requests, parse_rules,
+                          parse_statuses, parse_steps, suggest)
 
 LIMIT_S = 60
 BUILT_IN = ("node", "client", "operation")
-SENT = ("path", "headers", "body", "json")
 
 
 class Slip(NamedTuple):
@@ -65,15 +64,25 @@ def has_field(request: Request | None, field: str) -> bool:
     return request is not None and field in (*request.declared, *request.declared.get("result", {}))
 
 
+def has_version(requests: dict[str, Request]) -> bool:
+    read = requests.get("read") or requests.get("get")
+    return read is not None and "version" in read.declared
+
+
 def check_placeholders(name: str, function: Message, requests: dict[str, Request],
-                       shared: set[str]) -> Iterator[Slip]:
+                       shared: set[str], captured: dict[str, str]) -> Iterator[Slip]:
+    """'captured' has the names that 'login' and 'setup' capture, with their 'each'."""
     request, args = requests[name], function.get("args", {})
     sent, sources = request.names | shared, function.get("from", {})
     known = [*args, *BUILT_IN, *["claim"] * function.get("reads", False),
-             *["version"] * (name == "cas")]
-    unknown = sorted(request.names - set(known))
+             *["version"] * (name == "cas" or not function.get("reads") and has_version(requests)),
+             *(word for word, each in captured.items() if each in ("", *args, *BUILT_IN)),
+             *([request.pages.kind] if request.pages else [])]
+    sent |= {captured[word] for word in sent & captured.keys()}
+    polled = request.poll.request.names - request.poll.places.keys() if request.poll else set()
+    unknown = sorted((request.names | polled) - set(known))
     for word in unknown:
-        key = next(key for key in SENT
+        key = next(key for key in (*SENT, "poll")
                    if "{" + word in json.dumps(request.declared.get(key), ensure_ascii=False))
         yield Slip(f"{{{word}}} is no argument; {suggest(word, known)}",
                    not function.get("optional")).below(key)
@@ -98,14 +107,19 @@ def check_placeholders(name: str, function: Message, requests: dict[str, Request
 
 def check_response(function: Message, request: Request, mutation: bool) -> Iterator[Slip]:
     declared, refusal = request.declared, function.get("refusal")
-    if "refusable" in function and "refused" in declared:
+    if "refusable" in function and request.declares("refused"):
         refusal = "refused"
+    if request.pages and mutation:
+        yield Slip("only a read can have 'next'", True, path=("next",))
     if not function.get("value", "?").endswith("?") and not has_field(request, "value"):
         yield Slip("it must have 'value', the place of the result in the response", True)
-    if function.get("decides") and not {"mismatch", "refused", "succeeded"} & set(declared):
+    if function.get("decides") and not any(
+            map(request.declares, ("mismatch", "refused", "succeeded"))):
         yield Slip(f"it must have '{refusal}' or 'succeeded', to tell a refusal from a success",
                    True)
     for key in () if refusal or function.get("own") else ("mismatch", "refused", "absent"):
+        if key == "mismatch" and "version" in request.names:
+            continue
         if key in declared and not (key == "absent" and {"value", "removes"} & set(function)):
             yield Slip(f"'{key}' has no meaning for this function, so such a response is "
                        "indeterminate; list it under 'fail' if nothing happened", path=(key,))
@@ -129,7 +143,8 @@ def check_response(function: Message, request: Request, mutation: bool) -> Itera
 
 
 def check_holder(requests: dict[str, Request], shared: set[str]) -> Iterator[Slip]:
-    users = [name for name, one in requests.items() if name == "read" or "holder" in one.names]
+    users = [name for name, one in requests.items() if "holder" in one.names
+             or (name == "read" and not has_field(requests.get("reserve"), "value"))]
     if users and "reserve" in requests and "holder" not in requests["reserve"].names | shared:
         yield Slip(f"reserve: the request never sends {{holder}}; '{users[0]}' needs it", True,
                    path=("reserve",))
@@ -139,7 +154,8 @@ def keys_of(request: Request, shared: Message) -> list[str]:
     """Returns the headers, strings and parts of the path that contain {operation}."""
     declared = request.declared
     headers = {name.lower(): one for name, one in (shared | declared.get("headers", {})).items()}
-    words = [*map(str, headers.values()), *json.dumps(declared.get("json")).split('"'),
+    words = [*map(str, headers.values()),
+             *json.dumps([declared.get(key) for key in ("json", "form", "query")]).split('"'),
              *re.split(r'[/?&"\s]', f"{declared['path']} {declared.get('body', '')}")]
     return [word for word in words if re.search(r"\{operation[|}]", word)]
 
@@ -149,10 +165,9 @@ def check_essentials(name: str, requests: dict[str, Request]) -> None:
     declared = requests[name].declared
     if name in ("read", "get") and not {"value", "result"} & set(declared):
         raise BadOption("'value' must say where the response has the value", "value")
-    if name == "cas" and not {"mismatch", "succeeded"} & set(declared):
+    if name == "cas" and not any(map(requests[name].declares, ("mismatch", "succeeded"))):
         raise BadOption("'mismatch' or 'succeeded' must say when it did not swap", "mismatch")
-    if name == "cas" and "version" in requests[name].names and (
-            "read" not in requests or "version" not in requests["read"].declared):
+    if name == "cas" and "version" in requests[name].names and not has_version(requests):
         raise BadOption("{version} needs a 'read' with a 'version'")
 
 
@@ -164,6 +179,10 @@ class Description:
         self.own = given.get("workloads", {})
         self.headers = self.options.get("headers", {})
         self.shared = {name for one in parse_headers(self.headers).values() for name in one.names}
+        self.steps = [(key, step) for key in ("login", "setup")
+                      for step in parse_steps(key, self.options)]
+        self.captured = {name: step.declared.get("each", "") for _, step in self.steps
+                         for name in step.captures}
 
     def functions(self, workload: str) -> Any:
         if "operations" in self.own.get(workload, {}):
@@ -190,15 +209,16 @@ class Description:
             yield Slip("no response is declared for a key with other arguments; "
                        "'reuse: refused' needs one, such as 'reused: [422]'", True)
         unsent = sorted({arg for arg, kind in function.get("args", {}).items()
-                         if not str(kind).endswith("?")} - request.names - self.shared)
+                         if not str(kind).endswith("?")} - request.names - self.shared
+                        - {self.captured.get(word) for word in request.names})
         if keys and unsent and (remembers or {}).get("reuse") == "refused" and (
                 name not in ("free", "release", "confirm") and "version" not in request.names):
             yield Slip(f"the request never sends {{{unsent[0]}}}, so the server cannot see that a "
                        "reused key has other arguments; send it, or remove 'reuse'", True)
-        if name == "cas" and "version" in request.names:
+        if "version" in request.names - function.get("args", {}).keys():
             if listed:
-                yield Slip("a cas by {version} reads first, so it cannot be retried; remove it "
-                           "from 'functions' of 'remembers'", True)
+                yield Slip(f"a {name} by {{version}} reads first, so it cannot be retried; remove "
+                           "it from 'functions' of 'remembers'", True)
         elif "operation" not in request.names | self.shared:
             if listed is None:
                 yield Slip("the request never sends {operation}, so it is not retried or checked "
@@ -231,25 +251,53 @@ class Description:
                 continue
             function, mutation = functions[name], not functions[name].get("reads")
             for slip in itertools.chain(
-                    check_placeholders(name, function, requests, self.shared),
+                    check_placeholders(name, function, requests, self.shared, self.captured),
                     check_response(function, request, mutation),
                     self.check_retries(workload, name, function, request) if mutation else ()):
                 yield slip.below(name)
+        if "token" in self.captured and any(
+                "token" in one.get("args", {}) and (
+                    "own" in one or any(has_field(other, "token") for other in requests.values()))
+                for one in functions.values()):
+            yield Slip("{token} is both captured and an argument; give the capture another name",
+                       True)
         if functions is self.given["stock"]["reservations"]:
             yield from check_holder(requests, self.shared)
         for name in missing if requests else functions:
             yield Slip(f"it must have a request for '{name}'", True)
 
+    def check_steps(self, arguments: set[str], generated: bool) -> None:
+        """A step knows what earlier ones have captured, and with 'each' the arguments."""
+        known = set(BUILT_IN)
+        for key, step in self.steps:
+            each = step.declared.get("each")
+            if each and key == "login":
+                raise BadOption("only a request of 'setup' can have 'each'", "each").below(key)
+            if each and each not in arguments and not generated:
+                raise BadOption(f"each: '{each}' is not an argument; "
+                                + suggest(each, sorted(arguments)), "each").below(key)
+            for word in sorted(step.names - known - (arguments | {each} if each else set())):
+                raise BadOption(f"{{{word}}} is not known here; " + (
+                    f"add 'each: {word}'" if key == "setup" and word in arguments else
+                    suggest(word, sorted(known)))).below(key)
+            for word in sorted(step.captures.keys() & (arguments - {"token"})):
+                raise BadOption(f"captures: '{word}' is the name of an argument; choose another",
+                                "captures").below(key)
+            known |= step.captures.keys()
+
     def check_shared(self) -> Iterator[Slip]:
-        parse_rules(self.options, RETRIES)
+        parse_rules(self.options, (*RETRIES, "expired"))
         for request in parse_statuses(self.options.get("status", {})).values():
-            for word in sorted(request.names - set(BUILT_IN)):
+            for word in sorted(request.names - {*BUILT_IN, *self.captured}):
                 raise BadOption(f"status: {{{word}}} is no argument; there is only {{node}}",
                                 "status")
         known = {*BUILT_IN, *(word for workload in self.options["requests"]
                               for one in (self.functions(workload) or {}).values()
                               for word in one.get("args", {}))}
-        if not any("generator" in one for one in self.own.values()):
+        generated = any("generator" in one for one in self.own.values())
+        self.check_steps(known, generated)
+        known |= self.captured.keys()
+        if not generated:
             for word in sorted(self.shared - known):
                 yield Slip(f"headers: {{{word}}} is no argument, so it is sent as it stands; "
                            + suggest(word, sorted(known)), path=("headers",),

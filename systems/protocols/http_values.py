@@ -13,6 +13,8 @@ from web_messages import Response
 TEXT_MAX = 1000  # Ordeal shortens an error further, after it has removed secrets
 MESSAGE_KEYS = ("code", "error", "errors", "title", "message", "detail", "reason")
 BOOLEANS = {"true": True, "yes": True, "ok": True, "success": True, "false": False, "no": False}
+VERDICT_PLACE = re.compile(
+    r"(?i)(^body|^/|/ok|code|done|error|message|outcome|result|state|status|succe\w+)$")
 
 
 def boolean(value: Any) -> bool:
@@ -25,6 +27,26 @@ def boolean(value: Any) -> bool:
     if text not in BOOLEANS:
         raise ValueError
     return BOOLEANS[text]
+
+
+def success(place: str, value: Any) -> bool:
+    """An id or an object, such as a new revision, shows a success by its presence. Text in a field
+    such as "status" may as well name an error."""
+    try:
+        return boolean(value)
+    except ValueError:
+        if isinstance(value, str) and (" " in value or VERDICT_PLACE.search(place)):
+            raise
+        return bool(value)
+
+
+def without_floats(value: Any) -> Any:
+    """The history of a stock workload has only whole numbers."""
+    if isinstance(value, list):
+        return list(map(without_floats, value))
+    if isinstance(value, float):
+        return int(value) if value.is_integer() and abs(value) < 2**63 else str(value)
+    return value
 
 
 def number(value: Any) -> int | None:
@@ -115,6 +137,10 @@ def error_text(response: Response) -> str:
         if said.lstrip().startswith("<"):
             said = re.sub(r"(?is)<head>.*?</head>|<[^<>]*>|&nbsp;", " ", said)
     return one_line(said)
+
+
+def error_of(response: Response, hint: str = "") -> str:
+    return ": ".join(filter(None, (f"http_{response.status}{hint}", error_text(response))))
 
 
 def one_line(said: str) -> str:

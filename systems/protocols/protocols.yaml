@@ -144,6 +144,9 @@ http:
     user: ''
     password: ''
     headers: {}
+    login: null
+    expired: null
+    setup: null
     requests: {}
     status: {}
     duplicate: null

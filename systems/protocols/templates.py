@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Text and JSON with placeholders for an operation's arguments (docs/PROTOCOLS.md). A template is
+"""Text and JSON with placeholders for an operation's arguments (docs/HTTP.md). A template is
 parsed once, so that an attempt only encodes its values."""
 
+import os
 import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
+from urllib.parse import quote
 
-from attempt import BadOption, Failed, Message
+from attempt import BadOption, Failed, Message, Secret, is_secret_reference
 from web_messages import compact, encode
 
 Encoder = Callable[[Any], str]
 Piece = str | tuple[str, Encoder]  # text, or an argument's name and how to write it
 
-PLACEHOLDER = re.compile(r"\{\{|\{([\w-]+)(?:\|(\w+))?\}")
+PLACEHOLDER = re.compile(r"\{\{|\{([\w-]+)(?:\|(\w+))?\}|\$\{secret:(\w+)\}")
 
 
 def text_of(value: Any) -> str:
@@ -27,21 +29,58 @@ def in_json_string(text: str) -> str:
     return compact(text)[1:-1]
 
 
+def in_url(text: str) -> str:
+    return quote(text, safe="")
+
+
+def uuid_of(value: Any) -> str:
+    """Equal values give equal UUIDs. They look like version 4, which some servers demand."""
+    from hashlib import blake2s  # most clients start without it
+
+    text = blake2s(text_of(value).encode()).hexdigest()
+    return f"{text[:8]}-{text[8:12]}-4{text[12:15]}-a{text[15:18]}-{text[18:30]}"
+
+
+FILTERS: dict[str, Encoder] = {"base64": base64_of, "path": text_of, "text": text_of,
+                               "uuid": uuid_of}
+
+
 def encoder(encoding: str | None, escape: Encoder) -> Encoder:
-    if encoding not in (None, "text", "base64"):
-        raise BadOption(f"|{encoding}: the filters are base64 and text")
+    if encoding and encoding not in FILTERS:
+        raise BadOption(f"|{encoding}: the filters are {', '.join(FILTERS)}")
     if encoding == "base64" and escape is in_json_string:
         return base64_of
-    first = base64_of if encoding == "base64" else text_of
+    if encoding == "path" and escape is in_url:
+        return lambda value: quote(text_of(value).lstrip("/"), safe="/:")
+    first = FILTERS[encoding or "text"]
     return lambda value: escape(first(value))
 
 
 def text_pieces(template: str, escape: Encoder = str, literal: Encoder = str) -> Iterator[Piece]:
-    first, *rest = PLACEHOLDER.split(template)
+    first, *rest = [template] if isinstance(template, Secret) else PLACEHOLDER.split(template)
     yield literal(first)
-    for name, encoding, after in zip(rest[::3], rest[1::3], rest[2::3]):
-        yield (name, encoder(encoding, escape)) if name else "{"
+    for name, encoding, secret, after in zip(rest[::4], rest[1::4], rest[2::4], rest[3::4]):
+        yield ((name, encoder(encoding, escape)) if name else
+               escape(os.environ.get(secret, "")) if secret else literal("{"))
         yield literal(after)
+
+
+def form_fields(name: str, value: Any) -> Iterator[tuple[str, str]]:
+    """A list repeats its name, and a map nests as in metadata[order]."""
+    if isinstance(value, dict) and not is_secret_reference(value):
+        for key, item in value.items():
+            yield from form_fields(f"{name}[{key}]" if name else key, item)
+    elif isinstance(value, list):
+        for index, item in enumerate(value):
+            yield from form_fields(f"{name}[{index}]" if isinstance(item, dict) else name, item)
+    else:
+        yield name, value if isinstance(value, str) else "" if value is None else compact(value)
+
+
+def form_pieces(template: Message) -> Iterator[Piece]:
+    for index, (name, value) in enumerate(form_fields("", template)):
+        yield from ["&" if index else "", *text_pieces(name, in_url, in_url), "=",
+                    *text_pieces(value, in_url, in_url)]
 
 
 def string_pieces(template: str) -> list[Piece]:
@@ -60,7 +99,7 @@ def json_pieces(template: Any) -> Iterator[Piece]:
         for index, item in enumerate(template):
             yield from ["," if index else "", *json_pieces(item)]
         yield "]"
-    elif not isinstance(template, str):
+    elif type(template) is not str:  # a Secret has no placeholders
         yield compact(template)
     elif (whole := PLACEHOLDER.fullmatch(template)) and whole[1] and not whole[2]:
         yield whole[1], compact

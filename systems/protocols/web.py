@@ -4,8 +4,10 @@ and no redirect is followed."""
 
 import http.client
 
-from attempt import Client, Failed, Indeterminate, Message, error_name, is_idle
+from attempt import Client, Failed, Indeterminate, Message, Misread, error_name, is_idle
 from web_messages import Headers, Response
+
+HTTP2_SETTINGS = "\4\0\0\0\0\0"  # the type, flags and stream of a server's first frame
 
 
 class WebClient(Client):
@@ -13,7 +15,7 @@ class WebClient(Client):
 
     def __init__(self, greeting: Message, options: Message) -> None:
         super().__init__(greeting, options)
-        self.connections: dict[str, http.client.HTTPConnection] = {}
+        self.connections: dict[tuple[str, int], http.client.HTTPConnection] = {}
 
     def authority(self) -> str:
         host = self.tls.name(self.request) if self.tls else self.request["host"]
@@ -35,6 +37,8 @@ class WebClient(Client):
             return connection.getresponse()
         except (OSError, http.client.HTTPException) as error:
             connection.close()
+            if getattr(error, "line", "")[3:9] == HTTP2_SETTINGS:
+                raise Misread("the server speaks HTTP/2, which needs a client program") from error
             raise Indeterminate(
                 error_name(error) if isinstance(error, OSError) else "malformed_reply") from error
         except ValueError as error:  # a line break in a header: nothing was sent
@@ -42,7 +46,8 @@ class WebClient(Client):
             raise Failed("invalid_header", again=False) from error
 
     def send(self, method: str, path: str, body: bytes | None, headers: Headers) -> Response:
-        connection = self.connections.pop(self.request["node"], None)
+        target = self.request["node"], self.request["port"]
+        connection = self.connections.pop(target, None)
         if connection and not (connection.sock and is_idle(connection.sock)):
             connection.close()
             connection = None
@@ -53,5 +58,5 @@ class WebClient(Client):
         except (OSError, http.client.HTTPException) as error:
             connection.close()
             raise Indeterminate(error_name(error)) from error
-        self.connections[self.request["node"]] = connection
+        self.connections[target] = connection
         return Response(response.status, response.headers, whole)

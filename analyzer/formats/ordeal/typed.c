@@ -9,6 +9,7 @@
 #include "analyzer/formats/ordeal/typed.h"
 #include "analyzer/formats/print.h"
 #include "base/json-get.h"
+#include "base/program/exchange.h"
 
 /* Room for the fields that stand for something else. */
 #define TYPED_FIELDS_MAX (FIELDS_MAX - 8)
@@ -318,9 +319,9 @@ typed_fields(struct parse *ps, const struct tree *fields, struct typed *t,
         }
         if (t->promises.run && key->count == 8 && typed_is(key, "mutation"))
             continue; /* not an argument */
-        if (t->promises.run && r->type != RECORD_INVOKE && key->count == 7 &&
-            typed_is(key, "request"))
-            continue; /* the request text is not part of the result */
+        if (t->promises.run && r->type != RECORD_INVOKE &&
+            (tree_is(key, EXCHANGE_TEXT) || tree_is(key, EXCHANGE_CAPTURES)))
+            continue;
         if (name > NAME_EDN || name == NAME_KEY) {
             enum typed_status status = typed_special(ps, name, key + 1, t, r);
 

@@ -26,6 +26,7 @@
 #include "harness/trial/live-judge.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"
+#include "systems/program/session.h"
 
 #define CLUSTER_COPY_TIMEOUT_NS (120 * NS_PER_S)
 #define CLUSTER_READ_TIMEOUT_NS (2 * NS_PER_S)
@@ -175,6 +176,8 @@ restart_carry_over(struct restart *r, struct error *err)
              own = (node_set)1 << s->node;
     node_set first =
         s->all_nodes || s->crashes[0].policy == CUT_KEEP ? all : own;
+    json_auto_t *captures = session_load_captures(
+        r->recording->system, r->recording->bundle, s->crashes[0].at_ns);
     int result;
 
     json_decref(faults_fold(r->recording->bundle, restart_copy_fault, r));
@@ -185,6 +188,8 @@ restart_carry_over(struct restart *r, struct error *err)
                           restart_is_before, r, err);
     if (result == 0)
         result = restart_complete_faults(r, err);
+    if (result == 0)
+        result = session_restore(trial_cluster(r->trial), captures, err);
     list_release(&r->faults.list);
     return result;
 }

@@ -8,6 +8,7 @@
 #include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/program/exchange.h"
 #include "harness/deployment/logs/last-error.h"
 #include "harness/deployment/node-logs.h"
 #include "harness/suites/saved-state/saved-internal.h"
@@ -96,8 +97,9 @@ failure_dump_fields(const struct event *e, struct arena *a)
 
     json_object_del(json, "client");
     json_object_del(json, "mutation");
+    json_object_del(json, EXCHANGE_CAPTURES);
     if (e->kind == EVENT_OK)
-        json_object_del(json, "request");
+        json_object_del(json, EXCHANGE_TEXT);
     text = json_dumps(json, JSON_COMPACT);
     return arena_strdup(a, text ?: "{}");
 }

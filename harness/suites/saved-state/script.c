@@ -17,6 +17,7 @@
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
+#include "systems/program/session.h"
 #include "workloads/workload.h"
 
 #define SCRIPT_TIMEOUT_MIN_S 30
@@ -220,16 +221,20 @@ script_put_client(struct script *c)
                                    "PATH=/usr/bin:$PATH exec python3 -BXutf8 "
                                    "/saved/protocols/client.py %s",
                                    protocol_name(params)));
-    json_t *nodes = json_array();
+    json_auto_t *captures =
+        session_load_captures(c->system, c->saved->recording->bundle,
+                              c->saved->state.crashes[0].at_ns);
+    json_t *nodes = json_array(), *greeting;
 
     SAVED_EACH_NODE (c->saved, node) {
         if (system_at(c->system, node)->port_count > 0)
             json_array_append_new(nodes, script_name_node(c, node));
     }
     script_put_word(c, "client=", command, "\n");
-    script_put_json(
-        c, "greeting=",
-        program_greeting_for(c->system, &c->cluster, capability, nodes));
+    greeting = program_greeting_for(c->system, &c->cluster, capability, nodes);
+    if (json_object_size(captures) > 0)
+        json_object_set(greeting, "prepared", captures);
+    script_put_json(c, "greeting=", greeting);
     buf_printf(c->out, "\nunordered=%d\n",
                string_is(capability, "set") || string_is(capability, "bank") ||
                    string_is(capability, "queue"));

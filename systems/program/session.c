@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <fcntl.h>
+#include <string.h>
+
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/log.h"
+#include "base/program/exchange.h"
+#include "systems/program/environment.h"
+#include "systems/program/protocol.h"
+#include "systems/program/session.h"
+
+/* A bundle gets no file of the clients whose name begins with a dot. */
+#define SESSION_DIR SYSTEM_CLIENTS_DIR "/.session"
+#define SESSION_ISSUED SESSION_DIR "/issued" /* JSON lists, end to end */
+
+char *
+session_directory(const struct cluster *c)
+{
+    return xasprintf("%s/" SESSION_DIR, c->runtime_dir);
+}
+
+static void
+session_hide_each(const json_t *secrets)
+{
+    const json_t *secret;
+    size_t i;
+
+    json_array_foreach (secrets, i, secret)
+        if (json_is_string(secret))
+            environment_hide_one(secret);
+}
+
+void
+session_hide(const struct cluster *c, const json_t *secrets)
+{
+    CLEANUP_FREE char *path = NULL, *text = NULL;
+    CLEANUP_CLOSE int fd = -1;
+
+    if (json_array_size(secrets) == 0)
+        return;
+    session_hide_each(secrets);
+    path = xasprintf("%s/" SESSION_ISSUED, c->runtime_dir);
+    text = json_dumps(secrets, JSON_COMPACT);
+    fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    if (fd < 0 || file_write_all(fd, text, strlen(text)) < 0)
+        log_warning("system",
+                    "cannot write '%s', so 'ordeal recover' and 'ordeal logs' "
+                    "will not mask a token, continuing",
+                    path);
+}
+
+void
+session_hide_saved(const struct cluster *c)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" SESSION_ISSUED, c->runtime_dir);
+    FILE *file = fopen(path, "re");
+    json_t *secrets;
+
+    if (file == NULL)
+        return;
+    while ((secrets = json_loadf(file, JSON_DISABLE_EOF_CHECK, NULL)) != NULL) {
+        session_hide_each(secrets);
+        json_decref(secrets);
+    }
+    fclose(file);
+}
+
+json_t *
+session_load_captures(const struct system *s, const char *bundle,
+                      int64_t until_ns)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" HISTORY_FILE_NAME, bundle);
+    struct error ignored = {0}; /* the caller has read this history before */
+    json_t *all = json_object();
+    struct history_reader *r;
+    struct event e;
+
+    if (json_get_path(s->params, PROTOCOL_KEY, "setup") == NULL ||
+        (r = history_reader_open(path, &ignored)) == NULL)
+        return all;
+    while (history_next(r, &e, &ignored) > 0 && e.time_ns <= until_ns) {
+        const char *text;
+
+        if (fields_string(&e.fields, EXCHANGE_CAPTURES, &text))
+            json_object_update_new(all, json_loads(text, 0, NULL));
+    }
+    history_reader_free(r);
+    return all;
+}
+
+int
+session_restore(const struct cluster *c, const json_t *captures,
+                struct error *err)
+{
+    CLEANUP_FREE char *dir = session_directory(c);
+    const char *name;
+    json_t *one;
+
+    json_object_foreach ((json_t *)captures, name, one) {
+        CLEANUP_FREE char *path = xasprintf("%s/%s", dir, name);
+        CLEANUP_FREE char *text = json_dumps(one, JSON_ENCODE_ANY);
+
+        if (strchr(name, '/') == NULL &&
+            (dir_make(dir, 0700, err) < 0 ||
+             file_write_atomic(path, text, strlen(text), 0600, err) < 0))
+            return -1;
+    }
+    return 0;
+}

@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The requests that follow an operation's first one: 'poll' and 'next' (docs/HTTP.md)."""
+
+import time
+from collections.abc import Callable
+from typing import Any
+
+import http_signs
+from attempt import Failed, Indeterminate, Message, Misread
+from http_places import NOTHING, find, find_link
+from http_request import Pages, Poll, Request
+from http_session import Session
+from http_values import error_of, error_text, one_line
+from templates import text_of
+from web_messages import Response
+
+PAGES_MAX = 1000
+POLL_FIRST_S, POLL_LONGEST_S = 0.01, 0.2
+ACCEPTED, SEE_OTHER, NOT_FOUND, TOO_MANY = 202, 303, 404, 429
+
+
+def without_key(values: Message) -> Message:
+    return {name: one for name, one in values.items() if name != "operation"}
+
+
+def follow(session: Session, request: Request, values: Message, url: str) -> Response:
+    """The failure of a later request says nothing about the first one."""
+    try:
+        return session.send(request, without_key(values), url)
+    except Failed as error:
+        raise Indeterminate(str(error)) from error
+
+
+# ---- polling ----
+
+def job_outcome(poll: Poll, response: Response) -> str | None:
+    """Returns the meaning of a job's state, or None while the job runs."""
+    key = next((key for key, one in poll.rules
+                if (one.status or response.status < 300) and one.holds(response)), None)
+    if key == "fail":
+        raise Failed(f"job_failed: {error_text(response)}", again=False)
+    if key:
+        return "ok" if key == "until" else key
+    if response.status in (ACCEPTED, TOO_MANY) or response.status >= 500:
+        return None
+    if response.status >= 300:
+        raise Indeterminate(f"poll: {error_of(response)}")
+    if "until" in poll.declared:
+        return None
+    for place in http_signs.unfinished(response):
+        raise Misread(f"poll: the job has not succeeded according to {one_line(place)} "
+                      "(declare 'until' and 'fail' under 'poll')")
+    return "ok"
+
+
+def await_job(session: Session, poll: Poll, values: Message,
+              response: Response) -> tuple[str, Response]:
+    """Returns the meaning of the job's last response, and that response."""
+    wire, url, pause_s = session.wire, "", POLL_FIRST_S
+    if outcome := job_outcome(poll, response):
+        return outcome, response
+    found = {name: find(response, place) for name, place in poll.places.items()}
+    for name, value in found.items():
+        if value not in (NOTHING, None, ""):
+            continue
+        if response.status != ACCEPTED and not any(http_signs.unfinished(response)):
+            return "ok", response  # the server did it at once
+        raise Misread(f"poll: no {poll.places[name]} in the response")
+    if "url" in poll.declared:
+        url = wire.resolve(text_of(found["url"]))
+    while wire.left() > 2 * pause_s:
+        time.sleep(pause_s)
+        pause_s = min(1.5 * pause_s, POLL_LONGEST_S)
+        response = follow(session, poll.request, values | found, url)
+        if response.status == SEE_OTHER and "Location" in response.headers:
+            response = follow(session, poll.request, values | found,
+                              wire.resolve(response.headers["Location"]))
+            if response.status == 200:
+                return "ok", response
+        if outcome := job_outcome(poll, response):
+            return outcome, response
+    raise Indeterminate("poll: the job did not end in time (check 'until', or raise "
+                        "'attempt_timeout_ms')")
+
+
+# ---- pages ----
+
+def next_position(pages: Pages, response: Response, sizes: list[int]) -> Any:
+    """Returns the URL, cursor, offset or number of the next page; None after the last one."""
+    position: Any = None
+    if pages.conditions and not any(one.holds(response) for one in pages.conditions):
+        understood = all(find(response, place) is not NOTHING
+                         for one in pages.conditions for place in one.places)
+    elif pages.kind in ("offset", "page"):
+        understood = True
+        if sizes[-1]:
+            position = pages.source + (sum(sizes) if pages.kind == "offset" else len(sizes))
+    else:
+        position = find_link(response, pages.source)
+        understood = position is not NOTHING
+        if position is NOTHING or not position:
+            position = None
+            if pages.conditions:
+                raise Misread(f"next: no {pages.source} in the response")
+    for place in () if understood else http_signs.further_pages(response, sum(sizes)):
+        raise Misread(f"next: it finds no further page, but {one_line(place)} shows one")
+    return position
+
+
+def identities(request: Request, response: Response, items: list[Any]) -> list[str]:
+    """Two items with one value are a duplicate of the server's if they have different ids."""
+    above, star, _ = request.declared["value"].partition("/*")
+    ids = find(response, f"{above}/*/id") if star else NOTHING
+    return list(map(text_of, zip(items, ids) if isinstance(ids, list) else items))
+
+
+def read_pages(session: Session, request: Request, values: Message, response: Response,
+               items_of: Callable[[Response], Any], grows: bool) -> tuple[list[Any], int]:
+    """Returns the items of all pages, and the number of responses. An insertion into a list that
+    'grows' can push an item onto the next page, where it is dropped."""
+    pages = request.pages
+    assert pages
+    whole: list[Any] = []
+    sizes: list[int] = []
+    earlier: set[str] = set()
+    visited: set[str] = set()
+    while len(sizes) < PAGES_MAX:
+        if not isinstance(items := items_of(response) or [], list):
+            raise Misread(f"next: {request.declared['value']} is not a list")
+        names = identities(request, response, items)
+        whole += [item for item, name in zip(items, names) if not grows or name not in earlier]
+        earlier.update(names)
+        sizes.append(len(items))
+        position, previous = next_position(pages, response, sizes), response
+        if position is None or (not items and text_of(position) in visited):
+            return whole, len(sizes)
+        visited.add(text_of(position))
+        if pages.kind == "url":
+            response = follow(session, pages.request, values,
+                              session.wire.resolve(text_of(position)))
+        else:
+            response = follow(session, request, {**values, pages.kind: position}, "")
+        if response.status == NOT_FOUND and pages.kind == "page" and not pages.conditions:
+            return whole, len(sizes) + 1
+        if request.meaning(response, False) != "ok":
+            raise Indeterminate(f"next: {error_of(response)}")
+        if items and response.body == previous.body:
+            raise Misread(f"next: the same page came twice; does the server get the {pages.kind}?")
+    raise Misread(f"next: the list has more than {PAGES_MAX} pages")

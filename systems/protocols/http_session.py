@@ -1,0 +1,181 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The options 'login' and 'setup' (docs/HTTP.md).
+
+All clients of a cluster share their results, through files in a private directory. So a server
+sees one login for each node, and each setup request once. The lock on a file makes the other
+clients wait for the one that sends the request.
+"""
+
+import fcntl
+import json
+import os
+import re
+import time
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
+from functools import partial
+from urllib.parse import unquote
+
+import http_signs
+from attempt import Failed, Indeterminate, Message, Misread
+from http_places import NOTHING, Condition, cookies_of, find, listed
+from http_request import Request, parse_steps
+from http_values import error_of, error_text, one_line
+from http_wire import Wire
+from templates import uuid_of
+from web_messages import Response
+
+LOCK_POLL_S = 0.01
+# Ordeal must remember each value to mask it, and some servers change a cookie in every response.
+# After so many changes a client keeps its cookies, until the server asks for a new login.
+COOKIE_CHANGES_MAX = 32
+CREDENTIAL = re.compile("(token|secret|password|session|jwt|apikey)$")
+
+
+@contextmanager
+def before_the_write(prefix: str = "") -> Iterator[None]:
+    """Whatever goes wrong in here, the operation itself has not been sent."""
+    try:
+        yield
+    except Indeterminate as error:
+        raise Failed(f"{prefix}{error}", misread=isinstance(error, Misread)) from error
+
+
+def credentials_in(response: Response) -> list[str]:
+    return [value for _, name, value in http_signs.fields(find(response, "/"))
+            if isinstance(value, str) and CREDENTIAL.search(name)]
+
+
+def capture(step: Request, response: Response) -> Message:
+    """No error quotes a successful response, because it may hold a token."""
+    if step.meaning(response, False) != "ok":
+        passing = response.status >= 500 or response.status in (408, 429)
+        raise (Indeterminate if passing else Misread)(error_of(response))
+    if step.undeclared_error(response, True):
+        raise Misread(f"an error inside a {response.status}: {error_text(response)}")
+    values = {name: find(response, place) for name, place in step.captures.items()}
+    for name, value in values.items():
+        if value in (NOTHING, None, ""):
+            places = [place for place, _, _ in http_signs.fields(find(response, "/"))]
+            raise Misread(f"captures: no {step.captures[name]} in the response"
+                          + f", which has {one_line(', '.join(places))}" * bool(places))
+    return values
+
+
+class Session:
+    """The results of a login or a setup request are maps of "values", "cookies" and "secrets"."""
+
+    def __init__(self, wire: Wire, greeting: Message, options: Message) -> None:
+        self.wire, self.directory = wire, greeting.get("session")
+        self.login, self.setup = parse_steps("login", options), parse_steps("setup", options)
+        self.expired = [Condition("expired", one) for one in listed(options.get("expired") or 401)]
+        self.personal = any("client" in step.names for step in self.login)
+        self.logins: dict[str, Message] = {}  # by node
+        self.prepared: dict[str, Message] = greeting.get("prepared", {})  # by the file's name
+        self.cookie_changes = 0
+        wire.captured = {name for step in self.login + self.setup for name in step.captures}
+
+    def hide(self, secrets: Iterable[str]) -> None:
+        for secret in secrets:
+            bare = unquote(secret.strip('"').removeprefix("Bearer "))
+            self.wire.facts.setdefault("secrets", []).extend(
+                one for one in dict.fromkeys([secret, bare]) if one.isprintable())
+
+    def share(self, name: str, make: Callable[[], Message], refused: str = "") -> Message:
+        """Returns what a client has stored under the name, unless its "id" is 'refused'."""
+        if not self.directory:
+            return make()
+        with open(os.path.join(self.directory, name), "a+", encoding="utf-8") as file:
+            while True:
+                with suppress(BlockingIOError):
+                    fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                    break
+                if self.wire.left() < LOCK_POLL_S:
+                    raise Indeterminate("timeout")
+                time.sleep(LOCK_POLL_S)
+            file.seek(0)
+            with suppress(ValueError):  # it is new, or its writer was killed
+                if (stored := json.load(file)).get("id") != refused:
+                    self.hide(stored.get("secrets", []))
+                    return dict(stored)
+            made = make()
+            file.truncate(0)
+            json.dump(made, file)
+            return made
+
+    def send_login(self, values: Message) -> Message:
+        made: Message = {"id": os.urandom(8).hex(), "values": {}, "cookies": {}, "secrets": []}
+        for step in self.login:
+            response = self.wire.transmit(
+                step, {**values, **made["values"], "operation": os.urandom(16).hex()},
+                made["cookies"], private=True)
+            made["cookies"] |= cookies_of(response)
+            issued = [*cookies_of(response).values(), *credentials_in(response),
+                      *(find(response, place) for place in step.captures.values())]
+            made["secrets"] += [one for one in issued if isinstance(one, str)]
+            self.hide(made["secrets"])
+            made["values"] |= capture(step, response)
+        return made
+
+    def log_in(self, values: Message) -> None:
+        node, client = values["node"], values["client"]
+        with before_the_write("login: "):
+            self.logins[node] = self.share(
+                f"login-{node}" + f"-{client}" * self.personal,
+                partial(self.send_login, {"node": node, "client": client}),
+                self.logins.get(node, {}).get("id", ""))
+        self.cookie_changes = 0
+
+    def has_expired(self, response: Response) -> bool:
+        return any(one.holds(response) for one in self.expired)
+
+    def send_once(self, request: Request, values: Message, url: str) -> Response:
+        login = self.logins.get(values["node"], {"values": {}, "cookies": {}})
+        response = self.wire.transmit(request, login["values"] | values, login["cookies"], url)
+        changed = dict(cookies_of(response).items() - login["cookies"].items())
+        if changed and self.cookie_changes < COOKIE_CHANGES_MAX:
+            self.cookie_changes += 1
+            self.hide(changed.values())
+            login["cookies"] |= changed
+            for step in self.login:  # a header may have to repeat a cookie, against CSRF
+                login["values"] |= {name: value for name, place in step.captures.items()
+                                    if place.startswith("cookie:")
+                                    and (value := find(response, place)) is not NOTHING}
+        return response
+
+    def send(self, request: Request, values: Message, url: str = "") -> Response:
+        """Sends the request as a user that is logged in. A status logs in only if it must."""
+        if not self.login:
+            return self.wire.transmit(request, values, {}, url)
+        if values["node"] not in self.logins and (
+                self.wire.capability or request.names & self.wire.captured):
+            self.log_in(values)
+        if self.has_expired(response := self.send_once(request, values, url)):
+            self.log_in(values)
+            if self.has_expired(response := self.send_once(request, values, url)):
+                raise Failed(error_of(response, " after a login"), misread=True)
+        return response
+
+    def send_setup(self, step: Request, values: Message) -> Message:
+        response = self.send(step, {**values, "operation": os.urandom(16).hex()})
+        secrets = credentials_in(response) + [
+            value for name, place in step.captures.items()
+            if CREDENTIAL.search(http_signs.letters(name))
+            and isinstance(value := find(response, place), str)]
+        self.hide(secrets)
+        return {"values": capture(step, response), "secrets": secrets}
+
+    def prepare(self, values: Message) -> Message:
+        """Returns the values, with what 'setup' has captured for them."""
+        for index, step in enumerate(self.setup):
+            each = step.declared.get("each")
+            if each and each not in values:
+                continue
+            name = f"setup-{index}" + (f"-{uuid_of(values[each])}" if each else "")
+            if name not in self.prepared:
+                with before_the_write("setup: "):
+                    self.prepared[name] = self.share(name, partial(self.send_setup, step, values))
+                self.wire.facts.setdefault("captures", {})[name] = {
+                    "values": self.prepared[name]["values"]}
+            values = self.prepared[name]["values"] | values
+        return values
