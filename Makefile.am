@@ -47,7 +47,7 @@ EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md
 	docs/ci/ordeal-nightly.service docs/ci/ordeal-nightly.timer \
 	docs/ci/ordeal-release@.service docs/ci/ordeal-notify@.service \
 	docs/ci/github-machines.yml docs/ci/gitlab-machines.yml \
-	docs/BOOKING.md \
+	docs/BOOKING.md docs/HTTP.md \
 	docs/RESULTS.md docs/SERVE.md docs/TROUBLESHOOTING.md docs/TUTORIAL.md \
 	docs/CLIENTS.md docs/FOUND.md docs/GATE.md docs/SCENARIOS.md \
 	docs/RETRIES.md docs/ROLES.md docs/UPGRADES.md \

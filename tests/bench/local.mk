@@ -187,7 +187,7 @@ bench-driver: all loopback-bench$(EXEEXT)
 	$(srcdir)/%D%/bench-driver ./ordeal$(EXEEXT) ./loopback-bench$(EXEEXT) \
 		$(BENCH_DRIVER_SECONDS)
 	$(srcdir)/%D%/bench-clients
-EXTRA_DIST += %D%/bench-driver %D%/bench-clients
+EXTRA_DIST += %D%/bench-driver %D%/bench-clients %D%/bench-responses
 
 # 'make bench-faults [BENCH_FAULTS=N]': whether faults are on time.
 BENCH_FAULTS = 40
