@@ -65,8 +65,7 @@ class Description:
         stores = " ".join("{%s.address}" % one for one in self.nodes()[self.data_part])
         store = {"start": f"{START} store {{address}}", "ports": [STORE_PORT]}
         if part == "store":
-            return store | {"helper" if "data-in-helper" in self.draw else "clients":
-                            "data-in-helper" in self.draw}
+            return store | {"helper": "data-in-helper" in self.draw}
         own = "{address} " if part == "node" else ""
         role: Json = {"start": f"{START} {part} {own}{stores}"}
         if part == self.front:
@@ -81,8 +80,8 @@ class Description:
         nodes = self.nodes()
         if len(nodes) == 1:
             return self.role(self.front) | {"nodes": len(nodes[self.front])}
-        return {"roles": {self.name(part): self.role(part) | {"count": len(nodes[part])}
-                          for part in nodes}}
+        return {"roles": {self.name(part): {"count": len(own), "clients": part == self.front,
+                                            **self.role(part)} for part, own in nodes.items()}}
 
     def with_errors(self, request: Json) -> Json:
         own = [one for one in request.get("fail", []) if one not in DEFINITE]

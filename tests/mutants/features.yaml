@@ -149,8 +149,8 @@ bugs:
     trigger: held fsync
     excludes: [o-dsync]
   snapshot-hides-wal: {endpoints: [set, counter], trigger: restart, always: false}
-  keys-ignored: {endpoints: &counted [counter, append, log, kv, credits, unique_ids, slots, orders], requires: [remembers]}
-  key-check-race: {endpoints: *counted, requires: [remembers], excludes: [key-locks]}
+  keys-ignored: {endpoints: &counted [counter, append, log, kv, credits, unique_ids, slots, orders], requires: [remembers], trigger: retry}
+  key-check-race: {endpoints: *counted, requires: [remembers], excludes: [key-locks], trigger: concurrent retry}
   key-after-effect: {endpoints: *counted, requires: [remembers], excludes: [key-ttl], trigger: commit kill, always: true, weight: 3}
   keys-not-replayed: {endpoints: [counter, unique_ids], requires: [remembers], excludes: [key-ttl, replicas], trigger: restart}
   keys-not-in-snapshot: {endpoints: [counter, unique_ids], requires: [remembers], excludes: [key-ttl, replicas], trigger: restart}
@@ -174,7 +174,7 @@ bugs:
     breaks: progress
     trigger: restart
     excludes: [replicas]
-  cas-unconditional: {}
+  cas-unconditional: {trigger: request to refuse}
   cas-race: {}
   lost-update: {}
   transfer-race: {}
@@ -192,6 +192,7 @@ bugs:
     does: A lock is granted although it is held.
     endpoints: [lock, lease]
     breaks: mutual_exclusion
+    trigger: request to refuse
   lost-lease-renewed:
     does: A holder whose lease has passed to another can renew it.
     endpoints: [lease]

@@ -11,7 +11,7 @@ CRASHES = {"kill", "power-cut"}
 RESTARTS = CRASHES | {"stop"}
 PARTITIONS = {"partition", "net-drop", "net-hold"}
 # The kinds of fault without which Ordeal cannot have seen a moment.
-MOMENTS = {"crash": CRASHES, "pause": {"pause"}, "partition": PARTITIONS, "stop": {"stop"},
+MOMENTS = {"crash": CRASHES, "pause": {"pause"}, "partition": PARTITIONS, "restart": RESTARTS,
            "power-cut": {"power-cut"}, "total-crash": CRASHES, "commit-crash": CRASHES,
            "held-fsync": CRASHES, "held-write": CRASHES, "retry-after-restart": RESTARTS}
 
@@ -56,8 +56,11 @@ class Trigger(NamedTuple):
     word: str = ""  # in its 'untested_for'
     part: str = ""  # the part that must be hit; by default the one with the data
     aimed: bool = False  # only a fault that waits for an event is certain to be a cause
+    logged: bool = False  # it is a request, and the bug acts on each one
 
     def occurred(self, service: Description, trial: Trial) -> bool:
+        if self.logged:
+            return bool(trial.acts)
         return not self.causes or any(one.triggered or not self.aimed
                                       for one in self.causes(service, trial))
 
@@ -84,6 +87,9 @@ TRIGGERS = {
     "worker restart": Trigger(worker_restarts, ("crash",), "restarts", "worker"),
     "partition": Trigger(all_faults, ("partition",), "partitions"),
     "any fault": Trigger(all_faults),
-    "reused key": Trigger(word="reused keys"),
-    "late holder": Trigger(word="late holders"),
+    "request to refuse": Trigger(logged=True),
+    "retry": Trigger(moments=("retry",), logged=True),
+    "concurrent retry": Trigger(moments=("concurrent-retry",)),
+    "reused key": Trigger(word="reused keys", logged=True),
+    "late holder": Trigger(word="late holders", logged=True),
 }
