@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/text/terminal.h"
 
-#define LOG_LINE_MAX 2048
+#define LOG_LINE_MAX 8192
 
 static struct {
     pthread_mutex_t lock;

@@ -153,6 +153,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/load/load-internal.h %D%/load/late-retries.c \
 	%D%/load/backlog.c %D%/load/backlog.h %D%/load/expiry.c \
 	%D%/load/endpoints.c %D%/load/endpoints.h %D%/load/setup.c \
+	%D%/load/exchange.c %D%/load/exchange.h \
 	%D%/load/provoke.c %D%/load/window.c \
 	%D%/load/tamper.c %D%/load/tamper.h \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \
@@ -220,6 +221,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/live-judge.c %D%/trial/live-judge.h \
 	%D%/trial/model.c %D%/trial/model.h \
 	%D%/trial/trial-upgrade.c \
+	%D%/trial/trial-exchange.c %D%/trial/trial-exchange.h \
 	%D%/trial/trial-disks.c %D%/trial/trial-walk.c \
 	%D%/trial/trial-first-start.c \
 	%D%/trial/trial-internal.h \

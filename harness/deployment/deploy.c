@@ -16,6 +16,9 @@
 #include "harness/deployment/order.h"
 #include "harness/devices/datafs/board.h"
 #include "systems/program/environment.h"
+#include "systems/program/program.h"
+#include "systems/program/requests.h"
+#include "systems/program/responses.h"
 #include "systems/service.h"
 
 #define DEPLOY_STATUS_TIMEOUT_NS (2 * NS_PER_S)
@@ -23,6 +26,7 @@
 #define DEPLOY_POLL_LOCAL_NS (40 * NS_PER_MS)
 /* A program on each node costs more than a question over the network. */
 #define DEPLOY_PROCESS_POLL_NS NS_PER_S
+#define DEPLOY_MISFITS_MAX 2
 /* A wait that lasts so long says what it is for. */
 #define DEPLOY_SLOW_NS (15 * NS_PER_S)
 /* A role with "restart" has started when it has run for so long. */
@@ -180,11 +184,12 @@ struct deploy_wait {
     const struct order *order;
     struct order_step step;
     unsigned restarts[NODE_COUNT_MAX];
-    int64_t polled_ns;  /* when the processes were last polled */
+    unsigned misfits[NODE_COUNT_MAX]; /* responses to "status", in a row */
+    int64_t polled_ns;                /* when the processes were last polled */
     int64_t started_ns; /* when the wait began, or the last restart */
     bool told;
     bool stopped;
-    bool ended;                       /* a daemon did; 'missing' says whose */
+    bool ended; /* waiting is in vain; 'missing' says why */
     char missing[SYSTEM_MISSING_MAX]; /* what the last look found wanting */
 };
 
@@ -211,6 +216,38 @@ deploy_has_ended(struct deploy_wait *w, unsigned i)
                  ? "; a role that runs once needs 'job: true'"
                  : "");
     return true;
+}
+
+/* Returns whether the node keeps rejecting the declared status request. Other
+ * undeclared responses may end when the server has started. */
+static bool
+deploy_is_rejected(struct deploy_wait *w, unsigned i)
+{
+    const struct system *s = system_at(w->system, i);
+    CLEANUP(arena_release) struct arena a = {0};
+    struct error ignored = {0};
+    struct attempt_result r;
+
+    if (w->order != NULL || requests_declared(s->params) == NULL ||
+        !program_has_status(s) ||
+        program_ask_status(s, w->cluster, i, DEPLOY_POLL_NS, &a, &r, &ignored) <
+            0)
+        return false;
+    w->misfits[i] =
+        response_fit(&r) >= RESPONSE_UNDECLARED ? w->misfits[i] + 1 : 0;
+    if (w->misfits[i] < DEPLOY_MISFITS_MAX)
+        return false;
+    snprintf(w->missing, sizeof(w->missing),
+             "%.8s: the 'status' request gets %.160s; either the description "
+             "or the server is wrong",
+             w->cluster->nodes[i].name, r.error);
+    if (response_fit(&r) == RESPONSE_REJECTED)
+        return true;
+    if (!w->told)
+        log_warning("system", "%s, or the server is still starting",
+                    w->missing);
+    w->told = true;
+    return false;
 }
 
 static bool
@@ -272,7 +309,8 @@ deploy_is_over(void *ctx)
                : !deploy_take_process_poll(w)))
         return ready;
     for (unsigned i = 0; !w->ended && i < w->cluster->node_count; i++)
-        w->ended = deploy_has_ended(w, i);
+        w->ended =
+            deploy_has_ended(w, i) || (!ready && deploy_is_rejected(w, i));
     return ready || w->ended;
 }
 

@@ -475,6 +475,8 @@ load_attempt(struct delivery *p)
     atomic_fetch_add(&l->attempts[kind], 1);
     memory_answered(l->memory, &p->result);
     load_track_spread(l, p);
+    if (l->exchange != NULL)
+        exchange_observe(l->exchange, p);
     if (!p->repeats || p->races)
         endpoints_observe(l, p->op, &p->result);
     if (l->backlog.kind != BACKLOG_NONE) {

@@ -471,6 +471,7 @@ run_print_verdict(const struct run *r, const json_t *suspects)
     run_put_reasons(t, &out);
     run_put_timeline(t, &out);
     run_put_hints(t, &out);
+    run_put_text(&out, "hint", t->verdict.exchange ?: "");
     suspects_text(&out, suspects, RUN_INDENT);
     if (strict && status != STATUS_VIOLATION)
         run_put_text(&out, "strict", "suspects make the exit status 1");

@@ -15,6 +15,7 @@ struct system_test {
     char id[16];
     struct deployment deployment;
     struct system_output *output;
+    struct exchange *exchange; /* of the workload that runs */
     struct {
         char name[40];
         unsigned asked, answered, ok;

@@ -10,6 +10,7 @@
 #include "base/json-get.h"
 #include "base/process.h"
 #include "base/signals.h"
+#include "base/text/terminal.h"
 #include "harness/nodes/provider/supervise.h"
 #include "harness/run/parts.h"
 #include "harness/run/slips.h"
@@ -17,6 +18,9 @@
 #include "harness/run/system-test.h"
 #include "harness/run/target.h"
 #include "harness/trial/live-judge.h"
+#include "harness/trial/trial-exchange.h"
+#include "harness/trial/trial-internal.h"
+#include "systems/program/protocol.h"
 #include "systems/program/requests.h"
 #include "workloads/by-hand.h"
 #include "workloads/catalog.h"
@@ -29,6 +33,7 @@
 #define SYSTEM_DELETED_VALUE 999 /* no workload of one client writes it */
 #define SYSTEM_LATE_MAX 10 /* a host that is busy may cost one in so many */
 #define SYSTEM_IN_VAIN 5   /* unanswered one after the other: it is enough */
+#define SYSTEM_QUOTE_INDENT 11
 /* Refusals are retried until this long after the last answer. */
 #define SYSTEM_PATIENCE_NS (15 * NS_PER_S)
 
@@ -219,7 +224,9 @@ system_ask_one(struct system_test *t, struct load *load,
     system_count(t, step->op.function, answer.node, &answer.result);
     if (step->op.mutation && answer.result.kind == EVENT_OK)
         system_sample_digest(t);
-    return t->in_vain < SYSTEM_IN_VAIN && !signals_came();
+    return t->in_vain < SYSTEM_IN_VAIN &&
+           exchange_result(t->exchange).trouble != EXCHANGE_REJECTED &&
+           !signals_came();
 }
 
 /* A workload draws deletes too rarely to show whether one takes effect. */
@@ -272,6 +279,8 @@ system_ask_steps(struct system_test *t, struct trial *trial)
          on && (i < SYSTEM_TRIES || w->own != NULL) && ops->setup(w, &a, &step);
          i++)
         on = system_ask_one(t, load, &step);
+    on = on && exchange_run(t->exchange, &(struct error){0}) == 0 &&
+         exchange_result(t->exchange).trouble != EXCHANGE_REJECTED;
     for (unsigned i = 0; on && i < steps; i++) {
         arena_reset(&a);
         ops->next(w, 0, &a, &step);
@@ -280,6 +289,8 @@ system_ask_steps(struct system_test *t, struct trial *trial)
     on = on && (w->own != NULL || system_ask_delete(t, trial, &a));
     if (on && ops->leave != NULL && ops->leave(w, 0, &a, &step))
         on = system_ask_one(t, load, &step);
+    if (on && t->system->promises.eventual)
+        trial_settle(trial, trial_recovery_ns(trial));
     trial_note_final_reads(trial);
     while (on && ops->sweep != NULL && ops->sweep(w, &cursor, &a, &step))
         on = system_ask_one(t, load, &step);
@@ -335,6 +346,37 @@ system_node_violates(const struct trial *trial, const char *node)
 }
 
 static void
+system_quote_exchange(const struct system_test *t, uint64_t event)
+{
+    CLEANUP(buf_release) struct buf quote = {.max = REPORT_TEXT_BYTES_MAX};
+
+    exchange_quote(t->exchange, event, SYSTEM_QUOTE_INDENT, &quote);
+    terminal_printf(stdout, SYSTEM_QUOTE_INDENT,
+                    "         With one client and no faults, %s:%s\n",
+                    protocol_name(t->system->params) != NULL
+                        ? EXCHANGE_BLAME
+                        : "either the client or the server is wrong",
+                    buf_text(&quote));
+    fflush(stdout);
+}
+
+static void
+system_report_exchange(struct system_test *t, const char *workload)
+{
+    const struct exchange_result r = exchange_result(t->exchange);
+    CLEANUP_FREE char *what = NULL;
+
+    if (r.trouble <= EXCHANGE_UNANSWERED || signals_came())
+        return;
+    t->troubled = true;
+    if (t->used)
+        return;
+    what = trial_exchange_describe(&r);
+    system_point(t, false, "workload '%s': %s", workload, what);
+    system_quote_exchange(t, r.event);
+}
+
+static void
 system_report_violation(struct system_test *t, const struct trial *trial,
                         const char *text)
 {
@@ -342,6 +384,8 @@ system_report_violation(struct system_test *t, const struct trial *trial,
 
     system_point(t, false, "responses to '%s' contradict each other: %s",
                  trial->workload->ops->name, text);
+    system_quote_exchange(t, trial_witness_end(result_first(trial_result(trial),
+                                                            CHECKED_INVALID)));
     if (t->node_count == 1)
         return;
     for (unsigned i = 0; consistent && i < t->node_count; i++)
@@ -389,6 +433,7 @@ system_ask_workload(struct system_test *t, const char *name, struct error *err)
                                     .window_ns = t->scenario->window_ns,
                                     .manual = true};
     CLEANUP(trial_free_p) struct trial *trial = NULL;
+    CLEANUP(exchange_free_p) struct exchange *exchange = NULL;
     struct load_options options;
     const char *violation;
 
@@ -403,7 +448,14 @@ system_ask_workload(struct system_test *t, const char *name, struct error *err)
         return -1;
     t->in_vain = 0;
     t->answered_ns = clock_now_ns(clock_monotonic());
+    t->exchange = exchange = exchange_begin(trial->load);
     system_ask_steps(t, trial);
+    if (t->deployment.spec.system == t->system)
+        system_report_exchange(t, name);
+    else if (exchange_result(exchange).trouble == EXCHANGE_REJECTED)
+        return error_set(err, ERROR_ENVIRONMENT, "'%s' never succeeded (%s)",
+                         exchange_result(exchange).function,
+                         exchange_result(exchange).error);
     system_awaits(t, "the checkers of workload '%s'", name);
     if (trial_judge_scratch(trial, err) < 0)
         return -1;

@@ -18,6 +18,7 @@
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/patience.h"
+#include "harness/trial/trial-exchange.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/node/fanout.h"
 
@@ -139,8 +140,7 @@ trial_set_up_load(struct trial *t, struct error *err)
     int64_t timeout_ns =
         options.attempt_timeout_ns ?: t->workload->attempt_timeout_ns;
 
-    if (trial_open_load(t, &options, err) < 0 ||
-        load_setup(t->load, clock_now_ns(clock_monotonic()) + each_ns, err) <
+    if (load_setup(t->load, clock_now_ns(clock_monotonic()) + each_ns, err) <
             0 ||
         load_sweep(t->load, clock_now_ns(clock_monotonic()) + each_ns, &sweep,
                    err) < 0)
@@ -162,9 +162,13 @@ trial_verify(struct trial *t, struct error *err)
     trial_status_start(t);
     trial_primaries_start(t);
     trial_lower_minimum(t);
-    for (struct trial *m = t; m != NULL; m = m->next)
-        if (trial_set_up_load(m, err) < 0)
+    for (struct trial *m = t; m != NULL; m = m->next) {
+        const struct load_options options = trial_load_options(m);
+
+        if (trial_open_load(m, &options, err) < 0 ||
+            trial_exchange(m, trial_set_up_load, err) < 0)
             return trial_name_workload(m, err);
+    }
     return 0;
 }
 
