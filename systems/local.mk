@@ -58,6 +58,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/replica/replica.c %D%/replica/replica.h \
 	%D%/release.c \
 	%D%/release.h \
+	%D%/databases.c %D%/databases.h %D%/program/responses.h \
 	%D%/service.c %D%/service.h \
 	%D%/system.c %D%/system.h \
 	%D%/words.c %D%/words.h
@@ -74,7 +75,7 @@ ordeal_enter_CFLAGS = $(GUEST_COMPILE)
 ordeal_enter_LDFLAGS = $(GUEST_LINK)
 
 functionsdir = $(pkgdatadir)/systems
-dist_functions_DATA = %D%/functions.yaml
+dist_functions_DATA = %D%/databases.yaml %D%/functions.yaml
 protocolsdir = $(pkgdatadir)/systems/protocols
 dist_protocols_DATA = \
 	%D%/protocols/amqp_client.py %D%/protocols/attempt.py \

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "systems/allocdb/allocdb.h"
+#include "systems/databases.h"
 #include "systems/etcd/etcd.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
@@ -45,6 +46,7 @@ system_new(const char *name, const json_t *params, struct error *err)
         s->releases = NULL;
     s->params = params == NULL ? json_object() : json_deep_copy(params);
     if (described) {
+        databases_add_defaults(s->params);
         protocol_add_defaults(s->params);
         program_describe(s, name);
     } else if (json_object_get(params, "binary") != NULL) {

@@ -8,6 +8,7 @@
 
 #include "base/json-get.h"
 #include "base/keys/keys.h"
+#include "systems/databases.h"
 #include "systems/knobs.h"
 #include "systems/service.h"
 #include "systems/words.h"
@@ -53,6 +54,23 @@ words_is(const char *name, size_t len, const char *word)
     return strlen(word) == len && strncmp(name, word, len) == 0;
 }
 
+/* Returns the URL of a database role's node, counted from 0, or NULL. */
+static const char *
+words_url(const struct words_place *p, const struct role *r, unsigned index,
+          char text[static KNOB_VALUE_MAX + 1])
+{
+    const json_t *url =
+        json_object_get(database_of(json_object_get(p->roles, r->name)), "url");
+
+    if (url == NULL || index >= node_set_count(r->nodes))
+        return NULL;
+    snprintf(text, KNOB_VALUE_MAX + 1, "%.32s%.46s:%d%.32s",
+             json_get_text(url, "prefix"),
+             p->cluster->nodes[node_set_at(r->nodes, index)].cluster_address,
+             r->port, json_get_text(url, "suffix"));
+    return text;
+}
+
 /* "db.count", "db.address", "db.2.address" and their like. */
 static const char *
 words_of_role(const struct words_place *p, const char *name, size_t len,
@@ -73,6 +91,10 @@ words_of_role(const struct words_place *p, const char *name, size_t len,
         return words_number(r->port, text);
     if (words_is(dot, (size_t)(end - dot), ".peer_port") && r->peer_port != 0)
         return words_number(r->peer_port, text);
+    if (words_is(dot, (size_t)(end - dot), ".url"))
+        return words_url(p, r, 0, text);
+    if (words_is(dot, (size_t)(end - dot), ".standby_url"))
+        return words_url(p, r, 1, text);
     if (isdigit((unsigned char)dot[1]))
         number = strtoul(dot + 1, (char **)&dot, 10);
     if (number < 1 || number > node_set_count(r->nodes))

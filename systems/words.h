@@ -29,6 +29,7 @@ struct words_place {
     const struct node *primary; /* {primary} {primary_address}; NULL: none */
     const char *data, *capability;
     const json_t *knobs;             /* each is a {NAME}, too; NULL: none */
+    const json_t *roles;             /* of the description; NULL: none */
     uint16_t client_port, peer_port; /* where there are no roles */
     struct layout layout;
 };

@@ -41,7 +41,6 @@ booking:
     booking/system.yaml: its roles, its HTTP requests and a switch for bugs (docs/BOOKING.md)
     booking/api.py: the service
     booking/schema.sql: its tables
-    booking/postgres.sh: starts PostgreSQL and its standby
 embedded:
   python:
     embedded/system.yaml: its knobs and its HTTP requests (docs/PROTOCOLS.md)

@@ -47,6 +47,7 @@ program_place(const struct cluster *c, unsigned node, const json_t *params)
                                 .node = node,
                                 .data = PROGRAM_DATA,
                                 .knobs = json_object_get(params, KNOBS_KEY),
+                                .roles = json_object_get(params, ROLES_KEY),
                                 .client_port = program_port(params),
                                 .peer_port = program_peer_port(params)};
 

@@ -276,8 +276,14 @@ program_put_files(const struct system_node *n, const json_t *params,
     json_object_foreach (json_object_get(params, "files"), to, from) {
         CLEANUP_FREE char *path = program_file(params, json_string_value(from));
 
-        if (program_put(n, path, to, err) < 0)
-            return -1;
+        if (program_put(n, path, to, err) == 0)
+            continue;
+        return strncmp(to, "/data/", strlen("/data/")) == 0
+                   ? -1
+                   : error_wrap(err,
+                                "'files': cannot write '%.80s' (use a path "
+                                "below /data/opt)",
+                                to);
     }
     return 0;
 }

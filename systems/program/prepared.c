@@ -23,6 +23,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/process.h"
+#include "systems/databases.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
@@ -65,6 +66,19 @@ prepared_describe_node(const struct system_node *n, struct exec_result *ret,
     return remote_exec(n->remote, argv, NULL, ret, err);
 }
 
+/* Returns the keys whose "files" and "binary" the command may read. That of a
+ * database does not read the application's. */
+static const json_t *
+prepared_sources(const struct system_node *n, const json_t *params)
+{
+    const json_t *role = json_get_path(params, ROLES_KEY, n->system->name);
+
+    return json_equal(json_object_get(params, "prepare"),
+                      json_get_path(database_of(role), "role", "prepare"))
+               ? role
+               : params;
+}
+
 /* The archive's name: a digest of the node and of the user's files. */
 static char *
 prepared_name(const struct system_node *n, const json_t *params,
@@ -73,10 +87,12 @@ prepared_name(const struct system_node *n, const json_t *params,
     static const char script[] =
         "{ cat; while [ $# != 0 ]; do echo \"$1\"\n"
         "    find -H \"$2\" -type f -exec cksum {} + | cut -d' ' -f1,2 | sort\n"
+        "    [ ! -d \"$2\" ] || (cd \"$2\" && find . -type f | sort)\n"
         "    shift 2\n"
         "done; } | sha256sum";
-    const json_t *files = json_object_get(params, "files");
-    const char *binary = json_get_string(params, "binary");
+    const json_t *sources = prepared_sources(n, params);
+    const json_t *files = json_object_get(sources, "files");
+    const char *binary = json_get_string(sources, "binary");
     CLEANUP(arena_release) struct arena a = {0};
     const char **argv =
         arena_alloc(&a, (2 * json_object_size(files) + 7) * sizeof(*argv));

@@ -12,6 +12,7 @@
 #include "base/json-get.h"
 #include "base/keys/keys.h"
 #include "base/suggest.h"
+#include "systems/databases.h"
 #include "systems/program/containers.h"
 #include "systems/program/previous.h"
 #include "systems/program/program.h"
@@ -40,6 +41,7 @@ roles_params(const struct system *whole, const struct role *r)
     const char *key;
 
     previous_narrow_to_role(params, json_get_path(params, ROLES_KEY, r->name));
+    database_narrow_to_role(params, json_get_path(params, ROLES_KEY, r->name));
     if (r->port == 0)
         json_object_del(params, "status");
     if (r->job) {
@@ -225,11 +227,13 @@ roles_check_keys(const struct system *s, const char *name, const json_t *keys,
 
     if (!json_is_object(keys))
         return error_set(err, ERROR_CONFIG,
-                         "it must be a map with the command 'start'");
+                         "it must be a map with the command 'start', or one "
+                         "such as {database: postgres}");
     if (json_object_get(keys, "nodes") != NULL)
         return error_key(err, "nodes",
                          "'nodes' belongs at the top level; use 'count'");
     if (keys_check(own, AT_ROLE, err) < 0 ||
+        database_check(s->params, keys, err) < 0 ||
         program_check_name(name, false, err) < 0 ||
         roles_check_after(json_object_get(s->params, ROLES_KEY), &s->layout,
                           json_object_get(keys, "after"), err) < 0)

@@ -168,6 +168,11 @@ def operation(keys: Json) -> Json:
     return own(model="none", operations={"put": keys})
 
 
+def request(keys: Json, **options: Any) -> Json:
+    return system(protocol={"name": "http", **options,
+                            "requests": {"register": {"read": {"path": "/", **keys}}}})
+
+
 def fault(**keys: Any) -> Json:
     return scenario(nemesis={"faults": [{"fault": "kill", **keys}]})
 
@@ -248,6 +253,12 @@ def check_system_keys() -> None:
     check("drawn", lambda more: operation({"args": {"key": {"range": [0, 1], **more}}}))
     check("step", lambda more: own(operations={"put": None}, model="none",
                                    setup=[{"function": "put", **more}]))
+    check("request", request, lambda more: request({}, status={"path": "/", **more}),
+          lambda more: request({}, status={"api": {"path": "/", **more}}))
+    check("login", lambda more: request({}, login={"path": "/", **more}))
+    check("setup_request", lambda more: request({}, setup=[{"path": "/", **more}]))
+    check("next", lambda more: request({"next": {"url": "/next", **more}}))
+    check("poll", lambda more: request({"poll": {"url": "/job", **more}}))
     protocols = load("systems/protocols/protocols.yaml")
     found = compare(parts["protocol"]["properties"]["name"]["enum"], protocols)
     found += compare(parts["protocol"]["properties"],

@@ -66,6 +66,10 @@ roles:
       list: x
       remove: x '{member}' # '{membre}'
       add: x
+  store:
+    database: postgres # oracle
+    migrations: /bin/sh # absent
+    count: 1 # 3
 workloads:
   register:
     params:
@@ -164,6 +168,21 @@ def misplaced_keys() -> Iterator[str]:
             yield f"{key}: {done.stderr}"
 
 
+def missing_pointers() -> Iterator[str]:
+    top = ["name: mine", "protocol: redis"]
+    role = [*top, "roles:", "  api:"]
+    for above, line, pointer in (
+            (top, "command: x", "'start'"), (top, "env_file: .env", "'env'"),
+            (top, "build: .", "'binary'"), (top, "healthcheck: {}", "'status'"),
+            (top, "depends_on: [db]", "'after: "), (top, "headers: {}", "in 'protocol'"),
+            (top, "environment: {}", "'env'"), (top, "migrations: sql", "in a role"),
+            (top, "database: postgres", "in a role"), (top, "zzz: 1", "SYSTEM-YAML.md"),
+            (role, "    depends_on: [db]", "'after'"), (role, "    deploy: {}", "'count'"),
+            (role, "    volumes: [a]", "'files'"), (role, "    database: postgresql", "postgres'")):
+        if pointer not in (done := plan([*above, line])).stderr:
+            yield f"{line}: {done.stderr}"
+
+
 def unfound_overrides() -> Iterator[str]:
     Path("server").touch()
     done = plan(["name: nats", "binary: server", "previous: {binary: server}"], "--nemesis", "none")
@@ -194,6 +213,7 @@ POINTS = {
     "the manual has each key": undocumented(),
     "help gives a key's text, places, type and default": lacking_help(),
     "a role refuses the keys of the top level": misplaced_keys(),
+    "keys of compose point to Ordeal's": missing_pointers(),
     "nested paths of an override start at the working directory": unfound_overrides(),
     "lines of a system": wrong_lines(SYSTEM, "--nemesis", "none"),
     "lines of HTTP requests": wrong_lines(HTTP, "--nemesis", "none"),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A booking service: api.py PORT PRIMARY STANDBY BUG
+"""A booking service: api.py PORT PRIMARY_URL STANDBY_URL BUG
 
     POST   /seats/7/bookings      books the seat for a customer, until the booking expires
     PUT    /seats/7/bookings/12   confirms the booking
@@ -36,10 +36,9 @@ class Unavailable(Exception):
 class Database:
     """A pool of connections to one server."""
 
-    def __init__(self, host: str) -> None:
-        self.dsn = (f"host={host} user=postgres sslmode=disable gssencmode=disable "
-                    "connect_timeout=5 tcp_user_timeout=5000 keepalives_idle=2 "
-                    "keepalives_interval=1")
+    def __init__(self, url: str) -> None:
+        self.dsn = (f"{url}?sslmode=disable&gssencmode=disable&connect_timeout=5"
+                    "&tcp_user_timeout=5000&keepalives_idle=2&keepalives_interval=1")
         self.idle: SimpleQueue[Any] = SimpleQueue()
         self.permits = BoundedSemaphore(CONNECTIONS_MAX)
 

@@ -11,3 +11,8 @@ CREATE TABLE responses (
     status integer NOT NULL,
     body jsonb NOT NULL
 );
+
+-- An API server that is paused or cut off must not keep its locks.
+ALTER DATABASE postgres SET idle_in_transaction_session_timeout = '10s';
+ALTER DATABASE postgres SET idle_session_timeout = '30s';
+ALTER DATABASE postgres SET lock_timeout = '10s';

@@ -5,31 +5,15 @@ name: example
 description: a booking service on PostgreSQL with a standby
 knobs:
   bug: none                      # or late-key, check-then-insert, standby-reads
-packages: [postgresql, python3-psycopg2]
-files:
-  /data/opt/api.py: api.py
-  /data/opt/postgres.sh: postgres.sh
-  /data/opt/schema.sql: schema.sql
-memory_mib: 384
-data_disk_mib: 256
+packages: [python3-psycopg2]
+files: {/data/opt/api.py: api.py}
 recovery_s: 120                  # PostgreSQL recovers slowly on an emulated machine
-prepare: sh /data/opt/postgres.sh create {data}
 roles:
-  db:                            # n1
-    start: exec sh /data/opt/postgres.sh primary {data}
-    ports: [5432]
-  api:                           # n2 and n3
+  db: {database: postgres, migrations: schema.sql, standby: true}    # n1 and n2
+  api:                           # n3 and n4
     count: 2
-    after: [db]
-    clients: true
-    start: exec /usr/bin/python3 /data/opt/api.py {client_port} {db.address} {n3.address} {bug}
+    start: exec /usr/bin/python3 /data/opt/api.py {client_port} {db.url} {db.standby_url} {bug}
     ports: [8080]
-    services:
-      standby:
-        nodes: [n3]
-        start: exec sh /data/opt/postgres.sh standby {data} {db.address}
-        ports: [5432]
-        hit_by_default: true
 remembers: {for: forever}
 workloads:
   reservations:
@@ -37,7 +21,7 @@ workloads:
 protocol:
   name: http
   headers: {Idempotency-Key: '{operation}'}
-  status: {api: {path: /health}}
+  status: {path: /health}
   requests:
     reservations:
       reserve:
