@@ -12,6 +12,7 @@ include tests/disk/local.mk
 include tests/examples/local.mk
 include tests/images/local.mk
 include tests/upgrades/local.mk
+include tests/applications/local.mk
 include tests/dedupe/local.mk
 include tests/mutants/local.mk
 include tests/protocols/local.mk

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+EXTRA_DIST += \
+	%D%/servers/etcd/system.yaml \
+	%D%/servers/radicale/system.yaml \
+	%D%/servers/webdis/system.yaml \
+	%D%/shop/server.py \
+	%D%/shop/system.yaml \
+	%D%/wallet/env.example \
+	%D%/wallet/migrations/1700000000000_init.sql \
+	%D%/wallet/package.json \
+	%D%/wallet/src/api.js \
+	%D%/wallet/src/db.js \
+	%D%/wallet/src/worker-bug.js \
+	%D%/wallet/src/worker.js \
+	%D%/wallet/system.yaml

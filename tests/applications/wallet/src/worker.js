@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+/* eslint-env node */
+const db = require('./db'), {setTimeout: sleep} = require('timers/promises');
+const sendReceipt = () => sleep(5);
+async function work(job) {
+  // One statement marks the top-up and credits it, so it counts exactly once.
+  const {rowCount} = await db.query(`WITH t AS (UPDATE topups SET done = true WHERE id = $1 AND NOT done RETURNING wallet, amount)
+    INSERT INTO wallets SELECT * FROM t ON CONFLICT (id) DO UPDATE SET balance = wallets.balance + excluded.balance`, [job.id]);
+  if (rowCount) console.log(`credited top-up ${job.id}: ${job.amount} to wallet ${job.wallet}`);
+  await sendReceipt(job);
+}
+(async () => {
+  for (;;) try {
+    const {rows} = await db.query(`UPDATE topups SET locked_until = now() + interval '5 s' WHERE id =
+      (SELECT id FROM topups WHERE NOT done AND locked_until < now() ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING *`);
+    await (rows.length ? work(rows[0]) : sleep(100));
+  } catch (e) { console.error('job failed:', e.message); await sleep(500); }
+})();
