@@ -34,7 +34,8 @@ def test_a_further_provider_adds_the_rows_that_the_first_lacks(w: World) -> None
     promise_power(w)
     alone = w.run("gate ./kv --provider ssh --format json", INSUFFICIENT).json
     both = w.run(f"{BOTH} --format json", PASSED).json
-    assert providers(both) == providers(alone) | {"local-kv-register-power": "local"}
+    assert providers(both) == providers(alone) | {
+        "local-kv-register-power": "local", "local-kv-register-early-ack-power": "local"}
     assert both["promises"][0]["cells"]["power"]["state"] == "proven"
     for row in both["rows"]:
         saved = w.load(f"runs/gates/*/row-{row['number']:03}.yaml")
@@ -45,7 +46,7 @@ def test_a_further_provider_adds_the_rows_that_the_first_lacks(w: World) -> None
 def test_machines_get_the_walk_and_the_hunt_from_local_nodes(w: World) -> None:
     gate = w.run("gate ./kv nightly --provider libvirt,local --time 30s --budget 10m --format json")
     local = [row["class"] for row in gate.json["rows"] if row["provider"] == "local"]
-    assert local == ["crash-points"], local
+    assert local == ["crash", "crash-points"], local
     assert w.load("runs/hunts/*/hunt.json")["provider"] == "local"
 
 
@@ -58,7 +59,8 @@ def test_local_nodes_add_the_aimed_kills_of_an_upgrade(w: World) -> None:
     w.append("kv/old", "")
     w.append("kv/system.yaml", "previous: {files: {/data/opt/server: old}}\n")
     gate = w.run("gate ./kv --provider libvirt,local --only 'local-*' --format json").json
-    assert providers(gate) == {"local-kv-register-interrupted-upgrade": "local"}
+    assert providers(gate) == {"local-kv-register-interrupted-upgrade": "local",
+                               "local-kv-register-early-ack-crash": "local"}
 
 
 def test_a_written_row_gets_the_first_provider_that_has_its_faults(w: World) -> None:

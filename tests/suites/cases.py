@@ -219,6 +219,32 @@ def a_gate_says_what_its_known_findings_leave_untested(w: World) -> None:
 
 
 @case
+def a_red_gate_keeps_the_evidence_of_its_failed_rows(w: World) -> None:
+    at_risk(w, durability={"all": True})
+    gate = w.run("gate ./kv --only '*r-@(crash|pause)' --format json", VIOLATION,
+                 bugs=[bug(STALE, "kill")]).json
+    stale, durability = gate["properties"]
+    assert stale["state"] == "violated" and stale["by_class"]["crash"] > 0
+    assert durability["reason"] == "another failure left it undecided"
+
+
+@case
+def each_workload_has_its_own_aimed_rows_and_claims(w: World) -> None:
+    path = w.last("kv/system.yaml")
+    text = path.read_text() + "remembers: {for: 1h, functions: [write, counter.add]}\n"
+    for order in "register, set, counter", "counter, set, register":
+        path.write_text(text.replace("[register]", f"[{order}]"))
+        rows = w.run("plan ./kv ci", PASSED).out
+        assert re.findall(r"kv-(\w+)-commit-crash", rows) == ["register", "counter"]
+        assert re.findall(r"kv-(\w+)-early-ack-crash", rows) == ["register", "set", "counter"]
+    at_risk(w, duplicate_execution={"scenario": "kv-register-*"})
+    out = w.run("gate ./kv --nemesis combined", PASSED).out
+    assert_has(out, r"^held +register: stale_read \(\d+\), duplicate_execution \(\d+\)$")
+    assert_has(out, r"^held +counter: stale_read \(\d+\)$")
+    assert_has(out, r"^not tested: duplicate_execution \(in set, counter\): ")
+
+
+@case
 def a_hunt_must_put_durability_at_risk(w: World) -> None:
     tolerate_power_cuts(w)
     for needs, status in ({"all": True}, PASSED), ({"scenario": "none"}, INSUFFICIENT):

@@ -140,13 +140,13 @@ CASES = {
         system("slots", "bug-key-after=allocate", remembers=KEYS), "run ./s --time 15s",
         holds=triggers("duplicate_execution", "commit-crash", allocate=False, free=False)),
     "ok_all_retries": Case(
-        system("counter", remembers=KEYS), "run ./s --time 21s",
+        system("counter", remembers=KEYS), "run ./s --time 45s",
         holds=triggers("duplicate_execution", "commit-crash", "late-retry", "concurrent-retry",
                        "retry-after-restart", add=True)),
     "bad_old_keys": Case(
-        system("counter", "bug-key-lru=300", remembers=KEYS),
+        system("counter", "bug-key-lru=130", remembers=KEYS),
         scenario("counter", 20, *(fault("pause", f"{s}s", "100ms") for s in range(1, 18)),
-                 clients=2, rate=60), TWICE),
+                 clients=2, rate=20), TWICE),
     "bad_helper_db": Case(
         system("set", roles=tiers("bug-memory", "access-log={data}/access.log", helper=True)),
         "run ./s --time 12s", holds=triggers("durability", "total-crash", db=False)),

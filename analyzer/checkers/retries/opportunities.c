@@ -268,7 +268,8 @@ opportunities_count(struct checker_run *run, const bool *observed)
         count_operation(&o, op, observed[op]);
     opportunities_describe(&o, &run->finding.entry);
     list_property(&o, run->calls);
-    list_triggers(&o);
+    if (t->promises.run)
+        list_triggers(&o);
     if (o.count == 0)
         explain_lack(run, &o);
     /* This may be a timestamp, or the very bug. */
