@@ -11,6 +11,7 @@
 #include "analyzer/own/own.h"
 #include "base/json-get.h"
 #include "base/program/any-json.h"
+#include "base/program/exchange.h"
 
 /* Marks the events of attempts that ended after their operation's first
  * response. A checker that did not ask for duplicates may count each 'ok' as an
@@ -53,6 +54,24 @@ feed_attempt(const struct event *e, bool final)
     return shared;
 }
 
+/* A checker may compare whole results. So they keep only the last request of an
+ * exchange: responses have timestamps, and only some attempts log in. */
+static json_t *
+feed_result(const struct event *e)
+{
+    json_t *result = any_json_from_fields(&e->fields);
+    const char *text = json_get_text(result, EXCHANGE_TEXT), *end, *next;
+
+    json_object_del(result, EXCHANGE_CAPTURES);
+    while ((end = strstr(text, EXCHANGE_RESPONSE)) != NULL &&
+           (next = strchr(end + 1, '\n')) != NULL)
+        text = next + 1;
+    if (end != NULL)
+        json_object_set_new(result, EXCHANGE_TEXT,
+                            json_stringn(text, (size_t)(end - text)));
+    return result;
+}
+
 /* 'open' maps each process to the keys of its attempt. */
 static json_t *
 feed_line(const struct event *e, uint64_t final_event, json_t *open)
@@ -69,7 +88,7 @@ feed_line(const struct event *e, uint64_t final_event, json_t *open)
     json_object_del(line, "fields");
     json_object_update(line, json_object_get(open, process));
     if (e->kind != EVENT_INVOKE) {
-        json_object_set_new(line, "result", any_json_from_fields(&e->fields));
+        json_object_set_new(line, "result", feed_result(e));
         json_object_del(open, process);
     }
     return line;

@@ -49,20 +49,21 @@ exchange_visit(void *arg, const struct event *e, uint32_t attempt)
 json_t *
 diagnosis_find_exchange(const struct inquiry *q, const struct diagnosis *d)
 {
-    struct exchange_search s = {q, &d->events, json_array()};
-    struct map of_steps = {0};
+    struct map events = {0};
+    struct exchange_search s = {q, &events, json_array()};
     const json_t *step;
     size_t i;
 
-    json_array_foreach (d->steps, i, step) {
-        if (json_object_get(step, "event") == NULL)
-            continue;
-        *map_put(&of_steps, map_key((uint64_t)json_get_int(step, "event"))) = 1;
-        s.events = &of_steps;
-    }
-    if (s.events->count > 0)
+    /* The steps of a loss may be about other operations than the checker's. */
+    for (i = 0; d->own_events == NULL && i < d->events.count; i++)
+        *map_put(&events, d->events.keys[i]) = 1;
+    json_array_foreach (d->steps, i, step)
+        if (json_object_get(step, "event") != NULL)
+            *map_put(&events, map_key((uint64_t)json_get_int(step, "event"))) =
+                1;
+    if (events.count > 0)
         outline_visit(q->recall->table, q->history, exchange_visit, &s);
-    map_release(&of_steps);
+    map_release(&events);
     if (json_array_size(s.found) == 0)
         json_decref(TAKE(s.found));
     return s.found;

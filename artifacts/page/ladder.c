@@ -15,6 +15,7 @@
 #include "artifacts/page/ladder.h"
 #include "base/buf.h"
 #include "base/compare.h"
+#include "base/program/exchange.h"
 #include "base/value-text.h"
 
 #define LADDER_TEXT_MAX 400u
@@ -70,7 +71,9 @@ ladder_fields(struct arena *a, const struct event *e)
         const struct field *f = &e->fields.items[i];
 
         if (strcmp(f->key, "client") == 0 || strcmp(f->key, "cached") == 0 ||
-            strcmp(f->key, "mutation") == 0)
+            strcmp(f->key, "mutation") == 0 ||
+            strcmp(f->key, EXCHANGE_CAPTURES) == 0 ||
+            (e->kind != EVENT_INVOKE && strcmp(f->key, EXCHANGE_TEXT) == 0))
             continue;
         buf_printf(&text, "%s%s ", text.len > 0 ? ", " : "", f->key);
         value_text(&text, &f->value);

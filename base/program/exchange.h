@@ -6,6 +6,7 @@
 
 /* Text for people: what was sent, and perhaps the responses, one a line. */
 #define EXCHANGE_TEXT "request"
+#define EXCHANGE_RESPONSE "\n-> " /* begins a response in that text */
 /* JSON text: the results of "setup" (systems/program/session.h). */
 #define EXCHANGE_CAPTURES "setup_captures"
 

@@ -463,7 +463,7 @@ program_format_exchange(const json_t *exchange, struct arena *a)
 
             for (char *c = line; (c = strpbrk(c, "\r\n\t")) != NULL;)
                 *c = ' ';
-            buf_puts(&out, k > 0 ? "\n-> " : i > 0 ? "\n" : "");
+            buf_puts(&out, k > 0 ? EXCHANGE_RESPONSE : i > 0 ? "\n" : "");
             buf_puts(&out, line);
             buf_puts(&out, json_string_length(part) > max ? "..." : "");
         }

@@ -21,7 +21,7 @@ from versions import Conflict, Versions
 from web_messages import Response
 
 CODES = {"mismatch": "value_mismatch", "refused": "refused"}
-HINTS = {401: " (declare a 'login')",
+HINTS = {401: " (check the credentials, or declare a 'login')",
          **dict.fromkeys((301, 302, 307, 308, 429), " (list it under 'fail' if nothing happened)")}
 SAYS_ABSENT = re.compile("(?i)not.?found|no.?such|not.exist|no.?key|missing")
 

@@ -99,6 +99,9 @@ def paypal(r: Request) -> Reply:
     return once(r, r.headers["PayPal-Request-Id"], pay)
 
 
+wallets = paypal  # without its login
+
+
 def shopify(r: Request) -> Reply:
     given = r.json["variables"]
     if not r.json["query"].startswith("mutation"):
@@ -206,7 +209,8 @@ def authenticate(r: Request) -> Reply | None:
                 shown != "Basic " + base64.b64encode(f"shop:{password}".encode()).decode()):
             return 401, {"error": "wrong password"}
         sessions[token := f"issued{uuid.uuid4().hex}"] = SESSION_USES
-        print("new session", token, flush=True)
+        if BUG:  # those runs have no fault that could keep the token from Ordeal
+            print("new session", token, flush=True)
         if STYLE == "couchdb":
             return 200, {"ok": True}, {"Set-Cookie": f"AuthSession={token}; Path=/; HttpOnly"}
         return 200, {"access_token": token, "refresh_token": f"issued{uuid.uuid4().hex}"}

@@ -4,6 +4,7 @@
 
 correct     it passes under the default faults
 calm        it passes a short run without faults
+disks       restarts on the recorded disks of such a run pass too
 bug         its planted bug is found, and the witness shows the responses
 undeclared  without the key that its style needs, the run names that key and accuses nobody
 No run leaves a password or a token in its output or its bundle.
@@ -27,6 +28,7 @@ import host  # noqa: E402
 STYLES = yaml.safe_load((HERE / "styles.yaml").read_text())
 PASSWORD = "planted+pass&word"
 SECRET = re.compile(rb"planted(\+|%2B)pass|ssap\+detnalp|issued[0-9a-f]{4}")
+ALL = ["bug", "undeclared", "disks:wallets", "correct"]
 SHORT = ["--nemesis", "none", "--time", "3s", "--clients", "3", "--rate", "60"]
 # What is removed from the description as JSON, and what the run must then say.
 UNDECLARED = {
@@ -70,7 +72,10 @@ def check(work: Path, kind: str, style: str) -> list[str]:
         return done.returncode, done.stdout
 
     status, said = ordeal("run", "./system.yaml", "--provider", "local", "--seed",
-                          os.environ["ORDEAL_SEED"], *([] if kind == "correct" else SHORT))
+                          os.environ["ORDEAL_SEED"], *([] if kind == "correct" else SHORT),
+                          *["--record-disks"] * (kind == "disks"))
+    if kind == "disks" and status == 0:
+        status, said = ordeal("crash-states", "--sweep", "--time", "30s")
     bundle = directory / "runs/latest"
     if status not in {"bug": [1], "undeclared": [0, 2, 3, 4]}.get(kind, [0]):
         return [f"exit status {status}", *said.splitlines()[-25:]]
@@ -94,7 +99,7 @@ def check(work: Path, kind: str, style: str) -> list[str]:
 
 
 def main(work: Path) -> bool:
-    cases = [(kind, style) for word in sys.argv[1:] or ["bug", "undeclared", "correct"]
+    cases = [(kind, style) for word in sys.argv[1:] or ALL
              for kind, _, only in [word.partition(":")]
              for style in ([only] if only else UNDECLARED if kind == "undeclared" else STYLES)]
     passed = True

@@ -49,8 +49,8 @@ paypal: # OAuth tokens that expire, and ids that the server chooses
     password: {secret: STYLES_PASSWORD}
     login: {path: /oauth2/token, form: {grant_type: client_credentials}, captures: {token: /access_token}}
     headers: {Authorization: 'Bearer {token}', PayPal-Request-Id: '{operation|uuid}'}
-    setup: {each: key, method: POST, path: /wallets, captures: {wallet: /id}}
-    requests:
+    setup: &wallet {each: key, method: POST, path: /wallets, captures: {wallet: /id}}
+    requests: &wallets
       counter:
         add: {path: '/wallets/{wallet}', json: {amount: '{value}'}}
         read: {path: '/wallets/{wallet}', value: /balance}
@@ -127,6 +127,10 @@ kubernetes: # versions in the body, and gzip
           path: /configmaps/k{key}
           json: {metadata: {resourceVersion: '{version}'}, data: {count: '{value|text}'}}
           mismatch: [409]
+wallets: # no secret is on its disks, so they can be recorded
+  finds: duplicate|too high
+  remembers: {for: 6h}
+  protocol: {headers: {PayPal-Request-Id: '{operation}'}, setup: *wallet, requests: *wallets}
 ledger: # pages by offset, which are not a snapshot
   finds: bank
   protocol:
