@@ -54,6 +54,16 @@ setup_is_early(const struct attempt_result *r)
     return status >= 500 || status == 408 || status == 425 || status == 429;
 }
 
+/* A client program may call any error indeterminate, and a read costs nothing.
+ * Ordeal's errors about the program itself begin with "client_". */
+static bool
+setup_read_is_early(const struct attempt_result *r)
+{
+    return setup_is_early(r) ||
+           (r->kind == EVENT_UNKNOWN && r->http_status == 0 && !r->misread &&
+            strncmp(r->error ?: "", "client_", strlen("client_")) != 0);
+}
+
 /* Returns false if there is no time for another attempt. */
 static bool
 setup_pause(struct load_client *c, unsigned round, int64_t deadline_ns)
@@ -82,7 +92,7 @@ setup_await_read(struct load_client *c, bool drains_only, int64_t deadline_ns)
         c->client->ops->invoke(c->client, &step.op,
                                node_set_at(l->nodes, round),
                                l->o.attempt_timeout_ns, &a, &r);
-    while (setup_is_early(&r) && setup_pause(c, round++, deadline_ns));
+    while (setup_read_is_early(&r) && setup_pause(c, round++, deadline_ns));
 }
 
 /* A workload without reads waits with the first steps of its first client. */

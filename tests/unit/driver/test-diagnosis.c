@@ -478,8 +478,8 @@ static void
 test_a_doubtful_loss_is_of_the_last_write(void)
 {
     CHECK_STR(empty_after_a_pause(NULL),
-              "stale read or lost write on n1 at 9.0 s, after the pause of n3 "
-              "at 5.0 s (likely cause)");
+              "stale read or lost write on n1 at 9.0 s, first seen after the "
+              "pause of n3 at 5.0 s");
     CHECK_STR(json_get_text(found, "witness"),
               "n2 acknowledged the write of 2 to key 0 (event 4), and n1 found "
               "the key empty (event 8)");
@@ -610,8 +610,7 @@ test_a_failover_outweighs_the_pause_of_a_backup(void)
                  "[" FAULT("pause", "n2", 1,
                            2) ",{'fault':'kill','nodes':['n1'],"
                               "'primary':true,'injected_ns':3000000000}]"),
-        "stale read on n2 at 6.0 s, during the kill of n1 at 3.0 s "
-        "(likely cause)");
+        "stale read on n2 at 6.0 s, first seen during the kill of n1 at 3.0 s");
 }
 
 static void
