@@ -346,7 +346,9 @@ timeline_draw_node(struct buf *out, const struct finding_timeline *t,
 
         if (!json_array_has(json_object_get(fault, "nodes"), node))
             continue;
-        while (free_x[row] > x)
+        if (name_x + width > PICTURE_WIDTH)
+            name_x = x - width;
+        while (free_x[row] > MIN(x, name_x))
             row++;
         free_x[row] = MAX(end_x, name_x + width);
         rows = MAX(rows, row + 1);
@@ -366,11 +368,13 @@ timeline_draw_violation(struct buf *out, const struct finding_timeline *t,
     CLEANUP_FREE char *text =
         xasprintf("%s%s%s at %.1f s", json_get_text(t->diagnosis, "anomaly"),
                   *node == '\0' ? "" : " on ", node, at_s);
+    double x = axis_x(t->axis, at_s);
 
     if (at_s < 0)
         return;
-    picture_line(out, axis_x(t->axis, at_s), bottom, "failed");
-    picture_text(out, axis_x(t->axis, at_s), 0, "end", "failed", text);
+    picture_line(out, x, bottom, "failed");
+    picture_text(out, x, 0, x < PICTURE_WIDTH / 2.0 ? "start" : "end", "failed",
+                 text);
 }
 
 void

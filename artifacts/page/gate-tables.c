@@ -48,22 +48,21 @@ html_gate_claims(struct buf *out, const json_t *gate)
     buf_puts(out, "</tbody></table>\n");
 }
 
-/* Violated classes come first, since a wide table scrolls. */
+/* A wide table scrolls, so the classes that say most come first. */
 static struct strings
 gate_order_classes(json_t *promises)
 {
+    static const char *const states[] = {"violated", "proven", "untested"};
     struct strings classes = {0};
     json_t *promise, *cell;
     const char *class;
     size_t i;
 
-    json_array_foreach (promises, i, promise)
-        json_object_foreach (json_object_get(promise, "cells"), class, cell)
-            if (json_get_is(cell, "state", "violated"))
-                strings_add(&classes, class);
-    json_object_foreach (json_object_get(json_array_get(promises, 0), "cells"),
-                         class, cell)
-        strings_add(&classes, class);
+    for (size_t k = 0; k < ARRAY_LEN(states); k++)
+        json_array_foreach (promises, i, promise)
+            json_object_foreach (json_object_get(promise, "cells"), class, cell)
+                if (json_get_is(cell, "state", states[k]))
+                    strings_add(&classes, class);
     return classes;
 }
 

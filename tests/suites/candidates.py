@@ -153,6 +153,11 @@ def test_the_page_opens_with_decision_commit_changes_and_failures(w: World) -> N
     assert "<script" not in page(w) and "Row 1:" not in page(w)
 
 
+def test_the_table_of_promises_begins_with_the_violated_class(w: World) -> None:
+    w.run("gate ./kv", VIOLATION, bugs=[bug(STALE, "partition")])
+    assert "<th>canary</th><th>partition</th>" in page(w)
+
+
 def test_the_page_alone_reproduces_a_failure(w: World) -> None:
     release_suite(w)
     w.keys["bugs"] = [bug(STALE, "kill")]

@@ -5,6 +5,7 @@
 
 #include <sys/stat.h>
 
+#include "artifacts/hunt/pictures.h"
 #include "artifacts/page/page.h"
 #include "base/file.h"
 #include "tests/lib/sample-bundle.h"
@@ -201,6 +202,29 @@ test_damaged(void)
     teardown(&f);
 }
 
+/* A write is lost long after its acknowledgement, so both edges have a label.
+ */
+static void
+test_labels_stay_inside_a_picture(void)
+{
+    json_auto_t *manifest =
+        json_pack("{s:[{s:s, s:s, s:I, s:{s:i}}], s:[{s:i, s:s, s:I, s:[s]}]}",
+                  "findings", "signature", "lost", "anomaly", "lost write",
+                  "time_ns", (json_int_t)NS_PER_S, "fault", "id", 1, "faults",
+                  "id", 1, "fault", "release-upgrade", "injected_ns",
+                  (json_int_t)(60 * NS_PER_S), "nodes", "n1");
+    CLEANUP(buf_release) struct buf out = {.max = 1 << 16};
+    const char *label;
+    double x = 0;
+
+    picture_draw_finding(manifest, "lost", "linearizable", "", &out);
+    CHECK(strstr(buf_text(&out), "\"start\" class=\"failed\">lost write") !=
+          NULL);
+    label = strstr(buf_text(&out), "release-upgrade</title>") ?: "";
+    CHECK_INT(sscanf(label, "%*[^\n] <text x=\"%lf", &x), 1);
+    CHECK(x < 850);
+}
+
 int
 main(void)
 {
@@ -209,6 +233,7 @@ main(void)
     RUN(test_text_stays_text);
     RUN(test_size);
     RUN(test_renew);
+    RUN(test_labels_stay_inside_a_picture);
     RUN(test_damaged);
     return tap_done();
 }
