@@ -2,7 +2,7 @@
 EXTRA_DIST += \
 	%D%/servers/etcd/system.yaml \
 	%D%/servers/radicale/system.yaml \
-	%D%/servers/webdis/system.yaml \
+	%D%/servers/json-server/package.json %D%/servers/json-server/system.yaml \
 	%D%/shop/server.py \
 	%D%/shop/system.yaml \
 	%D%/wallet/env.example \

@@ -365,13 +365,15 @@ main(void)
            "  \"allOf\": [{\"$ref\": \"#/definitions/any_system\"}],\n"
            "  \"definitions\": {\n"
            "    \"any_system\": ");
+    /* While it completes, an editor takes any prefix for a word of an "enum".
+     */
     print_compact(json_pack(
-        "{s:s, s:{s:[s], s:{s:{s:[ssss]}}, s:{s:[{s:[s]}, {s:[s]}]}}, s:o}",
+        "{s:s, s:{s:[s], s:{s:{s:s}}, s:{s:[{s:[s]}, {s:[s]}]}}, s:o}",
         "$comment",
         "Built-in systems have parameters of their own, which only Ordeal "
         "checks.",
-        "if", "required", "name", "properties", "name", "enum", "replica",
-        "etcd", "custom", "allocdb", "not", "anyOf", "required", "client",
+        "if", "required", "name", "properties", "name", "pattern",
+        "^(replica|etcd|custom|allocdb)$", "not", "anyOf", "required", "client",
         "required", "protocol", "else", reference("system")));
     printf(",\n");
     for (const struct key_place *p = key_places; p->name != NULL; p++)
