@@ -24,6 +24,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/log.h"
 #include "base/params.h"
 #include "base/program/any-json.h"
 #include "base/program/exchange.h"
@@ -471,6 +472,22 @@ program_format_exchange(const json_t *exchange, struct arena *a)
     return arena_strdup(a, buf_text(&out));
 }
 
+/* A run passes if such responses are rare, so its verdict may not name them. */
+static void
+program_warn_of_misreading(const struct operation *op,
+                           const struct attempt_result *r)
+{
+    static atomic_flag warned = ATOMIC_FLAG_INIT;
+
+    if (r->misread && r->kind == EVENT_UNKNOWN &&
+        strcmp(op->function, PROGRAM_STATUS) != 0 &&
+        !atomic_flag_test_and_set(&warned))
+        log_warning("system",
+                    "a response to '%s' was not understood, so its outcome is "
+                    "unknown: %s",
+                    op->function, r->error);
+}
+
 static void
 program_record_exchange(const json_t *json, struct arena *a,
                         struct attempt_result *ret)
@@ -624,6 +641,7 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
                                                .again = true,
                                                .redirect = -1};
             program_record_exchange(json, a, ret);
+            program_warn_of_misreading(op, ret);
             return;
         }
     }

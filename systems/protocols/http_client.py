@@ -136,8 +136,8 @@ class Protocol(Wire):
             self.require_success(function, request, response)
         if "succeeded" in declared and not read_place(
                 response, declared["succeeded"], "a boolean",
-                (lambda value: not is_false(value)) if function == "status" else
-                partial(success, declared["succeeded"]),
+                lambda value: (not is_false(value) if function == "status" else
+                               success(declared["succeeded"], value)),
                 request.allows_missing(refusal or "mismatch")):
             if not refusal:
                 raise Indeterminate(f"not_succeeded: {error_text(response)}")

@@ -63,9 +63,11 @@ def await_job(session: Session, poll: Poll, values: Message,
     for name, value in found.items():
         if value not in (NOTHING, None, ""):
             continue
-        if response.status != ACCEPTED and not any(http_signs.unfinished(response)):
+        if response.status != ACCEPTED and poll.places[name].startswith("header:") and not any(
+                http_signs.unfinished(response)):
             return "ok", response  # the server did it at once
-        raise Misread(f"poll: no {poll.places[name]} in the response")
+        raise Misread(f"poll: no {poll.places[name]} in the response (list it under 'until' if "
+                      "the work is done)")
     if "url" in poll.declared:
         url = wire.resolve(text_of(found["url"]))
     while wire.left() > 2 * pause_s:

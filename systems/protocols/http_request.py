@@ -8,7 +8,7 @@ from typing import Any
 import http_signs
 from attempt import BadOption, Message, Secret
 from http_places import MISSING, Condition, is_place, listed
-from templates import Template, form_pieces, in_url, json_pieces, text_pieces
+from templates import Template, form_pieces, in_url, json_pieces, text_of, text_pieces
 from web_messages import Response
 
 PLACES = ("value", "version", "succeeded", "position", "term", "role", "primary", "commit")
@@ -37,7 +37,7 @@ def check(declared: Any) -> None:
     for key, value in declared.items():
         if key in ("headers", "query", "form", "result", "captures") and type(value) is not dict:
             raise BadOption(f"'{key}' must be a map", key)
-        if key in ("method", "body", "match") and not isinstance(value, str):
+        if key in ("method", "body", "match", "each") and not isinstance(value, str):
             raise BadOption(f"'{key}' must be text; text that begins with {{ needs quotes", key)
         for place in value.values() if key in ("result", "captures") else [value] * (key in PLACES):
             check_place(key, place)
@@ -95,6 +95,9 @@ def one_of(given: Any, kinds: tuple[str, ...]) -> tuple[str, Message]:
         raise BadOption(f"it must be the place of a URL, or a map with one of {', '.join(kinds)}")
     if found[0] in ("url", "cursor"):
         check_place(found[0], given[found[0]])
+    elif found[0] != "path" and type(given[found[0]]) is not int:
+        raise BadOption(f"'{found[0]}' must be that of the first page, such as 0 or 1; "
+                        "a place goes under 'cursor'", found[0])
     return found[0], given
 
 
@@ -119,8 +122,7 @@ class Poll:
         kind, self.declared = one_of(declared["poll"], ("url", "path"))
         self.places: dict[str, str] = (
             {"url": self.declared["url"]} if kind == "url" else self.declared.get("captures", {}))
-        for place in self.places.values():
-            check_place("captures", place)
+        check({"path": "/", "captures": self.places})
         self.request = follow_up(declared, self.declared.get("path", "/"))
         self.rules = parse_rules(self.declared, ("fail", "mismatch", "refused", "until"))
         self.rules.sort(key=lambda rule: (rule[0] == "until", -len(rule[1].places)))
@@ -166,7 +168,7 @@ class Request:
         self.path, self.headers = Template(path), parse_headers(headers)
         self.body = (Template(json_pieces(declared["json"])) if "json" in declared else
                      Template(form_pieces(declared["form"])) if "form" in declared else
-                     Template(text_pieces(declared["body"], in_url if is_form else str))
+                     Template(text_pieces(declared["body"], in_url if is_form else text_of))
                      if "body" in declared else None)
         self.compressed = effective.get("content-encoding") == "gzip"
         self.method: str = declared.get("method", "POST" if self.body else "GET").upper()

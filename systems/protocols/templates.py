@@ -57,7 +57,10 @@ def encoder(encoding: str | None, escape: Encoder) -> Encoder:
 
 
 def text_pieces(template: str, escape: Encoder = str, literal: Encoder = str) -> Iterator[Piece]:
-    first, *rest = [template] if isinstance(template, Secret) else PLACEHOLDER.split(template)
+    if isinstance(template, Secret):
+        yield literal(template)
+        return
+    first, *rest = PLACEHOLDER.split(template)
     yield literal(first)
     for name, encoding, secret, after in zip(rest[::4], rest[1::4], rest[2::4], rest[3::4]):
         yield ((name, encoder(encoding, escape)) if name else

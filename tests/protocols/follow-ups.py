@@ -130,6 +130,7 @@ def polling() -> None:
     begun = {"name": "ops/1"}
     expect("a job behind a 200", client.ask("add", begun, begun, {"done": True}), code="ok",
            paths=["/a", "/v1/ops/1", "/v1/ops/1"])
+    expect("... without its name", client.ask("add", {"id": 1}), "no /name", outcome="unknown")
     expect("... that fails", client.ask("add", begun, {"done": True, "error": "x"}), again=False)
     expect("... or refuses", client.ask("add", begun, {"done": True, "error": {"code": 6}}),
            code="refused")

@@ -64,6 +64,11 @@ slip 64 8 "no function 'put'" 's/write:/put:/'
 slip 64 6 "a request for 'write'" /write:/d
 slip 64 7 "did you mean 'absent'" s/absent/absnet/
 slip 64 7 'must list HTTP statuses' s/404/4xx/
+slip 64 7 'never sends {cursor}' 's|absent:|next: {cursor: /next}, &|'
+slip 64 7 "a place goes under 'cursor'" 's|absent:|next: {offset: /next}, &|'
+slip 64 8 'poll: {job} is' "s|PUT,|& poll: {path: '/{job}'},|"
+slip 64 4 "add 'each: key'" "4s|.*|  setup: {path: '/{key}'}|"
+slip 64 2 'UNSET_KEY is not set' "s|text/plain|'Bearer \${secret:UNSET_KEY}'|"
 slip 64 9 'list the same response' '4s/.*/  in_progress: [409]/'
 slip 64 11 "must have 'value'" 's|, value: /id||' slots
 check '... also for a hunt with other workloads' says 64 web.yaml:11: hunt ./web.yaml
