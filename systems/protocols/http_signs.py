@@ -10,7 +10,6 @@ from http_places import NOTHING, find, is_false, next_link
 from web_messages import Response
 
 DEPTH_MAX = 4
-MAY_HAVE_ERROR = re.compile(rb"(?i)error|fail|false")
 NO_ERRORS = ("ok", "none", "null", "success")
 UNFINISHED = ("accepted", "inprogress", "notstarted", "pending", "processing", "queued", "running",
               "started", "waiting")
@@ -36,7 +35,9 @@ def fields(document: Any, place: str = "") -> Iterator[tuple[str, str, Any]]:
 
 def errors(response: Response, mutation: bool) -> Iterator[str]:
     """A read may return an object whose own status is "failed"."""
-    if not MAY_HAVE_ERROR.search(response.body):
+    text = response.body.lower()  # most responses need not be parsed
+    if not (b"error" in text or b"fail" in text
+            or (b"false" in text and (b'"ok"' in text or b'"success"' in text))):
         return
     for place, name, value in fields(find(response, "/")):
         top = place.count("/") == 1

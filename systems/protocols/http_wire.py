@@ -14,11 +14,12 @@ from web import WebClient
 from web_messages import Headers, Response, encode
 
 BODY_BYTES_MAX = 64 << 20  # after decompression
-RECORDED_BYTES_MAX = 400
+RECORDED_BYTES_MAX = 300
 RECORDED_MAX = 5  # requests of an attempt: the first two, and the last ones
 GZIP, GZIP_OR_ZLIB = 31, 47  # zlib's wbits
 SAME_HOST = ("localhost", "127.0.0.1", "0.0.0.0", "::1")
 CREDENTIAL_HEADER = re.compile("(?i)auth|cookie|api-?key")
+CREDENTIAL_WORDS = ("token", "api", "jwt", "password", "secret")  # faster to find than the field
 CREDENTIAL_FIELD = re.compile(
     r'(?i)("(?:(?:access|refresh|id|auth|session)_?token|api_?key|jwt|password|(?:client_?)?secret'
     r'|token(?=" ?: ?"[^"]{16}))" ?: ?")[^"]+')
@@ -45,8 +46,9 @@ def describe_response(request: Request, response: Response) -> str:
             words.append(f"[{name}: {value}]")
     if response.body:
         text = response.body[:RECORDED_BYTES_MAX].decode(errors="replace").rstrip()
-        words.append(CREDENTIAL_FIELD.sub(r"\1***", text) if CREDENTIAL_FIELD.search(text)
-                     else text)
+        if any(map(text.lower().__contains__, CREDENTIAL_WORDS)):
+            text = CREDENTIAL_FIELD.sub(lambda found: found[1].ljust(len(found[0]), "*"), text)
+        words.append(text)
     return " ".join(words).replace("\0", " ")
 
 

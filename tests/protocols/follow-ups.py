@@ -168,6 +168,8 @@ def undeclared() -> None:
         expect(f"an error: {body}", add(body), "'fail'", outcome="unknown")
     for body in {"errors": []}, {"error": None}, {"error": "OK"}, {"job": {"error": "old"}}:
         expect(f"not an error: {body}", add(body), outcome="ok")
+    expect("a token outside a login", add({"accessToken": "abc"}),
+           exchange=[["GET /", '200 {"accessToken": "***"}']])
     expect("a harmless error", add({"errors": [1]}, ok=[200, "/errors"]), outcome="ok")
     expect("succeeded: /rev", add({"rev": "2-a"}, succeeded="/rev"), outcome="ok")
     expect("succeeded: /status", add({"status": "busy"}, succeeded="/status"), outcome="unknown")
