@@ -21,7 +21,8 @@
 
 struct tokens {
     struct checker_run *run;
-    uint64_t rises, falls;    /* without a fault */
+    uint64_t rises, falls;    /* a fall counts only without a fault */
+    int64_t previous;         /* the last token of any lock */
     struct map last, highest; /* by lock: grants that have ended */
 };
 
@@ -73,14 +74,15 @@ tokens_count_rise(struct tokens *k, uint32_t op)
     const struct operations *o = &t->operations;
     uint32_t last = map_get(&k->last, map_key(o->holder[op]));
 
-    if (last == MAP_NONE ||
-        risks_between(&k->run->opportunities->risks, o->invoke[last],
-                      o->end[op], false) != 0)
-        return;
-    if (tokens_of(t, op) > tokens_of(t, last))
+    /* One counter may serve all locks. */
+    if (last == MAP_NONE)
+        k->rises += tokens_of(t, op) == k->previous + 1;
+    else if (tokens_of(t, op) > tokens_of(t, last))
         k->rises++;
     else
-        k->falls++;
+        k->falls += risks_between(&k->run->opportunities->risks,
+                                  o->invoke[last], o->end[op], false) == 0;
+    k->previous = tokens_of(t, op);
 }
 
 static void
@@ -154,7 +156,7 @@ const struct checker_ops checker_fencing_tokens_ops = {
     .kind = CHECKER_DATA,
     .property = {.id = "fencing_tokens",
                  .text = "monotonic fencing tokens",
-                 .reason = "too few grants followed each other without a fault",
+                 .reason = "too few grants followed each other",
                  .remedy = "run for longer",
                  .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR |
                           PROPERTY_COUNTED_IN_CHECK},

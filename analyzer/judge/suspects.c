@@ -6,6 +6,7 @@
 #include "analyzer/judge/suspects.h"
 #include "base/json-get.h"
 #include "base/log-template.h"
+#include "base/program/locks.h"
 #include "base/text/phrases.h"
 
 /* So often an error must alternate with successful writes to be lasting. */
@@ -200,6 +201,7 @@ suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count,
 
     log_template(error, strlen(error), masked);
     if (suspects_is_explained(error, lasting) ||
+        strcmp(error, LOCK_ANSWERED_LATE) == 0 ||
         (t->promises.retries && remembers_expects_error(error)) ||
         text_has_phrase(error, usual) || suspects_is_forbidden(t, masked))
         return;

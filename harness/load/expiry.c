@@ -12,12 +12,18 @@
  */
 #include "config.h"
 
+#include "base/program/locks.h"
 #include "harness/load/load-internal.h"
 
 /* Shares of a TTL: what clock skew leaves of it, and what a holder may use. */
 #define EXPIRY_CERTAIN_PERCENT 90
 #define EXPIRY_USABLE_PERCENT 75
-#define EXPIRY_ERROR "answered_after_ttl"
+
+static bool
+expiry_renews(const struct delivery *p)
+{
+    return p->timing.ttl_ns > 0 && strcmp(p->op->function, "renew") == 0;
+}
 
 void
 expiry_begin(struct delivery *p, const struct workload_step *step)
@@ -69,13 +75,17 @@ expiry_outcome(struct delivery *p)
     bool refused = p->result.kind == EVENT_FAIL && !load_faults_active(l) &&
                    !load_is_in_progress(&p->result);
 
+    /* The refusal of a holder whose time is over is final. */
+    if ((t->unlocks || expiry_renews(p)) && load_now(l) >= t->expiry_ns &&
+        !load_is_in_progress(&p->result) && load_is_about_operation(&p->result))
+        p->result.again = false;
     t->refusals = refused ? t->refusals + 1 : 0;
     if (p->result.kind != EVENT_OK)
         return p->gives_back ? EVENT_UNKNOWN : p->result.kind;
     if (t->unlocks ? load_now(l) < t->expiry_ns
                    : t->ttl_ns == 0 || expiry_note_grant(p))
         return EVENT_OK;
-    p->result.error = EXPIRY_ERROR;
+    p->result.error = LOCK_ANSWERED_LATE;
     return EVENT_UNKNOWN;
 }
 

@@ -67,7 +67,7 @@ struct repeat_counts {
 struct lock_timing {
     int64_t ttl_ns; /* of a grant or a renewal */
     bool unlocks;
-    int64_t expiry_ns; /* of the lock that it releases */
+    int64_t expiry_ns; /* of the lock that it renews or releases */
     /* The start of its first attempt that may have had an effect, and the
      * faults that had ended by then. */
     int64_t sent_ns;
@@ -238,6 +238,9 @@ void load_tell_workload(struct load *l, unsigned client,
                         const struct operation *op,
                         const struct attempt_result *r);
 void load_leave(struct load_client *c);
+/* Returns whether a failure, such as a declared conflict, is the response of a
+ * working service. */
+bool load_is_about_operation(const struct attempt_result *r);
 /* Sends a step of client 0 once, as load_probe() does. With 'refusable', a
  * failure that is about the operation itself counts as declined. */
 int load_probe_step(struct load *l, const struct workload_step *step,

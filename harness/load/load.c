@@ -1468,8 +1468,7 @@ load_probe(struct load *l, unsigned node, enum load_probed *ret,
     return 0;
 }
 
-/* A declared conflict or the like is the response of a working service. */
-static bool
+bool
 load_is_about_operation(const struct attempt_result *r)
 {
     int status = r->kind == EVENT_FAIL ? r->http_status : 0;

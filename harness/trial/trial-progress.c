@@ -29,7 +29,7 @@
 /* So many declined writes in a row mean that a node is full, not stuck. */
 #define PROGRESS_DECLINED_MAX 24
 /* On a slow system, the endpoints that fit into this time are a sample. */
-#define PROGRESS_ENDPOINTS_NS (3 * NS_PER_S)
+#define PROGRESS_ENDPOINTS_NS (30 * NS_PER_S)
 
 struct progress {
     const struct load_endpoint *endpoint; /* NULL: any write */
