@@ -28,6 +28,8 @@ postgres:
       unix_socket_directories = ''
       shared_buffers = 16MB
       wal_keep_size = 64MB
+      # Crash recovery would fsync a thousand files, and outlast the next faults.
+      recovery_init_sync_method = syncfs
       wal_retrieve_retry_interval = 500ms
       # A client that has lost power must not keep its locks for two hours.
       tcp_keepalives_idle = 5
