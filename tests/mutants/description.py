@@ -85,6 +85,7 @@ class Description:
 
     def with_errors(self, request: Json) -> Json:
         own = [one for one in request.get("fail", []) if one not in DEFINITE]
+        own += [{"/errors/0/code": "THROTTLED"}] * ("errors-in-200" in self.draw)
         definite = own if "no-definite-errors" in self.draw else own + DEFINITE
         return dict(merge(request, {"fail": definite or None}))
 

@@ -46,7 +46,7 @@ endpoints:
     acquire: *acquire
     release: *release
     read: {args: [key], value: /value}
-    cas: {args: [key, value, lock, token], fail: [410]}
+    cas: {args: [key, value, lock, token], fail: [410], mismatch: [412]}
   credits:
     add: {args: [key, value]}
     read: {args: [key], value: /value}
@@ -133,6 +133,61 @@ features:
   numbers-as-floats: {percent: 5, excludes: [etags, numbers-as-text]}
   large-ids: {percent: 8, excludes: [numbers-as-floats]}
 
+  # Styles of APIs. Older releases cannot describe them, so compare '--without api-style'.
+  api-style: {percent: 40}
+  token-login:
+    percent: 30
+    requires: [api-style]
+    system:
+      protocol:
+        login: {method: POST, path: /login, captures: {token: /value}}
+        headers: {Authorization: 'Bearer {token}'}
+  cookie-login:
+    percent: 30
+    requires: [api-style]
+    excludes: [token-login]
+    system: {protocol: {login: {method: POST, path: /login}}}
+  uuid-keys:
+    percent: 50
+    requires: [api-style, remembers]
+    system: {protocol: {headers: {Idempotency-Key: '"{operation|uuid}"', X-Request-Id: '{operation}'}}}
+  gzip: {percent: 30, requires: [api-style]}
+  errors-in-200: {percent: 80, requires: [api-style, rate-limit], excludes: [no-definite-errors]}
+  pages:
+    percent: 60
+    requires: [api-style, [set, bank]]
+    requests:
+      set: {read: {next: 'header:Link'}}
+      bank: {read: {query: {offset: '{offset}'}, next: {offset: 0}}}
+  polling:
+    percent: 40
+    requires: [api-style, [register, set, counter, kv, queue]]
+    excludes: [reuse-refused, key-locks]
+    requests:
+      register: {write: &poll {poll: {url: 'header:Location', until: {/value: done}, fail: {/value: failed}}}}
+      set: {add: *poll}
+      counter: {add: *poll}
+      kv: {append: *poll}
+      queue: {enqueue: *poll}
+  setup-ids:
+    percent: 40
+    requires: [api-style, counter]
+    excludes: [numbers-as-floats]
+    system: {protocol: {setup: {each: key, path: /wallets, json: {key: '{key}'}, captures: {wallet: /value}}}}
+    requests:
+      counter:
+        add: {json: null, form: {key: '{wallet}', value: '{value}'}}
+        read: {json: null, query: {key: '{wallet}'}}
+  ids-with-slashes:
+    percent: 50
+    requires: [api-style, reservations]
+    requests: {reservations: {release: {path: '/reservations/release/{reservation|path}'}}}
+  stock:
+    percent: 50
+    requires: [api-style, reservations]
+    system: {workloads: {reservations: {params: {stock: 3}}}}
+    requests: {reservations: {read: null}}
+
   # Ordeal also tests a copy whose workloads and roles have other names and the reverse order.
   twin: {percent: 15}
 
@@ -179,7 +234,7 @@ bugs:
   lost-update: {}
   transfer-race: {}
   slot-race: {}
-  reserve-race: {}
+  reserve-race: {excludes: [stock]}
   full-pool-grants: {}
   slots-reset-by-election: {trigger: election}
   ids-reset-by-election: {trigger: election}

@@ -6,7 +6,7 @@ EXTRA_DIST += %D%/README.md %D%/bench.py %D%/bugs.yaml %D%/caching_client.py \
 	%D%/service/api.py %D%/service/endpoints.py %D%/service/gateway.py \
 	%D%/service/machine.py %D%/service/network.py %D%/service/raft.py \
 	%D%/service/server.py %D%/service/storage.py %D%/service/switches.py \
-	%D%/service/web.py %D%/service/worker.py
+	%D%/service/styles.py %D%/service/web.py %D%/service/worker.py
 
 # 'make bench-mutants [BENCH_MUTANTS="--modes gate --shard 1/4"]': the mutation
 # score.  Run it again to resume.

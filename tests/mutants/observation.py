@@ -28,7 +28,8 @@ class Trial:
     manifest: Json
     faults: list[Fault]
     truth: list[Json]  # with times since the start of the trial
-    is_row: bool = True  # false for a gate's calibration, and for an interrupted trial
+    starved: bool  # for most of its time
+    is_row: bool  # false for a gate's calibration, and for an interrupted trial
 
     @property
     def workloads(self) -> list[str]:
@@ -103,9 +104,13 @@ def read_trial(bundle: Path, truth: list[Json]) -> Trial:
     manifest, status = (json.loads((bundle / name).read_text())
                         for name in ("manifest.json", "status.json"))
     start_ns, end_ns = status["started_at_ns"], status["updated_at_ns"]
+    analysis = bundle / "analysis.json"
+    evidence = json.loads(analysis.read_text()).get("evidence", {}) if analysis.exists() else {}
+    starved_s = evidence.get("host", {}).get("starved_seconds", 0)
     return Trial(manifest, read_journal(bundle / "faults.jsonl"),
                  [one | {"time_ns": one["time_ns"] - start_ns}
                   for one in truth if start_ns <= one["time_ns"] <= end_ns],
+                 2 * starved_s * 10**9 > end_ns - start_ns,
                  not manifest["scenario"].endswith("calibration")
                  and all(one.get("cause") != "interrupted" for one in manifest["reasons"]))
 

@@ -97,7 +97,7 @@ class Runner:
             return None
         result = self.check(draw, seconds[0])
         store_json(path, asdict(result))
-        print(f"{draw}: {result.status} in {result.seconds:.0f} s",
+        print(f"{draw}: {result.status} in {result.seconds:.0f} s", *["a starved host"] * result.starved,
               *(f"law {one.law}: {one.kind}" for one in result.failures),
               sep="; ", file=sys.stderr, flush=True)
         if not (self.keep or result.failures or (laws.is_catchable(draw) and not result.caught)):
@@ -170,6 +170,7 @@ def main() -> int:
     add("draws", nargs="*", type=draws.parse, metavar="DRAW", help="as a report prints it")
     add("--runs", type=seeds, default=[], metavar="FIRST-LAST", help="the seeds for 'run'")
     add("--gates", type=seeds, default=[], metavar="FIRST-LAST", help="the seeds for 'gate ci'")
+    add("--without", action="append", default=[], choices=FEATURES, metavar="FEATURE")
     add("--jobs", type=int, default=6, help="services at the same time (6)")
     add("--output", type=Path, default=Path("generated"), metavar="DIR", help="one for each build")
     add("--against", type=Path, metavar="ORDEAL", help="also time the gates with this build")
@@ -178,8 +179,9 @@ def main() -> int:
     add("--keep", action="store_true", help="keep the directories of all draws")
     add("--report", action="store_true", help="only print the stored results")
     args = parser.parse_intermixed_args()
-    wanted = list(dict.fromkeys([*(draws.from_seed("gate", one) for one in args.gates), *args.draws,
-                                 *(draws.from_seed("run", one) for one in args.runs)]))
+    drawn = [*(draws.from_seed("gate", one) for one in args.gates), *args.draws,
+             *(draws.from_seed("run", one) for one in args.runs)]
+    wanted = list(dict.fromkeys(one.keeping({*one.features} - {*args.without}) for one in drawn))
     if not wanted:
         parser.error("give --runs, --gates or a draw")
     stop_on_signals()

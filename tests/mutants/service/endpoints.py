@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from storage import Json
 
 POOL_SIZE = 24
+STOCK = 3 if oddity("stock") else 1
 BATCH = 5 if oddity("batches") else None
 GONE, REFUSED, ABORTED = 410, 409, 423  # an abort is not stored under its idempotency key
 
@@ -115,22 +116,27 @@ class Endpoints:
     def reservations_read(self, resource: int) -> Any:
         return self.data.get(f"seat/{resource}", {}).get("holder")
 
+    def seat_of(self, resource: int, holder: int | None) -> str | None:
+        """Returns the name of a unit of the resource that has this holder."""
+        names = [f"seat/{resource}" + "+" * unit for unit in range(STOCK)]
+        return next((one for one in names if self.check(one, {}).get("holder") == holder), None)
+
     def reservations_reserve(self, resource: int, holder: int, ttl_ms: int) -> Any:
-        if self.check(f"seat/{resource}"):
+        if not (seat := self.seat_of(resource, None)):
             raise Refusal(REFUSED)
-        self.grant(f"seat/{resource}", holder, ttl_ms)
+        self.grant(seat, holder, ttl_ms)
         return self.unique_ids_generate()
 
     def reservations_confirm(self, resource: int, holder: int) -> None:
-        if self.reservations_read(resource) != holder and not bug("confirm-unchecked"):
+        if not (seat := self.seat_of(resource, holder)) and not bug("confirm-unchecked"):
             raise Refusal(REFUSED)
-        self.grant(f"seat/{resource}", holder, 0)
+        self.grant(seat or f"seat/{resource}", holder, 0)
 
     def reservations_release(self, resource: int, holder: int) -> None:
-        current = self.reservations_read(resource)
-        if current is None or (current != holder and not bug("release-unchecked")):
+        if not (seat := self.seat_of(resource, holder)) and not (
+                f"seat/{resource}" in self.data and bug("release-unchecked")):
             raise Refusal(REFUSED)
-        del self.data[f"seat/{resource}"]
+        del self.data[seat or f"seat/{resource}"]
 
     def grant(self, name: str, holder: int, ttl_ms: int) -> None:
         """A delayed renewal must not shorten a lease."""

@@ -39,7 +39,7 @@ def log_truth(event: str) -> None:
     if BUG == "none" or not TRUTH:
         return
     record = {"event": event, "time_ns": time.monotonic_ns(), "node": socket.gethostname(),
-              "function": commands[-1].get("f"), "operation": commands[-1].get("key"),
+              "function": commands[-1].get("f"), "operation": commands[-1].get("operation"),
               "request": commands[-1].get("at")}
     try:
         channel.sendto(json.dumps(record).encode(), TRUTH)

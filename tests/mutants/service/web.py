@@ -10,6 +10,7 @@ from time import monotonic
 import network
 from machine import Machine
 from network import Connection
+from styles import Request, Styles
 from switches import oddity
 
 TYPE_CHECKING = False
@@ -17,10 +18,12 @@ if TYPE_CHECKING:
     from typing import Any
 
     from gateway import Gateway
+    from raft import Reply
     from server import Store
+    from storage import Json
 
 CLIENT_PORT = 8080
-UNAVAILABLE = 503
+THROTTLED, UNAVAILABLE = 429, 503
 WARM_UP_S = 2
 
 
@@ -42,7 +45,7 @@ def open_access_log() -> int | None:
 
 class Web:
     def __init__(self, backend: Gateway | Store) -> None:
-        self.backend = backend
+        self.backend, self.styles = backend, Styles(self.serve)
         self.serves_from = monotonic() + WARM_UP_S * oddity("warm-up")
         self.access_log = open_access_log()
         network.listen(CLIENT_PORT, self.parse_request)
@@ -57,39 +60,47 @@ class Web:
         if not complete or len(body) < int(headers.get("content-length", 0)):
             return
         connection.input = b""
-        path = first.split()[1]
-        function = path[1:].replace("/", "_")
+        request = Request(first.split()[1], headers, body.decode())
+
+        def respond(status: int, value: Any) -> None:
+            connection.write(self.encode(request, status, value))
 
         def reply(status: int, value: Any) -> None:
-            failed = oddity("error-after-commit") and one_in(16)
-            self.respond(connection, 500 if failed else status, value)
+            respond(500 if oddity("error-after-commit") and one_in(16) else status, value)
             if self.access_log is not None:
-                os.write(self.access_log, f"{path} {status}\n".encode())
+                os.write(self.access_log, f"{request.path} {status}\n".encode())
 
         if monotonic() < self.serves_from:
-            self.respond(connection, UNAVAILABLE, None)
-        elif function == "status":
-            self.backend.status(lambda status, value: self.respond(connection, status, value))
-        elif not hasattr(Machine, function):
-            reply(404, None)
+            respond(UNAVAILABLE, None)
+        elif request.endpoint == "status":
+            self.backend.status(respond)
         elif oddity("rate-limit") and one_in(8):
-            reply(429, None)
+            reply(THROTTLED, None)
         else:
-            self.backend.serve({"f": function, "args": json.loads(body or "{}"),
-                                "key": headers.get("idempotency-key"), "at": monotonic(),
-                                "endpoint": path.split("/")[1]}, reply)
+            self.styles.serve(request, reply)
 
-    def respond(self, connection: Connection, status: int, value: Any) -> None:
+    def serve(self, command: Json, reply: Reply) -> None:
+        if hasattr(Machine, command["f"]):
+            self.backend.serve(command, reply)
+        else:
+            reply(404, None)
+
+    def encode(self, request: Request, status: int, value: Any) -> bytes:
         if oddity("numbers-as-text") and isinstance(value, int):
             value = str(value)
         if oddity("numbers-as-floats") and isinstance(value, int):
             value = float(value)
-        body = json.dumps({"value": value})
-        head = [f"HTTP/1.1 {status} -", f"Content-Length: {len(body)}"]
+        body, head = json.dumps({"value": value}).encode(), request.extra_headers
+        if status == THROTTLED and oddity("errors-in-200") and hasattr(Machine, request.function):
+            status, body = 200, b'{"errors": [{"code": "THROTTLED"}]}'
+        if oddity("gzip"):
+            body = zlib.compress(body, wbits=31)
+            head.append("Content-Encoding: gzip")
         if status == UNAVAILABLE and self.backend.leader():
             head.append(f"Location: http://{self.backend.leader()}:{CLIENT_PORT}/")
         if oddity("no-keep-alive"):
             head.append("Connection: close")
         if oddity("alarming-log") and status != 200:
             print(f"ERROR request failed with {status} (not fatal, panic=false)", flush=True)
-        connection.write("\r\n".join([*head, "", body]).encode())
+        return "\r\n".join([f"HTTP/1.1 {status} -", f"Content-Length: {len(body)}", *head, "", ""]
+                           ).encode() + body

@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The styles of HTTP APIs (../features.yaml): sessions, pages, polling, and the forms of ids."""
+from __future__ import annotations
+
+import json
+import os
+from time import monotonic
+
+from switches import oddity
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+    from raft import Reply
+    from storage import Json
+
+SESSION_S = 5
+PAGE_SIZES = {"set_read": 40, "bank_read": 5}
+POLLED = ("register_write", "set_add", "counter_add", "kv_append", "queue_enqueue")
+JOB_STATES = {202: "running", 200: "done", 503: "failed"}
+FIRST_WALLET = 5000
+
+
+def parse_numbers(form: str) -> Json:
+    return {name: int(value) for name, _, value in
+            (pair.partition("=") for pair in form.split("&") if pair)}
+
+
+class Request:
+    def __init__(self, target: str, headers: dict[str, str], body: str) -> None:
+        self.path, _, query = target.partition("?")
+        self.endpoint, self.action, self.rest = [*self.path[1:].split("/", 2), "", ""][:3]
+        self.function, self.headers = f"{self.endpoint}_{self.action}", headers
+        self.args = parse_numbers(query) | (
+            json.loads(body) if body.startswith("{") else parse_numbers(body))
+        self.key = headers.get("idempotency-key")
+        self.extra_headers: list[str] = []  # of the response
+
+    def command(self) -> Json:
+        return {"f": self.function, "args": self.args, "key": self.key, "at": monotonic(),
+                "endpoint": self.endpoint, "operation": self.headers.get("x-request-id", self.key)}
+
+
+class Styles:
+    """Stands between requests and a backend. A restart ends all sessions and forgets all jobs."""
+
+    def __init__(self, serve: Callable[[Json, Reply], None]) -> None:
+        self.backend = serve
+        self.sessions: dict[str, float] = {}
+        self.jobs: dict[str, int] = {}
+
+    def serve(self, request: Request, reply: Reply) -> None:
+        if request.endpoint == "login":
+            self.log_in(request, reply)
+        elif not self.is_authorized(request):
+            reply(401, None)
+        elif oddity("uuid-keys") and request.key and [
+                len(part) for part in request.key[1:-1].split("-")] != [8, 4, 4, 4, 12]:
+            reply(400, None)
+        elif request.endpoint == "wallets":
+            reply(201, FIRST_WALLET + request.args["key"])
+        elif request.endpoint == "operations":
+            state = JOB_STATES.get(self.jobs.get(request.action, 0))
+            reply(200 if state else 404, state)
+        elif oddity("polling") and request.function in POLLED:
+            self.accept(request, reply)
+        elif oddity("pages") and request.function in PAGE_SIZES:
+            self.read_page(request, reply)
+        elif oddity("ids-with-slashes") and request.function == "reservations_reserve":
+            self.backend(request.command(), lambda status, value: reply(status, f"holds/{value}"))
+        elif request.rest and not request.rest.startswith("holds/"):
+            reply(404, None)
+        else:
+            self.backend(request.command(), reply)
+
+    def log_in(self, request: Request, reply: Reply) -> None:
+        token = os.urandom(12).hex()
+        self.sessions[token] = monotonic() + SESSION_S
+        if oddity("cookie-login"):
+            request.extra_headers.append(f"Set-Cookie: session={token}; Path=/")
+        reply(200, token if oddity("token-login") else None)
+
+    def is_authorized(self, request: Request) -> bool:
+        token = request.headers.get("cookie" if oddity("cookie-login") else "authorization", "")
+        return not (oddity("cookie-login") or oddity("token-login")) or (
+            monotonic() < self.sessions.get(token[-24:], 0))
+
+    def accept(self, request: Request, reply: Reply) -> None:
+        job = os.urandom(8).hex()
+        self.jobs[job] = 202
+        self.backend(request.command(), lambda status, _: self.jobs.update({job: status}))
+        request.extra_headers.append(f"Location: /operations/{job}")
+        reply(202, None)
+
+    def read_page(self, request: Request, reply: Reply) -> None:
+        start = request.args.pop("offset", 0)
+        end = start + PAGE_SIZES[request.function]
+
+        def cut(status: int, items: Any) -> None:
+            if items and items[end:]:
+                query = "&".join(f"{name}={value}"
+                                 for name, value in (request.args | {"offset": end}).items())
+                request.extra_headers.append(f'Link: <{request.path}?{query}>; rel="next"')
+            reply(status, items and sorted(items)[start:end])
+
+        self.backend(request.command(), cut)
