@@ -19,7 +19,7 @@ WORKLOADS = list(SYSTEM["protocol"]["requests"])
 BUGS = {name: bug | {"area": area, "set": label}
         for label, file in (("development", "bugs.yaml"), ("held-out", "held-out.yaml"))
         for area, bugs in load(file).items() for name, bug in bugs.items()}
-SETUPS = {"sound": {"kind": "sound"}} | {
+SETUPS: dict[str, Json] = {"sound": {"kind": "sound"}} | {
     name: setup | {"kind": kind} for kind, setups in load("setups.yaml").items()
     for name, setup in setups.items()}
 MODES = {"run": ["run", "./system"], "gate": ["gate", "./system", "ci", "--lanes", "1"],

@@ -140,8 +140,8 @@ features:
     requires: [api-style]
     system:
       protocol:
-        login: {method: POST, path: /login, captures: {token: /value}}
-        headers: {Authorization: 'Bearer {token}'}
+        login: {method: POST, path: /login, captures: {session: /value}}
+        headers: {Authorization: 'Bearer {session}'}
   cookie-login:
     percent: 30
     requires: [api-style]

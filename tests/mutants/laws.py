@@ -100,10 +100,10 @@ def bugs_are_caught_or_untested(seen: Observation) -> Contradictions:
 
 
 def accused_operations(finding: Json) -> list[str]:
-    """Releases without the key 'accused' name the operation in the text."""
+    """Releases without the key 'accused' begin the text with the operation."""
     if finding["checker"] != "duplicate_execution":
         return []
-    return finding.get("accused") or re.findall(r"\b[0-9a-f]{32}\b", finding["text"])[:1]
+    return finding.get("accused") or re.findall(r"^\w+ ([0-9a-f]{32}) ", finding["text"])
 
 
 def check_operations(trial: Trial) -> Contradictions:
