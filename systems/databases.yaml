@@ -39,8 +39,10 @@ postgres:
       [ -e $from ] || exit 0
       find $from -type f \( -path $from -o -iname '*.sql' \) ! -name down.sql ! -name '*.down.sql' \
         ! -name 'U[0-9]*__*' ! -name '._*' |
-        awk '{ key = $0; sub(/\/R__/, "/zzz", key); sub(/__.*/, "", key); print key "\t" $0 }' |
-        sort -t "$(printf '\t')" -k1,1V | cut -f2 >/tmp/migrations
+        awk '{ rest = $0; key = ""; sub(/\/R__/, "/zzz", rest); sub(/__.*/, "", rest)
+          for (; match(rest, /[0-9]+/); rest = substr(rest, RSTART + RLENGTH))
+            key = key substr(rest, 1, RSTART - 1) substr("000000000000000000000000", RLENGTH) substr(rest, RSTART, RLENGTH)
+          print key rest "\t" $0 }' | LC_ALL=C sort | cut -f2 >/tmp/migrations
       [ -s /tmp/migrations ] ||
         { echo "'migrations' has no .sql file; the command of a migration tool goes into 'init'"; exit 1; }
       $as pg_ctl start -s -t 300 -l /tmp/migrations.log -o '-F -h 127.0.0.1' || { cat /tmp/migrations.log; exit 1; }

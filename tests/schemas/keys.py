@@ -178,7 +178,8 @@ def missing_pointers() -> Iterator[str]:
             (top, "environment: {}", "'env'"), (top, "migrations: sql", "in a role"),
             (top, "database: postgres", "in a role"), (top, "zzz: 1", "SYSTEM-YAML.md"),
             (role, "    depends_on: [db]", "'after'"), (role, "    deploy: {}", "'count'"),
-            (role, "    volumes: [a]", "'files'"), (role, "    database: postgresql", "postgres, redis")):
+            (role, "    volumes: [a]", "'files'"),
+            (role, "    database: postgresql", "postgres, redis")):
         if pointer not in (done := plan([*above, line])).stderr:
             yield f"{line}: {done.stderr}"
 

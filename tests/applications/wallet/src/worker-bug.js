@@ -12,7 +12,7 @@ async function work(job) {
 (async () => {
   for (;;) try {
     const {rows} = await db.query(`UPDATE topups SET locked_until = now() + interval '5 s' WHERE id =
-      (SELECT id FROM topups WHERE NOT done AND locked_until < now() ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING *`);
+      (SELECT id FROM topups WHERE NOT done AND locked_until < now() ORDER BY id LIMIT 1 for update skip locked) RETURNING *`);
     await (rows.length ? work(rows[0]) : sleep(100));
   } catch (e) { console.error('job failed:', e.message); await sleep(500); }
 })();
