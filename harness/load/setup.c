@@ -13,7 +13,7 @@
 #include "harness/load/load-internal.h"
 
 /* Of one step, beside those that the system was not ready for. */
-#define SETUP_INDETERMINATE_MAX 3
+#define SETUP_TRIES_MAX 3
 
 /* Before the first fault a slow answer is no failure, and a write of unknown
  * outcome that must not be sent again would end the run. */
@@ -115,15 +115,15 @@ setup_await_step(struct load *l, int64_t deadline_ns, struct error *err)
     return 0;
 }
 
-/* An indeterminate step stays so, and is followed by a new operation. A user's
- * step may not bear that, unless the system was not ready for it. */
+/* An indeterminate or failed step stays so, and is followed by a new operation.
+ * A user's step may not bear that, unless the system was not ready for it. */
 static int
 setup_deliver(struct load_client *c, struct workload_step *step,
               int64_t deadline_ns, struct error *err)
 {
     struct load *l = c->load;
     struct workload *w = l->o.workload;
-    unsigned left = w->own == NULL ? SETUP_INDETERMINATE_MAX : 1;
+    unsigned left = w->own == NULL ? SETUP_TRIES_MAX : 1;
 
     for (unsigned round = 0;; round++) {
         struct delivery p = {
@@ -142,13 +142,13 @@ setup_deliver(struct load_client *c, struct workload_step *step,
         }
         if (load_check(l, err) < 0)
             return -1;
-        left -= !setup_is_early(&p.result);
-        if (ending != ENDING_OPEN || left == 0 ||
-            !setup_pause(c, round, deadline_ns))
+        left -= ending == ENDING_REFUSED || !setup_is_early(&p.result);
+        if (left == 0 || !setup_pause(c, round, deadline_ns))
             return error_set(err, ERROR_TRANSIENT,
                              "setup: '%s' did not succeed (last error: %s)",
                              step->op.function, p.result.error ?: "none");
-        load_note_unresolvable(l, &step->op);
+        if (ending == ENDING_OPEN)
+            load_note_unresolvable(l, &step->op);
         c->process = load_fresh_process(l);
         setup_await_read(c, false, (load_now(l) + deadline_ns) / 2);
         if (w->ops->setup_again != NULL) {

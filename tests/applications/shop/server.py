@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """server.py HABIT: registers with ETags, and counters with idempotency keys, behind a login."""
+import itertools
 import json
 import sys
 import threading
@@ -11,6 +12,7 @@ from typing import Any
 HABIT = sys.argv[1]
 STARTED = time.monotonic()
 TOKEN = "token-of-the-shop"
+writes = itertools.count()
 lock = threading.Lock()
 registers: dict[str, int] = {}
 additions: dict[str, tuple[str, int, float]] = {}
@@ -33,12 +35,16 @@ def serve(method: str, path: str, headers: Any, body: Any) -> tuple[int, Any]:
         key = headers["Idempotency-Key"] or str(len(additions))
         additions.setdefault(key, (path, body["n"], now + 0.5 * (HABIT == "late")))
         return 200, {}
+    if path == "/job":
+        return 200, {"state": "failed"}
     if not path.startswith("/registers/"):
         return 404, {"error": "no such route"}
     if method == "GET":
         return 200, {"n": registers.get(path), "etag": f"v{registers.get(path)}"}
     if HABIT != "unconditional" and headers["If-Match"] not in (None, f"v{registers.get(path)}"):
         return 412, {"error": "stale"}
+    if HABIT == "unlucky" and next(writes) == 2:
+        return 202, {"job": "/job"}
     registers[path] = body["n"]
     return 200, {}
 
