@@ -52,7 +52,7 @@ postgres:
           line ~ /^--[- ]*(down migration|(\+goose |\+migrate |migrate:)down)/ { down = 1 }
           line ~ /^--[- ]*(up migration|(\+goose |\+migrate |migrate:)up)/ { down = 0 }
           { print down ? "" : $0 }' "$file" | PGCLIENTENCODING=UTF8 psql -Xq -v ON_ERROR_STOP=1 -f - >/dev/null ||
-          { echo "in migrations${file#$from}"; exit 1; }
+          { file=${file#$from}; echo "in the migration ${file#/}"; exit 1; }
       done </tmp/migrations
     start: |
       rm -f $PGDATA/postmaster.pid # after a reboot, another process may have that pid

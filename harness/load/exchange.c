@@ -235,7 +235,10 @@ exchange_count_failure(struct exchange *x, struct exchange_function *f,
         f->first_ns = load_now(l);
     f->rejected = rejection ? f->rejected + 1 : 0;
     f->rejecting = rejection ? f->rejecting | (node_set)1 << p->node : 0;
-    if (f->answered == 0 && f->failed >= EXCHANGE_CONSTANT)
+    /* Endless pages or polls leave no time for a second attempt. */
+    if (f->answered == 0 &&
+        (f->failed >= EXCHANGE_CONSTANT ||
+         (p->result.kind == EVENT_UNKNOWN && p->result.http_status / 100 == 2)))
         trouble = f->rejected >= EXCHANGE_CONSTANT && f->rejecting == l->nodes
                       ? EXCHANGE_REJECTED
                       : EXCHANGE_FAILING;

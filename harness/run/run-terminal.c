@@ -251,6 +251,14 @@ run_put_exchange(const json_t *diagnosis, struct buf *out)
     }
 }
 
+/* A run lacks evidence anyway once a phase has failed. */
+static bool
+run_shows_evidence(const struct trial *t)
+{
+    return terminal_is_verbose() || !t->verdict.failed ||
+           trial_worst(t) != STATUS_INFRA;
+}
+
 /* A terminal gets only the names of further anomalies, to keep the headline on
  * the screen. */
 static void
@@ -275,7 +283,8 @@ run_put_reasons(const struct trial *t, struct buf *out)
         CLEANUP_FREE char *text =
             xasprintf("%s: %s", run_status_name(reason->status), reason->text);
 
-        if (brief && run_is_other(diagnosis, reason))
+        if ((brief && run_is_other(diagnosis, reason)) ||
+            (reason->cause == CAUSE_EVIDENCE && !run_shows_evidence(t)))
             continue;
         run_put_text(out, "why", text);
         report_quote_reason(json_object_get(manifest, "checkers"), reason,
@@ -478,7 +487,7 @@ run_print_verdict(const struct run *r, const json_t *suspects)
     if (r->expectation != NULL)
         run_compare_expectation(r, &out);
     json_array_foreach (json_object_get(manifest, "evidence"), i, item) {
-        if (verbose || !json_get_bool(item, "ok"))
+        if (verbose || (!json_get_bool(item, "ok") && run_shows_evidence(t)))
             buf_printf(&out,
                        "        %-20s %8" PRId64 "  (at least %" PRId64 ")%s\n",
                        json_get_text(item, "name"), json_get_int(item, "value"),

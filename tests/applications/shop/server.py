@@ -34,9 +34,9 @@ def serve(method: str, path: str, headers: Any, body: Any) -> tuple[int, Any]:
     if path.startswith("/counters/"):
         key = headers["Idempotency-Key"] or str(len(additions))
         additions.setdefault(key, (path, body["n"], now + 0.5 * (HABIT == "late")))
-        return 200, {}
+        return (202, {"job": "/job"}) if HABIT == "queued" else (200, {})
     if path == "/job":
-        return 200, {"state": "failed"}
+        return 200, {"state": "failed" if HABIT == "unlucky" else "succeeded"}
     if not path.startswith("/registers/"):
         return 404, {"error": "no such route"}
     if method == "GET":
