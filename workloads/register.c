@@ -14,6 +14,9 @@
  * and comparisons prefer the newest keys, where stale reads and lost writes
  * show. Readers mostly ask for the key that changed last, since only one or two
  * of their reads reach a deposed leader before it steps down.
+ *
+ * Comparisons on so many keys seldom meet. So while one waits for its race, the
+ * next mutation of another client becomes its rival, with the same expectation.
  */
 #include "config.h"
 
@@ -43,6 +46,11 @@ struct register_workload {
     int64_t frozen_keys;       /* follow the ring, and are written once */
     int64_t deleted_keys;      /* come last, and are written and deleted once */
     int64_t latest;            /* the key of the last acknowledged change */
+    struct {
+        struct id128 id; /* zero: none */
+        unsigned client;
+        int64_t key;
+    } racer; /* the comparison that has no rival yet */
     /* Last seen, and the one before. */
     int64_t seen[REGISTER_KEYS_MAX], before[REGISTER_KEYS_MAX];
 };
@@ -148,8 +156,20 @@ register_next(struct workload *base, unsigned client, struct arena *a,
         (enum register_action)plain_action(&w->plain, client);
     int64_t key = register_key(w, client, action);
 
+    if (action != REGISTER_READ && !id128_is_zero(w->racer.id) &&
+        w->racer.client != client) {
+        register_mutate(w, client, REGISTER_CAS, w->racer.key, a, ret);
+        ret->races = true;
+        w->racer.id = (struct id128){0, 0};
+        return;
+    }
     if (action != REGISTER_READ) {
         register_mutate(w, client, action, key, a, ret);
+        if (action == REGISTER_CAS && ret->races) {
+            w->racer.id = ret->op.id;
+            w->racer.client = client;
+            w->racer.key = key;
+        }
         return;
     }
     plain_read("read", a, ret);
@@ -164,6 +184,8 @@ register_done(struct workload *base, unsigned client,
     const char *code = "ok";
     int64_t key, value;
 
+    if (id128_equal(op->id, w->racer.id))
+        w->racer.id = (struct id128){0, 0};
     if (r->kind != EVENT_OK || !fields_int(&op->args, "key", &key))
         return;
     if (op->mutation && plain_accepted(r))

@@ -583,6 +583,29 @@ test_readers_only_read(void)
 }
 
 static void
+test_a_racing_comparison_gets_a_rival(void)
+{
+    json_auto_t *params = json_object();
+    struct error err = {0};
+    struct workload *w = workload_find("register")->new_(params, 1, 2, &err);
+    CLEANUP(arena_release) struct arena a = {0};
+    struct workload_step first, second;
+    unsigned pairs = 0;
+
+    for (unsigned n = 0; n < 1000; n++) {
+        w->ops->next(w, 0, &a, &first);
+        w->ops->next(w, 1, &a, &second);
+        pairs += first.races && second.races &&
+                 strcmp(first.op.function, "cas") == 0 &&
+                 strcmp(second.op.function, "cas") == 0 &&
+                 fields_number(&first.op.args, "key") ==
+                     fields_number(&second.op.args, "key");
+    }
+    CHECK(pairs >= 15);
+    w->ops->free(w);
+}
+
+static void
 test_some_mutations_race(void)
 {
     static const char *const names[] = {"register", "append", "bank", "slots"};
@@ -642,6 +665,7 @@ main(void)
     RUN(test_cold_keys_show_a_lost_write);
     RUN(test_readers_only_read);
     RUN(test_some_mutations_race);
+    RUN(test_a_racing_comparison_gets_a_rival);
     RUN(test_readers_follow_the_writes);
     return tap_done();
 }
