@@ -13,8 +13,10 @@
 #include "config.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/array.h"
+#include "base/json-get.h"
 #include "base/map.h"
 #include "workloads/plain.h"
 
@@ -28,6 +30,9 @@
 #define RESERVATIONS_AWAITED_TTL_MS 10000
 /* The audit reserves and releases each unit of each resource. */
 #define RESERVATIONS_STOCK_MAX 100
+#define RESERVATIONS_UNITS                                                     \
+    200 /* a large stock lowers the default of "keys"                          \
+         */
 
 enum holding_state { HOLDING_ACTIVE, HOLDING_KEPT, HOLDING_ABANDONED };
 
@@ -78,7 +83,8 @@ reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
         reservations_actions, reservations_weights,
         ARRAY_LEN(reservations_weights), own, ARRAY_LEN(own)};
 
-    w->plain.keys = 24;
+    w->plain.keys =
+        MIN(24, RESERVATIONS_UNITS / MAX(json_get_int(params, "stock"), 1));
     w->plain.read_action = "read";
     w->fenced = w->stock = 1;
     if (plain_begin(&w->plain, &workload_reservations_ops, &words, params, seed,

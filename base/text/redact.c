@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "base/arena.h"
+#include "base/log.h"
 #include "base/text/redact.h"
 
 #define REDACT_BUCKET_BITS 16
@@ -81,7 +82,9 @@ redact_add_windows(const char *secret, size_t len, char mask)
         memcpy(w->bytes, secret + at, size);
         while (!atomic_compare_exchange_weak(head, &w->next, w))
             ;
-        redact_count++;
+        if (++redact_count == REDACT_WINDOWS_MAX)
+            log_warning("secrets", "there are too many to remember, so further "
+                                   "tokens and cookies are not masked");
     }
 }
 

@@ -14,6 +14,7 @@
 #include "harness/trial/trial-internal.h"
 #include "systems/program/containers.h"
 #include "systems/program/requests.h"
+#include "systems/program/session.h"
 
 #define REMARK_UNMET_MAX 10
 #define REMARK_FILES_MAX 3
@@ -90,6 +91,24 @@ remark_omitted(struct trial *t)
         trial_remark(t, "%s", names);
 }
 
+/* A run passes if it understands most responses, but names the others. */
+static void
+remark_description(struct trial *t)
+{
+    json_auto_t *misread =
+        session_load_remarks(trial_cluster(t), SESSION_MISREAD);
+    json_auto_t *doubts = session_load_remarks(trial_cluster(t), SESSION_DOUBT);
+    size_t count = json_array_size(misread);
+
+    if (count > 0)
+        trial_remark(t,
+                     "%zu %s not understood, and so not checked; the first: %s",
+                     count, count == 1 ? "response was" : "responses were",
+                     json_string_value(json_array_get(misread, 0)));
+    if (json_array_size(doubts) > 0)
+        trial_remark(t, "%s", json_string_value(json_array_get(doubts, 0)));
+}
+
 static void
 remark_workload(struct trial *t)
 {
@@ -105,6 +124,8 @@ remark_workload(struct trial *t)
                    "workload %s: no write succeeded", t->workload->ops->name);
     remark_clients(t);
     remark_omitted(t);
+    if (t == t->first)
+        remark_description(t);
 }
 
 static void

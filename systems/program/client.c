@@ -24,7 +24,6 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
-#include "base/log.h"
 #include "base/params.h"
 #include "base/program/any-json.h"
 #include "base/program/exchange.h"
@@ -472,22 +471,6 @@ program_format_exchange(const json_t *exchange, struct arena *a)
     return arena_strdup(a, buf_text(&out));
 }
 
-/* A run passes if such responses are rare, so its verdict may not name them. */
-static void
-program_warn_of_misreading(const struct operation *op,
-                           const struct attempt_result *r)
-{
-    static atomic_flag warned = ATOMIC_FLAG_INIT;
-
-    if (r->misread && r->kind == EVENT_UNKNOWN &&
-        strcmp(op->function, PROGRAM_STATUS) != 0 &&
-        !atomic_flag_test_and_set(&warned))
-        log_warning("system",
-                    "a response to '%s' was not understood, so its outcome is "
-                    "unknown: %s",
-                    op->function, r->error);
-}
-
 static void
 program_record_exchange(const json_t *json, struct arena *a,
                         struct attempt_result *ret)
@@ -517,12 +500,13 @@ static const char *
 program_take_answer(const struct program_client *pc, const json_t *json,
                     struct arena *a, struct attempt_result *ret)
 {
-    enum { SHIPPED_ONLY = 6 }; /* the first keys are not for users' programs */
+    enum { SHIPPED_ONLY = 7 }; /* the first keys are not for users' programs */
     static const char *const known[] = {
-        "exchange",  "http_status", "misread",   "secrets",   "captures",
-        "snapshot",  "id",          "outcome",   "result",    "error",
-        "again",     "redirect",    "position",  "term",      "request",
-        "served_by", "shard",       "violation", "duplicate", NULL};
+        "exchange", "http_status", "misread",  "secrets",   "captures",
+        "snapshot", "doubt",       "id",       "outcome",   "result",
+        "error",    "again",       "redirect", "position",  "term",
+        "request",  "served_by",   "shard",    "violation", "duplicate",
+        NULL};
     const json_t *result = json_object_get(json, "result");
     const json_t *again = json_object_get(json, "again");
     const char *error = json_get_string(json, "error");
@@ -641,7 +625,11 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
                                                .again = true,
                                                .redirect = -1};
             program_record_exchange(json, a, ret);
-            program_warn_of_misreading(op, ret);
+            if (ret->misread && ret->kind == EVENT_UNKNOWN &&
+                pc->capability != NULL)
+                session_add_remark(pc->cluster, SESSION_MISREAD, ret->error);
+            session_add_remark(pc->cluster, SESSION_DOUBT,
+                               json_get_string(json, "doubt"));
             return;
         }
     }

@@ -142,6 +142,22 @@ environment_check(const json_t *params, struct error *err)
 
 /* ---- secrets ---- */
 
+/* Python's repr() and C's quoting escape a backslash, perhaps a quote, and
+ * perhaps each byte beyond ASCII. */
+static void
+environment_hide_escaped(const char *secret, const char *escaped, bool bytes)
+{
+    CLEANUP(buf_release) struct buf text = {.max = 4 * strlen(secret) + 1};
+
+    for (const char *at = secret; *at != '\0'; at++) {
+        if (bytes && (unsigned char)*at >= 0x80)
+            buf_printf(&text, "\\x%02x", (unsigned char)*at);
+        else
+            buf_printf(&text, strchr(escaped, *at) ? "\\%c" : "%c", *at);
+    }
+    redact_add_form(buf_text(&text), text.len);
+}
+
 /* Clients and structured logs print a secret as JSON, also within JSON. Only
  * some libraries escape what is not ASCII, in either case. */
 static void
@@ -158,8 +174,11 @@ environment_hide_quoted(const json_t *secret, size_t flags, bool lower,
             at[i] = (char)tolower((unsigned char)at[i]);
     inner = json_stringn(quoted + 1, strlen(quoted) - 2);
     redact_add_form(json_string_value(inner), json_string_length(inner));
-    if (again)
-        environment_hide_quoted(inner, 0, false, false);
+    if (!again)
+        return;
+    environment_hide_quoted(inner, 0, false, false);
+    environment_hide_escaped(json_string_value(inner), "\\", false);
+    environment_hide_escaped(json_string_value(inner), "\\'", true);
 }
 
 /* A connection string has it percent-encoded. */
@@ -169,22 +188,6 @@ environment_hide_encoded(const char *secret)
     CLEANUP(buf_release) struct buf text = {.max = 3 * strlen(secret) + 1};
 
     text_url(&text, secret, "");
-    redact_add_form(buf_text(&text), text.len);
-}
-
-/* Python's repr() and C's quoting escape a backslash, perhaps a quote, and
- * perhaps each byte beyond ASCII. */
-static void
-environment_hide_escaped(const char *secret, const char *escaped, bool bytes)
-{
-    CLEANUP(buf_release) struct buf text = {.max = 4 * strlen(secret) + 1};
-
-    for (const char *at = secret; *at != '\0'; at++) {
-        if (bytes && (unsigned char)*at >= 0x80)
-            buf_printf(&text, "\\x%02x", (unsigned char)*at);
-        else
-            buf_printf(&text, strchr(escaped, *at) ? "\\%c" : "%c", *at);
-    }
     redact_add_form(buf_text(&text), text.len);
 }
 

@@ -14,7 +14,10 @@
 
 /* A bundle gets no file of the clients whose name begins with a dot. */
 #define SESSION_DIR SYSTEM_CLIENTS_DIR "/.session"
-#define SESSION_ISSUED SESSION_DIR "/issued" /* JSON lists, end to end */
+#define SESSION_ISSUED "issued"
+
+static const char *const session_remark_files[] = {
+    [SESSION_MISREAD] = "misread", [SESSION_DOUBT] = "doubts"};
 
 char *
 session_directory(const struct cluster *c)
@@ -33,39 +36,68 @@ session_hide_each(const json_t *secrets)
             environment_hide_one(secret);
 }
 
+/* These files hold JSON lists, end to end. */
+static void
+session_append(const struct cluster *c, const char *name, const json_t *list)
+{
+    CLEANUP_FREE char *path =
+        xasprintf("%s/" SESSION_DIR "/%s", c->runtime_dir, name);
+    CLEANUP_FREE char *text = json_dumps(list, JSON_COMPACT);
+    CLEANUP_CLOSE int fd =
+        open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+
+    if (fd < 0 || file_write_all(fd, text, strlen(text)) < 0)
+        log_warning("system", "cannot write '%s', continuing", path);
+}
+
+static json_t *
+session_load(const struct cluster *c, const char *name)
+{
+    CLEANUP_FREE char *path =
+        xasprintf("%s/" SESSION_DIR "/%s", c->runtime_dir, name);
+    FILE *file = fopen(path, "re");
+    json_t *all = json_array(), *list;
+
+    if (file == NULL)
+        return all;
+    while ((list = json_loadf(file, JSON_DISABLE_EOF_CHECK, NULL)) != NULL) {
+        json_array_extend(all, list);
+        json_decref(list);
+    }
+    fclose(file);
+    return all;
+}
+
 void
 session_hide(const struct cluster *c, const json_t *secrets)
 {
-    CLEANUP_FREE char *path = NULL, *text = NULL;
-    CLEANUP_CLOSE int fd = -1;
-
-    if (json_array_size(secrets) == 0)
-        return;
     session_hide_each(secrets);
-    path = xasprintf("%s/" SESSION_ISSUED, c->runtime_dir);
-    text = json_dumps(secrets, JSON_COMPACT);
-    fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    if (fd < 0 || file_write_all(fd, text, strlen(text)) < 0)
-        log_warning("system",
-                    "cannot write '%s', so 'ordeal recover' and 'ordeal logs' "
-                    "will not mask a token, continuing",
-                    path);
+    if (json_array_size(secrets) > 0)
+        session_append(c, SESSION_ISSUED, secrets);
 }
 
 void
 session_hide_saved(const struct cluster *c)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/" SESSION_ISSUED, c->runtime_dir);
-    FILE *file = fopen(path, "re");
-    json_t *secrets;
+    json_auto_t *secrets = session_load(c, SESSION_ISSUED);
 
-    if (file == NULL)
-        return;
-    while ((secrets = json_loadf(file, JSON_DISABLE_EOF_CHECK, NULL)) != NULL) {
-        session_hide_each(secrets);
-        json_decref(secrets);
-    }
-    fclose(file);
+    session_hide_each(secrets);
+}
+
+void
+session_add_remark(const struct cluster *c, enum session_remark kind,
+                   const char *text)
+{
+    json_auto_t *list = text == NULL ? NULL : json_pack("[s]", text);
+
+    if (list != NULL)
+        session_append(c, session_remark_files[kind], list);
+}
+
+json_t *
+session_load_remarks(const struct cluster *c, enum session_remark kind)
+{
+    return session_load(c, session_remark_files[kind]);
 }
 
 json_t *

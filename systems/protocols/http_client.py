@@ -3,6 +3,7 @@
 
 import base64
 import re
+from collections import Counter, defaultdict
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -69,6 +70,8 @@ class Protocol(Wire):
         self.eventual = greeting.get("eventual", False)  # a write need not be visible at once
         self.session, self.versions = Session(self, greeting, options), Versions()
         self.versioned = ""  # the last operation that sent a version
+        self.lengths: Counter[int] = Counter()  # of the lists that were read
+        self.added: dict[Any, set[int]] = defaultdict(set)  # by this client, to each key
         self.accepted: Response | None = None  # this attempt's response before it polled
 
     def exchange(self, request: Request, values: Message) -> tuple[str, Response]:
@@ -262,6 +265,12 @@ class Protocol(Wire):
             if place not in request.results:
                 raise Misread(f"{one_line(place)} shows a further page (declare 'next', or "
                               "'next: false' if the list is whole)")
+        self.lengths[len(items)] += 1
+        if self.added and (
+                0 < len(items) == max(self.lengths) and self.lengths[len(items)] > 1
+                and not self.added[self.request["args"].get("key")] <= set(items)):
+            self.facts["doubt"] = (f"'{function}' lacks items, and never returns more than "
+                                   f"{len(items)}; if the list has pages, declare 'next'")
 
     # ---- an attempt ----
 
@@ -270,6 +279,8 @@ class Protocol(Wire):
         if "operation" in values and request.is_duplicate(self.accepted or response):
             return self.interpret_duplicate(function, request, meaning, response)
         result = self.interpret(function, request, meaning, response)
+        if function == "add" and self.stock and not self.eventual:
+            self.added[values["key"]].add(values["value"])
         if lists := [one for one in result.values() if isinstance(one, list)]:
             self.require_last_page(function, request, response, max(lists, key=len))
         if "version" in request.declared and (

@@ -14,7 +14,7 @@ from http_values import error_of, error_text, one_line
 from templates import text_of
 from web_messages import Response
 
-PAGES_MAX = 1000
+PAGES_MAX, EMPTY_PAGES_MAX = 1000, 50
 POLL_FIRST_S, POLL_LONGEST_S = 0.01, 0.2
 ACCEPTED, SEE_OTHER, NOT_FOUND, TOO_MANY = 202, 303, 404, 429
 
@@ -44,7 +44,7 @@ def job_outcome(poll: Poll, response: Response) -> str | None:
     if response.status in (ACCEPTED, TOO_MANY) or response.status >= 500:
         return None
     if response.status >= 300:
-        raise Indeterminate(f"poll: {error_of(response)}")
+        raise Misread(f"poll: an accepted job never ended: {error_of(response)}")
     if "until" in poll.declared:
         return None
     for place in http_signs.unfinished(response):
@@ -82,7 +82,7 @@ def await_job(session: Session, poll: Poll, values: Message,
         if outcome := job_outcome(poll, response):
             return outcome, response
     raise Indeterminate("poll: the job did not end in time (check 'until', or raise "
-                        "'attempt_timeout_ms')")
+                        f"'attempt_timeout_ms'): {error_text(response)}")
 
 
 # ---- pages ----
@@ -105,7 +105,9 @@ def next_position(pages: Pages, response: Response, sizes: list[int]) -> Any:
             if pages.conditions:
                 raise Misread(f"next: no {pages.source} in the response")
     for place in () if understood else http_signs.further_pages(response, sum(sizes)):
-        raise Misread(f"next: it finds no further page, but {one_line(place)} shows one")
+        wanted = [name for one in pages.conditions for name in one.places] or [pages.source]
+        raise Misread(f"next: no {wanted[0]} in the response, but {one_line(place)} shows a "
+                      "further page")
     return position
 
 
@@ -136,6 +138,9 @@ def read_pages(session: Session, request: Request, values: Message, response: Re
         position, previous = next_position(pages, response, sizes), response
         if position is None or (not items and text_of(position) in visited):
             return whole, len(sizes)
+        if len(sizes) >= EMPTY_PAGES_MAX and not any(sizes[-EMPTY_PAGES_MAX:]):
+            raise Misread(f"next: {EMPTY_PAGES_MAX} empty pages in a row (declare the end of the "
+                          f"list, as in 'while: {request.declared['value']}')")
         visited.add(text_of(position))
         if pages.kind == "url":
             response = follow(session, pages.request, values,

@@ -22,13 +22,15 @@ from http_places import NOTHING, Condition, cookies_of, find, listed
 from http_request import Request, parse_steps
 from http_values import error_of, error_text, one_line
 from http_wire import Wire
-from templates import uuid_of
+from templates import FILTERS, encoder, in_url, uuid_of
 from web_messages import Response
 
 LOCK_POLL_S = 0.01
-# Ordeal must remember each value to mask it, and some servers change a cookie in every response.
-# After so many changes a client keeps its cookies, until the server asks for a new login.
-COOKIE_CHANGES_MAX = 32
+# Ordeal remembers each run of 16 bytes of a secret (base/text/redact.h), and some servers change a
+# cookie in every response. After so many changes, only adjacent runs are masked, to save memory.
+COOKIE_CHANGES_MAX, MASKED_RUN = 32, 16
+# What a request may make of a captured token.
+FILTERED = [encoder(name, in_url) for name in FILTERS]
 CREDENTIAL = re.compile("(token|secret|password|session|jwt|apikey)$")
 
 
@@ -72,6 +74,7 @@ class Session:
         self.personal = any("client" in step.names for step in self.login)
         self.logins: dict[str, Message] = {}  # by node
         self.prepared: dict[str, Message] = greeting.get("prepared", {})  # by the file's name
+        self.owners: dict[str, str] = {}  # those names, by what they captured
         self.cookie_changes = 0
         wire.captured = {name for step in self.login + self.setup for name in step.captures}
 
@@ -104,7 +107,7 @@ class Session:
             return made
 
     def send_login(self, values: Message) -> Message:
-        made: Message = {"id": os.urandom(8).hex(), "values": {}, "cookies": {}, "secrets": []}
+        made: Message = {"values": {}, "cookies": {}, "secrets": []}
         for step in self.login:
             response = self.wire.transmit(
                 step, {**values, **made["values"], "operation": os.urandom(16).hex()},
@@ -113,18 +116,21 @@ class Session:
             issued = [*cookies_of(response).values(), *credentials_in(response),
                       *(find(response, place) for place in step.captures.values())]
             made["secrets"] += [one for one in issued if isinstance(one, str)]
-            self.hide(made["secrets"])
+            made["secrets"] += [write(one) for one in issued if isinstance(one, str)
+                                and one.isprintable() for write in FILTERED]
+            self.hide(dict.fromkeys(made["secrets"]))
             made["values"] |= capture(step, response)
         return made
 
-    def log_in(self, values: Message) -> None:
-        node, client = values["node"], values["client"]
+    def log_in(self, values: Message) -> bool:
+        """Returns False if it took another client's session, which may have expired too."""
+        node, client, own_id = values["node"], values["client"], os.urandom(8).hex()
         with before_the_write("login: "):
             self.logins[node] = self.share(
                 f"login-{node}" + f"-{client}" * self.personal,
-                partial(self.send_login, {"node": node, "client": client}),
+                lambda: {"id": own_id, **self.send_login({"node": node, "client": client})},
                 self.logins.get(node, {}).get("id", ""))
-        self.cookie_changes = 0
+        return bool(self.logins[node]["id"] == own_id)
 
     def has_expired(self, response: Response) -> bool:
         return any(one.holds(response) for one in self.expired)
@@ -133,9 +139,11 @@ class Session:
         login = self.logins.get(values["node"], {"values": {}, "cookies": {}})
         response = self.wire.transmit(request, login["values"] | values, login["cookies"], url)
         changed = dict(cookies_of(response).items() - login["cookies"].items())
-        if changed and self.cookie_changes < COOKIE_CHANGES_MAX:
+        if changed:
             self.cookie_changes += 1
-            self.hide(changed.values())
+            self.hide(changed.values() if self.cookie_changes <= COOKIE_CHANGES_MAX else (
+                one[:at + MASKED_RUN][-MASKED_RUN:] for value in changed.values()
+                for one in {value, unquote(value)} for at in range(0, len(one), MASKED_RUN)))
             login["cookies"] |= changed
             for step in self.login:  # a header may have to repeat a cookie, against CSRF
                 login["values"] |= {name: value for name, place in step.captures.items()
@@ -150,15 +158,18 @@ class Session:
         if values["node"] not in self.logins and (
                 self.wire.capability or request.names & self.wire.captured):
             self.log_in(values)
-        if self.has_expired(response := self.send_once(request, values, url)):
-            self.log_in(values)
-            if self.has_expired(response := self.send_once(request, values, url)):
+        fresh = False
+        while self.has_expired(response := self.send_once(request, values, url)):
+            if fresh:
                 raise Failed(error_of(response, " after a login"), misread=True)
+            if self.wire.left() < LOCK_POLL_S:
+                raise Failed(error_of(response))
+            fresh = self.log_in(values)
         return response
 
     def send_setup(self, step: Request, values: Message) -> Message:
         response = self.send(step, {**values, "operation": os.urandom(16).hex()})
-        secrets = credentials_in(response) + [
+        secrets = [*credentials_in(response), *cookies_of(response).values()] + [
             value for name, place in step.captures.items()
             if CREDENTIAL.search(http_signs.letters(name))
             and isinstance(value := find(response, place), str)]
@@ -175,7 +186,11 @@ class Session:
             if name not in self.prepared:
                 with before_the_write("setup: "):
                     self.prepared[name] = self.share(name, partial(self.send_setup, step, values))
-                self.wire.facts.setdefault("captures", {})[name] = {
-                    "values": self.prepared[name]["values"]}
+                captured = self.prepared[name]["values"]
+                self.wire.facts.setdefault("captures", {})[name] = {"values": captured}
+                if captured and self.owners.setdefault(repr((index, captured)), name) != name:
+                    self.wire.facts["doubt"] = (
+                        f"setup: two values of '{each}' captured the same {', '.join(captured)}, "
+                        "so they share one object; check 'captures'")
             values = self.prepared[name]["values"] | values
         return values

@@ -13,6 +13,7 @@ DEPTH_MAX = 4
 NO_ERRORS = ("ok", "none", "null", "success")
 UNFINISHED = ("accepted", "inprogress", "notstarted", "pending", "processing", "queued", "running",
               "started", "waiting")
+DONE_FLAGS = ("complete", "completed", "done", "finished", "ready", "successful")
 FAILED = ("error", "fail", "failed", "failure")
 MORE_FLAGS = ("hasmore", "hasnext", "hasnextpage", "istruncated", "more", "truncated")
 CURSOR = re.compile("(odata)?next(page)?(cursor|link|marker|token|ur[il])?|continue|cursor|"
@@ -53,7 +54,7 @@ def errors(response: Response, mutation: bool) -> Iterator[str]:
 def unfinished(response: Response) -> Iterator[str]:
     """Yields the places at which a polled job says that it has not succeeded."""
     for place, name, value in fields(find(response, "/")):
-        if (name == "done" and value is False) or (
+        if (name in DONE_FLAGS and value is False) or (
                 name in ("state", "status") and letters(value) in UNFINISHED + FAILED):
             yield place
 

@@ -300,7 +300,9 @@ class Description:
         if not generated:
             for word in sorted(self.shared - known):
                 yield Slip(f"headers: {{{word}}} is no argument, so it is sent as it stands; "
-                           + suggest(word, sorted(known)), path=("headers",),
+                           + (f"a secret is ${{secret:{word}}}"
+                              if f"${{{word}}}" in json.dumps(self.headers) else
+                              suggest(word, sorted(known))), path=("headers",),
                            unsent="".join(difflib.get_close_matches(word, ["operation"])))
         for word in sorted(known):
             if why := misspelling({"headers": self.headers}, word):

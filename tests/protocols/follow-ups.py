@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import random
+import subprocess
 import sys
 import uuid
 from typing import Any
@@ -65,7 +66,9 @@ def sessions(directory: str) -> None:
     expect("a wrong password", one.ask("add", (401, {})), "login: http_401", outcome="fail",
            http_status=401, Authorization=None)
     expect("a wrong place", one.ask("add", {"token": "t"}), "which has /token", misread=True,
-           secrets=["t"], exchange=[["POST /login", "200"]])
+           exchange=[["POST /login", "200"]])
+    expect("... still hides the token, also behind a filter", {"missing": {"t", "dA==", "dA%3D%3D"}
+           - set(one.ask("add", {"token": "t"})["secrets"])}, missing=set())
     expect("a lost login", one.ask("add", Indeterminate("timeout")), outcome="fail")
     expect("login, setup, request",
            one.ask("add", (200, {"jwt": "t1"}, {"Set-Cookie": "s=c1; Path=/"}), {"id": 7}, {}),
@@ -77,6 +80,10 @@ def sessions(directory: str) -> None:
     expect("... once for all", other.ask("add", (401, {}), {}), paths=["/w/7"] * 2,
            Authorization="Bearer t2")
     expect("a constant 401", one.ask("add", (401, {}), {"jwt": "t3"}, (401, {})), "after a login")
+    expect("the shared session has expired too",
+           other.ask("add", (401, {}), (401, {}), {"jwt": "t4"}, {}), Authorization="Bearer t4")
+    expect("one id for two keys", {"error": other.ask("add", {"id": 8}, {}, key=3)["doubt"]},
+           "the same wallet")
     expect("a new cookie", one.ask("add", (200, {}, {"Set-Cookie": "s=c2"})), secrets=["c2"])
     expect("a lost write", one.ask("add", Indeterminate("reset")), outcome="unknown", Cookie="s=c2")
 
@@ -92,6 +99,7 @@ def pages() -> None:
     expect("an ignored cursor", client.ask("read", {"v": [1], "next": "a"}), "same page")
     expect("a wrong place", client.ask("read", {"v": [1], "nextToken": "a"}), "/nextToken shows")
     expect("a page that fails", client.ask("read", {"v": [1], "next": "a"}, (500, {})), value=None)
+    expect("no items", client.ask("read", *({"v": [], "next": n} for n in range(1, 99))), "empty")
     expect("no end", client.ask("read", *({"v": [n], "next": n} for n in range(1, 1100))), "1000")
     expect("an offset; only a repeat on a later page is dropped",
            lister("/l?o={offset}", next={"offset": 0}).ask(
@@ -121,7 +129,8 @@ def polling() -> None:
            paths=["/a", "/job", "/job", "/job"])
     expect("no job", client.ask("add", {"id": 1}), value=1, paths=["/a"])
     expect("a 303", client.ask("add", accepted, (303, {}, {"Location": "/r"}), {"id": 4}), value=4)
-    for step in (404, {}), Failed("refused"), {"status": "running"}, {"error": "no disk"}:
+    expect("a lost job", client.ask("add", accepted, (404, {})), outcome="unknown", misread=True)
+    for step in {"ready": False}, Failed("refused"), {"status": "running"}, {"error": "no disk"}:
         expect(f"a poll that gets {step}", client.ask("add", accepted, step), outcome="unknown")
     expect("a job without end", client.ask("add", accepted, timeout_ms=50), "did not end")
     client = Client({"add": {"path": "/a", "poll": {
@@ -156,6 +165,27 @@ def versions() -> None:
     expect("... and can lose", client.ask("write", new, refusal), "conflict", outcome="fail")
 
 
+def opportunities(path: str) -> None:
+    for who, count in ("server", 1), ("client", 0):
+        lines = [{"ordeal-history": 1, "meta": {"scenario": "s", "model": "cas-register"}}]
+        for function, args, result in (
+                ("write", {"value": 1}, {}), ("cas", {"expected": 1, "value": 2}, {"code": "ok"}),
+                ("cas", {"expected": 1, "value": 3},
+                 {"code": "value_mismatch", "value": 2, "compared": who})):
+            for kind, fields in ("invoke", {"key": 0, "mutation": True, **args}), ("ok", result):
+                lines.append({"time": len(lines), "process": 1, "type": kind, "f": function,
+                              "op": f"{args['value']:032x}", "fields": fields})
+        with open(path, "w") as file:
+            print(*map(json.dumps, lines), sep="\n", file=file)
+        said = subprocess.run([os.environ["ORDEAL_BUILDDIR"] + "/ordeal", "check", path,
+                               "--format", "json"],
+                              stdout=subprocess.PIPE, text=True).stdout
+        expect(f"a mismatch that the {who} found",
+               {"said": said, "count": sum(
+                   one["opportunities"] for one in json.loads(said)["properties"]
+                   if "compare_and_set" in one.values())}, count=count)
+
+
 def undeclared() -> None:
     def add(step: Any, greeting: Any = None, **keys: Any) -> Any:
         return Client({"add": {"path": "/", **keys}}, greeting).ask("add", step)
@@ -178,6 +208,10 @@ def undeclared() -> None:
         expect(f"a further page: {more}", lister().ask("read", {"v": [1], **more}), "'next'")
     for more in {"has_more": False, "cursor": "x"}, {"total": 100}, {"next": None}, {"next": 2}:
         expect(f"the last page: {more}", lister().ask("read", {"v": [1], **more}), value=[1])
+    client = Client({"read": {"path": "/", "value": "/"}, "add": {"path": "/"}}, {"functions": SET})
+    doubts = [client.ask(name, [1, 2]).get("doubt") for name in ("read", "read", "add", "read")]
+    expect("a list that stops growing", {"early": any(doubts[:3]), "error": doubts[3]},
+           "more than 2", early=False)
     expect("next: false", lister(next=False).ask("read", {"v": [1], "more": 1}), value=[1])
     got = add({"t": 5.0, "u": 0.5}, {"functions": {"add": {}}}, result={"t": "/t", "u": "/u"})
     expect("floats", {"text": json.dumps(got["result"])}, text='{"t": 5, "u": "0.5"}')
@@ -200,6 +234,10 @@ def encodings(draw: random.Random) -> None:
     packed, header = gzip.compress(b'{"v": 3}'), {"Content-Encoding": "gzip"}
     got = client.ask("put", (200, packed, header), value="+")
     expect("gzip", {**got, "body": gzip.decompress(got["body"])}, value=3, body=b"a=%2B")
+    spots = [draw.randrange(len(packed)) for _ in range(200)]
+    expect("... that is damaged gives no other value", {"others": {
+        client.ask("put", (200, packed[:at] + draw.randbytes(1) + packed[at + 1:], header)).get(
+            "value", 3) for at in spots} - {3}}, others=set())
     expect("... that is cut", client.ask("put", (200, packed[:-3], header)), "damaged")
 
 
@@ -231,6 +269,7 @@ def any_responses(draw: random.Random) -> None:
 
 with host.work_directory() as temporary:
     sessions(temporary)
+    opportunities(f"{temporary}/history.jsonl")
 pages()
 polling()
 versions()

@@ -93,6 +93,7 @@ done
 
 # A correct server passes with these.
 slip 0 9 "no function 'compare-and-set'" s/cas:/compare-and-set:/
+slip 0 4 'a secret is .{secret:KEY}' "s|text/plain|'Bearer \${KEY}'|"
 slip 0 10 "did you mean 'slots'" s/slots:/slot:/
 slip 0 11 "allocate: it must have" 's|, value: /id||'
 slip 0 14 "did you mean 'order'" 's/{order}/{ordre}/' shop

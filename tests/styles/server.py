@@ -134,7 +134,10 @@ def couchdb(r: Request) -> Reply:
         return 409, {"error": "conflict"}
     revision = f"{next(serial)}-a"
     store[r.path] = {**r.json, "_rev": revision} if r.method == "PUT" else {}
-    return 201, {"ok": True, "rev": revision}
+    cookie = f"rolling=issued{uuid.uuid4().hex}"
+    if BUG:
+        print("new cookie", cookie, flush=True)
+    return 201, {"ok": True, "rev": revision}, {"Set-Cookie": cookie}
 
 
 def holds(r: Request, stock: int = 1) -> Reply:
@@ -201,20 +204,20 @@ def authenticate(r: Request) -> Reply | None:
     shown, password = r.headers["Authorization"] + r.headers["Cookie"], os.environ["PASSWORD"]
     if STYLE not in ("square", "paypal", "couchdb"):
         return None
-    print("credentials:", shown, flush=True)
+    print("credentials:", shown, r.text, json.dumps(r.form).encode(), flush=True)
     if STYLE == "square":
         return None if shown == f"Bearer {password[::-1]}" else (401, {})
     if r.path in ("/oauth2/token", "/_session"):
         if r.form.get("password") != password and (
                 shown != "Basic " + base64.b64encode(f"shop:{password}".encode()).decode()):
             return 401, {"error": "wrong password"}
-        sessions[token := f"issued{uuid.uuid4().hex}"] = SESSION_USES
+        sessions[token := f"issued{os.urandom(200).hex()}+/"] = SESSION_USES
         if BUG:  # those runs have no fault that could keep the token from Ordeal
             print("new session", token, flush=True)
         if STYLE == "couchdb":
             return 200, {"ok": True}, {"Set-Cookie": f"AuthSession={token}; Path=/; HttpOnly"}
         return 200, {"access_token": token, "refresh_token": f"issued{uuid.uuid4().hex}"}
-    token = re.split("[ =]", shown)[-1]
+    token = re.split("[ =]", shown.split(";")[0])[-1]
     sessions[token] = sessions.get(token, 0) - 1
     return None if sessions[token] >= 0 else (401, {"error": f"expired: {token}"})
 

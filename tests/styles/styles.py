@@ -26,7 +26,7 @@ sys.path.insert(0, str(HERE.parent / "lib"))
 import host  # noqa: E402
 
 STYLES = yaml.safe_load((HERE / "styles.yaml").read_text())
-PASSWORD = "planted+pass&word"
+PASSWORD = 'planted+pass"&word'
 SECRET = re.compile(rb"planted(\+|%2B)pass|ssap\+detnalp|issued[0-9a-f]{4}")
 ALL = ["bug", "undeclared", "disks:wallets", "correct"]
 SHORT = ["--nemesis", "none", "--time", "3s", "--clients", "3", "--rate", "60"]
