@@ -104,6 +104,7 @@ TWICE = "duplicate_execution: effect applied twice"
 WORKER = {"worker": {"start": "exec sleep 1000", "ports": []}}
 EACH_ROLE = triggers("lost_write", "crash", "pause", "partition", db=True, api=True, worker=True)
 KILLS = [fault("kill", f"{2 + 4 * i}s", "1500ms") for i in range(3)]
+PAUSES = [fault("pause", f"{2 + 5 * i}s", "2500ms") for i in range(4)]
 SHORT_LOCKS = {"clients": 5, "ttl_ms": 1200, "work_ms": 200}
 LATE_LEASES = {"clients": 8, "ttl_ms": 600, "work_ms": 50, "renew_ms": 50}
 EVENTUAL = {"promises": ["eventual"], "recovery_s": 4}
@@ -182,10 +183,10 @@ CASES = {
     # Locks and leases
     "ok_lock_expiry": Case(system("lock"), scenario("lock", 14, *KILLS, **SHORT_LOCKS)),
     "ok_lock_delayed_grant": Case(
-        system("lock", "slow-grant=0.1"),
-        scenario("lock", 14, *(kill | {"fault": "pause"} for kill in KILLS), **SHORT_LOCKS)),
+        system("lock", "slow-grant=0.8"),
+        scenario("lock", 25, *PAUSES, clients=5, ttl_ms=2200, work_ms=400)),
     "ok_lock_keys": Case(system("lock", remembers=KEYS),
-                         scenario("lock", 14, *KILLS, **SHORT_LOCKS)),
+                         scenario("lock", 12, *PAUSES[:2], **SHORT_LOCKS, attempt_timeout_ms=1000)),
     "ok_lease_expiry": Case(system("lease"),
                             scenario("lease", 14, *KILLS, **LATE_LEASES, late_percent=20)),
     "bad_late_renewal": Case(system("lease", "bug-any-holder=renew"),

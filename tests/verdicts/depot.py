@@ -220,7 +220,7 @@ def converse(link: socket.socket) -> None:
                 status, body = serve(first[1], args, headers.get("idempotency-key", ""))
                 if "floats" in ON and isinstance(body.get("value"), int):
                     body = {"value": float(body["value"])}
-                if "slow-grant" in ON and first[1].endswith("/acquire") and status == 200:
+                if first[1].endswith("/acquire") and body.get("value", 0) % 2 == 1:
                     time.sleep(option("slow-grant"))
                 send(link, f"HTTP/1.1 {status} -", body)
                 if "access" in files:
