@@ -4,8 +4,8 @@
  * "ready"), and writes succeed (note "progress"), and no replica is stuck (note
  * "stuck"), and the final reads are answered (note "unread"), and each key
  * and function works again (note "outage"), and no idempotency key stays in
- * progress (note "unresolved"). The driver writes
- * these notes only after every heal is proven, so a failure is the system's.
+ * progress (note "unresolved"). The driver writes these notes only after every
+ * heal is proven, so a failure is the system's.
  *
  * quorum_liveness: writes succeed on a connected majority while the faults on
  * the other nodes stay active (note "quorum").

@@ -70,6 +70,13 @@ def liveness() -> Iterator[Point]:
         h.record("note", "outage", waited | {"function": "add", "extended_ns": extended * 10**9})
         yield (f"an outage with {starved} s of starvation, {extended} s made up for",
                signatures(h), ["availability: partial-outage"] * counts)
+    for error, expected in ("http_404: gone", ["availability: no-reads"]), ("http_503", []):
+        h = healed()
+        h.ms += 30000
+        h.record("unknown", fields={}, error=error, **h.invoke("read", {"key": 0}))
+        h.record("note", "host", {"starved": "busy", "span_ms": 20000})
+        h.record("note", "unread", waited | {"refused": True})
+        yield f"final reads with {error} on a starved host", signatures(h), expected
 
 
 def hints() -> Iterator[Point]:

@@ -233,6 +233,31 @@ host_awaited_crashed_node(const struct checker_run *run)
            exits_last_is_own(run->table, fields_text(&ready->fields, "nodes"));
 }
 
+/* Starvation causes timeouts and 5xx. It does not explain a wait in which every
+ * error was a definite rejection, such as 404. */
+static bool
+host_only_rejections(const struct checker_run *run)
+{
+    static const char *const classes[] = {"http_400", "http_403", "http_404",
+                                          "http_410"};
+    const struct table *t = run->table;
+    const struct attempts *a = &t->attempts;
+    uint32_t errors = 0, rejections = 0;
+
+    for (uint32_t i = 0; i < a->count; i++) {
+        int64_t sent_ns = table_time(t, a->invoke[i]);
+
+        if (a->outcome[i] == OUTCOME_OK || sent_ns < run->finding.from_ns ||
+            sent_ns > run->finding.to_ns)
+            continue;
+        errors++;
+        for (size_t k = 0; k < ARRAY_LEN(classes); k++)
+            rejections += strncmp(t->names[a->error[i]], classes[k],
+                                  strlen(classes[k])) == 0;
+    }
+    return errors > 0 && rejections == errors;
+}
+
 void
 host_review(struct checker_run *run)
 {
@@ -244,7 +269,7 @@ host_review(struct checker_run *run)
     if (run->finding.verdict != VERDICT_INVALID || !run->finding.timed)
         return;
     if (host_was_full(t, end_ns, NULL, &why) || host_killed(t, end_ns, &why) ||
-        (!host_awaited_crashed_node(run) &&
+        (!host_awaited_crashed_node(run) && !host_only_rejections(run) &&
          host_starved_wait(t, end_ns, wait_s, host_excusing_share(run),
                            &why)) ||
         exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why) ||
