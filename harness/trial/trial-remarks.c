@@ -100,6 +100,7 @@ remark_description(struct trial *t)
     json_auto_t *doubts = session_load_remarks(trial_cluster(t), SESSION_DOUBT);
     size_t count = json_array_size(misread);
 
+    t->verdict.doubts_first = t->verdict.remark_count;
     if (count > 0)
         trial_remark(t,
                      "%zu %s not understood, and so not checked; the first: %s",
@@ -107,6 +108,7 @@ remark_description(struct trial *t)
                      json_string_value(json_array_get(misread, 0)));
     if (json_array_size(doubts) > 0)
         trial_remark(t, "%s", json_string_value(json_array_get(doubts, 0)));
+    t->verdict.doubts_end = t->verdict.remark_count;
 }
 
 static void

@@ -84,6 +84,8 @@ struct trial_verdict {
     const char *exchange;      /* what went wrong before the load, or NULL */
     struct arena arena;
     struct report_reason reasons[TRIAL_REASONS_MAX];
+    /* The remarks that question the description, which the terminal repeats. */
+    size_t doubts_first, doubts_end;
     const char *remarks[TRIAL_REMARKS_MAX];
     struct report_phase phases[TRIAL_PHASES_MAX];
     size_t reason_count, remark_count, phase_count;
