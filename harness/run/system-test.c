@@ -224,6 +224,11 @@ system_ask_one(struct system_test *t, struct load *load,
     system_count(t, step->op.function, answer.node, &answer.result);
     if (step->op.mutation && answer.result.kind == EVENT_OK)
         system_sample_digest(t);
+    /* Each further attempt could poll or page until its timeout. */
+    if (answer.result.kind == EVENT_UNKNOWN &&
+        answer.result.http_status / 100 == 2 &&
+        exchange_result(t->exchange).trouble == EXCHANGE_FAILING)
+        return false;
     return t->in_vain < SYSTEM_IN_VAIN &&
            exchange_result(t->exchange).trouble != EXCHANGE_REJECTED &&
            !signals_came();
