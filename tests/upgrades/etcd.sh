@@ -34,11 +34,11 @@ for version in 3.3 3.4; do
 done
 check_status 'so do their images' 0 gate ./etcd/images.yaml ci --only '*-full-stop-upgrade'
 check 'on the same volumes' logged 'cluster version from 3.3 to 3.4'
-check 'the previous image is part of the build' grep -r ', previous sha256:' --include=ledger.jsonl -l "$gate_output"
+check 'both images are part of the build' grep -r ', previous sha256:' --include=ledger.jsonl -l "$gate_output"
 cp etcd/3.4.tar etcd/3.3.tar
 sed -i '/--snapshot-count/d' etcd/images.yaml
-check_status 'one image may have two names' 0 upgrade etcd/images.yaml 'target: all'
-check 'but that tests no upgrade' upgrade_is untested
+check_status 'one image may have two names' 0 gate ./etcd/images.yaml ci --only '*-full-stop-upgrade'
+check 'but that tests no upgrade' grep "^not tested.*'previous' is identical" out
 
 printf 'name: etcd\nprevious: {binary: etcd/3.4/bin/etcd}\n' >built-in.yaml
 check_status "the built-in system upgrades to Debian's release" 0 upgrade built-in.yaml 'target: all'

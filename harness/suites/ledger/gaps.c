@@ -88,8 +88,7 @@ gaps_add_classes(struct gaps *gaps, const struct verdict_plan *plan)
     FOR_EACH (class, *plan->untestable) {
         CLEANUP_FREE char *text =
             xasprintf("'tolerates' has %.40s, which no row can test (the "
-                      "gate's --nemesis "
-                      "can leave it out): ",
+                      "gate's --nemesis can leave it out): ",
                       class->name);
 
         if (!gaps_has_row(plan, class->name) && listed++ < GAPS_CLASSES_MAX)

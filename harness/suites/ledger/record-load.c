@@ -24,11 +24,18 @@ bundle_copy(struct arena *a, const char *text)
 /* ---- the build ---- */
 
 /* The nodes are asked for images and versions at the end. Then some may be
- * down, or run the other program of an upgrade. */
+ * down, or run the other program of an upgrade. An upgrade that held has left
+ * all of them on the candidate. */
 static bool
 build_was_seen_whole(const struct ledger_trial *t)
 {
-    for (size_t i = 0; i < t->fault_count; i++)
+    bool upgraded = false;
+
+    for (size_t i = 0; i < t->property_count; i++)
+        upgraded |=
+            property_find(t->properties[i].property) == PROPERTY_UPGRADE &&
+            t->properties[i].state == PROPERTY_HELD;
+    for (size_t i = 0; !upgraded && i < t->fault_count; i++)
         if (fault_has(t->faults[i].kind, FAULT_CHANGES_BUILD))
             return false;
     for (size_t i = 0; i < t->reason_count; i++)
