@@ -190,7 +190,7 @@ held_list_gap(json_t *list, const json_t *properties, json_t *item)
         }
         if (names.len == 0 && other != item)
             return;
-        buf_printf(&names, "%s %s", names.len == 0 ? "in" : ",",
+        buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ",
                    json_get_text(other, "workload"));
         if (json_get_bool(other, "promised"))
             json_object_set_new(copy, "promised", json_true());

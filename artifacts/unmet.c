@@ -106,7 +106,7 @@ unmet_has_exception(const struct unmet *u, const struct unmet_workload *own,
     return false;
 }
 
-/* Adds a name such as "add in counter on db", or "" for the whole moment. */
+/* Adds a name such as "counter.add on db", or "" for the whole moment. */
 static void
 unmet_name(const struct unmet *u, const struct unmet_workload *w,
            const struct bug_trigger *t, struct strings *names)
@@ -116,10 +116,10 @@ unmet_name(const struct unmet *u, const struct unmet_workload *w,
 
     while (unmet_has_exception(u, w, t, parts))
         parts++;
+    if ((parts & (BY_WORKLOAD | BY_FUNCTION)) != 0 && u->workloads.count > 1)
+        buf_puts(&name, w->name);
     if ((parts & BY_FUNCTION) != 0)
-        buf_puts(&name, t->function ?: "");
-    if ((parts & BY_WORKLOAD) != 0)
-        buf_printf(&name, "%sin %s", name.len > 0 ? " " : "", w->name);
+        buf_printf(&name, "%s%s", name.len > 0 ? "." : "", t->function ?: "");
     if ((parts & BY_ROLE) != 0)
         buf_printf(&name, "%son %s", name.len > 0 ? " " : "", t->role ?: "");
     /* unmet_put_absent() speaks of a kind of fault as a whole. */

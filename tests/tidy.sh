@@ -208,7 +208,7 @@ replica_name() {
 }
 
 # They ask base/faults/fault-traits.h.  Names that are also common words count only
-# where a line compares them with a fault's.
+# where a line compares them with a fault's.  A bug's moment may be spelled like a fault.
 fault_names() {
     all=$(sed -nE 's/^ *\{"([a-z-]+)",.*/\1/p' base/faults/fault-traits.c)
     compound=$(grep -e - <<<"$all" | paste -sd'|')
@@ -217,7 +217,7 @@ fault_names() {
     sources | grep -E '^(analyzer|harness/suites/ledger|artifacts/diagnosis)/' |
         search -nE -e "\"(([a-z-]+,? )*($compound)(,? [a-z-]*)*|$prefixes|kill|pause|partition)\"" \
             -e "(fault|kind|function|name)\"?\)?, \"($simple)\"" |
-        filter -vE '^[^:]*:[0-9]+: *(\*|/\*)'
+        filter -vE '^[^:]*:[0-9]+: *(\*|/\*|\[AT_FAULT_[A-Z_]+\] = )'
 }
 
 # drawn HEADING ORDER

@@ -234,14 +234,15 @@ def each_workload_has_its_own_aimed_rows_and_claims(w: World) -> None:
     text = path.read_text() + "remembers: {for: 1h, functions: [write, counter.add]}\n"
     for order in "register, set, counter", "counter, set, register":
         path.write_text(text.replace("[register]", f"[{order}]"))
-        rows = w.run("plan ./kv ci", PASSED).out
+        gate = w.run("gate ./kv --nemesis crash --format json", PASSED).json
+        rows = " ".join(row["scenario"] for row in gate["rows"])
         assert re.findall(r"kv-(\w+)-commit-crash", rows) == ["register", "counter"]
         assert re.findall(r"kv-(\w+)-early-ack-crash", rows) == ["register", "set", "counter"]
     at_risk(w, duplicate_execution={"scenario": "kv-register-*"})
     out = w.run("gate ./kv --nemesis combined", PASSED).out
     assert_has(out, r"^held +register: stale_read \(\d+\), duplicate_execution \(\d+\)$")
     assert_has(out, r"^held +counter: stale_read \(\d+\)$")
-    assert_has(out, r"^not tested: duplicate_execution \(in set, counter\): ")
+    assert_has(out, r"^not tested: duplicate_execution \(set, counter\): ")
 
 
 @case
