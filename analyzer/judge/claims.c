@@ -173,6 +173,8 @@ claims_add_untested(const struct workload_result *result,
     FOR_EACH (checker, result->checkers)
         if (claims_is_checker(checker, p) && checker->untested != NULL)
             strings_add_all(parts, checker->untested);
+    if (o->of[p].untested_for != NULL)
+        strings_append(parts, o->of[p].untested_for);
     if (o->table != NULL && o->table->promises.run &&
         property_has(p, PROPERTY_OF_DATA))
         claims_add_unmet_faults(o, p, parts);

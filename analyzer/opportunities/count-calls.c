@@ -261,6 +261,9 @@ count_locks(struct scan *s)
     count_list(s, PROPERTY_DURABILITY, false);
     scan_waiters(s);
     scan_refusals(s);
+    if (s->calls->model == &model_lease && s->out->table != NULL &&
+        s->out->table->promises.run && !scan_has_late_holder(s))
+        n->untested_for = "late holders";
     if (s->out->risks.restart_names == 0)
         return;
     scan_survivors(s);

@@ -24,6 +24,7 @@ struct property_count {
     const char *helpers; /* further checkers that do: "a b", or NULL */
     uint32_t total, without_fault, by_fault[RISK_NAMES_MAX];
     struct bug_triggers triggers; /* beside those of by_fault */
+    const char *untested_for;     /* a missing kind of request, or NULL */
     /* These replace the defaults of property_info(), unless they are NULL. */
     const char *text, *remedy;
     char *reason;

@@ -164,6 +164,50 @@ scan_refusals(struct scan *s)
     }
 }
 
+static bool
+rivals_is_renewal(const struct table *t, uint32_t event)
+{
+    uint32_t op =
+        LOWER_BOUND(t->operations.count, i, t->operations.invoke[i] < event);
+
+    return op < t->operations.count && t->operations.invoke[op] == event &&
+           string_is(operation_name(t, op), "renew");
+}
+
+/* Returns whether a renewal failed while another owner had the lease, and no
+ * fault explains that. */
+bool
+scan_has_late_holder(const struct scan *s)
+{
+    const struct calls *c = s->calls;
+    CLEANUP_FREE struct failed_call *all = rivals_sort_failures(c);
+    CLEANUP(map_release) struct map held_at = {0};
+
+    for (uint32_t call = 0; call < s->end; call++) {
+        uint32_t *line =
+            map_put(&held_at, (struct id128){c->key[call], c->a[call]});
+        struct failed_call from = {.key = c->key[call], .line = *line};
+        uint32_t at = LOWER_BOUND(c->failed_count, i,
+                                  failure_compare(&all[i], &from) < 0);
+
+        if (c->complete[call] == CALL_OPEN)
+            continue;
+        *line =
+            c->function[call] == LOCK_RELEASE ? MAP_NONE : c->end_line[call];
+        for (; at < c->failed_count && all[at].key == from.key &&
+               all[at].line < c->line[call];
+             at++) {
+            uint32_t event = scan_event(s, all[at].line);
+
+            if (all[at].value != c->a[call] &&
+                rivals_is_renewal(s->out->table, event) &&
+                risks_between(&s->out->risks, event, event, false) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the first restart between the end of a call and the start of another,
  * or NULL. */
 static const struct risk *

@@ -72,6 +72,7 @@ void scan_conflicts(struct scan *s);
 void scan_forks(struct scan *s);
 void scan_waiters(struct scan *s);
 void scan_refusals(struct scan *s);
+bool scan_has_late_holder(const struct scan *s); /* needs a table */
 void scan_survivors(struct scan *s);
 void scan_grants(struct scan *s);
 void scan_repeats(struct scan *s, enum property p);

@@ -69,10 +69,10 @@ lock:
     workload: {clients: 4, work_ms: 300}
 lease:
   promise: a lease lasts for its TTL
-  workload: {name: lease, clients: 12, keys: 6, ttl_ms: 4000, renew_ms: 200, work_ms: 6000}
+  workload: {name: lease, clients: 12, keys: 6, ttl_ms: 4000, renew_ms: 200, work_ms: 6000, late_percent: 30}
   exempt:
     clock: a lease depends on the clock
   canary:
     does: granted leases that were held
     tamper: {function: acquire, how: replay}
-    workload: {clients: 4, keys: 1, work_ms: 300}
+    workload: {clients: 4, keys: 1, work_ms: 300, late_percent: 0}

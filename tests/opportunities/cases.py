@@ -341,6 +341,11 @@ def locks() -> Iterator[Point]:
         yield f"a lost release after the error '{error}'", lost.claim("durability"), expected
     late = contend(Script("lease").call("acquire", first).cut().wait(5))
     yield "nor after the TTL", late.claim("durability"), "no lock was held"
+    for function in ("renew", "acquire"):
+        taken = Script("lease").call("acquire", first).wait(5).call("acquire", second)
+        taken.call(function, first, "fail").call("release", second)
+        yield (f"late holders after a refused {function}",
+               "late holders" in taken.check("--format=json"), function != "renew")
 
 
 def fencing() -> Iterator[Point]:
