@@ -88,6 +88,15 @@ catalog_stock_new(const struct workload_ops *stock, const struct own_spec *spec,
     return stock->new_(all, spec->seed, spec->client_count, err);
 }
 
+void
+workload_adapt_preset(const struct system *s, json_t *preset)
+{
+    json_auto_t *declared = json_deep_copy(json_object_get(
+        own_declaration(s->params, json_get_text(preset, "name")), "params"));
+
+    json_object_update_existing(preset, declared);
+}
+
 struct workload *
 workload_new(const struct system *s, const char *name, const json_t *params,
              uint64_t seed, unsigned client_count, struct error *err)

@@ -24,6 +24,10 @@ json_t *workloads_of(const struct system *s);
 /* Returns the declaration of a workload that is no stock workload, or NULL. */
 const json_t *workload_own(const struct system *s, const char *name);
 
+/* Overwrites the parameters of Ordeal's preset, a map with the workload's
+ * "name", that the system states itself. */
+void workload_adapt_preset(const struct system *s, json_t *preset);
+
 /* Returns the first workload that the system declares, test commands last, or
  * NULL. The name is borrowed from the system. */
 const char *workload_first_own(const struct system *s);

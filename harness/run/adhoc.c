@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/json-get.h"
+#include "base/yaml.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/parts.h"
 #include "harness/scenario/scenario-compose.h"
@@ -13,6 +14,7 @@
 
 #define ADHOC_WINDOW_NS (60 * NS_PER_S)
 #define ADHOC_WALK_WINDOW_NS (1800 * NS_PER_S) /* it ends when it is done */
+#define ADHOC_WORKLOADS "scenarios/derived/workloads.yaml"
 #define ADHOC_RATE 40
 /* One operation in so long is the least evidence for a pass. */
 #define ADHOC_OPERATION_NS (2 * NS_PER_S)
@@ -59,13 +61,28 @@ adhoc_system(const char *name, const json_t *family)
     return system;
 }
 
+/* A family that expects a finding is tuned to a bug of its own system. Other
+ * systems get the parameters of their gates, if there are any. */
+static json_t *
+adhoc_params(const char *workload, const char *system, const json_t *family)
+{
+    struct error reported_by_gates = {0};
+    json_auto_t *general = NULL;
+
+    if (system != NULL && json_object_get(family, "expect") != NULL &&
+        !json_get_is(family, "system", system))
+        general = yaml_load_data(ADHOC_WORKLOADS, &reported_by_gates);
+    return json_incref(json_get_path(general, workload, "workload")
+                           ?: json_object_get(family, "workload"));
+}
+
 /* Returns a scenario without faults; a family supplies tuned parameters. */
 static json_t *
 adhoc_root(const char *workload, const char *system, int64_t window_ns)
 {
     struct error none = {0};
     json_auto_t *family = scenario_family(workload, &none);
-    json_t *params = json_object_get(family, "workload");
+    json_auto_t *params = adhoc_params(workload, system, family);
 
     return json_pack("{s:s, s:o, s:o, s:o, s:{s:I}}", "id", "adhoc", "system",
                      adhoc_system(system, family), "workload",
@@ -122,6 +139,7 @@ adhoc_complete(json_t *root, json_t *untested, const struct adhoc *a,
         return -1;
     json_object_set_new(root, "id",
                         json_sprintf("%s-%s", s->system, a->workload));
+    workload_adapt_preset(system, json_object_get(root, "workload"));
     /* One run of a test command may take the whole window. */
     if (own_is_command(workload_own(system, a->workload)))
         json_object_set_new(json_object_get(root, "evidence"), "operations",
