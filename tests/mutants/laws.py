@@ -40,7 +40,8 @@ def is_catchable(draw: Draw) -> bool:
 def was_starved(seen: Observation) -> bool:
     """Returns whether the host explains that there is no verdict. It never excuses a verdict."""
     return seen.status in ("infra", "dirty", "insufficient") and any(
-        trial.starved or any(one.get("infra") for one in trial.manifest.get("checkers", []))
+        (trial.starved and seen.status != "infra")
+        or any(one.get("infra") for one in trial.manifest.get("checkers", []))
         for trial in seen.trials if trial.is_row and trial.manifest["status"] == seen.status)
 
 

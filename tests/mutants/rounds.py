@@ -97,7 +97,8 @@ class Runner:
             return None
         result = self.check(draw, seconds[0])
         store_json(path, asdict(result))
-        print(f"{draw}: {result.status} in {result.seconds:.0f} s", *["a starved host"] * result.starved,
+        print(f"{draw}: {result.status} in {result.seconds:.0f} s",
+              *["a starved host"] * result.starved,
               *(f"law {one.law}: {one.kind}" for one in result.failures),
               sep="; ", file=sys.stderr, flush=True)
         if not (self.keep or result.failures or (laws.is_catchable(draw) and not result.caught)):

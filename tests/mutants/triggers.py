@@ -13,7 +13,7 @@ PARTITIONS = {"partition", "net-drop", "net-hold"}
 # The kinds of fault without which Ordeal cannot have seen a moment.
 MOMENTS = {"crash": CRASHES, "pause": {"pause"}, "partition": PARTITIONS, "restart": RESTARTS,
            "power-cut": {"power-cut"}, "total-crash": CRASHES, "commit-crash": CRASHES,
-           "held-fsync": CRASHES, "held-write": CRASHES, "retry-after-restart": RESTARTS}
+           "retry-after-restart": RESTARTS}
 
 
 def data_restarts(service: Description, trial: Trial) -> list[Fault]:

@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from storage import Json
 
 POOL_SIZE = 24
+SHORT_TTL_MS = 1200
 STOCK = 3 if oddity("stock") else 1
 BATCH = 5 if oddity("batches") else None
 GONE, REFUSED, ABORTED = 410, 409, 423  # an abort is not stored under its idempotency key
@@ -140,6 +141,7 @@ class Endpoints:
 
     def grant(self, name: str, holder: int, ttl_ms: int) -> None:
         """A delayed renewal must not shorten a lease."""
+        ttl_ms = min(ttl_ms, SHORT_TTL_MS) if oddity("short-ttl") else ttl_ms
         since = max(self.command["at"], self.data.get(name, {}).get("since", 0))
         self.data[name] = {"holder": holder, "ttl_ms": ttl_ms, "since": since}
 

@@ -1,0 +1,117 @@
+#!/usr/bin/python3 -B
+# SPDX-License-Identifier: Apache-2.0
+"""The generator reaches all its features and shrinks, and a sample of its services breaks no law.
+Each law notices a falsified result. By night, the sample comes from fresh seeds."""
+import copy
+import itertools
+import os
+import sys
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+
+import yaml
+
+import draws
+import laws
+import rounds
+from cases import HERE
+from description import Description
+from observation import Observation, observe
+
+sys.path.insert(0, str(HERE.parent / "lib"))
+import host  # noqa: E402
+
+ORDEAL = Path(os.environ.get("ORDEAL_BUILDDIR", "build"), "ordeal")
+CORRECT, BROKEN, LEASE, *_ = SAMPLE = [*map(draws.parse, (
+    "run,1,shards,set,lease,status,remembers,group-commit,log-rotation",
+    "run,2,single,unique_ids,remembers,keys-ignored",
+    "run,5,single,lease,short-ttl,stored-deadlines",
+    "run,3,worker,counter,lag,warm-up",
+    "run,4,proxy,set,data-in-helper,access-log,memory-only"))]
+SHORT = ("--time", "6s", "--nemesis", "kill:target=all", "--nemesis-interval", "2s", "--rate", "30")
+numbers = itertools.count(1)
+
+
+def check(name: str, got: object, expected: object) -> None:
+    print("ok" if got == expected else "not ok", next(numbers), "-", name)
+    if got != expected:
+        print(f"# got {got!r}, expected {expected!r}")
+
+
+def check_draws() -> None:
+    sample = [draws.from_seed("run", seed) for seed in range(600)]
+    words = [*draws.SHAPES, *draws.ENDPOINTS, *draws.FEATURES, *draws.BUGS]
+    check("each word has one meaning", len(set(words)), len(words))
+    check("each word is drawn", set(words).difference(*(one.words for one in sample)), set())
+    check("a printed draw reads back", [one for one in sample if draws.parse(str(one)) != one], [])
+    code = "".join(path.read_text()
+                   for path in (HERE / "description.py", HERE / "rounds.py", *HERE.glob("*/*.py")))
+    check("only a group of features has no effect of its own",
+          [name for name, one in (draws.FEATURES | draws.BUGS).items() if f'"{name}"' not in code
+           and not one.keys() & {"system", "requests", "promises"}], ["api-style"])
+    large = draws.parse("run,1,shards,log,set,status,remembers,key-ttl,warm-up,twin,memory-only")
+    check("a draw shrinks to what its failure needs",
+          str(rounds.shrink(large, lambda steps: [one for one in steps if "key-ttl" in one], 2)),
+          "run,1,single,log,remembers,key-ttl")
+
+
+def check_sample(runner: rounds.Runner, sample: list[draws.Draw]) -> None:
+    results = runner.measure_all(sample)
+    for draw in sample:
+        check(str(draw), results[draw].failures if draw in results else "a starved host", [])
+
+
+def check_lease(directory: Path) -> None:
+    params = yaml.safe_load((directory / "runs/latest/scenario.yaml").read_text())["workload"]
+    check("a default run has the system's TTL, and late holders",
+          (params["ttl_ms"], params["late_percent"] > 0), (1200, True))
+
+
+def check_falsified(correct: Observation, broken: Observation) -> None:
+    def falsify(name: str, law: int, original: Observation,
+                change: Callable[[Observation], object]) -> None:
+        change(seen := copy.deepcopy(original))
+        check(f"law {law} notices {name}", {one.law for one in laws.check(seen)}, {law})
+
+    def claim_all(seen: Observation) -> None:
+        seen.report["status"] = "passed"
+        for item in seen.report["properties"]:
+            item["state"] = item["state"].replace("violated", "held")
+
+    def accuse_another(seen: Observation) -> None:
+        once = seen.trials[0].executions().most_common()[-1][0]
+        for finding in seen.report["findings"]:
+            finding["accused"] = [once]
+
+    def blame_a_later_fault(seen: Observation) -> None:
+        seen.trials[0].acts[0]["time_ns"] = 0
+        seen.report["diagnosis"].update(blame="likely", fault=seen.report["faults"][-1])
+
+    check("the truth confirms the violation", broken.caught, True)
+    falsify("a violation without a bug", 1, broken, lambda seen: seen.trials[0].truth.clear())
+    falsify("a false claim", 2, broken, claim_all)
+    falsify("an innocent operation", 3, broken, accuse_another)
+    falsify("an innocent fault", 3, broken, blame_a_later_fault)
+    falsify("faults that never occurred", 4, correct, lambda seen: seen.trials[0].faults.clear())
+    twin = replace(correct, report=correct.report | {"status": "unknown"})
+    check("law 5 notices another verdict", {one.law for one in laws.check(correct, twin)}, {1, 5})
+
+
+def main(mode: str = "", count: str = "0") -> None:
+    host.need("local-nodes", "fuse")
+    with host.work_directory() as work:
+        runner = rounds.Runner(ORDEAL, Path(work), host.CASES)
+        if mode:
+            first = int(os.environ["ORDEAL_SEED"])
+            check_sample(runner, [draws.from_seed(mode, first + i) for i in range(int(count))])
+        else:
+            check_draws()
+            check_sample(replace(runner, keep=True, run_options=SHORT), SAMPLE)
+            check_lease(runner.directory(LEASE))
+            check_falsified(*(observe(Description(one), runner.directory(one))
+                              for one in (CORRECT, BROKEN)))
+    print(f"1..{next(numbers) - 1}")
+
+
+main(*sys.argv[1:])
