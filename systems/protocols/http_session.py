@@ -32,6 +32,8 @@ COOKIE_CHANGES_MAX, MASKED_RUN = 32, 16
 # What a request may make of a captured token.
 FILTERED = [encoder(name, in_url) for name in FILTERS]
 CREDENTIAL = re.compile("(token|secret|password|session|jwt|apikey)$")
+# In other responses, a key is more often an id.
+LOGIN_CREDENTIAL = re.compile(CREDENTIAL.pattern + "|(key|sessionid|ticket)$|^(access|refresh)$")
 
 
 @contextmanager
@@ -43,9 +45,9 @@ def before_the_write(prefix: str = "") -> Iterator[None]:
         raise Failed(f"{prefix}{error}", misread=isinstance(error, Misread)) from error
 
 
-def credentials_in(response: Response) -> list[str]:
+def credentials_in(response: Response, names: re.Pattern[str] = CREDENTIAL) -> list[str]:
     return [value for _, name, value in http_signs.fields(find(response, "/"))
-            if isinstance(value, str) and CREDENTIAL.search(name)]
+            if isinstance(value, str) and names.search(name)]
 
 
 def capture(step: Request, response: Response) -> Message:
@@ -113,7 +115,7 @@ class Session:
                 step, {**values, **made["values"], "operation": os.urandom(16).hex()},
                 made["cookies"], private=True)
             made["cookies"] |= cookies_of(response)
-            issued = [*cookies_of(response).values(), *credentials_in(response),
+            issued = [*cookies_of(response).values(), *credentials_in(response, LOGIN_CREDENTIAL),
                       *(find(response, place) for place in step.captures.values())]
             made["secrets"] += [one for one in issued if isinstance(one, str)]
             made["secrets"] += [write(one) for one in issued if isinstance(one, str)

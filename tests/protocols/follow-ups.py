@@ -69,6 +69,8 @@ def sessions(directory: str) -> None:
            exchange=[["POST /login", "200"]])
     expect("... still hides the token, also behind a filter", {"missing": {"t", "dA==", "dA%3D%3D"}
            - set(one.ask("add", {"token": "t"})["secrets"])}, missing=set())
+    expect("... and other credentials", {"missing": {"k", "r"} - set(
+        one.ask("add", {"user": {"key": "k"}, "refresh": "r"})["secrets"])}, missing=set())
     expect("a lost login", one.ask("add", Indeterminate("timeout")), outcome="fail")
     expect("login, setup, request",
            one.ask("add", (200, {"jwt": "t1"}, {"Set-Cookie": "s=c1; Path=/"}), {"id": 7}, {}),
