@@ -453,6 +453,7 @@ system_ask_workload(struct system_test *t, const char *name, struct error *err)
         return -1;
     t->in_vain = 0;
     t->answered_ns = clock_now_ns(clock_monotonic());
+    system_awaits(t, "the sequential exchange of workload '%s'", name);
     t->exchange = exchange = exchange_begin(trial->load);
     system_ask_steps(t, trial);
     if (t->deployment.spec.system == t->system)
