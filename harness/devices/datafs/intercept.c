@@ -319,7 +319,7 @@ intercept_note_archive(struct board *b, const char *path)
         return;
     board_lock(b);
     snprintf(b->archives[b->archive_count++ % BOARD_ARCHIVES_MAX],
-             FILE_PATTERN_MAX, "%s", path);
+             FILE_PATTERN_MAX, "%.*s", FILE_PATTERN_MAX - 1, path);
     if (intercept_was_rotated(b, b->spared))
         b->spared[0] = '\0';
     board_unlock(b);
