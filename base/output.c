@@ -68,19 +68,27 @@ output_find_top(void)
     return real;
 }
 
+static bool
+output_has(const char *dir, const char *pattern)
+{
+    glob_t found;
+
+    if (dir_glob(dir, pattern, &found) != 0)
+        return false;
+    globfree(&found);
+    return true;
+}
+
 bool
 output_is_in(const char *dir)
 {
     static const char *const signs[] = {
         "gates/*/gate.json", "hunts/*/hunt.json", "latest/history.ordeal"};
     CLEANUP_FREE char *real = realpath(dir, NULL), *top = output_find_top();
-    glob_t found;
 
     for (size_t i = 0; i < ARRAY_LEN(signs); i++)
-        if (dir_glob(dir, signs[i], &found) == 0) {
-            globfree(&found);
+        if (output_has(dir, signs[i]))
             return true;
-        }
     return real != NULL && top != NULL && strcmp(real, top) == 0;
 }
 
@@ -89,13 +97,11 @@ output_owns(const char *path)
 {
     static const char files[] =
         "@(.latest.*|.current.*|*.@(log|prom)|*junit*.xml)";
-    glob_t found;
 
-    if (dir_glob(path, "*[0-9]T[0-9]*Z-*", &found) == 0) {
-        globfree(&found);
-        return true;
-    }
-    return output_name_is_reserved(basename(path)) ||
+    /* It holds bundles or suites, or is a bundle that was moved there. */
+    return output_has(path, "*[0-9]T[0-9]*Z-*") ||
+           output_has(path, "manifest.json") ||
+           output_name_is_reserved(basename(path)) ||
            fnmatch(files, basename(path), FNM_EXTMATCH) == 0;
 }
 
