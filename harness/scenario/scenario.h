@@ -72,6 +72,7 @@ struct scenario {
     struct scenario_evidence evidence;
     json_t *skip_crash_points; /* a list of names, or NULL */
     json_t *untested_faults;   /* as the manifest has them, or NULL */
+    bool standard_faults;      /* Ordeal chose them, for 'run SYSTEM' */
     json_t *tamper; /* for a canary (harness/load/tamper.h), or NULL */
     char *checker;  /* command of a checker program, or NULL */
     char *expect;   /* checker that must find a violation, or NULL */
