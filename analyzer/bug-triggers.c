@@ -21,6 +21,7 @@ const char *const bug_moment_names[] = {
     [AT_REFUSED_CALL] = "refused-call",
     [AT_DROPPED_RESPONSE] = "dropped-response",
     [AT_EFFECT_CRASH] = "effect-crash",
+    [AT_EXPIRED_LEASE] = "expired-lease",
     [BUG_MOMENTS] = NULL,
 };
 

@@ -38,9 +38,10 @@ enum bug_moment {
     AT_REFUSED_CALL,
     AT_DROPPED_RESPONSE,
     AT_EFFECT_CRASH,
+    AT_EXPIRED_LEASE,
 };
 #define BUG_FAULT_MOMENTS (AT_FAULT_RESTART + 1)
-#define BUG_MOMENTS (AT_EFFECT_CRASH + 1)
+#define BUG_MOMENTS (AT_EXPIRED_LEASE + 1)
 extern const char *const bug_moment_names[]; /* NULL-terminated */
 
 struct bug_trigger {

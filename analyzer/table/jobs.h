@@ -52,6 +52,7 @@ struct job_record {
     uint32_t completed;             /* the event of the last required effect */
     uint32_t troubled;              /* its first call that failed or was slow */
     uint32_t refusals;              /* calls that a fault refused */
+    uint32_t moved; /* the event of its first call by a second node */
     bool is_tick;
 
     /* An outline lacks the rest. */

@@ -34,7 +34,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define DOWNSTREAM_KEY "downstream" /* of system.yaml, and of the meta */
+#define DOWNSTREAM_KEY "downstream"    /* of system.yaml, and of the meta */
+#define DOWNSTREAM_PORTLESS "portless" /* of the meta: such nodes */
 #define DOWNSTREAM_CALL "call"
 #define DOWNSTREAM_CALL_END "call_end"
 #define DOWNSTREAM_LINK "call_link"
@@ -73,6 +74,7 @@ struct downstream_promises {
     int64_t every_ns;     /* the tick interval, or 0 without a schedule */
     unsigned steps;       /* that each job has at least */
     const json_t *from;   /* borrowed, or NULL */
+    bool rebalances;      /* the end of a worker disturbs the jobs of others */
 };
 
 /* 'owner' is a system's parameters or a history's meta, and may be NULL. */
