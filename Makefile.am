@@ -39,26 +39,4 @@ include packaging/local.mk
 include tests/local.mk
 
 EXTRA_DIST += bootstrap build-packages LICENSE README.md .clang-format
-EXTRA_DIST += CHANGELOG.md HACKING.md docs/dev/ARCHITECTURE.md docs/dev/GUEST.md \
-	docs/dev/DEPENDENCIES.md docs/PROVIDERS.md docs/dev/REPLICA-API.md \
-	docs/BENCHMARKS.md docs/CI.md docs/ci/Jenkinsfile docs/ci/github.yml docs/ci/gitlab.yml \
-	docs/ci/github-parts.yml docs/ci/gitlab-parts.yml \
-	docs/ci/kubernetes-parts.yml docs/ci/kubernetes-merge.yml \
-	docs/ci/ordeal-nightly.service docs/ci/ordeal-nightly.timer \
-	docs/ci/ordeal-release@.service docs/ci/ordeal-notify@.service \
-	docs/ci/github-machines.yml docs/ci/gitlab-machines.yml \
-	docs/BOOKING.md docs/HTTP.md \
-	docs/RESULTS.md docs/SERVE.md docs/TROUBLESHOOTING.md docs/TUTORIAL.md \
-	docs/CLIENTS.md docs/FOUND.md docs/GATE.md docs/SCENARIOS.md \
-	docs/DOWNSTREAM.md docs/JOBS.md docs/RETRIES.md docs/ROLES.md docs/UPGRADES.md \
-	docs/HUNT.md docs/IMAGES.md docs/OWN-WORKLOADS.md docs/PROTOCOLS.md \
-	docs/SYSTEMS.md docs/SYSTEM-YAML.md docs/INSTALL.md docs/CONCEPTS.md \
-	docs/COMPARISON.md docs/dev/README.md docs/dev/ALLOCATOR.md \
-	docs/dev/ALLOCDB.md docs/dev/ANOMALIES.md docs/dev/CLAIMS.md \
-	docs/dev/COMPOSE.md docs/dev/DATAFS.md docs/dev/DETERMINISM.md docs/dev/EXTENDING.md \
-	docs/dev/FAULT-PROOFS.md docs/dev/HOST-LOAD.md docs/dev/ISOLATION.md \
-	docs/dev/KUBEVIRT-OBJECTS.md docs/dev/MODEL-RULES.md \
-	docs/dev/OUTPUT-FILES.md docs/dev/PERFORMANCE.md docs/dev/READERS.md \
-	docs/dev/SEARCH.md \
-	docs/dev/SHIPPED-SYSTEMS.md docs/dev/SOUNDNESS.md docs/dev/TESTING.md \
-	docs/WORKLOADS.md .ci/run
+EXTRA_DIST += CHANGELOG.md HACKING.md docs .ci/run

@@ -5,8 +5,8 @@
  *
  *   history --table--> operations --facts--> checkers (threads) --> result
  *
- * analysis.h and result.h have the result, and docs/CHECKERS.md its JSON. The
- * verdict is the worst of all checkers: invalid > unknown > valid.
+ * analysis.h and result.h have the result, and docs/reference/CHECKERS.md its
+ * JSON. The verdict is the worst of all checkers: invalid > unknown > valid.
  *
  * Threads: calls are independent of each other.
  */
@@ -71,7 +71,8 @@ struct analyzer_options {
         *idempotency_key; /* that field of an imported history, or NULL */
     struct check_progress *progress; /* is told how far the check is, or NULL */
     bool joined; /* the file is the logs of several clients in a row */
-    /* Adds the minimal core (docs/CHECKERS.md) to whatever is invalid. */
+    /* Adds the minimal core (docs/reference/CHECKERS.md) to whatever is
+     * invalid. */
     bool core_wanted;
     /* A checker program (analyzer/own/own.h): a command for sh, or NULL. The
      * directory and the file for its standard error may be NULL. */

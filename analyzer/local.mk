@@ -67,8 +67,6 @@ libordeal_analyzer_a_SOURCES = \
 libordeal_analyzer_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 	$(NETTLE_CFLAGS) $(ARCHIVE_CFLAGS)
 ORDEAL_ANALYZER_LIBS = libordeal-analyzer.a $(ORDEAL_BASE_LIBS) -lm
-EXTRA_DIST += docs/CHECKERS.md docs/dev/ENGINES.md \
-	docs/MODELS.md docs/TRANSACTIONS.md
 include analyzer/table/local.mk
 include analyzer/checkers/local.mk
 include analyzer/formats/local.mk

@@ -88,7 +88,8 @@ static const struct property_info property_table[PROPERTY_OWN] = {
         {.id = "duplicate_execution",
          .text = "no duplicate execution",
          .reason = "no retry would have shown a second execution",
-         .remedy = "see 'remembers' and 'duplicate_percent' in docs/RETRIES.md",
+         .remedy = "see 'remembers' and 'duplicate_percent' in "
+                   "docs/reference/RETRIES.md",
          .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR},
     [PROPERTY_UPGRADE] =
         {.id = "upgrade",

@@ -62,6 +62,5 @@ PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/timeline.js \
 %D%/page/libordeal_artifacts_a-page.$(OBJEXT): %D%/page/parts.h
 BUILT_SOURCES += %D%/page/parts.h
 CLEANFILES += %D%/page/parts.h
-EXTRA_DIST += docs/report.png
-EXTRA_DIST += docs/BUNDLE.md $(PAGE_PARTS) %D%/page/embed.sh \
+EXTRA_DIST += $(PAGE_PARTS) %D%/page/embed.sh \
 	%D%/page/uPlot.LICENSE

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The saved state of a finding (docs/CAUSES.md). It is added to a finished
- * bundle, so the manifest does not list it.
+ * The saved state of a finding (docs/guides/CAUSES.md). It is added to a
+ * finished bundle, so the manifest does not list it.
  */
 #ifndef ORDEAL_ARTIFACTS_STATE_RECORD_H
 #define ORDEAL_ARTIFACTS_STATE_RECORD_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The status of a run, how several merge, and the exit status of the command
- * (docs/RESULTS.md).
+ * (docs/reference/RESULTS.md).
  */
 #ifndef ORDEAL_ARTIFACTS_STATUS_H
 #define ORDEAL_ARTIFACTS_STATUS_H

@@ -81,7 +81,5 @@ dist_guesses_DATA = %D%/guesses.json
 callerdir = $(pkgdatadir)/base/program
 dist_caller_DATA = %D%/program/caller.py
 
-EXTRA_DIST += docs/dev/HISTORY-FORMAT.md
-
 pkglibexec_PROGRAMS += ordeal-leash
 ordeal_leash_SOURCES = %D%/program/leash.c %D%/program/talk.h

@@ -489,7 +489,7 @@ install-data-local:
 		$(INSTALL_DATA) '$(srcdir)/harness/cli/completion.zsh' \
 			"$(DESTDIR)$(zshdir)/_$$name" || exit; \
 	done
-	for dir in docs docs/ci docs/dev docs/schemas; do \
+	for dir in docs docs/ci docs/dev docs/guides docs/reference docs/schemas docs/tutorial; do \
 		$(MKDIR_P) "$(DESTDIR)$(docdir)/$$dir" && \
 		find "$(srcdir)/$$dir" -maxdepth 1 -type f ! -perm -100 -exec \
 			$(INSTALL_DATA) -t "$(DESTDIR)$(docdir)/$$dir" {} + || exit; \
@@ -501,7 +501,7 @@ uninstall-local:
 		rm -f "$(DESTDIR)$(completiondir)/$$name" \
 			"$(DESTDIR)$(zshdir)/_$$name"; \
 	done
-EXTRA_DIST += docs/CAUSES.md docs/REPLAY.md harness/cli/completion.bash harness/cli/completion.zsh docs/man-pages debian/changelog \
+EXTRA_DIST += harness/cli/completion.bash harness/cli/completion.zsh debian/changelog \
 	debian/control debian/copyright debian/ordeal-check.install \
 	debian/ordeal.install \
 	debian/ordeal.lintian-overrides debian/rules debian/source/format

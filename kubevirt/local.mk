@@ -44,4 +44,3 @@ dist_manifests_DATA = %D%/manifests/Containerfile %D%/manifests/account.yaml \
 	%D%/manifests/migrate.yaml %D%/manifests/nightly.yaml \
 	%D%/manifests/release.yaml \
 	%D%/manifests/role.yaml
-EXTRA_DIST += docs/KUBEVIRT.md

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the provider is told (docs/KUBEVIRT.md): by a scenario's keys, and for
- * those that it leaves out by the YAML file that $ORDEAL_KUBEVIRT names.
+ * What the provider is told (docs/reference/KUBEVIRT.md): by a scenario's keys,
+ * and for those that it leaves out by the YAML file that $ORDEAL_KUBEVIRT
+ * names.
  */
 #ifndef ORDEAL_KUBEVIRT_SETTINGS_H
 #define ORDEAL_KUBEVIRT_SETTINGS_H

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The functions that clients implement, by capability (docs/WORKLOADS.md). Operations by hand and
+# The functions that clients implement, by capability (docs/reference/WORKLOADS.md). Operations by hand and
 # declared HTTP requests are checked against them.
 #   args       the arguments, with their types (workloads/by-hand.c). "?": it may be absent
 #   reads      it is no mutation, and has the further argument "claim"

@@ -135,7 +135,7 @@ knobs_check(const struct system *s, struct error *err)
         if (s->knobs != NULL && json_object_get(own, name) == NULL) {
             error_key(err, name,
                       "system %s has no knob '%.64s' "
-                      "(docs/SYSTEM-YAML.md)",
+                      "(docs/reference/SYSTEM-YAML.md)",
                       s->name, name);
             return error_at(err, KNOBS_KEY);
         }
@@ -196,11 +196,11 @@ knobs_check_choices(const struct system *s, json_t *chosen, struct error *err)
         buf_printf(&names, "%s%s", names.len == 0 ? "it has " : ", ", name);
     json_object_foreach (chosen, name, unused)
         if (json_object_get(declared, name) == NULL)
-            return error_set(
-                err, ERROR_CONFIG, "%s has no knob '%s'; %s", s->name, name,
-                names.len > 0
-                    ? buf_text(&names)
-                    : "declare it under 'knobs' (docs/SYSTEM-YAML.md)");
+            return error_set(err, ERROR_CONFIG, "%s has no knob '%s'; %s",
+                             s->name, name,
+                             names.len > 0 ? buf_text(&names)
+                                           : "declare it under 'knobs' "
+                                             "(docs/reference/SYSTEM-YAML.md)");
     json_object_foreach (chosen, name, unused)
         if (json_get_is(chosen, name, "") &&
             !json_array_has(json_object_get(declared, name), ""))

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The two releases of a system (docs/UPGRADES.md). A description is that of the
- * candidate, and its key "previous" has what differs in the previous release.
+ * The two releases of a system (docs/guides/UPGRADES.md). A description is that
+ * of the candidate, and its key "previous" has what differs in the previous
+ * release.
  *
  * Each node records which release it has, so that any process can ask.
  *

@@ -356,8 +356,9 @@ const char *system_crash_argument(const char *name);
 
 /*
  * The built-in system of that name, or the one that the parameters describe if
- * they name a client program (docs/CLIENTS.md).  'params' may be NULL.  They
- * are not checked here: recovery must work after the user's files are gone.
+ * they name a client program (docs/reference/CLIENTS.md).  'params' may be
+ * NULL.  They are not checked here: recovery must work after the user's files
+ * are gone.
  */
 struct system *system_new(const char *name, const json_t *params,
                           struct error *err);
@@ -424,8 +425,8 @@ bool system_serves(const struct system *s, const char *capability);
 
 /*
  * The bounds and windows that it has when it serves the capability, for the
- * history's meta (docs/CHECKERS.md): a new object with only what differs from
- * the defaults, or NULL.
+ * history's meta (docs/reference/CHECKERS.md): a new object with only what
+ * differs from the defaults, or NULL.
  */
 json_t *system_limits(const struct system *s, const char *capability);
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * ordeal-host runs one node on a machine that belongs to the user
- * (docs/SSH.md).  The node is a set of mount, network, pid, IPC and UTS
- * namespaces, so its rules, mounts and processes end with its first process.
+ * (docs/reference/SSH.md).  The node is a set of mount, network, pid, IPC and
+ * UTS namespaces, so its rules, mounts and processes end with its first
+ * process.
  *
  *   start NAME LEASE_S   starts the node and prints the pid of that process
  *   stop                 undoes the faults and ends the node, if it runs

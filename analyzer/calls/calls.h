@@ -14,10 +14,10 @@
  * is unknown is open: it may take effect at any time after its invocation, or
  * never; its complete is CALL_OPEN.  Calls are stored in the order of invoke.
  *
- * Folding (docs/CHECKERS.md): attempts with one operation id and the same
- * contents are one call from the first invocation to the first recorded answer;
- * calls that certainly did not happen are left out.  What a failed attempt
- * still tells (a refused compare-and-set) is the model's to say.
+ * Folding (docs/reference/CHECKERS.md): attempts with one operation id and the
+ * same contents are one call from the first invocation to the first recorded
+ * answer; calls that certainly did not happen are left out.  What a failed
+ * attempt still tells (a refused compare-and-set) is the model's to say.
  *
  * Threads: one builds; afterwards any number may read.
  */

@@ -5,8 +5,9 @@
  * const struct checker_ops; registry.c lists them.
  *
  * The rule above all others: INVALID only when no correct execution explains
- * the history.  What cannot be decided is UNKNOWN.  docs/CHECKERS.md states
- * for each exactly what it decides, why that is sound, and what it cannot see.
+ * the history.  What cannot be decided is UNKNOWN.  docs/reference/CHECKERS.md
+ * states for each exactly what it decides, why that is sound, and what it
+ * cannot see.
  *
  * Threads: several checkers run at once over the same table and facts; each has
  * its own struct checker_run.

@@ -58,4 +58,3 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/exact/unique-ids.c \
 	%D%/search/window.c %D%/search/window.h \
 	%D%/search/witness.c
-EXTRA_DIST += docs/dev/ENGINES.md

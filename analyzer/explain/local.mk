@@ -17,7 +17,6 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/svg.c \
 	%D%/text.c \
 	%D%/words.c %D%/words.h
-EXTRA_DIST += docs/dev/CERTIFICATE.md
 EXTRA_DIST += %D%/ordeal-verify
 bin_SCRIPTS += ordeal-verify
 CLEANFILES += ordeal-verify

@@ -39,6 +39,5 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/version.c %D%/version.h \
 	%D%/words.c \
 	%D%/ordeal/writer.c
-EXTRA_DIST += docs/FORMATS.md docs/IMPORTS.md
 libordeal_analyzer_a_CPPFLAGS += $(ZLIB_CFLAGS) $(ZSTD_CFLAGS)
 ORDEAL_ANALYZER_LIBS += $(ZLIB_LIBS)

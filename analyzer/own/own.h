@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The verdicts of users' own workloads (docs/OWN-WORKLOADS.md). These checkers
- * need the arguments and results that the table does not keep, so they read the
- * history again, and add their entries to the result themselves.
+ * The verdicts of users' own workloads (docs/reference/OWN-WORKLOADS.md). These
+ * checkers need the arguments and results that the table does not keep, so they
+ * read the history again, and add their entries to the result themselves.
  *
  * A history never causes a program to run: only options->program does.
  */

@@ -2,7 +2,7 @@
 /*
  * The diagnosis of a run with a violation: the anomaly by its usual name, its
  * count and time, and the node and fault that most likely caused it. It changes
- * no run's status. docs/BUNDLE.md lists its keys.
+ * no run's status. docs/reference/BUNDLE.md lists its keys.
  *
  *   checkers, history, faults --> one diagnosis for each invalid checker
  *                             --> the likely cause, with the rest in "others"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Gates below the directory, from their gate.json (docs/GATE.md): the newest in
- * a list, and each with its rows, worst first, and its claims.
+ * Gates below the directory, from their gate.json (docs/reference/GATE.md): the
+ * newest in a list, and each with its rows, worst first, and its claims.
  */
 #include "config.h"
 

@@ -268,9 +268,10 @@ keys_refuse_name(const json_t *map, unsigned place, const char *name,
         return error_key(err, name, "unknown key '%s'%s", name, close.text);
     /* These places have too many keys for a message. */
     if ((place & (AT_TOP | AT_ROLE)) != 0 && guessable)
-        return error_key(err, name,
-                         "unknown key '%.64s'; docs/%s.md lists the keys", name,
-                         place == AT_ROLE ? "ROLES" : "SYSTEM-YAML");
+        return error_key(
+            err, name,
+            "unknown key '%.64s'; docs/reference/%s.md lists the keys", name,
+            place == AT_ROLE ? "ROLES" : "SYSTEM-YAML");
     return params_check_keys(map, names, err);
 }
 

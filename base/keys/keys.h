@@ -91,7 +91,8 @@ enum {
     KEY_OWN_ITEM_CHECK = 1 << 4,
 };
 
-/* What a value adds to the build (docs/GATE.md). A path must state it. */
+/* What a value adds to the build (docs/reference/GATE.md). A path must state
+ * it. */
 enum key_build {
     KEY_BUILD_VALUE,      /* its text, as a part of the definition */
     KEY_BUILD_COPIED,     /* also the files at the path, which go to nodes */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The downstream service that Ordeal plays (docs/DOWNSTREAM.md): what the
- * system promises about its calls, and how a history records them. The key
+ * The downstream service that Ordeal plays (docs/reference/DOWNSTREAM.md): what
+ * the system promises about its calls, and how a history records them. The key
  * "downstream" of system.yaml has the promises, and the meta repeats them.
  *
  * A call is two notes with the calling node, in the history of each of the

@@ -279,7 +279,8 @@ fault_main(const struct command *self, int argc, char **argv)
     struct fault_command c = {.self = self, .die_after = ""};
     const struct option_spec specs[] = {
         {"target", 't', OPTION_STRING, &c.target, "SPEC",
-         "n1, [n1,n2], one, primary, ... (docs/FAULTS.md; default: one)"},
+         "n1, [n1,n2], one, primary, ... (docs/reference/FAULTS.md; default: "
+         "one)"},
         {"die-after", 0, OPTION_STRING, &c.die_after, "STAGE",
          "kill the cluster's holder after this step (to try recovery)"},
         COMMAND_CLUSTER_OPTION(&c.cluster),

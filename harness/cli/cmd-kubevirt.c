@@ -76,6 +76,6 @@ const struct command command_kubevirt = {
     .synopsis = "capture [MACHINE...] --key FILE [options]",
     .summary = "describe existing KubeVirt VMs, to use them as nodes",
     .details = "Logs in to each and prints what '--provider kubevirt' needs to "
-               "use them\n(docs/KUBEVIRT.md). Nothing is changed.",
+               "use them\n(docs/reference/KUBEVIRT.md). Nothing is changed.",
     .run = kubevirt_main,
 };

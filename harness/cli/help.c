@@ -19,6 +19,9 @@
 
 #define HELP_BYTES_MAX (1u << 20)
 
+static const char *const help_folders[] = {"tutorial/", "guides/", "reference/",
+                                           "", NULL};
+
 static json_t *
 help_load(const char *relative)
 {
@@ -27,17 +30,30 @@ help_load(const char *relative)
     return json_load_file(path, 0, NULL);
 }
 
-/* Returns the path of a page in the source tree or the installation, or NULL.
- */
+/* Returns the path of docs/NAME in the sources or the installation, or NULL. */
+static char *
+help_locate_file(const char *name)
+{
+    CLEANUP_FREE char *data = paths_data(".");
+    CLEANUP_FREE char *source = xasprintf("%s/docs/%s", data, name);
+    CLEANUP_FREE char *installed =
+        xasprintf("%s/../doc/" PACKAGE_TARNAME "/docs/%s", data, name);
+
+    return realpath(installed, NULL) ?: realpath(source, NULL);
+}
+
+/* A page's name is unique, so a link with the wrong folder still finds it. */
 static char *
 help_locate(const char *page)
 {
-    CLEANUP_FREE char *data = paths_data(".");
-    CLEANUP_FREE char *source = xasprintf("%s/docs/%s.md", data, page);
-    CLEANUP_FREE char *installed =
-        xasprintf("%s/../doc/" PACKAGE_TARNAME "/docs/%s.md", data, page);
+    char *path = NULL;
 
-    return realpath(source, NULL) ?: realpath(installed, NULL);
+    for (size_t i = 0; path == NULL && help_folders[i] != NULL; i++) {
+        CLEANUP_FREE char *name = xasprintf("%s%s.md", help_folders[i], page);
+
+        path = help_locate_file(name);
+    }
+    return path;
 }
 
 /* Returns the name of the page for a word, or NULL. The caller frees. */
@@ -76,7 +92,7 @@ help_put_page(const char *word, bool outline, struct buf *out)
     if (path != NULL)
         buf_printf(out, "manual: %s\n", path);
     else if (page != NULL)
-        buf_printf(out, "manual: docs/%s.md\n", page);
+        buf_printf(out, "manual: %s.md\n", page);
     for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;)
         if (strncmp(line, "## ", 3) == 0)
             buf_printf(out, "  %s\n", line + 3);
@@ -267,24 +283,26 @@ help_is_page(const struct dirent *entry)
 void
 help_suggest_page(struct suggestion *s, const char *word)
 {
-    CLEANUP_FREE char *dir = help_locate("CONCEPTS");
-    struct dirent **pages = NULL;
     unsigned most = 0;
-    int count;
 
-    if (dir == NULL || word[0] == '\0')
-        return;
-    *strrchr(dir, '/') = '\0';
-    count = scandir(dir, &pages, help_is_page, alphasort);
-    for (int i = 0; i < count; i++) {
-        unsigned mentions = help_count_mentions(dir, pages[i]->d_name, word);
+    for (size_t f = 0; word[0] != '\0' && help_folders[f] != NULL; f++) {
+        CLEANUP_FREE char *dir = help_locate_file(help_folders[f]);
+        struct dirent **pages = NULL;
+        int count =
+            dir == NULL ? 0 : scandir(dir, &pages, help_is_page, alphasort);
 
-        if (mentions > most) {
-            most = mentions;
-            snprintf(s->text, sizeof(s->text), "; docs/%.40s mentions it",
-                     pages[i]->d_name);
+        for (int i = 0; i < count; i++) {
+            const char *page = pages[i]->d_name;
+            unsigned mentions = help_count_mentions(dir, page, word);
+
+            if (mentions > most) {
+                most = mentions;
+                snprintf(s->text, sizeof(s->text),
+                         "; docs/%.10s%.30s mentions it", help_folders[f],
+                         page);
+            }
+            free(pages[i]);
         }
-        free(pages[i]);
+        free(pages);
     }
-    free(pages);
 }

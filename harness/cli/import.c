@@ -61,8 +61,9 @@ import_save(const char *dir, const struct compose_result *r, struct error *err)
                               json_string_length(content), 0644, err) < 0)
             return -1;
     }
-    buf_puts(&text, "# Imported from a compose file. docs/IMAGES.md and "
-                    "docs/ROLES.md explain the keys.\n");
+    buf_puts(&text,
+             "# Imported from a compose file. docs/reference/IMAGES.md and "
+             "docs/reference/ROLES.md explain the keys.\n");
     for (const char *line = buf_text(&r->notes); *line != '\0';) {
         size_t len = strcspn(line, "\n");
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Compose files on the command line (docs/IMAGES.md). */
+/* Compose files on the command line (docs/reference/IMAGES.md). */
 #ifndef ORDEAL_HARNESS_CLI_IMPORT_H
 #define ORDEAL_HARNESS_CLI_IMPORT_H
 

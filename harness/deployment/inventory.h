@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Records what a run tested: hashes, versions, command lines and configuration
- * files (docs/BUNDLE.md). A failure here is logged and changes no verdict.
+ * files (docs/reference/BUNDLE.md). A failure here is logged and changes no
+ * verdict.
  */
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_INVENTORY_H
 #define ORDEAL_HARNESS_DEPLOYMENT_INVENTORY_H

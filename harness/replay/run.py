@@ -93,4 +93,4 @@ def run(request: Json, progress: Progress) -> None:
     bundles.write(files, request["bundle"])
     if json.loads(files[bundles.MANIFEST][0])["status"] == "infra":
         progress.warn("guest: if it lacks a package or a file of this host, add that to 'uses' in "
-                      "system.yaml (docs/REPLAY.md)")
+                      "system.yaml (docs/guides/REPLAY.md)")

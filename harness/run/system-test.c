@@ -597,7 +597,7 @@ system_ask_capability(struct system_test *t, const char *capability,
     if (workloads == 0 && workload_own(t->system, capability) == NULL)
         system_point(t, false,
                      "no workload asks for the capability '%s' "
-                     "(docs/WORKLOADS.md has them all)",
+                     "(docs/reference/WORKLOADS.md has them all)",
                      capability);
     return 0;
 }
@@ -743,7 +743,7 @@ system_conclusion(const struct system_test *t)
     json_auto_t *slips = slips_find(t->scenario, &ignored);
 
     if (t->wrong > 0)
-        return "Something is missing (docs/SYSTEM-YAML.md).";
+        return "Something is missing (docs/reference/SYSTEM-YAML.md).";
     return json_array_size(slips) == 0
                ? "Nothing is missing."
                : "It runs, but see the warnings about its requests.";

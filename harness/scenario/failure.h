@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The failure matrix (scenarios/failure-matrix.yaml, docs/GATE.md): each
- * failure has exactly one outcome that is expected of the system. The checker
- * failure_outcome compares it with what a run observed.
+ * The failure matrix (scenarios/failure-matrix.yaml, docs/reference/GATE.md):
+ * each failure has exactly one outcome that is expected of the system. The
+ * checker failure_outcome compares it with what a run observed.
  *
  * Threads: any.
  */

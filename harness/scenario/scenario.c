@@ -144,7 +144,7 @@ scenario_reader_end(struct scenario_reader *r)
         error_key(r->err, key, "%sunknown key '%.80s'%s", r->where, key,
                   close.text[0] != '\0'
                       ? close.text
-                      : " (docs/SCENARIOS.md lists the keys)");
+                      : " (docs/reference/SCENARIOS.md lists the keys)");
 }
 
 /*
@@ -437,8 +437,8 @@ scenario_system_file(const char *name)
 }
 
 /*
- * One with clients of its own (docs/CLIENTS.md) has a name of its own, and what
- * it names is beside its file.
+ * One with clients of its own (docs/reference/CLIENTS.md) has a name of its
+ * own, and what it names is beside its file.
  */
 static int
 scenario_read_program(json_t *params, const char *file, struct error *err)
@@ -615,7 +615,7 @@ scenario_load_changed(const char *file, struct error *err)
         error_key(err, "image",
                   "'image': the commands of %s run on the node, not in an "
                   "image; give 'binary', or describe a system with 'image' and "
-                  "'protocol' (docs/IMAGES.md)",
+                  "'protocol' (docs/reference/IMAGES.md)",
                   ships_as);
         yaml_locate_error(file, err);
         json_decref(TAKE(params));

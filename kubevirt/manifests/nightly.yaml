@@ -13,7 +13,7 @@ kind: ConfigMap
 metadata:
   name: ordeal-settings
 data:
-  settings.yaml: | # docs/KUBEVIRT.md, "Settings"
+  settings.yaml: | # docs/reference/KUBEVIRT.md, "Settings"
     namespace: ordeal
     image: registry.example/lab/ordeal:latest
     transport: direct

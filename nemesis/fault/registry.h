@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The faults there are; one line each, in the order of docs/FAULTS.md. */
+/* The faults there are; one line each, in the order of
+ * docs/reference/FAULTS.md. */
 #ifndef ORDEAL_NEMESIS_FAULT_REGISTRY_H
 #define ORDEAL_NEMESIS_FAULT_REGISTRY_H
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Targets in a system with roles or shards (docs/ROLES.md): "one of volume",
- * "primary of any shard", "volume-2". Roles are known when a plan is made,
- * shards only when a fault is due. All functions are pure.
+ * Targets in a system with roles or shards (docs/reference/ROLES.md): "one of
+ * volume", "primary of any shard", "volume-2". Roles are known when a plan is
+ * made, shards only when a fault is due. All functions are pure.
  */
 #ifndef ORDEAL_NEMESIS_FAULT_SCOPE_H
 #define ORDEAL_NEMESIS_FAULT_SCOPE_H

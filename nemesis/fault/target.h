@@ -11,7 +11,7 @@
  *   one-backup, backups                   nodes that say they are backups
  *   event          the node of the event that set the fault off
  *   others, other-backup, other-primary   as above, but not that node
- *   former-primary, last-returned, furthest-behind       docs/FAULTS.md
+ *   former-primary, last-returned, furthest-behind docs/reference/FAULTS.md
  *
  * nemesis/fault/scope.h limits them to a role or a shard.
  *

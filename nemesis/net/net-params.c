@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The parameters of the fabric's faults (docs/FAULTS.md), and what they say of
- * the rule.  Bounds are those within which the proofs can tell the effect from
- * the noise of emulated guests.
+ * The parameters of the fabric's faults (docs/reference/FAULTS.md), and what
+ * they say of the rule.  Bounds are those within which the proofs can tell the
+ * effect from the noise of emulated guests.
  */
 #include "config.h"
 

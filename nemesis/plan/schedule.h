@@ -17,8 +17,8 @@
  * block "faults" is a mix dealt by weight, but an entry with "at" comes exactly
  * then and one with "on" when its trigger says (nemesis/plan/trigger.h);
  * "flip_flop" takes its faults in turn; "stagger" one fault node after node.
- * docs/FAULTS.md has an example of each.  Keys of an entry that are not named
- * there are parameters of its fault.
+ * docs/reference/FAULTS.md has an example of each.  Keys of an entry that are
+ * not named there are parameters of its fault.
  *
  * Overlap that max_concurrent or a budget forbids moves the later fault of a
  * mix back, and is an error between faults with "at"; faults of one kind

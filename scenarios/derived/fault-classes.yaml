@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The classes of faults that a system's promises must survive (docs/GATE.md).
-# Each entry is one of a schedule (docs/FAULTS.md), the most important first.
+# The classes of faults that a system's promises must survive (docs/reference/GATE.md).
+# Each entry is one of a schedule (docs/reference/FAULTS.md), the most important first.
 # Entries that the system, its nodes or the provider cannot have are left out.
 # 'min_nodes' says so where the fault itself cannot.
 # An entry without a duration lasts longer than a failover. None of them breaks

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * AllocDB as a system under test: what its operations (allocdb.c), its keeper
- * (keeper.c) and its clients share.  docs/SYSTEMS.md has the contract.
+ * (keeper.c) and its clients share.  docs/reference/SYSTEMS.md has the
+ * contract.
  *
  * The daemon elects no primary and takes its time from its clients.  What its
  * keeper and its clients must agree on is in the cluster's runtime directory,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Turns compose files into a system.yaml with a role for each service
- * (docs/IMAGES.md).
+ * (docs/reference/IMAGES.md).
  *
  * Threads: one.
  */

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Translates a merged compose project into a system (docs/IMAGES.md)."""
+"""Translates a merged compose project into a system (docs/reference/IMAGES.md)."""
 
 import os
 import re

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A daemon of the user's that speaks the replica's HTTP API
- * (docs/dev/REPLICA-API.md), described by a YAML file (docs/SYSTEMS.md): which
- * program it is, with which words it starts, and what clients may ask of it.
- * Everything else (svc, status, digests, clients) is as for the replica.
+ * (docs/dev/REPLICA-API.md), described by a YAML file
+ * (docs/reference/SYSTEMS.md): which program it is, with which words it starts,
+ * and what clients may ask of it. Everything else (svc, status, digests,
+ * clients) is as for the replica.
  *
  * Its words are filled in (systems/words.h).
  */
@@ -77,9 +78,10 @@ custom_check_keys(const json_t *params, struct error *err)
         for (size_t i = 0; i < ARRAY_LEN(custom_keys); i++)
             known = known || strcmp(key, custom_keys[i]) == 0;
         if (!known)
-            return error_key(
-                err, key,
-                "system custom: unknown parameter '%s' (docs/SYSTEMS.md)", key);
+            return error_key(err, key,
+                             "system custom: unknown parameter '%s' "
+                             "(docs/reference/SYSTEMS.md)",
+                             key);
     }
     if (!json_is_string(json_object_get(params, "binary")))
         return error_key(err, "binary",

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A system that a file describes (docs/SYSTEM-YAML.md): packages, files and
- * commands for a shell on the nodes, and a program for the clients here.
+ * A system that a file describes (docs/reference/SYSTEM-YAML.md): packages,
+ * files and commands for a shell on the nodes, and a program for the clients
+ * here.
  *
  * svc runs a shell with the "start" of each service.
  */

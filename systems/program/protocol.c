@@ -282,7 +282,7 @@ protocol_check(const json_t *params, struct error *err)
         json_object_size(json_object_get(given, "requests")) == 0)
         return error_key(err, "protocol",
                          "protocol: 'http' needs 'requests' "
-                         "(docs/HTTP.md)");
+                         "(docs/reference/HTTP.md)");
     return protocol_check_secrets(params, err);
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The key "protocol" of a description (docs/PROTOCOLS.md): a client program of
- * systems/protocols, with its options and its defaults for the other keys.
+ * The key "protocol" of a description (docs/reference/PROTOCOLS.md): a client
+ * program of systems/protocols, with its options and its defaults for the other
+ * keys.
  *
  * 'params' is the description. Threads: any.
  */

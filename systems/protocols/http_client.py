@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests that system.yaml declares (docs/HTTP.md). What it does not declare is indeterminate."""
+"""Requests that system.yaml declares (docs/reference/HTTP.md).
+What it does not declare is indeterminate."""
 
 import base64
 import re

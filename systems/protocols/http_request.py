@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A request that system.yaml declares, parsed (docs/HTTP.md). base/keys/table.c has its keys."""
+"""A request that system.yaml declares, parsed (docs/reference/HTTP.md).
+base/keys/table.c has its keys."""
 
 import re
 from collections.abc import Iterable

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Text and JSON with placeholders for an operation's arguments (docs/HTTP.md). A template is
-parsed once, so that an attempt only encodes its values."""
+"""Text and JSON with placeholders for an operation's arguments (docs/reference/HTTP.md).
+A template is parsed once, so that an attempt only encodes its values."""
 
 import os
 import re

@@ -31,7 +31,7 @@ extern const struct system_exits replica_exits;
 extern const struct system_crash_ops replica_crash_ops;
 
 /* Logical time in slots, advanced by ticks: an answer is remembered for
- * "ttl_slots" + "retry_slots" of the limits (docs/CHECKERS.md). */
+ * "ttl_slots" + "retry_slots" of the limits (docs/reference/CHECKERS.md). */
 struct memory *replica_memory_new(const json_t *limits);
 
 /* What a daemon answers (status, digest, metrics; none when it is down) and

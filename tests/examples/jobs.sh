@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# docs/JOBS.md on virtual machines, or with ORDEAL_PROVIDER=local on local nodes: the example
+# docs/tutorial/JOBS.md on virtual machines, or with ORDEAL_PROVIDER=local on local nodes: the example
 # passes, and each bug gives a violation under its own name, with the job's story.
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"

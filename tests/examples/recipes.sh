@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# The recipes of docs/TEST-SUITES.md pass on the example system, and fail with Ordeal's
+# The recipes of docs/guides/TEST-SUITES.md pass on the example system, and fail with Ordeal's
 # finding on a copy that forgets writes.
 set -u
 # shellcheck source=tests/lib/tap.sh
@@ -10,7 +10,7 @@ need_local_nodes
 . "$ORDEAL_SRCDIR/tests/lib/page.sh"
 # shellcheck source=tests/examples/go.sh
 . "$ORDEAL_SRCDIR/tests/examples/go.sh"
-page=$ORDEAL_SRCDIR/docs/TEST-SUITES.md
+page=$ORDEAL_SRCDIR/docs/guides/TEST-SUITES.md
 
 # start DIRECTORY COMMAND SED: runs that command of the page beside its files, whose
 # first lines name them. SED changes the server.

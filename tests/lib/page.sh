@@ -21,7 +21,7 @@ split_commands() {
 follow() {
     mkdir -p "$work/$1" && cd "$work/$1" || exit 99
     rm -f command-*
-    split_commands "$ORDEAL_SRCDIR/docs/$1.md"
+    split_commands "$ORDEAL_SRCDIR"/docs/*/"$1.md"
     check "$1 has its commands" [ -e command-08 ]
     for command in command-*; do
         [ $# = 2 ] && grep -qxF -e "$2" "$command" && continue

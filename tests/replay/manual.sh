@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# docs/REPLAY.md and docs/TUTORIAL.md, typed as they stand: every command ends as its page says.
+# docs/guides/REPLAY.md and docs/tutorial/TUTORIAL.md, typed as they stand: every command ends as its page says.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -19,7 +19,7 @@ check 'gdb shows the stack of the server' says 0 '^#[0-9]+ .*PyEval_EvalFrame' \
 # Both pages plant the same bug and hunt it alike, so the tutorial goes on with this finding.
 hunt=$(sed -n '/^ordeal hunt/s/ --pin//p' command-*)
 for line in "$(grep -h '^sed' command-*)" "$hunt"; do
-    check 'the tutorial has the same command' grep -xF -e "$line" "$ORDEAL_SRCDIR/docs/TUTORIAL.md"
+    check 'the tutorial has the same command' grep -xF -e "$line" "$ORDEAL_SRCDIR/docs/tutorial/TUTORIAL.md"
 done
 rm -r raft
 ln -s REPLAY "$work/TUTORIAL"

@@ -201,7 +201,8 @@ def lacking_help() -> Iterator[str]:
 
 def undocumented() -> set[str]:
     """Ordeal sets 'directory' itself."""
-    manual = "".join(path.read_text("utf-8") for path in (SOURCE / "docs").glob("*.md"))
+    manual = "".join(path.read_text("utf-8") for path in (SOURCE / "docs").rglob("*.md")
+                     if path.parent.name != "dev")
     return KEYS - {"directory", *re.findall(r"`(\w+)", manual), *re.findall(r"(\w+):", manual)}
 
 

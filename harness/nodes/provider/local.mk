@@ -41,7 +41,6 @@ libordeal_provider_a_SOURCES += %D%/libvirt-absent.c
 endif
 # configure chooses its members, whose objects may be older than the archive.
 EXTRA_libordeal_provider_a_DEPENDENCIES = config.status
-EXTRA_DIST += docs/SSH.md
 libordeal_provider_a_CPPFLAGS = $(AM_CPPFLAGS) $(LIBVIRT_CFLAGS) \
 	$(JANSSON_CFLAGS) -DORDEAL_LIBEXECDIR='"$(pkglibexecdir)"' \
 	-DORDEAL_PKGLIBDIR='"$(pkglibdir)"'

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A draft is the scenario of one trial, with what the hunt chose in drawing it.
- * The scenario stays the document that 'ordeal run' reads (docs/SCENARIOS.md).
+ * The scenario stays the document that 'ordeal run' reads
+ * (docs/reference/SCENARIOS.md).
  *
  * Threads: one.
  */

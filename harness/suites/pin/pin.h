@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A pin finds a violation again in a deterministic run (docs/REPLAY.md). Each
- * try runs its scenario with the next seed, until its signature comes back. The
- * findings of a hunt share the time. A guest is much slower than the host, so a
- * finding that is not shrunk yet is shrunk there first.
+ * A pin finds a violation again in a deterministic run (docs/guides/REPLAY.md).
+ * Each try runs its scenario with the next seed, until its signature comes
+ * back. The findings of a hunt share the time. A guest is much slower than the
+ * host, so a finding that is not shrunk yet is shrunk there first.
  *
  * Tries and their ledger are in a scratch directory below the output. Only the
  * first bundle of each signature leaves it. Tries end with a pin that is

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The settings of the provider ssh (docs/SSH.md).  They come from the file that
- * $ORDEAL_SSH names and never from a scenario: a scenario or a bundle of
- * another person must not choose hosts or power commands.
+ * The settings of the provider ssh (docs/reference/SSH.md).  They come from the
+ * file that $ORDEAL_SSH names and never from a scenario: a scenario or a bundle
+ * of another person must not choose hosts or power commands.
  */
 #ifndef ORDEAL_PROVIDER_SSH_SETTINGS_H
 #define ORDEAL_PROVIDER_SSH_SETTINGS_H
