@@ -54,6 +54,7 @@ struct scenario {
     char *system, *provider, *workload;
     json_t *system_params, *provider_params, *workload_params; /* objects */
     json_t *schedule;     /* nemesis object or NULL */
+    struct steps *steps;  /* replace load and schedule (steps.h), or NULL */
     json_t *named_system; /* its "system" with resolved paths, or NULL */
     char *system_path;    /* the file that describes the system, or NULL */
     json_t *knobs; /* of the system that scenario_load_for() dropped, or NULL */

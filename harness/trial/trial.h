@@ -110,6 +110,7 @@ struct trial_progress {
     char phase[32];
     int64_t phase_deadline_ns;
     json_t *nodes;         /* the last status of each: an array, or NULL */
+    json_t *findings;      /* of a session so far: an array, or NULL */
     atomic_bool unwritten; /* status.json could not be written: logged once */
 };
 
