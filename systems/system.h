@@ -294,6 +294,7 @@ struct system {
     /* A node is started for one of them, and serves no other. */
     bool one_capability;
     bool deletes; /* its clients of "register" and "kv" offer "delete" */
+    int64_t value_bytes_max; /* of the texts that they can store; 0: none */
     struct system_promises promises;
     /* Debian packages that its nodes need, NULL-terminated; NULL: none. */
     const char *const *packages;
@@ -325,6 +326,10 @@ struct system {
      * the parameter SYSTEM_OTHER_PROGRAM. */
     int (*choose_program)(const struct system_node *n, bool other,
                           struct error *err);
+    /* From the next start on, the node's commands have these knob values
+     * {NAME: VALUE}, and the instance's for all other knobs. */
+    int (*change_knobs)(const struct system_node *n, const json_t *knobs,
+                        struct error *err);
     /* A script that prints which of the two the process "$1" runs; NULL: its
      * executable tells. */
     const char *which_program;

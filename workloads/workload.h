@@ -156,7 +156,8 @@ struct workload {
     bool deletes;
     /* Set by workload_new(), for workload_omits(). */
     const json_t *system_params;
-    bool one_key; /* all operations use the same object */
+    int64_t value_bytes; /* of its largest values; 0: they are not padded */
+    bool one_key;        /* all operations use the same object */
     /* The runner may discard steps of 'next', to find one of a certain kind. */
     bool stateless;
     /* Set by the runner while it does: no key is retired. */

@@ -33,8 +33,9 @@ enum ledger_purpose {
     PURPOSE_CALIBRATION, /* only its findings count */
     PURPOSE_SHRINK,
     PURPOSE_REPEAT,
-    PURPOSE_BUILD,  /* no trial: the checkout was found to have changed */
-    PURPOSE_STATES, /* a state sweep; it has a bundle only if a state fails */
+    PURPOSE_BUILD,    /* no trial: the checkout was found to have changed */
+    PURPOSE_STATES,   /* a state sweep; it has a bundle only if a state fails */
+    PURPOSE_OPTIONAL, /* a check that the user of a hunt did not ask for */
 };
 
 enum ledger_state {
@@ -106,6 +107,7 @@ struct ledger_trial {
     /* The plan. The file also has the scenario itself, unless it has a name. */
     const char *scenario, *workload, *seed;
     int64_t window_ns;
+    const char *option; /* that asks for the check of PURPOSE_OPTIONAL */
 
     /* Where to look for a trial that has not ended. */
     int64_t pid, start_ticks;
