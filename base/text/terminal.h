@@ -44,6 +44,10 @@ void terminal_print(FILE *to, const char *text, size_t indent);
 void terminal_printf(FILE *to, size_t indent, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Returns what terminal_print() shows on a terminal of this width. The caller
+ * frees. */
+char *terminal_wrapped(const char *text, size_t width, size_t indent);
+
 /* Drops what the filter drops, except secrets. Returns the new length. */
 size_t terminal_strip(char *text, size_t len);
 
