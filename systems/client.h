@@ -75,7 +75,7 @@ struct client {
     int64_t usual_timeout_ns;
     /* The attempt's timeout is meant to lose the response, not the request. */
     bool hangs_up;
-    bool pads; /* its workload has large values (systems/program/padding.h) */
+    int64_t value_bytes; /* of its workload (systems/program/padding.h) */
 };
 
 #endif
