@@ -75,6 +75,7 @@ struct hunt_finding {
     int64_t shrink_ms;
     struct strings *needs; /* NULL until a shrink has shown its cause */
     struct strings shows;
+    struct strings settings; /* that it needs, such as "io_threads=2" */
     LIST_OF(struct needed_fault) causes;
 
     struct counts precursors; /* events before its anomaly, in so many trials */
