@@ -38,7 +38,7 @@ struct sim_moment {
     enum sim_step step;
     size_t order; /* among those at the same time */
     const struct plan_entry *fault;
-    const char *signature;
+    const char *signature, *anomaly;
 };
 
 struct sim_trial {
@@ -134,6 +134,28 @@ sim_falls_silent(const struct plan *plan, const struct plan_entry *fault)
     return false;
 }
 
+/* A setting is a knob, which the last fault may change, or a parameter of the
+ * workload. */
+static bool
+sim_has_settings(const struct sim_trial *t, const struct world_bug *bug,
+                 const struct plan_entry *last)
+{
+    json_auto_t *knobs = system_knobs(t->run.system);
+    const char *name;
+    json_t *value;
+
+    json_object_foreach ((json_t *)bug->settings, name, value) {
+        const json_t *own =
+            last == NULL ? NULL : json_get_path(last->params, KNOBS_KEY, name);
+
+        own = own ?: json_array_get(json_object_get(knobs, name), 0);
+        own = own ?: json_object_get(t->run.scenario->workload_params, name);
+        if (!json_equal(own, value))
+            return false;
+    }
+    return true;
+}
+
 /* 'last' is the last fault that the bug needs, or NULL. */
 static double
 sim_probability(const struct sim_trial *t, const struct world_bug *bug,
@@ -152,6 +174,9 @@ sim_probability(const struct sim_trial *t, const struct world_bug *bug,
                         json_get_int(params, "attempt_timeout_ms") * NS_PER_MS >
                             last->duration_ns},
         {"impatient", impatient},
+        {"early_ack",
+         last != NULL &&
+             json_object_get(trigger_last_link(last->on), "early_ack") != NULL},
         {"once", plan_fault_count(&t->run.trial->plan) == 1},
         {"repeats", plan_fault_count(&t->run.trial->plan) > 1},
         {"others", t->run.scenario->more_count > 0},
@@ -159,7 +184,7 @@ sim_probability(const struct sim_trial *t, const struct world_bug *bug,
         {"silence",
          last != NULL && sim_falls_silent(&t->run.trial->plan, last)},
     };
-    double probability = bug->probability;
+    double probability = sim_has_settings(t, bug, last) ? bug->probability : 0;
 
     for (size_t i = 0; i < ARRAY_LEN(conditions); i++)
         if (!conditions[i].holds &&
@@ -228,7 +253,8 @@ sim_draw_bug(struct sim_trial *t, const struct world_bug *bug)
             met == needed) {
             sim_add(t, (struct sim_moment){last.at_ns + SIM_REACTION_NS,
                                            SIM_FINDING,
-                                           .signature = bug->signature});
+                                           .signature = bug->signature,
+                                           .anomaly = bug->anomaly});
             return;
         }
     } while (bug->each_time && needed > 0 && next < t->count);
@@ -349,8 +375,8 @@ sim_record(struct sim_trial *t, const struct sim_moment *m)
             t->findings,
             json_pack("{s:s, s:s%, s:s, s:s, s:I}", "signature", m->signature,
                       "checker", m->signature, strcspn(m->signature, ":"),
-                      "anomaly", m->signature, "text", m->signature, "time_ns",
-                      (json_int_t)m->at_ns));
+                      "anomaly", m->anomaly ?: m->signature, "text",
+                      m->signature, "time_ns", (json_int_t)m->at_ns));
         if (t->options.stop)
             t->load_end_ns = m->at_ns;
         break;

@@ -46,8 +46,9 @@ world_read(const json_t *file, struct error *err)
                                        "harmless_faults",
                                        NULL};
     static const char *const bug_keys[] = {
-        "signature", "needs",    "scenario", "probability", "each_time",
-        "without",   "lasts_ms", "workload", NULL};
+        "signature", "needs",   "scenario", "probability",
+        "each_time", "without", "lasts_ms", "workload",
+        "settings",  "anomaly", NULL};
     static const char *const mishaps[] = {
         "none", "interrupt", "kill", "lose-host", "fill-disk", "rebuild", NULL};
     json_t *bug;
@@ -66,6 +67,8 @@ world_read(const json_t *file, struct error *err)
             .without = json_object_get(bug, "without"),
             .lasts_ms = json_get_int(bug, "lasts_ms"),
             .needs = json_object_get(bug, "needs"),
+            .settings = json_object_get(bug, "settings"),
+            .anomaly = json_get_string(bug, "anomaly"),
             .probability = world_number(bug, "probability", 1)};
     }
     world.seed = (uint64_t)json_get_int(file, "seed");

@@ -23,8 +23,10 @@ struct world_bug {
     const char *scenario; /* it shows only in those with this id; or NULL */
     const char *workload; /* the same for a workload */
     bool each_time; /* the probability is for each time that it has them */
-    const json_t *without; /* a factor for each condition that a trial lacks */
-    int64_t lasts_ms;      /* for the condition "long" */
+    const json_t *without;  /* a factor for each condition that a trial lacks */
+    int64_t lasts_ms;       /* for the condition "long" */
+    const json_t *settings; /* that it needs, or NULL */
+    const char *anomaly;    /* NULL: the signature */
 };
 
 enum world_mishap {
