@@ -7,7 +7,13 @@
  * stay held until the fault is active. The checkers decide whether that lost
  * anything.
  *
- *   idle -> holding -> closing [fire ... release] -> a rest -> idle
+ * A group commit may instead acknowledge a request that arrived during the
+ * previous flush, which does not cover it. So some holds have a lead-in: one
+ * call is kept from returning until the hold has begun and requests have
+ * arrived.
+ *
+ *   idle [-> leading] -> holding -> closing [fire ... release] -> a rest ->
+ * idle
  *
  * Failure modes: ordeal-datafs lets a call go on after BOARD_HOLD_NS. A node
  * without a free rule prevents the hold.
@@ -28,16 +34,27 @@
 /* Lets the requests that have queued finish. */
 #define EARLY_REST_NS (80 * NS_PER_MS)
 #define EARLY_POLL_NS (10 * NS_PER_MS)
+/* One of so many holds has a lead-in. It waits so long for a call and the next
+ * request, and then for that request to arrive. */
+#define EARLY_LEAD_TURN 3
+#define EARLY_LEAD_NS (80 * NS_PER_MS)
+#define EARLY_ARRIVAL_NS (20 * NS_PER_MS)
 #define EARLY_SENT_MAX 64
 
-enum early_stage { EARLY_IDLE, EARLY_HOLDING, EARLY_CLOSING };
+enum early_stage { EARLY_IDLE, EARLY_LEADING, EARLY_HOLDING, EARLY_CLOSING };
+
+/* One rule on all nodes. */
+struct early_rules {
+    struct board_rule rule;
+    int slots[NODE_COUNT_MAX];
+    unsigned count;
+};
 
 struct early_ack {
     struct trigger_wait *wait;
-    struct board_rule rule;
+    struct early_rules hold, lead;
     struct board *boards[NODE_COUNT_MAX];
-    int slots[NODE_COUNT_MAX];
-    unsigned board_count, slot_count;
+    unsigned board_count;
     pthread_t thread;
     atomic_bool stopping, released;
     _Atomic enum early_stage stage;
@@ -48,30 +65,51 @@ struct early_ack {
         uint32_t process;
         struct id128 operation;
     } sent[EARLY_SENT_MAX];
-    unsigned sent_count;
+    unsigned sent_count, turn;
     int acknowledger; /* a node, or -1 */
 };
 
 static void
-early_remove_rules(struct early_ack *h)
+early_remove_rules(struct early_ack *h, struct early_rules *r)
 {
-    for (unsigned i = 0; i < h->slot_count; i++)
-        board_remove_rule(h->boards[i], h->slots[i]);
-    h->slot_count = 0;
+    for (unsigned i = 0; i < r->count; i++)
+        board_remove_rule(h->boards[i], r->slots[i]);
+    r->count = 0;
+}
+
+static bool
+early_add_rules(struct early_ack *h, struct early_rules *r)
+{
+    struct error full = {0};
+
+    for (unsigned i = 0; i < h->board_count; i++, r->count++) {
+        r->slots[i] = board_add_rule(h->boards[i], &r->rule, &full);
+        if (r->slots[i] < 0) {
+            early_remove_rules(h, r);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool
+early_lead_has_call(struct early_ack *h)
+{
+    for (unsigned i = 0; i < h->lead.count; i++)
+        if (board_get_rule(h->boards[i], h->lead.slots[i]).hits > 0)
+            return true;
+    return false;
 }
 
 static void
 early_begin(struct early_ack *h, int64_t from_ns)
 {
-    struct error full = {0};
-
-    for (unsigned i = 0; i < h->board_count; i++, h->slot_count++) {
-        h->slots[i] = board_add_rule(h->boards[i], &h->rule, &full);
-        if (h->slots[i] < 0) {
-            early_remove_rules(h);
-            return;
-        }
-    }
+    if (h->stage == EARLY_IDLE && ++h->turn % EARLY_LEAD_TURN == 0 &&
+        early_add_rules(h, &h->lead))
+        h->stage = EARLY_LEADING;
+    if ((h->stage == EARLY_LEADING && !early_lead_has_call(h)) ||
+        !early_add_rules(h, &h->hold))
+        return;
     h->from_ns = from_ns;
     h->sent_count = 0;
     h->acknowledger = -1;
@@ -99,7 +137,7 @@ early_observe(struct trigger_wait *w, const struct event *e, unsigned node,
                  fields_flag(&e->fields, "mutation");
 
     pthread_mutex_lock(&h->lock);
-    if (sends && wanted && h->stage == EARLY_IDLE)
+    if (sends && wanted && h->stage < EARLY_HOLDING)
         early_begin(h, e->time_ns);
     if (sends && h->stage == EARLY_HOLDING && h->sent_count < EARLY_SENT_MAX)
         h->sent[h->sent_count++] =
@@ -154,7 +192,29 @@ early_close(struct early_ack *h)
                                              cause, 0) == TRIGGER_HOLD)
         clock_poll(clock, clock_now_ns(clock) + TRIGGER_HOLD_MAX_NS,
                    EARLY_POLL_NS, early_is_released, h);
-    early_remove_rules(h);
+    early_remove_rules(h, &h->hold);
+}
+
+static bool
+early_lead_is_over(void *ctx)
+{
+    return ((struct early_ack *)ctx)->stage != EARLY_LEADING;
+}
+
+/* Lets the call of a lead-in return, whether or not its hold has begun. */
+static void
+early_end_lead(struct early_ack *h)
+{
+    struct clock *clock = clock_monotonic();
+
+    if (clock_poll(clock, clock_now_ns(clock) + EARLY_LEAD_NS, EARLY_POLL_NS,
+                   early_lead_is_over, h))
+        clock_sleep_ns(clock, EARLY_ARRIVAL_NS);
+    pthread_mutex_lock(&h->lock);
+    early_remove_rules(h, &h->lead);
+    if (h->stage == EARLY_LEADING)
+        h->stage = EARLY_IDLE;
+    pthread_mutex_unlock(&h->lock);
 }
 
 static void *
@@ -164,6 +224,10 @@ early_main(void *arg)
 
     while (!h->stopping) {
         clock_sleep_ns(clock_monotonic(), EARLY_POLL_NS);
+        if (h->stage == EARLY_IDLE)
+            continue;
+        if (h->lead.count > 0)
+            early_end_lead(h);
         if (h->stage != EARLY_HOLDING)
             continue;
         clock_sleep_ns(clock_monotonic(), EARLY_HOLD_NS);
@@ -177,7 +241,8 @@ early_main(void *arg)
 static void
 early_free(struct early_ack *h)
 {
-    early_remove_rules(h);
+    early_remove_rules(h, &h->hold);
+    early_remove_rules(h, &h->lead);
     for (unsigned i = 0; i < h->board_count; i++)
         board_close(h->boards[i]);
     pthread_mutex_destroy(&h->lock);
@@ -192,11 +257,13 @@ early_arm(struct trigger_wait *w, struct error *err)
     struct early_ack *h = xcalloc(1, sizeof(*h));
 
     h->wait = w;
-    h->rule.action = BOARD_DELAY;
-    h->rule.delay_ns = BOARD_HOLD_NS;
-    h->rule.match.operations =
+    h->hold.rule.action = BOARD_DELAY;
+    h->hold.rule.delay_ns = BOARD_HOLD_NS;
+    h->hold.rule.match.operations =
         1u << (json_get_is(w->spec, "early_ack", "write") ? FILE_WRITE
                                                           : FILE_FSYNC);
+    h->lead.rule = h->hold.rule;
+    h->lead.rule.match.after = true;
     pthread_mutex_init(&h->lock, NULL);
     for (unsigned i = 0; i < node_set_count(nodes); i++, h->board_count++) {
         h->boards[i] =
