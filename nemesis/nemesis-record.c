@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
+#include "systems/knobs.h"
 
 /* ---- what others see ---- */
 
@@ -182,6 +183,8 @@ nemesis_record_nodes(struct nemesis *n, struct arena *a, struct fields *fields,
 {
     const struct cluster *c = n->options.world->cluster;
     struct value *names = arena_alloc(a, c->node_count * sizeof(*names));
+    CLEANUP_FREE char *knobs =
+        json_dumps(json_object_get(active->entry->params, KNOBS_KEY), 0);
     size_t count = 0;
 
     for (unsigned i = 0; i < c->node_count; i++) {
@@ -200,6 +203,8 @@ nemesis_record_nodes(struct nemesis *n, struct arena *a, struct fields *fields,
     if (plan_service(active->entry) != NULL)
         fields_set_string(a, fields, FAULT_SERVICE,
                           plan_service(active->entry));
+    if (knobs != NULL)
+        fields_set_string(a, fields, KNOBS_KEY, knobs);
 }
 
 /* Records the exit statuses that the fault explains on its nodes. */

@@ -151,6 +151,34 @@ knobs_check(const struct system *s, struct error *err)
     return 0;
 }
 
+bool
+knob_is_changeable(const struct system *s, const char *name)
+{
+    return json_array_has(json_object_get(s->params, CHANGEABLE_KEY), name);
+}
+
+int
+knobs_check_change(const struct system *s, json_t *change, struct error *err)
+{
+    char text[KNOB_VALUE_MAX + 1];
+    bool good = json_is_object(change);
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (change, name, value) {
+        if (!knob_is_changeable(s, name))
+            return error_key(err, name,
+                             "system '%s' does not list the knob '%.64s' under "
+                             "'" CHANGEABLE_KEY "'",
+                             s->name, name);
+        good = good && knob_text(value, text);
+    }
+    return good ? 0
+                : error_key(err, KNOBS_KEY,
+                            "'" KNOBS_KEY
+                            "' of a fault must map each name to one value");
+}
+
 void
 knobs_add_options(const struct system *s, struct buf *out)
 {

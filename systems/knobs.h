@@ -16,6 +16,8 @@
 #define ACTIONS_KEY "actions"
 /* Lists the knobs whose last value is a short timeout for local nodes. */
 #define TIMEOUTS_KEY "timeouts"
+/* Lists the knobs that may get another value when a node restarts. */
+#define CHANGEABLE_KEY "changeable"
 #define KNOBS_MAX 64
 #define KNOB_VALUE_MAX 200
 
@@ -39,6 +41,10 @@ bool knob_value(const json_t *knobs, const char *name, size_t len,
 /* Checks the parameter "knobs". A built-in system takes only its own. */
 int knobs_check(const struct system *s, struct error *err);
 
+bool knob_is_changeable(const struct system *s, const char *name);
+/* Checks the values {NAME: VALUE} for a restart. CONFIG errors. */
+int knobs_check_change(const struct system *s, json_t *change,
+                       struct error *err);
 /* Adds "--NAME" and the value, a line each, for every knob in the parameters.
  */
 void knobs_add_options(const struct system *s, struct buf *out);

@@ -41,6 +41,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/files.c \
 	%D%/program/members.c \
 	%D%/program/prepared.c \
+	%D%/program/padding.c %D%/program/padding.h \
 	%D%/program/previous.c %D%/program/previous.h \
 	%D%/program/program.c %D%/program/program.h \
 	%D%/program/protocol.c %D%/program/protocol.h \

@@ -4,6 +4,7 @@
 #include "base/program/downstream.h"
 #include "base/program/remembers.h"
 #include "systems/functions.h"
+#include "systems/program/padding.h"
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
 #include "workloads/catalog.h"
@@ -88,6 +89,14 @@ catalog_stock_new(const struct workload_ops *stock, const struct own_spec *spec,
 
     json_object_update_recursive(all, declared);
     json_object_update_recursive(all, (json_t *)spec->params);
+    if (json_get_int(all, PADDING_KEY) > s->value_bytes_max) {
+        error_key(
+            err, PADDING_KEY,
+            "'" PADDING_KEY
+            "' is above the 'value_bytes_max' of system '%s', which is %lld",
+            s->name, (long long)s->value_bytes_max);
+        return NULL;
+    }
     return stock->new_(all, spec->seed, spec->client_count, err);
 }
 

@@ -25,10 +25,12 @@ kv_new(const json_t *params, uint64_t seed, unsigned client_count,
        struct error *err)
 {
     struct kv_workload *w = xcalloc(1, sizeof(*w));
-    const struct generator_param own = {"deleted_keys", 0, PLAIN_KEYS_MAX,
-                                        &w->deleted_keys};
-    const struct plain_words words = {kv_actions, kv_weights,
-                                      ARRAY_LEN(kv_weights), &own, 1};
+    const struct generator_param own[] = {
+        {"deleted_keys", 0, PLAIN_KEYS_MAX, &w->deleted_keys},
+        PLAIN_VALUE_BYTES_PARAM(&w->plain),
+    };
+    const struct plain_words words = {
+        kv_actions, kv_weights, ARRAY_LEN(kv_weights), own, ARRAY_LEN(own)};
     struct plain *p = &w->plain;
 
     p->keys = 4;
@@ -87,6 +89,7 @@ kv_next(struct workload *base, unsigned client, struct arena *a,
     if (action != KV_DELETE)
         fields_set_string(a, &ret->op.args, "value",
                           arena_printf(a, "x%" PRId64, number));
+    plain_note_size(p, a, ret);
 }
 
 static bool

@@ -175,6 +175,19 @@ plain_read(const char *function, struct arena *a, struct workload_step *ret)
     fields_set_string(a, &ret->op.args, "claim", "linearizable");
 }
 
+/* The system may refuse a large value for good, so no client insists on it. */
+bool
+plain_note_size(const struct plain *p, struct arena *a,
+                struct workload_step *step)
+{
+    int64_t size = padding_size(&step->op, p->base.value_bytes);
+
+    step->once = size > 0;
+    if (size > 0)
+        fields_set_int(a, &step->op.args, "bytes", size);
+    return size > 0;
+}
+
 bool
 plain_accepted(const struct attempt_result *r)
 {

@@ -12,9 +12,14 @@
 #ifndef ORDEAL_WORKLOADS_PLAIN_H
 #define ORDEAL_WORKLOADS_PLAIN_H
 
+#include "systems/program/padding.h"
 #include "workloads/generator.h"
 
 #define PLAIN_KEYS_MAX 1024
+#define PLAIN_VALUE_BYTES_PARAM(p)                                             \
+    {                                                                          \
+        PADDING_KEY, 0, PADDING_BYTES_MAX, &(p)->base.value_bytes              \
+    }
 
 struct plain_client {
     struct rng rng;
@@ -75,6 +80,9 @@ void plain_mutation(struct plain *p, unsigned client, const char *function,
 void plain_read(const char *function, struct arena *a,
                 struct workload_step *ret);
 
+/* If the step's value will be padded, notes its size and returns true. */
+bool plain_note_size(const struct plain *p, struct arena *a,
+                     struct workload_step *step);
 /* Returns whether the system responded, and not with a refusal. */
 bool plain_accepted(const struct attempt_result *r);
 

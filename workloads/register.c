@@ -64,6 +64,7 @@ register_new(const json_t *params, uint64_t seed, unsigned client_count,
         {"cold_keys", 0, PLAIN_KEYS_MAX, &w->cold_keys},
         {"frozen_keys", 0, PLAIN_KEYS_MAX, &w->frozen_keys},
         {"deleted_keys", 0, PLAIN_KEYS_MAX, &w->deleted_keys},
+        PLAIN_VALUE_BYTES_PARAM(&w->plain),
     };
     const struct plain_words words = {register_actions, register_weights,
                                       ARRAY_LEN(register_weights), own,
@@ -121,6 +122,9 @@ register_mutate(struct register_workload *w, unsigned client,
         fields_set_int(a, &ret->op.args, "expected",
                        action == REGISTER_CAS ? w->seen[key] : w->before[key]);
     fields_set_int(a, &ret->op.args, "value", plain_value(&w->plain, client));
+    /* The setup must succeed, so it takes the next short value. */
+    if (plain_note_size(&w->plain, a, ret) && client == w->plain.client_count)
+        register_mutate(w, client, action, key, a, ret);
 }
 
 /* A first value for each key: comparisons have something to compare with. */

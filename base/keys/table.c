@@ -89,6 +89,10 @@ const struct key key_table[] = {
     {"deletes", AT_TOP, KEY_FLAG,
      .help =
          "true: the client offers 'delete' in the workloads register and kv."},
+    {"value_bytes_max", AT_TOP, KEY_WHOLE, .min = 0, .max = 1000000,
+     .help = "The longest text that the client can store in the workloads "
+             "register and kv. Hunts then write large values. A protocol other "
+             "than http has a default, and 0 turns them off."},
     {"remembers", AT_TOP, KEY_MAP, .nested = AT_REMEMBERS,
      .example = "{for: 24h}",
      .help = "Which idempotency keys the system keeps."},
@@ -143,6 +147,9 @@ const struct key key_table[] = {
     {"timeouts", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
      .help = "The knobs whose last value is a short timeout, which hunts on "
              "local nodes use."},
+    {"changeable", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .count_max = 64,
+     .help = "The knobs that may get another value when a node restarts on its "
+             "data, also on one node at a time. Hunts then change them."},
     {"fatal", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
      .help = "Regular expressions: a log line that matches is a finding."},
     {"ignore", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,

@@ -20,6 +20,7 @@
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
+#include "systems/knobs.h"
 
 #define DAEMON_POLL_NS (100 * NS_PER_MS)
 /* A look at a process starts a program, so one that is silent gets fewer. */
@@ -186,6 +187,31 @@ daemon_signal(struct fault *f, int signo, struct error *err)
     /* On a slow node, an election fits into the steps that came before. */
     f->missed_primary = view_lacks_primary(f->world->view, f->targets);
     return fanout(f->targets, daemon_signal_node, &act, err);
+}
+
+static int
+daemon_change_node(void *ctx, unsigned i, struct error *err)
+{
+    const struct fault *f = ctx;
+    const struct system_node n = world_node(f->world, i);
+
+    return n.system->change_knobs(&n, json_object_get(f->params, KNOBS_KEY),
+                                  err);
+}
+
+int
+daemon_change_knobs(struct fault *f, struct error *err)
+{
+    json_t *knobs = json_object_get(f->params, KNOBS_KEY);
+
+    if (knobs == NULL)
+        return 0;
+    /* A fault by hand has no plan that was checked. */
+    if (knobs_check_change(f->world->system, knobs, err) < 0)
+        return -1;
+    return f->world->system->change_knobs == NULL
+               ? 0
+               : fanout(f->targets, daemon_change_node, f, err);
 }
 
 /* ---- proofs ---- */

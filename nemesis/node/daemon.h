@@ -62,6 +62,9 @@ int daemon_remember(struct fault *f, struct error *err);
 /* Signals each target's daemon, all at once, and marks 'acted'. */
 int daemon_signal(struct fault *f, int signo, struct error *err);
 
+/* Gives the targets the fault's "knobs", if any, for their later starts. */
+int daemon_change_knobs(struct fault *f, struct error *err);
+
 /* Confirmed: the process remembered is gone from /proc, and so are all other
  * processes of its service. */
 int daemon_prove_down(struct fault *f, enum proof *ret, struct error *err);

@@ -318,6 +318,24 @@ plan_check_members(const struct plan *p, const struct plan_entry *e,
                      e->ops->name, e->target);
 }
 
+/* A change of release rewrites the same commands. */
+static int
+plan_check_knobs(const struct plan *p, const struct plan_entry *e,
+                 const struct system *s, struct error *err)
+{
+    json_t *knobs = json_object_get(e->params, KNOBS_KEY);
+
+    if (knobs == NULL)
+        return 0;
+    for (size_t i = 0; i < p->entry_count; i++)
+        if ((p->entries[i].ops->needs & FAULT_NEEDS_PREVIOUS) != 0)
+            return error_key(
+                err, KNOBS_KEY,
+                "fault '%s' cannot change knobs in a run with '%s'",
+                e->ops->name, p->entries[i].ops->name);
+    return knobs_check_change(s, knobs, err);
+}
+
 int
 plan_check_system(const struct plan *p, const struct system *s,
                   struct error *err)
@@ -347,6 +365,7 @@ plan_check_system(const struct plan *p, const struct system *s,
                              e->ops->name, e->target, s->name);
         if (plan_check_service(e, s, err) < 0 ||
             plan_check_members(p, e, s, err) < 0 ||
+            plan_check_knobs(p, e, s, err) < 0 ||
             plan_check_triggers(e, s, NULL, err) < 0)
             return -1;
     }

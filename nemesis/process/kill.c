@@ -18,13 +18,14 @@
 
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
+#include "systems/knobs.h"
 
 static int
 kill_inject(struct fault *f, struct error *err)
 {
-    if (daemon_remember(f, err) < 0)
+    if (daemon_remember(f, err) < 0 || daemon_signal(f, SIGKILL, err) < 0)
         return -1;
-    return daemon_signal(f, SIGKILL, err);
+    return daemon_change_knobs(f, err);
 }
 
 static int
@@ -41,7 +42,7 @@ const struct fault_ops fault_kill_ops = {
     .signals = true,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS(FAULT_SERVICE),
+    .keys = FAULT_KEYS(FAULT_SERVICE, KNOBS_KEY),
     .state_size = sizeof(struct daemon_fault),
     .available = daemon_available,
     .inject = kill_inject,

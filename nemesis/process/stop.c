@@ -14,6 +14,7 @@
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
+#include "systems/knobs.h"
 
 #define STOP_TIMEOUT_NS (10 * NS_PER_S)
 
@@ -61,9 +62,10 @@ stop_inject(struct fault *f, struct error *err)
     struct stop_act act = {.fault = f};
 
     if (stop_timeout(f, &act.timeout_ns, err) < 0 ||
-        daemon_remember(f, err) < 0)
+        daemon_remember(f, err) < 0 ||
+        fanout(f->targets, stop_node, &act, err) < 0)
         return -1;
-    return fanout(f->targets, stop_node, &act, err);
+    return daemon_change_knobs(f, err);
 }
 
 static int
@@ -79,7 +81,7 @@ const struct fault_ops fault_stop_ops = {
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS("timeout", FAULT_SERVICE),
+    .keys = FAULT_KEYS("timeout", FAULT_SERVICE, KNOBS_KEY),
     .state_size = sizeof(struct daemon_fault),
     .setup = stop_setup,
     .available = daemon_available,

@@ -478,6 +478,7 @@ const struct system system_etcd = {
     .data = &etcd_data,
     .exits = &etcd_exits,
     .deletes = true,
+    .value_bytes_max = 500000, /* a request has 1.5 MiB, and a cas two values */
     .knobs = "{\"snapshot-count\": [100000, 1000, 100, 10],"
              " \"backend-batch-limit\": [10000, 100, 2],"
              " \"backend-batch-interval\": [\"100ms\", \"5ms\", \"2s\"],"

@@ -35,6 +35,7 @@
 #include "systems/functions.h"
 #include "systems/own.h"
 #include "systems/program/environment.h"
+#include "systems/program/padding.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
@@ -317,7 +318,7 @@ program_question(struct program_client *pc, const struct operation *op,
     json_t *question = json_pack(
         "{s:I, s:s, s:o, s:s, s:s, s:i, s:I}", "id", (json_int_t)++pc->asked,
         "function", op->function, "args",
-        pc->own == NULL ? fields_to_json(&op->args)
+        pc->own == NULL ? padding_expand(op, pc->base.value_bytes)
                         : any_json_from_fields(&op->args),
         "node", pc->cluster->nodes[node].name, "host", way->address, "port",
         (int)way->port, "timeout_ms", (json_int_t)(timeout_ns / NS_PER_MS));
@@ -328,6 +329,8 @@ program_question(struct program_client *pc, const struct operation *op,
         json_object_set_new(question, "role", json_string(r->name));
     if (pc->base.hangs_up && pc->workers != NULL)
         json_object_set_new(question, "hang_up", json_true());
+    if (pc->base.value_bytes > 0)
+        json_object_set_new(question, "padded", json_true());
     if (!id128_is_zero(op->id)) {
         id128_format(op->id, id);
         json_object_set_new(question, "operation", json_string(id));
@@ -590,6 +593,20 @@ program_doubt(struct program_client *pc, enum talk_outcome outcome,
         .kind = EVENT_UNKNOWN, .error = names[outcome], .redirect = -1};
 }
 
+/* A large value may come back with holes, which the checkers must see. */
+static json_t *
+program_parse_answer(const struct program_client *pc,
+                     const struct operation *op, json_error_t *syntax)
+{
+    int64_t max = pc->base.value_bytes;
+    json_t *json = json_loadb(
+        buf_text(&pc->answer), program_json_len(pc),
+        JSON_REJECT_DUPLICATES | (max > 0 ? JSON_ALLOW_NUL : 0), syntax);
+
+    padding_collapse(op, max, json_object_get(json, "result"));
+    return json;
+}
+
 static void
 program_invoke(struct client *c, const struct operation *op, unsigned node,
                int64_t timeout_ns, struct arena *a, struct attempt_result *ret)
@@ -607,6 +624,8 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
                                    .redirect = -1};
     if (program_start(pc, node, &err) < 0 || !program_way(pc, node, &way))
         return;
+    if (c->value_bytes > 0)
+        pc->answer.max = pc->talk.read.max = PADDING_LINE_BYTES_MAX;
     program_mutations.begun += op->mutation;
     outcome = program_talk(
         pc, program_question(pc, op, node, &way, timeout_ns),
@@ -616,9 +635,7 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
     *ret = (struct attempt_result){.redirect = -1};
     if (outcome == TALK_ANSWERED) {
         json_error_t syntax;
-        json_auto_t *json =
-            json_loadb(buf_text(&pc->answer), program_json_len(pc),
-                       JSON_REJECT_DUPLICATES, &syntax);
+        json_auto_t *json = program_parse_answer(pc, op, &syntax);
 
         session_hide(pc->cluster, json_object_get(json, "secrets"));
         why = json == NULL &&

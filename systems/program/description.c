@@ -266,6 +266,36 @@ program_check_knob_names(const json_t *params, struct error *err)
     return 0;
 }
 
+/* A knob that only 'install' or 'setup' uses would keep its value. */
+static int
+program_check_changeable(const json_t *params, struct error *err)
+{
+    static const char *const used[] = {"start",      "env",      "command",
+                                       "entrypoint", "services", ROLES_KEY};
+    json_t *name;
+    size_t i;
+
+    json_array_foreach (json_object_get(params, CHANGEABLE_KEY), i, name) {
+        const char *knob = json_string_value(name) ?: "";
+        CLEANUP_FREE char *template = xasprintf("{%s}", knob);
+        bool found = false;
+
+        for (size_t k = 0; k < ARRAY_LEN(used); k++) {
+            CLEANUP_FREE char *text =
+                json_dumps(json_object_get(params, used[k]), JSON_ENCODE_ANY);
+
+            found |= text != NULL && strstr(text, template) != NULL;
+        }
+        if (!found || json_get_path(params, KNOBS_KEY, knob) == NULL)
+            return error_key(
+                err, CHANGEABLE_KEY,
+                "'" CHANGEABLE_KEY
+                "': '%.64s' is not a knob that 'start' or 'env' uses",
+                knob);
+    }
+    return 0;
+}
+
 int
 program_check(const struct system *s, struct error *err)
 {
@@ -278,6 +308,8 @@ program_check(const struct system *s, struct error *err)
         program_check_knob_names(s->params, err) < 0 ||
         program_check_keys(s->params, keys, AT_TOP, err) < 0 ||
         program_check_top(s->params, err) < 0 ||
+        (s->role == NULL && !s->is_previous &&
+         program_check_changeable(s->params, err) < 0) ||
         program_check_failover(s, err) < 0)
         return -1;
     if (has_parts)

@@ -181,6 +181,25 @@ program_put_commands(const struct system_node *n, struct error *err)
     return program_each_service(n, program_put_service_commands, err);
 }
 
+/* Only the commands are flushed: a later power cut must still lose the data
+ * that the daemon has not flushed. */
+static int
+program_change_knobs(const struct system_node *n, const json_t *knobs,
+                     struct error *err)
+{
+    static const char *const flush[] = {
+        "sh", "-c", "cd " PROGRAM_SCRIPTS " && sync ./* .", NULL};
+    json_auto_t *params = knobs_apply(json_deep_copy(n->system->params), knobs);
+    struct system changed = *n->system;
+    struct system_node node = *n;
+
+    changed.params = params;
+    node.system = &changed;
+    if (program_each_service(&node, program_put_service_commands, err) < 0)
+        return -1;
+    return remote_run(n->remote, flush, err);
+}
+
 static int
 program_install_service(const struct system_node *n, struct error *err)
 {
@@ -533,6 +552,7 @@ program_describe(struct system *s, const char *name)
                            &s->recovery_ns))
         s->recovery_ns = program_number(params, "recovery_s") * NS_PER_S;
     s->deletes = json_get_bool(params, "deletes");
+    s->value_bytes_max = protocol_value_bytes_max(params);
     s->promises = (struct system_promises){
         .positions = program_promise(params, "positions"),
         .one_primary = program_promise(params, "one_primary"),
@@ -545,6 +565,7 @@ program_describe(struct system *s, const char *name)
         s->promises.isolation =
             json_is_string(isolation) ? json_string_value(isolation) : "";
     s->process = &service_process_ops;
+    s->change_knobs = program_change_knobs;
     if (json_get_bool(params, "status"))
         s->status = &program_status_ops;
     if (json_object_get(params, SYSTEM_OTHER_PROGRAM) != NULL) {

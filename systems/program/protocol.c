@@ -83,6 +83,13 @@ protocol_options(const json_t *params)
     return options;
 }
 
+int64_t
+protocol_value_bytes_max(const json_t *params)
+{
+    return json_integer_value(json_object_get(params, "value_bytes_max")
+                                  ?: protocol_entry(params, "value_bytes_max"));
+}
+
 /* ---- defaults ---- */
 
 /* Returns "status" for a declared status request, or NULL. */

@@ -26,6 +26,8 @@ int protocol_check(const json_t *params, struct error *err);
 
 /* Returns all options, with secrets still as references; a new object. */
 json_t *protocol_options(const json_t *params);
+/* Returns that key of the description, or else the protocol's limit, or 0. */
+int64_t protocol_value_bytes_max(const json_t *params);
 
 /* Returns the shell command that becomes a Python program of systems/, or
  * says that there is no Python for it. */

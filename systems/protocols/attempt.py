@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the clients of all protocols share: an attempt's deadline and outcome, sockets and TLS."""
 
+import re
 import select
 import socket
 import threading
@@ -14,6 +15,8 @@ Message = dict[str, Any]
 # With "hang_up", Ordeal loses a response on purpose, and timeout_ms limits only the wait for it.
 # The request must still reach the server, and gets at least this long.
 HANG_UP_SEND_MS = 900
+# The filler of a padded value (systems/program/padding.h), which no history needs.
+FILLER = r"(:\d+:)[a-pA-P]+"
 
 
 class BadOption(Exception):
@@ -167,6 +170,10 @@ class Client:
         """Returns the seconds to wait for the response to a write that is sent now."""
         return min(self.hang_up_s or self.left(), self.left())
 
+    def stored_value(self, data: bytes) -> int | str:
+        """Returns a register's value. Ordeal itself verifies a padded one."""
+        return data.decode(errors="replace") if self.request.get("padded") else int(data)
+
     def idempotency_key(self) -> str:
         """Returns the key of this mutation under the option 'deduplicate', or ""."""
         return str(self.request.get("operation", "")) if self.options.get("deduplicate") else ""
@@ -208,4 +215,6 @@ class Client:
             self.facts.pop("position", None)
         if self.sent:
             response["request"] = "; ".join(self.sent)
+            if request.get("padded"):
+                response["request"] = re.sub(FILLER, r"\1...", response["request"])
         return {"id": request["id"], **response, **self.facts}

@@ -34,7 +34,7 @@ SLOTS = 64
 
 
 def text_of(kv: Message, field: str = "value") -> str:
-    return base64.b64decode(kv.get(field, "")).decode()
+    return base64.b64decode(kv.get(field, "")).decode(errors="replace")
 
 
 def put(key: str, value: object) -> Message:
@@ -158,7 +158,7 @@ class Protocol(WebClient):
             if swapped:
                 return None
             kv = first(response["responses"][0]["response_range"])
-        self.result["value"] = int(text_of(kv)) if kv else None
+        self.result["value"] = self.stored_value(text_of(kv).encode()) if kv else None
         return None
 
     def counter(self, function: str, args: Message) -> None:

@@ -147,6 +147,8 @@ class Protocol(Wire):
 
     def read_result(self, function: str, request: Request, response: Response) -> Message:
         declared, reader, result = request.declared, self.readers.get(function), {}
+        if reader and self.request.get("padded"):
+            reader.proven = True
         what, typed = (reader.name, reader.read) if reader else ("base64", lambda value: value)
 
         def source(place: str) -> Response:

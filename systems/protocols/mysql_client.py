@@ -32,6 +32,7 @@ class Protocol(SqlClient):
     COLUMNS = {"append": "k BIGINT PRIMARY KEY, v MEDIUMTEXT NOT NULL",
                "queue": "id BIGINT AUTO_INCREMENT PRIMARY KEY, k BIGINT, v BIGINT NOT NULL",
                "unique_ids": "id BIGINT AUTO_INCREMENT PRIMARY KEY"}
+    TEXT = "MEDIUMTEXT"
     PUT = "REPLACE INTO {t} VALUES (%s, %s)"
     INCREMENT = "INSERT INTO {t} VALUES (%s, %s) ON DUPLICATE KEY UPDATE v = v + VALUES(v)"
     APPEND = "INSERT INTO {t} VALUES (%s, %s) ON DUPLICATE KEY UPDATE v = CONCAT(v, VALUES(v))"

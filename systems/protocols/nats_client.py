@@ -137,21 +137,22 @@ class Protocol(Client):
         definite = code_of(reply) == TOO_LARGE or not reply
         raise (Failed if definite else Indeterminate)(error_of(reply))
 
-    def get(self, **which: Any) -> tuple[int | None, int]:
+    def get(self, **which: Any) -> tuple[int | str | None, int]:
         """Returns the value of a message and its sequence number."""
         reply = self.api("MSG.GET", which)
         if code_of(reply) == NO_MESSAGE:
             return None, 0
         if "message" not in reply:
             raise Failed(error_of(reply))
-        return int(base64.b64decode(reply["message"]["data"])), reply["message"]["seq"]
+        message = reply["message"]
+        return self.stored_value(base64.b64decode(message["data"])), message["seq"]
 
     def register(self, function: str, args: Message) -> Message:
         if function == "write":
             self.publish(args["key"], args["value"])
             return {}
 
-        def read() -> tuple[int | None, int]:
+        def read() -> tuple[int | str | None, int]:
             value, sequence = self.get(last_by_subj=f"{self.stream}.{args['key']}")
             self.versions.remember(args["key"], value, sequence)
             return value, sequence

@@ -50,6 +50,7 @@ def is_rollback(error: Any) -> bool:
 class Protocol(SqlClient):
     COLUMNS = {"append": "k BIGINT PRIMARY KEY, v BIGINT[] NOT NULL",
                "queue": "id BIGSERIAL PRIMARY KEY, k BIGINT NOT NULL, v BIGINT NOT NULL"}
+    TEXT = "TEXT"
     UPSERT = "INSERT INTO {t} AS o VALUES (%s, {new}) ON CONFLICT (k) DO UPDATE SET v = "
     PUT = UPSERT.replace("{new}", "%s") + "excluded.v"
     INCREMENT = UPSERT.replace("{new}", "%s") + "o.v + excluded.v"

@@ -6,11 +6,13 @@
 #   options  the options, with their defaults; the program checks the type of those that are null
 #   choices  the values that an option may have, each with further defaults of the system
 #   remembers  the server's default window, for the option 'deduplicate'
+#   value_bytes_max  the default of that key: what the server accepts, where a cas has two values
 #   without_cas  defaults of the system under 'cas: false'
 postgres:
   description: PostgreSQL, CockroachDB, YugabyteDB
   aliases: [postgresql, pg]
   starter: example/protocols/postgres.yaml
+  value_bytes_max: 1000000
   system:
     ports: [5432]
     capabilities: [register, append, rw, bank, set, queue, counter, unique_ids, monotonic, long_fork]
@@ -37,6 +39,7 @@ mysql:
   description: MySQL, MariaDB, TiDB, Vitess
   aliases: [mariadb]
   starter: example/protocols/mysql.yaml
+  value_bytes_max: 1000000
   system:
     ports: [3306]
     capabilities: [register, append, rw, bank, set, queue, counter, unique_ids, monotonic, long_fork]
@@ -65,6 +68,7 @@ redis:
   description: Redis, Valkey
   aliases: [valkey]
   starter: example/protocols/redis.yaml
+  value_bytes_max: 1000000
   system: {ports: [6379], capabilities: [register, kv, set, counter, log], deletes: true, status: true}
   options:
     {user: '', password: '', wait: 0, topology: single-primary, shard_slots: [], deduplicate: false,
@@ -75,6 +79,7 @@ redis:
 etcd:
   description: etcd's JSON gateway
   starter: example/protocols/etcd.yaml
+  value_bytes_max: 500000
   system:
     ports: [2379]
     capabilities:
@@ -88,6 +93,7 @@ mongodb:
   description: MongoDB
   aliases: [mongo]
   starter: mongodb/system.yaml
+  value_bytes_max: 1000000
   system: {ports: [27017], capabilities: [register, set]}
   options:
     user: ''
@@ -109,12 +115,14 @@ mongodb:
 s3:
   description: object stores, such as MinIO
   starter: minio/system.yaml
+  value_bytes_max: 1000000
   system: {ports: [9000], capabilities: [register, set, slots], deletes: true, status: serves}
   options: {access_key: '', secret_key: '', bucket: ordeal, region: us-east-1, cas: true, tls: false}
   without_cas: {capabilities: [register, set]}
 nats:
   description: NATS JetStream
   starter: example/protocols/nats.yaml
+  value_bytes_max: 500000
   system: {ports: [4222], capabilities: [set, register, log], status: true, promises: [positions]}
   options:
     {user: '', password: '', token: '', stream: ordeal, create: true, deduplicate: false, tls: false}
@@ -122,6 +130,7 @@ nats:
 zookeeper:
   description: ZooKeeper
   starter: zookeeper/system.yaml
+  value_bytes_max: 500000
   system:
     ports: [2181]
     capabilities: [register, append, set, lock, unique_ids]

@@ -138,7 +138,7 @@ class Protocol(WebClient):
             self.call("DELETE", path)
             return {}
         if function == "write":
-            self.call("PUT", path, b"%d" % args["value"])
+            self.call("PUT", path, str(args["value"]).encode())
             return {}
 
         def read() -> tuple[str | None, str]:
@@ -156,7 +156,7 @@ class Protocol(WebClient):
 
         def write(etag: str) -> None:
             try:
-                self.call("PUT", path, b"%d" % args["value"], **self.if_match(etag))
+                self.call("PUT", path, str(args["value"]).encode(), **self.if_match(etag))
             except Failed as error:
                 if str(error) in UNMET["If-Match"]:
                     raise Conflict(str(error)) from error

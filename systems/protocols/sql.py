@@ -16,6 +16,7 @@ class SqlClient(Client):
     """A dialect implements ask() and the statements that differ. {t} is the workload's table."""
 
     COLUMNS: dict[str, str]  # by capability, where they are not NUMBERS
+    TEXT: str  # the type of a padded value
     PUT: str  # key, value
     INCREMENT: str  # key, amount
 
@@ -41,6 +42,8 @@ class SqlClient(Client):
         raise NotImplementedError
 
     def schema(self) -> str:
+        if self.request.get("padded"):
+            return f"CREATE TABLE IF NOT EXISTS {{t}} (k BIGINT PRIMARY KEY, v {self.TEXT})"
         columns = "k BIGINT, v BIGINT, PRIMARY KEY (k, v)" if self.capability == "set" else NUMBERS
         return f"CREATE TABLE IF NOT EXISTS {{t}} ({self.COLUMNS.get(self.capability, columns)})"
 
@@ -87,6 +90,8 @@ class SqlClient(Client):
 
     def run(self, function: str, args: Message) -> Message:
         """The statements between BEGIN and COMMIT."""
+        if self.request.get("padded"):
+            self.table = self.options["prefix"] + "texts"
         if function == "txn":
             return self.transaction(args["value"])
         if function == "cas":

@@ -32,13 +32,13 @@ class Versions:
     """The versions that one client has read, by key and value."""
 
     def __init__(self) -> None:
-        self.seen: dict[str, dict[str, Any]] = {}
+        self.seen: dict[str, dict[int, Any]] = {}  # values may be large, so it has their hashes
 
     def remember(self, key: Any, value: Any, version: Any) -> None:
         if value is None or version in (None, ""):
             return
         known = self.seen.setdefault(str(key), {})
-        known[str(value)] = version
+        known[hash(str(value))] = version
         if len(known) > VERSIONS_MAX:
             del known[next(iter(known))]
         if len(self.seen) > KEYS_MAX:
@@ -47,7 +47,8 @@ class Versions:
     def find_outdated(self, args: Message, current: Any) -> Any:
         """Prefers the version of the expected value. Returns None if there is none."""
         known = self.seen.get(str(args.get("key")), {})
-        return next((old for old in (known.get(str(args["expected"])), *reversed(known.values()))
+        expected = known.get(hash(str(args["expected"])))
+        return next((old for old in (expected, *reversed(known.values()))
                      if old is not None and is_outdated(old, current)), None)
 
     def compare_and_set(self, args: Message, read: Callable[[], tuple[Any, Any]],

@@ -128,7 +128,8 @@ class Protocol(Client):
 
         def read() -> tuple[Any, Any]:
             found = self.look("get", path)
-            value, version = (int(found[0]), found[1].version) if found else (None, None)
+            value = self.stored_value(found[0]) if found else None
+            version = found[1].version if found else None
             self.versions.remember(args["key"], value, version)
             return value, version
 

@@ -15,6 +15,7 @@
 #include "harness/scenario/more-workloads.h"
 #include "harness/suites/crash-states/crash-state.h"
 #include "harness/trial/trial.h"
+#include "systems/knobs.h"
 
 #define RECORDING_READS_MAX 2000
 
@@ -105,7 +106,8 @@ recording_note_read(struct recording *r, const struct event *e)
     r->read_count++;
 }
 
-/* After such a fault the system need not survive a crash. */
+/* After such a fault the system need not survive a crash. One that changes
+ * knobs rewrites the commands, which a crash state would tear. */
 static bool
 recording_is_damage(const struct event *e)
 {
@@ -113,6 +115,7 @@ recording_is_damage(const struct event *e)
 
     return strcmp(fields_text(&e->fields, "stage"), "journalled") == 0 &&
            (fault == NULL || fault->breaks_durability || fault->may_exit != 0 ||
+            fields_get(&e->fields, KNOBS_KEY) != NULL ||
             (fault->needs & FAULT_NEEDS_OTHER_PROGRAM) != 0);
 }
 
