@@ -125,15 +125,28 @@ suspects_html(struct buf *out, const json_t *list)
                    count - SUSPECTS_LISTED_MAX);
 }
 
+size_t
+suspects_count_strict(const json_t *list)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < json_array_size(list); i++)
+        count +=
+            !json_get_is(json_array_get(list, i), "kind", SUSPECT_OPTIONAL);
+    return count;
+}
+
 void
 suspects_put_count(struct buf *out, const json_t *state)
 {
-    size_t count = json_array_size(json_object_get(state, "suspects"));
+    const json_t *list = json_object_get(state, "suspects");
+    size_t strict =
+        json_get_bool(state, "strict") ? suspects_count_strict(list) : 0;
+    size_t count = strict ?: json_array_size(list);
 
     if (count > 0)
         buf_printf(out, "; %zu suspect%s%s", count, count == 1 ? "" : "s",
-                   json_get_bool(state, "strict") ? ", which --strict counts"
-                                                  : "");
+                   strict > 0 ? ", which --strict counts" : "");
 }
 
 const char *

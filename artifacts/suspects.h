@@ -22,4 +22,9 @@ void suspects_put_count(struct buf *out, const json_t *state);
 /* Returns what to do if a finding with this "setting" is intended, or NULL. */
 const char *suspects_setting_hint(const char *setting);
 
+/* The kind of a suspect from a check that the user did not ask for. */
+#define SUSPECT_OPTIONAL "optional"
+/* Returns how many of them --strict counts: all of another kind. */
+size_t suspects_count_strict(const json_t *list);
+
 #endif

@@ -100,6 +100,9 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/hunt/open.c \
 	%D%/suites/hunt/pair-space.c %D%/suites/hunt/pair-trials.c \
 	%D%/suites/hunt/pairs.c %D%/suites/hunt/pairs.h \
+	%D%/suites/hunt/focus/focus.c %D%/suites/hunt/focus/focus.h \
+	%D%/suites/hunt/focus/optional.c %D%/suites/hunt/focus/steps.c \
+	%D%/suites/hunt/focus/sorts.c %D%/suites/hunt/focus/sorts.h \
 	%D%/suites/hunt/places.c \
 	%D%/suites/hunt/recordings.c %D%/suites/hunt/saved-states.c \
 	%D%/suites/hunt/state-sweeps.c \

@@ -13,6 +13,13 @@
  * so the episode is repeated until it reaches no new point. Then the next one
  * has its turn, and the window ends after the last.
  *
+ * What a crash leaves behind may do harm only once the episode has run to its
+ * end on newer data, and show only at the next start. So an episode with the
+ * key "aftermath", usually a restart, has no turn of its own. It follows a run
+ * without crashes of an episode that had some. With "last", that is the
+ * episode's final run. With "each", one is added after each run with crashes,
+ * before the next crash can clean up.
+ *
  * Failure modes: a daemon that does not come back ends the window, and the
  * checkers decide. A point whose fault missed the held call stays unvisited.
  */
@@ -63,6 +70,8 @@ struct nemesis_walk {
     unsigned crashes;
     bool entered, injected, rehearses;
 
+    const struct nemesis_trigger *aftermath; /* or NULL */
+    bool interrupted; /* an episode has had a crash since the last aftermath */
     int64_t calm_ns, steady_ns; /* since when; 0: it is not */
     int64_t look_ns, watch_ns;
     uint64_t acknowledged; /* at 'calm_ns' */
@@ -74,11 +83,18 @@ walk_entry(const struct nemesis *n, const struct nemesis_trigger *t)
     return &n->options.plan->entries[t->entries[0]];
 }
 
-/* Returns the name of the episode that the trigger starts, or NULL. */
+static bool
+walk_is_aftermath(const struct nemesis *n, const struct nemesis_trigger *t)
+{
+    return t->entry_count > 0 &&
+           json_object_get(walk_entry(n, t)->on, "aftermath") != NULL;
+}
+
+/* Returns the name of the episode that the trigger starts in turn, or NULL. */
 static const char *
 walk_episode_of(const struct nemesis *n, const struct nemesis_trigger *t)
 {
-    return t->entry_count == 0
+    return t->entry_count == 0 || walk_is_aftermath(n, t)
                ? NULL
                : json_get_string(walk_entry(n, t)->on, "episode");
 }
@@ -131,6 +147,9 @@ nemesis_walk_init(struct nemesis *n)
         json_object_set_new(n->walk->episodes,
                             walk_episode_of(n, &n->triggers[i]),
                             json_string("not run"));
+    for (i = 0; i < n->trigger_count; i++)
+        if (walk_is_aftermath(n, &n->triggers[i]))
+            n->walk->aftermath = &n->triggers[i];
     n->walk->warm = n->options.early;
 }
 
@@ -430,12 +449,24 @@ nemesis_walk_step(struct nemesis *n, const struct nemesis_step *s)
     pthread_mutex_unlock(&n->lock);
 }
 
+/* Returns the "on" of the aftermath, or NULL if none can come. */
+static const json_t *
+walk_aftermath(const struct nemesis *n)
+{
+    const struct nemesis_trigger *t = n->walk->aftermath;
+
+    return t == NULL || t->fired == t->entry_count ? NULL
+                                                   : walk_entry(n, t)->on;
+}
+
 /* Ends the run of an episode. Returns the one that runs next, or NULL. */
 static const char *
 walk_next(struct nemesis *n)
 {
     struct nemesis_walk *w = n->walk;
     int64_t elapsed_ns = nemesis_now_ns(n) - n->start_ns;
+    const json_t *aftermath = walk_aftermath(n);
+    bool crashed = w->spec != NULL && w->crashes > 0;
 
     if (w->spec != NULL && w->crashes == 0 && !w->rehearses &&
         n->triggers[w->turn].fired >= (size_t)json_get_int(w->spec, "repeats"))
@@ -445,6 +476,12 @@ walk_next(struct nemesis *n)
     w->spec = NULL;
     w->inside = w->spared = w->crashes = 0;
     w->entered = w->injected = w->rehearses = false;
+    if (aftermath != NULL && w->interrupted && !crashed) {
+        w->interrupted = false;
+        w->rehearses = true;
+        return json_get_text(aftermath, "episode");
+    }
+    w->interrupted = crashed;
     for (; w->turn < n->trigger_count; w->turn++) {
         const struct nemesis_trigger *t = &n->triggers[w->turn];
         const char *name = walk_episode_of(n, t);
@@ -460,7 +497,9 @@ walk_next(struct nemesis *n)
         }
         if (json_get_is(w->episodes, name, "unfinished")) {
             w->spec = walk_entry(n, t)->on;
-            w->rehearses = (int64_t)t->fired < json_get_int(w->spec, "warm_up");
+            w->rehearses =
+                (int64_t)t->fired < json_get_int(w->spec, "warm_up") ||
+                (crashed && json_get_is(aftermath, "aftermath", "each"));
             return name;
         }
     }

@@ -15,6 +15,7 @@ include tests/upgrades/local.mk
 include tests/applications/local.mk
 include tests/dedupe/local.mk
 include tests/downstream/local.mk
+include tests/focus/local.mk
 include tests/jobs/local.mk
 include tests/mutants/local.mk
 include tests/protocols/local.mk

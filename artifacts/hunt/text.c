@@ -237,6 +237,11 @@ hunt_setting_facts(const json_t *hunt, json_t *facts, struct buf *text)
         buf_printf(text, "%s%s", i == 0 ? "to widen the search, add " : "; ",
                    json_string_value(values));
     hunt_fact(facts, "not used", text);
+    json_object_foreach (json_object_get(hunt, "optional"), name, runs)
+        buf_printf(text, "%s%s (%lld)",
+                   text->len == 0 ? "trials that only report suspects: " : ", ",
+                   name, (long long)json_integer_value(runs));
+    hunt_fact(facts, "optional", text);
     pair_report_covered(hunt, text);
     hunt_fact(facts, "pairs", text);
     pair_report_untried(hunt, text);

@@ -123,6 +123,18 @@ walk_add_crashes(const struct walk_spec *spec, const json_t *table,
     }
 }
 
+static void
+walk_add_aftermath(const struct walk_spec *spec, const json_t *table,
+                   json_t *faults)
+{
+    json_auto_t *values = json_pack("{s:s, s:i}", "runs", spec->aftermath,
+                                    "limit", WALK_REPEATS_MAX);
+    json_t *step = json_object_get(table, "aftermath");
+
+    if (walk_allows(spec, table, step))
+        json_array_append_new(faults, walk_expand(spec, step, values));
+}
+
 static json_t *
 walk_assemble(const struct walk_spec *spec, const json_t *table,
               json_t *episodes)
@@ -133,6 +145,8 @@ walk_assemble(const struct walk_spec *spec, const json_t *table,
 
     json_object_foreach (episodes, name, episode)
         json_array_extend(faults, json_object_get(episode, "steps"));
+    if (spec->aftermath != NULL)
+        walk_add_aftermath(spec, table, faults);
     if (!spec->no_crashes)
         walk_add_crashes(spec, table, NULL, faults);
     if (json_object_get(episodes, WALK_FIRST_START) != NULL)
@@ -193,7 +207,9 @@ walk_add_episode(const struct walk_spec *spec, const json_t *table,
                     json_get_bool(row, "each_knob"));
     json_object_update_new(
         json_object_get(one, json_get_text(taken, "episode")),
-        json_pack("{s:O*, s:O*}", "min_nodes",
+        json_pack("{s:O*, s:O*, s:O*, s:O*}", "maintains",
+                  json_object_get(row, "maintains"), "absence",
+                  json_object_get(row, "absence"), "min_nodes",
                   json_object_get(row, "min_nodes"), "max_nodes",
                   json_object_get(row, "max_nodes")));
     json_array_foreach (steps, i, step) {

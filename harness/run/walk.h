@@ -23,16 +23,18 @@ struct walk_spec {
     bool no_crashes;             /* only the episodes, for a recording */
     bool every_episode;          /* both the live and the recorded ones */
     const char *points;          /* a pattern for those to visit; NULL: all */
-    json_t *share;  /* keys of the trigger for a hunt's part; or NULL */
-    unsigned round; /* from 0 */
-    unsigned limit; /* of crashes by each fault; 0: the most */
+    const char *aftermath; /* that key of a trigger; NULL: there is none */
+    json_t *share;         /* keys of the trigger for a hunt's part; or NULL */
+    unsigned round;        /* from 0 */
+    unsigned limit;        /* of crashes by each fault; 0: the most */
 };
 
 /*
  * Returns the episodes that the system can have, by name and in their order:
  * {"steps", "length", "patience_ms", "opt_in", "follow_up", "each_knob",
- * "min_nodes", "max_nodes", "extends": the next shorter episode, for a further
- * length}. NULL and a CONFIG error if it cannot have a walk.
+ * "maintains", "absence", "min_nodes", "max_nodes", "extends": the next shorter
+ * episode, for a further length}. NULL and a CONFIG error if it cannot have a
+ * walk.
  */
 json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
 

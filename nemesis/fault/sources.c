@@ -167,9 +167,11 @@ static int
 source_episode_check(const json_t *spec, struct error *err)
 {
     static const char *const nodes[] = {"targets", "others", "all", NULL};
+    static const char *const runs[] = {"each", "last", NULL};
     unsigned count;
 
     if (source_check_word(spec, "crash", nodes, err) < 0 ||
+        source_check_word(spec, "aftermath", runs, err) < 0 ||
         params_whole(spec, "crashes", 1, UINT32_MAX, &count, err) < 0 ||
         params_whole(spec, "warm_up", 1, UINT32_MAX, &count, err) < 0 ||
         params_whole(spec, "repeats", 1, UINT32_MAX, &count, err) < 0)
@@ -178,7 +180,8 @@ source_episode_check(const json_t *spec, struct error *err)
 }
 
 const struct trigger_source trigger_source_episode = {
-    .keys = FAULT_KEYS("episode", "crash", "crashes", "repeats", "warm_up"),
+    .keys = FAULT_KEYS("episode", "crash", "crashes", "repeats", "warm_up",
+                       "aftermath"),
     .check = source_episode_check,
     .matches = source_name_matches,
 };

@@ -89,7 +89,7 @@ load_changes:
     - {status: [primary, reachable, unreachable], cooldown: {T: [3, 4]}, limit: 4}
 
 # The other cluster sizes, in the order in which the hunt tries whether they start.
-sizes: ['5', '1', '2', '4', '7', '6']
+sizes: ['1', '5', '2', '4', '7', '6']
 
 # The habits of clients, a dimension of the pairs. A workload has a habit if each of these
 # parameters lies between the first value and the last.
@@ -100,6 +100,7 @@ habits:
   impatient: {impatient_percent: [25, 50, 100]}
   patient: {impatient_percent: [0], reader_percent: [0]}
   long-lived: {keys: [1, 2], key_writes: [500]}
+  large-values: {value_bytes: [1000, 5000, 20000]}
 
 # A crash walk needs writes, and clients that do not wait for a crashed node.
 walk_workload:
@@ -108,6 +109,17 @@ walk_workload:
   - {weights: {read: 20, write: 70, cas: 10}}
   - {weights: {read: 20, write: 55, cas: 10, delete: 15}}
   - {attempt_timeout_ms: {T: [1, 1], min: 500, max: 5000, unit: number}}
+
+# Some clients stay with an absent node, and the others soon give up on it.
+absence_workload:
+  - {stay: 1, sticky_percent: 25}
+  - {impatient_percent: 50}
+
+# Large values take their time, and only some functions write them.
+large_workload:
+  - {clients: 6, reader_percent: 0, impatient_percent: 0, attempt_timeout_ms: 10000}
+  - {weights: {read: 25, write: 65, cas: 10}}
+  - {weights: {get: 25, put: 55, append: 20}, keys: 16}
 
 # The targets of any kind; those named twice are twice as likely.
 targets: [primary, primary, one, one, one-backup, one-backup, backups, backups,

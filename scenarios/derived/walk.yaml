@@ -6,6 +6,7 @@
 faults:
   kill: {class: crash, kind: kill}
   power-cut: {class: power, kind: power-cut}
+  pause: {class: pause, kind: pause}
   io-delay: {class: disk, kind: slow-io}
   net-drop: {class: partition, kind: isolate}
   member-replace: {class: membership, kind: member-replace}
@@ -42,11 +43,15 @@ after_commit:
   - {fault: power-cut, policy: drop, on: {operation: [fsync], when: after}}
   - {fault: kill, on: {operation: [write, rename], when: after}}
 
+# In a hunt, this follows an episode that was interrupted, and has then run to its end.
+aftermath: {fault: kill, target: all, duration: 10ms, on: {episode: aftermath, aftermath: $runs, limit: $limit}}
+
 # Cheap ones first. One with 'lengths' or 'actions' is an episode for each of them. A
 # length counts acknowledged operations, and adds 10 ms for each to $patience. One
 # with 'follow_up' goes on after the crash, so no other episode covers its points.
 # 'only' limits one to the live walk, or to the recordings for state sweeps. One with
 # 'each_knob' is recorded with one small knob value at a time, since one can mask another.
+# One with 'maintains' rewrites files, so each of its crashes gets an aftermath in one pass.
 episodes:
   first-start:
     opt_in: true
@@ -100,11 +105,13 @@ episodes:
   # Snapshots, new segments and compactions, with uncommitted entries in the log. The
   # warm-up completes a cycle: early crashes would keep the old log from being deleted.
   roll-over:
+    maintains: true
     lengths: [1000]
     steps:
       - {fault: load, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode, crash: all, warm_up: 1}}
   # The node falls behind the log that its peers keep, and needs a state transfer.
   long-absence:
+    maintains: true
     min_nodes: 3
     lengths: [500, 8000]
     further_lengths: [32000]
@@ -112,6 +119,7 @@ episodes:
       - {fault: kill, label: $a, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode}}
       - {fault: load, rate: max, duration: $patience, until: {fault: $a, step: healed}, on: {fault: $a}}
   action:
+    maintains: true
     actions: true
     steps: [{fault: action, name: $action, target: $target, duration: 1ms, on: {episode: $episode, crash: all}}]
   # No later write flushes what the action left behind. If the workload deletes, the
@@ -128,3 +136,23 @@ episodes:
     only: live
     min_nodes: 3
     steps: [{fault: member-replace, duration: 1T, on: {episode: $episode, crash: others}}]
+  # As long-absence, but a living process with its open clients gets the state transfer. A crash
+  # would end that process, so a hunt runs these apart from its walk. 'absence' is their kind.
+  long-partition:
+    opt_in: true
+    absence: isolate
+    min_nodes: 3
+    lengths: [500, 8000]
+    steps:
+      - {fault: net-drop, label: $a, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode}}
+      - {fault: load, rate: max, duration: $patience, until: {fault: $a, step: healed}, on: {fault: $a}}
+      - {fault: load, rate: usual, duration: 3T, on: {fault: $a, step: proved_healed}}
+  long-pause:
+    opt_in: true
+    absence: pause
+    min_nodes: 3
+    lengths: [500, 8000]
+    steps:
+      - {fault: pause, label: $a, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode}}
+      - {fault: load, rate: max, duration: $patience, until: {fault: $a, step: healed}, on: {fault: $a}}
+      - {fault: load, rate: usual, duration: 3T, on: {fault: $a, step: proved_healed}}

@@ -8,5 +8,7 @@ EXTRA_DIST += %D%/README.md %D%/known/etcd.yaml %D%/known/zookeeper.yaml \
 	%D%/libraft/system.yaml \
 	%D%/minio/client.py %D%/minio/policy.json %D%/minio/system.yaml \
 	%D%/ovsdb/client.py %D%/ovsdb/db.ovsschema %D%/ovsdb/system.yaml
+EXTRA_DIST += %D%/mongodb/system.yaml %D%/redis/system.yaml \
+	%D%/rocksdb/store.py %D%/rocksdb/system.yaml
 EXTRA_DIST += %D%/postgres-ids.yaml %D%/postgres/system.yaml
 EXTRA_DIST += %D%/webdis-wrong-client.yaml %D%/webdis/system.yaml

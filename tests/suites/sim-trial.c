@@ -174,6 +174,7 @@ sim_probability(const struct sim_trial *t, const struct world_bug *bug,
                         json_get_int(params, "attempt_timeout_ms") * NS_PER_MS >
                             last->duration_ns},
         {"impatient", impatient},
+        {"quorum", t->run.scenario->quorum_liveness},
         {"early_ack",
          last != NULL &&
              json_object_get(trigger_last_link(last->on), "early_ack") != NULL},
@@ -208,7 +209,8 @@ sim_draw_episodes(struct sim_trial *t)
 
         while (e < plan->entries + plan->entry_count && e->trigger != k)
             e++;
-        if (e == plan->entries + plan->entry_count)
+        if (e == plan->entries + plan->entry_count ||
+            json_object_get(e->on, "aftermath") != NULL)
             continue;
         name = json_get_string(e->on, "episode");
         if (name != NULL) {

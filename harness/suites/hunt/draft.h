@@ -27,6 +27,9 @@ struct draft {
     bool for_sweep; /* an episode without crashes; a copy is not */
 
     bool for_basic_pair; /* a copy is not */
+    bool focused;        /* a copy is not */
+    unsigned focus;      /* then its enum focus_sort */
+    const char *option;  /* that asks for its optional check; a copy has none */
 
     /* Its trials set these. */
     char *failed_point;    /* a node did not recover from this crash point */

@@ -13,6 +13,7 @@
 
 #include "artifacts/hunt/report.h"
 #include "harness/suites/gate/live.h"
+#include "harness/suites/hunt/focus/focus.h"
 #include "harness/suites/hunt/pairs.h"
 #include "harness/suites/hunt/state.h"
 #include "harness/suites/ledger/groups.h"
@@ -52,6 +53,7 @@ struct hunt {
         bool all_begun; /* the episodes of this round */
         unsigned skip_streak;
     } sweeps;
+    struct focus focus;
     bool records_disks;
     int64_t overtime_end_ns; /* of saves after the budget; 0: none has begun */
     struct lane *saving;     /* saves the state of a finding; or NULL */
@@ -117,6 +119,11 @@ void hunt_pairs_tick(struct hunt *h);
 /* Returns a trial of the crash walk, or NULL if it is not the walk's turn. */
 struct draft *hunt_walk_next(struct hunt *h, int64_t left_ns);
 void hunt_walk_tick(struct hunt *h);
+/* Makes the draft the next focused leg, unless none is left for its size. In an
+ * episode that maintains files, each crash gets its aftermath. The other
+ * episodes run only on a size that the walk does not usually have. */
+bool hunt_walk_plan_focused(struct hunt *h, struct draft *draft,
+                            int64_t left_ms);
 /* Returns the number of new crash points. 'draft' may be NULL. */
 unsigned hunt_walk_learn(struct hunt *h, struct draft *draft,
                          const struct trial_bundle *b);

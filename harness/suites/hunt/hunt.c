@@ -48,7 +48,8 @@ hunt_start_trial(struct hunt *h, struct draft *draft)
     json_int_t operations = subject_window_operations(
         &h->subject, draft->family, draft_window_ms(draft) * NS_PER_MS);
     const struct job job = {
-        .purpose = PURPOSE_SEARCH,
+        .purpose = draft->option != NULL ? PURPOSE_OPTIONAL : PURPOSE_SEARCH,
+        .option = draft->option,
         .definition = draft->scenario,
         .output = h->pool.dir,
         .bug = h->state.options.swarm.bug,
@@ -166,6 +167,7 @@ hunt_tick(void *ctx)
         h->pool.allowed = 1;
     hunt_count_lanes(h);
     hunt_pairs_tick(h);
+    focus_tick(h);
     hunt_walk_tick(h);
     hunt_sweeps_tick(h);
     hunt_watch_size(h);

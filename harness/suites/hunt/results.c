@@ -160,6 +160,7 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *record,
 
     hunt_count_sweep(h, record);
     hunt_note_build(h, record);
+    focus_count(h, record, draft);
     if (!whole && !found)
         return;
     trial_bundle_load(&t.bundle, record->bundle);

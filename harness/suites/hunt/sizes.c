@@ -41,11 +41,13 @@ hunt_start_size(struct hunt *h)
     json_auto_t *scenario = NULL;
     struct error ignored = {0};
     const char *size = sizes_next(h);
+    /* A single node costs little, and does not delay the next size. */
+    int64_t larger =
+        (int64_t)h->state.sizes.count - (DICT_GET(h->state.sizes, "1") != NULL);
 
-    if (h->sizing != NULL || (h->state.sizes.count > 0 && hunt_is_opening(h)) ||
+    if (h->sizing != NULL || (larger > 0 && hunt_is_opening(h)) ||
         pool_left_ns(&h->pool) < 2 * sizes_patience_ns(h) ||
-        h->state.trial_count <=
-            SIZES_TRIALS_APART * (int64_t)h->state.sizes.count)
+        h->state.trial_count <= SIZES_TRIALS_APART * larger)
         return false;
     if (size == NULL || dir_make(dir, 0755, &ignored) < 0)
         return false;

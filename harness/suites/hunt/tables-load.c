@@ -65,17 +65,18 @@ static const struct schema tables_schema = SCHEMA(
     MEMBER(sizes), MEMBER(targets), MEMBER_DICT(events, general_schema),
     MEMBER_STRUCT(reactions, usual_schema), MEMBER(load_changes), MEMBER(links),
     MEMBER(slow_links), MEMBER(workload), MEMBER(walk_workload),
-    MEMBER(sequence_workload), MEMBER(habits),
-    MEMBER_DICT(sequences, sequence_schema), MEMBER_DICT(moves, move_schema),
-    MEMBER_DICT(cues, cue_schema), MEMBER_DICT(families, family_schema),
-    MEMBER_DICT(classes, class_schema), MEMBER_DICT(actions, action_schema));
+    MEMBER(sequence_workload), MEMBER(habits), MEMBER(absence_workload),
+    MEMBER(large_workload), MEMBER_DICT(sequences, sequence_schema),
+    MEMBER_DICT(moves, move_schema), MEMBER_DICT(cues, cue_schema),
+    MEMBER_DICT(families, family_schema), MEMBER_DICT(classes, class_schema),
+    MEMBER_DICT(actions, action_schema));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct episode
-static const struct schema episode_schema =
-    SCHEMA(MEMBER(length), MEMBER(patience_ms), MEMBER(opt_in),
-           MEMBER(follow_up), MEMBER(each_knob), MEMBER(extends), MEMBER(steps),
-           MEMBER(min_nodes), MEMBER(max_nodes));
+static const struct schema episode_schema = SCHEMA(
+    MEMBER(length), MEMBER(patience_ms), MEMBER(opt_in), MEMBER(follow_up),
+    MEMBER(each_knob), MEMBER(extends), MEMBER(steps), MEMBER(min_nodes),
+    MEMBER(max_nodes), MEMBER(maintains), MEMBER(absence));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct episodes

@@ -90,7 +90,8 @@ struct swarm_tables {
     } reactions;
     json_t *load_changes, *links, *slow_links;
     /* Lists of changes to a workload. */
-    json_t *workload, *walk_workload, *sequence_workload;
+    json_t *workload, *walk_workload, *sequence_workload, *absence_workload,
+        *large_workload;
     json_t *habits; /* such changes, by name */
     DICT_OF(struct fault_sequence) sequences;
     DICT_OF(struct move) moves;
@@ -112,7 +113,9 @@ struct episode {
     json_t *steps;
     int64_t min_nodes, max_nodes; /* 0: no limit */
     int64_t length, patience_ms;
-    bool opt_in, follow_up, each_knob;
+    bool opt_in, follow_up, each_knob, maintains;
+    char
+        *absence; /* the kind of fault that keeps a living node away, or NULL */
     char *extends; /* the next shorter episode, for a further length */
 };
 

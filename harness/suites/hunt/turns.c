@@ -104,11 +104,11 @@ turns_find_uncontrolled(const struct hunt *h)
 }
 
 /* Counts the trials that have had no fault, and the running ones that plan
- * none. */
+ * none. A focused trial holds calls even if it injects nothing. */
 static int64_t
 turns_count_calm(const struct hunt *h)
 {
-    int64_t count = 0;
+    int64_t count = -h->focus.unfired;
 
     for (size_t i = 0; i < h->pool.ledger.count; i++) {
         const struct ledger_trial *t = h->pool.ledger.trials[i];
@@ -231,6 +231,8 @@ turns_next(struct hunt *h, int64_t left_ns)
         draft = turns_next_calls(h);
     if (draft == NULL)
         draft = turns_next_upgrade(h);
+    if (draft == NULL && h->state.options.strategy != HUNT_SWARM)
+        draft = focus_next(h, left_ns);
     if (draft == NULL)
         draft = hunt_next_episode(h, left_ns);
     if (draft == NULL && h->state.options.strategy != HUNT_SWARM &&

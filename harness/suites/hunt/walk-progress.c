@@ -9,11 +9,13 @@
 
 static void
 walk_learn_point(struct walk_point *point, const struct bundle_point *seen,
-                 int64_t round)
+                 int64_t round, const char *suffix)
 {
+    CLEANUP_FREE char *pair = xasprintf("%s%s", seen->pair ?: "", suffix);
+
     string_set(&point->operation, seen->operation);
     if (seen->pair != NULL)
-        string_set(&point->pair, seen->pair);
+        string_set(&point->pair, pair);
     if (seen->node == NULL)
         return;
     point->round = MAX(point->round, round + 1);
@@ -30,13 +32,16 @@ walk_learn(struct walk_progress *w, struct draft *draft,
            const struct trial_bundle *b)
 {
     size_t before = w->points.count;
+    const char *suffix = draft != NULL && draft->focused ? WALK_FOCUSED : "";
 
     FOR_EACH (seen, b->points) {
+        CLEANUP_FREE char *name = xasprintf("%s%s", seen->name, suffix);
         struct walk_point *point =
-            DICT_PUT_UP_TO(w->points, seen->name, WALK_POINTS_MAX);
+            DICT_PUT_UP_TO(w->points, name, WALK_POINTS_MAX);
 
         if (point != NULL)
-            walk_learn_point(point, seen, draft == NULL ? 0 : draft->round);
+            walk_learn_point(point, seen, draft == NULL ? 0 : draft->round,
+                             suffix);
         if (draft != NULL && string_is(seen->result, "failed"))
             string_set(&draft->failed_point, seen->name);
     }

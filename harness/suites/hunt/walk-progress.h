@@ -13,6 +13,9 @@
 #include "harness/suites/hunt/draft.h"
 
 #define WALK_POINTS_MAX 4000
+/* Ends the names of the points of focused legs. A crash on a single node, or
+ * with its own aftermath, does not replace that of another leg. */
+#define WALK_FOCUSED " (focused)"
 
 struct walk_point {
     const char *name;

@@ -33,7 +33,8 @@ enum rounds_pass {
     ROUNDS_FOLLOW_UP, /* only those episodes: no state sweep covers them */
     ROUNDS_SMALL,
     ROUNDS_DEFAULT,
-    ROUNDS_DRAWN, /* the only pass of later rounds */
+    ROUNDS_DRAWN,   /* the only pass of later rounds */
+    ROUNDS_FOCUSED, /* runs beside the others: hunt_walk_plan_focused() */
 };
 
 /* ---- the division among parts ---- */
@@ -74,7 +75,7 @@ rounds_list_divided(struct hunt *h)
     FOR_EACH (episode, all) {
         CLEANUP_FREE char *stem = rounds_stem(episode->name);
 
-        if (!rounds_is_common(episode->name))
+        if (!rounds_is_common(episode->name) && episode->absence == NULL)
             strings_add(&h->walk.divided, stem);
     }
 }
@@ -139,7 +140,7 @@ rounds_leg(const struct hunt *h, const char *episode, enum rounds_pass pass)
     return *leg;
 }
 
-/* Counts the lanes that run this leg; NULL: any. */
+/* Counts the lanes that run this leg; NULL: any but the focused ones. */
 static unsigned
 rounds_running(const struct hunt *h, const char *leg)
 {
@@ -149,7 +150,7 @@ rounds_running(const struct hunt *h, const char *leg)
         const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
 
         count += draft != NULL && draft->leg != NULL &&
-                 (leg == NULL || strcmp(draft->leg, leg) == 0);
+                 (leg == NULL ? !draft->focused : strcmp(draft->leg, leg) == 0);
     }
     return count;
 }
@@ -164,6 +165,8 @@ rounds_wants(const struct hunt *h, const struct episode *episode,
 
     if (pass == ROUNDS_FOLLOW_UP)
         return episode->follow_up;
+    if (episode->absence != NULL)
+        return false;
     if (episode->extends == NULL)
         return !episode->opt_in || h->swarm.first_start;
     shorter = rounds_leg(h, episode->extends, pass);
@@ -196,7 +199,7 @@ rounds_choose(const struct hunt *h, const struct episodes *episodes,
 /* Returns the points that the round has visited. The state on disk at a point
  * that has failed would end every episode, so its whole context is skipped. */
 static json_t *
-rounds_skipped(const struct walk_progress *w)
+rounds_skipped(const struct walk_progress *w, bool focused)
 {
     CLEANUP(strings_release) struct strings words = {0};
 
@@ -204,11 +207,15 @@ rounds_skipped(const struct walk_progress *w)
         const char *operation =
             point->operation == NULL ? point->name : point->operation;
         const char *context = board_context_of(operation);
+        const char *suffix = strstr(point->name, WALK_FOCUSED);
+        CLEANUP_FREE char *name = xstrdup(point->name);
 
+        if (suffix != NULL)
+            name[suffix - point->name] = '\0';
         if (point->failed)
             strings_add(&words, context[0] == '\0' ? operation : context);
-        else if (point->round > w->at.round)
-            strings_add(&words, point->name);
+        else if (point->round > w->at.round && focused == (suffix != NULL))
+            strings_add(&words, name);
     }
     return strings_to_json(&words);
 }
@@ -255,15 +262,28 @@ rounds_plan_leg(const struct hunt *h, struct draft *draft,
 {
     struct walk_spec spec = hunt_walk_spec(h, draft);
     json_auto_t *portion = rounds_portion_keys(h, episode->name);
-    CLEANUP_FREE char *own_points = xasprintf("%s: ", episode->name);
+    CLEANUP_FREE char *stem = rounds_stem(episode->name);
+    CLEANUP_FREE char *own_points = xasprintf("%s: ", stem);
 
     /* A follow-up needs a cluster that lasts. It crashes at no routine point,
      * and has the default knob values before the small ones. */
     spec.share = portion;
     spec.points = episode->follow_up ? own_points : NULL;
-    hunt_plan_episode(h, draft, &spec, episode, pass == ROUNDS_SMALL, left_ms);
-    json_object_set_new(draft->scenario, "skip_crash_points",
-                        rounds_skipped(&h->catalogue.walk));
+    if (episode->maintains && pass == ROUNDS_FOCUSED) {
+        spec.points = own_points;
+        spec.aftermath = "each";
+    } else if (!episode->follow_up) {
+        spec.aftermath = "last";
+    }
+    /* With small thresholds, the next cycle would repair what an action left.
+     */
+    hunt_plan_episode(h, draft, &spec, episode,
+                      pass == ROUNDS_SMALL ||
+                          (pass == ROUNDS_FOCUSED && episode->length > 0),
+                      left_ms);
+    json_object_set_new(
+        draft->scenario, "skip_crash_points",
+        rounds_skipped(&h->catalogue.walk, pass == ROUNDS_FOCUSED));
     draft->episode = xstrdup(episode->name);
     draft->leg = rounds_leg_name(episode->name, pass);
     draft->round = spec.round;
@@ -301,6 +321,40 @@ rounds_next_of_round(struct hunt *h, bool foreign, int64_t left_ms)
          draft == NULL && p <= ROUNDS_DEFAULT; p++)
         draft = rounds_next_of_pass(h, p, foreign, left_ms);
     return draft;
+}
+
+/* Returns whether 'a' gets its focused leg before 'b', which may be NULL. */
+static bool
+rounds_focus_precedes(const struct episode *a, const struct episode *b)
+{
+    if (b == NULL || a->maintains != b->maintains)
+        return b == NULL || a->maintains;
+    return a->length < b->length;
+}
+
+bool
+hunt_walk_plan_focused(struct hunt *h, struct draft *draft, int64_t left_ms)
+{
+    const struct walk_spec spec = hunt_walk_spec(h, draft);
+    bool usual = spec.node_count == h->subject.target.node_count;
+    CLEANUP(episodes_release) struct episodes all = {0};
+    const struct episode *best = NULL;
+
+    if (h->state.part.count > 1 && h->walk.divided.count == 0)
+        rounds_list_divided(h);
+    episodes_load(&all, &spec);
+    FOR_EACH (e, all) {
+        CLEANUP_FREE char *name = rounds_leg_name(e->name, ROUNDS_FOCUSED);
+        struct walk_leg leg = rounds_leg(h, e->name, ROUNDS_FOCUSED);
+
+        if (!leg.done && leg.tries < ROUNDS_TRIES_MAX && !e->opt_in &&
+            (e->maintains || !usual) && rounds_running(h, name) == 0 &&
+            !rounds_is_foreign(h, e->name) && rounds_focus_precedes(e, best))
+            best = e;
+    }
+    if (best != NULL)
+        rounds_plan_leg(h, draft, best, ROUNDS_FOCUSED, left_ms);
+    return best != NULL;
 }
 
 /* ---- the walk's share of the lanes ---- */

@@ -27,9 +27,9 @@ struct record_field {
     const char *const *words;
 };
 
-static const char *const record_purposes[] = {"row",    "search", "calibration",
-                                              "shrink", "repeat", "build",
-                                              "states", NULL};
+static const char *const record_purposes[] = {
+    "row",   "search", "calibration", "shrink", "repeat",
+    "build", "states", "optional",    NULL};
 static const char *const record_states[] = {"started", "interrupted",
                                             "finished", NULL};
 
@@ -58,6 +58,7 @@ static const struct record_field record_trial[] = {
     TRIAL(scenario, RECORD_TEXT),
     TRIAL(workload, RECORD_TEXT),
     TRIAL(seed, RECORD_TEXT),
+    TRIAL(option, RECORD_TEXT),
     TRIAL(window_ns, RECORD_NUMBER),
     TRIAL(pid, RECORD_NUMBER),
     TRIAL(start_ticks, RECORD_NUMBER),

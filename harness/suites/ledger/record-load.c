@@ -9,7 +9,7 @@
 #include "analyzer/result.h"
 #include "base/faults/fault-traits.h"
 #include "base/json-get.h"
-#include "harness/suites/ledger/ledger.h"
+#include "harness/suites/ledger/suspects.h"
 #include "nemesis/plan/fault-names.h"
 
 /* Of one trial, and as many routine errors. */
@@ -264,12 +264,13 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
     bundle_read_faults(t, manifest, a);
     if (t->purpose != PURPOSE_SHRINK)
         bundle_read_properties(t, result, a);
-    if (t->bundle == NULL)
-        return;
-    t->build = build_load(t->bundle, manifest, a);
-    if (build_was_seen_whole(t))
+    if (t->bundle != NULL)
+        t->build = build_load(t->bundle, manifest, a);
+    if (t->bundle != NULL && build_was_seen_whole(t))
         build_load_reported(&t->build, t->bundle, t->started_ns, t->ended_ns,
                             a);
+    if (t->option != NULL)
+        suspects_demote_optional(t, a);
 }
 
 void

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "analyzer/checkers.h"
 #include "analyzer/result.h"
+#include "artifacts/suspects.h"
 #include "base/json-get.h"
 #include "harness/suites/ledger/suspects.h"
 
@@ -31,16 +33,60 @@ suspects_is_known(const struct known *known, const struct ledger_trial *t,
     return known_find(known, t, &f).fit == KNOWN_ACCEPTED;
 }
 
+/* A check of liveness adds no fault, so it explains only an outage. */
+void
+suspects_demote_optional(struct ledger_trial *t, struct arena *a)
+{
+    size_t count = t->finding_count;
+
+    t->suspects = arena_alloc(a, (count + 1) * sizeof(*t->suspects));
+    t->finding_count = t->suspect_count = t->property_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct ledger_finding f = t->findings[i];
+
+        if (f.excused)
+            continue;
+        if (string_is(t->option, OPTIONAL_LIVENESS) &&
+            !checker_is(f.checker, CHECKER_OUTAGE))
+            t->findings[t->finding_count++] = f;
+        else
+            t->suspects[t->suspect_count++] = (struct ledger_suspect){
+                .signature =
+                    arena_printf(a, "with %s: %s", t->option, f.signature),
+                .former = f.signature,
+                .kind = SUSPECT_OPTIONAL,
+                .text = f.text ?: f.signature,
+                .count = 1,
+                .serious = true};
+    }
+    if (t->status == STATUS_VIOLATION && t->finding_count == 0)
+        t->status = STATUS_PASSED;
+}
+
+/* Returns whether another trial shows the same without the option. */
+static bool
+suspects_is_finding(const struct ledger *l, const struct ledger_suspect *s)
+{
+    if (!string_is(s->kind, SUSPECT_OPTIONAL) || s->former == NULL)
+        return false;
+    for (size_t i = 0; i < l->count; i++)
+        if (l->trials[i]->purpose != PURPOSE_ROW &&
+            ledger_trial_shows(l->trials[i], s->former))
+            return true;
+    return false;
+}
+
 static void
 suspects_count(struct suspect_rows *all, const struct ledger_trial *t,
                const struct ledger_suspect *s, const json_t *kept)
 {
     struct result_suspect *sum = &DICT_PUT(*all, s->signature)->sum;
-    const char *bundle = json_get_string_or(kept, s->signature,
-                                            t->purpose == PURPOSE_SEARCH ||
-                                                    t->purpose == PURPOSE_STATES
-                                                ? NULL
-                                                : t->bundle);
+    const char *bundle = json_get_string_or(
+        kept, s->signature,
+        t->purpose == PURPOSE_SEARCH || t->purpose == PURPOSE_OPTIONAL ||
+                t->purpose == PURPOSE_STATES
+            ? NULL
+            : t->bundle);
 
     if (sum->runs++ == 0) {
         string_set(&sum->signature, s->signature);
@@ -106,9 +152,19 @@ suspects_list(const struct ledger *l, const struct verdict_plan *plan,
 
             if (s->routine)
                 counts_add(&routine, s->signature, 1);
-            else if (!suspects_is_known(known, t, s))
+            else if (!suspects_is_known(known, t, s) &&
+                     !suspects_is_finding(l, s))
                 suspects_count(&all, t, s, kept);
         }
     }
     return suspects_save(&all, &routine);
+}
+
+bool
+suspects_fail_strict(const struct ledger *l, const struct verdict_plan *plan,
+                     const struct known *known)
+{
+    json_auto_t *list = suspects_list(l, plan, known, NULL);
+
+    return suspects_count_strict(list) > 0;
 }

@@ -21,6 +21,17 @@
 json_t *suspects_list(const struct ledger *l, const struct verdict_plan *plan,
                       const struct known *known, const json_t *kept);
 
+/* Returns whether --strict fails on the ledger. Optional checks do not count.
+ */
+bool suspects_fail_strict(const struct ledger *l,
+                          const struct verdict_plan *plan,
+                          const struct known *known);
+
+#define OPTIONAL_LIVENESS "--liveness quorum"
+/* Turns the findings that the trial's option can explain into its only
+ * suspects, "with OPTION: SIGNATURE". The trial then claims no property. */
+void suspects_demote_optional(struct ledger_trial *t, struct arena *a);
+
 bool suspects_is_known(const struct known *known, const struct ledger_trial *t,
                        const struct ledger_suspect *s);
 

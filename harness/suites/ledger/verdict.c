@@ -534,7 +534,7 @@ verdict_compare_builds(struct ledger_verdict *v, const struct ledger *l)
     for (size_t i = 0; i < l->count; i++) {
         const struct ledger_trial *t = l->trials[i];
 
-        if (t->state != LEDGER_FINISHED)
+        if (t->state != LEDGER_FINISHED || t->purpose == PURPOSE_OPTIONAL)
             continue;
         v->counts[i] = i > 0 && t == l->trials[i - 1]
                            ? v->counts[i - 1]
@@ -558,8 +558,6 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
         .rows = xcalloc(plan->row_count + 1, sizeof(*v.rows)),
         .counts = xcalloc(l->count + 1, sizeof(*v.counts)),
         .faults_asked = plan->faults};
-    json_auto_t *suspects =
-        plan->strict ? suspects_list(l, plan, known, NULL) : NULL;
     bool only_canaries = plan->row_count > 0;
 
     verdict_compare_builds(&v, l);
@@ -583,7 +581,7 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     if (plan->unfinished || v.gaps.unproven || (!v.tested && !only_canaries) ||
         (v.faults_asked && !v.faults_tested))
         v.status = run_status_worst(v.status, STATUS_INSUFFICIENT);
-    if (json_array_size(suspects) > 0)
+    if (plan->strict && suspects_fail_strict(l, plan, known))
         v.status = STATUS_VIOLATION;
     missing_reopen_rows(&v, plan);
     *ret = v;

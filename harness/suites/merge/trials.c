@@ -78,7 +78,8 @@ trials_write(struct joint *j, const struct ledger_trial *from)
             counts_add(&j->routine, s->signature, 1);
     }
     /* A hunt moves or removes the bundle of each trial that it has seen end. */
-    if (t.purpose != PURPOSE_SEARCH || !j->part->covers)
+    if ((t.purpose != PURPOSE_SEARCH && t.purpose != PURPOSE_OPTIONAL) ||
+        !j->part->covers)
         t.bundle = merge_part_locate(j->part, t.bundle, &j->ledger.arena);
     if (t.bundle != NULL && !j->part->covers)
         trials_note_violations(j, &t);

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which sort of focused trial comes next, and when. */
+#include "config.h"
+
+#include <math.h>
+
+#include "harness/suites/hunt/focus/sorts.h"
+
+/* Of the lanes' time. Without peers, sequences and moves have little to do. */
+#define FOCUS_SHARE 0.15
+#define FOCUS_STANDALONE_SHARE 0.35
+
+static const struct {
+    focus_draw *draw;
+    double weight;
+} focus_sorts[FOCUS_SORT_COUNT] = {
+    /* Any system with a log can have this bug, under any knob. */
+    [FOCUS_EARLY_ACK] = {focus_draw_early_ack, 3},
+    /* It has many points to visit. */
+    [FOCUS_WALK] = {focus_draw_walk, 3},
+    [FOCUS_KNOB_CHANGE] = {focus_draw_knob_change, 2},
+    [FOCUS_LARGE_VALUES] = {focus_draw_large_values, 2},
+    [FOCUS_ABSENCE] = {focus_draw_absence, 2},
+    [FOCUS_OPTIONAL] = {focus_draw_optional, 2},
+};
+
+static double
+focus_share(const struct hunt *h)
+{
+    return h->subject.target.node_count == 1 ? FOCUS_STANDALONE_SHARE
+                                             : FOCUS_SHARE;
+}
+
+void
+focus_tick(struct hunt *h)
+{
+    for (size_t i = 0; i < LANES_MAX; i++) {
+        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
+
+        if (h->pool.lanes[i].trial != NULL)
+            h->focus.debt -= focus_share(h);
+        if (draft != NULL && draft->focused) {
+            h->focus.debt++;
+            h->focus.sorts[draft->focus].time++;
+        }
+    }
+}
+
+/* They wait until it is known whether a single node starts. */
+static bool
+focus_has_lane(const struct hunt *h)
+{
+    double lanes = focus_share(h) * h->pool.allowed;
+    unsigned running = 0;
+
+    if (h->state.trial_count == 0 ||
+        (h->sizing != NULL && h->state.sizes.count == 0))
+        return false;
+    for (size_t i = 0; i < LANES_MAX; i++) {
+        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
+
+        running += draft != NULL && draft->focused;
+    }
+    return running < (h->focus.debt > 0 ? floor(lanes) : ceil(lanes));
+}
+
+/* Returns the sort that is furthest behind, of those without a bit in 'tried'.
+ * The parts of a hunt begin with different ones. */
+static enum focus_sort
+focus_choose(const struct hunt *h, unsigned tried)
+{
+    unsigned first =
+        h->state.part.count > 0 ? (unsigned)h->state.part.index - 1 : 0;
+    enum focus_sort best = FOCUS_EARLY_ACK;
+    double least = INFINITY;
+
+    for (unsigned i = first; i < first + FOCUS_SORT_COUNT; i++) {
+        enum focus_sort sort = i % FOCUS_SORT_COUNT;
+        const struct focus_account *a = &h->focus.sorts[sort];
+        double had = (a->time + a->turns) / focus_sorts[sort].weight;
+
+        if ((tried >> sort & 1) == 0 && had < least) {
+            least = had;
+            best = sort;
+        }
+    }
+    return best;
+}
+
+struct draft *
+focus_next(struct hunt *h, int64_t left_ns)
+{
+    struct focus_turn turn = {
+        .hunt = h,
+        .swarm = &h->swarm,
+        .rng = &h->rng,
+        .left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS};
+
+    if (turn.left_ms < HUNT_EPISODE_MIN_MS || !focus_has_lane(h))
+        return NULL;
+    for (unsigned i = 0, tried = 0; i < FOCUS_SORT_COUNT; i++) {
+        enum focus_sort sort = focus_choose(h, tried);
+        CLEANUP_DRAFT struct draft *draft = NULL;
+
+        tried |= 1u << sort;
+        turn.number = h->focus.sorts[sort].turns++;
+        draft = focus_sorts[sort].draw(&turn);
+        if (draft != NULL && json_array_size(draft_faults(draft)) > 0 &&
+            draft_window_ms(draft) <= turn.left_ms &&
+            swarm_check(&h->swarm, draft, &(struct error){0}) == 0) {
+            draft->focused = true;
+            draft->focus = sort;
+            return TAKE(draft);
+        }
+    }
+    return NULL;
+}
+
+void
+focus_count(struct hunt *h, const struct ledger_trial *t,
+            const struct draft *draft)
+{
+    if (t->state != LEDGER_FINISHED)
+        return;
+    if (t->option != NULL)
+        focus_count_optional(h, t, draft);
+    if (t->option != NULL || draft == NULL || !draft->focused)
+        return;
+    h->focus.unfired += t->fault_count == 0;
+    if (draft_node_count(draft) == 1)
+        h->focus.needs_peers |=
+            t->status != STATUS_PASSED && t->status != STATUS_VIOLATION;
+}

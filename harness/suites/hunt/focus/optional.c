@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Checks that a user can ask for, but has not. Many systems do not promise what
+ * they test, so the ledger keeps their findings as suspects
+ * (harness/suites/ledger/suspects.h), and the search learns nothing from them.
+ */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "base/faults/fault-traits.h"
+#include "base/json-get.h"
+#include "harness/suites/hunt/focus/sorts.h"
+#include "harness/suites/ledger/suspects.h"
+
+/* Small thresholds and actions make the system create and rename files. */
+static struct draft *
+optional_draw_posix(const struct focus_turn *t)
+{
+    struct draft *draft;
+
+    if (!t->swarm->can_walk || t->swarm->options->extra.disk_model != NULL)
+        return NULL;
+    draft = focus_begin(
+        t, (struct focus_wish){.single = true,
+                               .family = focus_lasting_family(t->swarm),
+                               .kind = "power-cut",
+                               .flags = SWARM_DEFAULTS});
+    if (draft == NULL)
+        return NULL;
+    json_object_set_new(draft->scenario, "disk_model", json_string("posix"));
+    if (t->number % 2 == 0)
+        swarm_shrink_knobs(t->swarm, draft, 0);
+    focus_append_action(t, draft);
+    focus_append_blackout(t, draft);
+    return draft;
+}
+
+/* The daemon may exit at the error, so the system must survive crashes. */
+static struct draft *
+optional_draw_disk_errors(const struct focus_turn *t)
+{
+    struct swarm wider = *t->swarm;
+    struct focus_turn turn = *t;
+    struct draft *draft;
+    bool added;
+
+    if (swarm_kind(t->swarm, "io-error") != NULL ||
+        swarm_kind(t->swarm, "disk-error") != NULL)
+        return NULL;
+    draft = focus_begin(
+        t, (struct focus_wish){.single = t->number % 2 == 0,
+                               .family = focus_lasting_family(t->swarm),
+                               .kind = "kill",
+                               .flags = SWARM_DEFAULTS});
+    if (draft == NULL)
+        return NULL;
+    wider.kinds = (struct strings){0};
+    strings_append(&wider.kinds, wider.can_walk ? "io-error" : "disk-error");
+    turn.swarm = &wider;
+    added = focus_append(&turn, draft, wider.kinds.items[0],
+                         json_pack("{s:s}", "duration", "500ms"));
+    strings_release(&wider.kinds);
+    if (added)
+        focus_append_blackout(t, draft);
+    return draft;
+}
+
+static struct draft *
+optional_draw_liveness(const struct focus_turn *t)
+{
+    static const char *const kinds[] = {"one-way", "isolate", "pause", "kill"};
+    const struct swarm *s = t->swarm;
+    const struct system *system = s->subject->system;
+    const char *target =
+        strings_have(&s->targets, "primary") ? "primary" : "one";
+
+    /* A role may have no replica, and an operator waits for a silent primary.
+     */
+    if (s->options->extra.liveness != NULL ||
+        s->subject->target.node_count < 3 || s->calibration.failover_ns == 0 ||
+        system->parts != NULL || system->keeper != NULL ||
+        json_is_false(json_object_get(system->params, "failover")))
+        return NULL;
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        const char *kind = kinds[(t->number + i) % ARRAY_LEN(kinds)];
+        struct draft *draft =
+            focus_begin(t, (struct focus_wish){.family = s->families.items[0],
+                                               .kind = kind,
+                                               .flags = SWARM_DEFAULTS});
+
+        if (draft == NULL)
+            continue;
+        json_object_set_new(draft->scenario, "liveness", json_string("quorum"));
+        focus_append(
+            t, draft, kind,
+            json_pack("{s:s, s:s}", "target", target, "duration", "1s"));
+        return draft;
+    }
+    return NULL;
+}
+
+static struct draft *
+optional_draw_first_start(const struct focus_turn *t)
+{
+    struct walk_spec spec;
+    struct draft *draft;
+
+    if (!t->swarm->can_walk || t->swarm->first_start ||
+        swarm_blackout_kind(t->swarm) == NULL)
+        return NULL;
+    draft = focus_begin(
+        t, (struct focus_wish){.single = t->number % 2 == 0,
+                               .family = t->swarm->families.items[0],
+                               .flags = SWARM_DEFAULTS});
+    spec = hunt_walk_spec(t->hunt, draft);
+    spec.points = WALK_FIRST_START ": ";
+    spec.round = t->number;
+    /* No window limits these crashes, so each turn allows a few more. */
+    spec.limit = MIN(4 * (t->number + 1), spec.limit);
+    draft_set_window(draft, HUNT_EPISODE_MIN_MS);
+    draft_set_schedule(
+        draft, walk_schedule(&spec, WALK_FIRST_START, &(struct error){0}));
+    return draft;
+}
+
+static const struct optional_check {
+    const char *option;
+    focus_draw *draw;
+} optional_checks[] = {
+    {"--disk-model posix", optional_draw_posix},
+    {"--nemesis disk-errors", optional_draw_disk_errors},
+    {OPTIONAL_LIVENESS, optional_draw_liveness},
+    {"--nemesis " WALK_FIRST_START, optional_draw_first_start},
+};
+
+/* A user who has narrowed the faults gets no others. */
+struct draft *
+focus_draw_optional(const struct focus_turn *t)
+{
+    const char *asked = t->swarm->options->nemesis;
+
+    if (asked != NULL && !swarm_lists(asked, SWARM_DEFAULT_KINDS))
+        return NULL;
+    for (size_t i = 0; i < ARRAY_LEN(optional_checks); i++) {
+        unsigned number = t->hunt->focus.optional_turns++;
+        const struct optional_check *check =
+            &optional_checks[number % ARRAY_LEN(optional_checks)];
+        struct focus_turn turn = *t;
+        struct draft *draft;
+
+        turn.number = number / ARRAY_LEN(optional_checks);
+        if ((draft = check->draw(&turn)) != NULL) {
+            draft->option = check->option;
+            return draft;
+        }
+    }
+    return NULL;
+}
+
+/* The bug may not need the option. swarm_adopt() leaves out the disk model and
+ * the liveness, and the faults of the other checks are removed here. */
+static void
+optional_repeat_without(struct hunt *h, const struct draft *draft)
+{
+    CLEANUP_DRAFT struct draft *plain = draft_copy(draft);
+    json_t *faults = draft_faults(plain);
+
+    counts_release(&plain->features);
+    for (size_t i = json_array_size(faults); i-- > 0;) {
+        const json_t *entry = json_array_get(faults, i);
+
+        if (json_object_get(entry, "on") != NULL ||
+            fault_has(json_get_text(entry, "fault"), FAULT_MAY_FAIL_WRITES))
+            json_array_remove(faults, i);
+    }
+    if (json_array_size(faults) > 0 && h->swarm.options->extra.liveness == NULL)
+        LIST_ADD(h->retries, TAKE(plain));
+}
+
+void
+focus_count_optional(struct hunt *h, const struct ledger_trial *t,
+                     const struct draft *draft)
+{
+    if (t->status == STATUS_PASSED || t->status == STATUS_VIOLATION)
+        counts_add(&h->state.optional, t->option, 1);
+    if (draft != NULL && t->suspect_count > 0)
+        optional_repeat_without(h, draft);
+}

@@ -1,0 +1,84 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The focused trials of a hunt, and what its optional checks may decide."""
+import json
+import sys
+
+sys.dont_write_bytecode = True
+from simulated import PASSED, USAGE, VIOLATION, Json, World, bug, run_tests, scenario  # noqa: E402
+
+HUNT = "hunt ./kv --no-shrink --format json"
+
+
+def describe(w: World, **more: Json) -> None:
+    w.keys["episode_ms"] = 6000
+    w.write("kv/system.yaml", {
+        "name": "kv", "client": "false", "capabilities": ["register", "set"], "ports": [1],
+        "status": True, "tolerates": ["crash", "power", "pause", "partition"],
+        "knobs": {"threads": [1, 4], "page": [8, 16]}, "start": "server {threads} {page}", **more})
+
+
+def drawn(w: World, text: str) -> list[Json]:
+    """Returns the scenarios that contain the text."""
+    records = map(json.loads, w.last("runs/hunts/*-*/ledger.jsonl").read_text().splitlines())
+    return [r["definition"] for r in records if text in json.dumps(r.get("definition", ""))]
+
+
+def test_each_sort_comes_early_and_on_one_node(w: World) -> None:
+    describe(w, changeable=["threads"], value_bytes_max=300000)
+    w.run(f"{HUNT} --time 5m", PASSED)
+    write, fsync = (drawn(w, f'"early_ack": "{call}"')[0] for call in ("write", "fsync"))
+    assert write["system"]["knobs"] == {"threads": 4, "page": 16} and "knobs" not in fsync["system"]
+    assert write["workload"]["name"] == "set"
+    walk, large = drawn(w, '"aftermath": "each"')[0], drawn(w, '"value_bytes": 300000')[0]
+    change = drawn(w, '"knobs": {}')[0]
+    assert [one["nodes"] for one in (write, fsync, walk, large, change)] == [1] * 5
+    assert [f["knobs"] for f in change["nemesis"]["faults"]] == [{"threads": 4}, {}]
+    assert drawn(w, '"aftermath": "last"')[0]["nodes"] == 3
+    assert {f["fault"] for f in drawn(w, "long-partition")[0]["nemesis"]["faults"]} == {
+        "net-drop", "load"}
+
+
+def test_only_what_the_description_allows_is_drawn(w: World) -> None:
+    describe(w, tolerates=["crash", "pause"])
+    w.run(f"{HUNT} --time 3m", PASSED, failing_sizes=[1])
+    assert drawn(w, '"early_ack": "write"') and drawn(w, "long-pause")
+    for text in '"nodes": 1', "value_bytes", '"knobs": {}', ': "power-cut', ': "net-drop', "posix":
+        assert not drawn(w, text), text
+
+
+def test_a_scenario_cannot_go_beyond_the_description(w: World) -> None:
+    describe(w, changeable=["threads"])
+    run = scenario("run", "kill")
+    w.write("run.yaml", run | {"workload": {"name": "register", "value_bytes": 100}})
+    assert "value_bytes_max" in w.run("run run.yaml", USAGE).err
+    for knobs, text in ({"page": 16}, "'page' under 'changeable'"), ({"threads": [4]}, "one value"):
+        run["nemesis"]["faults"][0]["knobs"] = knobs
+        w.write("run.yaml", run)
+        assert text in w.run("run run.yaml", USAGE).err
+    describe(w, changeable=["threads"], start="server", install="configure {threads}")
+    assert "'threads' is not a knob that 'start'" in w.run("run run.yaml", USAGE).err
+
+
+def test_optional_checks_only_raise_suspects(w: World) -> None:
+    describe(w)
+    w.keys["bugs"] = [bug("set-full: lost", "io-error"),
+                      bug("availability: no write") | {"without": {"quorum": 0}}]
+    hunt = w.run(f"{HUNT} --time 6m --strict --part 1/1", PASSED, lanes=4).json
+    assert len(hunt["optional"]) == 4 and "io-error" not in hunt["faults"]
+    assert sum(hunt["optional"].values()) < hunt["trial_count"] / 10
+    for report in hunt, w.run("merge runs -o merged --format json", PASSED).json:
+        assert {one["signature"] for one in report["suspects"] if "bundle" in one} == {
+            "with --nemesis disk-errors: set-full: lost",
+            "with --liveness quorum: availability: no write"}
+    w.run(f"{HUNT} --time 1m --nemesis disk-errors --max-findings 1", VIOLATION)
+
+
+def test_a_check_of_liveness_excuses_no_wrong_data(w: World) -> None:
+    describe(w, tolerates=["partition"])
+    w.run(f"{HUNT} --time 2m --max-findings 1", VIOLATION,
+          bugs=[bug("linearizable: stale read") | {"without": {"quorum": 0}}])
+
+
+if __name__ == "__main__":
+    sys.exit(run_tests(globals()))
