@@ -258,14 +258,12 @@ findings_crash_setting(const struct findings *f,
 {
     const struct event_list *events = &crash->events;
     int64_t last = events->count == 0 ? -1 : events->items[events->count - 1];
-    const char *setting = NULL;
+    const char *setting = checker_declaration(f->entry->checker)->setting;
 
-    if (!checker_is(f->entry->checker, CHECKER_CRASH))
-        return checker_declaration(f->entry->checker)->setting;
     for (uint32_t i = 0; f->table != NULL && i < f->table->remark_count; i++) {
         const struct remark *r = &f->table->remarks[i];
 
-        if (events->count > 1 && r->event == events->items[0] &&
+        if (events->count > 0 && r->event == events->items[0] &&
             crash_is_defect(r))
             return NULL;
         if (remark_is_note(r, "exit") && r->event == last &&
@@ -433,14 +431,16 @@ findings_workload(const struct table *t)
     return json_get_string_or(t->meta, "workload", t->model);
 }
 
-/* No wait helps a daemon that has crashed. */
+/* No wait helps a daemon that has crashed, or has logged a defect. */
 static void
 findings_drop_waits(struct result_findings *all)
 {
     bool crashed = false;
 
     FOR_EACH (f, *all)
-        crashed |= checker_is(f->checker, CHECKER_CRASH);
+        crashed |=
+            checker_is(f->checker, CHECKER_CRASH) ||
+            (checker_is(f->checker, CHECKER_PANIC) && f->setting == NULL);
     FOR_EACH (f, *all)
         if (crashed && checker_is(f->checker, CHECKER_OUTAGE))
             free(TAKE(f->setting));

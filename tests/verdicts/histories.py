@@ -81,14 +81,17 @@ def liveness() -> Iterator[Point]:
 
 
 def hints() -> Iterator[Point]:
-    for kind, expected in ("fatal", {"exits", None}), ("assertion", {None}):
+    for kind, exits, expected in (("fatal", True, {"exits", None}), ("assertion", True, {None}),
+                                  ("fatal", False, {"ignore", "recovery_s"}),
+                                  ("assertion", False, {None})):
         h = History("counter")
         h.record("note", "services", {})
         add(h, 1, 1, "ok")
         h.record("note", "log", {"kind": kind, "text": "x", "finding": True}, node="n1")
-        h.record("note", "exit", {"service": "db", "signal": 6}, node="n1")
+        if exits:
+            h.record("note", "exit", {"service": "db", "signal": 6}, node="n1")
         h.record("note", "ready", {"missing": "n1", "nodes": "n1"})
-        yield (f"the hints after an exit ({kind})",
+        yield (f"the hints after {'an exit' if exits else 'a report'} ({kind})",
                {finding.get("setting") for finding in h.analyze()["findings"]}, expected)
 
 
