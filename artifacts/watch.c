@@ -19,6 +19,7 @@
 #include "base/text/quote.h"
 
 #define LOG_TAIL_BYTES (16u << 10)
+#define WITNESS_LINES_MAX 5
 
 static double
 watch_seconds(const json_t *object, const char *key)
@@ -252,6 +253,7 @@ watch_look(const char *bundle, const json_t *before)
     if (json_object_get(status, "attempts") != NULL)
         json_object_set_new(look, "attempts",
                             json_copy(json_object_get(status, "attempts")));
+    json_object_set(look, "findings", json_object_get(status, "findings"));
     watch_rate(look, before);
     watch_nodes(look, status);
     watch_faults(bundle, faults, steps);
@@ -318,10 +320,44 @@ put_attempts(struct buf *line, const json_t *look)
                (long long)json_get_int(attempts, "unknown"));
 }
 
+static void
+put_finding(struct buf *line, const json_t *finding)
+{
+    CLEANUP_FREE char *text =
+        xasprintf("VIOLATION  %s: %s", json_get_text(finding, "anomaly"),
+                  json_get_text(finding, "text"));
+
+    text_plain(line, text, strlen(text));
+}
+
+/* The first witness is wrapped at spaces, and each other gets one line. */
+static void
+put_findings(const json_t *look, unsigned width, struct buf *out)
+{
+    json_t *finding;
+    size_t i;
+
+    json_array_foreach (json_object_get(look, "findings"), i, finding) {
+        CLEANUP(buf_release) struct buf text = {.max = WATCH_BYTES_MAX};
+        unsigned left = i == 0 ? WITNESS_LINES_MAX : 1;
+        char *rest, *space;
+
+        put_finding(&text, finding);
+        for (rest = text.data; --left > 0 && strlen(rest) > width &&
+                               (space = memrchr(rest, ' ', width)) != NULL;
+             rest = space + 1) {
+            *space = '\0';
+            put_line(out, width, rest);
+        }
+        put_line(out, width, rest);
+    }
+}
+
 void
 watch_render_line(const json_t *look, unsigned width, struct buf *out)
 {
     const json_t *faults = json_object_get(look, "faults"), *fault;
+    const json_t *findings = json_object_get(look, "findings");
     bool runs = json_get_is(look, "status", "running");
     struct buf line;
     size_t i;
@@ -341,6 +377,10 @@ watch_render_line(const json_t *look, unsigned width, struct buf *out)
         buf_printf(&line, "%s%s", i == 0 ? "  " : ", ",
                    json_get_text(fault, "fault"));
         put_names(&line, json_object_get(fault, "nodes"));
+    }
+    for (i = 0; runs && i < json_array_size(findings); i++) {
+        buf_puts(&line, "  ");
+        put_finding(&line, json_array_get(findings, i));
     }
     put_line(out, width, buf_text(&line));
     buf_release(&line);
@@ -448,6 +488,7 @@ watch_render(const json_t *look, unsigned width, unsigned height,
     put_attempts(&line, look);
     put_line(out, width, buf_text(&line));
     buf_release(&line);
+    put_findings(look, width, out);
     put_line(out, width, "");
     put_nodes(look, width, out);
     put_faults(look, width, 4, out);

@@ -26,6 +26,7 @@
  *    "faults": [{"id", "fault", "nodes", "primary", "since", "proof"}],
  *    "events": [{"seconds", "text"}]}
  * 'faults' are those in force; times are seconds since the begin of the run.
+ * A session with violations has "findings", as analysis.json has them.
  * With the look before, 'attempts' has "ok_per_second", too.
  */
 json_t *watch_look(const char *bundle, const json_t *before);

@@ -320,9 +320,8 @@ hand_replay_target(const json_t *record)
 json_t *
 nemesis_hand_schedule(const struct nemesis *n, int64_t from_ns, int64_t to_ns)
 {
-    json_t *faults = json_array(), *kinds = json_object(), *share;
-    const char *kind;
-    json_t *ignored;
+    json_t *faults = json_array(), *kinds = json_array();
+    json_auto_t *share = json_pack("[o]", kinds);
 
     for (size_t i = 0; i < n->hand_count; i++) {
         const struct plan_entry *e = n->hand[i];
@@ -345,22 +344,18 @@ nemesis_hand_schedule(const struct nemesis *n, int64_t from_ns, int64_t to_ns)
             fault, "duration",
             json_sprintf("%" PRId64 "ms", (end_ns - at_ns) / NS_PER_MS));
         json_array_append_new(faults, fault);
-        json_object_set_new(kinds, e->ops->name, json_true());
+        if (!json_array_has(kinds, e->ops->name))
+            json_array_append_new(kinds, json_string(e->ops->name));
     }
-    share = json_array();
-    json_object_foreach (kinds, kind, ignored) {
-        json_array_append_new(share, json_string(kind));
-    }
-    json_decref(kinds);
     if (json_array_size(faults) == 0) {
-        json_decref(share);
         json_decref(faults);
         return json_object();
     }
-    return json_pack("{s:i, s:{s:s, s:s}, s:b, s:[o], s:o}", "max_concurrent",
-                     (int)n->options.plan->concurrent_max, "budget",
-                     "nodes_down", "all", "durability", "all", "beyond_budget",
-                     1, "share_nodes", share, "faults", faults);
+    return json_pack(
+        "{s:i, s:{s:s, s:s}, s:b, s:O*, s:o}", "max_concurrent",
+        (int)n->options.plan->concurrent_max, "budget", "nodes_down", "all",
+        "durability", "all", "beyond_budget", 1, "share_nodes",
+        json_array_size(kinds) > 1 ? share : NULL, "faults", faults);
 }
 
 void

@@ -68,6 +68,7 @@ static const struct command cli_command = {
         "\n"
         "examples:\n"
         "  ordeal check runs/latest\n"
+        "  ordeal check --cluster default      (that of 'ordeal up', so far)\n"
         "  ordeal check store/latest --model list-append       (Jepsen's)\n"
         "  ordeal check etcd.log --certificate c.json && ordeal-verify c.json "
         "etcd.log\n"

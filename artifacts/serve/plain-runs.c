@@ -25,6 +25,8 @@ plain_runs_meant_to_fail(const char *dir)
 
     return json_get_string(scenario, "expect") != NULL ||
            json_object_get(scenario, "tamper") != NULL ||
+           (json_get_is(scenario, "id", "by-hand") &&
+            json_object_get(scenario, "steps") != NULL) ||
            json_get_bool(json_object_get(scenario, "nemesis"), "beyond_budget");
 }
 

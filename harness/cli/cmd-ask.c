@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One operation by hand, as a client of the cluster of 'ordeal up'.  The
- * process that holds it asks, and records it (harness/run/run-session.c).
+ * One operation by hand, as a client of the cluster of 'ordeal up', and the
+ * verdict so far. The process that holds the cluster asks, records and checks
+ * (harness/run/run-session.c).
  */
 #include "config.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "analyzer/result.h"
 #include "artifacts/status.h"
 #include "base/arena.h"
 #include "base/json-get.h"
+#include "base/output.h"
 #include "base/print.h"
+#include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
@@ -25,9 +29,11 @@
     "--workload\nblock_register'. Keys are numbers from 0, values numbers.\n"
 
 #define ASK_DETAILS                                                            \
-    "The history has it like any other, and the verdict of 'ordeal finish' "   \
-    "counts it. Exit\nstatus: 0 ok, 1 failed (it did not happen), 2 "          \
+    "The history is checked after each response, and a violation is printed "  \
+    "on standard\nerror. Exit status: 0 ok, 1 failed (it did not happen), 2 "  \
     "indeterminate."
+
+#define ASK_INDENT 11 /* after "VIOLATION  " */
 
 static int
 ask_status(const json_t *answer)
@@ -37,6 +43,23 @@ ask_status(const json_t *answer)
     return strcmp(outcome, "ok") == 0     ? 0
            : strcmp(outcome, "fail") == 0 ? ASK_EXIT_REFUSED
                                           : ASK_EXIT_UNKNOWN;
+}
+
+static void
+ask_print_findings(FILE *to, const json_t *answer)
+{
+    json_t *f;
+    size_t i;
+
+    fflush(stdout);
+    json_array_foreach (json_object_get(answer, "findings"), i, f) {
+        if (json_get_bool(f, "again"))
+            fprintf(to, "VIOLATION  %s, again\n", json_get_text(f, "anomaly"));
+        else
+            terminal_printf(to, ASK_INDENT, "VIOLATION  %s: %s\n",
+                            json_get_text(f, "anomaly"),
+                            json_get_text(f, "text"));
+    }
 }
 
 /* For people; of 'get' the value alone goes to standard output. */
@@ -62,6 +85,7 @@ ask_print(const struct command *self, const json_t *answer)
         printf("ok (%s, %.1f ms)%s%s\n", node, ms,
                json_object_size(result) == 0 ? "" : " ",
                json_object_size(result) == 0 ? "" : text);
+    ask_print_findings(stderr, answer);
 }
 
 /* What words and parameters stand for; takes nothing. */
@@ -98,7 +122,8 @@ ask_main(const struct command *self, int argc, char **argv)
     bool as_json = false;
     const struct option_spec specs[] = {
         {"node", 'n', OPTION_STRING, &node, "NODE",
-         "send one request to this node (default: retry as clients do)"},
+         "send one request to n1, primary, former-primary, backup-1, ... "
+         "(default: retry as clients do)"},
         COMMAND_CLUSTER_OPTION(&cluster),
         {"format", 0, OPTION_FORMAT, &as_json, "text|json", "how to print"},
     };
@@ -151,3 +176,89 @@ const struct command command_ask = {
                "list.\n" ASK_DETAILS,
     .run = ask_main,
 };
+
+/* ---- the verdict so far ---- */
+
+static void
+ask_print_verdict(const struct workload_result *r, const json_t *answer,
+                  bool violated)
+{
+    printf("%s so far, in %lld operations; the cluster stays up\n",
+           violated                             ? "violation"
+           : result_verdict(r) == VERDICT_VALID ? "valid"
+                                                : "undecided",
+           (long long)r->operations.total);
+    ask_print_findings(stdout, answer);
+    if (!violated && r->reason != NULL)
+        terminal_printf(stdout, ASK_INDENT, "undecided  %s\n", r->reason);
+    FOR_EACH (c, r->checkers)
+        if (!violated && c->verdict == CHECKED_UNKNOWN)
+            terminal_printf(stdout, ASK_INDENT, "undecided  %s: %s\n",
+                            c->checker, checker_result_text(c));
+    printf("next       %s\n",
+           violated
+               ? "'ordeal save FILE' keeps the steps as a regression test"
+               : "'ordeal finish' also checks recovery and the final reads");
+}
+
+/* Returns whether no run has begun since the first operation of the session. */
+static bool
+ask_session_is_newest(void)
+{
+    json_auto_t *state = command_state_of_chosen();
+    const char *bundle =
+        json_get_string(json_object_get(state, "load"), "bundle");
+    CLEANUP_FREE char *link = xasprintf("%s/current", output_directory(NULL));
+    CLEANUP_FREE char *newest = realpath(link, NULL);
+
+    return bundle != NULL &&
+           (newest == NULL ||
+            string_is(strrchr(newest, '/'), strrchr(bundle, '/')));
+}
+
+bool
+command_checks_cluster(int argc, char **argv)
+{
+    bool plain = true;
+
+    for (int i = 1; i < argc; i++) {
+        if (strstr(argv[i], "--cluster") == argv[i])
+            return true;
+        plain &= strstr(argv[i], "--format") == argv[i] ||
+                 string_is(argv[i - 1], "--format");
+    }
+    return plain && ask_session_is_newest();
+}
+
+int
+command_check_cluster(const struct command *self, int argc, char **argv)
+{
+    const char *cluster = NULL;
+    bool as_json = false, violated;
+    const struct option_spec specs[] = {
+        COMMAND_CLUSTER_OPTION(&cluster),
+        {"format", 0, OPTION_FORMAT, &as_json, "text|json", "how to print"},
+    };
+    json_auto_t *request = json_pack("{s:s}", "do", "check"), *answer = NULL;
+    CLEANUP(result_free_p) struct workload_result *result = NULL;
+    char dir[RUNTIME_DIR_SIZE];
+    struct error err = {0};
+    int count, exit_status;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
+                      &exit_status) != OPTIONS_OK)
+        return exit_status;
+    if (count > 0)
+        return usage_error(self, "give either a history or --cluster");
+    if (clusters_choose(cluster, dir, &err) < 0 ||
+        (answer = control_ask(dir, request, NULL, &err)) == NULL)
+        return command_failed(self, &err);
+    result = result_load(json_object_get(answer, "analysis"));
+    violated = json_array_size(json_object_get(answer, "findings")) > 0;
+    if (as_json)
+        print_json(stdout, json_object_get(answer, "analysis"));
+    else
+        ask_print_verdict(result, answer, violated);
+    return violated ? run_status_exit(STATUS_VIOLATION)
+                    : result_exit_status(result);
+}

@@ -193,7 +193,9 @@ check_main(const struct command *self, int argc, char **argv)
     /* A terminal has the analyzer's own progress line. */
     ACTIVITY("%s", isatty(STDERR_FILENO) ? "" : "checking the history");
     CLEANUP_FREE char *system = xasprintf("%s/system.yaml", argv[argc - 1]);
-    int status = analyzer_cli(argc, argv);
+    int status = command_checks_cluster(argc, argv)
+                     ? command_check_cluster(self, argc, argv)
+                     : analyzer_cli(argc, argv);
 
     if (status == EXIT_USAGE && argc == 2 && access(system, F_OK) == 0)
         return usage_error(
@@ -205,6 +207,6 @@ check_main(const struct command *self, int argc, char **argv)
 const struct command command_check = {
     .name = "check",
     .synopsis = "[HISTORY|BUNDLE...] [options]",
-    .summary = "check a history or a bundle offline",
+    .summary = "check a history, a bundle, or the cluster of 'up' so far",
     .run = check_main,
 };

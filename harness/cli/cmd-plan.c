@@ -17,8 +17,10 @@
 #include "harness/cli/plan-suite.h"
 #include "harness/cli/target-options.h"
 #include "harness/run/parts.h"
+#include "harness/run/session/playback.h"
 #include "harness/run/slips.h"
 #include "harness/scenario/scenario.h"
+#include "harness/scenario/steps.h"
 #include "nemesis/plan/schedule.h"
 
 struct plan_options {
@@ -34,8 +36,9 @@ plan_print_faults(const struct scenario *s, const struct plan *p)
 {
     printf("%s: %u nodes, %lld s, seed %" PRIu64 ", %u faults\n", s->id,
            p->node_count, (long long)(p->window_ns / NS_PER_S), p->seed,
-           plan_fault_count(p));
+           plan_fault_count(p) + (unsigned)steps_count(s->steps, STEP_FAULT));
     plan_print(p, stdout);
+    playback_print(s, stdout);
     if (p->beyond_budget)
         printf("beyond budget: it may break the durable state of %u of %u "
                "nodes at once\n",

@@ -1,19 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* 'ordeal shell' becomes shell.py, which uses --complete and --state. */
+/* 'ordeal shell' becomes shell.py, which uses --complete and --state.
+ * 'ordeal save' keeps what was typed. */
 #include "config.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/arena.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/output.h"
 #include "base/paths.h"
 #include "base/print.h"
 #include "base/program/python.h"
 #include "base/self.h"
+#include "base/text/quote.h"
+#include "base/yaml.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/complete.h"
 #include "harness/deployment/clusters.h"
+#include "harness/deployment/control.h"
+#include "harness/run/session/saved.h"
+#include "harness/scenario/scenario.h"
+#include "harness/scenario/steps.h"
 
 /* The last word is the one that is begun. */
 static int
@@ -112,9 +123,113 @@ const struct command command_shell = {
     .details =
         "A line is a command without 'ordeal'; besides there are undo, use, "
         "sleep, help and\nexit. The prompt shows the cluster, the active "
-        "faults and the load. A SCRIPT, or\nstandard input, has such lines; "
-        "the "
-        "first that fails ends it, with its exit status,\nand ends the "
+        "faults, the load and any violation.\nA SCRIPT, or standard input, has "
+        "such lines; the first that fails ends it, with its\nexit status, and "
+        "ends the "
         "clusters that it started.",
     .run = shell_main,
+};
+
+/* ---- save ---- */
+
+#define SAVE_TEXT_MAX 8192
+
+/* Returns the file's name without its extension, as a valid id. */
+static json_t *
+save_id(const char *path)
+{
+    const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+    const char *end = strrchr(name, '.') ?: strchr(name, '\0');
+    char id[64];
+
+    snprintf(id, sizeof(id), "%.*s", (int)(end - name), name);
+    for (char *c = id; *c != '\0'; c++)
+        if (!isalnum((unsigned char)*c) && *c != '_')
+            *c = '-';
+    return json_string(id[0] == '\0' || output_name_is_reserved(id) ? "session"
+                                                                    : id);
+}
+
+static int
+save_prepare_path(const char *path, struct error *err)
+{
+    const char *slash = strrchr(path, '/') ?: path;
+    CLEANUP_FREE char *dir = xasprintf("%.*s", (int)(slash - path), path);
+    struct error ignored = {0};
+    json_auto_t *old = NULL;
+
+    if (!path_exists(path))
+        return dir[0] == '\0' || path_exists(dir) ? 0
+                                                  : dir_make(dir, 0755, err);
+    old = yaml_load_file(path, &ignored);
+    if (json_object_get(old, STEPS_KEY) == NULL ||
+        json_object_get(old, "workload") == NULL)
+        return error_set(
+            err, ERROR_CONFIG,
+            "'%s' exists, and is not a saved session; choose another name",
+            path);
+    return 0;
+}
+
+static int
+save_write(const char *path, json_t *answer, struct error *err)
+{
+    CLEANUP(buf_release) struct buf comment = {.max = SAVE_TEXT_MAX};
+    CLEANUP(buf_release) struct buf command = {.max = SAVE_TEXT_MAX};
+    json_t *scenario = json_object_get(answer, "scenario"), *f;
+    size_t count = json_array_size(json_object_get(scenario, STEPS_KEY)), i;
+    const char *bug = json_get_string(answer, "bug");
+    CLEANUP_FREE char *text = NULL;
+
+    buf_puts(&comment, "Saved from a session");
+    if (bug != NULL)
+        buf_printf(&comment, " with --bug %s", bug);
+    json_array_foreach (json_object_get(answer, "findings"), i, f)
+        buf_printf(&comment, "%s%s", i == 0 ? " that found: " : ", ",
+                   json_get_text(f, "anomaly"));
+    json_object_set_new(scenario, "id", save_id(path));
+    if (save_prepare_path(path, err) < 0 ||
+        (text = saved_text(scenario, buf_text(&comment), path, err)) == NULL ||
+        file_write_atomic(path, text, strlen(text), 0644, err) < 0)
+        return -1;
+    buf_puts(&command, scenario_is_file(path) ? "" : "./");
+    text_shell_word(&command, path);
+    if (bug != NULL)
+        buf_printf(&command, " --bug %s", bug);
+    printf("saved %zu step%s; to repeat: ordeal run %s\n", count,
+           count == 1 ? "" : "s", buf_text(&command));
+    return 0;
+}
+
+static int
+save_main(const struct command *self, int argc, char **argv)
+{
+    const char *cluster = NULL;
+    const struct option_spec specs[] = {COMMAND_CLUSTER_OPTION(&cluster)};
+    json_auto_t *request = json_pack("{s:s}", "do", "save"), *answer = NULL;
+    char dir[RUNTIME_DIR_SIZE];
+    struct error err = {0};
+    int count, exit_status;
+
+    if (options_parse(self, specs, ARRAY_LEN(specs), false, argc, argv, &count,
+                      &exit_status) != OPTIONS_OK)
+        return exit_status;
+    if (count != 1)
+        return usage_error(self, "name one file, such as stale-read.yaml");
+    if (clusters_choose(cluster, dir, &err) < 0 ||
+        (answer = control_ask(dir, request, NULL, &err)) == NULL ||
+        save_write(argv[0], answer, &err) < 0)
+        return command_failed(self, &err);
+    return 0;
+}
+
+const struct command command_save = {
+    .name = "save",
+    .synopsis = "FILE [options]",
+    .summary = "save what was done on the cluster of 'up' as a scenario",
+    .details = "The file has the operations, faults, heals and loads in their "
+               "order, and names nodes\nby role, such as former-primary. "
+               "'ordeal run' and 'ordeal gate' take it. What 'ssh',\n'exec' "
+               "and 'dial' did is not saved. The cluster stays up.",
+    .run = save_main,
 };

@@ -151,13 +151,15 @@ watching_draw(struct watching *w)
     buf_release(&frame);
 }
 
-/* A line when phase or faults changed, and at intervals. */
+/* A line when phase, faults or findings changed, and at intervals. */
 static void
 watching_tell(struct watched *run)
 {
     CLEANUP_FREE char *faults =
         json_dumps(json_object_get(run->look, "faults"), JSON_COMPACT);
-    char *now = xasprintf("%s %s", json_get_string(run->look, "phase"), faults);
+    char *now =
+        xasprintf("%s %s %zu", json_get_string(run->look, "phase"), faults,
+                  json_array_size(json_object_get(run->look, "findings")));
     int64_t now_ns = clock_now_ns(clock_monotonic());
     struct buf line;
 

@@ -44,6 +44,7 @@
     COMMAND(ssh)                                                               \
     COMMAND(exec)                                                              \
     COMMAND(dial)                                                              \
+    COMMAND(save)                                                              \
     COMMAND(finish)                                                            \
     COMMAND(down)                                                              \
     GROUP("commands for this host")                                            \
@@ -87,6 +88,10 @@ json_t *command_state(const char *dir, struct error *err);
 /* Of the cluster that commands without --cluster are about; NULL: there is
  * none, or several. */
 json_t *command_state_of_chosen(void);
+
+/* Returns whether these words of 'ordeal check' mean a cluster that is up. */
+bool command_checks_cluster(int argc, char **argv);
+int command_check_cluster(const struct command *self, int argc, char **argv);
 
 /* For people: who is at work, and how they fare. */
 void command_print_load(const json_t *facts);

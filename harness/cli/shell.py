@@ -2,7 +2,8 @@
 """'ordeal shell': the commands of 'ordeal', line by line, each in a process of its own.
 
 cmd-shell.c reads the options and becomes this program. A look at the cluster before and after a
-line shows what it did to the active faults and to the load; 'undo' takes that back.
+line shows what it did to the active faults and to the load; 'undo' takes that back. Violations
+that no command has printed, such as those of the load, are printed as they are found.
 
 In a script the first command that fails ends it, and the clusters that it started. A terminal goes
 on. Ctrl-C ends a command, or drops the line that is typed.
@@ -14,10 +15,13 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
 import termios
+import textwrap
+import threading
 import time
 from collections import deque
 from collections.abc import Iterator
@@ -32,6 +36,8 @@ SIGNALLED = 128  # plus the signal, as in other shells
 CLUSTER = "ORDEAL_CLUSTER"
 UNITS_S = {"us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600}
 SLEEP_MAX_S = 9e6
+WATCH_INTERVAL_S = 1
+VIOLATION = "VIOLATION  "
 WORDS = {"undo": "heal the latest fault, or take back the last change of the load",
          "use": "CLUSTER: the following lines are about this one",
          "sleep": "DURATION: wait, in scripts",
@@ -59,6 +65,7 @@ class Look:
         self.chosen: str = seen.get("chosen", "")  # its runtime directory
         self.state: dict[str, Any] = seen.get("state") or {}
         self.faults = {fault["id"]: fault for fault in self.state.get("faults", [])}
+        self.findings: list[dict[str, Any]] = self.state.get("findings", [])
         load = self.state.get("load") or {}
         at_work = bool(load.get("at_work"))
         self.load = Load(at_work, load.get("rate") or 0 if at_work else 0)
@@ -73,7 +80,7 @@ class Look:
             text += " (paused)"
         elif self.load.at_work:
             text += f" {self.load.rate:g}/s" if self.load.rate > 0 else " full load"
-        return f"{plain(text)[:PROMPT_MAX]}> "
+        return f"{plain(text)[:PROMPT_MAX]}{' VIOLATION' * bool(self.findings)}> "
 
 
 def plain(text: str) -> str:
@@ -145,6 +152,7 @@ class Shell:
         self.steps: deque[int | Load] = deque(maxlen=UNDO_MAX)
         self.started: list[str] = []  # runtime directories of the clusters of its 'up' lines
         self.child: subprocess.Popen[bytes] | None = None
+        self.shown: set[tuple[str, str]] = set()  # findings, by cluster and signature
         self.signal = 0
         self.waiting = self.ended = False
 
@@ -186,6 +194,16 @@ class Shell:
     def look(self) -> Look:
         return Look(json.loads(self.ask("--state").stdout or "{}"))
 
+    def new_violations(self, look: Look) -> str:
+        """Returns the lines of the findings that were not shown yet."""
+        lines = [plain(f"{VIOLATION}{one['anomaly']}: {one['text']}") for one in look.findings
+                 if (look.chosen, one["signature"]) not in self.shown]
+        self.shown.update((look.chosen, one["signature"]) for one in look.findings)
+        if sys.stderr.isatty():
+            lines = [textwrap.fill(line, max(shutil.get_terminal_size().columns, 40),
+                                   subsequent_indent=" " * len(VIOLATION)) for line in lines]
+        return "".join(f"{line}\n" for line in lines)
+
     def follow_clusters(self, before: Look) -> Look:
         """Lines are about the cluster that was made last, and about none that has ended."""
         now, used = self.look(), os.environ.get(CLUSTER)
@@ -199,8 +217,14 @@ class Shell:
 
     def command(self, words: list[str]) -> int:
         before = self.look()
+        sys.stderr.write(self.new_violations(before))
+        if words == ["check"] and before.state:
+            words = [*words, "--cluster", before.chosen]
         status = SIGNALLED + self.signal if self.signal else self.run(*words)
         after = self.follow_clusters(before)
+        violations = self.new_violations(after)
+        if words[0] not in ("put", "get", "ask", "check"):  # these print their own
+            sys.stderr.write(violations)
         if words[0] == "up" and status == 0 and after.names.count(name_of_up(words)) == 1:
             self.started.append(after.clusters[after.names.index(name_of_up(words))]["dir"])
         if before.chosen != after.chosen:
@@ -360,6 +384,28 @@ class Editor:
         return self.found[index] if index < len(self.found) else None
 
 
+@contextlib.contextmanager
+def violations_shown(shell: Shell, look: Look, editor: Editor | None) -> Iterator[None]:
+    """Prints new violations above the line that is being typed."""
+    typed, writing = threading.Event(), threading.Lock()
+
+    def watch() -> None:
+        while look.state and not typed.wait(WATCH_INTERVAL_S):
+            now = shell.look()
+            with writing:
+                if not typed.is_set() and (text := shell.new_violations(now)):
+                    line = editor.readline.get_line_buffer() if editor else ""
+                    print(f"\r\x1b[K{text}{look.prompt()}{plain(line)}", end="", flush=True)
+
+    sys.stderr.write(shell.new_violations(look))
+    threading.Thread(target=watch, daemon=True).start()
+    try:
+        yield
+    finally:
+        with writing:
+            typed.set()
+
+
 def run_terminal(shell: Shell) -> int:
     editor = None
     with contextlib.suppress(ImportError):  # a Python without readline still reads lines
@@ -367,10 +413,10 @@ def run_terminal(shell: Shell) -> int:
     signal.signal(signal.SIGINT, shell.on_signal)
     signal.signal(signal.SIGQUIT, shell.on_signal)
     while not shell.ended:
-        prompt, line, shell.signal = shell.look().prompt(), "", 0
+        look, line, shell.signal = shell.look(), "", 0
         try:
-            with shell.interruptible():
-                line = input(prompt)
+            with violations_shown(shell, look, editor), shell.interruptible():
+                line = input(look.prompt())
         except EOFError:
             shell.ended = True
         if line and editor:

@@ -11,6 +11,7 @@
 #include "harness/load/tamper.h"
 #include "harness/nodes/provider/provider.h"
 #include "harness/run/parts.h"
+#include "harness/run/session/playback.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/scenario/yaml-line.h"
@@ -370,5 +371,7 @@ parts_check(const struct scenario *s, struct error *err)
         return -1;
     if (parts_check_workload(s, system, "workload", err) < 0)
         return error_at(err, "workload");
+    if (playback_check(s, system, err) < 0)
+        return -1;
     return s->more_count == 0 ? 0 : parts_check_more_workloads(s, system, err);
 }

@@ -17,6 +17,7 @@
 #include "harness/scenario/expectation.h"
 #include "harness/scenario/failure.h"
 #include "harness/scenario/more-workloads.h"
+#include "harness/scenario/steps.h"
 #include "systems/own.h"
 
 /* A plan given back brings its own window, nodes and seed. */
@@ -42,6 +43,10 @@ run_load_plan(struct run *r, struct error *err)
             err, ERROR_CONFIG, "--plan: %s is for %u nodes and %lld s", o->plan,
             plan.node_count, (long long)(plan.window_ns / NS_PER_S));
     r->scenario->node_count = plan.node_count;
+    if (plan.entry_count > 0) { /* it replaces steps as it does a schedule */
+        steps_free(TAKE(r->scenario->steps));
+        r->spec.manual = false;
+    }
     r->spec.plan = r->plan;
     r->spec.window_ns = plan.window_ns;
     if (!o->seed_given)
@@ -89,7 +94,7 @@ run_apply_options(struct run *r, struct error *err)
         .scenario = s,
         .seed = o->seed,
         .window_ns = o->window_ns != 0 ? o->window_ns : s->window_ns,
-        .manual = o->by_hand != NULL,
+        .manual = o->by_hand != NULL || s->steps != NULL,
         .bug = o->bug,
         .record_disks = o->record_disks,
         .stop = o->stop,

@@ -11,17 +11,18 @@
  *   {"do":"inject","fault":"kill","target":"n1","params":{},"die_after":""}
  *   {"do":"load","workload":"register","clients":8,"rate":50} {"do":"rest"}
  *   {"do":"ask","function":"write","args":{"key":1,"value":5},"node":"n2"}
- *   {"do":"finish"}
+ *   {"do":"check"} {"do":"save"} {"do":"finish"}
  *
  * Faults are recorded as in any run.  The records are in the runtime directory;
  * with the first load, which says how they are judged, they move to a bundle.
+ * From then on the history is checked as it grows. Each action also becomes a
+ * step, for 'save' and for the bundle's scenario.
  *
  * Failure modes: a load that cannot begin leaves a bundle that says so; the
  * cluster stays up to look at it.
  */
 #include "config.h"
 
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +31,6 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/log.h"
-#include "base/program/any-json.h"
 #include "base/signals.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
@@ -39,7 +39,11 @@
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/run/run-shell.h"
+#include "harness/run/session/manual.h"
+#include "harness/run/session/recorder.h"
+#include "harness/run/session/saved.h"
 #include "harness/run/slips.h"
+#include "harness/trial/live-judge.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
 #include "workloads/by-hand.h"
@@ -49,8 +53,6 @@
 /* For a connection to a node; emulated ones take a second when they are busy.
  */
 #define SESSION_LOOK_NS (5 * NS_PER_S)
-/* Until 'finish' or a signal. */
-#define SESSION_LOAD_NS (365 * 86400 * NS_PER_S)
 
 struct session {
     struct run *run;
@@ -59,11 +61,10 @@ struct session {
     bool waiting;       /* a run stands still, and waits for 'finish' */
     bool judged;        /* it was before: there is no load */
     bool finishing;     /* 'finish' came */
-    bool loading;       /* clients are at work */
     char die_after[64]; /* stage after which this process dies, for tests */
-    int64_t first_ns;   /* on the clock of the run, when clients began; */
-    int64_t last_ns;    /* and ended */
-    unsigned asked;     /* operations by hand */
+    struct manual manual;
+    struct recorder recorder;
+    struct live_judge *judge; /* NULL before the first operation */
 };
 
 /* ---- records ---- */
@@ -78,34 +79,30 @@ session_stepped(void *ctx, const char *stage)
         raise(SIGKILL);
 }
 
-/* By hand everything may be tried that is to be seen breaking. */
-static void
-session_plan(struct trial *t)
-{
-    const struct fault_ops *const *all = fault_all();
-    json_t *names = json_array();
-
-    for (size_t i = 0; all[i] != NULL; i++)
-        json_array_append_new(names, json_string(all[i]->name));
-    plan_release(&t->plan);
-    t->plan = (struct plan){.seed = t->spec.seed,
-                            .node_count = trial_cluster(t)->node_count,
-                            .layout = trial_system(t)->layout,
-                            .concurrent_max = PLAN_CONCURRENT_MAX,
-                            .nodes_down_max = NODE_COUNT_MAX,
-                            .durability_max = NODE_COUNT_MAX,
-                            .beyond_budget = true,
-                            .share_nodes = json_pack("[o]", names)};
-}
-
 static int
 session_open(struct session *s, struct error *err)
 {
-    session_plan(s->t);
-    trial_open_nemesis(
-        s->t, (struct nemesis_options){.stepped = session_stepped, .ctx = s});
+    manual_open(&s->manual, s->t,
+                (struct nemesis_options){.stepped = session_stepped, .ctx = s});
+    recorder_init(&s->recorder, &s->manual.aliases);
     s->control = control_open(s->t->deployment->runtime_dir, err);
     return s->control == NULL ? -1 : 0;
+}
+
+static void
+session_release(struct session *s)
+{
+    live_judge_stop(s->judge);
+    recorder_release(&s->recorder);
+    manual_release(&s->manual);
+}
+
+/* Precedes each action, so that its step names the nodes by their roles. */
+static void
+session_begin_step(struct session *s)
+{
+    recorder_begin(&s->recorder, clock_now_ns(&s->t->since.clock));
+    recorder_failover(&s->recorder, manual_look(&s->manual, ~(node_set)0));
 }
 
 /* ---- clients ---- */
@@ -164,7 +161,9 @@ session_begin_load(struct session *s, const json_t *request, struct error *err)
         trial_mark(t, STATUS_INFRA, "the load could not start: %s", err->text);
         return -1;
     }
-    s->first_ns = clock_now_ns(&t->since.clock);
+    s->manual.first_ns = clock_now_ns(&t->since.clock);
+    s->judge = live_judge_start(t->records.history_path, t->records.history,
+                                NULL, NULL);
     return 0;
 }
 
@@ -202,28 +201,23 @@ session_load(struct session *s, const json_t *request, struct error *err)
                          "the number of clients stays; --rate can be changed");
     if (t->load == NULL && session_begin_load(s, request, err) < 0)
         return -1;
+    session_begin_step(s);
     if (rate != NULL)
         load_set_rate(t->load, json_number_value(rate));
-    if (s->loading)
-        return 0;
-    if (json_get_bool(request, "stop"))
+    if (!s->manual.loading && json_get_bool(request, "stop"))
         trial_stop_watch(t);
-    if (load_start(t->load, clock_now_ns(clock_monotonic()) + SESSION_LOAD_NS,
-                   err) < 0)
+    if (manual_load(&s->manual, err) < 0)
         return -1;
-    s->loading = true;
+    recorder_load(&s->recorder, load_rate(t->load));
     return 0;
 }
 
 static int
 session_rest(struct session *s, struct error *err)
 {
-    if (!s->loading)
-        return 0;
-    s->loading = false;
-    s->last_ns = clock_now_ns(&s->t->since.clock);
-    load_cancel(s->t->load);
-    return trial_end_load(s->t, err);
+    session_begin_step(s);
+    recorder_load(&s->recorder, STEP_LOAD_NONE);
+    return manual_rest(&s->manual, err);
 }
 
 /* Whose clients have the function, among those that the system serves; once
@@ -243,20 +237,33 @@ session_workload_for(const struct trial *t, const char *function)
     return *w == NULL ? t->workload->ops : *w;
 }
 
+/* Checks the history now, and returns the findings that 'before' lacks. One
+ * that has occurred once more is returned with "again", unless clients of the
+ * load may have caused that. */
 static json_t *
-session_answer(struct session *s, const struct load_answer *answer)
+session_new_findings(struct session *s, const json_t *before)
 {
-    const struct attempt_result *result = &answer->result;
+    json_t *found = json_array(), *f;
+    json_auto_t *all = NULL;
+    struct error err = {0};
+    size_t i;
 
-    s->asked++;
-    s->last_ns = clock_now_ns(&s->t->since.clock);
-    return json_pack(
-        "{s:s, s:s, s:s, s:f, s:o}", "outcome", event_kind_name(result->kind),
-        "node", trial_cluster(s->t)->nodes[answer->node].name, "error",
-        result->error == NULL ? "" : result->error, "ms",
-        (double)answer->took_ns / (double)NS_PER_MS, "result",
-        s->t->workload->own != NULL ? any_json_from_fields(&result->fields)
-                                    : fields_to_json(&result->fields));
+    if (s->judge != NULL)
+        analysis_free(live_judge_check(s->judge, &err));
+    if (err.kind != ERROR_NONE)
+        log_warning("check", "%s, continuing", err.text);
+    all = live_judge_findings(s->judge);
+    json_array_foreach (all, i, f) {
+        const json_t *old =
+            json_array_find(before, "signature", json_get_text(f, "signature"));
+
+        json_object_set_new(f, "again", json_boolean(old != NULL));
+        if (old == NULL ||
+            (!s->manual.loading &&
+             json_get_int(f, "count") > json_get_int(old, "count")))
+            json_array_append(found, f);
+    }
+    return found;
 }
 
 /* One operation, which counts for the verdict like those of the load. */
@@ -267,43 +274,74 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
     struct trial *t = s->t;
     const struct workload_ops *w = session_workload_for(t, function);
     json_auto_t *load = json_pack("{s:s}", "workload", w->name);
-    const json_t *own = workload_own(trial_system(t), w->name);
-    struct load_answer answer;
-    struct operation op;
-    struct rng root, rng;
-    struct arena a;
-    json_t *ret = NULL;
+    json_auto_t *before = live_judge_findings(s->judge);
+    struct manual_response r;
+    const struct attempt_result *result = &r.answer.result;
+    struct recorded_ask step;
+    json_t *found;
 
-    rng_init(&root, t->spec.seed);
-    rng = rng_fork(&root, "by hand", s->asked);
-    arena_init(&a);
-    if ((own != NULL
-             ? workload_own_operation(own, function, args, &rng, &a, &op, err)
-             : by_hand_operation(w->capability, function, args, &rng, &a, &op,
-                                 err)) == 0 &&
-        (t->load != NULL || session_begin_load(s, load, err) == 0) &&
-        load_ask(t->load, &op, node, &answer, err) == 0)
-        ret = session_answer(s, &answer);
-    arena_release(&a);
-    return ret;
+    if (manual_check_operation(trial_system(t), w->name, function, args, err) <
+            0 ||
+        (t->load == NULL && session_begin_load(s, load, err) < 0))
+        return NULL;
+    session_begin_step(s);
+    if (manual_ask(&s->manual, function, args, node, &r, err) < 0)
+        return NULL;
+    found = session_new_findings(s, before);
+    step = (struct recorded_ask){
+        .capability =
+            t->workload->own != NULL ? NULL : t->workload->ops->capability,
+        .function = function,
+        .args = args,
+        .result = result->kind == EVENT_OK ? r.result : NULL,
+        .node = r.answer.node,
+        .addressed = node >= 0,
+        .violation = json_array_size(found) > 0,
+        .faulted = s->manual.faulted};
+    recorder_ask(&s->recorder, &step);
+    return json_pack("{s:s, s:s, s:s, s:f, s:o, s:o}", "outcome",
+                     event_kind_name(result->kind), "node",
+                     trial_cluster(t)->nodes[r.answer.node].name, "error",
+                     result->error ?: "", "ms",
+                     (double)r.answer.took_ns / (double)NS_PER_MS, "result",
+                     r.result, "findings", found);
+}
+
+/* Returns the node of a name, or of an alias such as "former-primary". */
+static int
+session_find_node(struct session *s, const char *name, struct error *err)
+{
+    struct aliases *a = &s->manual.aliases;
+    int node = manual_node(a->layout, a->node_count, name);
+    CLEANUP_FREE char *resolved = NULL, *alias = NULL;
+
+    if (node >= 0)
+        return node;
+    session_begin_step(s);
+    resolved = aliases_resolve(a, name);
+    node = manual_node(a->layout, a->node_count, resolved ?: "");
+    if (node < 0)
+        return error_set(err, ERROR_CONFIG, "no node '%s'", name);
+    alias = aliases_name(a, (node_set)1 << node);
+    if (node_set_has(aliases_primaries(a), (unsigned)node) &&
+        !string_is(alias, name))
+        return error_set(err, ERROR_CONFIG,
+                         "no node '%s': n%d is still the primary", name,
+                         node + 1);
+    return node;
 }
 
 static json_t *
 session_ask(struct session *s, const json_t *request, struct error *err)
 {
-    const char *function = json_get_string(request, "function");
     const char *name = json_get_string(request, "node");
-    const struct node *node =
-        name == NULL ? NULL : cluster_node(trial_cluster(s->t), name);
+    int node = -1;
 
-    if (session_may_load(s, err) < 0)
+    if (session_may_load(s, err) < 0 ||
+        (name != NULL && (node = session_find_node(s, name, err)) < 0))
         return NULL;
-    if (function == NULL || (name != NULL && node == NULL)) {
-        error_set(err, ERROR_CONFIG, "no node '%s'", name == NULL ? "" : name);
-        return NULL;
-    }
-    return session_ask_node(s, function, json_object_get(request, "args"),
-                            node == NULL ? -1 : (int)node->index, err);
+    return session_ask_node(s, json_get_text(request, "function"),
+                            json_object_get(request, "args"), node, err);
 }
 
 static json_t *
@@ -317,7 +355,7 @@ session_load_facts(const struct session *s)
     load_stats(t->load, &stats);
     return json_pack(
         "{s:s, s:b, s:I, s:f, s:I, s:I, s:I, s:f, s:f, s:s}", "workload",
-        t->workload->ops->name, "at_work", (int)s->loading, "clients",
+        t->workload->ops->name, "at_work", (int)s->manual.loading, "clients",
         (json_int_t)t->spec.scenario->client_count, "rate", load_rate(t->load),
         "ok", (json_int_t)stats.attempts[EVENT_OK], "fail",
         (json_int_t)stats.attempts[EVENT_FAIL], "unknown",
@@ -404,24 +442,49 @@ session_state(const struct session *s)
     const struct cluster *c = trial_cluster(t);
 
     return json_pack(
-        "{s:s, s:o, s:f, s:o, s:b, s:o, s:o}", "workload",
+        "{s:s, s:o, s:f, s:o, s:b, s:o, s:o, s:o}", "workload",
         t->workload->ops->name, "nodes",
         node_set_to_json(c, node_set_all(c->node_count)), "seconds",
         (double)clock_now_ns(&t->since.clock) / (double)NS_PER_S, "logs",
         json_string(t->records.logs_path), "stands_still",
         (int)trial_is_frozen(t), "faults",
         s->waiting ? json_array() : nemesis_hand_in_force(t->nemesis), "load",
-        session_load_facts(s));
+        session_load_facts(s), "findings", live_judge_findings(s->judge));
 }
 
 /* ---- requests ---- */
+
+static void
+session_record_fault(struct session *s, const json_t *answer,
+                     const json_t *params)
+{
+    const struct system *system = trial_system(s->t);
+    const struct cluster *c = trial_cluster(s->t);
+    const char *service = json_get_string(params, FAULT_SERVICE);
+    struct recorded_fault step = {
+        .id = (uint64_t)json_get_int(answer, "id"),
+        .name = json_get_text(answer, "fault"),
+        .params = params,
+        .fixed = service != NULL && system->parts == NULL &&
+                 (node_set_all(c->node_count) &
+                  ~system_service_nodes(system,
+                                        system_select(system, service))) != 0,
+        .confirmed =
+            json_get_is(answer, "result", proof_name(PROOF_CONFIRMED))};
+    struct error ignored = {0};
+
+    node_set_from_json(c, json_object_get(answer, "nodes"), &step.nodes,
+                       &ignored);
+    recorder_fault(&s->recorder, &step);
+}
 
 static json_t *
 session_inject(struct session *s, const json_t *request, struct error *err)
 {
     const char *fault = json_get_string(request, "fault");
     const char *target = json_get_string(request, "target");
-    json_t *params = json_object_get(request, "params");
+    json_t *params = json_object_get(request, "params"), *answer;
+    CLEANUP_FREE char *nodes = NULL;
 
     if (fault == NULL || target == NULL || !json_is_object(params)) {
         error_set(err, ERROR_CONFIG, "inject: fault, target or params missing");
@@ -429,7 +492,60 @@ session_inject(struct session *s, const json_t *request, struct error *err)
     }
     snprintf(s->die_after, sizeof(s->die_after), "%s",
              json_get_text(request, "die_after"));
-    return nemesis_hand_inject(s->t->nemesis, fault, target, params, err);
+    session_begin_step(s);
+    if (strstr(target, "backup-") != NULL) /* faults know the other roles */
+        nodes = aliases_resolve(&s->manual.aliases, target);
+    answer =
+        nemesis_hand_inject(s->t->nemesis, fault, nodes ?: target, params, err);
+    if (answer != NULL)
+        session_record_fault(s, answer, params);
+    return answer;
+}
+
+static json_t *
+session_heal(struct session *s, uint64_t id, struct error *err)
+{
+    json_t *answer;
+
+    session_begin_step(s);
+    answer = nemesis_hand_heal(s->t->nemesis, id, err);
+    if (json_get_is(answer, "result", proof_name(PROOF_CONFIRMED)))
+        recorder_heal(&s->recorder, id);
+    return answer;
+}
+
+static json_t *
+session_check(struct session *s, struct error *err)
+{
+    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
+
+    if (session_may_load(s, err) < 0)
+        return NULL;
+    if (s->judge == NULL) {
+        error_set(err, ERROR_CONFIG,
+                  "no operation was sent yet, so there is nothing to check; "
+                  "use 'put', 'get', 'ask' or 'load'");
+        return NULL;
+    }
+    analysis = live_judge_check(s->judge, err);
+    return analysis == NULL
+               ? NULL
+               : json_pack("{s:o, s:o}", "analysis", analysis_save(analysis),
+                           "findings", live_judge_findings(s->judge));
+}
+
+static json_t *
+session_save(struct session *s, struct error *err)
+{
+    json_auto_t *steps = NULL;
+
+    if (session_may_load(s, err) < 0 ||
+        (steps = recorder_write(&s->recorder, clock_now_ns(&s->t->since.clock),
+                                err)) == NULL)
+        return NULL;
+    return json_pack("{s:o, s:o, s:s*}", "scenario",
+                     saved_scenario(&s->t->spec, steps, false), "findings",
+                     session_new_findings(s, NULL), "bug", s->t->spec.bug);
 }
 
 /* What follows is said to the command, which waits for the verdict. */
@@ -462,9 +578,9 @@ session_go_on(struct session *s)
 }
 
 static json_t *
-session_do(void *ctx, const json_t *request, int *keep_fd, struct error *err)
+session_dispatch(struct session *s, const json_t *request, int *keep_fd,
+                 struct error *err)
 {
-    struct session *s = ctx;
     struct nemesis *nemesis = s->t->nemesis;
     const char *what = json_get_string(request, "do");
 
@@ -472,6 +588,10 @@ session_do(void *ctx, const json_t *request, int *keep_fd, struct error *err)
         what = "";
     if (strcmp(what, "state") == 0)
         return session_state(s);
+    if (!s->waiting && strcmp(what, "check") == 0)
+        return session_check(s, err);
+    if (!s->waiting && strcmp(what, "save") == 0)
+        return session_save(s, err);
     if (trial_is_frozen(s->t) && strcmp(what, "finish") != 0) {
         error_set(err, ERROR_CONFIG,
                   "a violation was seen, and all nodes are paused; 'ordeal "
@@ -489,8 +609,7 @@ session_do(void *ctx, const json_t *request, int *keep_fd, struct error *err)
     if (strcmp(what, "inject") == 0)
         return session_inject(s, request, err);
     if (strcmp(what, "heal") == 0)
-        return nemesis_hand_heal(nemesis, (uint64_t)json_get_int(request, "id"),
-                                 err);
+        return session_heal(s, (uint64_t)json_get_int(request, "id"), err);
     if (strcmp(what, "load") == 0)
         return session_load(s, request, err) < 0 ? NULL : session_load_facts(s);
     if (strcmp(what, "ask") == 0)
@@ -501,6 +620,17 @@ session_do(void *ctx, const json_t *request, int *keep_fd, struct error *err)
         return session_finish(s, keep_fd, err);
     error_set(err, ERROR_CONFIG, "unknown request '%s'", what);
     return NULL;
+}
+
+static json_t *
+session_do(void *ctx, const json_t *request, int *keep_fd, struct error *err)
+{
+    struct session *s = ctx;
+    json_t *answer = session_dispatch(s, request, keep_fd, err);
+
+    if (!s->waiting)
+        recorder_end(&s->recorder, clock_now_ns(&s->t->since.clock));
+    return answer;
 }
 
 json_t *
@@ -528,65 +658,43 @@ run_fault_list(const struct fault_world *w)
     return list;
 }
 
-/* ---- the scenario that does the same again ---- */
+/* ---- the phase ---- */
 
-static json_t *
-session_named(const char *name, const json_t *params)
-{
-    json_t *all = json_pack("{s:s}", "name", name);
-
-    json_object_update(all, (json_t *)params);
-    return all;
-}
-
-static json_t *
-session_scenario(const struct session *s)
-{
-    const struct trial *t = s->t;
-    const struct scenario *made = t->spec.scenario;
-    json_t *load = session_named(made->workload, made->workload_params);
-
-    json_object_set_new(load, "clients",
-                        json_integer((json_int_t)made->client_count));
-    json_object_set_new(load, "rate", json_real(load_rate(t->load)));
-    return json_pack(
-        "{s:s, s:s, s:o, s:o, s:o, s:I, s:o, s:o, s:{s:i}}", "id", made->id,
-        "description",
-        "The faults of an interactive session, at the same times.", "provider",
-        session_named(made->provider, made->provider_params), "system",
-        session_named(made->system, made->system_params), "workload", load,
-        "nodes", (json_int_t)made->node_count, "window",
-        json_sprintf("%" PRId64 "ms", t->spec.window_ns / NS_PER_MS), "nemesis",
-        nemesis_hand_schedule(t->nemesis, t->since.zero_ns + s->first_ns,
-                              t->since.zero_ns + s->last_ns),
-        "evidence", "operations", 1);
-}
-
-/* Into the bundle, with its plan. */
-static int
-session_write_scenario(struct session *s, struct error *err)
+static void
+session_write_scenario(struct session *s)
 {
     struct trial *t = s->t;
-    json_auto_t *scenario = session_scenario(s), *json = NULL;
-    CLEANUP_FREE char *text = json_dumps(scenario, JSON_INDENT(2));
-    CLEANUP_FREE char *whole = xasprintf("%s\n", text);
-    struct plan plan = {0};
-    int result;
+    struct error err = {0};
+    json_auto_t *steps =
+        recorder_write(&s->recorder, clock_now_ns(&t->since.clock), &err);
+    json_auto_t *scenario = saved_scenario(&t->spec, steps, s->manual.loaded);
+    CLEANUP_FREE char *text = saved_text(scenario, "", NULL, &err);
 
-    if (bundle_add(t->records.bundle, "scenario.yaml", whole, strlen(whole),
-                   err) < 0)
-        return -1;
-    if (plan_build_for(trial_system(t), json_object_get(scenario, "nemesis"),
-                       t->spec.seed, t->spec.window_ns,
-                       (unsigned)t->spec.scenario->node_count, &plan, err) < 0)
-        return error_wrap(err, "what was done cannot be planned");
-    json = plan_to_json(&plan);
-    result = bundle_add_json(t->records.bundle, "plan.json", json, err);
-    plan_release(&plan);
-    return result;
+    if (text == NULL ||
+        bundle_add(t->records.bundle, "scenario.yaml", text, strlen(text),
+                   &err) < 0 ||
+        steps == NULL) {
+        trial_remark(t, "scenario.yaml does not repeat the session: %s",
+                     err.text);
+        printf("warning: scenario.yaml does not repeat the session: %s\n",
+               err.text);
+    }
 }
 
-/* ---- the phase ---- */
+/* For status.json, which 'ordeal watch' reads. */
+static void
+session_publish_findings(struct session *s)
+{
+    struct trial_progress *p = &s->t->progress;
+    json_auto_t *findings = live_judge_findings(s->judge);
+
+    if (json_array_size(findings) == 0 || json_equal(findings, p->findings))
+        return;
+    pthread_mutex_lock(&p->lock);
+    json_decref(p->findings);
+    p->findings = TAKE(findings);
+    pthread_mutex_unlock(&p->lock);
+}
 
 static void
 session_serve(struct session *s)
@@ -595,10 +703,8 @@ session_serve(struct session *s)
 
     while (!s->finishing && !signals_came()) {
         control_serve(s->control, SESSION_POLL_NS, session_do, s);
-        nemesis_hand_tend(t->nemesis);
-        if (s->loading)
-            trial_network_poll(t);
-        if (s->loading && load_failed(t->load))
+        session_publish_findings(s);
+        if (!manual_tend(&s->manual))
             break;
         if (trial_is_frozen(t))
             trial_stop_report(t);
@@ -608,8 +714,7 @@ session_serve(struct session *s)
 int
 run_session(struct trial *t, struct error *err)
 {
-    struct session s = {.run = t->spec.ctx, .t = t};
-    struct error replay = {0};
+    CLEANUP(session_release) struct session s = {.run = t->spec.ctx, .t = t};
     int result;
 
     if (session_open(&s, err) < 0 ||
@@ -620,21 +725,14 @@ run_session(struct trial *t, struct error *err)
     session_serve(&s);
     control_close(s.control);
     trial_stop_end(t);
-    result = session_rest(&s, err);
-    if (t->load == NULL || s.first_ns == 0)
+    result = manual_rest(&s.manual, err);
+    if (t->load == NULL || s.manual.first_ns == 0)
         return result;
-    t->spec.window_ns = s.last_ns - s.first_ns + PLAN_HEAL_RESERVE_NS;
-    t->spec.scenario->window_ns = t->spec.window_ns;
     t->verdict.cut_short = !s.finishing;
-    if (s.asked > 0)
-        trial_remark(t,
-                     "%u operations were sent manually; scenario.yaml does not "
-                     "repeat them",
-                     s.asked);
     if (t->verdict.cut_short)
         trial_mark(t, STATUS_INSUFFICIENT, "ended before 'ordeal finish'");
-    if (session_write_scenario(&s, &replay) < 0)
-        trial_remark(t, "scenario.yaml does not repeat it: %s", replay.text);
+    manual_write_plan(&s.manual);
+    session_write_scenario(&s);
     return result;
 }
 
@@ -707,7 +805,7 @@ session_follow_trial(struct run *run, struct error *err)
 void
 run_keep(struct run *run)
 {
-    struct session s = {.run = run, .judged = true};
+    CLEANUP(session_release) struct session s = {.run = run, .judged = true};
     struct error err = {0};
     const char *claimed = session_claim_name(run->trial, &err);
     CLEANUP_FREE char *name = claimed == NULL ? NULL : xstrdup(claimed);

@@ -10,6 +10,7 @@
 #include "base/signals.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
+#include "harness/run/session/playback.h"
 #include "systems/knobs.h"
 
 static void
@@ -29,7 +30,7 @@ run_specify_nodes(struct run *r)
     const struct run_options *o = r->options;
     const struct trial *t = r->trial;
     /* Later trials, and people who get the cluster, may inject any fault. */
-    bool clocks = o->by_hand != NULL || o->keep || o->trial_count > 1;
+    bool clocks = r->spec.manual || o->keep || o->trial_count > 1;
 
     for (size_t i = 0; i < t->plan.entry_count; i++)
         clocks |= (t->plan.entries[i].ops->nodes & NODE_CLOCK) != 0;
@@ -101,7 +102,9 @@ run_phases(struct run *r)
     struct trial *t = r->trial;
 
     trial_deploy(t);
-    if (r->options->by_hand == NULL)
+    if (r->scenario->steps != NULL)
+        playback_exercise(t);
+    else if (r->options->by_hand == NULL)
         trial_exercise(t);
     else
         trial_run_phase(t, &session);

@@ -122,7 +122,11 @@ readable_fits_line(const json_t *value)
 {
     CLEANUP_FREE char *dump = json_dumps(value, JSON_COMPACT);
 
+    for (size_t i = 0; i < json_array_size(value); i++)
+        if (json_get_string(json_array_get(value, i), "ask") != NULL)
+            return false;
     return json_get_string(value, "fault") != NULL ||
+           json_get_string(value, "ask") != NULL ||
            (strlen(dump) <= READABLE_LINE_MAX &&
             strstr(dump, "\"fault\":") == NULL &&
             json_object_get(value, "id") == NULL);

@@ -25,6 +25,7 @@
 #include "harness/scenario/more-workloads.h"
 #include "harness/scenario/scenario-compose.h"
 #include "harness/scenario/scenario.h"
+#include "harness/scenario/steps.h"
 #include "harness/scenario/system-path.h"
 #include "harness/scenario/yaml-line.h"
 
@@ -717,6 +718,21 @@ scenario_read_maps(struct scenario *s, json_t *links, json_t *evidence,
     return err->kind != ERROR_NONE ? error_at(err, "workload") : 0;
 }
 
+/* Call it while the object still has the keys that steps replace. */
+static struct steps *
+scenario_take_steps(struct scenario_reader *r)
+{
+    static const char *const others[] = {"nemesis", MORE_WORKLOADS_KEY};
+    json_auto_t *list = scenario_take(r, STEPS_KEY);
+
+    for (size_t i = 0; list != NULL && i < ARRAY_LEN(others); i++)
+        if (json_object_get(r->object, others[i]) != NULL)
+            scenario_reader_fail(r, others[i], "left out beside 'steps'");
+    return list == NULL || r->err->kind != ERROR_NONE
+               ? NULL
+               : steps_read(list, r->err);
+}
+
 static void
 scenario_read(struct scenario *s, json_t *root, const char *file,
               struct error *err)
@@ -745,11 +761,13 @@ scenario_read(struct scenario *s, json_t *root, const char *file,
         scenario_read_system(s, err);
     s->workload =
         scenario_take_named(&r, "workload", NULL, &s->workload_params);
+    s->steps = scenario_take_steps(&r);
     scenario_take_more_workloads(&r, s);
     s->schedule = scenario_take_schedule(&r);
     s->names_node_count = json_object_get(root, "nodes") != NULL;
     s->node_count = scenario_take_uint(&r, "nodes", 3, 1, NODE_COUNT_MAX);
-    s->window_ns = scenario_take_duration(&r, "window", 60 * NS_PER_S);
+    s->window_ns = scenario_take_duration(
+        &r, "window", s->steps ? steps_duration_ns(s->steps) : 60 * NS_PER_S);
     s->await_restarts = scenario_take_flag(&r, "await_restarts");
     s->skip_crash_points = scenario_take(&r, "skip_crash_points");
     if (s->skip_crash_points != NULL && !json_is_array(s->skip_crash_points))
@@ -914,6 +932,7 @@ scenario_free(struct scenario *s)
     json_decref(s->provider_params);
     json_decref(s->workload_params);
     json_decref(s->schedule);
+    steps_free(s->steps);
     json_decref(s->skip_crash_points);
     json_decref(s->untested_faults);
     json_decref(s->tamper);

@@ -9,11 +9,14 @@
 #include <stdio.h>
 
 #include "analyzer/analysis.h"
+#include "analyzer/checkers.h"
 #include "base/arena.h"
 #include "base/log.h"
 #include "harness/trial/live-judge.h"
 
 #define LIVE_POLL_NS (2 * NS_PER_MS)
+#define LIVE_REST_NS (200 * NS_PER_MS)
+#define LIVE_REST_FACTOR 4
 #define LIVE_LOOK_MAX_NS (10 * NS_PER_S)
 
 struct live_judge {
@@ -24,6 +27,9 @@ struct live_judge {
     struct live_violation violation;
     atomic_bool stopping, found;
     pthread_t thread;
+    pthread_mutex_t lock; /* guards: */
+    json_t *findings;
+    uint64_t findings_events; /* how many the history had */
 };
 
 static int64_t
@@ -62,21 +68,91 @@ live_describe(struct live_judge *j, const struct checker_result *checker,
     v->event_ns = live_event_ns(j->path, v->event);
 }
 
-/* Whether the history contradicts itself. */
+/* Several checkers can report one wrong response. The first is the most exact.
+ */
 static bool
-live_look(struct live_judge *j, uint64_t judged)
+live_repeats_finding(const struct workload_result *r,
+                     const struct result_finding *f)
+{
+    FOR_EACH (earlier, r->findings) {
+        if (earlier == f || !checker_is(f->checker, CHECKER_DATA))
+            break;
+        if (string_is(earlier->anomaly, f->anomaly) ||
+            (string_is(f->checker, CHECKER_LINEARIZABLE) &&
+             f->time_ns.present && earlier->time_ns.value == f->time_ns.value))
+            return true;
+    }
+    return false;
+}
+
+static void
+live_keep_findings(struct live_judge *j, const struct workload_result *r,
+                   uint64_t events)
+{
+    json_auto_t *all = json_array();
+
+    FOR_EACH (f, r->findings) {
+        json_auto_t *one = schema_save(&result_finding_schema, f);
+        const struct checker_result *c = result_checker(r, f->checker);
+
+        json_object_set_new(one, "count", json_integer(c ? c->count : 1));
+        if (!live_repeats_finding(r, f))
+            json_array_append(all, one);
+    }
+    pthread_mutex_lock(&j->lock);
+    /* A look that ran out of time has found nothing, and disproves nothing. */
+    if (events >= j->findings_events && json_array_size(all) > 0) {
+        json_decref(j->findings);
+        j->findings = TAKE(all);
+        j->findings_events = events;
+    }
+    pthread_mutex_unlock(&j->lock);
+}
+
+struct analysis *
+live_judge_check(struct live_judge *j, struct error *err)
 {
     const struct analyzer_options options = {.deadline_ns = LIVE_LOOK_MAX_NS,
                                              .origin = ORIGIN_RUN,
                                              .growing = true,
                                              .stop = &j->stopping,
                                              .jobs = 1};
+    struct analysis *analysis = NULL;
+    struct history_stat stat;
+
+    history_writer_stat(j->history, &stat);
+    /* 'act' cannot wait for the disk. */
+    if ((j->act == NULL && history_sync(j->history, err) < 0) ||
+        analyzer_run(j->path, &options, &analysis, err) < 0)
+        return NULL;
+    live_keep_findings(j, analysis->whole, stat.event_count);
+    return analysis;
+}
+
+json_t *
+live_judge_findings(struct live_judge *j)
+{
+    json_t *copy = NULL;
+
+    if (j != NULL) {
+        pthread_mutex_lock(&j->lock);
+        copy = json_deep_copy(j->findings);
+        pthread_mutex_unlock(&j->lock);
+    }
+    return copy ?: json_array();
+}
+
+/* Returns whether there is a violation to act on. */
+static bool
+live_look(struct live_judge *j, uint64_t judged)
+{
     struct error ignored = {0};
-    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
+    CLEANUP(analysis_free_p)
+    struct analysis *analysis = live_judge_check(j, &ignored);
     const struct checker_result *guilty;
 
     j->violation.looks++;
-    if (analyzer_run(j->path, &options, &analysis, &ignored) < 0)
+    if (analysis == NULL || j->act == NULL)
         return false;
     guilty = atomic_load(&j->stopping)
                  ? NULL
@@ -84,6 +160,12 @@ live_look(struct live_judge *j, uint64_t judged)
     if (guilty != NULL)
         live_describe(j, guilty, judged);
     return guilty != NULL;
+}
+
+static bool
+live_is_stopping(void *ctx)
+{
+    return atomic_load(&((struct live_judge *)ctx)->stopping);
 }
 
 static void *
@@ -99,7 +181,7 @@ live_main(void *arg)
 
         history_writer_stat(j->history, &stat);
         if (stat.event_count == judged) {
-            clock_sleep_ns(clock, LIVE_POLL_NS);
+            clock_sleep_ns(clock, j->act == NULL ? LIVE_REST_NS : LIVE_POLL_NS);
             continue;
         }
         judged = stat.event_count;
@@ -111,7 +193,13 @@ live_main(void *arg)
         took_ns = clock_now_ns(clock) - began_ns;
         if (took_ns > j->violation.longest_ns)
             j->violation.longest_ns = took_ns;
-        clock_sleep_ns(clock, took_ns);
+        if (j->act != NULL)
+            clock_sleep_ns(clock, took_ns);
+        else
+            clock_poll(clock,
+                       clock_now_ns(clock) + LIVE_REST_NS +
+                           LIVE_REST_FACTOR * took_ns,
+                       LIVE_REST_NS, live_is_stopping, j);
     }
     return NULL;
 }
@@ -127,6 +215,7 @@ live_judge_start(const char *path, struct history_writer *history,
     j->history = history;
     j->act = act;
     j->ctx = ctx;
+    pthread_mutex_init(&j->lock, NULL);
     if (pthread_create(&j->thread, NULL, live_main, j) != 0)
         assert(!"cannot start a thread");
     return j;
@@ -148,6 +237,8 @@ live_judge_stop(struct live_judge *j)
     log_debug("judge", "%llu looks, the longest %.1f ms",
               (unsigned long long)j->violation.looks,
               (double)j->violation.longest_ns / 1e6);
+    pthread_mutex_destroy(&j->lock);
+    json_decref(j->findings);
     free(j->path);
     free(j);
 }

@@ -8,6 +8,9 @@
  * At the first violation 'act' is called at once, in the judge's thread.  One
  * look takes as long as 'ordeal check' of the same history, and half of the
  * time it waits, so that clients get the processors.
+ *
+ * Without 'act' it goes on after a violation, and keeps the latest findings. It
+ * then rests longer, since only a person waits for them.
  */
 #ifndef ORDEAL_HARNESS_TRIAL_LIVE_JUDGE_H
 #define ORDEAL_HARNESS_TRIAL_LIVE_JUDGE_H
@@ -25,6 +28,7 @@ struct live_violation {
     int64_t longest_ns; /* the longest look */
 };
 
+struct analysis;
 struct live_judge;
 
 /* Borrows all but the path. */
@@ -35,6 +39,14 @@ live_judge_start(const char *path, struct history_writer *history,
 
 /* Whether act() was called, and is done. */
 bool live_judge_found(const struct live_judge *j);
+
+/* Checks all that was appended so far, in the caller's thread. */
+struct analysis *live_judge_check(struct live_judge *j, struct error *err);
+
+/* Returns the findings of the latest look, as analysis.json has them, but one
+ * for each anomaly, and with its checker's "count". New reference; j may be
+ * NULL. */
+json_t *live_judge_findings(struct live_judge *j);
 
 void live_judge_stop(struct live_judge *j); /* NULL is fine */
 

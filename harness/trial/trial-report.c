@@ -34,6 +34,13 @@
 #define TRIAL_ANALYSE_DEADLINE_NS (240 * NS_PER_S)
 #define TRIAL_OPTION_WORDS_MAX (20 + 2 * KNOBS_MAX)
 
+/* Returns whether commands drive the trial, and not a scenario's steps. */
+static bool
+trial_is_session(const struct trial *t)
+{
+    return t->spec.manual && t->spec.scenario->steps == NULL;
+}
+
 /* A file of this host, where it is there and says anything. */
 static int
 trial_collect_file(struct trial *t, const char *from, const char *to,
@@ -126,9 +133,10 @@ trial_phase_collect(struct trial *t, struct error *err)
                                 : monitor_finish(d->monitor, nodes, err);
     monitor_free(TAKE(d->monitor));
     trial_network_collect(t);
-    /* The logs of a manual trial are older than its bundle. */
-    if ((t->spec.manual && trial_collect_file(t, t->records.logs_path,
-                                              BUNDLE_LOGS, &ignored) < 0) ||
+    /* The logs of a session are older than its bundle. */
+    if ((trial_is_session(t) &&
+         trial_collect_file(t, t->records.logs_path, BUNDLE_LOGS, &ignored) <
+             0) ||
         trial_collect_clients(t, &ignored) < 0 ||
         trial_disks_collect(t, &ignored) < 0)
         log_warning("collect", "%s, continuing", ignored.text);
@@ -233,7 +241,7 @@ trial_weigh_bug(const struct trial *t, const json_t *checkers,
     struct error ignored = {0}; /* the bug's name was checked at the start */
     json_auto_t *expectation = NULL;
 
-    if (t->spec.bug == NULL || t->spec.manual || t->spec.record_disks ||
+    if (t->spec.bug == NULL || trial_is_session(t) || t->spec.record_disks ||
         t->verdict.cut_short)
         return;
     expectation = expectation_of_bug(t->spec.bug, &ignored);
@@ -480,7 +488,7 @@ trial_phase_report(struct trial *t, struct error *err)
         .run_id = bundle_id(t->records.bundle),
         .scenario = t->spec.scenario->id,
         .scenario_is_file = t->spec.scenario_is_file,
-        .scenario_has_system = !t->spec.manual &&
+        .scenario_has_system = !trial_is_session(t) &&
                                t->spec.system_option != NULL &&
                                scenario_is_file(t->spec.system_option),
         .system = trial_system(t)->name,

@@ -92,6 +92,8 @@ trial_write_status(struct trial *t, const char *state)
     /* A copy, because 'status' is used after the lock is released. */
     if (t->progress.nodes != NULL)
         json_object_set_new(status, "nodes", json_deep_copy(t->progress.nodes));
+    json_object_set_new(status, "findings",
+                        json_deep_copy(t->progress.findings));
     trial_status_load(t, status);
     trial_status_faults(t, status);
     pthread_mutex_unlock(&t->progress.lock);

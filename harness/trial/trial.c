@@ -173,6 +173,7 @@ trial_free(struct trial *t)
     analysis_free(t->verdict.analysis);
     json_decref(t->verdict.manifest);
     json_decref(t->progress.nodes);
+    json_decref(t->progress.findings);
     pthread_mutex_destroy(&t->progress.lock);
     free(t);
 }

@@ -135,3 +135,4 @@ EXTRA_DIST += tests/lib/in_terminal.py
 
 EXTRA_DIST += tests/lib/cases.sh
 EXTRA_DIST += tests/lib/lie-once.py
+include tests/sessions/local.mk

@@ -18,6 +18,7 @@
 #include "harness/scenario/expectation.h"
 #include "harness/scenario/failure-rate.h"
 #include "harness/scenario/scenario.h"
+#include "harness/scenario/steps.h"
 #include "harness/scenario/system-path.h"
 #include "harness/scenario/yaml-line.h"
 #include "harness/suites/gate/matrix.h"
@@ -205,7 +206,9 @@ matrix_row_windows(struct matrix_row *row, const json_t *run,
     if (matrix_window(run, "window", &row->window_ns, err) < 0 ||
         matrix_window(run, "min_window", &row->min_window_ns, err) < 0)
         return -1;
-    if (window_ns > 0 && row->canary == NULL)
+    if (s->steps != NULL) /* they always run to their end */
+        row->window_ns = row->min_window_ns = s->window_ns;
+    else if (window_ns > 0 && row->canary == NULL)
         row->window_ns = window_ns;
     if (row->blocked == NULL)
         row->blocked = matrix_blocked_plan(s, row->window_ns);
@@ -273,8 +276,9 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
         .bug = xstrdup_or_null(json_get_string(run, "bug")),
         .window_ns = s->window_ns,
         .full_window_ns = s->window_ns,
-        .faults =
-            json_object_size(s->schedule) + json_array_size(s->schedule) > 0,
+        .faults = json_object_size(s->schedule) + json_array_size(s->schedule) +
+                      steps_count(s->steps, STEP_FAULT) >
+                  0,
         .blocking = blocking == NULL || json_is_true(blocking),
         .blocked = matrix_blocked(s),
         .unavailable = matrix_unavailable(needs, s),
@@ -504,6 +508,22 @@ matrix_expand_suite(const char *name, struct error *err)
     return TAKE(suite);
 }
 
+/* Returns a suite of one row if the file is a scenario, or else NULL. */
+static json_t *
+matrix_suite_of_scenario(const char *name)
+{
+    struct error ignored = {0};
+    json_auto_t *root =
+        scenario_is_file(name) ? yaml_load_file(name, &ignored) : NULL;
+
+    if (json_object_get(root, "workload") == NULL ||
+        json_object_get(root, "runs") != NULL)
+        return NULL;
+    return json_pack("{s:s, s:[{s:s}]}", "id",
+                     json_get_string_or(root, "id", "scenario"), "runs",
+                     "scenario", name);
+}
+
 /* The suite's own object, or one made of all scenarios.  New reference. */
 static json_t *
 matrix_suite(const char *name, struct error *err)
@@ -512,7 +532,7 @@ matrix_suite(const char *name, struct error *err)
     size_t i;
 
     if (name != NULL)
-        return matrix_expand_suite(name, err);
+        return matrix_suite_of_scenario(name) ?: matrix_expand_suite(name, err);
     ids = scenario_ids(err);
     if (ids == NULL)
         return NULL;

@@ -1,0 +1,166 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# typed.sh [CASE...]: violations that are typed into a terminal show at once, and their saved
+# files fail with the bug and pass without it. $ORDEAL_PROVIDER=libvirt uses virtual machines.
+# Each file runs $ORDEAL_TRIALS times with its bug (default 10), and may miss it once in ten.
+set -u
+# shellcheck source=tests/lib/tap.sh disable=SC1091
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+work=${work:?}
+export ORDEAL_PROVIDER="${ORDEAL_PROVIDER:-local}" XDG_STATE_HOME="$work"
+unset ORDEAL_VERBOSE
+trials=${ORDEAL_TRIALS:-10}
+need tmux
+need_vm
+cd "$work" || exit 99
+terminal="tmux -S $work/tmux -f /dev/null"
+trap '$terminal kill-server 2>/dev/null; tap_end' EXIT
+
+screen() { $terminal capture-pane -p -J -S -500 -t "${1:-shell}:"; }
+shows() { screen "${2-}" | grep -q -e "$1"; }
+# soon COMMAND...: it succeeds within five minutes, in which machines boot.
+soon() {
+    until_s=$(($(date +%s) + 300))
+    until "$@"; do
+        [ "$(date +%s)" -lt $until_s ] || { screen; return 1; }
+        sleep 0.2
+    done
+}
+prompts() { screen | grep -c '^\(ordeal\|default\).*> '; }
+has_prompt_after() { [ "$(prompts)" -gt "$1" ]; }
+# types LINE: waits for the next prompt, and leaves all since that line in the file 'said'.
+types() {
+    before=$(prompts)
+    $terminal send-keys -t shell: -l -- "$1"
+    $terminal send-keys -t shell: Enter
+    soon has_prompt_after "$before" || bail_out "no prompt after '$1'"
+    screen | awk -v n="$before" '/^(ordeal|default).*> / { n-- } n <= 0 && NF' | tee said | sed 's/^/# /'
+}
+said() { tr -s '\n ' '  ' <said | grep -e "$1"; }
+is_calm() { ! shows VIOLATION; }
+primary() { "$ordeal" fault facts | awk '$2 == "primary" && $4 >= term { term = $4; node = $1 } END { print node }'; }
+is_replaced() { new=$(primary) && [ -n "$new" ] && [ "$new" != "$1" ]; }
+
+depose() {
+    types 'fault inject partition --target primary'
+    old=$(sed -n 's/^fault 1 partition \(n[0-9]\).*/\1/p' said)
+    check 'another node takes over' soon is_replaced "$old"
+}
+
+# keep ANOMALY FILE: the last line has shown it. Saves the session, and ends it.
+keep() {
+    check "the response is marked as a $1" said "VIOLATION $1: .*[0-9]"
+    check 'only once' [ "$(grep -c '^VIOLATION' said)" = 1 ]
+    check 'the prompt remembers it' said ' VIOLATION> $'
+    $terminal new-session -d -s "watch-$case" -x 80 -y 24 "$ordeal watch"
+    check 'watch shows it' soon shows "^VIOLATION  $1: " "watch-$case"
+    types check
+    check 'check gives the verdict so far' said "violation so far.* VIOLATION $1: "
+    check_status 'also outside the shell' 1 "$ordeal" check
+    types "save $2"
+    sed 's/^/# /' "$2"
+    check 'the file names no node by its number' sh -c '[ -s "$1" ] && ! grep -w "n[1-3]" "$1"' sh "$2"
+    check_status 'the cluster has lived on until the end' 1 "$ordeal" finish
+    check "the bundle's scenario is accepted" "$ordeal" plan runs/latest/scenario.yaml
+}
+
+# fails ANOMALY FILE [OPTION...]
+fails() {
+    anomaly=$1
+    shift
+    "$ordeal" run "$@" --repeat "$trials" --output "$case" >"$case.log" 2>&1
+    hits=$(grep -l "\"anomaly\": *\"$anomaly\"" "$case"/*/2*/manifest.json | wc -l)
+    check "with the bug, $hits of $trials runs show the $anomaly" [ $((hits * 10)) -ge $((trials * 9)) ]
+}
+
+case_stale() {
+    types 'up --bug stale-read'
+    types 'ask get_resource resource=3'
+    depose
+    types 'ask reserve resource=3 holder=7 ttl=20'
+    types check
+    check 'so far the history is valid' said 'valid so far'
+    check 'and nothing is marked' is_calm
+    types "ask get_resource resource=3 --node $old"
+    keep 'stale read' stale.yaml
+    check 'the read goes to the former primary' grep 'get_resource.*node: former-primary' stale.yaml
+    fails 'stale read' stale.yaml --bug stale-read
+    check_status 'without it, the file passes' 0 "$ordeal" run stale.yaml
+}
+
+# The replica grants every fifth request that it should refuse.
+case_double() {
+    types 'up --bug double-allocation'
+    for holder in 1 2 3 4 5; do types "ask reserve resource=3 holder=$holder ttl=100"; done
+    check 'refusals are not marked' is_calm
+    types 'ask reserve resource=3 holder=6 ttl=100'
+    keep 'double allocation' double.yaml
+    fails 'double allocation' double.yaml --bug double-allocation
+    echo '{id: both, runs: [{scenario: double.yaml}, {scenario: double.yaml, bug: double-allocation}]}' >suite.yaml
+    check_status 'in a suite, it passes without the bug and finds it' 0 "$ordeal" gate suite.yaml --lanes 1
+}
+
+case_own_stale() {
+    "$ordeal" system new raft --example raft >/dev/null
+    sed -i.correct '/Reads go through the log/a\        if request["function"] == "read": return self.execute(request)' raft/server.py
+    types 'up ./raft'
+    types 'put 1 10'
+    depose
+    types 'put 1 11'
+    check 'nothing is marked yet' is_calm
+    types "get 1 --node $old"
+    keep 'stale read' tests/deposed.yaml
+    fails 'stale read' tests/deposed.yaml
+    check_status 'a gate takes the file, and fails' 1 "$ordeal" gate tests/deposed.yaml
+    mv raft/server.py.correct raft/server.py
+    check_status 'after the fix it passes' 0 "$ordeal" gate tests/deposed.yaml
+}
+
+# The ids of bookings differ in each run.
+case_own_double() {
+    cp -r --no-preserve=mode "$ORDEAL_SRCDIR/tests/sessions/seats" .
+    types 'up ./seats --knob bug=fail-open'
+    types 'ask reserve resource=3 holder=1'
+    types "ask release resource=3 holder=1 reservation=$(grep -o 'b[0-9a-f]\{8\}' said | head -n 1)"
+    types 'ask reserve resource=3 holder=2'
+    types 'fault inject partition --target n2'
+    check 'nothing is marked yet' is_calm
+    types 'ask reserve resource=3 holder=3 --node n2'
+    keep 'double allocation' seats.yaml
+    fails 'double allocation' seats.yaml
+    check_status 'without it, the file passes' 0 "$ordeal" run seats.yaml --knob bug=none
+    check "the release has used that run's id" grep 'step: 2 release.*"code":"ok"' "$work/err"
+    sed 's/, optional: true//' seats.yaml >strict.yaml
+    check_status 'a step that must succeed and fails is not a pass' 4 "$ordeal" run strict.yaml --knob bug=none
+    check 'and is named' grep 'step 5 (reserve.*refused' "$work/out"
+}
+
+case_load() {
+    types 'up --bug double-allocation'
+    check_status 'an empty session is not saved' 64 "$ordeal" save empty.yaml
+    "$ordeal" fault inject net-delay --target backup-1 delay=50ms >/dev/null
+    $terminal send-keys -t shell: -l 'sta'
+    "$ordeal" load --rate 200 >/dev/null
+    check 'a violation of the load shows at an idle prompt' soon shows '^VIOLATION  double allocation: '
+    check 'the typed letters stay' soon shows '^default> sta$'
+    echo mine >notes.yaml
+    check_status 'no other file is overwritten' 64 "$ordeal" save notes.yaml
+    check_status 'the verdict agrees' 1 "$ordeal" finish
+    bundle=$(realpath runs/latest)
+    check 'one kind of fault makes a plan' json_is "$bundle/plan.json" 'len(j["faults"]) == 1'
+    check 'which is accepted' "$ordeal" run "$bundle/scenario.yaml" --plan "$bundle/plan.json"
+    check_status 'the steps pass without the bug' 0 "$ordeal" run "$bundle/scenario.yaml"
+    check 'and have run the load' grep 'load 200/s: running' "$work/err"
+}
+
+[ $# != 0 ] || set -- stale double own_stale own_double load
+$terminal new-session -d -s keeper cat
+for case; do
+    note "$case"
+    $terminal new-session -d -s shell -x 80 -y 24 "$ordeal shell"
+    soon has_prompt_after 0 || bail_out 'no prompt'
+    "case_$case"
+    $terminal kill-session -t shell
+done
+check 'nothing is left' [ ! -e "$work/ordeal-$(id -u)" ]
+done_testing
