@@ -221,19 +221,27 @@ suspects_take_error(struct suspects *s, uint32_t attempt, uint32_t count,
     }
 }
 
-/* A lock has no other way to refuse than to fail. */
+/*
+ * Some requests have no other way to be refused than to fail. A lock may be
+ * held, and a node that lags must not serve a read with a later fence. The
+ * latter's error is still a suspect where another request gets it.
+ */
 static void
 suspects_drop_refusals(const struct table *t, uint32_t *counts)
 {
     for (uint32_t op = 0; t->promises.run && op < t->operations.count; op++) {
         enum function f = t->operations.function[op];
+        bool is_lock = f == FUNCTION_ACQUIRE || f == FUNCTION_RENEW;
 
-        if (f != FUNCTION_ACQUIRE && f != FUNCTION_RENEW)
+        if (!is_lock && t->operations.claim[op] != CLAIM_FENCED)
             continue;
         for (uint32_t i = attempt_first(t, op); i != TABLE_NONE;
-             i = attempt_next(t, i))
-            if (t->attempts.outcome[i] == OUTCOME_FAIL)
-                counts[t->attempts.error[i]] = 0;
+             i = attempt_next(t, i)) {
+            uint32_t *count = &counts[t->attempts.error[i]];
+
+            if (t->attempts.outcome[i] == OUTCOME_FAIL && *count > 0)
+                *count = is_lock ? 0 : *count - 1;
+        }
     }
 }
 

@@ -585,10 +585,34 @@ test_no_suspect_repeats_a_finding(void)
     CHECK_INT(count_suspects(TWO_ERRORS AT_START("no entry 7")), 1);
 }
 
+#define REFUSED_READ(claim)                                                    \
+    "{'type':'fault','f':'null','fields':{'stage':'journalled'}},"             \
+    "{'type':'invoke','process':0,'f':'get_resource','node':'n2',"             \
+    "'fields':{'resource':1,'required':9,'claim':'" claim "'}},"               \
+    "{'type':'fail','process':0,'f':'get_resource','error':'behind'},"
+
+static void
+test_a_refused_fence_is_not_a_suspect(void)
+{
+    const char *const events[] = {REFUSED_READ("fenced"),
+                                  REFUSED_READ("fenced") REFUSED_READ("any")};
+
+    for (size_t i = 0; i < ARRAY_LEN(events); i++) {
+        json_auto_t *meta = json_pack("{s:s}", "scenario", "s");
+        CLEANUP(table_free_p) struct table *t = table_new(meta);
+        CLEANUP(result_free_p) struct workload_result *r = result_load(NULL);
+
+        fill(t, events[i]);
+        suspects_add(r, t);
+        CHECK_INT(r->suspects.count, i);
+    }
+}
+
 int
 main(void)
 {
     RUN(test_exits);
+    RUN(test_a_refused_fence_is_not_a_suspect);
     RUN(test_an_io_error_may_crash_the_daemon);
     RUN(test_a_crash_quotes_the_log_of_its_node);
     RUN(test_logs);
