@@ -63,9 +63,7 @@ for release; do
     check "$release: apt installs ordeal" install_packages
     added=$(($(packages_of "$work/bare") - before))
     check "$release: with at most 80 packages ($added)" [ "$added" -le 80 ]
-    check "$release: a user runs a cluster on local nodes" \
-        enter "$work/bare" tester ordeal run --provider local --window 15s \
-        reservation_contention-crash-restart
+    check "$release: it does its job on local nodes" main_job "$work/bare" tester /usr/bin
     check_status "$release: there is no image yet" 3 \
         enter "$work/bare" tester ordeal image build
     check "$release: it names the package" grep ordeal-vm "$work/err"
@@ -75,7 +73,6 @@ for release; do
     check "$release: a user makes the image" \
         enter "$work/bare" tester ordeal image build
     check "$release: and runs a cluster on virtual machines" \
-        enter "$work/bare" tester ordeal run --window 20s \
-        reservation_contention-crash-restart
+        enter "$work/bare" tester ordeal run demo
 done
 done_testing

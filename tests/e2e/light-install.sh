@@ -41,6 +41,8 @@ readme=$(awk '/^.\/bootstrap build/ { found = 1 } found && /^```/ { exit } found
 check "the README's commands give a verdict" inside "$builder" root "cd /src; $readme"
 check 'it is a pass' said '^passed'
 note_verdict
+check "the clone's program does its job in another directory" \
+    main_job "$builder" root /src/build
 note "new packages with the compiler: $(($(packages_of "$builder") - minimal))"
 check 'none of them is for virtual machines' \
     sh -c '! grep -E "^Package: .*(libvirt|qemu|nbd)" "$1/var/lib/dpkg/status"' sh "$builder"
@@ -89,6 +91,7 @@ check_status 'ordeal check finds a stale read' 1 enter "$image" tester \
     '/tmp/a place/bin/ordeal' check /tmp/stale-read.jepsen
 check_status 'so does ordeal-check' 1 enter "$image" tester \
     '/tmp/a place/bin/ordeal-check' /tmp/stale-read.jepsen
+check 'it does its job from there' main_job "$image" tester '/tmp/a place/bin'
 check 'the replica finds its libraries on nodes' inside "$image" tester \
     '"/tmp/a place/bin/ordeal" run --provider local --window 15s reservation_contention-crash-restart'
 

@@ -71,3 +71,8 @@ END
 enter() {
     unshare -m -p -f --kill-child sh "$work/enter" "$@"
 }
+
+# main_job TREE USER BINDIR: runs main-job.sh there.
+main_job() {
+    enter "$1" "$2" sh -c "$(cat "$ORDEAL_SRCDIR/tests/lib/main-job.sh")" sh "$3"
+}
