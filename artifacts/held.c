@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <unistd.h>
+
 #include "analyzer/properties.h"
+#include "artifacts/glance.h"
 #include "artifacts/held.h"
 #include "artifacts/unmet.h"
 #include "base/collections.h"
 #include "base/json-get.h"
 #include "base/tally.h"
 #include "base/text/quote.h"
+#include "base/text/terminal.h"
 
 #define HELD_OBSCURED_REMEDY "fix that bug, or test without those faults"
 
@@ -217,16 +221,38 @@ held_put_untested(struct buf *out, const json_t *properties, bool all,
     unmet_put(out, properties, all, prefix);
 }
 
+/* Only gates and hunts have the state "known". Its anomaly was found, too. */
+static void
+held_put_glance(struct buf *out, const json_t *properties, size_t width,
+                int indent)
+{
+    json_auto_t *saved = json_pack("{s:O}", "properties", properties);
+    CLEANUP(result_free_p) struct workload_result *r = result_load(saved);
+
+    for (size_t i = 0; i < r->properties.count; i++)
+        if (json_get_is(json_array_get(properties, i), "state", "known"))
+            r->properties.items[i]->state = PROPERTY_VIOLATED;
+    buf_puts(out, "anomalies\n");
+    glance_put_anomalies(out, r, width);
+    glance_put_others(out, r, width, indent);
+    glance_put_exceptions(out, r);
+}
+
 void
 held_text(struct buf *out, const json_t *properties, int indent)
 {
     CLEANUP_FREE char *label = xasprintf("\n%-*s", indent, "held");
+    size_t width = terminal_columns(STDOUT_FILENO);
 
     if (json_array_size(properties) == 0)
         return;
-    buf_puts(out, label + 1);
-    held_put_claims(out, properties, label);
-    buf_puts(out, "\n");
+    if (width > 0 && !terminal_is_verbose()) {
+        held_put_glance(out, properties, width, indent);
+    } else {
+        buf_puts(out, label + 1);
+        held_put_claims(out, properties, label);
+        buf_puts(out, "\n");
+    }
     held_put_untested(out, properties, false, "not tested: ");
 }
 

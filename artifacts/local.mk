@@ -35,7 +35,9 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/repro.c \
 	%D%/scrub.c %D%/scrub.h \
 	%D%/secrets.c %D%/secrets.h \
+	%D%/glance.c %D%/glance.h \
 	%D%/held.c %D%/held.h \
+	%D%/phases.c %D%/phases.h \
 	%D%/never-ran.c %D%/never-ran.h \
 	%D%/suspects.c %D%/suspects.h \
 	%D%/state-record.c %D%/state-record.h \

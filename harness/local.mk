@@ -175,6 +175,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/run/run-session.c \
 	%D%/run/run-shell.c %D%/run/run-shell.h \
 	%D%/run/run-terminal.c \
+	%D%/run/run-verdict.c \
 	%D%/run/run.c %D%/run/run.h \
 	%D%/run/slips.c %D%/run/slips.h \
 	%D%/run/system-test.c %D%/run/system-test.h \
@@ -317,7 +318,7 @@ ORDEAL_DRIVER_LIBS = libordeal-driver.a $(ORDEAL_YAML_LIBS) \
 	$(ORDEAL_CHECK_LIBS)
 
 scenariosdir = $(pkgdatadir)/scenarios
-dist_scenarios_DATA = scenarios/bugs.yaml scenarios/claims.yaml \
+dist_scenarios_DATA = scenarios/bugs.yaml scenarios/claims.yaml scenarios/demo.yaml \
 	scenarios/patroni-failover.yaml scenarios/patroni-pause.yaml \
 	scenarios/patroni-synchronous.yaml scenarios/rabbitmq-quorum.yaml \
 	scenarios/zookeeper-deposed-leader.yaml scenarios/zookeeper-synced.yaml \

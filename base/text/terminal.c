@@ -193,14 +193,16 @@ terminal_wrap(FILE *to, const char *s, size_t width, size_t indent)
     }
 }
 
-void
-terminal_print(FILE *to, const char *text, size_t indent)
+char *
+terminal_wrapped(const char *text, size_t width, size_t indent)
 {
-    size_t width = terminal_columns(to == stderr ? 2 : 1);
-    CLEANUP_FREE char *copy = xstrdup(width > 0 ? text : "");
+    CLEANUP_FREE char *copy = xstrdup(text);
+    char *wrapped = NULL;
+    size_t len;
+    FILE *to = open_memstream(&wrapped, &len);
 
-    if (width == 0)
-        fputs(text, to);
+    if (to == NULL)
+        arena_out_of_memory(0);
     /* The filter would miss a secret that is broken over two lines. */
     copy[terminal_strip(copy, strlen(copy))] = '\0';
     redact(copy, strlen(copy));
@@ -208,6 +210,19 @@ terminal_print(FILE *to, const char *text, size_t indent)
         terminal_wrap(to, strsep(&rest, "\n"), width, indent);
         fputc('\n', to);
     }
+    if (fclose(to) != 0)
+        arena_out_of_memory(0);
+    return wrapped;
+}
+
+void
+terminal_print(FILE *to, const char *text, size_t indent)
+{
+    size_t width = terminal_columns(to == stderr ? 2 : 1);
+    CLEANUP_FREE char *wrapped =
+        width > 0 ? terminal_wrapped(text, width, indent) : NULL;
+
+    fputs(wrapped ?: text, to);
 }
 
 void

@@ -20,6 +20,7 @@ struct run {
     bool inspected; /* while the nodes were frozen: --keep has had its turn */
     bool in_guest;  /* another driver runs the trials */
     bool suspected; /* by any trial so far */
+    unsigned finish_columns; /* of the terminal of 'ordeal finish', or 0 */
 };
 
 /* run-plan.c: fills all up to 'deployment', and checks it. Starts nothing. */
@@ -33,9 +34,14 @@ int run_open_guest(struct run *r, struct error *err);
 int run_in_guest(struct run *r, struct error *err);
 
 /* run-terminal.c */
+#define RUN_INDENT 8 /* the column after the labels of lines */
+/* Prints one line of JSON on standard output, and takes it. */
+void run_print_json(const struct run *r, json_t *line);
 void run_print_start(const struct run *r);
 struct progress *run_start_progress(struct run *r);
 void run_print_events(const struct run *r, uint64_t around);
+
+/* run-verdict.c */
 void run_print_verdict(const struct run *r, const json_t *suspects);
 
 /* run-session.c: the phase of 'up' in which commands drive the trial. */

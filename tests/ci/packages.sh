@@ -93,10 +93,12 @@ with() (
     export "${1?}"
     bootstrap "$2"
 )
-ran_locally() { grep -e '--provider local' out && tail -n 1 out | grep "because $1"; }
+ran_locally() { grep -e '--provider local' out && tail -n 4 out | grep "because $1"; }
 
 check_status 'with dnf, the demo runs' 0 bootstrap demo
 check 'on virtual machines' sh -c 'grep "ordeal run" out && ! grep local out'
+check 'it ends with the report, and a bug to plant' \
+    sh -c 'tail -n 3 out | grep report.html && tail -n 1 out | grep "run demo --bug"'
 check 'with the missing packages of Fedora' \
     [ "$(grep -xE 'gcc|glibc-static|libvirt-dev.*|iproute' asked | xargs)" = 'glibc-static libvirt-devel' ]
 check 'whose services are not enabled' grep -xF 'disable *' preset

@@ -91,8 +91,9 @@ start hunt "hunt replica --bug double-allocation --lanes 1 --time 1s --no-shrink
 
 check 'a run wraps at spaces' shown run
 sed -n '/^passed/,/^END/p' run | tr -s ' \n' ' ' >result
-check 'a pass says what was checked, and then the bundle' grep -E \
-    'held .*no lost write \([0-9]+\), .*no crash.*; [0-9]+ successful operations under pause \(1\) not tested: .*durability: no crash hit all nodes; .*bundle /' result
+check 'a pass leads with the three anomalies, and ends with the next command' grep -E \
+    'duplicate execution .* double allocation none in [0-9]+ .* stale read none .* held .* and [0-9]+ more load [0-9]+ successful operations under pause \(1\) not tested: .*durability: no crash hit all nodes; .*report .* next ordeal gate' result
+check 'on one screen' [ "$(sed -n '/^passed/,/^END/p' run | wc -l)" -le 24 ]
 check 'and no evidence' lacks 'at least|skipped' result
 check '--quiet prints no faults' lacks '^fault:' run
 
@@ -100,6 +101,13 @@ check '--quiet prints no faults' lacks '^fault:' run
 "$ordeal" run ./raft --nodes 1 --nemesis none --time 1s --verbose >alone 2>alone.err
 check '--verbose keeps what was not tested' grep '^not tested: under restarts; ' alone
 check 'one node is not said to have no split brain' sh -c 'grep ^held alone | grep -v "split brain"'
+check 'a pipe gets the bundle' grep '^bundle  /' alone
+check 'progress names no internal phase' lacks '^(provision|deploy|sweep2?|seal|analyse)\b' alone.err
+
+start bug 'run short.yaml --quiet --bug double-allocation'
+check 'a violation wraps at spaces' shown bug
+check 'it marks its anomaly' grep '^  double allocation  *FOUND' bug
+check 'on one screen' [ "$(sed -n '/^violation/,/^END/p' bug | wc -l)" -le 24 ]
 
 check 'a hunt wraps at spaces' shown hunt
 check 'its progress is drawn live' [ "$(grep -c 'hunt replica: .* running' hunt.raw)" -gt 2 ]

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/phases.h"
 #include "base/log.h"
 #include "base/text/terminal.h"
 #include "harness/suites/gate/live.h"
@@ -66,9 +67,9 @@ gate_live_draw(struct gate_live *live, const struct pool *pool,
             bundle_state(lane->bundle, &phase);
         fprintf(
             stderr,
-            "lane %u  %3.0" PRId64 " %-44.44s %-10.10s %5" PRId64 " s\n", i + 1,
+            "lane %u  %3.0" PRId64 " %-41.41s %-16.16s %5" PRId64 " s\n", i + 1,
             lane->trial->row, live->label == NULL ? "" : live->label(lane->ctx),
-            phase == NULL ? "" : phase, (now_ns - lane->started_ns) / NS_PER_S);
+            phase_label(phase ?: ""), (now_ns - lane->started_ns) / NS_PER_S);
         live->drawn++;
     }
     fprintf(stderr, "%.*s\n", (int)strcspn(cut, "\n"), cut);

@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "artifacts/glance.h"
+#include "base/text/terminal.h"
+
+#define GLANCE_ELLIPSIS " ..."
+#define GLANCE_MORE " and 99 more"
+
+static const enum property glance_leading[] = {PROPERTY_DUPLICATE_EXECUTION,
+                                               PROPERTY_DOUBLE_ALLOCATION,
+                                               PROPERTY_STALE_READ};
+
+/* ---- properties ---- */
+
+/* Returns the property's first item in that state, in any workload. */
+static const struct result_property *
+glance_find(const struct workload_result *r, const char *id,
+            enum property_state state)
+{
+    FOR_EACH (p, r->properties)
+        if (p->state == state && string_is(p->property, id))
+            return p;
+    return NULL;
+}
+
+static bool
+glance_has_held(const struct workload_result *r,
+                const struct result_property *p)
+{
+    return p->state == PROPERTY_HELD && p->text != NULL &&
+           property_find(p->property) != PROPERTY_FUNCTIONS &&
+           glance_find(r, p->property, PROPERTY_VIOLATED) == NULL &&
+           glance_find(r, p->property, PROPERTY_UNKNOWN) == NULL;
+}
+
+/* An item with another text claims less than its property. 'room' is for the
+ * whole text; the faults are left out if they exceed it. */
+static void
+glance_put_evidence(struct buf *out, const struct workload_result *r,
+                    const struct property_info *info, size_t room)
+{
+    CLEANUP(buf_release) struct buf faults = {.max = PROPERTIES_TEXT_MAX};
+    CLEANUP(strings_release) struct strings names = {0};
+    size_t start = out->len;
+    int64_t total = 0;
+
+    FOR_EACH (p, r->properties) {
+        if (p->state != PROPERTY_HELD || !string_is(p->text, info->text))
+            continue;
+        total += p->opportunities;
+        FOR_EACH (fault, p->by_fault)
+            if (fault->value > 0 &&
+                !string_is(fault->name, PROPERTY_NO_FAULT) &&
+                strings_add(&names, fault->name))
+                buf_printf(&faults, "%s%s", faults.len > 0 ? ", " : "",
+                           fault->name);
+    }
+    if (total == 0) {
+        buf_printf(out, "partly tested: %s",
+                   glance_find(r, info->id, PROPERTY_HELD)->text ?: "");
+        return;
+    }
+    buf_printf(out, "none in %" PRId64 " %s", total,
+               total == 1 ? "opportunity" : "opportunities");
+    if (names.count > 0 &&
+        out->len - start + faults.len + strlen(" ()") <= room)
+        buf_printf(out, " (%s)", buf_text(&faults));
+    else if (names.count > 1)
+        buf_printf(out, " (%zu kinds of fault)", names.count);
+}
+
+static bool
+glance_is_leading(const struct result_property *p)
+{
+    for (size_t i = 0; i < ARRAY_LEN(glance_leading); i++)
+        if (property_find(p->property) == glance_leading[i])
+            return true;
+    return false;
+}
+
+static void
+glance_put_violated(struct buf *out, const struct workload_result *r,
+                    size_t width)
+{
+    CLEANUP(buf_release) struct buf line = {.max = PROPERTIES_TEXT_MAX};
+    CLEANUP(strings_release) struct strings seen = {0};
+    CLEANUP_FREE char *cut = NULL;
+
+    FOR_EACH (p, r->properties)
+        if (p->state == PROPERTY_VIOLATED && p->text != NULL &&
+            !glance_is_leading(p) && strings_add(&seen, p->text))
+            buf_printf(&line, "%s%s",
+                       line.len > 0 ? ", " : "  other violations     ",
+                       property_subject(p->text));
+    cut = terminal_cut(buf_text(&line), width);
+    if (line.len > 0)
+        buf_printf(out, "%s\n", cut);
+}
+
+void
+glance_put_anomalies(struct buf *out, const struct workload_result *r,
+                     size_t width)
+{
+    for (size_t i = 0; i < ARRAY_LEN(glance_leading); i++) {
+        const struct property_info *info = property_info(glance_leading[i]);
+        size_t start = out->len;
+
+        buf_printf(out, "  %-19s  ", property_subject(info->text));
+        if (glance_find(r, info->id, PROPERTY_VIOLATED) != NULL)
+            buf_puts(out, "FOUND");
+        else if (glance_find(r, info->id, PROPERTY_UNKNOWN) != NULL)
+            buf_puts(out, "undecided");
+        else if (glance_find(r, info->id, PROPERTY_HELD) != NULL)
+            glance_put_evidence(out, r, info,
+                                width - MIN(width, out->len - start));
+        else if (result_property(r, info->id) != NULL)
+            buf_puts(out, "not tested");
+        else
+            buf_puts(out, "not applicable");
+        buf_puts(out, "\n");
+    }
+    glance_put_violated(out, r, width);
+}
+
+void
+glance_put_others(struct buf *out, const struct workload_result *r,
+                  size_t width, int indent)
+{
+    CLEANUP(strings_release) struct strings texts = {0};
+    size_t start = out->len, shown = 1;
+
+    FOR_EACH (p, r->properties)
+        if (glance_has_held(r, p) && !glance_is_leading(p))
+            strings_add(&texts, p->text);
+    if (texts.count == 0)
+        return;
+    buf_printf(out, "%-*s%s", indent, "held", texts.items[0]);
+    while (shown < texts.count && out->len - start +
+                                          strlen(texts.items[shown]) +
+                                          strlen(", " GLANCE_MORE) <=
+                                      width)
+        buf_printf(out, ", %s", texts.items[shown++]);
+    if (shown < texts.count)
+        buf_printf(out, " and %zu more", texts.count - shown);
+    buf_puts(out, "\n");
+}
+
+/* held_put_untested() has a line for partitions and restarts. */
+void
+glance_put_exceptions(struct buf *out, const struct workload_result *r)
+{
+    CLEANUP(strings_release) struct strings seen = {0};
+
+    FOR_EACH (p, r->properties) {
+        CLEANUP(buf_release) struct buf text = {.max = PROPERTIES_TEXT_MAX};
+
+        FOR_EACH (part, p->untested_for) {
+            if (!glance_has_held(r, p) ||
+                string_is(part, PROPERTY_PARTITIONS) ||
+                string_is(part, PROPERTY_RESTARTS))
+                continue;
+            if (text.len == 0)
+                buf_printf(&text, "%s for %s", property_subject(p->text), part);
+            else
+                buf_printf(&text, ", %s", part);
+        }
+        if (text.len > 0 && !string_is(p->workload ?: "",
+                                       r->properties.items[0]->workload ?: ""))
+            buf_printf(&text, " (%s)", p->workload ?: "");
+        if (text.len > 0 && strings_add(&seen, buf_text(&text)))
+            buf_printf(out, "%s%s", seen.count == 1 ? "not tested: " : "; ",
+                       buf_text(&text));
+    }
+    if (seen.count > 0)
+        buf_puts(out, "\n");
+}
+
+/* ---- the screen ---- */
+
+struct glance_lines {
+    struct strings all;
+    size_t shown;
+};
+
+/* The terminal itself wraps a path that is longer than a row. */
+static size_t
+glance_count_rows(const char *line, size_t width)
+{
+    return MAX(1, howmany(strlen(line), width));
+}
+
+/* Returns the part with the most lines for its weight, or 'count'. */
+static size_t
+glance_choose_cut(const struct glance_part *parts,
+                  const struct glance_lines *lines, size_t count)
+{
+    size_t most = count;
+
+    for (size_t i = 0; i < count; i++)
+        if (parts[i].weight > 0 && lines[i].shown > 1 &&
+            (most == count || lines[i].shown * parts[most].weight >=
+                                  lines[most].shown * parts[i].weight))
+            most = i;
+    return most;
+}
+
+static void
+glance_put_lines(struct buf *out, const struct glance_lines *lines,
+                 size_t width)
+{
+    for (size_t i = 0; i < lines->shown; i++) {
+        bool is_cut = i + 1 == lines->shown && i + 1 < lines->all.count;
+        CLEANUP_FREE char *marked =
+            xasprintf("%s" GLANCE_ELLIPSIS, lines->all.items[i]);
+        CLEANUP_FREE char *cut = terminal_cut(marked, width);
+
+        buf_printf(out, "%s\n", is_cut ? cut : lines->all.items[i]);
+    }
+}
+
+void
+glance_fit(struct buf *out, const struct glance_part *parts, size_t count,
+           size_t width, size_t indent)
+{
+    CLEANUP_FREE struct glance_lines *lines = xcalloc(count, sizeof(*lines));
+    size_t rows = 0, i;
+
+    for (i = 0; i < count; i++) {
+        CLEANUP_FREE char *text =
+            terminal_wrapped(buf_text(&parts[i].text), width, indent);
+
+        for (char *rest = text; rest != NULL && *rest != '\0';)
+            strings_append(&lines[i].all, strsep(&rest, "\n"));
+        FOR_EACH (line, lines[i].all)
+            rows += glance_count_rows(line, width);
+        lines[i].shown = lines[i].all.count;
+    }
+    for (i = 0; i < count && rows > GLANCE_ROWS; i++)
+        while (parts[i].optional && lines[i].shown > 0)
+            rows -=
+                glance_count_rows(lines[i].all.items[--lines[i].shown], width);
+    while (rows > GLANCE_ROWS &&
+           (i = glance_choose_cut(parts, lines, count)) < count)
+        rows -= glance_count_rows(lines[i].all.items[--lines[i].shown], width);
+    for (i = 0; i < count; i++) {
+        glance_put_lines(out, &lines[i], width);
+        strings_release(&lines[i].all);
+    }
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A verdict for a person at a terminal. Duplicate execution, double allocation
+ * and stale reads get a line each, and the other properties share one. Pipes
+ * and --verbose get the whole lists of held.h instead.
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_ARTIFACTS_GLANCE_H
+#define ORDEAL_ARTIFACTS_GLANCE_H
+
+#include "analyzer/result.h"
+#include "base/buf.h"
+
+/* A screen of 24 rows also shows the next prompt. */
+#define GLANCE_ROWS 23
+
+/* Appends those three lines, and one for the other violated properties. */
+void glance_put_anomalies(struct buf *out, const struct workload_result *r,
+                          size_t width);
+/* Appends the line "held". 'indent' is the width of its label. */
+void glance_put_others(struct buf *out, const struct workload_result *r,
+                       size_t width, int indent);
+/* Appends a line "not tested" with the exceptions to what has held, if any. */
+void glance_put_exceptions(struct buf *out, const struct workload_result *r);
+
+/* Some lines of a screen. Where rows are short, parts get them in proportion to
+ * their weights, and at least one. A part of weight 0 stays whole. */
+struct glance_part {
+    struct buf text;
+    unsigned weight;
+    bool optional; /* it is shown only if all parts fit */
+};
+
+/* Appends the parts, wrapped and cut to GLANCE_ROWS. A part that is cut ends
+ * with "...". */
+void glance_fit(struct buf *out, const struct glance_part *parts, size_t count,
+                size_t width, size_t indent);
+
+#endif

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The short verdict claims no more than the result, and fits the screen. */
+#include "config.h"
+
+#include <string.h>
+
+#include "artifacts/glance.h"
+#include "tests/lib/tap.h"
+
+#define TEXT(name) CLEANUP(buf_release) struct buf name = {.max = 1u << 20}
+
+static struct result_property *
+add(struct workload_result *r, enum property which, enum property_state state)
+{
+    struct result_property *p = LIST_NEW(r->properties);
+
+    p->property = xstrdup(property_info(which)->id);
+    p->text = xstrdup(property_info(which)->text);
+    p->state = state;
+    p->opportunities = 7;
+    return p;
+}
+
+static void
+test_evidence_adds_up(void)
+{
+    CLEANUP(result_free_p) struct workload_result *r = result_load(NULL);
+    TEXT(out);
+
+    counts_add(&add(r, PROPERTY_STALE_READ, PROPERTY_HELD)->by_fault, "kill",
+               2);
+    counts_add(&add(r, PROPERTY_STALE_READ, PROPERTY_HELD)->by_fault, "pause",
+               0);
+    add(r, PROPERTY_DUPLICATE_EXECUTION, PROPERTY_UNTESTED);
+    glance_put_anomalies(&out, r, 80);
+    glance_put_others(&out, r, 80, 8);
+    CHECK_STR(buf_text(&out),
+              "  duplicate execution  not tested\n"
+              "  double allocation    not applicable\n"
+              "  stale read           none in 14 opportunities (kill)\n");
+}
+
+static void
+test_no_claim_exceeds_the_result(void)
+{
+    CLEANUP(result_free_p) struct workload_result *r = result_load(NULL);
+    TEXT(out);
+
+    string_set(&add(r, PROPERTY_DUPLICATE_EXECUTION, PROPERTY_HELD)->text,
+               "one result");
+    add(r, PROPERTY_DOUBLE_ALLOCATION, PROPERTY_HELD);
+    add(r, PROPERTY_DOUBLE_ALLOCATION, PROPERTY_UNKNOWN);
+    add(r, PROPERTY_STALE_READ, PROPERTY_HELD);
+    add(r, PROPERTY_STALE_READ, PROPERTY_VIOLATED);
+    add(r, PROPERTY_LOST_WRITE, PROPERTY_HELD);
+    add(r, PROPERTY_LOST_WRITE, PROPERTY_VIOLATED);
+    add(r, PROPERTY_LINEARIZABLE, PROPERTY_HELD);
+    strings_add(&add(r, PROPERTY_DURABILITY, PROPERTY_HELD)->untested_for,
+                "power cuts");
+    glance_put_anomalies(&out, r, 80);
+    glance_put_others(&out, r, 40, 8);
+    glance_put_exceptions(&out, r);
+    CHECK_STR(buf_text(&out),
+              "  duplicate execution  partly tested: one result\n"
+              "  double allocation    undecided\n"
+              "  stale read           FOUND\n"
+              "  other violations     lost write\n"
+              "held    linearizable and 1 more\n"
+              "not tested: durability for power cuts\n");
+}
+
+static void
+test_any_length_fits(void)
+{
+    for (unsigned words = 0; words < 600; words += 7) {
+        struct glance_part parts[] = {
+            {.weight = 4}, {.optional = true}, {.weight = 1}, {.weight = 0}};
+        size_t rows = 0;
+        TEXT(out);
+
+        for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+            parts[i].text.max = out.max;
+        for (unsigned i = 0; i < words; i++)
+            buf_puts(&parts[0].text, "word ");
+        buf_puts(&parts[0].text, "END\n");
+        buf_puts(&parts[1].text, "optional\n");
+        buf_puts(&parts[2].text, "suspect\n");
+        buf_puts(&parts[3].text, "report\nnext\n");
+        glance_fit(&out, parts, ARRAY_LEN(parts), 80, 8);
+        for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+            buf_release(&parts[i].text);
+        for (const char *at = out.data; *at != '\0';
+             at = strchr(at, '\n') + 1) {
+            CHECK(strcspn(at, "\n") <= 80);
+            rows++;
+        }
+        CHECK(rows <= GLANCE_ROWS);
+        CHECK(strstr(out.data, "suspect\nreport\nnext\n") != NULL);
+        CHECK(
+            strstr(out.data, "END") != NULL ||
+            (rows == GLANCE_ROWS && strstr(out.data, " ...\nsuspect") != NULL));
+    }
+}
+
+int
+main(void)
+{
+    RUN(test_evidence_adds_up);
+    RUN(test_no_claim_exceeds_the_result);
+    RUN(test_any_length_fits);
+    return tap_done();
+}
