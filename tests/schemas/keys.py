@@ -199,20 +199,12 @@ def lacking_help() -> Iterator[str]:
             yield f"'ordeal help {key}' lacks '{text}'"
 
 
-def undocumented() -> set[str]:
-    """Ordeal sets 'directory' itself."""
-    manual = "".join(path.read_text("utf-8") for path in (SOURCE / "docs").rglob("*.md")
-                     if path.parent.name != "dev")
-    return KEYS - {"directory", *re.findall(r"`(\w+)", manual), *re.findall(r"(\w+):", manual)}
-
-
 POINTS = {
     "docs/schemas/system.json follows from the table": ["run 'make -C build schema'"] * (
         SCHEMA != (SOURCE / "docs/schemas/system.json").read_text("utf-8")),
     "code reads each key": KEYS - set(re.findall(r"""["'](\w+)(?=["'])""", CODE)),
     "each key that code reads has a row": set(re.findall(
         r'\bkeys?_\w+\([^;"]*\bAT_\w+,\s*"(\w+)"', CODE)) - KEYS,
-    "the manual has each key": undocumented(),
     "help gives a key's text, places, type and default": lacking_help(),
     "a role refuses the keys of the top level": misplaced_keys(),
     "keys of compose point to Ordeal's": missing_pointers(),

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks the rows of the table of keys, and prints docs/schemas/system.json. */
+/* Checks the rows of the table of keys, and prints docs/schemas/system.json.
+ * With --rows it prints them for docs/write-tables instead. */
 #include "config.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/json-get.h"
 #include "base/keys/keys.h"
@@ -343,8 +345,30 @@ row_mistake(const struct key *k)
     return NULL;
 }
 
+static json_t *
+describe_rows(void)
+{
+    json_t *rows = json_array();
+
+    FOR_EACH_KEY (k, ~0u) {
+        CLEANUP(buf_release) struct buf value = {.max = ERROR_TEXT_MAX};
+        json_t *places = json_array();
+
+        for (const struct key_place *p = key_places; p->name != NULL; p++)
+            if ((k->places & p->place) != 0)
+                json_array_append_new(places, json_string(p->phrase));
+        key_describe_type(k, &value);
+        json_array_append_new(
+            rows, json_pack("{s:s, s:o, s:s, s:s, s:s?, s:b}", "name", k->name,
+                            "places", places, "help", k->help, "value",
+                            buf_text(&value), "default", k->fallback,
+                            "required", (k->flags & KEY_REQUIRED) != 0));
+    }
+    return rows;
+}
+
 int
-main(void)
+main(int argc, char **argv)
 {
     for (const struct key *k = key_table; k->name != NULL; k++) {
         if (row_mistake(k) == NULL)
@@ -352,6 +376,10 @@ main(void)
         fprintf(stderr, "base/keys/table.c: '%s' %s\n", k->name,
                 row_mistake(k));
         return 1;
+    }
+    if (argc == 2 && strcmp(argv[1], "--rows") == 0) {
+        print_compact(describe_rows());
+        return 0;
     }
     printf("{\n"
            "  \"$schema\": \"http://json-schema.org/draft-07/schema#\",\n"
