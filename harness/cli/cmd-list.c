@@ -181,7 +181,10 @@ list_examples(struct listing *l)
             xasprintf("systems/example/%s", json_object_iter_key(first));
         json_auto_t *keys = yaml_load_data(relative, &(struct error){0});
 
-        list_add(l, name, json_get_text(keys, "description"));
+        /* The tutorial's example has no system.yaml. */
+        list_add(l, name,
+                 json_get_string(keys, "description")
+                     ?: json_string_value(json_object_iter_value(first)));
     }
 }
 

@@ -56,7 +56,7 @@ system_create(const struct command *self, const char *path,
     struct error err = {0};
     const char *origin = o->protocol ?: (o->from ?: o->example);
     CLEANUP_FREE char *given = xstrdup_or_null(path ?: origin);
-    CLEANUP_FREE char *dir = NULL;
+    CLEANUP_FREE char *dir = NULL, *description = NULL;
     json_auto_t *files = system_choose_starter(o, &err);
     const char *name, *file;
     json_t *about;
@@ -77,6 +77,13 @@ system_create(const struct command *self, const char *path,
                            name);
     if (starter_write(files, dir, &err) < 0)
         return command_failed(self, &err);
+    description = xasprintf("%s/system.yaml", dir);
+    if (!path_exists(description)) {
+        printf("%s has no system.yaml yet; the tutorial writes one ('ordeal "
+               "help tutorial').\n",
+               given);
+        return 0;
+    }
     printf("%s is a system that runs%s; now make it yours:\n", given,
            o->protocol != NULL || o->from != NULL
                ? " where its server is installed"

@@ -136,7 +136,8 @@ starter_of_system(const char *name, struct error *err)
 static bool
 starter_is_description(json_t *files, const char *file)
 {
-    return strcmp(file, json_object_iter_key(json_object_iter(files))) == 0;
+    return strcmp(file, json_object_iter_key(json_object_iter(files))) == 0 &&
+           strstr(file, ".yaml") != NULL;
 }
 
 const char *

@@ -36,6 +36,10 @@ payments:
     payments/db.py: its database
     payments/client.py: how clients send requests (docs/reference/CLIENTS.md)
     payments/checker.py: its invariant (docs/reference/OWN-WORKLOADS.md)
+wallet:
+  python:
+    wallet/app.py: an HTTP service with two bugs (docs/tutorial/TUTORIAL.md)
+    wallet/schema.sql: its table
 booking:
   python:
     booking/system.yaml: its roles, its HTTP requests and a switch for bugs (docs/tutorial/BOOKING.md)

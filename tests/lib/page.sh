@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
 # 'follow PAGE' runs the commands of a page of the manual in $work/PAGE, and stays
-# there. A second argument is a line of the page that the caller has already run.
+# where they end. A second argument is a line of the page that the caller has already run.
 # Source it after tap.sh.
 work=${work:?}
 
@@ -22,11 +22,13 @@ follow() {
     mkdir -p "$work/$1" && cd "$work/$1" || exit 99
     rm -f command-*
     split_commands "$ORDEAL_SRCDIR"/docs/*/"$1.md"
-    check "$1 has its commands" [ -e command-08 ]
-    for command in command-*; do
+    check "$1 has its commands" [ -e command-03 ]
+    for command in "$PWD"/command-*; do
         [ $# = 2 ] && grep -qxF -e "$2" "$command" && continue
         expected=$(sed -n 's/.*# exit status \([0-9]*\)$/\1/p' "$command")
         check_status "$(head -n 1 "$command")" "${expected:-0}" sh "$command" </dev/null
+        directory=$(sed -n '1s/^cd //p' "$command")
+        cd "${directory:-.}" || exit 99
     done
 }
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# docs/guides/REPLAY.md and docs/tutorial/TUTORIAL.md, typed as they stand: every command ends as its page says.
+# docs/guides/REPLAY.md and docs/tutorial/RAFT.md, typed as they stand: every command ends as its page says.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -19,11 +19,11 @@ check 'gdb shows the stack of the server' says 0 '^#[0-9]+ .*PyEval_EvalFrame' \
 # Both pages plant the same bug and hunt it alike, so the tutorial goes on with this finding.
 hunt=$(sed -n '/^ordeal hunt/s/ --pin//p' command-*)
 for line in "$(grep -h '^sed' command-*)" "$hunt"; do
-    check 'the tutorial has the same command' grep -xF -e "$line" "$ORDEAL_SRCDIR/docs/tutorial/TUTORIAL.md"
+    check 'the tutorial has the same command' grep -xF -e "$line" "$ORDEAL_SRCDIR/docs/tutorial/RAFT.md"
 done
 rm -r raft
-ln -s REPLAY "$work/TUTORIAL"
-follow TUTORIAL "$hunt"
+ln -s REPLAY "$work/RAFT"
+follow RAFT "$hunt"
 
 set -- runs/hunts/raft-*/finding-1/*/manifest.json
 check 'the bug was found by what clients saw' json_is "$1" \
