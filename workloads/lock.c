@@ -116,11 +116,16 @@ lock_begin(const struct workload_ops *ops, const json_t *params, uint64_t seed,
         w->late_percent = LOCK_LATE_LEASES_PERCENT;
     for (unsigned i = 0; i < CLIENT_COUNT_MAX; i++)
         arena_init(&w->clients[i].arena);
-    if (plain_begin(&w->plain, ops, &words, params, seed, client_count, err) ==
-        0)
-        return &w->plain.base;
-    ops->free(&w->plain.base);
-    return NULL;
+    if (plain_begin(&w->plain, ops, &words, params, seed, client_count, err) <
+        0) {
+        ops->free(&w->plain.base);
+        return NULL;
+    }
+    /* A holder that does not renew overruns its TTL only on request. */
+    if (ops != &workload_lease_ops &&
+        json_object_get(params, "work_ms") == NULL)
+        w->work_ms = MIN(w->work_ms, w->ttl_ms / 2);
+    return &w->plain.base;
 }
 
 static struct workload *

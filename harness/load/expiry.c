@@ -58,9 +58,11 @@ expiry_note_grant(const struct delivery *p)
 
     c->expiry_ns = (timeless && !delayed ? load_now(l) : t->sent_ns) +
                    t->ttl_ns * EXPIRY_CERTAIN_PERCENT / 100;
-    if (!timeless || !delayed)
+    if (!timeless)
         return true;
-    c->release_ns = t->sent_ns + t->ttl_ns * EXPIRY_USABLE_PERCENT / 100;
+    c->release_ns = delayed
+                        ? t->sent_ns + t->ttl_ns * EXPIRY_USABLE_PERCENT / 100
+                        : INT64_MAX;
     if (load_now(l) < c->release_ns)
         return true;
     c->expiry_ns = 0;

@@ -89,8 +89,9 @@ struct load_client {
                                    spaced */
     int64_t due_ns;    /* when the operation under way was to be sent */
     int64_t expiry_ns; /* its lock cannot expire before */
-    int64_t
-        release_ns; /* when it must be released at the latest; 0: any time */
+    /* When the holder of a "lock" must release it at the latest. INT64_MAX:
+     * after its work; 0: it is not such a holder. */
+    int64_t release_ns;
     pthread_t thread;
     bool running;
     struct load_counted counted[LOAD_COUNTED_MAX];

@@ -930,6 +930,22 @@ load_work_until(struct load_client *c, int64_t until_ns)
     load_wait_until(c->load, MIN(until_ns, c->release_ns ?: INT64_MAX));
 }
 
+/* Returns false if a retry took the turn. */
+static bool
+load_await_turn(struct load_client *c)
+{
+    struct load *l = c->load;
+    struct load_open *due =
+        load_rate(l) < 0 ? NULL : load_open_take_due(l, c->index);
+
+    if (due != NULL) {
+        load_reopen(c, due, load_now(l) + l->o.attempt_timeout_ns, NULL);
+        return false;
+    }
+    load_pace(c);
+    return load_over(l) || !late_step(c);
+}
+
 static void *
 load_client_main(void *ctx)
 {
@@ -938,17 +954,14 @@ load_client_main(void *ctx)
     struct workload *w = l->o.workload;
 
     while (!load_over(l)) {
-        struct load_open *due =
-            load_rate(l) < 0 ? NULL : load_open_take_due(l, c->index);
         int64_t began_ns = load_now(l);
+        bool holds = c->release_ns != 0;
         struct workload_step step;
 
-        if (due != NULL) {
-            load_reopen(c, due, load_now(l) + l->o.attempt_timeout_ns, NULL);
-            continue;
-        }
-        load_pace(c);
-        if (!load_over(l) && late_step(c))
+        /* A holder waits for its turn afterwards, or its lock would expire. */
+        if (holds)
+            c->last_ns += load_interval_ns(l);
+        else if (!load_await_turn(c))
             continue;
         arena_reset(&c->arena);
         pthread_mutex_lock(&l->workload_lock);
@@ -962,10 +975,10 @@ load_client_main(void *ctx)
         load_work_until(c, load_now(l) + step.pause_ns);
         if (step.span_ns > 0 && load_is_outage(l))
             load_work_until(c, began_ns + step.span_ns);
-        if (step.spacing_ns + step.pause_ns > 0) {
+        if (!holds && step.spacing_ns + step.pause_ns > 0)
             load_keep_silent(l);
+        if (holds || step.spacing_ns + step.pause_ns > 0)
             c->due_ns = load_now(l);
-        }
         if (!load_over(l))
             load_run_step(c, &step);
     }
