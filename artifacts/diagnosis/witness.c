@@ -57,6 +57,19 @@ diagnosis_collect(const struct inquiry *q, struct diagnosis *d)
 
 /* ---- operations ---- */
 
+/* Returns whether the two may contradict each other without the fault: they
+ * came after its heal, or after its start and on nodes that it spared. */
+static bool
+witness_is_beyond(const struct inquiry *q, const struct fault_span *f,
+                  const struct recall_attempt *write,
+                  const struct recall_attempt *wrong)
+{
+    if (fault_span_hits(f, inquiry_node(q, write)) ||
+        fault_span_hits(f, inquiry_node(q, wrong)))
+        return write->start_ns > f->to_ns;
+    return write->start_ns > f->from_ns;
+}
+
 /* Returns whether the fault stands out among those between the witness's first
  * response and the wrong one. A single response may show damage of any age. */
 static bool
@@ -74,10 +87,9 @@ witness_singles_out(const struct inquiry *q, const struct diagnosis *d,
 
     if (first == wrong || f->to_ns < first->start_ns)
         return false;
-    /* Two responses that both came after it may contradict each other. */
     for (const struct recall_attempt *a = first; a < wrong; a++)
-        if (a->start_ns > f->to_ns && a->outcome == RECALL_OK && a->wrote &&
-            diagnosis_shows(d, a))
+        if (a->outcome == RECALL_OK && a->wrote && diagnosis_shows(d, a) &&
+            witness_is_beyond(q, f, a, wrong))
             return false;
     return (f->to_ns >= wrong->start_ns && f->destroys == DESTROYS_NOTHING &&
             f->begun_ns <= first->end_ns && fault_span_hits(f, d->node)) ||

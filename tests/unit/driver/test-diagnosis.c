@@ -271,6 +271,20 @@ test_a_contradiction_after_the_heal_has_no_likely_cause(void)
               "stale read on n1 at 8.0 s, first seen after its kill at 3.0 s");
 }
 
+static void
+test_a_contradiction_between_spared_nodes_has_no_likely_cause(void)
+{
+    begin("cas-register");
+    put(1, "n1", "write", "1");
+    put(5, "n3", "write", "2");
+    get(6, "n2", "1");
+    get(9, "n2", "2");
+    CHECK_STR(
+        headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
+                 "[" FAULT("kill", "n1", 3, 8) "]"),
+        "stale read on n2 at 6.0 s, first seen during the kill of n1 at 3.0 s");
+}
+
 /* Returns the last finding of the bare history. */
 static const json_t *
 last_finding(void)
@@ -896,6 +910,7 @@ main(void)
     RUN(test_older_read_after_a_power_cut);
     RUN(test_a_write_that_comes_back_is_not_lost);
     RUN(test_a_contradiction_after_the_heal_has_no_likely_cause);
+    RUN(test_a_contradiction_between_spared_nodes_has_no_likely_cause);
     RUN(test_any_fault_may_have_caused_the_failover);
     RUN(test_a_lost_write_is_a_finding_of_its_own);
     RUN(test_a_finding_has_the_time_of_its_last_response);
