@@ -201,7 +201,10 @@ adhoc_scenario(const struct adhoc *given, const struct target *t,
     if (adhoc_complete(root, untested, &a, t, err) < 0)
         return NULL;
     s = scenario_from_json(NULL, root, err);
-    if (s != NULL && json_array_size(untested) > 0)
+    if (s == NULL)
+        return NULL;
+    s->standard_faults = a.nemesis == NULL;
+    if (json_array_size(untested) > 0)
         s->untested_faults = TAKE(untested);
     return s;
 }

@@ -229,6 +229,20 @@ remark_groups(struct trial *t)
     }
 }
 
+/* A pass under kills says nothing about the code that shuts a daemon down. */
+static void
+remark_graceful_restart(struct trial *t)
+{
+    const json_t *faults = json_object_get(trial_result(t)->evidence, "faults");
+
+    if (t->spec.scenario->standard_faults &&
+        result_verdict(trial_result(t)) == VERDICT_VALID &&
+        json_array_find(faults, "fault", "kill") != NULL &&
+        json_array_find(faults, "fault", "stop") == NULL)
+        trial_remark(t, "graceful restarts were not tested; use --nemesis "
+                        "stop, or a gate");
+}
+
 static void
 remark_sometimes(struct trial *t, json_t *sometimes)
 {
@@ -270,6 +284,7 @@ trial_remark_analysis(struct trial *t)
     FOR_EACH (checker, trial_result(t)->checkers)
         if (json_get_string(checker->details, "note") != NULL)
             trial_remark(t, "%s", json_get_string(checker->details, "note"));
+    remark_graceful_restart(t);
     t->verdict.doubts_end = t->verdict.remark_count;
     remark_host(t);
     remark_containers(t);

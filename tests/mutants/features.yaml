@@ -308,7 +308,6 @@ bugs:
     endpoints: [set, counter, register]
     breaks: lost_write
     trigger: graceful stop
-    requires: [graceful-restarts]
     excludes: [long-drain, shell-wrapper, data-in-helper, data-in-side-service]
   deadlines-not-recovered:
     does: A lock that was held at a restart never expires.

@@ -87,6 +87,8 @@ def bugs_are_caught_or_untested(seen: Observation) -> Contradictions:
     broken, trigger = BUGS[draw.bug]["breaks"], trigger_of(draw)
     trials = seen.trials_of(service.workload)
     acted = any(trial.acts for trial in trials)
+    if trigger.note and any(one.startswith(trigger.note) for one in seen.report.get("notes", [])):
+        return
     items = [one for one in seen.properties()
              if (one["workload"], one["property"]) == (service.workload, broken)]
     if not items and acted and seen.status == "passed":

@@ -67,6 +67,7 @@ class Trigger(NamedTuple):
     part: str = ""  # the part that must be hit; by default the one with the data
     aimed: bool = False  # only a fault that waits for an event is certain to be a cause
     logged: bool = False  # it is a request, and the bug acts on each one
+    note: str = ""  # the start of the note that names it as not tested
 
     def occurred(self, service: Description, trial: Trial) -> bool:
         if self.logged:
@@ -92,7 +93,8 @@ class Trigger(NamedTuple):
 TRIGGERS = {
     None: Trigger(),
     "restart": Trigger(data_restarts, ("total-crash", "retry-after-restart", "crash"), "restarts"),
-    "graceful stop": Trigger(graceful_stops, ("restart",), "restarts"),
+    "graceful stop": Trigger(graceful_stops, ("restart",), "restarts",
+                             note="graceful restarts were not tested"),
     "power cut": Trigger(power_cuts, ("power-cut",), "power cuts"),
     "held fsync": Trigger(power_cuts, ("held-fsync",), "power cuts", aimed=True),
     "commit kill": Trigger(elections, ("commit-crash",), "restarts", aimed=True),
