@@ -24,6 +24,30 @@ grants_add_witness(struct checker_run *run, const struct tenure *a,
     witness_event(run, b->from);
 }
 
+/* A service that frees a resource for whoever asks has accepted a third
+ * holder's release between the two grants. */
+static void
+grants_add_stray_release(struct checker_run *run, const struct tenure *a,
+                         const struct tenure *b)
+{
+    const struct table *t = run->table;
+    const struct operations *o = &t->operations;
+
+    for (uint32_t op = 0; op < o->count && o->invoke[op] < b->from; op++) {
+        const struct answer *accepted = o->function[op] == FUNCTION_RELEASE
+                                            ? operation_accepted(t, op)
+                                            : NULL;
+
+        if (accepted != NULL && accepted->event > a->from &&
+            accepted->event < b->from && o->holder[op] != a->of->holder &&
+            operation_resource(t, op) == a->of->resource) {
+            witness_event(run, o->invoke[op]);
+            witness_event(run, accepted->event);
+            return;
+        }
+    }
+}
+
 static void
 grants_report_overlap(struct checker_run *run, const struct tenure *b)
 {
@@ -38,8 +62,10 @@ grants_report_overlap(struct checker_run *run, const struct tenure *b)
             describe_id(t, b->of->resource).s, describe_id(t, a->of->holder).s,
             describe_operation(t, a->op).s, describe_id(t, b->of->holder).s,
             describe_operation(t, b->op).s,
-            reservation_ttl_ns(t, a->of) > 0 ? " or expiry" : ""))
+            reservation_ttl_ns(t, a->of) > 0 ? " or expiry" : "")) {
         grants_add_witness(run, a, b);
+        grants_add_stray_release(run, a, b);
+    }
 }
 
 static void

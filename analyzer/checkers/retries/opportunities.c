@@ -204,11 +204,28 @@ list_triggers(const struct retried *o)
             moments_list(o->out, f->name);
 }
 
+static bool
+any_is_remembered(const struct retried *o)
+{
+    const struct table *t = o->table;
+
+    for (const struct function_facts *f = o->functions;
+         f < o->functions + o->function_count; f++)
+        if (f->name != NULL &&
+            remembers_function(&t->remembers,
+                               json_get_text(t->meta, "workload"), f->name))
+            return true;
+    return t->remembers.functions == NULL;
+}
+
 static void
 explain_lack(struct checker_run *run, const struct retried *o)
 {
     if (o->retried == 0)
         checker_not_applicable(run, "no operation id was sent twice");
+    else if (!any_is_remembered(o))
+        checker_not_applicable(
+            run, "'remembers.functions' names no function of this workload");
     else if (o->answered_twice == 0 && o->error != 0)
         checker_not_applicable(run,
                                "retries of acknowledged operations got the "
