@@ -1010,6 +1010,7 @@ load_client_init(struct load *l, struct load_client *c, unsigned i,
     if (c->client == NULL)
         return -1;
     c->client->usual_timeout_ns = l->o.attempt_timeout_ns;
+    c->client->value_bytes = w->value_bytes;
     c->client = tamper_wrap(c->client, l->o.tamper);
     return 0;
 }
