@@ -19,6 +19,12 @@ quantity_duration(const json_t *value, int64_t *ret_ns)
     return true;
 }
 
+json_t *
+quantity_of_ns(int64_t ns)
+{
+    return json_sprintf("%lldms", (long long)(ns / NS_PER_MS));
+}
+
 bool
 quantity_whole(const char *key, const json_t *value, int64_t *ret)
 {

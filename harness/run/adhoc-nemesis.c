@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
+#include "base/text/quantity.h"
 #include "base/yaml.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/aimed.h"
@@ -60,12 +61,6 @@ struct adhoc_schedule {
     json_t *untested; /* default faults that host or provider cannot inject */
 };
 
-static json_t *
-adhoc_duration(int64_t ns)
-{
-    return json_sprintf("%lldms", (long long)(ns / NS_PER_MS));
-}
-
 /* A system that names no primary gets the same faults on any nodes. */
 static void
 adhoc_drop_roles(json_t *json)
@@ -110,13 +105,10 @@ adhoc_set_params(json_t *entry, const char *text, struct error *err)
 static bool
 adhoc_try_entry(struct adhoc_schedule *s, json_t *entry, struct error *lack)
 {
-    json_auto_t *one = json_pack("{s:{s:s}, s:[O]}", "budget", "nodes_down",
-                                 "all", "faults", entry);
     CLEANUP(plan_release) struct plan p = {0};
     struct error why = {0};
 
-    return plan_build_for(s->system, one, 0, 60 * NS_PER_S, s->node_count, &p,
-                          &why) == 0 &&
+    return plan_probe(s->system, entry, s->node_count, &p, &why) == 0 &&
            plan_check_system(&p, s->system, &why) == 0 &&
            plan_check_provider(&p, s->provider, lack ?: &why) == 0 &&
            plan_check_machines(&p, s->system, s->provider, NULL,
@@ -257,7 +249,7 @@ adhoc_mix(const struct adhoc_schedule *s, int64_t wanted_ns, int64_t length_ns)
 
     json_array_foreach (s->kinds, i, kind) {
         json_auto_t *any = json_pack("{s:s, s:o}", "target", "one", "duration",
-                                     adhoc_duration(interval_ns / 2));
+                                     quantity_of_ns(interval_ns / 2));
         bool aim = roles && json_object_get(kind, "target") == NULL;
         json_t *primary;
 
@@ -271,8 +263,8 @@ adhoc_mix(const struct adhoc_schedule *s, int64_t wanted_ns, int64_t length_ns)
         json_array_append_new(faults, primary);
     }
     return json_pack("{s:{s:s}, s:o, s:o, s:f, s:o}", "budget", "nodes_down",
-                     "all", "start_after", adhoc_duration(ADHOC_START_NS),
-                     "interval", adhoc_duration(interval_ns), "jitter", 0.1,
+                     "all", "start_after", quantity_of_ns(ADHOC_START_NS),
+                     "interval", quantity_of_ns(interval_ns), "jitter", 0.1,
                      "faults", faults);
 }
 
@@ -299,7 +291,7 @@ adhoc_phases(json_t *blocks, int64_t length_ns)
                 json_object_set(whole, limits[k], limit);
             json_object_del(block, limits[k]);
         }
-        json_object_set_new(block, "length", adhoc_duration(length_ns));
+        json_object_set_new(block, "length", quantity_of_ns(length_ns));
     }
     return whole;
 }
@@ -394,9 +386,9 @@ adhoc_role_phase(const struct adhoc_schedule *s, int64_t length_ns)
         period_ns = length_ns / (int64_t)json_array_size(faults);
     }
     json_array_foreach (faults, i, entry)
-        json_object_set_new(entry, "duration", adhoc_duration(period_ns / 2));
-    return json_pack("{s:o, s:{s:o, s:O}}", "length", adhoc_duration(length_ns),
-                     "flip_flop", "period", adhoc_duration(period_ns), "faults",
+        json_object_set_new(entry, "duration", quantity_of_ns(period_ns / 2));
+    return json_pack("{s:o, s:{s:o, s:O}}", "length", quantity_of_ns(length_ns),
+                     "flip_flop", "period", quantity_of_ns(period_ns), "faults",
                      faults);
 }
 
@@ -434,7 +426,7 @@ adhoc_standard(const struct adhoc_schedule *s, const struct adhoc *a)
     if (json_array_size(cuts) > 0)
         json_object_set_new(whole, "tracks",
                             json_pack("[{s:[{s:o, s:O}]}]", "phases", "length",
-                                      adhoc_duration(ADHOC_START_NS), "faults",
+                                      quantity_of_ns(ADHOC_START_NS), "faults",
                                       cuts));
     json_array_append(phases, roles);
     if (json_array_size(kills) > 0)
@@ -459,13 +451,13 @@ adhoc_standard_with_calls(json_t *root, const struct adhoc_schedule *s,
         return adhoc_standard(s, a);
     if (a->window_may_grow)
         json_object_set_new(root, "window",
-                            adhoc_duration(a->window_ns + calls.length_ns));
+                            quantity_of_ns(a->window_ns + calls.length_ns));
     else
         rest.window_ns -= calls.length_ns;
     usual = adhoc_standard(s, &rest);
     json_object_del(usual, "budget");
     json_object_del(usual, "max_concurrent");
-    json_object_set_new(usual, "length", adhoc_duration(rest.window_ns));
+    json_object_set_new(usual, "length", quantity_of_ns(rest.window_ns));
     return call_faults_schedule(&calls, NULL, usual);
 }
 

@@ -7,10 +7,11 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/program/downstream.h"
+#include "base/text/quantity.h"
 #include "base/yaml.h"
 #include "harness/run/call-faults.h"
 #include "nemesis/plan/fault-names.h"
-#include "nemesis/plan/schedule.h"
+#include "nemesis/plan/plan-machines.h"
 #include "workloads/catalog.h"
 
 #define CALL_TABLE "scenarios/derived/aimed.yaml"
@@ -28,12 +29,6 @@ struct call_choice {
     bool stretches[CALL_FAULTS_MAX];
 };
 
-static json_t *
-call_duration(int64_t ns)
-{
-    return json_sprintf("%lldms", (long long)(ns / NS_PER_MS));
-}
-
 static int64_t
 call_read_ns(const json_t *map, const char *key)
 {
@@ -48,13 +43,10 @@ static bool
 call_is_possible(const struct call_choice *c, json_t *entry)
 {
     const struct system *s = c->system;
-    json_auto_t *one = json_pack("{s:{s:s}, s:[O]}", "budget", "nodes_down",
-                                 "all", "faults", entry);
     CLEANUP(plan_release) struct plan p = {0};
     struct error why = {0};
 
-    return plan_build_for(s, one, 0, CALL_FAULTS_USUAL_NS, c->node_count, &p,
-                          &why) == 0 &&
+    return plan_probe(s, entry, c->node_count, &p, &why) == 0 &&
            plan_check_system(&p, s, &why) == 0;
 }
 
@@ -122,7 +114,7 @@ call_outlast(struct call_choice *c, int64_t lease_ns)
         if (!c->stretches[i] || more_ns <= 0 ||
             c->chosen.length_ns + more_ns > c->budget_ns)
             continue;
-        json_object_set_new(f->entry, "duration", call_duration(long_ns));
+        json_object_set_new(f->entry, "duration", quantity_of_ns(long_ns));
         f->period_ns += more_ns;
         c->chosen.length_ns += more_ns;
     }
@@ -172,9 +164,9 @@ call_phase(const struct call_fault *f)
         json_array_insert_new(faults, 0,
                               json_pack("{s:s, s:s, s:s, s:o, s:b}", "fault",
                                         "load", "rate", "none", "at", "0s",
-                                        "duration", call_duration(f->idle_ns),
+                                        "duration", quantity_of_ns(f->idle_ns),
                                         "optional", true));
-    return json_pack("{s:o, s:o}", "length", call_duration(f->period_ns),
+    return json_pack("{s:o, s:o}", "length", quantity_of_ns(f->period_ns),
                      "faults", faults);
 }
 
@@ -202,7 +194,7 @@ call_faults_schedule(const struct call_faults *all, const char *class,
                      json_t *other)
 {
     json_t *phases =
-        json_pack("[{s:o}]", "length", call_duration(all->calm_ns));
+        json_pack("[{s:o}]", "length", quantity_of_ns(all->calm_ns));
 
     call_append_phases(phases, all, class, CALL_OF_SERVICE);
     call_append_phases(phases, all, class, CALL_OF_WORKER);

@@ -3,6 +3,19 @@
 
 #include "nemesis/plan/plan-machines.h"
 
+#define PLAN_PROBE_WINDOW_NS (60 * NS_PER_S)
+
+int
+plan_probe(const struct system *system, json_t *entry, unsigned node_count,
+           struct plan *ret, struct error *err)
+{
+    json_auto_t *one = json_pack("{s:{s:s}, s:[O]}", "budget", "nodes_down",
+                                 "all", "faults", entry);
+
+    return plan_build_for(system, one, 0, PLAN_PROBE_WINDOW_NS, node_count, ret,
+                          err);
+}
+
 int
 plan_check_machines(const struct plan *p, const struct system *system,
                     const struct provider_ops *provider, const json_t *settings,

@@ -10,6 +10,11 @@
 
 #include "nemesis/plan/schedule.h"
 
+/* Plans one entry of a schedule alone and without a budget, so that the checks
+ * of plans tell whether it is possible. */
+int plan_probe(const struct system *system, json_t *entry, unsigned node_count,
+               struct plan *ret, struct error *err);
+
 /* ERROR_CONFIG names the first fault that they cannot have. 'settings' may be
  * NULL. Wrong settings are left to the provider's own checks. */
 int plan_check_machines(const struct plan *p, const struct system *system,

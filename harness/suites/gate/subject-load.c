@@ -154,8 +154,6 @@ subject_may_choose(const struct subject *s, const char *family,
 int
 subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
 {
-    json_auto_t *schedule = json_pack("{s:{s:s}, s:[O]}", "budget",
-                                      "nodes_down", "all", "faults", entry);
     CLEANUP(plan_release) struct plan plan = {0};
     int64_t node_count_min = json_get_int(entry, "min_nodes");
     struct error lack = {0};
@@ -164,8 +162,8 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
         return error_set(err, ERROR_CONFIG, "it needs at least %d nodes",
                          (int)node_count_min);
     json_object_del(entry, "min_nodes");
-    if (plan_build_for(s->system, schedule, 0, 20 * NS_PER_S,
-                       (unsigned)s->target.node_count, &plan, err) < 0)
+    if (plan_probe(s->system, entry, (unsigned)s->target.node_count, &plan,
+                   err) < 0)
         return -1;
     /* What the host lacks matters only if nothing else is in the way. */
     if (plan_check_provider(&plan, s->provider, &lack) < 0 &&

@@ -9,6 +9,7 @@
 
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/text/quantity.h"
 #include "harness/run/walk.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/suites/gate/upgrades.h"
@@ -101,12 +102,6 @@ upgrades_allow(const struct subject *s, enum upgrade_path path)
 /* ---- steps ---- */
 
 static json_t *
-steps_duration(int64_t ns)
-{
-    return json_sprintf("%lldms", (long long)(ns / NS_PER_MS));
-}
-
-static json_t *
 steps_entry_at(const char *fault, unsigned node)
 {
     return json_pack("{s:s, s:o}", "fault", fault, "target",
@@ -124,8 +119,8 @@ static json_t *
 steps_add(struct steps *s, json_t *entry, int64_t duration_ns, int64_t rest_ns)
 {
     params_duration(entry, "duration", &duration_ns, &(struct error){0});
-    json_object_set_new(entry, "at", steps_duration(s->at_ns));
-    json_object_set_new(entry, "duration", steps_duration(duration_ns));
+    json_object_set_new(entry, "at", quantity_of_ns(s->at_ns));
+    json_object_set_new(entry, "duration", quantity_of_ns(duration_ns));
     json_array_append_new(s->entries, entry);
     s->at_ns += duration_ns + rest_ns;
     return entry;
@@ -337,7 +332,7 @@ steps_cut_idle(struct steps *s, const json_t *cut)
 
     json_array_append_new(
         s->entries, json_pack("{s:s, s:s, s:o, s:{s:s}}", "fault", "load",
-                              "rate", "none", "at", steps_duration(s->at_ns),
+                              "rate", "none", "at", quantity_of_ns(s->at_ns),
                               "until", "fault", UPGRADES_CUT_LABEL));
     s->at_ns += UPGRADES_DRAIN_NS;
     steps_add_restart(s, steps_entry_at_all("release-upgrade"));
@@ -474,7 +469,7 @@ upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
         json_pack("{s:s, s:b, s:s, s:{s:s, s:s, s:o}}", "fault", "end-window",
                   "optional", true, "duration", "1ms", "on", "fault",
                   UPGRADES_LAST_LABEL, "step", "proved_healed", "after",
-                  steps_duration(s.hold_ns)));
+                  quantity_of_ns(s.hold_ns)));
     window_ns = s.at_ns * 3 / 2 + PLAN_HEAL_RESERVE_NS;
     json_object_update_new(
         scenario,

@@ -519,6 +519,7 @@ void
 swarm_release(struct swarm *s)
 {
     tables_release(&s->tables);
+    call_faults_release(&s->calls);
     strings_release(&s->kinds);
     strings_release(&s->families);
     strings_release(&s->targets);

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "harness/run/call-faults.h"
 #include "harness/suites/hunt/swarm-internal.h"
 #include "nemesis/plan/schedule.h"
+#include "workloads/catalog.h"
 
 #define SWARM_UPGRADE_KNOB_MAX 10000 /* no trial reaches a larger threshold */
 #define SWARM_TRIES 50
@@ -650,18 +650,19 @@ swarm_draw_call_fault(const struct swarm *s, const char *family,
 }
 
 struct draft *
-swarm_draw_calls(const struct swarm *s, unsigned turn, int64_t budget_ns,
+swarm_draw_calls(struct swarm *s, unsigned turn, int64_t budget_ns,
                  struct rng *rng)
 {
     for (size_t i = 0; i < s->families.count; i++) {
         const char *family = s->families.items[(turn + i) % s->families.count];
-        CLEANUP(call_faults_release)
-        struct call_faults all = call_faults_of(
-            s->subject->system, (unsigned)s->subject->target.node_count, family,
-            budget_ns);
 
-        if (all.count > 0)
-            return swarm_draw_call_fault(s, family, &all, rng);
+        if (!workload_has_effects(s->subject->system, family))
+            continue;
+        if (s->calls.length_ns == 0)
+            s->calls = call_faults_of(s->subject->system,
+                                      (unsigned)s->subject->target.node_count,
+                                      family, budget_ns);
+        return swarm_draw_call_fault(s, family, &s->calls, rng);
     }
     return NULL;
 }

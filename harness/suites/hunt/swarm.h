@@ -11,6 +11,7 @@
 
 #include "artifacts/hunt/pair-table.h"
 #include "base/rng.h"
+#include "harness/run/call-faults.h"
 #include "harness/suites/gate/calibration.h"
 #include "harness/suites/gate/upgrades.h"
 #include "harness/suites/hunt/draft.h"
@@ -54,6 +55,7 @@ struct swarm {
     const struct swarm_options *options;
     struct calibration calibration;
     struct swarm_tables tables;
+    struct call_faults calls; /* chosen for the first draft that needs them */
     /* Those of the tables that are enabled and possible. */
     struct strings kinds, families, targets;
     unsigned upgrade_paths; /* a bit for each enum upgrade_path */
@@ -138,7 +140,7 @@ struct draft *swarm_draw_upgrade(const struct swarm *s, enum upgrade_path path,
 
 /* Returns a draft with the next of the faults for a downstream service, whose
  * periods together fit the budget; NULL if there are none. */
-struct draft *swarm_draw_calls(const struct swarm *s, unsigned turn,
+struct draft *swarm_draw_calls(struct swarm *s, unsigned turn,
                                int64_t budget_ns, struct rng *rng);
 
 /* Counts the draft's features. */
