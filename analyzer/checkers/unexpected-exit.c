@@ -305,7 +305,8 @@ exits_describe(const struct table *t, const struct remark *services,
         crash_describe(log, text);
     } else if (start != NULL &&
                fields_text(&start->fields, "text")[0] != '\0') {
-        buf_puts(text, ", during its start, after the log line ");
+        buf_printf(text, ", %.1f s after its start, with the log line ",
+                   (double)fields_number(&start->fields, "lived_ns") / 1e9);
         crash_describe(start, text);
     }
     buf_printf(text, " (see nodes/%s/console.log and its daemon's log)", node);
