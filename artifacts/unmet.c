@@ -32,6 +32,7 @@ static const char *const unmet_texts[BUG_MOMENTS] = {
     [AT_REFUSED_CALL] = "a refused call",
     [AT_DROPPED_RESPONSE] = "a call whose response is lost",
     [AT_EFFECT_CRASH] = "a crash between effect and acknowledgement",
+    [AT_EXPIRED_LEASE] = "a worker that stalls beyond its 'lease'",
 };
 
 static const struct unmet_line {
@@ -41,7 +42,7 @@ static const struct unmet_line {
     {"duplicate execution for", AT_RETRY, AT_COMMIT_CRASH},
     {"durability for", AT_HELD_FSYNC, AT_HELD_WRITE},
     {"stale reads from", AT_ISOLATED_READ, AT_ISOLATED_READ},
-    {"jobs for", AT_REFUSED_CALL, AT_EFFECT_CRASH},
+    {"jobs for", AT_REFUSED_CALL, AT_EXPIRED_LEASE},
     {"under", AT_FAULT_CRASH, AT_FAULT_POWER_CUT},
 };
 

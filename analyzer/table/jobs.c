@@ -131,6 +131,7 @@ jobs_put(struct jobs *j, uint32_t name, bool is_tick)
                                                .last_call = TABLE_NONE,
                                                .completed = TABLE_NONE,
                                                .troubled = TABLE_NONE,
+                                               .moved = TABLE_NONE,
                                                .is_tick = is_tick,
                                                .operation = TABLE_NONE,
                                                .submitted = TABLE_NONE,
@@ -368,6 +369,8 @@ jobs_count_call(struct jobs *j, uint32_t call)
 
     job->first_call = MIN(job->first_call, call);
     job->last_call = call;
+    if (c->node != j->calls[job->first_call].node)
+        job->moved = MIN(job->moved, c->begin);
     job->refusals += c->result == DOWNSTREAM_REFUSED;
     if (job_call_failed(c) || job_call_is_slow(c))
         job->troubled = MIN(job->troubled, call);

@@ -396,6 +396,9 @@ const struct key key_table[] = {
              "worker."},
     {"concurrency", AT_DOWNSTREAM, KEY_WHOLE, .min = 1, .max = 1000,
      .fallback = "1", .help = "How many jobs of one lane may run at once."},
+    {"rebalances", AT_DOWNSTREAM, KEY_FLAG,
+     .help = "The end or start of a worker may redeliver the jobs of other "
+             "workers, as in a consumer group."},
     {"every", AT_DOWNSTREAM, KEY_DURATION,
      .help = "With 'tick': the time between two ticks."},
     {"status", AT_DOWNSTREAM, KEY_WHOLE, .min = 200, .max = 299,

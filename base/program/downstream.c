@@ -26,6 +26,7 @@ downstream_promises_of(const json_t *owner)
     ret.lease_ns = keys_duration_ns(map, AT_DOWNSTREAM, "lease");
     ret.steps = (unsigned)keys_whole(map, AT_DOWNSTREAM, "steps");
     ret.from = json_object_get(map, "from");
+    ret.rebalances = keys_flag(map, AT_DOWNSTREAM, "rebalances");
     ret.every_ns = keys_duration_ns(map, AT_DOWNSTREAM, "every");
     if (json_object_get(map, "lane") != NULL)
         ret.concurrency =

@@ -57,6 +57,27 @@ trial_add_services_meta(const struct trial *t, json_t *meta)
         json_object_set(meta, "side_services", names);
 }
 
+static void
+trial_add_downstream_meta(const struct trial *t, json_t *meta)
+{
+    json_t *map = json_object_get(trial_system(t)->params, DOWNSTREAM_KEY);
+    json_auto_t *portless = json_array();
+
+    if (map == NULL)
+        return;
+    for (unsigned node = 0; node < t->deployment->spec.node_count; node++) {
+        const struct system *s = system_at(trial_system(t), node);
+        bool listens = s->role == NULL || s->role->peer_port != 0;
+
+        for (unsigned i = 0; i < s->service_count; i++)
+            listens |= s->services[i].port_count > 0;
+        if (!listens)
+            json_array_append_new(portless, json_sprintf("n%u", node + 1));
+    }
+    json_object_set(meta, DOWNSTREAM_KEY, map);
+    json_object_set(meta, DOWNSTREAM_PORTLESS, portless);
+}
+
 /* Returns whether the description leaves open that a set has more pages. */
 static bool
 trial_may_be_paged(const struct trial *t)
@@ -122,8 +143,7 @@ trial_history_meta(const struct trial *t)
     if (json_object_size(limits) > 0)
         json_object_set(meta, "limits", limits);
     json_decref(limits);
-    json_object_set(meta, DOWNSTREAM_KEY,
-                    json_object_get(trial_system(t)->params, DOWNSTREAM_KEY));
+    trial_add_downstream_meta(t, meta);
     trial_add_services_meta(t, meta);
     trial_add_own_meta(t, meta);
     if (t->first->next != NULL)

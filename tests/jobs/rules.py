@@ -66,6 +66,29 @@ def repeats() -> None:
     point("a name is shortened plain text", ("\x1b" in text, "ü..." in text), (False, True))
 
 
+def bystanders() -> None:
+    def other(at: float = 30.1, fault: str = "kill") -> Story:
+        return twice().fault(at, fault, 1, "n4")
+
+    case("the kill of a worker that never held the job", other(), DUPLICATE)
+    case("or was already dead", other(29.5), DUPLICATE)
+    case("or had exited", twice().add(29, "note", "exit", {"status": 0}, node="n4"), DUPLICATE)
+    case("one that may have held the waiting job", other(30.005), VALID)
+    case("one that ran another step", other().call(30.07, 7, "n4", step="mail"), VALID)
+    case("one that has a port", other().having(portless=["n3"]), VALID)
+    case("one that never calls, such as a relay",
+         Story().job(30, 7).call(34, 7).fault(30.1, "kill", 1, "n4"), VALID)
+    case("one whose end starts a rebalance", other().having(downstream={"rebalances": True}), VALID)
+    for fault in "pause", "partition", "power-cut":
+        case(f"one that may keep a lock after a {fault}", other(fault=fault), VALID)
+    case("a restarted worker takes a running job",
+         Story().fault(1, "kill", 1, "n4").job(3, 7).call(3.02, 7, "n4", result="in_progress"),
+         SHARED)
+    point("only such a finding mentions rebalances", [
+        "'rebalances'" in one.analyze()["findings"][0]["text"] for one in (other(), twice())],
+        [True, False])
+
+
 def overlaps() -> None:
     def lanes(second: int = 1, limit: int = 1, **first: Any) -> Story:
         return Story(lane="/lane", concurrency=limit).job(1, 7, lane=1, **first).job(
@@ -190,6 +213,12 @@ def claims() -> None:
     point("triggers", met(troubled("4s")), ["dropped-response", "effect-crash"])
     point("the crash of another node", met(troubled("4s", DB)), ["dropped-response"])
     point("the run ended before a redelivery", met(troubled("1h")), [])
+    for name, story, expected in (
+            ("a long pause", Story().fault(9, "pause", 5), ["expired-lease"]),
+            ("a long call", Story().job(9, 7, took=5, held=True), ["expired-lease"]),
+            ("a short pause", Story().fault(9, "pause", 3), []),
+            ("a long pause of another node", Story().fault(9, "pause", 5, DB), [])):
+        point(f"the lease and {name}", met(story.job(1, 1)), expected)
     claim("a job whose repeat would be legal tests nothing", Story().fault(1, "kill").job(1.5, 7),
           DUPLICATE, "state", "untested")
     retried = Story().having(**REMEMBERS).submit(1, 7, operation=1).call(1.1, 7).submit(
@@ -212,6 +241,7 @@ def exports() -> None:
                 [CHECK, exported.name, "--format=json"], stdout=subprocess.PIPE).stdout)), expected)
 
 
-for group in repeats, overlaps, losses, submissions, states, schedules, claims, exports:
+for group in (repeats, bystanders, overlaps, losses, submissions, states, schedules, claims,
+              exports):
     group()
 plan()

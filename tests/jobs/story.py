@@ -26,7 +26,8 @@ def plan() -> None:
 class Story:
     def __init__(self, **downstream: Any) -> None:
         self.meta: Json = {"scenario": "s", "system": "queue", "workload": "jobs", "model": "jobs",
-                           "nodes": NODES, "downstream": {"lease": "4s"} | downstream}
+                           "nodes": NODES, "portless": WORKERS,
+                           "downstream": {"lease": "4s"} | downstream}
         self.events: list[Json] = []
 
     def having(self, **meta: Any) -> "Story":

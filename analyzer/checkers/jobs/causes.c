@@ -7,6 +7,7 @@
 #include "analyzer/job-backlog.h"
 #include "base/array.h"
 #include "base/compare.h"
+#include "base/json-get.h"
 
 /* After work has resumed, dead connections and backoffs still fail some
  * acknowledgements. Two workers are in one job at once for a shorter time. */
@@ -65,6 +66,59 @@ causes_resumed(const struct table *t, uint32_t event)
 }
 
 static void
+causes_find_workers(struct causes *c)
+{
+    const struct table *t = c->table;
+    const json_t *portless = json_object_get(t->meta, DOWNSTREAM_PORTLESS);
+
+    if (t->jobs->promises.rebalances || portless == NULL)
+        return;
+    for (uint32_t i = 0; i < t->jobs->call_count; i++)
+        c->nodes[t->jobs->calls[i].node].is_worker = true;
+    for (uint32_t i = 0; i < t->name_count; i++)
+        c->nodes[i].is_worker &= i > 0 && json_array_has(portless, t->names[i]);
+}
+
+static void
+causes_add_shared(struct causes *c, double from_s, double to_s)
+{
+    periods_add(&c->faults, from_s, to_s);
+    periods_add(&c->shared, from_s, to_s);
+}
+
+/* A process of the node ended between 'from_s' and 'dead_s'. */
+static void
+causes_add_outage(struct causes *c, uint32_t node, double from_s, double dead_s,
+                  double to_s)
+{
+    struct node_causes *n = &c->nodes[node];
+
+    periods_add(&c->faults, from_s, to_s);
+    periods_add(n->is_worker ? &n->outages : &c->shared, from_s, to_s);
+    periods_add(&c->deaths, from_s, dead_s);
+}
+
+/* After a power cut, a node's connections stay open, and keep their locks. */
+static void
+causes_add_targets(struct causes *c, const struct fault_record *f,
+                   double from_s, double to_s)
+{
+    const struct table *t = c->table;
+    bool ends = (f->traits & (FAULT_STOPS | FAULT_CUTS_POWER)) == FAULT_STOPS &&
+                f->proved.event < t->event_count;
+    size_t known = 0;
+
+    for (uint32_t i = 1; ends && i < t->name_count; i++) {
+        if (!fault_record_hits(f, t->names[i]))
+            continue;
+        causes_add_outage(c, i, from_s, causes_time(t, f->proved.event), to_s);
+        known++;
+    }
+    if (known < MAX(f->node_count, 1))
+        causes_add_shared(c, from_s, to_s);
+}
+
+static void
 causes_add_fault(struct causes *c, const struct fault_record *f)
 {
     const struct table *t = c->table;
@@ -84,7 +138,7 @@ causes_add_fault(struct causes *c, const struct fault_record *f)
     }
     /* An exponential backoff can last as long again as the fault. */
     to_s = MAX(causes_resumed(t, end), to_s + (to_s - from_s));
-    periods_add(&c->faults, from_s, to_s);
+    causes_add_targets(c, f, from_s, to_s);
     if (f->traits & (FAULT_MAY_LOSE_FILES | FAULT_MAY_MOVE_CLOCKS))
         periods_add(&c->rollbacks, from_s, to_s);
 }
@@ -106,8 +160,8 @@ causes_add_link(struct causes *c, const struct remark *down, uint32_t first)
         return;
     c->linked = MAX(c->linked, event);
     c->last_s = MAX(c->last_s, causes_time(t, event));
-    periods_add(&c->faults, (double)down->time_ns / 1e9 - NOTICE_S,
-                causes_time(t, event));
+    causes_add_shared(c, (double)down->time_ns / 1e9 - NOTICE_S,
+                      causes_time(t, event));
 }
 
 static void
@@ -137,10 +191,13 @@ causes_add_notes(struct causes *c)
         if (remark_is_note(r, "host") && fields_get(f, "starved") != NULL)
             periods_add(&c->starvation,
                         at_s - (double)fields_number(f, "span_ms") / 1e3, at_s);
-        if (!promotes && !remark_is_note(r, "exit"))
+        if (promotes)
+            causes_add_shared(c, at_s - NOTICE_S, causes_resumed(t, r->event));
+        else if (remark_is_note(r, "exit"))
+            causes_add_outage(c, r->node, at_s - EXIT_S - late_s, at_s,
+                              causes_resumed(t, r->event));
+        else
             continue;
-        periods_add(&c->faults, at_s - (promotes ? NOTICE_S : EXIT_S + late_s),
-                    causes_resumed(t, r->event));
         c->last_s = MAX(c->last_s, at_s);
     }
 }
@@ -160,7 +217,7 @@ causes_add_call(struct causes *c, const struct job_call *call)
     if (job_call_is_slow(call))
         periods_add(&c->delays, from_s, to_s);
     if (job_call_failed(call) || call->ending == DOWNSTREAM_HUNG_UP)
-        periods_add(&c->failures[call->node], from_s, to_s);
+        periods_add(&c->nodes[call->node].failures, from_s, to_s);
     if (call->end != TABLE_NONE)
         c->last_s = MAX(c->last_s, to_s);
 }
@@ -173,7 +230,8 @@ causes_init(struct causes *c, const struct table *t)
     *c = (struct causes){.table = t,
                          .lease_s = (double)j->promises.lease_ns / 1e9,
                          .last_s = -INFINITY};
-    c->failures = xcalloc(t->name_count, sizeof(*c->failures));
+    c->nodes = xcalloc(t->name_count, sizeof(*c->nodes));
+    causes_find_workers(c);
     for (uint32_t i = 0; i < t->faults.count; i++)
         causes_add_fault(c, &t->faults.items[i]);
     causes_add_notes(c);
@@ -184,16 +242,24 @@ causes_init(struct causes *c, const struct table *t)
     periods_finish(&c->rollbacks);
     periods_finish(&c->delays);
     periods_finish(&c->starvation);
-    for (uint32_t i = 0; i < t->name_count; i++)
-        periods_finish(&c->failures[i]);
+    periods_finish(&c->shared);
+    periods_finish(&c->deaths);
+    for (uint32_t i = 0; i < t->name_count; i++) {
+        periods_finish(&c->nodes[i].failures);
+        periods_finish(&c->nodes[i].outages);
+    }
 }
 
 void
 causes_release(struct causes *c)
 {
-    for (uint32_t i = 0; i < c->table->name_count; i++)
-        free(c->failures[i].items);
-    free(c->failures);
+    for (uint32_t i = 0; i < c->table->name_count; i++) {
+        free(c->nodes[i].failures.items);
+        free(c->nodes[i].outages.items);
+    }
+    free(c->nodes);
+    free(c->shared.items);
+    free(c->deaths.items);
     free(c->faults.items);
     free(c->rollbacks.items);
     free(c->delays.items);
@@ -227,6 +293,24 @@ causes_had_trouble(const struct causes *c, const struct job_call *call,
            j->calls[j->items[call->job].troubled].begin < event;
 }
 
+/* Returns whether a fault of this period reached the call's job before the
+ * event. Any worker may hold a job that has moved, or that no client submitted.
+ */
+static bool
+causes_had_fault(const struct causes *c, const struct job_call *call,
+                 uint32_t event, double from_s, double to_s)
+{
+    const struct table *t = c->table;
+    double taken_s = causes_taken(c, call);
+
+    return periods_meet(&c->faults, from_s, to_s) &&
+           (!isfinite(taken_s) || t->jobs->items[call->job].moved < event ||
+            periods_meet(&c->shared, from_s, to_s) ||
+            periods_meet(&c->nodes[call->node].outages, from_s, to_s) ||
+            periods_meet(&c->deaths, taken_s,
+                         causes_time(t, MIN(call->end, event))));
+}
+
 /* A job may also outlast its lease in a worker's buffer, or by its own length.
  * Half of a declared lease may be the time that it takes to notice an expiry.
  */
@@ -252,11 +336,11 @@ causes_of_repeat(const struct causes *c, const struct job_call *first,
     double aftermath_s =
         first->end > event ? AFTERMATH_OF_OVERLAP_S : AFTERMATH_S;
 
-    if (periods_meet(&c->faults, taken_s - aftermath_s, until_s) ||
+    if (causes_had_fault(c, first, event, taken_s - aftermath_s, until_s) ||
         periods_meet(&c->rollbacks, taken_s, again_s))
         return CAUSE_OF_FAULT;
     if (causes_had_trouble(c, first, event) ||
-        periods_meet(&c->failures[first->node], taken_s, until_s))
+        periods_meet(&c->nodes[first->node].failures, taken_s, until_s))
         return CAUSE_OF_CALL;
     return causes_had_delay(c, taken_s, worked_s, until_s) ? CAUSE_OF_DELAY
                                                            : CAUSE_NONE;
@@ -270,7 +354,7 @@ causes_of_lost_lane(const struct causes *c, const struct job_call *call,
     double taken_s = causes_taken(c, call);
     double now_s = causes_time(c->table, event);
 
-    if (periods_meet(&c->faults, taken_s - AFTERMATH_S, now_s))
+    if (causes_had_fault(c, call, event, taken_s - AFTERMATH_S, now_s))
         return CAUSE_OF_FAULT;
     if (causes_had_trouble(c, call, event))
         return CAUSE_OF_CALL;
@@ -279,6 +363,19 @@ causes_of_lost_lane(const struct causes *c, const struct job_call *call,
                                 now_s - TIMEOUT_MIN_S)
                ? CAUSE_OF_DELAY
                : CAUSE_NONE;
+}
+
+const char *
+causes_advice(const struct causes *c, const struct job_call *call,
+              uint32_t event)
+{
+    struct causes coupled = *c;
+
+    coupled.shared = c->faults;
+    return causes_of_repeat(&coupled, call, call, event) == CAUSE_OF_FAULT
+               ? " (only another worker went down; if that may move this job, "
+                 "declare 'rebalances')"
+               : "";
 }
 
 bool

@@ -4,9 +4,11 @@
  * second worker (docs/dev/SOUNDNESS.md, "Legal redelivery").
  *
  * A cause reaches a job if it is active between the job's submission and its
- * acknowledgement. The node that a fault hits does not matter: any node may run
- * a relay or hold a lock, and the loss of any consumer may start a rebalance.
- * Nor does its length, because the declared lease is only an upper bound.
+ * acknowledgement. Its length does not matter, because the declared lease is
+ * only an upper bound. Mostly its node does not either: a frozen node may hold
+ * a lock that others need, and one with a port may serve them. But a worker
+ * that ends takes only its own jobs with it, and those that were still waiting,
+ * which it may have held unseen.
  *
  * Times are seconds, as doubles: a history's times may be anything.
  *
@@ -32,13 +34,21 @@ struct periods {
     size_t count, cap;
 };
 
+struct node_causes {
+    bool is_worker; /* it makes calls, and no other node depends on it */
+    struct periods failures; /* of its calls */
+    struct periods outages;  /* of a worker that ended */
+};
+
 struct causes {
     const struct table *table;
     double lease_s;
     double last_s;   /* when the last cause ended; -INFINITY: there is none */
     uint32_t linked; /* the event since which all nodes reach the service */
     struct periods faults, rollbacks, delays, starvation;
-    struct periods *failures; /* of calls, by node */
+    struct periods shared;     /* the faults without the workers' outages */
+    struct periods deaths;     /* the moments at which those began */
+    struct node_causes *nodes; /* by name */
 };
 
 void causes_init(struct causes *c, const struct table *t);
@@ -59,6 +69,11 @@ enum cause causes_of_repeat(const struct causes *c,
 /* Returns why the caller may have lost its lane by 'event'. */
 enum cause causes_of_lost_lane(const struct causes *c,
                                const struct job_call *call, uint32_t event);
+
+/* For an anomaly without a cause: returns advice if the end of another worker
+ * would be one in a system that rebalances, or else "". */
+const char *causes_advice(const struct causes *c, const struct job_call *call,
+                          uint32_t event);
 
 /* Returns whether anything went wrong from this time on. */
 bool causes_since(const struct causes *c, double from_s);

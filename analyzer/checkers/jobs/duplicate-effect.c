@@ -55,7 +55,7 @@ repeats_report(const struct repeats *r)
 
     checker_violation_at(
         r->run, r->second->begin, TABLE_NONE,
-        "%s took effect twice (%s): by %s, and by %s; %s",
+        "%s took effect twice (%s): by %s, and by %s; %s%s",
         jobs_name(j, r->first->job).s,
         jobs_word(&j->words, j->tasks[r->first->task].step).s,
         describe_call(t, r->first).s, describe_call(t, r->second).s,
@@ -64,7 +64,8 @@ repeats_report(const struct repeats *r)
         : j->promises.promise == DOWNSTREAM_AT_MOST_ONCE
             ? "the promise is at_most_once"
             : "the promise is exactly_once, but the calls have no common "
-              "idempotency key");
+              "idempotency key",
+        r->once ? "" : causes_advice(r->causes, r->first, r->second->begin));
     witness_call(r->run, r->first);
     witness_call(r->run, r->second);
     r->run->finding.count = r->count;
@@ -110,6 +111,37 @@ repeats_count_effect(struct repeats *r, const struct job_call *c, bool again)
     }
 }
 
+/* Counts the calls and the faults that kept a caller from its queue for longer
+ * than the lease. */
+static uint32_t
+repeats_count_expiries(const struct causes *causes)
+{
+    const struct table *t = causes->table;
+    CLEANUP_FREE bool *calls = xcalloc(t->name_count, sizeof(*calls));
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < t->jobs->call_count; i++) {
+        const struct job_call *c = &t->jobs->calls[i];
+
+        calls[c->node] = true;
+        count += c->held && causes_time(t, c->end) - causes_time(t, c->begin) >
+                                causes->lease_s;
+    }
+    for (uint32_t i = 0; i < t->faults.count; i++) {
+        const struct fault_record *f = &t->faults.items[i];
+
+        if ((f->traits & (FAULT_PAUSES | FAULT_PARTITIONS)) == 0 ||
+            !fault_record_is_proven(f) || f->healed.event >= t->event_count ||
+            causes_time(t, f->healed.event) -
+                    causes_time(t, f->injected.event) <=
+                causes->lease_s)
+            continue;
+        for (uint32_t node = 1; node < t->name_count; node++)
+            count += calls[node] && fault_record_hits(f, t->names[node]);
+    }
+    return count;
+}
+
 static void
 repeats_list_property(const struct repeats *r)
 {
@@ -125,6 +157,8 @@ repeats_list_property(const struct repeats *r)
     } else {
         jobs_exempt_faults(run);
     }
+    bug_triggers_add(&n->triggers, AT_EXPIRED_LEASE, NULL, NULL,
+                     repeats_count_expiries(r->causes));
     if (run->table->jobs->task_count > 0)
         opportunities_explain(run->opportunities, run->property,
                               "begin with a period without faults",

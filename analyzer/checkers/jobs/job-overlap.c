@@ -90,9 +90,10 @@ overlaps_check_step(struct overlaps *o, uint32_t call)
         !checker_violation_at(
             o->run, c->begin, TABLE_NONE,
             "two workers were inside %s: the call by %s arrived during that by "
-            "%s; no fault, failed call or delay explains an expired lease",
+            "%s; no fault, failed call or delay explains an expired lease%s",
             jobs_name(o->jobs, c->job).s, describe_call(t, c).s,
-            describe_call(t, other).s))
+            describe_call(t, other).s,
+            causes_advice(&o->causes, other, c->begin)))
         return;
     witness_call(o->run, other);
     witness_call(o->run, c);
@@ -111,10 +112,11 @@ overlaps_report_lane(struct overlaps *o, uint32_t call, uint32_t inside,
             o->run, c->begin, TABLE_NONE,
             "%u jobs were inside lane %s, which allows %u: the call of %s by "
             "%s arrived during that of %s by %s; no fault or delay explains "
-            "an expired lease",
+            "an expired lease%s",
             inside, jobs_word(&j->words, c->lane).s, j->promises.concurrency,
             jobs_name(j, c->job).s, describe_call(t, c).s,
-            jobs_name(j, other->job).s, describe_call(t, other).s))
+            jobs_name(j, other->job).s, describe_call(t, other).s,
+            causes_advice(&o->causes, other, c->begin)))
         return;
     for (uint32_t link = call + 1; link != 0; link = o->lanes.next[link - 1])
         witness_call(o->run, &j->calls[link - 1]);
