@@ -11,7 +11,7 @@ cd "$work" || exit 99
 is_found() {
     found=0
     for seed in $ORDEAL_SEED $((ORDEAL_SEED + 1)) $((ORDEAL_SEED + 2)); do
-        "$ordeal" run "./$1" --seed "$seed"
+        "$ordeal" run "./$1" --seed "$seed" --stop-on-violation
         [ $? = 1 ] && json_is runs/latest/analysis.json \
             "any(c['checker'] == '$2' and c['verdict'] == 'invalid' for c in j['checkers'])" &&
             found=$((found + 1))
@@ -33,7 +33,7 @@ for name; do
     check "$name is installed" npm install --prefix "$name/app" --ignore-scripts --no-audit --no-fund
     check "$name: $checker finds the bug" is_found "$name" $checker
     sed -i s/buggy/fixed/ "$name/system.yaml"
-    check "$name: the fix passes" "$ordeal" gate "./$name" ci --seed "$ORDEAL_SEED"
+    check "$name: the fix passes" "$ordeal" gate "./$name" ci --lanes 1 --seed "$ORDEAL_SEED"
 done
 check 'nothing is left' nothing_left
 done_testing

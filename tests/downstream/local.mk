@@ -17,7 +17,6 @@ EXTRA_DIST += \
 	%D%/libraries/stripe/app/app.js \
 	%D%/libraries/stripe/app/package.json \
 	%D%/libraries/stripe/system.yaml \
-	%D%/machines.sh \
 	%D%/service.py \
 	%D%/shop/probe.py \
 	%D%/shop/shop.py \

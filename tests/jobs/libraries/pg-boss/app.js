@@ -7,7 +7,7 @@ const idOf = job => `00000000-0000-4000-8000-${job.padStart(12, '0')}`;
 
 async function start() {
   const boss = new PgBoss({connectionString: 'postgres://postgres@db/postgres', max: 4, migrate: isApi, schedule: false,
-    superviseIntervalSeconds: 1, monitorIntervalSeconds: 1}).on('error', log);
+    superviseIntervalSeconds: 1, monitorIntervalSeconds: 1, keepAlive: true, keepAliveInitialDelayMillis: 5000}).on('error', log);
   await boss.start();
   if (!isApi) {
     return boss.work('jobs', {batchSize: 8, localConcurrency: 2, pollingIntervalSeconds: 0.5},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* eslint-env node */
 const bullmq = require(process.env.VERSION), {serve, charge, log} = require('./kit.js');
-const connection = {host: 'db'};
+const connection = {host: 'db', keepAlive: 5000};   // or any version may hang after a power cut
 if (process.argv[2] === 'api') {
   const queue = new bullmq.Queue('jobs', {connection}).on('error', log);
   serve(async (fields, key) => (await queue.add('charge', fields, {jobId: 'k' + key, attempts: 10})).id);
