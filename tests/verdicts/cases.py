@@ -185,8 +185,9 @@ CASES = {
     "ok_lock_slow_rate": Case(system("lock"), scenario("lock", 16, clients=5, rate=4, ttl_ms=1200)),
     "ok_lock_short_ttl": Case(system("lock"), scenario("lock", 8, clients=5, ttl_ms=700)),
     "bad_stray_release": Case(
-        system("reservations", "bug-any-holder=release"), scenario("reservations", 15, clients=8, ttl_ms=1500),
-        holds=lambda result: "release" in str(result["diagnosis"]), finds="double_allocation: double allocation"),
+        system("reservations", "bug-any-holder=release"),
+        scenario("reservations", 15, clients=8, ttl_ms=1500), "double_allocation",
+        lambda result: ": release resource" in str(result["diagnosis"])),
     "ok_lock_delayed_grant": Case(
         system("lock", "slow-grant=0.8"),
         scenario("lock", 25, *PAUSES, clients=5, ttl_ms=2200, work_ms=400)),
