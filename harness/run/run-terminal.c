@@ -16,6 +16,8 @@
 #include "base/text/terminal.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
+#include "harness/run/session/playback.h"
+#include "harness/scenario/steps.h"
 
 #define RUN_LONG_S 300
 
@@ -56,10 +58,12 @@ run_print_summary(const struct run *r, FILE *out)
         clients += s->more[i].client_count;
     if (s->more_count > 0)
         fprintf(out, ", %zu workloads", s->more_count + 1);
-    fprintf(out, ", %" PRIu64 " clients, seed %" PRIu64 "%s%s%s\n", clients,
-            r->spec.seed, bug == NULL ? "" : ", planted bug ",
-            bug == NULL ? "" : bug,
-            minutes && r->options->window_ns == 0 && r->plan == NULL
+    if (s->steps == NULL || steps_count(s->steps, STEP_LOAD) > 0)
+        fprintf(out, ", %" PRIu64 " clients", clients);
+    fprintf(out, ", seed %" PRIu64 "%s%s%s\n", r->spec.seed,
+            bug == NULL ? "" : ", planted bug ", bug == NULL ? "" : bug,
+            minutes && s->steps == NULL && r->options->window_ns == 0 &&
+                    r->plan == NULL
                 ? " (shorter: --time 60s)"
                 : "");
 }
@@ -88,6 +92,7 @@ run_print_start(const struct run *r)
         return;
     run_print_summary(r, out);
     plan_print(&r->trial->plan, out);
+    playback_print(s, out);
     /* The trial has logged it, but thousands of lines ago. */
     if (r->trial->plan.overflow[0] != '\0')
         fprintf(out, "%s\n", r->trial->plan.overflow);

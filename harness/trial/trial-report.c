@@ -176,6 +176,20 @@ trial_explain_durability(struct trial *t)
     string_set(&durability->remedy, json_get_text(power, "remedy"));
 }
 
+/* Steps test one case. A gate must not ask them for the rest of the workload's
+ * promises, which no longer window would put at risk. */
+static void
+trial_limit_promises(struct trial *t)
+{
+    FOR_EACH (p, trial_result(t)->properties) {
+        if (t->spec.scenario->steps == NULL || p->state != PROPERTY_UNTESTED ||
+            !p->promised)
+            continue;
+        p->promised = false;
+        string_set(&p->remedy, "add steps, or a run with random clients");
+    }
+}
+
 int
 trial_phase_analyse(struct trial *t, struct error *err)
 {
@@ -210,6 +224,7 @@ trial_phase_analyse(struct trial *t, struct error *err)
         trial_explain_unread(m);
         trial_explain_durability(m);
     }
+    trial_limit_promises(t);
     trial_explain_command(t);
     if (trial_join_companions(t, err) < 0 || trial_walk_report(t, err) < 0)
         return -1;

@@ -153,8 +153,8 @@ sim_run_alone(struct runner *r, char **argv)
 int
 __wrap_main(int argc, char **argv)
 {
-    static const char *const simulated[] = {"gate", "hunt", "shrink", "pin",
-                                            "merge"};
+    static const char *const simulated[] = {"gate", "hunt",  "shrink",
+                                            "pin",  "merge", "plan"};
     struct error err = {0};
 
     signal(SIGPIPE, SIG_IGN);
@@ -169,6 +169,7 @@ __wrap_main(int argc, char **argv)
     for (size_t i = 0; argc > 1 && i < ARRAY_LEN(simulated); i++)
         if (strcmp(argv[1], simulated[i]) == 0)
             return command_main(argc, argv);
-    fprintf(stderr, "usage: ordeal-sim run|gate|hunt|shrink|pin|merge ...\n");
+    fprintf(stderr,
+            "usage: ordeal-sim run|gate|hunt|shrink|pin|merge|plan ...\n");
     return EXIT_USAGE;
 }
