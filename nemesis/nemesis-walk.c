@@ -72,6 +72,7 @@ struct nemesis_walk {
 
     const struct nemesis_trigger *aftermath; /* or NULL */
     bool interrupted; /* an episode has had a crash since the last aftermath */
+    int64_t cycle_ns; /* in the window: when the last run with crashes began */
     int64_t calm_ns, steady_ns; /* since when; 0: it is not */
     int64_t look_ns, watch_ns;
     uint64_t acknowledged; /* at 'calm_ns' */
@@ -459,6 +460,18 @@ walk_aftermath(const struct nemesis *n)
                                                    : walk_entry(n, t)->on;
 }
 
+/* Before a run with crashes, returns whether the window has as much time left
+ * as the last one took with its aftermath. Its points would count as visited.
+ */
+static bool
+walk_begin_cycle(struct nemesis *n, int64_t elapsed_ns, int64_t until_ns)
+{
+    int64_t begun_ns = n->walk->cycle_ns ?: elapsed_ns;
+
+    n->walk->cycle_ns = elapsed_ns;
+    return elapsed_ns - begun_ns <= until_ns - elapsed_ns;
+}
+
 /* Ends the run of an episode. Returns the one that runs next, or NULL. */
 static const char *
 walk_next(struct nemesis *n)
@@ -466,6 +479,7 @@ walk_next(struct nemesis *n)
     struct nemesis_walk *w = n->walk;
     int64_t elapsed_ns = nemesis_now_ns(n) - n->start_ns;
     const json_t *aftermath = walk_aftermath(n);
+    bool each = json_get_is(aftermath, "aftermath", "each");
     bool crashed = w->spec != NULL && w->crashes > 0;
 
     if (w->spec != NULL && w->crashes == 0 && !w->rehearses &&
@@ -499,7 +513,10 @@ walk_next(struct nemesis *n)
             w->spec = walk_entry(n, t)->on;
             w->rehearses =
                 (int64_t)t->fired < json_get_int(w->spec, "warm_up") ||
-                (crashed && json_get_is(aftermath, "aftermath", "each"));
+                (crashed && each);
+            if (each && !w->rehearses &&
+                !walk_begin_cycle(n, elapsed_ns, walk_entry(n, t)->until_ns))
+                break;
             return name;
         }
     }

@@ -122,7 +122,12 @@ timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
         buf_printf(&words, " %s", json_string_value(node) ?: "?");
     buf_puts(&words, place);
     json_object_foreach (json_object_get(seen, "params"), key, node) {
-        if (json_is_number(node))
+        CLEANUP_FREE char *map =
+            json_is_object(node) ? json_dumps(node, JSON_COMPACT) : NULL;
+
+        if (map != NULL)
+            buf_printf(&words, " %s=%.200s", key, map);
+        else if (json_is_number(node))
             buf_printf(&words, " %s=%.15g", key, json_number_value(node));
         else if (json_is_string(node))
             buf_printf(&words, " %s=%.40s", key, json_string_value(node));

@@ -28,6 +28,10 @@
 #define ROUNDS_SHARE 0.25 /* of the lanes' time */
 /* A trial's window beyond its episode's own patience, in failover times. */
 #define ROUNDS_WINDOW_STEPS 40
+/* The same for a focused leg, which has its patience twice. A longer one would
+ * keep the other focused trials waiting, and its next try goes on. */
+#define ROUNDS_FOCUSED_MS 15000
+#define ROUNDS_FOCUSED_RESTARTS 8
 
 enum rounds_pass {
     ROUNDS_FOLLOW_UP, /* only those episodes: no state sweep covers them */
@@ -336,6 +340,10 @@ bool
 hunt_walk_plan_focused(struct hunt *h, struct draft *draft, int64_t left_ms)
 {
     const struct walk_spec spec = hunt_walk_spec(h, draft);
+    int64_t window_ms = ROUNDS_FOCUSED_MS +
+                        ROUNDS_FOCUSED_RESTARTS *
+                            calibration_node_restart_ns(&h->swarm.calibration) /
+                            NS_PER_MS;
     bool usual = spec.node_count == h->subject.target.node_count;
     CLEANUP(episodes_release) struct episodes all = {0};
     const struct episode *best = NULL;
@@ -352,9 +360,11 @@ hunt_walk_plan_focused(struct hunt *h, struct draft *draft, int64_t left_ms)
             !rounds_is_foreign(h, e->name) && rounds_focus_precedes(e, best))
             best = e;
     }
-    if (best != NULL)
-        rounds_plan_leg(h, draft, best, ROUNDS_FOCUSED, left_ms);
-    return best != NULL;
+    if (best == NULL)
+        return false;
+    rounds_plan_leg(h, draft, best, ROUNDS_FOCUSED, left_ms);
+    draft_set_window(draft, MIN(left_ms, window_ms + 2 * best->patience_ms));
+    return true;
 }
 
 /* ---- the walk's share of the lanes ---- */

@@ -14,9 +14,6 @@
 #define EARLY_ACK_WINDOW_MS 7000 /* for about 25 holds */
 /* Both calls are held with the knobs' last values, and with their defaults. */
 #define EARLY_ACK_FIXED_TURNS 4
-/* A longer leg would keep the other sorts waiting. Its next try goes on. */
-#define WALK_WINDOW_MS 20000
-#define WALK_WINDOW_RESTARTS 8
 /* The largest value times the operations of a trial. About a twelfth of that is
  * written, which leaves disks, memory and timeouts a wide margin. */
 #define LARGE_VOLUME 300000000
@@ -81,10 +78,6 @@ struct draft *
 focus_draw_walk(const struct focus_turn *t)
 {
     const struct swarm *s = t->swarm;
-    int64_t window_ms =
-        WALK_WINDOW_MS + WALK_WINDOW_RESTARTS *
-                             calibration_node_restart_ns(&s->calibration) /
-                             NS_PER_MS;
 
     for (unsigned i = 0; i < 2 && s->can_walk; i++) {
         CLEANUP_DRAFT struct draft *draft = focus_begin(
@@ -94,7 +87,7 @@ focus_draw_walk(const struct focus_turn *t)
 
         swarm_vary_workload(s, draft_workload(draft), s->tables.walk_workload,
                             1, t->rng);
-        if (hunt_walk_plan_focused(t->hunt, draft, MIN(window_ms, t->left_ms)))
+        if (hunt_walk_plan_focused(t->hunt, draft, t->left_ms))
             return TAKE(draft);
     }
     return NULL;
