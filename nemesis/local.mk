@@ -63,6 +63,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/fault/registry.c %D%/fault/registry.h \
 	%D%/plan/schedule.c %D%/plan/schedule.h %D%/plan/schedule-internal.h \
 	%D%/process/stop.c \
+	%D%/process/thread-stall.c \
 	%D%/fault/target.c %D%/fault/target.h \
 	%D%/machine/throttle-work.c %D%/machine/throttle-work.h \
 	%D%/plan/trigger.c %D%/plan/trigger.h \

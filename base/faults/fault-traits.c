@@ -65,6 +65,7 @@ static const struct fault_kind fault_table[] = {
     {"release-rollback", STOP | FAULT_CHANGES_BUILD, NULL},
     {"release-upgrade", STOP | FAULT_CHANGES_BUILD, NULL},
     {"stop", STOP, "kill"},
+    {"thread-stall", 0, NULL},
     {"upgrade", RESTART | FAULT_CHANGES_BUILD, NULL},
     {"vm-balloon", FAULT_MAY_END_DAEMON, NULL},
     {"vm-evict", ENDS | FAULT_MAY_MOVE_CLOCKS, NULL},

@@ -14,6 +14,7 @@ static const struct fault_ops *const registry_faults[] = {
     &fault_kill_ops,
     &fault_stop_ops,
     &fault_pause_ops,
+    &fault_thread_stall_ops,
     &fault_crash_point_ops,
     &fault_member_replace_ops,
     &fault_upgrade_ops,

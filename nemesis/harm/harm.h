@@ -11,6 +11,7 @@
  *   status NAME
  *   clock | clock-set RAW_NS REALTIME_NS | clock-spare SERVICES
  *   load NAME                       what the processes of a held harm take
+ *   stalled NAME                    which thread a held harm has stalled
  *   spin MS                         how long so much processor time takes
  *   follow MS                       what is new in the logs (follow.h)
  *   relay                           the way to the downstream service (relay.h)
@@ -87,6 +88,10 @@ struct harm_kind {
 extern const struct harm_kind harm_clock_bump, harm_clock_strobe,
     harm_clock_drift, harm_clock_freeze, harm_cpu, harm_memory, harm_fill,
     harm_freeze;
+/* PIDS LONGEST_MS SEED. Each of the comma-separated pids stands for a process
+ * and its descendants; with a "+" after it, for all processes of its service.
+ */
+extern const struct harm_kind harm_stall;
 
 /* ---- holding (hold.c) ---- */
 
@@ -123,6 +128,8 @@ int harm_follow_repeatedly(struct error *err);
 int harm_clock_set(int64_t raw_ns, int64_t realtime_ns, struct error *err);
 
 int harm_load_look(const char *name, struct error *err);
+/* Waits a moment for a stall if the holder runs. */
+int harm_stall_look(const char *name, struct error *err);
 int harm_spin(int64_t ms, struct error *err);
 /* Whether a write there ends within a second. */
 int harm_probe_write(const char *dir, struct error *err);

@@ -14,7 +14,8 @@ ordeal_harm_SOURCES = \
 	%D%/main.c \
 	%D%/note.c \
 	%D%/relay.c %D%/relay.h \
-	base/rng.c harness/nodes/remote/mux.c \
+	%D%/stall.c \
+	base/rng.c harness/nodes/remote/mux.c vm-images/process-tree.c \
 	$(GUEST_BASE)
 ordeal_harm_CFLAGS = $(GUEST_COMPILE)
 ordeal_harm_LDFLAGS = $(GUEST_LINK)

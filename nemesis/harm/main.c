@@ -17,9 +17,11 @@
 #define EXIT_USAGE 64
 
 static const struct harm_kind *const harm_kinds[] = {
-    &harm_clock_bump,   &harm_clock_strobe, &harm_clock_drift,
-    &harm_clock_freeze, &harm_cpu,          &harm_memory,
-    &harm_fill,         &harm_freeze,       NULL,
+    &harm_clock_bump,  &harm_clock_strobe,
+    &harm_clock_drift, &harm_clock_freeze,
+    &harm_cpu,         &harm_memory,
+    &harm_fill,        &harm_freeze,
+    &harm_stall,       NULL,
 };
 
 static bool
@@ -117,6 +119,8 @@ main_verb(const char *verb, char *words[], int count, struct error *err)
         return harm_clock_spare((uint32_t)a, err);
     if (strcmp(verb, "load") == 0 && count == 1 && main_name(words[0]))
         return harm_load_look(words[0], err);
+    if (strcmp(verb, "stalled") == 0 && count == 1 && main_name(words[0]))
+        return harm_stall_look(words[0], err);
     if (strcmp(verb, "spin") == 0 && count == 1 && main_int(words[0], &a))
         return harm_spin(a, err);
     if (strcmp(verb, "follow") == 0 && count == 1 && main_int(words[0], &a))

@@ -11,6 +11,7 @@ kinds:
   kill: {class: crash, weight: 12, targets: [primary, primary, one-backup, backups, all], entry: {fault: kill}}
   stop: {class: crash, weight: 2, entry: {fault: stop, timeout: 60s}}
   pause: {class: pause, weight: 7, targets: [primary, primary, backups], entry: {fault: pause}}
+  thread-stall: {class: pause, weight: 4, targets: [primary, primary, all], entry: {fault: thread-stall, longest: [30ms, 300ms, 1s]}}
   isolate: {class: partition, weight: 14, min_nodes: 2, targets: [primary], entry: {fault: net-drop}, fallback: {fault: partition}}
   one-way:
     min_nodes: 2

@@ -41,6 +41,7 @@ static const struct row {
     {"kill", "{}", 7},
     {"stop", "{}", 1},
     {"pause", "{}", 2},
+    {"thread-stall", "{}", 3},
     {"crash-point", "{\"point\":\"before-append\"}", 0},
     {"command",
      "{\"act\":\"mkdir /run/x\",\"proof\":\"test -d /run/x\","

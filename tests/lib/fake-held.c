@@ -297,6 +297,10 @@ fake_held_exec(struct fake *f, struct fake_node *n, const char *const argv[],
         fake_held_print(f, h, argv[2], ret);
     } else if (strcmp(argv[1], "load") == 0) {
         fake_load(f, n, argv[2], ret);
+    } else if (strcmp(argv[1], "stalled") == 0) {
+        buf_puts(&ret->out, h != NULL && h->acting
+                                ? "{\"running\":true,\"stalled_thread\":7}\n"
+                                : "{\"running\":false}\n");
     } else if (strcmp(argv[1], "spin") == 0) {
         buf_puts(&ret->out, "{\"cpu_us\":50000,\"wall_us\":200000}\n");
     } else if (strcmp(argv[1], "probe-space") == 0) {

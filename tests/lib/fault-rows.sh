@@ -7,7 +7,7 @@
 # shellcheck disable=SC2016
 row() {
     case $1 in
-    null | stop | pause | partition) echo "--target n1" ;;
+    null | stop | pause | thread-stall | partition) echo "--target n1" ;;
     command) # without blanks, since callers split this into words
         echo '--target n2 act=mkdir${IFS}/run/x proof=test${IFS}-d${IFS}/run/x heal=rm${IFS}-rf${IFS}/run/x'
         ;;

@@ -36,6 +36,7 @@ static const struct pair_fault faults[] = {
     {"file-rollback", "{\"age\":\"100ms\"}"},
     {"cpu-pressure", "{}"},
     {"memory-pressure", "{}"},
+    {"thread-stall", "{}"},
 };
 
 static void

@@ -53,6 +53,8 @@ static const struct {
     {"crash-point", "{\"point\":\"soon\",\"nth\":3}", 6},
     {"pause", "{}", 4},
     {"pause", "{}", 3},
+    {"thread-stall", "{}", 1},
+    {"thread-stall", "{\"longest\":\"20ms\"}", 6},
     {"member-replace", "{}", 2},
     {"member-replace", "{}", 5},
     {"upgrade", "{}", 1},
