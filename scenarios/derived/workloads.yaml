@@ -5,7 +5,8 @@
 # The canary of a workload rolls all nodes back. Where that need not break the
 # promise, 'canary' has a 'tamper' (docs/reference/SCENARIOS.md) and says what it 'does'.
 # Its 'workload' overrides parameters. 'weak_canary' replaces it for a system
-# that names its isolation level. A hunt shares its trials by 'weight' (1).
+# that names its isolation level. A hunt shares its trials by 'weight' (1),
+# and draws no rate above 'rate_max'.
 register:
   weight: 3
   promise: linearizable reads, writes and CAS
@@ -83,3 +84,5 @@ lease:
     does: granted leases that were held
     tamper: {function: acquire, how: replay}
     workload: {clients: 4, keys: 1, work_ms: 300, late_percent: 0}
+# Faster clients fill its dedupe table at once, and then get little but refusals.
+retry_pressure: {rate_max: 120}

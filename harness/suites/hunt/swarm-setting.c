@@ -80,8 +80,10 @@ swarm_draw_rate(const struct swarm *s, json_t *workload, bool heavy,
 {
     double share =
         heavy ? swarm_between(rng, 0.18, 0.5) : swarm_between(rng, 0.05, 0.18);
+    double own_max = json_number_value(json_get_path(
+        s->subject->families, json_get_text(workload, "name"), "rate_max"));
     double rate = fmin(fmax(share * s->calibration.throughput, SWARM_RATE_MIN),
-                       SWARM_RATE_MAX);
+                       own_max > 0 ? own_max : SWARM_RATE_MAX);
 
     if (json_object_get(workload, "rate") != NULL)
         json_object_set_new(workload, "rate", json_integer((json_int_t)rate));
