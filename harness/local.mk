@@ -137,6 +137,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/gaps-file.c \
 	%D%/suites/ledger/gaps.c %D%/suites/ledger/gaps.h \
 	%D%/suites/ledger/groups.c %D%/suites/ledger/groups.h \
+	%D%/suites/ledger/kinship.c %D%/suites/ledger/kinship.h \
 	%D%/suites/ledger/known-load.c \
 	%D%/suites/ledger/known.c %D%/suites/ledger/known.h \
 	%D%/suites/ledger/ledger.c %D%/suites/ledger/ledger.h \
@@ -215,6 +216,9 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/saved-state/triggers.c \
 	%D%/suites/shrink/fix-check.c %D%/suites/shrink/fix-check.h \
 	%D%/suites/shrink/halving.c %D%/suites/shrink/halving.h \
+	%D%/suites/shrink/guess.c %D%/suites/shrink/guess.h \
+	%D%/suites/shrink/plain.c %D%/suites/shrink/plain.h \
+	%D%/suites/shrink/settings.c %D%/suites/shrink/settings.h \
 	%D%/suites/shrink/strength.c %D%/suites/shrink/strength.h \
 	%D%/suites/shrink/odds.c %D%/suites/shrink/odds.h \
 	%D%/suites/shrink/repeat.c %D%/suites/shrink/repeat.h \

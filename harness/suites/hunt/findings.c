@@ -99,8 +99,10 @@ matching_init(struct matching *m, const struct hunt *h)
         cause = arena_alloc(&m->arena, sizeof(*cause));
         *cause = (struct finding_cause){.signature = f->lead,
                                         .checker = f->checker,
+                                        .anomaly = f->anomaly,
                                         .bundle = f->bundle,
                                         .needs = f->needs,
+                                        .settings = &f->settings,
                                         .shows = &f->shows,
                                         .grouped = &f->signatures};
         LIST_ADD(m->causes, cause);
@@ -141,6 +143,9 @@ hunt_drop_unmatched(struct hunt *h, const struct matching *m)
             continue;
         if (owner != NULL) {
             strings_add_all(&owner->signatures, &f->signatures);
+            /* They stay one bug without the shrink that goes with it. */
+            if (f->needs != NULL && strings_have(&group->signatures, f->lead))
+                strings_add(&owner->shows, f->lead);
             gate_live_say(&h->live,
                           xasprintf("finding %" PRId64
                                     " is the same as finding %" PRId64 "\n",

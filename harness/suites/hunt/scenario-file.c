@@ -45,6 +45,8 @@ hunt_put_fault(struct buf *out, const json_t *entry)
         buf_printf(out, " %s", json_get_string(on, "crash_point"));
         return;
     }
+    if (json_object_get(on, "early_ack") != NULL)
+        buf_puts(out, " an early acknowledgement");
     buf_puts(out, json_object_get(on, "event") != NULL ? " event" : "");
     for (size_t i = 0; i < ARRAY_LEN(triggers); i++)
         if (json_get_string(on, triggers[i]) != NULL)
@@ -222,6 +224,25 @@ hunt_load_causes(struct hunt_finding *f, const json_t *needed,
 }
 
 static void
+hunt_load_settings(struct hunt_finding *f, const json_t *settings)
+{
+    json_t *item;
+    size_t i;
+
+    strings_release(&f->settings);
+    json_array_foreach (settings, i, item) {
+        const char *text = json_get_text(item, "setting");
+
+        if (!json_get_bool(item, "needed"))
+            continue;
+        strings_add(&f->settings, text);
+        *LIST_NEW(f->causes) = (struct needed_fault){
+            xstrdup(text),
+            json_get_int(json_object_get(item, "without"), "runs")};
+    }
+}
+
+static void
 hunt_save_shrunk(struct hunt *h, struct hunt_finding *f, const json_t *report)
 {
     CLEANUP_FREE char *path =
@@ -256,6 +277,7 @@ hunt_load_shrink(struct hunt *h, struct hunt_finding *f, const json_t *report)
     if (f->shrunk->smaller || string_is(f->shrunk->outcome, "strengthened") ||
         json_get_int(json_object_get(report, "odds"), "failed") > 0)
         hunt_save_shrunk(h, f, report);
+    hunt_load_settings(f, json_object_get(report, "settings"));
     if (needs == NULL || f->shrunk->failed == 0)
         return;
     schema_free(&strings_schema, f->needs);

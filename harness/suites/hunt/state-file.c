@@ -127,6 +127,7 @@ static const struct schema finding_schema = SCHEMA(
     MEMBER_SPARSE(shrink_ms), MEMBER_LIST(causes, cause_schema, .sparse = true),
     MEMBER_POINTER(shrunk, shrunk_schema),
     MEMBER_POINTER(needs, strings_schema), MEMBER_SPARSE(shows),
+    MEMBER_SPARSE(settings),
     MEMBER_CUSTOM(pinned, state_load_pin, state_save_pin));
 #undef SCHEMA_OF
 

@@ -9,6 +9,7 @@
 #include "base/compare.h"
 #include "base/faults/fault-traits.h"
 #include "harness/suites/ledger/groups.h"
+#include "harness/suites/ledger/kinship.h"
 
 /* Checkers whose signatures have the text of a crash or an assertion. */
 #define GROUPS_NAMING (CHECKER_CRASH | CHECKER_PANIC | CHECKER_ASSERTION)
@@ -57,7 +58,7 @@ groups_faults_suffice(const struct strings *kinds,
     return true;
 }
 
-/* Rule 4. */
+/* Rules 4 and 6. */
 static bool
 groups_explains(const struct finding_cause *a, const struct finding_cause *b)
 {
@@ -65,6 +66,10 @@ groups_explains(const struct finding_cause *a, const struct finding_cause *b)
 
     if (same && checker_is(b->checker, GROUPS_NAMING))
         return true;
+    if (kinship_of_anomalies(a->anomaly, b->anomaly) && a->needs->count > 0 &&
+        strings_compare(a->settings, b->settings) == 0 &&
+        groups_faults_suffice(a->needs, b))
+        same = true;
     return (same || strings_have(a->shows, b->signature)) &&
            groups_faults_suffice(b->needs, a);
 }
@@ -196,6 +201,54 @@ groups_claimant(const struct grouping *g, const struct ledger_finding *f,
     return best;
 }
 
+/* Returns whether each fault of the trial does the harm of one of these. */
+static bool
+groups_has_only(const struct ledger_trial *t, const struct strings *kinds)
+{
+    for (size_t i = 0; i < t->fault_count; i++) {
+        bool met = false;
+
+        FOR_EACH (kind, *kinds)
+            met |= string_is(fault_harm(t->faults[i].kind), fault_harm(kind));
+        if (!met)
+            return false;
+    }
+    return t->fault_count > 0;
+}
+
+/* Returns whether the current trial can blame only what the group's trial 't'
+ * does. Without a shrink, both must have a single kind of fault. */
+static bool
+groups_share_cause(const struct grouping *g, const struct finding_group *group,
+                   const struct ledger_trial *t)
+{
+    const struct finding_cause *cause;
+
+    if (group->causes.count == 0)
+        return t == g->trial ||
+               (g->faults.count == 1 && groups_has_only(t, &g->faults));
+    cause = group->causes.items[0];
+    return !checker_is(cause->checker, GROUPS_NAMING) &&
+           groups_faults_suffice(&g->faults, cause) &&
+           (t == g->trial || groups_has_only(g->trial, cause->needs));
+}
+
+/* Rules 6 and 7. */
+static bool
+groups_is_kin(const struct grouping *g, const struct finding_group *group,
+              const struct ledger_finding *f)
+{
+    if (finding_is_crash(f))
+        return kinship_of_shapes(f->signature, &group->signatures);
+    FOR_EACH (t, group->seen.trials)
+        for (size_t i = 0; i < t->finding_count; i++)
+            if (kinship_of_anomalies(t->findings[i].anomaly, f->anomaly) &&
+                strings_have(&group->signatures, t->findings[i].signature) &&
+                groups_share_cause(g, group, t))
+                return true;
+    return false;
+}
+
 /* A finding that no entry accepts is worse than one whose entry has expired. */
 static void
 groups_add_sighting(struct sightings *seen, const struct ledger_trial *t,
@@ -247,6 +300,23 @@ groups_add_finding(struct grouping *g, const struct ledger_finding *f)
     return group != NULL;
 }
 
+/* Known findings stay apart from new ones. */
+static bool
+groups_join_kin(struct grouping *g, const struct ledger_finding *f)
+{
+    struct known_match match = known_find(g->known, g->trial, f);
+
+    FOR_EACH (group, g->result.bugs) {
+        if (match.fit != KNOWN_ACCEPTED &&
+            group->seen.match.fit != KNOWN_ACCEPTED &&
+            groups_is_kin(g, group, f)) {
+            groups_join(g, group, f, match);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 groups_add_unclaimed(struct grouping *g, const struct ledger_finding *f)
 {
@@ -285,6 +355,9 @@ groups_add_trial(struct grouping *g, const struct ledger_trial *t)
         if (groups_counts(g, &t->findings[i]) &&
             !groups_add_finding(g, &t->findings[i]))
             LIST_ADD(unclaimed, &t->findings[i]);
+    for (size_t i = unclaimed.count; i-- > 0;)
+        if (groups_join_kin(g, unclaimed.items[i]))
+            list_remove(&unclaimed.list, i);
     /* A crash is its group's first signature. */
     FOR_EACH (f, unclaimed)
         if (finding_is_crash(f))

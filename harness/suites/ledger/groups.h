@@ -14,6 +14,11 @@
  * 4. Two bugs are one if the shrunk scenario of one shows the anomaly of the
  *    other, with no fault that the other lacks.
  * 5. What came with a crash, but not in its shrunk scenario, is another bug.
+ * 6. Lost writes of two workloads are one bug if they came in the same trial,
+ * if nothing but the same faults can have caused them, or if both shrinks need
+ *    the same faults and settings. The same holds for stale reads.
+ * 7. Failed starts with the same error are one bug if the empty files of one
+ *    include those of the other: it failed without the further ones too.
  *
  * Threads: any.
  */
@@ -26,8 +31,10 @@
 /* What the shrink of a finding has shown. All of it is borrowed. */
 struct finding_cause {
     const char *signature, *checker; /* of that finding */
+    const char *anomaly;             /* may be NULL */
     const char *bundle;              /* that was shrunk, or NULL */
     const struct strings *needs;     /* the shrunk scenario's kinds of fault */
+    const struct strings *settings;  /* that it needs */
     const struct strings *shows;     /* the shrunk scenario's signatures */
     const struct strings *grouped;   /* the signatures of its group so far */
 };

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "analyzer/anomaly.h"
 #include "artifacts/bundle.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/state-record.h"
@@ -205,16 +206,40 @@ shrink_isolate_workload(json_t *state, const char *name)
     return others;
 }
 
+bool
+shrink_sees_files(const json_t *scenario)
+{
+    return json_get_is(scenario, "provider", TARGET_LOCAL) &&
+           provider_find(TARGET_LOCAL)
+                   ->check_trait(NODE_FILES, &(struct error){0}) == 0;
+}
+
+static void
+shrink_add_settings(json_t *state, const struct plan *plan)
+{
+    struct shrink_settings found =
+        settings_find(json_object_get(state, "scenario"), plan);
+
+    json_object_update_new(state, schema_save(&shrink_settings_schema, &found));
+    schema_release(&shrink_settings_schema, &found);
+}
+
 static void
 shrink_add_strengths(json_t *state, const json_t *findings,
                      const struct plan *plan, json_t *others)
 {
     json_t *scenario = json_object_get(state, "scenario");
     json_t *signatures = json_array(), *finding;
+    bool lost = false;
     size_t i;
 
-    json_array_foreach (findings, i, finding)
+    json_array_foreach (findings, i, finding) {
         json_array_append(signatures, json_object_get(finding, "signature"));
+        lost |= json_get_is(finding, "anomaly", anomaly_info(FOUND_LOST)->name);
+    }
+    if (lost && shrink_sees_files(scenario))
+        json_object_set_new(state, "early_acks",
+                            strengths_early_acks(scenario));
     json_object_set_new(state, "signatures", signatures);
     json_object_set_new(state, "strengths",
                         strengths_find(scenario, plan, others));
@@ -241,11 +266,12 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
     json_t *times = json_array();
 
     for (size_t i = 0; i < h.plan.entry_count; i++)
-        json_array_append_new(times, json_pack("[I, I, b]",
-                                               (json_int_t)h.times[i].begun_ms,
-                                               (json_int_t)h.times[i].healed_ms,
-                                               h.times[i].suspect));
+        json_array_append_new(
+            times, json_pack("[I, I, b, s]", (json_int_t)h.times[i].begun_ms,
+                             (json_int_t)h.times[i].healed_ms,
+                             h.times[i].suspect, h.times[i].target));
     shrink_add_strengths(state, findings, &h.plan, others);
+    shrink_add_settings(state, &h.plan);
     before.faults = run.fault_count;
     json_object_set_new(state, "before", shrink_size_to_json(before));
     json_object_set_new(state, "plan", plan_to_json(&h.plan));

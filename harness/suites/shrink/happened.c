@@ -20,31 +20,44 @@ happened_patience_ns(int64_t ns)
 
 /* A backup keeps its name if other faults hit it, too. */
 static void
-happened_fix_target(const struct happened_run *h,
-                    const struct happened_entry *own, struct plan_entry *e)
+happened_name_nodes(const struct happened_run *h,
+                    const struct happened_entry *own,
+                    char ret[static TARGET_SPEC_MAX])
 {
     size_t alike = 0;
 
-    /* It then outlasts the faults that led to its event. */
-    if (strcmp(e->target, "event") == 0 && own->primary &&
-        json_get_is(trigger_last_link(e->on), "status", "primary"))
-        snprintf(e->target, sizeof(e->target), "primary");
-    if (own->nodes == NULL ||
-        (strcmp(e->target, "one") != 0 && strcmp(e->target, "minority") != 0 &&
-         strcmp(e->target, "random-subset") != 0))
+    if (own->nodes == NULL)
         return;
     for (const struct happened_entry *o = h->entries + 1;
          o <= h->entries + h->count; o++)
         alike += o->nodes != NULL && strcmp(o->nodes, own->nodes) == 0 &&
                  o->begun_ns <= h->anomaly_ns;
     if (strchr(own->nodes, ',') != NULL)
-        snprintf(e->target, sizeof(e->target), "[%s]", own->nodes);
+        snprintf(ret, TARGET_SPEC_MAX, "[%s]", own->nodes);
     else
-        snprintf(e->target, sizeof(e->target), "%s",
+        snprintf(ret, TARGET_SPEC_MAX, "%s",
                  own->has_role                  ? own->nodes
                  : own->primary                 ? "primary"
                  : h->has_primary && alike == 1 ? "one-backup"
                                                 : own->nodes);
+}
+
+static void
+happened_fix_target(const struct happened_run *h,
+                    const struct happened_entry *own, struct plan_entry *e,
+                    struct happened_time *time)
+{
+    /* It then outlasts the faults that led to its event. */
+    if (strcmp(e->target, "event") == 0 && own->primary &&
+        json_get_is(trigger_last_link(e->on), "status", "primary"))
+        snprintf(e->target, sizeof(e->target), "primary");
+    if (strcmp(e->target, "one") == 0 || strcmp(e->target, "minority") == 0 ||
+        strcmp(e->target, "random-subset") == 0)
+        happened_name_nodes(h, own, e->target);
+    else if (target_needs_event(e->spec.kind) ||
+             e->spec.kind == TARGET_FORMER_PRIMARY ||
+             e->spec.kind == TARGET_LAST_RETURNED)
+        happened_name_nodes(h, own, time->target);
 }
 
 static void
@@ -121,7 +134,7 @@ happened_add(struct happened *h, const struct happened_run *run,
         .suspect = (int64_t)planned->id == run->suspect};
     e = smaller_append(&h->plan, planned);
     happened_fix_times(run, own, end_ns, e);
-    happened_fix_target(run, own, e);
+    happened_fix_target(run, own, e, &h->times[e->id - 1]);
     if (smaller_at_crash_point(e) && own->crash_point != NULL &&
         run->point_count <= HAPPENED_POINTS_MAX)
         happened_fix_trigger(e->on, own->crash_point);

@@ -47,6 +47,9 @@ void happened_run_release(struct happened_run *run);
 struct happened_time {
     int64_t begun_ms, healed_ms; /* in the window */
     bool suspect;
+    /* Replaces a target that depends on its trigger or on other faults; or "".
+     */
+    char target[TARGET_SPEC_MAX];
 };
 
 struct happened {

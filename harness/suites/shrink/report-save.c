@@ -11,13 +11,14 @@
 #include "harness/suites/shrink/smaller.h"
 
 static json_t *
-report_steps_to_json(const struct search *s)
+report_steps_to_json(const struct search *s,
+                     const struct shrink_settings *settings)
 {
     json_t *steps = json_array();
 
     for (size_t i = 0; i < search_case_count(s); i++) {
         const struct search_case *c = search_case(s, i);
-        CLEANUP_FREE char *text = tell_case(s, i);
+        CLEANUP_FREE char *text = tell_case(s, settings, i);
 
         if (c->odds.runs > 0 || c->refused)
             json_array_append_new(
@@ -44,6 +45,7 @@ static void
 report_result_to_json(const struct shrink_report *r, json_t *json)
 {
     json_auto_t *needed = json_array(), *kinds = json_array();
+    json_t *settings = json_array();
 
     for (size_t i = 0; i < r->plan.entry_count; i++) {
         const struct fault_ops *fault = r->plan.entries[i].ops;
@@ -55,6 +57,12 @@ report_result_to_json(const struct shrink_report *r, json_t *json)
         if (!fault->control)
             json_array_append_new(kinds, json_string(fault->name));
     }
+    FOR_EACH (kept, r->settings)
+        json_array_append_new(
+            settings, json_pack("{s:s, s:b, s:o}", "setting", kept->text,
+                                "needed", kept->needed, "without",
+                                shrink_odds_to_json(kept->without)));
+    json_object_set_new(json, "settings", settings);
     json_object_set_new(json, "after", shrink_size_to_json(r->after));
     json_object_set_new(json, "plan", plan_to_json(&r->plan));
     json_object_set(json, "needed", needed);
@@ -90,7 +98,8 @@ shrink_report_to_json(const struct shrink_report *r)
         "bundle", s->bundle, "checkers", s->checkers, "options", s->run_options,
         "before", shrink_size_to_json(s->before), "runs", (int)r->runs,
         "spent_ms", (json_int_t)(s->spent_ns / NS_PER_MS), "steps",
-        report_steps_to_json(r->search), "failed_bundle", s->failed_bundle);
+        report_steps_to_json(r->search, &s->settings), "failed_bundle",
+        s->failed_bundle);
 
     json_object_set_new(json, "saved_state", shrink_report_saved_state(r));
     json_object_set_new(json, "other_findings", report_others_to_json(r));

@@ -4,6 +4,7 @@
 #include "artifacts/state-record.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
+#include "harness/suites/shrink/plain.h"
 #include "harness/suites/shrink/report.h"
 #include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/strength.h"
@@ -75,13 +76,29 @@ report_measure(struct shrink_report *r, const struct ledger *ledger)
 }
 
 static void
+report_add_settings(struct shrink_report *r)
+{
+    for (unsigned i = 0; i < r->state->settings.all.count; i++) {
+        const struct shrink_setting *one = r->state->settings.all.items[i];
+        struct odds o = search_without_setting(r->search, i);
+
+        if (!(r->result->defaults >> i & 1) && settings_applies(one, &r->plan))
+            *LIST_NEW(r->settings) =
+                (struct shrink_kept){.text = settings_text(one),
+                                     .without = o,
+                                     .needed = o.runs > 0 && o.hits == 0};
+    }
+}
+
+static void
 report_add_result(struct shrink_report *r, const struct ledger *ledger)
 {
     const struct search *s = r->search;
     const struct search_case *best = search_case(s, search_best(s));
+    CLEANUP_FREE size_t *order = plain_order(&r->state->happened, best);
     struct error ignored = {0}; /* the case has run */
 
-    if (smaller_plan(&r->state->happened.plan, best, &r->plan, &ignored) < 0)
+    if (shrink_state_plan(r->state, best, &r->plan, &ignored) < 0)
         return;
     r->result = best;
     if (search_confirm(s) != SEARCH_CASE_NONE) {
@@ -90,13 +107,14 @@ report_add_result(struct shrink_report *r, const struct ledger *ledger)
     }
     r->after = shrink_size_of(&r->plan, best->clients);
     r->needed = xcalloc(r->plan.entry_count + 1, sizeof(*r->needed));
-    for (unsigned i = 0, k = 0; i < search_fault_count(s); i++) {
-        if (best->ms[i] == 0)
-            continue;
-        if (search_without(s, i) != SEARCH_CASE_NONE)
-            r->needed[k].without = search_case(s, search_without(s, i))->odds;
-        r->needed[k++].number = i + 1;
+    for (size_t k = 0; k < r->plan.entry_count; k++) {
+        size_t without = search_without(s, order[k]);
+
+        if (without != SEARCH_CASE_NONE)
+            r->needed[k].without = search_case(s, without)->odds;
+        r->needed[k].number = (unsigned)order[k] + 1;
     }
+    report_add_settings(r);
     report_measure(r, ledger);
     r->again = report_command(r);
     r->signatures = report_signatures(r, ledger);
@@ -128,6 +146,8 @@ report_outcome(const struct shrink_report *r, unsigned hits)
                                         : REPORT_NOT_SHRUNK;
     if (r->odds.runs > 0 && r->odds.hits == 0)
         return REPORT_NOT_REPEATED;
+    if (r->result->defaults != 0)
+        return REPORT_SHRUNK;
     if (r->after.faults >= before->faults &&
         search_is_stronger(search_case(r->search, search_best(r->search))))
         return REPORT_STRENGTHENED;
@@ -175,6 +195,11 @@ shrink_report_release(struct shrink_report *r)
     json_decref(r->signatures);
     dict_release(&r->others.dict);
     failure_rate_release(&r->rate);
+    FOR_EACH (kept, r->settings) {
+        free(kept->text);
+        free(kept);
+    }
+    list_release(&r->settings.list);
     free(r->needed);
     free(r->again);
 }
@@ -209,19 +234,36 @@ report_put_plan(struct buf *out, const struct shrink_report *r)
 }
 
 static void
+report_put_settings(struct buf *out, const struct shrink_report *r)
+{
+    FOR_EACH (kept, r->settings) {
+        buf_printf(out, "%-8s%s", kept->needed ? "needs" : "keeps", kept->text);
+        if (kept->without.runs == 0)
+            buf_puts(out, " (not tested without it)\n");
+        else
+            buf_printf(out, " (%u of %u runs failed without it)\n",
+                       kept->without.hits, kept->without.runs);
+    }
+}
+
+static void
 report_put_result(struct buf *out, const struct shrink_report *r)
 {
     CLEANUP(buf_release) struct buf with = {.max = SHRINK_TEXT_BYTES_MAX};
+    struct search_case shown = *r->result;
     double low, high;
 
     report_put_size(out, "after", r->after);
     report_put_plan(out, r);
-    strengths_describe(r->result->strengths, &with);
+    report_put_settings(out, r);
+    if (r->plan.entry_count == 0)
+        shown.strengths &= ~(unsigned)STRENGTH_BURSTS;
+    strengths_describe(shown.strengths, &with);
     if (with.len > 0)
         buf_printf(out, "with    %s\n", buf_text(&with) + strlen(", "));
-    if (search_times(r->result) > 1)
+    if (search_times(&shown) > 1)
         buf_printf(out, "repeats up to %u times in each run of %.1f s\n",
-                   search_times(r->result),
+                   search_times(&shown),
                    (double)r->after.window_ns * (r->result->repeats ?: 1) /
                        1e9);
     if (r->odds.runs > 0) {

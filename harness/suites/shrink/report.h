@@ -19,6 +19,13 @@ struct shrink_needed {
     struct odds without;
 };
 
+/* A setting that the result still has. */
+struct shrink_kept {
+    char *text;
+    struct odds without;
+    bool needed; /* all runs without it have passed */
+};
+
 /* A violation other than the one that is shrunk, by its signature. */
 struct shrink_other {
     char *name;
@@ -44,11 +51,12 @@ struct shrink_report {
     struct plan plan;
     struct shrink_size after;
     struct shrink_needed *needed; /* as the plan's entries */
-    struct odds odds;             /* of the runs that confirm it */
-    struct failure_rate rate;     /* of the same runs */
-    char *again;                  /* the command that runs it */
-    json_t *signatures;           /* that its failing runs have shown */
-    bool kept_bundle;             /* the state's failed bundle is a run of it */
+    LIST_OF(struct shrink_kept) settings;
+    struct odds odds;         /* of the runs that confirm it */
+    struct failure_rate rate; /* of the same runs */
+    char *again;              /* the command that runs it */
+    json_t *signatures;       /* that its failing runs have shown */
+    bool kept_bundle;         /* the state's failed bundle is a run of it */
 };
 
 /* The report borrows all arguments. */
@@ -63,7 +71,8 @@ void shrink_report_text(const struct shrink_report *r, struct buf *out);
 
 /* tell.c: "0 of 5: without 3 and 7": the case beside the one it was made from.
  * The caller frees. */
-char *tell_case(const struct search *s, size_t number);
+char *tell_case(const struct search *s, const struct shrink_settings *settings,
+                size_t number);
 
 /* ---- report-save.c ---- */
 

@@ -208,22 +208,19 @@ smaller_follows_fault(const struct plan_entry *e)
 }
 
 /* Crash points and episodes are repeated by their triggers, not in phases. So
- * are the faults that follow them. */
+ * are the faults that follow them, and a burst. */
 static struct plan
-smaller_revisit(const struct plan *once, unsigned times)
+smaller_revisit(const struct plan *once, unsigned times, bool burst)
 {
     struct plan plan = smaller_empty(once);
-    bool walks = false;
+    bool walks = smaller_walks(once);
 
     times = MIN(times, MAX(TRIGGER_LIMIT_MAX / MAX(once->entry_count, 1), 1));
-    for (size_t i = 0; i < once->entry_count; i++)
-        walks |= smaller_at_crash_point(&once->entries[i]) ||
-                 smaller_in_episode(&once->entries[i]);
     for (size_t i = 0; i < once->entry_count; i++) {
         const struct plan_entry *e = &once->entries[i];
         bool point = times > 1 && smaller_at_crash_point(e);
         bool episode = times > 1 && smaller_in_episode(e);
-        bool follows = walks && smaller_follows_fault(e);
+        bool follows = burst || (walks && smaller_follows_fault(e));
 
         for (unsigned k = point || episode || follows ? times : 1; k > 0; k--) {
             json_t *on = smaller_append(&plan, e)->on;
@@ -249,7 +246,8 @@ smaller_scenario(const json_t *scenario, const struct plan *once,
     json_t *small = json_deep_copy(scenario);
     json_t *workload = json_object_get(small, "workload");
     CLEANUP(plan_release)
-    struct plan plan = smaller_revisit(once, search_times(c));
+    struct plan plan =
+        smaller_revisit(once, search_times(c), c->strengths & STRENGTH_BURSTS);
     unsigned phases = plan.entry_count > once->entry_count ? 1 : c->repeats;
 
     for (size_t i = 0; i < ARRAY_LEN(others); i++)

@@ -15,6 +15,7 @@
 #include "base/arena.h"
 #include "base/array.h"
 #include "base/compare.h"
+#include "harness/suites/shrink/guess.h"
 #include "harness/suites/shrink/halving.h"
 #include "harness/suites/shrink/search.h"
 #include "harness/suites/shrink/strength.h"
@@ -29,7 +30,6 @@
 #define SEARCH_RESTARTS_MAX 2u /* of the search for fewer faults */
 #define SEARCH_FEW 3u          /* faults, which are left out one by one */
 #define SEARCH_IDLE_MS 1000u
-#define SEARCH_LEAD_MS 1500u /* of operations, for the first fault to harm */
 /* Faults are repeated until a run should fail this often. */
 #define SEARCH_GOAL 0.9
 #define SEARCH_REPEATS_MAX 6
@@ -37,24 +37,15 @@
 #define SEARCH_RECURS 0.8   /* a result that fails less often is weak */
 #define SEARCH_CLEARLY 0.25 /* more of its runs must fail for a larger case */
 #define SEARCH_VISITS 8     /* of a loose case */
+#define SEARCH_BURST 20     /* faults, if the window has time for them */
 #define SEARCH_RATE_RUNS 5u
 /* A plan that fails more often loses its needless faults first. */
 #define SEARCH_SELDOM 0.5
 #define SEARCH_HALVINGS_MAX 2u /* in one stage, each from the last winner */
 
-/* Of a long plan its begin is tried first: so many faults, then four times as
- * many. */
+/* After the guesses, the first faults of a long plan are tried: so many, then
+ * four times as many. */
 #define SEARCH_BEGIN_FAULTS 16u
-
-/* Before either, guesses: so many of its last faults, with those that were
- * active then. 0 is one alone: the suspect, or the first, for a loss may show
- * much later. A crash point may exist only after earlier crashes, or do harm
- * only now and then: 'loose'. */
-static const struct {
-    unsigned count;
-    bool suspect, loose;
-} search_lasts[] = {{0, true, false},  {0, true, true},  {1, false, false},
-                    {0, false, false}, {3, false, true}, {8, false, false}};
 
 /* Then all faults.  Runs after it take as long as the first of these that
  * fails. */
@@ -80,10 +71,15 @@ struct search {
     bool strengthens;
     bool hasty; /* SEARCH_BASE gives up early, for stronger cases are untried */
     unsigned allowed; /* enum strength */
-    size_t last_few;  /* the guess with the last SEARCH_FEW faults, or 0 */
+    size_t last_few;  /* the case of GUESS_LAST_FEW, or 0 */
     struct halving halving;
     double worth; /* odds below do not count as a failure */
     double *need; /* of each fault: the odds that it is needed */
+
+    bool simplifies;
+    /* Bits of settings: undecided ones, and some of which one is needed. */
+    uint64_t open_settings, suspect_settings;
+    size_t without_setting[SEARCH_SETTINGS_MAX]; /* a case, or 0 */
 };
 
 /* ---- cases ---- */
@@ -99,6 +95,8 @@ search_copy(const struct search *s, const struct search_case *from)
                             .repeats = from->repeats,
                             .doublings = from->doublings,
                             .strengths = from->strengths,
+                            .defaults = from->defaults,
+                            .form = from->form,
                             .loose = from->loose};
 
     c.ms = xcalloc(s->fault_count + 1, sizeof(*c.ms));
@@ -109,6 +107,8 @@ search_copy(const struct search *s, const struct search_case *from)
 unsigned
 search_times(const struct search_case *c)
 {
+    if (c->strengths & STRENGTH_BURSTS)
+        return MAX(c->repeats, 1) * SEARCH_BURST;
     return MAX(c->repeats, 1) * (c->loose ? SEARCH_VISITS : 1);
 }
 
@@ -143,6 +143,7 @@ search_same(const struct search *s, const struct search_case *a,
            a->clients == b->clients && a->loose == b->loose &&
            a->strengths == b->strengths && a->doublings == b->doublings &&
            MAX(a->repeats, 1) == MAX(b->repeats, 1) &&
+           a->defaults == b->defaults && a->form == b->form &&
            b->stage != SEARCH_CONFIRM &&
            memcmp(a->ms, b->ms, s->fault_count * sizeof(*a->ms)) == 0;
 }
@@ -189,6 +190,15 @@ search_new(const struct search_case *whole, size_t fault_count)
 }
 
 void
+search_simplify(struct search *s, unsigned setting_count)
+{
+    assert(setting_count <= SEARCH_SETTINGS_MAX);
+    s->simplifies = true;
+    for (unsigned i = 0; i < setting_count; i++)
+        s->open_settings |= UINT64_C(1) << i;
+}
+
+void
 search_omit_margins(struct search *s)
 {
     s->no_margins = true;
@@ -230,51 +240,11 @@ search_shorter(uint32_t ms, uint32_t parts)
     return ms < SEARCH_MS_MIN ? ms : SEARCH_MS_MIN;
 }
 
-/* Cuts the time before the first fault, and returns whether there was any. */
 static bool
-search_cut_lead(const struct search *s, struct search_case *c)
+search_propose_guess(struct search *s, struct search_case *c)
 {
-    int64_t first_ms = UINT32_MAX;
-
-    for (size_t i = 0; i < s->fault_count; i++)
-        if (c->ms[i] > 0 && s->faults[i].begun_ms < first_ms)
-            first_ms = s->faults[i].begun_ms;
-    if (first_ms == UINT32_MAX || first_ms < c->lead_ms + 2 * SEARCH_LEAD_MS)
-        return false;
-    c->lead_ms = (uint32_t)first_ms - SEARCH_LEAD_MS;
-    return true;
-}
-
-static bool
-search_propose_last(struct search *s, struct search_case *c)
-{
-    int64_t from_ms = INT64_MAX, to_ms = INT64_MAX;
-    bool smaller = false;
-
-    for (unsigned n = 0; n < search_lasts[s->step].count; n++) {
-        int64_t before_ms = -1;
-
-        for (size_t i = 0; i < s->fault_count; i++)
-            if (!s->faults[i].control && s->faults[i].begun_ms < from_ms)
-                before_ms = MAX(before_ms, s->faults[i].begun_ms);
-        from_ms = before_ms;
-    }
-    for (size_t i = 0; search_lasts[s->step].count == 0 && i < s->fault_count;
-         i++)
-        if (search_lasts[s->step].suspect ? s->faults[i].suspect
-                                          : !s->faults[i].control)
-            from_ms = to_ms = MIN(to_ms, s->faults[i].begun_ms);
-    for (size_t i = 0; from_ms != INT64_MAX && i < s->fault_count; i++) {
-        if (s->faults[i].healed_ms < from_ms || s->faults[i].begun_ms > to_ms) {
-            c->ms[i] = 0;
-            smaller = true;
-        } else {
-            c->loose |= search_lasts[s->step].loose && s->faults[i].walks;
-        }
-    }
-    if (smaller)
-        search_cut_lead(s, c);
-    return smaller || c->loose;
+    return (s->simplifies || !guess_is_plain(s->step)) &&
+           guess_make(s->step, s->faults, s->fault_count, c);
 }
 
 void
@@ -285,12 +255,12 @@ search_describe(struct search *s, const struct search_fault *faults, bool tight,
     memcpy(s->faults, faults, s->fault_count * sizeof(*faults));
     s->tight = tight;
     s->repeats_max = repeatable ? SEARCH_REPEATS_MAX : 1;
-    for (s->step = 0; s->step < ARRAY_LEN(search_lasts); s->step++) {
+    for (s->step = 0; s->step < GUESS_COUNT; s->step++) {
         struct search_case c = search_copy(s, &s->cases[0]);
 
-        if (!search_propose_last(s, &c))
+        if (!search_propose_guess(s, &c))
             free(c.ms);
-        else if (search_lasts[s->step].count == SEARCH_FEW)
+        else if (s->step == GUESS_LAST_FEW)
             s->last_few = search_number(s, &c);
         else
             search_number(s, &c);
@@ -302,11 +272,11 @@ search_describe(struct search *s, const struct search_fault *faults, bool tight,
 static bool
 search_propose_base(struct search *s, struct search_case *c)
 {
-    size_t lasts = s->faults == NULL ? 0 : ARRAY_LEN(search_lasts);
+    size_t lasts = s->faults == NULL ? 0 : GUESS_COUNT;
     size_t level, begin = SEARCH_BEGIN_FAULTS;
 
     for (; s->step < lasts; s->step++, c->loose = false)
-        if (search_propose_last(s, c))
+        if (search_propose_guess(s, c))
             return true;
     level = s->step - lasts;
     if (s->tight) {
@@ -362,12 +332,30 @@ search_propose_kinds(struct search *s, struct search_case *c)
     return false;
 }
 
+/* Repeats replace the visits of a loose case. */
+static bool
+search_propose_plain(struct search *s, struct search_case *c)
+{
+    bool changes = false;
+
+    if (!s->simplifies || s->step > 0 || c->form == FORM_TIMED)
+        return false;
+    for (size_t i = 0; i < s->fault_count; i++)
+        changes |= c->ms[i] > 0 && s->faults[i].of_walk &&
+                   (c->form == FORM_PLANNED || s->faults[i].aimed);
+    if (c->loose && s->repeats_max > 1)
+        search_multiply_repeats(c, SEARCH_FEW);
+    c->loose = false;
+    c->form++;
+    return changes;
+}
+
 static bool
 search_propose_idle(struct search *s, struct search_case *c)
 {
     if (s->faults == NULL)
         return false;
-    if (s->step == 0 && search_cut_lead(s, c))
+    if (s->step == 0 && guess_cut_lead(s->faults, s->fault_count, c))
         return true;
     s->step += s->step == 0;
     if (s->step > 1 || c->gap_ms != SEARCH_GAP_WHOLE ||
@@ -473,6 +461,40 @@ static bool
 search_propose_rate(struct search *s, struct search_case *c)
 {
     return s->strengthens && s->step == 0;
+}
+
+/* Resets all open settings, or half of the suspects. */
+static bool
+search_propose_settings(struct search *s, struct search_case *c)
+{
+    uint64_t suspects = s->suspect_settings & ~c->defaults;
+    uint64_t group = suspects ?: s->open_settings & ~c->defaults;
+
+    for (int i = __builtin_popcountll(suspects) / 2; i > 0; i--)
+        group &= group - 1;
+    c->defaults |= group;
+    return group != 0;
+}
+
+/* Returns the settings that the case resets, and the best one does not. */
+static uint64_t
+search_newly_reset(const struct search *s, size_t number)
+{
+    return s->cases[number].defaults & ~s->cases[s->best].defaults;
+}
+
+/* With these defaults the failure is gone. */
+static void
+search_suspect_settings(struct search *s)
+{
+    uint64_t group = search_newly_reset(s, s->question);
+
+    s->suspect_settings = group;
+    if (__builtin_popcountll(group) > 1)
+        return;
+    s->without_setting[__builtin_ctzll(group)] = s->question;
+    s->open_settings &= ~group;
+    s->suspect_settings = 0;
 }
 
 /* All of them, then each alone. A case that needed strengthening has no rate to
@@ -590,9 +612,11 @@ static search_propose *const search_stages[SEARCH_DONE] = {
     [SEARCH_TAIL] = search_propose_tail,
     [SEARCH_KINDS] = search_propose_kinds,
     [SEARCH_FAULTS] = search_propose_faults,
+    [SEARCH_PLAIN] = search_propose_plain,
     [SEARCH_IDLE] = search_propose_idle,
     [SEARCH_OTHER] = search_propose_other,
     [SEARCH_RATE] = search_propose_rate,
+    [SEARCH_SETTINGS] = search_propose_settings,
     [SEARCH_DURATIONS] = search_propose_durations,
     [SEARCH_MARGIN] = search_propose_margin,
     [SEARCH_GAPS] = search_propose_gaps,
@@ -624,6 +648,22 @@ search_is_polishing(const struct search *s)
            s->stage <= SEARCH_CLIENTS && s->stage != SEARCH_MARGIN;
 }
 
+/* A failure that comes nearly always must stay so, and a few passes show that
+ * it has not. The report names a single setting, which takes more of them. */
+static enum odds_answer
+search_answer_simpler(const struct search *s, size_t number)
+{
+    struct odds o = s->cases[number].odds;
+    bool sure = __builtin_popcountll(search_newly_reset(s, number)) == 1;
+    unsigned passes = o.runs - o.hits;
+
+    if (search_share(s, s->best) < SEARCH_RECURS)
+        return odds_decide(o, s->worth, sure ? ODDS_SURE : ODDS_HASTY);
+    return o.hits >= 2 + 2 * passes ? ODDS_OFTEN
+           : passes >= 3u + sure    ? ODDS_GONE
+                                    : ODDS_OPEN;
+}
+
 enum odds_answer
 search_answer(const struct search *s, size_t number)
 {
@@ -636,6 +676,8 @@ search_answer(const struct search *s, size_t number)
         return ODDS_GONE;
     if (c->odds.runs == 0)
         return ODDS_OPEN;
+    if (s->stage == SEARCH_PLAIN || s->stage == SEARCH_SETTINGS)
+        return search_answer_simpler(s, number);
     if (search_is_polishing(s))
         return hits >= 3 + 3 * passes ? ODDS_OFTEN
                : passes >= 2          ? ODDS_GONE
@@ -693,6 +735,10 @@ search_accept(struct search *s)
     if (s->stage == SEARCH_BASE) {
         s->worth = seen / 2 < SEARCH_WORTH ? seen / 2 : SEARCH_WORTH;
         search_enter(s, SEARCH_STRONGER);
+    } else if (s->stage == SEARCH_PLAIN && search_faults_left(s, s->best) > 1) {
+        /* Some faults were needed only to trigger others. */
+        search_start_from(s, s->best);
+        search_enter(s, SEARCH_FAULTS);
     } else if (s->stage == SEARCH_WITHOUT) {
         s->step = 0;
     } else if (s->stage == SEARCH_MARGIN) {
@@ -742,6 +788,8 @@ search_settle(struct search *s)
         search_accept(s);
     else if (s->stage == SEARCH_FAULTS)
         search_learn(s);
+    else if (s->stage == SEARCH_SETTINGS)
+        search_suspect_settings(s);
     else
         s->step++;
     s->question = SEARCH_CASE_NONE;
@@ -1025,6 +1073,14 @@ search_without(const struct search *s, size_t fault)
     found = search_find(s, &c);
     free(c.ms);
     return found;
+}
+
+struct odds
+search_without_setting(const struct search *s, unsigned setting)
+{
+    if (s->without_setting[setting] == 0)
+        return (struct odds){0};
+    return s->cases[s->without_setting[setting]].odds;
 }
 
 size_t

@@ -7,9 +7,10 @@
  *   search_new -> { search_next -> (a run) -> search_result }... -> search_free
  *
  * A case is a plan with some faults left out, others shorter, less idle time
- * between them, fewer nodes or clients.  Cases are numbered from 0 as they come
- * up; the same results in the same order give the same numbers, so a search is
- * continued by telling a new one the old results.
+ * between them, fewer nodes or clients, or settings at their defaults.  Cases
+ * are numbered from 0 as they come up; the same results in the same order give
+ * the same numbers, so a search is continued by telling a new one the old
+ * results.
  *
  * Which faults matter is asked as in probabilistic delta debugging (Wang, Shen,
  * Chen, Xiong and Zhang, ESEC/FSE 2021): each has odds of being needed, those
@@ -23,6 +24,9 @@
  * get twice the shortest durations that failed. And the result gets more runs;
  * if it is weak, the same faults as the plan had them take its place, provided
  * that they fail clearly more often.
+ *
+ * Settings go back to their defaults once few faults are left: all together,
+ * and then by bisection.
  *
  * A failure that comes back seldom or never is strengthened first (halving.h),
  * and again when few faults are left and runs are cheap. Only if no stronger
@@ -44,6 +48,7 @@
 #define SEARCH_CASE_NONE SIZE_MAX
 /* What a schedule needs for the last heal. */
 #define SEARCH_TAIL_MIN_MS 2000u
+#define SEARCH_SETTINGS_MAX 64u
 
 /* What was asked for, in this order. */
 enum search_stage {
@@ -52,10 +57,12 @@ enum search_stage {
     SEARCH_TAIL,     /* less time after the last fault */
     SEARCH_KINDS,    /* without all faults of a kind */
     SEARCH_FAULTS,   /* fewer faults */
+    SEARCH_PLAIN,    /* without the episodes of a walk */
     SEARCH_IDLE,     /* less idle time between those that are left */
     SEARCH_OTHER,    /* does it fail in another way? Then fewer faults again */
     SEARCH_RATE,     /* how often do the faults that are left fail? */
     SEARCH_STRONGER_AGAIN,
+    SEARCH_SETTINGS,  /* with defaults */
     SEARCH_DURATIONS, /* shorter ones */
     SEARCH_MARGIN,    /* twice as long again */
     SEARCH_GAPS,
@@ -68,15 +75,24 @@ enum search_stage {
     SEARCH_LOST, /* it did not come back */
 };
 
+/* When the faults of a walk begin (plain.h). */
+enum search_form {
+    FORM_PLANNED,
+    FORM_AIMED, /* at their file operation, or else when they did in the run */
+    FORM_TIMED, /* when they did in the run */
+};
+
 struct search_case {
     uint32_t *ms;     /* how long each fault lasts; 0: it is left out */
     uint32_t gap_ms;  /* idle time left between faults, or SEARCH_GAP_WHOLE */
     uint32_t tail_ms; /* the window goes on so long after the last fault */
     uint32_t lead_ms; /* cut from the start of the window */
     unsigned nodes, clients;
-    unsigned repeats;        /* of its faults in one run; 0 is once, too */
-    unsigned doublings;      /* of all durations */
-    unsigned strengths;      /* enum strength */
+    unsigned repeats;   /* of its faults in one run; 0 is once, too */
+    unsigned doublings; /* of all durations */
+    unsigned strengths; /* enum strength */
+    uint64_t defaults;  /* a bit for each setting that is reset */
+    enum search_form form;
     enum search_stage stage; /* for which it first came up */
     size_t from;             /* the case that it is a smaller one of */
     /* A crash point stands for its whole class, and has several visits. So has
@@ -91,6 +107,9 @@ struct search_fault {
     unsigned kind;                /* the index of the first of its kind */
     bool control, suspect, walks; /* at a crash point, or in an episode */
     int64_t begun_ms, healed_ms;  /* in the window */
+    bool lingers; /* an episode that brings the crash points of later crashes */
+    bool of_walk, aimed; /* FORM_AIMED changes it, and so does FORM_TIMED */
+    unsigned bursts;     /* those of STRENGTH_BURSTS that suit it */
 };
 
 struct search;
@@ -105,6 +124,9 @@ bool search_is_stronger(const struct search_case *c);
 /* The whole plan: its 'ms' are copied, the rest of what search_next sets is
  * ignored. */
 struct search *search_new(const struct search_case *whole, size_t fault_count);
+/* Call it before search_describe(), or never: shrinks before format 5 have
+ * neither plain faults nor settings. */
+void search_simplify(struct search *s, unsigned setting_count);
 /*
  * Call it first, or never: shrinks of format 1 search without it. The faults
  * (copied) just before the anomaly are then tried first. A plan that is 'tight'
@@ -157,6 +179,9 @@ size_t search_best(const struct search *s);
  * SEARCH_CASE_NONE: it did not come up. */
 size_t search_without(const struct search *s, size_t fault);
 size_t search_confirm(const struct search *s);
+/* Returns the runs in which this setting's default alone made a failure go, or
+ * made it rarer. There may be none. */
+struct odds search_without_setting(const struct search *s, unsigned setting);
 size_t search_fault_count(const struct search *s); /* of the plan */
 
 #endif

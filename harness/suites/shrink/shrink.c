@@ -30,7 +30,6 @@
 #include "harness/suites/shrink/report.h"
 #include "harness/suites/shrink/search.h"
 #include "harness/suites/shrink/shrink.h"
-#include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/state.h"
 #include "harness/suites/shrink/strength.h"
 #include "systems/system.h"
@@ -151,7 +150,7 @@ shrink_write_case(struct shrink *s, const struct search_case *c, bool whole,
 {
     CLEANUP(plan_release) struct plan plan = {0};
 
-    if (smaller_plan(&s->state.happened.plan, c, &plan, err) < 0)
+    if (shrink_state_plan(&s->state, c, &plan, err) < 0)
         return -1;
     plan.seed = rng_fresh_seed() >> 16;
     if (whole ? shrink_save_scenario(&s->state, path,
@@ -169,7 +168,7 @@ shrink_window_ns(const struct shrink *s, size_t number)
     const struct search_case *c = search_case(s->search, number);
     CLEANUP(plan_release) struct plan plan = {0};
 
-    if (smaller_plan(&s->state.happened.plan, c, &plan, &(struct error){0}) < 0)
+    if (shrink_state_plan(&s->state, c, &plan, &(struct error){0}) < 0)
         return -1;
     return plan.window_ns * MAX(c->repeats, 1);
 }
@@ -177,9 +176,10 @@ shrink_window_ns(const struct shrink *s, size_t number)
 static bool
 shrink_is_variant(const struct shrink *s, size_t number)
 {
-    enum search_stage stage = search_case(s->search, number)->stage;
+    const struct search_case *c = search_case(s->search, number);
 
-    return (stage == SEARCH_STRONGER || stage == SEARCH_STRONGER_AGAIN) &&
+    return (c->stage == SEARCH_STRONGER || c->stage == SEARCH_STRONGER_AGAIN ||
+            (c->stage == SEARCH_BASE && search_is_stronger(c))) &&
            number != search_best(s->search);
 }
 
@@ -199,8 +199,8 @@ shrink_start_case(struct shrink *s, size_t number)
 {
     CLEANUP(arena_release) struct arena a = {0};
     const struct search_case *c = search_case(s->search, number);
-    bool whole =
-        c->stage == SEARCH_CONFIRM || c->loose || search_is_stronger(c);
+    bool whole = c->stage == SEARCH_CONFIRM || c->loose || c->defaults != 0 ||
+                 c->form != FORM_PLANNED || search_is_stronger(c);
     CLEANUP_FREE char *path =
         xasprintf("%s/case-%zu.%s", s->pool.dir, s->pool.ledger.count,
                   whole ? "yaml" : "json");
@@ -244,7 +244,7 @@ shrink_tell_step(const struct shrink *s)
     c = search_case(s->search, s->asked);
     if (c->odds.runs == 0 && !c->refused)
         return;
-    text = tell_case(s->search, s->asked);
+    text = tell_case(s->search, &s->state.settings, s->asked);
     terminal_printf(stderr, 6, "%5lld s  %s\n",
                     (long long)(pool_spent_ns(&s->pool) / NS_PER_S), text);
 }
@@ -545,7 +545,8 @@ shrink_choose_rival(const struct shrink *s)
     return chosen;
 }
 
-/* The open guesses take turns, and so does the whole plan if it is short. */
+/* The open guesses take turns, and so does the whole plan if it is short. Those
+ * after a guess that fails are not needed. */
 static size_t
 shrink_choose(const struct shrink *s)
 {
@@ -561,6 +562,8 @@ shrink_choose(const struct shrink *s)
             shrink_runs(s, n) -
             SHRINK_RUNS_PER_HIT * (int)search_case(s->search, n)->odds.hits;
 
+        if (search_answer(s->search, n) == ODDS_OFTEN)
+            break;
         if (turn < least && search_answer(s->search, n) == ODDS_OPEN &&
             shrink_can_run(s, n)) {
             least = turn;
@@ -647,14 +650,6 @@ shrink_set_lanes(struct shrink *s)
 }
 
 static bool
-shrink_can_record(const struct shrink *s)
-{
-    return s->state.local &&
-           provider_find(TARGET_LOCAL)
-                   ->check_trait(NODE_FILES, &(struct error){0}) == 0;
-}
-
-static bool
 shrink_start_nothing(void *ctx)
 {
     return false;
@@ -696,8 +691,8 @@ shrink_run(const struct shrink_options *options, enum run_status *ret,
     if (result == 0) {
         shrink_set_lanes(&s);
         shrink_catch_up(&s);
-        s.records_disks =
-            options->ret_scenario == NULL && shrink_can_record(&s);
+        s.records_disks = options->ret_scenario == NULL &&
+                          shrink_sees_files(s.state.scenario);
         pool_run(&s.pool, &ops, &s);
         if (options->ret_scenario == NULL)
             shrink_save_disks(&s);

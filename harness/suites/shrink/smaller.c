@@ -80,6 +80,16 @@ smaller_in_episode(const struct plan_entry *e)
     return json_object_get(e->on, "episode") != NULL;
 }
 
+bool
+smaller_walks(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->entry_count; i++)
+        if (smaller_at_crash_point(&plan->entries[i]) ||
+            smaller_in_episode(&plan->entries[i]))
+            return true;
+    return false;
+}
+
 /* Returns the latest time at which a fault can end. */
 static int64_t
 smaller_end_ns(const struct plan *plan)

@@ -43,5 +43,7 @@ int smaller_validate(struct plan *plan, struct error *err);
 
 bool smaller_at_crash_point(const struct plan_entry *e);
 bool smaller_in_episode(const struct plan_entry *e);
+/* Returns whether any entry is one of these. */
+bool smaller_walks(const struct plan *plan);
 
 #endif

@@ -50,6 +50,8 @@ state_load_times(struct happened *h, const json_t *times)
             .begun_ms = json_integer_value(json_array_get(time, 0)),
             .healed_ms = json_integer_value(json_array_get(time, 1)),
             .suspect = json_is_true(json_array_get(time, 2))};
+        snprintf(h->times[i].target, sizeof(h->times[i].target), "%s",
+                 json_string_value(json_array_get(time, 3)) ?: "");
     }
 }
 
@@ -71,6 +73,7 @@ shrink_state_from_json(struct shrink_state *s, json_t *json, struct error *err)
         .checkers = json_object_get(json, "checkers"),
         .signatures = json_object_get(json, "signatures"),
         .strengths = json_object_get(json, "strengths"),
+        .early_acks = json_object_get(json, "early_acks"),
         .scenario = scenario,
         .run_options = options,
         .local = json_get_is(scenario, "provider", TARGET_LOCAL),
@@ -88,6 +91,10 @@ shrink_state_from_json(struct shrink_state *s, json_t *json, struct error *err)
                          json_get_string_or(json, "version", "(no version)"));
     if (!json_is_object(scenario))
         return error_set(err, ERROR_CONFIG, "it has no scenario");
+    if (schema_load(&shrink_settings_schema, json, &s->settings) !=
+            SCHEMA_WHOLE ||
+        s->settings.all.count > SEARCH_SETTINGS_MAX)
+        return error_set(err, ERROR_CONFIG, "its settings are damaged");
     if (plan_from_json(json_object_get(json, "plan"), &s->happened.plan, err) <
         0)
         return -1;

@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "base/json-get.h"
+#include "harness/suites/shrink/plain.h"
 #include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/state.h"
 #include "harness/suites/shrink/strength.h"
@@ -12,6 +13,7 @@ void
 shrink_state_release(struct shrink_state *s)
 {
     happened_release(&s->happened);
+    schema_release(&shrink_settings_schema, &s->settings);
     json_decref(s->origin);
     json_decref(s->running);
     free(s->answers);
@@ -56,6 +58,16 @@ shrink_state_other_finding(const struct shrink_state *s,
     return NULL;
 }
 
+int
+shrink_state_plan(const struct shrink_state *s, const struct search_case *c,
+                  struct plan *ret, struct error *err)
+{
+    if (plain_plan(&s->happened, c, s->early_acks, ret, err) < 0)
+        return -1;
+    settings_reset_plan(&s->settings, c->defaults, ret);
+    return 0;
+}
+
 json_t *
 shrink_state_scenario(const struct shrink_state *s, const struct plan *plan,
                       const struct search_case *c)
@@ -63,6 +75,7 @@ shrink_state_scenario(const struct shrink_state *s, const struct plan *plan,
     json_t *scenario = smaller_scenario(s->scenario, plan, c);
 
     strengths_apply(s->strengths, c->strengths, scenario);
+    settings_reset_scenario(&s->settings, c->defaults, scenario);
     return scenario;
 }
 
@@ -94,13 +107,32 @@ state_apply_answer(struct search *search, const struct shrink_answer *a)
 
 /* A daemon has one first start, and a fault that lasts to the end leaves no
  * time for a repeat. */
-static void
-state_describe_faults(struct search *search, const struct happened *h)
+static bool
+state_is_repeatable(const struct plan_entry *e)
 {
+    return !json_get_is(e->on, "during", "first-start") && !e->to_end;
+}
+
+static unsigned
+state_bursts(const struct shrink_state *s, const struct plan_entry *e)
+{
+    if (!state_is_repeatable(e) ||
+        !(strengths_mask(s->strengths) & STRENGTH_REPEATS))
+        return 0;
+    return json_object_get(s->early_acks, e->ops->name) != NULL
+               ? STRENGTH_BURSTS
+               : STRENGTH_BURST;
+}
+
+static void
+state_describe_faults(struct search *search, const struct shrink_state *s)
+{
+    const struct happened *h = &s->happened;
     const struct plan *plan = &h->plan;
     CLEANUP_FREE struct search_fault *all =
         xcalloc(plan->entry_count + 1, sizeof(*all));
     bool tight = plan->window_ns <= SHRINK_TIGHT_NS, repeatable = true;
+    bool walks = smaller_walks(plan);
 
     for (size_t i = 0; i < plan->entry_count; i++) {
         const struct plan_entry *e = &plan->entries[i];
@@ -109,19 +141,20 @@ state_describe_faults(struct search *search, const struct happened *h)
         all[i] = (struct search_fault){.control = e->ops->control,
                                        .walks = smaller_at_crash_point(e) ||
                                                 smaller_in_episode(e),
+                                       .of_walk = walks && e->on != NULL,
+                                       .aimed = plain_is_aimed(e),
+                                       .bursts = state_bursts(s, e),
                                        .suspect = h->times[i].suspect,
                                        .begun_ms = h->times[i].begun_ms,
                                        .healed_ms = h->times[i].healed_ms};
         while (plan->entries[all[i].kind].ops != e->ops)
             all[i].kind++;
         /* The last runs of an episode bring the crash points of any crash. */
-        if (smaller_in_episode(e) &&
-            (later >= plan->entry_count ||
-             !json_equal(e->on, plan->entries[later].on)))
-            all[i].healed_ms = INT64_MAX;
+        all[i].lingers = smaller_in_episode(e) &&
+                         (later >= plan->entry_count ||
+                          !json_equal(e->on, plan->entries[later].on));
         tight |= e->on != NULL;
-        repeatable &=
-            !json_get_is(e->on, "during", "first-start") && !e->to_end;
+        repeatable &= state_is_repeatable(e);
     }
     search_describe(search, all, tight, repeatable);
 }
@@ -136,8 +169,10 @@ shrink_state_search(const struct shrink_state *s, struct error *err)
     free(whole.ms);
     if (s->format < 3)
         search_omit_margins(search);
+    if (s->format > 4)
+        search_simplify(search, (unsigned)s->settings.all.count);
     if (s->format > 1)
-        state_describe_faults(search, &s->happened);
+        state_describe_faults(search, s);
     if (s->format > 3)
         search_allow_strengths(search, strengths_mask(s->strengths));
     for (size_t i = 0; i < s->answer_count; i++) {

@@ -11,10 +11,11 @@
 #include "harness/suites/ledger/ledger.h"
 #include "harness/suites/shrink/happened.h"
 #include "harness/suites/shrink/search.h"
+#include "harness/suites/shrink/settings.h"
 #include "harness/suites/shrink/shrink.h"
 
 #define SHRINK_FILE "shrink.json"
-#define SHRINK_FORMAT 4
+#define SHRINK_FORMAT 5
 #define SHRINK_SCENARIO "shrunk.yaml"
 /* In a shorter plan the timing is likelier to matter than to waste time. */
 #define SHRINK_TIGHT_NS (20 * NS_PER_S)
@@ -50,10 +51,12 @@ struct shrink_state {
     json_t *checkers;          /* a list of names */
     json_t *signatures; /* of the findings that count; NULL before format 4 */
     json_t *strengths;  /* from strengths_find(); likewise */
+    json_t *early_acks; /* from strengths_early_acks(), or NULL */
     json_t *scenario, *run_options;
     bool local; /* it runs on local nodes */
     struct shrink_size before;
-    struct happened happened; /* in format 1, the run's whole plan */
+    struct happened happened;        /* in format 1, the run's whole plan */
+    struct shrink_settings settings; /* none before format 5 */
 
     enum shrink_progress progress;
     int64_t spent_ns, budget_ns; /* older releases saved no budget */
@@ -67,6 +70,9 @@ struct shrink_state {
 /* Returns a bundle's scenario with the options of its run, or NULL. */
 json_t *shrink_bundle_scenario(const char *bundle, const json_t *manifest,
                                struct error *err);
+
+/* Returns whether its file operations can be held and recorded. */
+bool shrink_sees_files(const json_t *scenario);
 
 void shrink_state_release(struct shrink_state *s);
 
@@ -85,7 +91,11 @@ bool shrink_state_recurs(const struct shrink_state *s,
                          const struct search *search,
                          const struct ledger_trial *t);
 
-/* Returns the scenario of a case, whose smaller_plan() is 'plan'. */
+/* Makes the plan of a case. CONFIG: it has none, as with too few nodes. */
+int shrink_state_plan(const struct shrink_state *s, const struct search_case *c,
+                      struct plan *ret, struct error *err);
+
+/* Returns the scenario of a case with that plan. */
 json_t *shrink_state_scenario(const struct shrink_state *s,
                               const struct plan *plan,
                               const struct search_case *c);

@@ -6,7 +6,9 @@
 #include "config.h"
 
 #include "base/json-get.h"
+#include "harness/run/aimed.h"
 #include "harness/scenario/scenario.h"
+#include "harness/suites/shrink/settings.h"
 #include "harness/suites/shrink/strength.h"
 #include "workloads/catalog.h"
 
@@ -26,6 +28,8 @@ static const struct {
     {"others", "the other workloads"},
     {"longer", "longer faults"},
     {"repeats", "repeated faults"},
+    {"burst", "the fault in quick succession"},
+    {"early_ack", "the fault at each early acknowledgement"},
 };
 
 struct strength_finder {
@@ -154,6 +158,23 @@ strengths_find(const json_t *scenario, const struct plan *plan, json_t *others)
     }
     system_free(system);
     return f.found;
+}
+
+json_t *
+strengths_early_acks(const json_t *scenario)
+{
+    static const char *const classes[] = {"crash", "power"};
+    CLEANUP(system_free_p) struct system *system = settings_system(scenario);
+    json_t *triggers = json_object();
+
+    for (size_t i = 0; system != NULL && i < ARRAY_LEN(classes); i++) {
+        json_auto_t *entries = aimed_early_acks(system, classes[i]);
+        const json_t *first = json_array_get(entries, 0);
+
+        json_object_set(triggers, json_get_text(first, "fault"),
+                        json_object_get(first, "on"));
+    }
+    return triggers;
 }
 
 unsigned

@@ -21,12 +21,20 @@ enum strength {
     /* A case has factors for these two. */
     STRENGTH_LONGER = 1 << 5,
     STRENGTH_REPEATS = 1 << 6,
+    /* A single fault recurs: after a few operations, or whenever a response
+     * does not wait for the disk. */
+    STRENGTH_BURST = 1 << 7,
+    STRENGTH_EARLY_ACK = 1 << 8,
 };
+
+#define STRENGTH_BURSTS (STRENGTH_BURST | STRENGTH_EARLY_ACK)
 
 /* Returns those that suit the scenario, as shrink.json has them: a map from
  * names to patches of the scenario. 'others' is a patch, or NULL. */
 json_t *strengths_find(const json_t *scenario, const struct plan *plan,
                        json_t *others);
+/* Returns {FAULT: its trigger} for STRENGTH_EARLY_ACK, on local nodes. */
+json_t *strengths_early_acks(const json_t *scenario);
 unsigned strengths_mask(const json_t *found);
 void strengths_apply(const json_t *found, unsigned mask, json_t *scenario);
 

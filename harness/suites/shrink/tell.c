@@ -118,7 +118,10 @@ tell_changes(struct buf *out, const struct search *s,
     if (c->clients != from->clients)
         buf_printf(out, ", %u client%s", c->clients,
                    c->clients == 1 ? "" : "s");
-    if (c->loose != from->loose)
+    if (c->form != from->form && !(c->strengths & STRENGTH_BURSTS))
+        buf_puts(out, c->form == FORM_AIMED ? ", outside of episodes"
+                                            : ", at fixed times");
+    if (c->loose && !from->loose)
         buf_printf(out, ", in any state, up to %u times", search_times(c));
     if (c->refused)
         buf_puts(out, search_is_stronger(c)
@@ -126,8 +129,25 @@ tell_changes(struct buf *out, const struct search *s,
                           : ", which cannot be run");
 }
 
+static void
+tell_defaults(struct buf *out, const struct shrink_settings *settings,
+              uint64_t defaults)
+{
+    const char *word = ", without";
+
+    for (size_t i = 0; i < settings->all.count; i++) {
+        CLEANUP_FREE char *text = settings_text(settings->all.items[i]);
+
+        if (defaults >> i & 1) {
+            buf_printf(out, "%s %s", word, text);
+            word = ",";
+        }
+    }
+}
+
 char *
-tell_case(const struct search *s, size_t number)
+tell_case(const struct search *s, const struct shrink_settings *settings,
+          size_t number)
 {
     const struct search_case *c = search_case(s, number);
     const struct search_case *from =
@@ -136,6 +156,7 @@ tell_case(const struct search *s, size_t number)
     char *text;
 
     buf_init(&changes, TELL_BYTES_MAX);
+    tell_defaults(&changes, settings, c->defaults & ~from->defaults);
     tell_changes(&changes, s, c, from);
     text =
         xasprintf("%u of %u: %s", c->odds.hits, c->odds.runs,

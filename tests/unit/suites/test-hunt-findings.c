@@ -16,6 +16,9 @@
 #define SPLIT "dual_primary"
 #define OUTAGE "quorum_liveness"
 #define CRASH "unexpected_exit: kv, exit status 1"
+#define LOST "set-full: lost"
+#define LOST_TOO "linearizable: kv, lost write"
+#define REFUSAL CRASH ": bad header"
 
 static const struct hunt_options options = {.quiet = true};
 
@@ -43,7 +46,13 @@ finding_count(const struct hunt *h)
 static const char *
 checker_of(const char *signature)
 {
-    return string_is(signature, CRASH) ? "unexpected_exit" : signature;
+    return strstr(signature ?: "", CRASH) ? "unexpected_exit" : signature;
+}
+
+static const char *
+anomaly_of(const char *signature)
+{
+    return strstr(signature ?: "", "lost") ? "lost write" : NULL;
 }
 
 /* A trial with up to two kinds of fault, and up to two signatures. */
@@ -52,9 +61,12 @@ trial(struct hunt *h, const char *kind, const char *other_kind,
       const char *signature, const char *other)
 {
     struct ledger_fault faults[] = {{.kind = kind}, {.kind = other_kind}};
-    struct ledger_finding findings[] = {
-        {.signature = signature, .checker = checker_of(signature)},
-        {.signature = other, .checker = checker_of(other)}};
+    struct ledger_finding findings[] = {{.signature = signature,
+                                         .checker = checker_of(signature),
+                                         .anomaly = anomaly_of(signature)},
+                                        {.signature = other,
+                                         .checker = checker_of(other),
+                                         .anomaly = anomaly_of(other)}};
     const struct ledger_trial t = {.purpose = PURPOSE_SEARCH,
                                    .state = LEDGER_FINISHED,
                                    .status = STATUS_VIOLATION,
@@ -178,21 +190,88 @@ test_an_outage_after_a_crash_is_its_consequence(void)
     CHECK_INT(finding_count(&h), 2);
 }
 
+static void
+test_losses_of_two_workloads(void)
+{
+    /* The first trial has a kill. The faults and findings of the second: */
+    static const struct {
+        const char *kind, *other_kind, *beside;
+        size_t findings;
+    } cases[] = {{"kill", NULL, NULL, 1},
+                 {"kill", "pause", LOST, 1},
+                 {"kill", "pause", NULL, 2},
+                 {"power-cut", NULL, NULL, 2},
+                 {NULL, NULL, NULL, 2}};
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        CLEANUP(hunt_close) struct hunt h;
+
+        hunt_begin(&h);
+        trial(&h, "kill", NULL, LOST, NULL);
+        trial(&h, cases[i].kind, cases[i].other_kind, LOST_TOO,
+              cases[i].beside);
+        CHECK_INT(finding_count(&h), cases[i].findings);
+        shrunk(&h, 0, "kill", LOST, NULL);
+        CHECK_INT(finding_count(&h), cases[i].findings);
+    }
+}
+
+static void
+test_shrinks_of_two_workloads(void)
+{
+    enum { SAME, OTHER_FAULT, OTHER_SETTING };
+
+    for (int how = SAME; how <= OTHER_SETTING; how++) {
+        CLEANUP(hunt_close) struct hunt h;
+
+        hunt_begin(&h);
+        trial(&h, "kill", "pause", LOST, NULL);
+        trial(&h, "kill", "pause", LOST_TOO, NULL);
+        shrunk(&h, 0, "kill", LOST, NULL);
+        if (how == OTHER_SETTING)
+            strings_add(&finding_at(&h, 0)->settings, "threads=2");
+        shrunk(&h, 1, how == OTHER_FAULT ? "pause" : "kill", LOST_TOO, NULL);
+        CHECK_INT(finding_count(&h), how == SAME ? 1 : 2);
+        CHECK_INT(finding_at(&h, 0)->signatures.count, how == SAME ? 2 : 1);
+    }
+}
+
+static void
+test_shapes_of_a_failed_start(void)
+{
+    /* Each with the number of findings after it. */
+    static const struct named_count starts[] = {
+        {REFUSAL " (empty newest log.*)", 1},
+        {REFUSAL " (empty newest snap.*, empty newest log.*)", 1},
+        {REFUSAL, 1},
+        {REFUSAL " (empty older log.*)", 2},
+        {CRASH ": no snapshot (empty newest log.*)", 3},
+        {CRASH, 4},
+        {CRASH " (empty newest log.*)", 5}};
+    CLEANUP(hunt_close) struct hunt h;
+
+    hunt_begin(&h);
+    for (size_t i = 0; i < ARRAY_LEN(starts); i++) {
+        trial(&h, "kill", NULL, starts[i].name, NULL);
+        CHECK_INT(finding_count(&h), starts[i].value);
+    }
+}
+
 /* Runs drawn trials, and shrinks some findings with drawn results. */
 static void
 hunt_at_random(struct hunt *h, struct rng *rng)
 {
     static const char *const kinds[] = {"kill", "power-cut", "pause",
                                         "net-drop", "clock-bump"};
-    static const char *const signatures[] = {STALE,  SPLIT, CRASH,
-                                             "lost", NULL,  NULL};
+    static const char *const signatures[] = {STALE,    SPLIT, CRASH, LOST,
+                                             LOST_TOO, NULL,  NULL};
 
     for (unsigned i = 0; i < 12; i++) {
         const char *kind = kinds[rng_below(rng, ARRAY_LEN(kinds))];
         const char *other = signatures[rng_below(rng, ARRAY_LEN(signatures))];
         size_t index;
 
-        trial(h, kind, NULL, signatures[rng_below(rng, 4)], other);
+        trial(h, kind, NULL, signatures[rng_below(rng, 5)], other);
         index = rng_below(rng, finding_count(h));
         if (rng_chance(rng, 0.3) && finding_at(h, index)->needs == NULL)
             shrunk(h, index, kind, finding_at(h, index)->lead, other);
@@ -380,6 +459,9 @@ main(void)
     RUN(test_a_kill_suffices_for_what_a_power_cut_showed);
     RUN(test_two_bugs_in_one_trial);
     RUN(test_an_outage_after_a_crash_is_its_consequence);
+    RUN(test_losses_of_two_workloads);
+    RUN(test_shrinks_of_two_workloads);
+    RUN(test_shapes_of_a_failed_start);
     RUN(test_the_order_of_records_does_not_matter);
     RUN(test_differences);
     RUN(test_chance_is_no_difference);

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "base/json-get.h"
+#include "harness/suites/shrink/plain.h"
+#include "harness/suites/shrink/smaller.h"
+#include "harness/suites/shrink/strength.h"
+
+#define PLAIN_BURST_NS (5 * NS_PER_S)
+#define PLAIN_BURST_OPERATIONS 20 /* between two of its faults */
+/* An event may come so much later than it did in the run. */
+#define PLAIN_PATIENCE_NS (2 * NS_PER_S)
+
+bool
+plain_is_aimed(const struct plan_entry *e)
+{
+    static const char *const sources[] = {"crash_point", "file", "early_ack",
+                                          "log"};
+
+    for (size_t i = 0; i < ARRAY_LEN(sources); i++)
+        if (json_object_get(trigger_last_link(e->on), sources[i]) != NULL)
+            return true;
+    return false;
+}
+
+size_t *
+plain_order(const struct happened *h, const struct search_case *c)
+{
+    size_t *order = xcalloc(h->plan.entry_count + 1, sizeof(*order));
+    size_t count = 0;
+
+    for (size_t i = 0; i < h->plan.entry_count; i++) {
+        size_t at = count;
+
+        if (c->ms[i] == 0)
+            continue;
+        for (; c->form != FORM_PLANNED && at > 0 &&
+               h->times[order[at - 1]].begun_ms > h->times[i].begun_ms;
+             at--)
+            order[at] = order[at - 1];
+        order[at] = i;
+        count++;
+    }
+    order[count] = SIZE_MAX;
+    return order;
+}
+
+/* A crash point is "STATE: CLASS after CONTEXT". Only a walk has the states
+ * that are named after episodes. */
+static json_t *
+plain_trigger(json_t *on)
+{
+    static const char *const states[] = {"primary: ", "restart: "};
+    json_t *link = json_deep_copy(trigger_last_link(on));
+    const char *point = json_get_text(link, "crash_point");
+    const char *rest = strstr(point, ": ");
+
+    for (size_t i = 0; i < ARRAY_LEN(states); i++)
+        if (strncmp(point, states[i], strlen(states[i])) == 0)
+            rest = NULL;
+    if (rest != NULL)
+        json_object_set_new(link, "crash_point", json_string(rest + 2));
+    return link;
+}
+
+/* An aimed fault listens from the start of the fault before it. */
+static void
+plain_aim(struct plan *plan, struct plan_entry *e, json_t *on)
+{
+    int64_t begun_ns = e->at_ns;
+
+    if (e > plan->entries)
+        e->at_ns = e[-1].at_ns;
+    e->on = plain_trigger(on);
+    e->until_ns = begun_ns + (begun_ns - e->at_ns) / 2 + PLAIN_PATIENCE_NS;
+}
+
+/* Acknowledgements pace it, so a slow system has time to recover. */
+static void
+plain_burst(struct plan *plan, struct plan_entry *e, const json_t *early_ack)
+{
+    plan->concurrent_max = 1;
+    e->until_ns = e->at_ns + MAX(PLAIN_BURST_NS, 2 * e->duration_ns);
+    e->on = json_deep_copy(early_ack);
+    if (e->on == NULL)
+        e->on = json_pack(
+            "{s:s, s:i, s:o}", "event", "ok", "every", PLAIN_BURST_OPERATIONS,
+            "cooldown",
+            json_sprintf("%lldms", (long long)(e->duration_ns / NS_PER_MS)));
+}
+
+static struct plan_entry *
+plain_append(struct plan *plan, const struct happened *h, size_t index,
+             const struct search_case *c)
+{
+    const struct plan_entry *planned = &h->plan.entries[index];
+    const struct happened_time *time = &h->times[index];
+    struct plan_entry *e = smaller_append(plan, planned);
+    int64_t ms = c->ms[index];
+
+    /* Its duration was only a limit. */
+    if (e->until != NULL && time->healed_ms > time->begun_ms)
+        ms = MIN(ms, (time->healed_ms - time->begun_ms) * ms /
+                         (planned->duration_ns / NS_PER_MS));
+    json_decref(TAKE(e->on));
+    json_decref(TAKE(e->until));
+    e->trigger = (unsigned)e->id;
+    e->at_ns = e->until_ns = time->begun_ms * NS_PER_MS;
+    e->duration_ns = MAX(ms, 1) * NS_PER_MS;
+    e->to_end = false;
+    if (c->form == FORM_AIMED && plain_is_aimed(planned))
+        plain_aim(plan, e, planned->on);
+    else if (time->target[0] != '\0')
+        snprintf(e->target, sizeof(e->target), "%s", time->target);
+    return e;
+}
+
+int
+plain_plan(const struct happened *h, const struct search_case *c,
+           const json_t *early_acks, struct plan *ret, struct error *err)
+{
+    CLEANUP(plan_release) struct plan plan = smaller_empty(&h->plan);
+    CLEANUP_FREE size_t *order = plain_order(h, c);
+    CLEANUP_FREE uint32_t *ms = xcalloc(h->plan.entry_count + 1, sizeof(*ms));
+    struct search_case all = *c;
+
+    if (c->form == FORM_PLANNED)
+        return smaller_plan(&h->plan, c, ret, err);
+    for (size_t i = 0; order[i] != SIZE_MAX; i++) {
+        struct plan_entry *e = plain_append(&plan, h, order[i], c);
+
+        if (c->strengths & STRENGTH_EARLY_ACK)
+            plain_burst(&plan, e, json_object_get(early_acks, e->ops->name));
+        else if (c->strengths & STRENGTH_BURST)
+            plain_burst(&plan, e, NULL);
+        ms[i] = (uint32_t)(e->duration_ns / NS_PER_MS);
+    }
+    /* A run without the fault must have as much time to fail. */
+    if (plan.entry_count == 0 && (c->strengths & STRENGTH_BURSTS))
+        all.tail_ms += PLAIN_BURST_NS / NS_PER_MS;
+    plan.window_ns = INT64_MAX; /* the case's tail ends it */
+    all.ms = ms;
+    return smaller_plan(&plan, &all, ret, err);
+}

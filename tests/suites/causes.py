@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A shrink finds the simplest explanation and the settings that it needs, under simulation."""
+import sys
+
+sys.dont_write_bytecode = True
+from simulated import (HERE, INSUFFICIENT, KILLED, PASSED, VIOLATION, Json, World,  # noqa: E402
+                       bug, run_tests, scenario)
+sys.path.insert(0, str(HERE / "../lib"))
+import host  # noqa: E402
+
+LOST = "set-full: lost"
+KNOBS = "knobs: {threads: [1, 2], cache: [64, 4], mode: [safe, fast], tick: [900, 90]}\n"
+CHANGED = {"name": "./kv", "knobs": {"threads": 2, "cache": 4, "mode": "fast", "tick": 90}}
+
+
+def fail(w: World, plan: Json, model: Json) -> None:
+    w.append("kv/system.yaml", KNOBS + "timeouts: [tick]\n")
+    w.keys["bugs"] = [model]
+    w.write("run.yaml", plan)
+    w.run("run run.yaml --clients 1", VIOLATION, bugs=[model | {"probability": 1, "without": {}}])
+
+
+def shrink(w: World) -> Json:
+    return w.run("shrink --time 10m --format json", PASSED).json
+
+
+def needed(report: Json) -> list[str]:
+    return [item["setting"] for item in report["settings"] if item["needed"]]
+
+
+def saved(w: World) -> str:
+    lines = w.last("runs/shrinks/*/shrunk.yaml").read_text().splitlines()
+    return "\n".join(line for line in lines if not line.startswith("#"))
+
+
+def walk(w: World, *faults: str) -> Json:
+    w.keys["episode_ms"] = 1000
+    entries = [{"fault": fault, "duration": "100ms", "on": {"episode": f"e{i}"}}
+               for i, fault in enumerate(faults)]
+    return scenario("walk", window_s=20) | {"nemesis": {"start_after": "0s", "faults": entries}}
+
+
+def test_needless_knobs_get_their_defaults_across_a_resume(w: World) -> None:
+    fail(w, scenario("knobs", "pause", "kill") | {"system": CHANGED},
+         bug(LOST, "kill") | {"settings": {"threads": 2}})
+    w.run("shrink", KILLED, mishap="kill", after=90)
+    out = w.run("shrink --resume last", PASSED).out
+    assert "\nneeds   threads=2 (0 of " in out and "keeps" not in out, out
+    assert [name for name in CHANGED["knobs"] if name in saved(w)] == ["threads", "tick"]
+
+
+def test_two_knobs_may_be_needed(w: World) -> None:
+    fail(w, scenario("knobs", "kill") | {"system": CHANGED},
+         bug(LOST, "kill") | {"settings": {"threads": 2, "mode": "fast"}})
+    assert needed(shrink(w)) == ["threads=2", "mode=fast"]
+
+
+def test_sizes_and_knobs_of_restarts_are_settings_too(w: World) -> None:
+    w.append("kv/system.yaml", "changeable: [threads, cache]\n")
+    plan = scenario("drawn", "kill") | {"workload": {"name": "register", "value_bytes": 4096}}
+    plan["nemesis"]["faults"][0]["knobs"] = {"threads": 2, "cache": 4}
+    fail(w, plan, bug(LOST, "kill") | {"settings": {"cache": 4}})
+    assert needed(shrink(w)) == ["cache=4 at a restart"]
+    assert "value_bytes" not in saved(w) and "threads" not in saved(w)
+    report = w.run(f"shrink '{w.trials()[0]['bundle']}' --format json", PASSED,
+                   bugs=[bug(LOST, "kill") | {"settings": {"value_bytes": 4096}}]).json
+    assert needed(report) == ["value_bytes=4096"] and "knobs" not in saved(w)
+
+
+def test_an_untested_knob_is_not_called_needed(w: World) -> None:
+    fail(w, scenario("knobs", "kill") | {"system": CHANGED}, bug(LOST, "kill"))
+    out = w.run("shrink", INSUFFICIENT, mishap="interrupt", after=30).out
+    assert "\nkeeps   cache=4 (not tested" in out and "\nneeds" not in out, out
+
+
+def test_a_narrow_race_needs_only_its_last_fault_repeated(w: World) -> None:
+    fail(w, walk(w, "pause", "stop", "partition", "kill"),
+         bug(LOST, "kill", probability=0.1) | {"each_time": True})
+    report = shrink(w)
+    assert report["needs"] == ["kill"] and report["odds"]["failed"] >= 9, report
+    assert "episode" not in saved(w)
+
+
+def test_a_loss_is_tried_at_an_early_acknowledgement(w: World) -> None:
+    fail(w, scenario("early", "pause", "kill"),
+         bug(LOST, "kill") | {"anomaly": "lost write", "without": {"early_ack": 0}})
+    assert shrink(w)["needs"] == ["kill"] and "early_ack: write" in saved(w)
+
+
+def test_a_walk_becomes_plain_faults(w: World) -> None:
+    fail(w, walk(w, "pause", "stop", "pause", "pause", "pause", "kill"), bug(LOST, "stop", "kill"))
+    assert shrink(w)["needs"] == ["stop", "kill"] and "episode" not in saved(w)
+    w.run(f"run '{w.last('runs/shrinks/*/shrunk.yaml')}'", VIOLATION)
+
+
+def test_a_hunt_names_the_knob(w: World) -> None:
+    w.append("kv/system.yaml", KNOBS)
+    out = w.run("hunt ./kv --time 30m --nemesis kill --max-findings 1", VIOLATION,
+                bugs=[bug(LOST, "kill") | {"settings": {"threads": 2}}]).out
+    assert w.load("runs/hunts/*/hunt.json")["findings"][0]["settings"] == ["threads=2"]
+    assert "needs      threads=2: " in out, out
+
+
+def test_a_hunt_stalls_threads_if_the_system_tolerates_pauses(w: World) -> None:
+    w.run("hunt ./kv --time 10m --max-findings 1 --no-shrink", VIOLATION,
+          bugs=[bug(LOST, "thread-stall")])
+
+
+def test_a_hunt_caps_the_rate_of_retry_pressure(w: World) -> None:
+    w.run("hunt replica --workload retry_pressure --nemesis kill --time 1m --strategy swarm")
+    options = [t["options"] for t in w.trials() if t["scenario"] == "trial"]
+    assert max(float(words[words.index("--rate") + 1]) for words in options) == 120
+
+
+if __name__ == "__main__":
+    host.need("fuse")
+    sys.exit(run_tests(globals()))
