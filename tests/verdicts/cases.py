@@ -187,7 +187,7 @@ CASES = {
     "bad_stray_release": Case(
         system("reservations", "bug-any-holder=release"),
         scenario("reservations", 15, clients=8, ttl_ms=1500), "double_allocation",
-        lambda result: ": release resource" in str(result["diagnosis"])),
+        lambda result: "/release" in str(result["diagnosis"]["exchange"])),
     "ok_lock_delayed_grant": Case(
         system("lock", "slow-grant=0.8"),
         scenario("lock", 25, *PAUSES, clients=5, ttl_ms=2200, work_ms=400)),
