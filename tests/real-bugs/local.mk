@@ -14,3 +14,9 @@ EXTRA_DIST += %D%/postgres-ids.yaml %D%/postgres/system.yaml
 EXTRA_DIST += %D%/webdis-wrong-client.yaml %D%/webdis/system.yaml
 EXTRA_DIST += %D%/redis-io-threads.yaml \
 	%D%/redis/acked-before-logged.py
+EXTRA_DIST += %D%/scripts/bullmq-half-open.js \
+	%D%/scripts/celery-half-open.py \
+	%D%/scripts/celery-lost-task.sh \
+	%D%/scripts/graphile-worker-exit.js \
+	%D%/scripts/redis-torn-multi.sh \
+	%D%/scripts/redis.sh
