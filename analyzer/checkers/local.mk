@@ -36,6 +36,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/jobs/job-overlap.c \
 	%D%/jobs/job-state.c \
 	%D%/jobs/lost-job.c \
+	%D%/jobs/paths.c \
 	%D%/jobs/refused-job.c \
 	%D%/jobs/rules.h \
 	%D%/jobs/schedule.c \

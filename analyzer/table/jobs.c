@@ -148,6 +148,30 @@ jobs_put_text(struct table *t, const char *text, bool is_tick)
 
 /* ---- calls ---- */
 
+/* Calls may name the submitted job 7 "order-7". The first one that names any
+ * decides the form, so that "refund-7" stays another job. */
+static uint32_t
+jobs_put_called(struct table *t, const char *name)
+{
+    struct jobs *j = t->jobs;
+    size_t start = strcspn(name, "0123456789");
+    char *suffix;
+    uint32_t job =
+        map_get(&j->names.map, map_key(strtoull(name + start, &suffix, 10)));
+
+    if (job == MAP_NONE || j->promises.from != NULL || suffix == name + start ||
+        name[start] == '0' || strpbrk(suffix, "0123456789") != NULL)
+        return jobs_put_text(t, name, false);
+    if (j->prefix == NULL) {
+        j->prefix = arena_printf(&t->arena, "%.*s", (int)start, name);
+        j->suffix = arena_strdup(&t->arena, suffix);
+    }
+    return strlen(j->prefix) == start && memcmp(j->prefix, name, start) == 0 &&
+                   strcmp(j->suffix, suffix) == 0
+               ? job
+               : jobs_put_text(t, name, false);
+}
+
 /* Most jobs have one step, and so need no entry in the map. */
 static uint32_t
 jobs_put_task(struct jobs *j, uint32_t job, uint32_t step)
@@ -167,7 +191,7 @@ jobs_put_task(struct jobs *j, uint32_t job, uint32_t step)
 /* The fields of both notes. */
 struct call_fields {
     int64_t id, held_ns;
-    const char *step, *job, *lane, *tick, *result, *end;
+    const char *step, *job, *lane, *tick, *key, *result, *end;
 };
 
 static struct call_fields
@@ -193,6 +217,8 @@ jobs_read_fields(const struct fields *all)
             ret.lane = v->string.text;
         else if (table_same_word(key, "tick"))
             ret.tick = v->string.text;
+        else if (table_same_word(key, "key"))
+            ret.key = v->string.text;
         else if (table_same_word(key, "result"))
             ret.result = v->string.text;
         else if (table_same_word(key, "end"))
@@ -229,10 +255,13 @@ jobs_begin_call(struct table *t, const struct event *e)
     if (f.id != j->call_count + INT64_C(1) ||
         c.result == DOWNSTREAM_RESULT_COUNT)
         return false;
+    j->has_keys |= f.key != NULL;
+    j->has_lanes |= f.lane != NULL;
     if (f.lane != NULL)
         c.lane = jobs_intern(t, &j->words, f.lane, false);
     if (f.tick != NULL || f.job != NULL) {
-        c.job = jobs_put_text(t, f.tick ?: f.job, f.tick != NULL);
+        c.job = f.tick != NULL ? jobs_put_text(t, f.tick, true)
+                               : jobs_put_called(t, f.job);
         c.task =
             jobs_put_task(j, c.job, jobs_intern(t, &j->words, f.step, false));
     }

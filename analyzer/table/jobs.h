@@ -84,7 +84,10 @@ struct jobs {
     struct job_names names; /* of 'items' */
     struct job_names words; /* of steps and lanes */
     struct map further_tasks;
+    /* What calls put around a job's number; NULL: it is not known yet. */
+    const char *prefix, *suffix;
     bool has_submissions, has_reads;
+    bool has_keys, has_lanes; /* in any call */
 };
 
 /* Returns NULL if the meta declares no downstream service. */

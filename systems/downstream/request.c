@@ -111,6 +111,8 @@ request_find(const struct downstream_request *r, json_t *document,
         return request_follow(document, place);
     if ((rest = request_after(place, "query:")) != NULL)
         return json_incref(json_object_get(r->query, rest));
+    if (strcmp(place, "path") == 0)
+        return json_string_nocheck(r->path);
     if ((rest = request_after(place, "path:")) != NULL)
         return request_segment(r->path, request_index(rest));
     if ((rest = request_after(place, "header:")) == NULL)
@@ -279,6 +281,7 @@ request_is_place(const char *place)
     if (segment != NULL)
         return request_index(segment) > 0 && request_index(segment) < SIZE_MAX;
     return place[0] == '/' || strcmp(place, "body") == 0 ||
+           strcmp(place, "path") == 0 ||
            request_after(place, "header:") != NULL ||
            request_after(place, "query:") != NULL;
 }
@@ -294,11 +297,12 @@ request_check_map(const json_t *map, struct error *err)
         const char *place = json_get_string(map, places[i]);
 
         if (place != NULL && !request_is_place(place))
-            return error_key(err, places[i],
-                             "'%s': '%.80s' is not a place in a call; write "
-                             "/FIELD, header:NAME, query:NAME, path:NUMBER or "
-                             "body",
-                             places[i], place);
+            return error_key(
+                err, places[i],
+                "'%s': '%.80s' is not a place in a call; write "
+                "/FIELD, header:NAME, query:NAME, path:NUMBER, path or "
+                "body",
+                places[i], place);
     }
     for (size_t i = 0; i < ARRAY_LEN(needs); i++)
         if (json_object_get(map, needs[i][0]) != NULL &&

@@ -89,6 +89,26 @@ def bystanders() -> None:
         [True, False])
 
 
+def paths() -> None:
+    def posts(first: str, second: str, end: str = "dropped", **downstream: Any) -> Story:
+        return Story(**{"promise": "exactly_once"} | downstream).job(1, 1).job(
+            9, 7, step=first, end=end).call(10, 7, step=second)
+
+    ids = "PUT /v1/pay/ab12cd34", "PUT /v1/pay/77"
+    case("a retry with a new id in its path", posts(*ids), DUPLICATE)
+    case("which is legal at least once", posts(*ids, promise="at_least_once"), VALID)
+    case("a repeat or a fan-out", posts(*ids, "answered", promise="at_least_once"), "unknown")
+    case("declared steps", posts(*ids, steps=2), VALID)
+    case("a fallback or a compensation", posts("POST /pay", "POST /backup"), "unknown")
+    case("with 'step: path'", posts("/pay", "/refund"), VALID)
+    case("an optional step", posts("POST /step1", "POST /step2", "answered"), VALID)
+    case("which other jobs have too",
+         posts("POST /pay", "POST /mail").call(2, 1, step="POST /mail"), VALID)
+    point("a finding says if no call had a key", [
+        "with 'key'" in json.dumps(twice("exactly_once", key=key, end="dropped").analyze())
+        for key in (None, "k")], [True, False])
+
+
 def overlaps() -> None:
     def lanes(second: int = 1, limit: int = 1, **first: Any) -> Story:
         return Story(lane="/lane", concurrency=limit).job(1, 7, lane=1, **first).job(
@@ -105,6 +125,7 @@ def overlaps() -> None:
     case("for a concurrent retry", shared().having(**REMEMBERS).submit(1, 7, operation=1), VALID)
     case("but not for a later one", shared().having(**REMEMBERS).submit(9, 7, operation=1), SHARED)
     case("two jobs in a lane", lanes(), CROWDED)
+    case("no call names its lane", Story(lane="/lane").job(1, 7).wait(), "unknown")
     case("in two lanes", lanes(2), VALID)
     case("within its limit", lanes(limit=2), VALID)
     case("beyond that", lanes(limit=2).job(1.03, 9, lane=1), CROWDED)
@@ -149,7 +170,12 @@ def losses() -> None:
         stopped.submit(job, job)
     case("workers that stop", stopped, "lost_job: workers stopped")
     case("no call at all", Story().submit(1, 7).wait(), "unknown")
-    case("calls with other names", Story().submit(1, 7).call(2, "order-7").wait(), "unknown")
+    case("calls with other names", Story().submit(1, 7).call(2, "a7b2").wait(), "unknown")
+    named = Story().submit(1, 7).call(2, "order-7").submit(3, 8).call(4, "refund-8").wait()
+    case("only one form of name counts", named, LOST)
+    case("text around a job's number", named.call(5, "order-8"), VALID)
+    claim("starvation does not explain a reused key", missing().call(3, 7, result="key_reused")
+          .wait().note(139, "host", span_ms=30000, starved="load"), LOST, "infra", None)
 
 
 def submissions() -> None:
@@ -241,7 +267,7 @@ def exports() -> None:
                 [CHECK, exported.name, "--format=json"], stdout=subprocess.PIPE).stdout)), expected)
 
 
-for group in (repeats, bystanders, overlaps, losses, submissions, states, schedules, claims,
-              exports):
+for group in (repeats, bystanders, paths, overlaps, losses, submissions, states, schedules,
+              claims, exports):
     group()
 plan()

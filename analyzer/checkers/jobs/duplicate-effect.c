@@ -63,6 +63,10 @@ repeats_report(const struct repeats *r)
             ? "no fault, failed call or delay explains a redelivery"
         : j->promises.promise == DOWNSTREAM_AT_MOST_ONCE
             ? "the promise is at_most_once"
+        : !j->has_keys
+            ? "the promise is exactly_once, but no call had an idempotency "
+              "key; if the workers send one, say where with 'key' in "
+              "'downstream'"
             : "the promise is exactly_once, but the calls have no common "
               "idempotency key",
         r->once ? "" : causes_advice(r->causes, r->first, r->second->begin));
@@ -236,6 +240,7 @@ duplicate_effect_check(struct checker_run *run)
 
     causes_init(&causes, run->table);
     repeats_check(run, &causes, false);
+    paths_check(run, &causes);
 }
 
 /* A schedule also runs beside workloads that have no jobs. */

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "analyzer/checkers/jobs/rules.h"
+#include "analyzer/job-backlog.h"
 
 enum { SHARED_JOB, CROWDED_LANE };
 
@@ -196,6 +197,11 @@ job_overlap_check(struct checker_run *run)
         if (has_lanes && c->lane != TABLE_NONE)
             overlaps_check_lane(&o, i);
     }
+    if (has_lanes && !j->has_lanes && j->has_submissions && j->call_count > 0 &&
+        table_last_note(run->table, JOB_BACKLOG_NOTE) != NULL)
+        checker_unknown(
+            run, "none of %u calls names a lane; check 'lane' in 'downstream'",
+            j->call_count);
     if (has_lanes && o.contended == 0)
         run->opportunities->of[run->property].untested_for = "lanes";
     jobs_exempt_faults(run);

@@ -83,9 +83,12 @@ lost_report(struct checker_run *run, const struct job_losses *l, enum debt debt,
     CLEANUP(buf_release) struct buf fate = {.max = WITNESS_TEXT_MAX};
 
     lost_put_fate(t, job, &fate);
+    if (job->state == JOB_PENDING)
+        buf_puts(&fate, "; its state is still pending");
     if (debt == DEBT_DENIED) {
         buf_puts(&fate, "; yet its state is done");
-    } else {
+    } else if (job->last_call == TABLE_NONE ||
+               t->jobs->calls[job->last_call].result != DOWNSTREAM_KEY_REUSED) {
         buf_printf(&fate, "; the backlog did not shrink in the last %.0f s",
                    (double)fields_number(&note->fields, "waited_ns") / 1e9);
         checker_timed(run, remark_began_ns(note), note->time_ns);
@@ -95,12 +98,14 @@ lost_report(struct checker_run *run, const struct job_losses *l, enum debt debt,
         buf_printf(&fate, ", and none of the last %u jobs ran", l->ignored);
         checker_rule(run, FOUND_OWN(WORKERS_STOPPED));
     }
-    checker_violation(run,
-                      "%u of %u accepted jobs never took effect. The first is "
-                      "%s, accepted at %.3f s: %s",
-                      l->counts[debt], l->accepted,
-                      jobs_name(t->jobs, l->first[debt]).s,
-                      causes_time(t, job->accepted), buf_text(&fate));
+    checker_violation(
+        run,
+        "%u of %u accepted jobs never took effect%s. The first is "
+        "%s, accepted at %.3f s: %s",
+        l->counts[debt], l->accepted,
+        t->jobs->promises.steps > 1 ? " in all steps" : "",
+        jobs_name(t->jobs, l->first[debt]).s, causes_time(t, job->accepted),
+        buf_text(&fate));
     witness_job(run, l->first[debt]);
     witness_event(run, job->accepted);
     witness_event(run, note->event);

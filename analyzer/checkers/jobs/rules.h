@@ -38,6 +38,11 @@ void repeats_check(struct checker_run *run, const struct causes *causes,
  * again. */
 void repeats_observe_retries(const struct table *t, bool *observed);
 
+/* ---- paths.c ---- */
+
+/* Checks the jobs that took effect at more paths than they have steps. */
+void paths_check(struct checker_run *run, const struct causes *causes);
+
 /* ---- backlog.c ---- */
 
 /* Whether an accepted job still lacks an effect. */
