@@ -57,7 +57,8 @@ def test_two_knobs_may_be_needed(w: World) -> None:
 
 
 def test_sizes_and_knobs_of_restarts_are_settings_too(w: World) -> None:
-    w.append("kv/system.yaml", "changeable: [threads, cache]\n")
+    w.append("kv/system.yaml", "changeable: [threads, cache]\nvalue_bytes_max: 4096\n"
+             "env: {OPTIONS: '{threads} {cache}'}\n")
     plan = scenario("drawn", "kill") | {"workload": {"name": "register", "value_bytes": 4096}}
     plan["nemesis"]["faults"][0]["knobs"] = {"threads": 2, "cache": 4}
     fail(w, plan, bug(LOST, "kill") | {"settings": {"cache": 4}})
@@ -103,7 +104,7 @@ def test_a_hunt_names_the_knob(w: World) -> None:
 
 
 def test_a_hunt_stalls_threads_if_the_system_tolerates_pauses(w: World) -> None:
-    w.run("hunt ./kv --time 10m --max-findings 1 --no-shrink", VIOLATION,
+    w.run("hunt ./kv --time 30m --strategy swarm --max-findings 1 --no-shrink", VIOLATION,
           bugs=[bug(LOST, "thread-stall")])
 
 
