@@ -141,13 +141,17 @@ walk_assemble(const struct walk_spec *spec, const json_t *table,
 {
     json_t *schedule = json_deep_copy(json_object_get(table, "schedule"));
     json_t *faults = json_array(), *episode;
+    json_t *interruption = json_object_get(table, "interruption");
     const char *name;
 
     json_object_foreach (episodes, name, episode)
         json_array_extend(faults, json_object_get(episode, "steps"));
     if (spec->aftermath != NULL)
         walk_add_aftermath(spec, table, faults);
-    if (!spec->no_crashes)
+    if (string_is(spec->aftermath, "each") &&
+        walk_allows(spec, table, interruption))
+        walk_add_crash(spec, interruption, "serving", faults);
+    else if (!spec->no_crashes)
         walk_add_crashes(spec, table, NULL, faults);
     if (json_object_get(episodes, WALK_FIRST_START) != NULL)
         walk_add_crashes(spec, table, WALK_FIRST_START, faults);

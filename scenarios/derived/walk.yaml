@@ -45,6 +45,9 @@ after_commit:
 
 # In a hunt, this follows an episode that was interrupted, and has then run to its end.
 aftermath: {fault: kill, target: all, duration: 10ms, on: {episode: aftermath, aftermath: $runs, limit: $limit}}
+# If each crash gets an aftermath, these replace those of the round. What is left behind changes
+# with the names of files, and a crash at each write and fsync would take several times as long.
+interruption: {fault: kill, on: {operation: [create, mkdir, rename, link, unlink, rmdir, truncate]}}
 
 # Cheap ones first. One with 'lengths' or 'actions' is an episode for each of them. A
 # length counts acknowledged operations, and adds 10 ms for each to $patience. One

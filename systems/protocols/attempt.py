@@ -174,6 +174,9 @@ class Client:
         """Returns a register's value. Ordeal itself verifies a padded one."""
         return data.decode(errors="replace") if self.request.get("padded") else int(data)
 
+    def quote(self, text: str) -> str:
+        return re.sub(FILLER, r"\1...", text) if self.request.get("padded") else text
+
     def idempotency_key(self) -> str:
         """Returns the key of this mutation under the option 'deduplicate', or ""."""
         return str(self.request.get("operation", "")) if self.options.get("deduplicate") else ""
@@ -214,7 +217,7 @@ class Client:
         if "error" in response:
             self.facts.pop("position", None)
         if self.sent:
-            response["request"] = "; ".join(self.sent)
-            if request.get("padded"):
-                response["request"] = re.sub(FILLER, r"\1...", response["request"])
+            response["request"] = self.quote("; ".join(self.sent))
+        if request.get("padded") and "exchange" in self.facts:
+            self.facts["exchange"] = [[*map(self.quote, one)] for one in self.facts["exchange"]]
         return {"id": request["id"], **response, **self.facts}

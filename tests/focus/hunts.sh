@@ -36,7 +36,7 @@ redis)
     check_rate 'Redis loses a write' 80 finds lost 3m ./redis.yaml
     ;;
 stale-cache) check_rate "$1" 70 finds diverge 5m "$here/raft" ;;
-one-block) check_rate "$1" 80 finds corrupt 5m "$here/store" --knob "bug=$1" ;;
+one-block) check_rate "$1" 80 finds linearizable 5m "$here/store" --knob "bug=$1" ;;
 *) check_rate "$1" 80 finds lost 5m "$here/store" --knob "bug=$1" ;;
 esac
 check 'nothing is left' nothing_left
