@@ -18,6 +18,7 @@
 #include "base/yaml.h"
 #include "harness/scenario/failure-rate.h"
 #include "harness/scenario/more-workloads.h"
+#include "harness/scenario/steps.h"
 #include "harness/suites/shrink/happened.h"
 #include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/state.h"
@@ -133,6 +134,7 @@ shrink_bundle_scenario(const char *bundle, const json_t *manifest,
     json_t *scenario = shrink_scenario(bundle, options, err);
 
     shrink_set_knobs(scenario, manifest);
+    json_object_del(scenario, STEPS_KEY); /* callers add a schedule */
     return scenario;
 }
 
@@ -292,6 +294,24 @@ shrink_has_signature(const struct shrink_options *o, const json_t *manifest)
     return ledger_trial_shows(&t, o->signature);
 }
 
+/* The plan of a session has the faults that its load met. */
+static int
+shrink_drop_steps(json_t *scenario, struct error *err)
+{
+    json_t *steps = json_object_get(scenario, STEPS_KEY), *step;
+    bool loads = steps == NULL;
+    size_t i;
+
+    json_array_foreach (steps, i, step)
+        loads |= json_object_get(step, "load") != NULL;
+    json_object_del(scenario, STEPS_KEY);
+    return loads ? 0
+                 : error_set(err, ERROR_CONFIG,
+                             "this run has single operations and no load, so "
+                             "it cannot be shrunk; remove steps from a copy of "
+                             "its scenario.yaml");
+}
+
 int
 shrink_state_from_bundle(struct shrink_state *s, const struct shrink_options *o,
                          int64_t wall_ns, struct error *err)
@@ -310,7 +330,8 @@ shrink_state_from_bundle(struct shrink_state *s, const struct shrink_options *o,
                          o->bundle);
     if (manifest == NULL || shrink_plan(o, &plan, err) < 0 ||
         (checkers = shrink_checkers(manifest, o->checker, err)) == NULL ||
-        (scenario = shrink_scenario(o->bundle, options, err)) == NULL)
+        (scenario = shrink_scenario(o->bundle, options, err)) == NULL ||
+        shrink_drop_steps(scenario, err) < 0)
         return -1;
     if (o->signature != NULL && !shrink_has_signature(o, manifest))
         return error_set(err, ERROR_CONFIG,
