@@ -202,9 +202,8 @@ sizes() {
     stop_when has_second_size hunt ./kv --nemesis none --lanes 3 --budget 8m --format json \
         >hunt.out 2>hunt.err
 }
-# The second size has its turn after ten trials.
 has_second_size() {
-    json_is runs/hunts/*-*/hunt.json '"1" in j["sizes"]'
+    json_is runs/hunts/*-*/hunt.json '"5" in j["sizes"]'
 }
 
 for case in unanswered continued correct snapshot in_place first_start noisy action forgets hunted late \

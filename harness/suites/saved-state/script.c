@@ -18,7 +18,7 @@
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
 #include "systems/program/session.h"
-#include "workloads/workload.h"
+#include "workloads/catalog.h"
 
 #define SCRIPT_TIMEOUT_MIN_S 30
 #define SCRIPT_SETUP_S 60
@@ -240,6 +240,23 @@ script_put_client(struct script *c)
                    string_is(capability, "queue"));
 }
 
+/* A client may keep large values in another place. */
+static bool
+script_is_padded(const struct script *c)
+{
+    const struct scenario *s = c->saved->recording->scenario;
+    struct workload *w =
+        workload_own(c->system, s->workload) != NULL
+            ? NULL
+            : workload_new(c->system, s->workload, s->workload_params, 0, 1,
+                           &(struct error){0});
+    bool padded = w != NULL && w->value_bytes > 0;
+
+    if (w != NULL)
+        w->ops->free(w);
+    return padded;
+}
+
 static void
 script_put_request(struct script *c, const char *function, const char *args,
                    unsigned node)
@@ -248,6 +265,8 @@ script_put_request(struct script *c, const char *function, const char *args,
         json_pack("{s:i, s:s, s:o, s:i}", "id", 1, "function", function, "args",
                   json_loads(args, 0, NULL), "timeout_ms", SCRIPT_REQUEST_MS);
 
+    if (script_is_padded(c))
+        json_object_set_new(request, "padded", json_true());
     json_object_update_new(request, script_name_node(c, node));
     script_put_json(c, " \\\n    ", request);
 }

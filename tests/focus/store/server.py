@@ -39,7 +39,8 @@ class Handler(BaseHTTPRequestHandler):
         status, value = ((413, None) if len(body) > REQUEST_BYTES_MAX
                          else serve(self.path, json.loads(body or "{}")))
         text = json.dumps({"value": value}).encode()
-        self.wfile.write(b"HTTP/1.1 %d -\r\nContent-Length: %d\r\n\r\n" % (status, len(text)) + text)
+        head = b"HTTP/1.1 %d -\r\nContent-Length: %d\r\n\r\n" % (status, len(text))
+        self.wfile.write(head + text)
 
     do_GET = do_POST
 
