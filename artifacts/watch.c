@@ -12,6 +12,7 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/faults.h"
+#include "artifacts/phases.h"
 #include "artifacts/watch.h"
 #include "base/arena.h"
 #include "base/clock.h"
@@ -299,7 +300,7 @@ put_phase(struct buf *line, const json_t *look)
 {
     const json_t *left = json_object_get(look, "left");
 
-    buf_puts(line, json_get_text(look, "phase"));
+    buf_puts(line, phase_label(json_get_text(look, "phase")));
     if (left != NULL)
         buf_printf(line, ", %.0f s left", json_number_value(left));
 }

@@ -12,10 +12,12 @@
 #include <unistd.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/phases.h"
 #include "artifacts/status.h"
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/print.h"
+#include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
@@ -166,7 +168,7 @@ finish_tell_phase(const char *bundle, char shown[static 32])
         strcmp(phase, shown) == 0)
         return;
     snprintf(shown, 32, "%s", phase);
-    fprintf(stderr, "%s ...\n", phase);
+    fprintf(stderr, "%s ...\n", phase_label(phase));
 }
 
 /* Passes the verdict on, up to a NUL and the exit status behind it. */
@@ -211,6 +213,9 @@ finish_main(const struct command *self, int argc, char **argv)
         return exit_status;
     if (count != 0)
         return usage_error(self, "'%s': it takes no operand", argv[0]);
+    if (!terminal_is_verbose())
+        json_object_set_new(request, "columns",
+                            json_integer(terminal_columns(STDOUT_FILENO)));
     if (clusters_choose(cluster, dir, &err) == 0)
         answer = control_ask(dir, request, &fd, &err);
     if (answer == NULL)

@@ -11,7 +11,7 @@
  *   {"do":"inject","fault":"kill","target":"n1","params":{},"die_after":""}
  *   {"do":"load","workload":"register","clients":8,"rate":50} {"do":"rest"}
  *   {"do":"ask","function":"write","args":{"key":1,"value":5},"node":"n2"}
- *   {"do":"check"} {"do":"save"} {"do":"finish"}
+ *   {"do":"check"} {"do":"save"} {"do":"finish","columns":80}
  *
  * Faults are recorded as in any run.  The records are in the runtime directory;
  * with the first load, which says how they are judged, they move to a bundle.
@@ -550,7 +550,8 @@ session_save(struct session *s, struct error *err)
 
 /* What follows is said to the command, which waits for the verdict. */
 static json_t *
-session_finish(struct session *s, int *keep_fd, struct error *err)
+session_finish(struct session *s, const json_t *request, int *keep_fd,
+               struct error *err)
 {
     if (s->judged || s->t->records.bundle == NULL) {
         error_set(
@@ -564,6 +565,7 @@ session_finish(struct session *s, int *keep_fd, struct error *err)
     }
     fflush(NULL);
     dup2(*keep_fd, STDOUT_FILENO);
+    s->run->finish_columns = (unsigned)json_get_int(request, "columns");
     s->finishing = true;
     return json_pack("{s:s}", "bundle", bundle_dir(s->t->records.bundle));
 }
@@ -617,7 +619,7 @@ session_dispatch(struct session *s, const json_t *request, int *keep_fd,
     if (strcmp(what, "rest") == 0)
         return session_rest(s, err) < 0 ? NULL : session_load_facts(s);
     if (strcmp(what, "finish") == 0)
-        return session_finish(s, keep_fd, err);
+        return session_finish(s, request, keep_fd, err);
     error_set(err, ERROR_CONFIG, "unknown request '%s'", what);
     return NULL;
 }

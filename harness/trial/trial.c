@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "artifacts/phases.h"
 #include "base/activity.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -287,36 +288,10 @@ trial_blame(const struct trial_phase *phase, const struct error *err)
                : phase->on_failure;
 }
 
-/* Returns "" for a phase whose length the user has chosen. */
-static const char *
-trial_describe_phase(const char *name)
-{
-    static const char *const texts[][2] = {
-        {"provision", "starting the nodes"},
-        {"reset", "resetting the nodes"},
-        {"deploy", "installing the system, and waiting until it serves"},
-        {"verify", "checking the cluster before the load"},
-        {"heal", "healing the faults, and waiting for recovery"},
-        {"sweep", "doing the final reads"},
-        {"progress", "waiting for a write to succeed"},
-        {"resolve", "retrying indeterminate operations"},
-        {"sweep2", "repeating the final reads"},
-        {"collect", "collecting the nodes' logs"},
-        {"seal", "saving the history"},
-        {"analyse", "checking the history"},
-        {TRIAL_PHASE_RESTART, "timing a restart"},
-        {"report", "writing the report"}};
-
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
-        if (strcmp(name, texts[i][0]) == 0)
-            return texts[i][1];
-    return "";
-}
-
 void
 trial_run_phase(struct trial *t, const struct trial_phase *phase)
 {
-    ACTIVITY("%s", trial_describe_phase(phase->name));
+    ACTIVITY("%s", phase_activity(phase->name));
     struct trial_verdict *v = &t->verdict;
     int64_t start_ns = clock_now_ns(&t->since.clock);
     struct error err = {0};

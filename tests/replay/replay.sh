@@ -54,7 +54,7 @@ check 'snapshots are kept' [ -n "$(find cache/replay -name '*-*.snapshot')" ]
 check 'gdb shows the stack of a node' says 0 '^#[0-9]+ .* main ' \
     "$ordeal" replay --until violation-20ms --gdb n1 --node n3 --exec 'hostname; ls /data'
 check 'and commands run on a node' grep -x n3 said
-check 'the second look boots nothing' sh -c '! grep -E "booting|provision" said'
+check 'the second look boots nothing' sh -c '! grep -E "booting|starting nodes" said'
 
 check 'a moment after the run' says 64 'outside the run' "$ordeal" replay --until 1h
 check 'one before its start is the start' says 0 'frozen at 0.00' \

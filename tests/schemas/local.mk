@@ -7,6 +7,6 @@ write_schema_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 write_schema_LDADD = $(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS)
 
 .PHONY: schema
-schema: write-schema$(EXEEXT) ordeal$(EXEEXT)
+schema: all
 	./write-schema >system.json.new && mv system.json.new $(srcdir)/docs/schemas/system.json
 	$(srcdir)/docs/write-tables .

@@ -3,6 +3,7 @@
 
 #include "base/json-get.h"
 #include "base/text/quote.h"
+#include "base/text/terminal.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/promises.h"
@@ -290,6 +291,8 @@ void
 promises_text(struct buf *out, const struct gate_state *state, unsigned width)
 {
     CLEANUP(strings_release) struct strings columns = {0};
+    CLEANUP(buf_release) struct buf folded = {.max = out->max};
+    bool brief = width > 0 && !terminal_is_verbose();
     size_t block = width < PROMISES_NAME_WIDTH + PROMISES_CELL_WIDTH
                        ? SIZE_MAX
                        : (width - PROMISES_NAME_WIDTH) / PROMISES_CELL_WIDTH;
@@ -311,9 +314,16 @@ promises_text(struct buf *out, const struct gate_state *state, unsigned width)
         const struct promises_column all = promises_column(state, cell->name);
         const char *why = all.untestable ? cell->untestable : cell->why;
 
-        if (all.untested)
+        /* An insufficient gate may be so for one of these reasons. */
+        if (all.untested && all.untestable && brief &&
+            state->outcome.status != STATUS_INSUFFICIENT)
+            buf_printf(&folded, "%s%s", folded.len > 0 ? ", " : "", cell->name);
+        else if (all.untested)
             promises_put_reasons(out, state, cell->name, why);
     }
+    if (folded.len > 0)
+        buf_printf(out, "untested %s (the report says why)\n",
+                   buf_text(&folded));
     promises_put_omitted(out, state, "");
     promises_put_unused(out, &state->unused_faults, "untested faults: ");
 }
