@@ -17,7 +17,8 @@ if [ "$provider" = local ]; then
     check 'system test misses nothing' "$ordeal" system test ./shop
 else
     set -- --clients 3 --rate 4 --time 2m
-    sed -i 's/count: 2/count: 1/' shop/system.yaml # three machines
+    # Three machines. On one emulated CPU, the worker's threads overlap only in a longer call.
+    sed -i -e 's/count: 2/count: 1/' -e '/^downstream:/a\  latency: 400ms' shop/system.yaml
     check 'its image is built' "$ordeal" image build --packages $packages
 fi
 if [ "$provider" = kubevirt ]; then

@@ -7,12 +7,15 @@ knobs:
   bug: none                      # or key-per-attempt, lock-without-lease, done-on-error
 packages: [python3-psycopg2]
 files: {/data/opt/api.py: api.py, /data/opt/worker.py: worker.py, /data/opt/db.py: db.py}
-env: {DATABASE_URL: '{db.url}', PAYMENTS_URL: '{downstream.url}', BUG: '{bug}'}
+env: {DATABASE_URL: '{db.url}', PAYMENTS_URL: '{downstream.url}'}
 recovery_s: 120                  # PostgreSQL recovers slowly on an emulated machine
 roles:
   db: {database: postgres, migrations: schema.sql}                               # n1
   api: {start: exec /usr/bin/python3 -B /data/opt/api.py, ports: [8080]}         # n2
-  worker: {count: 2, start: exec /usr/bin/python3 -B /data/opt/worker.py}        # n3 and n4
+  worker:                                                                        # n3 and n4
+    count: 2
+    env: {BUG: '{bug}'}
+    start: exec /usr/bin/python3 -B /data/opt/worker.py
 downstream:
   job: /order                    # where the body of a call names its job
   promise: exactly_once
