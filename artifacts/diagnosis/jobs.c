@@ -260,6 +260,30 @@ story_spans_fault(const struct story *s, const struct fault_span *f)
              (job_call_failed(s->first) || job_call_is_slow(s->first))));
 }
 
+/* If all calls ceased before the job was accepted, returns the fault that began
+ * nearest to the last one. */
+static const struct fault_span *
+story_find_stoppage(const struct story *s)
+{
+    const struct jobs *j = s->table->jobs;
+    const struct fault_span *nearest = NULL;
+    int64_t last_ns;
+
+    if (!s->is_absence || s->first != NULL || j->call_count == 0 ||
+        j->calls[j->call_count - 1].begin > s->last)
+        return NULL;
+    last_ns = recall_time(s->q->recall, j->calls[j->call_count - 1].begin);
+    for (size_t i = 0; i < s->q->faults.count; i++) {
+        const struct fault_span *f = &s->q->faults.items[i];
+
+        if (f->to_ns >= last_ns &&
+            (nearest == NULL ||
+             llabs(f->begun_ns - last_ns) < llabs(nearest->begun_ns - last_ns)))
+            nearest = f;
+    }
+    return nearest;
+}
+
 /* A fault is the likely cause only if it hit the first call, and the wrong
  * event came after its start. */
 static void
@@ -270,6 +294,7 @@ story_blame(struct story *s)
     unsigned count = 0;
 
     d->only_precedes = true;
+    d->fault = story_find_stoppage(s);
     for (size_t i = 0; i < all->count && d->only_precedes; i++) {
         const struct fault_span *f = &all->items[i];
 

@@ -42,6 +42,8 @@ begin(const char *model)
         json_pack("{s:s, s:s}", "model", model, "scenario", "test");
     struct error err = {0};
 
+    if (strcmp(model, "jobs") == 0)
+        json_object_set_new(meta, "downstream", json_object());
     unlink(PATH);
     writer = history_writer_open(PATH, meta, clock_monotonic(), &err);
 }
@@ -821,6 +823,20 @@ test_no_progress(void)
 }
 
 static void
+test_stopped_workers_point_to_their_last_call(void)
+{
+    begin("jobs");
+    note(4, "n3", "call", "{'id':1,'job':'1','result':'effect'}");
+    call(7, "n2", "submit", "{'job':2,'mutation':true}", "{}");
+    note(9, "n2", "backlog", "{}");
+    CHECK_STR(headline("[" INVALID("lost_job", "workers-stopped", "1,2,3") "]",
+                       "[" FAULT("pause", "n2", 1, 8) "," FAULT("kill", "n1", 4,
+                                                                5) "]"),
+              "lost job at 7.0 s, after the kill of n1 at 4.0 s (the loss was "
+              "first seen after it)");
+}
+
+static void
 test_divergence_blames_the_minority(void)
 {
     begin("cas-register");
@@ -942,6 +958,7 @@ main(void)
     RUN(test_no_progress);
     RUN(test_a_restart_may_only_expose_damage);
     RUN(test_a_fault_must_precede_the_first_retry);
+    RUN(test_stopped_workers_point_to_their_last_call);
     RUN(test_divergence_blames_the_minority);
     RUN(test_divergence_has_the_last_agreement);
     json_decref(found);
