@@ -22,6 +22,8 @@ struct job_backlog {
     /* What is missing may take so long, beyond the recovery time. */
     int64_t patience_ns;
     bool futile; /* it may take longer than a run can wait */
+    /* Only new jobs can show whether the workers are still alive. */
+    bool needs_job;
     /* Until this time of the history, a redelivery could repeat an effect that
      * must not repeat. */
     int64_t watch_until_ns;

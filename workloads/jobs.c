@@ -73,6 +73,16 @@ jobs_read(const struct accepted_job *job, struct arena *a,
 }
 
 static void
+jobs_submit(struct plain *p, unsigned client, struct arena *a,
+            struct workload_step *ret)
+{
+    plain_mutation(p, client, "submit", ret);
+    fields_set_int(a, &ret->op.args, "job", plain_value(p, client));
+    /* Many programs take 0 for "none". */
+    fields_set_int(a, &ret->op.args, "lane", plain_key(p, client) + 1);
+}
+
+static void
 jobs_next(struct workload *base, unsigned client, struct arena *a,
           struct workload_step *ret)
 {
@@ -88,10 +98,7 @@ jobs_next(struct workload *base, unsigned client, struct arena *a,
         jobs_read(&w->accepted[w->count - 1 - age], a, ret);
         return;
     }
-    plain_mutation(p, client, "submit", ret);
-    fields_set_int(a, &ret->op.args, "job", plain_value(p, client));
-    /* Many programs take 0 for "none". */
-    fields_set_int(a, &ret->op.args, "lane", plain_key(p, client) + 1);
+    jobs_submit(p, client, a, ret);
 }
 
 static void
@@ -125,6 +132,16 @@ jobs_sweep(struct workload *base, unsigned *cursor, struct arena *a,
     if (at >= w->count)
         return false;
     jobs_read(&w->accepted[at], a, ret);
+    return true;
+}
+
+bool
+workload_submit_job(struct workload *base, struct arena *a,
+                    struct workload_step *ret)
+{
+    if (base->ops != &workload_jobs_ops)
+        return false;
+    jobs_submit(&((struct jobs_workload *)base)->plain, 0, a, ret);
     return true;
 }
 

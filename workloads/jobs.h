@@ -7,6 +7,10 @@
 
 extern const struct workload_ops workload_jobs_ops;
 
+/* Makes the submission of a new job. Returns false for another workload. */
+bool workload_submit_job(struct workload *w, struct arena *a,
+                         struct workload_step *ret);
+
 /* Makes a read of the accepted job with this name. Returns false if there is no
  * such job, or if the workload reads no states. */
 bool workload_read_job(struct workload *w, const char *name, struct arena *a,

@@ -45,6 +45,7 @@ jobs_free(struct jobs *j)
     map_release(&j->names.map);
     map_release(&j->words.map);
     map_release(&j->further_tasks);
+    map_release(&j->unnamed);
     free(j);
 }
 
@@ -264,6 +265,11 @@ jobs_begin_call(struct table *t, const struct event *e)
                                : jobs_put_called(t, f.job);
         c.task =
             jobs_put_task(j, c.job, jobs_intern(t, &j->words, f.step, false));
+    } else if (c.result == DOWNSTREAM_EFFECT) {
+        uint32_t *first = map_put(
+            &j->unnamed, map_key(jobs_intern(t, &j->words, f.step, false)));
+
+        *first = MIN(*first, j->call_count);
     }
     JOBS_RESERVE(j->calls, j->call_count, j->call_cap);
     j->calls[j->call_count++] = c;

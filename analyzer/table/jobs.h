@@ -84,6 +84,7 @@ struct jobs {
     struct job_names names; /* of 'items' */
     struct job_names words; /* of steps and lanes */
     struct map further_tasks;
+    struct map unnamed; /* by step: its first effect that names no job */
     /* What calls put around a job's number; NULL: it is not known yet. */
     const char *prefix, *suffix;
     bool has_submissions, has_reads;

@@ -13,6 +13,7 @@
 #include "harness/trial/trial-jobs.h"
 #include "workloads/jobs.h"
 
+#define JOBS_PROBE_NS NS_PER_S
 #define JOBS_POLL_NS (250 * NS_PER_MS)
 /* The effects of the last retries are in no backlog, so the calls must also
  * have ceased. Endless ones are watched for a limited time. */
@@ -27,7 +28,7 @@
 struct jobs_wait {
     struct trial *trial;
     struct patience patience; /* since the backlog last shrank */
-    int64_t began_ns, shrank_ns, called_ns, asked_ns;
+    int64_t began_ns, shrank_ns, called_ns, asked_ns, probed_ns;
     uint32_t least, calls;
     bool draining, announced;
 };
@@ -58,6 +59,26 @@ jobs_read_states(struct jobs_wait *w, const struct job_backlog *b)
     w->asked_ns = jobs_now(w);
 }
 
+/* Submits a job now and then. Returns false if no more can be submitted. */
+static bool
+jobs_probe(struct jobs_wait *w)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct workload_step step = {0};
+    struct load_answer answer;
+
+    if (jobs_now(w) - w->began_ns > JOBS_DRAIN_NS)
+        return false;
+    if (jobs_now(w) - w->probed_ns < JOBS_PROBE_NS)
+        return true;
+    if (!workload_submit_job(w->trial->workload, &a, &step) ||
+        load_ask(w->trial->load, &step.op, -1, &answer, &(struct error){0}) < 0)
+        return false;
+    w->probed_ns = jobs_now(w);
+    w->least = UINT32_MAX;
+    return true;
+}
+
 /* Returns whether the wait is over. */
 static bool
 jobs_observe(struct jobs_wait *w, const struct job_backlog *b)
@@ -71,6 +92,8 @@ jobs_observe(struct jobs_wait *w, const struct job_backlog *b)
     if (b->calls != w->calls)
         w->called_ns = now_ns;
     w->calls = b->calls;
+    if (b->needs_job && jobs_probe(w))
+        return false;
     if (missing < w->least) {
         w->least = missing;
         w->shrank_ns = w->asked_ns = now_ns;
@@ -104,7 +127,7 @@ trial_await_jobs(struct trial *t, struct error *err)
 
     if (!downstream_promises_of(trial_system(t)->params).declared)
         return 0;
-    w.began_ns = w.called_ns = jobs_now(&w);
+    w.began_ns = w.called_ns = w.probed_ns = jobs_now(&w);
     for (;;) {
         CLEANUP(job_backlog_release) struct job_backlog b = {0};
         int64_t took_ns = -jobs_now(&w);

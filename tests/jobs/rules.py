@@ -53,6 +53,9 @@ def repeats() -> None:
          twice(again=30.1).note(31, "host", span_ms=3000, starved="load"), DUPLICATE)
     case("a job that outlasts its lease in a buffer",
          Story().submit(1, 7).call(6, 7).call(6.01, 7, "n4"), VALID)
+    for again, expected in (4.1, SHARED), (5.1, VALID):
+        case(f"a long job is taken again after {again - 1:.1f} s of its lease",
+             Story().job(1, 7, took=5).call(again, 7, "n4", result="in_progress"), expected)
     case("a replay by its key", Story(promise="exactly_once").job(1, 7).call(
         2, 7, result="replayed"), VALID)
     case("two steps", Story().job(1, 7).call(1.02, 7, step="mail"), VALID)
@@ -104,6 +107,10 @@ def paths() -> None:
     case("an optional step", posts("POST /step1", "POST /step2", "answered"), VALID)
     case("which other jobs have too",
          posts("POST /pay", "POST /mail").call(2, 1, step="POST /mail"), VALID)
+    unnamed = Story(promise="at_most_once").job(2, 7, end="dropped")
+    case("a login after a lost response", unnamed.call(3, None, step="POST /login"), VALID)
+    case("a retry that names no job", unnamed.call(4, None), "unknown")
+    case("unless such calls are usual", unnamed.call(1, None), VALID)
     point("a finding says if no call had a key", [
         "with 'key'" in json.dumps(twice("exactly_once", key=key, end="dropped").analyze())
         for key in (None, "k")], [True, False])
@@ -157,6 +164,9 @@ def losses() -> None:
     case("a missing step", missing("fail", steps=2).call(4, 1, step="mail").wait(), LOST)
     case("at most once, after a kill", missing(promise="at_most_once").fault(2, "kill").wait(),
          VALID)
+    late_kill = missing(promise="at_most_once").fault(9, "kill").wait()
+    case("but not long before it", late_kill, LOST)
+    case("unless other jobs waited so long", late_kill.submit(2, 8).call(7, 8), VALID)
     case("and without one", missing(promise="at_most_once").wait(), LOST)
     case("a long lease, and no fault", missing(lease="4h").wait(), LOST)
     for name, story in (("a long lease", missing(lease="4h").fault(2, "kill").wait()),

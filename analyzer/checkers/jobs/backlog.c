@@ -25,8 +25,7 @@ backlog_debt(const struct causes *c, const struct job_record *job)
     if (job->accepted == TABLE_NONE || job->completed != TABLE_NONE)
         return DEBT_NONE;
     if (t->jobs->promises.promise == DOWNSTREAM_AT_MOST_ONCE)
-        return causes_since(c, causes_time(t, job->submitted)) ? DEBT_EXCUSED
-                                                               : DEBT_OPEN;
+        return causes_of_loss(c, job) ? DEBT_EXCUSED : DEBT_OPEN;
     if (job->state == JOB_DONE)
         return DEBT_DENIED;
     /* It is a dead letter, has used up its attempts, or is in a long backoff.
@@ -104,6 +103,23 @@ backlog_deadline(struct checker_run *run, const struct causes *c,
     return NULL;
 }
 
+/* Under at_most_once, a fault may excuse all that dead workers have left. */
+static bool
+backlog_needs_job(const struct causes *c)
+{
+    const struct jobs *j = c->table->jobs;
+    uint32_t ignored[DEBT_DENIED + 1] = {0};
+
+    if (j->promises.promise != DOWNSTREAM_AT_MOST_ONCE || j->call_count == 0 ||
+        !backlog_awaits_lease(j))
+        return false;
+    for (uint32_t i = j->count;
+         i-- > 0 &&
+         (j->items[i].is_tick || j->items[i].first_call == TABLE_NONE);)
+        ignored[backlog_debt(c, &j->items[i])]++;
+    return ignored[DEBT_EXCUSED] > 0 && ignored[DEBT_OPEN] < LOST_STOPPED_JOBS;
+}
+
 static void
 backlog_measure(const struct table *t, int64_t since_ns, struct job_backlog *b)
 {
@@ -120,6 +136,7 @@ backlog_measure(const struct table *t, int64_t since_ns, struct job_backlog *b)
             j->calls[i].job != TABLE_NONE && !j->items[j->calls[i].job].is_tick;
     if (j->promises.every_ns <= BACKLOG_WAIT_MAX_NS)
         b->ticks = backlog_missing_ticks(t, since_ns);
+    b->needs_job = backlog_needs_job(&c);
     b->applies = jobs_apply(t) || j->promises.every_ns > 0;
     b->futile = isfinite(c.last_s) && !backlog_awaits_lease(j);
     if (!b->futile)

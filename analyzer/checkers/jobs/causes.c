@@ -53,6 +53,12 @@ periods_meet(const struct periods *p, double from_s, double to_s)
     return begun > 0 && p->items[begun - 1].to_s >= from_s;
 }
 
+static double
+periods_begin(const struct periods *p)
+{
+    return p->count > 0 ? p->items[0].from_s : INFINITY;
+}
+
 /* ---- collecting ---- */
 
 /* Returns the time of the first call after the event, or else its own. */
@@ -222,6 +228,29 @@ causes_add_call(struct causes *c, const struct job_call *call)
         c->last_s = MAX(c->last_s, to_s);
 }
 
+/* A job is due after a lease, or after twice the time that its peers took. */
+static double
+causes_find_calm(const struct causes *c)
+{
+    const struct table *t = c->table;
+    double first_s =
+        fmin(periods_begin(&c->faults),
+             fmin(periods_begin(&c->delays), periods_begin(&c->starvation)));
+    double took_s = -1;
+
+    for (uint32_t i = 0; i < t->name_count; i++)
+        first_s = fmin(first_s, periods_begin(&c->nodes[i].failures));
+    for (uint32_t i = 0; i < t->jobs->count; i++) {
+        const struct job_record *job = &t->jobs->items[i];
+
+        if (job->completed != TABLE_NONE && job->submitted < job->completed &&
+            causes_time(t, job->submitted) < first_s - c->lease_s)
+            took_s = fmax(took_s, causes_time(t, job->completed) -
+                                      causes_time(t, job->submitted));
+    }
+    return took_s < 0 ? -INFINITY : first_s - fmax(c->lease_s, 2 * took_s);
+}
+
 void
 causes_init(struct causes *c, const struct table *t)
 {
@@ -248,6 +277,8 @@ causes_init(struct causes *c, const struct table *t)
         periods_finish(&c->nodes[i].failures);
         periods_finish(&c->nodes[i].outages);
     }
+    if (j->promises.promise == DOWNSTREAM_AT_MOST_ONCE)
+        c->calm_s = causes_find_calm(c);
 }
 
 void
@@ -342,6 +373,10 @@ causes_of_repeat(const struct causes *c, const struct job_call *first,
     if (causes_had_trouble(c, first, event) ||
         periods_meet(&c->nodes[first->node].failures, taken_s, until_s))
         return CAUSE_OF_CALL;
+    /* A call that is long by its declared latency must fit into the lease. */
+    if (worked_s - causes_time(t, latest->begin) >= c->lease_s / 2 &&
+        worked_s - taken_s < c->lease_s)
+        worked_s = causes_time(t, latest->begin);
     return causes_had_delay(c, taken_s, worked_s, until_s) ? CAUSE_OF_DELAY
                                                            : CAUSE_NONE;
 }
@@ -376,6 +411,14 @@ causes_advice(const struct causes *c, const struct job_call *call,
                ? " (only another worker went down; if that may move this job, "
                  "declare 'rebalances')"
                : "";
+}
+
+bool
+causes_of_loss(const struct causes *c, const struct job_record *job)
+{
+    return causes_since(c, causes_time(c->table, job->submitted)) &&
+           (job->troubled != TABLE_NONE ||
+            causes_time(c->table, job->accepted) >= c->calm_s);
 }
 
 bool

@@ -44,6 +44,7 @@ struct causes {
     const struct table *table;
     double lease_s;
     double last_s;   /* when the last cause ended; -INFINITY: there is none */
+    double calm_s;   /* older jobs were due before the first cause */
     uint32_t linked; /* the event since which all nodes reach the service */
     struct periods faults, rollbacks, delays, starvation;
     struct periods shared;     /* the faults without the workers' outages */
@@ -74,6 +75,9 @@ enum cause causes_of_lost_lane(const struct causes *c,
  * would be one in a system that rebalances, or else "". */
 const char *causes_advice(const struct causes *c, const struct job_call *call,
                           uint32_t event);
+
+/* Returns whether an accepted job may be lost under at_most_once. */
+bool causes_of_loss(const struct causes *c, const struct job_record *job);
 
 /* Returns whether anything went wrong from this time on. */
 bool causes_since(const struct causes *c, double from_s);

@@ -165,7 +165,9 @@ repeats_list_property(const struct repeats *r)
                      repeats_count_expiries(r->causes));
     if (run->table->jobs->task_count > 0)
         opportunities_explain(run->opportunities, run->property,
-                              "begin with a period without faults",
+                              isfinite(r->causes->last_s)
+                                  ? "begin with a period without faults"
+                                  : "lower the rate or 'latency'",
                               "a fault or a delay reached every job");
 }
 
@@ -233,6 +235,34 @@ repeats_observe_retries(const struct table *t, bool *observed)
     }
 }
 
+/* A call without a job is harmless at a step of its own, as a login is, or if
+ * such calls came before anything went wrong. Otherwise it may be a retry. */
+static void
+repeats_doubt_unnamed(struct checker_run *run)
+{
+    const struct table *t = run->table;
+    const struct jobs *j = t->jobs;
+
+    if (j->promises.promise == DOWNSTREAM_AT_LEAST_ONCE ||
+        j->unnamed.count == 0)
+        return;
+    for (uint32_t i = 0; i < j->call_count; i++) {
+        const struct job_call *c = &j->calls[i];
+        uint32_t call;
+
+        if (c->job == TABLE_NONE ||
+            !(job_call_failed(c) || job_call_is_slow(c)))
+            continue;
+        call = map_get(&j->unnamed, map_key(j->tasks[c->task].step));
+        if (call != MAP_NONE && call > i)
+            checker_unknown(run,
+                            "the call by %s names no job, and may repeat %s; a "
+                            "retry must name its job too",
+                            describe_call(t, &j->calls[call]).s,
+                            jobs_name(j, c->job).s);
+    }
+}
+
 static void
 duplicate_effect_check(struct checker_run *run)
 {
@@ -241,6 +271,7 @@ duplicate_effect_check(struct checker_run *run)
     causes_init(&causes, run->table);
     repeats_check(run, &causes, false);
     paths_check(run, &causes);
+    repeats_doubt_unnamed(run);
 }
 
 /* A schedule also runs beside workloads that have no jobs. */

@@ -10,9 +10,6 @@
 
 enum { LOST_JOB, WORKERS_STOPPED };
 
-/* So many jobs in a row are not lost one by one. */
-#define LOST_STOPPED_JOBS 5
-
 struct job_losses {
     uint32_t counts[DEBT_DENIED + 1];
     uint32_t first[DEBT_DENIED + 1]; /* jobs */
@@ -126,6 +123,12 @@ lost_doubt_description(struct checker_run *run, const struct job_losses *l)
                         "%u jobs were accepted, but no call arrived; do the "
                         "workers run, and do they call {downstream.url}?",
                         l->accepted);
+    else if (j->task_count == 0)
+        checker_unknown(
+            run,
+            "none of %u calls names a job; check 'job' in 'downstream', and "
+            "that their bodies are valid JSON or forms",
+            j->call_count);
     else if (l->called == 0)
         checker_unknown(run,
                         "none of %u calls names an accepted job (the first is "

@@ -45,6 +45,9 @@ void paths_check(struct checker_run *run, const struct causes *causes);
 
 /* ---- backlog.c ---- */
 
+/* So many jobs in a row are not lost one by one. */
+#define LOST_STOPPED_JOBS 5
+
 /* Whether an accepted job still lacks an effect. */
 enum debt {
     DEBT_NONE,
