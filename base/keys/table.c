@@ -522,7 +522,7 @@ const struct key key_table[] = {
      .help = "The body, as the fields of a URL-encoded form."},
     {"json", AT_HTTP, HTTP_VALUE(KEY_ANY),
      .help = "The body, as a JSON document. A placeholder that stands alone "
-             "keeps its type."},
+             "keeps its type; '{value|text}' sends a number as a string."},
     {"body", AT_HTTP, HTTP_VALUE(KEY_TEXT | KEY_EMPTY),
      .help = "The body, as text."},
     {"ok", AT_HTTP, HTTP_RESPONSES, .help = "The responses that mean success."},

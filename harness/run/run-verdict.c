@@ -92,7 +92,8 @@ run_put_types(const struct result_core *core, struct buf *out)
     run_put_text(out, "types", buf_text(&types));
 }
 
-/* A terminal gets the last lines, each cut to its width. */
+/* A terminal gets the last lines, each cut to its width. A body may be one long
+ * word, so the cut does not wait for a space. */
 static void
 run_put_exchange(const struct trial *t, size_t width, struct buf *out)
 {
@@ -106,11 +107,16 @@ run_put_exchange(const struct trial *t, size_t width, struct buf *out)
     for (char *rest = lines.data; left > 0; left--) {
         CLEANUP_FREE char *line =
             xasprintf("%-*s%s", RUN_INDENT, label, strsep(&rest, "\n"));
-        CLEANUP_FREE char *cut = terminal_cut(line, width);
+        size_t len = width > RUN_INDENT && strlen(line) > width
+                         ? width - strlen("...")
+                         : strlen(line);
 
         if (width > 0 && left > RUN_EXCHANGE_LINES)
             continue;
-        buf_printf(out, "%s\n", cut);
+        while ((line[len] & 0xc0) == 0x80) /* inside a character */
+            len--;
+        buf_printf(out, "%.*s%s\n", (int)len, line,
+                   line[len] == '\0' ? "" : "...");
         label = "";
     }
 }
