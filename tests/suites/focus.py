@@ -76,6 +76,8 @@ def test_optional_checks_only_raise_suspects(w: World) -> None:
 
 def test_a_check_of_liveness_excuses_no_wrong_data(w: World) -> None:
     describe(w, tolerates=["partition"])
+    hunt = w.run(f"{HUNT} --time 2m", PASSED, lanes=4).json
+    assert hunt["optional"]["--liveness quorum"] <= 1 + hunt["trial_count"] / 15
     w.run(f"{HUNT} --time 2m --max-findings 1", VIOLATION,
           bugs=[bug("linearizable: stale read") | {"without": {"quorum": 0}}])
 

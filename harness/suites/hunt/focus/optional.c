@@ -13,6 +13,10 @@
 #include "harness/suites/hunt/focus/sorts.h"
 #include "harness/suites/ledger/suspects.h"
 
+/* Their share stays small even if the system can have no other focused trial.
+ */
+#define OPTIONAL_TRIALS_APART 15
+
 /* Small thresholds and actions make the system create and rename files. */
 static struct draft *
 optional_draw_posix(const struct focus_turn *t)
@@ -106,7 +110,7 @@ optional_draw_first_start(const struct focus_turn *t)
     struct walk_spec spec;
     struct draft *draft;
 
-    if (!t->swarm->can_walk || t->swarm->first_start ||
+    if (!t->hunt->records_disks || t->swarm->first_start ||
         swarm_blackout_kind(t->swarm) == NULL)
         return NULL;
     draft = focus_begin(
@@ -134,13 +138,25 @@ static const struct optional_check {
     {"--nemesis " WALK_FIRST_START, optional_draw_first_start},
 };
 
+static int64_t
+optional_count(const struct ledger *l)
+{
+    int64_t count = 0;
+
+    for (size_t i = 0; i < l->count; i++)
+        count += l->trials[i]->purpose == PURPOSE_OPTIONAL;
+    return count;
+}
+
 /* A user who has narrowed the faults gets no others. */
 struct draft *
 focus_draw_optional(const struct focus_turn *t)
 {
     const char *asked = t->swarm->options->nemesis;
 
-    if (asked != NULL && !swarm_lists(asked, SWARM_DEFAULT_KINDS))
+    if ((asked != NULL && !swarm_lists(asked, SWARM_DEFAULT_KINDS)) ||
+        optional_count(&t->hunt->pool.ledger) * OPTIONAL_TRIALS_APART >
+            t->hunt->state.trial_count)
         return NULL;
     for (size_t i = 0; i < ARRAY_LEN(optional_checks); i++) {
         unsigned number = t->hunt->focus.optional_turns++;
