@@ -14,8 +14,8 @@ static const struct guess_row {
     bool suspect, loose, plain;
 } guess_rows[GUESS_COUNT] = {
     [GUESS_ALONE] = {.plain = true},
-    [GUESS_BURST] = {.plain = true, .burst = STRENGTH_BURST},
     [GUESS_EARLY_ACK] = {.plain = true, .burst = STRENGTH_EARLY_ACK},
+    [GUESS_BURST] = {.plain = true, .burst = STRENGTH_BURST},
     [GUESS_SUSPECT] = {.suspect = true},
     [GUESS_SUSPECT_LOOSE] = {.suspect = true, .loose = true},
     [GUESS_LAST] = {.lasts = 1},

@@ -13,9 +13,9 @@
 
 /* Stored shrinks name their cases by number: a change needs a new format. */
 enum guess {
-    GUESS_ALONE, /* the culprit */
-    GUESS_BURST, /* again and again, for a race that it seldom wins */
-    GUESS_EARLY_ACK,
+    GUESS_ALONE,     /* the culprit */
+    GUESS_EARLY_ACK, /* where it applies, it fails more often than a burst */
+    GUESS_BURST,     /* again and again, for a race that it seldom wins */
     /* The others include the faults that were active meanwhile. */
     GUESS_SUSPECT,
     /* A crash point may exist only after earlier crashes, or do harm only now

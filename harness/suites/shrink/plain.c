@@ -12,6 +12,8 @@
 #define PLAIN_BURST_OPERATIONS 20 /* between two of its faults */
 /* An event may come so much later than it did in the run. */
 #define PLAIN_PATIENCE_NS (2 * NS_PER_S)
+/* A fault that is late by more than its duration would miss the window. */
+#define PLAIN_SLACK_MS 1000
 
 bool
 plain_is_aimed(const struct plan_entry *e)
@@ -84,6 +86,9 @@ plain_burst(struct plan *plan, struct plan_entry *e, const json_t *early_ack)
     plan->concurrent_max = 1;
     e->until_ns = e->at_ns + MAX(PLAIN_BURST_NS, 2 * e->duration_ns);
     e->on = json_deep_copy(early_ack);
+    /* A primary whose call is held may not answer a status query. */
+    if (e->on != NULL && strcmp(e->target, "primary") == 0)
+        snprintf(e->target, sizeof(e->target), "event");
     if (e->on == NULL)
         e->on = json_pack(
             "{s:s, s:i, s:o}", "event", "ok", "every", PLAIN_BURST_OPERATIONS,
@@ -140,6 +145,8 @@ plain_plan(const struct happened *h, const struct search_case *c,
     /* A run without the fault must have as much time to fail. */
     if (plan.entry_count == 0 && (c->strengths & STRENGTH_BURSTS))
         all.tail_ms += PLAIN_BURST_NS / NS_PER_MS;
+    if (!(c->strengths & STRENGTH_BURSTS))
+        all.tail_ms += PLAIN_SLACK_MS;
     plan.window_ns = INT64_MAX; /* the case's tail ends it */
     all.ms = ms;
     return smaller_plan(&plan, &all, ret, err);

@@ -7,6 +7,7 @@
 #include "harness/suites/shrink/search.h"
 #include "harness/suites/shrink/settings.h"
 #include "systems/knobs.h"
+#include "systems/program/padding.h"
 
 static const char *const settings_places[] = {"knob", "restart", "workload",
                                               "scenario", NULL};
@@ -98,8 +99,8 @@ settings_find(const json_t *scenario, const struct plan *plan)
 
     if (json_get_is(scenario, "disk_model", "posix"))
         settings_add(&s, SETTING_SCENARIO, scenario, "disk_model");
-    if (!settings_map_has(workload, "value_bytes", "0"))
-        settings_add(&s, SETTING_WORKLOAD, workload, "value_bytes");
+    if (!settings_map_has(workload, PADDING_KEY, "0"))
+        settings_add(&s, SETTING_WORKLOAD, workload, PADDING_KEY);
     json_object_foreach (knobs, name, unused)
         if (settings_knob_is_changed(scenario, name))
             settings_add(&s, SETTING_KNOB, knobs, name);
@@ -111,13 +112,6 @@ settings_find(const json_t *scenario, const struct plan *plan)
     return s;
 }
 
-static void
-settings_drop_empty_knobs(json_t *map)
-{
-    if (json_object_size(json_object_get(map, KNOBS_KEY)) == 0)
-        json_object_del(map, KNOBS_KEY);
-}
-
 void
 settings_reset_scenario(const struct shrink_settings *s, uint64_t defaults,
                         json_t *scenario)
@@ -126,7 +120,8 @@ settings_reset_scenario(const struct shrink_settings *s, uint64_t defaults,
         if (defaults >> i & 1)
             json_object_del(settings_map(scenario, s->all.items[i]->place),
                             s->all.items[i]->name);
-    settings_drop_empty_knobs(json_object_get(scenario, "system"));
+    if (json_object_size(settings_map(scenario, SETTING_KNOB)) == 0)
+        json_object_del(json_object_get(scenario, "system"), KNOBS_KEY);
 }
 
 static bool
@@ -141,6 +136,8 @@ void
 settings_reset_plan(const struct shrink_settings *s, uint64_t defaults,
                     struct plan *plan)
 {
+    bool changes = false;
+
     for (size_t k = 0; k < plan->entry_count; k++) {
         struct plan_entry *e = &plan->entries[k];
         json_auto_t *shared = e->params;
@@ -150,8 +147,11 @@ settings_reset_plan(const struct shrink_settings *s, uint64_t defaults,
             if ((defaults >> i & 1) && settings_entry_has(e, s->all.items[i]))
                 json_object_del(json_object_get(e->params, KNOBS_KEY),
                                 s->all.items[i]->name);
-        settings_drop_empty_knobs(e->params);
+        changes |= json_object_size(json_object_get(e->params, KNOBS_KEY)) > 0;
     }
+    /* An empty map undoes the change of another fault. */
+    for (size_t k = 0; !changes && k < plan->entry_count; k++)
+        json_object_del(plan->entries[k].params, KNOBS_KEY);
 }
 
 bool
