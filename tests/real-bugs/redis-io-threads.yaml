@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 id: redis-io-threads
 description: With I/O threads, Redis replies before it has logged a write (docs/FOUND.md).
-system: {name: ./redis, binary: redis-8, knobs: {io-threads: 2}}
+system: {name: ./redis, binary: server, knobs: {io-threads: 2}}
 provider: local
 nodes: 1
 workload: {name: set, clients: 12, rate: 200, reader_percent: 10}

@@ -59,7 +59,8 @@ def test_two_knobs_may_be_needed(w: World) -> None:
 def test_sizes_and_knobs_of_restarts_are_settings_too(w: World) -> None:
     w.append("kv/system.yaml", "changeable: [threads, cache]\nvalue_bytes_max: 4096\n"
              "env: {OPTIONS: '{threads} {cache}'}\n")
-    plan = scenario("drawn", "kill") | {"workload": {"name": "register", "value_bytes": 4096}}
+    plan = scenario("drawn", "kill")
+    plan["workload"]["value_bytes"] = 4096
     plan["nemesis"]["faults"][0]["knobs"] = {"threads": 2, "cache": 4}
     fail(w, plan, bug(LOST, "kill") | {"settings": {"cache": 4}})
     assert needed(shrink(w)) == ["cache=4 at a restart"]
@@ -67,6 +68,15 @@ def test_sizes_and_knobs_of_restarts_are_settings_too(w: World) -> None:
     report = w.run(f"shrink '{w.trials()[0]['bundle']}' --format json", PASSED,
                    bugs=[bug(LOST, "kill") | {"settings": {"value_bytes": 4096}}]).json
     assert needed(report) == ["value_bytes=4096"] and "knobs" not in saved(w)
+
+
+def test_empty_knobs_stay_beside_a_needed_change(w: World) -> None:
+    w.append("kv/system.yaml", "changeable: [cache]\nenv: {CACHE: '{cache}'}\n")
+    plan = scenario("back", "stop", "kill")
+    for entry, knobs in zip(plan["nemesis"]["faults"], [{}, {"cache": 4}]):
+        entry["knobs"] = knobs
+    fail(w, plan, bug(LOST, "stop", "kill") | {"settings": {"cache": 4}})
+    assert needed(shrink(w)) == ["cache=4 at a restart"] and "knobs: {}" in saved(w)
 
 
 def test_an_untested_knob_is_not_called_needed(w: World) -> None:
@@ -104,7 +114,7 @@ def test_a_hunt_names_the_knob(w: World) -> None:
 
 
 def test_a_hunt_stalls_threads_if_the_system_tolerates_pauses(w: World) -> None:
-    w.run("hunt ./kv --time 30m --strategy swarm --max-findings 1 --no-shrink", VIOLATION,
+    w.run("hunt ./kv --time 10m --max-findings 1 --no-shrink", VIOLATION,
           bugs=[bug(LOST, "thread-stall")])
 
 

@@ -7,8 +7,8 @@
 #include "harness/suites/hunt/focus/sorts.h"
 
 /* Of the lanes' time. Without peers, sequences and moves have little to do. */
-#define FOCUS_SHARE 0.15
-#define FOCUS_STANDALONE_SHARE 0.35
+#define FOCUS_SHARE 0.17
+#define FOCUS_STANDALONE_SHARE 0.4
 
 static const struct {
     focus_draw *draw;
@@ -22,6 +22,7 @@ static const struct {
     [FOCUS_LARGE_VALUES] = {focus_draw_large_values, 2},
     [FOCUS_ABSENCE] = {focus_draw_absence, 2},
     [FOCUS_OPTIONAL] = {focus_draw_optional, 2},
+    [FOCUS_STALLS] = {focus_draw_stalls, 1},
 };
 
 static double

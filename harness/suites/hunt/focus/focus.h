@@ -28,6 +28,7 @@ enum focus_sort {
     FOCUS_LARGE_VALUES,
     FOCUS_ABSENCE,
     FOCUS_OPTIONAL,
+    FOCUS_STALLS,
     FOCUS_SORT_COUNT,
 };
 

@@ -20,6 +20,7 @@
 /* A machine has little memory and disk space, and may be emulated. */
 #define LARGE_MACHINE_DIVISOR 16
 #define LARGE_RATE_MIN 4
+#define STALLS_MS 8000
 
 /* ---- early acknowledgements ---- */
 
@@ -140,6 +141,30 @@ focus_draw_absence(const struct focus_turn *t)
     hunt_plan_episode(t->hunt, draft, &spec, episode, true, t->left_ms);
     draft->of_walk = true;
     return draft;
+}
+
+/* ---- stalled threads ---- */
+
+/* A race needs many stalls, and other threads that have work meanwhile. The
+ * restart shows what it did to the files. */
+struct draft *
+focus_draw_stalls(const struct focus_turn *t)
+{
+    static const char *const longest[] = {"500ms", "50ms", "1s"};
+    CLEANUP_DRAFT struct draft *draft = focus_begin(
+        t, (struct focus_wish){.single = t->number % 2 == 1,
+                               .kind = "thread-stall",
+                               .flags = SWARM_HEAVY | SWARM_SHARED});
+
+    if (draft == NULL ||
+        !focus_append(t, draft, "thread-stall",
+                      json_pack("{s:s, s:o, s:s}", "target", "all", "duration",
+                                draft_duration(STALLS_MS), "longest",
+                                longest[t->number % ARRAY_LEN(longest)])))
+        return NULL;
+    draft_set_window(draft, draft_window_ms(draft) + STALLS_MS);
+    focus_append_blackout(t, draft);
+    return TAKE(draft);
 }
 
 /* ---- large values ---- */
