@@ -15,7 +15,7 @@ ordeal_harm_SOURCES = \
 	%D%/note.c \
 	%D%/relay.c %D%/relay.h \
 	%D%/stall.c \
-	base/rng.c harness/nodes/remote/mux.c vm-images/process-tree.c \
+	base/rng.c harness/nodes/remote/mux.c \
 	$(GUEST_BASE)
 ordeal_harm_CFLAGS = $(GUEST_COMPILE)
 ordeal_harm_LDFLAGS = $(GUEST_LINK)

@@ -31,9 +31,9 @@
 #include "base/host/proc-stat.h"
 #include "base/rng.h"
 #include "nemesis/harm/harm.h"
-#include "vm-images/process-tree.h"
 
 #define STALL_THREADS_MAX 4096
+#define STALL_DEPTH_MAX 64 /* of a process tree */
 /* Entries and exits of system calls: about those of one request. */
 #define STALL_STOPS_MAX 24
 #define STALL_APPROACH_NS (50 * NS_PER_MS)
@@ -116,6 +116,38 @@ stall_add_process(struct stall_threads *all, pid_t pid)
     closedir(dir);
 }
 
+static bool
+stall_descends(pid_t pid, pid_t root)
+{
+    struct proc_stat s = {.parent = pid};
+
+    for (int i = 0; i < STALL_DEPTH_MAX && s.parent > 1; i++) {
+        if (!proc_stat_read(s.parent, &s))
+            return false;
+        if (s.parent == root)
+            return true;
+    }
+    return false;
+}
+
+/* Kernel threads are the majority in a guest; their session is 0. */
+static void
+stall_add_descendants(struct stall_threads *all, pid_t root)
+{
+    DIR *proc = opendir("/proc");
+    const struct dirent *entry;
+
+    if (proc == NULL)
+        return;
+    while ((entry = readdir(proc)) != NULL) {
+        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+        if (pid > 0 && getsid(pid) != 0 && stall_descends(pid, root))
+            stall_add_process(all, pid);
+    }
+    closedir(proc);
+}
+
 /* A process that is younger than the holder has only inherited the pid. */
 static void
 stall_list(const struct harm_note *note, struct stall_threads *all)
@@ -125,19 +157,16 @@ stall_list(const struct harm_note *note, struct stall_threads *all)
     snprintf(words, sizeof(words), "%s", note->path);
     all->count = 0;
     for (char *rest = words, *word; (word = strsep(&rest, ",")) != NULL;) {
-        CLEANUP(tree_release) struct tree t = {0};
-        struct tree_process top;
+        struct proc_stat top;
         bool whole;
 
-        if (!tree_process_read((pid_t)strtol(word, NULL, 10), &top) ||
+        if (!proc_stat_read((pid_t)strtol(word, NULL, 10), &top) ||
             top.start_ticks > note->start_ticks)
             continue;
         whole = strchr(word, '+') != NULL && top.parent > 1;
         if (!whole)
             stall_add_process(all, top.pid);
-        tree_read(whole ? top.parent : top.pid, &t);
-        for (size_t i = 0; i < t.count; i++)
-            stall_add_process(all, t.processes[i].pid);
+        stall_add_descendants(all, whole ? top.parent : top.pid);
     }
 }
 

@@ -218,6 +218,9 @@ observe(const struct row *row)
     int64_t started_ns = clock_now_ns(clock_monotonic());
     struct fault fault;
 
+    if (strcmp(row->fault, "thread-stall") == 0 &&
+        !host_has("ptrace", "thread-stall"))
+        return;
     inject(&fault, row, row_targets(row), FAULT_LEASE_NS);
     check_proof(&fault, FAULT_EFFECT, "effect");
     for (int i = 0; i < 2; i++) {

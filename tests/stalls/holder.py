@@ -76,7 +76,8 @@ def main() -> int:
 
     points = {"the daemon runs": is_free()}
     stall(1000)
-    points["a heal ends a stall"] = is_stalled() and harm("stop", "s")["steps"] > 0 and is_free()
+    points["a heal ends a stall"] = \
+        is_stalled() and not harm("stop", "s")["running"] and is_free()
     points["so does a kill of the holder, at any moment"] = all(map(survives_kill, range(30)))
     stall(1000, lease_s=1)
     points["so does the end of the lease"] = \
@@ -95,6 +96,7 @@ if __name__ == "__main__":
     if sys.argv[1:] == ["inside"]:
         sys.exit(main())
     host.need("namespaces")
+    host.need("ptrace")
     os.execvp("unshare", ["unshare", "-rmp", "--kill-child", "--mount-proc", "sh", "-c",
                           'mount -t tmpfs tmpfs /run && "$@"; exit', "sh",
                           sys.executable, __file__, "inside"])

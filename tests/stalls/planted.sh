@@ -5,6 +5,7 @@ set -u
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 need_local_nodes
+need ptrace
 cd "$work" || exit 99
 
 # run FAULT OPTION...

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Hands out unique ids, with a planted bug: a response's buffer is recycled after a grace period.
 

@@ -118,6 +118,12 @@ def test_a_hunt_stalls_threads_if_the_system_tolerates_pauses(w: World) -> None:
           bugs=[bug(LOST, "thread-stall")])
 
 
+def test_a_hunt_gives_up_stalls_that_the_nodes_forbid(w: World) -> None:
+    done = w.run("hunt ./kv --nemesis pause --time 3m", PASSED, harmless_faults=["thread-stall"])
+    assert "without thread-stall" in done.err
+    assert all(f["fault"] == "pause" for t in w.trials()[-6:] for f in t["faults"])
+
+
 def test_a_hunt_caps_the_rate_of_retry_pressure(w: World) -> None:
     w.run("hunt replica --workload retry_pressure --nemesis kill --time 1m --strategy swarm")
     options = [t["options"] for t in w.trials() if t["scenario"] == "trial"]

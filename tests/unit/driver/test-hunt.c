@@ -116,7 +116,8 @@ test_nemesis_selects_classes_and_kinds(void)
     CHECK(json_get_int(counts, "pause") > 0 &&
           json_get_int(counts, "action") > 0);
     CHECK(json_get_int(counts, "file-flip") > 0);
-    CHECK_INT(json_object_size(counts), 4);
+    CHECK(json_get_int(counts, "thread-stall") > 0);
+    CHECK_INT(json_object_size(counts), 5);
     teardown(&f);
 }
 

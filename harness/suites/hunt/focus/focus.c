@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "base/log.h"
 #include "harness/suites/hunt/focus/sorts.h"
 
 /* Of the lanes' time. Without peers, sequences and moves have little to do. */
@@ -117,6 +118,29 @@ focus_next(struct hunt *h, int64_t left_ns)
     return NULL;
 }
 
+/* Nodes may forbid ptrace, which only an attempt shows. */
+static void
+focus_count_stalls(struct hunt *h, const struct ledger_trial *t)
+{
+    static const char name[] = "thread-stall";
+    struct strings *kinds = &h->swarm.kinds;
+
+    for (size_t i = 0; i < t->fault_count; i++)
+        if (string_is(t->faults[i].kind, name) && t->faults[i].confirmed > 0)
+            return;
+    if (t->status >= STATUS_INFRA || ledger_trial_violates(t) ||
+        counts_get(&h->state.faults, name) > 0 ||
+        swarm_lists(h->swarm.options->nemesis, name))
+        return;
+    for (size_t i = kinds->count; i-- > 0;) {
+        if (!string_is(kinds->items[i], name))
+            continue;
+        free(list_remove(&kinds->list, i));
+        log_warning("hunt", "no thread could be stalled, which needs ptrace; "
+                            "continuing without thread-stall");
+    }
+}
+
 void
 focus_count(struct hunt *h, const struct ledger_trial *t,
             const struct draft *draft)
@@ -127,6 +151,10 @@ focus_count(struct hunt *h, const struct ledger_trial *t,
         focus_count_optional(h, t, draft);
     if (t->option != NULL || draft == NULL || !draft->focused)
         return;
+    if (draft->focus == FOCUS_STALLS) {
+        focus_count_stalls(h, t);
+        return;
+    }
     h->focus.unfired += t->fault_count == 0;
     if (draft_node_count(draft) == 1)
         h->focus.needs_peers |=
