@@ -443,7 +443,8 @@ run_put_footer(const struct run *r, struct buf *out)
     const struct trial *t = r->trial;
     const char *dir = run_shorten_path(r, bundle_dir(t->records.bundle));
     const char *own = json_get_string(r->scenario->system_params, "directory");
-    const char *system = r->options->target.system ?: own ?: r->scenario->system;
+    const char *given = r->options->target.system;
+    const char *system = given ?: (own ?: r->scenario->system);
     enum run_status status = trial_worst(t);
 
     if (run_diagnosis(t) != NULL) {

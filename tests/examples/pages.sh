@@ -8,6 +8,7 @@ need local-nodes fuse
 . "$ORDEAL_SRCDIR/tests/lib/page.sh"
 
 # violated PROPERTY BUNDLE...: the last bundle violates it.
+# shellcheck disable=SC2317 # 'check' calls it
 violated() {
     for bundle; do :; done
     json_is "$bundle/manifest.json" \
