@@ -495,8 +495,7 @@ session_inject(struct session *s, const json_t *request, struct error *err)
     session_begin_step(s);
     if (strstr(target, "backup-") != NULL) /* faults know the other roles */
         nodes = aliases_resolve(&s->manual.aliases, target);
-    answer =
-        nemesis_hand_inject(s->t->nemesis, fault, nodes ?: target, params, err);
+    answer = manual_inject(&s->manual, fault, nodes ?: target, params, err);
     if (answer != NULL)
         session_record_fault(s, answer, params);
     return answer;

@@ -284,6 +284,23 @@ test_an_election_without_a_fault_is_not_awaited(void)
 }
 
 static void
+test_a_fault_can_hit_a_primary_that_no_view_has_shown(void)
+{
+    CLEANUP(aliases_release)
+    struct aliases a = {.layout = &no_roles, .node_count = NODES};
+    struct alias_view v = {0};
+
+    elect(&v, 1, 1);
+    aliases_follow(&a, &v, ~0u);
+    elect(&v, 0, 2);
+    aliases_appoint(&a, 0);
+    v.faults[v.fault_count++] = 1 << 0;
+    elect(&v, 1, 3);
+    CHECK_INT(aliases_follow(&a, &v, ~0u), 1 << 1);
+    check_alias(&a, "former-primary", "n1");
+}
+
+static void
 test_each_shard_has_its_aliases(void)
 {
     CLEANUP(aliases_release)
@@ -331,6 +348,7 @@ main(void)
     RUN(test_a_wrong_step_is_named);
     RUN(test_aliases_follow_failovers_with_and_without_terms);
     RUN(test_an_election_without_a_fault_is_not_awaited);
+    RUN(test_a_fault_can_hit_a_primary_that_no_view_has_shown);
     RUN(test_each_shard_has_its_aliases);
     RUN(test_a_token_comes_from_the_grant_of_its_lock);
     return tap_done();

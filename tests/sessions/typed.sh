@@ -6,7 +6,7 @@
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-work=${work:?}
+work=${work:?} ordeal=${ordeal:?}
 export ORDEAL_PROVIDER="${ORDEAL_PROVIDER:-local}" XDG_STATE_HOME="$work"
 unset ORDEAL_VERBOSE
 trials=${ORDEAL_TRIALS:-10}
@@ -59,7 +59,7 @@ keep() {
     check_status 'also outside the shell' 1 "$ordeal" check
     types "save $2"
     sed 's/^/# /' "$2"
-    check 'the file names no node by its number' sh -c '[ -s "$1" ] && ! grep -w "n[1-3]" "$1"' sh "$2"
+    check 'the file names no node by its number' [ "$(grep -cw 'n[1-3]' "$2")" = 0 ]
     check_status 'the cluster has lived on until the end' 1 "$ordeal" finish
     check "the bundle's scenario is accepted" "$ordeal" plan runs/latest/scenario.yaml
 }

@@ -139,6 +139,14 @@ aliases_follow(struct aliases *a, const struct alias_view *view,
     return successors;
 }
 
+void
+aliases_appoint(struct aliases *a, unsigned node)
+{
+    FOR_EACH (g, a->groups)
+        if (node_set_has(g->members, node) && aliases_place(g, node) != 0)
+            aliases_promote(g, node, g->hit);
+}
+
 node_set
 aliases_primaries(const struct aliases *a)
 {

@@ -58,6 +58,8 @@ void aliases_release(struct aliases *a);
  * Returns the nodes that have taken over in a failover. */
 node_set aliases_follow(struct aliases *a, const struct alias_view *view,
                         node_set may_fail_over);
+/* Notes that the node has become the primary since the last view. */
+void aliases_appoint(struct aliases *a, unsigned node);
 node_set aliases_primaries(const struct aliases *a);
 
 /* Returns "primary", or "[primary,backup-1]" for several. The caller frees. */

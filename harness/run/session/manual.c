@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "base/json-get.h"
 #include "base/program/any-json.h"
 #include "harness/run/session/manual.h"
 #include "nemesis/node/fanout.h"
@@ -78,7 +79,26 @@ manual_look(struct manual *m, node_set may_fail_over)
     if (trial_system(t)->status != NULL)
         fanout(node_set_all(trial_cluster(t)->node_count), manual_ask_status,
                &s, &ignored);
+    m->leading = system_primaries(trial_system(t), s.view.statuses,
+                                  m->aliases.node_count);
     return aliases_follow(&m->aliases, &s.view, may_fail_over);
+}
+
+json_t *
+manual_inject(struct manual *m, const char *fault, const char *target,
+              json_t *params, struct error *err)
+{
+    json_t *answer =
+        nemesis_hand_inject(m->trial->nemesis, fault, target, params, err);
+    struct error ignored = {0};
+    node_set hit = 0;
+
+    node_set_from_json(trial_cluster(m->trial),
+                       json_object_get(answer, "nodes"), &hit, &ignored);
+    if (json_get_bool(answer, "primary") && node_set_count(hit) == 1 &&
+        m->faulted == 0)
+        aliases_appoint(&m->aliases, node_set_at(hit, 0));
+    return answer;
 }
 
 int
@@ -144,13 +164,13 @@ manual_ask(struct manual *m, const char *function, const json_t *args, int node,
     const struct fields *fields = &ret->answer.result.fields;
     CLEANUP(arena_release) struct arena a = {0};
     struct workload_step step = {0};
+    int64_t give_up_ns = o.give_up_ns ?: t->workload->give_up_ns;
     /* The client after the last one is not the workload's. */
     const struct load_request request = {
         .step = &step,
         .client = o.client_count,
         .node = manual_first_node(m),
-        .until_ns = clock_now_ns(o.clock) +
-                    (o.give_up_ns ?: t->workload->give_up_ns ?: LOAD_GIVE_UP_NS),
+        .until_ns = clock_now_ns(o.clock) + (give_up_ns ?: LOAD_GIVE_UP_NS),
         .persistent = true};
     struct rng root, rng;
 

@@ -17,6 +17,7 @@ struct manual {
     struct trial *trial;
     struct aliases aliases;
     node_set faulted; /* the targets of active faults at the last look */
+    node_set leading; /* said that they are primary at the last look */
     bool loading;     /* clients are at work */
     bool loaded;      /* they have been */
     unsigned asked;   /* single operations */
@@ -31,6 +32,11 @@ void manual_release(struct manual *m);
 
 /* Asks all nodes for their status, and returns as aliases_follow() does. */
 node_set manual_look(struct manual *m, node_set may_fail_over);
+
+/* As nemesis_hand_inject(). An election may have ended since the last look, so
+ * the aliases learn which primary the fault has hit. */
+json_t *manual_inject(struct manual *m, const char *fault, const char *target,
+                      json_t *params, struct error *err);
 
 /* Returns the node with that name or host name, or -1. */
 int manual_node(const struct layout *l, unsigned node_count, const char *name);

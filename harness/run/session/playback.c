@@ -200,6 +200,24 @@ playback_node(struct playback *p, const char *name, struct error *err)
     return node == NULL ? -1 : manual_node(a->layout, a->node_count, node);
 }
 
+/* Without other faults, the nemesis finds the primary itself: it looks later,
+ * and on machines an election fits in between. The caller frees. */
+static char *
+playback_target(struct playback *p, const char *target, struct error *err)
+{
+    int64_t deadline_ns = playback_now_ns() + trial_recovery_ns(p->trial);
+    struct manual *m = &p->manual;
+
+    if (m->faulted != 0 || !(string_is(target, "primary") ||
+                             strstr(target, "primary of ") == target))
+        return playback_resolve(p, target, err);
+    while ((m->leading == 0 ||
+            (aliases_primaries(&m->aliases) & ~m->leading) != 0) &&
+           playback_wait(p, deadline_ns))
+        manual_look(m, 0);
+    return xstrdup(target);
+}
+
 /* Each returns what happened, which the caller frees, or NULL. An error is
  * TRANSIENT if the system has caused it, so that 'optional' excuses it. */
 typedef char *playback_action(struct playback *p, const struct step *s,
@@ -243,8 +261,9 @@ playback_fault(struct playback *p, const struct step *s, struct error *err)
 {
     const struct aliases *a = &p->manual.aliases;
     json_auto_t *params = json_deep_copy(s->args), *answer = NULL;
-    CLEANUP_FREE char *peers = NULL;
-    CLEANUP_FREE char *target = playback_resolve(
+    CLEANUP_FREE char *peers = NULL, *names = NULL;
+    node_set hit = 0;
+    CLEANUP_FREE char *target = playback_target(
         p, s->nodes ?: fault_default_target(fault_find(s->name)), err);
     char given[TARGET_SPEC_MAX] = "";
 
@@ -252,14 +271,16 @@ playback_fault(struct playback *p, const struct step *s, struct error *err)
         (peers = playback_resolve(p, given, err)) == NULL ||
         playback_set_peers(a->layout, a->node_count, peers, params, err) < 0)
         return NULL;
-    answer =
-        nemesis_hand_inject(p->trial->nemesis, s->name, target, params, err);
-    if (answer == NULL)
+    answer = manual_inject(&p->manual, s->name, target, params, err);
+    if (answer == NULL ||
+        node_set_from_json(trial_cluster(p->trial),
+                           json_object_get(answer, "nodes"), &hit, err) < 0)
         return NULL;
+    names = trial_node_names(p->trial, hit);
     p->fault_ids[p->index] = (uint64_t)json_get_int(answer, "id");
     if (json_get_is(answer, "result", proof_name(PROOF_CONFIRMED)))
-        return xasprintf("confirmed (%s)", target);
-    error_set(err, ERROR_TRANSIENT, "its effect is not proven (%s)", target);
+        return xasprintf("confirmed (%s)", names);
+    error_set(err, ERROR_TRANSIENT, "its effect is not proven (%s)", names);
     return NULL;
 }
 
