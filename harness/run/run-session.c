@@ -734,6 +734,7 @@ run_session(struct trial *t, struct error *err)
         trial_mark(t, STATUS_INSUFFICIENT, "ended before 'ordeal finish'");
     manual_write_plan(&s.manual);
     session_write_scenario(&s);
+    manual_read_written(&s.manual);
     return result;
 }
 

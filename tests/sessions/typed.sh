@@ -132,7 +132,25 @@ case_own_double() {
     check "the release has used that run's id" grep 'step: 2 release.*"code":"ok"' "$work/err"
     sed 's/, optional: true//' seats.yaml >strict.yaml
     check_status 'a step that must succeed and fails is not a pass' 4 "$ordeal" run strict.yaml --knob bug=none
-    check 'and is named' grep 'step 5 (reserve.*refused' "$work/out"
+    check 'and is named' grep 'step 5 (reserve.*failed' "$work/out"
+}
+
+# Neither a key beyond the workload's nor a server that is still starting may hide a bug.
+case_hidden() {
+    "$ordeal" system new kv >/dev/null
+    echo '{id: unread, system: ./kv, nodes: 1, workload: register, steps: [{ask: put, args: {key: 77, value: 1}}, {fault: kill}]}' >unread.yaml
+    check 'a write that no step reads' "$ordeal" run unread.yaml
+    check_status 'is in the history' 0 "$ordeal" history cat --key 77 --function read --kind ok
+    check 'with a final read' grep 'value=1' "$work/out"
+    cp -r --no-preserve=mode "$ORDEAL_SRCDIR/tests/sessions/seats" slow
+    sed -i 's/start: exec/start: sleep 2; exec/' slow/system.yaml
+    cat >restart.yaml <<'END'
+{id: restart, system: ./slow, workload: reservations, steps: [
+  {ask: reserve, args: {resource: 1, holder: 1}}, {fault: kill, target: n1}, {heal: kill},
+  {ask: reserve, args: {resource: 1, holder: 2}, node: n1, optional: true}]}
+END
+    check_status 'an optional step waits for a restarted server' 1 "$ordeal" run restart.yaml
+    check 'which has forgotten its booking' grep 'double allocation' "$work/out"
 }
 
 case_load() {
@@ -153,7 +171,7 @@ case_load() {
     check 'and have run the load' grep 'load 200/s: running' "$work/err"
 }
 
-[ $# != 0 ] || set -- stale double own_stale own_double load
+[ $# != 0 ] || set -- stale double own_stale own_double hidden load
 $terminal new-session -d -s keeper cat
 for case; do
     note "$case"

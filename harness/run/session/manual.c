@@ -5,7 +5,10 @@
 
 #include "base/json-get.h"
 #include "base/program/any-json.h"
+#include "base/signals.h"
 #include "harness/run/session/manual.h"
+#include "harness/trial/model.h"
+#include "harness/trial/trial-internal.h"
 #include "nemesis/node/fanout.h"
 #include "workloads/by-hand.h"
 #include "workloads/catalog.h"
@@ -21,7 +24,7 @@ manual_open(struct manual *m, struct trial *t, struct nemesis_options options)
     const struct fault_ops *const *all = fault_all();
     json_t *names = json_array();
 
-    *m = (struct manual){.trial = t};
+    *m = (struct manual){.trial = t, .written = json_array()};
     m->aliases.layout = &trial_system(t)->layout;
     m->aliases.node_count = trial_cluster(t)->node_count;
     for (size_t i = 0; all[i] != NULL; i++)
@@ -42,6 +45,7 @@ void
 manual_release(struct manual *m)
 {
     aliases_release(&m->aliases);
+    json_decref(m->written);
 }
 
 /* ---- nodes ---- */
@@ -155,6 +159,35 @@ manual_check_operation(const struct system *system, const char *workload,
                             err);
 }
 
+static bool
+manual_has(const json_t *list, const json_t *value)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (json_equal(json_array_get(list, i), value))
+            return true;
+    return false;
+}
+
+/* An element that is added twice would look like a duplicate execution. */
+static int
+manual_note_write(struct manual *m, const struct operation *op,
+                  struct error *err)
+{
+    const struct workload_ops *w = m->trial->workload->ops;
+    json_auto_t *args = fields_to_json(&op->args);
+
+    if ((w == &workload_set_ops || w == &workload_queue_ops ||
+         w == &workload_log_ops) &&
+        json_object_get(args, "value") != NULL && manual_has(m->written, args))
+        return error_set(err, ERROR_CONFIG,
+                         "this value was sent before; the workload '%s' needs "
+                         "a new one each time",
+                         w->name);
+    if (op->mutation)
+        json_array_append(m->written, args);
+    return 0;
+}
+
 int
 manual_ask(struct manual *m, const char *function, const json_t *args, int node,
            struct manual_response *ret, struct error *err)
@@ -178,6 +211,7 @@ manual_ask(struct manual *m, const char *function, const json_t *args, int node,
     rng = rng_fork(&root, "by hand", m->asked);
     if (manual_operation(trial_system(t), t->workload->ops->name, function,
                          args, &rng, &a, &step.op, err) < 0 ||
+        manual_note_write(m, &step.op, err) < 0 ||
         (node < 0 ? load_send(t->load, &request, &ret->answer, err)
                   : load_ask(t->load, &step.op, node, &ret->answer, err)) < 0)
         return -1;
@@ -186,6 +220,83 @@ manual_ask(struct manual *m, const char *function, const json_t *args, int node,
     ret->result = t->workload->own != NULL ? any_json_from_fields(fields)
                                            : fields_to_json(fields);
     return 0;
+}
+
+/* ---- final reads ---- */
+
+static bool
+manual_read_healed(struct manual *m, const char *function, const json_t *args)
+{
+    struct trial *t = m->trial;
+    json_auto_t *faults = nemesis_hand_in_force(t->nemesis);
+    struct error ignored = {0}; /* the heal phase reports it */
+    struct manual_response r;
+    int64_t deadline_ns;
+
+    for (size_t i = json_array_size(faults); i-- > 0;)
+        json_decref(nemesis_hand_heal(
+            t->nemesis, (uint64_t)json_get_int(json_array_get(faults, i), "id"),
+            &ignored));
+    deadline_ns = clock_now_ns(clock_monotonic()) + trial_recovery_ns(t);
+    while (!signals_came() && clock_now_ns(clock_monotonic()) < deadline_ns &&
+           manual_ask(m, function, args, -1, &r, &ignored) == 0) {
+        json_decref(r.result);
+        if (r.answer.result.kind == EVENT_OK)
+            return true;
+        clock_sleep_ns(clock_monotonic(), LOAD_BACKOFF_MAX_NS);
+    }
+    return false;
+}
+
+void
+manual_read_written(struct manual *m)
+{
+    struct trial *t = m->trial;
+    struct workload *w = t->workload;
+    CLEANUP(arena_release) struct arena a = {0};
+    json_auto_t *read = json_array(), *first = NULL;
+    const char *function = NULL, *key = NULL;
+    struct workload_step step;
+    struct error ignored = {0};
+    json_t *written;
+    size_t i;
+
+    if (t->verdict.cut_short || w->own != NULL || w->ops->sweep == NULL ||
+        json_array_size(m->written) == 0)
+        return;
+    /* The first argument of a read names its object. */
+    for (unsigned cursor = 0; w->ops->sweep(w, &cursor, &a, &step);) {
+        json_auto_t *args = fields_to_json(&step.op.args);
+
+        json_object_del(args, "claim");
+        if (first == NULL) {
+            first = json_incref(args);
+            function = step.op.function;
+            key = json_object_iter_key(json_object_iter(first));
+        }
+        json_array_append(read, json_object_get(args, key));
+    }
+    json_array_foreach (m->written, i, written) {
+        json_t *object = json_object_get(written, key);
+        json_auto_t *args = json_pack("{s:O}", key, object);
+
+        if (!json_is_integer(object) || manual_has(read, object))
+            continue;
+        json_array_append(read, object);
+        /* One read is not final if it may be stale, or a part of a queue. */
+        if (trial_allows_stale_reads(trial_system(t)) ||
+            w->ops == &workload_queue_ops ||
+            manual_check_operation(trial_system(t), w->ops->name, function,
+                                   args, &ignored) < 0 ||
+            !manual_read_healed(m, function, args)) {
+            trial_mark(t, STATUS_INSUFFICIENT,
+                       "%s %lld was written, but got no final read; use one of "
+                       "the workload's own, such as %lld",
+                       key, json_integer_value(object),
+                       json_integer_value(json_array_get(read, 0)));
+            return;
+        }
+    }
 }
 
 /* ---- the load ---- */

@@ -18,6 +18,7 @@ struct manual {
     struct aliases aliases;
     node_set faulted; /* the targets of active faults at the last look */
     node_set leading; /* said that they are primary at the last look */
+    json_t *written;  /* the arguments of each single mutation */
     bool loading;     /* clients are at work */
     bool loaded;      /* they have been */
     unsigned asked;   /* single operations */
@@ -62,6 +63,10 @@ int manual_rest(struct manual *m, struct error *err);
 
 /* Call it while waiting. Returns false if the load has failed. */
 bool manual_tend(struct manual *m);
+
+/* The final reads know only the workload's objects. If single operations have
+ * written others, this heals all faults and reads those. */
+void manual_read_written(struct manual *m);
 
 /* Writes the bundle's plan.json, with which a shrink begins: the faults at
  * their times, if there was a load. */

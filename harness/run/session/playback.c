@@ -11,6 +11,8 @@
 #include "nemesis/fault/scope.h"
 
 #define PLAYBACK_POLL_NS (20 * NS_PER_MS)
+/* The error of clients for a port on which nothing listens. */
+#define PLAYBACK_NOT_LISTENING "refused"
 #define PLAYBACK_PEERS "peers"
 
 struct playback {
@@ -218,6 +220,29 @@ playback_target(struct playback *p, const char *target, struct error *err)
     return xstrdup(target);
 }
 
+/* A restarted server needs a moment to listen. A request that it never got
+ * tests nothing, so only a fault on its node excuses that. */
+static int
+playback_send(struct playback *p, const char *function, const json_t *args,
+              int node, struct manual_response *r, struct error *err)
+{
+    int64_t deadline_ns = playback_now_ns() + trial_recovery_ns(p->trial);
+    size_t written = json_array_size(p->manual.written);
+
+    do {
+        if (manual_ask(&p->manual, function, args, node, r, err) < 0)
+            return -1;
+        if (r->answer.result.kind != EVENT_FAIL ||
+            !string_is(r->answer.result.error, PLAYBACK_NOT_LISTENING) ||
+            node_set_has(p->manual.faulted, r->answer.node))
+            return 0;
+        json_decref(r->result);
+        json_array_remove(p->manual.written, written);
+    } while (playback_wait(p, deadline_ns));
+    return error_set(err, ERROR_ENVIRONMENT, "n%u accepts no connection",
+                     r->answer.node + 1);
+}
+
 /* Each returns what happened, which the caller frees, or NULL. An error is
  * TRANSIENT if the system has caused it, so that 'optional' excuses it. */
 typedef char *playback_action(struct playback *p, const struct step *s,
@@ -228,7 +253,7 @@ playback_ask(struct playback *p, const struct step *s, struct error *err)
 {
     json_auto_t *args = json_deep_copy(s->args), *result = NULL;
     CLEANUP_FREE char *text = NULL;
-    struct manual_response r;
+    struct manual_response r = {0};
     int node = -1;
 
     FOR_EACH (source, s->sources) {
@@ -242,12 +267,12 @@ playback_ask(struct playback *p, const struct step *s, struct error *err)
         json_object_set(args, source->argument, got);
     }
     if ((s->nodes != NULL && (node = playback_node(p, s->nodes, err)) < 0) ||
-        manual_ask(&p->manual, s->name, args, node, &r, err) < 0)
+        playback_send(p, s->name, args, node, &r, err) < 0)
         return NULL;
     result = r.result;
     if (r.answer.result.kind != EVENT_OK) {
         error_set(err, ERROR_TRANSIENT, "%s: %s (n%u)",
-                  r.answer.result.kind == EVENT_FAIL ? "refused" : "no answer",
+                  r.answer.result.kind == EVENT_FAIL ? "failed" : "no answer",
                   r.answer.result.error ?: "", r.answer.node + 1);
         return NULL;
     }
@@ -391,6 +416,7 @@ playback_phase(struct trial *t, struct error *err)
     trial_stop_end(t);
     result = manual_rest(&p.manual, err);
     manual_write_plan(&p.manual);
+    manual_read_written(&p.manual);
     manual_release(&p.manual);
     for (size_t i = 0; i < p.steps->count; i++)
         json_decref(p.results[i]);

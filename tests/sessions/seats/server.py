@@ -54,4 +54,5 @@ class Handler(BaseHTTPRequestHandler):
     do_POST = do_DELETE = do_GET
 
 
+ThreadingTCPServer.allow_reuse_address = True
 ThreadingTCPServer(("", PORT), Handler).serve_forever()
