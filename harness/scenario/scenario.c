@@ -723,7 +723,7 @@ static struct steps *
 scenario_take_steps(struct scenario_reader *r)
 {
     static const char *const others[] = {"nemesis", MORE_WORKLOADS_KEY};
-    json_auto_t *list = scenario_take(r, STEPS_KEY);
+    json_auto_t *list = scenario_take(r, "steps");
 
     for (size_t i = 0; list != NULL && i < ARRAY_LEN(others); i++)
         if (json_object_get(r->object, others[i]) != NULL)
@@ -766,8 +766,8 @@ scenario_read(struct scenario *s, json_t *root, const char *file,
     s->schedule = scenario_take_schedule(&r);
     s->names_node_count = json_object_get(root, "nodes") != NULL;
     s->node_count = scenario_take_uint(&r, "nodes", 3, 1, NODE_COUNT_MAX);
-    s->window_ns = scenario_take_duration(
-        &r, "window", s->steps ? steps_duration_ns(s->steps) : 60 * NS_PER_S);
+    s->window_ns = s->steps ? steps_duration_ns(s->steps) : 60 * NS_PER_S;
+    s->window_ns = scenario_take_duration(&r, "window", s->window_ns);
     s->await_restarts = scenario_take_flag(&r, "await_restarts");
     s->skip_crash_points = scenario_take(&r, "skip_crash_points");
     if (s->skip_crash_points != NULL && !json_is_array(s->skip_crash_points))
