@@ -126,7 +126,7 @@ focus_draw_absence(const struct focus_turn *t)
     const struct episode *episode;
     struct draft *draft;
 
-    if (!s->can_walk || !episodes_load(&all, &spec) ||
+    if (!t->hunt->records_disks || !episodes_load(&all, &spec) ||
         (episode = focus_choose_absence(&all, t->number)) == NULL)
         return NULL;
     draft = focus_begin(
