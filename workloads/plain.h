@@ -18,7 +18,7 @@
 #define PLAIN_KEYS_MAX 1024
 #define PLAIN_VALUE_BYTES_PARAM(p)                                             \
     {                                                                          \
-        PADDING_KEY, 0, PADDING_BYTES_MAX, &(p)->base.value_bytes              \
+        "value_bytes", 0, PADDING_BYTES_MAX, &(p)->base.value_bytes            \
     }
 
 struct plain_client {
