@@ -209,6 +209,23 @@ exposure_add_violations(struct exposure *exposure, const struct ledger_trial *t)
 }
 
 void
+exposure_qualify(struct exposure *exposure, const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->property_count; i++) {
+        const struct ledger_property *p = &t->properties[i];
+
+        FOR_EACH (item, *exposure) {
+            if (p->state != PROPERTY_VIOLATED || item->state != EXPOSURE_HELD ||
+                !string_is(item->property, p->property) ||
+                !string_is(item->workload, p->workload ?: t->workload ?: ""))
+                continue;
+            item->state = EXPOSURE_KNOWN;
+            exposure_add_obscured(item, t);
+        }
+    }
+}
+
+void
 exposure_add_undecided(struct exposure *exposure, const struct ledger_trial *t)
 {
     for (size_t i = 0; i < t->property_count; i++) {

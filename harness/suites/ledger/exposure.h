@@ -59,6 +59,8 @@ void exposure_add(struct exposure *exposure, const struct ledger_trial *t,
 /* Adds only what was violated, for a trial whose evidence does not count. */
 void exposure_add_violations(struct exposure *exposure,
                              const struct ledger_trial *t);
+/* Notes where the trial's known findings limit a claim of other trials. */
+void exposure_qualify(struct exposure *exposure, const struct ledger_trial *t);
 /* Notes what a trial without a verdict tried, which proves nothing. */
 void exposure_add_undecided(struct exposure *exposure,
                             const struct ledger_trial *t);

@@ -411,6 +411,12 @@ verdict_sum_exposure(struct ledger_verdict *v, const struct ledger *l,
         else if (v->counts[i] && t->purpose != PURPOSE_CALIBRATION)
             exposure_add_undecided(&v->exposure, t);
     }
+    /* A short search may not repeat the fault of its calibration. */
+    for (size_t i = 0; i < l->count && plan->row_count == 0; i++)
+        if (l->trials[i]->purpose == PURPOSE_CALIBRATION &&
+            ledger_trial_violates(l->trials[i]) &&
+            verdict_status(l->trials[i], known) != STATUS_VIOLATION)
+            exposure_qualify(&v->exposure, l->trials[i]);
 }
 
 /* Returns whether the plan had to put the property at risk, and has not. A
