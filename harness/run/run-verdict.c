@@ -92,13 +92,13 @@ run_put_types(const struct result_core *core, struct buf *out)
     run_put_text(out, "types", buf_text(&types));
 }
 
-/* A terminal gets the last lines, each cut to its width. A body may be one long
- * word, so the cut does not wait for a space. */
+/* A terminal gets the first and the last lines, which contradict each other.
+ * A body may be one long word, so its cut does not wait for a space. */
 static void
 run_put_exchange(const struct trial *t, size_t width, struct buf *out)
 {
     CLEANUP(buf_release) struct buf lines = {.max = REPORT_TEXT_BYTES_MAX};
-    size_t left = 0;
+    size_t left = 0, shown = 0;
     const char *label = "sent";
 
     diagnosis_put_exchange(run_diagnosis(t), "", &lines);
@@ -111,8 +111,10 @@ run_put_exchange(const struct trial *t, size_t width, struct buf *out)
                          ? width - strlen("...")
                          : strlen(line);
 
-        if (width > 0 && left > RUN_EXCHANGE_LINES)
+        if (width > 0 && shown >= RUN_EXCHANGE_LINES / 2 &&
+            left > RUN_EXCHANGE_LINES / 2)
             continue;
+        shown++;
         while ((line[len] & 0xc0) == 0x80) /* inside a character */
             len--;
         buf_printf(out, "%.*s%s\n", (int)len, line,
