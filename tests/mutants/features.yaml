@@ -318,6 +318,7 @@ bugs:
     excludes: [replicas]
   slot-race: {}
   reserve-race: {excludes: [stock]}
+  release-unchecked: {trigger: request to refuse, excludes: [stock]}
   full-pool-grants: {}
   slots-reset-by-election: {trigger: election}
   ids-reset-by-election: {trigger: election}
