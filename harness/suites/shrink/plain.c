@@ -56,10 +56,10 @@ plain_trigger(json_t *on)
 {
     static const char *const states[] = {"primary: ", "restart: "};
     json_t *link = json_deep_copy(trigger_last_link(on));
-    const char *point = json_get_text(link, "crash_point");
-    const char *rest = strstr(point, ": ");
+    const char *point = json_get_string(link, "crash_point");
+    const char *rest = point == NULL ? NULL : strstr(point, ": ");
 
-    for (size_t i = 0; i < ARRAY_LEN(states); i++)
+    for (size_t i = 0; rest != NULL && i < ARRAY_LEN(states); i++)
         if (strncmp(point, states[i], strlen(states[i])) == 0)
             rest = NULL;
     if (rest != NULL)
