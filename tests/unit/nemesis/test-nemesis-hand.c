@@ -161,7 +161,7 @@ test_what_cannot_be_is_refused(void)
     check_refused(&h, "kill", "event", "{}", "there is no event");
     check_refused(&h, "kill", "others", "{}", "there is no event");
     check_refused(&h, "stop", "n1", "{\"x\":1}",
-                  "unknown key 'x' (there are: timeout, service)");
+                  "unknown key 'x' (there are: timeout, service, knobs)");
     check_refused(&h, "null", "n1", "{\"x\":1}",
                   "unknown key 'x' (there are none)");
     check_refused(&h, "vm-reset", "n1", "{}", "does not work on these nodes");
@@ -199,7 +199,7 @@ test_parameters_are_told(void)
     fault_parameters(fault_find("partition"), keys, sizeof(keys));
     CHECK_STR(keys, "shape, direction, peers");
     fault_parameters(fault_find("stop"), keys, sizeof(keys));
-    CHECK_STR(keys, "timeout, service");
+    CHECK_STR(keys, "timeout, service, knobs");
     fault_parameters(fault_find("crash-point"), keys, sizeof(keys));
     CHECK_STR(keys, "point, nth, within");
     fault_parameters(fault_find("null"), keys, sizeof(keys));
