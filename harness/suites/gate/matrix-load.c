@@ -279,6 +279,7 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
         .faults = json_object_size(s->schedule) + json_array_size(s->schedule) +
                       steps_count(s->steps, STEP_FAULT) >
                   0,
+        .steps = s->steps != NULL,
         .blocking = blocking == NULL || json_is_true(blocking),
         .blocked = matrix_blocked(s),
         .unavailable = matrix_unavailable(needs, s),
@@ -617,6 +618,29 @@ matrix_block_unready(struct matrix *m)
     }
 }
 
+/* Steps owe none of their workload's promises, so another row must. */
+static int
+matrix_require_promises(const struct matrix *m, struct error *err)
+{
+    const struct matrix_row *end = m->rows + m->row_count;
+
+    for (const struct matrix_row *row = m->rows; row < end; row++) {
+        bool covered = !row->steps;
+
+        for (const struct matrix_row *r = m->rows; !covered && r < end; r++)
+            covered = !r->steps && r->blocking && r->must == NULL &&
+                      string_is(r->workload, row->workload);
+        if (!covered)
+            return error_set(
+                err, ERROR_CONFIG,
+                "the steps of '%s' do not test all promises of the workload "
+                "'%s'; add a blocking row of that workload without steps, or "
+                "remove 'release: true'",
+                row->scenario, row->workload);
+    }
+    return 0;
+}
+
 static int
 matrix_load_suite(const struct matrix_options *options, struct matrix *ret,
                   struct error *err)
@@ -648,6 +672,8 @@ matrix_load_suite(const struct matrix_options *options, struct matrix *ret,
         m.rows = xcalloc(json_array_size(runs) * repeat + 1, sizeof(*m.rows));
     for (; result == 0 && repeat > 0; repeat--)
         result = matrix_rows_load(runs, o, &m, err);
+    if (result == 0 && m.release)
+        result = matrix_require_promises(&m, err);
     if (result < 0) {
         matrix_release(&m);
         return -1;

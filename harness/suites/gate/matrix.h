@@ -36,6 +36,7 @@ struct matrix_row {
     int64_t window_ns, full_window_ns; /* of this row; the scenario's own */
     int64_t min_window_ns; /* to which a budget may shorten it; 0: not at all */
     bool faults;           /* it has a schedule */
+    bool steps;            /* its scenario has some */
     bool blocking;         /* anything but 'passed' keeps a release back */
     char *blocked;         /* why it cannot run here, or NULL */
     char *unavailable;     /* the optional program that it lacks, as a reason */

@@ -127,6 +127,35 @@ test_refusals(void)
               -1);
 }
 
+#define STEPS_ROW                                                              \
+    "runs:\n- scenario: {id: s, workload: quota, steps: [{fault: kill}]}\n"
+#define STEPS_RELEASE "release: true\n" STEPS_ROW
+
+static void
+test_a_release_needs_more_than_steps(void)
+{
+    static const char *const refused[] = {
+        STEPS_RELEASE,
+        STEPS_RELEASE "- {scenario: reservation_contention-control}",
+        STEPS_RELEASE "- {scenario: quota-control, blocking: false}",
+        STEPS_RELEASE "- {scenario: quota-control, bug: overspend}"};
+    static const char *const accepted[] = {STEPS_ROW, STEPS_RELEASE
+                                           "- {scenario: quota-control}"};
+
+    for (size_t i = 0; i < ARRAY_LEN(refused); i++)
+        check_refused(refused[i], "promises of the workload 'quota'");
+    for (size_t i = 0; i < ARRAY_LEN(accepted); i++) {
+        char *path = suite_file(accepted[i]);
+        struct error err = {0};
+        struct matrix m = {0};
+
+        CHECK_OK(matrix_load(&(struct matrix_options){.suite = path}, &m, &err),
+                 &err);
+        matrix_release(&m);
+        suite_remove(path);
+    }
+}
+
 /* Nobody's own system has the reference replica's bugs: no mistake. */
 static void
 test_bugs_of_another_system(void)
@@ -291,6 +320,7 @@ main(void)
 {
     RUN(test_rows);
     RUN(test_refusals);
+    RUN(test_a_release_needs_more_than_steps);
     RUN(test_bugs_of_another_system);
     RUN(test_all_scenarios);
     RUN(test_the_suite_of_ci);
