@@ -38,9 +38,36 @@
 /* Refusals are retried until this long after the last answer. */
 #define SYSTEM_PATIENCE_NS (15 * NS_PER_S)
 
+/* Returns whether the node's client port is open only on loopback. 'listeners'
+ * has an ADDRESS:PORT in each line. */
+static bool
+system_is_on_loopback(struct system_test *t, unsigned node,
+                      const char *listeners)
+{
+    const struct system *s = system_at(t->system, node);
+    CLEANUP_FREE char *lines = xstrdup(listeners);
+    char missing[SYSTEM_MISSING_MAX];
+    bool found = false;
+
+    for (char *rest = lines; s->port_count > 0 && rest != NULL;) {
+        char *address = strsep(&rest, "\n"), *port = strrchr(address, ':');
+
+        if (port == NULL || strtol(port + 1, NULL, 10) != s->ports[0])
+            continue;
+        *port = '\0';
+        if (!string_is(address, "127.0.0.1") && !string_is(address, "::1") &&
+            !string_is(address, "::ffff:127.0.0.1"))
+            return false;
+        found = true;
+    }
+    return found && !system_nodes_serve(
+                        t->system, &t->deployment.provider.cluster,
+                        (node_set)1 << node, SYSTEM_LISTENS, NS_PER_S, missing);
+}
+
 /* A server that only its own node reaches, or that has another port, is a
- * common mistake. */
-static void
+ * common mistake. Returns the node if it is the former, or else -1. */
+static int
 system_tell_ports(struct system_test *t, const char *why)
 {
     const struct cluster *c = &t->deployment.provider.cluster;
@@ -59,13 +86,40 @@ system_tell_ports(struct system_test *t, const char *why)
         node++;
     if (signals_came() ||
         remote_exec(&t->deployment.remotes[node], argv, NULL, &said, &err) < 0)
-        return;
+        return -1;
     printf("waiting  %s\n         %s listens on%s%s", why, c->nodes[node].name,
            said.out.len == 0 ? " no port\n" : ":\n", buf_text(&said.out));
     if (strstr(buf_text(&said.out), "127.0.0.1:") != NULL)
         printf("         (on 127.0.0.1 only itself reaches it: use 0.0.0.0 or "
                "{address})\n");
     fflush(stdout);
+    return system_is_on_loopback(t, node, buf_text(&said.out)) ? (int)node : -1;
+}
+
+/* Waits on, unless that is in vain. Images of databases initialize their data
+ * with a temporary server on loopback, and a further service may be a proxy. */
+static int
+system_serve_late(struct system_test *t, const char *why, struct error *err)
+{
+    int node = system_tell_ports(t, why);
+    const struct system *s =
+        system_at(t->system, node < 0 ? 0 : (unsigned)node);
+    struct error late = {0};
+
+    if (node < 0 || json_object_get(s->params, "image") != NULL ||
+        json_object_get(s->params, "services") != NULL) {
+        if (deployment_wait_ready(&t->deployment, SYSTEM_SERVE_TIMEOUT_NS,
+                                  &late) == 0)
+            return 0;
+        why = late.text;
+    }
+    if (node >= 0)
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "%s; n%d has opened port %d only on localhost, which "
+                         "clients cannot reach: listen on 0.0.0.0 or {address}",
+                         why, node + 1, s->ports[0]);
+    *err = late;
+    return -1;
 }
 
 static int
@@ -80,9 +134,7 @@ system_serve(struct system_test *t, const char *what, struct error *err)
             *err = early; /* it ended */
             return -1;
         }
-        system_tell_ports(t, early.text);
-        if (deployment_wait_ready(&t->deployment, SYSTEM_SERVE_TIMEOUT_NS,
-                                  err) < 0)
+        if (system_serve_late(t, early.text, err) < 0)
             return -1;
     }
     system_point(t, true, "%s; it serves after %.1f s", what,
