@@ -154,6 +154,8 @@ watch_nodes(json_t *look, const json_t *status)
         json_array_append_new(nodes, copy);
     }
     json_object_set_new(look, "nodes", nodes);
+    json_object_set(look, "nodes_without_status",
+                    json_object_get(status, "nodes_without_status"));
 }
 
 /* ---- a look ---- */
@@ -259,6 +261,9 @@ watch_look(const char *bundle, const json_t *before)
     watch_nodes(look, status);
     watch_faults(bundle, faults, steps);
     watch_logs(bundle, logs);
+    /* The logs of a session enter its bundle at the end. */
+    if (json_array_size(logs) == 0 && json_get_is(look, "status", "running"))
+        watch_logs(json_get_string_or(status, "runtime_dir", bundle), logs);
     json_object_set_new(look, "faults", faults);
     json_object_set_new(look, "events", watch_merge(steps, logs));
     json_decref(status);
@@ -388,6 +393,20 @@ watch_render_line(const json_t *look, unsigned width, struct buf *out)
 }
 
 static void
+put_nodes_without_status(const json_t *look, unsigned width, struct buf *out)
+{
+    const json_t *names = json_object_get(look, "nodes_without_status");
+    CLEANUP(buf_release) struct buf line = {.max = WATCH_BYTES_MAX};
+
+    if (json_array_size(names) == 0)
+        return;
+    buf_puts(&line, "nodes");
+    put_names(&line, names);
+    buf_puts(&line, " (the system reports no primary)");
+    put_line(out, width, buf_text(&line));
+}
+
+static void
 put_nodes(const json_t *look, unsigned width, struct buf *out)
 {
     const json_t *nodes = json_object_get(look, "nodes"), *node;
@@ -492,6 +511,7 @@ watch_render(const json_t *look, unsigned width, unsigned height,
     put_findings(look, width, out);
     put_line(out, width, "");
     put_nodes(look, width, out);
+    put_nodes_without_status(look, width, out);
     put_faults(look, width, 4, out);
     put_line(out, width, "");
     used = count_lines(out, from);

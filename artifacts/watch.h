@@ -27,6 +27,7 @@
  *    "events": [{"seconds", "text"}]}
  * 'faults' are those in force; times are seconds since the begin of the run.
  * A session with violations has "findings", as analysis.json has them.
+ * A system that reports no primary has the names in "nodes_without_status".
  * With the look before, 'attempts' has "ok_per_second", too.
  */
 json_t *watch_look(const char *bundle, const json_t *before);

@@ -213,12 +213,32 @@ plain_micro_operation(struct arena *a, const char *write, int64_t key,
                           .list = {.items = items, .count = 3}};
 }
 
+void
+plain_add_final_key(struct workload *w, int64_t key)
+{
+    struct plain *p = (struct plain *)w;
+
+    if (w->ops->free != plain_free || (key >= 0 && key < p->key_next))
+        return;
+    for (size_t i = 0; i < json_array_size(p->further_keys); i++)
+        if (json_integer_value(json_array_get(p->further_keys, i)) == key)
+            return;
+    if (p->further_keys == NULL)
+        p->further_keys = json_array();
+    json_array_append_new(p->further_keys, json_integer(key));
+}
+
 bool
 plain_sweep_key(struct plain *p, unsigned *cursor, int64_t *ret)
 {
-    if (*cursor >= p->key_next)
+    int64_t further = *cursor - p->key_next;
+
+    if (further >= (int64_t)json_array_size(p->further_keys))
         return false;
-    *ret = (*cursor)++;
+    *ret = further < 0 ? *cursor
+                       : json_integer_value(
+                             json_array_get(p->further_keys, (size_t)further));
+    (*cursor)++;
     return true;
 }
 
@@ -257,5 +277,6 @@ plain_done(struct workload *w, unsigned client, const struct operation *op,
 void
 plain_free(struct workload *w)
 {
+    json_decref(((struct plain *)w)->further_keys);
     free(w);
 }

@@ -44,6 +44,7 @@ struct plain {
     /* Keys in use, and how often each was written: one that has had its
      * key_writes is replaced by a new one, so that no object grows for ever. */
     int64_t key[PLAIN_KEYS_MAX], written[PLAIN_KEYS_MAX], key_next;
+    json_t *further_keys; /* of plain_add_final_key(): an array, or NULL */
     struct plain_client clients[CLIENT_COUNT_MAX + 1]; /* the last is setup's */
 };
 
@@ -90,6 +91,10 @@ bool plain_accepted(const struct attempt_result *r);
  * transaction. */
 struct value plain_micro_operation(struct arena *a, const char *write,
                                    int64_t key, int64_t number);
+
+/* Adds a key that the workload has not chosen to plain_sweep_key(). 'w' may be
+ * any workload; only those that end with plain_free() take the key. */
+void plain_add_final_key(struct workload *w, int64_t key);
 
 /* For sweeps over every key there ever was; false: done. */
 bool plain_sweep_key(struct plain *p, unsigned *cursor, int64_t *ret);

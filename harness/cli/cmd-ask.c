@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "analyzer/result.h"
 #include "artifacts/status.h"
@@ -15,6 +16,7 @@
 #include "base/json-get.h"
 #include "base/output.h"
 #include "base/print.h"
+#include "base/program/exchange.h"
 #include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
@@ -62,6 +64,27 @@ ask_print_findings(FILE *to, const json_t *answer)
     }
 }
 
+/* A terminal gets the requests and responses as lines below the result. */
+static void
+ask_print_ok(const char *node, double ms, const json_t *result)
+{
+    json_auto_t *shown = json_deep_copy(result);
+    CLEANUP_FREE char *exchange = NULL, *text = NULL;
+
+    if (isatty(STDOUT_FILENO) &&
+        json_get_string(result, EXCHANGE_TEXT) != NULL) {
+        exchange = xstrdup(json_get_string(result, EXCHANGE_TEXT));
+        json_object_del(shown, EXCHANGE_TEXT);
+        json_object_del(shown, EXCHANGE_CAPTURES);
+    }
+    if (json_object_size(shown) > 0)
+        text = json_dumps(shown, JSON_COMPACT);
+    printf("ok (%s, %.1f ms)%s%s\n", node, ms, text == NULL ? "" : " ",
+           text ?: "");
+    for (char *rest = exchange; rest != NULL;)
+        printf("   %s\n", strsep(&rest, "\n"));
+}
+
 /* For people; of 'get' the value alone goes to standard output. */
 static void
 ask_print(const struct command *self, const json_t *answer)
@@ -72,19 +95,16 @@ ask_print(const struct command *self, const json_t *answer)
     double ms = json_get_number(answer, "ms");
     int status = ask_status(answer);
     CLEANUP_FREE char *text =
-        json_dumps(self == &command_get && value != NULL ? value : result,
-                   JSON_COMPACT | JSON_ENCODE_ANY);
+        json_dumps(value ?: json_null(), JSON_COMPACT | JSON_ENCODE_ANY);
 
     if (status != 0)
         fprintf(stderr, "ordeal %s: %s: %s (%s, %.1f ms)\n", self->name,
                 status == ASK_EXIT_REFUSED ? "refused" : "no answer",
                 json_get_string(answer, "error"), node, ms);
     else if (self == &command_get)
-        printf("%s\n", value == NULL ? "null" : text);
+        printf("%s\n", text);
     else
-        printf("ok (%s, %.1f ms)%s%s\n", node, ms,
-               json_object_size(result) == 0 ? "" : " ",
-               json_object_size(result) == 0 ? "" : text);
+        ask_print_ok(node, ms, result);
     ask_print_findings(stderr, answer);
 }
 

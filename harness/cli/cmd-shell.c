@@ -133,6 +133,8 @@ const struct command command_shell = {
 /* ---- save ---- */
 
 #define SAVE_TEXT_MAX 8192
+/* In the runtime directory: the session's last text for each real path. */
+#define SAVE_RECORD "saved.json"
 
 /* Returns the file's name without its extension, as a valid id. */
 static json_t *
@@ -171,8 +173,32 @@ save_prepare_path(const char *path, struct error *err)
     return 0;
 }
 
+/* Writes the file, and says so if that replaces another's work. */
 static int
-save_write(const char *path, json_t *answer, struct error *err)
+save_replace(const char *dir, const char *path, const char *text,
+             struct error *err)
+{
+    struct error ignored = {0};
+    CLEANUP_FREE char *old =
+        file_read(path, SCENARIO_BYTES_MAX, NULL, &ignored);
+    CLEANUP_FREE char *record = xasprintf("%s/" SAVE_RECORD, dir), *real = NULL;
+    json_auto_t *saved = json_load_file(record, 0, NULL) ?: json_object();
+
+    if (file_write_atomic(path, text, strlen(text), 0644, err) < 0)
+        return -1;
+    real = realpath(path, NULL) ?: xstrdup(path);
+    if (old != NULL && !json_get_is(saved, real, old))
+        printf("replaced '%s', which %s\n", path,
+               json_object_get(saved, real) == NULL
+                   ? "this session did not write"
+                   : "had changed since this session wrote it");
+    json_object_set_new(saved, real, json_string(text));
+    json_dump_file(saved, record, 0); /* a failure only repeats the message */
+    return 0;
+}
+
+static int
+save_write(const char *dir, const char *path, json_t *answer, struct error *err)
 {
     CLEANUP(buf_release) struct buf comment = {.max = SAVE_TEXT_MAX};
     CLEANUP(buf_release) struct buf command = {.max = SAVE_TEXT_MAX};
@@ -190,7 +216,7 @@ save_write(const char *path, json_t *answer, struct error *err)
     json_object_set_new(scenario, "id", save_id(path));
     if (save_prepare_path(path, err) < 0 ||
         (text = saved_text(scenario, buf_text(&comment), path, err)) == NULL ||
-        file_write_atomic(path, text, strlen(text), 0644, err) < 0)
+        save_replace(dir, path, text, err) < 0)
         return -1;
     buf_puts(&command, scenario_is_file(path) ? "" : "./");
     text_shell_word(&command, path);
@@ -218,7 +244,7 @@ save_main(const struct command *self, int argc, char **argv)
         return usage_error(self, "name one file, such as stale-read.yaml");
     if (clusters_choose(cluster, dir, &err) < 0 ||
         (answer = control_ask(dir, request, NULL, &err)) == NULL ||
-        save_write(argv[0], answer, &err) < 0)
+        save_write(dir, argv[0], answer, &err) < 0)
         return command_failed(self, &err);
     return 0;
 }

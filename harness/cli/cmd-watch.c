@@ -23,6 +23,7 @@
 #include "base/signals.h"
 #include "base/text/terminal.h"
 #include "harness/cli/commands.h"
+#include "harness/deployment/clusters.h"
 
 #define WATCH_RUNS_MAX 64u /* as many as a gate has lanes */
 #define WATCH_INTERVAL_NS NS_PER_S
@@ -38,7 +39,8 @@ struct watched {
 
 struct watching {
     const char *dir;
-    struct runs_index *index; /* NULL: 'dir' is the one bundle */
+    bool single;              /* 'dir' is the one bundle or cluster */
+    struct runs_index *index; /* NULL also until 'dir' exists */
     struct watched runs[WATCH_RUNS_MAX];
     unsigned count;
     struct buf hunts;
@@ -59,14 +61,52 @@ watching_add(struct watching *w, const char *bundle)
     w->any = true;
 }
 
+static void
+watching_forget(struct watching *w, unsigned i)
+{
+    struct watched *run = &w->runs[i];
+
+    json_decref(run->look);
+    free(run->bundle);
+    free(run->told);
+    memmove(run, run + 1, (--w->count - i) * sizeof(*run));
+}
+
+/* Until its first operation, a session's runtime directory stands for its
+ * bundle. */
+static void
+watching_find_sessions(struct watching *w)
+{
+    size_t count = 0;
+    CLEANUP_FREE struct named_cluster *all =
+        w->single ? NULL : clusters_list(&count);
+
+    for (size_t i = 0; i < count; i++)
+        if (all[i].held && clusters_has_output(all[i].dir, w->dir))
+            watching_add(w, all[i].dir);
+    for (unsigned i = w->count; i-- > 0;) {
+        CLEANUP_FREE char *bundle =
+            clusters_noted_path(w->runs[i].bundle, CLUSTER_BUNDLE);
+
+        if (bundle == NULL)
+            continue;
+        watching_forget(w, i);
+        if (w->single) /* or else the index has it */
+            watching_add(w, bundle);
+    }
+}
+
 static int
 watching_find(struct watching *w, struct error *err)
 {
     sqlite3_stmt *row;
 
-    if (w->index == NULL)
+    watching_find_sessions(w);
+    if (w->single || (w->index == NULL && w->any && !path_exists(w->dir)))
         return 0;
-    if (runs_index_refresh(w->index, err) < 0)
+    if (w->index == NULL)
+        w->index = runs_index_open(w->dir, err);
+    if (w->index == NULL || runs_index_refresh(w->index, err) < 0)
         return -1;
     row = runs_index_prepare(
         w->index,
@@ -178,17 +218,6 @@ watching_tell(struct watched *run)
 }
 
 static void
-watching_forget(struct watching *w, unsigned i)
-{
-    struct watched *run = &w->runs[i];
-
-    json_decref(run->look);
-    free(run->bundle);
-    free(run->told);
-    memmove(run, run + 1, (--w->count - i) * sizeof(*run));
-}
-
-static void
 watching_end(struct watching *w, unsigned i)
 {
     struct buf line;
@@ -267,12 +296,15 @@ static int
 watch_main(const struct command *self, int argc, char **argv)
 {
     struct watching w = {.dir = NULL};
-    const char *term = getenv("TERM");
+    const char *term = getenv("TERM"), *cluster = NULL;
+    char dir[RUNTIME_DIR_SIZE];
     CLEANUP_FREE char *phase = NULL;
     bool follow = false;
     const struct option_spec specs[] = {
         {"follow", 'f', OPTION_FLAG, &follow, NULL,
          "wait for new runs when all have ended"},
+        {"cluster", 0, OPTION_STRING, &cluster, "NAME|DIR",
+         "show only this cluster of 'ordeal up'"},
         {"format", 0, OPTION_FORMAT, &w.as_json, "text|json",
          "how to print; json: a line for each sample of each run"},
     };
@@ -285,17 +317,26 @@ watch_main(const struct command *self, int argc, char **argv)
     if (count > 1)
         return usage_error(self, "one directory, please");
     w.dir = output_directory(count == 1 ? argv[0] : NULL);
+    if (cluster != NULL && count == 1)
+        return usage_error(self, "give either a directory or --cluster");
+    if (cluster != NULL && clusters_choose(cluster, dir, &err) < 0)
+        return command_failed(self, &err);
+    if (cluster != NULL)
+        w.dir = dir;
+    w.single = bundle_state(w.dir, &phase) != BUNDLE_FOREIGN;
+    if (cluster != NULL && !w.single)
+        return usage_error(
+            self, "'%s' is still starting, or is not a cluster of 'ordeal up'",
+            cluster);
     terminal_filter(false); /* artifacts/watch.c cleans what it draws */
     w.terminal = !w.as_json && isatty(STDOUT_FILENO) == 1 && term != NULL &&
                  strcmp(term, "dumb") != 0;
     buf_init(&w.ended, WATCH_BYTES_MAX);
     buf_init(&w.hunts, WATCH_BYTES_MAX);
     signals_catch();
-    if (bundle_state(w.dir, &phase) != BUNDLE_FOREIGN)
+    if (w.single)
         watching_add(&w, w.dir);
-    else if ((w.index = runs_index_open(w.dir, &err)) == NULL)
-        return command_failed(self, &err);
-    status = watching_run(&w, follow && w.index != NULL, &err);
+    status = watching_run(&w, follow && !w.single, &err);
     runs_index_free(w.index);
     buf_release(&w.ended);
     buf_release(&w.hunts);

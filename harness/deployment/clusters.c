@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -171,4 +172,43 @@ clusters_choose(const char *wanted, char ret[static RUNTIME_DIR_SIZE],
         result = clusters_refuse(wanted, all, count, err);
     free(all);
     return result;
+}
+
+static char *
+clusters_absolute(const char *path)
+{
+    CLEANUP_FREE char *cwd = getcwd(NULL, 0);
+    char *real = realpath(path, NULL);
+
+    if (real != NULL)
+        return real;
+    return path[0] == '/' ? xstrdup(path) : xasprintf("%s/%s", cwd ?: "", path);
+}
+
+int
+clusters_note_path(const char *dir, const char *note, const char *path,
+                   struct error *err)
+{
+    CLEANUP_FREE char *file = xasprintf("%s/%s", dir, note);
+    CLEANUP_FREE char *whole = clusters_absolute(path);
+
+    return file_write_atomic(file, whole, strlen(whole), 0600, err);
+}
+
+char *
+clusters_noted_path(const char *dir, const char *note)
+{
+    CLEANUP_FREE char *file = xasprintf("%s/%s", dir, note);
+    struct error ignored = {0};
+
+    return file_read(file, PATH_MAX, NULL, &ignored);
+}
+
+bool
+clusters_has_output(const char *dir, const char *output)
+{
+    CLEANUP_FREE char *noted = clusters_noted_path(dir, CLUSTER_OUTPUT);
+    CLEANUP_FREE char *whole = clusters_absolute(output);
+
+    return noted != NULL && strcmp(noted, whole) == 0;
 }

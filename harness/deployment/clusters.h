@@ -37,4 +37,15 @@ int clusters_claim(const char *dir, const char *name, struct error *err);
 int clusters_choose(const char *wanted, char ret[static RUNTIME_DIR_SIZE],
                     struct error *err);
 
+/* A session notes these paths in its runtime directory, for 'ordeal watch'. */
+#define CLUSTER_OUTPUT "output-path"
+#define CLUSTER_BUNDLE "bundle-path" /* from its first operation on */
+
+int clusters_note_path(const char *dir, const char *note, const char *path,
+                       struct error *err);
+/* Returns the absolute path, or NULL. The caller frees. */
+char *clusters_noted_path(const char *dir, const char *note);
+/* Returns whether the session's bundle goes there. It need not exist yet. */
+bool clusters_has_output(const char *dir, const char *output);
+
 #endif

@@ -579,7 +579,10 @@ load_tell_workload(struct load *l, unsigned client, const struct operation *op,
 {
     struct workload *w = l->o.workload;
 
-    if (client == l->o.client_count) /* load_ask(): it knows nothing of that */
+    /* A workload knows nothing of load_ask(). But declared final reads take
+     * their arguments from all writes. */
+    if (client == l->o.client_count &&
+        !(op->mutation && json_object_get(w->own, "operations") != NULL))
         return;
     pthread_mutex_lock(&l->workload_lock);
     w->ops->done(w, client, op, r);
@@ -989,10 +992,28 @@ load_client_main(void *ctx)
 /* ---- lifecycle ---- */
 
 static int
+load_client_connect(struct load_client *c, struct error *err)
+{
+    struct load *l = c->load;
+    struct workload *w = l->o.workload;
+    struct client *client =
+        w->ops->client_new != NULL
+            ? w->ops->client_new(w, l->o.system, c->index, err)
+            : system_client_new(l->o.system, l->o.cluster, w->ops->capability,
+                                c->number, err);
+
+    if (client == NULL)
+        return -1;
+    client->usual_timeout_ns = l->o.attempt_timeout_ns;
+    client->value_bytes = w->value_bytes;
+    c->client = tamper_wrap(client, l->o.tamper);
+    return 0;
+}
+
+static int
 load_client_init(struct load *l, struct load_client *c, unsigned i,
                  struct error *err)
 {
-    struct workload *w = l->o.workload;
     struct rng root;
 
     rng_init(&root, l->o.seed);
@@ -1003,16 +1024,7 @@ load_client_init(struct load *l, struct load_client *c, unsigned i,
     c->process = l->o.first_process + i;
     c->rng = rng_fork(&root, "load", i);
     arena_init(&c->arena);
-    c->client = w->ops->client_new != NULL
-                    ? w->ops->client_new(w, l->o.system, i, err)
-                    : system_client_new(l->o.system, l->o.cluster,
-                                        w->ops->capability, c->number, err);
-    if (c->client == NULL)
-        return -1;
-    c->client->usual_timeout_ns = l->o.attempt_timeout_ns;
-    c->client->value_bytes = w->value_bytes;
-    c->client = tamper_wrap(c->client, l->o.tamper);
-    return 0;
+    return load_client_connect(c, err);
 }
 
 static void
@@ -1372,6 +1384,21 @@ load_ask(struct load *l, const struct operation *op, int node,
     else
         load_attempt(&p);
     return load_conclude(&p, started_ns, ret, err);
+}
+
+int
+load_reconnect(struct load *l, struct error *err)
+{
+    struct load_client *c = &l->clients[l->o.client_count];
+    struct client *old = c->client;
+
+    if (load_client_connect(c, err) < 0)
+        return -1;
+    old->ops->free(old);
+    if (c->client->ops->prepare != NULL)
+        c->client->ops->prepare(c->client);
+    c->process = load_fresh_process(l);
+    return 0;
 }
 
 int

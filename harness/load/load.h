@@ -149,6 +149,9 @@ struct load_answer {
 int load_ask(struct load *l, const struct operation *op, int node,
              struct load_answer *ret, struct error *err);
 
+/* Replaces the client of load_ask() by one without kept connections. */
+int load_reconnect(struct load *l, struct error *err);
+
 struct load_request {
     const struct workload_step *step;
     unsigned client;

@@ -31,6 +31,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/output.h"
 #include "base/signals.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
@@ -44,6 +45,7 @@
 #include "harness/run/session/saved.h"
 #include "harness/run/slips.h"
 #include "harness/trial/live-judge.h"
+#include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
 #include "workloads/by-hand.h"
@@ -137,6 +139,15 @@ session_choose_workload(struct trial *t, const char *name, const json_t *params,
     return 0;
 }
 
+/* Tells 'ordeal watch' where to look. */
+static int
+session_publish(struct session *s, const char *note, const char *path,
+                struct error *err)
+{
+    trial_write_status(s->t, "running");
+    return clusters_note_path(s->t->deployment->runtime_dir, note, path, err);
+}
+
 static int
 session_begin_load(struct session *s, const json_t *request, struct error *err)
 {
@@ -149,6 +160,7 @@ session_begin_load(struct session *s, const json_t *request, struct error *err)
     if (clients < 0 || clients > CLIENT_COUNT_MAX)
         return error_set(err, ERROR_CONFIG, "clients: 1 to %d",
                          CLIENT_COUNT_MAX);
+    trial_status_stop(t); /* its thread reads the workload and the records */
     if (clients > 0)
         t->spec.scenario->client_count = (uint64_t)clients;
     if (rate != NULL)
@@ -157,7 +169,9 @@ session_begin_load(struct session *s, const json_t *request, struct error *err)
                                 params == NULL ? none : params, err) < 0 ||
         trial_open_bundle(t, s->run->options->output, err) < 0)
         return -1;
-    if (trial_verify(t, err) < 0) {
+    if (session_publish(s, CLUSTER_BUNDLE, bundle_dir(t->records.bundle), err) <
+            0 ||
+        trial_verify(t, err) < 0) {
         trial_mark(t, STATUS_INFRA, "the load could not start: %s", err->text);
         return -1;
     }
@@ -703,6 +717,8 @@ session_serve(struct session *s)
     struct trial *t = s->t;
 
     while (!s->finishing && !signals_came()) {
+        if (!s->judged && t->records.bundle == NULL)
+            trial_status_start(t);
         control_serve(s->control, SESSION_POLL_NS, session_do, s);
         session_publish_findings(s);
         if (!manual_tend(&s->manual))
@@ -718,13 +734,17 @@ run_session(struct trial *t, struct error *err)
     CLEANUP(session_release) struct session s = {.run = t->spec.ctx, .t = t};
     int result;
 
+    t->progress.in_runtime_dir = true;
     if (session_open(&s, err) < 0 ||
+        session_publish(&s, CLUSTER_OUTPUT, output_chosen(), err) < 0 ||
         s.run->options->by_hand->ready(t->deployment->runtime_dir, err) < 0) {
         control_close(s.control);
         return -1;
     }
     session_serve(&s);
     control_close(s.control);
+    if (t->records.bundle == NULL)
+        trial_status_stop(t);
     trial_stop_end(t);
     result = manual_rest(&s.manual, err);
     if (t->load == NULL || s.manual.first_ns == 0)

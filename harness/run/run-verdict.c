@@ -297,8 +297,9 @@ run_put_omitted(const struct trial *t, struct buf *out)
         trial_system(t)->params, t->spec.scenario->workload);
 
     run_put_text(out, "note", names ?: "");
-    for (size_t i = t->verdict.doubts_first; i < t->verdict.doubts_end; i++)
-        run_put_text(out, "note", t->verdict.remarks[i]);
+    for (size_t i = 0; i < t->verdict.remark_count; i++)
+        if (t->verdict.doubts[i])
+            run_put_text(out, "note", t->verdict.remarks[i]);
 }
 
 static void

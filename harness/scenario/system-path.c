@@ -400,6 +400,8 @@ system_paths_make_portable(json_t *system, const char *file, bool in_output)
             if (noted == NULL || strcmp(noted, p.checkout) != 0)
                 continue;
         }
+        if (p.is_name && (strcmp(p.inside, ".") == 0 || p.inside[0] == '\0'))
+            p.inside = "system.yaml";
         json_string_set(p.value,
                         arena_printf(&a, PATH_PORTABLE "%s", p.inside));
     }

@@ -262,10 +262,17 @@ remark_sometimes(struct trial *t, json_t *sometimes)
 }
 
 void
+trial_repeat_remarks(struct trial *t, size_t first)
+{
+    for (size_t i = first; i < t->verdict.remark_count; i++)
+        t->verdict.doubts[i] = true;
+}
+
+void
 trial_remark_analysis(struct trial *t)
 {
     json_t *text;
-    size_t i;
+    size_t i, first_doubt;
 
     json_array_foreach (
         json_get_path(trial_result(t)->evidence, "unexplained_exits"), i, text)
@@ -278,14 +285,14 @@ trial_remark_analysis(struct trial *t)
                         "failed assertions");
     for (struct trial *m = t; m != NULL; m = m->next)
         remark_workload(m);
-    t->verdict.doubts_first = t->verdict.remark_count;
+    first_doubt = t->verdict.remark_count;
     for (struct trial *m = t; m != NULL; m = m->next)
         remark_misreads(m);
     FOR_EACH (checker, trial_result(t)->checkers)
         if (json_get_string(checker->details, "note") != NULL)
             trial_remark(t, "%s", json_get_string(checker->details, "note"));
     remark_graceful_restart(t);
-    t->verdict.doubts_end = t->verdict.remark_count;
+    trial_repeat_remarks(t, first_doubt);
     remark_host(t);
     remark_containers(t);
     remark_groups(t);

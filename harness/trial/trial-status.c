@@ -9,11 +9,13 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/file.h"
 #include "base/log.h"
 #include "base/process.h"
 #include "harness/deployment/digests.h"
 #include "harness/deployment/monitor.h"
 #include "harness/trial/trial-internal.h"
+#include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
 
 #define LIVE_INTERVAL_NS NS_PER_S
@@ -68,6 +70,19 @@ trial_status_load(struct trial *t, json_t *status)
                             json_integer(left > 0 ? left : 0));
 }
 
+/* A session has no bundle before its first operation. */
+static int
+trial_store_status(struct trial *t, const json_t *status, struct error *err)
+{
+    CLEANUP_FREE char *path = NULL, *text = NULL;
+
+    if (t->records.bundle != NULL)
+        return bundle_set_status(t->records.bundle, status, err);
+    path = xasprintf("%s/" BUNDLE_STATUS, t->deployment->runtime_dir);
+    text = json_dumps(status, 0) ?: xstrdup("{}");
+    return file_write_atomic(path, text, strlen(text), 0600, err);
+}
+
 void
 trial_write_status(struct trial *t, const char *state)
 {
@@ -75,7 +90,7 @@ trial_write_status(struct trial *t, const char *state)
     uint64_t ticks = 0;
     json_t *status;
 
-    if (t->records.bundle == NULL)
+    if (t->records.bundle == NULL && !t->progress.in_runtime_dir)
         return;
     process_start_ticks(getpid(), &ticks);
     pthread_mutex_lock(&t->progress.lock);
@@ -89,6 +104,11 @@ trial_write_status(struct trial *t, const char *state)
         (json_int_t)clock_now_ns(&t->since.clock), "window_ns",
         (json_int_t)t->spec.window_ns);
     json_object_update_new(status, trial_describe(t));
+    if (trial_system(t)->status == NULL)
+        json_object_set_new(
+            status, "nodes_without_status",
+            node_set_to_json(trial_cluster(t),
+                             node_set_all(trial_cluster(t)->node_count)));
     /* A copy, because 'status' is used after the lock is released. */
     if (t->progress.nodes != NULL)
         json_object_set_new(status, "nodes", json_deep_copy(t->progress.nodes));
@@ -97,7 +117,7 @@ trial_write_status(struct trial *t, const char *state)
     trial_status_load(t, status);
     trial_status_faults(t, status);
     pthread_mutex_unlock(&t->progress.lock);
-    if (bundle_set_status(t->records.bundle, status, &err) < 0 &&
+    if (trial_store_status(t, status, &err) < 0 &&
         !atomic_exchange(&t->progress.unwritten, true))
         log_warning("run", "%s, continuing", err.text);
     json_decref(status);
@@ -151,7 +171,8 @@ live_look(struct trial_status *live)
         fanout(node_set_all(count), live_ask, live, &ignored);
         for (unsigned i = 0; i < count; i++)
             json_array_append_new(nodes, live->nodes[i]);
-        live_digests(live);
+        if (t->records.bundle != NULL)
+            live_digests(live);
     }
     pthread_mutex_lock(&t->progress.lock);
     old = t->progress.nodes;

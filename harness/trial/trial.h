@@ -84,8 +84,7 @@ struct trial_verdict {
     const char *exchange;      /* what went wrong before the load, or NULL */
     struct arena arena;
     struct report_reason reasons[TRIAL_REASONS_MAX];
-    /* The remarks that question the description, which the terminal repeats. */
-    size_t doubts_first, doubts_end;
+    bool doubts[TRIAL_REMARKS_MAX]; /* the remarks that the verdict repeats */
     const char *remarks[TRIAL_REMARKS_MAX];
     struct report_phase phases[TRIAL_PHASES_MAX];
     size_t reason_count, remark_count, phase_count;
@@ -111,6 +110,7 @@ struct trial_progress {
     int64_t phase_deadline_ns;
     json_t *nodes;         /* the last status of each: an array, or NULL */
     json_t *findings;      /* of a session so far: an array, or NULL */
+    bool in_runtime_dir;   /* status.json goes there until there is a bundle */
     atomic_bool unwritten; /* status.json could not be written: logged once */
 };
 
@@ -193,6 +193,8 @@ void trial_mark_insufficient(struct trial *t, enum report_cause cause,
                              const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* Adds a note for the report that touches no status. */
 void trial_remark(struct trial *t, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Lets the printed verdict repeat the remarks from that index on. */
+void trial_repeat_remarks(struct trial *t, size_t first);
 /* Returns the worst status that applies so far. */
 enum run_status trial_worst(const struct trial *t);
 

@@ -130,6 +130,7 @@ case_own_double() {
     fails 'double allocation' seats.yaml
     check_status 'without it, the file passes' 0 "$ordeal" run seats.yaml --knob bug=none
     check "the release has used that run's id" grep 'step: 2 release.*"code":"ok"' "$work/err"
+    check 'the pass names the step that failed' grep '^note  *optional steps.* step 5 (reserve.*failed' "$work/out"
     sed 's/, optional: true//' seats.yaml >strict.yaml
     check_status 'a step that must succeed and fails is not a pass' 4 "$ordeal" run strict.yaml --knob bug=none
     check 'and is named' grep 'step 5 (reserve.*failed' "$work/out"
@@ -153,6 +154,69 @@ END
     check 'which has forgotten its booking' grep 'double allocation' "$work/out"
 }
 
+lists() { cp -rT --no-preserve=mode "$ORDEAL_SRCDIR/tests/sessions/lists" lists; }
+
+# The server loses each write of a key from 70 on when it restarts.
+# unread STATUS WORKLOAD STEP
+unread() {
+    echo "{id: unread, system: ./lists, workload: $2, steps: [$3, {fault: kill}]}" >unread.yaml
+    check_status "$2: $3 ends with $1" "$1" "$ordeal" run unread.yaml
+}
+
+case_unread() {
+    lists
+    for key in 67 77; do
+        lost=$((key >= 70))
+        unread "$lost" set "{ask: add, args: {key: $key, value: 5}}"
+        unread "$lost" append "{ask: txn, args: {value: [[append, $key, 5]]}}"
+        unread "$lost" following "{ask: add, args: {key: $key, value: 5}}"
+    done
+    unread 0 ranged '{ask: add, args: {key: 1, value: 5}}'
+    unread 4 ranged '{ask: add, args: {key: 1, value: 5}}, {ask: add, args: {key: 77, value: 6}}'
+    check 'which names the key' grep 'key 77 was written, but got no final read' "$work/out"
+}
+
+case_newcomer() {
+    lists
+    cd lists || return
+    "$ordeal" up . --workload set --output fresh >said || bail_out 'no cluster'
+    $terminal new-session -d -s plain -x 80 -y 24 -c "$PWD" "$ordeal watch fresh"
+    $terminal new-session -d -s named -x 80 -y 24 "$ordeal watch --cluster default"
+    for view in plain named; do
+        check "a $view watch shows it before any operation" soon shows '^nodes n1' "$view"
+    done
+    check_status 'the watch of another directory ends' 0 timeout 20 "$ordeal" watch .
+    check_status 'an unknown cluster is refused' 64 "$ordeal" watch --cluster other
+    types 'put 7 5'
+    check 'a terminal gets the request as text' said 'ms) POST /sets/7/5 -> 200'
+    for view in plain named; do
+        check "the $view watch goes on to the bundle" soon shows 'by hand  ok [1-9]' "$view"
+        check 'and shows the logs' soon shows ' n1  *daemon.log ' "$view"
+    done
+    types 'put 7 5'
+    check 'a set refuses a repeated value' said 'sent before'
+    types 'fault inject power-cut --target n1'
+    types 'fault heal all'
+    check_status 'the first write after a power cut succeeds' 0 "$ordeal" put 7 6
+    check 'a pipe gets the request in JSON' grep -F '{"request":"POST /sets/7/6\n' "$work/out"
+    echo '{workload: set, steps: [{fault: kill}]}' >old.yaml
+    "$ordeal" save old.yaml >said
+    check "save says that it replaces another's file" said "^replaced 'old.yaml'"
+    "$ordeal" save ./old.yaml >said
+    check 'but not its own' said '^saved 4 steps'
+    check 'the file names system.yaml' grep '^system: .\?\.\.\./system.yaml' old.yaml
+    check 'the session passes' "$ordeal" finish
+    cd ..
+    check 'and so does the file' "$ordeal" run lists/old.yaml
+}
+
+case_loopback() {
+    lists
+    sed -i 's/{address}/127.0.0.1/' lists/system.yaml
+    "$ordeal" system test ./lists >said 2>&1
+    check 'system test ends at a server on localhost' grep '^MISSING.* after 10 s.*only on localhost' said
+}
+
 case_load() {
     types 'up --bug double-allocation'
     check_status 'an empty session is not saved' 64 "$ordeal" save empty.yaml
@@ -171,7 +235,7 @@ case_load() {
     check 'and have run the load' grep 'load 200/s: running' "$work/err"
 }
 
-[ $# != 0 ] || set -- stale double own_stale own_double hidden load
+[ $# != 0 ] || set -- stale double own_stale own_double hidden unread newcomer loopback load
 $terminal new-session -d -s keeper cat
 for case; do
     note "$case"

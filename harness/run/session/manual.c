@@ -12,6 +12,7 @@
 #include "nemesis/node/fanout.h"
 #include "workloads/by-hand.h"
 #include "workloads/catalog.h"
+#include "workloads/plain.h"
 
 /* Until manual_rest(). */
 #define MANUAL_LOAD_NS (365 * 86400 * NS_PER_S)
@@ -99,6 +100,8 @@ manual_inject(struct manual *m, const char *fault, const char *target,
 
     node_set_from_json(trial_cluster(m->trial),
                        json_object_get(answer, "nodes"), &hit, &ignored);
+    if (hit != 0 && fault_find(json_get_text(answer, "fault"))->reboots)
+        m->rebooted |= hit;
     if (json_get_bool(answer, "primary") && node_set_count(hit) == 1 &&
         m->faulted == 0)
         aliases_appoint(&m->aliases, node_set_at(hit, 0));
@@ -188,6 +191,17 @@ manual_note_write(struct manual *m, const struct operation *op,
     return 0;
 }
 
+/* A node that loses power closes no connection, so the next write on one would
+ * be indeterminate. But a new client would drop the locks of the old one. */
+static int
+manual_reconnect(struct manual *m, struct error *err)
+{
+    if (m->rebooted == 0 || m->trial->workload->holds_locks)
+        return 0;
+    m->rebooted &= m->faulted;
+    return load_reconnect(m->trial->load, err);
+}
+
 int
 manual_ask(struct manual *m, const char *function, const json_t *args, int node,
            struct manual_response *ret, struct error *err)
@@ -211,6 +225,7 @@ manual_ask(struct manual *m, const char *function, const json_t *args, int node,
     rng = rng_fork(&root, "by hand", m->asked);
     if (manual_operation(trial_system(t), t->workload->ops->name, function,
                          args, &rng, &a, &step.op, err) < 0 ||
+        manual_reconnect(m, err) < 0 ||
         manual_note_write(m, &step.op, err) < 0 ||
         (node < 0 ? load_send(t->load, &request, &ret->answer, err)
                   : load_ask(t->load, &step.op, node, &ret->answer, err)) < 0)
@@ -248,8 +263,9 @@ manual_read_healed(struct manual *m, const char *function, const json_t *args)
     return false;
 }
 
-void
-manual_read_written(struct manual *m)
+/* Reads the written objects that the final reads leave out. */
+static void
+manual_read_others(struct manual *m)
 {
     struct trial *t = m->trial;
     struct workload *w = t->workload;
@@ -261,9 +277,6 @@ manual_read_written(struct manual *m)
     json_t *written;
     size_t i;
 
-    if (t->verdict.cut_short || w->own != NULL || w->ops->sweep == NULL ||
-        json_array_size(m->written) == 0)
-        return;
     /* The first argument of a read names its object. */
     for (unsigned cursor = 0; w->ops->sweep(w, &cursor, &a, &step);) {
         json_auto_t *args = fields_to_json(&step.op.args);
@@ -283,9 +296,8 @@ manual_read_written(struct manual *m)
         if (!json_is_integer(object) || manual_has(read, object))
             continue;
         json_array_append(read, object);
-        /* One read is not final if it may be stale, or a part of a queue. */
+        /* One read is not final if it may be stale. */
         if (trial_allows_stale_reads(trial_system(t)) ||
-            w->ops == &workload_queue_ops ||
             manual_check_operation(trial_system(t), w->ops->name, function,
                                    args, &ignored) < 0 ||
             !manual_read_healed(m, function, args)) {
@@ -297,6 +309,100 @@ manual_read_written(struct manual *m)
             return;
         }
     }
+}
+
+/* A transaction's value is a list of [function, key, number]. */
+static void
+manual_add_final_keys(struct workload *w, const json_t *args)
+{
+    json_t *step;
+    size_t i;
+
+    if (json_is_integer(json_object_get(args, "key")))
+        plain_add_final_key(w, json_get_int(args, "key"));
+    json_array_foreach (json_object_get(args, "value"), i, step)
+        plain_add_final_key(w, json_integer_value(json_array_get(step, 1)));
+}
+
+/* Returns a list of values for each argument of the declared final reads. It is
+ * null for an argument with 'from', which follows the writes. */
+static json_t *
+manual_final_arguments(struct workload *w)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    json_t *all = json_object(), *entry, *value;
+    struct workload_step step;
+    const char *name;
+    size_t i;
+
+    json_array_foreach (json_object_get(w->own, "final"), i, entry)
+        json_object_foreach (json_object_get(entry, "args"), name, value)
+            if (!json_is_null(json_object_get(all, name)))
+                json_object_set_new(all, name,
+                                    json_object_get(value, "from") != NULL
+                                        ? json_null()
+                                        : json_array());
+    for (unsigned cursor = 0; w->ops->sweep(w, &cursor, &a, &step);) {
+        json_auto_t *args = fields_to_json(&step.op.args);
+
+        json_object_foreach (args, name, value)
+            json_array_append(json_object_get(all, name), value);
+    }
+    return all;
+}
+
+/* Only equal names of arguments relate a user's reads to the writes. */
+static void
+manual_check_declared_reads(struct manual *m)
+{
+    struct trial *t = m->trial;
+    json_auto_t *final = manual_final_arguments(t->workload);
+    size_t first = t->verdict.remark_count, i;
+    json_t *written, *values;
+    const char *name, *unmatched = NULL;
+
+    json_array_foreach (m->written, i, written) {
+        json_object_foreach (final, name, values) {
+            const json_t *value = json_object_get(written, name);
+            CLEANUP_FREE char *text = NULL;
+
+            if (json_is_null(values) || manual_has(values, value))
+                continue;
+            if (value == NULL) {
+                unmatched = name;
+                continue;
+            }
+            text = json_dumps(value, JSON_ENCODE_ANY);
+            trial_mark(t, STATUS_INSUFFICIENT,
+                       "%s %.80s was written, but got no final read; add it to "
+                       "the workload's 'final'",
+                       name, text);
+            return;
+        }
+    }
+    if (unmatched != NULL)
+        trial_remark(t,
+                     "the final reads cover only each '%s' that 'final' lists, "
+                     "so they may miss a write by hand",
+                     unmatched);
+    trial_repeat_remarks(t, first);
+}
+
+void
+manual_read_written(struct manual *m)
+{
+    struct workload *w = m->trial->workload;
+
+    if (m->trial->verdict.cut_short || w->ops->sweep == NULL ||
+        json_array_size(m->written) == 0)
+        return;
+    if (w->own != NULL) {
+        manual_check_declared_reads(m);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(m->written); i++)
+        manual_add_final_keys(w, json_array_get(m->written, i));
+    manual_read_others(m);
 }
 
 /* ---- the load ---- */

@@ -16,12 +16,13 @@
 struct manual {
     struct trial *trial;
     struct aliases aliases;
-    node_set faulted; /* the targets of active faults at the last look */
-    node_set leading; /* said that they are primary at the last look */
-    json_t *written;  /* the arguments of each single mutation */
-    bool loading;     /* clients are at work */
-    bool loaded;      /* they have been */
-    unsigned asked;   /* single operations */
+    node_set faulted;  /* the targets of active faults at the last look */
+    node_set leading;  /* said that they are primary at the last look */
+    node_set rebooted; /* kept connections to them may be dead */
+    json_t *written;   /* the arguments of each single mutation */
+    bool loading;      /* clients are at work */
+    bool loaded;       /* they have been */
+    unsigned asked;    /* single operations */
     /* On the trial's clock: when clients began, and when they last acted. */
     int64_t first_ns, last_ns;
 };
@@ -65,7 +66,8 @@ int manual_rest(struct manual *m, struct error *err);
 bool manual_tend(struct manual *m);
 
 /* The final reads know only the workload's objects. If single operations have
- * written others, this heals all faults and reads those. */
+ * written others, this adds those, or heals all faults and reads them now.
+ * If neither is possible, the trial is insufficient. */
 void manual_read_written(struct manual *m);
 
 /* Writes the bundle's plan.json, with which a shrink begins: the faults at

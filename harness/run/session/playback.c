@@ -3,6 +3,7 @@
 
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/program/exchange.h"
 #include "base/signals.h"
 #include "harness/run/session/manual.h"
 #include "harness/run/session/playback.h"
@@ -13,6 +14,7 @@
 #define PLAYBACK_POLL_NS (20 * NS_PER_MS)
 /* The error of clients for a port on which nothing listens. */
 #define PLAYBACK_NOT_LISTENING "refused"
+#define PLAYBACK_EXCUSED_BYTES_MAX 2048
 #define PLAYBACK_PEERS "peers"
 
 struct playback {
@@ -23,6 +25,7 @@ struct playback {
     int64_t ended_ns; /* monotonic: the last step that was not a failover */
     json_t *results[STEPS_MAX];    /* of operations that succeeded */
     uint64_t fault_ids[STEPS_MAX]; /* of faults that were injected */
+    struct buf excused;            /* the optional steps that failed, and how */
 };
 
 /* Faults know their peers only as n1, n2, ... */
@@ -276,7 +279,9 @@ playback_ask(struct playback *p, const struct step *s, struct error *err)
                   r.answer.result.error ?: "", r.answer.node + 1);
         return NULL;
     }
-    p->results[p->index] = json_incref(result);
+    p->results[p->index] = json_copy(result);
+    json_object_del(result, EXCHANGE_TEXT);
+    json_object_del(result, EXCHANGE_CAPTURES);
     text = json_dumps(result, JSON_COMPACT | JSON_ENCODE_ANY);
     return xasprintf("ok (n%u) %.200s", r.answer.node + 1, text);
 }
@@ -376,6 +381,10 @@ playback_step(struct playback *p)
     if (s->kind != STEP_FAILOVER)
         p->ended_ns = playback_now_ns();
     if (outcome != NULL || (s->optional && err.kind == ERROR_TRANSIENT)) {
+        if (outcome == NULL)
+            buf_printf(&p->excused, "%sstep %zu (%s): %s",
+                       p->excused.len > 0 ? "; " : "", p->index + 1, what,
+                       err.text);
         if (!p->trial->spec.quiet)
             log_info("step", "%zu %s: %s", p->index + 1, what,
                      outcome ?: err.text);
@@ -390,12 +399,26 @@ playback_step(struct playback *p)
     return false;
 }
 
+/* A pass says nothing about what those steps were meant to show. */
+static void
+playback_remark_excused(struct playback *p)
+{
+    size_t first = p->trial->verdict.remark_count;
+
+    if (p->excused.len > 0)
+        trial_remark(p->trial, "optional steps did not succeed: %s",
+                     buf_text(&p->excused));
+    trial_repeat_remarks(p->trial, first);
+    buf_release(&p->excused);
+}
+
 static int
 playback_phase(struct trial *t, struct error *err)
 {
     struct playback p = {.trial = t,
                          .steps = t->spec.scenario->steps,
-                         .ended_ns = playback_now_ns()};
+                         .ended_ns = playback_now_ns(),
+                         .excused.max = PLAYBACK_EXCUSED_BYTES_MAX};
     int result;
 
     manual_open(&p.manual, t, (struct nemesis_options){0});
@@ -404,6 +427,7 @@ playback_phase(struct trial *t, struct error *err)
         trial_stop_watch(t);
     while (p.index < p.steps->count && playback_step(&p))
         p.index++;
+    playback_remark_excused(&p);
     if (signals_came())
         trial_mark_insufficient(t, CAUSE_INTERRUPTED,
                                 "interrupted by a signal after %zu steps",
