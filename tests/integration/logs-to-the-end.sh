@@ -196,7 +196,8 @@ check 'the bundle has such a file' grep space 'names/runs/latest/nodes/n1/access
 check 'the line behind a flood is checked' finds flood 'BUG: behind the flood'
 check 'a panic to /dev/stderr is found' finds stderr 'panic: the log is corrupt'
 check 'and erases nothing' steps stderr/runs/latest/nodes/n1/faulty.log 1 300
-check "a report names the key 'ignore'" grep "^hint .*'ignore' in system.yaml" stderr/out
+check "a report names the key 'ignore'" grep "^hint .*'ignore' in system.yaml" names/out
+check 'but not for a panic about corrupt data' sh -c "! grep \"^hint .*'ignore'\" stderr/out"
 
 check 'an honest log, and a client that prints before its greeting, pass' exits honest 0
 check 'a handled exception is a suspect, and so is a new error that no fault explains' \
