@@ -156,7 +156,7 @@ availability_key_is_stuck(const struct table *t, uint32_t op,
 {
     uint32_t last = t->operations.attempt_last[op];
 
-    return t->operations.outcome[op] == OUTCOME_UNKNOWN &&
+    return t->operations.outcome[op] != OUTCOME_FAIL &&
            strcmp(t->names[t->attempts.error[last]], REMEMBERS_IN_PROGRESS) ==
                0 &&
            (double)note->time_ns -

@@ -157,15 +157,19 @@ late_read_key(struct load_client *c, const struct operation *op, unsigned node)
 
 /* The first read sees a lost write before the retry can repair it. The second
  * sees a second execution before another write hides it. */
-static bool
+static enum repeat_outcome
 late_repeat(struct load_client *c, const struct kept *k, unsigned node)
 {
+    enum repeat_outcome outcome;
+
     arena_reset(&c->arena);
     late_read_key(c, &k->op, node);
-    if (!window_holds(c, &k->mark) || !provoke_repeat(c, &k->op, node))
-        return false;
-    late_read_key(c, &k->op, node);
-    return true;
+    if (!window_holds(c, &k->mark))
+        return REPEAT_UNANSWERED;
+    outcome = provoke_repeat(c, &k->op, node);
+    if (outcome == REPEAT_ANSWERED)
+        late_read_key(c, &k->op, node);
+    return outcome;
 }
 
 /* Sends the mutation to one of the nodes that have not answered it yet. */
@@ -176,7 +180,7 @@ late_try_node(struct load_client *c, struct kept *k)
     unsigned node =
         node_set_at(k->pending, rng_below(&c->rng, node_set_count(k->pending)));
 
-    if (late_repeat(c, k, node)) {
+    if (late_repeat(c, k, node) == REPEAT_ANSWERED) {
         k->pending &=
             l->o.system->promises.one_primary ? 0 : ~((node_set)1 << node);
         k->tries_left = LATE_FURTHER_TRIES_MAX;
@@ -243,38 +247,84 @@ late_step(struct load_client *c)
     return true;
 }
 
-/* One response is enough for each. A mutation that no node answers ends it. */
-static void
-late_repeat_sample(struct load *l, int64_t deadline_ns)
+static bool
+late_has_time(struct load *l, int64_t deadline_ns)
 {
-    bool answered = true;
+    return !load_halted(l) && load_now(l) < deadline_ns;
+}
 
-    for (unsigned i = 0; i < l->sample.count && answered; i++) {
-        const struct late_sampled *s = &l->sample.items[i];
-        const struct kept k = {.op = s->op, .mark = s->mark};
-        unsigned node = load_first_node(s->by, ROUTE_PRIMARY);
+/* Asks the nodes in turn until one answers. It waits for a key that is in
+ * progress: its lock may outlive a crash for a while, but not for good. */
+static enum repeat_outcome
+late_await_answer(struct load_client *c, const struct kept *k,
+                  int64_t deadline_ns)
+{
+    struct load *l = c->load;
+    unsigned node = load_first_node(c, ROUTE_PRIMARY);
 
-        answered = !window_holds(s->by, &s->mark);
+    for (unsigned round = 0;; round++) {
+        enum repeat_outcome outcome = REPEAT_UNANSWERED;
+
         for (unsigned n = node_set_count(l->nodes);
-             n > 0 && !answered && !load_halted(l) && load_now(l) < deadline_ns;
-             n--) {
-            answered = late_repeat(s->by, &k, node);
+             n > 0 && outcome == REPEAT_UNANSWERED && !load_halted(l); n--) {
+            outcome = late_repeat(c, k, node);
             node = node_set_from(l->nodes, node + 1);
         }
+        if (outcome != REPEAT_IN_PROGRESS || !late_has_time(l, deadline_ns))
+            return outcome;
+        clock_sleep_ns(l->o.clock, load_backoff(c, round));
     }
 }
 
-void
+/* One response is enough for each. A mutation that no node answers ends it. */
+static enum repeat_outcome
+late_repeat_sample(struct load *l, int64_t deadline_ns)
+{
+    enum repeat_outcome outcome = REPEAT_ANSWERED;
+
+    for (unsigned i = 0; i < l->sample.count && outcome == REPEAT_ANSWERED &&
+                         late_has_time(l, deadline_ns);
+         i++) {
+        const struct late_sampled *s = &l->sample.items[i];
+        const struct kept k = {.op = s->op, .mark = s->mark};
+
+        if (window_holds(s->by, &s->mark))
+            outcome = late_await_answer(s->by, &k, deadline_ns);
+    }
+    return outcome;
+}
+
+static enum repeat_outcome
+late_repeat_everywhere(struct load_client *c, enum kept_kind kind,
+                       int64_t deadline_ns)
+{
+    struct load *l = c->load;
+    enum repeat_outcome best = REPEAT_UNANSWERED;
+
+    for (unsigned n = 0;
+         n < node_set_count(l->nodes) && late_is_wanted(c, kind) &&
+         late_has_time(l, deadline_ns);
+         n++) {
+        enum repeat_outcome outcome =
+            late_repeat(c, &c->kept[kind], node_set_at(l->nodes, n));
+
+        if (outcome > best)
+            best = outcome;
+    }
+    return best == REPEAT_IN_PROGRESS
+               ? late_await_answer(c, &c->kept[kind], deadline_ns)
+               : best;
+}
+
+bool
 late_finish(struct load *l, int64_t deadline_ns)
 {
-    late_repeat_sample(l, deadline_ns);
-    for (unsigned i = 0; i < l->o.client_count; i++) {
-        struct load_client *c = &l->clients[i];
-
+    if (late_repeat_sample(l, deadline_ns) == REPEAT_IN_PROGRESS)
+        return false;
+    for (unsigned i = 0; i < l->o.client_count; i++)
         for (enum kept_kind kind = KEPT_RECENT; kind <= KEPT_OLD; kind++)
-            for (unsigned n = 0; n < node_set_count(l->nodes); n++)
-                if (late_is_wanted(c, kind) && !load_halted(l) &&
-                    load_now(l) < deadline_ns)
-                    late_repeat(c, &c->kept[kind], node_set_at(l->nodes, n));
-    }
+            if (late_repeat_everywhere(&l->clients[i], kind, deadline_ns) ==
+                REPEAT_IN_PROGRESS)
+                return false;
+    return true;
 }

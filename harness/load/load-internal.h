@@ -302,9 +302,12 @@ int provoke_first_attempt(struct delivery *p);
 /* Adjusts the result of a provoked attempt, before it is recorded. */
 void provoke_interpret(struct delivery *p);
 void provoke_after_write(struct delivery *p);
-/* Sends an acknowledged mutation once more; returns whether it was answered. */
-bool provoke_repeat(struct load_client *c, const struct operation *op,
-                    unsigned node);
+
+enum repeat_outcome { REPEAT_UNANSWERED, REPEAT_IN_PROGRESS, REPEAT_ANSWERED };
+
+/* Sends an acknowledged mutation once more. */
+enum repeat_outcome provoke_repeat(struct load_client *c,
+                                   const struct operation *op, unsigned node);
 
 /* ---- late-retries.c ---- */
 
@@ -313,7 +316,8 @@ void kept_store(struct kept *k, const struct delivery *p);
 void late_keep(const struct delivery *p);
 /* Sends what is due. Returns true if the client must begin no operation yet. */
 bool late_step(struct load_client *c);
-/* Sends all kept mutations to each node, while no client thread runs. */
-void late_finish(struct load *l, int64_t deadline_ns);
+/* Sends all kept mutations to each node, while no client thread runs. Returns
+ * false if the key of one was still in progress at the deadline. */
+bool late_finish(struct load *l, int64_t deadline_ns);
 
 #endif

@@ -1497,6 +1497,14 @@ load_draw_write(struct load *l, struct arena *a, struct workload_step *ret)
     return false;
 }
 
+/* A pool that gets nothing back runs out. */
+static bool
+load_may_decline(const struct workload *w, const struct operation *op)
+{
+    return w->own != NULL ||
+           (strcmp(op->function, "allocate") == 0 && workload_omits(w, "free"));
+}
+
 int
 load_probe(struct load *l, unsigned node, enum load_probed *ret,
            struct error *err)
@@ -1505,8 +1513,9 @@ load_probe(struct load *l, unsigned node, enum load_probed *ret,
     struct workload_step step = {0};
 
     if (atomic_load(&l->wrote) && load_draw_write(l, &a, &step))
-        return load_probe_step(l, &step, l->o.workload->own != NULL, node, ret,
-                               err);
+        return load_probe_step(l, &step,
+                               load_may_decline(l->o.workload, &step.op), node,
+                               ret, err);
     *ret = PROBE_NO_WRITES;
     return 0;
 }
@@ -1636,7 +1645,7 @@ load_resolve(struct load *l, int64_t deadline_ns,
         if (o != NULL && !window_holds(&l->clients[o->client], &o->mark))
             load_note_unresolvable(l, &o->op);
     }
-    late_finish(l, deadline_ns);
+    result.unresolved += !late_finish(l, deadline_ns);
     if (load_check(l, err) < 0)
         return -1;
     result.unresolved += atomic_load(&l->open_dropped);

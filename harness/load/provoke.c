@@ -68,7 +68,7 @@ provoke_applies(struct load *l, const struct operation *op)
            (n->answered > 0 || n->unanswered < PROVOKE_UNANSWERED_MAX);
 }
 
-bool
+enum repeat_outcome
 provoke_repeat(struct load_client *c, const struct operation *op, unsigned node)
 {
     struct load *l = c->load;
@@ -79,9 +79,15 @@ provoke_repeat(struct load_client *c, const struct operation *op, unsigned node)
         p.timeout_ns = load_short_timeout_ns(l);
     atomic_fetch_add(&l->duplicates, 1);
     if (load_attempt(&p) < 0)
-        return false;
+        return REPEAT_UNANSWERED;
     load_retire_in_doubt(&p);
-    return p.result.kind == EVENT_OK || p.result.duplicate;
+    if (p.result.kind == EVENT_OK || p.result.duplicate)
+        return REPEAT_ANSWERED;
+    /* Some APIs refuse every repeat with the status of a key in progress. */
+    return load_is_in_progress(&p.result) &&
+                   provoke_counts(l, op->function)->answered > 0
+               ? REPEAT_IN_PROGRESS
+               : REPEAT_UNANSWERED;
 }
 
 /* ---- before the response ---- */
@@ -332,7 +338,7 @@ provoke_after_write(struct delivery *p)
     /* A faulty node would hold up the client until its timeout. */
     if (!load_faults_active(l) && provoke_chance(c, 50))
         node = node_set_from(l->nodes, node + 1);
-    if (provoke_repeat(c, p->op, node))
+    if (provoke_repeat(c, p->op, node) == REPEAT_ANSWERED)
         n->answered++;
     else if (node == p->node)
         n->unanswered++;

@@ -109,6 +109,8 @@ SHORT_LOCKS = {"clients": 5, "ttl_ms": 1200, "work_ms": 200}
 LATE_LEASES = {"clients": 8, "ttl_ms": 600, "work_ms": 50, "renew_ms": 50}
 EVENTUAL = {"promises": ["eventual"], "recovery_s": 4}
 CLAIMS = {"http": {"in_progress": [425]}, "remembers": KEYS}
+NEVER_FREED = system("slots", "slots=70", (409,), recovery_s=4)
+del NEVER_FREED["protocol"]["requests"]["slots"]["free"]
 TWO_HOLDERS = "linearizable: %s, mutual exclusion violation"
 
 CASES = {
@@ -175,11 +177,17 @@ CASES = {
     "bad_cas_stuck": Case(system("register", "bug-stuck=cas", recovery_s=4),
                           scenario("register", 8, fault("kill"), fault("pause", "5s")),
                           "availability: partial-outage", blames("first_seen_after", "pause")),
+    "ok_pool_exhausted": Case(NEVER_FREED, scenario("slots", 6)),
     "ok_key_lock": Case(system("counter", "claim=80", recovery_s=120, **CLAIMS),
                         scenario("counter", 14, *KILLS, clients=6, rate=100)),
     "bad_stuck_key": Case(system("counter", "claim=1e9", recovery_s=10, **CLAIMS),
                           scenario("counter", 14, *KILLS, clients=6, rate=100),
                           "availability: stuck-key"),
+    "ok_old_key_lock": Case(system("counter", "relock=8", recovery_s=20, **CLAIMS),
+                            scenario("counter", 10, fault("kill", "6s", "500ms"), rate=100)),
+    "bad_stuck_old_key": Case(system("counter", "relock=1e9", recovery_s=10, **CLAIMS),
+                              scenario("counter", 10, fault("kill", "6s", "500ms"), rate=100),
+                              "availability: stuck-key"),
     # Locks and leases
     "ok_lock_expiry": Case(system("lock"), scenario("lock", 14, *KILLS, **SHORT_LOCKS)),
     "ok_lock_slow_rate": Case(system("lock"), scenario("lock", 16, clients=5, rate=4, ttl_ms=1200)),

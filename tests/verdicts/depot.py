@@ -30,6 +30,7 @@ state: Json = {}
 responses: dict[str, Response] = {}  # by idempotency key
 claims: dict[str, float] = {}  # when the request with that key began
 executed: set[str] = set()
+recovered: set[str] = set()  # keys that were old at the last start
 files: dict[str, int] = {}
 backlog: queue.Queue[tuple[str, Json, float]] = queue.Queue()
 mutex, draining, mutations = threading.Lock(), threading.Event(), itertools.count(1)
@@ -92,6 +93,8 @@ def apply(path: str, args: Json, now: float) -> Response:
         value = state[name] = (old or 0) + 1
     elif function == "allocate":
         value = next(i for i in itertools.count() if f"slot/{i}" not in state)
+        if value >= option("slots", 1e9):
+            return 409, {"error": "full"}
         state[f"slot/{value}"] = True
     elif function == "free":
         state.pop(f"slot/{args['value']}", None)
@@ -135,6 +138,8 @@ def mutate(path: str, args: Json, key: str) -> Response:
     if is_stuck(path, args):
         acted("stuck")
         return 503, {"error": "unavailable"}
+    if key in recovered and time.monotonic() - BORN < option("relock"):
+        return 425, {"error": "in progress"}
     if key in responses:
         return responses[key]
     if key and "claim" in ON:  # the key is locked first; the lock of a dead request times out
@@ -256,6 +261,8 @@ def replay(what: str, *record: Any) -> None:
     path, args, then, key, apart = record
     response = apply(path, args, then)
     executed.add(key)
+    if key and then < time.time() - 4:
+        recovered.add(key)
     if key and not apart:
         responses[key] = response
 

@@ -64,6 +64,11 @@ def liveness() -> Iterator[Point]:
         add(h, 2, 1, outcome)
         h.record("note", "unresolved", waited)
         yield f"retries that end with {outcome}", signatures(h), expected
+    h = healed()
+    h.ms += 20000
+    add(h, 1, 1, "in_progress")
+    h.record("note", "unresolved", waited)
+    yield "an acknowledged key that stays in progress", signatures(h), ["availability: stuck-key"]
     for starved, extended, counts in (0, 0, True), (6, 0, False), (6, 6, True), (18, 10, False):
         h = healed()
         h.ms += 20000
