@@ -92,50 +92,69 @@ diagnosis_leads(const struct diagnosis *d, const struct diagnosis *other)
     return (uint64_t)d->time_ns < (uint64_t)other->time_ns;
 }
 
+/* Returns the diagnosis of one checker. '*ret' keeps only its plain values. */
+static json_t *
+diagnosis_examine(struct inquiry *q, const json_t *checker,
+                  struct diagnosis *ret)
+{
+    struct diagnosis d = {.checker = checker,
+                          .witness = diagnosis_witness(checker),
+                          .count = json_get_int(checker, "count"),
+                          .time_ns = -1,
+                          .event = -1,
+                          .headline.max = HEADLINE_BYTES_MAX};
+    json_t *exchange, *json;
+
+    diagnosis_identify(q, &d);
+    diagnosis_collect(q, &d);
+    if (!diagnosis_from_jobs(q, &d) && !diagnosis_from_losses(q, &d)) {
+        diagnosis_name(q, &d);
+        diagnosis_from_witness(q, &d);
+    }
+    if (q->recall->table->promises.retries &&
+        json_get_is(checker, "checker", "duplicate_execution"))
+        diagnosis_from_retries(q, &d);
+    exchange = diagnosis_find_exchange(q, &d);
+    json = diagnosis_to_json(&d);
+    json_object_set_new(json, "exchange", exchange);
+    buf_release(&d.headline);
+    map_release(&d.events);
+    *ret = d;
+    return json;
+}
+
 json_t *
 diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
               const json_t *analysis, const json_t *faults)
 {
     struct inquiry q = {
         .history = history, .zero_ns = zero_ns, .analysis = analysis};
-    json_auto_t *all = json_array();
-    json_t *checker, *exchange, *ret;
-    struct diagnosis best = {0};
+    json_auto_t *all = json_array(), *examined = json_array();
+    json_t *checker, *ret;
+    struct diagnosis best = {0}, d;
     size_t i, best_at = 0;
+    bool unprovoked = false;
 
     json_array_foreach ((json_t *)checkers, i, checker) {
-        struct diagnosis d = {.checker = checker,
-                              .count = json_get_int(checker, "count"),
-                              .time_ns = -1,
-                              .event = -1,
-                              .headline.max = HEADLINE_BYTES_MAX};
-
         /* The witness of a further workload is in another history. */
         if (!json_get_is(checker, "verdict", "invalid") ||
             json_object_get(checker, "workload") != NULL)
             continue;
         if (q.recall == NULL)
             diagnosis_open(&q, faults);
-        d.witness = diagnosis_witness(checker);
-        diagnosis_identify(&q, &d);
-        diagnosis_collect(&q, &d);
-        if (!diagnosis_from_jobs(&q, &d) && !diagnosis_from_losses(&q, &d)) {
-            diagnosis_name(&q, &d);
-            diagnosis_from_witness(&q, &d);
-        }
-        if (q.recall->table->promises.retries &&
-            json_get_is(checker, "checker", "duplicate_execution"))
-            diagnosis_from_retries(&q, &d);
+        json_array_append(examined, checker);
+        json_array_append_new(all, diagnosis_examine(&q, checker, &d));
+        unprovoked |= d.fault == NULL && d.time_ns >= 0;
         if (best.checker == NULL || diagnosis_leads(&d, &best)) {
             best = d;
-            best_at = json_array_size(all);
+            best_at = json_array_size(all) - 1;
         }
-        exchange = diagnosis_find_exchange(&q, &d);
-        json_array_append_new(all, diagnosis_to_json(&d));
-        json_object_set_new(json_array_get(all, json_array_size(all) - 1),
-                            "exchange", exchange);
-        buf_release(&d.headline);
-        map_release(&d.events);
+    }
+    q.broken_without_fault = unprovoked;
+    json_array_foreach (examined, i, checker) {
+        if (unprovoked &&
+            json_get_is(json_array_get(all, i), "blame", "likely"))
+            json_array_set_new(all, i, diagnosis_examine(&q, checker, &d));
     }
     if (q.recall == NULL)
         return NULL;

@@ -19,6 +19,8 @@ struct inquiry {
         *rechecked; /* the result of diagnosis_identify's check, or NULL */
     struct recall *recall;
     struct fault_spans faults;
+    /* An anomaly needed no fault, and later ones may have the same cause. */
+    bool broken_without_fault;
     struct arena arena;
 };
 

@@ -246,6 +246,21 @@ test_a_write_that_comes_back_is_not_lost(void)
 }
 
 static void
+test_no_likely_cause_after_an_anomaly_without_a_fault(void)
+{
+    begin("cas-register");
+    put(1, "n1", "write", "1");
+    put(2, "n1", "write", "2");
+    get(6, "n2", "1");
+    get(9, "n2", "2");
+    headline("[" INVALID("linearizable", "stale-read", "2,4") "," INVALID(
+                 "duplicate_execution", "duplicate-execution", "0") "]",
+             "[" FAULT("kill", "n1", 3, 4) "]");
+    CHECK_STR(json_get_text(diagnosis_of(found, "linearizable"), "blame"),
+              "first_seen_after");
+}
+
+static void
 test_any_fault_may_have_caused_the_failover(void)
 {
     begin("cas-register");
@@ -927,6 +942,7 @@ main(void)
     RUN(test_a_write_that_comes_back_is_not_lost);
     RUN(test_a_contradiction_after_the_heal_has_no_likely_cause);
     RUN(test_a_contradiction_between_spared_nodes_has_no_likely_cause);
+    RUN(test_no_likely_cause_after_an_anomaly_without_a_fault);
     RUN(test_any_fault_may_have_caused_the_failover);
     RUN(test_a_lost_write_is_a_finding_of_its_own);
     RUN(test_a_finding_has_the_time_of_its_last_response);
