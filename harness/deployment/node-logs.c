@@ -45,7 +45,9 @@
  * more than a process of this host. */
 #define LOGS_PAUSE_NS (20 * NS_PER_MS)
 #define LOGS_PAUSE_MACHINE_NS (250 * NS_PER_MS)
-#define LOGS_PAUSE_FAILED_NS (500 * NS_PER_MS)
+/* A node that is down is asked half as often. It may be back only for a moment,
+ * and rotate its logs at each start. */
+#define LOGS_PAUSES_FAILED 2
 
 struct logs_file {
     struct logs_node *node;
@@ -479,8 +481,9 @@ logs_main(void *arg)
         bool answered = logs_ask(n, LOGS_WAIT_MS);
 
         if (!answered || !n->behind)
-            clock_sleep_ns(clock_monotonic(), answered ? logs_pause_ns(n->all)
-                                                       : LOGS_PAUSE_FAILED_NS);
+            clock_sleep_ns(clock_monotonic(),
+                           logs_pause_ns(n->all) *
+                               (answered ? 1 : LOGS_PAUSES_FAILED));
     }
     logs_drain(n);
     follower_stop(&n->follower);
