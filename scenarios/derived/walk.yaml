@@ -126,9 +126,10 @@ episodes:
     actions: true
     steps: [{fault: action, name: $action, target: $target, duration: 1ms, on: {episode: $episode, crash: all}}]
   # No later write flushes what the action left behind. If the workload deletes, the
-  # last write is a tombstone, unless one overtakes it: hence the repeats.
+  # last write is a tombstone, unless one overtakes it: hence the repeats, and a hunt's 'workload'.
   idle-action:
     actions: true
+    workload: {clients: 3, weights: {read: 40, write: 35, delete: 25}}
     steps:
       - {fault: load, label: $a, rate: usual, duration: 6T, until: {event: ok, function: $delete}, on: {episode: $episode, crash: all, repeats: 6}}
       - {fault: load, label: $b, rate: none, duration: 4T, until: {fault: $c, step: proved_healed}, on: {fault: $a, step: healed}}

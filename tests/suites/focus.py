@@ -39,6 +39,12 @@ def test_each_sort_comes_early_and_on_one_node(w: World) -> None:
         "net-drop", "load"}
 
 
+def test_a_short_hunt_has_time_for_drawn_faults(w: World) -> None:
+    describe(w, changeable=["threads"], value_bytes_max=300000)
+    hunt = w.run(f"{HUNT} --time 2m", PASSED, lanes=2).json
+    assert [one for one in drawn(w, '"net-drop"') if one not in drawn(w, '"episode"')], hunt
+
+
 def test_only_what_the_description_allows_is_drawn(w: World) -> None:
     describe(w, tolerates=["crash", "pause"])
     w.run(f"{HUNT} --time 3m", PASSED, failing_sizes=[1])

@@ -26,6 +26,7 @@ struct draft {
     bool of_walk;   /* it is no leg, but has the faults of one */
     bool for_sweep; /* an episode without crashes; a copy is not */
 
+    bool searches;       /* a copy does not */
     bool for_basic_pair; /* a copy is not */
     bool focused;        /* a copy is not */
     unsigned focus;      /* then its enum focus_sort */

@@ -37,6 +37,7 @@ struct hunt {
         unsigned blackouts;
         unsigned upgrades;
         unsigned calls; /* trials with a fault of call-faults.h */
+        double debt;    /* lane time that searches had beyond their share */
     } turns;
     struct {
         double debt; /* lane time that basic pairs had beyond their share */
@@ -100,6 +101,7 @@ void hunt_progress_line(struct hunt *h, struct buf *out);
 bool hunt_walks(const struct hunt *h); /* as far as its options say */
 /* Returns whether the hunt's first sequences still have priority. */
 bool hunt_is_opening(const struct hunt *h);
+void hunt_turns_tick(struct hunt *h);
 /* Returns the next trial that would end within 'left_ns', or NULL. */
 struct draft *hunt_next_fitting_draft(struct hunt *h, int64_t left_ns);
 /* Returns a trial to run again, if nothing else runs and it fits. */
@@ -132,7 +134,7 @@ unsigned hunt_walk_learn(struct hunt *h, struct draft *draft,
 struct walk_spec hunt_walk_spec(const struct hunt *h,
                                 const struct draft *draft);
 /* Gives the draft the knob values, the window and the faults of an episode. */
-void hunt_plan_episode(const struct hunt *h, struct draft *draft,
+void hunt_plan_episode(struct hunt *h, struct draft *draft,
                        const struct walk_spec *spec,
                        const struct episode *episode, bool small_knobs,
                        int64_t left_ms);

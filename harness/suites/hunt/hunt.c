@@ -166,6 +166,7 @@ hunt_tick(void *ctx)
     if (hunt_wants_host(h) && !h->spent)
         h->pool.allowed = 1;
     hunt_count_lanes(h);
+    hunt_turns_tick(h);
     hunt_pairs_tick(h);
     focus_tick(h);
     hunt_walk_tick(h);

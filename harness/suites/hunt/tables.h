@@ -114,6 +114,7 @@ struct episode {
     int64_t min_nodes, max_nodes; /* 0: no limit */
     int64_t length, patience_ms;
     bool opt_in, follow_up, each_knob, maintains;
+    json_t *workload; /* a change to one that deletes, or NULL */
     char
         *absence; /* the kind of fault that keeps a living node away, or NULL */
     char *extends; /* the next shorter episode, for a further length */

@@ -32,6 +32,13 @@
 #define HUNT_OPENING_CALLS 4
 #define HUNT_CALLS_TURN 3
 #define HUNT_CALLS_SHARE 2
+/* The other sorts of trial claim more than all lanes between them, so new
+ * recordings wait until searches have had this share of the lanes' time.
+ * Without peers, they have little to do. */
+#define HUNT_SEARCH_SHARE 0.3
+#define HUNT_STANDALONE_SEARCH_SHARE 0.15
+/* The short trials that open a hunt come first. */
+#define HUNT_SEARCH_AFTER_TRIALS 3
 
 enum turn {
     TURN_INDEPENDENT = SWARM_INDEPENDENT,
@@ -210,9 +217,49 @@ turns_next_search(struct hunt *h, int64_t left_ns)
         draft = catalogue_aim(&h->catalogue, &h->swarm, &h->rng);
     if (turn == TURN_PAIR)
         draft = hunt_next_pair(h, left_ns);
-    return draft != NULL
-               ? draft
-               : swarm_draw(&h->swarm, sort, &h->rng, &h->pool.failure);
+    if (draft == NULL)
+        draft = swarm_draw(&h->swarm, sort, &h->rng, &h->pool.failure);
+    if (draft != NULL)
+        draft->searches = true;
+    return draft;
+}
+
+static double
+turns_search_share(const struct hunt *h)
+{
+    return h->subject.target.node_count == 1 ? HUNT_STANDALONE_SEARCH_SHARE
+                                             : HUNT_SEARCH_SHARE;
+}
+
+static unsigned
+turns_searches_running(const struct hunt *h)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < LANES_MAX; i++) {
+        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
+
+        count += draft != NULL && draft->searches;
+    }
+    return count;
+}
+
+void
+hunt_turns_tick(struct hunt *h)
+{
+    h->turns.debt += turns_searches_running(h);
+    for (size_t i = 0; i < LANES_MAX; i++)
+        if (h->pool.lanes[i].trial != NULL)
+            h->turns.debt -= turns_search_share(h);
+}
+
+static bool
+turns_search_is_behind(const struct hunt *h)
+{
+    return h->turns.debt < 0 && h->swarm.kinds.count > 0 &&
+           h->state.trial_count >= HUNT_SEARCH_AFTER_TRIALS &&
+           turns_searches_running(h) <
+               ceil(turns_search_share(h) * h->pool.allowed);
 }
 
 static struct draft *
@@ -220,6 +267,7 @@ turns_next(struct hunt *h, int64_t left_ns)
 {
     bool only_walks = h->swarm.whole_walk && h->swarm.kinds.count == 0 &&
                       h->swarm.upgrade_paths == 0;
+    bool behind = turns_search_is_behind(h);
     struct draft *draft = turns_next_retry(h);
 
     if (draft == NULL && !only_walks &&
@@ -233,7 +281,7 @@ turns_next(struct hunt *h, int64_t left_ns)
         draft = turns_next_upgrade(h);
     if (draft == NULL && h->state.options.strategy != HUNT_SWARM)
         draft = focus_next(h, left_ns);
-    if (draft == NULL)
+    if (draft == NULL && !behind)
         draft = hunt_next_episode(h, left_ns);
     if (draft == NULL && h->state.options.strategy != HUNT_SWARM &&
         !only_walks && !hunt_is_opening(h))

@@ -20,6 +20,7 @@
 #include "harness/devices/datafs/board.h"
 #include "harness/run/walk.h"
 #include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/hunt/swarm-internal.h"
 
 #define ROUNDS_CRASHES_MAX 100 /* of a trial, by each fault */
 #define ROUNDS_TRIES_MAX 4
@@ -242,7 +243,7 @@ hunt_walk_spec(const struct hunt *h, const struct draft *draft)
 }
 
 void
-hunt_plan_episode(const struct hunt *h, struct draft *draft,
+hunt_plan_episode(struct hunt *h, struct draft *draft,
                   const struct walk_spec *spec, const struct episode *episode,
                   bool small_knobs, int64_t left_ms)
 {
@@ -252,6 +253,9 @@ hunt_plan_episode(const struct hunt *h, struct draft *draft,
     if (small_knobs)
         swarm_shrink_knobs(&h->swarm, draft,
                            (double)episode->length / ROUNDS_CROSSINGS);
+    if (spec->deletes && episode->workload != NULL)
+        swarm_change_workload(&h->swarm, draft_workload(draft),
+                              episode->workload, &h->rng);
     walk_adapt_workload(draft_workload(draft));
     draft_set_window(draft, MIN(window_ms, left_ms));
     draft_set_schedule(draft,
@@ -260,7 +264,7 @@ hunt_plan_episode(const struct hunt *h, struct draft *draft,
 }
 
 static void
-rounds_plan_leg(const struct hunt *h, struct draft *draft,
+rounds_plan_leg(struct hunt *h, struct draft *draft,
                 const struct episode *episode, enum rounds_pass pass,
                 int64_t left_ms)
 {
