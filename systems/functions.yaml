@@ -7,6 +7,7 @@
 #   value      the type of the result's value (protocols/http_values.py). "?": it may be undeclared
 #   refusal    the key of a request that lists its refusals, which are results
 #   refusable  it has such refusals only if its request lists them under 'refused'
+#   exhausts   it takes from a pool, so a response under 'refused' is the value null
 #   decides    a request must tell a refusal from a success
 #   removes    it succeeds if its object is absent
 #   optional   the workload runs without it; "extra": and most systems leave it out
@@ -65,7 +66,7 @@ stock:
   unique_ids:
     generate: {value: any, anonymous: true, deferrable: true}
   slots:
-    allocate: {value: token, anonymous: true}
+    allocate: {value: token, anonymous: true, exhausts: true}
     free: {args: {value: token}, removes: true, optional: true, advised: [value]}
     read: {reads: true, value: tokens, optional: extra}
   reservations:

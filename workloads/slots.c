@@ -88,7 +88,7 @@ slots_key(const struct value *slot)
     return json_dumps(json, JSON_ENCODE_ANY) ?: xstrdup("");
 }
 
-/* The oldest one; false: there is none. */
+/* Frees the oldest one. Returns false if there is none, or no such request. */
 static bool
 slots_leave(struct workload *base, unsigned client, struct arena *a,
             struct workload_step *ret)
@@ -98,7 +98,7 @@ slots_leave(struct workload *base, unsigned client, struct arena *a,
     CLEANUP_FREE char *key = NULL;
     char id[ID128_TEXT_SIZE];
 
-    if (c->count == 0)
+    if (c->count == 0 || workload_omits(base, "free"))
         return false;
     plain_mutation(&w->plain, client, "free", ret);
     fields_set(a, &ret->op.args, "value", c->held[c->first].value);

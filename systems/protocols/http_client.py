@@ -127,6 +127,8 @@ class Protocol(Wire):
         stock = self.stock.get(function)
         if meaning in (*CODES, "absent") and refusal:
             return {"code": CODES[refusal]}
+        if meaning == "refused" and "exhausts" in (stock or {}):
+            return {"value": None}
         if meaning == "absent" and (stock is None or "value" in stock or "removes" in stock):
             return {"value": None} if "value" in declared else {}
         if meaning in CODES and stock is None:

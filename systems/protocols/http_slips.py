@@ -18,6 +18,7 @@ from http_request import (RETRIES, SENT, Request, parse_headers, parse_requests,
 
 LIMIT_S = 60
 BUILT_IN = ("node", "client", "operation")
+SLOTS_HINT = "; if the server chooses the resource, use the workload 'slots'"
 
 
 class Slip(NamedTuple):
@@ -101,7 +102,8 @@ def check_placeholders(name: str, function: Message, requests: dict[str, Request
         why = misspelling(request.declared, word) or (
             word == "expected" and misspelling(request.declared, "version"))
         if why or needed:
-            yield (why or Slip(f"the request never sends {{{word}}}"))._replace(
+            hint = SLOTS_HINT if (name, word) == ("reserve", "resource") else ""
+            yield (why or Slip(f"the request never sends {{{word}}}{hint}"))._replace(
                 fatal=needed and word not in function.get("advised", []), unsent=word)
 
 
@@ -117,8 +119,14 @@ def check_response(function: Message, request: Request, mutation: bool) -> Itera
             map(request.declares, ("mismatch", "refused", "succeeded"))):
         yield Slip(f"it must have '{refusal}' or 'succeeded', to tell a refusal from a success",
                    True)
+    if "exhausts" in function and not any(map(request.declares, ("refused", "absent"))) and any(
+            key == "fail" and one.status not in (429, 502, 503) for key, one in request.rules):
+        yield Slip("if one of these responses means that the pool is exhausted, list it under "
+                   "'refused'; under 'fail' it counts as an outage", path=("fail",))
     for key in () if refusal or function.get("own") else ("mismatch", "refused", "absent"):
         if key == "mismatch" and "version" in request.names:
+            continue
+        if key == "refused" and "exhausts" in function:
             continue
         if key in declared and not (key == "absent" and {"value", "removes"} & set(function)):
             yield Slip(f"'{key}' has no meaning for this function, so such a response is "

@@ -53,6 +53,9 @@ describe one-slot
 check 'a slot with two holders' ends slots 1 'double allocation on n1'
 check 'keeps its released signature' json_is runs/latest/manifest.json \
     '"linearizable: slots, non-linearizable response" in [f["signature"] for f in j["findings"]]'
+describe none
+sed -i /free:/d s/system.yaml
+check "slots need no 'free'" "$ordeal" system test ./s
 describe all-taken
 check 'a pool that never grants again' ends slots 1 'pool leak on n1'
 describe keeps-seats

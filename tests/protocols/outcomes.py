@@ -241,6 +241,9 @@ def retries() -> None:
     client = Client("http", "bank", requests={"bank": {"transfer": {"path": "/", "refused": 409}}},
                     functions={"transfer": {"refusable": True}})
     expect("a refused transfer", client.ask("transfer", {}, 409), result={"code": "refused"})
+    client = Client("http", "slots", functions={"allocate": {"value": "token", "exhausts": True}},
+                    requests={"slots": {"allocate": {"path": "/", "value": "/id", "refused": 409}}})
+    expect("an exhausted pool", client.ask("allocate", {}, 409), result={"value": None})
 
 
 def any_responses(seed: int) -> None:

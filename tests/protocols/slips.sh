@@ -99,6 +99,7 @@ slip 0 9 "no function 'compare-and-set'" s/cas:/compare-and-set:/
 slip 0 4 'a secret is .{secret:KEY}' "s|text/plain|'Bearer \${KEY}'|"
 slip 0 10 "did you mean 'slots'" s/slots:/slot:/
 slip 0 11 "allocate: it must have" 's|, value: /id||'
+slip 0 11 'the pool is exhausted' 's|value: /id|&, fail: [409]|' slots
 slip 0 14 "did you mean 'order'" 's/{order}/{ordre}/' shop
 slip 0 8 "'absent' has no meaning" 's/PUT,/& absent: [404],/'
 slip 0 8 'key contains {node}' "s|text/plain|'{node}-{operation}'|; $remembers"
