@@ -473,11 +473,13 @@ const struct key key_table[] = {
     {"duplicate", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES,
      .flags = KEY_OWN_CHECK,
      .help =
-         "The HTTP responses that mean that a request was executed before."},
+         "The HTTP responses that mean that a request was executed before. "
+         "List statuses, or a place that is set in a replayed response. If the "
+         "first result is missing or was an error, the outcome is 'unknown'."},
     {"in_progress", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES,
      .flags = KEY_OWN_CHECK,
      .help = "The HTTP responses that mean that the first request with this "
-             "key is still in progress."},
+             "key is still in progress. Ordeal retries."},
     {"reused", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
      .help = "The HTTP responses that mean that the key was used with other "
              "arguments."},
@@ -515,37 +517,52 @@ const struct key key_table[] = {
     {"method", AT_HTTP, HTTP_VALUE(KEY_TEXT),
      .words = WORDS("GET", "POST", "PUT", "PATCH", "DELETE"),
      .help = "The method (default: GET, or POST with a body)."},
-    {"headers", AT_HTTP, HTTP_FIELDS, .help = "The headers of this request."},
+    {"headers", AT_HTTP, HTTP_FIELDS,
+     .help = "The headers of this request. Those of all requests go in the "
+             "protocol's 'headers'."},
     {"query", AT_HTTP, HTTP_FIELDS,
-     .help = "The query parameters, which Ordeal escapes."},
+     .help = "The query parameters, which Ordeal escapes. A nested map becomes "
+             "'metadata[order]=7'."},
     {"form", AT_HTTP, HTTP_FIELDS,
-     .help = "The body, as the fields of a URL-encoded form."},
+     .help = "The body, as the fields of a URL-encoded form. Maps nest as in "
+             "'query'."},
     {"json", AT_HTTP, HTTP_VALUE(KEY_ANY),
      .help = "The body, as a JSON document. A placeholder that stands alone "
              "keeps its type; '{value|text}' sends a number as a string."},
     {"body", AT_HTTP, HTTP_VALUE(KEY_TEXT | KEY_EMPTY),
      .help = "The body, as text."},
-    {"ok", AT_HTTP, HTTP_RESPONSES, .help = "The responses that mean success."},
+    {"ok", AT_HTTP, HTTP_RESPONSES,
+     .help =
+         "The responses that mean success (default: any 2xx other than 202)."},
     {"fail", AT_REQUEST | AT_POLL, HTTP_RESPONSES,
-     .help = "The responses that certainly mean that nothing happened."},
+     .help = "The responses that certainly mean that nothing happened. If one "
+             "has a Location header, that host is taken as the primary. "
+             "Redirects are not followed."},
     {"absent", AT_REQUEST, HTTP_RESPONSES,
-     .help = "The responses for a missing key."},
+     .help = "The responses for a missing key. The word 'missing' matches a "
+             "response with nothing at 'value'."},
     {"mismatch", AT_REQUEST | AT_POLL, HTTP_RESPONSES,
-     .help = "The responses to a compare-and-set that did not swap."},
+     .help = "The responses to a compare-and-set that did not swap. The word "
+             "'missing' matches a response with nothing at 'succeeded'."},
     {"refused", AT_REQUEST | AT_POLL, HTTP_RESPONSES,
-     .help = "The responses with which the service declines, as when a seat is "
-             "taken."},
+     .help = "The responses with which the service declines a 'transfer', "
+             "'allocate', "
+             "'reserve', 'confirm' or 'release', as when a seat is taken. In "
+             "your own workload, their outcome is 'ok', with the result "
+             "'{code: refused}'."},
     {"value", AT_REQUEST, HTTP_PLACE,
      .help = "The place of the result: a JSON pointer, body, or header:NAME."},
     {"decode", AT_REQUEST, HTTP_VALUE(KEY_WORD), .words = WORDS("base64"),
-     .help = "How the result is encoded."},
+     .help = "'base64' decodes the result."},
     {"match", AT_REQUEST, HTTP_VALUE(KEY_TEXT),
      .help = "A regular expression whose one group extracts the value from the "
              "result."},
     {"result", AT_REQUEST, HTTP_PLACE, .shape = KEY_NAMED,
      .help = "The places of further result fields, by name."},
     {"succeeded", AT_REQUEST, HTTP_PLACE,
-     .help = "The place that says whether the request succeeded."},
+     .help = "The place of a boolean, a count, the word 'ok', or an id that "
+             "only a success has. False means a mismatch for a 'cas', a "
+             "refusal in 'reservations', and otherwise the outcome 'unknown'."},
     {"version", AT_REQUEST, HTTP_PLACE,
      .help = "In 'read': the place of the key's version, which conditional "
              "writes send as {version}."},

@@ -75,6 +75,13 @@ help_find_page(const char *word)
     for (char *c = name; *c != '\0'; c++)
         *c = (char)toupper((unsigned char)*c);
     path = help_locate(name);
+    /* A page for developers is found only by its file name. */
+    if (path == NULL && strstr(word, ".md") != NULL) {
+        CLEANUP_FREE char *bare = name;
+
+        name = xasprintf("dev/%s", bare);
+        path = help_locate(name);
+    }
     return path == NULL ? NULL : TAKE(name);
 }
 
