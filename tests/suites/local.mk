@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The real command line on a simulated runner.
 check_PROGRAMS += ordeal-sim
-ordeal_sim_SOURCES = %D%/sim-host.c %D%/sim-runner.c \
+ordeal_sim_SOURCES = %D%/sim-host.c %D%/sim-runner.c %D%/sim-states.c \
 	%D%/sim-trial.c %D%/sim-trial.h %D%/world.c %D%/world.h
 ordeal_sim_CPPFLAGS = $(ordeal_CPPFLAGS)
 ordeal_sim_LDADD = $(ordeal_OBJECTS) $(ordeal_LDADD)

@@ -18,6 +18,7 @@
 #include "harness/cli/commands.h"
 #include "harness/deployment/readiness.h"
 #include "nemesis/plan/schedule.h"
+#include "tests/suites/sim-trial.h"
 #include "tests/suites/world.h"
 
 #define SIM_EPOCH_NS (1767225600 * NS_PER_S) /* 2026-01-01 */
@@ -166,10 +167,17 @@ __wrap_main(int argc, char **argv)
     world_in_command = true;
     if (argc > 1 && strcmp(argv[1], "run") == 0)
         return sim_run_alone(command_globals.runner, argv);
+    if (argc == 3 && strcmp(argv[1], "states") == 0) {
+        if (sim_save_states(argv[2], &err) == 0)
+            return 0;
+        fprintf(stderr, "ordeal-sim: %s\n", err.text);
+        return EXIT_INFRA;
+    }
     for (size_t i = 0; argc > 1 && i < ARRAY_LEN(simulated); i++)
         if (strcmp(argv[1], simulated[i]) == 0)
             return command_main(argc, argv);
-    fprintf(stderr,
-            "usage: ordeal-sim run|gate|hunt|shrink|pin|merge|plan ...\n");
+    fprintf(
+        stderr,
+        "usage: ordeal-sim run|gate|hunt|shrink|pin|merge|plan|states ...\n");
     return EXIT_USAGE;
 }

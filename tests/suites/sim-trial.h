@@ -29,4 +29,7 @@ int sim_trial_end(struct sim_trial *t, bool killed);
 /* Frees it without a bundle, as a guest that is killed leaves none. */
 void sim_trial_drop(struct sim_trial *t);
 
+/* Writes BUNDLE/state-N/scenario.yaml for some drawn crash states. */
+int sim_save_states(const char *bundle, struct error *err);
+
 #endif

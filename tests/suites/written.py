@@ -46,6 +46,16 @@ def sweeps(w: World, rng: Random) -> None:
     assert_accepted(w, "runs/hunts/*/finding-1/**/scenario.yaml")
 
 
+def crash_states(w: World, rng: Random) -> None:
+    """The recorded run has faults at fixed times, or the episodes of a crash walk."""
+    w.write("run.yaml", scenario("recorded", *rng.choices(FAULTS, k=rng.randint(0, 4))))
+    w.run("gate ./kv nightly --only '*crash-points*'")
+    for words in "run.yaml", w.last("runs/gates/*/row-*.yaml"):
+        w.run(f"run {words}", PASSED, episode_ms=rng.choice([2000, 20000]))
+        w.run(f"states {w.trials()[-1]['bundle']}", PASSED)
+    assert_accepted(w, "runs/*/*/state-*/scenario.yaml")
+
+
 def shrinks(w: World, rng: Random) -> None:
     faults = rng.choices(FAULTS, k=rng.randint(1, 4))
     needs = faults[rng.randint(0, len(faults)):][:2]
@@ -64,7 +74,7 @@ def gates(w: World, rng: Random) -> None:
 
 def main() -> int:
     first = int(os.environ.get("ORDEAL_SEED", 1))
-    writers = [hunts, sweeps, shrinks, gates]
+    writers = [hunts, sweeps, crash_states, shrinks, gates]
     failed = False
     for number, writer in enumerate(writers, 1):
         def test(w: World) -> None:
