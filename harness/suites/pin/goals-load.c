@@ -12,7 +12,9 @@
 #include "base/array.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/yaml.h"
 #include "harness/scenario/failure-rate.h"
+#include "harness/scenario/steps.h"
 #include "harness/suites/pin/goals.h"
 #include "harness/suites/shrink/state.h"
 
@@ -68,6 +70,19 @@ goals_needs_shrink(const char *bundle, const json_t *manifest)
             json_get_int(plan, "window_ms") > GOALS_SHORT_MS);
 }
 
+/* A plan would replace a scenario's steps, and lacks their operations. */
+static const char *
+goals_find_plan(struct pin_goals *g, const char *bundle, const json_t *manifest)
+{
+    json_auto_t *scenario = yaml_load_file(
+        goals_path(g, bundle, "scenario.yaml"), &(struct error){0});
+
+    return json_object_get(scenario, STEPS_KEY) != NULL &&
+                   bundle_option(manifest, "plan") == NULL
+               ? NULL
+               : goals_path(g, bundle, "plan.json");
+}
+
 static int
 goals_add_bundle(struct pin_goals *g, const char *bundle, struct error *err)
 {
@@ -97,7 +112,7 @@ goals_add_bundle(struct pin_goals *g, const char *bundle, struct error *err)
     goal = &g->items[g->count++];
     *goal = (struct pin_goal){
         .scenario = goals_path(g, bundle, "scenario.yaml"),
-        .plan = goals_path(g, bundle, "plan.json"),
+        .plan = goals_find_plan(g, bundle, manifest),
         .options = json_array(),
         .signatures = json_array(),
         .seed = strtoull(json_get_text(manifest, "seed"), NULL, 10)};

@@ -294,7 +294,7 @@ pin_lane_count(const struct pin_options *o)
     return (unsigned)MAX(MIN(count, LANES_MAX), 1);
 }
 
-/* A bundle's own plan is tried with its own options. */
+/* A bundle's own plan or steps are tried with its own options. */
 static bool
 pin_limits_rate(const struct pin_goal *goal)
 {
@@ -302,7 +302,7 @@ pin_limits_rate(const struct pin_goal *goal)
 
     if (goal->plan == NULL)
         s = scenario_load_for(goal->scenario, NULL, &(struct error){0});
-    return s != NULL && s->rate <= 0;
+    return s != NULL && s->steps == NULL && s->rate <= 0;
 }
 
 static int
