@@ -223,8 +223,8 @@ held_put_untested(struct buf *out, const json_t *properties, bool all,
 
 /* Only gates and hunts have the state "known". Its anomaly was found, too. */
 static void
-held_put_glance(struct buf *out, const json_t *properties, size_t width,
-                int indent)
+held_put_glance(struct buf *out, struct buf *gaps, const json_t *properties,
+                size_t width, int indent)
 {
     json_auto_t *saved = json_pack("{s:O}", "properties", properties);
     CLEANUP(result_free_p) struct workload_result *r = result_load(saved);
@@ -235,11 +235,12 @@ held_put_glance(struct buf *out, const json_t *properties, size_t width,
     buf_puts(out, "anomalies\n");
     glance_put_anomalies(out, r, width);
     glance_put_others(out, r, width, indent);
-    glance_put_exceptions(out, r);
+    glance_put_exceptions(gaps, r);
 }
 
 void
-held_text(struct buf *out, const json_t *properties, int indent)
+held_text(struct buf *out, struct buf *gaps, const json_t *properties,
+          int indent)
 {
     CLEANUP_FREE char *label = xasprintf("\n%-*s", indent, "held");
     size_t width = terminal_columns(STDOUT_FILENO);
@@ -247,13 +248,13 @@ held_text(struct buf *out, const json_t *properties, int indent)
     if (json_array_size(properties) == 0)
         return;
     if (width > 0 && !terminal_is_verbose()) {
-        held_put_glance(out, properties, width, indent);
+        held_put_glance(out, gaps, properties, width, indent);
     } else {
         buf_puts(out, label + 1);
         held_put_claims(out, properties, label);
         buf_puts(out, "\n");
     }
-    held_put_untested(out, properties, false, "not tested: ");
+    held_put_untested(gaps, properties, false, "not tested: ");
 }
 
 /* ---- tables ---- */

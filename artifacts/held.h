@@ -20,8 +20,9 @@ void held_put_untested(struct buf *out, const json_t *properties, bool all,
 /* Fills an empty buffer with what one item, also of a run, leaves untested. */
 void held_put_limits(struct buf *out, const json_t *item);
 
-/* Prints both. 'indent' is the width of the lines' labels. */
-void held_text(struct buf *out, const json_t *properties, int indent);
+/* Appends both; 'gaps' may be 'out'. 'indent' is the width of the labels. */
+void held_text(struct buf *out, struct buf *gaps, const json_t *properties,
+               int indent);
 
 /* Writes lines of plain text as a list. */
 void held_markdown_lines(struct buf *out, const char *text);

@@ -13,7 +13,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/faults.c %D%/faults.h \
 	%D%/hunt/pair-report.c %D%/hunt/pair-table.c %D%/hunt/pair-table.h \
 	%D%/hunt/pictures.c %D%/hunt/pictures.h \
-	%D%/hunt/markup.c %D%/hunt/report.h %D%/hunt/text.c \
+	%D%/hunt/markup.c %D%/hunt/report.h %D%/hunt/screen.c %D%/hunt/text.c \
 	%D%/issue/archive.c %D%/issue/issue.h %D%/issue/markdown.c \
 	%D%/junit.c %D%/junit.h %D%/junit-run.c \
 	%D%/manifest.c %D%/manifest.h \

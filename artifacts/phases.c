@@ -13,6 +13,7 @@ static const struct phase_words {
     {"deploy", "starting daemons",
      "installing the system, and waiting until it serves"},
     {"verify", "health check", "checking the cluster before the load"},
+    {"by hand", "session", ""},
     {"heal", "healing", "healing the faults, and waiting for recovery"},
     {"sweep", "final reads", "doing the final reads"},
     {"progress", "final write", "waiting for a write to succeed"},

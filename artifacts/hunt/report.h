@@ -33,6 +33,8 @@ json_t *hunt_report_finding(const json_t *hunt, const json_t *finding);
 /* One line of progress. 'shrinking' is a finding's number, or 0. */
 void hunt_report_line(const json_t *hunt, int64_t shrinking, struct buf *out);
 void hunt_report_text(const json_t *hunt, struct buf *out);
+/* Prints that text. A terminal gets one screen of it, except with --verbose. */
+void hunt_report_print(const json_t *hunt);
 void hunt_report_junit(const json_t *hunt, struct buf *out);
 
 /* Loads the manifest of a finding of the hunt in 'dir', or returns NULL. */

@@ -7,10 +7,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "artifacts/held.h"
 #include "artifacts/hunt/pair-table.h"
 #include "artifacts/hunt/report.h"
-#include "artifacts/never-ran.h"
 #include "artifacts/suspects.h"
 #include "base/arena.h"
 #include "base/json-get.h"
@@ -506,57 +504,4 @@ hunt_report_line(const json_t *hunt, int64_t shrinking, struct buf *out)
     buf_printf(out, ", %" PRId64 " events, %zu running\n",
                json_get_int(json_object_get(hunt, "events"), "seen"),
                json_array_size(json_object_get(hunt, "running")));
-}
-
-static void
-hunt_facts_text(json_t *facts, int indent, struct buf *out)
-{
-    json_t *fact;
-    size_t i;
-
-    json_array_foreach (facts, i, fact)
-        buf_printf(out, "%*s%-11s%s\n", indent, "",
-                   json_string_value(json_array_get(fact, 0)),
-                   json_string_value(json_array_get(fact, 1)));
-    json_decref(facts);
-}
-
-void
-hunt_report_text(const json_t *hunt, struct buf *out)
-{
-    const char *status = hunt_report_status(hunt);
-    const char *dir = json_get_text(hunt, "directory");
-    json_t *finding;
-    size_t i;
-
-    json_array_foreach (json_object_get(hunt, "findings"), i, finding) {
-        const char *title = json_get_text(finding, "title");
-        const char *link = json_get_string(finding, "known");
-
-        buf_printf(out, "%s %" PRId64 ": ",
-                   link != NULL ? "known finding" : "finding",
-                   json_get_int(finding, "number"));
-        text_plain(out, title, strlen(title));
-        buf_puts(out, "\n");
-        if (link == NULL) {
-            hunt_facts_text(hunt_report_finding(hunt, finding), 2, out);
-        } else {
-            buf_printf(out, "  %-11s", "known");
-            text_plain(out, link, strlen(link));
-            buf_puts(out, "\n");
-        }
-        buf_puts(out, "\n");
-    }
-    suspects_text(out, json_object_get(hunt, "suspects"), 11);
-    hunt_facts_text(hunt_report_coverage(hunt), 0, out);
-    held_text(out, json_object_get(hunt, "properties"), 11);
-    buf_printf(out, "%-11s%s/report.html\n", "report", dir);
-    if (!json_get_is(hunt, "state", "finished"))
-        buf_printf(out, "%-11sordeal hunt --resume %s\n", "continue", dir);
-    /* A search that finds nothing has proven nothing. */
-    if (strcmp(status, "passed") != 0)
-        buf_printf(out, "%s: ", status);
-    hunt_report_headline(hunt, out);
-    never_ran_put(out, hunt);
-    buf_puts(out, "\n");
 }

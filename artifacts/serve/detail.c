@@ -6,6 +6,7 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/page/page.h"
+#include "artifacts/phases.h"
 #include "artifacts/serve/view.h"
 #include "artifacts/watch.h"
 #include "base/arena.h"
@@ -133,8 +134,12 @@ view_run(struct view *v, const char *path, const json_t *files)
         buf_puts(v->out, HTML_CANARY);
     detail_links(v, path, runs_index_text(row, 12), files);
     buf_puts(v->out, "<dl>\n");
-    for (unsigned i = 0; i < ARRAY_LEN(names); i++)
-        detail_row(v, names[i], runs_index_text(row, (int)i));
+    for (unsigned i = 0; i < ARRAY_LEN(names); i++) {
+        const char *text = runs_index_text(row, (int)i);
+
+        detail_row(v, names[i],
+                   strcmp(names[i], "phase") == 0 ? phase_label(text) : text);
+    }
     buf_puts(v->out, "</dl>\n");
     if (strcmp(runs_index_text(row, 11), "running") == 0)
         detail_live(v, path);

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "artifacts/phases.h"
 #include "artifacts/serve/view.h"
 #include "base/text/quote.h"
 
@@ -44,7 +45,7 @@ list_running(struct view *v)
         buf_puts(v->out, "</td><td class=\"n\">");
         view_time(v->out, runs_index_text(row, 3));
         buf_puts(v->out, "</td><td>");
-        text_xml(v->out, runs_index_text(row, 4));
+        text_xml(v->out, phase_label(runs_index_text(row, 4)));
         buf_puts(v->out, "</td>");
         view_number(v, row, 6, 0, "");
         buf_puts(v->out, "<td>");

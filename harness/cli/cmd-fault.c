@@ -8,16 +8,22 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "artifacts/status.h"
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/json-get.h"
 #include "base/print.h"
+#include "base/text/terminal.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
 #include "harness/run/run.h"
 #include "nemesis/fault/fault.h"
+
+#define FAULT_EVIDENCE_BYTES_MAX (64u << 10)
+#define FAULT_INDENT 7
 
 struct fault_command {
     const struct command *self;
@@ -101,6 +107,53 @@ fault_print_probes(json_t *probes)
     printf("\n");
 }
 
+/* Appends "pid before: 17, alive: no". Inner maps and lists get parentheses. */
+static void
+fault_put_evidence(struct buf *out, json_t *value, bool inner)
+{
+    const char *key, *comma = "";
+    json_t *item;
+    size_t i;
+
+    if (json_is_boolean(value)) {
+        buf_puts(out, json_is_true(value) ? "yes" : "no");
+    } else if (json_is_number(value)) {
+        buf_printf(out, "%.15g", json_number_value(value));
+    } else if (json_object_size(value) + json_array_size(value) == 0) {
+        buf_puts(out, json_string_value(value) ?: "none");
+    } else {
+        buf_puts(out, inner ? "(" : "");
+        json_object_foreach (value, key, item) {
+            buf_puts(out, comma);
+            for (const char *c = key; *c != '\0'; c++)
+                buf_append(out, *c == '_' ? " " : c, 1);
+            buf_puts(out, ": ");
+            fault_put_evidence(out, item, true);
+            comma = ", ";
+        }
+        json_array_foreach (value, i, item) {
+            buf_puts(out, i == 0 ? "" : ", ");
+            fault_put_evidence(out, item, true);
+        }
+        buf_puts(out, inner ? ")" : "");
+    }
+}
+
+/* A terminal gets words, and a pipe gets JSON. */
+static void
+fault_print_evidence(const char *key, json_t *value)
+{
+    CLEANUP(buf_release) struct buf words = {.max = FAULT_EVIDENCE_BYTES_MAX};
+    CLEANUP_FREE char *json = NULL;
+
+    if (isatty(STDOUT_FILENO))
+        fault_put_evidence(&words, value, false);
+    else
+        json = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    terminal_printf(stdout, FAULT_INDENT, "    %s %s\n", key,
+                    json ?: buf_text(&words));
+}
+
 /* "fault 3 kill n1 n2 (primary)" and what was seen, node by node. */
 static void
 fault_print(const json_t *fault, const char *what)
@@ -117,14 +170,10 @@ fault_print(const json_t *fault, const char *what)
     printf("%s: %s %s\n", json_get_bool(fault, "primary") ? " (primary)" : "",
            what, json_get_text(fault, "result"));
     json_object_foreach (json_object_get(fault, "evidence"), key, value) {
-        CLEANUP_FREE char *text =
-            json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
-
-        if (strcmp(key, "probes") == 0) {
+        if (strcmp(key, "probes") == 0)
             fault_print_probes(value);
-            continue;
-        }
-        printf("    %s %s\n", key, text == NULL ? "?" : text);
+        else
+            fault_print_evidence(key, value);
     }
 }
 

@@ -17,6 +17,8 @@
 /* So many fit into YAML_NODES_MAX. */
 #define STEPS_MAX 600
 #define STEP_LOAD_NONE (-1.0)
+/* A run has this item of evidence if optional steps did not succeed. */
+#define STEPS_EXCUSED_EVIDENCE "failed_optional_steps"
 
 enum step_kind { STEP_ASK, STEP_FAULT, STEP_HEAL, STEP_FAILOVER, STEP_LOAD };
 

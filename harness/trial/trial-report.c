@@ -27,6 +27,7 @@
 #include "harness/scenario/claims.h"
 #include "harness/scenario/expectation.h"
 #include "harness/scenario/failure.h"
+#include "harness/scenario/steps.h"
 #include "harness/trial/trial-internal.h"
 #include "systems/downstream/service.h"
 #include "systems/knobs.h"
@@ -291,6 +292,9 @@ trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
         trial_evidence_add(e, "window_operations",
                            (uint64_t)json_get_int(found, "window_operations"),
                            m->window_operations);
+    if (t->verdict.excused_steps > 0)
+        trial_evidence_add(e, STEPS_EXCUSED_EVIDENCE, t->verdict.excused_steps,
+                           0);
     if (trial_command_requests(t, &requests, &requests_min))
         trial_evidence_add(e, "requests", requests, requests_min);
     trial_evidence_add(

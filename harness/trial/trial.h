@@ -75,6 +75,7 @@ struct trial_verdict {
     struct scenario_evidence minimum;
     unsigned complete_sweeps;  /* of the two after the last heal */
     unsigned crash_points;     /* visited */
+    unsigned excused_steps;    /* optional ones that did not succeed */
     size_t unvisited_points;   /* seen, but hit by no crash */
     size_t walk_from, walk_to; /* the remarks about them */
     bool serves;               /* clients could be served after the last heal */

@@ -131,6 +131,10 @@ case_own_double() {
     check_status 'without it, the file passes' 0 "$ordeal" run seats.yaml --knob bug=none
     check "the release has used that run's id" grep 'step: 2 release.*"code":"ok"' "$work/err"
     check 'the pass names the step that failed' grep '^note  *optional steps.* step 5 (reserve.*failed' "$work/out"
+    check_status 'a gate passes too' 0 "$ordeal" gate seats.yaml --knob bug=none --output excused
+    for file in "$work/out" excused/gates/*/summary.md; do
+        check "and counts that step in ${file##*/}" grep '1 optional step did not succeed' "$file"
+    done
     sed 's/, optional: true//' seats.yaml >strict.yaml
     check_status 'a step that must succeed and fails is not a pass' 4 "$ordeal" run strict.yaml --knob bug=none
     check 'and is named' grep 'step 5 (reserve.*failed' "$work/out"
@@ -190,12 +194,15 @@ case_newcomer() {
     types 'put 7 5'
     check 'a terminal gets the request as text' said 'ms) POST /sets/7/5 -> 200'
     for view in plain named; do
-        check "the $view watch goes on to the bundle" soon shows 'by hand  ok [1-9]' "$view"
+        check "the $view watch goes on to the bundle" soon shows 'session  ok [1-9]' "$view"
         check 'and shows the logs' soon shows ' n1  *daemon.log ' "$view"
     done
     types 'put 7 5'
     check 'a set refuses a repeated value' said 'sent before'
     types 'fault inject power-cut --target n1'
+    check 'a terminal gets its proof in words' said 'effect confirmed [^{"]*$'
+    check_status 'fault facts' 0 "$ordeal" fault facts
+    check 'gives a pipe JSON' grep '^    n1 {"' "$work/out"
     types 'fault heal all'
     check_status 'the first write after a power cut succeeds' 0 "$ordeal" put 7 6
     check 'a pipe gets the request in JSON' grep -F '{"request":"POST /sets/7/6\n' "$work/out"

@@ -521,6 +521,27 @@ def a_shrink_keeps_no_recording(w: World) -> None:
     assert not w.paths("runs/shrinks/**/disk.log")
 
 
+@case
+def a_pin_keeps_the_steps_of_a_session(w: World) -> None:
+    failing_run(w)
+    steps = [{"load": 5}, {"fault": "kill"}, {"ask": "get", "args": {"key": 1}}]
+    w.write("runs/latest/scenario.yaml", scenario("failing", window_s=10) | {"steps": steps})
+    w.run("pin --seed 1", PASSED, bugs=[bug(STALE)])
+    assert "--plan" not in w.trials()[-1]["options"]
+
+
+@case
+def many_findings_fit_one_screen(w: World) -> None:
+    at_risk(w, durability={"scenario": "none"}, duplicate_execution={"scenario": "none"})
+    w.keys["bugs"] = [bug(f"checker_{fault}: {'a long signature ' * 4}{i}", fault, probability=0.7)
+                      for fault in ("kill", "pause", "partition") for i in range(3)]
+    for words in "gate ./kv nightly --budget 30m", "hunt ./kv --time 3m --no-shrink":
+        assert len(w.run(words, VIOLATION).out.splitlines()) > 24
+        screen = w.run(f"{words} --quiet", VIOLATION, terminal=True).out
+        assert sum(max(1, -(-len(line) // 80)) for line in screen.splitlines()) < 24, screen
+        assert_has(screen, r"(?s)long signature.*stale read +FOUND.*report\.html$.*^violation")
+
+
 RECORD_DISKS = [one_lane_sweeps_an_episode_before_it_searches_on]
 
 

@@ -7,6 +7,7 @@ import shlex
 import shutil
 import struct
 import subprocess
+import sys
 import tempfile
 import traceback
 from pathlib import Path
@@ -83,7 +84,8 @@ class World:
     def load(self, pattern: str) -> Json:
         return json.loads(self.last(pattern).read_text())
 
-    def run(self, words: str, *statuses: int, where: str = ".", **keys: Json) -> Result:
+    def run(self, words: str, *statuses: int, where: str = ".", terminal: bool = False,
+            **keys: Json) -> Result:
         """The keys change the world for this command. Its status must be one of those given."""
         self.write("world.yaml", self.keys | keys)
         environment = {name: value for name, value in os.environ.items()
@@ -92,7 +94,11 @@ class World:
                         "ORDEAL_SSH": f"{self.home}/ssh.yaml",
                         "ORDEAL_KUBEVIRT": f"{self.home}/kubevirt.yaml",
                         "ORDEAL_CACHE_DIR": f"{self.home}/cache"}
-        done = subprocess.run([str(PROGRAM), *shlex.split(words)], cwd=self.home / where,
+        program = [str(PROGRAM)]
+        if terminal:
+            program[:0] = sys.executable, str(HERE / "../lib/in_terminal.py"), "80", "24"
+            environment.pop("ORDEAL_VERBOSE", None)
+        done = subprocess.run([*program, *shlex.split(words)], cwd=self.home / where,
                               env=environment, stdin=subprocess.DEVNULL, capture_output=True,
                               text=True, timeout=300)
         World.command_count += 1

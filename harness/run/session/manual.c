@@ -383,7 +383,7 @@ manual_check_declared_reads(struct manual *m)
     if (unmatched != NULL)
         trial_remark(t,
                      "the final reads cover only each '%s' that 'final' lists, "
-                     "so they may miss a write by hand",
+                     "so they may miss a typed write",
                      unmatched);
     trial_repeat_remarks(t, first);
 }

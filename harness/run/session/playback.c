@@ -381,6 +381,7 @@ playback_step(struct playback *p)
     if (s->kind != STEP_FAILOVER)
         p->ended_ns = playback_now_ns();
     if (outcome != NULL || (s->optional && err.kind == ERROR_TRANSIENT)) {
+        p->trial->verdict.excused_steps += outcome == NULL;
         if (outcome == NULL)
             buf_printf(&p->excused, "%sstep %zu (%s): %s",
                        p->excused.len > 0 ? "; " : "", p->index + 1, what,

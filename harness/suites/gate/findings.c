@@ -135,8 +135,7 @@ findings_put_quoted(struct buf *out, const char *text)
     findings_plain(out, "", buf_text(&yaml));
 }
 
-/* Ready to be pasted. */
-static void
+void
 findings_hint(struct buf *out, const struct gate_state *state)
 {
     const char *file = state->plan.known_file;
@@ -203,8 +202,6 @@ findings_text(struct buf *out, const struct gate_state *state)
             state->plan.target.system != NULL)
             buf_printf(out, "%9s%s\n", "", hint);
     }
-    findings_hint(out, state);
-    suspects_text(out, state->suspects, 9);
 }
 
 void

@@ -24,5 +24,7 @@ struct strings findings_unmet(const struct gate_state *state);
 /* Lines for the terminal, and a section for summary.md. */
 void findings_text(struct buf *out, const struct gate_state *state);
 void findings_markdown(struct buf *out, const struct gate_state *state);
+/* Appends entries for the file of known findings, ready to be pasted. */
+void findings_hint(struct buf *out, const struct gate_state *state);
 
 #endif

@@ -138,7 +138,7 @@ gate_print(const struct gate *g)
     }
     gate_screen(&out, g->state, g->dir, terminal_columns(STDOUT_FILENO),
                 g->options->claims);
-    terminal_print(stdout, buf_text(&out), strlen("untested "));
+    fputs(buf_text(&out), stdout);
     fflush(stdout);
 }
 

@@ -3,7 +3,6 @@
 
 #include "base/json-get.h"
 #include "base/text/quote.h"
-#include "base/text/terminal.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/promises.h"
@@ -291,8 +290,6 @@ void
 promises_text(struct buf *out, const struct gate_state *state, unsigned width)
 {
     CLEANUP(strings_release) struct strings columns = {0};
-    CLEANUP(buf_release) struct buf folded = {.max = out->max};
-    bool brief = width > 0 && !terminal_is_verbose();
     size_t block = width < PROMISES_NAME_WIDTH + PROMISES_CELL_WIDTH
                        ? SIZE_MAX
                        : (width - PROMISES_NAME_WIDTH) / PROMISES_CELL_WIDTH;
@@ -310,6 +307,16 @@ promises_text(struct buf *out, const struct gate_state *state, unsigned width)
             promises_line(out, p, columns.items + at, n);
         buf_puts(out, "\n");
     }
+}
+
+void
+promises_put_untested(struct buf *out, const struct gate_state *state,
+                      bool brief)
+{
+    CLEANUP(buf_release) struct buf folded = {.max = out->max};
+
+    if (state->promises.count == 0)
+        return;
     FOR_EACH (cell, state->promises.items[0]->cells) {
         const struct promises_column all = promises_column(state, cell->name);
         const char *why = all.untestable ? cell->untestable : cell->why;

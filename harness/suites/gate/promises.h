@@ -26,5 +26,8 @@ void promises_update(struct gate_state *state);
 void promises_text(struct buf *out, const struct gate_state *state,
                    unsigned width);
 void promises_markdown(struct buf *out, const struct gate_state *state);
+/* Appends the lines that say what the table leaves untested. */
+void promises_put_untested(struct buf *out, const struct gate_state *state,
+                           bool brief);
 
 #endif

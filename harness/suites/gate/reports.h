@@ -16,8 +16,9 @@
 #define GATE_SCREEN_LINES 24u
 
 /*
- * One screen: the worst row first, the verdict last. Reasons are cut to the
- * terminal's 'width', unless that is 0. With 'claims', all claims come first.
+ * One screen: the worst row first, the verdict last. It is wrapped and cut for
+ * a terminal of that 'width', unless that is 0. With 'claims', all claims come
+ * first. With them or --verbose, it may be longer than a screen.
  */
 void gate_screen(struct buf *out, const struct gate_state *state,
                  const char *dir, unsigned width, bool claims);

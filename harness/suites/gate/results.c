@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "harness/scenario/steps.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/findings.h"
 #include "harness/suites/gate/promises.h"
@@ -141,6 +142,16 @@ results_explain(const struct gate_row *row, const struct verdict_row *planned,
 }
 
 static void
+results_note_optional_steps(struct gate_attempt *a)
+{
+    long long count = gate_attempt_evidence(a, STEPS_EXCUSED_EVIDENCE);
+
+    if (count > 0 && a->text == NULL)
+        a->text = xasprintf("%lld optional step%s did not succeed", count,
+                            count == 1 ? "" : "s");
+}
+
+static void
 results_end_attempt(struct gate_row *row, const struct verdict_row *planned,
                     struct gate_attempt *a, const struct ledger_trial *t)
 {
@@ -156,6 +167,8 @@ results_end_attempt(struct gate_row *row, const struct verdict_row *planned,
         string_set(&a->text, "the gate was interrupted");
         return;
     }
+    if (came.status == STATUS_PASSED)
+        results_note_optional_steps(a);
     if (came.expected != EXPECTED_NOTHING) {
         free(a->text);
         a->text = results_explain(row, planned, t, came);

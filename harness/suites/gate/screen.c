@@ -5,13 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "artifacts/glance.h"
 #include "artifacts/held.h"
 #include "artifacts/never-ran.h"
 #include "artifacts/page/page.h"
 #include "artifacts/status.h"
+#include "artifacts/suspects.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/text/terminal.h"
+#include "harness/scenario/steps.h"
 #include "harness/suites/gate/findings.h"
 #include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/reports.h"
@@ -21,11 +24,44 @@
 #define SCREEN_LINES_BELOW 9u
 #define SCREEN_LEFT_OUT_MAX 5u
 #define SCREEN_LINE_MAX 4096u
+#define SCREEN_LABEL_WIDTH 9
+/* On a terminal, two failed rows leave room for the findings. */
+#define SCREEN_BRIEF_ROW_LINES 6u
+
+enum screen_part {
+    SCREEN_CLAIMS,
+    SCREEN_FAILED_ROWS,
+    SCREEN_OTHER_ROWS,
+    SCREEN_PROMISES,
+    SCREEN_UNTESTED,
+    SCREEN_FINDINGS,
+    SCREEN_HINT,
+    SCREEN_SUSPECTS,
+    SCREEN_HELD,
+    SCREEN_GAPS,
+    SCREEN_COUNTS,
+    SCREEN_HUNT,
+    SCREEN_NOTES,
+    SCREEN_PAGE,
+    SCREEN_SUMMARY,
+    SCREEN_VERDICT,
+    SCREEN_PART_COUNT
+};
 
 struct screen {
-    struct buf *out;
+    struct glance_part *parts;
+    struct buf *out;       /* the text of the current part */
+    bool brief;            /* it must fit one screen */
     unsigned width, lines; /* lines: of rows, so far */
 };
+
+static struct buf *
+screen_begin(struct screen *v, enum screen_part part)
+{
+    v->out = &v->parts[part].text;
+    v->out->max = GATE_REPORT_BYTES_MAX;
+    return v->out;
+}
 
 static void PRINTF_LIKE(2, 3)
     screen_line(struct screen *v, const char *fmt, ...)
@@ -101,11 +137,15 @@ screen_rows(struct screen *v, const struct gate_state *state, bool passed_too)
         bad += screen_rank(sorted[i]) > 0;
     }
     qsort(sorted, count, sizeof(*sorted), screen_compare);
-    while (shown < bad && v->lines + 3 <= room)
+    screen_begin(v, SCREEN_FAILED_ROWS);
+    v->lines = 0;
+    while (shown < bad &&
+           v->lines + 3 <= (v->brief ? SCREEN_BRIEF_ROW_LINES : room))
         screen_row(v, sorted[shown++]);
     if (shown < bad)
         screen_line(v, "and %zu more that did not pass", bad - shown);
-    else if (passed_too && v->lines + count - shown <= room)
+    screen_begin(v, SCREEN_OTHER_ROWS);
+    if (shown == bad && passed_too && v->lines + count - shown <= room)
         while (shown < count)
             screen_row(v, sorted[shown++]);
 }
@@ -195,61 +235,136 @@ screen_unmet(struct screen *v, const struct gate_state *state)
             unmet.count, unmet.items[0]);
 }
 
+static void
+screen_optional_steps(struct screen *v, const struct gate_state *state)
+{
+    FOR_EACH (row, state->rows)
+        if (gate_outcome_is(row->outcome, STATUS_PASSED) &&
+            gate_attempt_evidence(gate_row_attempt(row),
+                                  STEPS_EXCUSED_EVIDENCE) > 0)
+            screen_line(v, "note     %s: %s", row->scenario,
+                        gate_row_reason(row));
+}
+
+static void
+screen_totals(struct screen *v, const struct gate_state *state, bool claims)
+{
+    const struct gate_hunt *hunt = state->hunt;
+    CLEANUP(counts_release) struct counts by_status = {0}, by_state = {0};
+
+    FOR_EACH (row, state->rows)
+        counts_add(&by_status, gate_row_word(row), 1);
+    FOR_EACH (claim, state->claims)
+        counts_add(&by_state, claim_state_names[claim->state], 1);
+    screen_begin(v, SCREEN_COUNTS);
+    screen_counts(v, "rows", &by_status, "");
+    screen_optional_steps(v, state);
+    screen_left_out(v, state);
+    screen_unmet(v, state);
+    screen_begin(v, SCREEN_HUNT);
+    if (hunt != NULL)
+        screen_line(v, "hunt     %s", hunt->text ?: "");
+    if (hunt != NULL && hunt->directory != NULL)
+        screen_line(v, "         %s/report.html", hunt->directory);
+    screen_begin(v, SCREEN_NOTES);
+    screen_counts(v, "claims", &by_state,
+                  claims ? "" : " (each with --claims, or in the report)");
+}
+
+static void
+screen_verdict(struct screen *v, const struct gate_state *state,
+               const json_t *saved, const char *dir)
+{
+    screen_begin(v, SCREEN_NOTES);
+    never_ran_put_parts(v->out, saved, "parts    ", NULL);
+    if (state->plan.part.count > 0)
+        screen_line(v, "note     only a part: 'ordeal merge' has the verdict");
+    if (!state->plan.scope.release)
+        screen_line(
+            v, "note     suite '%s' counts for no release%s", state->plan.suite,
+            state->plan.only == NULL ? "" : " with --only or --nemesis");
+    if (state->other_build_trials > 0)
+        screen_line(v,
+                    "note     the system has changed: %" PRId64
+                    " earlier runs count only for their findings",
+                    state->other_build_trials);
+    if (state->build_change != NULL)
+        screen_line(v, "changed  %s", state->build_change);
+    screen_begin(v, SCREEN_PAGE);
+    if (state->progress != GATE_FINISHED)
+        screen_line(v, "note     %s: ordeal gate --resume %s",
+                    state->never_ran.count > 0 ? "rows are missing"
+                                               : "not finished",
+                    dir);
+    screen_line(v, "page     %s/" PAGE_FILE, dir);
+    screen_begin(v, SCREEN_SUMMARY);
+    screen_line(v, "report   %s/summary.md", dir);
+    buf_printf(screen_begin(v, SCREEN_VERDICT), "%s  gate %s  (seed %s)",
+               gate_outcome_name(state->outcome), state->plan.suite,
+               gate_state_seed(state));
+    never_ran_put(v->out, saved);
+    buf_puts(v->out, "\n");
+}
+
+static void
+screen_put_whole(struct buf *out, const struct screen *v)
+{
+    for (size_t i = 0; i < SCREEN_PART_COUNT; i++) {
+        const char *text = buf_text(&v->parts[i].text);
+        CLEANUP_FREE char *wrapped =
+            v->width == 0
+                ? NULL
+                : terminal_wrapped(text, v->width, SCREEN_LABEL_WIDTH);
+
+        buf_puts(out, wrapped ?: text);
+    }
+}
+
 void
 gate_screen(struct buf *out, const struct gate_state *state, const char *dir,
             unsigned width, bool claims)
 {
     json_auto_t *saved = gate_state_to_json(state);
-    const struct gate_hunt *hunt = state->hunt;
-    struct screen v = {.out = out, .width = width};
-    CLEANUP(counts_release) struct counts by_status = {0}, by_state = {0};
+    struct glance_part parts[SCREEN_PART_COUNT] = {
+        [SCREEN_CLAIMS] = {.optional = true},
+        [SCREEN_FAILED_ROWS] = {.weight = 4},
+        [SCREEN_OTHER_ROWS] = {.optional = true},
+        [SCREEN_PROMISES] = {.optional = true},
+        [SCREEN_UNTESTED] = {.weight = 1},
+        [SCREEN_FINDINGS] = {.weight = 3},
+        [SCREEN_HINT] = {.optional = true},
+        [SCREEN_SUSPECTS] = {.weight = 1},
+        [SCREEN_GAPS] = {.weight = 2},
+        [SCREEN_COUNTS] = {.weight = 1},
+        [SCREEN_HUNT] = {.weight = 2},
+        [SCREEN_NOTES] = {.weight = 2},
+        [SCREEN_SUMMARY] = {.optional = true},
+    };
+    struct screen v = {.parts = parts,
+                       .width = width,
+                       .brief = width > 0 && !claims && !terminal_is_verbose()};
+    struct buf *gaps = screen_begin(&v, SCREEN_GAPS);
 
+    screen_begin(&v, SCREEN_CLAIMS);
     if (claims)
         screen_claims(&v, state);
     screen_failures(&v, state);
-    v.lines = 0;
     screen_rows(&v, state, state->promises.count == 0);
-    FOR_EACH (row, state->rows)
-        counts_add(&by_status, gate_row_word(row), 1);
-    FOR_EACH (claim, state->claims)
-        counts_add(&by_state, claim_state_names[claim->state], 1);
-    buf_puts(out, "\n");
-    promises_text(out, state, width);
-    findings_text(out, state);
-    held_text(out, json_object_get(saved, "properties"), 9);
-    screen_counts(&v, "rows", &by_status, "");
-    screen_left_out(&v, state);
-    screen_unmet(&v, state);
-    if (hunt != NULL)
-        screen_line(&v, "hunt     %s", hunt->text ?: "");
-    if (hunt != NULL && hunt->directory != NULL)
-        screen_line(&v, "         %s/report.html", hunt->directory);
-    screen_counts(&v, "claims", &by_state,
-                  claims ? "" : " (each with --claims, or in the report)");
-    never_ran_put_parts(out, saved, "parts    ", NULL);
-    if (state->plan.part.count > 0)
-        screen_line(&v, "note     only a part: 'ordeal merge' has the verdict");
-    if (!state->plan.scope.release)
-        screen_line(&v, "note     suite '%s' counts for no release%s",
-                    state->plan.suite,
-                    state->plan.only == NULL ? ""
-                                             : " with --only or --nemesis");
-    if (state->other_build_trials > 0)
-        screen_line(&v,
-                    "note     the system has changed: %" PRId64
-                    " earlier runs count only for their findings",
-                    state->other_build_trials);
-    if (state->build_change != NULL)
-        screen_line(&v, "changed  %s", state->build_change);
-    if (state->progress != GATE_FINISHED)
-        screen_line(&v, "note     %s: ordeal gate --resume %s",
-                    state->never_ran.count > 0 ? "rows are missing"
-                                               : "not finished",
-                    dir);
-    screen_line(&v, "page     %s/" PAGE_FILE, dir);
-    screen_line(&v, "report   %s/summary.md", dir);
-    buf_printf(out, "%s  gate %s  (seed %s)", gate_outcome_name(state->outcome),
-               state->plan.suite, gate_state_seed(state));
-    never_ran_put(out, saved);
-    buf_puts(out, "\n");
+    buf_puts(v.out, "\n");
+    promises_text(screen_begin(&v, SCREEN_PROMISES), state, width);
+    promises_put_untested(screen_begin(&v, SCREEN_UNTESTED), state, v.brief);
+    findings_text(screen_begin(&v, SCREEN_FINDINGS), state);
+    findings_hint(screen_begin(&v, SCREEN_HINT), state);
+    suspects_text(screen_begin(&v, SCREEN_SUSPECTS), state->suspects,
+                  SCREEN_LABEL_WIDTH);
+    held_text(screen_begin(&v, SCREEN_HELD), gaps,
+              json_object_get(saved, "properties"), SCREEN_LABEL_WIDTH);
+    screen_totals(&v, state, claims);
+    screen_verdict(&v, state, saved, dir);
+    if (v.brief)
+        glance_fit(out, parts, SCREEN_PART_COUNT, width, SCREEN_LABEL_WIDTH);
+    else
+        screen_put_whole(out, &v);
+    for (size_t i = 0; i < SCREEN_PART_COUNT; i++)
+        buf_release(&parts[i].text);
 }

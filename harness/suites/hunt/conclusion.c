@@ -9,7 +9,6 @@
 #include "base/log.h"
 #include "base/print.h"
 #include "base/signals.h"
-#include "base/text/terminal.h"
 #include "harness/suites/hunt/hunt-internal.h"
 #include "nemesis/plan/fault-names.h"
 
@@ -159,7 +158,6 @@ hunt_judge(struct hunt *h)
 int
 hunt_conclude(struct hunt *h, struct error *err)
 {
-    CLEANUP(buf_release) struct buf text = {.max = HUNT_REPORT_BYTES_MAX};
     const struct error *failure = &h->pool.failure;
 
     h->state.stage = signals_came() || failure->kind != ERROR_NONE
@@ -170,8 +168,7 @@ hunt_conclude(struct hunt *h, struct error *err)
     if (h->options->as_json)
         print_json(stdout, h->saved);
     else if (!h->options->silent)
-        hunt_report_text(h->saved, &text);
-    terminal_print(stdout, buf_text(&text), strlen("signature  "));
+        hunt_report_print(h->saved);
     if (failure->kind == ERROR_NONE)
         return 0;
     if (h->state.status == STATUS_VIOLATION) {
