@@ -165,7 +165,7 @@ up_start(struct up_options *o)
         up_watch(pid);
     if (pid > 0 && up_relay(report[0])) {
         printf("up: %" PRIu64 " nodes; 'ordeal status', 'ordeal ssh n1', "
-               "'ordeal load', 'ordeal fault list',\n'ordeal finish', 'ordeal "
+               "'ordeal load',\n'ordeal fault list', 'ordeal finish', 'ordeal "
                "down'\n",
                o->by_hand.scenario->node_count);
         return 0;

@@ -62,10 +62,16 @@ help_find_page(const char *word)
 {
     json_auto_t *guesses = help_load("base/guesses.json");
     CLEANUP_FREE char *name = xasprintf("%.*s", (int)strcspn(word, "."), word);
+    CLEANUP_FREE char *inner = xasprintf("dev/%s", name);
+    CLEANUP_FREE char *inner_path = help_locate(inner);
     CLEANUP_FREE char *path = NULL;
     const char *words;
     json_t *page;
 
+    /* A page for developers is found only by its file name. */
+    if (inner_path != NULL && strcmp(name, "README") != 0 &&
+        strcmp(word + strlen(name), ".md") == 0)
+        return TAKE(inner);
     json_object_foreach (json_object_get(guesses, "pages"), words, page) {
         CLEANUP_FREE char *pattern = xasprintf("@(%s)", words);
 
@@ -75,13 +81,6 @@ help_find_page(const char *word)
     for (char *c = name; *c != '\0'; c++)
         *c = (char)toupper((unsigned char)*c);
     path = help_locate(name);
-    /* A page for developers is found only by its file name. */
-    if (path == NULL && strstr(word, ".md") != NULL) {
-        CLEANUP_FREE char *bare = name;
-
-        name = xasprintf("dev/%s", bare);
-        path = help_locate(name);
-    }
     return path == NULL ? NULL : TAKE(name);
 }
 

@@ -23,6 +23,7 @@
 #include "systems/program/requests.h"
 #include "workloads/catalog.h"
 
+#define RUN_EXCHANGE_TAIL_SHARE 4
 #define RUN_EXCHANGE_LINES 4
 #define RUN_CUT_LINES 4
 
@@ -93,7 +94,8 @@ run_put_types(const struct result_core *core, struct buf *out)
 }
 
 /* A terminal gets the first and the last lines, which contradict each other.
- * A body may be one long word, so its cut does not wait for a space. */
+ * A body may be one long word, so its cut does not wait for a space. Its end
+ * stays, because results often follow an id. */
 static void
 run_put_exchange(const struct trial *t, size_t width, struct buf *out)
 {
@@ -107,9 +109,13 @@ run_put_exchange(const struct trial *t, size_t width, struct buf *out)
     for (char *rest = lines.data; left > 0; left--) {
         CLEANUP_FREE char *line =
             xasprintf("%-*s%s", RUN_INDENT, label, strsep(&rest, "\n"));
-        size_t len = width > RUN_INDENT && strlen(line) > width
-                         ? width - strlen("...")
-                         : strlen(line);
+        size_t len =
+            width > RUN_INDENT && strlen(line) > width
+                ? width - strlen("...") - width / RUN_EXCHANGE_TAIL_SHARE
+                : strlen(line);
+        const char *tail =
+            line + strlen(line) -
+            (line[len] == '\0' ? 0 : width / RUN_EXCHANGE_TAIL_SHARE);
 
         if (width > 0 && shown >= RUN_EXCHANGE_LINES / 2 &&
             left > RUN_EXCHANGE_LINES / 2)
@@ -117,8 +123,10 @@ run_put_exchange(const struct trial *t, size_t width, struct buf *out)
         shown++;
         while ((line[len] & 0xc0) == 0x80) /* inside a character */
             len--;
-        buf_printf(out, "%.*s%s\n", (int)len, line,
-                   line[len] == '\0' ? "" : "...");
+        while ((*tail & 0xc0) == 0x80)
+            tail++;
+        buf_printf(out, "%.*s%s%s\n", (int)len, line,
+                   line[len] == '\0' ? "" : "...", tail);
         label = "";
     }
 }

@@ -25,8 +25,8 @@
 #define SCREEN_LEFT_OUT_MAX 5u
 #define SCREEN_LINE_MAX 4096u
 #define SCREEN_LABEL_WIDTH 9
-/* On a terminal, two failed rows leave room for the findings. */
-#define SCREEN_BRIEF_ROW_LINES 6u
+/* A terminal gets one failed row, which leaves room for the findings. */
+#define SCREEN_BRIEF_ROW_LINES 3u
 
 enum screen_part {
     SCREEN_CLAIMS,
