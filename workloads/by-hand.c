@@ -134,13 +134,16 @@ static const char *
 by_hand_misfit(const char *type, const char *key, const json_t *given)
 {
     bool number = by_hand_number(key, given);
+    const char *not_number = json_is_integer(given)
+                                 ? "not a whole number from 0"
+                                 : "not a whole number";
     const struct {
         const char *type;
         bool fits;
         const char *otherwise;
     } types[] = {
-        {"number", number, "no whole number from 0"},
-        {"nullable", number || json_is_null(given), "no whole number from 0"},
+        {"number", number, not_number},
+        {"nullable", number || json_is_null(given), not_number},
         {"id", number, "no id"},
         {"numbers", by_hand_whole_numbers(given),
          "no list of 1 to 4 whole numbers, as [1,2]"},

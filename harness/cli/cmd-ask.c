@@ -12,6 +12,7 @@
 
 #include "analyzer/result.h"
 #include "artifacts/status.h"
+#include "base/activity.h"
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/output.h"
@@ -158,8 +159,12 @@ ask_main(const struct command *self, int argc, char **argv)
     if (count < (self == &command_put ? 2 : 1))
         return usage_error(self, "it needs %s", self->synopsis);
     request = ask_request(self, argv, count, node, &err);
-    if (request != NULL && clusters_choose(cluster, dir, &err) == 0)
+    if (request != NULL && clusters_choose(cluster, dir, &err) == 0) {
+        ACTIVITY("waiting for the result%s",
+                 node == NULL ? "; without --node, failures are retried" : "");
+
         answer = control_ask(dir, request, NULL, &err);
+    }
     if (answer == NULL)
         return command_failed(self, &err);
     if (as_json)

@@ -69,7 +69,8 @@ live_describe(struct live_judge *j, const struct checker_result *checker,
 }
 
 /* Several checkers can report one wrong response. The first is the most exact.
- */
+ * The witness of a search can end early if retries fill it, so an anomaly that
+ * it cannot name is never added to a named one. */
 static bool
 live_repeats_finding(const struct workload_result *r,
                      const struct result_finding *f)
@@ -78,6 +79,9 @@ live_repeats_finding(const struct workload_result *r,
         if (earlier == f || !checker_is(f->checker, CHECKER_DATA))
             break;
         if (string_is(earlier->anomaly, f->anomaly) ||
+            (f->found == FOUND_NON_LINEARIZABLE &&
+             string_is(f->checker, CHECKER_LINEARIZABLE) &&
+             checker_is(earlier->checker, CHECKER_DATA)) ||
             (string_is(f->checker, CHECKER_LINEARIZABLE) &&
              f->time_ns.present && earlier->time_ns.value == f->time_ns.value))
             return true;

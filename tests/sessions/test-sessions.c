@@ -341,6 +341,26 @@ test_a_token_comes_from_the_grant_of_its_lock(void)
     CHECK(json_equal(json_array_get(steps, 2), expected));
 }
 
+static void
+test_only_a_fault_excuses_the_step_that_showed_the_bug(void)
+{
+    struct layout layout = {0};
+    CLEANUP(aliases_release)
+    struct aliases a = {.layout = &layout, .node_count = NODES};
+    CLEANUP(recorder_release) struct recorder r = {0};
+    json_auto_t *result = yaml("{value: 1}");
+    struct recorded_ask ask = {.capability = "slots",
+                               .function = "allocate",
+                               .result = result,
+                               .violation = true};
+
+    recorder_init(&r, &a);
+    recorder_ask(&r, &ask);
+    ask.faulted = 1u << 1;
+    recorder_ask(&r, &ask);
+    CHECK(!r.steps->items[0]->optional && r.steps->items[1]->optional);
+}
+
 int
 main(void)
 {
@@ -351,5 +371,6 @@ main(void)
     RUN(test_a_fault_can_hit_a_primary_that_no_view_has_shown);
     RUN(test_each_shard_has_its_aliases);
     RUN(test_a_token_comes_from_the_grant_of_its_lock);
+    RUN(test_only_a_fault_excuses_the_step_that_showed_the_bug);
     return tap_done();
 }

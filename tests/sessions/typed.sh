@@ -88,6 +88,24 @@ case_stale() {
     check_status 'without it, the file passes' 0 "$ordeal" run stale.yaml
 }
 
+# The retries of the grant fill the witness of the linearizability check.
+case_retried() {
+    types 'up --bug stale-read'
+    types 'ask get_resource resource=3'
+    depose
+    pid=$("$ordeal" fault facts | awk -v node="$new" '$1 == node && $7 == "pid" { print $8 }')
+    # A session does one thing at a time, so it could not heal a pause meanwhile.
+    "$ordeal" exec "$new" -- sh -c "kill -STOP $pid; echo stopped; sleep 9; kill -CONT $pid" >paused &
+    soon [ -s paused ]
+    "$ordeal" ask reserve resource=3 holder=7 ttl=20 >granted 2>&1
+    wait $!
+    check 'a slow operation says that it waits' grep '^working: .*retried' granted
+    check 'and succeeds' grep '^ok' granted
+    types "ask get_resource resource=3 --node $old"
+    check 'one response gets one mark' [ "$(grep -c '^VIOLATION' said)" = 1 ]
+    types down
+}
+
 # The replica grants every fifth request that it should refuse.
 case_double() {
     types 'up --bug double-allocation'
@@ -242,7 +260,7 @@ case_load() {
     check 'and have run the load' grep 'load 200/s: running' "$work/err"
 }
 
-[ $# != 0 ] || set -- stale double own_stale own_double hidden unread newcomer loopback load
+[ $# != 0 ] || set -- stale retried double own_stale own_double hidden unread newcomer loopback load
 $terminal new-session -d -s keeper cat
 for case; do
     note "$case"

@@ -164,11 +164,11 @@ recorder_may_be_refused(const struct aliases *a, const struct recorded_ask *ask)
     node_set group = layout_group(a->layout, a->node_count, ask->node);
     node_set backups = a->replicas & ~aliases_primaries(a);
 
-    return ask->violation || node_set_has(ask->faulted, ask->node) ||
+    return node_set_has(ask->faulted, ask->node) ||
            (ask->addressed && node_set_has(backups, ask->node)) ||
            2 * node_set_count(ask->faulted & group) >= node_set_count(group) ||
            (ask->faulted != 0 &&
-            json_get_bool(recorder_function(ask), "reads"));
+            (ask->violation || json_get_bool(recorder_function(ask), "reads")));
 }
 
 void

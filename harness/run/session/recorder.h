@@ -4,9 +4,9 @@
  *
  * A replay that passes must have set the scene, so a step that succeeded must
  * succeed again. But a fix often makes the system refuse what it had served.
- * So an operation is optional if a correct system might refuse it: it showed a
- * violation, it was sent to a backup, its node or half of its group was under a
- * fault, or it was a read under any fault.
+ * So an operation is optional if a correct system might refuse it: it was sent
+ * to a backup, its node or half of its group was under a fault, or it was a
+ * read or showed a violation under any fault.
  *
  *   recorder_init -> (begin, [failover], action, end ...) -> recorder_release
  *
