@@ -247,6 +247,14 @@ def a_red_gate_keeps_the_evidence_of_its_failed_rows(w: World) -> None:
 
 
 @case
+def wrong_data_withdraws_the_claims_that_it_left_undecided(w: World) -> None:
+    at_risk(w, durability={})
+    gate = w.run("gate ./kv --only '*r-@(crash|pause)' --format json", VIOLATION,
+                 bugs=[bug(STALE, "kill")]).json
+    assert [one["state"] for one in gate["properties"]] == ["violated", "untested"]
+
+
+@case
 def each_workload_has_its_own_aimed_rows_and_claims(w: World) -> None:
     path = w.last("kv/system.yaml")
     text = path.read_text() + "remembers: {for: 1h, functions: [write, counter.add]}\n"

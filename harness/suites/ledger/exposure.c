@@ -165,6 +165,19 @@ exposure_add_reason(struct exposure_item *item, const struct ledger_trial *t,
     string_set(&item->remedy, undecided ? "fix that first" : p->remedy);
 }
 
+static bool
+exposure_has_wrong_data(const struct ledger_trial *t, const char *workload)
+{
+    for (size_t i = 0; i < t->property_count; i++) {
+        const struct ledger_property *p = &t->properties[i];
+
+        if (p->state == PROPERTY_VIOLATED && property_concerns_data(p->property) &&
+            string_is(p->workload ?: t->workload ?: "", workload))
+            return true;
+    }
+    return false;
+}
+
 void
 exposure_add(struct exposure *exposure, const struct ledger_trial *t,
              bool known)
@@ -178,6 +191,9 @@ exposure_add(struct exposure *exposure, const struct ledger_trial *t,
 
         item->promised |= p->promised;
         item->missed |= p->promised && p->state == PROPERTY_UNTESTED;
+        item->doubted |= !known && p->state == PROPERTY_UNKNOWN &&
+                         property_concerns_data(p->property) &&
+                         exposure_has_wrong_data(t, item->workload);
         exposure_add_reason(item, t, p, p->state == PROPERTY_UNKNOWN);
         exposure_add_triggers(item, p,
                               decided || p->state == PROPERTY_UNTESTED);
@@ -240,6 +256,16 @@ exposure_add_undecided(struct exposure *exposure, const struct ledger_trial *t)
     }
 }
 
+static void
+exposure_withdraw(struct exposure_item *item)
+{
+    item->state = EXPOSURE_UNTESTED;
+    item->opportunities = 0;
+    counts_release(&item->by_class);
+    FOR_EACH (trigger, item->triggers)
+        trigger->count = 0;
+}
+
 void
 exposure_distrust(struct exposure *exposure, const char *workload)
 {
@@ -248,11 +274,7 @@ exposure_distrust(struct exposure *exposure, const char *workload)
             !string_is(item->workload, workload) ||
             !property_concerns_data(item->property))
             continue;
-        item->state = EXPOSURE_UNTESTED;
-        item->opportunities = 0;
-        counts_release(&item->by_class);
-        FOR_EACH (trigger, item->triggers)
-            trigger->count = 0;
+        exposure_withdraw(item);
         string_set(&item->reason, "the workload's canary was missed");
         string_set(&item->remedy, "see the canary's row");
     }
@@ -278,11 +300,14 @@ exposure_covers(const struct exposure *exposure, const char *property,
 void
 exposure_move(struct exposure *to, struct exposure *from)
 {
-    FOR_EACH (item, *from)
+    FOR_EACH (item, *from) {
+        if (item->doubted && item->state == EXPOSURE_HELD)
+            exposure_withdraw(item);
         if (item->state != EXPOSURE_UNTESTED && !item->owed) {
             string_set(&item->reason, NULL);
             string_set(&item->remedy, NULL);
         }
+    }
     exposure_release(to);
     *to = *from;
     *from = (struct exposure){0};

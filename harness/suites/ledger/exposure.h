@@ -43,6 +43,7 @@ struct exposure_item {
     struct bug_triggers triggers;
     char *reason, *remedy; /* from a trial without opportunities, or NULL */
     int reason_rank;
+    bool doubted; /* the wrong data of a new finding may violate it too */
     /* The classes of the trials in which a known finding obscured it. */
     struct strings obscured;
 };
