@@ -13,7 +13,6 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
 #include "artifacts/held.h"
-#include "artifacts/phases.h"
 #include "artifacts/report.h"
 #include "artifacts/suspects.h"
 #include "base/arena.h"
@@ -469,7 +468,7 @@ summary_timeline(const struct run_report *r, struct buf *out)
             const struct report_phase *phase = &r->phases[p++];
 
             buf_printf(out, "- %.1f s: **", summary_seconds(phase->start_ns));
-            text_markdown(out, phase_label(phase->name));
+            text_markdown(out, phase->name);
             buf_printf(out, "** (%.1f s)", summary_seconds(phase->duration_ns));
             if (phase->problem != NULL) {
                 buf_puts(out, ": ");

@@ -18,7 +18,6 @@
 #include "artifacts/bundle.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
-#include "artifacts/phases.h"
 #include "base/activity.h"
 #include "base/arena.h"
 #include "base/file.h"
@@ -257,7 +256,7 @@ recover_reason(const struct recover_run *run)
         return xstrdup("the disk of the output directory was full, so the "
                        "driver could not finish the bundle");
     return xasprintf("the driver died in phase '%s'",
-                     phase_label(json_get_text(run->status, "phase")));
+                     json_get_text(run->status, "phase"));
 }
 
 static int
@@ -337,7 +336,7 @@ recover_bundle(const char *status_path, json_t *status, struct error *failure)
     run.dir = xstrdup(status_path);
     *strrchr(run.dir, '/') = '\0';
     log_info("recover", "%s: its driver died in phase '%s'", run.dir,
-             phase_label(json_get_text(status, "phase")));
+             json_get_string(status, "phase"));
     if (runtime != NULL && runtime[0] != '\0' && path_exists(runtime)) {
         if (provider_attach(&run.provider, runtime, clock_monotonic(), &err) <
             0)

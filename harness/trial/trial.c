@@ -321,11 +321,11 @@ trial_run_phase(struct trial *t, const struct trial_phase *phase)
     v->failed |= !ok;
     if (!ok && signals_came() && t->load == NULL && err.kind != ERROR_BUG)
         trial_mark_insufficient(t, CAUSE_INTERRUPTED,
-                                "interrupted by a signal: %s: %s",
-                                phase_label(phase->name), err.text);
+                                "interrupted by a signal: %s: %s", phase->name,
+                                err.text);
     else if (!ok)
-        trial_mark(t, trial_blame(phase, &err), "%s: %s",
-                   phase_label(phase->name), err.text);
+        trial_mark(t, trial_blame(phase, &err), "%s: %s", phase->name,
+                   err.text);
 }
 
 /* ---- the phases ---- */

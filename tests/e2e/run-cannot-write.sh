@@ -15,7 +15,7 @@ run_in_the_way() {
     wait $!
 }
 check_status 'the run comes to infra' 3 run_in_the_way
-check 'and names the file' grep -q '^why  *infra: checking history: .*analysis.json' "$work/out"
+check 'and names the file' grep -q '^why  *infra: analyse: .*analysis.json' "$work/out"
 check 'nothing is called internal' \
     sh -c '! grep internal "$1"' sh "$work/out"
 done_testing
