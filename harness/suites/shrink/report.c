@@ -80,13 +80,14 @@ report_add_settings(struct shrink_report *r)
 {
     for (unsigned i = 0; i < r->state->settings.all.count; i++) {
         const struct shrink_setting *one = r->state->settings.all.items[i];
-        struct odds o = search_without_setting(r->search, i);
+        bool decided;
+        struct odds o = search_without_setting(r->search, i, &decided);
 
         if (!(r->result->defaults >> i & 1) && settings_applies(one, &r->plan))
-            *LIST_NEW(r->settings) =
-                (struct shrink_kept){.text = settings_text(one),
-                                     .without = o,
-                                     .needed = o.runs > 0 && o.hits == 0};
+            *LIST_NEW(r->settings) = (struct shrink_kept){
+                .text = settings_text(one),
+                .without = o,
+                .needed = decided && o.runs > 0 && o.hits == 0};
     }
 }
 

@@ -1076,11 +1076,21 @@ search_without(const struct search *s, size_t fault)
 }
 
 struct odds
-search_without_setting(const struct search *s, unsigned setting)
+search_without_setting(const struct search *s, unsigned setting,
+                       bool *ret_decided)
 {
-    if (s->without_setting[setting] == 0)
+    size_t number = s->without_setting[setting];
+
+    *ret_decided = number != 0;
+    if (number == 0 && s->best != SEARCH_CASE_NONE) {
+        struct search_case c = s->cases[s->best];
+
+        c.defaults |= UINT64_C(1) << setting;
+        number = search_find(s, &c);
+    }
+    if (number == 0 || number == SEARCH_CASE_NONE)
         return (struct odds){0};
-    return s->cases[s->without_setting[setting]].odds;
+    return s->cases[number].odds;
 }
 
 size_t

@@ -180,8 +180,9 @@ size_t search_best(const struct search *s);
 size_t search_without(const struct search *s, size_t fault);
 size_t search_confirm(const struct search *s);
 /* Returns the runs in which this setting's default alone made a failure go, or
- * made it rarer. There may be none. */
-struct odds search_without_setting(const struct search *s, unsigned setting);
+ * made it rarer. There may be none, or too few to decide that. */
+struct odds search_without_setting(const struct search *s, unsigned setting,
+                                   bool *ret_decided);
 size_t search_fault_count(const struct search *s); /* of the plan */
 
 #endif

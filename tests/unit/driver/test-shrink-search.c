@@ -518,6 +518,24 @@ test_goes_on(void)
 
 /* Without time for more, what is known by then is confirmed. */
 static void
+test_runs_of_an_undecided_setting_are_reported(void)
+{
+    uint32_t ms[] = {1000};
+    const struct search_fault fault = {0};
+    struct search *s = search_of(ms, 1, 1, 1);
+    bool decided;
+    size_t next;
+
+    search_simplify(s, 1);
+    search_describe(s, &fault, false, false);
+    while (search_case(s, next = search_next(s))->defaults == 0)
+        search_result(s, next, search_case(s, next)->ms[0] > 0);
+    search_result(s, next, false);
+    CHECK(search_without_setting(s, 0, &decided).runs == 1 && !decided);
+    search_free(s);
+}
+
+static void
 test_hurry(void)
 {
     struct truth t = {.fault_count = 2, .ms = {1000, 1000}, .odds = 1};
@@ -583,6 +601,7 @@ main(void)
     RUN(test_kinds_and_repeats);
     RUN(test_last_faults_first);
     RUN(test_goes_on);
+    RUN(test_runs_of_an_undecided_setting_are_reported);
     RUN(test_hurry);
     RUN(test_not_confirmed);
     RUN(test_lost);
