@@ -34,6 +34,8 @@ redis)
     need_release redis-server=8.8.0
     echo "{name: '$ORDEAL_SRCDIR/tests/real-bugs/redis', binary: '${release:?}'}" >redis.yaml
     check_rate 'Redis loses a write' 80 finds lost 3m ./redis.yaml
+    check 'its saved state aims at the acknowledgement' \
+        grep -q early_ack runs/hunts/*/finding-1/*/state/scenario.yaml
     ;;
 stale-cache) check_rate "$1" 70 finds diverge 5m "$here/raft" ;;
 one-block) check_rate "$1" 80 finds linearizable 5m "$here/store" --knob "bug=$1" ;;

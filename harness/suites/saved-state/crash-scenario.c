@@ -285,6 +285,16 @@ rerun_save(struct saved *s, const struct plan *plan, unsigned phases,
     return saved_write(s, STATE_SCENARIO, &text, 0644, err);
 }
 
+/* No file operation stands for a response that overtakes a held call. */
+static bool
+rerun_needs_early_ack(const struct saved *s)
+{
+    FOR_EACH (f, s->faults)
+        if (f->at_early_ack && !s->is_swept && saved_needs_client(s))
+            return true;
+    return false;
+}
+
 int
 saved_write_scenario(struct saved *s, struct error *err)
 {
@@ -299,6 +309,8 @@ saved_write_scenario(struct saved *s, struct error *err)
 
     if (s->plan.node_count == 0)
         return error_set(err, ERROR_CONFIG, "the run has no plan");
+    if (rerun_needs_early_ack(s))
+        return rerun_save(s, &s->plan, 1, err);
     plan.concurrent_max = PLAN_CONCURRENT_MAX;
     plan.nodes_down_max = plan_target_count(&plan);
     for (unsigned i = 0; i < s->story.crash_count; i++) {

@@ -80,5 +80,6 @@ saved_load_faults(struct saved *s)
 
         f->at_file = json_object_get(link, "file") != NULL ||
                      json_object_get(link, "crash_point") != NULL;
+        f->at_early_ack = json_object_get(link, "early_ack") != NULL;
     }
 }

@@ -62,6 +62,7 @@ struct saved_fault {
     node_set nodes;
     bool is_crash;
     bool at_file; /* a file operation triggered it */
+    bool at_early_ack;
     int64_t begun_ns, injected_ns, proved_ns, healing_ns, recovered_ns;
     int64_t cuts[NODE_COUNT_MAX]; /* the generations of a power cut */
 };
