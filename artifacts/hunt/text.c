@@ -250,6 +250,10 @@ hunt_setting_facts(const json_t *hunt, json_t *facts, struct buf *text)
                 buf_printf(text, "%s%s=%s",
                            text->len == 0 ? "knob values " : ", ", name, value);
     hunt_fact(facts, "untried", text);
+    json_object_foreach (json_object_get(hunt, "focused"), name, runs)
+        if (json_integer_value(runs) == 0)
+            buf_printf(text, "%s%s", text->len == 0 ? "" : "; ", name);
+    hunt_fact(facts, "untried", text);
     pair_report_sizes(hunt, text);
     hunt_fact(facts, "nodes", text);
     if (json_get_int(lanes, "samples") > 0)

@@ -45,6 +45,13 @@ def test_a_short_hunt_has_time_for_drawn_faults(w: World) -> None:
     assert [one for one in drawn(w, '"net-drop"') if one not in drawn(w, '"episode"')], hunt
 
 
+def test_a_report_names_the_sorts_that_had_no_trial(w: World) -> None:
+    describe(w, changeable=["threads"], value_bytes_max=300000)
+    untried = "untried    knobs that change at a restart; the largest values\n"
+    assert untried in w.run("hunt ./kv --time 1m", PASSED, lanes=1).out
+    assert all(w.run(f"{HUNT} --time 3m", PASSED, lanes=4).json["focused"].values())
+
+
 def test_only_what_the_description_allows_is_drawn(w: World) -> None:
     describe(w, tolerates=["crash", "pause"])
     w.run(f"{HUNT} --time 3m", PASSED, failing_sizes=[1])

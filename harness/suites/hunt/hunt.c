@@ -189,6 +189,7 @@ hunt_search(struct hunt *h)
                                         .exited = hunt_exited,
                                         .tick = hunt_tick};
 
+    focus_init(h);
     h->pool.lanes_wanted = hunt_has_one_cluster(h) ? 1 : h->options->lanes;
     lanes_auto_init(&h->pool.governor, h->pool.dir,
                     h->swarm.calibration.overhead_ns);

@@ -217,7 +217,8 @@ static const struct schema state_schema = SCHEMA(
     MEMBER_LIST(properties, exposure_item_schema, .sparse = true),
     MEMBER_SPARSE(all_workloads), MEMBER(no_fault_tested),
     MEMBER(other_build_trials), MEMBER(build_change), MEMBER(not_shared),
-    MEMBER_SPARSE(optional), MEMBER_STRUCT(pairs, pair_table_schema),
+    MEMBER_SPARSE(optional), MEMBER_SPARSE(focused),
+    MEMBER_STRUCT(pairs, pair_table_schema),
     MEMBER_WORD(status, run_status_names));
 #undef SCHEMA_OF
 

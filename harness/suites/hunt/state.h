@@ -147,6 +147,8 @@ struct hunt_state {
     struct counts sometimes; /* above 0: a trial has met the assertion */
     struct counts sizes;     /* above 0: the system runs on so many nodes */
     struct counts optional;  /* checks that had a verdict, by their option */
+    struct counts
+        focused; /* trials of the sorts that the description asks for */
     struct knob_coverage knobs;
     struct pair_table pairs;
     LIST_OF(struct coverage_sample) coverage;

@@ -33,7 +33,8 @@ suspects_is_known(const struct known *known, const struct ledger_trial *t,
     return known_find(known, t, &f).fit == KNOWN_ACCEPTED;
 }
 
-/* A check of liveness adds no fault, so it explains only an outage. */
+/* A check of liveness adds no fault, so it explains only an outage. One
+ * bug has many symptoms, so a trial gives only its first as a suspect. */
 void
 suspects_demote_optional(struct ledger_trial *t, struct arena *a)
 {
@@ -49,7 +50,7 @@ suspects_demote_optional(struct ledger_trial *t, struct arena *a)
         if (string_is(t->option, OPTIONAL_LIVENESS) &&
             !checker_is(f.checker, CHECKER_OUTAGE))
             t->findings[t->finding_count++] = f;
-        else
+        else if (t->suspect_count == 0)
             t->suspects[t->suspect_count++] = (struct ledger_suspect){
                 .signature =
                     arena_printf(a, "with %s: %s", t->option, f.signature),

@@ -45,6 +45,7 @@ merge_add_sums(struct hunt_state *all, const struct merge_part *p,
     counts_add_all(&all->faults, &own->faults);
     counts_add_all(&all->errors, &own->errors);
     counts_add_all(&all->optional, &own->optional);
+    counts_add_all(&all->focused, &own->focused);
     counts_add_all(&all->sizes, &own->sizes);
     counts_add_all(&all->sometimes, &own->sometimes);
     pair_table_join(&all->pairs, &own->pairs);

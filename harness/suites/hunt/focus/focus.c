@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "harness/suites/hunt/focus/sorts.h"
+#include "systems/knobs.h"
 
 /* Of the lanes' time. Without peers, sequences and moves have little to do. */
 #define FOCUS_SHARE 0.17
@@ -25,6 +26,27 @@ static const struct {
     [FOCUS_OPTIONAL] = {focus_draw_optional, 2},
     [FOCUS_STALLS] = {focus_draw_stalls, 1},
 };
+
+/* A report names these until they have had a trial. */
+static const char *const focus_names[FOCUS_SORT_COUNT] = {
+    [FOCUS_KNOB_CHANGE] = "knobs that change at a restart",
+    [FOCUS_LARGE_VALUES] = "the largest values",
+};
+
+void
+focus_init(struct hunt *h)
+{
+    const struct system *system = h->subject.system;
+
+    /* Short hunts in a row begin with different checks. */
+    h->focus.first_optional = (unsigned)h->catalogue.trials;
+    if (json_object_get(system->params, CHANGEABLE_KEY) != NULL)
+        counts_add(&h->state.focused, focus_names[FOCUS_KNOB_CHANGE], 0);
+    if (system->value_bytes_max > 0 &&
+        (strings_have(&h->swarm.families, "register") ||
+         strings_have(&h->swarm.families, "kv")))
+        counts_add(&h->state.focused, focus_names[FOCUS_LARGE_VALUES], 0);
+}
 
 static double
 focus_share(const struct hunt *h)
@@ -145,6 +167,8 @@ void
 focus_count(struct hunt *h, const struct ledger_trial *t,
             const struct draft *draft)
 {
+    bool decided = t->status == STATUS_PASSED || t->status == STATUS_VIOLATION;
+
     if (t->state != LEDGER_FINISHED)
         return;
     if (t->option != NULL)
@@ -155,8 +179,9 @@ focus_count(struct hunt *h, const struct ledger_trial *t,
         focus_count_stalls(h, t);
         return;
     }
+    if (focus_names[draft->focus] != NULL)
+        counts_add(&h->state.focused, focus_names[draft->focus], decided);
     h->focus.unfired += t->fault_count == 0;
     if (draft_node_count(draft) == 1)
-        h->focus.needs_peers |=
-            t->status != STATUS_PASSED && t->status != STATUS_VIOLATION;
+        h->focus.needs_peers |= !decided;
 }

@@ -40,10 +40,12 @@ struct focus {
     } sorts[FOCUS_SORT_COUNT];
     double debt;             /* time beyond their share */
     unsigned optional_turns; /* also of the checks that were impossible */
-    int64_t unfired;         /* trials in which no trigger fired */
+    unsigned first_optional;
+    int64_t unfired; /* trials in which no trigger fired */
     bool needs_peers;
 };
 
+void focus_init(struct hunt *h);
 /* Returns a checked draft, or NULL if it is not their turn. */
 struct draft *focus_next(struct hunt *h, int64_t left_ns);
 void focus_tick(struct hunt *h);

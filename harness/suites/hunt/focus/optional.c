@@ -161,7 +161,8 @@ focus_draw_optional(const struct focus_turn *t)
     for (size_t i = 0; i < ARRAY_LEN(optional_checks); i++) {
         unsigned number = t->hunt->focus.optional_turns++;
         const struct optional_check *check =
-            &optional_checks[number % ARRAY_LEN(optional_checks)];
+            &optional_checks[(t->hunt->focus.first_optional + number) %
+                             ARRAY_LEN(optional_checks)];
         struct focus_turn turn = *t;
         struct draft *draft;
 
