@@ -666,6 +666,7 @@ operation_merge(struct calls *c, uint64_t *cell, uint32_t row,
     uint32_t other = (uint32_t)*cell - 1;
     uint32_t first = row < other ? row : other, second = row ^ other ^ first;
     struct outcome before;
+    const struct outcome *kept, *weaker;
 
     row_read(c, other, &before);
     if (before.decoded == DECODED_CALL && mine->decoded == DECODED_CALL &&
@@ -676,7 +677,11 @@ operation_merge(struct calls *c, uint64_t *cell, uint32_t row,
         c->contradiction_lines[0] = before.end_line;
         c->contradiction_lines[1] = mine->end_line;
     }
-    row_fill(c, first, mine->decoded < before.decoded ? mine : &before);
+    kept = mine->decoded < before.decoded ? mine : &before;
+    weaker = kept == mine ? &before : mine;
+    if (weaker->decoded != DECODED_DROP && c->model->fold != NULL)
+        c->model->fold(c, &kept->call, &weaker->call);
+    row_fill(c, first, kept);
     *cell = (*cell & ~(uint64_t)UINT32_MAX) | (first + 1);
     row_drop(c, second);
 }

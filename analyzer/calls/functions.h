@@ -49,10 +49,16 @@ enum lock_function {
     LOCK_RELEASE, /* a: the owner, or ABSENT; b: the token, or ABSENT */
 };
 
-/* lease; key: the lease.  list: the latest time at which the call took effect
- * and the earliest at which the lease that it gives can expire, two words each
- * (models/lease.c): nanoseconds, INT64_MIN when no time is known. */
-enum { LEASE_CALL_END, LEASE_CALL_UNTIL = 2, LEASE_CALL_WORDS = 4 };
+/* lease; key: the lease.  list: the latest time at which the call took effect,
+ * the earliest at which the lease that it gives can expire, and the time from
+ * which that counts, two words each (models/lease.c): nanoseconds, INT64_MIN
+ * when no time is known. */
+enum {
+    LEASE_CALL_END,
+    LEASE_CALL_UNTIL = 2,
+    LEASE_CALL_SENT = 4,
+    LEASE_CALL_WORDS = 6
+};
 #define LEASE_UNTIL_NEVER INT64_MAX      /* not by the clock */
 #define LEASE_UNTIL_SAME (INT64_MAX - 1) /* a renewal that does not say */
 enum lease_function {

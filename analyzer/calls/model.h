@@ -146,6 +146,11 @@ struct model_ops {
                            const struct record *end, struct call *ret,
                            struct error *err);
 
+    /* Two attempts of an operation become the call 'kept', and either may have
+     * executed it. NULL: only the order of their events matters. */
+    void (*fold)(struct calls *c, const struct call *kept,
+                 const struct call *other);
+
     /* Called once, by calls_finish, when all calls are in their columns: may
      * fill in what only all of them together tell (what a lease that a command
      * names consists of).  NULL: nothing. */

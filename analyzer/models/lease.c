@@ -161,8 +161,26 @@ lease_decode(struct calls *c, const struct record *invoke,
                 f == LEASE_RENEW && until == LEASE_UNTIL_NEVER
                     ? LEASE_UNTIL_SAME
                     : until);
+    model_put64(words + LEASE_CALL_SENT, until == 0 ? 0 : invoke->time_ns);
     ret->list = calls_list(c, words, LEASE_CALL_WORDS);
     return model_plain_end(end);
+}
+
+/* A retry may get the stored response of an earlier attempt, whose TTL has been
+ * running since. */
+static void
+lease_fold(struct calls *c, const struct call *kept, const struct call *other)
+{
+    uint32_t *words = &c->lists[kept->list + 1];
+    int64_t until = model_get64(words + LEASE_CALL_UNTIL);
+    int64_t sent = model_get64(words + LEASE_CALL_SENT);
+    int64_t earlier = model_get64(&c->lists[other->list + 1 + LEASE_CALL_SENT]);
+
+    if (earlier < 0 || earlier >= sent)
+        return;
+    model_put64(words + LEASE_CALL_SENT, earlier);
+    if (until != INT64_MIN && until < LEASE_UNTIL_SAME)
+        model_put64(words + LEASE_CALL_UNTIL, until - (sent - earlier));
 }
 
 static void
@@ -276,6 +294,7 @@ const struct model_ops model_lease = {
     .pairs = true,
     .fields = LOCK_FIELDS,
     .decode = lease_decode,
+    .fold = lease_fold,
     .prepare = lock_prepare,
     .initial = lease_initial,
     .init = lease_init,

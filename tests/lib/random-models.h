@@ -346,7 +346,7 @@ random_lease_draw(struct random_calls *g, struct random_client *client,
                                     LEASE_READ};
     static const uint8_t wants[] = {LEASE_ACQUIRE, LEASE_ACQUIRE, LEASE_READ,
                                     LEASE_EXPIRE};
-    uint32_t words[LEASE_CALL_WORDS], draw = random_below(g, 4);
+    uint32_t words[LEASE_CALL_WORDS] = {0}, draw = random_below(g, 4);
     int64_t until = LEASE_UNTIL_NEVER;
 
     ret->function = client->memory > 0 ? holds[draw] : wants[draw];

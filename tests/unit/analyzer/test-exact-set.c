@@ -173,7 +173,7 @@ lease_fill(struct calls *c, struct rng *rng)
     bool clock = rng_below(rng, 2) == 0, ttl = rng_below(rng, 3) > 0;
 
     for (uint32_t i = 0; i < c->count; i++) {
-        uint32_t o = 0, words[LEASE_CALL_WORDS];
+        uint32_t o = 0, words[LEASE_CALL_WORDS] = {0};
         while (o < count && (c->complete[last[o]] >= c->invoke[i] ||
                              rng_below(rng, 3) == 0)) {
             o++;

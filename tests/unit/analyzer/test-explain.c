@@ -114,7 +114,7 @@ static void
 put_lease(struct calls *c, enum lease_function f, uint32_t owner,
           uint32_t invoke)
 {
-    uint32_t words[LEASE_CALL_WORDS];
+    uint32_t words[LEASE_CALL_WORDS] = {0};
     uint32_t i = calls_append(c, (uint8_t)f, owner, invoke, invoke + 1);
 
     c->a[i] = value_of_int(c, owner);
