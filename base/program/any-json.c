@@ -7,7 +7,6 @@
 #include "base/program/any-json.h"
 #include "base/text/redact.h"
 
-#define ANY_JSON_MARK "json:"
 #define ANY_JSON_FLAGS (JSON_COMPACT | JSON_ENCODE_ANY | JSON_ENSURE_ASCII)
 
 static struct value

@@ -12,6 +12,7 @@
 #include "base/buf.h"
 #include "base/value.h"
 
+#define ANY_JSON_MARK "json:"
 /* The history adds up to four fields, and an event has at most 512 KiB. */
 #define ANY_JSON_KEYS_MAX (FIELDS_MAX - 4)
 #define ANY_JSON_BYTES_MAX (400u << 10)

@@ -104,6 +104,10 @@ ordeal_plain(struct parse *ps, const struct event *e, struct typed *t,
         else
             return false;
     }
+    /* It may be JSON text. */
+    if (value != NULL && value->type == VALUE_LIST && value->list.count > 1 &&
+        value->list.items[0].type == VALUE_STRING)
+        return false;
     t->value = (struct tree){0};
     if (value != NULL)
         t->value = value->type == VALUE_INT ? ordeal_int(value->integer)

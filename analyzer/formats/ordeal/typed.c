@@ -9,6 +9,7 @@
 #include "analyzer/formats/ordeal/typed.h"
 #include "analyzer/formats/print.h"
 #include "base/json-get.h"
+#include "base/program/any-json.h"
 #include "base/program/exchange.h"
 
 /* Room for the fields that stand for something else. */
@@ -129,6 +130,35 @@ typed_edn(struct parse *ps, const struct tree *text, struct tree *ret)
     ps->end = end;
     ps->complete = complete;
     return good;
+}
+
+/* A run keeps real numbers as JSON text, and models take 17.0 for 17. Numbers
+ * and lists of them read the same in EDN. Returns other values unchanged. */
+static struct tree
+typed_numbers(struct parse *ps, const struct tree *value)
+{
+    struct tree text = {.kind = TREE_STRING}, numbers;
+    size_t size = 1;
+    char *all;
+
+    if (value->kind != TREE_LIST || value->count < 2 ||
+        !tree_is(value->items, ANY_JSON_MARK))
+        return *value;
+    for (uint32_t i = 1; i < value->count; i++) {
+        if (value->items[i].kind != TREE_STRING)
+            return *value;
+        size += value->items[i].count;
+    }
+    text.text = all = parse_alloc(ps, size);
+    for (uint32_t i = 1; i < value->count; i++) {
+        memcpy(all + text.count, value->items[i].text, value->items[i].count);
+        text.count += value->items[i].count;
+    }
+    all[text.count] = '\0';
+    return strspn(all, "0123456789.,-[]") == text.count &&
+                   typed_edn(ps, &text, &numbers)
+               ? numbers
+               : *value;
 }
 
 static enum typed_status
@@ -329,10 +359,10 @@ typed_fields(struct parse *ps, const struct tree *fields, struct typed *t,
                 return status;
             continue;
         }
-        only = key + 1;
+        only = &kept[2 * count + 1];
         only_name = name;
         kept[2 * count] = key[0];
-        kept[2 * count++ + 1] = key[1];
+        kept[2 * count++ + 1] = typed_numbers(ps, key + 1);
     }
     if (count == 0)
         return TYPED_RECORD;
