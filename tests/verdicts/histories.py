@@ -130,8 +130,44 @@ def redeliveries() -> Iterator[Point]:
                [] if promised and killed else ["set-full: duplicated"])
 
 
+def leases() -> Iterator[Point]:
+    for first, findings in ("unknown", 0), ("fail", 1):
+        h = History("lease", **RETRIES)
+        for outcome in first, "ok":
+            same = {"process": len(h.events), "node": "n1", "op": f"{1:032x}"}
+            h.ms += 3000
+            h.record("invoke", "acquire", {"lock": 0, "owner": 1, "ttl_ms": 1000, "mutation": True},
+                     **same)
+            h.record(outcome, "acquire", {}, **same)
+        h.done("acquire", {"lock": 0, "owner": 2, "ttl_ms": 1000})
+        yield (f"a lease is granted again just after the retry of '{first}'",
+               sum("lease" in one for one in signatures(h)), findings)
+
+
+def real_numbers() -> Iterator[Point]:
+    for model, text, verdict in (("counter", "7.0", "valid"), ("counter", "8.0", "invalid"),
+                                 ("set-full", "[7.0]", "valid")):
+        h = History(model)
+        add(h, 1, 7, "ok")
+        h.done("read", {"key": 0}, {"value": ["json:", text]})
+        yield f"a read of {text} after 7 was added", h.analyze()["verdict"], verdict
+
+
+def hidden_duplicates() -> Iterator[Point]:
+    for open_amount, expected in (2, "held"), (9, "untested"):
+        h = History("pn-counter", stale_reads=True, **RETRIES)
+        add(h, 1, 5, "ok", "ok")
+        add(h, 2, open_amount, "unknown")
+        h.record("note", "phase", {"name": "sweep"})
+        h.done("read", {"key": 0}, {"value": 5})
+        states = {item["property"]: item["state"] for item in h.analyze()["properties"]}
+        yield (f"a retry of 5 beside an indeterminate {open_amount}",
+               states.get("duplicate_execution"), expected)
+
+
 def main() -> None:
-    points = [*tokens(), *liveness(), *hints(), *accusations(), *redeliveries()]
+    points = [*tokens(), *liveness(), *hints(), *accusations(), *redeliveries(), *leases(),
+              *real_numbers(), *hidden_duplicates()]
     for number, (name, result, expected) in enumerate(points, 1):
         print(f"{'ok' if result == expected else 'not ok'} {number} - {name}")
         if result != expected:

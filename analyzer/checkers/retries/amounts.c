@@ -60,6 +60,14 @@ amounts_explain(const struct effects *e, const struct sum_entry *x,
         ret->cause = NULL;
 }
 
+/* Without fresh reads only the last one counts, and indeterminate changes may
+ * explain what a second execution would add to it. */
+static bool
+amounts_would_show(const struct sum_entry *change, const struct sum_entry *last)
+{
+    return change->amount > last->high - last->low || sum_excess(last) != 0;
+}
+
 static struct shift
 amounts_find_shift(const struct effects *e, const struct sum_entry *x,
                    uint32_t count)
@@ -85,7 +93,8 @@ amounts_find_shift(const struct effects *e, const struct sum_entry *x,
     for (const struct sum_entry *r = x; last != NULL && r < last; r++) {
         struct sendings s = effects_sendings(e, r->call, TABLE_NONE);
 
-        if (s.second_invoke < last->begin && (e->fresh_reads || !debits))
+        if (s.second_invoke < last->begin &&
+            (e->fresh_reads || (!debits && amounts_would_show(r, last))))
             e->observed[s.operation] = true;
     }
     if (first == NULL || sum_excess(last) == 0 || (debits && !e->fresh_reads))
