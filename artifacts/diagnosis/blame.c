@@ -10,6 +10,8 @@
  */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "artifacts/diagnosis/inquiry.h"
 #include "artifacts/faults.h"
 #include "base/faults/fault-traits.h"
@@ -91,6 +93,25 @@ blame_count(const struct inquiry *q, const char *node, enum destroys least,
                  f->destroys >= least && fault_span_hits(f, node);
     }
     return count;
+}
+
+bool
+blame_needs_no_fault(const struct inquiry *q, const json_t *checker)
+{
+    json_t *witness, *event;
+    size_t i, k;
+
+    json_array_foreach (json_object_get(checker, "witnesses"), i, witness) {
+        json_int_t last = -1;
+
+        json_array_foreach (json_object_get(witness, "events"), k, event)
+            last = MAX(last, json_integer_value(event));
+        if (last >= 0 &&
+            blame_count(q, NULL, DESTROYS_NOTHING, 0,
+                        recall_time(q->recall, (uint32_t)last)) == 0)
+            return true;
+    }
+    return false;
 }
 
 const char *

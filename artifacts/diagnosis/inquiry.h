@@ -111,6 +111,9 @@ const struct fault_span *blame(const struct inquiry *q, const char *node,
 unsigned blame_count(const struct inquiry *q, const char *node,
                      enum destroys least, int64_t from_ns, int64_t to_ns);
 
+/* Returns whether one of the checker's witnesses precedes all faults. */
+bool blame_needs_no_fault(const struct inquiry *q, const json_t *checker);
+
 /* Returns how surely the fault is blamed, as the key "blame" says it. */
 const char *blame_name(const struct diagnosis *d);
 

@@ -359,13 +359,18 @@ losses_put_count(const struct inquiry *q, const struct losses *all,
 }
 
 /* A harmless restart can expose what an earlier fault did to the files. A fault
- * that cannot lose the write is blamed only on the writer's own node. */
+ * that cannot lose the write is blamed only on the writer's own node. After its
+ * heal, that node may be a deposed primary, whose write another node misses. */
 static bool
 losses_only_follow(const struct inquiry *q, const struct loss *l,
                    const struct fault_span *f)
 {
-    const char *node = inquiry_node(q, &q->recall->attempts[l->write]);
+    const struct recall_attempt *w = &q->recall->attempts[l->write];
+    const char *node = inquiry_node(q, w);
 
+    if (f->to_ns < w->start_ns &&
+        w->node == q->recall->attempts[l->missed].node)
+        return true;
     if (f->destroys == DESTROYS_MEMORY &&
         blame_count(q, node, DESTROYS_DISK, 0, f->begun_ns) > 0)
         return true;
@@ -385,7 +390,9 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     d->event = missed->from;
     d->node = inquiry_node(q, all->doubtful ? missed : w);
     d->fault = losses_blame(q, l, &d->possible_faults);
-    d->only_precedes = d->fault != NULL && losses_only_follow(q, l, d->fault);
+    d->only_precedes =
+        d->fault != NULL && (losses_only_follow(q, l, d->fault) ||
+                             blame_needs_no_fault(q, d->checker));
     if (losses_only_delays(d->fault))
         d->failover = losses_failover(q, l, d->fault);
     d->steps = losses_steps(q, d, l);

@@ -85,7 +85,8 @@ witness_singles_out(const struct inquiry *q, const struct diagnosis *d,
     enum destroys least =
         alone ? MIN(f->destroys, DESTROYS_MEMORY) : DESTROYS_NOTHING;
 
-    if (q->broken_without_fault || first == wrong || f->to_ns < first->start_ns)
+    if (q->broken_without_fault || blame_needs_no_fault(q, d->checker) ||
+        first == wrong || f->to_ns < first->start_ns)
         return false;
     for (const struct recall_attempt *a = first; a < wrong; a++)
         if (a->outcome == RECALL_OK && a->wrote && diagnosis_shows(d, a) &&

@@ -261,6 +261,21 @@ test_no_likely_cause_after_an_anomaly_without_a_fault(void)
 }
 
 static void
+test_no_likely_cause_of_a_loss_after_a_witness_without_a_fault(void)
+{
+    begin("set-full");
+    put(1, "n1", "add", "1");
+    get(2, "n1", "[]");
+    put(3, "n1", "add", "2");
+    get(8, "n1", "[1]");
+    headline("[{'checker':'set-full','verdict':'invalid','anomaly':'lost',"
+             "'witness':{'events':[4,6]},'witnesses':[{'events':[0,1,2,3]}]}]",
+             "[" FAULT("kill", "n1", 5, 6) "]");
+    CHECK_STR(json_get_text(found, "anomaly"), "lost write");
+    CHECK_STR(json_get_text(found, "blame"), "first_seen_after");
+}
+
+static void
 test_any_fault_may_have_caused_the_failover(void)
 {
     begin("cas-register");
@@ -943,6 +958,7 @@ main(void)
     RUN(test_a_contradiction_after_the_heal_has_no_likely_cause);
     RUN(test_a_contradiction_between_spared_nodes_has_no_likely_cause);
     RUN(test_no_likely_cause_after_an_anomaly_without_a_fault);
+    RUN(test_no_likely_cause_of_a_loss_after_a_witness_without_a_fault);
     RUN(test_any_fault_may_have_caused_the_failover);
     RUN(test_a_lost_write_is_a_finding_of_its_own);
     RUN(test_a_finding_has_the_time_of_its_last_response);
