@@ -6,6 +6,8 @@
  * Most reservations are soon confirmed or released. A few confirmed ones are
  * kept across faults. With a TTL, a few are abandoned: their client confirms or
  * releases only after another has got the resource, like one that was paused.
+ * The new holder waits for that release, and for a reserve that shows whether
+ * it has freed the resource.
  *
  * With a stock, clients keep what they get of the contested resource until it
  * is sold out, so that they race for its last unit.
@@ -45,8 +47,12 @@ struct holding {
     enum holding_state state;
     uint64_t kept_until; /* a step */
     bool confirm_sent;
+    bool overtaken;       /* another holder has got its resource */
     struct id128 release; /* the last one that was generated */
 };
+
+/* The reserve that follows an overtaken holder's release. */
+enum retest { RETEST_NONE, RETEST_DUE, RETEST_SENT };
 
 struct reservations_workload {
     struct plain plain;
@@ -59,6 +65,7 @@ struct reservations_workload {
     bool sold_out; /* the contested resource, at its last reserve */
     /* How many indeterminate operations may keep each resource taken. */
     unsigned doubts[PLAIN_KEYS_MAX];
+    enum retest retests[PLAIN_KEYS_MAX];
     struct map open; /* by operation id; 1: it counts in 'doubts' */
     bool auditing;
     int64_t audited;       /* resources */
@@ -169,6 +176,33 @@ reservations_read(int64_t resource, struct arena *a, struct workload_step *ret)
     fields_set_int(a, &ret->op.args, "resource", resource);
 }
 
+static bool
+reservations_retest(struct reservations_workload *w, unsigned client,
+                    struct arena *a, struct workload_step *ret)
+{
+    for (int64_t resource = 0; resource < w->plain.keys; resource++) {
+        if (w->retests[resource] != RETEST_DUE)
+            continue;
+        w->retests[resource] = RETEST_SENT;
+        reservations_reserve(w, client, resource, a, ret);
+        ret->races = false;
+        return true;
+    }
+    return false;
+}
+
+static bool
+reservations_awaits_retest(const struct reservations_workload *w,
+                           const struct holding *h)
+{
+    bool awaits = w->retests[h->resource] != RETEST_NONE;
+
+    for (size_t i = 0; i < w->count; i++)
+        awaits |=
+            w->holdings[i].overtaken && w->holdings[i].resource == h->resource;
+    return awaits && !h->overtaken;
+}
+
 static void
 reservations_next(struct workload *base, unsigned client, struct arena *a,
                   struct workload_step *ret)
@@ -181,6 +215,8 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
     struct holding *oldest = NULL;
 
     w->steps++;
+    if (action != ACTION_READ && reservations_retest(w, client, a, ret))
+        return;
     for (size_t i = 0; i < w->count; i++) {
         struct holding *h = &w->holdings[i];
 
@@ -189,7 +225,8 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
         if (w->stock > 1 && h->resource == w->contested && !w->sold_out &&
             action != ACTION_CONFIRM)
             continue;
-        if (h->client == client && h->state == HOLDING_ACTIVE && active++ == 0)
+        if (h->client == client && h->state == HOLDING_ACTIVE &&
+            !reservations_awaits_retest(w, h) && active++ == 0)
             oldest = h;
     }
     if (action == ACTION_READ && reservations_sends(w, ACTION_READ)) {
@@ -247,6 +284,8 @@ reservations_audit(struct workload *base, struct workload_audit *audit,
     audit->remaining =
         (int64_t)w->count +
         2 * ((w->plain.keys - w->audited) * w->stock - w->audited_units);
+    if (reservations_retest(w, audit->client, a, ret))
+        return true;
     for (size_t i = 0; i + (size_t)w->audited_units < w->count; i++) {
         struct holding *h = &w->holdings[i];
 
@@ -294,10 +333,14 @@ reservations_record_grant(struct reservations_workload *w, struct holding *h,
     w->bare = fields_get(result, "value") == NULL &&
               fields_get(result, "token") == NULL;
     h->release = (struct id128){0, 0};
-    for (size_t i = 0; i < w->count; i++)
-        if (w->holdings[i].resource == h->resource &&
-            (w->stock == 1 || w->holdings[i].state == HOLDING_ABANDONED))
-            w->holdings[i].state = HOLDING_ACTIVE;
+    for (struct holding *o = w->holdings; o < w->holdings + w->count; o++) {
+        if (o->resource != h->resource)
+            continue;
+        if (w->stock == 1 || o->state == HOLDING_ABANDONED)
+            o->state = HOLDING_ACTIVE;
+        o->overtaken = o != h && w->stock == 1 && w->fenced &&
+                       reservations_sends(w, ACTION_RELEASE);
+    }
     if (w->auditing && h->resource == w->audited &&
         ++w->audited_units == w->stock) {
         w->exhausted = w->stock > 1;
@@ -318,6 +361,8 @@ reservations_record_release(struct reservations_workload *w, struct holding *h,
     if (r->kind == EVENT_FAIL ? r->again
                               : r->kind == EVENT_UNKNOWN && w->fenced)
         return;
+    if (h->overtaken && plain_accepted(r))
+        w->retests[h->resource] = RETEST_DUE;
     w->doubts[h->resource] += r->kind != EVENT_OK && h->grant != NULL;
     json_decref(h->grant);
     w->count--;
@@ -378,6 +423,8 @@ reservations_done(struct workload *base, unsigned client,
             reservations_draw_idle(w, h, HOLDING_KEPT);
     } else {
         reservations_track_doubt(w, op->id, resource, open);
+        if (w->retests[resource] == RETEST_SENT)
+            w->retests[resource] = RETEST_NONE;
         if (resource == w->contested)
             reservations_move_contest(w, client, accepted);
         if (h == NULL && (accepted || (open && w->fenced && w->bare))) {

@@ -24,8 +24,8 @@ grants_add_witness(struct checker_run *run, const struct tenure *a,
     witness_event(run, b->from);
 }
 
-/* A service that frees a resource for whoever asks has accepted a third
- * holder's release between the two grants. */
+/* A service that frees a resource without checking its holder has accepted a
+ * third holder's release between the two grants. */
 static void
 grants_add_stray_release(struct checker_run *run, const struct tenure *a,
                          const struct tenure *b)

@@ -498,6 +498,7 @@ test_planted_bugs_are_found_by_name(void)
                                 cases[i].bug >= EXECUTES_RETRIES
                             ? 1
                             : 7));
+        CHECK(found == 10 || cases[i].bug != RELEASES_OTHERS);
     }
 }
 
