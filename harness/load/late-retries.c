@@ -270,6 +270,8 @@ late_await_answer(struct load_client *c, const struct kept *k,
             outcome = late_repeat(c, k, node);
             node = node_set_from(l->nodes, node + 1);
         }
+        l->stuck = (struct late_sampled){
+            k->op, k->mark, outcome == REPEAT_IN_PROGRESS ? c : NULL};
         if (outcome != REPEAT_IN_PROGRESS || !late_has_time(l, deadline_ns))
             return outcome;
         clock_sleep_ns(l->o.clock, load_backoff(c, round));
@@ -319,6 +321,13 @@ late_repeat_everywhere(struct load_client *c, enum kept_kind kind,
 bool
 late_finish(struct load *l, int64_t deadline_ns)
 {
+    const struct kept stuck = {.op = l->stuck.op, .mark = l->stuck.mark};
+
+    /* A wait that is extended goes on with that key. */
+    if (l->stuck.by != NULL &&
+        late_await_answer(l->stuck.by, &stuck, deadline_ns) ==
+            REPEAT_IN_PROGRESS)
+        return false;
     if (late_repeat_sample(l, deadline_ns) == REPEAT_IN_PROGRESS)
         return false;
     for (unsigned i = 0; i < l->o.client_count; i++)

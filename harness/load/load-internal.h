@@ -149,6 +149,8 @@ struct load {
     struct mix mix;
     struct backlog backlog;
     struct late_sample sample;
+    struct late_sampled
+        stuck; /* was in progress at a deadline, if it has 'by' */
     struct load_open *open[LOAD_OPEN_MAX];
 
     /* Of the sweep under way; the cursor under workload_lock. */

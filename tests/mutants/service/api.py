@@ -6,10 +6,12 @@ Without a bug, serve() passes each request of a current leader straight to Raft.
 """
 from __future__ import annotations
 
+import json
 from time import monotonic, time
 
 from machine import Machine, is_read
 from raft import ELECTION_S, HEARTBEAT_S, NOT_LEADER, Raft
+from storage import load_json, replace_file
 from switches import BUG, bug, oddity, planted
 
 TYPE_CHECKING = False
@@ -35,6 +37,9 @@ class Api:
         self.deadlines: dict[tuple[str, float], float] = {}
         self.cache: dict[Any, Any] = {}  # only bugs use it
         self.last_keys = [one["key"] for one in raft.log.entries if one.get("key")][-1:]
+        if BUG == "key-lock-survives-crash":  # and the next crash, too
+            self.last_keys += load_json("key-locks", [])
+            replace_file("key-locks", json.dumps(self.last_keys).encode())
 
     def is_serving(self) -> bool:
         return self.raft.role == "leader" and self.raft.is_current()
