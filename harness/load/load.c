@@ -532,6 +532,18 @@ load_may_retry(const struct delivery *p)
             window_holds(p->by, &p->mark) && !window_is_at_risk(p->by->load));
 }
 
+/* A retry that succeeds would hide that a failed write took effect. So one of
+ * this many writes stays failed, where reads of its key can show that. */
+#define LOAD_UNRETRIED_SHARE 8
+
+static bool
+load_stays_failed(const struct delivery *p)
+{
+    return p->windowed && !p->doubt && p->result.redirect < 0 &&
+           p->by->load->o.workload->ops->key_read != NULL &&
+           p->op->id.hi % LOAD_UNRETRIED_SHARE == 0;
+}
+
 /*
  * Attempts until an answer is recorded, the operation cannot succeed, or
  * p->until_ns.  At least one attempt unless everything is halted.
@@ -557,6 +569,7 @@ load_deliver(struct delivery *p)
             return ENDING_REFUSED;
         }
         if (!p->op->mutation || load_late(p) || !load_may_retry(p) ||
+            load_stays_failed(p) ||
             (p->once && !p->doubt && round + 1 >= node_set_count(l->nodes)) ||
             (p->makes_room &&
              (p->result.memory_full || load_is_in_progress(&p->result))))

@@ -177,6 +177,8 @@ CASES = {
     "bad_cas_stuck": Case(system("register", "bug-stuck=cas", recovery_s=4),
                           scenario("register", 8, fault("kill"), fault("pause", "5s")),
                           "availability: partial-outage", blames("first_seen_after", "pause")),
+    "bad_false_failure": Case(system("set", "bug-false-failure=5", (503,)),
+                              scenario("set", 6, clients=1), "set-full: failed write visible"),
     "ok_pool_exhausted": Case(NEVER_FREED, scenario("slots", 6)),
     "ok_key_lock": Case(system("counter", "claim=80", recovery_s=120, **CLAIMS),
                         scenario("counter", 14, *KILLS, clients=6, rate=100)),

@@ -150,6 +150,8 @@ def mutate(path: str, args: Json, key: str) -> Response:
     if key and key in executed:
         acted(f"executed again {path} {key}")
     executed.add(key)
+    denied = time.monotonic() - BORN < option("bug-false-failure") and (
+        args["value"] not in state.get(object_of("set", args), []))
     apart = ON.get("bug-key-after", "-") in path
     log("do", path, args, now, key, apart)
     if "lag" in ON and path.endswith(("/add", "/enqueue")):
@@ -163,6 +165,9 @@ def mutate(path: str, args: Json, key: str) -> Response:
             log("key", key, response)
         while len(responses) > option("bug-key-lru", 1e9):
             del responses[next(iter(responses))]
+    if denied:
+        acted("reported a failure")
+        return 503, {"error": "try again"}
     return (504, {}) if next(mutations) == option("timeout-at") else response
 
 
