@@ -13,6 +13,7 @@
 
 #include "artifacts/bundle.h"
 #include "base/json-get.h"
+#include "base/text/quantity.h"
 #include "harness/scenario/readable.h"
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/system-path.h"
@@ -153,10 +154,7 @@ rerun_keep_prelude(const struct saved *s, struct happened_run *run,
 static json_t *
 rerun_first_link(const struct rerun_anchor *anchor, int64_t delay_ns)
 {
-    json_t *after =
-        delay_ns < NS_PER_MS
-            ? NULL
-            : json_sprintf("%lldms", (long long)(delay_ns / NS_PER_MS));
+    json_t *after = delay_ns < NS_PER_MS ? NULL : quantity_of_ns(delay_ns);
 
     if (anchor->label != NULL)
         return json_pack("{s:s, s:s, s:o*}", "fault", anchor->label, "step",

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
+#include "base/text/quantity.h"
 #include "harness/suites/shrink/plain.h"
 #include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/strength.h"
@@ -90,10 +91,9 @@ plain_burst(struct plan *plan, struct plan_entry *e, const json_t *early_ack)
     if (e->on != NULL && strcmp(e->target, "primary") == 0)
         snprintf(e->target, sizeof(e->target), "event");
     if (e->on == NULL)
-        e->on = json_pack(
-            "{s:s, s:i, s:o}", "event", "ok", "every", PLAIN_BURST_OPERATIONS,
-            "cooldown",
-            json_sprintf("%lldms", (long long)(e->duration_ns / NS_PER_MS)));
+        e->on = json_pack("{s:s, s:i, s:o}", "event", "ok", "every",
+                          PLAIN_BURST_OPERATIONS, "cooldown",
+                          quantity_of_ns(e->duration_ns));
 }
 
 static struct plan_entry *
