@@ -170,9 +170,10 @@ exposure_has_wrong_data(const struct ledger_trial *t, const char *workload)
 {
     for (size_t i = 0; i < t->property_count; i++) {
         const struct ledger_property *p = &t->properties[i];
+        const char *own = p->workload ?: t->workload ?: "";
 
-        if (p->state == PROPERTY_VIOLATED && property_concerns_data(p->property) &&
-            string_is(p->workload ?: t->workload ?: "", workload))
+        if (p->state == PROPERTY_VIOLATED && string_is(own, workload) &&
+            property_concerns_data(p->property))
             return true;
     }
     return false;
