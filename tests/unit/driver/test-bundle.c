@@ -361,10 +361,10 @@ test_summary(void)
         "| 1 | kill | n1 (primary) | 7.5 s | 9.0 s | confirmed | confirmed |\n"
         "| 2 | partition | n1 n2 | 20.0 s | - | not proven | not proven |\n\n"
         "## Timeline\n\n"
-        "- 0.0 s: **starting nodes** (4.2 s)\n"
+        "- 0.0 s: **provision** (4.2 s)\n"
         "- 5.0 s: **load** (60.0 s)\n"
         "- 7.5 s: n1 was killed; n3 became primary after 0.4 s\n"
-        "- 65.0 s: **healing** (1.0 s): node n2 does not answer\n\n"
+        "- 65.0 s: **heal** (1.0 s): node n2 does not answer\n\n"
         "## Notes\n\n"
         "- teardown: n2 had to be destroyed\n\n</details>\n\n"
         "## To run it again\n\n    ./repro.sh\n");
