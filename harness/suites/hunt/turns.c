@@ -253,10 +253,12 @@ hunt_turns_tick(struct hunt *h)
             h->turns.debt -= turns_search_share(h);
 }
 
+/* The first recording of a round never waits. */
 static bool
 turns_search_is_behind(const struct hunt *h)
 {
     return h->turns.debt < 0 && h->swarm.kinds.count > 0 &&
+           h->state.crash_states.episodes.count > 0 &&
            h->state.trial_count >= HUNT_SEARCH_AFTER_TRIALS &&
            turns_searches_running(h) <
                ceil(turns_search_share(h) * h->pool.allowed);
