@@ -420,7 +420,9 @@ load_track_spread(struct load *l, const struct delivery *p)
                               strcmp(fields_text(&p->op->args, "claim"),
                                      "linearizable") != 0)
         return;
-    if (r->kind == EVENT_UNKNOWN || (r->kind == EVENT_FAIL && r->again))
+    /* During a fault, a deposed primary may serve beside its successor. */
+    if (r->kind == EVENT_UNKNOWN || (r->kind == EVENT_FAIL && r->again) ||
+        (l->o.system->promises.one_primary && load_faults_active(l)))
         spread_refused(s);
     else if (p->op->mutation ? load_wrote(l, p->op, r) : r->kind == EVENT_OK)
         spread_served(s, p->node);

@@ -228,6 +228,28 @@ test_redirects_are_followed(void)
     teardown(&f);
 }
 
+static void
+test_two_primaries_owe_no_reads_after_the_heal(void)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct operation op = {.function = "get_resource"};
+    struct load_faults faults = {0};
+    struct load_answer answer;
+    struct error err = {0};
+    struct fixture f;
+
+    setup(&f, 1, 0, &(struct load_options){.faults = &faults});
+    fields_set_int(&a, &op.args, "resource", 1);
+    fields_set_string(&a, &op.args, "claim", "linearizable");
+    for (int healed = 0; healed < 2; healed++) {
+        faults.active = !healed;
+        for (int i = 0; i < 30; i++)
+            CHECK_OK(load_ask(f.load, &op, i % 2, &answer, &err), &err);
+        CHECK_INT(load_serving_nodes(f.load, false), healed ? 3 : 0);
+    }
+    teardown(&f);
+}
+
 static bool fate_healed;
 static int64_t fate_slot;
 
@@ -837,6 +859,7 @@ main(void)
     RUN(test_every_attempt_is_recorded);
     RUN(test_unknown_attempts_are_retried_with_their_id);
     RUN(test_redirects_are_followed);
+    RUN(test_two_primaries_owe_no_reads_after_the_heal);
     RUN(test_an_operation_by_hand_is_recorded_and_resolved);
     RUN(test_given_up_operations_are_resolved);
     RUN(test_a_full_memory_is_emptied_to_resolve);
