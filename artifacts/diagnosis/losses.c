@@ -378,6 +378,17 @@ losses_only_follow(const struct inquiry *q, const struct loss *l,
            (f->destroys != DESTROYS_NOTHING || !fault_span_hits(f, node));
 }
 
+static bool
+losses_need_no_fault(const struct inquiry *q, const struct losses *all,
+                     const struct diagnosis *d)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (blame_count(q, NULL, DESTROYS_NOTHING, 0,
+                        q->recall->attempts[all->items[i].missed].end_ns) == 0)
+            return true;
+    return blame_needs_no_fault(q, d->checker);
+}
+
 static void
 losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
 {
@@ -391,8 +402,8 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     d->node = inquiry_node(q, all->doubtful ? missed : w);
     d->fault = losses_blame(q, l, &d->possible_faults);
     d->only_precedes =
-        d->fault != NULL && (losses_only_follow(q, l, d->fault) ||
-                             blame_needs_no_fault(q, d->checker));
+        d->fault != NULL &&
+        (losses_only_follow(q, l, d->fault) || losses_need_no_fault(q, all, d));
     if (losses_only_delays(d->fault))
         d->failover = losses_failover(q, l, d->fault);
     d->steps = losses_steps(q, d, l);

@@ -276,6 +276,20 @@ test_no_likely_cause_of_a_loss_after_a_witness_without_a_fault(void)
 }
 
 static void
+test_no_likely_cause_if_losses_began_without_a_fault(void)
+{
+    begin("set-full");
+    put(1, "n1", "add", "1");
+    get(2, "n1", "[]");
+    put(3, "n1", "add", "2");
+    put(4, "n1", "add", "3");
+    get(8, "n1", "[]");
+    headline("[" INVALID("set-full", "lost", "4,8") "]",
+             "[" FAULT("kill", "n1", 5, 6) "]");
+    CHECK_STR(json_get_text(found, "blame"), "first_seen_after");
+}
+
+static void
 test_any_fault_may_have_caused_the_failover(void)
 {
     begin("cas-register");
@@ -959,6 +973,7 @@ main(void)
     RUN(test_a_contradiction_between_spared_nodes_has_no_likely_cause);
     RUN(test_no_likely_cause_after_an_anomaly_without_a_fault);
     RUN(test_no_likely_cause_of_a_loss_after_a_witness_without_a_fault);
+    RUN(test_no_likely_cause_if_losses_began_without_a_fault);
     RUN(test_any_fault_may_have_caused_the_failover);
     RUN(test_a_lost_write_is_a_finding_of_its_own);
     RUN(test_a_finding_has_the_time_of_its_last_response);
