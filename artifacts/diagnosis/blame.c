@@ -106,7 +106,7 @@ blame_needs_no_fault(const struct inquiry *q, const json_t *checker)
 
         json_array_foreach (json_object_get(witness, "events"), k, event)
             last = MAX(last, json_integer_value(event));
-        if (last >= 0 &&
+        if (last >= 0 && last < q->recall->table->event_count &&
             blame_count(q, NULL, DESTROYS_NOTHING, 0,
                         recall_time(q->recall, (uint32_t)last)) == 0)
             return true;
