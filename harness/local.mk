@@ -130,6 +130,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/jobs/pool.c %D%/suites/jobs/pool.h \
 	%D%/suites/jobs/runner.c %D%/suites/jobs/runner.h \
 	%D%/suites/jobs/settle.c %D%/suites/jobs/settle.h \
+	%D%/suites/jobs/share.c %D%/suites/jobs/share.h \
 	%D%/suites/jobs/work-dir.c %D%/suites/jobs/work-dir.h \
 	%D%/suites/ledger/build-load.c \
 	%D%/suites/ledger/build.c %D%/suites/ledger/build.h \

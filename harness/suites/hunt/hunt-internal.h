@@ -36,21 +36,21 @@ struct hunt {
         unsigned searches;
         unsigned blackouts;
         unsigned upgrades;
-        unsigned calls; /* trials with a fault of call-faults.h */
-        double debt;    /* lane time that searches had beyond their share */
+        unsigned calls;     /* trials with a fault of call-faults.h */
+        struct share share; /* of searches */
     } turns;
     struct {
-        double debt; /* lane time that basic pairs had beyond their share */
+        struct share share; /* of the basic pairs */
         struct build build; /* that the covered pairs have tested */
     } pairs;
     struct {
-        double debt; /* lane time that the walk has had beyond its share */
+        struct share share;
         bool ended_a_round;     /* in this process */
         struct strings divided; /* the episodes that parts divide */
     } walk;
     struct {
         struct state_sweep memory; /* only its features and symptoms */
-        double debt;
+        struct share share;
         bool all_begun; /* the episodes of this round */
         unsigned skip_streak;
     } sweeps;

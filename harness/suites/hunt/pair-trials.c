@@ -10,7 +10,6 @@
  */
 #include "config.h"
 
-#include <math.h>
 #include <sys/param.h>
 
 #include "base/json-get.h"
@@ -326,19 +325,15 @@ hunt_basic_pairs_running(const struct hunt *h)
 void
 hunt_pairs_tick(struct hunt *h)
 {
-    h->pairs.debt += hunt_basic_pairs_running(h);
-    for (size_t i = 0; i < LANES_MAX; i++)
-        if (h->pool.lanes[i].trial != NULL)
-            h->pairs.debt -= BASIC_SHARE;
+    share_tick(&h->pairs.share, &h->pool, BASIC_SHARE,
+               hunt_basic_pairs_running(h));
 }
 
 struct draft *
 hunt_next_basic_pair(struct hunt *h, int64_t left_ns)
 {
-    double lanes = BASIC_SHARE * h->pool.allowed;
-
     if (hunt_basic_pairs_running(h) >=
-        (h->pairs.debt > 0 ? floor(lanes) : ceil(lanes)))
+        share_lanes(&h->pairs.share, &h->pool, BASIC_SHARE))
         return NULL;
     return pair_draw(h, true, left_ns);
 }

@@ -57,7 +57,7 @@ hunt_skip_recording(struct hunt *h, const char *problem)
 /* ---- the share of the lanes ---- */
 
 struct sweeps_running {
-    unsigned sweeps, episodes, trials;
+    unsigned sweeps, episodes;
 };
 
 static struct sweeps_running
@@ -67,7 +67,6 @@ sweeps_running(const struct hunt *h)
 
     for (const struct lane *l = h->pool.lanes; l < h->pool.lanes + LANES_MAX;
          l++) {
-        running.trials += l->trial != NULL;
         running.sweeps +=
             l->trial != NULL && l->trial->purpose == PURPOSE_STATES;
         running.episodes +=
@@ -102,10 +101,11 @@ hunt_sweeps_tick(struct hunt *h)
 
     if (!hunt_sweeps_come_first(h)) {
         extra = (SWEEPS_LANE_COST - 1) * running.sweeps;
-        h->sweeps.debt = fmax(h->sweeps.debt, 0);
+        h->sweeps.share.debt = fmax(h->sweeps.share.debt, 0);
     }
-    h->sweeps.debt += running.sweeps + running.episodes + extra -
-                      sweeps_share(h) * (running.trials + extra);
+    share_tick(&h->sweeps.share, &h->pool, sweeps_share(h),
+               running.sweeps + running.episodes +
+                   (1 - sweeps_share(h)) * extra);
 }
 
 static bool
@@ -117,8 +117,8 @@ sweeps_have_lane(const struct hunt *h, bool ignore_debt)
 
     return hunt_sweeps_states(h) &&
            running.sweeps + running.episodes <
-               (h->sweeps.debt > 0 && !ignore_debt ? floor(least)
-                                                   : ceil(lanes));
+               (h->sweeps.share.debt > 0 && !ignore_debt ? floor(least)
+                                                         : ceil(lanes));
 }
 
 /* ---- episodes ---- */

@@ -247,21 +247,19 @@ turns_searches_running(const struct hunt *h)
 void
 hunt_turns_tick(struct hunt *h)
 {
-    h->turns.debt += turns_searches_running(h);
-    for (size_t i = 0; i < LANES_MAX; i++)
-        if (h->pool.lanes[i].trial != NULL)
-            h->turns.debt -= turns_search_share(h);
+    share_tick(&h->turns.share, &h->pool, turns_search_share(h),
+               turns_searches_running(h));
 }
 
 /* The first recording of a round never waits. */
 static bool
 turns_search_is_behind(const struct hunt *h)
 {
-    return h->turns.debt < 0 && h->swarm.kinds.count > 0 &&
+    return h->turns.share.debt < 0 && h->swarm.kinds.count > 0 &&
            h->state.crash_states.episodes.count > 0 &&
            h->state.trial_count >= HUNT_SEARCH_AFTER_TRIALS &&
            turns_searches_running(h) <
-               ceil(turns_search_share(h) * h->pool.allowed);
+               share_lanes(&h->turns.share, &h->pool, turns_search_share(h));
 }
 
 static struct draft *

@@ -13,7 +13,6 @@
  */
 #include "config.h"
 
-#include <math.h>
 #include <sys/param.h>
 
 #include "base/json-get.h"
@@ -389,22 +388,19 @@ rounds_share(const struct hunt *h)
 void
 hunt_walk_tick(struct hunt *h)
 {
-    h->walk.debt += rounds_running(h, NULL);
-    for (size_t i = 0; i < LANES_MAX; i++)
-        if (h->pool.lanes[i].trial != NULL)
-            h->walk.debt -= rounds_share(h);
+    share_tick(&h->walk.share, &h->pool, rounds_share(h),
+               rounds_running(h, NULL));
 }
 
 struct draft *
 hunt_walk_next(struct hunt *h, int64_t left_ns)
 {
     int64_t left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS;
-    double lanes = rounds_share(h) * h->pool.allowed;
     struct walk_position *at = &h->catalogue.walk.at;
     unsigned running = rounds_running(h, NULL);
 
     if (left_ms < HUNT_EPISODE_MIN_MS ||
-        running >= (h->walk.debt > 0 ? floor(lanes) : ceil(lanes)))
+        running >= share_lanes(&h->walk.share, &h->pool, rounds_share(h)))
         return NULL;
     if (h->state.part.count > 1 && h->walk.divided.count == 0)
         rounds_list_divided(h);

@@ -55,18 +55,28 @@ focus_share(const struct hunt *h)
                                              : FOCUS_SHARE;
 }
 
-void
-focus_tick(struct hunt *h)
+static unsigned
+focus_running(const struct hunt *h)
 {
+    unsigned count = 0;
+
     for (size_t i = 0; i < LANES_MAX; i++) {
         const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
 
-        if (h->pool.lanes[i].trial != NULL)
-            h->focus.debt -= focus_share(h);
-        if (draft != NULL && draft->focused) {
-            h->focus.debt++;
+        count += draft != NULL && draft->focused;
+    }
+    return count;
+}
+
+void
+focus_tick(struct hunt *h)
+{
+    share_tick(&h->focus.share, &h->pool, focus_share(h), focus_running(h));
+    for (size_t i = 0; i < LANES_MAX; i++) {
+        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
+
+        if (draft != NULL && draft->focused)
             h->focus.sorts[draft->focus].time++;
-        }
     }
 }
 
@@ -74,18 +84,11 @@ focus_tick(struct hunt *h)
 static bool
 focus_has_lane(const struct hunt *h)
 {
-    double lanes = focus_share(h) * h->pool.allowed;
-    unsigned running = 0;
-
     if (h->state.trial_count == 0 ||
         (h->sizing != NULL && h->state.sizes.count == 0))
         return false;
-    for (size_t i = 0; i < LANES_MAX; i++) {
-        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
-
-        running += draft != NULL && draft->focused;
-    }
-    return running < (h->focus.debt > 0 ? floor(lanes) : ceil(lanes));
+    return focus_running(h) <
+           share_lanes(&h->focus.share, &h->pool, focus_share(h));
 }
 
 /* Returns the sort that is furthest behind, of those without a bit in 'tried'.

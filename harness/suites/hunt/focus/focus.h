@@ -17,6 +17,7 @@
 #define ORDEAL_HARNESS_HUNT_FOCUS_FOCUS_H
 
 #include "harness/suites/hunt/draft.h"
+#include "harness/suites/jobs/share.h"
 
 struct hunt;
 struct ledger_trial;
@@ -38,7 +39,7 @@ struct focus {
         unsigned turns;
         double time;
     } sorts[FOCUS_SORT_COUNT];
-    double debt;             /* time beyond their share */
+    struct share share;
     unsigned optional_turns; /* also of the checks that were impossible */
     unsigned first_optional;
     int64_t unfired; /* trials in which no trigger fired */
