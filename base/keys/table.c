@@ -181,15 +181,17 @@ const struct key key_table[] = {
      .help = "Path on each node: file or directory beside this file. /data/opt "
              "is the place for them."},
     {"prepare", AT_NODE | AT_PREVIOUS, KEY_COMMAND,
-     .help =
-         "A command that fills {data} once, for all nodes and for later runs."},
+     .help = "A command that fills {data} once for all nodes of a role, as "
+             "'initdb' does. Up to 256 MiB (compressed) are cached until the "
+             "command or your programs change."},
     {"install", AT_NODE | AT_PREVIOUS, KEY_COMMAND,
      .help = "A command that runs once on each node, before its first start."},
     {"setup", AT_NODE, KEY_COMMAND,
-     .help =
-         "A command that runs once on each node, right after its first start."},
+     .help = "A command that runs once on each node, right after its first "
+             "start. The daemon may not answer yet."},
     {"version", AT_NODE, KEY_COMMAND,
-     .help = "A command that prints the system's version for the bundle."},
+     .help = "A command that prints the system's version for the bundle. It "
+             "runs on the first node after the run, for at most 10 s."},
     {"restart", AT_NODE, KEY_FLAG,
      .help =
          "true: a daemon that exits before all nodes serve is started again."},
@@ -219,7 +221,8 @@ const struct key key_table[] = {
      .help = "The command that runs the daemon in the foreground. Begin the "
              "last command with 'exec'."},
     {"stop", AT_DAEMON, KEY_COMMAND,
-     .help = "A command that runs before the daemon gets SIGTERM."},
+     .help = "A command that runs before the daemon gets SIGTERM. The daemon "
+             "may then exit with 0, 1, 130 or 143."},
     {"ports", AT_DAEMON, KEY_WHOLE, .shape = KEY_LIST, .min = 1, .max = 65535,
      .count_max = NODE_PORT_COUNT_MAX, .example = "[7000]",
      .help = "The ports that clients use, the main one first."},
@@ -262,15 +265,18 @@ const struct key key_table[] = {
     {"after", AT_ROLE, KEY_TEXT, .shape = KEY_LIST,
      .help = "Roles that must serve before this one starts."},
     {"clients", AT_ROLE, KEY_FLAG,
-     .help = "true: operations go to these nodes."},
-    {"helper", AT_ROLE, KEY_FLAG, .help = "true: no fault hits these nodes."},
+     .help = "true: operations go to these nodes. If no role says so, they go "
+             "to all roles with 'ports', except helpers and those with false."},
+    {"helper", AT_ROLE, KEY_FLAG,
+     .help = "true: no fault hits these nodes or their links. They may hold "
+             "data, so durability is then not tested."},
     {"job", AT_ROLE, KEY_FLAG,
      .help =
          "true: a helper that runs its image or its 'setup' once, to its end."},
     {"aliases", AT_ROLE, KEY_TEXT, .shape = KEY_LIST,
      .count_max = SYSTEM_LIST_MAX,
-     .help = "Further host names of its first node; one that ends with "
-             "{role_number} is for each node."},
+     .help = "Further host names of its first node. 'pg{role_number}' names "
+             "all its nodes: pg1, pg2, and so on."},
     {"group", AT_ROLE, KEY_TEXT,
      .help = "Roles with the same group replicate one another, and have one "
              "primary."},
@@ -278,14 +284,14 @@ const struct key key_table[] = {
      .help = "A command that runs once, on the role's first node, when its "
              "nodes accept connections."},
     {"database", AT_ROLE, KEY_TEXT, .flags = KEY_OWN_CHECK,
-     .help = "Instead of 'start': Ordeal runs this database from its Debian "
-             "package. Other roles reach it at {ROLE.url}."},
+     .help = "Instead of 'start': Ordeal runs 'postgres' or 'redis' from its "
+             "Debian package. Other roles reach it at {ROLE.url}."},
     {"migrations", AT_ROLE, KEY_PATH, .build = KEY_BUILD_COPIED,
      .help = "With 'database: postgres': an SQL file, or a directory of them. "
              "A migration tool's command goes into 'init'."},
     {"standby", AT_ROLE, KEY_FLAG,
-     .help = "With 'database': true adds a node with an asynchronous standby, "
-             "at {ROLE.standby_url}."},
+     .help = "With 'database': true adds a node with an asynchronous, "
+             "read-only standby at {ROLE.standby_url}. It is never promoted."},
 
     /* ---- further services ---- */
     {"nodes", AT_SERVICE | AT_PROCESS, KEY_TEXT, .shape = KEY_LIST,
@@ -390,10 +396,11 @@ const struct key key_table[] = {
      .help = "How many different steps each job must complete."},
     {"promise", AT_DOWNSTREAM, KEY_WORD, .fallback = "at_least_once",
      .words = WORDS("at_least_once", "at_most_once", "exactly_once"),
-     .help = "How often each step of an accepted job takes effect."},
+     .help = "How often each step of an accepted job takes effect: "
+             "'at_least_once', 'at_most_once' or 'exactly_once'."},
     {"lease", AT_DOWNSTREAM, KEY_DURATION, .fallback = "30s",
      .help = "How long the system takes to redeliver the job of a silent "
-             "worker."},
+             "worker. Short leases make short runs."},
     {"concurrency", AT_DOWNSTREAM, KEY_WHOLE, .min = 1, .max = 1000,
      .fallback = "1", .help = "How many jobs of one lane may run at once."},
     {"rebalances", AT_DOWNSTREAM, KEY_FLAG,
@@ -404,10 +411,12 @@ const struct key key_table[] = {
     {"status", AT_DOWNSTREAM, KEY_WHOLE, .min = 200, .max = 299,
      .fallback = "200", .help = "The HTTP status of a successful call."},
     {"response", AT_DOWNSTREAM, KEY_TEXT | KEY_EMPTY | KEY_MAP | KEY_ARRAY,
-     .help = "The body of a successful call, as JSON or as text. {id} is the "
-             "number of the effect, and {job} is the job."},
+     .help = "The body of a successful call, as JSON or as text (default: a "
+             "map with the 'id'). {id} is the number of the effect, and {job} "
+             "is the job."},
     {"latency", AT_DOWNSTREAM, KEY_DURATION, .max = 60, .fallback = "50ms",
-     .help = "How long a call takes without a fault."},
+     .help = "How long a call takes without a fault. Workers overlap only if "
+             "their calls do, so emulated machines need about 400ms."},
 
     /* ---- options: protocols.yaml has each protocol's, with defaults ---- */
     {"name", AT_PROTOCOL, KEY_TEXT,
@@ -632,8 +641,9 @@ const struct key key_table[] = {
              "or false for no canary."},
     {"timeout", AT_OWN_WORKLOAD | AT_STOCK_WORKLOAD, KEY_DURATION, .min = 0,
      .max = 86400,
-     .help = "The time limit of the checker, the command or one response of "
-             "the generator."},
+     .help =
+         "The time limit of the checker (default: 120s), of the command "
+         "(default: 10m), or of one response of the generator (at most 20s)."},
     {"parallel", AT_TEST_COMMAND, KEY_WHOLE, .min = 1, .max = CLIENT_COUNT_MAX,
      .help = "With 'command': how many runs at a time."},
     {"inconclusive", AT_TEST_COMMAND, KEY_WHOLE, .shape = KEY_LIST, .min = 1,
