@@ -29,6 +29,7 @@
 #include "harness/scenario/system-path.h"
 #include "harness/scenario/yaml-line.h"
 
+#define SCENARIO_CHANGES_MAX 8
 #define SCENARIO_KEYS_MAX 40 /* of one map */
 #define SCENARIO_RATE_BITS_MIN 1e6
 #define SCENARIO_RATE_BITS_MAX 10e9
@@ -593,9 +594,9 @@ scenario_without_client(json_t *params, const char *file, struct error *err)
 }
 
 /* A file may give another system other parameters: "name: nats", or
- * "name: ./kv". */
+ * "name: ./kv". That one may change a third. */
 static json_t *
-scenario_load_changed(const char *file, struct error *err)
+scenario_load_changed(const char *file, unsigned depth, struct error *err)
 {
     json_t *own = scenario_load_system(file, err);
     const char *name = json_get_string(own, "name");
@@ -607,7 +608,16 @@ scenario_load_changed(const char *file, struct error *err)
     ships = scenario_system_file(name);
     if (ships == NULL)
         return scenario_without_client(own, file, err);
-    params = scenario_load_system(ships, err);
+    if (depth == SCENARIO_CHANGES_MAX) {
+        error_key(err, "name",
+                  "'name': these files change one another in a cycle, or more "
+                  "than %d in a row",
+                  SCENARIO_CHANGES_MAX);
+        yaml_locate_error(file, err);
+        json_decref(own);
+        return NULL;
+    }
+    params = scenario_load_changed(ships, depth + 1, err);
     ships_as = xstrdup(name);
     json_object_del(own, "name");
     if (params != NULL && json_get_string(own, "image") != NULL &&
@@ -635,7 +645,7 @@ scenario_use_system(struct scenario *s, const char *name, struct error *err)
     json_t *params;
 
     if (file != NULL) {
-        params = scenario_load_changed(file, err);
+        params = scenario_load_changed(file, 0, err);
         if (params == NULL)
             return -1;
         own = json_get_string(params, "name");

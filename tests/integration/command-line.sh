@@ -112,6 +112,10 @@ variant six 'nodes: 6'
 check 'a system of six nodes gets six' plans "j['nodes'] == 6" register-node-crash --system ./six
 printf 'name: ./kv\nnodes: 5\n' >five.yaml
 check 'a file changes a system of your own' plans "j['nodes'] == 5" five.yaml
+printf 'name: ./five.yaml\nrecovery_s: 9\n' >quick.yaml
+check 'and another file changes that one' plans "j['nodes'] == 5" quick.yaml
+printf 'name: ./cycle.yaml\nrecovery_s: 9\n' >cycle.yaml
+check 'but not itself' prints 64 'cycle.yaml:1: .* in a cycle' plan cycle.yaml
 
 # refuses FILE PATTERN LINE...: the error about that file begins with the pattern.
 refuses() {
