@@ -211,7 +211,8 @@ walk_add_episode(const struct walk_spec *spec, const json_t *table,
                     json_get_bool(row, "each_knob"));
     json_object_update_new(
         json_object_get(one, json_get_text(taken, "episode")),
-        json_pack("{s:O*, s:O*, s:O*, s:O*, s:O*}", "workload",
+        json_pack("{s:O*, s:O*, s:O*, s:O*, s:O*, s:O*}", "idle",
+                  json_object_get(row, "idle"), "workload",
                   json_object_get(row, "workload"), "maintains",
                   json_object_get(row, "maintains"), "absence",
                   json_object_get(row, "absence"), "min_nodes",

@@ -32,9 +32,9 @@ struct walk_spec {
 /*
  * Returns the episodes that the system can have, by name and in their order:
  * {"steps", "length", "patience_ms", "opt_in", "follow_up", "each_knob",
- * "maintains", "absence", "workload", "min_nodes", "max_nodes", "extends": the
- * next shorter episode, for a further length}. NULL and a CONFIG error if it
- * cannot have a walk.
+ * "maintains", "idle", "absence", "workload", "min_nodes", "max_nodes",
+ * "extends": the next shorter episode, for a further length}. NULL and a CONFIG
+ * error if it cannot have a walk.
  */
 json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
 

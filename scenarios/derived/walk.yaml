@@ -55,6 +55,7 @@ interruption: {fault: kill, on: {operation: [create, mkdir, rename, link, unlink
 # 'only' limits one to the live walk, or to the recordings for state sweeps. One with
 # 'each_knob' is recorded with one small knob value at a time, since one can mask another.
 # One with 'maintains' rewrites files, so each of its crashes gets an aftermath in one pass.
+# One with 'idle' needs neither peers nor crash points, so a hunt runs it early on a single node.
 episodes:
   first-start:
     opt_in: true
@@ -128,6 +129,7 @@ episodes:
   # No later write flushes what the action left behind. If the workload deletes, the
   # last write is a tombstone, unless one overtakes it: hence the repeats, and a hunt's 'workload'.
   idle-action:
+    idle: true
     actions: true
     workload: {clients: 3, weights: {read: 40, write: 35, delete: 25}}
     steps:

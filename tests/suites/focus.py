@@ -39,6 +39,13 @@ def test_each_sort_comes_early_and_on_one_node(w: World) -> None:
         "net-drop", "load"}
 
 
+def test_an_idle_restart_comes_early_and_on_one_node(w: World) -> None:
+    describe(w, deletes=True, actions={"compact": "true"})
+    w.run(f"{HUNT} --time 3m", PASSED, lanes=3)
+    first = drawn(w, "idle-action-compact")[0]
+    assert first["nodes"] == 1 and first["workload"]["weights"]["delete"] > 0
+
+
 def test_a_short_hunt_has_time_for_drawn_faults(w: World) -> None:
     describe(w, changeable=["threads"], value_bytes_max=300000)
     hunt = w.run(f"{HUNT} --time 2m", PASSED, lanes=2).json
@@ -76,6 +83,7 @@ def test_a_scenario_cannot_go_beyond_the_description(w: World) -> None:
 def test_optional_checks_only_raise_suspects(w: World) -> None:
     describe(w)
     w.keys["bugs"] = [bug("set-full: lost", "io-error"),
+                      bug("set-full: stale", "io-error"),  # a trial raises one suspect
                       bug("availability: no write") | {"without": {"quorum": 0}}]
     hunt = w.run(f"{HUNT} --time 6m --strict --part 1/1", PASSED, lanes=4).json
     assert len(hunt["optional"]) == 4 and "io-error" not in hunt["faults"]

@@ -73,10 +73,11 @@ static const struct schema tables_schema = SCHEMA(
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct episode
-static const struct schema episode_schema = SCHEMA(
-    MEMBER(length), MEMBER(patience_ms), MEMBER(opt_in), MEMBER(follow_up),
-    MEMBER(each_knob), MEMBER(extends), MEMBER(steps), MEMBER(min_nodes),
-    MEMBER(max_nodes), MEMBER(maintains), MEMBER(absence), MEMBER(workload));
+static const struct schema episode_schema =
+    SCHEMA(MEMBER(length), MEMBER(patience_ms), MEMBER(opt_in),
+           MEMBER(follow_up), MEMBER(each_knob), MEMBER(extends), MEMBER(steps),
+           MEMBER(min_nodes), MEMBER(max_nodes), MEMBER(maintains),
+           MEMBER(idle), MEMBER(absence), MEMBER(workload));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct episodes

@@ -113,7 +113,7 @@ struct episode {
     json_t *steps;
     int64_t min_nodes, max_nodes; /* 0: no limit */
     int64_t length, patience_ms;
-    bool opt_in, follow_up, each_knob, maintains;
+    bool opt_in, follow_up, each_knob, maintains, idle;
     json_t *workload; /* a change to one that deletes, or NULL */
     char
         *absence; /* the kind of fault that keeps a living node away, or NULL */

@@ -22,6 +22,7 @@ static const struct {
     [FOCUS_WALK] = {focus_draw_walk, 3},
     [FOCUS_KNOB_CHANGE] = {focus_draw_knob_change, 2},
     [FOCUS_LARGE_VALUES] = {focus_draw_large_values, 2},
+    [FOCUS_IDLE] = {focus_draw_idle, 1},
     [FOCUS_ABSENCE] = {focus_draw_absence, 2},
     [FOCUS_OPTIONAL] = {focus_draw_optional, 2},
     [FOCUS_STALLS] = {focus_draw_stalls, 1},

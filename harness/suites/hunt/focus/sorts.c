@@ -94,6 +94,39 @@ focus_draw_walk(const struct focus_turn *t)
     return NULL;
 }
 
+/* ---- restarts of an idle system ---- */
+
+/* Each such episode gets one trial. The walk and the sweeps come to them last.
+ */
+struct draft *
+focus_draw_idle(const struct focus_turn *t)
+{
+    const struct swarm *s = t->swarm;
+    CLEANUP(episodes_release) struct episodes all = {0};
+    CLEANUP_DRAFT struct draft *draft = NULL;
+    struct walk_spec spec;
+    unsigned seen = 0;
+
+    if (!t->hunt->records_disks)
+        return NULL;
+    draft = focus_begin(t, (struct focus_wish){.single = true,
+                                               .family = s->families.items[0],
+                                               .flags = SWARM_DEFAULTS});
+    swarm_vary_workload(s, draft_workload(draft), s->tables.walk_workload, 1,
+                        t->rng);
+    spec = hunt_walk_spec(t->hunt, draft);
+    spec.no_crashes = true;
+    episodes_load(&all, &spec);
+    FOR_EACH (e, all) {
+        if (!e->idle || seen++ != t->number)
+            continue;
+        hunt_plan_episode(t->hunt, draft, &spec, e, true, t->left_ms);
+        draft->of_walk = true;
+        return TAKE(draft);
+    }
+    return NULL;
+}
+
 /* ---- long absences ---- */
 
 static const struct episode *

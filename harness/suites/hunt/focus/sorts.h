@@ -19,7 +19,8 @@ typedef struct draft *focus_draw(const struct focus_turn *t);
 
 /* ---- sorts.c ---- */
 focus_draw focus_draw_early_ack, focus_draw_walk, focus_draw_knob_change,
-    focus_draw_large_values, focus_draw_absence, focus_draw_stalls;
+    focus_draw_large_values, focus_draw_idle, focus_draw_absence,
+    focus_draw_stalls;
 
 /* ---- optional.c ---- */
 focus_draw focus_draw_optional;
