@@ -105,10 +105,13 @@ def accusations() -> Iterator[Point]:
     for name, others, excess, expected in (("the only operation", [], 4, [2]),
                                            ("the only amount that fits", [5], 4, [2]),
                                            ("one of two equal amounts", [4], 4, [2, 3]),
+                                           ("a recovery that may replay", [], 4, [1, 2]),
                                            ("an amount that does not fit", [1, 1], 2, [2, 3, 4])):
         h = History("counter", **RETRIES)
         add(h, 1, 4, "ok")
         h.done("read", {"key": 0}, {"value": 4})
+        if "recovery" in name:
+            h.fault("kill")
         add(h, 2, 4, "unknown", "ok")
         for number, amount in enumerate(others, 3):
             add(h, number, amount, "ok")

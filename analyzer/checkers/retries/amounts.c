@@ -22,10 +22,25 @@ struct shift {
     const struct sum_entry *entries; /* of its key */
     uint32_t count;
     uint32_t since; /* no shift had happened before this event */
+    bool restarted; /* since then, so a recovery may have replayed any change */
     enum anomaly rule;
     unsigned
         alone; /* retries that explain it singly; 0: only several together */
 };
+
+static bool
+amounts_spans_restart(const struct fault_timeline *faults, uint32_t from,
+                      uint32_t to)
+{
+    for (uint32_t i = 0; i < faults->count; i++) {
+        const struct fault_record *f = &faults->items[i];
+
+        if ((f->traits & FAULT_RESTARTS) != 0 && f->begun.event < to &&
+            f->healed.event > from)
+            return true;
+    }
+    return false;
+}
 
 /* Finds the cause among the retries after the event 'since'. Of equal
  * candidates the oldest is the likeliest, since its key had the most to
@@ -41,6 +56,8 @@ amounts_explain(const struct effects *e, const struct sum_entry *x,
     ret->entries = x;
     ret->count = count;
     ret->since = since;
+    ret->restarted = twice && amounts_spans_restart(&e->run->table->faults,
+                                                    since, read->end);
     for (; count > 0 && x->begin < read->end; x++, count--) {
         struct sendings s = effects_sendings(e, x->call, read->end);
         int64_t shift = twice ? x->amount : -x->amount;
@@ -123,8 +140,9 @@ amounts_is_suspect(const struct effects *e, const struct shift *s,
         return false;
     return x == s->cause || !e->fresh_reads ||
            (llabs(shift) <= llabs(sum_excess(read)) + read->high - read->low &&
-            MAX(x->end, effects_sendings(e, x->call, read->end).last_end) >=
-                s->since);
+            (s->restarted ||
+             MAX(x->end, effects_sendings(e, x->call, read->end).last_end) >=
+                 s->since));
 }
 
 /* A missing effect stays missing, so each later read must agree with it. */
