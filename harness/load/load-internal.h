@@ -130,6 +130,7 @@ struct load {
     struct exchange *exchange; /* sees each attempt, or NULL */
     struct endpoints endpoints;
     atomic_bool wrote;         /* any write has succeeded */
+    atomic_bool wrote_by_hand; /* the workload has not seen each mutation */
     struct latency latency;    /* of recorded answers in the window */
     _Atomic int64_t median_ns; /* running estimate, of answered attempts */
 

@@ -21,11 +21,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/json-get.h"
 #include "base/log-template.h"
 #include "base/signals.h"
 #include "harness/deployment/note.h"
 #include "harness/load/load-internal.h"
 #include "harness/load/tamper.h"
+#include "systems/functions.h"
 #include "systems/own.h"
 
 /* Past the deadline and one attempt: the history's last writes. */
@@ -1372,6 +1374,8 @@ load_conclude(struct delivery *p, int64_t started_ns, struct load_answer *ret,
         load_give_up(p);
     else
         load_retire_in_doubt(p);
+    if (p->op->mutation && p->by->index == l->o.client_count)
+        atomic_store(&l->wrote_by_hand, true);
     load_tell_workload(l, p->by->index, p->op, &p->result);
     *ret = (struct load_answer){.result = p->result,
                                 .node = p->node,
@@ -1512,12 +1516,16 @@ load_draw_write(struct load *l, struct arena *a, struct workload_step *ret)
     return false;
 }
 
-/* A pool that gets nothing back runs out. */
+/* A pool runs out unless the workload frees all that was taken. */
 static bool
-load_may_decline(const struct workload *w, const struct operation *op)
+load_may_decline(struct load *l, const struct operation *op)
 {
+    const struct workload *w = l->o.workload;
+
     return w->own != NULL ||
-           (strcmp(op->function, "allocate") == 0 && workload_omits(w, "free"));
+           (json_get_path(functions_of(w->ops->capability), op->function,
+                          "exhausts") != NULL &&
+            (workload_omits(w, "free") || atomic_load(&l->wrote_by_hand)));
 }
 
 int
@@ -1528,8 +1536,7 @@ load_probe(struct load *l, unsigned node, enum load_probed *ret,
     struct workload_step step = {0};
 
     if (atomic_load(&l->wrote) && load_draw_write(l, &a, &step))
-        return load_probe_step(l, &step,
-                               load_may_decline(l->o.workload, &step.op), node,
+        return load_probe_step(l, &step, load_may_decline(l, &step.op), node,
                                ret, err);
     *ret = PROBE_NO_WRITES;
     return 0;

@@ -180,6 +180,8 @@ CASES = {
     "bad_false_failure": Case(system("set", "bug-false-failure=5", (503,)),
                               scenario("set", 6, clients=1), "set-full: failed write visible"),
     "ok_pool_exhausted": Case(NEVER_FREED, scenario("slots", 6)),
+    "ok_pool_filled_by_hand": Case(system("slots", "slots=3", (409,), recovery_s=4),
+                                   {"workload": "slots", "steps": [{"ask": "allocate"}] * 3}),
     "ok_key_lock": Case(system("counter", "claim=80", recovery_s=120, **CLAIMS),
                         scenario("counter", 14, *KILLS, clients=6, rate=100)),
     "bad_stuck_key": Case(system("counter", "claim=1e9", recovery_s=10, **CLAIMS),
