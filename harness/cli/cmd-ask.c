@@ -157,7 +157,10 @@ ask_main(const struct command *self, int argc, char **argv)
                       &exit_status) != OPTIONS_OK)
         return exit_status;
     if (count < (self == &command_put ? 2 : 1))
-        return usage_error(self, "it needs %s", self->synopsis);
+        return usage_error(self, "it needs %s%s", self->synopsis,
+                           self == &command_ask
+                               ? "; 'ordeal help WORKLOAD' lists the functions"
+                               : "");
     request = ask_request(self, argv, count, node, &err);
     if (request != NULL && clusters_choose(cluster, dir, &err) == 0) {
         ACTIVITY("waiting for the result%s",

@@ -16,6 +16,8 @@
 #include "harness/cli/commands.h"
 #include "harness/cli/help.h"
 #include "nemesis/fault/fault.h"
+#include "workloads/by-hand.h"
+#include "workloads/workload.h"
 
 #define HELP_BYTES_MAX (1u << 20)
 
@@ -150,6 +152,22 @@ help_put_directory(const char *word, struct buf *out)
 }
 
 static void
+help_put_functions(const struct workload_ops *w, struct buf *out)
+{
+    for (size_t i = 0; w != NULL; i++) {
+        CLEANUP_FREE char *args = NULL;
+        const char *function = by_hand_function(w->capability, i, &args);
+
+        if (function == NULL)
+            return;
+        if (i == 0)
+            buf_puts(out, "functions, with their arguments:\n");
+        buf_printf(out, "  %s%s%s\n", function, args[0] == '\0' ? "" : ": ",
+                   args);
+    }
+}
+
+static void
 help_put_row(const json_t *kind, const json_t *row, struct buf *out)
 {
     const char *name = json_get_text(row, "name");
@@ -163,6 +181,8 @@ help_put_row(const json_t *kind, const json_t *row, struct buf *out)
         buf_printf(out, "parameters (%s:KEY=VALUE): target, duration%s%s\n",
                    name, keys[0] == '\0' ? "" : ", ", keys);
     }
+    if (json_get_is(kind, "name", "workloads"))
+        help_put_functions(workload_find(name), out);
     if (json_get_is(kind, "name", "systems")) {
         help_put_names("workloads", name, out);
         help_put_names("knobs", name, out);

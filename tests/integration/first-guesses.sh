@@ -186,6 +186,7 @@ check 'help for a fault' prints 0 '^parameters .*shape' help partition
 check 'and its page' prints 0 '^manual: /.*/FAULTS.md' help net-drop
 check 'for a file' prints 0 '^manual: /.*/SYSTEM-YAML.md' help kv/system.yaml
 check 'for a key' prints 0 'in a system.yaml: The seconds' help recovery_s
+check 'for the functions of a workload' prints 0 '^  cas: key expected value' help register
 check 'for a system' prints 0 '^knobs: .*snapshot-count' help etcd
 for directory in ./kv kv/ kv; do
     check "help $directory" prints 0 '^workloads: register$' help "$directory"
