@@ -43,6 +43,7 @@
 #include "harness/run/session/manual.h"
 #include "harness/run/session/recorder.h"
 #include "harness/run/session/saved.h"
+#include "harness/run/session/wrong-reads.h"
 #include "harness/run/slips.h"
 #include "harness/trial/live-judge.h"
 #include "harness/trial/trial-internal.h"
@@ -66,6 +67,7 @@ struct session {
     char die_after[64]; /* stage after which this process dies, for tests */
     struct manual manual;
     struct recorder recorder;
+    struct wrong_reads wrong_reads;
     struct live_judge *judge; /* NULL before the first operation */
 };
 
@@ -96,6 +98,7 @@ session_release(struct session *s)
 {
     live_judge_stop(s->judge);
     recorder_release(&s->recorder);
+    wrong_reads_release(&s->wrong_reads);
     manual_release(&s->manual);
 }
 
@@ -280,6 +283,29 @@ session_new_findings(struct session *s, const json_t *before)
     return found;
 }
 
+static uint64_t
+session_event_count(const struct session *s)
+{
+    struct history_stat stat;
+
+    history_writer_stat(s->t->records.history, &stat);
+    return stat.event_count;
+}
+
+/* Adds the finding of the operation since the event 'from', if an earlier wrong
+ * read hides it. */
+static void
+session_uncover(struct session *s, uint64_t from, bool mutation, json_t *found)
+{
+    const struct event_span span = {from, session_event_count(s)};
+
+    if (json_array_size(found) == 0)
+        json_array_append_new(
+            found, wrong_reads_find_hidden(&s->wrong_reads, s->t, span));
+    if (json_array_size(found) > 0 && !mutation)
+        wrong_reads_add(&s->wrong_reads, span);
+}
+
 /* One operation, which counts for the verdict like those of the load. */
 static json_t *
 session_ask_node(struct session *s, const char *function, const json_t *args,
@@ -292,6 +318,7 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
     struct manual_response r;
     const struct attempt_result *result = &r.answer.result;
     struct recorded_ask step;
+    uint64_t from;
     json_t *found;
 
     if (manual_check_operation(trial_system(t), w->name, function, args, err) <
@@ -299,9 +326,12 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
         (t->load == NULL && session_begin_load(s, load, err) < 0))
         return NULL;
     session_begin_step(s);
+    from = session_event_count(s);
     if (manual_ask(&s->manual, function, args, node, &r, err) < 0)
         return NULL;
     found = session_new_findings(s, before);
+    if (!s->manual.loading)
+        session_uncover(s, from, r.mutation, found);
     step = (struct recorded_ask){
         .capability =
             t->workload->own != NULL ? NULL : t->workload->ops->capability,

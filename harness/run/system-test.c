@@ -402,21 +402,11 @@ static bool
 system_node_violates(const struct trial *trial, const char *node)
 {
     const struct analyzer_options options = {.origin = ORIGIN_RUN};
-    const char *all = trial->records.history_path;
-    CLEANUP_FREE char *path = xasprintf("%s.%s", all, node);
-    struct error err = {0};
-    json_auto_t *meta = trial_history_meta(trial);
-    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
-    struct history_writer *w =
-        history_writer_open(path, meta, clock_monotonic(), &err);
+    CLEANUP(analysis_free_p)
+    struct analysis *analysis =
+        trial_analyze_part(trial, &options, system_is_of_node,
+                           &(struct system_node_filter){.node = node});
 
-    if (w != NULL) {
-        history_copy(all, w, system_is_of_node,
-                     &(struct system_node_filter){.node = node}, &err);
-        if (history_seal(w, &err) == 0)
-            analyzer_run(path, &options, &analysis, &err);
-    }
-    unlink(path);
     return system_violation(analysis) != NULL;
 }
 

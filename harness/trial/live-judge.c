@@ -17,7 +17,6 @@
 #define LIVE_POLL_NS (2 * NS_PER_MS)
 #define LIVE_REST_NS (200 * NS_PER_MS)
 #define LIVE_REST_FACTOR 4
-#define LIVE_LOOK_MAX_NS (10 * NS_PER_S)
 
 struct live_judge {
     char *path;

@@ -19,6 +19,8 @@
 
 #include "base/history.h"
 
+#define LIVE_LOOK_MAX_NS (10 * NS_PER_S)
+
 struct live_violation {
     char checker[64];
     char text[1024];    /* the witness */

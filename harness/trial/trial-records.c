@@ -358,3 +358,25 @@ trial_judge_scratch(struct trial *t, struct error *err)
         return -1;
     return trial_analyse(t, options, err);
 }
+
+struct analysis *
+trial_analyze_part(const struct trial *t,
+                   const struct analyzer_options *options,
+                   bool (*wanted)(void *ctx, const struct event *e), void *ctx)
+{
+    CLEANUP_FREE char *path =
+        xasprintf("%s/part.ordeal", t->deployment->runtime_dir);
+    json_auto_t *meta = trial_history_meta(t);
+    struct analysis *analysis = NULL;
+    struct error err = {0};
+    struct history_writer *w =
+        history_writer_open(path, meta, clock_monotonic(), &err);
+
+    if (w == NULL ||
+        history_copy(t->records.history_path, w, wanted, ctx, &err) < 0)
+        history_writer_abandon(w);
+    else if (history_seal(w, &err) == 0)
+        analyzer_run(path, options, &analysis, &err);
+    unlink(path);
+    return analysis;
+}

@@ -205,6 +205,8 @@ void trial_count_attempts(const struct trial *t,
 
 /* ---- trial-records.c ---- */
 
+struct analyzer_options;
+
 json_t *trial_history_meta(const struct trial *t); /* new reference */
 /* Returns the scenario as text that repro.sh can run from any directory. */
 char *trial_scenario_text(const struct trial_spec *spec);
@@ -212,6 +214,11 @@ char *trial_scenario_text(const struct trial_spec *spec);
 int trial_open_bundle(struct trial *t, const char *output, struct error *err);
 /* Replaces the scratch records. 'meta' is borrowed; NULL: the trial's own. */
 int trial_open_scratch(struct trial *t, json_t *meta, struct error *err);
+/* Analyses the events so far that 'wanted' accepts. NULL: that has failed. */
+struct analysis *
+trial_analyze_part(const struct trial *t,
+                   const struct analyzer_options *options,
+                   bool (*wanted)(void *ctx, const struct event *e), void *ctx);
 /* Returns an empty result if the trial was not analysed. */
 static inline const struct workload_result *
 trial_result(const struct trial *t)

@@ -118,13 +118,18 @@ case_double() {
     check_status 'in a suite, it passes without the bug and finds it' 0 "$ordeal" gate suite.yaml --lanes 1
 }
 
-case_own_stale() {
-    "$ordeal" system new raft --example raft >/dev/null
-    sed -i.correct '/Reads go through the log/a\        if request["function"] == "read": return self.execute(request)' raft/server.py
-    types 'up ./raft'
+# stale_raft DIRECTORY: its deposed primary has missed a write, and still serves reads.
+stale_raft() {
+    "$ordeal" system new "$1" --example raft >/dev/null
+    sed -i.correct '/Reads go through the log/a\        if request["function"] == "read": return self.execute(request)' "$1/server.py"
+    types "up ./$1"
     types 'put 1 10'
     depose
     types 'put 1 11'
+}
+
+case_own_stale() {
+    stale_raft raft
     check 'nothing is marked yet' is_calm
     types "get 1 --node $old"
     keep 'stale read' tests/deposed.yaml
@@ -132,6 +137,21 @@ case_own_stale() {
     check_status 'a gate takes the file, and fails' 1 "$ordeal" gate tests/deposed.yaml
     mv raft/server.py.correct raft/server.py
     check_status 'after the fix it passes' 0 "$ordeal" gate tests/deposed.yaml
+}
+
+case_again() {
+    stale_raft again
+    types "get 1 --node $old"
+    check 'the first stale read has a witness' said 'VIOLATION stale read: '
+    types "get 1 --node $old"
+    check 'the second is marked too' said 'VIOLATION stale read, again'
+    for line in 'put 1 12' 'get 1'; do
+        types "$line"
+        check "'$line' is not" [ "$(grep -c '^VIOLATION' said)" = 0 ]
+    done
+    types "get 1 --node $old"
+    check 'a third one after a write is' said 'VIOLATION stale read, again'
+    types down
 }
 
 # The ids of bookings differ in each run.
@@ -260,7 +280,7 @@ case_load() {
     check 'and have run the load' grep 'load 200/s: running' "$work/err"
 }
 
-[ $# != 0 ] || set -- stale retried double own_stale own_double hidden unread newcomer loopback load
+[ $# != 0 ] || set -- stale retried double own_stale again own_double hidden unread newcomer loopback load
 $terminal new-session -d -s keeper cat
 for case; do
     note "$case"

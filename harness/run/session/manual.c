@@ -231,6 +231,7 @@ manual_ask(struct manual *m, const char *function, const json_t *args, int node,
                   : load_ask(t->load, &step.op, node, &ret->answer, err)) < 0)
         return -1;
     m->asked++;
+    ret->mutation = step.op.mutation;
     m->last_ns = clock_now_ns(&t->since.clock);
     ret->result = t->workload->own != NULL ? any_json_from_fields(fields)
                                            : fields_to_json(fields);

@@ -51,6 +51,7 @@ int manual_check_operation(const struct system *system, const char *workload,
 struct manual_response {
     struct load_answer answer; /* valid until the next operation */
     json_t *result;            /* its fields; a new reference */
+    bool mutation;
 };
 
 /* Sends one request to 'node'. With -1 it begins at the primary, or else at the
