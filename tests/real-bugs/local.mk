@@ -18,5 +18,7 @@ EXTRA_DIST += %D%/scripts/bullmq-half-open.js \
 	%D%/scripts/celery-half-open.py \
 	%D%/scripts/celery-lost-task.sh \
 	%D%/scripts/graphile-worker-exit.js \
+	%D%/scripts/mongodb-empty-journal.sh \
 	%D%/scripts/redis-torn-multi.sh \
-	%D%/scripts/redis.sh
+	%D%/scripts/redis.sh \
+	%D%/scripts/valkey-unrepairable-aof.sh
