@@ -62,20 +62,25 @@ saved_summarize(const struct saved *s, struct buf *out)
     }
 }
 
+/* A sweep's restart has its own log, whose times are not those of the run. */
 static void
 story_put_operations(const struct saved *s, struct buf *out)
 {
+    int64_t zero_ns = 0;
+
     buf_printf(out, "\nThe last file operations of n%u, below /data:\n",
                s->story.node + 1);
     for (unsigned i = 0; i < s->story.crash_count; i++) {
         const struct crash *c = &s->story.crashes[i];
 
+        if (i > 0 && c->operation_count > 0 && !string_is(c->log, c[-1].log))
+            zero_ns = c->operations[0].time_ns;
         for (unsigned k = 0; k < c->operation_count; k++) {
             if (i > 0 && string_is(c->log, c[-1].log) &&
                 c->operations[k].time_ns <= c[-1].at_ns)
                 continue;
-            buf_printf(out, "%12.6f s  ",
-                       (double)c->operations[k].time_ns / NS_PER_S);
+            buf_printf(out, zero_ns == 0 ? "%12.6f s  " : "%+12.6f s  ",
+                       (double)(c->operations[k].time_ns - zero_ns) / NS_PER_S);
             story_put_operation(out, &c->operations[k]);
             buf_puts(out, "\n");
         }
