@@ -55,7 +55,7 @@ interruption: {fault: kill, on: {operation: [create, mkdir, rename, link, unlink
 # 'only' limits one to the live walk, or to the recordings for state sweeps. One with
 # 'each_knob' is recorded with one small knob value at a time, since one can mask another.
 # One with 'maintains' rewrites files, so each of its crashes gets an aftermath in one pass.
-# One with 'idle' needs neither peers nor crash points, so a hunt runs it early on a single node.
+# One with 'idle' needs no crash point, so a hunt runs it early as a focused trial.
 episodes:
   first-start:
     opt_in: true
@@ -127,13 +127,14 @@ episodes:
     actions: true
     steps: [{fault: action, name: $action, target: $target, duration: 1ms, on: {episode: $episode, crash: all}}]
   # No later write flushes what the action left behind. If the workload deletes, the
-  # last write is a tombstone, unless one overtakes it: hence the repeats, and a hunt's 'workload'.
+  # last write is a tombstone, unless one overtakes it. So it waits out the burst after a
+  # restart, and a hunt has one client.
   idle-action:
     idle: true
     actions: true
-    workload: {clients: 3, weights: {read: 40, write: 35, delete: 25}}
+    workload: {clients: 1, rate: 40, reader_percent: 0, impatient_percent: 0, weights: {read: 20, write: 60, delete: 20}}
     steps:
-      - {fault: load, label: $a, rate: usual, duration: 6T, until: {event: ok, function: $delete}, on: {episode: $episode, crash: all, repeats: 6}}
+      - {fault: load, label: $a, rate: usual, duration: 6T, until: [{event: ok, after: 300ms}, {event: ok, function: $delete}], on: {episode: $episode, crash: all, repeats: 6}}
       - {fault: load, label: $b, rate: none, duration: 4T, until: {fault: $c, step: proved_healed}, on: {fault: $a, step: healed}}
       - {fault: action, label: $d, name: $action, target: $target, duration: 1ms, on: {fault: $b, after: 100ms}}
       - {fault: kill, label: $c, target: all, duration: 10ms, on: {fault: $d, step: proved, after: 20ms}}

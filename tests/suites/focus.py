@@ -39,11 +39,11 @@ def test_each_sort_comes_early_and_on_one_node(w: World) -> None:
         "net-drop", "load"}
 
 
-def test_an_idle_restart_comes_early_and_on_one_node(w: World) -> None:
+def test_an_idle_restart_comes_early(w: World) -> None:
     describe(w, deletes=True, actions={"compact": "true"})
-    w.run(f"{HUNT} --time 3m", PASSED, lanes=3)
+    w.run(f"{HUNT} --time 2m", PASSED, lanes=3)
     first = drawn(w, "idle-action-compact")[0]
-    assert first["nodes"] == 1 and first["workload"]["weights"]["delete"] > 0
+    assert first["workload"]["clients"] == 1 and first["workload"]["weights"]["delete"] > 0
 
 
 def test_a_short_hunt_has_time_for_drawn_faults(w: World) -> None:

@@ -96,8 +96,8 @@ focus_draw_walk(const struct focus_turn *t)
 
 /* ---- restarts of an idle system ---- */
 
-/* Each such episode gets one trial. The walk and the sweeps come to them last.
- */
+/* Each such episode gets one trial, since the walk and the sweeps come to them
+ * last. It has peers, which may still be at work when the action returns. */
 struct draft *
 focus_draw_idle(const struct focus_turn *t)
 {
@@ -109,11 +109,7 @@ focus_draw_idle(const struct focus_turn *t)
 
     if (!t->hunt->records_disks)
         return NULL;
-    draft = focus_begin(t, (struct focus_wish){.single = true,
-                                               .family = s->families.items[0],
-                                               .flags = SWARM_DEFAULTS});
-    swarm_vary_workload(s, draft_workload(draft), s->tables.walk_workload, 1,
-                        t->rng);
+    draft = swarm_draw_walk(s, false, t->rng);
     spec = hunt_walk_spec(t->hunt, draft);
     spec.no_crashes = true;
     episodes_load(&all, &spec);
