@@ -66,7 +66,7 @@ groups_explains(const struct finding_cause *a, const struct finding_cause *b)
 
     if (same && checker_is(b->checker, GROUPS_NAMING))
         return true;
-    if (kinship_of_anomalies(a->anomaly, b->anomaly) && a->needs->count > 0 &&
+    if (kinship_is_symptom(a->anomaly, a->needs, b->anomaly) &&
         strings_compare(a->settings, b->settings) == 0 &&
         groups_faults_suffice(a->needs, b))
         same = true;
@@ -90,6 +90,7 @@ static void
 groups_free_one(struct finding_group *group)
 {
     strings_release(&group->signatures);
+    strings_release(&group->symptoms);
     list_release(&group->seen.trials.list);
     list_release(&group->causes.list);
     free(group);
@@ -155,7 +156,8 @@ groups_claim_of(const struct grouping *g, const struct finding_group *shrunk,
     const struct finding_cause *first = shrunk->causes.items[0];
     bool named = checker_is(f->checker, GROUPS_NAMING);
     bool possible = named || groups_faults_suffice(&g->faults, first);
-    bool shown = strings_have(first->shows, f->signature);
+    bool shown = strings_have(first->shows, f->signature) ||
+                 strings_have(&shrunk->symptoms, f->signature);
 
     FOR_EACH (cause, shrunk->causes)
         if (groups_is_signature_of(cause->signature, f) &&
@@ -341,6 +343,48 @@ groups_counts(const struct grouping *g, const struct ledger_finding *f)
     return verdict_finding_counts(row, g->trial, f);
 }
 
+static struct strings
+groups_kinds_of(const struct ledger_trial *t)
+{
+    struct strings kinds = {0};
+
+    for (size_t i = 0; i < t->fault_count; i++)
+        strings_add(&kinds, t->faults[i].kind);
+    return kinds;
+}
+
+/* Rule 8. Faults cause the finding if it needs them, or if it has occurred
+ * under such a one alone, as under a power cut instead of a kill. */
+static void
+groups_find_symptoms(struct finding_group *shrunk,
+                     const struct ledger_trial *const *trials, size_t count)
+{
+    const struct finding_cause *cause = shrunk->causes.items[0];
+    CLEANUP(strings_release) struct strings causing = {0};
+
+    strings_add_all(&causing, cause->needs);
+    for (size_t i = 0; i < count; i++) {
+        CLEANUP(strings_release)
+        struct strings kinds = groups_kinds_of(trials[i]);
+
+        if (kinds.count == 1 && groups_faults_suffice(&kinds, cause) &&
+            ledger_trial_shows(trials[i], cause->signature))
+            strings_add_all(&causing, &kinds);
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct ledger_trial *t = trials[i];
+        CLEANUP(strings_release) struct strings kinds = groups_kinds_of(t);
+
+        if (!groups_faults_suffice(&kinds, cause) ||
+            !groups_has_only(t, &causing))
+            continue;
+        for (size_t k = 0; k < t->finding_count; k++)
+            if (kinship_is_symptom(cause->anomaly, cause->needs,
+                                   t->findings[k].anomaly))
+                strings_add(&shrunk->symptoms, t->findings[k].signature);
+    }
+}
+
 static void
 groups_add_trial(struct grouping *g, const struct ledger_trial *t)
 {
@@ -349,8 +393,7 @@ groups_add_trial(struct grouping *g, const struct ledger_trial *t)
     g->trial = t;
     g->fresh = NULL;
     g->crashed = false;
-    for (size_t i = 0; i < t->fault_count; i++)
-        strings_add(&g->faults, t->faults[i].kind);
+    g->faults = groups_kinds_of(t);
     for (size_t i = 0; i < t->finding_count; i++)
         if (groups_counts(g, &t->findings[i]) &&
             !groups_add_finding(g, &t->findings[i]))
@@ -392,6 +435,8 @@ groups_find(const struct ledger *l, const struct verdict_plan *plan,
         if (ledger_trial_violates(l->trials[i]))
             LIST_ADD(trials, l->trials[i]);
     list_sort(&trials.list, groups_compare_trials);
+    FOR_EACH (group, g.shrunk)
+        groups_find_symptoms(group, trials.items, trials.count);
     FOR_EACH (t, trials)
         groups_add_trial(&g, t);
     FOR_EACH (group, g.shrunk)

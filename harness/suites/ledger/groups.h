@@ -15,10 +15,12 @@
  *    other, with no fault that the other lacks.
  * 5. What came with a crash, but not in its shrunk scenario, is another bug.
  * 6. Lost writes of two workloads are one bug if they came in the same trial,
- * if nothing but the same faults can have caused them, or if both shrinks need
- *    the same faults and settings. The same holds for stale reads.
+ *    if nothing but the same faults can have caused them, or if both shrinks
+ *    need the same faults and settings. The same holds for stale reads.
  * 7. Failed starts with the same error are one bug if the empty files of one
  *    include those of the other: it failed without the further ones too.
+ * 8. A shrunk finding also has the symptoms of its anomaly in other workloads,
+ *    once they have occurred under nothing but faults that cause it.
  *
  * Threads: any.
  */
@@ -62,6 +64,7 @@ struct finding_group {
     struct sightings seen;
     /* Its shrinks. The first one explains the others. */
     struct finding_causes causes;
+    struct strings symptoms; /* the signatures of rule 8 */
 };
 
 /* Both lists are in the order of first appearance. */

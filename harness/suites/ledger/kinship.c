@@ -9,6 +9,7 @@
 
 #include "analyzer/anomaly.h"
 #include "base/cleanup.h"
+#include "base/faults/fault-traits.h"
 #include "harness/suites/ledger/kinship.h"
 
 #define KINSHIP_SHAPE " (empty "
@@ -19,6 +20,26 @@ kinship_of_anomalies(const char *a, const char *b)
     return string_is(a, b) &&
            (string_is(a, anomaly_info(FOUND_LOST)->name) ||
             string_is(a, anomaly_info(FOUND_STALE_READ)->name));
+}
+
+/* A later write hides a loss from the final reads. Under a partition or a
+ * pause, a stale read has causes of its own. */
+bool
+kinship_is_symptom(const char *cause, const struct strings *needs,
+                   const char *symptom)
+{
+    static const enum anomaly of_loss[] = {FOUND_STALE_READ, FOUND_STALE_CAS,
+                                           FOUND_COUNTER_LOW};
+    bool lost_at_restart = string_is(cause, anomaly_info(FOUND_LOST)->name);
+
+    if (needs->count == 0)
+        return false;
+    FOR_EACH (kind, *needs)
+        lost_at_restart &= fault_has(kind, FAULT_RESTARTS);
+    for (size_t i = 0; lost_at_restart && i < ARRAY_LEN(of_loss); i++)
+        if (string_is(symptom, anomaly_info(of_loss[i])->name))
+            return true;
+    return kinship_of_anomalies(cause, symptom);
 }
 
 /* Returns the signature without its shape, whose parts it adds to 'files'. */

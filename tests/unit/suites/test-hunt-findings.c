@@ -52,6 +52,8 @@ checker_of(const char *signature)
 static const char *
 anomaly_of(const char *signature)
 {
+    if (string_is(signature, STALE))
+        return "stale read";
     return strstr(signature ?: "", "lost") ? "lost write" : NULL;
 }
 
@@ -214,6 +216,37 @@ test_losses_of_two_workloads(void)
         shrunk(&h, 0, "kill", LOST, NULL);
         CHECK_INT(finding_count(&h), cases[i].findings);
     }
+}
+
+static void
+test_symptoms_of_a_lost_write(void)
+{
+    CLEANUP(hunt_close) struct hunt h;
+
+    hunt_begin(&h);
+    trial(&h, "kill", NULL, LOST, NULL);
+    shrunk(&h, 0, "kill", LOST, NULL);
+    trial(&h, "kill", "pause", LOST_TOO, NULL);
+    trial(&h, "power-cut", NULL, STALE, NULL);
+    CHECK_INT(finding_count(&h), 3);
+    trial(&h, "kill", NULL, LOST_TOO, NULL);
+    CHECK_INT(finding_count(&h), 2);
+    trial(&h, "power-cut", NULL, LOST, NULL);
+    CHECK_INT(finding_count(&h), 1);
+    trial(&h, "pause", NULL, STALE, NULL);
+    CHECK_INT(finding_count(&h), 2);
+}
+
+static void
+test_a_partition_may_have_two_bugs(void)
+{
+    CLEANUP(hunt_close) struct hunt h;
+
+    hunt_begin(&h);
+    trial(&h, "net-drop", NULL, LOST, NULL);
+    shrunk(&h, 0, "net-drop", LOST, NULL);
+    trial(&h, "net-drop", NULL, STALE, NULL);
+    CHECK_INT(finding_count(&h), 2);
 }
 
 static void
@@ -460,6 +493,8 @@ main(void)
     RUN(test_two_bugs_in_one_trial);
     RUN(test_an_outage_after_a_crash_is_its_consequence);
     RUN(test_losses_of_two_workloads);
+    RUN(test_symptoms_of_a_lost_write);
+    RUN(test_a_partition_may_have_two_bugs);
     RUN(test_shrinks_of_two_workloads);
     RUN(test_shapes_of_a_failed_start);
     RUN(test_the_order_of_records_does_not_matter);
