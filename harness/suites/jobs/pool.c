@@ -255,6 +255,7 @@ pool_start(struct pool *p, const struct job *job)
         (struct ledger_trial){.purpose = job->purpose,
                               .row = job->row,
                               .option = job->option,
+                              .source = job->source,
                               .started_ns = clock_wall_ns(),
                               .scenario = json_get_string_or(
                                   job->definition, "id", job->scenario),

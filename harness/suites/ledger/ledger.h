@@ -108,6 +108,7 @@ struct ledger_trial {
     const char *scenario, *workload, *seed;
     int64_t window_ns;
     const char *option; /* that asks for the check of PURPOSE_OPTIONAL */
+    const char *source; /* a directed trial's name, or what else planned it */
 
     /* Where to look for a trial that has not ended. */
     int64_t pid, start_ticks;

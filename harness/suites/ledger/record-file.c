@@ -59,6 +59,7 @@ static const struct record_field record_trial[] = {
     TRIAL(workload, RECORD_TEXT),
     TRIAL(seed, RECORD_TEXT),
     TRIAL(option, RECORD_TEXT),
+    TRIAL(source, RECORD_TEXT),
     TRIAL(window_ns, RECORD_NUMBER),
     TRIAL(pid, RECORD_NUMBER),
     TRIAL(start_ticks, RECORD_NUMBER),
