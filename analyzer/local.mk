@@ -7,6 +7,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/result.c %D%/result.h %D%/result-file.c %D%/result-model.h \
 	%D%/bug-triggers.c %D%/bug-triggers.h \
 	%D%/history-tool.h \
+	%D%/obligations.c %D%/obligations.h \
 	%D%/promises.c %D%/promises.h \
 	%D%/properties.c %D%/properties.h \
 	%D%/progress.h \

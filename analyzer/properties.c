@@ -201,6 +201,7 @@ properties_put_held(const json_t *properties, struct buf *out)
 
     json_array_foreach (properties, i, item) {
         json_auto_t *parts = property_untested_parts(item);
+        struct obligations owed = obligations_load(item);
 
         if (!json_get_is(item, "state", "held") ||
             property_find(json_get_text(item, "property")) ==
@@ -210,6 +211,7 @@ properties_put_held(const json_t *properties, struct buf *out)
                        json_get_text(item, "text"));
         buf_printf(out, " (%" PRId64, json_get_int(item, "opportunities"));
         buf_puts(out, json_get_bool(item, "at_least") ? "+" : "");
+        obligations_put(out, "; ", &owed);
         json_array_foreach (parts, k, part)
             properties_put(out, k == 0 ? "; not tested for " : ", ",
                            json_string_value(part) ?: "");
@@ -225,8 +227,8 @@ properties_is_reported(const json_t *item, bool all)
     enum property p = property_find(json_get_text(item, "property"));
 
     return json_get_is(item, "state", "untested") &&
-           (all || json_get_bool(item, "promised") ||
-            property_has(p, PROPERTY_MAJOR));
+           (all || obligations_load(item).excused > 0 ||
+            json_get_bool(item, "promised") || property_has(p, PROPERTY_MAJOR));
 }
 
 void

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "analyzer/checkers.h"
+#include "analyzer/obligations.h"
 #include "base/buf.h"
 
 struct opportunities;

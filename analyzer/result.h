@@ -110,6 +110,7 @@ struct result_property {
     enum property_state state;
     bool promised, at_least;
     int64_t opportunities;
+    struct obligations obligations;
     struct counts by_fault;
     struct strings checkers, untested_for;
     struct bug_triggers triggers;

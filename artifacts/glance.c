@@ -127,6 +127,18 @@ glance_put_anomalies(struct buf *out, const struct workload_result *r,
     glance_put_violated(out, r, width);
 }
 
+static void
+glance_put_excused(struct buf *out, const struct workload_result *r, int indent)
+{
+    FOR_EACH (p, r->properties) {
+        if (!glance_has_held(r, p) || p->obligations.excused == 0)
+            continue;
+        buf_printf(out, "%-*s%s", indent, "", p->text);
+        obligations_put(out, ": ", &p->obligations);
+        buf_puts(out, "\n");
+    }
+}
+
 void
 glance_put_others(struct buf *out, const struct workload_result *r,
                   size_t width, int indent)
@@ -148,6 +160,7 @@ glance_put_others(struct buf *out, const struct workload_result *r,
     if (shown < texts.count)
         buf_printf(out, " and %zu more", texts.count - shown);
     buf_puts(out, "\n");
+    glance_put_excused(out, r, indent);
 }
 
 /* held_put_untested() has a line for partitions and restarts. */

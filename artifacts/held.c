@@ -263,6 +263,7 @@ void
 held_put_limits(struct buf *out, const json_t *item)
 {
     CLEANUP(held_obscured_release) struct held_obscured obscured = {0};
+    struct obligations owed = obligations_load(item);
     json_t *part;
     size_t i;
 
@@ -272,6 +273,8 @@ held_put_limits(struct buf *out, const json_t *item)
         json_get_string(item, "reason") != NULL)
         buf_printf(out, "%s; %s", json_get_text(item, "reason"),
                    json_get_text(item, "remedy"));
+    else
+        obligations_put(out, out->len > 0 ? "; " : "", &owed);
     json_array_foreach (json_object_get(item, "untested_for"), i, part)
         buf_printf(out, "%s%s",
                    i > 0          ? ", "

@@ -3,7 +3,8 @@
  * One rule gives each property its state. It is violated if a checker found its
  * anomaly. It is unknown if one of its checkers did not decide, or found
  * something that could hide that anomaly. Otherwise it has held if it had an
- * opportunity, and is untested if not.
+ * opportunity and its obligations were not mostly excused, and is untested if
+ * not.
  */
 #include "config.h"
 
@@ -132,6 +133,13 @@ claims_decide(const struct workload_result *result, struct opportunities *o,
                                   "its checker did not run");
         opportunities_discard(o, p);
     }
+    if (state == PROPERTY_HELD &&
+        obligations_mostly_excused(&o->of[p].obligations)) {
+        free(o->of[p].reason);
+        o->of[p].reason = obligations_explain(&o->of[p].obligations);
+        o->of[p].remedy = o->of[p].excused_remedy ?: OBLIGATIONS_REMEDY;
+        return PROPERTY_UNTESTED;
+    }
     return state == PROPERTY_HELD && o->of[p].total == 0 ? PROPERTY_UNTESTED
                                                          : state;
 }
@@ -196,6 +204,7 @@ claims_add_property(struct workload_result *result, struct opportunities *o,
     item->promised = n->promised;
     /* Counts are lower bounds, and a violation had its opportunity. */
     item->opportunities = n->total ?: item->state == PROPERTY_VIOLATED;
+    item->obligations = n->obligations;
     opportunities_list_triggers(o, p, &item->triggers);
     item->at_least = o->partial;
     if (n->without_fault > 0)

@@ -67,6 +67,7 @@ void
 opportunities_discard(struct opportunities *o, enum property p)
 {
     o->of[p].total = o->of[p].without_fault = 0;
+    o->of[p].obligations = (struct obligations){0};
     memset(o->of[p].by_fault, 0, sizeof(o->of[p].by_fault));
 }
 

@@ -23,6 +23,8 @@ struct property_count {
     bool by_model;       /* the model's checker decides it */
     const char *helpers; /* further checkers that do: "a b", or NULL */
     uint32_t total, without_fault, by_fault[RISK_NAMES_MAX];
+    struct obligations obligations;
+    const char *excused_remedy;   /* if most are excused; NULL: the default */
     struct bug_triggers triggers; /* beside those of by_fault */
     const char *untested_for;     /* a missing kind of request, or NULL */
     /* These replace the defaults of property_info(), unless they are NULL. */

@@ -13,8 +13,9 @@ static const char *const exposure_states[] = {"untested", "held", "known",
 const struct schema exposure_item_schema = SCHEMA(
     MEMBER(workload, .never_null = true), MEMBER(property, .never_null = true),
     MEMBER(text, .never_null = true), MEMBER_WORD(state, exposure_states),
-    MEMBER(promised), MEMBER(opportunities), MEMBER(by_class), MEMBER(reason),
-    MEMBER(remedy), MEMBER_SPARSE(untested_for), MEMBER_SPARSE(obscured),
+    MEMBER(promised), MEMBER(opportunities), MEMBER_OBLIGATIONS,
+    MEMBER(by_class), MEMBER(reason), MEMBER(remedy),
+    MEMBER_SPARSE(untested_for), MEMBER_SPARSE(obscured),
     MEMBER_LIST(triggers, bug_trigger_schema, .sparse = true));
 #undef SCHEMA_OF
 
@@ -144,6 +145,7 @@ enum exposure_nearness {
     NEAR_PROMISED = 1 << 2,
     NEAR_TOTAL_CRASH = 1 << 3,
     NEAR_UNDECIDED = 1 << 4,
+    NEAR_EXCUSED = 1 << 5,
 };
 
 static void
@@ -157,6 +159,8 @@ exposure_add_reason(struct exposure_item *item, const struct ledger_trial *t,
     for (size_t i = 0; i < p->triggers.count; i++)
         if (p->triggers.items[i].moment == AT_TOTAL_CRASH)
             rank |= NEAR_TOTAL_CRASH;
+    if (!undecided && obligations_mostly_excused(&p->obligations))
+        rank |= NEAR_EXCUSED;
     if (rank <= item->reason_rank || (p->reason == NULL && !undecided))
         return;
     item->reason_rank = rank;
@@ -187,7 +191,10 @@ exposure_add(struct exposure *exposure, const struct ledger_trial *t,
         const struct ledger_property *p = &t->properties[i];
         struct exposure_item *item =
             exposure_put(exposure, p->workload ?: t->workload ?: "", p);
+        /* Only the sum of all trials can be mostly excused. */
         bool decided = p->state == PROPERTY_HELD ||
+                       (p->state == PROPERTY_UNTESTED && p->opportunities > 0 &&
+                        p->obligations.excused > 0) ||
                        (p->state == PROPERTY_VIOLATED && !known);
 
         item->promised |= p->promised;
@@ -198,6 +205,8 @@ exposure_add(struct exposure *exposure, const struct ledger_trial *t,
         exposure_add_reason(item, t, p, p->state == PROPERTY_UNKNOWN);
         exposure_add_triggers(item, p,
                               decided || p->state == PROPERTY_UNTESTED);
+        if (decided || p->state == PROPERTY_UNTESTED)
+            obligations_add(&item->obligations, &p->obligations);
         if (decided)
             exposure_add_decided(item, p);
         else if (known && p->state != PROPERTY_UNTESTED)
@@ -220,6 +229,7 @@ exposure_add_violations(struct exposure *exposure, const struct ledger_trial *t)
             continue;
         item = exposure_put(exposure, workload, p);
         exposure_add_decided(item, p);
+        obligations_add(&item->obligations, &p->obligations);
         exposure_add_triggers(item, p, true);
         item->state = EXPOSURE_VIOLATED;
     }
@@ -279,6 +289,18 @@ exposure_distrust(struct exposure *exposure, const char *workload)
         string_set(&item->reason, "the workload's canary was missed");
         string_set(&item->remedy, "see the canary's row");
     }
+}
+
+bool
+exposure_withhold_excused(struct exposure_item *item)
+{
+    if (item->state > EXPOSURE_HELD ||
+        !obligations_mostly_excused(&item->obligations))
+        return false;
+    item->state = EXPOSURE_UNTESTED;
+    free(item->reason);
+    item->reason = obligations_explain(&item->obligations);
+    return true;
 }
 
 bool

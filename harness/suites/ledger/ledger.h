@@ -91,6 +91,7 @@ struct ledger_property {
     enum property_state state;
     bool promised;
     int64_t opportunities;
+    struct obligations obligations;
     struct ledger_counts by_class;     /* of the faults that put them at risk */
     struct ledger_counts untested_for; /* 1 for each exception to what held */
     struct ledger_triggers triggers;   /* older releases recorded none */

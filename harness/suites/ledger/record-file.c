@@ -42,6 +42,11 @@ static const char *const record_states[] = {"started", "interrupted",
 #define SUSPECT(name, kind) FIELD(ledger_suspect, name, kind, NULL)
 #define FAULT(name, kind) FIELD(ledger_fault, name, kind, NULL)
 #define PROPERTY(name, kind) FIELD(ledger_property, name, kind, NULL)
+#define OBLIGATIONS(name)                                                      \
+    {                                                                          \
+#name, sizeof(#name) - 1, RECORD_NUMBER,                               \
+            offsetof(struct ledger_property, obligations.name), NULL           \
+    }
 #define PART(key, part)                                                        \
     {                                                                          \
         key, sizeof(key) - 1, RECORD_TEXT,                                     \
@@ -132,6 +137,9 @@ static const struct record_field record_property[] = {
     FIELD(ledger_property, state, RECORD_WORD, property_state_names),
     PROPERTY(promised, RECORD_FLAG),
     PROPERTY(opportunities, RECORD_NUMBER),
+    OBLIGATIONS(met),
+    OBLIGATIONS(broken),
+    OBLIGATIONS(excused),
     PROPERTY(by_class, RECORD_COUNTS),
     PROPERTY(untested_for, RECORD_COUNTS),
     PROPERTY(triggers, RECORD_TRIGGERS),

@@ -212,7 +212,8 @@ bundle_read_property(const struct result_property *item, struct arena *a)
                                 .remedy = bundle_copy(a, item->remedy),
                                 .state = item->state,
                                 .promised = item->promised,
-                                .opportunities = item->opportunities};
+                                .opportunities = item->opportunities,
+                                .obligations = item->obligations};
 
     FOR_EACH (fault, item->by_fault)
         ledger_counts_add(&p.by_class,

@@ -488,7 +488,10 @@ verdict_check_promises(struct ledger_verdict *v,
             !v->rows[i].detected)
             exposure_distrust(&v->exposure, plan->rows[i].workload);
     FOR_EACH (item, v->exposure) {
-        item->owed = verdict_owes(&v->exposure, plan, item);
+        bool excused = exposure_withhold_excused(item);
+
+        item->owed = (excused && plan->release) ||
+                     verdict_owes(&v->exposure, plan, item);
         if (!item->owed || v->status == STATUS_VIOLATION)
             continue;
         /* Longer rows do not make a duplicate visible. */

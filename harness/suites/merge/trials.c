@@ -295,6 +295,7 @@ trials_add_property(struct joint *j, const char *workload,
                 sum->untested_for.items[k] =
                     sum->untested_for.items[--sum->untested_for.count];
         sum->opportunities += p->opportunities;
+        obligations_add(&sum->obligations, &p->obligations);
         for (size_t k = 0; k < p->triggers.count; k++)
             ledger_triggers_add(&sum->triggers, &p->triggers.items[k],
                                 &j->ledger.arena);
