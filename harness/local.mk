@@ -162,6 +162,9 @@ libordeal_driver_a_SOURCES = \
 	%D%/load/backlog.c %D%/load/backlog.h %D%/load/expiry.c \
 	%D%/load/endpoints.c %D%/load/endpoints.h %D%/load/setup.c \
 	%D%/load/exchange.c %D%/load/exchange.h \
+	%D%/load/ask.c %D%/load/attempt.c %D%/load/client-thread.c \
+	%D%/load/deliver.c %D%/load/probe.c %D%/load/resolve.c \
+	%D%/load/route.c %D%/load/sweep.c \
 	%D%/load/provoke.c %D%/load/window.c \
 	%D%/load/tamper.c %D%/load/tamper.h \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \

@@ -219,31 +219,83 @@ load_is_in_progress(const struct attempt_result *r)
            strcmp(r->error, REMEMBERS_IN_PROGRESS) == 0;
 }
 
-/* ---- load.c ---- */
-
 enum ending {
     ENDING_RECORDED,
     ENDING_REFUSED, /* every attempt failed, or it cannot happen */
     ENDING_OPEN,
 };
 
+/* ---- load.c ---- */
+
 int64_t load_now(struct load *l);
 bool load_halted(struct load *l);
 bool load_over(struct load *l);
+void load_sleep(struct load *l, uint32_t changes, int64_t until_ns);
 void load_wait_until(struct load *l, int64_t until_ns);
 void load_keep_silent(struct load *l);
-uint32_t load_fresh_process(struct load *l);
-uint32_t load_attempt_number(struct load_client *c, struct id128 id);
-unsigned load_first_node(struct load_client *c, enum route route);
-int64_t load_short_timeout_ns(struct load *l);
-int load_attempt(struct delivery *p);
-enum ending load_deliver(struct delivery *p);
-int64_t load_backoff(struct load_client *c, unsigned round);
+int load_append(struct load *l, struct event *e, enum history_append_mode mode);
 int load_check(struct load *l, struct error *err);
+uint32_t load_fresh_process(struct load *l);
+int load_spawn(struct load *l, void *(*main)(void *), struct error *err);
+int load_reap(struct load *l, int64_t last_ns, struct error *err);
+
+/* ---- route.c ---- */
+
+void load_see_term(struct load *l, unsigned node,
+                   const struct attempt_result *r);
+void load_believe(struct load *l, unsigned node,
+                  const struct attempt_result *r);
+unsigned load_first_node(struct load_client *c, enum route route);
+unsigned load_next_node(struct load *l, unsigned node);
+void load_route_sticky(struct delivery *p);
+bool load_sticks(const struct delivery *p);
+
+/* ---- attempt.c ---- */
+
+uint32_t load_attempt_number(struct load_client *c, struct id128 id);
+int64_t load_short_timeout_ns(struct load *l);
+bool load_wrote(const struct load *l, const struct operation *op,
+                const struct attempt_result *r);
+/* Returns whether an 'ok' says that nothing changed, as a CAS mismatch does. */
+bool load_declined(const struct delivery *p);
+int load_attempt(struct delivery *p);
+
+/* ---- deliver.c ---- */
+
+bool load_cannot_happen(const struct attempt_result *r);
+int64_t load_backoff(struct load_client *c, unsigned round);
+enum ending load_deliver(struct delivery *p);
 void load_tell_workload(struct load *l, unsigned client,
                         const struct operation *op,
                         const struct attempt_result *r);
+void load_retire_in_doubt(struct delivery *p);
+
+/* ---- resolve.c ---- */
+
+/* Records that the mutation stays indeterminate, through no fault of the
+ * system. */
+void load_note_unresolvable(struct load *l, const struct operation *op);
+struct operation load_copy_operation(struct arena *a,
+                                     const struct operation *op);
+void load_open_free(struct load_open *o);
+void load_give_up(struct delivery *p);
+struct load_open *load_open_take_due(struct load *l, unsigned client);
+bool load_reopen(struct load_client *c, struct load_open *o, int64_t until_ns,
+                 bool *ret_full);
+
+/* ---- client-thread.c ---- */
+
+int64_t load_interval_ns(struct load *l);
 void load_leave(struct load_client *c);
+void *load_client_main(void *ctx);
+
+/* ---- ask.c ---- */
+
+struct delivery load_single(struct load_client *c, const struct operation *op,
+                            unsigned node);
+
+/* ---- probe.c ---- */
+
 /* Returns whether a failure, such as a declared conflict, is the response of a
  * working service. */
 bool load_is_about_operation(const struct attempt_result *r);
@@ -252,14 +304,6 @@ bool load_is_about_operation(const struct attempt_result *r);
 int load_probe_step(struct load *l, const struct workload_step *step,
                     bool refusable, unsigned node, enum load_probed *ret,
                     struct error *err);
-void load_retire_in_doubt(struct delivery *p);
-/* Returns whether an 'ok' says that nothing changed, as a CAS mismatch does. */
-bool load_declined(const struct delivery *p);
-struct operation load_copy_operation(struct arena *a,
-                                     const struct operation *op);
-/* Records that the mutation stays indeterminate, through no fault of the
- * system. */
-void load_note_unresolvable(struct load *l, const struct operation *op);
 
 /* ---- expiry.c ---- */
 

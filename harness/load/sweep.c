@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The first reads of all objects, by all clients at once. */
+#include "config.h"
+
+#include "harness/load/load-internal.h"
+
+/* Each attempt of a read is an operation of its own. */
+static bool
+load_sweep_object(struct load_client *c, const struct workload_step *step)
+{
+    struct load *l = c->load;
+
+    for (unsigned round = 0; !load_halted(l); round++) {
+        struct delivery p = {.by = c, .op = &step->op, .route = ROUTE_PRIMARY};
+
+        if (load_now(l) >= l->sweep.deadline_ns)
+            return false;
+        if (load_deliver(&p) == ENDING_RECORDED) {
+            atomic_fetch_add(&l->operations, 1);
+            return true;
+        }
+        load_retire_in_doubt(&p);
+        clock_sleep_ns(l->o.clock, load_backoff(c, round));
+    }
+    return false;
+}
+
+/* Each thread takes the next object until there is none. */
+static void *
+load_sweep_main(void *ctx)
+{
+    struct load_client *c = ctx;
+    struct load *l = c->load;
+    struct workload *w = l->o.workload;
+    struct workload_step step;
+    bool more;
+
+    for (;;) {
+        arena_reset(&c->arena);
+        pthread_mutex_lock(&l->workload_lock);
+        more = w->ops->sweep(w, &l->sweep.cursor, &c->arena, &step);
+        pthread_mutex_unlock(&l->workload_lock);
+        if (!more)
+            break;
+        if (load_sweep_object(c, &step))
+            atomic_fetch_add(&l->sweep.read, 1);
+        else
+            atomic_fetch_add(&l->sweep.missed, 1);
+    }
+    return NULL;
+}
+
+int
+load_sweep(struct load *l, int64_t deadline_ns, struct load_sweep_result *ret,
+           struct error *err)
+{
+    *ret = (struct load_sweep_result){0};
+    if (l->o.workload->ops->sweep == NULL)
+        return 0;
+    l->sweep.deadline_ns = deadline_ns;
+    l->sweep.cursor = 0;
+    atomic_store(&l->sweep.read, 0);
+    atomic_store(&l->sweep.missed, 0);
+    if (load_spawn(l, load_sweep_main, err) < 0 ||
+        load_reap(l, deadline_ns, err) < 0)
+        return -1;
+    ret->read = atomic_load(&l->sweep.read);
+    ret->missed = atomic_load(&l->sweep.missed);
+    return 0;
+}
