@@ -30,6 +30,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/fencing-tokens.c \
 	%D%/hold-misuse.c \
 	%D%/holds.c %D%/holds.h \
+	%D%/jobs/accounts.c %D%/jobs/debts.c \
 	%D%/jobs/backlog.c analyzer/job-backlog.h \
 	%D%/jobs/causes.c %D%/jobs/causes.h \
 	%D%/jobs/duplicate-effect.c \

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "analyzer/opportunities/opportunities.h"
+#include "analyzer/table/jobs.h"
 #include "base/faults/fault-traits.h"
 
 void
@@ -50,9 +51,38 @@ upgrade_count_responses(struct opportunities *o)
         if (ops->end[op] != TABLE_NONE)
             opportunities_add_old_write(o, first, ops->invoke[op]);
     }
-    o->of[PROPERTY_UPGRADE].text = "consistent across the upgrade";
     opportunities_explain(o, PROPERTY_UPGRADE, "raise the rate",
                           "one of the releases answered no operation");
+}
+
+/* A job that waited across the upgrade is an old write, if its loss would have
+ * been reported. */
+static void
+upgrade_count_jobs(struct opportunities *o)
+{
+    const struct jobs *j = o->table->jobs;
+    const struct property_count *losses = &o->of[property_find("lost_job")];
+    struct property_count *n = &o->of[PROPERTY_UPGRADE];
+    bool owed =
+        losses->total > 0 && j->promises.promise != DOWNSTREAM_AT_MOST_ONCE;
+
+    for (uint32_t i = 0; owed && i < j->count; i++)
+        if (j->items[i].completed != TABLE_NONE)
+            opportunities_add_old_write(o, j->items[i].accepted,
+                                        j->items[i].completed);
+    n->obligations = losses->obligations;
+    if (n->total == 0)
+        n->untested_for = "queued jobs";
+}
+
+static void
+upgrade_count_without_reads(struct opportunities *o)
+{
+    o->of[PROPERTY_UPGRADE].text = "consistent across the upgrade";
+    if (o->table->jobs != NULL && o->table->jobs->has_submissions)
+        upgrade_count_jobs(o);
+    if (o->of[PROPERTY_UPGRADE].total == 0)
+        upgrade_count_responses(o);
 }
 
 void
@@ -68,7 +98,10 @@ opportunities_count_upgrade(struct opportunities *o)
                        o->upgrade_done != 0 &&
                            o->of[PROPERTY_DURABILITY].promised);
     n->by_model = true;
-    n->helpers = writes->listed ? writes->helpers : "own_checker test_command";
+    n->helpers =
+        writes->listed
+            ? writes->helpers
+            : "own_checker test_command lost_job duplicate_effect job_state";
     if (fields_flag(&note->fields, "identical"))
         opportunities_explain(o, PROPERTY_UPGRADE,
                               "name an older release; a variable counts only "
@@ -78,5 +111,5 @@ opportunities_count_upgrade(struct opportunities *o)
         opportunities_explain(o, PROPERTY_UPGRADE, "upgrade all nodes",
                               "not all nodes served on the candidate");
     else if (!writes->listed)
-        upgrade_count_responses(o);
+        upgrade_count_without_reads(o);
 }

@@ -406,6 +406,15 @@ const struct key key_table[] = {
     {"rebalances", AT_DOWNSTREAM, KEY_FLAG,
      .help = "The end or start of a worker may redeliver the jobs of other "
              "workers, as in a consumer group."},
+    {"prefetch", AT_DOWNSTREAM, KEY_FLAG,
+     .help = "Workers fetch jobs ahead without renewing their leases, so a job "
+             "that has waited may run twice without any fault."},
+    {"dead_letters", AT_DOWNSTREAM, KEY_FLAG,
+     .help = "Whether the system may give up on a job after a failed call or a "
+             "fault. With false, each job without an effect is lost."},
+    {"exclusive", AT_DOWNSTREAM, KEY_FLAG,
+     .help = "Whether a job must have one worker at a time, even if their "
+             "calls have one idempotency key."},
     {"every", AT_DOWNSTREAM, KEY_DURATION,
      .help = "With 'tick': the time between two ticks."},
     {"status", AT_DOWNSTREAM, KEY_WHOLE, .min = 200, .max = 299,

@@ -11,6 +11,15 @@ const char *const downstream_results[] = {"effect", "replayed", "in_progress",
                                           "key_reused", "refused"};
 const char *const downstream_ends[] = {"answered", "dropped", "hung_up"};
 
+static enum downstream_habit
+downstream_read_habit(const json_t *map, const char *key)
+{
+    if (json_object_get(map, key) == NULL)
+        return DOWNSTREAM_UNSAID;
+    return keys_flag(map, AT_DOWNSTREAM, key) ? DOWNSTREAM_DECLARED
+                                              : DOWNSTREAM_DENIED;
+}
+
 struct downstream_promises
 downstream_promises_of(const json_t *owner)
 {
@@ -27,6 +36,9 @@ downstream_promises_of(const json_t *owner)
     ret.steps = (unsigned)keys_whole(map, AT_DOWNSTREAM, "steps");
     ret.from = json_object_get(map, "from");
     ret.rebalances = keys_flag(map, AT_DOWNSTREAM, "rebalances");
+    ret.prefetch = keys_flag(map, AT_DOWNSTREAM, "prefetch");
+    ret.dead_letters = downstream_read_habit(map, "dead_letters");
+    ret.exclusive = downstream_read_habit(map, "exclusive");
     ret.every_ns = keys_duration_ns(map, AT_DOWNSTREAM, "every");
     if (json_object_get(map, "lane") != NULL)
         ret.concurrency =

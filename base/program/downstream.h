@@ -66,6 +66,13 @@ enum downstream_promise {
     DOWNSTREAM_EXACTLY_ONCE,
 };
 
+/* A flag whose absence means neither true nor false. */
+enum downstream_habit {
+    DOWNSTREAM_UNSAID,
+    DOWNSTREAM_DENIED,
+    DOWNSTREAM_DECLARED,
+};
+
 struct downstream_promises {
     bool declared; /* the system has a downstream service */
     enum downstream_promise promise;
@@ -75,6 +82,8 @@ struct downstream_promises {
     unsigned steps;       /* that each job has at least */
     const json_t *from;   /* borrowed, or NULL */
     bool rebalances;      /* the end of a worker disturbs the jobs of others */
+    bool prefetch;        /* a lease may expire before its job begins */
+    enum downstream_habit dead_letters, exclusive;
 };
 
 /* 'owner' is a system's parameters or a history's meta, and may be NULL. */

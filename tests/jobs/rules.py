@@ -25,6 +25,14 @@ def twice(promise: str = "at_least_once", again: float = 34, **first: Any) -> St
     return Story(promise=promise).job(5, 1).job(30, 7, **first).call(again, 7, "n4")
 
 
+def starved(story: Story) -> Story:
+    return story.note(33, "host", span_ms=4000, starved="load")
+
+
+def setting(story: Story) -> object:
+    return story.analyze()["findings"][0].get("setting")
+
+
 def repeats() -> None:
     case("a repeat without a cause", twice(), DUPLICATE)
     for name, legal in (
@@ -39,7 +47,8 @@ def repeats() -> None:
             ("an exit", lambda promise: twice(promise).note(30.5, "exit", status=0)),
             ("a lost link", lambda promise: twice(promise).note(32, "call_link", up=False)),
             ("starvation",
-             lambda promise: twice(promise).note(33, "host", span_ms=3000, starved="load")),
+             lambda promise: starved(twice(promise).read(31, 1, None, 0.8))),
+            ("a stalled server", lambda promise: twice(promise).read(31, 1, None, 2.5)),
             ("a much later power cut", lambda promise: twice(promise, 60).fault(55, "power-cut"))):
         point(f"a repeat after {name}", [outcome_of(legal(one).analyze()) for one in (
             "at_least_once", "at_most_once", "exactly_once")], [VALID, DUPLICATE, DUPLICATE])
@@ -50,9 +59,15 @@ def repeats() -> None:
     case("a downstream fault that missed it", twice().fault(29, "downstream-error", 9), DUPLICATE)
     case("another worker's error", twice().job(30, 8, node="n4", result="refused"), DUPLICATE)
     case("starvation shorter than any lease",
-         twice(again=30.1).note(31, "host", span_ms=3000, starved="load"), DUPLICATE)
+         starved(twice(again=30.1).read(30, 1, None, 0.8)), DUPLICATE)
+    case("starvation with prompt answers", starved(twice()), DUPLICATE)
+    claim("an excuse names its event", twice().fault(30.1, "kill"), DUPLICATE, "excuses",
+          [{"job": "7", "cause": "kill", "event": 8}])
+    raced = Story().submit(1, 7).call(6, 7).call(6.01, 7, "n4")
+    case("workers race for a job that has waited", raced, f"{DUPLICATE}; {SHARED}")
+    point("which names the habit", setting(raced), "prefetch")
     case("a job that outlasts its lease in a buffer",
-         Story().submit(1, 7).call(6, 7).call(6.01, 7, "n4"), VALID)
+         raced.having(downstream={"lease": "4s", "prefetch": True}), VALID)
     for again, expected in (4.1, SHARED), (5.1, VALID):
         case(f"a long job is taken again after {again - 1:.1f} s of its lease",
              Story().job(1, 7, took=5).call(again, 7, "n4", result="in_progress"), expected)
@@ -87,9 +102,8 @@ def bystanders() -> None:
     case("a restarted worker takes a running job",
          Story().fault(1, "kill", 1, "n4").job(3, 7).call(3.02, 7, "n4", result="in_progress"),
          SHARED)
-    point("only such a finding mentions rebalances", [
-        "'rebalances'" in one.analyze()["findings"][0]["text"] for one in (other(), twice())],
-        [True, False])
+    point("only such a finding mentions rebalances", [setting(other()), setting(twice())],
+          ["rebalances", None])
 
 
 def paths() -> None:
@@ -132,6 +146,9 @@ def overlaps() -> None:
     case("for a concurrent retry", shared().having(**REMEMBERS).submit(1, 7, operation=1), VALID)
     case("but not for a later one", shared().having(**REMEMBERS).submit(9, 7, operation=1), SHARED)
     case("two jobs in a lane", lanes(), CROWDED)
+    queued = Story(lane="/lane").submit(1, 7).submit(1, 8).call(30, 7, lane=1).call(30, 8, lane=1)
+    case("that have waited in the queue", queued, CROWDED)
+    case("even through a fault", queued.fault(2, "pause").job(4, 9, lane=2), CROWDED)
     case("no call names its lane", Story(lane="/lane").job(1, 7).wait(), "unknown")
     case("in two lanes", lanes(2), VALID)
     case("within its limit", lanes(limit=2), VALID)
@@ -143,6 +160,53 @@ def overlaps() -> None:
     point("lanes are tested only if a job had to wait", [
         "lanes" in entry(one.analyze(), "job_overlap")["untested_for"]
         for one in (lanes(2), lanes(2).submit(1.02, 9).call(1.1, 9, lane=1))], [True, False])
+
+
+def exclusive_workers() -> None:
+    def keyed(request_s: float, **downstream: Any) -> Story:
+        return Story(promise="exactly_once", **downstream).request(
+            1, "submit", {"job": 7, "mutation": True}, {}, 0, request_s).call(
+            1.01, 7, key=7).call(1.02, 7, "n4", key=7, result="in_progress")
+
+    for name, request_s, unsaid in ("a request and a relay", 0.1, VALID), ("workers", 0, "unknown"):
+        point(f"{name} overlap with one key", [
+            outcome_of(keyed(request_s, **keys).analyze())
+            for keys in ({}, {"exclusive": True}, {"exclusive": False})], [unsaid, SHARED, VALID])
+
+
+def dead_letters() -> None:
+    def failed(count: int, fault: str, at: float = 3, **downstream: Any) -> Story:
+        story = Story(**downstream).job(1, 1).fault(at, fault).job(at + 2, 2).wait()
+        for job in range(10, 10 + count):
+            story.submit(2, job).read(101, job, "failed")
+        return story
+
+    for count, fault, expected in ((1, "kill", [LOST, VALID, VALID]),
+                                   (21, "kill", [LOST, LOST, VALID]),
+                                   (1, "release-upgrade", [LOST, LOST, VALID]),
+                                   (21, "release-upgrade", [LOST, LOST, LOST])):
+        point(f"{count} dead letters without a call after a {fault}", [
+            outcome_of(failed(count, fault, 3, **keys).analyze())
+            for keys in ({"dead_letters": False}, {}, {"dead_letters": True})], expected)
+    point("the finding names the key", setting(failed(21, "kill")), "dead_letters")
+    case("a dead letter long before a fault", failed(1, "kill", 50), LOST)
+    for count, state in (2, "held"), (3, "untested"):
+        found = entry(failed(count, "kill", promise="at_most_once").job(60, 3).submit(2, 4)
+                      .analyze(), LOST)
+        point(f"3 met and {count + 1} excused", (found["state"], found.get("obligations")),
+              (state, {"met": 3, "excused": count + 1}))
+
+
+def queued_jobs() -> None:
+    for run_s, count in (2.1, 0), (5, 1):
+        story = Story().job(1, 1).submit(2, 7).call(run_s, 7).fault(3, "release-upgrade").job(
+            4.5, 2).job(4.6, 3).note(9, "upgrade", complete=True).wait()
+        lost, upgrade = (entry(story.analyze(), name) for name in (LOST, "upgrade"))
+        point(f"a restart with {count} queued jobs", (
+            lost["opportunities"], "jobs that are queued at a restart" in lost["untested_for"]),
+            (2 + count, not count))
+        point("holds as an upgrade", (upgrade["state"], "queued jobs" in upgrade.get(
+            "untested_for", [])), ("held", not count))
 
 
 def losses() -> None:
@@ -169,12 +233,15 @@ def losses() -> None:
     case("unless other jobs waited so long", late_kill.submit(2, 8).call(7, 8), VALID)
     case("and without one", missing(promise="at_most_once").wait(), LOST)
     case("a long lease, and no fault", missing(lease="4h").wait(), LOST)
+    case("or a much later one", missing(lease="4h").fault(60, "kill").wait(), LOST)
     for name, story in (("a long lease", missing(lease="4h").fault(2, "kill").wait()),
                         ("no wait", missing()), ("a backlog", missing().wait(draining=True)),
                         ("a lost link", missing().note(2, "call_link", up=False).wait())):
         claim(f"with {name}, loss is not tested", story, LOST, "state", "untested")
     claim("a starved host", missing().wait().note(139, "host", span_ms=30000, starved="load"),
           LOST, "infra", True)
+    case("on which the server answers promptly", missing().wait().read(120, 7, None).note(
+        139, "host", span_ms=30000, starved="load"), LOST)
     stopped = missing().wait()
     for job in range(10, 20):
         stopped.submit(job, job)
@@ -234,6 +301,9 @@ def schedules() -> None:
     case("a schedule that stops", ticking(11), "schedule: stopped")
     claim("behind a long lease", ticking(5, lease="1h").fault(4, "kill"), "schedule", "state",
           "untested")
+    revived = ticking(6).job(25, 4).fault(30, "kill").call(32, None, tick=32).call(33, None, tick=33)
+    case("one that a restart revives", revived, "schedule: stopped")
+    case("a gap after a fault", revived.fault(5.5, "kill"), VALID)
     case("no tick at all", ticking(0), "unknown")
 
 
@@ -277,7 +347,7 @@ def exports() -> None:
                 [CHECK, exported.name, "--format=json"], stdout=subprocess.PIPE).stdout)), expected)
 
 
-for group in (repeats, bystanders, paths, overlaps, losses, submissions, states, schedules,
-              claims, exports):
+for group in (repeats, bystanders, paths, overlaps, exclusive_workers, dead_letters, queued_jobs,
+              losses, submissions, states, schedules, claims, exports):
     group()
 plan()

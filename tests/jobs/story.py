@@ -49,10 +49,14 @@ class Story:
         self.add(at, "invoke", function, {"job": job, "mutation": True}, **same)
         return self.add(at + 0.005, outcome, function, result, **same)
 
+    def request(self, at: float, function: str, args: Json, result: Json, process: int,
+                took: float = 0.005) -> "Story":
+        self.add(at, "invoke", function, args, process=process, node=API)
+        return self.add(at + took, "ok", function, result, process=process, node=API)
+
     def read(self, at: float, job: int, state: str | None, took: float = 0.005) -> "Story":
-        same = {"process": len(self.events), "node": API}
-        self.add(at, "invoke", "state", {"job": job, "mutation": False}, **same)
-        return self.add(at + took, "ok", "state", {"value": state}, **same)
+        return self.request(at, "state", {"job": job, "mutation": False}, {"value": state},
+                            len(self.events), took)
 
     def call(self, at: float, job: object, node: str = WORKERS[0], took: float = 0.05,
              end: str = "answered", held: bool = False, **words: object) -> "Story":

@@ -138,6 +138,17 @@ def release_suite(w: World) -> None:
     w.write("rows.yaml", w.load("rows.yaml") | {"release": True})
 
 
+def test_a_mostly_excused_property_fails_only_a_release(w: World) -> None:
+    w.suite(scenario("a", "pause"))
+    w.keys["at_risk"] = {"lost_job": {"obligations": {"met": 5, "excused": 21}}}
+    assert "not tested: lost_job: mostly excused (5 met, 21 excused)" in w.run(ROWS, PASSED).out
+    release_suite(w)
+    assert "mostly excused" in w.run(ROWS, INSUFFICIENT).out
+    w.keys["at_risk"] = {"lost_job": {"obligations": {"met": 84, "excused": 21}}}
+    assert "168 met, 42 excused" in w.run(ROWS, PASSED).out
+    assert "168 met, 42 excused" in page(w)
+
+
 def test_the_page_opens_with_decision_commit_changes_and_failures(w: World) -> None:
     release_suite(w)
     good = commit(w, "Add the server")

@@ -604,19 +604,23 @@ sim_properties(const struct sim_trial *t)
     json_object_foreach ((json_t *)world.at_risk, name, needs) {
         json_t *by_fault = sim_opportunities(t, needs);
         int count = (int)json_object_size(by_fault);
+        struct obligations owed = obligations_load(needs);
         const char *state = count > 0 ? "held" : "untested";
 
+        if (obligations_mostly_excused(&owed))
+            state = "untested";
         /* Another checker decides about crashes. */
         if (json_array_size(t->findings) > 0 && !string_is(name, "crash"))
             state = json_array_size(list) == 0 ? "violated" : "unknown";
         json_array_append_new(
             list,
-            json_pack("{s:s, s:s, s:b, s:s, s:i, s:o, s:s*, s:o}", "property",
-                      name, "text", name, "promised",
+            json_pack("{s:s, s:s, s:b, s:s, s:i, s:o, s:s*, s:o, s:O*}",
+                      "property", name, "text", name, "promised",
                       cuts_power || !string_is(name, "durability"), "state",
                       state, "opportunities", count, "by_fault", by_fault,
                       "reason", count > 0 ? NULL : "as simulated", "triggers",
-                      sim_triggers(t, needs)));
+                      sim_triggers(t, needs), "obligations",
+                      json_object_get(needs, "obligations")));
     }
     return list;
 }

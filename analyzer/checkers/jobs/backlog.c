@@ -17,28 +17,6 @@
 /* Workers poll for expired leases. */
 #define BACKLOG_POLL_S 2.0
 
-enum debt
-backlog_debt(const struct causes *c, const struct job_record *job)
-{
-    const struct table *t = c->table;
-
-    if (job->accepted == TABLE_NONE || job->completed != TABLE_NONE)
-        return DEBT_NONE;
-    if (t->jobs->promises.promise == DOWNSTREAM_AT_MOST_ONCE)
-        return causes_of_loss(c, job) ? DEBT_EXCUSED : DEBT_OPEN;
-    if (job->state == JOB_DONE)
-        return DEBT_DENIED;
-    /* It is a dead letter, has used up its attempts, or is in a long backoff.
-     */
-    if ((job->state == JOB_FAILED &&
-         causes_since(c, causes_time(t, job->submitted)) &&
-         (job->last_call == TABLE_NONE ||
-          t->jobs->calls[job->last_call].result != DOWNSTREAM_KEY_REUSED)) ||
-        job->refusals > 1)
-        return DEBT_EXCUSED;
-    return DEBT_OPEN;
-}
-
 uint32_t
 backlog_missing_ticks(const struct table *t, int64_t since_ns)
 {
@@ -73,7 +51,7 @@ backlog_patience_s(const struct causes *c, bool ticks)
 
 const struct remark *
 backlog_deadline(struct checker_run *run, const struct causes *c,
-                 uint32_t missing, bool ticks)
+                 uint32_t missing, bool ticks, bool untouched)
 {
     const struct remark *note = table_last_note(run->table, JOB_BACKLOG_NOTE);
     const char **remedy = &run->opportunities->of[run->property].remedy;
@@ -90,7 +68,7 @@ backlog_deadline(struct checker_run *run, const struct causes *c,
     } else if (missing > 0 && fields_flag(&note->fields, "draining")) {
         *remedy = "lower the rate";
         checker_not_applicable(run, "the workers still had a backlog");
-    } else if (missing > 0 &&
+    } else if (missing > 0 && !untouched &&
                (double)fields_number(&note->fields, "waited_ns") / 1e9 <
                    patience_s) {
         *remedy = "configure and declare at most 2m";
@@ -105,7 +83,7 @@ backlog_deadline(struct checker_run *run, const struct causes *c,
 
 /* Under at_most_once, a fault may excuse all that dead workers have left. */
 static bool
-backlog_needs_job(const struct causes *c)
+backlog_needs_job(const struct causes *c, const struct debt *debts)
 {
     const struct jobs *j = c->table->jobs;
     uint32_t ignored[DEBT_DENIED + 1] = {0};
@@ -116,7 +94,7 @@ backlog_needs_job(const struct causes *c)
     for (uint32_t i = j->count;
          i-- > 0 &&
          (j->items[i].is_tick || j->items[i].first_call == TABLE_NONE);)
-        ignored[backlog_debt(c, &j->items[i])]++;
+        ignored[debts[i].kind]++;
     return ignored[DEBT_EXCUSED] > 0 && ignored[DEBT_OPEN] < LOST_STOPPED_JOBS;
 }
 
@@ -125,18 +103,19 @@ backlog_measure(const struct table *t, int64_t since_ns, struct job_backlog *b)
 {
     const struct jobs *j = t->jobs;
     CLEANUP(causes_release) struct causes c;
+    CLEANUP_FREE struct debt *debts = NULL;
 
     causes_init(&c, t);
+    debts = debts_list(&c);
     for (uint32_t i = 0; i < j->count; i++)
-        if (backlog_debt(&c, &j->items[i]) == DEBT_OPEN &&
-            b->jobs++ < JOB_BACKLOG_NAMES_MAX)
+        if (debts[i].kind == DEBT_OPEN && b->jobs++ < JOB_BACKLOG_NAMES_MAX)
             strings_append(&b->names, jobs_word(&j->names, i).s);
     for (uint32_t i = 0; i < j->call_count; i++)
         b->calls +=
             j->calls[i].job != TABLE_NONE && !j->items[j->calls[i].job].is_tick;
     if (j->promises.every_ns <= BACKLOG_WAIT_MAX_NS)
         b->ticks = backlog_missing_ticks(t, since_ns);
-    b->needs_job = backlog_needs_job(&c);
+    b->needs_job = backlog_needs_job(&c, debts);
     b->applies = jobs_apply(t) || j->promises.every_ns > 0;
     b->futile = isfinite(c.last_s) && !backlog_awaits_lease(j);
     if (!b->futile)

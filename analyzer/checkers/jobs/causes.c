@@ -4,36 +4,44 @@
 #include <sys/param.h>
 
 #include "analyzer/checkers/jobs/causes.h"
+#include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/job-backlog.h"
 #include "base/array.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 
-/* After work has resumed, dead connections and backoffs still fail some
- * acknowledgements. Two workers are in one job at once for a shorter time. */
-#define AFTERMATH_S 10.0
-#define AFTERMATH_OF_OVERLAP_S 3.0
-/* Acknowledgements may be sent in batches, whatever the lease. */
-#define ACKNOWLEDGEMENT_S 5.0
-/* No lease or timeout is shorter, unless the system says so. */
-#define TIMEOUT_MIN_S 0.5
-/* How late a failover or a broken link, and an exit, may be noticed. */
+/* A failover or a broken link is noticed, and a batch of acknowledgements is
+ * sent, within this time. */
 #define NOTICE_S 5.0
-#define EXIT_S 1.0
+/* An exit is noticed within this time. No lease is shorter, unless the system
+ * says so. */
+#define MOMENT_S 1.0
 
-/* In a finished list, 'to_s' is the latest end of all periods up to this one.
- */
+#define NO_CAUSE ((struct cause){0})
+
+/* In a finished list, 'to_s' and 'cause' are those of the period that ends last
+ * among all up to this one. */
 struct period {
     double from_s, to_s;
+    struct cause cause;
 };
 
 COMPARATOR(period_compare, struct period, ASC(from_s));
 
 static void
-periods_add(struct periods *p, double from_s, double to_s)
+periods_add(struct periods *p, struct period one)
 {
     ARRAY_GROW(p->items, p->count, p->cap, 16);
-    p->items[p->count++] = (struct period){from_s, to_s};
+    p->items[p->count++] = one;
+}
+
+static void
+periods_carry(struct periods *p, size_t i)
+{
+    if (i == 0 || p->items[i].to_s >= p->items[i - 1].to_s)
+        return;
+    p->items[i].to_s = p->items[i - 1].to_s;
+    p->items[i].cause = p->items[i - 1].cause;
 }
 
 static void
@@ -41,22 +49,33 @@ periods_finish(struct periods *p)
 {
     if (p->count > 0)
         qsort(p->items, p->count, sizeof(*p->items), period_compare);
-    for (size_t i = 1; i < p->count; i++)
-        p->items[i].to_s = MAX(p->items[i].to_s, p->items[i - 1].to_s);
+    for (size_t i = 0; i < p->count; i++)
+        periods_carry(p, i);
 }
 
-static bool
+/* Adds a period to a finished list, none of whose periods begins later. */
+static void
+periods_append(struct periods *p, struct period one)
+{
+    periods_add(p, one);
+    periods_carry(p, p->count - 1);
+}
+
+/* Of the periods that began before the time, returns the one that ends last. */
+static struct period
+periods_before(const struct periods *p, double time_s)
+{
+    size_t begun = LOWER_BOUND(p->count, i, p->items[i].from_s < time_s);
+
+    return begun > 0 ? p->items[begun - 1] : (struct period){.to_s = -INFINITY};
+}
+
+static struct cause
 periods_meet(const struct periods *p, double from_s, double to_s)
 {
-    size_t begun = LOWER_BOUND(p->count, i, p->items[i].from_s < to_s);
+    struct period last = periods_before(p, to_s);
 
-    return begun > 0 && p->items[begun - 1].to_s >= from_s;
-}
-
-static double
-periods_begin(const struct periods *p)
-{
-    return p->count > 0 ? p->items[0].from_s : INFINITY;
+    return last.to_s >= from_s ? last.cause : NO_CAUSE;
 }
 
 /* ---- collecting ---- */
@@ -77,7 +96,7 @@ causes_find_workers(struct causes *c)
     const struct table *t = c->table;
     const json_t *portless = json_object_get(t->meta, DOWNSTREAM_PORTLESS);
 
-    if (t->jobs->promises.rebalances || portless == NULL)
+    if (portless == NULL)
         return;
     for (uint32_t i = 0; i < t->jobs->call_count; i++)
         c->nodes[t->jobs->calls[i].node].is_worker = true;
@@ -86,28 +105,28 @@ causes_find_workers(struct causes *c)
 }
 
 static void
-causes_add_shared(struct causes *c, double from_s, double to_s)
+causes_add_shared(struct causes *c, struct period p)
 {
-    periods_add(&c->faults, from_s, to_s);
-    periods_add(&c->shared, from_s, to_s);
+    periods_add(&c->faults, p);
+    periods_add(&c->shared, p);
 }
 
-/* A process of the node ended between 'from_s' and 'dead_s'. */
+/* A process of the node ended between the period's start and 'dead_s'. */
 static void
-causes_add_outage(struct causes *c, uint32_t node, double from_s, double dead_s,
-                  double to_s)
+causes_add_outage(struct causes *c, uint32_t node, struct period p,
+                  double dead_s)
 {
     struct node_causes *n = &c->nodes[node];
 
-    periods_add(&c->faults, from_s, to_s);
-    periods_add(n->is_worker ? &n->outages : &c->shared, from_s, to_s);
-    periods_add(&c->deaths, from_s, dead_s);
+    periods_add(&c->faults, p);
+    periods_add(n->is_worker ? &n->outages : &c->shared, p);
+    periods_add(&c->deaths, (struct period){p.from_s, dead_s, p.cause});
 }
 
 /* After a power cut, a node's connections stay open, and keep their locks. */
 static void
 causes_add_targets(struct causes *c, const struct fault_record *f,
-                   double from_s, double to_s)
+                   struct period p)
 {
     const struct table *t = c->table;
     bool ends = (f->traits & (FAULT_STOPS | FAULT_CUTS_POWER)) == FAULT_STOPS &&
@@ -117,11 +136,11 @@ causes_add_targets(struct causes *c, const struct fault_record *f,
     for (uint32_t i = 1; ends && i < t->name_count; i++) {
         if (!fault_record_hits(f, t->names[i]))
             continue;
-        causes_add_outage(c, i, from_s, causes_time(t, f->proved.event), to_s);
+        causes_add_outage(c, i, p, causes_time(t, f->proved.event));
         known++;
     }
     if (known < MAX(f->node_count, 1))
-        causes_add_shared(c, from_s, to_s);
+        causes_add_shared(c, p);
 }
 
 static void
@@ -129,24 +148,26 @@ causes_add_fault(struct causes *c, const struct fault_record *f)
 {
     const struct table *t = c->table;
     uint32_t end = MIN(f->recovered.event, t->event_count - 1);
-    double from_s = causes_time(t, f->begun.event), to_s;
+    struct period p = {.from_s = causes_time(t, f->begun.event),
+                       .cause = {f->name, f->begun.event}};
 
     if (f->traits & (FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM))
         return;
     if (f->recovered.event == FAULT_NEVER)
         end = MIN(f->healed.event, end);
-    to_s = causes_time(t, end);
-    c->last_s = MAX(c->last_s, to_s);
+    p.to_s = causes_time(t, end);
+    c->last_s = MAX(c->last_s, p.to_s);
     if ((f->traits & (FAULT_ONLY_DELAYS | FAULT_MAY_MOVE_CLOCKS)) ==
         FAULT_ONLY_DELAYS) {
-        periods_add(&c->delays, from_s, to_s + AFTERMATH_OF_OVERLAP_S);
+        p.to_s += NOTICE_S;
+        periods_add(&c->delays, p);
         return;
     }
     /* An exponential backoff can last as long again as the fault. */
-    to_s = MAX(causes_resumed(t, end), to_s + (to_s - from_s));
-    causes_add_targets(c, f, from_s, to_s);
+    p.to_s = MAX(causes_resumed(t, end), p.to_s + (p.to_s - p.from_s));
+    causes_add_targets(c, f, p);
     if (f->traits & (FAULT_MAY_LOSE_FILES | FAULT_MAY_MOVE_CLOCKS))
-        periods_add(&c->rollbacks, from_s, to_s);
+        periods_add(&c->rollbacks, p);
 }
 
 /* A node that cannot reach the service makes calls that nothing records. */
@@ -166,8 +187,21 @@ causes_add_link(struct causes *c, const struct remark *down, uint32_t first)
         return;
     c->linked = MAX(c->linked, event);
     c->last_s = MAX(c->last_s, causes_time(t, event));
-    causes_add_shared(c, (double)down->time_ns / 1e9 - NOTICE_S,
-                      causes_time(t, event));
+    causes_add_shared(c, (struct period){(double)down->time_ns / 1e9 - NOTICE_S,
+                                         causes_time(t, event),
+                                         {"broken link", down->event}});
+}
+
+static void
+causes_add_starvation(struct causes *c, const struct remark *r)
+{
+    double to_s = (double)r->time_ns / 1e9;
+    double span_s = (double)fields_number(&r->fields, "span_ms") / 1e3;
+
+    if (!host_answered_promptly(c->table, r->time_ns, span_s))
+        periods_add(
+            &c->delays,
+            (struct period){to_s - span_s, to_s, {"starved host", r->event}});
 }
 
 static void
@@ -195,60 +229,87 @@ causes_add_notes(struct causes *c)
         if (r->event < first) /* the system was starting */
             continue;
         if (remark_is_note(r, "host") && fields_get(f, "starved") != NULL)
-            periods_add(&c->starvation,
-                        at_s - (double)fields_number(f, "span_ms") / 1e3, at_s);
+            causes_add_starvation(c, r);
         if (promotes)
-            causes_add_shared(c, at_s - NOTICE_S, causes_resumed(t, r->event));
+            causes_add_shared(c, (struct period){at_s - NOTICE_S,
+                                                 causes_resumed(t, r->event),
+                                                 {"failover", r->event}});
         else if (remark_is_note(r, "exit"))
-            causes_add_outage(c, r->node, at_s - EXIT_S - late_s, at_s,
-                              causes_resumed(t, r->event));
+            causes_add_outage(c, r->node,
+                              (struct period){at_s - MOMENT_S - late_s,
+                                              causes_resumed(t, r->event),
+                                              {"exit", r->event}},
+                              at_s);
         else
             continue;
         c->last_s = MAX(c->last_s, at_s);
     }
 }
 
+/* A server that keeps a client waiting may do the same to a worker. Half of a
+ * declared lease may be the time that it takes to notice an expiry. */
 static void
-causes_add_call(struct causes *c, const struct job_call *call)
+causes_add_slow_responses(struct causes *c)
 {
     const struct table *t = c->table;
-    double from_s = causes_time(t, call->begin);
-    double to_s = causes_time(t, MIN(call->end, t->event_count - 1));
+    const struct attempts *a = &t->attempts;
+
+    for (uint32_t i = 0; i < a->count; i++) {
+        struct period p = {
+            causes_time(t, a->invoke[i]),
+            causes_time(t, MIN(a->complete[i], t->event_count - 1)),
+            {"slow response", a->invoke[i]}};
+
+        if (p.to_s - p.from_s >= c->lease_s / 2)
+            periods_add(&c->delays, p);
+    }
+}
+
+static struct period
+causes_period_of_call(const struct table *t, const struct job_call *call)
+{
+    return (struct period){
+        causes_time(t, call->begin),
+        causes_time(t, MIN(call->end, t->event_count - 1)),
+        {job_call_failed(call) ? "failed call" : "slow call", call->begin}};
+}
+
+/* The lists of faults and delays must be finished. */
+static void
+causes_add_failure(struct causes *c, const struct job_call *call)
+{
+    struct period p = causes_period_of_call(c->table, call);
 
     /* Overlaps must not excuse each other by the errors that they cause. */
     if (call->result == DOWNSTREAM_IN_PROGRESS && !job_call_is_slow(call) &&
-        call->ending == DOWNSTREAM_ANSWERED && c->delays.count == 0 &&
-        !periods_meet(&c->faults, -INFINITY, from_s))
+        call->ending == DOWNSTREAM_ANSWERED &&
+        causes_of_repeat(c, call, call, call->begin).name == NULL)
         return;
-    if (job_call_is_slow(call))
-        periods_add(&c->delays, from_s, to_s);
-    if (job_call_failed(call) || call->ending == DOWNSTREAM_HUNG_UP)
-        periods_add(&c->nodes[call->node].failures, from_s, to_s);
+    if (job_call_failed(call) || call->ending == DOWNSTREAM_HUNG_UP) {
+        periods_append(&c->failures, p);
+        periods_append(&c->nodes[call->node].failures, p);
+    }
     if (call->end != TABLE_NONE)
-        c->last_s = MAX(c->last_s, to_s);
+        c->last_s = MAX(c->last_s, p.to_s);
 }
 
-/* A job is due after a lease, or after twice the time that its peers took. */
-static double
-causes_find_calm(const struct causes *c)
+static void
+causes_add_waits(struct causes *c)
 {
     const struct table *t = c->table;
-    double first_s =
-        fmin(periods_begin(&c->faults),
-             fmin(periods_begin(&c->delays), periods_begin(&c->starvation)));
-    double took_s = -1;
 
-    for (uint32_t i = 0; i < t->name_count; i++)
-        first_s = fmin(first_s, periods_begin(&c->nodes[i].failures));
     for (uint32_t i = 0; i < t->jobs->count; i++) {
         const struct job_record *job = &t->jobs->items[i];
+        struct period p = {0};
 
-        if (job->completed != TABLE_NONE && job->submitted < job->completed &&
-            causes_time(t, job->submitted) < first_s - c->lease_s)
-            took_s = fmax(took_s, causes_time(t, job->completed) -
-                                      causes_time(t, job->submitted));
+        if (job->completed == TABLE_NONE || job->submitted > job->completed)
+            continue;
+        p.from_s = causes_time(t, job->submitted);
+        p.to_s = causes_time(t, job->completed);
+        c->shortest_wait_s = MIN(c->shortest_wait_s, p.to_s - p.from_s);
+        periods_add(&c->waits, p);
     }
-    return took_s < 0 ? -INFINITY : first_s - fmax(c->lease_s, 2 * took_s);
+    periods_finish(&c->waits);
 }
 
 void
@@ -258,27 +319,30 @@ causes_init(struct causes *c, const struct table *t)
 
     *c = (struct causes){.table = t,
                          .lease_s = (double)j->promises.lease_ns / 1e9,
-                         .last_s = -INFINITY};
+                         .rebalances = j->promises.rebalances,
+                         .prefetch = j->promises.prefetch,
+                         .last_s = -INFINITY,
+                         .shortest_wait_s = INFINITY};
     c->nodes = xcalloc(t->name_count, sizeof(*c->nodes));
     causes_find_workers(c);
     for (uint32_t i = 0; i < t->faults.count; i++)
         causes_add_fault(c, &t->faults.items[i]);
     causes_add_notes(c);
-    periods_finish(&c->faults);
+    causes_add_slow_responses(c);
     for (uint32_t i = 0; i < j->call_count; i++)
-        if (job_call_is_slow(&j->calls[i]) || job_call_failed(&j->calls[i]))
-            causes_add_call(c, &j->calls[i]);
+        if (job_call_is_slow(&j->calls[i]))
+            periods_add(&c->delays, causes_period_of_call(t, &j->calls[i]));
+    periods_finish(&c->faults);
     periods_finish(&c->rollbacks);
     periods_finish(&c->delays);
-    periods_finish(&c->starvation);
     periods_finish(&c->shared);
     periods_finish(&c->deaths);
-    for (uint32_t i = 0; i < t->name_count; i++) {
-        periods_finish(&c->nodes[i].failures);
+    for (uint32_t i = 0; i < t->name_count; i++)
         periods_finish(&c->nodes[i].outages);
-    }
-    if (j->promises.promise == DOWNSTREAM_AT_MOST_ONCE)
-        c->calm_s = causes_find_calm(c);
+    for (uint32_t i = 0; i < j->call_count; i++)
+        if (job_call_is_slow(&j->calls[i]) || job_call_failed(&j->calls[i]))
+            causes_add_failure(c, &j->calls[i]);
+    causes_add_waits(c);
 }
 
 void
@@ -294,137 +358,164 @@ causes_release(struct causes *c)
     free(c->faults.items);
     free(c->rollbacks.items);
     free(c->delays.items);
-    free(c->starvation.items);
+    free(c->failures.items);
+    free(c->waits.items);
 }
 
 /* ---- asking ---- */
 
-/* Returns the earliest time at which a worker can have taken the call's job. */
-static double
-causes_taken(const struct causes *c, const struct job_call *call)
+/* Returns the call's job, or one of which nothing is known. */
+static const struct job_record *
+causes_job(const struct causes *c, const struct job_call *call)
 {
-    const struct table *t = c->table;
-    const struct job_record *job =
-        call->job == TABLE_NONE ? NULL : &t->jobs->items[call->job];
+    static const struct job_record unnamed = {.submitted = TABLE_NONE,
+                                              .troubled = TABLE_NONE};
 
-    if (job != NULL && job->submitted < call->begin)
-        return causes_time(t, job->submitted);
-    return -INFINITY;
+    return call->job == TABLE_NONE ? &unnamed
+                                   : &c->table->jobs->items[call->job];
 }
 
-/* Returns whether a call of its job had gone wrong before the event. */
-static bool
-causes_had_trouble(const struct causes *c, const struct job_call *call,
+/* Returns since when the system may have had the call's job. */
+static double
+causes_since(const struct causes *c, const struct job_call *call)
+{
+    const struct table *t = c->table;
+    const struct job_record *job = causes_job(c, call);
+
+    if (job->is_tick)
+        return causes_time(t, t->jobs->calls[job->first_call].begin) -
+               c->lease_s;
+    return job->submitted < call->begin ? causes_time(t, job->submitted)
+                                        : -INFINITY;
+}
+
+struct cause
+causes_of_own_call(const struct causes *c, const struct job_record *job,
                    uint32_t event)
 {
-    const struct jobs *j = c->table->jobs;
+    const struct job_call *calls = c->table->jobs->calls;
 
-    return call->job != TABLE_NONE &&
-           j->items[call->job].troubled != TABLE_NONE &&
-           j->calls[j->items[call->job].troubled].begin < event;
+    if (job->troubled == TABLE_NONE || calls[job->troubled].begin >= event)
+        return NO_CAUSE;
+    return causes_period_of_call(c->table, &calls[job->troubled]).cause;
 }
 
-/* Returns whether a fault of this period reached the call's job before the
- * event. Any worker may hold a job that has moved, or that no client submitted.
- */
-static bool
-causes_had_fault(const struct causes *c, const struct job_call *call,
-                 uint32_t event, double from_s, double to_s)
+/* Returns a fault of this period that touched the call's job before the event.
+ * Any worker may hold a job that has moved, or that no client submitted. */
+static struct cause
+causes_of_fault(const struct causes *c, const struct job_call *call,
+                uint32_t event, double from_s, double to_s)
 {
-    const struct table *t = c->table;
-    double taken_s = causes_taken(c, call);
+    const struct job_record *job = causes_job(c, call);
+    double called_s = causes_time(c->table, MIN(call->end, event));
 
-    return periods_meet(&c->faults, from_s, to_s) &&
-           (!isfinite(taken_s) || t->jobs->items[call->job].moved < event ||
-            periods_meet(&c->shared, from_s, to_s) ||
-            periods_meet(&c->nodes[call->node].outages, from_s, to_s) ||
-            periods_meet(&c->deaths, taken_s,
-                         causes_time(t, MIN(call->end, event))));
+    if (c->rebalances || job->submitted > call->begin || job->moved < event)
+        return periods_meet(&c->faults, from_s, to_s);
+    return cause_or(
+        cause_or(periods_meet(&c->nodes[call->node].outages, from_s, to_s),
+                 periods_meet(&c->shared, from_s, to_s)),
+        periods_meet(&c->deaths, fmax(from_s, causes_since(c, call)),
+                     called_s));
 }
 
-/* A job may also outlast its lease in a worker's buffer, or by its own length.
- * Half of a declared lease may be the time that it takes to notice an expiry.
- */
-static bool
-causes_had_delay(const struct causes *c, double taken_s, double worked_s,
-                 double until_s)
+/* Returns why a lease may have expired without any fault, if the worker was
+ * busy with the call's job until 'worked_s'. */
+static struct cause
+causes_of_overrun(const struct causes *c, const struct job_call *call,
+                  double worked_s)
 {
-    return (isfinite(taken_s) && worked_s - taken_s >= c->lease_s / 2) ||
-           (until_s - taken_s >= MIN(TIMEOUT_MIN_S, c->lease_s / 2) &&
-            (periods_meet(&c->delays, taken_s, until_s) ||
-             periods_meet(&c->starvation, taken_s, until_s)));
+    uint32_t submitted = causes_job(c, call)->submitted;
+
+    if (worked_s - causes_time(c->table, call->begin) >= c->lease_s)
+        return (struct cause){"job longer than its lease", call->begin};
+    if (c->prefetch && submitted < call->begin &&
+        worked_s - causes_time(c->table, submitted) >= c->lease_s / 2)
+        return (struct cause){"prefetch", submitted};
+    return NO_CAUSE;
 }
 
-enum cause
+static double
+causes_shortest_lease_s(const struct causes *c)
+{
+    return MIN(MOMENT_S, c->lease_s / 2);
+}
+
+struct cause
 causes_of_repeat(const struct causes *c, const struct job_call *first,
                  const struct job_call *latest, uint32_t event)
 {
     const struct table *t = c->table;
-    double taken_s = causes_taken(c, first), again_s = causes_time(t, event);
+    double from_s = causes_since(c, first), again_s = causes_time(t, event);
     double worked_s = causes_time(t, MIN(latest->end, event));
-    double until_s =
-        MIN(again_s, worked_s + MAX(c->lease_s, ACKNOWLEDGEMENT_S));
-    double aftermath_s =
-        first->end > event ? AFTERMATH_OF_OVERLAP_S : AFTERMATH_S;
+    double to_s = MIN(again_s, worked_s + MAX(c->lease_s, NOTICE_S));
+    /* An acknowledgement that fails in the aftermath causes no overlap. */
+    double aftermath_s = first->end > event ? NOTICE_S : CAUSES_AFTERMATH_S;
+    struct cause found = causes_of_own_call(c, causes_job(c, first), event);
 
-    if (causes_had_fault(c, first, event, taken_s - aftermath_s, until_s) ||
-        periods_meet(&c->rollbacks, taken_s, again_s))
-        return CAUSE_OF_FAULT;
-    if (causes_had_trouble(c, first, event) ||
-        periods_meet(&c->nodes[first->node].failures, taken_s, until_s))
-        return CAUSE_OF_CALL;
-    /* A call that is long by its declared latency must fit into the lease. */
-    if (worked_s - causes_time(t, latest->begin) >= c->lease_s / 2 &&
-        worked_s - taken_s < c->lease_s)
-        worked_s = causes_time(t, latest->begin);
-    return causes_had_delay(c, taken_s, worked_s, until_s) ? CAUSE_OF_DELAY
-                                                           : CAUSE_NONE;
+    found = cause_or(
+        found, causes_of_fault(c, first, event, from_s - aftermath_s, to_s));
+    found = cause_or(found, periods_meet(&c->rollbacks, from_s, again_s));
+    found = cause_or(
+        found, periods_meet(&c->nodes[first->node].failures, from_s, to_s));
+    if (to_s - from_s >= causes_shortest_lease_s(c))
+        found = cause_or(found, periods_meet(&c->delays, from_s, to_s));
+    return cause_or(found, causes_of_overrun(c, first, worked_s));
 }
 
-/* A holder that has lost its lock may take new jobs until its next renewal. */
-enum cause
+/* A job that waits for its lane holds nothing, so only the last lease counts. A
+ * holder that has lost its lock may take new jobs until its next renewal. */
+struct cause
 causes_of_lost_lane(const struct causes *c, const struct job_call *call,
                     uint32_t event)
 {
-    double taken_s = causes_taken(c, call);
-    double now_s = causes_time(c->table, event);
+    const struct table *t = c->table;
+    double now_s = causes_time(t, event);
+    double from_s =
+        fmax(causes_since(c, call), causes_time(t, call->begin) - c->lease_s) -
+        CAUSES_AFTERMATH_S;
+    struct cause found = causes_of_own_call(c, causes_job(c, call), event);
 
-    if (causes_had_fault(c, call, event, taken_s - AFTERMATH_S, now_s))
-        return CAUSE_OF_FAULT;
-    if (causes_had_trouble(c, call, event))
-        return CAUSE_OF_CALL;
-    return causes_had_delay(c, taken_s, now_s, now_s) ||
-                   periods_meet(&c->delays, taken_s - AFTERMATH_S,
-                                now_s - TIMEOUT_MIN_S)
-               ? CAUSE_OF_DELAY
-               : CAUSE_NONE;
+    found = cause_or(found, causes_of_fault(c, call, event, from_s, now_s));
+    found = cause_or(found, periods_meet(&c->delays, from_s,
+                                         now_s - causes_shortest_lease_s(c)));
+    return cause_or(found, causes_of_overrun(c, call, now_s));
 }
 
 const char *
-causes_advice(const struct causes *c, const struct job_call *call,
-              uint32_t event)
+causes_find_habit(const struct causes *c, const struct job_call *call,
+                  uint32_t event)
 {
-    struct causes coupled = *c;
+    struct causes coupled = *c, buffered = *c;
+    double worked_s = causes_time(c->table, MIN(call->end, event));
 
-    coupled.shared = c->faults;
-    return causes_of_repeat(&coupled, call, call, event) == CAUSE_OF_FAULT
-               ? " (only another worker went down; if that may move this job, "
-                 "declare 'rebalances')"
-               : "";
+    coupled.rebalances = buffered.prefetch = true;
+    if (causes_of_repeat(c, call, call, event).name == NULL &&
+        causes_of_repeat(&coupled, call, call, event).name != NULL)
+        return "rebalances";
+    return causes_of_overrun(&buffered, call, worked_s).name != NULL
+               ? "prefetch"
+               : NULL;
 }
 
-bool
-causes_of_loss(const struct causes *c, const struct job_record *job)
+double
+causes_turn(const struct causes *c, const struct job_record *job)
 {
-    return causes_since(c, causes_time(c->table, job->submitted)) &&
-           (job->troubled != TABLE_NONE ||
-            causes_time(c->table, job->accepted) >= c->calm_s);
+    double accepted_s = causes_time(c->table, job->accepted);
+
+    return fmax(accepted_s + c->shortest_wait_s,
+                periods_before(&c->waits, accepted_s).to_s);
 }
 
-bool
-causes_since(const struct causes *c, double from_s)
+struct cause
+causes_of_batch(const struct causes *c, double from_s, double to_s)
 {
-    return c->last_s > from_s ||
-           periods_meet(&c->faults, from_s - AFTERMATH_S, INFINITY) ||
-           periods_meet(&c->starvation, from_s, INFINITY);
+    return periods_meet(&c->failures, from_s, to_s);
+}
+
+struct cause
+causes_between(const struct causes *c, double from_s, double to_s)
+{
+    return cause_or(periods_meet(&c->faults, from_s - CAUSES_AFTERMATH_S, to_s),
+                    cause_or(causes_of_batch(c, from_s, to_s),
+                             periods_meet(&c->delays, from_s, to_s)));
 }

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What can make a correct queue deliver a job again, or give its lease to a
- * second worker (docs/dev/SOUNDNESS.md, "Legal redelivery").
+ * The recorded events that can make a correct queue repeat a job, give its
+ * lease to a second worker, or give up on it (docs/dev/SOUNDNESS.md, "Legal
+ * redelivery").
  *
- * A cause reaches a job if it is active between the job's submission and its
- * acknowledgement. Its length does not matter, because the declared lease is
- * only an upper bound. Mostly its node does not either: a frozen node may hold
- * a lock that others need, and one with a port may serve them. But a worker
- * that ends takes only its own jobs with it, and those that were still waiting,
- * which it may have held unseen.
+ * An event touches a job if it is active while the system has that job. Its
+ * length does not matter, because the declared lease is only an upper bound.
+ * Mostly its node does not either: a frozen node may hold a lock that others
+ * need, and one with a port may serve them. But a worker that ends takes only
+ * its own jobs with it, and those that were still waiting, which it may have
+ * held unseen.
  *
  * Times are seconds, as doubles: a history's times may be anything.
  *
@@ -21,12 +22,12 @@
 
 #include "analyzer/table/jobs.h"
 
-enum cause {
-    CAUSE_NONE,
-    CAUSE_OF_CALL,  /* a call of the job, or of its batch, went wrong */
-    CAUSE_OF_FAULT, /* or an exit, or a failover */
-    CAUSE_OF_DELAY, /* slow calls or nodes, a starved host, a backlog */
-    CAUSE_COUNT,
+/* After work has resumed, dead connections and backoffs last so long. */
+#define CAUSES_AFTERMATH_S 10.0
+
+struct cause {
+    const char *name; /* "kill", "failed call"; NULL: there is no cause */
+    uint32_t event;
 };
 
 struct periods {
@@ -43,13 +44,15 @@ struct node_causes {
 struct causes {
     const struct table *table;
     double lease_s;
+    bool rebalances, prefetch;
     double last_s;   /* when the last cause ended; -INFINITY: there is none */
-    double calm_s;   /* older jobs were due before the first cause */
     uint32_t linked; /* the event since which all nodes reach the service */
-    struct periods faults, rollbacks, delays, starvation;
+    struct periods faults, rollbacks, delays, failures;
     struct periods shared;     /* the faults without the workers' outages */
     struct periods deaths;     /* the moments at which those began */
     struct node_causes *nodes; /* by name */
+    struct periods waits;      /* of completed jobs, from their submissions */
+    double shortest_wait_s;
 };
 
 void causes_init(struct causes *c, const struct table *t);
@@ -63,23 +66,37 @@ causes_time(const struct table *t, uint32_t event)
 
 /* Returns why the job of the call 'first' may run again at 'event'. 'latest' is
  * its last call before that. */
-enum cause causes_of_repeat(const struct causes *c,
-                            const struct job_call *first,
-                            const struct job_call *latest, uint32_t event);
+struct cause causes_of_repeat(const struct causes *c,
+                              const struct job_call *first,
+                              const struct job_call *latest, uint32_t event);
 
 /* Returns why the caller may have lost its lane by 'event'. */
-enum cause causes_of_lost_lane(const struct causes *c,
-                               const struct job_call *call, uint32_t event);
+struct cause causes_of_lost_lane(const struct causes *c,
+                                 const struct job_call *call, uint32_t event);
 
-/* For an anomaly without a cause: returns advice if the end of another worker
- * would be one in a system that rebalances, or else "". */
-const char *causes_advice(const struct causes *c, const struct job_call *call,
-                          uint32_t event);
+/* For an anomaly without a cause: returns the key of a habit that would be one,
+ * or NULL. */
+const char *causes_find_habit(const struct causes *c,
+                              const struct job_call *call, uint32_t event);
 
-/* Returns whether an accepted job may be lost under at_most_once. */
-bool causes_of_loss(const struct causes *c, const struct job_record *job);
+/* Returns when the turn of an accepted job had come. */
+double causes_turn(const struct causes *c, const struct job_record *job);
 
-/* Returns whether anything went wrong from this time on. */
-bool causes_since(const struct causes *c, double from_s);
+/* Returns the job's first call that went wrong, if it was before the event. */
+struct cause causes_of_own_call(const struct causes *c,
+                                const struct job_record *job, uint32_t event);
+
+/* Each returns a cause that was active between two times: a failed call, or one
+ * of any kind. */
+struct cause causes_of_batch(const struct causes *c, double from_s,
+                             double to_s);
+struct cause causes_between(const struct causes *c, double from_s, double to_s);
+
+/* Returns the first of two causes that exists. */
+static inline struct cause
+cause_or(struct cause one, struct cause other)
+{
+    return one.name != NULL ? one : other;
+}
 
 #endif

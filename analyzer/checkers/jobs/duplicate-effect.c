@@ -18,7 +18,8 @@ struct repeats {
     struct checker_run *run;
     const struct causes *causes;
     bool once; /* no cause makes a repeat legal */
-    uint32_t count, excused[CAUSE_COUNT];
+    struct accounts accounts;
+    uint32_t count;
     uint32_t dropped, crashed; /* triggers */
     enum evidence evidence;
     const struct job_call *first, *second;
@@ -28,17 +29,18 @@ static void
 repeats_add(struct repeats *r, const struct job_call *first,
             const struct job_call *latest, const struct job_call *second)
 {
-    enum cause cause =
+    struct cause cause =
         causes_of_repeat(r->causes, first, latest, second->begin);
-    enum evidence evidence = cause == CAUSE_NONE ? WITHOUT_CAUSE
+    enum evidence evidence = cause.name == NULL ? WITHOUT_CAUSE
                              : job_call_failed(first) || job_call_is_slow(first)
                                  ? OF_A_TROUBLED_CALL
                                  : NEAR_A_CAUSE;
 
-    if (cause != CAUSE_NONE && !r->once) {
-        r->excused[cause]++;
+    if (cause.name != NULL && !r->once) {
+        accounts_excuse(&r->accounts, second->job, cause);
         return;
     }
+    accounts_set(&r->accounts, second->job, FATE_BROKEN);
     r->count++;
     if (evidence <= r->evidence)
         return;
@@ -55,7 +57,7 @@ repeats_report(const struct repeats *r)
 
     checker_violation_at(
         r->run, r->second->begin, TABLE_NONE,
-        "%s took effect twice (%s): by %s, and by %s; %s%s",
+        "%s took effect twice (%s): by %s, and by %s; %s",
         jobs_name(j, r->first->job).s,
         jobs_word(&j->words, j->tasks[r->first->task].step).s,
         describe_call(t, r->first).s, describe_call(t, r->second).s,
@@ -68,8 +70,9 @@ repeats_report(const struct repeats *r)
               "key; if the workers send one, say where with 'key' in "
               "'downstream'"
             : "the promise is exactly_once, but the calls have no common "
-              "idempotency key",
-        r->once ? "" : causes_advice(r->causes, r->first, r->second->begin));
+              "idempotency key");
+    if (!r->once)
+        jobs_suggest_habit(r->run, r->causes, r->first, r->second->begin);
     witness_call(r->run, r->first);
     witness_call(r->run, r->second);
     r->run->finding.count = r->count;
@@ -110,7 +113,7 @@ repeats_count_effect(struct repeats *r, const struct job_call *c, bool again)
         opportunities_add(o, r->run->property, from, c->end);
         r->dropped += c->ending == DOWNSTREAM_DROPPED;
         r->crashed += repeats_caller_crashed(&o->risks, c);
-    } else if (causes_of_repeat(r->causes, c, c, c->end) == CAUSE_NONE) {
+    } else if (causes_of_repeat(r->causes, c, c, c->end).name == NULL) {
         opportunities_add_under(o, r->run->property, 0);
     }
 }
@@ -181,6 +184,7 @@ repeats_check(struct checker_run *run, const struct causes *causes, bool ticks)
     } *steps = xcalloc(j->task_count + 1ul, sizeof(*steps));
     struct repeats r = {.run = run, .causes = causes};
 
+    accounts_init(&r.accounts, run);
     r.once = j->promises.promise != DOWNSTREAM_AT_LEAST_ONCE;
     for (uint32_t i = 0; i < j->call_count && !checker_expired(run); i++) {
         const struct job_call *c = &j->calls[i];
@@ -190,6 +194,7 @@ repeats_check(struct checker_run *run, const struct causes *causes, bool ticks)
             continue;
         s = &steps[c->task];
         if (c->result == DOWNSTREAM_EFFECT) {
+            accounts_set(&r.accounts, c->job, FATE_MET);
             if (++s->effects > MAX(j->items[c->job].copies, 1))
                 repeats_add(&r, &j->calls[s->last_effect],
                             &j->calls[latest[c->job]], c);
@@ -208,7 +213,8 @@ repeats_check(struct checker_run *run, const struct causes *causes, bool ticks)
         repeats_report(&r);
     if (!ticks)
         repeats_list_property(&r);
-    jobs_report_excused(run, ticks ? "repeated tick" : "repeat", r.excused);
+    accounts_report(&r.accounts, ticks ? "repeated ticks" : "repeats", "");
+    accounts_release(&r.accounts);
 }
 
 void
@@ -230,8 +236,8 @@ repeats_observe_retries(const struct table *t, bool *observed)
         retry = t->attempts.invoke[t->operations.attempt_last[job->operation]];
         observed[job->operation] |=
             j->promises.promise != DOWNSTREAM_AT_LEAST_ONCE ||
-            causes_of_repeat(&causes, last, last, MAX(retry, last->begin)) ==
-                CAUSE_NONE;
+            causes_of_repeat(&causes, last, last, MAX(retry, last->begin))
+                    .name == NULL;
     }
 }
 

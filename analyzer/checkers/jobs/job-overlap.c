@@ -27,7 +27,7 @@ struct overlaps {
     struct open_calls steps, lanes;
     uint32_t *counted; /* by job: the call, plus 1, that last found it inside */
     uint32_t *previous; /* by lane: its last call plus 1 */
-    uint32_t excused[CAUSE_COUNT];
+    struct accounts accounts;
     uint32_t contended; /* opportunities of lanes */
 };
 
@@ -68,36 +68,77 @@ overlaps_allowed(const struct table *t, const struct job_call *c)
     return MAX(allowed, 1);
 }
 
+/* Two calls with one idempotency key have one effect, so only 'exclusive' can
+ * forbid their overlap. A call that ends within its submission is that of the
+ * request, which needs no lease. */
+static void
+overlaps_check_same_key(struct overlaps *o, const struct job_call *c,
+                        const struct job_call *other)
+{
+    const struct table *t = o->run->table;
+    const struct job_record *job = &o->jobs->items[c->job];
+
+    if (job->submitted < c->begin && MIN(c->end, other->end) < job->accepted) {
+        accounts_excuse(
+            &o->accounts, c->job,
+            (struct cause){"call within the request", job->submitted});
+        o->run->opportunities->of[o->run->property].excused_remedy =
+            "set 'exclusive' in 'downstream'";
+        return;
+    }
+    checker_unknown(o->run,
+                    "calls with one idempotency key overlap: set 'exclusive' "
+                    "in 'downstream' to true "
+                    "if a job must have one worker at a time, or else to false "
+                    "(%s, by %s and %s)",
+                    jobs_name(o->jobs, c->job).s, describe_call(t, other).s,
+                    describe_call(t, c).s);
+}
+
+static void
+overlaps_report_step(struct overlaps *o, const struct job_call *c,
+                     const struct job_call *other)
+{
+    const struct table *t = o->run->table;
+
+    accounts_set(&o->accounts, c->job, FATE_BROKEN);
+    if (!checker_violation_at(
+            o->run, c->begin, TABLE_NONE,
+            "two workers were inside %s: the call by %s arrived during that by "
+            "%s; no fault, failed call or delay explains an expired lease",
+            jobs_name(o->jobs, c->job).s, describe_call(t, c).s,
+            describe_call(t, other).s))
+        return;
+    jobs_suggest_habit(o->run, &o->causes, other, c->begin);
+    witness_call(o->run, other);
+    witness_call(o->run, c);
+}
+
 static void
 overlaps_check_step(struct overlaps *o, uint32_t call)
 {
-    const struct table *t = o->run->table;
     const struct job_call *c = &o->jobs->calls[call], *other = c;
-    uint32_t allowed = overlaps_allowed(t, c), inside = 1;
-    enum cause cause;
+    uint32_t allowed = overlaps_allowed(o->run->table, c), inside = 1;
+    struct cause cause;
 
+    accounts_set(&o->accounts, c->job, FATE_MET);
     for (uint32_t link = open_calls_add(&o->steps, o->jobs, c->task, call);
          link != 0; link = o->steps.next[link - 1], inside++)
         other = &o->jobs->calls[link - 1];
     if (inside < allowed)
         return;
     cause = causes_of_repeat(&o->causes, other, other, c->begin);
-    if (cause == CAUSE_NONE && !job_call_is_slow(c) && !job_call_failed(c))
+    if (cause.name == NULL && !job_call_is_slow(c) && !job_call_failed(c))
         opportunities_add_under(o->run->opportunities, o->run->property, 0);
     if (inside == allowed)
         return;
-    o->excused[cause]++;
-    if (cause != CAUSE_NONE ||
-        !checker_violation_at(
-            o->run, c->begin, TABLE_NONE,
-            "two workers were inside %s: the call by %s arrived during that by "
-            "%s; no fault, failed call or delay explains an expired lease%s",
-            jobs_name(o->jobs, c->job).s, describe_call(t, c).s,
-            describe_call(t, other).s,
-            causes_advice(&o->causes, other, c->begin)))
-        return;
-    witness_call(o->run, other);
-    witness_call(o->run, c);
+    if (cause.name != NULL)
+        accounts_excuse(&o->accounts, c->job, cause);
+    else if (o->jobs->promises.exclusive == DOWNSTREAM_UNSAID &&
+             o->jobs->has_keys && c->result != DOWNSTREAM_EFFECT)
+        overlaps_check_same_key(o, c, other);
+    else
+        overlaps_report_step(o, c, other);
 }
 
 static void
@@ -108,17 +149,18 @@ overlaps_report_lane(struct overlaps *o, uint32_t call, uint32_t inside,
     const struct jobs *j = o->jobs;
     const struct job_call *c = &j->calls[call];
 
+    accounts_set(&o->accounts, c->job, FATE_BROKEN);
     checker_rule(o->run, FOUND_OWN(CROWDED_LANE));
     if (!checker_violation_at(
             o->run, c->begin, TABLE_NONE,
             "%u jobs were inside lane %s, which allows %u: the call of %s by "
             "%s arrived during that of %s by %s; no fault or delay explains "
-            "an expired lease%s",
+            "an expired lease",
             inside, jobs_word(&j->words, c->lane).s, j->promises.concurrency,
             jobs_name(j, c->job).s, describe_call(t, c).s,
-            jobs_name(j, other->job).s, describe_call(t, other).s,
-            causes_advice(&o->causes, other, c->begin)))
+            jobs_name(j, other->job).s, describe_call(t, other).s))
         return;
+    jobs_suggest_habit(o->run, &o->causes, other, c->begin);
     for (uint32_t link = call + 1; link != 0; link = o->lanes.next[link - 1])
         witness_call(o->run, &j->calls[link - 1]);
 }
@@ -131,10 +173,14 @@ overlaps_count_lane(struct overlaps *o, uint32_t call, bool fills)
     uint32_t before = o->previous[c->lane];
 
     o->previous[c->lane] = fills ? call + 1 : 0;
-    o->contended +=
-        before != 0 && c->job != TABLE_NONE &&
-        c->job != o->jobs->calls[before - 1].job &&
-        o->jobs->items[c->job].submitted < o->jobs->calls[before - 1].end;
+    if (before == 0 || c->job == TABLE_NONE ||
+        c->job == o->jobs->calls[before - 1].job ||
+        o->jobs->items[c->job].submitted >= o->jobs->calls[before - 1].end)
+        return;
+    o->contended++;
+    /* Otherwise the call has been counted for its job. */
+    if (o->jobs->promises.exclusive == DOWNSTREAM_DENIED)
+        opportunities_add_under(o->run->opportunities, o->run->property, 0);
 }
 
 /* Parallel steps of a job count once. */
@@ -143,12 +189,13 @@ overlaps_check_lane(struct overlaps *o, uint32_t call)
 {
     const struct job_call *c = &o->jobs->calls[call], *other = c;
     uint32_t limit = o->jobs->promises.concurrency, inside = 0, holders = 0;
-    enum cause excuse = CAUSE_NONE;
+    struct cause excuse = {0};
 
+    accounts_set(&o->accounts, c->job, FATE_MET);
     open_calls_add(&o->lanes, o->jobs, c->lane, call);
     for (uint32_t link = call + 1; link != 0; link = o->lanes.next[link - 1]) {
         const struct job_call *one = &o->jobs->calls[link - 1];
-        enum cause cause;
+        struct cause cause;
 
         if (one->job != TABLE_NONE && o->counted[one->job] == call + 1)
             continue;
@@ -156,15 +203,15 @@ overlaps_check_lane(struct overlaps *o, uint32_t call)
             o->counted[one->job] = call + 1;
         cause = causes_of_lost_lane(&o->causes, one, c->begin);
         inside++;
-        holders += cause == CAUSE_NONE;
-        other = cause == CAUSE_NONE ? one : other;
-        excuse = MAX(excuse, cause);
+        holders += cause.name == NULL;
+        other = cause.name == NULL ? one : other;
+        excuse = cause_or(cause, excuse);
     }
     overlaps_count_lane(o, call, holders == limit);
     if (holders > limit)
         overlaps_report_lane(o, call, inside, other);
     else if (inside > limit)
-        o->excused[excuse]++;
+        accounts_excuse(&o->accounts, c->job, excuse);
 }
 
 static uint32_t *
@@ -188,11 +235,13 @@ job_overlap_check(struct checker_run *run)
         .previous = overlaps_array(j->words.map.count)};
 
     causes_init(&o.causes, run->table);
+    accounts_init(&o.accounts, run);
     for (uint32_t i = 0; i < j->call_count && !checker_expired(run); i++) {
         const struct job_call *c = &j->calls[i];
 
         /* Each node may fire a tick, and leave the rest to its key. */
-        if (c->job != TABLE_NONE && !j->items[c->job].is_tick)
+        if (c->job != TABLE_NONE && !j->items[c->job].is_tick &&
+            j->promises.exclusive != DOWNSTREAM_DENIED)
             overlaps_check_step(&o, i);
         if (has_lanes && c->lane != TABLE_NONE)
             overlaps_check_lane(&o, i);
@@ -206,7 +255,8 @@ job_overlap_check(struct checker_run *run)
         run->opportunities->of[run->property].untested_for = "lanes";
     jobs_exempt_faults(run);
     jobs_name_finding(run);
-    jobs_report_excused(run, "overlap", o.excused);
+    accounts_report(&o.accounts, "overlaps", "");
+    accounts_release(&o.accounts);
     causes_release(&o.causes);
     free(o.steps.heads);
     free(o.steps.next);
@@ -214,6 +264,13 @@ job_overlap_check(struct checker_run *run)
     free(o.lanes.next);
     free(o.counted);
     free(o.previous);
+}
+
+static bool
+job_overlap_applies(const struct table *t)
+{
+    return jobs_apply(t) && (t->jobs->promises.exclusive != DOWNSTREAM_DENIED ||
+                             t->jobs->promises.concurrency > 0);
 }
 
 const struct checker_ops checker_job_overlap_ops = {
@@ -224,7 +281,7 @@ const struct checker_ops checker_job_overlap_ops = {
     .kind = CHECKER_DATA,
     .of_jobs = true,
     .model = CHECKER_EVERY_MODEL,
-    .applies = jobs_apply,
+    .applies = job_overlap_applies,
     .property = {.id = "job_overlap",
                  .text = "no overlap of workers",
                  .reason = "no job ran undisturbed by faults and delays",

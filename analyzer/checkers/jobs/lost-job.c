@@ -1,28 +1,112 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * lost_job: each accepted job has taken effect when the workers have had their
- * time after the last heal, unless the system may give up on it (backlog.c).
+ * time after the last heal, unless the system may give up on it (debts.c).
  */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "analyzer/checkers/jobs/rules.h"
 #include "analyzer/job-backlog.h"
+#include "base/compare.h"
 
 enum { LOST_JOB, WORKERS_STOPPED };
 
 struct job_losses {
     uint32_t counts[DEBT_DENIED + 1];
     uint32_t first[DEBT_DENIED + 1]; /* jobs */
-    uint32_t accepted, called, completed;
+    uint32_t accepted, called;
     uint32_t ignored; /* open, and submitted after the last call of any job */
-    uint32_t retried; /* completed after a refused call */
+    bool untouched;   /* the first open job was overdue before any cause */
+    struct debt *debts;
 };
 
-static struct job_losses
-lost_count(struct checker_run *run, const struct causes *causes, uint32_t end)
+/* Returns the faults that could have lost a completed job. A restart must find
+ * it in the queue. */
+static uint64_t
+lost_find_risks(const struct risks *r, const struct job_record *job)
+{
+    uint64_t faults = 0;
+
+    for (size_t at =
+             LOWER_BOUND(r->count, i, r->items[i].reach < job->submitted);
+         at < r->count && r->items[at].begun < job->completed; at++) {
+        const struct risk *f = &r->items[at];
+
+        if (f->injected < job->completed &&
+            (f->fault->traits & FAULT_RESTARTS ? job->accepted < f->injected
+                                               : job->submitted < f->healed))
+            faults |= f->name;
+    }
+    return faults;
+}
+
+/* Workers that go on after a fault test it once, though not on any role. */
+static void
+lost_count_resumptions(struct checker_run *run, uint32_t last_completed)
+{
+    const struct risks *r = &run->opportunities->risks;
+
+    opportunities_add_under(run->opportunities, run->property, 0);
+    for (uint32_t i = 0; i < r->count; i++)
+        if (r->items[i].injected < last_completed)
+            opportunities_add_under(run->opportunities, run->property,
+                                    r->items[i].name &
+                                        UINT64_MAX >>
+                                            (RISK_NAMES_MAX - r->name_count));
+}
+
+static void
+lost_count_risks(struct checker_run *run)
 {
     const struct jobs *j = run->table->jobs;
-    struct job_losses l = {0};
+    struct opportunities *o = run->opportunities;
+    struct property_count *n = &o->of[run->property];
+    uint32_t last = 0, retried = 0;
+    uint64_t met = 0;
+
+    for (uint32_t i = 0; i < j->count; i++) {
+        const struct job_record *job = &j->items[i];
+        uint64_t faults;
+
+        if (job->accepted == TABLE_NONE || job->completed == TABLE_NONE)
+            continue;
+        last = MAX(last, job->completed);
+        retried += job->refusals > 0;
+        met |= faults = lost_find_risks(&o->risks, job);
+        if (faults != 0)
+            opportunities_add_under(o, run->property, faults);
+    }
+    if (last > 0)
+        lost_count_resumptions(run, last);
+    if (o->risks.restart_names != 0 && (met & o->risks.restart_names) == 0)
+        n->untested_for = "jobs that are queued at a restart";
+    bug_triggers_add(&n->triggers, AT_REFUSED_CALL, NULL, NULL, retried);
+}
+
+/* Under at_most_once, only a job that nothing touched must take effect. */
+static void
+lost_count_untouched(struct checker_run *run, const struct causes *c)
+{
+    const struct table *t = run->table;
+
+    for (uint32_t i = 0; i < t->jobs->count; i++) {
+        const struct job_record *job = &t->jobs->items[i];
+
+        if (job->accepted != TABLE_NONE && job->completed != TABLE_NONE &&
+            causes_between(c, causes_time(t, job->submitted),
+                           causes_turn(c, job) + c->lease_s)
+                    .name == NULL)
+            opportunities_add_under(run->opportunities, run->property, 0);
+    }
+}
+
+static struct job_losses
+lost_count(const struct causes *c, struct debt *debts, uint32_t end)
+{
+    const struct jobs *j = c->table->jobs;
+    struct job_losses l = {.debts = debts};
     uint32_t last_call = 0;
 
     for (uint32_t i = j->call_count; i-- > 0 && last_call == 0;)
@@ -30,23 +114,20 @@ lost_count(struct checker_run *run, const struct causes *causes, uint32_t end)
             last_call = j->calls[i].begin;
     for (uint32_t i = 0; i < j->count; i++) {
         const struct job_record *job = &j->items[i];
-        enum debt debt = backlog_debt(causes, job);
-        struct job_record lost = *job;
 
         if (job->accepted >= end)
             continue;
-        if (l.counts[debt]++ == 0)
-            l.first[debt] = i;
+        if (l.counts[debts[i].kind]++ == 0)
+            l.first[debts[i].kind] = i;
         l.accepted++;
         l.called += job->first_call != TABLE_NONE;
-        l.completed += debt == DEBT_NONE;
-        l.retried += debt == DEBT_NONE && job->refusals > 0;
-        l.ignored += debt == DEBT_OPEN && job->submitted > last_call;
-        lost.completed = TABLE_NONE;
-        if (debt == DEBT_NONE && backlog_debt(causes, &lost) != DEBT_EXCUSED)
-            opportunities_add(run->opportunities, run->property, job->submitted,
-                              job->completed);
+        l.ignored += debts[i].kind == DEBT_OPEN && job->submitted > last_call;
     }
+    l.untouched = l.counts[DEBT_OPEN] > 0 && !backlog_awaits_lease(j) &&
+                  causes_between(c, -INFINITY,
+                                 causes_turn(c, &j->items[l.first[DEBT_OPEN]]) +
+                                     CAUSES_AFTERMATH_S)
+                          .name == NULL;
     return l;
 }
 
@@ -72,8 +153,8 @@ lost_put_fate(const struct table *t, const struct job_record *job,
 }
 
 static void
-lost_report(struct checker_run *run, const struct job_losses *l, enum debt debt,
-            const struct remark *note)
+lost_report(struct checker_run *run, const struct job_losses *l,
+            enum debt_kind debt, const struct remark *note)
 {
     const struct table *t = run->table;
     const struct job_record *job = &t->jobs->items[l->first[debt]];
@@ -82,6 +163,8 @@ lost_report(struct checker_run *run, const struct job_losses *l, enum debt debt,
     lost_put_fate(t, job, &fate);
     if (job->state == JOB_PENDING)
         buf_puts(&fate, "; its state is still pending");
+    if (job->state == JOB_FAILED)
+        buf_puts(&fate, "; its state is failed");
     if (debt == DEBT_DENIED) {
         buf_puts(&fate, "; yet its state is done");
     } else if (job->last_call == TABLE_NONE ||
@@ -89,7 +172,10 @@ lost_report(struct checker_run *run, const struct job_losses *l, enum debt debt,
         buf_printf(&fate, "; the backlog did not shrink in the last %.0f s",
                    (double)fields_number(&note->fields, "waited_ns") / 1e9);
         checker_timed(run, remark_began_ns(note), note->time_ns);
-        run->finding.entry.setting = xstrdup("lease");
+        if (l->debts[l->first[debt]].cause.name != NULL)
+            run->finding.entry.setting = xstrdup("dead_letters");
+        else if (job->state != JOB_FAILED)
+            run->finding.entry.setting = xstrdup("lease");
     }
     if (debt == DEBT_OPEN && l->ignored >= LOST_STOPPED_JOBS) {
         buf_printf(&fate, ", and none of the last %u jobs ran", l->ignored);
@@ -142,55 +228,82 @@ lost_doubt_description(struct checker_run *run, const struct job_losses *l)
 }
 
 static void
-lost_list_property(struct checker_run *run, const struct job_losses *l)
+lost_list_property(struct checker_run *run, const struct causes *causes,
+                   const struct job_losses *l)
 {
     const struct jobs *j = run->table->jobs;
     bool owed = j->promises.promise != DOWNSTREAM_AT_MOST_ONCE;
-    uint32_t excused = l->counts[DEBT_EXCUSED];
     struct property_count *n = opportunities_list(
         run->opportunities, run->property,
         owed && j->has_submissions && backlog_awaits_lease(j) &&
             table_last_note(run->table, JOB_BACKLOG_NOTE) != NULL);
 
     if (owed)
-        bug_triggers_add(&n->triggers, AT_REFUSED_CALL, NULL, NULL, l->retried);
-    else if (l->accepted > 0 && n->total == 0)
+        lost_count_risks(run);
+    else
+        lost_count_untouched(run, causes);
+    if (!owed && l->accepted > 0 && n->total == 0)
         opportunities_explain(run->opportunities, run->property,
                               "run without faults too",
                               "at_most_once allows a loss after a fault");
-    run->finding.entry.details =
-        json_pack("{s:I}", "legal", (json_int_t)excused);
-    if (excused > 0)
-        json_object_set_new(
-            run->finding.entry.details, "note",
-            json_sprintf("%u of %u accepted jobs did not take effect: %s",
-                         excused, l->accepted,
-                         owed ? "their state is failed, or their calls were "
-                                "refused repeatedly"
-                              : "at_most_once allows that after a fault"));
+}
+
+static void
+lost_account(struct checker_run *run, const struct debt *debts, uint32_t end)
+{
+    const struct jobs *j = run->table->jobs;
+    CLEANUP(accounts_release) struct accounts a;
+    bool unsaid = j->promises.promise != DOWNSTREAM_AT_MOST_ONCE &&
+                  j->promises.dead_letters == DOWNSTREAM_UNSAID;
+
+    accounts_init(&a, run);
+    for (uint32_t i = 0; i < j->count; i++) {
+        if (j->items[i].accepted >= end)
+            continue;
+        if (debts[i].kind == DEBT_EXCUSED)
+            accounts_excuse(&a, i, debts[i].cause);
+        else if (debts[i].kind == DEBT_NONE)
+            accounts_set(&a, i, FATE_MET);
+        else if (run->finding.verdict == VERDICT_INVALID)
+            accounts_set(&a, i, FATE_BROKEN);
+    }
+    accounts_report(
+        &a, "jobs without an effect",
+        unsaid ? "; if no job may be given up, set 'dead_letters: false'" : "");
+}
+
+static void
+lost_decide(struct checker_run *run, const struct causes *causes,
+            const struct job_losses *l, const struct remark *note)
+{
+    uint32_t open = l->counts[DEBT_OPEN];
+
+    if (note != NULL && l->counts[DEBT_NONE] == 0 &&
+        (l->called == 0 || l->counts[DEBT_EXCUSED] < l->accepted))
+        lost_doubt_description(run, l);
+    else if (note != NULL && l->counts[DEBT_DENIED] > 0)
+        lost_report(run, l, DEBT_DENIED, note);
+    else if (backlog_deadline(run, causes, open, false, l->untouched) != NULL &&
+             open > 0)
+        lost_report(run, l, DEBT_OPEN, note);
 }
 
 static void
 lost_job_check(struct checker_run *run)
 {
     const struct remark *note = table_last_note(run->table, JOB_BACKLOG_NOTE);
+    uint32_t end = note == NULL ? TABLE_NONE : note->event;
     CLEANUP(causes_release) struct causes causes;
+    CLEANUP_FREE struct debt *debts = NULL;
     struct job_losses l;
 
     causes_init(&causes, run->table);
-    l = lost_count(run, &causes, note == NULL ? TABLE_NONE : note->event);
-    lost_list_property(run, &l);
-    if (l.accepted == 0)
-        return;
-    if (note != NULL && l.completed == 0 &&
-        (l.called == 0 || l.counts[DEBT_EXCUSED] < l.accepted))
-        lost_doubt_description(run, &l);
-    else if (note != NULL && l.counts[DEBT_DENIED] > 0)
-        lost_report(run, &l, DEBT_DENIED, note);
-    else if (backlog_deadline(run, &causes, l.counts[DEBT_OPEN], false) !=
-                 NULL &&
-             l.counts[DEBT_OPEN] > 0)
-        lost_report(run, &l, DEBT_OPEN, note);
+    debts = debts_list(&causes);
+    l = lost_count(&causes, debts, end);
+    lost_list_property(run, &causes, &l);
+    if (l.accepted > 0)
+        lost_decide(run, &causes, &l, note);
+    lost_account(run, debts, end);
 }
 
 const struct checker_ops checker_lost_job_ops = {

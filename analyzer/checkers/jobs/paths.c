@@ -99,7 +99,7 @@ paths_check(struct checker_run *run, const struct causes *causes)
         if (*twin != MAP_NONE) {
             first = &j->calls[*twin];
             if (once ||
-                causes_of_repeat(causes, first, first, c->begin) == CAUSE_NONE)
+                causes_of_repeat(causes, first, first, c->begin).name == NULL)
                 paths_report(run, first, c,
                              job->steps > usual && (job_call_failed(first) ||
                                                     job_call_is_slow(first)));

@@ -24,9 +24,33 @@ void jobs_name_finding(struct checker_run *run);
 /* Says that the property cannot be violated near a fault. */
 void jobs_exempt_faults(struct checker_run *run);
 
-/* Reports how many legal anomalies each cause explains: "repeat", "overlap". */
-void jobs_report_excused(struct checker_run *run, const char *noun,
-                         const uint32_t counts[static CAUSE_COUNT]);
+/* Names the key of a habit that would explain the first witness, if any. */
+void jobs_suggest_habit(struct checker_run *run, const struct causes *causes,
+                        const struct job_call *call, uint32_t event);
+
+/* ---- accounts.c ---- */
+
+/* A later fate overrides an earlier one. */
+enum fate { FATE_NONE, FATE_MET, FATE_EXCUSED, FATE_BROKEN };
+
+struct accounts {
+    struct checker_run *run;
+    enum fate *fates; /* by job */
+    struct counts by_cause;
+    json_t *excuses;
+};
+
+void accounts_init(struct accounts *a, struct checker_run *run);
+void accounts_release(struct accounts *a);
+
+/* 'job' may be TABLE_NONE. */
+void accounts_set(struct accounts *a, uint32_t job, enum fate fate);
+void accounts_excuse(struct accounts *a, uint32_t job, struct cause cause);
+
+/* Adds the obligations to the checker's property. Its note names the excused
+ * 'subject', such as "repeats", and ends with 'advice'. */
+void accounts_report(const struct accounts *a, const char *subject,
+                     const char *advice);
 
 /* ---- duplicate-effect.c ---- */
 
@@ -43,19 +67,31 @@ void repeats_observe_retries(const struct table *t, bool *observed);
 /* Checks the jobs that took effect at more paths than they have steps. */
 void paths_check(struct checker_run *run, const struct causes *causes);
 
-/* ---- backlog.c ---- */
-
-/* So many jobs in a row are not lost one by one. */
-#define LOST_STOPPED_JOBS 5
+/* ---- debts.c ---- */
 
 /* Whether an accepted job still lacks an effect. */
-enum debt {
+enum debt_kind {
     DEBT_NONE,
     DEBT_EXCUSED, /* the system gave up on it, and may */
     DEBT_OPEN,
     DEBT_DENIED, /* the system says that it is done */
 };
-enum debt backlog_debt(const struct causes *c, const struct job_record *job);
+
+struct debt {
+    enum debt_kind kind;
+    /* An open debt has one if declaring 'dead_letters' would excuse it. */
+    struct cause cause;
+    bool untried;  /* it is a dead letter, though none of its calls failed */
+    bool of_batch; /* but that of another job did */
+};
+
+/* Returns the debt of each job. The caller frees. */
+struct debt *debts_list(const struct causes *c);
+
+/* ---- backlog.c ---- */
+
+/* So many jobs in a row are not lost one by one. */
+#define LOST_STOPPED_JOBS 5
 
 /* Returns how many more ticks must follow this time to show a live schedule. */
 uint32_t backlog_missing_ticks(const struct table *t, int64_t since_ns);
@@ -64,9 +100,10 @@ uint32_t backlog_missing_ticks(const struct table *t, int64_t since_ns);
 bool backlog_awaits_lease(const struct jobs *j);
 
 /* Returns the note that ends the driver's wait, if whatever is 'missing' by
- * then will never come. Otherwise the checker is not applicable. */
+ * then will never come. Otherwise the checker is not applicable.
+ * Something that is 'untouched' by all causes awaits no redelivery. */
 const struct remark *backlog_deadline(struct checker_run *run,
                                       const struct causes *c, uint32_t missing,
-                                      bool ticks);
+                                      bool ticks, bool untouched);
 
 #endif

@@ -59,27 +59,10 @@ jobs_exempt_faults(struct checker_run *run)
 }
 
 void
-jobs_report_excused(struct checker_run *run, const char *noun,
-                    const uint32_t counts[static CAUSE_COUNT])
+jobs_suggest_habit(struct checker_run *run, const struct causes *causes,
+                   const struct job_call *call, uint32_t event)
 {
-    static const char *const words[CAUSE_COUNT] = {
-        [CAUSE_OF_CALL] = "a failed or slow call",
-        [CAUSE_OF_FAULT] = "a fault",
-        [CAUSE_OF_DELAY] = "a delay"};
-    CLEANUP(buf_release) struct buf parts = {.max = REASON_TEXT_MAX};
-    struct checker_result *entry = &run->finding.entry;
-    uint32_t total = 0;
-
-    for (enum cause c = CAUSE_OF_CALL; c < CAUSE_COUNT; c++) {
-        if (counts[c] > 0)
-            buf_printf(&parts, "%s%u after %s", total > 0 ? ", " : "",
-                       counts[c], words[c]);
-        total += counts[c];
-    }
-    entry->details = json_pack("{s:I}", "legal", (json_int_t)total);
-    if (total > 0)
-        json_object_set_new(entry->details, "note",
-                            json_sprintf("%u legal %s%s: %s", total, noun,
-                                         total == 1 ? "" : "s",
-                                         buf_text(&parts)));
+    if (run->finding.count == 1)
+        string_set(&run->finding.entry.setting,
+                   causes_find_habit(causes, call, event));
 }

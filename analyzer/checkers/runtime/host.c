@@ -10,6 +10,8 @@
 
 #include "analyzer/checkers/report.h"
 #include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/job-backlog.h"
+#include "base/compare.h"
 #include "base/json-get.h"
 #include "base/text/phrases.h"
 
@@ -23,6 +25,8 @@
 #define HOST_MOMENT_STARVED_S 1.5
 #define HOST_MOMENT_STARVED_REPORTED_S 3.0
 #define HOST_WATCHDOG_S 30.0
+/* A server that answers within this time is getting the CPU. */
+#define HOST_PROMPT_S 0.5
 /* A sample or a log line can be recorded after the exit that it explains. */
 #define HOST_LATE_S 3.0
 /* A daemon that went on for longer after ENOSPC did not end because of it. */
@@ -81,6 +85,23 @@ host_starved_wait(const struct table *t, int64_t to_ns, double wait_s,
     buf_printf(why, "the host was starved for %.*f of %.*f s (%s)", decimals,
                MIN(starved, wait_s), decimals, wait_s, cause);
     return true;
+}
+
+bool
+host_answered_promptly(const struct table *t, int64_t to_ns, double span_s)
+{
+    const struct attempts *a = &t->attempts;
+    size_t first = LOWER_BOUND(
+        a->count, i,
+        runtime_seconds(table_time(t, a->invoke[i]), to_ns) > span_s);
+    size_t at = first;
+
+    for (; at < a->count && table_time(t, a->invoke[at]) < to_ns; at++)
+        if (a->complete[at] == TABLE_NONE ||
+            runtime_seconds(table_time(t, a->invoke[at]),
+                            table_time(t, a->complete[at])) >= HOST_PROMPT_S)
+            return false;
+    return at > first;
 }
 
 static bool
@@ -327,6 +348,16 @@ host_only_rejections(const struct checker_run *run)
     return errors > 0 && rejections == errors;
 }
 
+/* The driver reads the states of the missing jobs throughout its wait. */
+static bool
+host_served_during_backlog(const struct checker_run *run, double wait_s)
+{
+    const struct remark *note = table_last_note(run->table, JOB_BACKLOG_NOTE);
+
+    return note != NULL && note->time_ns == run->finding.to_ns &&
+           host_answered_promptly(run->table, note->time_ns, wait_s);
+}
+
 void
 host_review(struct checker_run *run)
 {
@@ -339,6 +370,7 @@ host_review(struct checker_run *run)
         return;
     if (host_was_full(t, end_ns, NULL, &why) || host_killed(t, end_ns, &why) ||
         (!host_awaited_crashed_node(run) && !host_only_rejections(run) &&
+         !host_served_during_backlog(run, wait_s) &&
          host_starved_wait(t, end_ns, wait_s, host_excusing_share(run),
                            &why)) ||
         exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why) ||

@@ -111,6 +111,11 @@ bool host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
 /* Makes a violation unknown, with "infra": true in the result. */
 void host_withdraw(struct checker_run *run, const char *why);
 
+/* Returns whether requests were sent in the span that ends at this time, and
+ * none of them had to wait. Starvation then explains nothing. */
+bool host_answered_promptly(const struct table *t, int64_t to_ns,
+                            double span_s);
+
 /* Withdraws a violation that is timed (checker_timed), if the host explains it.
  */
 void host_review(struct checker_run *run);

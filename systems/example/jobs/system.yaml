@@ -20,6 +20,8 @@ downstream:
   job: /order                    # where the body of a call names its job
   promise: exactly_once
   lease: 4s                      # LEASE_S of worker.py
+  exclusive: true                # a job has one worker at a time
+  dead_letters: false            # no job is ever given up
 remembers: {for: forever, functions: [submit]}   # the order's number is its idempotency key
 protocol:
   name: http

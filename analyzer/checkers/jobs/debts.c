@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Decides which accepted jobs the system still owes. It may give up on a job
+ * only after an event that touched the job before it was overdue.
+ */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "analyzer/checkers/jobs/rules.h"
+
+/* Returns the first fault with the trait that struck while the job waited, or
+ * the number of faults. */
+static uint32_t
+debts_find_fault(const struct causes *c, const struct job_record *job,
+                 enum fault_trait trait)
+{
+    const struct fault_timeline *all = &c->table->faults;
+    uint32_t i = 0;
+
+    while (i < all->count && (all->items[i].injected.event < job->accepted ||
+                              !(all->items[i].traits & trait)))
+        i++;
+    return i < all->count && causes_time(c->table, all->items[i].begun.event) <
+                                 causes_turn(c, job) + c->lease_s
+               ? i
+               : all->count;
+}
+
+/* Returns the most calls that were open at once. */
+static uint32_t
+debts_count_slots(const struct table *t)
+{
+    CLEANUP_FREE bool *ends = xcalloc(t->event_count + 1ul, sizeof(*ends));
+    uint32_t open = 0, most = 0, event = 0;
+
+    for (uint32_t i = 0; i < t->jobs->call_count; i++) {
+        const struct job_call *call = &t->jobs->calls[i];
+
+        for (; event < call->begin; event++)
+            open -= ends[event];
+        ends[MIN(call->end, t->event_count)] = true;
+        open++;
+        most = MAX(most, open);
+    }
+    return most;
+}
+
+static struct debt
+debts_find(const struct causes *c, const struct job_record *job)
+{
+    const struct jobs *j = c->table->jobs;
+    double from_s = causes_time(c->table, job->submitted);
+    double to_s = causes_turn(c, job) + c->lease_s;
+    struct cause call = cause_or(causes_of_own_call(c, job, TABLE_NONE),
+                                 causes_of_batch(c, from_s, to_s));
+    struct cause any = cause_or(call, causes_between(c, from_s, to_s));
+    struct debt excused = {.kind = DEBT_EXCUSED, .cause = any};
+    struct debt open = {.kind = DEBT_OPEN};
+
+    if (j->promises.promise == DOWNSTREAM_AT_MOST_ONCE)
+        return any.name != NULL ? excused : open;
+    if (job->state == JOB_DONE)
+        return (struct debt){.kind = DEBT_DENIED};
+    if (any.name == NULL || j->promises.dead_letters == DOWNSTREAM_DENIED)
+        return open;
+    /* It has used up its attempts, or is in a long backoff. */
+    if (job->refusals > 1)
+        return excused;
+    if (job->state != JOB_FAILED ||
+        (job->last_call != TABLE_NONE &&
+         j->calls[job->last_call].result == DOWNSTREAM_KEY_REUSED))
+        return open;
+    excused.untried = job->troubled == TABLE_NONE;
+    excused.of_batch = call.name != NULL;
+    return excused;
+}
+
+/*
+ * A restart interrupts only the jobs that workers have begun, and an upgrade
+ * lets them finish. So two signs show that dead letters without a failed call
+ * were discarded in the queue: there are more than the workers ever ran at
+ * once, and they waited across a change of build. A system that declares
+ * 'dead_letters' may have either sign, but not both.
+ */
+static void
+debts_find_discards(const struct causes *c, struct debt *debts)
+{
+    const struct jobs *j = c->table->jobs;
+    uint32_t none = c->table->faults.count, slots = debts_count_slots(c->table);
+    CLEANUP_FREE uint32_t *victims = xcalloc(none + 1ul, sizeof(*victims));
+
+    for (uint32_t i = 0; i < j->count; i++)
+        if (debts[i].untried)
+            victims[debts_find_fault(c, &j->items[i], FAULT_RESTARTS)]++;
+    victims[none] = 0;
+    for (uint32_t i = 0; i < j->count; i++) {
+        const struct job_record *job = &j->items[i];
+        bool many, upgraded;
+
+        if (!debts[i].untried)
+            continue;
+        many = victims[debts_find_fault(c, job, FAULT_RESTARTS)] > slots;
+        upgraded = debts_find_fault(c, job, FAULT_CHANGES_BUILD) != none;
+        if (many && upgraded)
+            debts[i] = (struct debt){.kind = DEBT_OPEN};
+        else if ((upgraded || (many && !debts[i].of_batch)) &&
+                 j->promises.dead_letters != DOWNSTREAM_DECLARED)
+            debts[i].kind = DEBT_OPEN;
+    }
+}
+
+struct debt *
+debts_list(const struct causes *c)
+{
+    const struct jobs *j = c->table->jobs;
+    struct debt *debts = xcalloc(j->count + 1ul, sizeof(*debts));
+
+    for (uint32_t i = 0; i < j->count; i++)
+        if (j->items[i].accepted != TABLE_NONE &&
+            j->items[i].completed == TABLE_NONE)
+            debts[i] = debts_find(c, &j->items[i]);
+    debts_find_discards(c, debts);
+    return debts;
+}
