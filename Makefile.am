@@ -25,6 +25,7 @@ pkgdatadir = $(datadir)/ordeal
 include base/local.mk
 include harness/local.mk
 include harness/run/session/local.mk
+include harness/run/subject/local.mk
 include harness/nodes/remote/local.mk
 include harness/nodes/provider/local.mk
 include nemesis/local.mk

@@ -77,8 +77,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/screen.c \
 	%D%/suites/gate/state-file.c \
 	%D%/suites/gate/state.c %D%/suites/gate/state.h \
-	%D%/suites/gate/subject-load.c \
-	%D%/suites/gate/subject.h \
+	%D%/suites/gate/roles.c %D%/suites/gate/roles.h \
 	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
 	%D%/suites/gate/summary.c \
 	%D%/suites/gate/upgrades.c %D%/suites/gate/upgrades.h \

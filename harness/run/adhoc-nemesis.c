@@ -10,7 +10,6 @@
 
 #include "base/json-get.h"
 #include "base/text/quantity.h"
-#include "base/yaml.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/aimed.h"
 #include "harness/run/call-faults.h"
@@ -36,19 +35,18 @@
 #define ADHOC_AIMED_WINDOW_NS_MIN (15 * NS_PER_S)
 #define ADHOC_ROLE_PERIOD_NS_MIN (2 * NS_PER_S)
 
-/* The faults of a run without --nemesis, and of "all", with their class in a
- * system's "tolerates". */
+/* The faults of a run without --nemesis, and of "all". */
 static const struct {
-    const char *kind, *class;
+    const char *kind;
     bool standard;
 } adhoc_usual[] = {
-    {"kill", "crash", true},
-    {"partition", "partition", true},
-    {"pause", "pause", true},
-    {"power-cut", "power", true},
-    {"clock-bump", "clock", false},
-    {"member-replace", "membership", false},
-    {"downstream-drop-response", CALL_FAULTS_CLASS, false},
+    {"kill", true},
+    {"partition", true},
+    {"pause", true},
+    {"power-cut", true},
+    {"clock-bump", false},
+    {"member-replace", false},
+    {"downstream-drop-response", false},
 };
 
 struct adhoc_schedule {
@@ -121,17 +119,17 @@ adhoc_add_supported(struct adhoc_schedule *s, bool all)
 {
     for (size_t i = 0; i < ARRAY_LEN(adhoc_usual); i++) {
         json_auto_t *entry = fault_names_entry(adhoc_usual[i].kind);
+        const char *class = fault_names_class(adhoc_usual[i].kind);
         struct error lack = {0};
 
         if ((all || adhoc_usual[i].standard) &&
-            system_tolerates(s->system, adhoc_usual[i].class))
+            system_tolerates(s->system, class))
             adhoc_try_entry(s, entry, &lack);
         if (lack.kind != ERROR_NONE)
             json_array_append_new(
                 s->untested,
                 json_pack("{s:s, s:s, s:s, s:s}", "fault", adhoc_usual[i].kind,
-                          "class", adhoc_usual[i].class, "reason", lack.text,
-                          "remedy",
+                          "class", class, "reason", lack.text, "remedy",
                           lack.kind == ERROR_ENVIRONMENT
                               ? "fix this host, or use another --provider"
                               : "use another --provider"));
@@ -163,7 +161,7 @@ adhoc_try_template(struct adhoc_schedule *s, json_t *template)
 static int
 adhoc_add_class(struct adhoc_schedule *s, const char *word, struct error *err)
 {
-    json_auto_t *hunt = yaml_load_data("scenarios/derived/hunt.yaml", err);
+    json_auto_t *hunt = fault_names_load_kinds(err);
     size_t before = json_array_size(s->kinds);
     struct suggestion close = fault_names_suggest(word);
     bool known = strcmp(word, RELEASE_CLASS_ROLLBACK) == 0; /* has no kind */

@@ -4,6 +4,7 @@
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/run/walk.h"
+#include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
 
@@ -57,10 +58,11 @@ walk_allows(const struct walk_spec *spec, const json_t *table,
 
     if (spec->kinds == NULL)
         return row == NULL ||
-               system_tolerates(spec->system, json_get_text(row, "class"));
+               system_tolerates(spec->system, fault_names_class(json_get_text(
+                                                  step, "fault")));
     if (json_get_is(step, "fault", "action"))
         return strings_have(spec->kinds, action);
-    return row == NULL || strings_have(spec->kinds, json_get_text(row, "kind"));
+    return row == NULL || strings_have(spec->kinds, json_string_value(row));
 }
 
 bool

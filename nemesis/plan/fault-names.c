@@ -11,7 +11,6 @@
 
 #define FAULT_NAMES_TABLE "scenarios/derived/fault-names.yaml"
 #define FAULT_NAMES_CLASSES "scenarios/derived/fault-classes.yaml"
-#define FAULT_NAMES_KINDS "scenarios/derived/hunt.yaml"
 
 /* 'value' is a fault's name, an entry of a schedule, or a list of these. */
 static void
@@ -32,11 +31,27 @@ fault_names_add(json_t *names, const char *name, const json_t *value)
 }
 
 json_t *
+fault_names_load_kinds(struct error *err)
+{
+    json_t *table = yaml_load_data(FAULT_NAMES_KINDS, err), *kind;
+    const char *name;
+
+    json_object_foreach (json_object_get(table, "kinds"), name, kind) {
+        const json_t *entry = json_object_get(kind, "entry");
+        const char *fault =
+            json_get_text(json_array_get(entry, 0) ?: entry, "fault");
+
+        json_object_update_missing_new(
+            kind, json_pack("{s:s}", "class", fault_names_class(fault)));
+    }
+    return table;
+}
+
+json_t *
 fault_names_load(struct error *err)
 {
     json_auto_t *classes = yaml_load_data(FAULT_NAMES_CLASSES, err);
-    json_auto_t *hunt =
-        classes == NULL ? NULL : yaml_load_data(FAULT_NAMES_KINDS, err);
+    json_auto_t *hunt = classes == NULL ? NULL : fault_names_load_kinds(err);
     json_t *names, *item;
     const char *name;
 
@@ -61,35 +76,40 @@ fault_names_load(struct error *err)
 
 static json_t *fault_names_classes; /* by fault */
 
+/* 'value' is as for fault_names_add(). A fault keeps its first class. */
 static void
-fault_names_classify(const json_t *faults, const char *class)
+fault_names_classify(const json_t *value, const char *class)
 {
+    json_auto_t *names = json_object();
     const char *fault;
     json_t *unused;
 
-    json_object_foreach ((json_t *)faults, fault, unused)
-        json_object_set_new(fault_names_classes, fault, json_string(class));
+    fault_names_add(names, class, value);
+    json_object_foreach (json_object_get(names, class), fault, unused)
+        json_object_update_missing_new(fault_names_classes,
+                                       json_pack("{s:s}", fault, class));
 }
 
-/* Where the two tables disagree, the gate's decides. */
+/* The kinds add only the classes that no system can declare. */
 static void
 fault_names_load_classes(void)
 {
     struct error ignored = {0}; /* gates and hunts report it */
     json_auto_t *classes = yaml_load_data(FAULT_NAMES_CLASSES, &ignored);
     json_auto_t *hunt = yaml_load_data(FAULT_NAMES_KINDS, &ignored);
-    json_auto_t *names = fault_names_load(&ignored), *gates = json_object();
     const char *name;
     json_t *item;
 
     fault_names_classes = json_object();
-    json_object_foreach (json_object_get(hunt, "kinds"), name, item)
-        fault_names_classify(json_object_get(names, name),
-                             json_get_text(item, "class"));
     json_object_foreach (classes, name, item) {
-        fault_names_add(gates, name, json_object_get(item, "faults"));
-        fault_names_classify(json_object_get(gates, name), name);
+        fault_names_classify(json_object_get(item, "faults"), name);
+        fault_names_classify(json_object_get(item, "if_declared"), name);
+        fault_names_classify(json_object_get(item, "also"), name);
     }
+    json_object_foreach (json_object_get(hunt, "kinds"), name, item)
+        if (json_get_string(item, "class") != NULL)
+            fault_names_classify(json_object_get(item, "entry"),
+                                 json_get_text(item, "class"));
 }
 
 const char *

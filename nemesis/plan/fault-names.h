@@ -8,6 +8,11 @@
 #include "base/error.h"
 #include "base/suggest.h"
 
+#define FAULT_NAMES_KINDS "scenarios/derived/hunt.yaml"
+
+/* Returns that table with a "class" in each kind: a new reference, or NULL. */
+json_t *fault_names_load_kinds(struct error *err);
+
 /*
  * Returns {NAME: {FAULT: true}} for each fault, each class of a gate, and each
  * class and kind of a hunt. New reference; NULL if a table cannot be read.

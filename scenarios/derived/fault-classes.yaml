@@ -9,7 +9,8 @@
 # not survive a class with 'between_nodes'. A class has the entries under
 # 'if_declared' only if the system's 'tolerates' names it. A sparse suite aims
 # only the classes with 'each_role' at each role, and begins a row with the entries
-# under 'sparse_start', for faults whose turn would not come.
+# under 'sparse_start', for faults whose turn would not come. 'also' names the further
+# faults of a class, which only hunts and directed trials inject.
 crash:
   each_role: true
   sparse_start:
@@ -21,6 +22,7 @@ crash:
     - {fault: kill, target: majority, duration: 1s, min_nodes: 3}
     - {fault: stop, target: one, timeout: 60s, duration: 1s}
 partition:
+  also: [net-drop]
   each_role: true
   between_nodes: true
   background: true
@@ -35,6 +37,7 @@ partition:
     - {fault: vm-link-down, target: one, min_nodes: 2}
     - {fault: vm-unplug, target: one, min_nodes: 2}
 pause:
+  also: [thread-stall]
   each_role: true
   faults:
     - {fault: pause, target: primary}
@@ -55,6 +58,7 @@ power:
     - {fault: vm-kill, target: primary}
     - {fault: vm-evict, target: one, duration: 1s}
 clock:
+  also: [clock-freeze]
   background: true
   faults:
     - {fault: clock-bump, target: primary}
@@ -62,6 +66,7 @@ clock:
     - {fault: clock-strobe, target: one, duration: 4s}
     - {fault: clock-drift, target: one, duration: 6s}
 network:
+  also: [net-drop-next]
   background: true
   faults:
     - {fault: net-delay, target: one, delay: 200ms, jitter: 150ms, min_nodes: 2}

@@ -3,41 +3,38 @@
 # {T: [a, b]} is a duration from a to b times the failover time, log-uniform,
 # within 'min' and 'max' ms; with 'unit: number' it is a number of ms.
 
-# Kinds of faults. 'class' is one of fault-classes.yaml, or makes the kind
-# opt-in. 'entry' is an entry of a schedule; 'fallback' replaces it where the
+# Kinds of faults. A kind has the class of its fault (fault-classes.yaml), unless it
+# names one; a class that is not in that file makes it opt-in.
+# 'entry' is an entry of a schedule; 'fallback' replaces it where the
 # provider cannot inject it. An entry without a target mostly gets one of
 # the kind's 'targets', which are those that stress a protocol most.
 kinds:
-  kill: {class: crash, weight: 12, targets: [primary, primary, one-backup, backups, all], entry: {fault: kill}}
-  stop: {class: crash, weight: 2, entry: {fault: stop, timeout: 60s}}
-  pause: {class: pause, weight: 7, targets: [primary, primary, backups], entry: {fault: pause}}
-  thread-stall: {class: pause, weight: 4, targets: [primary, primary, all], entry: {fault: thread-stall, longest: [30ms, 300ms, 1s]}}
-  isolate: {class: partition, weight: 14, min_nodes: 2, targets: [primary], entry: {fault: net-drop}, fallback: {fault: partition}}
+  kill: {weight: 12, targets: [primary, primary, one-backup, backups, all], entry: {fault: kill}}
+  stop: {weight: 2, entry: {fault: stop, timeout: 60s}}
+  pause: {weight: 7, targets: [primary, primary, backups], entry: {fault: pause}}
+  thread-stall: {weight: 4, targets: [primary, primary, all], entry: {fault: thread-stall, longest: [30ms, 300ms, 1s]}}
+  isolate: {weight: 14, min_nodes: 2, targets: [primary], entry: {fault: net-drop}, fallback: {fault: partition}}
   one-way:
     min_nodes: 2
-    class: partition
     weight: 5
     targets: [primary]
     entry: {fault: net-drop, direction: [in, out]}
     fallback: {fault: partition, shape: one_way, direction: [in, out]}
   split:
     min_nodes: 2
-    class: partition
     weight: 4
     entry: {fault: net-drop, target: all, shape: [halves, bridge, majorities-ring, majority, random]}
     fallback: {fault: partition, target: all, shape: [halves, bridge, majorities-ring, majority, random]}
   power-cut:
-    class: power
     weight: 10
     targets: [all, all, majority]
     entry: {fault: power-cut, policy: [drop, drop, torn-tail, prefix, subset, tear]}
     fallback: [{fault: vm-kill}, {fault: vm-reset}]
-  vm-evict: {class: power, weight: 2, targets: [primary, one], entry: {fault: vm-evict}}
-  vm-pause: {class: pause, weight: 3, targets: [primary], entry: {fault: vm-pause}}
-  vm-migrate: {class: pause, weight: 2, targets: [primary, one], entry: {fault: vm-migrate}}
-  unplug: {class: partition, weight: 2, min_nodes: 2, targets: [primary], entry: {fault: vm-link-down}, fallback: {fault: vm-unplug}}
+  vm-evict: {weight: 2, targets: [primary, one], entry: {fault: vm-evict}}
+  vm-pause: {weight: 3, targets: [primary], entry: {fault: vm-pause}}
+  vm-migrate: {weight: 2, targets: [primary, one], entry: {fault: vm-migrate}}
+  unplug: {weight: 2, min_nodes: 2, targets: [primary], entry: {fault: vm-link-down}, fallback: {fault: vm-unplug}}
   clock:
-    class: clock
     weight: 6
     targets: [primary]
     entry:
@@ -48,31 +45,29 @@ kinds:
       - {fault: clock-strobe}
   delay:
     min_nodes: 2
-    class: network
     weight: 4
     entry: {fault: net-delay, direction: [both, in, out], delay: {T: [0.1, 3], min: 50, max: 2000}}
     fallback: {fault: netem, delay: {T: [0.1, 3], min: 50, max: 2000}}
   flaky:
     min_nodes: 2
-    class: network
     weight: 2
     entry: [{fault: net-loss, loss: [0.1, 0.3, 0.6]}, {fault: net-reorder, reorder: 0.3}, {fault: net-duplicate, duplicate: 0.3}]
     fallback: {fault: netem, loss: [0.1, 0.3, 0.6]}
+  # A partition that heals delivers late messages too.
   hold: {class: partition, weight: 5, min_nodes: 2, targets: [primary], entry: {fault: net-hold, direction: [both, in, out, out], connections: [all, open], frames: [all, data]}}
-  client-cut: {class: partition, weight: 2, except: [lock], targets: [primary, one], entry: {fault: net-drop, links: clients}}
-  reset: {class: network, weight: 2, min_nodes: 2, entry: [{fault: net-reset}, {fault: net-drop-next, count: [1, 3]}]}
-  lost-response: {class: network, weight: 2, entry: {fault: net-drop-response, loss: [0.1, 0.4], then: [reset, silence]}}
+  client-cut: {weight: 2, except: [lock], targets: [primary, one], entry: {fault: net-drop, links: clients}}
+  reset: {weight: 2, min_nodes: 2, entry: [{fault: net-reset}, {fault: net-drop-next, count: [1, 3]}]}
+  lost-response: {weight: 2, entry: {fault: net-drop-response, loss: [0.1, 0.4], then: [reset, silence]}}
   slow-disk:
-    class: disk
     weight: 2
     entry: [{fault: disk-stall}, {fault: disk-slow, delay: {T: [0.02, 0.5], min: 10, max: 5000}}]
     fallback: {fault: fs-freeze}
-  slow-io: {class: disk, weight: 2, entry: {fault: io-delay}}
-  downstream-drop-response: {class: downstream, weight: 8, entry: {fault: downstream-drop-response, target: all, rate: [0.3, 0.05, 1]}}
-  downstream-error: {class: downstream, weight: 5, entry: {fault: downstream-error, target: all, status: [503, 429], rate: [0.3, 0.05, 1]}}
-  downstream-slow: {class: downstream, weight: 5, entry: {fault: downstream-slow, target: all, rate: [0.05, 0.01, 1]}}
-  member-replace: {class: membership, weight: 2, alone: true, min_nodes: 3, entry: {fault: member-replace, target: [one, primary]}}
-  upgrade: {class: upgrade, weight: 3, alone: true, entry: {fault: upgrade, target: [one, primary]}}
+  slow-io: {weight: 2, entry: {fault: io-delay}}
+  downstream-drop-response: {weight: 8, entry: {fault: downstream-drop-response, target: all, rate: [0.3, 0.05, 1]}}
+  downstream-error: {weight: 5, entry: {fault: downstream-error, target: all, status: [503, 429], rate: [0.3, 0.05, 1]}}
+  downstream-slow: {weight: 5, entry: {fault: downstream-slow, target: all, rate: [0.05, 0.01, 1]}}
+  member-replace: {weight: 2, alone: true, min_nodes: 3, entry: {fault: member-replace, target: [one, primary]}}
+  upgrade: {weight: 3, alone: true, entry: {fault: upgrade, target: [one, primary]}}
   disk-error: {class: disk-errors, weight: 4, entry: [{fault: disk-error, target: one, kind: [write, flush]}, {fault: disk-fill, target: one}]}
   io-error: {class: disk-errors, weight: 4, entry: {fault: io-error, error: [EIO, ENOSPC]}}
   corrupt: {class: corruption, weight: 4, entry: [{fault: file-truncate, target: one}, {fault: file-flip, target: one}]}

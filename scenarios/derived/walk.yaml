@@ -4,12 +4,12 @@
 
 # A walk uses a fault if the system tolerates its class; in a hunt, if the hunt has its kind.
 faults:
-  kill: {class: crash, kind: kill}
-  power-cut: {class: power, kind: power-cut}
-  pause: {class: pause, kind: pause}
-  io-delay: {class: disk, kind: slow-io}
-  net-drop: {class: partition, kind: isolate}
-  member-replace: {class: membership, kind: member-replace}
+  kill: kill
+  power-cut: power-cut
+  pause: pause
+  io-delay: slow-io
+  net-drop: isolate
+  member-replace: member-replace
 
 # Parameters of a walk's workload. Overwrites would hide the loss of old data.
 workloads:

@@ -12,28 +12,10 @@
 #ifndef ORDEAL_HARNESS_GATE_CALIBRATION_H
 #define ORDEAL_HARNESS_GATE_CALIBRATION_H
 
-#include <sys/param.h>
-
-#include "harness/suites/gate/subject.h"
+#include "harness/run/subject/figures.h"
 #include "harness/suites/jobs/pool.h"
 
 #define CALIBRATION_DIR "calibration" /* below that of the pool */
-
-struct calibration {
-    bool measured;       /* false: the figures are assumptions */
-    int64_t start_ns;    /* from nodes without a system to the first reads */
-    int64_t restart_ns;  /* of all nodes on their data; 0: not measured */
-    int64_t overhead_ns; /* what a run takes beside its window, new nodes too */
-    /* From the pause to the next acknowledged write. 0: there is one node, or
-     * no write succeeded within a minute. */
-    int64_t failover_ns;
-    bool stalled; /* the primary was gone for that minute, and none took over */
-    char operator_failure[ERROR_TEXT_MAX]; /* one that recurs; not stored */
-    /* What fault durations scale with: the failover time, but not less than a
-     * floor, which is higher where the paused node may not have mattered. */
-    int64_t scale_ns;
-    double throughput; /* operations a second, of the first family */
-};
 
 /*
  * The pool must have one lane. TRANSIENT: a signal came. ENVIRONMENT: the
@@ -45,30 +27,6 @@ int calibration_measure(const struct subject *s, struct pool *pool,
 
 /* Returns the first calibration that has a finding, or NULL. */
 const struct ledger_trial *calibration_violation(const struct ledger *l);
-
-/* Returns the time until all nodes serve again after a restart. */
-static inline int64_t
-calibration_restart_ns(const struct calibration *c)
-{
-    return c->restart_ns ?: c->start_ns;
-}
-
-/* Returns that of one node, which takes at most half of a first start. */
-static inline int64_t
-calibration_node_restart_ns(const struct calibration *c)
-{
-    return MIN(calibration_restart_ns(c), c->start_ns / 2);
-}
-
-/* Returns the longer of a failover and a node's restart. */
-static inline int64_t
-calibration_step_ns(const struct calibration *c)
-{
-    return MAX(c->scale_ns, calibration_node_restart_ns(c));
-}
-
-/* Typical figures, for a plan that starts nothing. */
-struct calibration calibration_assumed(const struct subject *s);
 
 /* The figures from a run's history. Returns whether the failover has ended,
  * or cannot begin. */

@@ -14,6 +14,7 @@
 #include "harness/run/call-faults.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
+#include "harness/suites/gate/roles.h"
 #include "harness/suites/gate/upgrades.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/release.h"

@@ -8,6 +8,7 @@
 #include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/gate/reports.h"
+#include "harness/suites/gate/roles.h"
 #include "systems/release.h"
 
 #define PROMISES_NAME_WIDTH 16

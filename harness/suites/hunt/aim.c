@@ -117,12 +117,14 @@ aim_trigger(const struct system_event *event, const struct reaction *reaction,
         json_object_set_new(on, "every",
                             json_integer(1 + (json_int_t)rng_below(rng, step)));
     if (json_object_get(on, "file") == NULL && rng_chance(rng, 0.3))
-        json_object_set_new(on, "after",
-                            draft_duration(swarm_time_ms(s, rng, 0.002, 0.3)));
+        json_object_set_new(
+            on, "after",
+            sketch_duration(template_time_ms(&s->kinds, rng, 0.002, 0.3)));
     /* A crash loop must not spend the whole limit at one moment. */
     if (rng_chance(rng, 0.6))
-        json_object_set_new(on, "cooldown",
-                            draft_duration(swarm_time_ms(s, rng, 0.5, 2)));
+        json_object_set_new(
+            on, "cooldown",
+            sketch_duration(template_time_ms(&s->kinds, rng, 0.5, 2)));
     return on;
 }
 
@@ -138,11 +140,12 @@ aim_add_reaction(const struct system_event *event,
     if (json_get_bool(reaction->on, "multi_sector") && event->multi_sector == 0)
         return false;
     on = aim_trigger(event, reaction, s, rng);
-    keys = json_pack("{s:s, s:s, s:o, s:o, s:s*}", "label", label, "target",
-                     reaction->target == NULL ? "event" : reaction->target,
-                     "on", on, "duration",
-                     draft_duration(swarm_time_ms(s, rng, 0.02, 2.5)), "policy",
-                     reaction->policy);
+    keys =
+        json_pack("{s:s, s:s, s:o, s:o, s:s*}", "label", label, "target",
+                  reaction->target == NULL ? "event" : reaction->target, "on",
+                  on, "duration",
+                  sketch_duration(template_time_ms(&s->kinds, rng, 0.02, 2.5)),
+                  "policy", reaction->policy);
     if (!swarm_add_fault(s, draft, reaction->kind, keys, rng))
         return false;
     string_set(&DICT_PUT(draft->aimed, label)->text, event->name);
@@ -204,7 +207,8 @@ catalogue_aim(struct catalogue *c, const struct swarm *s, struct rng *rng)
         aim_at(event, s, draft, rng);
         event = aim_next_event(c, s, adopted, rng);
     }
-    if (draft->aimed.count == 0 || swarm_check(s, draft, &ignored) < 0)
+    if (draft->aimed.count == 0 ||
+        kinds_check(&s->kinds, draft->scenario, &ignored) < 0)
         return NULL;
     return TAKE(draft);
 }

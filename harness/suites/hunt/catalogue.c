@@ -21,7 +21,7 @@ catalogue_attach(struct catalogue *c, const struct swarm *s)
         struct system_event *event;
 
         if (DICT_GET(c->events, general->name) != NULL ||
-            !swarm_can_trigger(s, general->on))
+            !kinds_can_trigger(&s->kinds, general->on))
             continue;
         event = DICT_PUT(c->events, general->name);
         event->on = json_incref(general->on);

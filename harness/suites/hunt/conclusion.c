@@ -59,7 +59,7 @@ static bool
 hunt_has_default_faults(const struct swarm *s)
 {
     return s->options->nemesis == NULL ||
-           swarm_lists(s->options->nemesis, SWARM_DEFAULT_KINDS);
+           kinds_listed(s->options->nemesis, KINDS_DEFAULT);
 }
 
 /* Kinds of fault are named as --nemesis has them, or else by their class. */
@@ -69,12 +69,11 @@ hunt_list_asked(const struct swarm *s, const json_t *fault_names)
     const char *wanted = s->options->nemesis;
     struct strings asked = {0};
 
-    FOR_EACH (kind, s->kinds) {
-        bool named = swarm_lists(wanted, kind) &&
+    FOR_EACH (kind, s->kinds.enabled) {
+        bool named = kinds_listed(wanted, kind) &&
                      json_object_get(fault_names, kind) != NULL;
 
-        strings_add(&asked,
-                    named ? kind : DICT_GET(s->tables.kinds, kind)->class);
+        strings_add(&asked, named ? kind : DICT_GET(s->kinds.all, kind)->class);
     }
     FOR_EACH (class, s->tables.classes)
         if ((class->blocked || subject_lacks_class(s->subject, class->name)) &&
@@ -132,7 +131,7 @@ hunt_judge(struct hunt *h)
         .all_workloads =
             s->workloads.count >= json_object_size(h->subject.families),
         .partial = s->part.count > 0,
-        .faults = h->swarm.kinds.count > 0 || h->swarm.first_start ||
+        .faults = h->swarm.kinds.enabled.count > 0 || h->swarm.first_start ||
                   h->swarm.whole_walk || h->swarm.upgrade_paths != 0,
         .unfinished = signals_came(),
         .stalled = s->calibration.stalled,

@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include <inttypes.h>
-
-#include "base/clock.h"
-#include "base/tally.h"
-#include "harness/scenario/more-workloads.h"
+#include "base/json-get.h"
 #include "harness/suites/hunt/draft.h"
-#include "systems/knobs.h"
 
 #define SCHEMA_OF struct draft
 const struct schema draft_schema = SCHEMA(
@@ -70,43 +65,37 @@ draft_add_feature(struct draft *d, const char *sort, const char *name)
 unsigned
 draft_node_count(const struct draft *d)
 {
-    return (unsigned)json_get_int(d->scenario, "nodes");
+    return sketch_node_count(d->scenario);
 }
 
 int64_t
 draft_window_ms(const struct draft *d)
 {
-    int64_t ns = 0;
-
-    duration_parse(json_get_text(d->scenario, "window"), &ns);
-    return ns / NS_PER_MS;
+    return sketch_window_ms(d->scenario);
 }
 
 json_t *
 draft_workload(const struct draft *d)
 {
-    return json_object_get(d->scenario, "workload");
+    return sketch_workload(d->scenario);
 }
 
 json_t *
 draft_workloads(const struct draft *d)
 {
-    json_t *all = json_pack("[O*]", draft_workload(d));
-
-    json_array_extend(all, json_object_get(d->scenario, MORE_WORKLOADS_KEY));
-    return all;
+    return sketch_workloads(d->scenario);
 }
 
 json_t *
 draft_schedule(const struct draft *d)
 {
-    return json_object_get(d->scenario, "nemesis");
+    return sketch_schedule(d->scenario);
 }
 
 json_t *
 draft_faults(const struct draft *d)
 {
-    return json_object_get(draft_schedule(d), "faults");
+    return sketch_faults(d->scenario);
 }
 
 bool
@@ -118,13 +107,13 @@ draft_changes_release(const struct draft *d)
 json_t *
 draft_knobs(const struct draft *d)
 {
-    return json_get_path(d->scenario, "system", KNOBS_KEY);
+    return sketch_knobs(d->scenario);
 }
 
 void
 draft_set_window(struct draft *d, int64_t ms)
 {
-    json_object_set_new(d->scenario, "window", draft_duration(ms));
+    sketch_set_window(d->scenario, ms);
 }
 
 void
@@ -136,13 +125,5 @@ draft_set_schedule(struct draft *d, json_t *schedule)
 void
 draft_set_knob(struct draft *d, const char *name, json_t *value)
 {
-    json_object_set(
-        tally_row(json_object_get(d->scenario, "system"), KNOBS_KEY), name,
-        value);
-}
-
-json_t *
-draft_duration(int64_t ms)
-{
-    return json_sprintf("%" PRId64 "ms", ms < 1 ? 1 : ms);
+    sketch_set_knob(d->scenario, name, value);
 }

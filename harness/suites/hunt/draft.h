@@ -10,6 +10,7 @@
 #define ORDEAL_HARNESS_HUNT_DRAFT_H
 
 #include "base/schema.h"
+#include "harness/run/subject/sketch.h"
 
 struct draft {
     json_t *scenario;
@@ -74,8 +75,5 @@ json_t *draft_workloads(const struct draft *d);
 void draft_set_window(struct draft *d, int64_t ms);
 void draft_set_schedule(struct draft *d, json_t *schedule); /* takes it */
 void draft_set_knob(struct draft *d, const char *name, json_t *value);
-
-/* Returns a duration as a scenario has it, at least 1 ms. */
-json_t *draft_duration(int64_t ms);
 
 #endif

@@ -13,6 +13,7 @@
 
 #include "artifacts/hunt/report.h"
 #include "harness/suites/gate/live.h"
+#include "harness/suites/gate/roles.h"
 #include "harness/suites/hunt/focus/focus.h"
 #include "harness/suites/hunt/pairs.h"
 #include "harness/suites/hunt/state.h"

@@ -87,7 +87,7 @@ moves_add(const struct swarm *s, struct draft *draft, int64_t at_ms,
     }
     if (!sequence_add(s, draft, steps, at_ms, rng))
         return 0;
-    return swarm_time_ms(s, rng, length, length) +
+    return template_time_ms(&s->kinds, rng, length, length) +
            calibration_node_restart_ns(&s->calibration) / NS_PER_MS;
 }
 

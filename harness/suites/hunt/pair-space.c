@@ -34,20 +34,20 @@ space_count_matches(const json_t *template, const json_t *params)
                 ? json_string_is(values, own) || json_array_has(values, own)
                 : json_object_get(params, key) != NULL;
 
-        if (!swarm_lists("fault,target,duration", key))
+        if (!kinds_listed("fault,target,duration", key))
             count += matches ? 1 : -1;
     }
     return count;
 }
 
 /* Returns the hunt's kind that describes the fault best, or NULL. */
-static const struct swarm_kind *
+static const struct kind *
 space_kind_of(const struct swarm *s, const char *fault, const json_t *params)
 {
-    const struct swarm_kind *best = NULL;
+    const struct kind *best = NULL;
     int most = INT_MIN;
 
-    FOR_EACH (kind, s->tables.kinds) {
+    FOR_EACH (kind, s->kinds.all) {
         for (size_t i = 0; i == 0 || i < json_array_size(kind->entry); i++) {
             const json_t *one = json_array_get(kind->entry, i) ?: kind->entry;
 
@@ -65,7 +65,7 @@ static void
 space_add_fault(const struct swarm *s, struct setting *set, const char *fault,
                 const json_t *params)
 {
-    const struct swarm_kind *kind = space_kind_of(s, fault, params);
+    const struct kind *kind = space_kind_of(s, fault, params);
 
     if (kind != NULL)
         setting_add(set, pair_table_find(s->pairs, PAIR_FAULT, kind->name));
@@ -120,7 +120,7 @@ pairs_size(const struct swarm *s, uint64_t node_count)
 static struct setting
 space_size_and_knobs(const struct swarm *s, const struct draft *draft)
 {
-    json_auto_t *knobs = swarm_knobs(s);
+    json_auto_t *knobs = subject_varied_knobs(s->subject);
     struct setting set = {0};
     const char *name;
     json_t *values;
@@ -224,13 +224,13 @@ pairs_cover(const struct swarm *s, const struct draft *draft,
 /* ---- the possible pairs ---- */
 
 static bool
-space_fault_allows(const struct swarm *s, const struct swarm_kind *kind,
+space_fault_allows(const struct swarm *s, const struct kind *kind,
                    const struct pair_value *v)
 {
     if (v->dimension == PAIR_NODES)
         return kind->min_nodes <= strtol(v->value, NULL, 10);
     return v->dimension != PAIR_WORKLOAD ||
-           swarm_family_allows(s, v->value, kind);
+           kinds_suit_workload(&s->kinds, v->value, kind);
 }
 
 static bool
@@ -242,7 +242,7 @@ space_episode_allows(const struct swarm *s, const struct episode *episode,
     size_t i;
 
     json_array_foreach (episode->steps, i, step) {
-        const struct swarm_kind *kind =
+        const struct kind *kind =
             space_kind_of(s, json_get_string(step, "fault"), step);
 
         if (kind != NULL && !space_fault_allows(s, kind, v))
@@ -258,7 +258,7 @@ space_episode_allows(const struct swarm *s, const struct episode *episode,
                count <= (episode->max_nodes ?: count);
     }
     return v->dimension != PAIR_FAULT ||
-           (!alone && !swarm_kind(s, v->value)->alone);
+           (!alone && !kinds_get(&s->kinds, v->value)->alone);
 }
 
 static bool
@@ -270,8 +270,8 @@ space_workload_allows(const struct swarm *s, const char *family,
     struct rng rng;
 
     rng_init(&rng, 1);
-    return swarm_change_workload(
-        s, workload, json_object_get(s->tables.habits, habit), &rng);
+    return template_change_workload(
+        &s->kinds, workload, json_object_get(s->tables.habits, habit), &rng);
 }
 
 /* The dimension of 'a' must not come after that of 'b'. */
@@ -290,9 +290,9 @@ space_allows(const struct swarm *s, const struct episodes *episodes,
     if (a->dimension == PAIR_EPISODE)
         return space_episode_allows(s, DICT_GET(*episodes, a->value), b);
     if (a->dimension == PAIR_FAULT)
-        return space_fault_allows(s, swarm_kind(s, a->value), b);
+        return space_fault_allows(s, kinds_get(&s->kinds, a->value), b);
     if (b->dimension == PAIR_FAULT)
-        return space_fault_allows(s, swarm_kind(s, b->value), a);
+        return space_fault_allows(s, kinds_get(&s->kinds, b->value), a);
     return a->dimension != PAIR_WORKLOAD || b->dimension != PAIR_CLIENTS ||
            space_workload_allows(s, a->value, b->value);
 }
@@ -330,13 +330,13 @@ space_episode_has_workload(const struct swarm *s, const struct episode *e)
 static void
 space_define_episodes(struct swarm *s, struct episodes *episodes)
 {
-    const struct walk_spec spec = {.system = s->subject->system,
-                                   .node_count =
-                                       (unsigned)s->subject->target.node_count,
-                                   .workload = "",
-                                   .failover_ns = NS_PER_S,
-                                   .kinds = s->whole_walk ? NULL : &s->kinds,
-                                   .every_episode = true};
+    const struct walk_spec spec = {
+        .system = s->subject->system,
+        .node_count = (unsigned)s->subject->target.node_count,
+        .workload = "",
+        .failover_ns = NS_PER_S,
+        .kinds = s->whole_walk ? NULL : &s->kinds.enabled,
+        .every_episode = true};
 
     episodes_load(episodes, &spec);
     FOR_EACH (e, *episodes)
@@ -360,7 +360,7 @@ space_define_sizes(struct swarm *s)
 }
 
 static bool
-space_fault_has_size(const struct swarm *s, const struct swarm_kind *kind)
+space_fault_has_size(const struct swarm *s, const struct kind *kind)
 {
     FOR_EACH (v, s->pairs->values)
         if (v->dimension == PAIR_NODES && v->weight > 0 &&
@@ -372,15 +372,16 @@ space_fault_has_size(const struct swarm *s, const struct swarm_kind *kind)
 static void
 space_define_values(struct swarm *s)
 {
-    json_auto_t *knobs = swarm_knobs(s);
+    json_auto_t *knobs = subject_varied_knobs(s->subject);
     json_t *values, *value;
     const char *name;
     size_t i;
 
     space_define_sizes(s);
-    FOR_EACH (kind, s->kinds)
-        if (space_fault_has_size(s, swarm_kind(s, kind)))
-            space_define(s, PAIR_FAULT, kind, swarm_kind(s, kind)->weight);
+    FOR_EACH (kind, s->kinds.enabled)
+        if (space_fault_has_size(s, kinds_get(&s->kinds, kind)))
+            space_define(s, PAIR_FAULT, kind,
+                         kinds_get(&s->kinds, kind)->weight);
     space_define(s, PAIR_FAULT, PAIR_NO_FAULT, 1);
     FOR_EACH (family, s->families)
         space_define(s, PAIR_WORKLOAD, family,

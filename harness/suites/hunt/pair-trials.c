@@ -38,7 +38,7 @@ pair_is_basic(const struct pair_value *a, const struct pair_value *b)
     if (a->dimension == PAIR_EPISODE)
         return b->dimension == PAIR_WORKLOAD && b->place > 0;
     return a->dimension == PAIR_NODES && b->dimension == PAIR_FAULT &&
-           swarm_lists("kill,power-cut", b->value);
+           kinds_listed("kill,power-cut", b->value);
 }
 
 static bool
@@ -167,13 +167,13 @@ static void
 tour_add_fault(struct hunt *h, struct draft *draft, const char *kind)
 {
     json_t *step = json_array_get(draft_faults(draft), 0);
-    int64_t ms = swarm_time_ms(&h->swarm, &h->rng, 0.5, 3);
+    int64_t ms = template_time_ms(&h->swarm.kinds, &h->rng, 0.5, 3);
 
     if (json_object_get(step, "label") == NULL)
         json_object_set_new(step, "label", json_string(TOUR_LABEL));
     swarm_add_fault(&h->swarm, draft, kind,
                     json_pack("{s:s, s:o, s:{s:O, s:i}}", "target", "one",
-                              "duration", draft_duration(ms), "on", "fault",
+                              "duration", sketch_duration(ms), "on", "fault",
                               json_object_get(step, "label"), "limit",
                               TOUR_REPEATS_MAX),
                     &h->rng);
@@ -250,8 +250,8 @@ pair_kind_can_join(const struct swarm *s, const struct setting *set,
 {
     const struct pair_value *first = setting_get(set, PAIR_FAULT);
 
-    return first == NULL || (!swarm_kind(s, first->value)->alone &&
-                             !swarm_kind(s, v->value)->alone);
+    return first == NULL || (!kinds_get(&s->kinds, first->value)->alone &&
+                             !kinds_get(&s->kinds, v->value)->alone);
 }
 
 static struct draft *
@@ -291,7 +291,8 @@ pair_draw(struct hunt *h, bool basic, int64_t left_ns)
                 ? tour_draw(h, &set, basic, left_ms)
             : basic ? pair_draw_crashes(h, &set)
                     : pair_draw_faults(h, &set);
-    if (draft != NULL && swarm_check(&h->swarm, draft, &(struct error){0}) == 0)
+    if (draft != NULL &&
+        kinds_check(&h->swarm.kinds, draft->scenario, &(struct error){0}) == 0)
         planned = pairs_planned(&h->swarm, draft);
     /* A pair that cannot be planned must give way too. */
     if (!setting_has(&planned, set.items[0]) ||

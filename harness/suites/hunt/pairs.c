@@ -111,7 +111,8 @@ pairs_fit(const struct swarm *s, const struct setting *set,
           const struct pair_value *v)
 {
     if (v->weight <= 0 ||
-        (v->dimension == PAIR_FAULT && !strings_have(&s->kinds, v->value)) ||
+        (v->dimension == PAIR_FAULT &&
+         !strings_have(&s->kinds.enabled, v->value)) ||
         (v->dimension == PAIR_NODES && counts_get(s->sizes, v->value) == 0 &&
          v != pairs_size(s, s->subject->target.node_count)))
         return false;

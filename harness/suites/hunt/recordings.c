@@ -37,9 +37,9 @@ hunt_may_crash(const struct hunt *h, const struct draft *draft,
 
     /* To a daemon, a later start from a recording is a jump of the clock. */
     return family != NULL && DICT_GET(family->exempt, "clock") == NULL &&
-           strings_have(&h->swarm.kinds, kind) &&
-           swarm_allows(&h->swarm, draft,
-                        DICT_GET(h->swarm.tables.kinds, kind));
+           strings_have(&h->swarm.kinds.enabled, kind) &&
+           kinds_suit(&h->swarm.kinds, draft->scenario,
+                      DICT_GET(h->swarm.kinds.all, kind));
 }
 
 static int

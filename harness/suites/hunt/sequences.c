@@ -68,13 +68,13 @@ sequence_draw_kind(const struct swarm *s, const json_t *step, struct rng *rng)
     json_array_foreach (json_object_get(step, "kinds"), i, item) {
         const char *name = json_string_value(item);
 
-        if (swarm_kind(s, name) != NULL) {
+        if (kinds_get(&s->kinds, name) != NULL) {
             if (rng_below(rng, ++count) == 0)
                 chosen = name;
             continue;
         }
-        FOR_EACH (kind, s->kinds)
-            if (string_is(swarm_kind(s, kind)->class, name) &&
+        FOR_EACH (kind, s->kinds.enabled)
+            if (string_is(kinds_get(&s->kinds, kind)->class, name) &&
                 rng_below(rng, ++count) == 0)
                 chosen = kind;
     }
@@ -96,7 +96,8 @@ static json_t *
 sequence_fill_step(const struct swarm *s, const json_t *step, int64_t at_ms,
                    json_t **ret_until, struct rng *rng)
 {
-    json_t *keys = swarm_fill(s, step, rng), *on = json_object_get(keys, "on");
+    json_t *keys = template_fill(&s->kinds, step, rng),
+           *on = json_object_get(keys, "on");
     const char *target = json_get_string(keys, "target");
     struct error ignored = {0};
     struct target_spec spec;
@@ -106,11 +107,11 @@ sequence_fill_step(const struct swarm *s, const json_t *step, int64_t at_ms,
     sequence_rename(json_object_get(keys, "until"), "fault", at_ms);
     *ret_until = json_incref(json_object_get(keys, "until"));
     if (on == NULL)
-        json_object_set_new(keys, "at", draft_duration(at_ms));
+        json_object_set_new(keys, "at", sketch_duration(at_ms));
     else if (json_object_get(keys, "then") != NULL)
         json_object_set_new(
             keys, "on", json_pack("[O, O]", on, json_object_get(keys, "then")));
-    if (target != NULL && !strings_have(&s->targets, target) &&
+    if (target != NULL && !strings_have(&s->kinds.targets, target) &&
         target_parse(target, 0, &spec, &ignored) == 0 &&
         !target_needs_event(spec.kind))
         json_object_set_new(keys, "target", json_string("one"));
@@ -149,7 +150,7 @@ sequence_add(const struct swarm *s, struct draft *draft, const json_t *steps,
 
         if (!json_is_null(until) &&
             json_object_set(entry, "until", until) == 0 &&
-            swarm_check(s, draft, &ignored) < 0)
+            kinds_check(&s->kinds, draft->scenario, &ignored) < 0)
             json_object_del(entry, "until");
     }
     return json_array_size(ends) > 0;
@@ -172,7 +173,7 @@ sequence_add_next(const struct swarm *s, struct draft *draft,
     draft_add_feature(draft, "sequence", next->name);
     for (int64_t i = 0; i < MAX(next->tries, 1); i++)
         if (sequence_add(s, draft, next->steps, at_ms + ms, rng))
-            ms += swarm_time_ms(s, rng, next->length, next->length) +
+            ms += template_time_ms(&s->kinds, rng, next->length, next->length) +
                   next->restarts *
                       calibration_node_restart_ns(&s->calibration) / NS_PER_MS;
     return ms;
@@ -184,7 +185,7 @@ sequences_add(const struct swarm *s, struct draft *draft, int64_t active_ms,
 {
     json_t *faults = draft_faults(draft);
     size_t count = s->tables.sequences.count;
-    int64_t at_ms = swarm_time_ms(s, rng, 0.5, 1.5);
+    int64_t at_ms = template_time_ms(&s->kinds, rng, 0.5, 1.5);
     CLEANUP(counts_release) struct counts used = {0};
 
     while (count-- > 0 && at_ms < active_ms &&

@@ -42,8 +42,8 @@ hunt_sweeps_states(const struct hunt *h)
 {
     return h->records_disks && h->state.options.strategy != HUNT_SWARM &&
            h->sweeps.skip_streak < SWEEPS_SKIP_STREAK_MAX &&
-           (strings_have(&h->swarm.kinds, "kill") ||
-            strings_have(&h->swarm.kinds, "power-cut"));
+           (strings_have(&h->swarm.kinds.enabled, "kill") ||
+            strings_have(&h->swarm.kinds.enabled, "power-cut"));
 }
 
 void
@@ -216,7 +216,7 @@ sweeps_start(struct hunt *h, struct hunt_recording *r, int64_t novelty_min,
                                       .novelty = r->novelty};
     CLEANUP_FREE char *dir = hunt_recording_dir(h, r);
     json_auto_t *words = json_pack("[s, s, o]", "--sweep", "--time",
-                                   draft_duration(budget_ns / NS_PER_MS));
+                                   sketch_duration(budget_ns / NS_PER_MS));
     const struct job job = {.purpose = PURPOSE_STATES,
                             .scenario = dir,
                             .output = h->pool.dir,

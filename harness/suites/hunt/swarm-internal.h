@@ -9,16 +9,10 @@
 #define SWARM_DRAWN_MAX 24
 #define SWARM_WORKLOADS_MAX 16 /* of one trial */
 
-/* Returns a new value with every choice of the template made. */
-json_t *swarm_fill(const struct swarm *s, const json_t *template,
-                   struct rng *rng);
-
 /* Returns a draft without faults, for this many nodes. */
 struct draft *swarm_empty_draft(const struct swarm *s, const char *family,
                                 unsigned node_count);
 
-/* Returns {NAME: [VALUE, ...]} for the knobs that trials vary. */
-json_t *swarm_knobs(const struct swarm *s);
 /* Returns "NAME=VALUE". The caller frees. */
 char *swarm_knob_text(const char *name, const json_t *value);
 /* A knob that the setting lacks keeps its default. */
@@ -44,23 +38,6 @@ struct draft *swarm_draw_setting(const struct swarm *s, struct setting *set,
 struct draft *swarm_draw_in_turn(const struct swarm *s, struct setting *set,
                                  unsigned flags, struct rng *rng);
 
-/* Applies the template and returns true, if the workload has its parameters. */
-bool swarm_change_workload(const struct swarm *s, json_t *workload,
-                           const json_t *template, struct rng *rng);
-/* Applies each of a list of templates with this chance. */
-void swarm_vary_workload(const struct swarm *s, json_t *workload,
-                         const json_t *changes, double chance, struct rng *rng);
-
-/* Returns whether the workload's promise must survive the kind. */
-bool swarm_family_allows(const struct swarm *s, const char *name,
-                         const struct swarm_kind *kind);
-
-double swarm_between(struct rng *rng, double low,
-                     double high); /* log-uniform */
-/* Returns a duration from 'low' to 'high' failover times, log-uniform. */
-int64_t swarm_time_ms(const struct swarm *s, struct rng *rng, double low,
-                      double high);
-
 const char *swarm_pick(const struct strings *names, struct rng *rng);
 
 /* A weighted draw among features of one sort, which enter one by one. */
@@ -73,13 +50,7 @@ struct swarm_lottery {
 void swarm_enter(const struct swarm *s, struct swarm_lottery *l,
                  const char *name, double weight, struct rng *rng);
 
-/* Returns a kind of fault that the hunt may use, a change of load, or NULL. */
-const struct swarm_kind *swarm_kind(const struct swarm *s, const char *name);
-
-/*
- * Appends a fault of this kind to the draft, unless it is not possible there.
- * 'keys' (taken) has its "at" or "on", and a default for "target".
- */
+/* Calls kinds_add_fault(), and adds the kind to the features. */
 bool swarm_add_fault(const struct swarm *s, struct draft *draft,
                      const char *kind, json_t *keys, struct rng *rng);
 

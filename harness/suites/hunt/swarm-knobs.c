@@ -1,23 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The knob values of a draft. Timeouts stay as the calibration had them. */
+/* The knob values of a draft. */
 #include "config.h"
 
 #include <string.h>
 
 #include "harness/suites/hunt/swarm-internal.h"
 #include "systems/knobs.h"
-
-json_t *
-swarm_knobs(const struct swarm *s)
-{
-    json_auto_t *timeouts = system_short_timeouts(s->subject->system);
-    json_t *knobs = system_knobs(s->subject->system), *value;
-    const char *name;
-
-    json_object_foreach (timeouts, name, value)
-        json_object_del(knobs, name);
-    return knobs;
-}
 
 char *
 swarm_knob_text(const char *name, const json_t *value)
@@ -41,7 +29,7 @@ void
 swarm_set_knobs(const struct swarm *s, struct draft *draft,
                 const struct setting *set)
 {
-    json_auto_t *knobs = swarm_knobs(s);
+    json_auto_t *knobs = subject_varied_knobs(s->subject);
     const char *name;
     json_t *values;
 
@@ -61,21 +49,9 @@ swarm_set_knobs(const struct swarm *s, struct draft *draft,
 }
 
 void
-swarm_shrink_knobs(const struct swarm *s, struct draft *draft, double limit)
-{
-    json_auto_t *knobs = swarm_knobs(s);
-    const char *name;
-    json_t *values;
-
-    strings_release(&draft->choices);
-    json_object_foreach (knobs, name, values)
-        swarm_set_knob(draft, name, values, knobs_choose_small(values, limit));
-}
-
-void
 swarm_shrink_one_knob(const struct swarm *s, struct draft *draft, size_t place)
 {
-    json_auto_t *knobs = swarm_knobs(s);
+    json_auto_t *knobs = subject_varied_knobs(s->subject);
     const char *name;
     json_t *values;
     size_t i = 0;
@@ -90,7 +66,7 @@ void
 swarm_record_knobs(const struct swarm *s, const struct draft *draft,
                    struct knob_coverage *coverage)
 {
-    json_auto_t *knobs = swarm_knobs(s);
+    json_auto_t *knobs = subject_varied_knobs(s->subject);
     json_t *values, *value;
     const char *name;
     size_t i;

@@ -2,17 +2,13 @@
 /* Everything of a draft but its faults: size, workloads, clients and knobs. */
 #include "config.h"
 
-#include <math.h>
 #include <sys/param.h>
 
 #include "base/json-get.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/suites/hunt/swarm-internal.h"
-#include "nemesis/plan/schedule.h"
 #include "workloads/catalog.h"
 
-#define SWARM_RATE_MIN 10.0
-#define SWARM_RATE_MAX 2000.0
 /* Users mostly run the usual size. The pairs choose that of other trials. */
 #define SWARM_USUAL_SIZE_SHARE 0.7
 /* A workload stays out of shared trials once about half of its own failed. */
@@ -25,68 +21,15 @@
 
 /* ---- workloads ---- */
 
-/* Returns NULL if it refuses these parameters. */
-static struct workload *
-swarm_new_workload(const struct swarm *s, const json_t *workload)
-{
-    json_auto_t *params = json_copy((json_t *)workload);
-
-    json_object_del(params, "name");
-    json_object_del(params, "clients");
-    json_object_del(params, "rate");
-    return workload_new(s->subject->system, json_get_text(workload, "name"),
-                        params, 0, SCENARIO_CLIENTS_DEFAULT,
-                        &(struct error){0});
-}
-
-static bool
-swarm_workload_takes(const struct swarm *s, const json_t *workload)
-{
-    struct workload *w = swarm_new_workload(s, workload);
-
-    if (w != NULL)
-        w->ops->free(w);
-    return w != NULL;
-}
-
-bool
-swarm_change_workload(const struct swarm *s, json_t *workload,
-                      const json_t *template, struct rng *rng)
-{
-    json_auto_t *change = swarm_fill(s, template, rng);
-    json_auto_t *changed = json_copy(workload);
-
-    return json_object_update(changed, change) == 0 &&
-           swarm_workload_takes(s, changed) &&
-           json_object_update(workload, change) == 0;
-}
-
-void
-swarm_vary_workload(const struct swarm *s, json_t *workload,
-                    const json_t *changes, double chance, struct rng *rng)
-{
-    json_t *template;
-    size_t i;
-
-    json_array_foreach (changes, i, template)
-        if (rng_chance(rng, chance))
-            swarm_change_workload(s, workload, template, rng);
-}
-
 /* Load can hide a bug, and it costs trials: most rates are low. */
 static void
 swarm_draw_rate(const struct swarm *s, json_t *workload, bool heavy,
                 struct rng *rng)
 {
-    double share =
-        heavy ? swarm_between(rng, 0.18, 0.5) : swarm_between(rng, 0.05, 0.18);
-    double own_max = json_number_value(json_get_path(
-        s->subject->families, json_get_text(workload, "name"), "rate_max"));
-    double rate = fmin(fmax(share * s->calibration.throughput, SWARM_RATE_MIN),
-                       own_max > 0 ? own_max : SWARM_RATE_MAX);
+    double share = heavy ? template_between(rng, 0.18, 0.5)
+                         : template_between(rng, 0.05, 0.18);
 
-    if (json_object_get(workload, "rate") != NULL)
-        json_object_set_new(workload, "rate", json_integer((json_int_t)rate));
+    sketch_set_rate(workload, s->subject, share * s->calibration.throughput);
 }
 
 static json_t *
@@ -101,14 +44,17 @@ swarm_draw_workload(const struct swarm *s, const char *family,
     if ((flags & SWARM_DEFAULTS) != 0)
         return workload;
     if ((flags & SWARM_EPISODES) != 0) {
-        swarm_vary_workload(s, workload, s->tables.walk_workload, 1, rng);
+        template_vary_workload(&s->kinds, workload, s->tables.walk_workload, 1,
+                               rng);
         walk_adapt_workload(workload);
     } else {
-        swarm_vary_workload(s, workload, s->tables.workload, 0.5, rng);
+        template_vary_workload(&s->kinds, workload, s->tables.workload, 0.5,
+                               rng);
     }
     if (habit != NULL)
-        swarm_change_workload(
-            s, workload, json_object_get(s->tables.habits, habit->value), rng);
+        template_change_workload(
+            &s->kinds, workload,
+            json_object_get(s->tables.habits, habit->value), rng);
     return workload;
 }
 
@@ -120,7 +66,7 @@ swarm_divide_load(const struct swarm *s, json_t *workload, int64_t count)
         json_get_int(workload, "clients") ?: SCENARIO_CLIENTS_DEFAULT;
     int64_t rate = json_get_int(workload, "rate");
     int64_t share = SWARM_SHARED_CLIENTS / count;
-    struct workload *w = swarm_new_workload(s, workload);
+    struct workload *w = template_new_workload(&s->kinds, workload);
 
     if (w != NULL && w->holds_locks)
         share = MAX(share, SWARM_LOCK_CLIENTS_MIN);
@@ -129,7 +75,7 @@ swarm_divide_load(const struct swarm *s, json_t *workload, int64_t count)
     json_object_set_new(workload, "clients", json_integer(MIN(clients, share)));
     json_object_set_new(
         workload, "rate",
-        json_integer(MAX(rate / count, (int64_t)SWARM_RATE_MIN)));
+        json_integer(MAX(rate / count, (int64_t)SKETCH_RATE_MIN)));
 }
 
 static void
@@ -225,18 +171,6 @@ swarm_add_first_workload(const struct swarm *s, struct setting *set)
                 pair_table_find(s->pairs, PAIR_WORKLOAD, s->families.items[0]));
 }
 
-static void
-swarm_start_schedule(const struct swarm *s, struct draft *draft,
-                     struct rng *rng)
-{
-    draft_set_schedule(
-        draft,
-        json_pack("{s:s, s:i, s:{s:s}, s:b, s:o, s:[]}", "start_after", "0s",
-                  "max_concurrent", PLAN_CONCURRENT_MAX, "budget", "nodes_down",
-                  "all", "optional", 1, "wait",
-                  draft_duration(swarm_time_ms(s, rng, 0.5, 1)), "faults"));
-}
-
 struct draft *
 swarm_draw_setting(const struct swarm *s, struct setting *set, unsigned flags,
                    struct rng *rng)
@@ -253,8 +187,9 @@ swarm_draw_setting(const struct swarm *s, struct setting *set, unsigned flags,
         (s->subject->provider->traits & NODE_SWITCHED) != 0 &&
         rng_chance(rng, 0.33))
         json_object_set_new(draft->scenario, "links",
-                            swarm_fill(s, s->tables.links, rng));
-    swarm_start_schedule(s, draft, rng);
+                            template_fill(&s->kinds, s->tables.links, rng));
+    sketch_start_schedule(draft->scenario,
+                          template_time_ms(&s->kinds, rng, 0.5, 1));
     return draft;
 }
 

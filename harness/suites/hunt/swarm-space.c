@@ -10,64 +10,10 @@
 #include "harness/scenario/more-workloads.h"
 #include "harness/suites/hunt/swarm-internal.h"
 #include "nemesis/plan/fault-names.h"
-#include "nemesis/plan/plan-machines.h"
 #include "systems/knobs.h"
 #include "workloads/catalog.h"
 
-/* Enough draws to meet a possible variant of a kind. */
-#define SWARM_PROBES 8
-#define SWARM_FAULT_WEIGHT 4 /* that of a typical kind */
-#define SWARM_ACTION_WEIGHT 4
 #define SWARM_USUAL_SIZE 3
-#define SWARM_ACTION_CLASS "actions"
-
-static int
-swarm_check_schedule(const struct swarm *s, const json_t *schedule,
-                     int64_t window_ns, unsigned node_count, struct error *err)
-{
-    CLEANUP(plan_release) struct plan plan = {0};
-
-    if (plan_build_for(s->subject->system, schedule, 0, window_ns, node_count,
-                       &plan, err) < 0 ||
-        plan_check_provider(&plan, s->subject->provider, err) < 0 ||
-        plan_check_machines(&plan, s->subject->system, s->subject->provider,
-                            s->subject->provider_params, err) < 0)
-        return -1;
-    return plan_check_system(&plan, s->subject->system, err);
-}
-
-/* Returns whether this entry alone can be planned. The long interval keeps the
- * plan short. */
-static bool
-swarm_is_possible(const struct swarm *s, const json_t *entry)
-{
-    json_auto_t *alone = json_deep_copy(entry);
-    json_auto_t *schedule =
-        json_pack("{s:s, s:{s:s}, s:[O]}", "interval", "20m", "budget",
-                  "nodes_down", "all", "faults", alone);
-    struct error ignored = {0};
-
-    return swarm_check_schedule(s, schedule, 3600 * NS_PER_S,
-                                (unsigned)s->subject->target.node_count,
-                                &ignored) == 0;
-}
-
-bool
-swarm_can_trigger(const struct swarm *s, const json_t *on)
-{
-    json_auto_t *entry =
-        json_pack("{s:s, s:o}", "fault", "null", "on", json_deep_copy(on));
-
-    return swarm_is_possible(s, entry);
-}
-
-int
-swarm_check(const struct swarm *s, const struct draft *draft, struct error *err)
-{
-    return swarm_check_schedule(s, draft_schedule(draft),
-                                draft_window_ms(draft) * NS_PER_MS,
-                                draft_node_count(draft), err);
-}
 
 struct draft *
 swarm_empty_draft(const struct swarm *s, const char *family,
@@ -95,7 +41,8 @@ static bool
 swarm_may_adopt(const struct swarm *s, const struct draft *old, bool walks)
 {
     const struct walk_spec spec = {.system = s->subject->system,
-                                   .kinds = s->whole_walk ? NULL : &s->kinds};
+                                   .kinds = s->whole_walk ? NULL
+                                                          : &s->kinds.enabled};
     json_auto_t *knobs = system_knobs(s->subject->system);
     unsigned nodes = draft_node_count(old);
     const char *name;
@@ -109,7 +56,7 @@ swarm_may_adopt(const struct swarm *s, const struct draft *old, bool walks)
         return false;
     FOR_EACH (feature, old->features)
         if (strncmp(feature->name, "kind ", 5) == 0 &&
-            swarm_kind(s, feature->name + 5) == NULL)
+            kinds_get(&s->kinds, feature->name + 5) == NULL)
             return false;
     json_object_foreach (draft_knobs(old), name, value)
         if (json_object_get(knobs, name) == NULL)
@@ -159,25 +106,12 @@ swarm_adopt(const struct swarm *s, const struct draft *old)
     if (walks)
         json_object_del(draft->scenario, "liveness");
     counts_add_all(&draft->features, &old->features);
-    return swarm_check(s, draft, &(struct error){0}) == 0 ? TAKE(draft) : NULL;
+    return kinds_check(&s->kinds, draft->scenario, &(struct error){0}) == 0
+               ? TAKE(draft)
+               : NULL;
 }
 
 /* ---- what the options enable ---- */
-
-bool
-swarm_lists(const char *list, const char *name)
-{
-    for (const char *p = list; p != NULL && *p != '\0'; p += *p == ',') {
-        size_t len;
-
-        p += strspn(p, " ");
-        len = strcspn(p, ", ");
-        if (len == strlen(name) && strncmp(p, name, len) == 0)
-            return true;
-        p += len;
-    }
-    return false;
-}
 
 bool
 swarm_allows_size(const struct swarm *s, const char *size)
@@ -214,128 +148,6 @@ swarm_check_list(const char *option, const char *list,
         strcmp(option, "nemesis") == 0 ? fault_names_suggest(word).text : "");
 }
 
-static bool
-swarm_can_draw(const struct swarm *s, const json_t *template)
-{
-    bool possible = false;
-    struct rng rng;
-
-    rng_init(&rng, 1);
-    for (unsigned i = 0; template != NULL && i < SWARM_PROBES && !possible;
-         i++) {
-        json_auto_t *entry = swarm_fill(s, template, &rng);
-
-        possible = swarm_is_possible(s, entry);
-    }
-    return possible;
-}
-
-/* With roles there may be shards, whose maintenance may run at the same time.
- */
-static json_t *
-swarm_action_targets(const struct swarm *s, const struct system_action *action)
-{
-    const char *target = action->target == NULL ? "one" : action->target;
-
-    if (s->subject->system->layout.role_count == 0 ||
-        strcmp(target, "all") == 0)
-        return json_string(target);
-    return json_pack("[s, o]", target,
-                     json_sprintf("%s of each shard", target));
-}
-
-/* Takes the entry. */
-static void
-swarm_set_entry(struct swarm_kind *kind, json_t *entry)
-{
-    json_decref(kind->entry);
-    kind->entry = entry;
-}
-
-/* Takes the entry. */
-static struct swarm_kind *
-swarm_define_kind(struct swarm *s, const char *name, const char *class,
-                  double weight, json_t *entry)
-{
-    struct swarm_kind *kind = DICT_PUT(s->tables.kinds, name);
-
-    string_set(&kind->class, class);
-    kind->weight = weight;
-    swarm_set_entry(kind, entry);
-    return kind;
-}
-
-/* Each action of the system is a kind of its own. */
-static void
-swarm_define_actions(struct swarm *s)
-{
-    FOR_EACH (action, s->tables.actions) {
-        CLEANUP_FREE char *name = xasprintf("action:%s", action->name);
-        struct swarm_kind *kind = swarm_define_kind(
-            s, name, SWARM_ACTION_CLASS, SWARM_ACTION_WEIGHT,
-            json_pack("{s:s, s:s, s:o, s:s}", "fault", "action", "name",
-                      action->name, "target", swarm_action_targets(s, action),
-                      "duration", "1ms"));
-
-        strings_add_all(&kind->except, &action->except);
-    }
-}
-
-/* Enables those variants of a kind whose fault the list names, and adds their
- * faults to 'valid'. */
-static void
-swarm_narrow_kind(struct swarm *s, struct swarm_kind *kind, const char *wanted,
-                  struct strings *valid)
-{
-    json_t *entry = kind->entry;
-    json_auto_t *named = json_array();
-
-    for (size_t i = 0; i == 0 || i < json_array_size(entry); i++) {
-        json_t *one = json_is_array(entry) ? json_array_get(entry, i) : entry;
-        const char *fault = json_get_text(one, "fault");
-
-        if (swarm_lists(wanted, fault) && swarm_can_draw(s, one)) {
-            json_array_append(named, one);
-            strings_add(valid, fault);
-        }
-    }
-    if (json_array_size(named) > 0 && strings_add(&s->kinds, kind->name))
-        swarm_set_entry(kind, TAKE(named));
-}
-
-static bool
-swarm_is_promised(const struct swarm *s, const char *class)
-{
-    return strcmp(class, SWARM_ACTION_CLASS) == 0 ||
-           (DICT_GET(s->tables.classes, class) != NULL &&
-            system_tolerates(s->subject->system, class));
-}
-
-/* Keeps those variants of the fallback that the nodes can have. */
-static void
-swarm_use_fallback(const struct swarm *s, struct swarm_kind *kind)
-{
-    swarm_set_entry(kind, TAKE(kind->fallback));
-    for (size_t i = json_array_size(kind->entry); i-- > 0;)
-        if (json_array_size(kind->entry) > 1 &&
-            !swarm_can_draw(s, json_array_get(kind->entry, i)))
-            json_array_remove(kind->entry, i);
-}
-
-/* Enables a kind because of its class, for the workloads that it suits. */
-static void
-swarm_choose_kind(struct swarm *s, struct swarm_kind *kind)
-{
-    const char *fault = json_get_string(kind->entry, "fault");
-
-    if (fault != NULL && !subject_may_choose(s->subject, NULL, fault))
-        return;
-    strings_add(&s->kinds, kind->name);
-    FOR_EACH (family, s->families)
-        if (fault != NULL && !subject_may_choose(s->subject, family, fault))
-            strings_add(&kind->except, family);
-}
-
 static void
 swarm_find_upgrades(struct swarm *s, const char *wanted, struct strings *valid)
 {
@@ -343,8 +155,8 @@ swarm_find_upgrades(struct swarm *s, const char *wanted, struct strings *valid)
         if (!upgrades_allow(s->subject, path))
             continue;
         strings_add(valid, upgrades_class(path));
-        if (swarm_lists(wanted, upgrades_class(path)) ||
-            swarm_lists(wanted, SWARM_DEFAULT_KINDS))
+        if (kinds_listed(wanted, upgrades_class(path)) ||
+            kinds_listed(wanted, KINDS_DEFAULT))
             s->upgrade_paths |= 1u << path;
     }
 }
@@ -353,44 +165,19 @@ static int
 swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
 {
     CLEANUP(strings_release) struct strings valid = {0};
-    json_auto_t *point = json_pack("{s:s}", "crash_point", "*");
 
-    s->first_start = swarm_lists(wanted, WALK_FIRST_START);
-    s->whole_walk = swarm_lists(wanted, WALK_NAME);
-    s->can_walk = swarm_can_trigger(s, point);
-    strings_add(&valid, SWARM_DEFAULT_KINDS);
+    if (kinds_open(&s->kinds, s->subject, &s->calibration, wanted, err) < 0)
+        return -1;
+    s->first_start = kinds_listed(wanted, WALK_FIRST_START);
+    s->whole_walk = kinds_listed(wanted, WALK_NAME);
+    s->can_walk = s->kinds.crash_points;
+    strings_add(&valid, KINDS_DEFAULT);
     strings_add(&valid, "none");
     strings_add(&valid, WALK_FIRST_START);
     if (s->can_walk)
         strings_add(&valid, WALK_NAME);
-    swarm_define_actions(s);
     swarm_find_upgrades(s, wanted, &valid);
-    FOR_EACH (kind, s->tables.kinds) {
-        if (kind->fallback != NULL && !swarm_can_draw(s, kind->entry))
-            swarm_use_fallback(s, kind);
-        if (!swarm_can_draw(s, kind->entry))
-            continue;
-        strings_add(&valid, kind->class);
-        strings_add(&valid, kind->name);
-        if (swarm_lists(wanted, kind->name))
-            strings_add(&s->kinds, kind->name);
-        else if (swarm_lists(wanted, kind->class) ||
-                 (swarm_lists(wanted, SWARM_DEFAULT_KINDS) &&
-                  swarm_is_promised(s, kind->class)))
-            swarm_choose_kind(s, kind);
-        swarm_narrow_kind(s, kind, wanted, &valid);
-    }
-    /* A fault that no kind has is a kind of its own. */
-    for (const struct fault_ops *const *f = fault_all(); *f != NULL; f++) {
-        const char *name = (*f)->name;
-
-        if (swarm_lists(wanted, name) && !strings_have(&valid, name))
-            swarm_narrow_kind(s,
-                              swarm_define_kind(s, name, name,
-                                                SWARM_FAULT_WEIGHT,
-                                                fault_names_entry(name)),
-                              wanted, &valid);
-    }
+    strings_add_all(&valid, &s->kinds.names);
     return swarm_check_list("nemesis", wanted, &valid, err);
 }
 
@@ -402,11 +189,11 @@ swarm_unused_options(const struct swarm *s)
     const struct swarm_extra *extra = &s->options->extra;
     struct strings options = {0};
 
-    FOR_EACH (name, s->kinds)
-        strings_add(&classes, swarm_kind(s, name)->class);
-    FOR_EACH (kind, s->tables.kinds) {
+    FOR_EACH (name, s->kinds.enabled)
+        strings_add(&classes, kinds_get(&s->kinds, name)->class);
+    FOR_EACH (kind, s->kinds.all) {
         if (strings_have(&classes, kind->class) ||
-            !swarm_can_draw(s, kind->entry))
+            !kinds_can_draw(&s->kinds, kind->entry))
             continue;
         strings_append(&classes, kind->class);
         buf_printf(&names, ",%s", kind->class);
@@ -441,7 +228,7 @@ swarm_find_families(struct swarm *s, struct error *err)
     FOR_EACH (name, all) {
         const struct workload_ops *stock = workload_find(name);
 
-        if ((wanted == NULL || swarm_lists(wanted, name)) &&
+        if ((wanted == NULL || kinds_listed(wanted, name)) &&
             (bug == NULL ||
              expectation_check(expected, bug, s->subject->system->name,
                                stock == NULL ? NULL : stock->capability,
@@ -465,39 +252,6 @@ swarm_find_families(struct swarm *s, struct error *err)
     return -1;
 }
 
-/* Outages of one role's quorum, which targets of the whole cluster rarely mean.
- */
-static void
-swarm_add_role_targets(const struct swarm *s, struct strings *targets)
-{
-    const struct layout *l = &s->subject->system->layout;
-    node_set all = layout_targets(l, l->node_count);
-
-    for (const struct role *r = l->roles; r < l->roles + l->role_count; r++) {
-        node_set group = layout_named(l, r->group);
-
-        if (r->helper || group == all || node_set_count(group) < 2 ||
-            !node_set_has(r->nodes, node_set_at(group, 0)))
-            continue;
-        LIST_ADD(*targets, xasprintf("all of %s", r->group));
-        if (node_set_count(group) > 2)
-            LIST_ADD(*targets, xasprintf("majority of %s", r->group));
-    }
-}
-
-static void
-swarm_find_targets(struct swarm *s)
-{
-    swarm_add_role_targets(s, &s->tables.targets);
-    FOR_EACH (target, s->tables.targets) {
-        json_auto_t *entry =
-            json_pack("{s:s, s:s}", "fault", "null", "target", target);
-
-        if (swarm_is_possible(s, entry))
-            strings_append(&s->targets, target);
-    }
-}
-
 int
 swarm_open(struct swarm *s, const struct subject *subject,
            const struct swarm_options *options, struct error *err)
@@ -509,10 +263,8 @@ swarm_open(struct swarm *s, const struct subject *subject,
     if (tables_load(&s->tables, subject, err) < 0 ||
         swarm_find_families(s, err) < 0)
         return -1;
-    swarm_find_targets(s);
     return swarm_find_kinds(
-        s, options->nemesis == NULL ? SWARM_DEFAULT_KINDS : options->nemesis,
-        err);
+        s, options->nemesis == NULL ? KINDS_DEFAULT : options->nemesis, err);
 }
 
 void
@@ -520,9 +272,8 @@ swarm_release(struct swarm *s)
 {
     tables_release(&s->tables);
     call_faults_release(&s->calls);
-    strings_release(&s->kinds);
+    kinds_release(&s->kinds);
     strings_release(&s->families);
-    strings_release(&s->targets);
     strings_release(&s->sharing);
     free(s->pair_tries);
     dict_release(&s->features.dict);

@@ -8,12 +8,12 @@
 
 #include "base/json-get.h"
 #include "harness/suites/hunt/swarm-internal.h"
+#include "harness/suites/ledger/exposure.h"
 #include "nemesis/plan/schedule.h"
 #include "workloads/catalog.h"
 
 #define SWARM_UPGRADE_KNOB_MAX 10000 /* no trial reaches a larger threshold */
 #define SWARM_TRIES 50
-#define SWARM_FAULTS_MAX 40
 #define SWARM_BLOWS_MAX 4
 #define SWARM_ACTIVE_MIN_MS 3000
 #define SWARM_ACTIVE_MAX_MS 150000
@@ -27,61 +27,10 @@
 
 /* ---- values ---- */
 
-double
-swarm_between(struct rng *rng, double low, double high)
-{
-    return low * pow(high / low, rng_unit(rng));
-}
-
-int64_t
-swarm_time_ms(const struct swarm *s, struct rng *rng, double low, double high)
-{
-    double unit_ms = (double)s->calibration.scale_ns / (double)NS_PER_MS;
-
-    return (int64_t)ceil(unit_ms * swarm_between(rng, low, high));
-}
-
 const char *
 swarm_pick(const struct strings *names, struct rng *rng)
 {
     return names->items[rng_below(rng, names->count)];
-}
-
-static json_t *
-swarm_fill_time(const struct swarm *s, const json_t *template, struct rng *rng)
-{
-    const json_t *range = json_object_get(template, "T");
-    int64_t ms =
-        swarm_time_ms(s, rng, json_number_value(json_array_get(range, 0)),
-                      json_number_value(json_array_get(range, 1)));
-    int64_t min = json_get_int(template, "min"),
-            max = json_get_int(template, "max");
-
-    ms = ms < min ? min : max > 0 && ms > max ? max : ms;
-    if (json_get_is(template, "unit", "number"))
-        return json_integer(json_get_bool(template, "negative") ? -ms : ms);
-    return draft_duration(ms);
-}
-
-json_t *
-swarm_fill(const struct swarm *s, const json_t *template, struct rng *rng)
-{
-    json_t *filled, *value;
-    const char *key;
-
-    if (json_is_array(template))
-        return swarm_fill(
-            s,
-            json_array_get(template, rng_below(rng, json_array_size(template))),
-            rng);
-    if (!json_is_object(template))
-        return json_deep_copy(template);
-    if (json_object_get(template, "T") != NULL)
-        return swarm_fill_time(s, template, rng);
-    filled = json_object();
-    json_object_foreach ((json_t *)template, key, value)
-        json_object_set_new(filled, key, swarm_fill(s, value, rng));
-    return filled;
 }
 
 /* ---- features ---- */
@@ -147,83 +96,12 @@ swarm_enter(const struct swarm *s, struct swarm_lottery *l, const char *name,
 
 /* ---- faults ---- */
 
-const struct swarm_kind *
-swarm_kind(const struct swarm *s, const char *name)
-{
-    return strings_have(&s->kinds, name) ? DICT_GET(s->tables.kinds, name)
-                                         : DICT_GET(s->tables.loads, name);
-}
-
-bool
-swarm_family_allows(const struct swarm *s, const char *name,
-                    const struct swarm_kind *kind)
-{
-    const struct swarm_family *family = DICT_GET(s->tables.families, name);
-
-    return family != NULL && !strings_have(&kind->except, name) &&
-           DICT_GET(family->exempt, kind->class) == NULL;
-}
-
-bool
-swarm_allows(const struct swarm *s, const struct draft *draft,
-             const struct swarm_kind *kind)
-{
-    json_auto_t *workloads = draft_workloads(draft);
-    json_t *workload;
-    size_t i;
-
-    if (kind == NULL || kind->min_nodes > draft_node_count(draft))
-        return false;
-    json_array_foreach (workloads, i, workload)
-        if (!swarm_family_allows(s, json_get_text(workload, "name"), kind))
-            return false;
-    return true;
-}
-
-/* Kinds may share a node, unless they would undo each other. */
-static void
-swarm_share_nodes(struct draft *draft)
-{
-    CLEANUP(strings_release) struct strings names = {0};
-    json_t *entry;
-    size_t i;
-
-    json_array_foreach (draft_faults(draft), i, entry) {
-        const char *name = json_get_text(entry, "fault");
-
-        if (fault_find(name) != NULL)
-            strings_add(&names, name);
-    }
-    if (names.count > 1)
-        json_object_set_new(draft_schedule(draft), "share_nodes",
-                            json_pack("[o]", strings_to_json(&names)));
-}
-
 bool
 swarm_add_fault(const struct swarm *s, struct draft *draft, const char *name,
                 json_t *keys, struct rng *rng)
 {
-    const struct swarm_kind *kind = swarm_kind(s, name);
-    json_t *faults = draft_faults(draft);
-    json_auto_t *given = keys, *entry = NULL;
-    struct error ignored = {0};
-
-    if (!swarm_allows(s, draft, kind) ||
-        json_array_size(faults) >= SWARM_FAULTS_MAX)
+    if (!kinds_add_fault(&s->kinds, draft->scenario, name, keys, rng))
         return false;
-    entry = swarm_fill(s, kind->entry, rng);
-    if (json_object_get(entry, "target") != NULL)
-        json_object_del(given, "target");
-    /* What stands in for a power cut cannot choose the surviving writes. */
-    if (json_object_get(entry, "policy") == NULL)
-        json_object_del(given, "policy");
-    json_object_update(entry, given);
-    json_array_append(faults, entry);
-    if (swarm_check(s, draft, &ignored) < 0) {
-        json_array_remove(faults, json_array_size(faults) - 1);
-        return false;
-    }
-    swarm_share_nodes(draft);
     draft_add_feature(draft, "kind", name);
     return true;
 }
@@ -243,25 +121,26 @@ struct swarm_style {
 
 /* Mostly one of the kind's own targets, if the system has it. */
 static const char *
-swarm_draw_target(const struct swarm *s, const struct swarm_kind *kind,
+swarm_draw_target(const struct swarm *s, const struct kind *kind,
                   struct rng *rng)
 {
     const char *wanted = kind->targets.count > 0 && rng_chance(rng, 0.7)
                              ? swarm_pick(&kind->targets, rng)
                              : NULL;
 
-    return strings_have(&s->targets, wanted) ? wanted
-                                             : swarm_pick(&s->targets, rng);
+    return strings_have(&s->kinds.targets, wanted)
+               ? wanted
+               : swarm_pick(&s->kinds.targets, rng);
 }
 
-static const struct swarm_kind *
+static const struct kind *
 swarm_draw_kind(const struct swarm *s, struct rng *rng)
 {
     struct swarm_lottery lottery = {.sort = "kind"};
 
-    FOR_EACH (name, s->kinds)
-        swarm_enter(s, &lottery, name, swarm_kind(s, name)->weight, rng);
-    return swarm_kind(s, lottery.winner);
+    FOR_EACH (name, s->kinds.enabled)
+        swarm_enter(s, &lottery, name, kinds_get(&s->kinds, name)->weight, rng);
+    return kinds_get(&s->kinds, lottery.winner);
 }
 
 static struct swarm_blow
@@ -276,7 +155,7 @@ swarm_draw_style(const struct swarm *s, struct swarm_style *style,
                  const struct pair_value *first, struct rng *rng)
 {
     unsigned wanted = 1 + (unsigned)rng_below(rng, SWARM_BLOWS_MAX);
-    double typical = swarm_between(rng, 0.3, 4);
+    double typical = template_between(rng, 0.3, 4);
     bool narrow = rng_chance(rng, 0.6);
 
     *style = (struct swarm_style){.pace = (unsigned)rng_below(rng, 3),
@@ -285,9 +164,9 @@ swarm_draw_style(const struct swarm *s, struct swarm_style *style,
     style->follow_share = rng_chance(rng, 0.5) ? 0.6 : 0;
     style->until_share = rng_chance(rng, 0.3) ? 0.7 : 0;
     while (style->blow_count < wanted && !style->alone) {
-        const struct swarm_kind *kind = first != NULL && style->blow_count == 0
-                                            ? swarm_kind(s, first->value)
-                                            : swarm_draw_kind(s, rng);
+        const struct kind *kind = first != NULL && style->blow_count == 0
+                                      ? kinds_get(&s->kinds, first->value)
+                                      : swarm_draw_kind(s, rng);
 
         if (kind->alone) {
             style->blow_count = 0;
@@ -310,17 +189,17 @@ swarm_add_follower(const struct swarm *s, struct draft *draft,
     const char *step = strcmp(kind, first_kind) != 0 && rng_chance(rng, 0.7)
                            ? "injected"
                            : "healed";
-    int64_t after_ms = swarm_time_ms(s, rng, 0.005, 1);
+    int64_t after_ms = template_time_ms(&s->kinds, rng, 0.005, 1);
     int64_t duration_ms =
-        swarm_time_ms(s, rng, style->shortest, style->longest);
+        template_time_ms(&s->kinds, rng, style->shortest, style->longest);
     json_auto_t *name = json_sprintf("f%" PRIu64, rng_below(rng, 100000));
 
     json_object_set(first, "label", name);
     if (!swarm_add_fault(
             s, draft, kind,
             json_pack("{s:s, s:o, s:{s:O, s:s, s:o}}", "target", "event",
-                      "duration", draft_duration(duration_ms), "on", "fault",
-                      name, "step", step, "after", draft_duration(after_ms)),
+                      "duration", sketch_duration(duration_ms), "on", "fault",
+                      name, "step", step, "after", sketch_duration(after_ms)),
             rng))
         json_object_del(first, "label");
 }
@@ -335,13 +214,14 @@ swarm_add_timed(const struct swarm *s, struct draft *draft,
     struct swarm_blow blow = swarm_draw_blow(style, rng);
     bool until = strcmp(blow.target, "primary") == 0 &&
                  rng_chance(rng, style->until_share);
-    int64_t ms = until ? swarm_time_ms(s, rng, 1, 1.5)
-                       : swarm_time_ms(s, rng, style->shortest, style->longest);
+    int64_t ms = until ? template_time_ms(&s->kinds, rng, 1, 1.5)
+                       : template_time_ms(&s->kinds, rng, style->shortest,
+                                          style->longest);
     int64_t limit_ms = until ? 2 * ms : ms;
     json_t *keys = json_pack(
         "{s:s, s:o, s:o, s:o*}", "target", blow.target, "at",
-        draft_duration(at_ms), "duration",
-        draft_duration(limit_ms < left_ms ? limit_ms : left_ms), "until",
+        sketch_duration(at_ms), "duration",
+        sketch_duration(limit_ms < left_ms ? limit_ms : left_ms), "until",
         until ? json_pack("{s:s}", "status", "primary") : NULL);
 
     if (swarm_add_fault(s, draft, blow.kind, keys, rng) &&
@@ -368,7 +248,7 @@ swarm_add_faults(const struct swarm *s, struct draft *draft,
                  const struct pair_value *first, int64_t end_ms,
                  struct rng *rng)
 {
-    int64_t at_ms = swarm_time_ms(s, rng, 0.2, 1.5);
+    int64_t at_ms = template_time_ms(&s->kinds, rng, 0.2, 1.5);
     struct swarm_style style;
 
     swarm_draw_style(s, &style, first, rng);
@@ -378,10 +258,11 @@ swarm_add_faults(const struct swarm *s, struct draft *draft,
         int64_t ms =
             swarm_add_timed(s, draft, &style, at_ms, end_ms - at_ms, rng);
 
-        at_ms += style.pace == SWARM_OVERLAP ? swarm_time_ms(s, rng, 0.3, 2.5)
+        at_ms += style.pace == SWARM_OVERLAP
+                     ? template_time_ms(&s->kinds, rng, 0.3, 2.5)
                  : style.pace == SWARM_APART
-                     ? ms + swarm_time_ms(s, rng, 1, 3)
-                     : ms + swarm_time_ms(s, rng, 0.05, 1);
+                     ? ms + template_time_ms(&s->kinds, rng, 1, 3)
+                     : ms + template_time_ms(&s->kinds, rng, 0.05, 1);
     }
 }
 
@@ -391,7 +272,7 @@ static int64_t
 swarm_draw_active_ms(const struct swarm *s, double low, double high,
                      struct rng *rng)
 {
-    int64_t ms = swarm_time_ms(s, rng, low, high) +
+    int64_t ms = template_time_ms(&s->kinds, rng, low, high) +
                  calibration_restart_ns(&s->calibration) / NS_PER_MS;
 
     return ms < SWARM_ACTIVE_MIN_MS   ? SWARM_ACTIVE_MIN_MS
@@ -410,7 +291,7 @@ swarm_draw_independent(const struct swarm *s, struct rng *rng)
 {
     CLEANUP(setting_release) struct setting set = {0};
     int64_t active_ms = swarm_draw_active_ms(s, 5, 12, rng);
-    bool calm = s->kinds.count == 0;
+    bool calm = s->kinds.enabled.count == 0;
     const struct pair_value *first;
     struct draft *draft;
 
@@ -420,15 +301,15 @@ swarm_draw_independent(const struct swarm *s, struct rng *rng)
         s, &set, calm || rng_chance(rng, 0.2) ? SWARM_HEAVY : 0, rng);
     swarm_set_window(draft, active_ms);
     if (!calm && rng_chance(rng, 0.2)) {
-        json_t *keys = swarm_fill(s, s->tables.slow_links, rng);
+        json_t *keys = template_fill(&s->kinds, s->tables.slow_links, rng);
 
-        json_object_set_new(keys, "duration", draft_duration(active_ms));
+        json_object_set_new(keys, "duration", sketch_duration(active_ms));
         swarm_add_fault(s, draft, "delay", keys, rng);
     }
     if (!calm)
         swarm_add_faults(s, draft, first, active_ms, rng);
     if (!calm && rng_chance(rng, 0.25)) {
-        json_t *keys = swarm_fill(s, s->tables.load_changes, rng);
+        json_t *keys = template_fill(&s->kinds, s->tables.load_changes, rng);
 
         swarm_add_fault(s, draft, rng_chance(rng, 0.5) ? "silence" : "burst",
                         keys, rng);
@@ -449,8 +330,8 @@ swarm_draw_sequential(const struct swarm *s, bool composed, struct rng *rng)
         setting_add(&set, pairs_size(s, s->subject->target.node_count));
     draft = swarm_draw_setting(
         s, &set, SWARM_QUORUM | (rng_chance(rng, 0.15) ? SWARM_HEAVY : 0), rng);
-    swarm_vary_workload(s, draft_workload(draft), s->tables.sequence_workload,
-                        0.8, rng);
+    template_vary_workload(&s->kinds, draft_workload(draft),
+                           s->tables.sequence_workload, 0.8, rng);
     swarm_set_window(draft, SWARM_SEQUENCES_MAX_MS);
     swarm_set_window(draft, sequences_add(s, draft, active_ms, composed, rng));
     return draft;
@@ -460,21 +341,22 @@ swarm_draw_sequential(const struct swarm *s, bool composed, struct rng *rng)
  * target is one that exists whatever has happened before. */
 static int64_t
 swarm_add_in_turn(const struct swarm *s, struct draft *draft,
-                  const struct swarm_kind *kind, int64_t at_ms, struct rng *rng)
+                  const struct kind *kind, int64_t at_ms, struct rng *rng)
 {
     const char *target = kind->targets.count > 0 && draft_node_count(draft) > 1
                              ? swarm_pick(&kind->targets, rng)
                              : NULL;
-    int64_t ms = swarm_time_ms(s, rng, 0.3, 2.5);
+    int64_t ms = template_time_ms(&s->kinds, rng, 0.3, 2.5);
 
     if (!swarm_add_fault(
             s, draft, kind->name,
             json_pack("{s:s, s:o, s:o}", "target",
-                      strings_have(&s->targets, target) ? target : "one", "at",
-                      draft_duration(at_ms), "duration", draft_duration(ms)),
+                      strings_have(&s->kinds.targets, target) ? target : "one",
+                      "at", sketch_duration(at_ms), "duration",
+                      sketch_duration(ms)),
             rng))
         return 0;
-    return ms + swarm_time_ms(s, rng, 1, 2) +
+    return ms + template_time_ms(&s->kinds, rng, 1, 2) +
            calibration_node_restart_ns(&s->calibration) / NS_PER_MS;
 }
 
@@ -490,12 +372,12 @@ swarm_draw_in_turn(const struct swarm *s, struct setting *set, unsigned flags,
         return NULL;
     draft = swarm_draw_setting(s, set, flags, rng);
     swarm_set_window(draft, SWARM_SEQUENCES_MAX_MS);
-    if (swarm_kind(s, first->value)->alone)
+    if (kinds_get(&s->kinds, first->value)->alone)
         swarm_forbid_overlap(draft_schedule(draft));
     FOR_EACH (v, *set)
         if (v->dimension == PAIR_FAULT)
-            at_ms += swarm_add_in_turn(s, draft, swarm_kind(s, v->value), at_ms,
-                                       rng);
+            at_ms += swarm_add_in_turn(s, draft, kinds_get(&s->kinds, v->value),
+                                       at_ms, rng);
     swarm_set_window(draft, at_ms);
     return draft;
 }
@@ -510,8 +392,8 @@ swarm_draw_walk(const struct swarm *s, bool drawn, struct rng *rng)
         return swarm_draw_setting(s, &set, 0, rng);
     swarm_add_first_workload(s, &set);
     draft = swarm_draw_setting(s, &set, SWARM_DEFAULTS, rng);
-    swarm_vary_workload(s, draft_workload(draft), s->tables.walk_workload, 1,
-                        rng);
+    template_vary_workload(&s->kinds, draft_workload(draft),
+                           s->tables.walk_workload, 1, rng);
     return draft;
 }
 
@@ -538,16 +420,10 @@ swarm_draw_control(const struct swarm *s, const char *family, struct rng *rng)
         s, &set, family == NULL ? 0 : SWARM_DEFAULTS | SWARM_SHARED, rng);
 }
 
-const struct swarm_kind *
-swarm_blackout_kind(const struct swarm *s)
-{
-    return swarm_kind(s, "power-cut") ?: swarm_kind(s, "kill");
-}
-
 struct draft *
 swarm_draw_blackout(const struct swarm *s, bool shared, struct rng *rng)
 {
-    const struct swarm_kind *kind = swarm_blackout_kind(s);
+    const struct kind *kind = kinds_strongest_crash(&s->kinds);
     CLEANUP(setting_release) struct setting set = {0};
     CLEANUP_DRAFT struct draft *draft = NULL;
     int64_t at_ms = SWARM_ACTIVE_MIN_MS * 2 / 3;
@@ -559,7 +435,7 @@ swarm_draw_blackout(const struct swarm *s, bool shared, struct rng *rng)
     if (!swarm_add_fault(
             s, draft, kind->name,
             json_pack("{s:s, s:o, s:s, s:s*}", "target", "all", "at",
-                      draft_duration(at_ms), "duration", "10ms", "policy",
+                      sketch_duration(at_ms), "duration", "10ms", "policy",
                       string_is(kind->class, CLASS_POWER) ? "drop" : NULL),
             rng))
         return NULL;
@@ -576,8 +452,9 @@ swarm_draw_upgrade(const struct swarm *s, enum upgrade_path path, bool drawn,
     if (!drawn)
         swarm_add_first_workload(s, &set);
     draft = swarm_draw_setting(s, &set, SWARM_DEFAULTS, rng);
-    swarm_shrink_knobs(
-        s, draft, drawn ? swarm_between(rng, 1, SWARM_UPGRADE_KNOB_MAX) : 0);
+    sketch_shrink_knobs(draft->scenario, s->subject,
+                        drawn ? template_between(rng, 1, SWARM_UPGRADE_KNOB_MAX)
+                              : 0);
     upgrades_plan(&(struct upgrade_spec){.subject = s->subject,
                                          .calibration = &s->calibration,
                                          .family = draft->family,
@@ -598,11 +475,11 @@ swarm_delay_call_fault(const struct call_fault *f, int64_t calm_ms)
     json_object_del(keys, "fault");
     if (on == NULL)
         json_object_set_new(keys, "at",
-                            draft_duration(calm_ms + f->idle_ns / NS_PER_MS));
+                            sketch_duration(calm_ms + f->idle_ns / NS_PER_MS));
     else
         json_object_set_new(keys, "on",
                             json_pack("[{s:s, s:o}, O]", "call", "effect",
-                                      "after", draft_duration(calm_ms), on));
+                                      "after", sketch_duration(calm_ms), on));
     return keys;
 }
 
@@ -619,11 +496,11 @@ swarm_draw_call_fault(const struct swarm *s, const char *family,
     double fewest = INFINITY;
 
     for (unsigned i = 0; i < all->count; i++) {
-        const struct swarm_kind *kind = swarm_kind(s, all->items[i].kind);
+        const struct kind *kind = kinds_get(&s->kinds, all->items[i].kind);
         CLEANUP_FREE char *name = xasprintf("%s-%u", family, i + 1);
         CLEANUP_FREE char *feature = xasprintf("calls %s", name);
 
-        if (kind == NULL || !swarm_family_allows(s, family, kind) ||
+        if (kind == NULL || !kinds_suit_workload(&s->kinds, family, kind) ||
             swarm_trials(s, feature) >= fewest)
             continue;
         next = &all->items[i];
@@ -639,9 +516,9 @@ swarm_draw_call_fault(const struct swarm *s, const char *family,
     swarm_set_window(draft, calm_ms + next->period_ns / NS_PER_MS);
     if (next->idle_ns > 0)
         swarm_add_fault(s, draft, "silence",
-                        json_pack("{s:o, s:o}", "at", draft_duration(calm_ms),
+                        json_pack("{s:o, s:o}", "at", sketch_duration(calm_ms),
                                   "duration",
-                                  draft_duration(next->idle_ns / NS_PER_MS)),
+                                  sketch_duration(next->idle_ns / NS_PER_MS)),
                         rng);
     return swarm_add_fault(s, draft, next->kind,
                            swarm_delay_call_fault(next, calm_ms), rng)
@@ -684,9 +561,9 @@ swarm_draw(const struct swarm *s, enum swarm_sort sort, struct rng *rng,
          * of the drawn targets. */
         if (json_array_size(draft_faults(draft)) == 0 &&
             (sort != SWARM_INDEPENDENT ||
-             (s->kinds.count > 0 && i < SWARM_TRIES / 2)))
+             (s->kinds.enabled.count > 0 && i < SWARM_TRIES / 2)))
             sort = SWARM_INDEPENDENT;
-        else if (swarm_check(s, draft, &why) == 0)
+        else if (kinds_check(&s->kinds, draft->scenario, &why) == 0)
             return TAKE(draft);
     }
     error_set(err, ERROR_CONFIG, "no trial can be planned: %s", why.text);

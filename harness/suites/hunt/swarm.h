@@ -18,7 +18,6 @@
 #include "harness/suites/hunt/tables.h"
 
 #define SWARM_SCENARIO_ID "trial"
-#define SWARM_DEFAULT_KINDS "default" /* in a list of --nemesis */
 
 /* Any text may be NULL. */
 struct swarm_options {
@@ -56,12 +55,12 @@ struct swarm {
     struct calibration calibration;
     struct swarm_tables tables;
     struct call_faults calls; /* chosen for the first draft that needs them */
-    /* Those of the tables that are enabled and possible. */
-    struct strings kinds, families, targets;
-    unsigned upgrade_paths; /* a bit for each enum upgrade_path */
-    struct yields features; /* a trial is fruitful if it has a finding */
-    struct counts running;  /* the features of the drafts under way */
-    struct strings sharing; /* the families that can share a trial */
+    struct kinds kinds;
+    struct strings families; /* those that are enabled and possible */
+    unsigned upgrade_paths;  /* a bit for each enum upgrade_path */
+    struct yields features;  /* a trial is fruitful if it has a finding */
+    struct counts running;   /* the features of the drafts under way */
+    struct strings sharing;  /* the families that can share a trial */
     size_t workload_count_max;
     unsigned shared_failures; /* shared trials in a row without a verdict */
     /* pairs_attach() sets these three, before the first draw. */
@@ -80,19 +79,9 @@ int swarm_open(struct swarm *s, const struct subject *subject,
                const struct swarm_options *options, struct error *err);
 void swarm_release(struct swarm *s); /* also after a failure */
 
-/* Returns whether the names between commas (may be NULL) include this one. */
-bool swarm_lists(const char *list, const char *name);
-
 /* Returns a copy of an earlier draft, for this hunt's system and provider; NULL
  * if it has something that this hunt does not allow. */
 struct draft *swarm_adopt(const struct swarm *s, const struct draft *old);
-
-/* Checks that 'ordeal run' would accept the draft. CONFIG errors. */
-int swarm_check(const struct swarm *s, const struct draft *draft,
-                struct error *err);
-
-/* Returns whether the system and the provider have this trigger. */
-bool swarm_can_trigger(const struct swarm *s, const json_t *on);
 
 /* Returns whether the options and the system allow this other size. */
 bool swarm_allows_size(const struct swarm *s, const char *size);
@@ -108,11 +97,7 @@ enum swarm_sort {
     SWARM_COMPOSED,    /* sequences of moves */
 };
 
-/* Returns whether the workload and size of the draft allow the kind. */
-bool swarm_allows(const struct swarm *s, const struct draft *draft,
-                  const struct swarm_kind *kind);
-
-/* Returns a draft that swarm_check() accepts, or NULL and the last reason. */
+/* Returns a draft that kinds_check() accepts, or NULL and the last reason. */
 struct draft *swarm_draw(const struct swarm *s, enum swarm_sort sort,
                          struct rng *rng, struct error *err);
 
@@ -126,10 +111,8 @@ struct draft *swarm_draw_walk(const struct swarm *s, bool drawn,
 struct draft *swarm_draw_control(const struct swarm *s, const char *family,
                                  struct rng *rng);
 
-/* Returns the hunt's strongest kind of crash, or NULL if it has none. */
-const struct swarm_kind *swarm_blackout_kind(const struct swarm *s);
-/* Returns a draft that puts durability at risk: that crash hits all nodes right
- * after writes. NULL if the system allows no such crash. */
+/* Returns a draft that puts durability at risk: the strongest crash hits all
+ * nodes right after writes. NULL if the system allows no such crash. */
 struct draft *swarm_draw_blackout(const struct swarm *s, bool shared,
                                   struct rng *rng);
 
@@ -163,10 +146,6 @@ void swarm_record_sharing(struct swarm *s, const struct draft *draft,
 void swarm_shrink_one_knob(const struct swarm *s, struct draft *draft,
                            size_t place);
 
-/* Gives each knob its largest value up to 'limit', or else its least one. Of
- * values that are no numbers, the last counts as the least. */
-void swarm_shrink_knobs(const struct swarm *s, struct draft *draft,
-                        double limit);
 /* Counts the draft's knob values. The other values get a count of 0. */
 void swarm_record_knobs(const struct swarm *s, const struct draft *draft,
                         struct knob_coverage *coverage);

@@ -5,13 +5,6 @@
 #include "base/schema.h"
 #include "base/yaml.h"
 #include "harness/suites/hunt/tables.h"
-#include "systems/knobs.h"
-
-#define SCHEMA_OF struct swarm_kind
-static const struct schema kind_schema =
-    SCHEMA(MEMBER(class), MEMBER(weight), MEMBER(min_nodes), MEMBER(alone),
-           MEMBER(targets), MEMBER(except), MEMBER(entry), MEMBER(fallback));
-#undef SCHEMA_OF
 
 #define SCHEMA_OF struct reaction
 static const struct schema reaction_schema =
@@ -54,22 +47,15 @@ static const struct schema family_schema =
 static const struct schema class_schema = SCHEMA(MEMBER(blocked));
 #undef SCHEMA_OF
 
-#define SCHEMA_OF struct system_action
-static const struct schema action_schema =
-    SCHEMA(MEMBER(target), MEMBER(except));
-#undef SCHEMA_OF
-
 #define SCHEMA_OF struct swarm_tables
 static const struct schema tables_schema = SCHEMA(
-    MEMBER_DICT(kinds, kind_schema), MEMBER_DICT(loads, kind_schema),
-    MEMBER(sizes), MEMBER(targets), MEMBER_DICT(events, general_schema),
+    MEMBER(sizes), MEMBER_DICT(events, general_schema),
     MEMBER_STRUCT(reactions, usual_schema), MEMBER(load_changes), MEMBER(links),
     MEMBER(slow_links), MEMBER(workload), MEMBER(walk_workload),
     MEMBER(sequence_workload), MEMBER(habits), MEMBER(absence_workload),
     MEMBER(large_workload), MEMBER_DICT(sequences, sequence_schema),
     MEMBER_DICT(moves, move_schema), MEMBER_DICT(cues, cue_schema),
-    MEMBER_DICT(families, family_schema), MEMBER_DICT(classes, class_schema),
-    MEMBER_DICT(actions, action_schema));
+    MEMBER_DICT(families, family_schema), MEMBER_DICT(classes, class_schema));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct episode
@@ -92,9 +78,8 @@ tables_load(struct swarm_tables *t, const struct subject *subject,
     static const char *const files[] = {"scenarios/derived/hunt.yaml",
                                         "scenarios/derived/sequences.yaml",
                                         "scenarios/derived/moves.yaml"};
-    json_auto_t *all =
-        json_pack("{s:O, s:O, s:o*}", "families", subject->families, "classes",
-                  subject->classes, "actions", system_actions(subject->system));
+    json_auto_t *all = json_pack("{s:O, s:O}", "families", subject->families,
+                                 "classes", subject->classes);
 
     for (size_t i = 0; i < ARRAY_LEN(files); i++) {
         json_t *table = yaml_load_data(files[i], err);
@@ -103,9 +88,8 @@ tables_load(struct swarm_tables *t, const struct subject *subject,
             return -1;
         json_object_update_new(all, table);
     }
-    if (schema_load(&tables_schema, all, t) == SCHEMA_UNREADABLE ||
-        t->kinds.count == 0)
-        return error_set(err, ERROR_CONFIG, "%s: no kinds of fault", files[0]);
+    if (schema_load(&tables_schema, all, t) == SCHEMA_UNREADABLE)
+        return error_set(err, ERROR_CONFIG, "%s is not readable", files[0]);
     return 0;
 }
 

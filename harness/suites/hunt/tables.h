@@ -2,7 +2,7 @@
 /*
  * What a hunt draws from: hunt.yaml, sequences.yaml and moves.yaml of
  * scenarios/derived, which explain the fields. A json_t here is a template for
- * a piece of a scenario; swarm_fill() makes its choices.
+ * a piece of a scenario; template_fill() makes its choices.
  *
  * Threads: one.
  */
@@ -10,19 +10,8 @@
 #define ORDEAL_HARNESS_HUNT_TABLES_H
 
 #include "base/collections.h"
+#include "harness/run/subject/template.h"
 #include "harness/run/walk.h"
-#include "harness/suites/gate/subject.h"
-
-struct swarm_kind {
-    const char *name;
-    char *class;
-    double weight;
-    int64_t min_nodes;
-    bool alone; /* no other fault may overlap it */
-    struct strings targets;
-    struct strings except; /* workloads */
-    json_t *entry, *fallback;
-};
 
 /* A fault to aim at an event. */
 struct reaction {
@@ -75,15 +64,8 @@ struct fault_class {
     bool blocked; /* only this host cannot inject it */
 };
 
-struct system_action {
-    const char *name;
-    char *target;          /* or NULL */
-    struct strings except; /* workloads */
-};
-
 struct swarm_tables {
-    DICT_OF(struct swarm_kind) kinds, loads;
-    struct strings sizes, targets;
+    struct strings sizes;
     DICT_OF(struct general_event) events;
     struct usual_reactions {
         struct reactions file, other;
@@ -100,7 +82,6 @@ struct swarm_tables {
     /* The subject has these. */
     DICT_OF(struct swarm_family) families;
     DICT_OF(struct fault_class) classes;
-    DICT_OF(struct system_action) actions;
 };
 
 int tables_load(struct swarm_tables *t, const struct subject *subject,

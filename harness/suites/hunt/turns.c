@@ -150,7 +150,7 @@ turns_next_control(struct hunt *h)
 static struct draft *
 turns_next_blackout(struct hunt *h)
 {
-    const struct swarm_kind *kind = swarm_blackout_kind(&h->swarm);
+    const struct kind *kind = kinds_strongest_crash(&h->swarm.kinds);
     CLEANUP(exposure_release) struct exposure exposure = {0};
 
     if (kind == NULL || h->turns.blackouts > VERDICT_EXTENSIONS ||
@@ -171,7 +171,7 @@ turns_next_upgrade(struct hunt *h)
     unsigned paths = h->swarm.upgrade_paths, done = h->turns.upgrades;
     unsigned count = (unsigned)__builtin_popcount(paths);
     unsigned turn = done < count ? HUNT_FIRST_UPGRADE_TURN : HUNT_UPGRADE_TURN;
-    bool alone = h->swarm.kinds.count == 0 && !h->swarm.whole_walk;
+    bool alone = h->swarm.kinds.enabled.count == 0 && !h->swarm.whole_walk;
 
     if (count == 0 || (!alone && h->turns.drafts < done * turn))
         return NULL;
@@ -255,7 +255,7 @@ hunt_turns_tick(struct hunt *h)
 static bool
 turns_search_is_behind(const struct hunt *h)
 {
-    return h->turns.share.debt < 0 && h->swarm.kinds.count > 0 &&
+    return h->turns.share.debt < 0 && h->swarm.kinds.enabled.count > 0 &&
            h->state.crash_states.episodes.count > 0 &&
            h->state.trial_count >= HUNT_SEARCH_AFTER_TRIALS &&
            turns_searches_running(h) <
@@ -265,7 +265,8 @@ turns_search_is_behind(const struct hunt *h)
 static struct draft *
 turns_next(struct hunt *h, int64_t left_ns)
 {
-    bool only_walks = h->swarm.whole_walk && h->swarm.kinds.count == 0 &&
+    bool only_walks = h->swarm.whole_walk &&
+                      h->swarm.kinds.enabled.count == 0 &&
                       h->swarm.upgrade_paths == 0;
     bool behind = turns_search_is_behind(h);
     struct draft *draft = turns_next_retry(h);

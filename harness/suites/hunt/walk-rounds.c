@@ -236,7 +236,7 @@ hunt_walk_spec(const struct hunt *h, const struct draft *draft)
         .workload = draft->family,
         .deletes = h->subject.system->deletes && json_number_value(deletes) > 0,
         .failover_ns = calibration_step_ns(&h->swarm.calibration),
-        .kinds = h->swarm.whole_walk ? NULL : &h->swarm.kinds,
+        .kinds = h->swarm.whole_walk ? NULL : &h->swarm.kinds.enabled,
         .round = (unsigned)h->catalogue.walk.at.round,
         .limit = ROUNDS_CRASHES_MAX};
 }
@@ -250,11 +250,11 @@ hunt_plan_episode(struct hunt *h, struct draft *draft,
                         ROUNDS_WINDOW_STEPS * spec->failover_ns / NS_PER_MS;
 
     if (small_knobs)
-        swarm_shrink_knobs(&h->swarm, draft,
-                           (double)episode->length / ROUNDS_CROSSINGS);
+        sketch_shrink_knobs(draft->scenario, h->swarm.subject,
+                            (double)episode->length / ROUNDS_CROSSINGS);
     if (spec->deletes && episode->workload != NULL)
-        swarm_change_workload(&h->swarm, draft_workload(draft),
-                              episode->workload, &h->rng);
+        template_change_workload(&h->swarm.kinds, draft_workload(draft),
+                                 episode->workload, &h->rng);
     walk_adapt_workload(draft_workload(draft));
     draft_set_window(draft, MIN(window_ms, left_ms));
     draft_set_schedule(draft,
@@ -377,7 +377,7 @@ hunt_walk_plan_focused(struct hunt *h, struct draft *draft, int64_t left_ms)
 static double
 rounds_share(const struct hunt *h)
 {
-    if (h->swarm.kinds.count == 0)
+    if (h->swarm.kinds.enabled.count == 0)
         return 1;
     return hunt_sweeps_come_first(h) || hunt_basic_pairs_running(h) > 0
                ? ROUNDS_SHARE / 2

@@ -150,7 +150,8 @@ test_every_workload_gets_its_share(void)
             swarm_draw_control(&f.h.swarm, name, &f.h.rng);
 
         CHECK(swarm_trials(&f.h.swarm, feature) >= 2);
-        CHECK_OK(swarm_check(&f.h.swarm, control, &f.err), &f.err);
+        CHECK_OK(kinds_check(&f.h.swarm.kinds, control->scenario, &f.err),
+                 &f.err);
     }
     CHECK(swarm_trials(&f.h.swarm, "workload set") >
           swarm_trials(&f.h.swarm, "workload unique_ids"));
@@ -460,7 +461,7 @@ test_each_kind_is_recognized_from_its_fault(void)
         struct fixture f;
 
         setup(&f, "etcd", local ? "local" : "kubevirt", NULL);
-        FOR_EACH (kind, f.h.swarm.kinds) {
+        FOR_EACH (kind, f.h.swarm.kinds.enabled) {
             CLEANUP_DRAFT struct draft *draft =
                 swarm_draw_walk(&f.h.swarm, false, &f.h.rng);
             CLEANUP(setting_release) struct setting set = {0};
@@ -468,8 +469,9 @@ test_each_kind_is_recognized_from_its_fault(void)
             for (unsigned i = 0; i < 10; i++)
                 json_array_append_new(
                     draft_faults(draft),
-                    swarm_fill(&f.h.swarm, swarm_kind(&f.h.swarm, kind)->entry,
-                               &f.h.rng));
+                    template_fill(&f.h.swarm.kinds,
+                                  kinds_get(&f.h.swarm.kinds, kind)->entry,
+                                  &f.h.rng));
             set = pairs_planned(&f.h.swarm, draft);
             CHECK_INT(setting_count(&set, PAIR_FAULT), 1);
             CHECK_STR(setting_get(&set, PAIR_FAULT)->value, kind);

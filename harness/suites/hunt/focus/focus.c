@@ -135,7 +135,8 @@ focus_next(struct hunt *h, int64_t left_ns)
         draft = focus_sorts[sort].draw(&turn);
         if (draft != NULL && json_array_size(draft_faults(draft)) > 0 &&
             draft_window_ms(draft) <= turn.left_ms &&
-            swarm_check(&h->swarm, draft, &(struct error){0}) == 0) {
+            kinds_check(&h->swarm.kinds, draft->scenario, &(struct error){0}) ==
+                0) {
             draft->focused = true;
             draft->focus = sort;
             return TAKE(draft);
@@ -149,14 +150,14 @@ static void
 focus_count_stalls(struct hunt *h, const struct ledger_trial *t)
 {
     static const char name[] = "thread-stall";
-    struct strings *kinds = &h->swarm.kinds;
+    struct strings *kinds = &h->swarm.kinds.enabled;
 
     for (size_t i = 0; i < t->fault_count; i++)
         if (string_is(t->faults[i].kind, name) && t->faults[i].confirmed > 0)
             return;
     if (t->status >= STATUS_INFRA || ledger_trial_violates(t) ||
         counts_get(&h->state.faults, name) > 0 ||
-        swarm_lists(h->swarm.options->nemesis, name))
+        kinds_listed(h->swarm.options->nemesis, name))
         return;
     for (size_t i = kinds->count; i-- > 0;) {
         if (!string_is(kinds->items[i], name))

@@ -34,7 +34,7 @@ optional_draw_posix(const struct focus_turn *t)
         return NULL;
     json_object_set_new(draft->scenario, "disk_model", json_string("posix"));
     if (t->number % 2 == 0)
-        swarm_shrink_knobs(t->swarm, draft, 0);
+        sketch_shrink_knobs(draft->scenario, t->swarm->subject, 0);
     focus_append_action(t, draft);
     focus_append_blackout(t, draft);
     return draft;
@@ -49,8 +49,8 @@ optional_draw_disk_errors(const struct focus_turn *t)
     struct draft *draft;
     bool added;
 
-    if (swarm_kind(t->swarm, "io-error") != NULL ||
-        swarm_kind(t->swarm, "disk-error") != NULL)
+    if (kinds_get(&t->swarm->kinds, "io-error") != NULL ||
+        kinds_get(&t->swarm->kinds, "disk-error") != NULL)
         return NULL;
     draft = focus_begin(
         t, (struct focus_wish){.single = t->number % 2 == 0,
@@ -59,12 +59,13 @@ optional_draw_disk_errors(const struct focus_turn *t)
                                .flags = SWARM_DEFAULTS});
     if (draft == NULL)
         return NULL;
-    wider.kinds = (struct strings){0};
-    strings_append(&wider.kinds, wider.can_walk ? "io-error" : "disk-error");
+    wider.kinds.enabled = (struct strings){0};
+    strings_append(&wider.kinds.enabled,
+                   wider.can_walk ? "io-error" : "disk-error");
     turn.swarm = &wider;
-    added = focus_append(&turn, draft, wider.kinds.items[0],
+    added = focus_append(&turn, draft, wider.kinds.enabled.items[0],
                          json_pack("{s:s}", "duration", "500ms"));
-    strings_release(&wider.kinds);
+    strings_release(&wider.kinds.enabled);
     if (added)
         focus_append_blackout(t, draft);
     return draft;
@@ -77,7 +78,7 @@ optional_draw_liveness(const struct focus_turn *t)
     const struct swarm *s = t->swarm;
     const struct system *system = s->subject->system;
     const char *target =
-        strings_have(&s->targets, "primary") ? "primary" : "one";
+        strings_have(&s->kinds.targets, "primary") ? "primary" : "one";
 
     /* A role may have no replica, and an operator waits for a silent primary.
      */
@@ -111,7 +112,7 @@ optional_draw_first_start(const struct focus_turn *t)
     struct draft *draft;
 
     if (!t->hunt->records_disks || t->swarm->first_start ||
-        swarm_blackout_kind(t->swarm) == NULL)
+        kinds_strongest_crash(&t->swarm->kinds) == NULL)
         return NULL;
     draft = focus_begin(
         t, (struct focus_wish){.single = t->number % 2 == 0,
@@ -154,7 +155,7 @@ focus_draw_optional(const struct focus_turn *t)
 {
     const char *asked = t->swarm->options->nemesis;
 
-    if ((asked != NULL && !swarm_lists(asked, SWARM_DEFAULT_KINDS)) ||
+    if ((asked != NULL && !kinds_listed(asked, KINDS_DEFAULT)) ||
         optional_count(&t->hunt->pool.ledger) * OPTIONAL_TRIALS_APART >
             t->hunt->state.trial_count)
         return NULL;

@@ -27,7 +27,7 @@
 static void
 focus_set_last_knobs(const struct swarm *s, struct draft *draft)
 {
-    json_auto_t *knobs = swarm_knobs(s);
+    json_auto_t *knobs = subject_varied_knobs(s->subject);
     const char *name;
     json_t *values;
 
@@ -44,12 +44,12 @@ focus_draw_early_ack(const struct focus_turn *t)
 {
     const struct swarm *s = t->swarm;
     bool fixed = t->number < EARLY_ACK_FIXED_TURNS;
-    const struct swarm_kind *kind =
-        t->number % 2 == 0 ? swarm_kind(s, "kill") : NULL;
+    const struct kind *kind =
+        t->number % 2 == 0 ? kinds_get(&s->kinds, "kill") : NULL;
     json_auto_t *entries = NULL;
     struct draft *draft;
 
-    kind = kind ?: swarm_blackout_kind(s);
+    kind = kind ?: kinds_strongest_crash(&s->kinds);
     if (kind == NULL || !s->can_walk)
         return NULL;
     draft =
@@ -62,8 +62,8 @@ focus_draw_early_ack(const struct focus_turn *t)
     if (draft == NULL)
         return NULL;
     if (fixed)
-        swarm_vary_workload(s, draft_workload(draft), s->tables.walk_workload,
-                            1, t->rng);
+        template_vary_workload(&s->kinds, draft_workload(draft),
+                               s->tables.walk_workload, 1, t->rng);
     if (t->number == 0 || t->number == EARLY_ACK_FIXED_TURNS - 1)
         focus_set_last_knobs(s, draft);
     draft_set_window(draft, EARLY_ACK_WINDOW_MS);
@@ -86,8 +86,8 @@ focus_draw_walk(const struct focus_turn *t)
                                    .family = focus_lasting_family(s),
                                    .flags = SWARM_DEFAULTS});
 
-        swarm_vary_workload(s, draft_workload(draft), s->tables.walk_workload,
-                            1, t->rng);
+        template_vary_workload(&s->kinds, draft_workload(draft),
+                               s->tables.walk_workload, 1, t->rng);
         if (hunt_walk_plan_focused(t->hunt, draft, t->left_ms))
             return TAKE(draft);
     }
@@ -148,7 +148,7 @@ focus_draw_absence(const struct focus_turn *t)
         .node_count = (unsigned)s->subject->target.node_count,
         .workload = "",
         .failover_ns = calibration_step_ns(&s->calibration),
-        .kinds = &s->kinds,
+        .kinds = &s->kinds.enabled,
         .no_crashes = true};
     CLEANUP(episodes_release) struct episodes all = {0};
     json_auto_t *workloads = NULL;
@@ -165,8 +165,8 @@ focus_draw_absence(const struct focus_turn *t)
         return NULL;
     workloads = draft_workloads(draft);
     for (size_t i = 0; i < json_array_size(workloads); i++)
-        swarm_vary_workload(s, json_array_get(workloads, i),
-                            s->tables.absence_workload, 1, t->rng);
+        template_vary_workload(&s->kinds, json_array_get(workloads, i),
+                               s->tables.absence_workload, 1, t->rng);
     hunt_plan_episode(t->hunt, draft, &spec, episode, true, t->left_ms);
     draft->of_walk = true;
     return draft;
@@ -188,7 +188,7 @@ focus_draw_stalls(const struct focus_turn *t)
     if (draft == NULL ||
         !focus_append(t, draft, "thread-stall",
                       json_pack("{s:s, s:o, s:s}", "target", "all", "duration",
-                                draft_duration(STALLS_MS), "longest",
+                                sketch_duration(STALLS_MS), "longest",
                                 longest[t->number % ARRAY_LEN(longest)])))
         return NULL;
     draft_set_window(draft, draft_window_ms(draft) + STALLS_MS);
@@ -209,7 +209,7 @@ focus_choose_padded(const struct focus_turn *t, const json_t *change)
         json_auto_t *workload = json_pack("{s:s}", "name", family);
 
         if (workload_own(s->subject->system, family) == NULL &&
-            swarm_change_workload(s, workload, change, t->rng))
+            template_change_workload(&s->kinds, workload, change, t->rng))
             strings_append(&names, family);
     }
     if (names.count == 0)
@@ -243,8 +243,9 @@ focus_draw_large_values(const struct focus_turn *t)
                                                             ? SWARM_DEFAULTS
                                                             : SWARM_EPISODES});
     workload = draft_workload(draft);
-    swarm_change_workload(s, workload, change, t->rng);
-    swarm_vary_workload(s, workload, s->tables.large_workload, 1, t->rng);
+    template_change_workload(&s->kinds, workload, change, t->rng);
+    template_vary_workload(&s->kinds, workload, s->tables.large_workload, 1,
+                           t->rng);
     if (draft_node_count(draft) > 1)
         focus_append(t, draft, "kill", json_pack("{s:s}", "duration", "1s"));
     focus_append_blackout(t, draft);
@@ -265,7 +266,7 @@ static json_t *
 focus_draw_change(const struct focus_turn *t, const struct draft *draft,
                   double chance)
 {
-    json_auto_t *knobs = swarm_knobs(t->swarm);
+    json_auto_t *knobs = subject_varied_knobs(t->swarm->subject);
     json_t *change = json_object(), *values;
     const char *name;
 
@@ -291,7 +292,8 @@ focus_draw_knob_change(const struct focus_turn *t)
 {
     const struct swarm *s = t->swarm;
     const char *kind =
-        t->number % 2 == 1 && swarm_kind(s, "stop") != NULL ? "stop" : "kill";
+        t->number % 2 == 1 && kinds_get(&s->kinds, "stop") != NULL ? "stop"
+                                                                   : "kill";
     bool first = t->number == 0;
     CLEANUP_DRAFT struct draft *draft = NULL;
     json_auto_t *change = NULL;

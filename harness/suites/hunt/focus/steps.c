@@ -22,7 +22,7 @@ focus_begin(const struct focus_turn *t, struct focus_wish wish)
     bool single = wish.single && !t->hunt->focus.needs_peers && one != NULL &&
                   pairs_fit(s, &set, one);
 
-    if (wish.kind != NULL && swarm_kind(s, wish.kind) == NULL)
+    if (wish.kind != NULL && kinds_get(&s->kinds, wish.kind) == NULL)
         return NULL;
     setting_add(&set,
                 single ? one : pairs_size(s, s->subject->target.node_count));
@@ -30,7 +30,8 @@ focus_begin(const struct focus_turn *t, struct focus_wish wish)
     if (family != NULL && pairs_fit(s, &set, family))
         setting_add(&set, family);
     draft = swarm_draw_setting(s, &set, wish.flags, t->rng);
-    if (wish.kind != NULL && !swarm_allows(s, draft, swarm_kind(s, wish.kind)))
+    if (wish.kind != NULL && !kinds_suit(&s->kinds, draft->scenario,
+                                         kinds_get(&s->kinds, wish.kind)))
         return NULL;
     /* No fault of these trials stays on a minority. */
     json_object_del(draft->scenario, "liveness");
@@ -54,10 +55,10 @@ focus_append(const struct focus_turn *t, struct draft *draft, const char *kind,
         calibration_node_restart_ns(&t->swarm->calibration) / NS_PER_MS;
 
     if (draft_node_count(draft) > 1)
-        ms += swarm_time_ms(t->swarm, t->rng, 1, 1);
+        ms += template_time_ms(&t->swarm->kinds, t->rng, 1, 1);
     json_object_update_missing_new(
         keys, json_pack("{s:o, s:s}", "at",
-                        draft_duration(window_ms - FOCUS_RESERVE_MS),
+                        sketch_duration(window_ms - FOCUS_RESERVE_MS),
                         "duration", "10ms"));
     /* Each fault waits until the previous heal is proven. */
     json_object_set_new(draft_schedule(draft), "max_concurrent",
@@ -73,7 +74,7 @@ focus_append(const struct focus_turn *t, struct draft *draft, const char *kind,
 bool
 focus_append_blackout(const struct focus_turn *t, struct draft *draft)
 {
-    const struct swarm_kind *kind = swarm_blackout_kind(t->swarm);
+    const struct kind *kind = kinds_strongest_crash(&t->swarm->kinds);
 
     return kind != NULL && focus_append(t, draft, kind->name,
                                         json_pack("{s:s, s:s}", "target", "all",
@@ -85,8 +86,9 @@ focus_append_action(const struct focus_turn *t, struct draft *draft)
 {
     struct swarm_lottery lottery = {.sort = "kind"};
 
-    FOR_EACH (name, t->swarm->kinds)
-        if (json_get_is(swarm_kind(t->swarm, name)->entry, "fault", "action"))
+    FOR_EACH (name, t->swarm->kinds.enabled)
+        if (json_get_is(kinds_get(&t->swarm->kinds, name)->entry, "fault",
+                        "action"))
             swarm_enter(t->swarm, &lottery, name, 1, t->rng);
     if (lottery.winner != NULL)
         focus_append(t, draft, lottery.winner, json_object());

@@ -6,11 +6,11 @@
  *
  * Threads: one. Nothing is started.
  */
-#ifndef ORDEAL_HARNESS_GATE_SUBJECT_H
-#define ORDEAL_HARNESS_GATE_SUBJECT_H
+#ifndef ORDEAL_HARNESS_RUN_SUBJECT_SUBJECT_H
+#define ORDEAL_HARNESS_RUN_SUBJECT_SUBJECT_H
 
+#include "base/collections.h"
 #include "harness/run/target.h"
-#include "harness/suites/ledger/gaps.h"
 #include "systems/system.h"
 
 /* Optional key of system.yaml: the fault classes that the system survives. */
@@ -91,6 +91,8 @@ unsigned subject_node_count(const struct subject *s);
 /* Removes the entries that the nodes cannot have, and returns the list. */
 json_t *subject_filter_entries(const struct subject *s, json_t *entries);
 
-struct gap_roles subject_roles(const struct subject *s);
+/* Returns {NAME: [VALUE, ...]} for the knobs that trials vary, a new reference.
+ * Timeouts stay as the calibration had them. */
+json_t *subject_varied_knobs(const struct subject *s);
 
 #endif

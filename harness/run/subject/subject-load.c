@@ -11,7 +11,7 @@
 #include "harness/run/call-faults.h"
 #include "harness/run/parts.h"
 #include "harness/run/slips.h"
-#include "harness/suites/gate/subject.h"
+#include "harness/run/subject/subject.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/plan/plan-machines.h"
 #include "systems/knobs.h"
@@ -465,17 +465,14 @@ subject_scenario(const struct subject *s, const char *family, const char *id)
         json_deep_copy(json_get_path(s->families, family, "workload")));
 }
 
-struct gap_roles
-subject_roles(const struct subject *s)
+json_t *
+subject_varied_knobs(const struct subject *s)
 {
-    const struct layout *l = &s->system->layout;
-    struct gap_roles roles = {0};
+    json_auto_t *timeouts = system_short_timeouts(s->system);
+    json_t *knobs = system_knobs(s->system), *value;
+    const char *name;
 
-    for (const struct role *r = l->roles; r < l->roles + l->role_count; r++)
-        if (!r->helper && roles.count < ARRAY_LEN(roles.names))
-            snprintf(roles.names[roles.count++], sizeof(roles.names[0]),
-                     "%.63s", r->name);
-    if (roles.count == 1)
-        return (struct gap_roles){0};
-    return roles;
+    json_object_foreach (timeouts, name, value)
+        json_object_del(knobs, name);
+    return knobs;
 }

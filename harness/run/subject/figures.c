@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <string.h>
+
+#include "base/json-get.h"
+#include "harness/run/subject/figures.h"
+
+#define CALIBRATION_SCALE_MIN_NS (500 * NS_PER_MS)
+#define CALIBRATION_SCALE_UNSURE_NS (2 * NS_PER_S)
+
+/* No node takes over in a system whose roles are all single nodes. */
+static bool
+calibration_can_fail_over(const struct subject *s)
+{
+    const struct layout *l = &s->system->layout;
+
+    if (json_is_false(json_object_get(s->system->params, SUBJECT_FAILOVER)))
+        return false;
+    for (unsigned i = 0; i < l->role_count; i++)
+        if (!l->roles[i].helper &&
+            node_set_count(layout_named(l, l->roles[i].group)) > 1)
+            return true;
+    return l->role_count == 0 && subject_node_count(s) > 1;
+}
+
+const char *
+calibration_fault(const struct subject *s)
+{
+    static const char *const faults[][2] = {
+        {"pause", "pause"}, {"partition", "partition"}, {"crash", "kill"}};
+
+    if (!calibration_can_fail_over(s) || s->system->process == NULL)
+        return NULL;
+    if (s->system->keeper != NULL &&
+        json_get_path(s->classes, "crash", "untested") == NULL)
+        return "kill";
+    for (size_t i = s->system->keeper != NULL; i < ARRAY_LEN(faults); i++)
+        if (json_get_path(s->classes, faults[i][0], "untested") == NULL)
+            return faults[i][1];
+    return NULL;
+}
+
+void
+calibration_set_scale(const struct subject *s, struct calibration *c)
+{
+    const char *fault = calibration_fault(s);
+    int64_t floor_ns = s->system->status == NULL || c->failover_ns == 0 ||
+                               (fault != NULL && strcmp(fault, "pause") != 0)
+                           ? CALIBRATION_SCALE_UNSURE_NS
+                           : CALIBRATION_SCALE_MIN_NS;
+
+    c->scale_ns = c->failover_ns > floor_ns ? c->failover_ns : floor_ns;
+}
+
+struct calibration
+calibration_assumed(const struct subject *s)
+{
+    bool machines = (s->provider->traits & NODE_MACHINE) != 0;
+    struct calibration c = {.start_ns = (machines ? 10 : 2) * NS_PER_S,
+                            .overhead_ns = (machines ? 30 : 4) * NS_PER_S,
+                            .throughput = 400};
+
+    if (subject_node_count(s) > 1)
+        c.failover_ns = CALIBRATION_SCALE_UNSURE_NS;
+    calibration_set_scale(s, &c);
+    return c;
+}
