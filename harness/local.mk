@@ -154,18 +154,6 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/merge/merge.c %D%/suites/merge/merge.h %D%/suites/merge/merge-internal.h \
 	%D%/suites/merge/read-ahead.c %D%/suites/merge/read-ahead.h \
 	%D%/suites/merge/part-load.c %D%/suites/merge/search.c %D%/suites/merge/trials.c \
-	%D%/load/latency.c %D%/load/latency.h %D%/load/mix.c %D%/load/mix.h \
-	%D%/load/load.c %D%/load/load.h %D%/load/spread.h \
-	%D%/load/load-internal.h %D%/load/late-retries.c \
-	%D%/load/misreads.c %D%/load/misreads.h \
-	%D%/load/backlog.c %D%/load/backlog.h %D%/load/expiry.c \
-	%D%/load/endpoints.c %D%/load/endpoints.h %D%/load/setup.c \
-	%D%/load/exchange.c %D%/load/exchange.h \
-	%D%/load/ask.c %D%/load/attempt.c %D%/load/client-thread.c \
-	%D%/load/deliver.c %D%/load/probe.c %D%/load/resolve.c \
-	%D%/load/route.c %D%/load/sweep.c \
-	%D%/load/provoke.c %D%/load/window.c \
-	%D%/load/tamper.c %D%/load/tamper.h \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \
 	%D%/run/call-faults.c %D%/run/call-faults.h \
 	%D%/run/aimed.c %D%/run/aimed.h \
@@ -516,3 +504,5 @@ EXTRA_DIST += harness/cli/completion.bash harness/cli/completion.zsh debian/chan
 	debian/control debian/copyright debian/ordeal-check.install \
 	debian/ordeal.install \
 	debian/ordeal.lintian-overrides debian/rules debian/source/format
+
+include harness/load/local.mk
