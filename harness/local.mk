@@ -205,7 +205,8 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/saved-state/script.c \
 	%D%/suites/saved-state/story.c \
 	%D%/suites/saved-state/triggers.c \
-	%D%/suites/shrink/fix-check.c %D%/suites/shrink/fix-check.h \
+	%D%/suites/ledger/fix-check.c %D%/suites/ledger/fix-check.h \
+	%D%/suites/ledger/git.c %D%/suites/ledger/git.h \
 	%D%/suites/shrink/halving.c %D%/suites/shrink/halving.h \
 	%D%/suites/shrink/guess.c %D%/suites/shrink/guess.h \
 	%D%/suites/shrink/plain.c %D%/suites/shrink/plain.h \

@@ -10,9 +10,8 @@
 #include "harness/suites/ledger/groups.h"
 
 static const enum finding_state findings_states[] = {
-    [KNOWN_NEW] = FINDING_NEW,
-    [KNOWN_OTHER_FAULTS] = FINDING_NEW,
-    [KNOWN_EXPIRED] = FINDING_EXPIRED,
+    [KNOWN_NEW] = FINDING_NEW,        [KNOWN_OTHER_FAULTS] = FINDING_NEW,
+    [KNOWN_OUTDATED] = FINDING_NEW,   [KNOWN_EXPIRED] = FINDING_EXPIRED,
     [KNOWN_ACCEPTED] = FINDING_KNOWN,
 };
 

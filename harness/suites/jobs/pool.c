@@ -256,6 +256,7 @@ pool_start(struct pool *p, const struct job *job)
                               .row = job->row,
                               .option = job->option,
                               .source = job->source,
+                              .stored = job->stored,
                               .started_ns = clock_wall_ns(),
                               .scenario = json_get_string_or(
                                   job->definition, "id", job->scenario),

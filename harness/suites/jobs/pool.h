@@ -43,8 +43,8 @@ struct pool {
 struct job {
     enum ledger_purpose purpose;
     int64_t row;
-    const char *option; /* of PURPOSE_OPTIONAL */
-    const char *source; /* for the ledger */
+    const char *option;          /* of PURPOSE_OPTIONAL */
+    const char *source, *stored; /* for the ledger */
     const char
         *scenario; /* an id or a file; with a definition, where it goes */
     const json_t *definition; /* the scenario itself, or NULL */

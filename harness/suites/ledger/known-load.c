@@ -162,17 +162,25 @@ known_load(struct known *k, const char *file, const char *system,
 {
     CLEANUP_FREE char *beside = system == NULL ? NULL : known_path(system);
     const char *path = file == NULL ? beside : file;
-    json_auto_t *names = NULL;
-    json_t *entry;
-    size_t i;
+    json_t *list;
 
     known_release(k);
     if (file == NULL && (beside == NULL || !path_exists(beside)))
         return 0;
     /* A file is left with comments only when its last finding is fixed. */
-    k->file = yaml_load_file_or_null(path, err);
-    if (k->file == NULL)
-        return -1;
+    list = yaml_load_file_or_null(path, err);
+    return list == NULL ? -1 : known_from_json(k, list, path, wall_ns, err);
+}
+
+int
+known_from_json(struct known *k, json_t *list, const char *path,
+                int64_t wall_ns, struct error *err)
+{
+    json_auto_t *names = NULL;
+    json_t *entry;
+    size_t i;
+
+    k->file = list;
     if (!json_is_array(k->file) && !json_is_null(k->file))
         return error_set(
             err, ERROR_CONFIG,
@@ -192,6 +200,7 @@ known_release(struct known *k)
     for (size_t i = 0; i < k->count; i++) {
         json_decref(k->entries[i].signatures);
         json_decref(k->entries[i].faults);
+        strings_release(&k->entries[i].returned);
     }
     free(k->entries);
     json_decref(k->file);

@@ -97,9 +97,10 @@ known_find(const struct known *k, const struct ledger_trial *t,
 
         if (!known_names(e, f))
             continue;
-        m.fit = !known_has_faults(e, t, f) ? KNOWN_OTHER_FAULTS
-                : e->expired               ? KNOWN_EXPIRED
-                                           : KNOWN_ACCEPTED;
+        m.fit = !known_has_faults(e, t, f)                 ? KNOWN_OTHER_FAULTS
+                : strings_have(&e->returned, f->signature) ? KNOWN_OUTDATED
+                : e->expired                               ? KNOWN_EXPIRED
+                                                           : KNOWN_ACCEPTED;
         if (known_pattern(e, f->signature) == NULL)
             m.pattern = known_former_pattern(e, f->former);
         if (m.fit > best.fit)

@@ -24,6 +24,8 @@ struct known_entry {
     json_t *faults; /* {NAME: its kinds, as keys}; a trial needs one of each */
     const char *link, *expires;
     bool expired, exact;
+    struct strings
+        returned; /* signatures that came back after it was written */
 };
 
 /* Zeroed: nothing is known. */
@@ -37,6 +39,7 @@ struct known {
 enum known_fit {
     KNOWN_NEW,          /* no signature matches */
     KNOWN_OTHER_FAULTS, /* a fault that the entry needs came later or never */
+    KNOWN_OUTDATED,     /* the bug was fixed, and has returned */
     KNOWN_EXPIRED,
     KNOWN_ACCEPTED,
 };
@@ -58,6 +61,9 @@ char *known_path(const char *system);
  */
 int known_load(struct known *k, const char *file, const char *system,
                int64_t wall_ns, struct error *err);
+/* Fills an empty struct from the content of such a file, which it takes. */
+int known_from_json(struct known *k, json_t *list, const char *path,
+                    int64_t wall_ns, struct error *err);
 void known_release(struct known *k);
 
 /* Returns whether a file (may be NULL) has the entry, whatever its link and

@@ -36,6 +36,8 @@ enum ledger_purpose {
     PURPOSE_BUILD,    /* no trial: the checkout was found to have changed */
     PURPOSE_STATES,   /* a state sweep; it has a bundle only if a state fails */
     PURPOSE_OPTIONAL, /* a check that the user of a hunt did not ask for */
+    PURPOSE_RETEST,   /* of an earlier finding that is not fixed */
+    PURPOSE_REGRESSION, /* of a fixed one */
 };
 
 enum ledger_state {
@@ -110,6 +112,7 @@ struct ledger_trial {
     int64_t window_ns;
     const char *option; /* that asks for the check of PURPOSE_OPTIONAL */
     const char *source; /* a directed trial's name, or what else planned it */
+    const char *stored; /* the key of its scenario in the record of findings */
 
     /* Where to look for a trial that has not ended. */
     int64_t pid, start_ticks;
@@ -183,7 +186,9 @@ struct ledger_trial *ledger_trial_from_tree(struct arena *a,
 
 /* Returns whether it has a finding that the host does not explain. */
 bool ledger_trial_violates(const struct ledger_trial *t);
-/* Returns whether it has one that the host may explain. */
+/* Returns whether it repeats the scenario of an earlier finding. */
+bool ledger_trial_is_retest(const struct ledger_trial *t);
+/* Returns whether it has a finding that the host may explain. */
 bool ledger_trial_is_excused(const struct ledger_trial *t);
 /* Returns whether an unexplained finding has this signature, or had it
  * formerly. */

@@ -28,8 +28,8 @@ struct record_field {
 };
 
 static const char *const record_purposes[] = {
-    "row",   "search", "calibration", "shrink", "repeat",
-    "build", "states", "optional",    NULL};
+    "row",    "search",   "calibration", "shrink",     "repeat", "build",
+    "states", "optional", "retest",      "regression", NULL};
 static const char *const record_states[] = {"started", "interrupted",
                                             "finished", NULL};
 
@@ -65,6 +65,7 @@ static const struct record_field record_trial[] = {
     TRIAL(seed, RECORD_TEXT),
     TRIAL(option, RECORD_TEXT),
     TRIAL(source, RECORD_TEXT),
+    TRIAL(stored, RECORD_TEXT),
     TRIAL(window_ns, RECORD_NUMBER),
     TRIAL(pid, RECORD_NUMBER),
     TRIAL(start_ticks, RECORD_NUMBER),

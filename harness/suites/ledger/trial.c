@@ -16,6 +16,12 @@ ledger_trial_violates(const struct ledger_trial *t)
 }
 
 bool
+ledger_trial_is_retest(const struct ledger_trial *t)
+{
+    return t->purpose == PURPOSE_RETEST || t->purpose == PURPOSE_REGRESSION;
+}
+
+bool
 ledger_trial_is_excused(const struct ledger_trial *t)
 {
     for (size_t i = 0; i < t->finding_count; i++)

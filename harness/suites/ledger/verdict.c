@@ -543,7 +543,8 @@ verdict_compare_builds(struct ledger_verdict *v, const struct ledger *l)
     for (size_t i = 0; i < l->count; i++) {
         const struct ledger_trial *t = l->trials[i];
 
-        if (t->state != LEDGER_FINISHED || t->purpose == PURPOSE_OPTIONAL)
+        if (t->state != LEDGER_FINISHED || t->purpose == PURPOSE_OPTIONAL ||
+            ledger_trial_is_retest(t))
             continue;
         v->counts[i] = i > 0 && t == l->trials[i - 1]
                            ? v->counts[i - 1]

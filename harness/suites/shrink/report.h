@@ -8,7 +8,7 @@
 #define ORDEAL_HARNESS_SHRINK_REPORT_H
 
 #include "base/collections.h"
-#include "harness/suites/shrink/fix-check.h"
+#include "harness/suites/ledger/fix-check.h"
 #include "harness/suites/shrink/state.h"
 
 #define SHRINK_TEXT_BYTES_MAX (8u << 20)

@@ -5,7 +5,7 @@
 #include <math.h>
 
 #include "base/json-get.h"
-#include "harness/suites/shrink/fix-check.h"
+#include "harness/suites/ledger/fix-check.h"
 #include "tests/lib/tap.h"
 
 static unsigned

@@ -5,15 +5,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/process.h"
-#include "base/text/quote.h"
 #include "harness/suites/gate/page/commit.h"
-
-#define COMMIT_TIMEOUT_NS (30 * NS_PER_S)
-#define COMMIT_OUTPUT_MAX (64u << 10)
-#define COMMIT_GIT(...)                                                        \
-    ((const char *const[]){"git", "--no-optional-locks", "-c",                 \
-                           "log.showSignature=false", __VA_ARGS__, NULL})
+#include "harness/suites/ledger/git.h"
 
 /* Returns the directory of the user's system or suite; NULL if both ship. */
 static char *
@@ -31,38 +24,13 @@ commit_find_checkout(const struct gate_plan *plan)
     return xstrdup(S_ISDIR(st.st_mode) ? path : dirname(path));
 }
 
-/* Each line becomes printable UTF-8, which a state file can hold. */
-static struct strings
-commit_split_lines(const char *text)
-{
-    struct strings lines = {0};
-
-    for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
-        CLEANUP(buf_release) struct buf line = {.max = SIZE_MAX / 2};
-
-        len = strcspn(text, "\n");
-        text_plain(&line, text, len);
-        strings_append(&lines, buf_text(&line));
-    }
-    return lines;
-}
-
 /* Returns the lines of git's output; none if it fails or is not installed. */
 static struct strings
 commit_ask_git(const struct gate_plan *plan, const char *const argv[])
 {
     CLEANUP_FREE char *dir = commit_find_checkout(plan);
-    const struct process_options o = {.directory = dir,
-                                      .output_max = COMMIT_OUTPUT_MAX};
-    int64_t deadline_ns = clock_now_ns(clock_monotonic()) + COMMIT_TIMEOUT_NS;
-    CLEANUP(process_result_release) struct process_result result;
 
-    process_result_init(&result);
-    if (dir == NULL ||
-        process_run(argv, &o, deadline_ns, &result, &(struct error){0}) < 0 ||
-        result.status != 0)
-        return (struct strings){0};
-    return commit_split_lines(buf_text(&result.out));
+    return git_ask(dir, argv, NULL);
 }
 
 void
@@ -70,14 +38,13 @@ commit_note(struct gate_plan *plan)
 {
     CLEANUP(strings_release)
     struct strings head =
-        commit_ask_git(plan, COMMIT_GIT("log", "-1", "--format=%H%n%s"));
+        commit_ask_git(plan, GIT("log", "-1", "--format=%H%n%s"));
     CLEANUP(strings_release) struct strings edits = {0};
 
     if (head.count > 0)
-        edits =
-            commit_ask_git(plan, COMMIT_GIT("status", "--porcelain", "-uno"));
+        edits = commit_ask_git(plan, GIT("status", "--porcelain", "-uno"));
     else
-        head = commit_split_lines(getenv("ORDEAL_COMMIT") ?: "");
+        head = git_split_lines(getenv("ORDEAL_COMMIT") ?: "");
     string_set(&plan->commit.id, head.count > 0 ? head.items[0] : NULL);
     string_set(&plan->commit.subject, head.count > 1 ? head.items[1] : NULL);
     plan->commit.dirty = edits.count > 0;
@@ -92,6 +59,6 @@ commit_log_since(const struct gate_plan *plan, const char *older)
     if (older == NULL || plan->commit.id == NULL)
         return (struct strings){0};
     range = xasprintf("%s..%s", older, plan->commit.id);
-    return commit_ask_git(plan, COMMIT_GIT("log", limit, "--format=%h %s",
-                                           "--end-of-options", range, "--"));
+    return commit_ask_git(plan, GIT("log", limit, "--format=%h %s",
+                                    "--end-of-options", range, "--"));
 }

@@ -9,8 +9,8 @@
  *
  * Threads: pure.
  */
-#ifndef ORDEAL_HARNESS_SHRINK_FIX_CHECK_H
-#define ORDEAL_HARNESS_SHRINK_FIX_CHECK_H
+#ifndef ORDEAL_HARNESS_LEDGER_FIX_CHECK_H
+#define ORDEAL_HARNESS_LEDGER_FIX_CHECK_H
 
 #include "harness/scenario/failure-rate.h"
 #include "harness/suites/ledger/ledger.h"
@@ -23,6 +23,20 @@ void fix_measure(struct failure_rate *rate, const struct ledger_trial *t,
 
 /* Returns the passes that show a fix. At least one run must have failed. */
 unsigned fix_passes_needed(const struct failure_rate *rate);
+
+/* The same, up to 'max', for a bug that is tested again and again. Attempt N
+ * divides the significance level by N cubed (alpha spending), so all attempts
+ * together err at most 1.2 times as often as the first. */
+unsigned fix_passes_at_attempt(const struct failure_rate *rate,
+                               unsigned attempt, unsigned max);
+
+/* Returns a kind of fault that the failed runs had and the trial lacks, or
+ * NULL. */
+const char *fix_missing_fault(const struct failure_rate *rate,
+                              const struct ledger_trial *t);
+
+/* Returns whether so many runs have not counted that the check gives up. */
+bool fix_is_untestable(unsigned counted, unsigned uncounted);
 
 enum fix_answer {
     FIX_OPEN,

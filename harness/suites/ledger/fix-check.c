@@ -2,11 +2,12 @@
 #include "config.h"
 
 #include <assert.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/json-get.h"
-#include "harness/suites/shrink/fix-check.h"
+#include "harness/suites/ledger/fix-check.h"
 #include "nemesis/fault/registry.h"
 
 /* The check gives up after so many runs that do not count, and two more for
@@ -50,20 +51,33 @@ fix_measure(struct failure_rate *rate, const struct ledger_trial *t,
 }
 
 unsigned
-fix_passes_needed(const struct failure_rate *rate)
+fix_passes_at_attempt(const struct failure_rate *rate, unsigned attempt,
+                      unsigned max)
 {
-    double p_value = 1;
+    double p_value = (double)attempt * attempt * attempt;
     unsigned passes = 0;
 
-    assert(rate->failed > 0);
-    while (100 * p_value > 100 - FIX_CONFIDENCE_PERCENT) {
+    assert(rate->failed > 0 && attempt > 0);
+    while (100 * p_value > 100 - FIX_CONFIDENCE_PERCENT && passes < max) {
         passes++;
         p_value *= 1 - (double)rate->failed / (rate->runs + passes);
     }
     return passes;
 }
 
-static const char *
+unsigned
+fix_passes_needed(const struct failure_rate *rate)
+{
+    return fix_passes_at_attempt(rate, 1, UINT_MAX);
+}
+
+bool
+fix_is_untestable(unsigned counted, unsigned uncounted)
+{
+    return uncounted >= FIX_UNCOUNTED_MAX + 2 * counted;
+}
+
+const char *
 fix_missing_fault(const struct failure_rate *rate, const struct ledger_trial *t)
 {
     const char *kind;
@@ -101,7 +115,7 @@ fix_check_of(const struct failure_rate *rate, const struct ledger *l)
         return c;
     if (c.passed >= c.needed)
         c.answer = FIX_FIXED;
-    else if (c.uncounted >= FIX_UNCOUNTED_MAX + 2 * c.passed)
+    else if (fix_is_untestable(c.passed, c.uncounted))
         c.answer = FIX_UNTESTABLE;
     return c;
 }
