@@ -135,6 +135,8 @@ plan_main(const struct command *self, int argc, char **argv)
          "of the scenario, or every run (default: their own)"},
         {"budget", 0, OPTION_DURATION, &suite.budget_ns, "DURATION",
          "fit a suite's rows into this time, as a gate would"},
+        {"split", 0, OPTION_DURATION, &suite.split_ns, "DURATION",
+         "print the least N with which each 'gate --part I/N' fits this time"},
         {"lanes", 'l', OPTION_STRING, &suite.lanes, "NUMBER",
          "parallel jobs that the budget assumes (default: 1)"},
         {"measure", 0, OPTION_FLAG, &suite.measure, NULL,
@@ -152,19 +154,23 @@ plan_main(const struct command *self, int argc, char **argv)
                              argv, &count, &exit_status) != OPTIONS_OK)
         return exit_status;
     signal(SIGPIPE, SIG_DFL); /* '| head' has enough: nothing went wrong */
-    wanted = suite.budget_ns != 0 || suite.measure || suite.write != NULL;
+    wanted = suite.budget_ns != 0 || suite.split_ns != 0 || suite.measure ||
+             suite.write != NULL;
     suite.matrix =
         (struct matrix_options){.target = o.target, .window_ns = o.window_ns};
     if (adhoc_is_given(&o.adhoc) ||
         !plan_is_suite(&suite.matrix, wanted, argv, count))
-        return wanted ? usage_error(self, "--budget, --measure and --write are "
-                                          "for a suite ('ordeal list suites')")
+        return wanted ? usage_error(self,
+                                    "--budget, --split, --measure and --write "
+                                    "are for a suite ('ordeal list suites')")
                       : plan_one(self, &o, argv, count);
     if (o.seed != UINT64_MAX)
         return usage_error(self, "--seed is for one scenario");
     if (suite.write != NULL && o.target.knobs != NULL)
         return usage_error(
             self, "a suite file has no knobs: give --knob to 'ordeal gate'");
+    if (suite.split_ns != 0 && (suite.budget_ns != 0 || suite.write != NULL))
+        return usage_error(self, "--split takes neither --budget nor --write");
     suite.as_json = o.as_json;
     return plan_suite(&suite, &err) < 0 ? command_failed(self, &err) : 0;
 }

@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "base/log.h"
@@ -13,6 +14,7 @@
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/promises.h"
+#include "harness/suites/gate/providers/list.h"
 #include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/gate/results.h"
 #include "harness/suites/gate/state.h"
@@ -110,6 +112,56 @@ plan_warn_of_classes(const struct matrix *m, struct gate_state *state)
     gaps_add_classes(&gaps, &p.plan);
     for (size_t i = 0; i < gaps.count; i++)
         log_warning("plan", "this gate cannot pass: %s", gaps.items[i].text);
+}
+
+/* Returns -1 if the part has no row. Rows that this host blocks count, because
+ * the parts run on others. */
+static int64_t
+plan_part_ns(struct gate_state *state, const struct provider_list *providers,
+             struct part part, unsigned lanes)
+{
+    const char *provider = provider_list_assign(providers, &part);
+    size_t place = 0;
+
+    FOR_EACH (row, state->rows) {
+        bool owned = (provider == NULL || string_is(row->provider, provider)) &&
+                     part_owns(&part, place++);
+
+        row->state =
+            owned && row->skipped == SKIP_NONE ? ROW_WAITING : ROW_SKIPPED;
+    }
+    return place < (size_t)part.index ? -1 : budget_simulate(state, 0, lanes);
+}
+
+static int
+plan_print_split(const struct plan_suite *o, struct gate_state *state,
+                 unsigned lanes, struct error *err)
+{
+    const struct provider_list providers =
+        provider_list_of(o->matrix.target.provider);
+    int64_t best_ns = INT64_MAX;
+
+    for (int count = 1; (size_t)count <= state->rows.count; count++) {
+        struct part part = {.count = count};
+        int64_t longest_ns = 0;
+
+        for (part.index = count; part.index > 0 && longest_ns < best_ns;
+             part.index--) {
+            int64_t ns = plan_part_ns(state, &providers, part, lanes);
+
+            longest_ns = ns < 0 ? INT64_MAX : MAX(longest_ns, ns);
+        }
+        if (longest_ns <= o->split_ns) {
+            printf("%d\n", count);
+            return 0;
+        }
+        best_ns = MIN(best_ns, longest_ns);
+    }
+    return error_set(err, ERROR_CONFIG,
+                     "--split: the longest part takes at least %lld min. A row "
+                     "is never split, and each provider after the first gets "
+                     "exactly one part, which needs a row",
+                     (long long)(best_ns / NS_PER_S + 59) / 60);
 }
 
 /* The file has the rows that fit, with the windows that they got. */
@@ -214,6 +266,8 @@ plan_suite(const struct plan_suite *o, struct error *err)
     state->plan.calibration = c;
     total_ns = budget_simulate(state, o->budget_ns, lanes);
     plan_warn_of_classes(&m, state);
+    if (o->split_ns > 0)
+        return plan_print_split(o, state, lanes, err);
     if (o->write != NULL)
         return plan_write(o->write, &m, state, basis, err);
     if (o->as_json)

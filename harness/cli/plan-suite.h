@@ -8,6 +8,7 @@
 struct plan_suite {
     struct matrix_options matrix;
     int64_t budget_ns; /* 0: none */
+    int64_t split_ns;  /* the time of a part, to print their number; or 0 */
     const char *lanes; /* that the budget is for; NULL: one */
     const char *write; /* a file, or NULL */
     bool measure;      /* calibrate a derived suite by a run */
