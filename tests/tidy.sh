@@ -118,7 +118,7 @@ harness/suites/jobs
 harness/suites/gate
 harness/suites/shrink
 harness/suites/pin harness/suites/saved-state
-harness/suites/hunt
+harness/suites/hunt harness/suites/bisect
 harness/suites/merge harness/replay
 harness/cli
 END

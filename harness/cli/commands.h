@@ -17,6 +17,7 @@
     COMMAND(gate)                                                              \
     COMMAND(check)                                                             \
     COMMAND(shrink)                                                            \
+    COMMAND(bisect)                                                            \
     COMMAND(pin)                                                               \
     COMMAND(replay)                                                            \
     COMMAND(system)                                                            \

@@ -391,6 +391,7 @@ run_recover(const char *output, unsigned *ret_count, struct error *err)
     ACTIVITY("cleaning up after runs that were killed");
     static const char *const places[] = {"",
                                          "shrinks/*/runs/",
+                                         "bisects/*/runs/",
                                          "hunts/*/",
                                          "hunts/*/calibration/",
                                          "gates/*/calibration/",

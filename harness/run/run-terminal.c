@@ -68,6 +68,19 @@ run_print_summary(const struct run *r, FILE *out)
                 : "");
 }
 
+/* A saved scenario finds its system by a search (system-path.h). */
+static void
+run_print_checkout(const struct run *r, FILE *out)
+{
+    CLEANUP_FREE char *path = realpath(r->scenario->system_path ?: "", NULL);
+    const json_t *named = r->scenario->named_system;
+
+    if (path != NULL && r->options->adhoc == NULL &&
+        scenario_is_file(json_string_value(named)
+                             ?: json_get_text(named, "name")))
+        fprintf(out, "system  %s\n", path);
+}
+
 void
 run_print_start(const struct run *r)
 {
@@ -91,6 +104,7 @@ run_print_start(const struct run *r)
         (out = open_memstream(&text, &len)) == NULL)
         return;
     run_print_summary(r, out);
+    run_print_checkout(r, out);
     plan_print(&r->trial->plan, out);
     playback_print(s, out);
     /* The trial has logged it, but thousands of lines ago. */

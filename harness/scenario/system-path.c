@@ -116,6 +116,18 @@ path_is_git_top(const char *dir, struct arena *a)
     return path_exists(arena_printf(a, "%s/.git", dir));
 }
 
+/* Returns the top of the git checkout that contains a real path, or NULL. */
+static char *
+path_git_top(const char *real, struct arena *a)
+{
+    char *dir = arena_strdup(a, real);
+
+    while (!path_is_git_top(dir, a))
+        if (!path_go_up(dir))
+            return NULL;
+    return dir;
+}
+
 static bool
 path_is_in(const struct system_path *p, const char *dir, struct arena *a)
 {
@@ -150,6 +162,32 @@ path_set_checkout(const struct system_path *p, const char *dir, struct arena *a)
                         : arena_printf(a, "%s" PATH_PIN "%s", dir, p->inside));
 }
 
+/* Returns the directory that has the path, from the working directory up to the
+ * top of its git checkout. NULL if none has. */
+static const char *
+path_search_from_here(const struct system_path *p, struct arena *a)
+{
+    char *dir = path_real(".", a);
+
+    if (path_git_top(dir, a) == NULL)
+        return path_is_in(p, dir, a) ? dir : NULL;
+    return path_search(p, dir, a) ? dir : NULL;
+}
+
+/* A download may lie below any namesake of its system. So a directory outside
+ * git yields to the git checkout in which the user works. */
+static const char *
+path_prefer_here(const struct system_path *p, const char *found,
+                 struct arena *a)
+{
+    const char *here = path_search_from_here(p, a);
+
+    return here != NULL && path_git_top(here, a) != NULL &&
+                   path_git_top(found, a) == NULL
+               ? here
+               : found;
+}
+
 static int
 path_resolve_portable(const struct system_path *p, const char *file,
                       struct arena *a, struct error *err)
@@ -162,7 +200,7 @@ path_resolve_portable(const struct system_path *p, const char *file,
     if (noted != NULL && path_is_in(p, noted, a))
         path_set_checkout(p, noted, a);
     else if (path_search(p, dir, a))
-        path_set_checkout(p, dir, a);
+        path_set_checkout(p, path_prefer_here(p, dir, a), a);
     else if (path_contains(dir, cwd) && path_is_in(p, cwd, a))
         path_set_checkout(p, cwd, a); /* the file is in no other checkout */
     else
@@ -179,18 +217,20 @@ static void
 path_resolve_pinned(const struct system_path *p, const char *file,
                     struct arena *a)
 {
-    const char *recorded = path_real(p->checkout, a), *cwd = path_real(".", a);
+    const char *recorded = path_real(p->checkout, a);
+    const char *here = path_search_from_here(p, a);
     char *dir = path_directory_of(file, a);
     bool remains = path_exists(p->text);
 
     if (file != NULL && path_search(p, dir, a) &&
         !(remains && path_contains(dir, recorded)))
-        path_set_checkout(p, dir, a);
-    else if (!remains && path_is_in(p, cwd, a))
-        path_set_checkout(p, cwd, a);
+        path_set_checkout(p, path_prefer_here(p, dir, a), a);
+    else if (!remains && here != NULL)
+        path_set_checkout(p, here, a);
 }
 
-/* Warns of an absolute path if a system of that name is nearer. */
+/* Warns of an absolute path if another system of that name lies above the
+ * file or in the working directory. */
 static void
 path_warn_of_namesake(const struct system_path *p, const char *file,
                       struct arena *a)
@@ -202,7 +242,9 @@ path_warn_of_namesake(const struct system_path *p, const char *file,
     if (file == NULL || !p->is_name || p->text[0] != '/' || used[0] == '\0')
         return;
     namesake.inside = p->inside ?: strrchr(used, '/') + 1;
-    if (!path_search(&namesake, dir, a))
+    if (!path_search(&namesake, dir, a) ||
+        strcmp(path_real(arena_printf(a, "%s/%s", dir, namesake.inside), a),
+               used) == 0)
         dir = path_real(".", a);
     nearer = path_real(arena_printf(a, "%s/%s", dir, namesake.inside), a);
     if (path_is_in(&namesake, dir, a) && strcmp(nearer, used) != 0)
@@ -249,6 +291,56 @@ system_paths_make_absolute(json_t *system, const char *dir)
     }
 }
 
+/* ---- other commits ---- */
+
+/* As path_real(), but the last names need not exist: a build may make them. */
+static const char *
+path_real_prefix(const char *path, struct arena *a)
+{
+    const char *whole =
+        arena_printf(a, "%s/%s", path[0] == '/' ? "" : ".", path);
+    char *prefix = arena_strdup(a, whole);
+
+    while (!path_exists(prefix) && path_go_up(prefix))
+        continue;
+    return arena_printf(a, "%s%s", path_real(prefix, a),
+                        whole + strlen(prefix));
+}
+
+char *
+system_paths_find_repository(json_t *system)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    json_auto_t *paths = path_list(system);
+    const char *top = NULL;
+    struct system_path p;
+
+    for (size_t i = 0; top == NULL && i < json_array_size(paths); i++)
+        if (path_parse(paths, i, &a, &p))
+            top = path_git_top(path_real_prefix(p.text, &a), &a);
+    return xstrdup_or_null(top);
+}
+
+void
+system_paths_move(json_t *system, const char *from, const char *to)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    json_auto_t *paths = path_list(system);
+    struct system_path p;
+
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *real;
+
+        if (!path_parse(paths, i, &a, &p))
+            continue;
+        real = path_real_prefix(p.text, &a);
+        json_string_set(p.value,
+                        path_contains(from, real)
+                            ? arena_printf(&a, "%s%s", to, real + strlen(from))
+                            : real);
+    }
+}
+
 /* ---- saving ---- */
 
 /* Splits the real path at the top of the git checkout above it, if any. */
@@ -256,12 +348,9 @@ static bool
 path_split_at_git_top(struct system_path *p, struct arena *a)
 {
     const char *real = path_real(p->text, a);
-    char *dir = arena_strdup(a, real);
+    const char *dir = path_git_top(real, a);
 
-    while (!path_is_git_top(dir, a))
-        if (!path_go_up(dir))
-            return false;
-    if (dir[0] == '\0' || strcmp(dir, real) == 0)
+    if (dir == NULL || dir[0] == '\0' || strcmp(dir, real) == 0)
         return false;
     p->checkout = dir;
     p->inside = real + strlen(dir) + 1;
@@ -358,7 +447,7 @@ path_is_found_from(const struct system_path *p, const char *file,
     char *dir = path_directory_of(file, a);
 
     return path_search(p, dir, a) &&
-           strcmp(dir, path_real(p->checkout, a)) == 0;
+           strcmp(path_prefer_here(p, dir, a), path_real(p->checkout, a)) == 0;
 }
 
 /* Splits the path at the nearest directory that also holds the file. Returns

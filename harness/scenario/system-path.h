@@ -29,6 +29,13 @@ int system_paths_resolve(json_t *system, const char *file, struct error *err);
 /* Puts 'dir' before the relative paths, also those of images; not the name. */
 void system_paths_make_absolute(json_t *system, const char *dir);
 
+/* Returns the top of the git checkout of the first resolved path that lies in
+ * one, or NULL. The caller frees. */
+char *system_paths_find_repository(json_t *system);
+
+/* Makes resolved paths absolute, and puts those below 'from' below 'to'. */
+void system_paths_move(json_t *system, const char *from, const char *to);
+
 /* Pins the relative paths, for a bundle. */
 void system_paths_pin(json_t *system);
 

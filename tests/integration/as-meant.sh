@@ -24,7 +24,8 @@ copies() {
     mv kv first/
     other_checkout second
     other_checkout first/worktree
-    mkdir -p third/.git
+    other_checkout clone
+    mkdir -p third/.git clone/.git
     cd first || return
     seeded ../hunt hunt ./kv --lanes 1 --nemesis none --max-findings 1 --no-shrink -o ../outside
     seeded ../run run ./kv --nemesis none --time 1s --clients 1 --rate 61
@@ -158,6 +159,9 @@ done
 for bundle in adhoc option; do
     check "so does $bundle/repro.sh" says 'second/kv/system.yaml' "../second/$bundle/repro.sh"
 done
+check "a download outside git tests the user's git checkout" says 'clone/kv/system.yaml' \
+    env -C ../clone/tests ../../second/adhoc/repro.sh
+check 'a run names the system that its scenario has found' grep "^system  /.*/slow/kv/system.yaml" slow/fixed.err
 check 'the nearest checkout wins' says 'worktree/kv/system.yaml' "$ordeal" plan worktree/scenario.yaml
 check 'a checkout without the system is refused' says "no 'kv' in the directory of this file" \
     "$ordeal" plan ../third/scenario.yaml

@@ -154,8 +154,8 @@ sim_run_alone(struct runner *r, char **argv)
 int
 __wrap_main(int argc, char **argv)
 {
-    static const char *const simulated[] = {"gate", "hunt",  "shrink",
-                                            "pin",  "merge", "plan"};
+    static const char *const simulated[] = {"gate",  "hunt", "shrink", "pin",
+                                            "merge", "plan", "bisect"};
     struct error err = {0};
 
     signal(SIGPIPE, SIG_IGN);
@@ -176,8 +176,7 @@ __wrap_main(int argc, char **argv)
     for (size_t i = 0; argc > 1 && i < ARRAY_LEN(simulated); i++)
         if (strcmp(argv[1], simulated[i]) == 0)
             return command_main(argc, argv);
-    fprintf(
-        stderr,
-        "usage: ordeal-sim run|gate|hunt|shrink|pin|merge|plan|states ...\n");
+    fprintf(stderr, "usage: ordeal-sim run|gate|hunt|shrink|bisect|pin|merge|"
+                    "plan|states ...\n");
     return EXIT_USAGE;
 }

@@ -228,12 +228,25 @@ sim_draw_episodes(struct sim_trial *t)
     return end_ns;
 }
 
+static bool
+sim_has_code(const struct sim_trial *t, const char *code)
+{
+    CLEANUP_FREE char *path =
+        xasprintf("%s/server",
+                  json_get_text(t->run.scenario->system_params, "directory"));
+    CLEANUP_FREE char *text = file_read(path, 65536, NULL, &(struct error){0});
+
+    return text != NULL && strstr(text, code) != NULL;
+}
+
 static void
 sim_draw_bug(struct sim_trial *t, const struct world_bug *bug)
 {
     struct sim_moment last = {.at_ns = SIM_DEPLOY_NS};
     size_t next = 0, needed = json_array_size(bug->needs);
 
+    if (bug->code != NULL && !sim_has_code(t, bug->code))
+        return;
     if (bug->scenario != NULL &&
         strcmp(bug->scenario, t->run.scenario->id) != 0)
         return;

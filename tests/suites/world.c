@@ -48,7 +48,7 @@ world_read(const json_t *file, struct error *err)
     static const char *const bug_keys[] = {
         "signature", "needs",   "scenario", "probability",
         "each_time", "without", "lasts_ms", "workload",
-        "settings",  "anomaly", NULL};
+        "settings",  "anomaly", "code",     NULL};
     static const char *const mishaps[] = {
         "none", "interrupt", "kill", "lose-host", "fill-disk", "rebuild", NULL};
     json_t *bug;
@@ -63,6 +63,7 @@ world_read(const json_t *file, struct error *err)
             .signature = json_get_text(bug, "signature"),
             .scenario = json_get_string(bug, "scenario"),
             .workload = json_get_string(bug, "workload"),
+            .code = json_get_string(bug, "code"),
             .each_time = json_get_bool(bug, "each_time"),
             .without = json_object_get(bug, "without"),
             .lasts_ms = json_get_int(bug, "lasts_ms"),

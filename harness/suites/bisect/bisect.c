@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The loop: build the commit that the search asks for, run it, and count the
+ * runs. A resumed bisection counts its ledger again. It forgets which commits
+ * were skipped, because the host or the build command may have been repaired.
+ */
+#include "config.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "base/activity.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/rng.h"
+#include "base/schema.h"
+#include "base/signals.h"
+#include "harness/scenario/system-path.h"
+#include "harness/suites/bisect/report.h"
+#include "harness/suites/bisect/repository.h"
+#include "harness/suites/bisect/worktree.h"
+#include "harness/suites/jobs/pool.h"
+#include "harness/suites/jobs/work-dir.h"
+#include "harness/suites/ledger/fix-check.h"
+#include "harness/suites/shrink/report.h"
+
+/* So many runs miss a bug that shows in 5 % of runs less than once in 100. */
+#define BISECT_PATIENCE_RUNS 100u
+/* A stated rate may come from a host on which the bug showed more often. */
+#define BISECT_PATIENCE_FACTOR 3u
+
+struct bisect {
+    const struct bisect_options *options;
+    struct pool pool;
+    struct arena arena;
+    struct bisect_state state;
+    struct bisect_history history;
+    struct failure_rate rate;  /* that the scenario states */
+    struct strings signatures; /* that count as the bug */
+    struct counts uncounted;   /* runs since this start, by commit */
+    struct worktree worktree;
+    const struct bisect_commit *built;
+    struct bisect_step step;
+    struct job job;     /* what all runs have in common */
+    int64_t earlier_ms; /* spent before this start */
+};
+
+/* ---- what a run shows ---- */
+
+/* Returns NULL if the history no longer has it. */
+static struct bisect_commit *
+bisect_commit_of(const struct bisect *b, const struct ledger_trial *t)
+{
+    if (t->row < 1 || (size_t)t->row > b->state.tried.count)
+        return NULL;
+    return DICT_GET(b->history.commits, b->state.tried.items[t->row - 1]);
+}
+
+static bool
+bisect_shows_bug(const struct bisect *b, const struct ledger_trial *t)
+{
+    FOR_EACH (signature, b->signatures)
+        if (t->state == LEDGER_FINISHED && ledger_trial_shows(t, signature))
+            return true;
+    return false;
+}
+
+/* Returns why a run without the bug is no pass, or NULL. */
+static const char *
+bisect_find_flaw(struct bisect *b, const struct ledger_trial *t)
+{
+    const char *fault = fix_missing_fault(&b->rate, t);
+
+    if (ledger_trial_violates(t))
+        return arena_printf(&b->arena, "it has another violation, '%s'",
+                            t->findings[0].signature);
+    if (t->status != STATUS_PASSED)
+        return t->reason_count > 0 ? t->reasons[0].text
+                                   : run_status_name(t->status);
+    return fault == NULL
+               ? NULL
+               : arena_printf(&b->arena, "its runs lack the fault '%s'", fault);
+}
+
+/* Returns whether the run counts. */
+static bool
+bisect_count(struct bisect *b, const struct ledger_trial *t)
+{
+    struct bisect_commit *c = bisect_commit_of(b, t);
+
+    if (c == NULL || t->state != LEDGER_FINISHED)
+        return false;
+    if (c->place == 0 && b->state.signatures.count == 0)
+        for (size_t i = 0; i < t->finding_count; i++)
+            if (!t->findings[i].excused)
+                strings_add(&b->signatures, t->findings[i].signature);
+    if (bisect_shows_bug(b, t))
+        c->failed++;
+    else if (bisect_find_flaw(b, t) == NULL)
+        c->passed++;
+    else
+        return false;
+    return true;
+}
+
+/* ---- the directory ---- */
+
+static int
+bisect_save(struct bisect *b, struct error *err)
+{
+    b->state.spent_ms = b->earlier_ms + pool_spent_ns(&b->pool) / NS_PER_MS;
+    return bisect_state_save(&b->state, b->pool.dir, err);
+}
+
+/* Returns the directory, or NULL. The caller frees. */
+static char *
+bisect_load_state(struct bisect *b, struct error *err)
+{
+    const struct bisect_options *o = b->options;
+    CLEANUP_FREE char *dir = NULL;
+
+    if (o->resume == NULL)
+        return bisect_state_new(&b->state, o, err) < 0
+                   ? NULL
+                   : work_dir_new(
+                         o->output, BISECT_KIND,
+                         basename(json_get_text(b->state.scenario, "id")),
+                         clock_wall_ns());
+    dir = string_is(o->resume, "last")
+              ? work_dir_last(o->output, BISECT_KIND, BISECT_FILE)
+              : xstrdup(o->resume);
+    if (dir == NULL)
+        error_set(err, ERROR_CONFIG,
+                  "no unfinished bisection below '%s/" BISECT_KIND "'",
+                  o->output);
+    else if (bisect_state_load(&b->state, dir, err) == 0)
+        return TAKE(dir);
+    return NULL;
+}
+
+/* The remover of a killed start may still be at work, so the name is new. */
+static int
+bisect_replace_worktree(struct bisect *b, struct error *err)
+{
+    struct bisect_state *s = &b->state;
+
+    if (s->worktree != NULL &&
+        worktree_open(&b->worktree, s->checkout, s->worktree, err) < 0)
+        return -1;
+    worktree_close(&b->worktree);
+    free(s->worktree);
+    s->worktree = worktree_new_name();
+    return worktree_open(&b->worktree, s->checkout, s->worktree, err);
+}
+
+static int
+bisect_prepare_job(struct bisect *b, struct error *err)
+{
+    json_t *scenario = json_deep_copy(b->state.scenario);
+    const char *dir = b->pool.dir;
+
+    /* A run must not outlive the worktree. */
+    b->job = (struct job){.purpose = PURPOSE_REPEAT,
+                          .scenario =
+                              arena_printf(&b->arena, "%s/scenario.yaml", dir),
+                          .output = arena_printf(&b->arena, "%s/runs", dir),
+                          .target.uri = b->options->target.uri,
+                          .tied = true};
+    system_paths_move(json_object_get(scenario, "system"), b->state.checkout,
+                      b->worktree.path);
+    if (shrink_save_json(b->job.scenario, scenario, err) < 0)
+        return -1;
+    if (b->state.plan == NULL)
+        return 0;
+    b->job.plan = arena_printf(&b->arena, "%s/plan.json", dir);
+    return shrink_save_json(b->job.plan, json_incref(b->state.plan), err);
+}
+
+static int
+bisect_open(struct bisect *b, struct error *err)
+{
+    const struct bisect_options *o = b->options;
+    CLEANUP_FREE char *dir = bisect_load_state(b, err);
+
+    if (dir == NULL ||
+        failure_rate_from_json(
+            json_object_get(b->state.scenario, FAILURE_RATE_KEY), &b->rate,
+            err) < 0 ||
+        repository_load_history(&b->state, &b->history, err) < 0 ||
+        pool_open(&b->pool, dir, err) < 0 ||
+        (o->resume != NULL && pool_resume(&b->pool, NULL, o->output, err) < 0))
+        return -1;
+    if (o->build != NULL)
+        string_set(&b->state.build, o->build);
+    b->earlier_ms = b->state.spent_ms;
+    b->history.patience = b->rate.failed == 0 ? BISECT_PATIENCE_RUNS
+                                              : BISECT_PATIENCE_FACTOR *
+                                                    fix_passes_needed(&b->rate);
+    strings_add_all(&b->signatures, &b->state.signatures);
+    for (size_t i = 0; i < b->pool.ledger.count; i++)
+        bisect_count(b, b->pool.ledger.trials[i]);
+    if (bisect_replace_worktree(b, err) < 0 || bisect_save(b, err) < 0)
+        return -1;
+    return bisect_prepare_job(b, err);
+}
+
+/* ---- one step ---- */
+
+static bool
+bisect_must_stop(const struct bisect *b)
+{
+    return signals_came() || b->pool.stopping ||
+           (b->pool.budget_ns > 0 && pool_left_ns(&b->pool) == 0);
+}
+
+static void
+bisect_tick(void *ctx)
+{
+    struct bisect *b = ctx;
+
+    if (bisect_must_stop(b))
+        pool_stop(&b->pool);
+}
+
+static bool
+bisect_start(void *ctx)
+{
+    struct bisect *b = ctx;
+    json_auto_t *options = strings_to_json(&b->state.options);
+    struct job job = b->job;
+
+    if (b->step.runs == 0 || b->step.next->skipped != NULL)
+        return false;
+    b->step.runs--;
+    job.options = options;
+    job.seed = arena_printf(&b->arena, "%" PRIu64, rng_fresh_seed());
+    return pool_start(&b->pool, &job) != NULL;
+}
+
+static void
+bisect_finished(void *ctx, const struct lane *l, const json_t *manifest)
+{
+    struct bisect *b = ctx;
+    struct bisect_commit *c = b->step.next;
+
+    if (bisect_count(b, l->trial)) {
+        bool failed = bisect_shows_bug(b, l->trial);
+
+        if (failed)
+            b->step.runs = 0;
+        if (manifest != NULL && (!failed || c->failed > 1) &&
+            b->pool.failure.kind == ERROR_NONE)
+            dir_remove(l->bundle, &(struct error){0});
+    } else if (l->trial->state == LEDGER_FINISHED) {
+        counts_add(&b->uncounted, c->name, 1);
+        if (fix_is_untestable(c->failed + c->passed,
+                              (unsigned)counts_get(&b->uncounted, c->name)))
+            string_set(&c->skipped, bisect_find_flaw(b, l->trial));
+    }
+}
+
+static int
+bisect_build(struct bisect *b, struct bisect_commit *c, struct error *err)
+{
+    ACTIVITY("building " BISECT_ID, c->name);
+    CLEANUP_FREE char *log =
+        xasprintf("%s/build-" BISECT_ID ".log", b->pool.dir, c->name);
+    int built = worktree_build(
+        &b->worktree, c->name, b->state.build, log,
+        b->pool.budget_ns > 0 ? MAX(pool_left_ns(&b->pool), 1) : 0, err);
+
+    b->built = built > 0 ? c : NULL;
+    if (built == 0 && !bisect_must_stop(b))
+        c->skipped = xasprintf("it does not build, see %s", log);
+    return built < 0 ? -1 : 0;
+}
+
+static int
+bisect_run_step(struct bisect *b, struct error *err)
+{
+    static const struct pool_ops ops = {.start = bisect_start,
+                                        .finished = bisect_finished,
+                                        .tick = bisect_tick};
+    struct bisect_commit *c = b->step.next;
+
+    strings_add(&b->state.tried, c->name);
+    b->job.row = 1;
+    while (!string_is(b->state.tried.items[b->job.row - 1], c->name))
+        b->job.row++;
+    if (bisect_save(b, err) < 0 ||
+        (c != b->built && bisect_build(b, c, err) < 0))
+        return -1;
+    b->step.runs = roundup(b->step.runs, b->pool.lanes_wanted);
+    if (c == b->built)
+        pool_run(&b->pool, &ops, b);
+    if (b->pool.failure.kind == ERROR_NONE)
+        return 0;
+    *err = b->pool.failure;
+    return -1;
+}
+
+/* ---- the whole ---- */
+
+static int
+bisect_search(struct bisect *b, struct error *err)
+{
+    const struct bisect_commit *bad = b->history.commits.items[0];
+
+    if (!b->options->quiet)
+        fprintf(stderr, "bisect  %s, from " BISECT_ID " of %s\n",
+                json_get_text(b->state.scenario, "id"), bad->name,
+                b->state.checkout);
+    b->step = bisect_decide(&b->history);
+    while (b->step.answer == BISECT_OPEN && !bisect_must_stop(b)) {
+        const struct bisect_commit *c = b->step.next;
+
+        if (bisect_run_step(b, err) < 0)
+            return -1;
+        b->step = bisect_decide(&b->history);
+        if (!b->options->quiet && b->step.next != c)
+            bisect_print_commit(
+                stderr,
+                arena_printf(&b->arena, "%5" PRId64 " s",
+                             (int64_t)(pool_spent_ns(&b->pool) / NS_PER_S)),
+                c);
+    }
+    if (b->step.oldest_bad == NULL && bad->skipped != NULL)
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "the bad commit cannot be tested: %.360s. A worktree "
+                         "has only committed files, and what --build makes",
+                         bad->skipped);
+    return 0;
+}
+
+static int
+bisect_finish(struct bisect *b, enum run_status *ret, struct error *err)
+{
+    enum bisect_answer answer = b->step.answer;
+    struct bisect_report report = {&b->state, &b->history, b->step, b->pool.dir,
+                                   .runs = b->pool.ledger.count};
+
+    for (size_t i = 0; i < b->pool.ledger.count; i++) {
+        const struct ledger_trial *t = b->pool.ledger.trials[i];
+
+        if (bisect_commit_of(b, t) == b->step.oldest_bad &&
+            bisect_shows_bug(b, t) && path_exists(t->bundle ?: ""))
+            report.bundle = t->bundle;
+    }
+    /* Another build command or a deeper clone may improve the other answers. */
+    if (answer == BISECT_FOUND || answer == BISECT_NO_FAILURE)
+        b->state.state = BISECT_FINISHED;
+    if (bisect_save(b, err) < 0)
+        return -1;
+    (b->options->as_json ? bisect_print_json : bisect_print_text)(&report);
+    *ret = answer == BISECT_FOUND  ? STATUS_PASSED
+           : answer == BISECT_OPEN ? STATUS_INSUFFICIENT
+                                   : STATUS_UNKNOWN;
+    return 0;
+}
+
+int
+bisect_run(const struct bisect_options *options, enum run_status *ret,
+           struct error *err)
+{
+    struct bisect b = {.options = options};
+    int result = -1;
+
+    pool_init(&b.pool, options->runner);
+    b.pool.lanes_wanted = (unsigned)options->lanes;
+    b.pool.budget_ns = options->budget_ns;
+    if (bisect_open(&b, err) == 0 && bisect_search(&b, err) == 0)
+        result = bisect_finish(&b, ret, err);
+    worktree_close(&b.worktree);
+    counts_release(&b.uncounted);
+    strings_release(&b.signatures);
+    failure_rate_release(&b.rate);
+    bisect_history_release(&b.history);
+    bisect_state_release(&b.state);
+    arena_release(&b.arena);
+    pool_release(&b.pool);
+    return result;
+}

@@ -1,0 +1,162 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""'ordeal bisect' under simulation, with real git repositories and builds."""
+import json
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import Callable
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parent / "../lib"))
+import host  # noqa: E402
+
+host.need("git", "package:python3-jsonschema")
+import jsonschema  # noqa: E402
+from simulated import (HERE, INFRA, INSUFFICIENT, KILLED, PASSED, UNKNOWN, USAGE,  # noqa: E402
+                       VIOLATION, World, bug, run_tests, scenario)
+
+STALE = "linearizable: stale read"
+BISECT = "bisect ./row.yaml --build 'sh build' --format json"
+
+
+def git(w: World, *words: str) -> str:
+    return subprocess.run(["git", "-c", "user.name=x", "-c", "user.email=x@example.org", *words],
+                          cwd=w.home, check=True, text=True, capture_output=True).stdout.strip()
+
+
+def commit(w: World, tag: str, code: str, file: str = "main.src") -> str:
+    (w.home / file).write_text(f"{tag} {code}\n")
+    git(w, "add", file, "build", "kv/system.yaml")
+    git(w, "commit", "-m", f"Commit {tag} \x1b[31m")
+    git(w, "tag", tag)
+    return git(w, "rev-parse", "HEAD")
+
+
+def history(w: World, codes: str, probability: float = 1) -> list[str]:
+    """Makes a commit for each word. The server is built, and the user's own has the bug."""
+    w.keys["bugs"] = [bug(STALE, "pause", probability=probability) | {"code": "BUG"},
+                      bug("unexpected_exit: kv") | {"code": "CRASH"}]
+    w.write("row.yaml", scenario("row", "pause"))
+    w.append("kv/server", "BUG")
+    w.append("build", "! grep TYPO *.src && { grep NOTHING *.src || cat *.src >>kv/server; }\n")
+    git(w, "init", "-b", "main")
+    return [commit(w, f"c{i}", code) for i, code in enumerate(codes.split())]
+
+
+def wait_until(condition: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+
+
+def is_clean(w: World) -> bool:
+    return not w.paths("cache/worktrees/*") and not w.paths(".git/worktrees/*")
+
+
+def test_it_finds_a_rare_bug_before_a_lucky_good_commit(w: World) -> None:
+    ids = history(w, "ok ok ok BUG BUG BUG BUG BUG", 0.4)
+    w.append("main.src", "unfinished work")
+    before = git(w, "status", "-sb", "-uno")
+    found = w.run(BISECT + " --good c5 --lanes 2", PASSED).json
+    assert (found["commit"], found["range"]) == (ids[3], [ids[3]]), found
+    assert Path(w.home, found["bundle"], "manifest.json").exists()
+    assert len(w.paths("runs/bisects/*/runs/row/2*")) <= 5
+    assert git(w, "status", "-sb", "-uno") == before and is_clean(w)
+
+
+def test_a_bundle_from_another_host_tests_this_checkout(w: World) -> None:
+    ids = history(w, "ok BUG BUG")
+    w.checkout("ci")
+    w.append("ci/kv/server", "BUG")
+    w.run("run ../row.yaml --clients 7", VIOLATION, where="ci")
+    shutil.copytree(w.home / "ci/runs/latest", w.home / "download")
+    shutil.rmtree(w.home / "ci")
+    done = w.run("bisect ../download --build 'sh build'", PASSED, where="kv")
+    assert f"first bad commit, with 99 % confidence: {ids[1][:10]} Commit c1" in done.out
+    assert f"of {w.home}\n" in done.err and "\x1b" not in done.out
+    assert all("7" in t["options"] and "--plan" in t["options"] for t in w.trials()[1:])
+
+
+def test_commits_that_cannot_be_tested_leave_a_range(w: World) -> None:
+    ids = history(w, "ok ok CRASH NOTHING ok,TYPO BUG BUG")
+    found = w.run(BISECT + " --good c0", UNKNOWN).json
+    assert (found["commit"], found["range"]) == (None, ids[5:1:-1]), found
+    schemas = json.loads((HERE / "../../docs/schemas/output.json").read_text())
+    jsonschema.validate(found, schemas["definitions"]["bisect"])
+    assert w.run("bisect --resume last --build 'cp main.src kv/server' --format json",
+                 PASSED).json["commit"] == ids[5]
+
+
+def test_a_bug_on_a_merged_branch(w: World) -> None:
+    history(w, "ok ok ok ok")
+    git(w, "checkout", "-b", "side", "c1")
+    ids = [commit(w, f"s{i}", code, "side.src") for i, code in enumerate(["ok", "BUG", "BUG"])]
+    git(w, "checkout", "main")
+    git(w, "merge", "side")
+    assert w.run(BISECT + " --good c3", PASSED).json["commit"] == ids[1]
+
+
+def test_a_bug_that_returned_is_not_traced_to_its_first_life(w: World) -> None:
+    ids = history(w, "ok BUG BUG BUG ok BUG")
+    assert w.run(BISECT + " --good c4", PASSED).json["commit"] == ids[5]
+
+
+def test_it_names_no_commit_without_both_ends(w: World) -> None:
+    history(w, "BUG BUG ok")
+    w.write("row.yaml", scenario("row", "pause") | {
+        "failure_rate": {"failed": 9, "runs": 10, "faults": {"pause": 1}}})
+    assert w.run(BISECT + " --bad c1", UNKNOWN).json["answer"] == "no good commit"
+    assert w.run(BISECT, UNKNOWN).json["answer"] == "not reproduced"
+    assert "cannot be tested" in w.run(BISECT, INFRA, harmless_faults=["pause"]).err
+    assert "what --build makes" in w.run("bisect row.yaml", INFRA).err
+    assert is_clean(w)
+
+
+def test_no_mishap_loses_a_run_or_leaves_a_worktree(w: World) -> None:
+    ids = history(w, "ok ok ok BUG BUG BUG")
+    resume = "bisect --resume last --format json"
+    assert ids[3] in w.run(BISECT + " --budget 15s", INSUFFICIENT).json["range"]
+    for after in 4, 5, 7:
+        for mishap, status in (("kill", KILLED), ("lose-host", KILLED),
+                               ("interrupt", INSUFFICIENT), ("fill-disk", INFRA)):
+            w.run(resume, status, mishap=mishap, after=after)
+            wait_until(lambda: is_clean(w))
+    # A host that loses its power removes nothing.
+    git(w, "worktree", "add", "--detach",
+        "cache/worktrees/" + w.load("runs/bisects/*/bisect.json")["worktree"])
+    found = w.run(resume, PASSED).json
+    assert found["commit"] == ids[3] and is_clean(w)
+    assert (sum(one["passed"] for one in found["tested"]) ==
+            sum(t["status"] == "passed" for t in w.trials()))
+    assert w.run(resume.replace("last", found["directory"])).json["runs"] == found["runs"]
+
+
+def test_a_build_does_not_outlive_a_killed_bisection(w: World) -> None:
+    history(w, "ok BUG")
+    w.append("hang", f"exec 9>{w.home}/building; flock 9\n"
+                     "kill -KILL $(cut -d' ' -f4 /proc/$PPID/stat); sleep 1000\n")
+    w.run(f"bisect row.yaml --build '. {w.home}/hang'", KILLED)
+    subprocess.run(["flock", "-w", "60", w.home / "building", "true"], check=True)
+    wait_until(lambda: is_clean(w))
+
+
+def test_mistakes_are_named(w: World) -> None:
+    w.write("row.yaml", scenario("row"))
+    assert "no git checkout" in w.run(BISECT, USAGE).err
+    history(w, "ok BUG")
+    w.run("run row.yaml", PASSED, bugs=[])
+    for words, text in (("", "has no violation"), ("c0", "--good and --bad"),
+                        ("kv", "not the bundle"), ("kv/system.yaml", "not a scenario"),
+                        ("row.yaml --good c9", "no commit 'c9'"),
+                        ("row.yaml --good c1 --bad c0", "not older"),
+                        ("--resume last", "no unfinished"), ("--resume kv", "no bisect.json")):
+        assert text in w.run("bisect " + words, USAGE).err, words
+    assert not w.paths("runs/bisects")
+
+
+if __name__ == "__main__":
+    sys.exit(run_tests(globals()))
