@@ -51,8 +51,14 @@ upgrade_count_responses(struct opportunities *o)
         if (ops->end[op] != TABLE_NONE)
             opportunities_add_old_write(o, first, ops->invoke[op]);
     }
-    opportunities_explain(o, PROPERTY_UPGRADE, "raise the rate",
-                          "one of the releases answered no operation");
+    /* Responses that were counted are discarded only for lack of a checker. */
+    if (o->of[PROPERTY_UPGRADE].total > 0)
+        opportunities_explain(
+            o, PROPERTY_UPGRADE, "give the workload a model or a checker",
+            "no checker compares the responses of the releases");
+    else
+        opportunities_explain(o, PROPERTY_UPGRADE, "raise the rate",
+                              "one of the releases answered no operation");
 }
 
 /* A job that waited across the upgrade is an old write, if its loss would have

@@ -231,6 +231,8 @@ def losses() -> None:
     late_kill = missing(promise="at_most_once").fault(9, "kill").wait()
     case("but not long before it", late_kill, LOST)
     case("unless other jobs waited so long", late_kill.submit(2, 8).call(7, 8), VALID)
+    case("however long the lease", missing(promise="at_most_once", lease="30s").fault(9, "kill")
+         .wait(), LOST)
     case("and without one", missing(promise="at_most_once").wait(), LOST)
     case("a long lease, and no fault", missing(lease="4h").wait(), LOST)
     case("or a much later one", missing(lease="4h").fault(60, "kill").wait(), LOST)
@@ -301,7 +303,8 @@ def schedules() -> None:
     case("a schedule that stops", ticking(11), "schedule: stopped")
     claim("behind a long lease", ticking(5, lease="1h").fault(4, "kill"), "schedule", "state",
           "untested")
-    revived = ticking(6).job(25, 4).fault(30, "kill").call(32, None, tick=32).call(33, None, tick=33)
+    revived = ticking(6).job(25, 4).fault(30, "kill")
+    revived.call(32, None, tick=32).call(33, None, tick=33)
     case("one that a restart revives", revived, "schedule: stopped")
     case("a gap after a fault", revived.fault(5.5, "kill"), VALID)
     case("no tick at all", ticking(0), "unknown")

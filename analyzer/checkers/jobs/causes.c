@@ -306,10 +306,13 @@ causes_add_waits(struct causes *c)
             continue;
         p.from_s = causes_time(t, job->submitted);
         p.to_s = causes_time(t, job->completed);
-        c->shortest_wait_s = MIN(c->shortest_wait_s, p.to_s - p.from_s);
         periods_add(&c->waits, p);
+        p.to_s -= p.from_s;
+        periods_add(&c->wait_lengths, p);
+        c->shortest_wait_s = MIN(c->shortest_wait_s, p.to_s);
     }
     periods_finish(&c->waits);
+    periods_finish(&c->wait_lengths);
 }
 
 void
@@ -360,6 +363,7 @@ causes_release(struct causes *c)
     free(c->delays.items);
     free(c->failures.items);
     free(c->waits.items);
+    free(c->wait_lengths.items);
 }
 
 /* ---- asking ---- */
@@ -497,13 +501,19 @@ causes_find_habit(const struct causes *c, const struct job_call *call,
                : NULL;
 }
 
+/* Its turn comes when all earlier jobs have run. Queues need not keep the
+ * order, so the margin grows with the longest wait so far. */
 double
-causes_turn(const struct causes *c, const struct job_record *job)
+causes_overdue(const struct causes *c, const struct job_record *job)
 {
     double accepted_s = causes_time(c->table, job->accepted);
+    double longest_s = periods_before(&c->wait_lengths, accepted_s).to_s;
+    double turn_s = fmax(accepted_s + c->shortest_wait_s,
+                         periods_before(&c->waits, accepted_s).to_s);
 
-    return fmax(accepted_s + c->shortest_wait_s,
-                periods_before(&c->waits, accepted_s).to_s);
+    if (!isfinite(longest_s))
+        return turn_s + c->lease_s;
+    return turn_s + fmin(c->lease_s, fmax(NOTICE_S, 2 * longest_s));
 }
 
 struct cause

@@ -48,10 +48,11 @@ struct causes {
     double last_s;   /* when the last cause ended; -INFINITY: there is none */
     uint32_t linked; /* the event since which all nodes reach the service */
     struct periods faults, rollbacks, delays, failures;
-    struct periods shared;     /* the faults without the workers' outages */
-    struct periods deaths;     /* the moments at which those began */
-    struct node_causes *nodes; /* by name */
-    struct periods waits;      /* of completed jobs, from their submissions */
+    struct periods shared;       /* the faults without the workers' outages */
+    struct periods deaths;       /* the moments at which those began */
+    struct node_causes *nodes;   /* by name */
+    struct periods waits;        /* of completed jobs, from their submissions */
+    struct periods wait_lengths; /* the same, with lengths for their ends */
     double shortest_wait_s;
 };
 
@@ -79,8 +80,8 @@ struct cause causes_of_lost_lane(const struct causes *c,
 const char *causes_find_habit(const struct causes *c,
                               const struct job_call *call, uint32_t event);
 
-/* Returns when the turn of an accepted job had come. */
-double causes_turn(const struct causes *c, const struct job_record *job);
+/* Returns by when an accepted job should have run. */
+double causes_overdue(const struct causes *c, const struct job_record *job);
 
 /* Returns the job's first call that went wrong, if it was before the event. */
 struct cause causes_of_own_call(const struct causes *c,

@@ -22,7 +22,7 @@ debts_find_fault(const struct causes *c, const struct job_record *job,
                               !(all->items[i].traits & trait)))
         i++;
     return i < all->count && causes_time(c->table, all->items[i].begun.event) <
-                                 causes_turn(c, job) + c->lease_s
+                                 causes_overdue(c, job)
                ? i
                : all->count;
 }
@@ -51,7 +51,7 @@ debts_find(const struct causes *c, const struct job_record *job)
 {
     const struct jobs *j = c->table->jobs;
     double from_s = causes_time(c->table, job->submitted);
-    double to_s = causes_turn(c, job) + c->lease_s;
+    double to_s = causes_overdue(c, job);
     struct cause call = cause_or(causes_of_own_call(c, job, TABLE_NONE),
                                  causes_of_batch(c, from_s, to_s));
     struct cause any = cause_or(call, causes_between(c, from_s, to_s));

@@ -18,7 +18,7 @@ struct job_losses {
     uint32_t first[DEBT_DENIED + 1]; /* jobs */
     uint32_t accepted, called;
     uint32_t ignored; /* open, and submitted after the last call of any job */
-    bool untouched;   /* the first open job was overdue before any cause */
+    bool untouched;   /* an open job was overdue before any cause */
     struct debt *debts;
 };
 
@@ -96,7 +96,7 @@ lost_count_untouched(struct checker_run *run, const struct causes *c)
 
         if (job->accepted != TABLE_NONE && job->completed != TABLE_NONE &&
             causes_between(c, causes_time(t, job->submitted),
-                           causes_turn(c, job) + c->lease_s)
+                           causes_overdue(c, job))
                     .name == NULL)
             opportunities_add_under(run->opportunities, run->property, 0);
     }
@@ -122,12 +122,10 @@ lost_count(const struct causes *c, struct debt *debts, uint32_t end)
         l.accepted++;
         l.called += job->first_call != TABLE_NONE;
         l.ignored += debts[i].kind == DEBT_OPEN && job->submitted > last_call;
+        l.untouched |=
+            debts[i].kind == DEBT_OPEN && !backlog_awaits_lease(j) &&
+            causes_between(c, -INFINITY, causes_overdue(c, job)).name == NULL;
     }
-    l.untouched = l.counts[DEBT_OPEN] > 0 && !backlog_awaits_lease(j) &&
-                  causes_between(c, -INFINITY,
-                                 causes_turn(c, &j->items[l.first[DEBT_OPEN]]) +
-                                     CAUSES_AFTERMATH_S)
-                          .name == NULL;
     return l;
 }
 
