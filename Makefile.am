@@ -24,6 +24,7 @@ pkgdatadir = $(datadir)/ordeal
 
 include base/local.mk
 include harness/local.mk
+include harness/run/directed/local.mk
 include harness/run/session/local.mk
 include harness/run/subject/local.mk
 include harness/nodes/remote/local.mk

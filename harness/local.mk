@@ -80,7 +80,6 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/roles.c %D%/suites/gate/roles.h \
 	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
 	%D%/suites/gate/summary.c \
-	%D%/suites/gate/upgrades.c %D%/suites/gate/upgrades.h \
 	%D%/suites/gate/test-results-file.c \
 	%D%/suites/gate/test-results.h \
 	%D%/suites/hunt/aim.c \
@@ -100,7 +99,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/hunt/pair-space.c %D%/suites/hunt/pair-trials.c \
 	%D%/suites/hunt/pairs.c %D%/suites/hunt/pairs.h \
 	%D%/suites/hunt/focus/focus.c %D%/suites/hunt/focus/focus.h \
-	%D%/suites/hunt/focus/optional.c %D%/suites/hunt/focus/steps.c \
+	%D%/suites/hunt/focus/optional.c \
 	%D%/suites/hunt/focus/sorts.c %D%/suites/hunt/focus/sorts.h \
 	%D%/suites/hunt/places.c \
 	%D%/suites/hunt/recordings.c %D%/suites/hunt/saved-states.c \

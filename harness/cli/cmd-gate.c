@@ -82,7 +82,8 @@ gate_add_classes(const struct subject *s, json_t *names, const char *word,
     return found;
 }
 
-/* Sets 'only' to the canaries, and the classes of the named faults. */
+/* Sets 'only' to the canaries, the classes of the named faults, and the rows
+ * of the named trials. */
 static int
 gate_choose_classes(const struct command *self, struct gate_options *o,
                     const char *list, struct buf *only)
@@ -105,7 +106,7 @@ gate_choose_classes(const struct command *self, struct gate_options *o,
             strings_add(&classes, word);
         for (size_t i = 0; i < all.count; i++)
             found |= gate_add_classes(&all.items[i], names, word, &classes);
-        if (!found)
+        if (!found && !subjects_find_trial(&all, word, &classes))
             return usage_error(self, "--nemesis: no row has '%s'%s", word,
                                fault_names_suggest(word).text);
     }

@@ -33,6 +33,7 @@
 struct listing {
     json_t *rows;
     const struct system *system; /* only what it supports; NULL: everything */
+    const char *system_name;     /* as the user gave it */
 };
 
 static void
@@ -129,6 +130,18 @@ list_nemeses(struct listing *l)
 }
 
 static void
+list_trials(struct listing *l)
+{
+    json_auto_t *all = adhoc_list_trials(
+        l->system == NULL ? NULL : target_system_path(l->system_name));
+    const char *name;
+    json_t *description;
+
+    json_object_foreach (all, name, description)
+        list_add(l, name, json_string_value(description));
+}
+
+static void
 list_scenarios(struct listing *l)
 {
     struct error err = {0};
@@ -211,6 +224,7 @@ static const struct list_kind {
     {"faults", "kinds of faults: --nemesis NAME,NAME", list_faults},
     {"classes", "names for groups of faults: --nemesis NAME", list_classes},
     {"nemeses", "fault schedules: --nemesis NAME", list_nemeses},
+    {"trials", "plans for one kind of bug each: --nemesis NAME", list_trials},
     {"scenarios", "complete tests: ordeal run SCENARIO", list_scenarios},
     {"suites", "lists of scenarios: ordeal gate SUITE", list_suites},
     {"protocols", "built-in clients: ordeal system new --protocol NAME",
@@ -281,7 +295,7 @@ command_list_rows(const char *kind, const char *system_name)
     struct system *system =
         system_name == NULL ? NULL
                             : list_load_system(system_name, &(struct error){0});
-    struct listing l = {.system = system};
+    struct listing l = {.system = system, .system_name = system_name};
 
     if (system_name != NULL && system == NULL)
         return NULL;
@@ -318,7 +332,7 @@ list_main(const struct command *self, int argc, char **argv)
     if (name != NULL && (system = list_load_system(name, &err)) == NULL)
         return command_failed(self, &err);
     s.word = count == 0 ? NULL : argv[0];
-    if (!list_fill(&(struct listing){rows, system}, s.word, &s)) {
+    if (!list_fill(&(struct listing){rows, system, name}, s.word, &s)) {
         if (s.text[0] == '\0')
             help_suggest(&s, s.word);
         return usage_error(self, "no list '%s'%s", s.word, s.text);
@@ -336,7 +350,8 @@ const struct command command_list = {
     .synopsis = "[KIND [SYSTEM]] [options]",
     .summary = "list systems, workloads, faults, protocols and other names",
     .details = "KIND is systems, workloads, faults, classes, nemeses, "
-               "scenarios, suites,\nprotocols, examples or knobs. 'ordeal help "
+               "trials, scenarios,\nsuites, protocols, examples or knobs. "
+               "'ordeal help "
                "NAME' explains an entry.",
     .run = list_main,
 };

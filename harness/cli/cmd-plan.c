@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/json-get.h"
 #include "base/log.h"
 #include "base/print.h"
 #include "base/rng.h"
@@ -34,6 +35,9 @@ struct plan_options {
 static void
 plan_print_faults(const struct scenario *s, const struct plan *p)
 {
+    json_t *item;
+    size_t i;
+
     printf("%s: %u nodes, %lld s, seed %" PRIu64 ", %u faults\n", s->id,
            p->node_count, (long long)(p->window_ns / NS_PER_S), p->seed,
            plan_fault_count(p) + (unsigned)steps_count(s->steps, STEP_FAULT));
@@ -45,6 +49,9 @@ plan_print_faults(const struct scenario *s, const struct plan *p)
                p->durability_max, p->node_count);
     if (p->overflow[0] != '\0')
         printf("%s\n", p->overflow);
+    json_array_foreach (s->untested_faults, i, item)
+        printf("not tested: %s: %s\n", json_get_text(item, "fault"),
+               json_get_text(item, "reason"));
 }
 
 /* 'name' NULL: the ad hoc scenario of the options. */
@@ -68,10 +75,10 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
     }
     if (slips_check(s, s->workload, err) < 0)
         return -1;
-    result = plan_build_for(system, s->schedule,
-                            o->seed == UINT64_MAX ? rng_fresh_seed() : o->seed,
-                            o->window_ns != 0 ? o->window_ns : s->window_ns,
-                            (unsigned)s->node_count, &plan, err);
+    result = plan_build_for(
+        system, s->schedule, o->seed == UINT64_MAX ? rng_fresh_seed() : o->seed,
+        name != NULL && o->window_ns != 0 ? o->window_ns : s->window_ns,
+        (unsigned)s->node_count, &plan, err);
     if (result == 0)
         result = plan_check_system(&plan, system, err);
     if (result == 0)

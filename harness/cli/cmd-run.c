@@ -151,6 +151,13 @@ run_command_operands(struct run_command *c)
     s = adhoc_scenario(&c->adhoc, &o->target, &err);
     if (s == NULL)
         return command_failed(c->self, &err);
+    if (o->window_ns != 0 && o->window_ns < s->window_ns) {
+        log_warning(
+            "run",
+            "the steps of '%s' take up to %g s, which is more than --time",
+            c->adhoc.nemesis, (double)s->window_ns / 1e9);
+        o->window_ns = s->window_ns;
+    }
     o->adhoc = &c->adhoc;
     c->adhoc_id = TAKE(s->id);
     c->scenario_count = 1;

@@ -294,6 +294,7 @@ complete_from_lists(struct completing *c, const char *word)
                                            {"--system", "systems"},
                                            {"--nemesis", "faults"},
                                            {"--nemesis", "nemeses"},
+                                           {"--nemesis", "trials"},
                                            {"--nemesis", "classes"},
                                            {"gate", "systems"},
                                            {"hunt", "systems"},

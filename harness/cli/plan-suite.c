@@ -16,6 +16,7 @@
 #include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/providers/list.h"
 #include "harness/suites/gate/providers/subjects.h"
+#include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/results.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/gate/suite-file.h"
@@ -79,12 +80,15 @@ static void
 plan_print_text(const struct gate_state *state, const char *basis,
                 int64_t total_ns, unsigned lanes)
 {
+    CLEANUP(buf_release) struct buf gaps = {.max = GATE_REPORT_BYTES_MAX};
     int64_t blocked_ns = 0, overhead_ns = budget_overhead_ns(state);
 
     printf("%-40s %-8s %-9s %7s  %s\n", "SCENARIO", "SYSTEM", "PROVIDER",
            "WINDOW", "STATE");
     FOR_EACH (row, state->rows)
         plan_print_row(row);
+    promises_put_not_tested(&gaps, state);
+    fputs(buf_text(&gaps), stdout);
     if (basis != NULL)
         printf("\n%s", basis);
     printf("\nThe rows take about %lld min in %u %s.\n",

@@ -13,6 +13,7 @@
 #include "harness/run/adhoc.h"
 #include "harness/run/aimed.h"
 #include "harness/run/call-faults.h"
+#include "harness/run/directed/table.h"
 #include "harness/run/walk.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/scenario-compose.h"
@@ -57,6 +58,7 @@ struct adhoc_schedule {
     json_t *blocks; /* schedules of shipped nemeses */
     struct buf id;
     json_t *untested; /* default faults that host or provider cannot inject */
+    struct buf *dropped; /* what a standard run has no time for */
 };
 
 /* A system that names no primary gets the same faults on any nodes. */
@@ -182,11 +184,18 @@ adhoc_add_class(struct adhoc_schedule *s, const char *word, struct error *err)
                                "no fault of '%s' applies to this system on "
                                "provider '%s' ('ordeal list classes')",
                                word, s->provider->name);
+    if (directed_find(word) != NULL)
+        return error_set(err, ERROR_CONFIG,
+                         "the trial '%s' brings its own faults; name no other, "
+                         "and no parameters",
+                         word);
+    FOR_EACH (trial, directed_table)
+        suggest_consider(&close, trial->name);
     suggest_consider(&close, WALK_NAME);
     suggest_consider_all(&close, catalog_nemeses());
     return error_set(err, ERROR_CONFIG,
                      "no fault or nemesis '%.80s' ('ordeal list faults', "
-                     "'ordeal list nemeses')%s",
+                     "'ordeal list nemeses', 'ordeal list trials SYSTEM')%s",
                      word, close.text);
 }
 
@@ -390,6 +399,12 @@ adhoc_role_phase(const struct adhoc_schedule *s, int64_t length_ns)
                      faults);
 }
 
+static void
+adhoc_drop(const struct adhoc_schedule *s, const char *what)
+{
+    buf_printf(s->dropped, "%s%s", s->dropped->len == 0 ? "" : ", ", what);
+}
+
 /*
  * Returns the schedule of a run without --nemesis. It looks for early
  * acknowledgements until its mix begins. A window that is long enough ends with
@@ -404,11 +419,17 @@ adhoc_standard(const struct adhoc_schedule *s, const struct adhoc *a)
     int64_t shared_ns = a->window_ns / ADHOC_AIMED_SHARE_OF_TWO;
     json_t *mix, *whole;
 
-    if (a->window_ns >= ADHOC_AIMED_WINDOW_NS_MIN) {
-        kills = adhoc_filter(s, aimed_commit_kills(s->system, a->workload));
-        roles = adhoc_role_phase(s, json_array_size(kills) > 0
-                                        ? shared_ns
-                                        : share_ns - PLAN_HEAL_RESERVE_NS);
+    kills = adhoc_filter(s, aimed_commit_kills(s->system, a->workload));
+    roles = adhoc_role_phase(s, json_array_size(kills) > 0
+                                    ? shared_ns
+                                    : share_ns - PLAN_HEAL_RESERVE_NS);
+    if (a->window_ns < ADHOC_AIMED_WINDOW_NS_MIN) {
+        if (json_array_size(kills) > 0)
+            adhoc_drop(s, directed_commit_kills.name);
+        if (roles != NULL)
+            adhoc_drop(s, "the faults for each role");
+        json_decref(TAKE(kills));
+        json_decref(TAKE(roles));
     }
     if (roles != NULL && json_array_size(kills) > 0)
         mix_ns -= 2 * shared_ns;
@@ -445,6 +466,12 @@ adhoc_standard_with_calls(json_t *root, const struct adhoc_schedule *s,
     json_auto_t *usual = NULL;
     struct adhoc rest = *a;
 
+    FOR_EACH (class, calls.dropped) {
+        CLEANUP_FREE char *what =
+            xasprintf("faults of %s-%s", directed_calls.name, class);
+
+        adhoc_drop(s, what);
+    }
     if (calls.count == 0)
         return adhoc_standard(s, a);
     if (a->window_may_grow)
@@ -504,9 +531,10 @@ adhoc_add_nemesis(json_t *root, const struct adhoc *a,
                   json_t *untested, struct error *err)
 {
     json_auto_t *kinds = json_array(), *blocks = json_array();
-    struct adhoc_schedule s = {system,  provider, node_count,
-                               kinds,   blocks,   {.max = ERROR_TEXT_MAX},
-                               untested};
+    CLEANUP(buf_release) struct buf dropped = {.max = ERROR_TEXT_MAX};
+    struct adhoc_schedule s = {system,   provider, node_count,
+                               kinds,    blocks,   {.max = ERROR_TEXT_MAX},
+                               untested, &dropped};
     CLEANUP_FREE char *words = a->nemesis == NULL ? NULL : xstrdup(a->nemesis);
     char *rest = words, *word = NULL;
     int result = 0;
@@ -524,6 +552,12 @@ adhoc_add_nemesis(json_t *root, const struct adhoc *a,
         result = adhoc_add_word(&s, word, err);
     if (result == 0)
         adhoc_set_schedule(root, &s, a);
+    if (dropped.len > 0)
+        json_array_append_new(
+            untested, json_pack("{s:s, s:s, s:s+, s:s}", "fault",
+                                "a part of the default plan", "class", "aimed",
+                                "reason", "the window is too short for ",
+                                buf_text(&dropped), "remedy", "raise --time"));
     buf_release(&s.id);
     return result;
 }

@@ -194,12 +194,16 @@ adhoc_scenario(const struct adhoc *given, const struct target *t,
     if (workload == NULL)
         return NULL;
     a.workload = workload;
-    root = adhoc_root(a.workload, t->system, a.window_ns);
     a.window_may_grow = given->window_ns == 0 && !adhoc_walks(&a);
-    if (a.window_may_grow)
-        json_object_set_new(root, "await_restarts", json_true());
-    if (adhoc_complete(root, untested, &a, t, err) < 0)
+    if (adhoc_trial(given, t, untested, &root, err) < 0)
         return NULL;
+    if (root == NULL) {
+        root = adhoc_root(a.workload, t->system, a.window_ns);
+        if (!adhoc_walks(&a))
+            json_object_set_new(root, "await_restarts", json_true());
+        if (adhoc_complete(root, untested, &a, t, err) < 0)
+            return NULL;
+    }
     s = scenario_from_json(NULL, root, err);
     if (s == NULL)
         return NULL;

@@ -42,4 +42,14 @@ int adhoc_add_nemesis(json_t *root, const struct adhoc *a,
                       const struct provider_ops *provider, unsigned node_count,
                       json_t *untested, struct error *err);
 
+/* If the nemesis is a directed trial or one of its variants, sets '*ret' to a
+ * new scenario's object, and appends the variants that it leaves out to
+ * 'untested'. Its window may be longer than the user's. CONFIG errors. */
+int adhoc_trial(const struct adhoc *a, const struct target *t, json_t *untested,
+                json_t **ret, struct error *err);
+
+/* Returns {NAME: DESCRIPTION} for each directed trial, and for the variants
+ * that the system (may be NULL) has on local nodes. New reference. */
+json_t *adhoc_list_trials(const char *system);
+
 #endif

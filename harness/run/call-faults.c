@@ -25,6 +25,7 @@ struct call_choice {
     const struct system *system;
     unsigned node_count;
     int64_t budget_ns;
+    int64_t reserved_ns; /* for a later row */
     struct call_faults chosen;
     bool stretches[CALL_FAULTS_MAX];
 };
@@ -62,10 +63,15 @@ call_add(struct call_choice *c, const json_t *row, json_t *keys)
 
     json_object_update_new(entry, keys);
     json_object_set_new(entry, "optional", json_true());
-    if (all->count == CALL_FAULTS_MAX ||
-        all->length_ns + period_ns > c->budget_ns ||
-        !system_tolerates(c->system, class) || !call_is_possible(c, entry))
+    if (json_get_bool(row, "reserved"))
+        c->reserved_ns = 0;
+    if (!system_tolerates(c->system, class) || !call_is_possible(c, entry))
         return;
+    if (all->count == CALL_FAULTS_MAX ||
+        all->length_ns + period_ns + c->reserved_ns > c->budget_ns) {
+        strings_add(&all->dropped, class);
+        return;
+    }
     all->length_ns += period_ns;
     c->stretches[all->count] = json_get_bool(row, "outlasts_lease");
     all->items[all->count++] =
@@ -120,6 +126,18 @@ call_outlast(struct call_choice *c, int64_t lease_ns)
     }
 }
 
+static void
+call_reserve(struct call_choice *c, const json_t *row)
+{
+    const char *fault = json_get_text(json_object_get(row, "entry"), "fault");
+    int64_t period_ns = call_read_ns(row, "period");
+
+    if (json_get_bool(row, "reserved") &&
+        system_tolerates(c->system, fault_names_class(fault)) &&
+        c->chosen.length_ns + period_ns <= c->budget_ns)
+        c->reserved_ns = period_ns;
+}
+
 struct call_faults
 call_faults_of(const struct system *s, unsigned node_count,
                const char *workload, int64_t budget_ns)
@@ -135,6 +153,8 @@ call_faults_of(const struct system *s, unsigned node_count,
     table = yaml_load_data(CALL_TABLE, &(struct error){0});
     c.chosen.length_ns = c.chosen.calm_ns =
         MIN(CALL_CALM_NS, budget_ns / CALL_CALM_SHARE);
+    json_array_foreach (json_object_get(table, "calls"), i, row)
+        call_reserve(&c, row);
     json_array_foreach (json_object_get(table, "calls"), i, row) {
         if (json_get_bool(row, "each_store"))
             call_add_each_store(&c, row);
@@ -149,6 +169,7 @@ call_faults_of(const struct system *s, unsigned node_count,
 void
 call_faults_release(struct call_faults *all)
 {
+    strings_release(&all->dropped);
     for (unsigned i = 0; i < all->count; i++) {
         free(all->items[i].kind);
         json_decref(all->items[i].entry);

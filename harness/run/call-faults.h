@@ -13,6 +13,7 @@
 #ifndef ORDEAL_HARNESS_RUN_CALL_FAULTS_H
 #define ORDEAL_HARNESS_RUN_CALL_FAULTS_H
 
+#include "base/collections.h"
 #include "systems/system.h"
 
 #define CALL_FAULTS_CLASS "downstream"
@@ -34,7 +35,8 @@ struct call_faults {
     struct call_fault items[CALL_FAULTS_MAX];
     unsigned count;
     int64_t calm_ns;
-    int64_t length_ns; /* of all periods together */
+    int64_t length_ns;      /* of all periods together */
+    struct strings dropped; /* the classes of the faults that did not fit */
 };
 
 /* Returns none unless the workload leads to calls. */

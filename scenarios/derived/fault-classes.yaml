@@ -103,7 +103,7 @@ membership:
   faults:
     - {fault: member-replace, target: one, min_nodes: 3}
     - {fault: member-replace, target: primary, min_nodes: 3}
-# With a 'previous' release, harness/suites/gate/upgrades.c plans the rows of these two.
+# With a 'previous' release, harness/run/directed/upgrades.c plans the rows of these two.
 upgrade:
   alone: true
   faults:

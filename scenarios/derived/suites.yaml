@@ -4,6 +4,7 @@
 # With 'sparse', only the first workload has a row for each class. With 'vary',
 # the duration of each fault is drawn, also from below the failover time.
 # With 'walk', the first workload has a crash walk of at most that long.
+# With 'directed', it has all directed trials, and not only the basic ones.
 ci:
   description: Each class of faults and each workload once, briefly. For each change.
   sparse: true
@@ -17,10 +18,12 @@ nightly:
   window: 2m
   walk: 10m
   vary: true
+  directed: true
 release-gate:
   description: Each workload under each class of faults, for ten minutes or more.
   rounds: 10
   window: 10m
   walk: 30m
   vary: true
+  directed: true
   release: true

@@ -6,13 +6,13 @@
 # promise, 'canary' has a 'tamper' (docs/reference/SCENARIOS.md) and says what it 'does'.
 # Its 'workload' overrides parameters. 'weak_canary' replaces it for a system
 # that names its isolation level. A hunt shares its trials by 'weight' (1),
-# and draws no rate above 'rate_max'.
+# and draws no rate above 'rate_max'. In one with 'lasting', no later write hides a loss.
 register:
   weight: 3
   promise: linearizable reads, writes and CAS
   canary: {workload: {weights: {read: 60, write: 40}}} # a CAS would excuse blind reads
 append: {promise: isolation of transactions on lists, weight: 3}
-set: {promise: no acknowledged element is lost, weight: 3}
+set: {promise: no acknowledged element is lost, weight: 3, lasting: true}
 kv: {promise: "linearizable get, put and append", weight: 3}
 queue:
   promise: no message is lost or invented

@@ -49,6 +49,22 @@ calibration_step_ns(const struct calibration *c)
     return MAX(c->scale_ns, calibration_node_restart_ns(c));
 }
 
+/* Returns the duration of a fault that causes a failover. */
+static inline int64_t
+calibration_hold_ns(const struct calibration *c)
+{
+    return c->scale_ns * 3 / 2 + NS_PER_S;
+}
+
+/* Returns the whole seconds for a fault of this duration and the recovery. */
+static inline int64_t
+calibration_period_ns(const struct calibration *c, int64_t fault_ns)
+{
+    int64_t recovery_ns = MAX(c->scale_ns, calibration_restart_ns(c));
+
+    return roundup(fault_ns + recovery_ns + NS_PER_S / 2, NS_PER_S);
+}
+
 /* Typical figures, for a plan that starts nothing. */
 struct calibration calibration_assumed(const struct subject *s);
 

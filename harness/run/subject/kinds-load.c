@@ -6,11 +6,13 @@
 
 #include "base/json-get.h"
 #include "base/schema.h"
+#include "base/yaml.h"
 #include "harness/run/subject/kinds.h"
 #include "nemesis/fault/fault.h"
 #include "nemesis/plan/fault-names.h"
 #include "systems/knobs.h"
 
+#define KINDS_SEQUENCES "scenarios/derived/sequences.yaml"
 #define KINDS_FAULT_WEIGHT 4 /* that of a typical kind */
 #define KINDS_ACTION_WEIGHT 4
 
@@ -225,7 +227,9 @@ kinds_open(struct kinds *k, const struct subject *subject,
     *k = (struct kinds){.subject = subject,
                         .calibration = c,
                         .table = fault_names_load_kinds(err)};
-    if (k->table == NULL)
+    if (k->table == NULL ||
+        json_object_update_new(k->table, yaml_load_data(KINDS_SEQUENCES, err)) <
+            0)
         return -1;
     if (schema_load(&kinds_schema, k->table, k) == SCHEMA_UNREADABLE ||
         k->all.count == 0)

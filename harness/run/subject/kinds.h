@@ -29,7 +29,7 @@ struct kind {
 struct kinds {
     const struct subject *subject;
     const struct calibration *calibration;
-    json_t *table;
+    json_t *table; /* hunt.yaml and sequences.yaml */
     DICT_OF(struct kind) all, loads;
     struct strings enabled, targets; /* those that are wanted and possible */
     struct strings

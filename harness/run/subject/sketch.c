@@ -118,3 +118,9 @@ sketch_duration(int64_t ms)
 {
     return json_sprintf("%" PRId64 "ms", ms < 1 ? 1 : ms);
 }
+
+json_t *
+sketch_seconds(int64_t ns)
+{
+    return json_sprintf("%llds", (long long)((ns + NS_PER_S - 1) / NS_PER_S));
+}

@@ -39,5 +39,7 @@ void sketch_set_rate(json_t *workload, const struct subject *s, double rate);
 
 /* Returns a duration as a scenario has it, at least 1 ms. */
 json_t *sketch_duration(int64_t ms);
+/* Returns one that is rounded up to whole seconds. */
+json_t *sketch_seconds(int64_t ns);
 
 #endif

@@ -11,12 +11,13 @@
 #include "base/params.h"
 #include "base/yaml.h"
 #include "harness/run/aimed.h"
-#include "harness/run/call-faults.h"
+#include "harness/run/directed/table.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
+#include "harness/suites/gate/matrix.h"
 #include "harness/suites/gate/roles.h"
-#include "harness/suites/gate/upgrades.h"
 #include "nemesis/plan/schedule.h"
+#include "systems/knobs.h"
 #include "systems/release.h"
 
 #define DERIVE_TABLE "scenarios/derived/suites.yaml"
@@ -28,19 +29,7 @@
 #define DERIVE_COMBINED_RANKS 2
 #define DERIVE_COMBINED_FAULTS_MIN 4
 #define DERIVE_FAULTS_MIN 2
-/* The workloads of a sparse suite share these windows, down to a minimum. */
-#define DERIVE_COMMIT_KILLS_NS (20 * NS_PER_S)
-#define DERIVE_COMMIT_KILLS_MIN_NS (11 * NS_PER_S)
-#define DERIVE_EARLY_ACKS_NS (12 * NS_PER_S)
-#define DERIVE_EARLY_ACKS_MIN_NS (7 * NS_PER_S)
-/* A crash follows so many, so slow restarts leave few more in any window. */
-#define DERIVE_AIMED_OPERATIONS 10
-/* For the faults at downstream calls, unless the suite is sparse. */
-#define DERIVE_CALLS_NS (900 * NS_PER_S)
 #define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
-/* Longer than the 10 s after which MySQL gives up semi-synchronous replication.
- */
-#define DERIVE_STANDBYS_AWAY_NS (13 * NS_PER_S)
 
 struct derive {
     const struct subject *subject;
@@ -50,7 +39,10 @@ struct derive {
     int64_t walk_ns;            /* the window of its crash walk; 0: none */
     int64_t hold_ns, period_ns; /* of a fault */
     bool roles_reached;
+    bool everything; /* also the rows that the suite leaves out */
+    const struct kinds *kinds;
     json_t *runs;
+    json_t *untested; /* a reason for each directed trial that has no row */
 };
 
 bool
@@ -250,32 +242,138 @@ derive_spread(const struct derive *d, const char *class, json_t *faults)
     return MAX(at, DERIVE_FAULTS_MIN);
 }
 
-/* Adds the first paths that the system allows. A shorter window would leave an
- * upgrade unfinished. */
+/* ---- directed trials ---- */
+
+static struct directed_context
+derive_context(const struct derive *d, const char *family)
+{
+    struct directed_context c = directed_context_of(d->kinds, family);
+
+    c.rounds = (unsigned)json_get_int(d->spec, "rounds");
+    c.period_ns = d->period_ns;
+    if (json_get_bool(d->spec, "sparse"))
+        c.sharers = (unsigned)json_object_size(d->subject->families);
+    return c;
+}
+
+/* A row's id fixes its draws, so all parts of a gate derive the same row. */
+static void
+derive_variant(struct derive *d, const struct directed_trial *t,
+               const struct directed_context *c,
+               const struct directed_variant *v)
+{
+    json_t *row = derive_add(d, c->workload, v->name, 0, 0);
+    struct rng rng;
+    CLEANUP(directed_plan_release)
+    struct directed_plan p = {.context = c,
+                              .variant = v,
+                              .scenario = json_object_get(row, "scenario"),
+                              .rng = &rng};
+
+    rng = directed_rng_of(json_get_text(p.scenario, "id"));
+    json_object_set_new(
+        p.scenario, "nodes",
+        json_integer((json_int_t)d->subject->target.node_count));
+    if ((t->traits & DIRECTED_BASIC) == 0)
+        directed_adapt_load(t, &p);
+    if (!directed_plan(t, &p)) {
+        json_array_remove(d->runs, json_array_size(d->runs) - 1);
+        json_object_set_new(d->untested, v->name,
+                            json_string(DIRECTED_IMPOSSIBLE));
+        return;
+    }
+    json_object_del(p.scenario, "nodes");
+    json_object_update_new(
+        row, json_pack("{s:s, s:s, s:O}", "class", p.class, "source", t->name,
+                       "min_window", json_object_get(p.scenario, "window")));
+}
+
+/* Adds the trial's extra variants, or else its others. */
+static void
+derive_trial(struct derive *d, const struct directed_trial *t,
+             const char *family, bool extra)
+{
+    const struct directed_context c = derive_context(d, family);
+    CLEANUP(directed_variants_release) struct directed_variants all = {0};
+
+    directed_offer(t, &c, &all);
+    FOR_EACH (v, all)
+        if (v->extra == extra)
+            derive_variant(d, t, &c, v);
+}
+
+/* Adds the first paths that the system allows. They are the rows of a class. */
 static void
 derive_upgrades(struct derive *d, const char *family, const char *class,
-                unsigned count_max)
+                size_t count_max)
 {
-    struct upgrade_spec spec = {.subject = d->subject,
-                                .calibration = d->calibration,
-                                .family = family,
-                                .rounds =
-                                    (unsigned)json_get_int(d->spec, "rounds")};
+    const struct directed_context c = derive_context(d, family);
+    CLEANUP(directed_variants_release) struct directed_variants all = {0};
+    size_t count = 0;
 
-    for (; spec.path < UPGRADE_PATH_COUNT && count_max > 0; spec.path++) {
-        json_t *row;
+    directed_offer(&directed_upgrade, &c, &all);
+    FOR_EACH (v, all)
+        if (string_is(v->class, class) && count++ < count_max)
+            derive_variant(d, &directed_upgrade, &c, v);
+}
 
-        if (strcmp(upgrades_class(spec.path), class) != 0 ||
-            !upgrades_allow(d->subject, spec.path))
-            continue;
-        count_max--;
-        row = derive_add(d, family, upgrades_name(spec.path), 0, 0);
-        upgrades_plan(&spec, json_object_get(row, "scenario"));
-        json_object_set_new(row, "class", json_string(class));
-        json_object_set(row, "min_window",
-                        json_get_path(row, "scenario", "window"));
+static void
+derive_basic_trials(struct derive *d, const char *family)
+{
+    bool first = string_is(family, subject_first_family(d->subject));
+
+    FOR_EACH (t, directed_table)
+        if ((t->traits & DIRECTED_BASIC) != 0 && t != &directed_upgrade &&
+            (first || (t->traits & DIRECTED_EACH_WORKLOAD) != 0))
+            derive_trial(d, t, family, false);
+}
+
+/* Adds the trials that are not basic, or else the extra variants of all. Only
+ * the best workload gets those. */
+static void
+derive_further_trials(struct derive *d, bool extra)
+{
+    if (!d->everything && !json_get_bool(d->spec, "directed"))
+        return;
+    FOR_EACH (t, directed_table) {
+        CLEANUP(strings_release)
+        struct strings families = directed_workloads(t, d->kinds, NULL);
+        const struct directed_context c =
+            derive_context(d, subject_first_family(d->subject));
+        CLEANUP(directed_variants_release) struct directed_variants none = {0};
+        bool each = d->everything ||
+                    (!extra && (t->traits & DIRECTED_EACH_WORKLOAD) != 0);
+
+        if (families.count == 0)
+            json_object_set_new(d->untested, t->name,
+                                json_string(directed_offer(t, &c, &none)));
+        FOR_EACH (family, families)
+            if ((extra || (t->traits & DIRECTED_BASIC) == 0) &&
+                (each || family == families.items[0]))
+                derive_trial(d, t, family, extra);
     }
 }
+
+static void
+derive_note_timeouts(struct derive *d)
+{
+    json_auto_t *timeouts = system_short_timeouts(d->subject->system);
+    json_auto_t *knobs = system_knobs(d->subject->system);
+    const char *name;
+    json_t *unused;
+
+    json_object_foreach (timeouts, name, unused) {
+        CLEANUP_FREE char *what = xasprintf("other values of %s", name);
+
+        if (json_array_size(json_object_get(knobs, name)) > 1)
+            json_object_set_new(
+                d->untested, what,
+                json_string("faults are scaled to one value of a timeout; "
+                            "choose another with --knob"));
+    }
+}
+
+/* ---- classes ---- */
 
 /* Puts the first faults of a sparse row in front, and returns their number. */
 static size_t
@@ -305,7 +403,7 @@ derive_class(struct derive *d, const char *family, const char *name)
 
     if (subject_untested(d->subject, family, name) != NULL)
         return;
-    derive_upgrades(d, family, name, UPGRADE_PATH_COUNT);
+    derive_upgrades(d, family, name, SIZE_MAX);
     if (release_declares(d->subject->system, name))
         return;
     json_array_foreach (json_object_get(class, "faults"), i, entry)
@@ -402,125 +500,6 @@ derive_walk(struct derive *d, const char *family)
     json_object_set_new(row, "min_window", derive_duration(DERIVE_WALK_MIN_NS));
 }
 
-static int64_t
-derive_share(const struct derive *d, int64_t full_ns, int64_t min_ns)
-{
-    int64_t count = (int64_t)json_object_size(d->subject->families);
-
-    return MAX(json_get_bool(d->spec, "sparse") ? full_ns / count : full_ns,
-               min_ns);
-}
-
-/* Takes the entries. They wait for events that a slow or a correct system may
- * not reach, so the row requires no fault. */
-static void
-derive_aimed(struct derive *d, const char *family, const char *moment,
-             const char *class, json_t *entries, int64_t window_ns)
-{
-    json_auto_t *faults = subject_filter_entries(d->subject, entries);
-    CLEANUP_FREE char *name = xasprintf("%s-%s", moment, class);
-    json_t *row;
-
-    if (json_array_size(faults) == 0 ||
-        subject_is_command(d->subject, family) ||
-        subject_untested(d->subject, family, class) != NULL)
-        return;
-    row = derive_add(d, family, name, window_ns, 0);
-    json_object_set_new(
-        json_get_path(row, "scenario", "evidence"), "operations",
-        json_integer(MIN(DERIVE_AIMED_OPERATIONS, window_ns / NS_PER_S / 2)));
-    json_object_set_new(row, "class", json_string(class));
-    json_object_set_new(json_object_get(row, "scenario"), "nemesis",
-                        json_pack("{s:{s:s}, s:s, s:O}", "budget", "nodes_down",
-                                  "all", "start_after", "0s", "faults",
-                                  faults));
-}
-
-/* A shorter window would end a fault before the lease does. */
-static void
-derive_calls(struct derive *d, const char *family)
-{
-    CLEANUP(call_faults_release)
-    struct call_faults all = call_faults_of(
-        d->subject->system, (unsigned)d->subject->target.node_count, family,
-        json_get_bool(d->spec, "sparse") ? CALL_FAULTS_USUAL_NS
-                                         : DERIVE_CALLS_NS);
-    const char *class;
-    json_t *unused;
-
-    json_object_foreach (d->subject->classes, class, unused) {
-        CLEANUP_FREE char *name = xasprintf("calls-%s", class);
-        int64_t ns = 0;
-        json_t *row;
-
-        for (unsigned i = 0; i < all.count; i++)
-            if (strcmp(all.items[i].class, class) == 0)
-                ns += all.items[i].period_ns;
-        if (ns == 0 || subject_untested(d->subject, family, class) != NULL)
-            continue;
-        row = derive_add(d, family, name,
-                         all.calm_ns + ns + PLAN_HEAL_RESERVE_NS, 0);
-        json_object_update_new(
-            json_object_get(row, "scenario"),
-            json_pack("{s:o, s:b}", "nemesis",
-                      call_faults_schedule(&all, class, NULL), "await_restarts",
-                      true));
-        json_object_set_new(row, "class", json_string(class));
-        json_object_set(row, "min_window",
-                        json_get_path(row, "scenario", "window"));
-    }
-}
-
-/* A timed crash seldom falls between a commit and its reply, or between an
- * acknowledgement and its fsync. Each workload has its own code for both. A
- * power cut loses all that a kill does. */
-static void
-derive_moments(struct derive *d, const char *family)
-{
-    const struct system *s = d->subject->system;
-    const char *class =
-        subject_untested(d->subject, family, CLASS_POWER) == NULL ? CLASS_POWER
-                                                                  : "crash";
-
-    derive_calls(d, family);
-    derive_aimed(
-        d, family, "commit", "crash", aimed_commit_kills(s, family),
-        MAX(derive_share(d, DERIVE_COMMIT_KILLS_NS, DERIVE_COMMIT_KILLS_MIN_NS),
-            derive_window(d, DERIVE_FAULTS_MIN) - DERIVE_QUIET_NS));
-    derive_aimed(
-        d, family, "early-ack", class, aimed_early_acks(s, class),
-        derive_share(d, DERIVE_EARLY_ACKS_NS, DERIVE_EARLY_ACKS_MIN_NS));
-}
-
-/* The standbys return only when their primary is down, so an operator's
- * failover loses each write that the primary has acknowledged alone. */
-static void
-derive_stale_standby(struct derive *d, const char *family)
-{
-    int64_t crash_ns = DERIVE_QUIET_NS + DERIVE_STANDBYS_AWAY_NS;
-    int64_t window_ns = crash_ns + derive_window(d, 2);
-    json_t *row;
-
-    if (d->subject->system->keeper == NULL ||
-        subject_node_count(d->subject) < 2 ||
-        subject_untested(d->subject, family, "crash") != NULL)
-        return;
-    row = derive_add(d, family, "stale-standby", window_ns, 0);
-    json_object_set_new(row, "class", json_string("crash"));
-    json_object_set(row, "min_window",
-                    json_get_path(row, "scenario", "window"));
-    json_object_set_new(
-        json_object_get(row, "scenario"), "nemesis",
-        json_pack("{s:i, s:{s:s}, s:[{s:s, s:s, s:o, s:{s:s}}, {s:s, s:s, s:s, "
-                  "s:o, s:o}]}",
-                  "max_concurrent", 2, "budget", "nodes_down", "all", "faults",
-                  "fault", "kill", "target", "backups", "at",
-                  derive_duration(DERIVE_QUIET_NS), "until", "fault", "crash",
-                  "fault", "kill", "label", "crash", "target", "primary", "at",
-                  derive_duration(crash_ns), "duration",
-                  derive_duration(d->period_ns)));
-}
-
 static void
 derive_calm(struct derive *d, const char *family)
 {
@@ -590,7 +569,7 @@ derive_canary(struct derive *d, const char *family)
 
 /*
  * The first workload under each class; a canary and a combined row for each
- * further one, and then their aimed rows; then the rest of the matrix by
+ * further one, and then the directed trials; then the rest of the matrix by
  * diagonals, so that any prefix covers workloads and classes evenly. A sparse
  * suite still upgrades each workload once, since each has its own data to
  * migrate.
@@ -600,7 +579,7 @@ derive_rows(struct derive *d)
 {
     json_auto_t *classes = json_array(), *later = json_array();
     const char *first = subject_first_family(d->subject), *name;
-    bool sparse = json_get_bool(d->spec, "sparse");
+    bool sparse = json_get_bool(d->spec, "sparse") && !d->everything;
     json_t *item;
     size_t i;
 
@@ -611,8 +590,7 @@ derive_rows(struct derive *d)
             json_array_append_new(classes, json_string(name));
         derive_class(d, first, name);
     }
-    derive_moments(d, first);
-    derive_stale_standby(d, first);
+    derive_basic_trials(d, first);
     json_object_foreach (d->subject->families, name, item) {
         if (name != first && subject_has_canary(d->subject, name))
             derive_canary(d, name);
@@ -625,8 +603,9 @@ derive_rows(struct derive *d)
     }
     json_object_foreach (d->subject->families, name, item)
         if (name != first)
-            derive_moments(d, name);
+            derive_basic_trials(d, name);
     derive_calm(d, first);
+    derive_further_trials(d, false);
     derive_walk(d, first);
     for (size_t k = 0, count = json_array_size(classes); k < count; k++)
         json_array_foreach (later, i, item)
@@ -635,29 +614,38 @@ derive_rows(struct derive *d)
                 json_string_value(json_array_get(classes, (i + k) % count)));
     json_array_foreach (later, i, item)
         derive_calm(d, json_string_value(item));
+    derive_further_trials(d, true);
 }
 
 json_t *
 derive_suite(const char *suite, const struct subject *s,
-             const struct calibration *c, struct error *err)
+             const struct calibration *c, bool everything, struct error *err)
 {
     json_auto_t *specs = yaml_load_data(DERIVE_TABLE, err);
+    json_auto_t *untested = json_object();
+    CLEANUP(kinds_release) struct kinds kinds = {0};
     struct derive d = {.subject = s,
                        .calibration = c,
                        .spec = json_object_get(specs, suite),
-                       .hold_ns = c->scale_ns * 3 / 2 + NS_PER_S};
+                       .hold_ns = calibration_hold_ns(c),
+                       .everything = everything,
+                       .kinds = &kinds,
+                       .untested = untested};
 
     if (specs == NULL || params_duration(d.spec, "walk", &d.walk_ns, err) < 0 ||
-        params_duration(d.spec, "window", &d.window_ns, err) < 0)
+        params_duration(d.spec, "window", &d.window_ns, err) < 0 ||
+        kinds_open(&kinds, s, c, KINDS_DEFAULT, err) < 0)
         return NULL;
-    d.period_ns = derive_whole_seconds(
-        d.hold_ns * (json_get_bool(d.spec, "vary") ? 4 : 3) / 3 +
-        MAX(c->scale_ns, calibration_restart_ns(c)) + NS_PER_S / 2);
+    d.period_ns = calibration_period_ns(
+        c, d.hold_ns * (json_get_bool(d.spec, "vary") ? 4 : 3) / 3);
     d.runs = json_array();
     derive_rows(&d);
-    return json_pack("{s:s, s:s, s:b, s:s, s:s, s:I, s:o}", "id", suite,
+    derive_note_timeouts(&d);
+    return json_pack("{s:s, s:s, s:b, s:s, s:s, s:I, s:O*, s:o}", "id", suite,
                      "description", json_get_text(d.spec, "description"),
                      "release", json_get_bool(d.spec, "release"), "system",
                      s->target.system, "provider", s->target.provider, "nodes",
-                     (json_int_t)s->target.node_count, "runs", d.runs);
+                     (json_int_t)s->target.node_count, MATRIX_NOT_TESTED,
+                     json_get_bool(d.spec, "directed") ? untested : NULL,
+                     "runs", d.runs);
 }

@@ -15,8 +15,10 @@
 /* Whether the suite of that name (may be NULL) is derived for the target. */
 bool derive_applies(const char *suite, const struct target *target);
 
-/* Returns the suite as a file would have it: a new reference, or NULL. */
+/* Returns the suite as a file would have it: a new reference, or NULL. With
+ * 'everything', each workload has each class and each directed trial. */
 json_t *derive_suite(const char *suite, const struct subject *s,
-                     const struct calibration *c, struct error *err);
+                     const struct calibration *c, bool everything,
+                     struct error *err);
 
 #endif

@@ -85,7 +85,7 @@ static int
 gate_derive_state(struct gate *g, const struct gate_options *o,
                   const struct subjects *all, struct error *err)
 {
-    json_auto_t *suite = subjects_derive(all, o->suite, err);
+    json_auto_t *suite = subjects_derive_for(all, o->suite, o->only, err);
 
     if (suite == NULL || gate_make_state(g, o, suite, err) < 0)
         return -1;

@@ -123,6 +123,7 @@ gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
     return (struct job){
         .purpose = PURPOSE_ROW,
         .row = row->number,
+        .source = row->source ?: "suite",
         .scenario = row->definition == NULL
                         ? row->scenario
                         : arena_printf(a, "%s/" GATE_STEM_FORMAT ".in", g->dir,

@@ -28,8 +28,9 @@
 #include "workloads/catalog.h"
 
 static const char *const matrix_row_keys[] = {
-    "scenario", "window", "bug", "blocking", "min_window",     "class",
-    "canary",   "needs",  "may", "fallback", FAILURE_RATE_KEY, NULL};
+    "scenario", "window",         "bug",   "blocking", "min_window",
+    "class",    "canary",         "needs", "may",      "fallback",
+    "source",   FAILURE_RATE_KEY, NULL};
 
 /* What a budget leaves of a row without a 'min_window'. */
 #define MATRIX_MIN_WINDOW_NS (60 * NS_PER_S)
@@ -259,16 +260,18 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
 {
     json_t *named = json_object_get(run, "scenario");
     const json_t *blocking = json_object_get(run, "blocking");
-    const char *class = NULL, *canary = NULL, *needs = NULL;
+    const char *class = NULL, *canary = NULL, *needs = NULL, *source = NULL;
 
     if (params_string(run, "class", &class, err) < 0 ||
         params_string(run, "canary", &canary, err) < 0 ||
+        params_string(run, "source", &source, err) < 0 ||
         params_string(run, "needs", &needs, err) < 0)
         return -1;
     *ret = (struct matrix_row){
         .scenario = xstrdup(json_get_string_or(run, "scenario", s->id)),
         .definition = json_is_object(named) ? json_incref(named) : NULL,
         .class = xstrdup_or_null(class),
+        .source = xstrdup_or_null(source),
         .canary = xstrdup_or_null(canary),
         .system = xstrdup(s->system),
         .workload = xstrdup(s->workload),
@@ -413,6 +416,7 @@ matrix_row_release(struct matrix_row *row)
     free(row->unavailable);
     free(row->subject);
     free(row->class);
+    free(row->source);
     free(row->canary);
     json_decref(row->definition);
     json_decref(row->must);

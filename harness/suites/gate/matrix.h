@@ -19,11 +19,14 @@
 
 /* A night of one-minute runs in four lanes. */
 #define MATRIX_ROWS_MAX 2048
+/* A key of a suite: what it has no row for, each with the reason. */
+#define MATRIX_NOT_TESTED "not_tested"
 
 struct matrix_row {
     char *scenario;     /* id or path, as 'ordeal run' takes it */
     json_t *definition; /* the scenario itself, if the suite has it; or NULL */
     char *class;        /* of its faults, for the promises; or NULL */
+    char *source;       /* the directed trial that planned it, or NULL */
     char *canary;       /* how Ordeal breaks the promise, or NULL */
     char *system, *workload, *provider;
     char *subject; /* of the system that its scenario names (ledger/build.h) */

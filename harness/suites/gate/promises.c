@@ -59,8 +59,14 @@ promises_begin_suite(struct gate_state *state, const struct matrix *m)
 {
     CLEANUP(subjects_release) struct subjects all = {0};
     struct error ignored = {0}; /* each row is blocked for the same reason */
+    const char *name;
+    json_t *why;
     size_t i = 0;
 
+    json_object_foreach (json_object_get(m->object, MATRIX_NOT_TESTED), name,
+                         why)
+        string_set(&DICT_PUT(state->plan.not_tested, name)->text,
+                   json_string_value(why) ?: "");
     while (i < m->row_count && m->rows[i].class == NULL)
         i++;
     if (i == m->row_count || m->target.system == NULL ||
@@ -310,6 +316,37 @@ promises_text(struct buf *out, const struct gate_state *state, unsigned width)
     }
 }
 
+/* Returns the names with this reason, or with NULL all. The caller frees. */
+static char *
+promises_join_not_tested(const struct gate_state *state, const char *why)
+{
+    struct buf names = {.max = GATE_REPORT_BYTES_MAX};
+
+    FOR_EACH (item, state->plan.not_tested) {
+        if (why != NULL && !string_is(item->text, why))
+            continue;
+        buf_puts(&names, names.len == 0 ? "" : ", ");
+        text_plain(&names, item->name, strlen(item->name));
+    }
+    return buf_take(&names);
+}
+
+void
+promises_put_not_tested(struct buf *out, const struct gate_state *state)
+{
+    CLEANUP(strings_release) struct strings reasons = {0};
+
+    FOR_EACH (item, state->plan.not_tested)
+        strings_add(&reasons, item->text ?: "");
+    FOR_EACH (why, reasons) {
+        CLEANUP_FREE char *names = promises_join_not_tested(state, why);
+
+        buf_printf(out, "not tested: %s: ", names);
+        text_plain(out, why, strlen(why));
+        buf_puts(out, "\n");
+    }
+}
+
 void
 promises_put_untested(struct buf *out, const struct gate_state *state,
                       bool brief)
@@ -332,6 +369,13 @@ promises_put_untested(struct buf *out, const struct gate_state *state,
     if (folded.len > 0)
         buf_printf(out, "untested %s (the report says why)\n",
                    buf_text(&folded));
+    if (brief && state->plan.not_tested.count > 0) {
+        CLEANUP_FREE char *names = promises_join_not_tested(state, NULL);
+
+        buf_printf(out, "not tested: %s\n", names);
+    } else {
+        promises_put_not_tested(out, state);
+    }
     promises_put_omitted(out, state, "");
     promises_put_unused(out, &state->unused_faults, "untested faults: ");
 }
@@ -358,7 +402,7 @@ promises_markdown_reasons(struct buf *out, const struct gate_state *state)
             buf_printf(workloads, "%s%s", workloads->len == 0 ? "" : ", ",
                        p->workload);
         }
-    if (reasons.count > 0)
+    if (reasons.count + state->plan.not_tested.count > 0)
         buf_puts(out, "\n| untested, and why | workloads |\n|---|---|\n");
     FOR_EACH (reason, reasons) {
         buf_puts(out, "|");
@@ -366,6 +410,14 @@ promises_markdown_reasons(struct buf *out, const struct gate_state *state)
         table_cell(out, buf_text(&reason->workloads));
         buf_puts(out, "\n");
         buf_release(&reason->workloads);
+    }
+    FOR_EACH (item, state->plan.not_tested) {
+        CLEANUP_FREE char *reason =
+            xasprintf("%s: %s", item->name, item->text ?: "");
+
+        buf_puts(out, "|");
+        table_cell(out, reason);
+        buf_puts(out, " all |\n");
     }
     dict_release(&reasons.dict);
 }

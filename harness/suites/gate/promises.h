@@ -29,5 +29,7 @@ void promises_markdown(struct buf *out, const struct gate_state *state);
 /* Appends the lines that say what the table leaves untested. */
 void promises_put_untested(struct buf *out, const struct gate_state *state,
                            bool brief);
+/* Appends a line for each reason why directed trials have no row. */
+void promises_put_not_tested(struct buf *out, const struct gate_state *state);
 
 #endif

@@ -52,8 +52,8 @@ struct gate_row {
     /* The plan; struct matrix_row describes the fields of the same names. */
     int64_t number; /* from 1 */
     char *scenario, *system, *workload, *provider;
-    char *bug, *class, *canary, *subject; /* or NULL */
-    json_t *definition, *must, *may;      /* or NULL */
+    char *bug, *class, *canary, *subject, *source; /* or NULL */
+    json_t *definition, *must, *may;               /* or NULL */
     int64_t window_ns, min_window_ns, tries;
     bool faults, blocking, shortened;
     bool doubled;      /* its window, for want of evidence */

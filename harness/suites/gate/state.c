@@ -22,6 +22,7 @@ gate_state_add_row(struct gate_state *state, const struct matrix_row *m)
         .provider = xstrdup(m->provider),
         .bug = xstrdup_or_null(m->bug),
         .class = xstrdup_or_null(m->class),
+        .source = xstrdup_or_null(m->source),
         .canary = xstrdup_or_null(m->canary),
         .subject = xstrdup_or_null(m->subject),
         .definition = json_incref(m->definition),

@@ -65,6 +65,7 @@ struct gate_plan {
     struct calibration calibration; /* zeroed unless the suite is derived */
     struct gap_roles roles;
     struct texts untestable; /* from subject_list_untestable() */
+    struct texts not_tested; /* what the suite has no row for, and why */
     char *fingerprint; /* of the target's system (ledger/builds.h), or NULL */
     char *cwd;         /* where it began, or NULL */
     struct texts sources; /* a digest for each suite or scenario file */

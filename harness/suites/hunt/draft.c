@@ -62,6 +62,13 @@ draft_add_feature(struct draft *d, const char *sort, const char *name)
     counts_add(&d->features, feature, 1);
 }
 
+void
+draft_add_kinds(struct draft *d, const struct strings *kinds)
+{
+    FOR_EACH (kind, *kinds)
+        draft_add_feature(d, "kind", kind);
+}
+
 unsigned
 draft_node_count(const struct draft *d)
 {

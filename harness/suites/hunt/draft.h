@@ -30,7 +30,7 @@ struct draft {
     bool searches;       /* a copy does not */
     bool for_basic_pair; /* a copy is not */
     bool focused;        /* a copy is not */
-    unsigned focus;      /* then its enum focus_sort */
+    const char *source;  /* for the ledger; a copy has none */
     const char *option;  /* that asks for its optional check; a copy has none */
 
     /* Its trials set these. */
@@ -57,6 +57,7 @@ void drafts_release(struct drafts *queue);
 
 /* Adds the feature "SORT NAME". */
 void draft_add_feature(struct draft *d, const char *sort, const char *name);
+void draft_add_kinds(struct draft *d, const struct strings *kinds);
 
 /* ---- parts of the scenario; results are borrowed, and NULL if absent ---- */
 

@@ -50,6 +50,7 @@ hunt_start_trial(struct hunt *h, struct draft *draft)
     const struct job job = {
         .purpose = draft->option != NULL ? PURPOSE_OPTIONAL : PURPOSE_SEARCH,
         .option = draft->option,
+        .source = draft->source ?: "retry",
         .definition = draft->scenario,
         .output = h->pool.dir,
         .bug = h->state.options.swarm.bug,
@@ -79,8 +80,8 @@ hunt_start(void *ctx)
     if (h->spent)
         return hunt_start_shrink(h);
     draft = hunt_next_excused(h);
-    if (draft == NULL &&
-        (hunt_start_shrink(h) || hunt_start_size(h) || hunt_start_sweep(h)))
+    if (draft == NULL && (hunt_start_shrink(h) || hunt_start_size(h) ||
+                          (!focus_is_opening(h) && hunt_start_sweep(h))))
         return true;
     if (draft == NULL)
         draft = hunt_next_fitting_draft(
@@ -197,6 +198,7 @@ hunt_search(struct hunt *h)
     h->pool.governor.greedy = (h->subject.provider->traits & NODE_MACHINE) == 0;
     h->pool.governor.allowed += h->pool.governor.greedy;
     pool_run(&h->pool, &ops, h);
+    focus_release(&h->focus);
 }
 
 static int

@@ -85,7 +85,7 @@ moves_add(const struct swarm *s, struct draft *draft, int64_t at_ms,
         length += cue == NULL ? 0 : cue->length;
         cue = DICT_GET(s->tables.cues, swarm_pick(&move->cues, rng));
     }
-    if (!sequence_add(s, draft, steps, at_ms, rng))
+    if (!swarm_add_steps(s, draft, steps, at_ms, rng))
         return 0;
     return template_time_ms(&s->kinds, rng, length, length) +
            calibration_node_restart_ns(&s->calibration) / NS_PER_MS;
@@ -99,5 +99,5 @@ moves_follow_up(const struct swarm *s, struct draft *draft, int64_t use,
 
     moves_append(steps, moves_draw(s, MOVES_FOLLOW_UP, rng),
                  DICT_GET(s->tables.cues, "returns"), 1);
-    sequence_add(s, draft, steps, use, rng);
+    swarm_add_steps(s, draft, steps, use, rng);
 }

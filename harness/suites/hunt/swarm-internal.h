@@ -54,10 +54,9 @@ void swarm_enter(const struct swarm *s, struct swarm_lottery *l,
 bool swarm_add_fault(const struct swarm *s, struct draft *draft,
                      const char *kind, json_t *keys, struct rng *rng);
 
-/* Appends the steps of a sequence that are possible; false if none is. Its
- * labels end in "-AT_MS". */
-bool sequence_add(const struct swarm *s, struct draft *draft,
-                  const json_t *steps, int64_t at_ms, struct rng *rng);
+/* Calls sequence_add(), and returns whether any step was possible. */
+bool swarm_add_steps(const struct swarm *s, struct draft *draft,
+                     const json_t *steps, int64_t at_ms, struct rng *rng);
 
 #define MOVES_FIRST_LABEL "move1"
 /* Appends a sequence of moves, and returns its length. */

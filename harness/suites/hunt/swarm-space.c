@@ -166,8 +166,6 @@ swarm_find_kinds(struct swarm *s, const char *wanted, struct error *err)
 {
     CLEANUP(strings_release) struct strings valid = {0};
 
-    if (kinds_open(&s->kinds, s->subject, &s->calibration, wanted, err) < 0)
-        return -1;
     s->first_start = kinds_listed(wanted, WALK_FIRST_START);
     s->whole_walk = kinds_listed(wanted, WALK_NAME);
     s->can_walk = s->kinds.crash_points;
@@ -256,15 +254,17 @@ int
 swarm_open(struct swarm *s, const struct subject *subject,
            const struct swarm_options *options, struct error *err)
 {
+    const char *wanted = options->nemesis ?: KINDS_DEFAULT;
+
     *s = (struct swarm){.subject = subject,
                         .options = options,
                         .workload_count_max = SWARM_WORKLOADS_MAX,
                         .calibration = calibration_assumed(subject)};
-    if (tables_load(&s->tables, subject, err) < 0 ||
+    if (kinds_open(&s->kinds, subject, &s->calibration, wanted, err) < 0 ||
+        tables_load(&s->tables, &s->kinds, err) < 0 ||
         swarm_find_families(s, err) < 0)
         return -1;
-    return swarm_find_kinds(
-        s, options->nemesis == NULL ? KINDS_DEFAULT : options->nemesis, err);
+    return swarm_find_kinds(s, wanted, err);
 }
 
 void

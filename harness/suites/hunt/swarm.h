@@ -12,8 +12,8 @@
 #include "artifacts/hunt/pair-table.h"
 #include "base/rng.h"
 #include "harness/run/call-faults.h"
+#include "harness/run/directed/upgrades.h"
 #include "harness/suites/gate/calibration.h"
-#include "harness/suites/gate/upgrades.h"
 #include "harness/suites/hunt/draft.h"
 #include "harness/suites/hunt/tables.h"
 

@@ -10,8 +10,9 @@
 #define ORDEAL_HARNESS_HUNT_TABLES_H
 
 #include "base/collections.h"
+#include "harness/run/directed/sequences.h"
+#include "harness/run/subject/episodes.h"
 #include "harness/run/subject/template.h"
-#include "harness/run/walk.h"
 
 /* A fault to aim at an event. */
 struct reaction {
@@ -29,14 +30,6 @@ struct general_event {
     const char *name;
     json_t *on;
     struct reactions reactions; /* empty: the usual ones */
-};
-
-struct fault_sequence {
-    const char *name;
-    double length; /* in failover times */
-    int64_t restarts, tries, min_nodes;
-    bool last;
-    json_t *steps;
 };
 
 struct move {
@@ -72,10 +65,9 @@ struct swarm_tables {
     } reactions;
     json_t *load_changes, *links, *slow_links;
     /* Lists of changes to a workload. */
-    json_t *workload, *walk_workload, *sequence_workload, *absence_workload,
-        *large_workload;
+    json_t *workload, *walk_workload, *sequence_workload;
     json_t *habits; /* such changes, by name */
-    DICT_OF(struct fault_sequence) sequences;
+    struct fault_sequences sequences;
     DICT_OF(struct move) moves;
     DICT_OF(struct move_cue) cues;
 
@@ -84,29 +76,8 @@ struct swarm_tables {
     DICT_OF(struct fault_class) classes;
 };
 
-int tables_load(struct swarm_tables *t, const struct subject *subject,
+int tables_load(struct swarm_tables *t, const struct kinds *k,
                 struct error *err);
 void tables_release(struct swarm_tables *t); /* also after a failure */
-
-/* An episode of the crash walk (scenarios/derived/walk.yaml). */
-struct episode {
-    const char *name;
-    json_t *steps;
-    int64_t min_nodes, max_nodes; /* 0: no limit */
-    int64_t length, patience_ms;
-    bool opt_in, follow_up, each_knob, maintains, idle;
-    json_t *workload; /* a change to one that deletes, or NULL */
-    char
-        *absence; /* the kind of fault that keeps a living node away, or NULL */
-    char *extends; /* the next shorter episode, for a further length */
-};
-
-struct episodes {
-    DICT_OF(struct episode);
-};
-
-/* Returns false if the system cannot have a walk. */
-bool episodes_load(struct episodes *e, const struct walk_spec *spec);
-void episodes_release(struct episodes *e);
 
 #endif

@@ -77,6 +77,15 @@ hunt_is_opening(const struct hunt *h)
                     HUNT_OPENING_MIN_MS);
 }
 
+/* Names the source of the draft, which may be NULL, and returns it. */
+static struct draft *
+turns_from(const char *source, struct draft *draft)
+{
+    if (draft != NULL)
+        draft->source = source;
+    return draft;
+}
+
 static struct draft *
 turns_next_retry(struct hunt *h)
 {
@@ -208,17 +217,22 @@ turns_advance(struct hunt *h)
 static struct draft *
 turns_next_search(struct hunt *h, int64_t left_ns)
 {
+    const char *const sources[] = {[SWARM_INDEPENDENT] = "swarm",
+                                   [SWARM_LISTED] = directed_sequences.name,
+                                   [SWARM_COMPOSED] = "moves"};
     enum turn turn = turns_advance(h);
     enum swarm_sort sort =
         turn >= TURN_AIMED ? SWARM_INDEPENDENT : (enum swarm_sort)turn;
     struct draft *draft = NULL;
 
     if (turn == TURN_AIMED && h->catalogue.trials >= HUNT_BLIND_TRIALS)
-        draft = catalogue_aim(&h->catalogue, &h->swarm, &h->rng);
+        draft = turns_from("aimed",
+                           catalogue_aim(&h->catalogue, &h->swarm, &h->rng));
     if (turn == TURN_PAIR)
-        draft = hunt_next_pair(h, left_ns);
+        draft = turns_from("pair", hunt_next_pair(h, left_ns));
     if (draft == NULL)
-        draft = swarm_draw(&h->swarm, sort, &h->rng, &h->pool.failure);
+        draft = turns_from(sources[sort], swarm_draw(&h->swarm, sort, &h->rng,
+                                                     &h->pool.failure));
     if (draft != NULL)
         draft->searches = true;
     return draft;
@@ -256,7 +270,7 @@ static bool
 turns_search_is_behind(const struct hunt *h)
 {
     return h->turns.share.debt < 0 && h->swarm.kinds.enabled.count > 0 &&
-           h->state.crash_states.episodes.count > 0 &&
+           (h->state.crash_states.episodes.count > 0 || focus_is_opening(h)) &&
            h->state.trial_count >= HUNT_SEARCH_AFTER_TRIALS &&
            turns_searches_running(h) <
                share_lanes(&h->turns.share, &h->pool, turns_search_share(h));
@@ -273,22 +287,24 @@ turns_next(struct hunt *h, int64_t left_ns)
 
     if (draft == NULL && !only_walks &&
         h->turns.drafts++ % HUNT_CONTROL_TURN == 0)
-        draft = turns_next_control(h);
+        draft = turns_from("control", turns_next_control(h));
     if (draft == NULL)
-        draft = turns_next_blackout(h);
+        draft = turns_from("blackout", turns_next_blackout(h));
     if (draft == NULL)
-        draft = turns_next_calls(h);
+        draft = turns_from(directed_calls.name, turns_next_calls(h));
     if (draft == NULL)
-        draft = turns_next_upgrade(h);
-    if (draft == NULL && h->state.options.strategy != HUNT_SWARM)
+        draft = turns_from(directed_upgrade.name, turns_next_upgrade(h));
+    if (draft == NULL && !(behind && focus_is_opening(h)))
         draft = focus_next(h, left_ns);
+    if (draft == NULL && focus_is_opening(h) && !only_walks)
+        return turns_next_search(h, left_ns);
     if (draft == NULL && !behind)
-        draft = hunt_next_episode(h, left_ns);
+        draft = turns_from("recording", hunt_next_episode(h, left_ns));
     if (draft == NULL && h->state.options.strategy != HUNT_SWARM &&
         !only_walks && !hunt_is_opening(h))
-        draft = hunt_next_basic_pair(h, left_ns);
+        draft = turns_from("pair", hunt_next_basic_pair(h, left_ns));
     if (draft == NULL && hunt_walks(h))
-        draft = hunt_walk_next(h, left_ns);
+        draft = turns_from("walk", hunt_walk_next(h, left_ns));
     return draft != NULL ? draft : turns_next_search(h, left_ns);
 }
 

@@ -21,17 +21,8 @@
 #include "harness/suites/hunt/hunt-internal.h"
 #include "harness/suites/hunt/swarm-internal.h"
 
-#define ROUNDS_CRASHES_MAX 100 /* of a trial, by each fault */
 #define ROUNDS_TRIES_MAX 4
-/* A long episode crosses a threshold so often. Lower ones only slow it down. */
-#define ROUNDS_CROSSINGS 4
 #define ROUNDS_SHARE 0.25 /* of the lanes' time */
-/* A trial's window beyond its episode's own patience, in failover times. */
-#define ROUNDS_WINDOW_STEPS 40
-/* The same for a focused leg, which has its patience twice. A longer one would
- * keep the other focused trials waiting, and its next try goes on. */
-#define ROUNDS_FOCUSED_MS 15000
-#define ROUNDS_FOCUSED_RESTARTS 8
 
 enum rounds_pass {
     ROUNDS_FOLLOW_UP, /* only those episodes: no state sweep covers them */
@@ -227,18 +218,13 @@ rounds_skipped(const struct walk_progress *w, bool focused)
 struct walk_spec
 hunt_walk_spec(const struct hunt *h, const struct draft *draft)
 {
-    const json_t *deletes =
-        json_get_path(draft_workload(draft), "weights", "delete");
+    struct walk_spec spec = episodes_spec(&h->swarm.kinds, draft->scenario);
 
-    return (struct walk_spec){
-        .system = h->subject.system,
-        .node_count = draft_node_count(draft),
-        .workload = draft->family,
-        .deletes = h->subject.system->deletes && json_number_value(deletes) > 0,
-        .failover_ns = calibration_step_ns(&h->swarm.calibration),
-        .kinds = h->swarm.whole_walk ? NULL : &h->swarm.kinds.enabled,
-        .round = (unsigned)h->catalogue.walk.at.round,
-        .limit = ROUNDS_CRASHES_MAX};
+    spec.workload = draft->family;
+    spec.round = (unsigned)h->catalogue.walk.at.round;
+    if (h->swarm.whole_walk)
+        spec.kinds = NULL;
+    return spec;
 }
 
 void
@@ -246,20 +232,9 @@ hunt_plan_episode(struct hunt *h, struct draft *draft,
                   const struct walk_spec *spec, const struct episode *episode,
                   bool small_knobs, int64_t left_ms)
 {
-    int64_t window_ms = episode->patience_ms +
-                        ROUNDS_WINDOW_STEPS * spec->failover_ns / NS_PER_MS;
-
-    if (small_knobs)
-        sketch_shrink_knobs(draft->scenario, h->swarm.subject,
-                            (double)episode->length / ROUNDS_CROSSINGS);
-    if (spec->deletes && episode->workload != NULL)
-        template_change_workload(&h->swarm.kinds, draft_workload(draft),
-                                 episode->workload, &h->rng);
-    walk_adapt_workload(draft_workload(draft));
-    draft_set_window(draft, MIN(window_ms, left_ms));
-    draft_set_schedule(draft,
-                       walk_schedule(spec, episode->name, &(struct error){0}));
-    json_object_del(draft->scenario, "liveness");
+    episode_plan(episode, &h->swarm.kinds, spec, small_knobs, draft->scenario,
+                 &h->rng);
+    draft_set_window(draft, MIN(draft_window_ms(draft), left_ms));
 }
 
 static void
@@ -343,10 +318,6 @@ bool
 hunt_walk_plan_focused(struct hunt *h, struct draft *draft, int64_t left_ms)
 {
     const struct walk_spec spec = hunt_walk_spec(h, draft);
-    int64_t window_ms = ROUNDS_FOCUSED_MS +
-                        ROUNDS_FOCUSED_RESTARTS *
-                            calibration_node_restart_ns(&h->swarm.calibration) /
-                            NS_PER_MS;
     bool usual = spec.node_count == h->subject.target.node_count;
     CLEANUP(episodes_release) struct episodes all = {0};
     const struct episode *best = NULL;
@@ -366,7 +337,9 @@ hunt_walk_plan_focused(struct hunt *h, struct draft *draft, int64_t left_ms)
     if (best == NULL)
         return false;
     rounds_plan_leg(h, draft, best, ROUNDS_FOCUSED, left_ms);
-    draft_set_window(draft, MIN(left_ms, window_ms + 2 * best->patience_ms));
+    /* The other focused trials wait meanwhile, and its next try goes on. */
+    draft_set_window(draft, MIN(left_ms, episode_short_window_ms(
+                                             best, &h->swarm.calibration)));
     return true;
 }
 

@@ -36,7 +36,7 @@ derived(struct subject *s, const char *name, const char *system,
 
     CHECK(derive_applies(name, &target));
     CHECK_OK(subject_open(s, &target, &err), &err);
-    suite = derive_suite(name, s, &c, &err);
+    suite = derive_suite(name, s, &c, false, &err);
     CHECK(suite != NULL);
     return suite;
 }
@@ -106,7 +106,10 @@ check_plan(const struct subject *s, const json_t *run, const char *window)
              &err);
     CHECK_OK(plan_check_system(&plan, s->system, &err), &err);
     CHECK(schedule == NULL ||
-          plan.entry_count >= (json_get_string(run, "canary") ? 1u : 2u));
+          plan.entry_count >= (json_get_string(run, "canary") ||
+                                       json_get_is(run, "source", "sequences")
+                                   ? 1u
+                                   : 2u));
     for (size_t i = 0; i < plan.entry_count; i++)
         CHECK(plan.entries[i].ops->breaks_durability ==
               (json_get_string(run, "canary") != NULL));
@@ -218,7 +221,8 @@ test_budget(void)
                   ns > minutes * MINUTE_NS * 3 / 4);
             CHECK(row_named(state, "redis-kv-canary")->state != ROW_SKIPPED ||
                   last->state == ROW_SKIPPED);
-            CHECK(minutes < 16 || last->state == ROW_WAITING);
+            /* Directed trials keep their windows. */
+            CHECK(minutes < 64 || last->state == ROW_WAITING);
         }
 }
 
@@ -553,7 +557,7 @@ derived_after(int64_t start_ns, int64_t restart_ns)
     stored = calibration_to_json(&c);
     c = calibration_from_json(stored);
     CHECK_OK(subject_open(&s, &target, &err), &err);
-    return derive_suite("ci", &s, &c, &err);
+    return derive_suite("ci", &s, &c, false, &err);
 }
 
 static void

@@ -213,7 +213,7 @@ check_steps_are_planned(const char *provider, const char *except)
 
             json_array_clear(draft_faults(draft));
             draft_set_window(draft, 3600000);
-            sequence_add(&f.h.swarm, draft, steps, 1000, &f.h.rng);
+            swarm_add_steps(&f.h.swarm, draft, steps, 1000, &f.h.rng);
             CHECK_INT(json_array_size(draft_faults(draft)),
                       json_array_size(steps));
             json_array_foreach (steps, i, step)

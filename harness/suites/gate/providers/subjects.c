@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <fnmatch.h>
+#include <string.h>
+
 #include "base/json-get.h"
 #include "harness/suites/gate/derive.h"
+#include "harness/suites/gate/matrix.h"
 #include "harness/suites/gate/providers/subjects.h"
 
 int
@@ -107,12 +111,26 @@ subjects_add_rows(json_t *runs, struct counts *seen, const struct subject *s,
     }
 }
 
-json_t *
-subjects_derive(const struct subjects *all, const char *suite,
-                struct error *err)
+/* A trial is untested only if no provider can run it. */
+static void
+subjects_narrow_untested(json_t *whole, const json_t *further)
 {
-    json_auto_t *whole =
-        derive_suite(suite, &all->items[0], &all->calibrations[0], err);
+    json_t *untested = json_object_get(whole, MATRIX_NOT_TESTED), *why;
+    const char *name;
+    void *next;
+
+    json_object_foreach_safe(
+        untested, next, name,
+        why) if (json_get_path(further, MATRIX_NOT_TESTED, name) == NULL)
+        json_object_del(untested, name);
+}
+
+static json_t *
+subjects_join(const struct subjects *all, const char *suite, bool everything,
+              struct error *err)
+{
+    json_auto_t *whole = derive_suite(suite, &all->items[0],
+                                      &all->calibrations[0], everything, err);
     json_auto_t *runs = json_array();
     CLEANUP(counts_release) struct counts seen = {0};
 
@@ -120,14 +138,89 @@ subjects_derive(const struct subjects *all, const char *suite,
         return TAKE(whole);
     subjects_add_rows(runs, &seen, &all->items[0], whole);
     for (size_t i = 1; i < all->count; i++) {
-        json_auto_t *further =
-            derive_suite(suite, &all->items[i], &all->calibrations[i], err);
+        json_auto_t *further = derive_suite(
+            suite, &all->items[i], &all->calibrations[i], everything, err);
 
         if (further == NULL)
             return NULL;
         subjects_add_rows(runs, &seen, &all->items[i], further);
+        subjects_narrow_untested(whole, further);
     }
     json_object_set(whole, "runs", runs);
     json_object_set_new(whole, "provider", json_string(all->names));
     return TAKE(whole);
+}
+
+json_t *
+subjects_derive(const struct subjects *all, const char *suite,
+                struct error *err)
+{
+    return subjects_join(all, suite, false, err);
+}
+
+static const char *
+subjects_row_id(const json_t *row)
+{
+    return json_get_text(json_object_get(row, "scenario"), "id");
+}
+
+/* Returns the row's id after the name of the system. */
+static const char *
+subjects_row_name(const struct subjects *all, const json_t *row)
+{
+    const char *system = all->items[0].system->name;
+
+    return strstr(subjects_row_id(row), system) + strlen(system) + 1;
+}
+
+bool
+subjects_find_trial(const struct subjects *all, const char *word,
+                    struct strings *names)
+{
+    json_auto_t *suite = subjects_derive(all, "nightly", &(struct error){0});
+    bool found = false;
+    json_t *row;
+    size_t i;
+
+    json_array_foreach (json_object_get(suite, "runs"), i, row) {
+        const json_t *workload = json_get_path(row, "scenario", "workload");
+        const char *name = subjects_row_name(all, row);
+        CLEANUP_FREE char *variant =
+            xasprintf("%s-%s", json_get_text(workload, "name"), word);
+
+        if (json_get_is(row, "source", word) || string_is(name, variant)) {
+            strings_add(names, name);
+            found = true;
+        }
+    }
+    return found;
+}
+
+json_t *
+subjects_derive_for(const struct subjects *all, const char *suite,
+                    const char *only, struct error *err)
+{
+    json_auto_t *usual = subjects_derive(all, suite, err), *full = NULL;
+    json_t *runs = json_object_get(usual, "runs"), *row;
+    CLEANUP(counts_release) struct counts ids = {0};
+    bool matched = false;
+    size_t i;
+
+    if (usual == NULL || only == NULL)
+        return TAKE(usual);
+    if ((full = subjects_join(all, suite, true, err)) == NULL)
+        return NULL;
+    json_array_foreach (runs, i, row) {
+        counts_add(&ids, subjects_row_id(row), 1);
+        matched |= fnmatch(only, subjects_row_id(row), FNM_EXTMATCH) == 0;
+    }
+    json_array_foreach (json_object_get(full, "runs"), i, row) {
+        const char *id = subjects_row_id(row);
+
+        if (counts_get(&ids, id) == 0 && fnmatch(only, id, FNM_EXTMATCH) == 0 &&
+            (!matched || strstr(only, subjects_row_name(all, row)) != NULL))
+            json_array_append(runs, row);
+    }
+    json_object_del(usual, MATRIX_NOT_TESTED);
+    return TAKE(usual);
 }

@@ -30,5 +30,15 @@ struct calibration subjects_calibration(const struct subjects *all);
 /* Returns the suite as a file would have it: a new reference, or NULL. */
 json_t *subjects_derive(const struct subjects *all, const char *suite,
                         struct error *err);
+/* The same for the pattern of --only (may be NULL). It adds the rows of the
+ * full matrix that the pattern spells out, or all that it matches if it matches
+ * no row of the suite. So an id stays valid when a suite drops its row. */
+json_t *subjects_derive_for(const struct subjects *all, const char *suite,
+                            const char *only, struct error *err);
+
+/* Adds "WORKLOAD-VARIANT" for each row of the directed trial or the variant
+ * with this name. Returns whether there is one. */
+bool subjects_find_trial(const struct subjects *all, const char *word,
+                         struct strings *names);
 
 #endif

@@ -6,47 +6,158 @@
 
 #include "base/log.h"
 #include "harness/suites/hunt/focus/sorts.h"
-#include "systems/knobs.h"
 
 /* Of the lanes' time. Without peers, sequences and moves have little to do. */
 #define FOCUS_SHARE 0.17
 #define FOCUS_STANDALONE_SHARE 0.4
+#define FOCUS_OPENING_SHARE 0.5 /* of the budget */
+#define FOCUS_WALK_WEIGHT 3     /* it has many points to visit */
+#define FOCUS_OPTIONAL_WEIGHT 2
 
-static const struct {
-    focus_draw *draw;
-    double weight;
-} focus_sorts[FOCUS_SORT_COUNT] = {
-    /* Any system with a log can have this bug, under any knob. */
-    [FOCUS_EARLY_ACK] = {focus_draw_early_ack, 3},
-    /* It has many points to visit. */
-    [FOCUS_WALK] = {focus_draw_walk, 3},
-    [FOCUS_KNOB_CHANGE] = {focus_draw_knob_change, 2},
-    [FOCUS_LARGE_VALUES] = {focus_draw_large_values, 2},
-    [FOCUS_IDLE] = {focus_draw_idle, 1},
-    [FOCUS_ABSENCE] = {focus_draw_absence, 2},
-    [FOCUS_OPTIONAL] = {focus_draw_optional, 2},
-    [FOCUS_STALLS] = {focus_draw_stalls, 1},
-};
+/* Returns the key of the trial's count in hunt.json. */
+static const char *
+focus_key(const struct directed_trial *trial)
+{
+    if (trial == &directed_knob_change)
+        return "knobs that change at a restart";
+    return trial == &directed_large_values ? "the largest values" : trial->name;
+}
 
-/* A report names these until they have had a trial. */
-static const char *const focus_names[FOCUS_SORT_COUNT] = {
-    [FOCUS_KNOB_CHANGE] = "knobs that change at a restart",
-    [FOCUS_LARGE_VALUES] = "the largest values",
-};
+static struct focus_turn
+focus_turn_of(struct hunt *h, const struct focus_sort *sort, unsigned number,
+              int64_t left_ms)
+{
+    return (struct focus_turn){.hunt = h,
+                               .swarm = &h->swarm,
+                               .rng = &h->rng,
+                               .sort = sort,
+                               .number = number,
+                               .left_ms = left_ms};
+}
+
+static struct draft *
+focus_draw_checked(struct focus_turn *t)
+{
+    CLEANUP_DRAFT struct draft *draft = t->sort->draw(t);
+
+    if (draft == NULL || json_array_size(draft_faults(draft)) == 0 ||
+        draft_window_ms(draft) > t->left_ms ||
+        kinds_check(&t->swarm->kinds, draft->scenario, &(struct error){0}) < 0)
+        return NULL;
+    draft->focused = true;
+    draft->source = t->sort->name;
+    return TAKE(draft);
+}
+
+/* ---- the opening ---- */
+
+/* Adds each variant that is not extra. A report names the trial until it has
+ * had a verdict. */
+static void
+focus_add_openers(struct hunt *h, struct focus_sort *sort, unsigned *dealt)
+{
+    const struct directed_context c =
+        directed_context_of(&h->swarm.kinds, sort->families.items[0]);
+    CLEANUP(directed_variants_release) struct directed_variants all = {0};
+    const struct part *part = &h->state.part;
+    int64_t done = counts_get(&h->state.focused, focus_key(sort->trial));
+
+    directed_offer(sort->trial, &c, &all);
+    for (unsigned i = 0; i < all.count; i++) {
+        struct focus_turn turn = focus_turn_of(h, sort, i, INT64_MAX);
+        CLEANUP_DRAFT struct draft *draft = NULL;
+
+        turn.opens = true;
+        if (all.items[i]->extra || (draft = focus_draw_checked(&turn)) == NULL)
+            continue;
+        counts_add(&h->state.focused, focus_key(sort->trial), 0);
+        sort->turns++;
+        /* Parts divide the opening, and a resumed hunt goes on with it. */
+        if ((part->count == 0 ||
+             (int)(*dealt)++ % part->count == part->index - 1) &&
+            done-- <= 0)
+            *LIST_NEW(h->focus.opening) =
+                (struct focus_opener){sort, i, turn.cost_ns};
+    }
+}
+
+bool
+focus_is_opening(const struct hunt *h)
+{
+    return h->focus.opening.count > 0 &&
+           (double)pool_spent_ns(&h->pool) <
+               FOCUS_OPENING_SHARE * (double)h->pool.budget_ns;
+}
+
+/* Removes the cheapest one, and returns its draft if it fits. */
+static struct draft *
+focus_next_opener(struct hunt *h, int64_t left_ms)
+{
+    struct focus_opener **all = h->focus.opening.items;
+    struct focus_turn turn;
+    size_t best = 0;
+
+    for (size_t i = 1; i < h->focus.opening.count; i++)
+        if (all[i]->cost_ns < all[best]->cost_ns)
+            best = i;
+    turn = focus_turn_of(h, all[best]->sort, all[best]->variant, left_ms);
+    turn.opens = true;
+    free(list_remove(&h->focus.opening.list, best));
+    return focus_draw_checked(&turn);
+}
+
+/* ---- the sorts ---- */
+
+static struct focus_sort *
+focus_add_sort(struct focus *f, const char *name, focus_draw *draw,
+               double weight)
+{
+    struct focus_sort *sort = DICT_PUT(f->sorts, name);
+
+    sort->draw = draw;
+    sort->weight = weight;
+    return sort;
+}
 
 void
 focus_init(struct hunt *h)
 {
-    const struct system *system = h->subject.system;
+    unsigned dealt = 0;
 
+    if (h->state.options.strategy == HUNT_SWARM)
+        return;
     /* Short hunts in a row begin with different checks. */
     h->focus.first_optional = (unsigned)h->catalogue.trials;
-    if (json_object_get(system->params, CHANGEABLE_KEY) != NULL)
-        counts_add(&h->state.focused, focus_names[FOCUS_KNOB_CHANGE], 0);
-    if (system->value_bytes_max > 0 &&
-        (strings_have(&h->swarm.families, "register") ||
-         strings_have(&h->swarm.families, "kv")))
-        counts_add(&h->state.focused, focus_names[FOCUS_LARGE_VALUES], 0);
+    FOR_EACH (trial, directed_table) {
+        struct strings families = {0};
+        struct focus_sort *sort;
+
+        if ((trial->traits & DIRECTED_MIXED_IN) == 0)
+            families =
+                directed_workloads(trial, &h->swarm.kinds, &h->swarm.families);
+        if (families.count == 0)
+            continue;
+        sort = focus_add_sort(&h->focus, trial->name, focus_draw_directed,
+                              trial->weight);
+        sort->trial = trial;
+        sort->families = families;
+        focus_add_openers(h, sort, &dealt);
+    }
+    focus_add_sort(&h->focus, "focused-walk", focus_draw_walk,
+                   FOCUS_WALK_WEIGHT);
+    focus_add_sort(&h->focus, "optional", focus_draw_optional,
+                   FOCUS_OPTIONAL_WEIGHT);
+}
+
+void
+focus_release(struct focus *f)
+{
+    FOR_EACH (opener, f->opening)
+        free(opener);
+    list_release(&f->opening.list);
+    FOR_EACH (sort, f->sorts)
+        strings_release(&sort->families);
+    dict_release(&f->sorts.dict);
 }
 
 static double
@@ -72,12 +183,13 @@ focus_running(const struct hunt *h)
 void
 focus_tick(struct hunt *h)
 {
-    share_tick(&h->focus.share, &h->pool, focus_share(h), focus_running(h));
+    if (!focus_is_opening(h))
+        share_tick(&h->focus.share, &h->pool, focus_share(h), focus_running(h));
     for (size_t i = 0; i < LANES_MAX; i++) {
         const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
 
         if (draft != NULL && draft->focused)
-            h->focus.sorts[draft->focus].time++;
+            DICT_GET(h->focus.sorts, draft->source)->time++;
     }
 }
 
@@ -88,26 +200,29 @@ focus_has_lane(const struct hunt *h)
     if (h->state.trial_count == 0 ||
         (h->sizing != NULL && h->state.sizes.count == 0))
         return false;
-    return focus_running(h) <
-           share_lanes(&h->focus.share, &h->pool, focus_share(h));
+    return focus_is_opening(h) ||
+           focus_running(h) <
+               share_lanes(&h->focus.share, &h->pool, focus_share(h));
 }
 
-/* Returns the sort that is furthest behind, of those without a bit in 'tried'.
- * The parts of a hunt begin with different ones. */
-static enum focus_sort
-focus_choose(const struct hunt *h, unsigned tried)
+/* Returns the sort that is furthest behind and not among 'tried', or NULL. The
+ * parts of a hunt begin with different ones. */
+static struct focus_sort *
+focus_choose(const struct hunt *h, const struct strings *tried)
 {
-    unsigned first =
-        h->state.part.count > 0 ? (unsigned)h->state.part.index - 1 : 0;
-    enum focus_sort best = FOCUS_EARLY_ACK;
+    size_t first =
+        h->state.part.count > 0 ? (size_t)h->state.part.index - 1 : 0;
+    struct focus_sort *best = NULL;
     double least = INFINITY;
 
-    for (unsigned i = first; i < first + FOCUS_SORT_COUNT; i++) {
-        enum focus_sort sort = i % FOCUS_SORT_COUNT;
-        const struct focus_account *a = &h->focus.sorts[sort];
-        double had = (a->time + a->turns) / focus_sorts[sort].weight;
+    for (size_t i = first; i < first + h->focus.sorts.count; i++) {
+        struct focus_sort *sort =
+            h->focus.sorts.items[i % h->focus.sorts.count];
+        double had = sort->weight > 0
+                         ? (sort->time + sort->turns) / sort->weight
+                         : INFINITY;
 
-        if ((tried >> sort & 1) == 0 && had < least) {
+        if (had < least && !strings_have(tried, sort->name)) {
             least = had;
             best = sort;
         }
@@ -118,31 +233,22 @@ focus_choose(const struct hunt *h, unsigned tried)
 struct draft *
 focus_next(struct hunt *h, int64_t left_ns)
 {
-    struct focus_turn turn = {
-        .hunt = h,
-        .swarm = &h->swarm,
-        .rng = &h->rng,
-        .left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS};
+    int64_t left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS;
+    CLEANUP(strings_release) struct strings tried = {0};
+    struct draft *draft = NULL;
+    struct focus_sort *sort;
 
-    if (turn.left_ms < HUNT_EPISODE_MIN_MS || !focus_has_lane(h))
+    if (left_ms < HUNT_EPISODE_MIN_MS || !focus_has_lane(h))
         return NULL;
-    for (unsigned i = 0, tried = 0; i < FOCUS_SORT_COUNT; i++) {
-        enum focus_sort sort = focus_choose(h, tried);
-        CLEANUP_DRAFT struct draft *draft = NULL;
+    while (draft == NULL && h->focus.opening.count > 0)
+        draft = focus_next_opener(h, left_ms);
+    while (draft == NULL && (sort = focus_choose(h, &tried)) != NULL) {
+        struct focus_turn turn = focus_turn_of(h, sort, sort->turns++, left_ms);
 
-        tried |= 1u << sort;
-        turn.number = h->focus.sorts[sort].turns++;
-        draft = focus_sorts[sort].draw(&turn);
-        if (draft != NULL && json_array_size(draft_faults(draft)) > 0 &&
-            draft_window_ms(draft) <= turn.left_ms &&
-            kinds_check(&h->swarm.kinds, draft->scenario, &(struct error){0}) ==
-                0) {
-            draft->focused = true;
-            draft->focus = sort;
-            return TAKE(draft);
-        }
+        strings_append(&tried, sort->name);
+        draft = focus_draw_checked(&turn);
     }
-    return NULL;
+    return draft;
 }
 
 /* Nodes may forbid ptrace, which only an attempt shows. */
@@ -172,6 +278,7 @@ void
 focus_count(struct hunt *h, const struct ledger_trial *t,
             const struct draft *draft)
 {
+    const struct directed_trial *trial = directed_find(t->source);
     bool decided = t->status == STATUS_PASSED || t->status == STATUS_VIOLATION;
 
     if (t->state != LEDGER_FINISHED)
@@ -180,12 +287,12 @@ focus_count(struct hunt *h, const struct ledger_trial *t,
         focus_count_optional(h, t, draft);
     if (t->option != NULL || draft == NULL || !draft->focused)
         return;
-    if (draft->focus == FOCUS_STALLS) {
+    if (trial != NULL)
+        counts_add(&h->state.focused, focus_key(trial), decided);
+    if (trial == &directed_stalled_threads) {
         focus_count_stalls(h, t);
         return;
     }
-    if (focus_names[draft->focus] != NULL)
-        counts_add(&h->state.focused, focus_names[draft->focus], decided);
     h->focus.unfired += t->fault_count == 0;
     if (draft_node_count(draft) == 1)
         h->focus.needs_peers |= !decided;

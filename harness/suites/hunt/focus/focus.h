@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Focused trials. Each sort is built for one kind of bug that drawn faults
- * almost never reach (docs/dev/SEARCH.md#focused-trials).
+ * Focused trials: the directed trials (harness/run/directed/table.h), the crash
+ * walk on a single node, and the optional checks.
  *
- * They get a fixed share of the lanes' time from the start of a hunt. The sort
- * that has had the least time for its weight comes next, so cheap sorts run
- * often, and one that the system cannot have leaves its time to the others.
+ * A hunt opens with each directed trial in its default setting, the cheapest
+ * first. Only the searches keep their share meanwhile. After that, or after
+ * half of the budget, focused trials get a fixed share of the lanes' time. The
+ * sort that has had the least time for its weight comes next, in a drawn
+ * setting. So cheap sorts run often, and one that the system cannot have leaves
+ * its time to the others.
  *
  * Sorts that need no peer begin on a single node, where a trial is cheapest and
  * no replica repairs a loss. A system may start on one node without working
@@ -13,33 +16,40 @@
  *
  * Threads: one.
  */
-#ifndef ORDEAL_HARNESS_HUNT_FOCUS_FOCUS_H
-#define ORDEAL_HARNESS_HUNT_FOCUS_FOCUS_H
+#ifndef ORDEAL_HARNESS_SUITES_HUNT_FOCUS_FOCUS_H
+#define ORDEAL_HARNESS_SUITES_HUNT_FOCUS_FOCUS_H
 
+#include "harness/run/directed/table.h"
 #include "harness/suites/hunt/draft.h"
 #include "harness/suites/jobs/share.h"
 
 struct hunt;
 struct ledger_trial;
+struct focus_turn;
 
-enum focus_sort {
-    FOCUS_EARLY_ACK,
-    FOCUS_WALK,
-    FOCUS_KNOB_CHANGE,
-    FOCUS_LARGE_VALUES,
-    FOCUS_IDLE,
-    FOCUS_ABSENCE,
-    FOCUS_OPTIONAL,
-    FOCUS_STALLS,
-    FOCUS_SORT_COUNT,
+/* Returns the sort's next draft, or NULL if the hunt cannot have one. */
+typedef struct draft *focus_draw(struct focus_turn *t);
+
+struct focus_sort {
+    const char *name; /* the source of its trials */
+    focus_draw *draw;
+    const struct directed_trial *trial; /* or NULL */
+    struct strings families;            /* to which that trial applies */
+    double weight;
+    unsigned turns;
+    double time; /* in ticks of one lane */
 };
 
-/* Zeroed at the start of each process. Times are in ticks of one lane. */
+struct focus_opener {
+    struct focus_sort *sort;
+    unsigned variant;
+    int64_t cost_ns;
+};
+
+/* Zeroed at the start of each process. */
 struct focus {
-    struct focus_account {
-        unsigned turns;
-        double time;
-    } sorts[FOCUS_SORT_COUNT];
+    DICT_OF(struct focus_sort) sorts;
+    LIST_OF(struct focus_opener) opening; /* those that have not started */
     struct share share;
     unsigned optional_turns; /* also of the checks that were impossible */
     unsigned first_optional;
@@ -48,6 +58,9 @@ struct focus {
 };
 
 void focus_init(struct hunt *h);
+void focus_release(struct focus *f);
+/* Returns whether the sweeps and the walk still wait for the opening. */
+bool focus_is_opening(const struct hunt *h);
 /* Returns a checked draft, or NULL if it is not their turn. */
 struct draft *focus_next(struct hunt *h, int64_t left_ns);
 void focus_tick(struct hunt *h);

@@ -10,6 +10,7 @@
 
 #include "base/faults/fault-traits.h"
 #include "base/json-get.h"
+#include "harness/run/directed/steps.h"
 #include "harness/suites/hunt/focus/sorts.h"
 #include "harness/suites/ledger/suspects.h"
 
@@ -17,10 +18,25 @@
  */
 #define OPTIONAL_TRIALS_APART 15
 
+/* Begins a plan on the draft. The search learns nothing from its kinds. */
+static struct directed_plan
+optional_plan(const struct focus_turn *t, const struct directed_context *c,
+              struct draft *draft)
+{
+    struct directed_plan p = {
+        .context = c, .scenario = draft->scenario, .rng = t->rng};
+
+    directed_begin(&p);
+    return p;
+}
+
 /* Small thresholds and actions make the system create and rename files. */
 static struct draft *
-optional_draw_posix(const struct focus_turn *t)
+optional_draw_posix(struct focus_turn *t)
 {
+    const struct directed_context c =
+        directed_context_of(&t->swarm->kinds, NULL);
+    CLEANUP(directed_plan_release) struct directed_plan p = {0};
     struct draft *draft;
 
     if (!t->swarm->can_walk || t->swarm->options->extra.disk_model != NULL)
@@ -35,19 +51,21 @@ optional_draw_posix(const struct focus_turn *t)
     json_object_set_new(draft->scenario, "disk_model", json_string("posix"));
     if (t->number % 2 == 0)
         sketch_shrink_knobs(draft->scenario, t->swarm->subject, 0);
-    focus_append_action(t, draft);
-    focus_append_blackout(t, draft);
+    p = optional_plan(t, &c, draft);
+    directed_append_action(&p);
+    directed_append_blackout(&p);
     return draft;
 }
 
 /* The daemon may exit at the error, so the system must survive crashes. */
 static struct draft *
-optional_draw_disk_errors(const struct focus_turn *t)
+optional_draw_disk_errors(struct focus_turn *t)
 {
-    struct swarm wider = *t->swarm;
-    struct focus_turn turn = *t;
+    struct kinds wider = t->swarm->kinds;
+    const char *kind = t->swarm->can_walk ? "io-error" : "disk-error";
+    const struct directed_context c = directed_context_of(&wider, NULL);
+    CLEANUP(directed_plan_release) struct directed_plan p = {0};
     struct draft *draft;
-    bool added;
 
     if (kinds_get(&t->swarm->kinds, "io-error") != NULL ||
         kinds_get(&t->swarm->kinds, "disk-error") != NULL)
@@ -59,24 +77,24 @@ optional_draw_disk_errors(const struct focus_turn *t)
                                .flags = SWARM_DEFAULTS});
     if (draft == NULL)
         return NULL;
-    wider.kinds.enabled = (struct strings){0};
-    strings_append(&wider.kinds.enabled,
-                   wider.can_walk ? "io-error" : "disk-error");
-    turn.swarm = &wider;
-    added = focus_append(&turn, draft, wider.kinds.enabled.items[0],
-                         json_pack("{s:s}", "duration", "500ms"));
-    strings_release(&wider.kinds.enabled);
-    if (added)
-        focus_append_blackout(t, draft);
+    wider.enabled = (struct strings){0};
+    strings_add_all(&wider.enabled, &t->swarm->kinds.enabled);
+    strings_append(&wider.enabled, kind);
+    p = optional_plan(t, &c, draft);
+    if (directed_append(&p, kind, json_pack("{s:s}", "duration", "500ms")))
+        directed_append_blackout(&p);
+    strings_release(&wider.enabled);
     return draft;
 }
 
 static struct draft *
-optional_draw_liveness(const struct focus_turn *t)
+optional_draw_liveness(struct focus_turn *t)
 {
     static const char *const kinds[] = {"one-way", "isolate", "pause", "kill"};
     const struct swarm *s = t->swarm;
     const struct system *system = s->subject->system;
+    const struct directed_context c = directed_context_of(&s->kinds, NULL);
+    CLEANUP(directed_plan_release) struct directed_plan p = {0};
     const char *target =
         strings_have(&s->kinds.targets, "primary") ? "primary" : "one";
 
@@ -97,8 +115,9 @@ optional_draw_liveness(const struct focus_turn *t)
         if (draft == NULL)
             continue;
         json_object_set_new(draft->scenario, "liveness", json_string("quorum"));
-        focus_append(
-            t, draft, kind,
+        p = optional_plan(t, &c, draft);
+        directed_append(
+            &p, kind,
             json_pack("{s:s, s:s}", "target", target, "duration", "1s"));
         return draft;
     }
@@ -106,7 +125,7 @@ optional_draw_liveness(const struct focus_turn *t)
 }
 
 static struct draft *
-optional_draw_first_start(const struct focus_turn *t)
+optional_draw_first_start(struct focus_turn *t)
 {
     struct walk_spec spec;
     struct draft *draft;
@@ -151,7 +170,7 @@ optional_count(const struct ledger *l)
 
 /* A user who has narrowed the faults gets no others. */
 struct draft *
-focus_draw_optional(const struct focus_turn *t)
+focus_draw_optional(struct focus_turn *t)
 {
     const char *asked = t->swarm->options->nemesis;
 

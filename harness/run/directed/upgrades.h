@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Plans the trials in which a subject changes its release, for gates and hunts
+ * Plans the trials in which a subject changes its release
  * (docs/guides/UPGRADES.md).
  *
  * Each fills the previous release, takes one path to the candidate, and
@@ -13,11 +13,11 @@
  *
  * Threads: one. Nothing is started.
  */
-#ifndef ORDEAL_HARNESS_GATE_UPGRADES_H
-#define ORDEAL_HARNESS_GATE_UPGRADES_H
+#ifndef ORDEAL_HARNESS_RUN_DIRECTED_UPGRADES_H
+#define ORDEAL_HARNESS_RUN_DIRECTED_UPGRADES_H
 
 #include "base/rng.h"
-#include "harness/suites/gate/calibration.h"
+#include "harness/run/subject/figures.h"
 
 enum upgrade_path {
     UPGRADE_FULL_STOP,
@@ -43,6 +43,8 @@ struct upgrade_spec {
 /* A name ends with the path's class. */
 const char *upgrades_name(enum upgrade_path path);
 const char *upgrades_class(enum upgrade_path path);
+/* Returns whether the word is one of these. */
+bool upgrades_have_name(const char *word);
 
 /* Returns whether the system promises the path. */
 bool upgrades_allow(const struct subject *s, enum upgrade_path path);

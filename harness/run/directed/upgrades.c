@@ -10,9 +10,10 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/text/quantity.h"
+#include "harness/run/directed/steps.h"
+#include "harness/run/directed/upgrades.h"
 #include "harness/run/walk.h"
 #include "harness/scenario/more-workloads.h"
-#include "harness/suites/gate/upgrades.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
 #include "systems/release.h"
@@ -61,6 +62,16 @@ upgrades_class(enum upgrade_path path)
 {
     return path == UPGRADE_ROLLBACK ? RELEASE_CLASS_ROLLBACK
                                     : RELEASE_CLASS_UPGRADE;
+}
+
+bool
+upgrades_have_name(const char *word)
+{
+    for (enum upgrade_path path = 0; path < UPGRADE_PATH_COUNT; path++)
+        if (string_is(word, upgrades_name(path)) ||
+            string_is(word, upgrades_class(path)))
+            return true;
+    return false;
 }
 
 static bool
@@ -415,21 +426,16 @@ steps_follow_path(struct steps *s)
 static void
 upgrades_lower_knobs(const struct subject *s, json_t *scenario)
 {
-    json_auto_t *timeouts = system_short_timeouts(s->system);
-    json_auto_t *knobs = system_knobs(s->system), *chosen = json_object();
+    json_auto_t *knobs = subject_varied_knobs(s);
     const char *name;
     json_t *values;
 
     json_object_foreach (knobs, name, values) {
         size_t least = knobs_choose_small(values, 0);
 
-        if (least > 0 && json_is_number(json_array_get(values, least)) &&
-            json_object_get(timeouts, name) == NULL)
-            json_object_set(chosen, name, json_array_get(values, least));
+        if (least > 0 && json_is_number(json_array_get(values, least)))
+            sketch_set_knob(scenario, name, json_array_get(values, least));
     }
-    if (json_object_size(chosen) > 0)
-        json_object_set_new(scenario, "system",
-                            json_pack("{s:O}", KNOBS_KEY, chosen));
 }
 
 /* Other keys are soon written again, which hides a lost tombstone. */
@@ -454,7 +460,7 @@ upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
                       .subject = spec->subject,
                       .entries = entries,
                       .faults = faults,
-                      .hold_ns = c->scale_ns * 3 / 2 + NS_PER_S,
+                      .hold_ns = calibration_hold_ns(c),
                       .settle_ns = c->scale_ns +
                                    calibration_node_restart_ns(c) + NS_PER_S};
     int64_t window_ns;
@@ -489,3 +495,51 @@ upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
         (spec->path == UPGRADE_FULL_STOP || spec->path == UPGRADE_ROLLING))
         upgrades_lower_knobs(spec->subject, scenario);
 }
+
+/* ---- the trial ---- */
+
+static const char *
+upgrades_why_not(const struct directed_context *c)
+{
+    return c->subject->system->releases == NULL &&
+                   !upgrades_allow(c->subject, UPGRADE_OTHER_BINARY)
+               ? "the system has no 'previous' release"
+               : NULL;
+}
+
+static void
+upgrades_variants(const struct directed_context *c,
+                  struct directed_variants *all)
+{
+    for (enum upgrade_path path = 0; path < UPGRADE_PATH_COUNT; path++)
+        if (upgrades_allow(c->subject, path))
+            directed_add_variant(
+                c, all,
+                (struct directed_variant){.name = upgrades_name(path),
+                                          .class = upgrades_class(path),
+                                          .index = path});
+}
+
+static bool
+upgrades_plan_variant(struct directed_plan *p)
+{
+    const struct directed_context *c = p->context;
+
+    upgrades_plan(
+        &(struct upgrade_spec){.subject = c->subject,
+                               .calibration = c->kinds->calibration,
+                               .family = c->workload,
+                               .path = (enum upgrade_path)p->variant->index,
+                               .rounds = c->rounds},
+        p->scenario);
+    return true;
+}
+
+const struct directed_trial directed_upgrade = {
+    .name = "upgrade",
+    .description = "the candidate takes over the previous release's data",
+    .traits = DIRECTED_BASIC | DIRECTED_EACH_WORKLOAD | DIRECTED_MIXED_IN,
+    .why_not = upgrades_why_not,
+    .variants = upgrades_variants,
+    .plan = upgrades_plan_variant,
+};
