@@ -1,33 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Chooses the fault to blame, in this order: one that was active on the node or
- * being injected there, a recent one on the node, one that was active
- * elsewhere, the last one before. One run cannot prove it to be the cause.
- *
- * It is called the likely cause only if the witness bounds the time at which
- * the anomaly arose, and no other fault fits as well. Damage can stay hidden
- * for long, so otherwise the anomaly was "first seen after" it.
+ * Lists the faults between the first and the last event of a witness. One run
+ * cannot show which of them is the cause, or that any is: that takes a shrink,
+ * or a run without faults. If none came between, the last one before is named.
  */
 #include "config.h"
-
-#include <sys/param.h>
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "artifacts/faults.h"
 #include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 
-/* After this long, a later fault of the primary is the more likely cause. */
-#define BLAME_FRESH_NS (10 * NS_PER_S)
-
-bool
-blame_lists(const char *list, const char *name)
-{
-    CLEANUP_FREE char *all = xasprintf(", %s, ", list);
-    CLEANUP_FREE char *wanted = xasprintf(", %s, ", name);
-
-    return strstr(all, wanted) != NULL;
-}
+/* A headline names so many faults. Of more, it names the kinds. */
+#define BLAME_NAMED_MAX 3
+#define BLAME_STEPS_MAX 8
 
 struct fault_span
 blame_span(struct arena *arena, const json_t *fault)
@@ -48,87 +34,59 @@ blame_span(struct arena *arena, const json_t *fault)
     return f;
 }
 
-const struct fault_span *
-blame(const struct inquiry *q, const char *node, int64_t from_ns, int64_t to_ns)
+static bool
+blame_overlaps(const struct fault_span *f, int64_t from_ns, int64_t to_ns)
 {
-    const struct fault_span *own =
-        fault_spans_active(&q->faults, node, from_ns, to_ns);
-    const struct fault_span *other =
-        fault_spans_active(&q->faults, NULL, from_ns, to_ns);
-    const struct fault_span *last = NULL;
-
-    if (own != NULL)
-        return own;
-    for (const struct fault_span *f = q->faults.items;
-         f < q->faults.items + q->faults.count; f++) {
-        if (f->begun_ns <= to_ns && to_ns < f->from_ns &&
-            fault_span_hits(f, node))
-            return f;
-        if (f->to_ns <= from_ns && (last == NULL || f->to_ns > last->to_ns))
-            last = f;
-        if (f->to_ns <= from_ns && f->to_ns >= from_ns - FAULT_SPAN_RECENT_NS &&
-            (own == NULL || f->to_ns > own->to_ns) && fault_span_hits(f, node))
-            own = f;
-    }
-    other = other != NULL ? other : last;
-    /* A backup that lost no state soon catches up. */
-    return own == NULL || (json_get_bool(other->json, "primary") &&
-                           (own->to_ns < from_ns - BLAME_FRESH_NS ||
-                            (own->destroys == DESTROYS_NOTHING &&
-                             !json_get_bool(own->json, "primary"))))
-               ? other
-               : own;
+    return f->begun_ns <= to_ns && f->to_ns >= from_ns;
 }
 
 unsigned
-blame_count(const struct inquiry *q, const char *node, enum destroys least,
-            int64_t from_ns, int64_t to_ns)
+blame_count(const struct inquiry *q, int64_t from_ns, int64_t to_ns)
 {
     unsigned count = 0;
 
-    for (size_t i = 0; i < q->faults.count; i++) {
-        const struct fault_span *f = &q->faults.items[i];
-
-        count += f->begun_ns <= to_ns && f->to_ns >= from_ns &&
-                 f->destroys >= least && fault_span_hits(f, node);
-    }
+    for (size_t i = 0; i < q->faults.count; i++)
+        count += blame_overlaps(&q->faults.items[i], from_ns, to_ns);
     return count;
 }
 
-bool
-blame_needs_no_fault(const struct inquiry *q, const json_t *checker)
+/* A shrink begins with a fault of the node, and of those with the nearest. */
+static bool
+blame_is_nearer(const struct diagnosis *d, const struct fault_span *f,
+                const struct fault_span *other)
 {
-    json_t *witness, *event;
-    size_t i, k;
+    if (fault_span_hits(f, d->node) != fault_span_hits(other, d->node))
+        return fault_span_hits(f, d->node);
+    if (d->lost_write && f->destroys != other->destroys)
+        return f->destroys > other->destroys;
+    return f->begun_ns <= d->time_ns && f->to_ns >= other->to_ns;
+}
 
-    json_array_foreach (json_object_get(checker, "witnesses"), i, witness) {
-        json_int_t last = -1;
+void
+blame_between(const struct inquiry *q, struct diagnosis *d, int64_t from_ns,
+              int64_t to_ns)
+{
+    const struct fault_span *last = NULL;
 
-        json_array_foreach (json_object_get(witness, "events"), k, event)
-            last = MAX(last, json_integer_value(event));
-        if (last >= 0 && last < q->recall->table->event_count &&
-            blame_count(q, NULL, DESTROYS_NOTHING, 0,
-                        recall_time(q->recall, (uint32_t)last)) == 0)
-            return true;
+    for (const struct fault_span *f = q->faults.items;
+         f < q->faults.items + q->faults.count; f++) {
+        if (f->to_ns < from_ns && (last == NULL || f->to_ns > last->to_ns))
+            last = f;
+        if (!blame_overlaps(f, from_ns, to_ns))
+            continue;
+        LIST_ADD(d->faults, f);
+        if (d->fault == NULL || blame_is_nearer(d, f, d->fault))
+            d->fault = f;
     }
-    return false;
+    d->fault = d->fault ?: last;
 }
 
 const char *
 blame_name(const struct diagnosis *d)
 {
-    return d->fault == NULL                          ? "none"
-           : d->possible_faults > 1                  ? "one_of"
-           : d->only_precedes || d->failover != NULL ? "first_seen_after"
-                                                     : "likely";
-}
-
-const char *
-blame_relation(const struct fault_span *f, int64_t time_ns)
-{
-    return time_ns < f->from_ns ? "before"
-           : time_ns > f->to_ns ? "after"
-                                : "during";
+    return d->fault == NULL      ? "none"
+           : d->faults.count > 1 ? "one_of"
+                                 : "first_seen_after";
 }
 
 void
@@ -153,31 +111,59 @@ blame_put_fault(const struct fault_span *f, const char *node, struct buf *out)
     buf_puts(out, place);
 }
 
-void
-blame_put(struct diagnosis *d, const char *relation)
+static void
+blame_put_one(struct diagnosis *d, const struct fault_span *f)
 {
+    buf_puts(&d->headline, d->time_ns < f->begun_ns ? "before "
+                           : d->time_ns > f->to_ns  ? "after "
+                                                    : "during ");
+    blame_put_fault(f, d->node, &d->headline);
+    buf_printf(&d->headline, " at %.1f s", (double)f->from_ns / 1e9);
+}
+
+static void
+blame_put_kinds(struct diagnosis *d)
+{
+    CLEANUP(strings_release) struct strings kinds = {0};
+
+    FOR_EACH (f, d->faults)
+        strings_add(&kinds, json_get_text(f->json, "fault"));
+    buf_printf(&d->headline, "first seen after %zu faults", d->faults.count);
+    for (size_t i = 0; i < kinds.count; i++)
+        buf_printf(&d->headline, "%s%s", i == 0 ? " (" : ", ", kinds.items[i]);
+    buf_puts(&d->headline, ")");
+}
+
+void
+blame_add_steps(const struct diagnosis *d, int64_t to_ns)
+{
+    FOR_EACH (f, d->faults) {
+        if (d->faults.count > BLAME_STEPS_MAX && f != d->fault)
+            continue;
+        diagnosis_add_fault_step(d->steps, f, f->begun_ns, "began");
+        if (f->to_ns < to_ns && d->faults.count <= BLAME_NAMED_MAX)
+            diagnosis_add_fault_step(d->steps, f, f->to_ns, "was healed");
+    }
+}
+
+void
+blame_put(struct diagnosis *d)
+{
+    size_t count = d->faults.count;
+
     if (d->fault == NULL) {
         buf_puts(&d->headline, "without any fault");
-        return;
+    } else if (count == 0) {
+        buf_puts(&d->headline, "with no fault active, ");
+        blame_put_one(d, d->fault);
+    } else if (count > BLAME_NAMED_MAX) {
+        blame_put_kinds(d);
+    } else {
+        for (size_t i = 0; i < count; i++) {
+            buf_puts(&d->headline, i == 0          ? ""
+                                   : i + 1 < count ? ", "
+                                                   : " and ");
+            blame_put_one(d, d->faults.items[i]);
+        }
     }
-    if (d->possible_faults > 1) {
-        buf_printf(&d->headline, "likely because of one of %u faults",
-                   d->possible_faults);
-        return;
-    }
-    /* Only a lost write or an outage may precede its cause. */
-    if (relation == NULL)
-        relation = !d->lost_write && d->rank != RANK_OUTAGE &&
-                           d->time_ns < d->fault->from_ns
-                       ? "during"
-                       : blame_relation(d->fault, d->time_ns);
-    /* The time of a lost write is not that of its evidence. */
-    if (d->only_precedes && !d->lost_write)
-        buf_puts(&d->headline, "first seen ");
-    buf_printf(&d->headline, "%s ", relation);
-    blame_put_fault(d->fault, d->node, &d->headline);
-    buf_printf(&d->headline, " at %.1f s%s", (double)d->fault->from_ns / 1e9,
-               !d->only_precedes ? " (likely cause)"
-               : d->lost_write   ? " (the loss was first seen after it)"
-                                 : "");
 }

@@ -21,10 +21,17 @@ diagnosis_has_core(const json_t *analysis, const json_t *checker)
 }
 
 bool
-diagnosis_names_cause(const json_t *diagnosis)
+diagnosis_lists_fault(const json_t *diagnosis, const json_t *fault)
 {
-    return json_get_bool(diagnosis, "failover") ||
-           !json_get_is(diagnosis, "blame", "first_seen_after");
+    const json_t *ids = json_object_get(diagnosis, "faults"), *id;
+    size_t i;
+
+    json_array_foreach (ids, i, id)
+        if (json_equal(id, json_object_get(fault, "id")))
+            return true;
+    /* Older releases name only one. */
+    return ids == NULL && json_equal(json_object_get(fault, "id"),
+                                     json_get_path(diagnosis, "fault", "id"));
 }
 
 const char *
@@ -46,9 +53,13 @@ diagnosis_line(const char *text)
 static json_t *
 diagnosis_to_json(struct diagnosis *d)
 {
+    json_t *ids = json_array();
+
+    FOR_EACH (f, d->faults)
+        json_array_append(ids, json_object_get(f->json, "id"));
     return json_pack(
         "{s:o, s:o, s:s, s:I, s:o?, s:s?, s:O?, s:o?, s:o, s:o*, s:o*, s:o*, "
-        "s:o*, s:o*, s:o*, s:s}",
+        "s:o*, s:o*, s:o*, s:s, s:o}",
         "anomaly", diagnosis_line(d->anomaly), "headline",
         diagnosis_line(buf_text(&d->headline)), "checker",
         json_get_text(d->checker, "checker"), "count", (json_int_t)d->count,
@@ -56,10 +67,11 @@ diagnosis_to_json(struct diagnosis *d)
         d->node, "fault", d->fault == NULL ? NULL : d->fault->json, "event",
         d->event < 0 ? NULL : json_integer(d->event), "witness",
         diagnosis_line(d->witness), "steps", TAKE(d->steps), "possible_faults",
-        d->possible_faults > 1 ? json_integer(d->possible_faults) : NULL,
+        d->faults.count > 1 ? json_integer((json_int_t)d->faults.count) : NULL,
         "agreed_position", TAKE(d->agreed_position), "witness_events",
         TAKE(d->own_events), "finding", TAKE(d->finding), "failover",
-        d->failover == NULL ? NULL : json_true(), "blame", blame_name(d));
+        d->failover ? json_true() : NULL, "blame", blame_name(d), "faults",
+        ids);
 }
 
 static void
@@ -119,6 +131,7 @@ diagnosis_examine(struct inquiry *q, const json_t *checker,
     json_object_set_new(json, "exchange", exchange);
     buf_release(&d.headline);
     map_release(&d.events);
+    list_release(&d.faults.list);
     *ret = d;
     return json;
 }
@@ -129,11 +142,10 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
 {
     struct inquiry q = {
         .history = history, .zero_ns = zero_ns, .analysis = analysis};
-    json_auto_t *all = json_array(), *examined = json_array();
+    json_auto_t *all = json_array();
     json_t *checker, *ret;
     struct diagnosis best = {0}, d;
     size_t i, best_at = 0;
-    bool unprovoked = false;
 
     json_array_foreach ((json_t *)checkers, i, checker) {
         /* The witness of a further workload is in another history. */
@@ -142,19 +154,11 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
             continue;
         if (q.recall == NULL)
             diagnosis_open(&q, faults);
-        json_array_append(examined, checker);
         json_array_append_new(all, diagnosis_examine(&q, checker, &d));
-        unprovoked |= d.fault == NULL && d.time_ns >= 0;
         if (best.checker == NULL || diagnosis_leads(&d, &best)) {
             best = d;
             best_at = json_array_size(all) - 1;
         }
-    }
-    q.broken_without_fault = unprovoked;
-    json_array_foreach (examined, i, checker) {
-        if (unprovoked &&
-            json_get_is(json_array_get(all, i), "blame", "likely"))
-            json_array_set_new(all, i, diagnosis_examine(&q, checker, &d));
     }
     if (q.recall == NULL)
         return NULL;

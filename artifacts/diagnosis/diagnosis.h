@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The diagnosis of a run with a violation: the anomaly by its usual name, its
- * count and time, and the node and fault that most likely caused it. It changes
+ * count and time, its node, and the faults within its witness. It changes
  * no run's status. docs/reference/BUNDLE.md lists its keys.
  *
  *   checkers, history, faults --> one diagnosis for each invalid checker
- *                             --> the likely cause, with the rest in "others"
+ *                             --> the leading one, with the rest in "others"
  *
  * Threads: calls are independent of each other.
  */
@@ -41,8 +41,8 @@ const json_t *diagnosis_of_finding(const json_t *diagnosis,
  * that shows it; the diagnosis knows whether it lasted. */
 const char *diagnosis_anomaly(const json_t *manifest, const json_t *finding);
 
-/* Returns false if its fault only precedes the violation. */
-bool diagnosis_names_cause(const json_t *diagnosis);
+/* Returns whether a fault of the manifest lies within the witness. */
+bool diagnosis_lists_fault(const json_t *diagnosis, const json_t *fault);
 
 /* Returns whether the analysis has the whole core of this checker. */
 bool diagnosis_has_core(const json_t *analysis, const json_t *checker);

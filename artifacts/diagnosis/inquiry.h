@@ -19,8 +19,6 @@ struct inquiry {
         *rechecked; /* the result of diagnosis_identify's check, or NULL */
     struct recall *recall;
     struct fault_spans faults;
-    /* An anomaly needed no fault, and later ones may have the same cause. */
-    bool broken_without_fault;
     struct arena arena;
 };
 
@@ -34,14 +32,15 @@ struct diagnosis {
     enum rank rank;
     bool lost_write; /* its time is that of the write */
     int64_t count;
-    int64_t time_ns, event;         /* -1: unknown */
-    const char *node;               /* NULL: unknown */
-    const struct fault_span *fault; /* NULL: none */
-    unsigned possible_faults;       /* if above 1, 'fault' is just one */
-    /* The history only shows that 'fault' came before the first evidence. */
-    bool only_precedes;
-    /* The note of a new primary, if that is a likelier cause than 'fault'. */
-    const struct remark *failover;
+    int64_t time_ns, event; /* -1: unknown */
+    const char *node;       /* NULL: unknown */
+    struct {
+        LIST_OF(const struct fault_span);
+    } faults; /* within the witness */
+    /* The one that a shrink tries first, or else the last one before, or NULL.
+     */
+    const struct fault_span *fault;
+    bool failover; /* there was one within the witness */
     struct buf headline;
     json_t *steps, *agreed_position, *finding; /* or NULL */
     json_t *own_events; /* of a witness other than the checker's, or NULL */
@@ -79,12 +78,11 @@ void diagnosis_add_step(json_t *steps, int64_t time_ns, json_t *text,
                         const char *node, const struct recall_attempt *a);
 void diagnosis_add_fault_step(json_t *steps, const struct fault_span *f,
                               int64_t time_ns, const char *verb);
-void diagnosis_add_failover_steps(const struct inquiry *q, json_t *steps,
+void diagnosis_add_failover_steps(const struct inquiry *q, struct diagnosis *d,
                                   int64_t from_ns,
                                   const struct recall_attempt *missed);
 
-/* retries.c: blames a duplicate execution, and adds its steps. */
-void diagnosis_blame_retry(const struct inquiry *q, struct diagnosis *d);
+/* retries.c: adds the steps of a duplicate execution. */
 void diagnosis_from_retries(struct inquiry *q, struct diagnosis *d);
 
 /* jobs.c: fills in everything if the violation is about jobs. */
@@ -98,34 +96,23 @@ json_t *diagnosis_find_exchange(const struct inquiry *q,
 
 struct fault_span blame_span(struct arena *arena, const json_t *fault);
 
-/* Returns whether the name is in a list such as "a, b". */
-bool blame_lists(const char *list, const char *name);
+/* Returns how many faults were under way in the span. */
+unsigned blame_count(const struct inquiry *q, int64_t from_ns, int64_t to_ns);
 
-/* Returns the most likely cause of what the node (or NULL) did in the span, or
- * NULL if no fault began before its end. */
-const struct fault_span *blame(const struct inquiry *q, const char *node,
-                               int64_t from_ns, int64_t to_ns);
+/* Lists them in a diagnosis that has its time and node. */
+void blame_between(const struct inquiry *q, struct diagnosis *d,
+                   int64_t from_ns, int64_t to_ns);
+void blame_add_steps(const struct diagnosis *d, int64_t to_ns);
 
-/* Returns how many faults were under way in the span, on the node (or NULL for
- * any), that destroy at least so much. */
-unsigned blame_count(const struct inquiry *q, const char *node,
-                     enum destroys least, int64_t from_ns, int64_t to_ns);
-
-/* Returns whether one of the checker's witnesses precedes all faults. */
-bool blame_needs_no_fault(const struct inquiry *q, const json_t *checker);
-
-/* Returns how surely the fault is blamed, as the key "blame" says it. */
+/* Returns the value of the key "blame". */
 const char *blame_name(const struct diagnosis *d);
-
-/* Returns "before", "during" or "after". */
-const char *blame_relation(const struct fault_span *f, int64_t time_ns);
 
 /* Appends "the partition of n1, n2", or "its partition" if 'node' is all. */
 void blame_put_fault(const struct fault_span *f, const char *node,
                      struct buf *out);
 
-/* Appends "during its kill at 8.0 s (likely cause)"; 'relation' may be NULL. */
-void blame_put(struct diagnosis *d, const char *relation);
+/* Appends "after its kill at 3.0 s and during its pause at 8.0 s". */
+void blame_put(struct diagnosis *d);
 
 /* ---- lost writes ---- */
 

@@ -233,88 +233,27 @@ story_add_fault(struct story *s, const struct fault_span *f, bool heals)
                          (json_int_t)(s->q->faults.items - f - 1)));
 }
 
-/* ---- the cause ---- */
-
-/* Returns whether the fault is what went wrong with the first call. */
-static bool
-story_hit_first_call(const struct story *s, const struct fault_span *f)
-{
-    const struct job_call *c = s->first;
-
-    if (c == NULL || c->end == TABLE_NONE ||
-        f->begun_ns > recall_time(s->q->recall, c->end) ||
-        f->to_ns < recall_time(s->q->recall, c->begin))
-        return false;
-    if (story_is_of_downstream(f))
-        return c->ending == DOWNSTREAM_DROPPED ||
-               c->result == DOWNSTREAM_REFUSED;
-    return job_call_is_slow(c) && fault_span_hits(f, s->table->names[c->node]);
-}
-
-static bool
-story_spans_fault(const struct story *s, const struct fault_span *f)
-{
-    return f->begun_ns <= s->to_ns && f->to_ns >= s->from_ns &&
-           (!story_is_of_downstream(f) ||
-            (s->first != NULL &&
-             (job_call_failed(s->first) || job_call_is_slow(s->first))));
-}
-
-/* If all calls ceased before the job was accepted, returns the fault that began
- * nearest to the last one. */
-static const struct fault_span *
-story_find_stoppage(const struct story *s)
+/* If all calls ceased before the job was accepted, the story begins with the
+ * last one. */
+static void
+story_add_faults(struct story *s)
 {
     const struct jobs *j = s->table->jobs;
-    const struct fault_span *nearest = NULL;
-    int64_t last_ns;
-
-    if (!s->is_absence || s->first != NULL || j->call_count == 0 ||
-        j->calls[j->call_count - 1].begin > s->last)
-        return NULL;
-    last_ns = recall_time(s->q->recall, j->calls[j->call_count - 1].begin);
-    for (size_t i = 0; i < s->q->faults.count; i++) {
-        const struct fault_span *f = &s->q->faults.items[i];
-
-        if (f->to_ns >= last_ns &&
-            (nearest == NULL ||
-             llabs(f->begun_ns - last_ns) < llabs(nearest->begun_ns - last_ns)))
-            nearest = f;
-    }
-    return nearest;
-}
-
-/* A fault is the likely cause only if it hit the first call, and the wrong
- * event came after its start. */
-static void
-story_blame(struct story *s)
-{
-    const struct fault_spans *all = &s->q->faults;
     struct diagnosis *d = s->d;
+    int64_t from_ns = s->from_ns;
     unsigned count = 0;
 
-    d->only_precedes = true;
-    d->fault = story_find_stoppage(s);
-    for (size_t i = 0; i < all->count && d->only_precedes; i++) {
-        const struct fault_span *f = &all->items[i];
-
-        if (!story_spans_fault(s, f))
-            continue;
-        d->only_precedes = !story_hit_first_call(s, f);
-        if (d->fault == NULL || !d->only_precedes)
-            d->fault = f;
-    }
-    for (const struct fault_span *f = all->items; f < all->items + all->count;
-         f++) {
-        if (f != d->fault && (!d->only_precedes || !story_spans_fault(s, f) ||
-                              ++count >= STORY_FAULTS_MAX))
+    if (s->is_absence && j->call_count > 0)
+        from_ns = MIN(from_ns, recall_time(s->q->recall,
+                                           j->calls[j->call_count - 1].begin));
+    blame_between(s->q, d, from_ns, s->to_ns);
+    FOR_EACH (f, d->faults) {
+        if (f != d->fault && ++count >= STORY_FAULTS_MAX)
             continue;
         story_add_fault(s, f, false);
         if (f->to_ns < s->to_ns)
             story_add_fault(s, f, true);
     }
-    if (d->fault == NULL)
-        d->fault = blame(s->q, NULL, s->from_ns, s->from_ns);
 }
 
 static void
@@ -326,7 +265,7 @@ story_put_headline(const struct story *s)
     if (d->node != NULL)
         buf_printf(&d->headline, " on %s", d->node);
     buf_printf(&d->headline, " at %.1f s, ", (double)d->time_ns / 1e9);
-    blame_put(d, NULL);
+    blame_put(d);
     if (d->count > 1)
         buf_printf(&d->headline, "; %" PRId64 " found", d->count);
 }
@@ -354,7 +293,7 @@ diagnosis_from_jobs(struct inquiry *q, struct diagnosis *d)
     s.to_ns = s.is_absence ? recall_time(q->recall, wait->event) : d->time_ns;
     d->steps = json_array();
     story_add_messages(&s);
-    story_blame(&s);
+    story_add_faults(&s);
     if (s.is_absence) {
         const char *text = "the run ends without a further call";
 

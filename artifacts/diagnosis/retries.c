@@ -7,8 +7,6 @@
 
 #include "artifacts/diagnosis/inquiry.h"
 
-#define RETRIES_FAULT_STEPS_MAX 4
-
 static void
 retries_attempt_steps(const struct inquiry *q, json_t *steps, size_t attempt,
                       bool first)
@@ -28,65 +26,6 @@ retries_attempt_steps(const struct inquiry *q, json_t *steps, size_t attempt,
                                              : "%s left %s without a result",
                      node, first ? "the first attempt" : "the retry"),
         node, first ? NULL : a);
-}
-
-/* Adds the last faults in the span; returns whether there was any. */
-static bool
-retries_fault_steps(const struct inquiry *q, json_t *steps, int64_t from_ns,
-                    int64_t to_ns)
-{
-    unsigned count = 0;
-
-    for (size_t i = q->faults.count; i-- > 0;) {
-        const struct fault_span *f = &q->faults.items[i];
-
-        if (f->begun_ns > to_ns || f->to_ns < from_ns ||
-            count++ >= RETRIES_FAULT_STEPS_MAX)
-            continue;
-        diagnosis_add_fault_step(steps, f, f->begun_ns, "began");
-        if (f->to_ns < to_ns)
-            diagnosis_add_fault_step(steps, f, f->to_ns, "was healed");
-    }
-    return count > 0;
-}
-
-/* A fault can cause a second execution only between the first attempt and a
- * retry. If a retry had ended before it began, that one may have done the harm.
- */
-void
-diagnosis_blame_retry(const struct inquiry *q, struct diagnosis *d)
-{
-    const struct recall_attempt *first = NULL, *second = NULL, *last = NULL;
-    const struct fault_span *cause = NULL;
-
-    for (size_t i = 0; i < q->recall->count; i++) {
-        const struct recall_attempt *a = &q->recall->attempts[i];
-
-        if (!diagnosis_shows(d, a) ||
-            !q->recall->table->attempts.outline[i].mutation ||
-            (first != NULL && a->function != first->function))
-            continue;
-        second = second == NULL && first != NULL ? a : second;
-        first = first ?: a;
-        last = a;
-    }
-    d->only_precedes = true;
-    for (size_t i = q->faults.count; second != NULL && i-- > 0;) {
-        const struct fault_span *f = &q->faults.items[i];
-
-        /* An acknowledged key goes missing with the state, or at another node.
-         */
-        if (f->to_ns >= first->start_ns && f->begun_ns <= second->end_ns &&
-            (first->outcome != RECALL_OK || f->destroys != DESTROYS_NOTHING ||
-             first->node != last->node))
-            cause = f;
-    }
-    if (cause == NULL)
-        return;
-    d->fault = cause;
-    d->only_precedes = false;
-    d->possible_faults = blame_count(q, NULL, DESTROYS_NOTHING, first->start_ns,
-                                     MAX(second->end_ns, last->end_ns));
 }
 
 void
@@ -116,10 +55,10 @@ diagnosis_from_retries(struct inquiry *q, struct diagnosis *d)
     }
     if (first == NULL)
         return;
-    diagnosis_add_failover_steps(q, d->steps, first->start_ns, last);
+    diagnosis_add_failover_steps(q, d, first->start_ns, last);
+    blame_add_steps(d, d->time_ns);
     /* After a fault, a second result may only be the symptom of a lost write.
      */
-    if (!retries_fault_steps(q, d->steps, first->start_ns,
-                             MAX(first->end_ns, last->end_ns)))
+    if (blame_count(q, first->start_ns, MAX(first->end_ns, last->end_ns)) == 0)
         d->rank = RANK_RETRY;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Finds the time, the node and the fault of a violation from the events of its
+ * Finds the time, the node and the faults of a violation from the events of its
  * witness. Of operations, the response that came last is the wrong one.
  * Crashes, digests and outages are notes.
  */
@@ -8,13 +8,9 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "artifacts/diagnosis/inquiry.h"
 #include "base/json-get.h"
-
-/* An attempt that waited long, as for a lock, took effect near its end. */
-#define WITNESS_EFFECT_NS (2 * NS_PER_S)
 
 struct witness {
     json_t *notes;       /* as JSON events */
@@ -57,46 +53,6 @@ diagnosis_collect(const struct inquiry *q, struct diagnosis *d)
 
 /* ---- operations ---- */
 
-/* Returns whether the two may contradict each other without the fault: they
- * came after its heal, or after its start and on nodes that it spared. */
-static bool
-witness_is_beyond(const struct inquiry *q, const struct fault_span *f,
-                  const struct recall_attempt *write,
-                  const struct recall_attempt *wrong)
-{
-    if (fault_span_hits(f, inquiry_node(q, write)) ||
-        fault_span_hits(f, inquiry_node(q, wrong)))
-        return write->start_ns > f->to_ns;
-    return write->start_ns > f->from_ns;
-}
-
-/* Returns whether the fault stands out among those between the witness's first
- * response and the wrong one. A single response may show damage of any age. */
-static bool
-witness_singles_out(const struct inquiry *q, const struct diagnosis *d,
-                    const struct recall_attempt *first,
-                    const struct recall_attempt *wrong)
-{
-    const struct fault_span *f = d->fault;
-    /* With several nodes, any fault can cause a failover that loses state. */
-    bool alone =
-        first->node == wrong->node &&
-        json_array_size(json_object_get(q->recall->table->meta, "nodes")) < 2;
-    enum destroys least =
-        alone ? MIN(f->destroys, DESTROYS_MEMORY) : DESTROYS_NOTHING;
-
-    if (q->broken_without_fault || blame_needs_no_fault(q, d->checker) ||
-        first == wrong || f->to_ns < first->start_ns)
-        return false;
-    for (const struct recall_attempt *a = first; a < wrong; a++)
-        if (a->outcome == RECALL_OK && a->wrote && diagnosis_shows(d, a) &&
-            witness_is_beyond(q, f, a, wrong))
-            return false;
-    return (f->to_ns >= wrong->start_ns && f->destroys == DESTROYS_NOTHING &&
-            f->begun_ns <= first->end_ns && fault_span_hits(f, d->node)) ||
-           blame_count(q, NULL, least, first->start_ns, wrong->end_ns) == 1;
-}
-
 static bool
 witness_operations(const struct inquiry *q, struct diagnosis *d)
 {
@@ -104,15 +60,15 @@ witness_operations(const struct inquiry *q, struct diagnosis *d)
     const struct recall *r = q->recall;
     /* A retry that is served from memory only repeats an earlier response. */
     bool retries = json_get_is(d->checker, "checker", "duplicate_execution");
-    int64_t from_ns;
 
     for (size_t i = 0; i < r->count; i++) {
         const struct recall_attempt *a = &r->attempts[i];
 
-        if (a->outcome != RECALL_OK || (a->cached && !retries) ||
-            !diagnosis_shows(d, a))
+        if (!diagnosis_shows(d, a))
             continue;
         first = first ?: a;
+        if (a->outcome != RECALL_OK || (a->cached && !retries))
+            continue;
         if (wrong == NULL || a->to > wrong->to)
             wrong = a;
         if (write == NULL && a->wrote)
@@ -127,30 +83,8 @@ witness_operations(const struct inquiry *q, struct diagnosis *d)
     d->event = wrong->from;
     d->time_ns = write->end_ns;
     d->node = inquiry_node(q, write);
-    from_ns = write->end_ns - WITNESS_EFFECT_NS;
-    d->fault =
-        blame(q, d->node, write->start_ns > from_ns ? write->start_ns : from_ns,
-              wrong->end_ns);
-    /* What destroyed the node's state within the witness outweighs a fault
-     * that destroyed none and is over. */
-    for (size_t i = q->faults.count; i-- > 0 && d->fault != NULL &&
-                                     d->fault->destroys == DESTROYS_NOTHING &&
-                                     d->fault->to_ns < write->start_ns;)
-        if (q->faults.items[i].destroys != DESTROYS_NOTHING &&
-            fault_span_hits(&q->faults.items[i], d->node) &&
-            q->faults.items[i].from_ns >= first->start_ns &&
-            q->faults.items[i].begun_ns <= wrong->end_ns)
-            d->fault = &q->faults.items[i];
-    d->only_precedes =
-        d->fault != NULL && !witness_singles_out(q, d, first, wrong);
-    if (retries && r->table->promises.retries)
-        diagnosis_blame_retry(q, d);
-    /* "First seen after" names the newest fault, on whichever node. */
-    for (const struct fault_span *f = q->faults.items;
-         f < q->faults.items + q->faults.count; f++)
-        if (d->only_precedes && !d->lost_write && d->fault != NULL &&
-            f->from_ns > d->fault->to_ns && f->from_ns <= wrong->end_ns)
-            d->fault = f;
+    /* A single response may show damage of any age. */
+    blame_between(q, d, first == wrong ? 0 : first->start_ns, wrong->end_ns);
     return true;
 }
 
@@ -311,10 +245,8 @@ witness_outage(const struct inquiry *q, const struct witness *w,
             (d->node == NULL || strcmp(inquiry_node(q, a), d->node) == 0))
             last_ns = a->end_ns;
     }
-    if (last_ns >= 0 && witness_is_stall(d)) {
-        d->fault = fault_spans_active(&q->faults, d->node, last_ns, d->time_ns);
+    if (last_ns >= 0 && witness_is_stall(d))
         d->time_ns = last_ns;
-    }
 }
 
 /* Appends the assertion of a crash, or else how the process ended. */
@@ -368,22 +300,10 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
     if (json_get_is(note, "f", "progress") || json_get_is(note, "f", "ready") ||
         json_get_is(note, "f", "quorum"))
         witness_outage(q, w, note, d);
-    if (d->fault == NULL) {
-        d->fault = blame(q, d->node, d->time_ns, d->time_ns);
-        /* A restart can expose what an earlier fault has damaged. */
-        d->only_precedes =
-            d->fault != NULL &&
-            (!fault_span_hits(d->fault, d->node) ||
-             blame_count(q, d->node, DESTROYS_NOTHING, 0, d->time_ns) > 1);
-    }
-    /* Any earlier loss of state may have broken an invariant. */
-    for (const struct fault_span *f = q->faults.items;
-         json_get_is(note, "f", "assertion") &&
-         f < q->faults.items + q->faults.count;
-         f++)
-        d->possible_faults +=
-            f == d->fault ||
-            (f->begun_ns <= d->time_ns && f->destroys != DESTROYS_NOTHING);
+    /* A restart can expose what any earlier fault has damaged. */
+    blame_between(q, d,
+                  d->time_ns < json_get_int(note, "time") ? d->time_ns : 0,
+                  json_get_int(note, "time"));
 }
 
 void
@@ -400,16 +320,11 @@ diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
     if (d->node != NULL)
         buf_printf(&d->headline,
                    w.by_vote ? " of %s from the majority" : " on %s", d->node);
-    /* A busy client's last write comes just before the fault that stalls it. */
-    if (witness_is_stall(d) && d->fault != NULL && !d->only_precedes &&
-        d->time_ns < d->fault->from_ns &&
-        d->fault->from_ns - d->time_ns < NS_PER_S) {
-        blame_put(d, " since");
-    } else if (d->time_ns >= 0) {
+    if (d->time_ns >= 0) {
         buf_printf(&d->headline, " %s %.1f s, ",
                    witness_is_stall(d) ? "since" : "at",
                    (double)d->time_ns / 1e9);
-        blame_put(d, NULL);
+        blame_put(d);
     }
     if (d->count > 1)
         buf_printf(&d->headline, "; %" PRId64 " found", d->count);

@@ -340,8 +340,7 @@ timeline_draw_node(struct buf *out, const struct finding_timeline *t,
             axis_x(t->axis, timeline_seconds(fault, "healed_ns", t->axis.to_s));
         double width = 8 + PICTURE_LETTER * (double)strlen(name);
         double name_x = end_x - x >= width ? x : end_x;
-        bool blamed = json_equal(json_object_get(fault, "id"),
-                                 json_get_path(t->diagnosis, "fault", "id"));
+        bool blamed = diagnosis_lists_fault(t->diagnosis, fault);
         unsigned row = 0;
 
         if (!json_array_has(json_object_get(fault, "nodes"), node))
@@ -402,10 +401,8 @@ picture_draw_finding(const json_t *manifest, const char *signature,
         buf_printf(out, PICTURE_END "<p class=\"dim\">%s%s</p>\n",
                    t.faults.count == 0 ? "No fault came before the violation."
                                        : caption,
-                   json_get_path(t.diagnosis, "fault", "id") != NULL &&
-                           !json_get_bool(t.diagnosis, "failover") &&
-                           diagnosis_names_cause(t.diagnosis)
-                       ? " The likely cause has a bold border."
+                   json_array_size(json_object_get(t.diagnosis, "faults")) > 0
+                       ? " Faults within the witness have a bold border."
                        : "");
     }
     list_release(&t.faults.list);

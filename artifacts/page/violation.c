@@ -299,9 +299,35 @@ violation_fault_words(struct page *p, const json_t *fault)
 }
 
 static void
+violation_list_faults(struct page *p, const json_t *diagnosis)
+{
+    const json_t *last = json_object_get(diagnosis, "fault"), *fault;
+    int64_t total = json_get_int(diagnosis, "possible_faults");
+    size_t i, count = 0;
+
+    violation_row(p, "fault",
+                  json_is_object(last) ? "first seen after" : "fault");
+    if (total > CARD_FAULT_LINES)
+        buf_printf(p->out, "<details><summary>%" PRId64 " faults</summary>",
+                   total);
+    json_array_foreach (json_object_get(p->manifest, "faults"), i, fault) {
+        if (!diagnosis_lists_fault(diagnosis, fault))
+            continue;
+        buf_puts(p->out, count++ > 0 ? "<br>" : "");
+        violation_fault_words(p, fault);
+    }
+    if (!json_is_object(last))
+        buf_puts(p->out, "<strong>none</strong> that can have caused it");
+    else if (count == 0)
+        violation_fault_words(p, last);
+    if (total > CARD_FAULT_LINES)
+        buf_puts(p->out, "</details>");
+    buf_puts(p->out, "</dd>\n");
+}
+
+static void
 violation_cause(struct page *p, const json_t *diagnosis)
 {
-    const json_t *fault = json_object_get(diagnosis, "fault");
     const char *node = json_get_string(diagnosis, "node");
     const struct recall_view *view = NULL;
 
@@ -310,20 +336,7 @@ violation_cause(struct page *p, const json_t *diagnosis)
         buf_printf(p->out, "last at position <strong>%" PRId64 "</strong></dd>",
                    json_get_int(diagnosis, "agreed_position"));
     }
-    violation_row(p, "fault",
-                  !json_is_object(fault)             ? "fault"
-                  : diagnosis_names_cause(diagnosis) ? "likely cause"
-                                                     : "first seen after");
-    if (json_get_bool(diagnosis, "failover"))
-        buf_puts(p->out, "a <strong>failover</strong>; the nearest fault was ");
-    if (json_is_object(fault))
-        violation_fault_words(p, fault);
-    else
-        buf_puts(p->out, "<strong>none</strong> that can have caused it");
-    if (json_get_int(diagnosis, "possible_faults") > 1)
-        buf_printf(p->out, "; one of %" PRId64 " possible faults",
-                   json_get_int(diagnosis, "possible_faults"));
-    buf_puts(p->out, "</dd>\n");
+    violation_list_faults(p, diagnosis);
     if (node == NULL)
         return;
     for (size_t i = 0; i < p->recall->view_count; i++)

@@ -6,7 +6,7 @@ usage: planted.py SEEDS [BUG...]
 
 At log level debug the replica logs each time that its bug acts. The diagnosis
 reads no logs. Each run with faults also has a harmless pause of a backup, which
-must not be blamed. A seed may miss the bug, so each bug has a detection rate, and
+must not hide the cause. A seed may miss the bug, so each bug has a detection rate, and
 the test requires as many detections as that rate gives in 999 of 1000 tests.
 """
 import concurrent.futures
@@ -144,7 +144,7 @@ def mistake(name: str, bundle: str, manifest: Json) -> str:
         return f"the bug first acted there at {min(times)} s"
     causes = [f for f in faults[1:] if f["injected_ns"] / 1e9 <= min(times) + LAG_S]
     cause = causes[-1]["id"] if causes else None
-    if (found["fault"] or {}).get("id") != cause:
+    if cause not in ((found["fault"] or {}).get("id"), *found["faults"]):
         return f"the bug acted after fault {cause}"
     return ""
 

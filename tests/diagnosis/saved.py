@@ -96,7 +96,7 @@ def problems(bundle: str, anomaly: str, node: str, fault: str) -> list[str]:
         "anomaly": found["anomaly"] == anomaly and re.search(
             anomaly.replace("lost write", "writes? lost"), headline),
         "node": card.get("node", "").startswith(f"<strong>{node}</strong>"),
-        "fault": re.sub("<.*?>", "", card["fault"]).startswith(fault),
+        "fault": fault in re.sub("<.*?>", "", card["fault"]),
         "report.html": headline in page.split("</h1>")[0],
         "summary.md": headline in read(bundle, "summary.md").replace("\\", "")[:1000],
         "reason": "steps" not in found or any(

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The explanations that a shrink tries before the whole plan, simplest first.
- * The culprit is the likely cause of the diagnosis, or else the last fault
+ * The culprit is the "fault" of the diagnosis, or else the last fault
  * before the anomaly.
  *
  * Threads: pure.

@@ -129,7 +129,6 @@ has_step(const char *text)
     return false;
 }
 
-/* The witness and the last fault belong to another node than most losses. */
 static void
 test_lost_elements(void)
 {
@@ -144,11 +143,11 @@ test_lost_elements(void)
     put(41, "n2", "add", "4");
     note(44, NULL, "phase", "{'name':'sweep'}");
     get(45, "n1", "[1]");
-    CHECK_STR(headline("[" INVALID("set-full", "lost", "10,13") "]",
+    CHECK_STR(headline("[" INVALID("set-full", "lost", "2,8") "]",
                        "[" FAULT("partition", "n3", 8,
                                  12) "," FAULT("partition", "n2", 40, 43) "]"),
-              "3 acknowledged writes lost; 2 were acknowledged by n3 during "
-              "its partition at 8.0 s (likely cause)");
+              "3 acknowledged writes lost; one was acknowledged by n3 at 9.0 "
+              "s, during its partition at 8.0 s");
     diagnosis_put_steps(found, "", &steps);
     CHECK_STR(buf_text(&steps),
               "   8.000 s  the partition of n3 began\n"
@@ -156,25 +155,6 @@ test_lost_elements(void)
               "  11.000 s  n3 served the last read that saw it\n"
               "  12.000 s  the partition of n3 was healed\n"
               "  13.000 s  n1 served the first read without it\n");
-    CHECK_INT(json_array_size(json_object_get(found, "witness_events")), 2);
-}
-
-/* Where no group has one fault to blame, the story is that of the witness. */
-static void
-test_story_of_the_witness(void)
-{
-    begin("set-full");
-    put(1, "n1", "add", "1");
-    put(9, "n1", "add", "2");
-    put(10, "n1", "add", "3");
-    note(44, NULL, "phase", "{'name':'sweep'}");
-    get(45, "n1", "[]");
-    headline(
-        "[" INVALID("set-full", "lost", "0,7") "]",
-        "[" FAULT("kill", "n1", 2, 3) "," FAULT("kill", "n1", 12, 13) "," FAULT(
-            "power-cut", "n1", 20, 21) "," FAULT("power-cut", "n1", 30,
-                                                 31) "]");
-    CHECK(has_step("n1 acknowledged the add of 1 to key 0"));
     CHECK(json_object_get(found, "witness_events") == NULL);
 }
 
@@ -190,11 +170,10 @@ test_failover(void)
     put(10, "n1", "write", "3");
     get(11, "n2", "1");
     get(13, "n2", "1");
-    CHECK_STR(
-        headline("[" INVALID("linearizable", "stale-read", "6,8") "]",
-                 "[" FAULT("partition", "n1", 3, 8) "]"),
-        "at least 1 acknowledged write lost; it was acknowledged by n1 at "
-        "10.0 s, after its partition at 3.0 s (likely cause)");
+    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "6,8") "]",
+                       "[" FAULT("partition", "n1", 3, 8) "]"),
+              "at least 1 acknowledged write lost; it was acknowledged by n1 "
+              "at 10.0 s, with no fault active, after its partition at 3.0 s");
     CHECK(has_step("n1 acknowledged the write of 3 to key 0"));
 }
 
@@ -212,7 +191,7 @@ test_one_older_read_proves_no_loss(void)
     CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "3,6") "]",
                        "[" FAULT("kill", "n1", 4, 8) "]"),
               "stale read or lost write on n2 at 6.0 s, during the kill of n1 "
-              "at 4.0 s (likely cause)");
+              "at 4.0 s");
     CHECK(has_step("n2 reported that it had become the primary"));
 }
 
@@ -227,7 +206,7 @@ test_older_read_after_a_power_cut(void)
     CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
                        "[" FAULT("power-cut", "n1", 3, 5) "]"),
               "stale read or lost write on n1 at 4.0 s, during its power-cut "
-              "at 3.0 s (likely cause)");
+              "at 3.0 s");
 }
 
 static void
@@ -241,52 +220,7 @@ test_a_write_that_comes_back_is_not_lost(void)
     get(9, "n2", "2");
     CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
                        "[" FAULT("kill", "n1", 3, 4) "]"),
-              "stale read on n2 at 6.0 s, after the kill of n1 at 3.0 s "
-              "(likely cause)");
-}
-
-static void
-test_no_likely_cause_after_an_anomaly_without_a_fault(void)
-{
-    begin("cas-register");
-    put(1, "n1", "write", "1");
-    put(2, "n1", "write", "2");
-    get(6, "n2", "1");
-    get(9, "n2", "2");
-    headline("[" INVALID("linearizable", "stale-read", "2,4") "," INVALID(
-                 "duplicate_execution", "duplicate-execution", "0") "]",
-             "[" FAULT("kill", "n1", 3, 4) "]");
-    CHECK_STR(json_get_text(diagnosis_of(found, "linearizable"), "blame"),
-              "first_seen_after");
-}
-
-static void
-test_no_likely_cause_of_a_loss_after_a_witness_without_a_fault(void)
-{
-    begin("set-full");
-    put(1, "n1", "add", "1");
-    get(2, "n1", "[]");
-    put(3, "n1", "add", "2");
-    get(8, "n1", "[1]");
-    headline("[{'checker':'set-full','verdict':'invalid','anomaly':'lost',"
-             "'witness':{'events':[4,6]},'witnesses':[{'events':[0,1,2,3]}]}]",
-             "[" FAULT("kill", "n1", 5, 6) "]");
-    CHECK_STR(json_get_text(found, "anomaly"), "lost write");
-    CHECK_STR(json_get_text(found, "blame"), "first_seen_after");
-}
-
-static void
-test_no_likely_cause_if_losses_began_without_a_fault(void)
-{
-    begin("set-full");
-    put(1, "n1", "add", "1");
-    get(2, "n1", "[]");
-    put(3, "n1", "add", "2");
-    put(4, "n1", "add", "3");
-    get(8, "n1", "[]");
-    headline("[" INVALID("set-full", "lost", "4,8") "]",
-             "[" FAULT("kill", "n1", 5, 6) "]");
-    CHECK_STR(json_get_text(found, "blame"), "first_seen_after");
+              "stale read on n2 at 6.0 s, after the kill of n1 at 3.0 s");
 }
 
 static void
@@ -300,35 +234,8 @@ test_any_fault_may_have_caused_the_failover(void)
     CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
                        "[" FAULT("kill", "n2", 3, 4) "," FAULT("partition",
                                                                "n1", 5, 6) "]"),
-              "stale read on n2 at 8.0 s, first seen after the partition of n1 "
-              "at 5.0 s");
-}
-
-static void
-test_a_contradiction_after_the_heal_has_no_likely_cause(void)
-{
-    begin("cas-register");
-    put(1, "n1", "write", "1");
-    put(6, "n1", "write", "2");
-    get(8, "n1", "1");
-    get(9, "n1", "2");
-    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "0,2,4") "]",
-                       "[" FAULT("kill", "n1", 3, 4) "]"),
-              "stale read on n1 at 8.0 s, first seen after its kill at 3.0 s");
-}
-
-static void
-test_a_contradiction_between_spared_nodes_has_no_likely_cause(void)
-{
-    begin("cas-register");
-    put(1, "n1", "write", "1");
-    put(5, "n3", "write", "2");
-    get(6, "n2", "1");
-    get(9, "n2", "2");
-    CHECK_STR(
-        headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
-                 "[" FAULT("kill", "n1", 3, 8) "]"),
-        "stale read on n2 at 6.0 s, first seen during the kill of n1 at 3.0 s");
+              "stale read on n2 at 8.0 s, after its kill at 3.0 s and after "
+              "the partition of n1 at 5.0 s");
 }
 
 /* Returns the last finding of the bare history. */
@@ -417,19 +324,6 @@ test_a_finding_has_the_time_of_its_last_response(void)
 }
 
 static void
-test_a_pause_of_the_only_node_loses_nothing(void)
-{
-    begin("cas-register");
-    put(3, "n1", "write", "1");
-    note(8, NULL, "phase", "{'name':'sweep'}");
-    get(9, "n1", "null");
-    CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "0,3") "]",
-                       "[" FAULT("pause", "n1", 1, 2) "]"),
-              "at least 1 acknowledged write lost; it was acknowledged by n1 "
-              "at 3.0 s, without a fault that can lose it");
-}
-
-static void
 test_a_refused_cas_misses_a_write(void)
 {
     begin("cas-register");
@@ -444,7 +338,7 @@ test_a_refused_cas_misses_a_write(void)
 }
 
 static void
-test_a_power_cut_outweighs_a_later_pause(void)
+test_each_fault_within_the_witness_is_named(void)
 {
     begin("counter");
     put(1, "n1", "add", "5");
@@ -453,8 +347,8 @@ test_a_power_cut_outweighs_a_later_pause(void)
         headline("[" INVALID("linearizable", "counter-too-low", "0,2") "]",
                  "[" FAULT("power-cut", "n1", 2, 3) "," FAULT("pause", "n1", 4,
                                                               5) "]"),
-        "counter too low on n1 at 7.0 s, after its power-cut at 2.0 s "
-        "(likely cause)");
+        "counter too low on n1 at 7.0 s, after its power-cut at 2.0 s and "
+        "after its pause at 4.0 s");
 }
 
 static const char *
@@ -476,7 +370,7 @@ test_a_lost_append(void)
 {
     CHECK_STR(appends("append", "'x1x3'"),
               "at least 1 acknowledged write lost; it was acknowledged by n1 "
-              "at 2.0 s, before its power-cut at 4.0 s (likely cause)");
+              "at 2.0 s, before its power-cut at 4.0 s");
     CHECK(has_step("n1 acknowledged the append of x12 to key 0"));
     CHECK(strstr(appends("append", "'x1x12x3'"), "lost") == NULL);
     CHECK(strstr(appends("put", "'x3'"), "lost") == NULL);
@@ -521,7 +415,7 @@ test_a_lost_append_that_was_only_read(void)
     CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "4,7") "]",
                        "[" FAULT("power-cut", "n1", 4, 5) "]"),
               "lost write: the append of x2 to key 0 was last read on n1 at "
-              "3.0 s, before its power-cut at 4.0 s (likely cause)");
+              "3.0 s, before its power-cut at 4.0 s");
     CHECK(has_step("n1 did not confirm the append of x2 to key 0"));
 }
 
@@ -539,7 +433,7 @@ test_replaced_writes_do_not_count(void)
     CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,9") "]",
                        "[" FAULT("power-cut", "n1", 5, 6) "]"),
               "at least 1 acknowledged write lost; it was acknowledged by n1 "
-              "at 4.0 s, before its power-cut at 5.0 s (likely cause)");
+              "at 4.0 s, before its power-cut at 5.0 s");
     CHECK_STR(json_get_text(found, "witness"),
               "n1 acknowledged the delete of key 0 (event 6), and n1 found the "
               "older value 1 (event 9)");
@@ -566,8 +460,8 @@ static void
 test_a_doubtful_loss_is_of_the_last_write(void)
 {
     CHECK_STR(empty_after_a_pause(NULL),
-              "stale read or lost write on n1 at 9.0 s, first seen after the "
-              "pause of n3 at 5.0 s");
+              "stale read or lost write on n1 at 9.0 s, after the pause of n3 "
+              "at 5.0 s");
     CHECK_STR(json_get_text(found, "witness"),
               "n2 acknowledged the write of 2 to key 0 (event 4), and n1 found "
               "the key empty (event 8)");
@@ -600,7 +494,7 @@ test_the_last_of_concurrent_writes_is_lost(void)
     CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "1,7") "]",
                        "[" FAULT("power-cut", "n1", 5, 6) "]"),
               "at least 1 acknowledged write lost; it was acknowledged by n1 "
-              "at 3.0 s, before its power-cut at 5.0 s (likely cause)");
+              "at 3.0 s, before its power-cut at 5.0 s");
 }
 
 static void
@@ -619,20 +513,6 @@ test_the_example_is_that_of_the_witness(void)
 #define KILL_AND_CUT                                                           \
     FAULT("kill", "n1", 10, 11) "," FAULT("power-cut", "n1", 20, 21)
 
-static void
-test_a_delay_loses_nothing(void)
-{
-    begin("set-full");
-    put(1, "n1", "add", "1");
-    get(30, "n1", "[]");
-    CHECK_STR(headline("[" INVALID("set-full", "lost", "0,2") "]",
-                       "[" DELAY(1, 2) DELAY(3, 4) DELAY(5, 6) DELAY(7, 8)
-                           FAULT("power-cut", "n1", 20, 21) "]"),
-              "1 acknowledged write lost; it was acknowledged by n1 at 1.0 s, "
-              "before its power-cut at 20.0 s (likely cause)");
-    CHECK(has_step("the power-cut of n1 began"));
-}
-
 static const char *
 lost_in_a_failover(const char *faults)
 {
@@ -646,14 +526,16 @@ lost_in_a_failover(const char *faults)
 }
 
 static void
-test_a_failover_outweighs_a_delay(void)
+test_a_failover_is_part_of_the_story(void)
 {
     CHECK_STR(lost_in_a_failover("[" FAULT("net-delay", "n1", 2, 8) "]"),
-              "4.0 s, before the failover to n2 at 6.0 s (likely cause)");
+              "4.0 s, during its net-delay at 2.0 s");
+    CHECK(json_get_bool(found, "failover"));
     CHECK(has_step("the net-delay of n1 began"));
     CHECK_STR(
         lost_in_a_failover("[" DELAY(2, 8) FAULT("partition", "n1", 5, 7) "]"),
-        "4.0 s, before its partition at 5.0 s (likely cause)");
+        "4.0 s, during its net-delay at 2.0 s and before its partition at 5.0 "
+        "s");
 }
 
 static void
@@ -666,8 +548,8 @@ test_kill_or_power_cut(void)
                        "[" DELAY(2, 3) DELAY(4, 5) DELAY(6, 7) KILL_AND_CUT
                        "]"),
               "1 acknowledged write lost; it was acknowledged by n1 at 1.0 s, "
-              "likely because of one of 2 faults");
-    CHECK_INT(json_get_int(found, "possible_faults"), 2);
+              "first seen after 5 faults (net-delay, kill, power-cut)");
+    CHECK_INT(json_get_int(found, "possible_faults"), 5);
     CHECK(has_step("the kill of n1 began"));
     CHECK(has_step("the power-cut of n1 began"));
 }
@@ -681,24 +563,11 @@ test_a_write_after_the_kill_shows_the_power_cut(void)
     put(2, "n1", "add", "2");
     put(15, "n1", "add", "3");
     get(30, "n1", "[]");
-    CHECK_STR(
-        headline("[" INVALID("set-full", "lost", "0,6") "]",
-                 "[" KILL_AND_CUT "]"),
-        "3 acknowledged writes lost; one was acknowledged by n1 at 15.0 s, "
-        "before its power-cut at 20.0 s (likely cause)");
-}
-
-static void
-test_a_failover_outweighs_the_pause_of_a_backup(void)
-{
-    begin("allocator");
-    get(6, "n2", "0");
-    CHECK_STR(
-        headline("[" INVALID("stale_read", "stale-read", "0") "]",
-                 "[" FAULT("pause", "n2", 1,
-                           2) ",{'fault':'kill','nodes':['n1'],"
-                              "'primary':true,'injected_ns':3000000000}]"),
-        "stale read on n2 at 6.0 s, first seen during the kill of n1 at 3.0 s");
+    CHECK_STR(headline("[" INVALID("set-full", "lost", "0,6") "]",
+                       "[" KILL_AND_CUT "]"),
+              "3 acknowledged writes lost; one was acknowledged by n1 at 15.0 "
+              "s, before its power-cut at 20.0 s");
+    CHECK_INT(json_array_size(json_object_get(found, "witness_events")), 2);
 }
 
 static void
@@ -710,8 +579,7 @@ test_stale_read_is_no_loss(void)
     get(6, "n1", "1");
     CHECK_STR(headline("[" INVALID("linearizable", "stale-read", "2,4") "]",
                        "[" FAULT("partition", "n1", 3, 8) "]"),
-              "stale read on n1 at 6.0 s, during its partition at 3.0 s "
-              "(likely cause)");
+              "stale read on n1 at 6.0 s, during its partition at 3.0 s");
 }
 
 static void
@@ -742,7 +610,7 @@ test_lost_log_entry(void)
                                                       "lost-write", "2") "]",
                        "[" FAULT("partition", "n1", 3, 8) "]"),
               "at least 1 acknowledged write lost; it was acknowledged by n1 "
-              "at 5.0 s, during its partition at 3.0 s (likely cause)");
+              "at 5.0 s, during its partition at 3.0 s");
     CHECK(diagnosis_of(found, "double_allocation") != NULL);
 }
 
@@ -763,12 +631,11 @@ position_goes_back(const char *checkers, const char *last_read)
 static void
 test_a_write_is_lost_only_if_its_value_is(void)
 {
-    CHECK_STR(
-        position_goes_back(
-            "[" INVALID("stale_read", "stale-read", "0,4") "," CONFLICT "]",
-            "[1,2]"),
-        "log position conflict: the position of 1 write was reused; it was "
-        "acknowledged by n1 at 1.0 s, before its kill at 2.0 s (likely cause)");
+    CHECK_STR(position_goes_back("[" INVALID("stale_read", "stale-read",
+                                             "0,4") "," CONFLICT "]",
+                                 "[1,2]"),
+              "log position conflict: the position of 1 write was reused; it "
+              "was acknowledged by n1 at 1.0 s, before its kill at 2.0 s");
     CHECK_STR(json_get_text(found, "anomaly"), "log position conflict");
     position_goes_back("[" CONFLICT "," INVALID("set-full", "lost", "0,4") "]",
                        "[2]");
@@ -800,8 +667,8 @@ test_crash_leads_its_outage(void)
             "[" INVALID("availability", "no-recovery",
                         "2") "," INVALID("unexpected_exit", "crash", "1,0") "]",
             "[" FAULT("kill", "n3", 3, 4) "," FAULT("pause", "n1", 5, 7) "]"),
-        "crash on n3 at 6.0 s, after its kill at 3.0 s (likely cause): "
-        "assert(i < n) at apply (log.c:9)");
+        "crash on n3 at 6.0 s, after its kill at 3.0 s and during the pause of "
+        "n1 at 5.0 s: assert(i < n) at apply (log.c:9)");
 }
 
 static void
@@ -813,8 +680,8 @@ test_assertion_after_several_crashes(void)
         headline("[" INVALID("sdk_assertions", "sdk-assertions", "0") "]",
                  "[" FAULT("power-cut", "n1", 2, 3) "," FAULT(
                      "kill", "n2", 6, 7) "," FAULT("kill", "n3", 8, 9) "]"),
-        "failed assertion on n2 at 6.0 s, likely because of one of 2 "
-        "faults: commit <= last");
+        "failed assertion on n2 at 6.0 s, after the power-cut of n1 at 2.0 s "
+        "and during its kill at 6.0 s: commit <= last");
 }
 
 /* The node comes from its status, whatever the note's text says. */
@@ -856,14 +723,14 @@ test_no_progress(void)
     CHECK_STR(headline("[" INVALID("availability", "no-progress", "4") "]",
                        "[" FAULT("kill", "n2", 5, 6) "," FAULT("kill", "n3", 9,
                                                                10) "]"),
-              "no progress since 4.0 s, before the kill of n2 at 5.0 s (likely "
-              "cause)");
+              "no progress since 4.0 s, before the kill of n2 at 5.0 s and "
+              "before the kill of n3 at 9.0 s");
     begin("cas-register");
     put(4.5, "n1", "write", "1");
     note(30, NULL, "progress", "{}");
     CHECK_STR(headline("[" INVALID("availability", "no-progress", "2") "]",
                        "[" FAULT("kill", "n2", 5, 6) "]"),
-              "no progress since the kill of n2 at 5.0 s (likely cause)");
+              "no progress since 4.5 s, before the kill of n2 at 5.0 s");
 }
 
 static void
@@ -876,8 +743,8 @@ test_stopped_workers_point_to_their_last_call(void)
     CHECK_STR(headline("[" INVALID("lost_job", "workers-stopped", "1,2,3") "]",
                        "[" FAULT("pause", "n2", 1, 8) "," FAULT("kill", "n1", 4,
                                                                 5) "]"),
-              "lost job at 7.0 s, after the kill of n1 at 4.0 s (the loss was "
-              "first seen after it)");
+              "lost job at 7.0 s, during the pause of n2 at 1.0 s and after "
+              "the kill of n1 at 4.0 s");
 }
 
 static void
@@ -922,7 +789,8 @@ test_a_restart_may_only_expose_damage(void)
     note(6, "n1", "exit", "{'signal':6}");
     CHECK_STR(
         headline("[" INVALID("unexpected_exit", "crash", "0") "]", faults),
-        "crash on n1 at 6.0 s, first seen after its kill at 4.0 s: signal 6");
+        "crash on n1 at 6.0 s, after its power-cut at 1.0 s and after its kill "
+        "at 4.0 s: signal 6");
     begin("set-full");
     put(3, "n1", "add", "1");
     get(9, "n1", "[]");
@@ -949,9 +817,10 @@ blame_of_retries(const char *faults)
 }
 
 static void
-test_a_fault_must_precede_the_first_retry(void)
+test_faults_between_attempts_are_counted(void)
 {
-    CHECK_STR(blame_of_retries("[" FAULT("kill", "n1", 3, 4) "]"), "likely");
+    CHECK_STR(blame_of_retries("[" FAULT("kill", "n1", 3, 4) "]"),
+              "first_seen_after");
     CHECK_STR(blame_of_retries("[" FAULT("kill", "n1", 6, 7) "]"),
               "first_seen_after");
     CHECK_STR(blame_of_retries("[" FAULT("kill", "n1", 3,
@@ -964,22 +833,15 @@ int
 main(void)
 {
     RUN(test_lost_elements);
-    RUN(test_story_of_the_witness);
     RUN(test_failover);
     RUN(test_one_older_read_proves_no_loss);
     RUN(test_older_read_after_a_power_cut);
     RUN(test_a_write_that_comes_back_is_not_lost);
-    RUN(test_a_contradiction_after_the_heal_has_no_likely_cause);
-    RUN(test_a_contradiction_between_spared_nodes_has_no_likely_cause);
-    RUN(test_no_likely_cause_after_an_anomaly_without_a_fault);
-    RUN(test_no_likely_cause_of_a_loss_after_a_witness_without_a_fault);
-    RUN(test_no_likely_cause_if_losses_began_without_a_fault);
     RUN(test_any_fault_may_have_caused_the_failover);
     RUN(test_a_lost_write_is_a_finding_of_its_own);
     RUN(test_a_finding_has_the_time_of_its_last_response);
-    RUN(test_a_pause_of_the_only_node_loses_nothing);
     RUN(test_a_refused_cas_misses_a_write);
-    RUN(test_a_power_cut_outweighs_a_later_pause);
+    RUN(test_each_fault_within_the_witness_is_named);
     RUN(test_a_lost_append);
     RUN(test_a_loss_before_any_fault);
     RUN(test_a_lost_append_that_was_only_read);
@@ -988,11 +850,9 @@ main(void)
     RUN(test_no_loss_if_the_last_write_comes_back);
     RUN(test_the_last_of_concurrent_writes_is_lost);
     RUN(test_the_example_is_that_of_the_witness);
-    RUN(test_a_delay_loses_nothing);
-    RUN(test_a_failover_outweighs_a_delay);
+    RUN(test_a_failover_is_part_of_the_story);
     RUN(test_kill_or_power_cut);
     RUN(test_a_write_after_the_kill_shows_the_power_cut);
-    RUN(test_a_failover_outweighs_the_pause_of_a_backup);
     RUN(test_stale_read_is_no_loss);
     RUN(test_lost_update);
     RUN(test_lost_log_entry);
@@ -1004,7 +864,7 @@ main(void)
     RUN(test_split_brain_leads_what_the_same_response_breaks);
     RUN(test_no_progress);
     RUN(test_a_restart_may_only_expose_damage);
-    RUN(test_a_fault_must_precede_the_first_retry);
+    RUN(test_faults_between_attempts_are_counted);
     RUN(test_stopped_workers_point_to_their_last_call);
     RUN(test_divergence_blames_the_minority);
     RUN(test_divergence_has_the_last_agreement);
