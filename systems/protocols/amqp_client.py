@@ -26,6 +26,7 @@ class Node:
     def __init__(self, client: Client, where: Message, deadline: float) -> None:
         options, tls = client.options, client.tls
         self.deadline = deadline
+        self.objects = client.objects
         self.queues: set[str] = set()
         self.arguments = {"x-queue-type": "quorum"} if options["queue_type"] == "quorum" else {}
         self.closed = False
@@ -75,7 +76,7 @@ class Node:
         try:
             if queue not in self.queues:
                 self.ask("queue_declare", queue, durable=True, auto_delete=False,
-                         arguments=self.arguments)
+                         passive=not self.objects.is_new(queue), arguments=self.arguments)
                 self.queues.add(queue)
         except (OSError, AMQPError) as error:
             raise self.failure(error) from error
@@ -88,6 +89,7 @@ class Node:
         except (OSError, AMQPError, MessageNacked) as error:
             self.close()
             raise Indeterminate(type(error).__name__) from error
+        self.objects.add(queue)
 
     def get(self, queue: str) -> Any:
         """Returns the next message, or None. It comes back unless it is acknowledged."""

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the clients of all protocols share: an attempt's deadline and outcome, sockets and TLS."""
 
+import os
 import re
 import select
 import socket
@@ -141,6 +142,27 @@ class Tls:
             raise Failed(f"tls: {why or error_name(error) + ' in the handshake'}") from error
 
 
+class Objects:
+    """The tables, queues and other objects on which an operation of the run has succeeded. No
+    client creates one of them again, because that would hide its loss. Each has a file in the
+    directory that the run's clients share."""
+
+    def __init__(self, directory: str | None) -> None:
+        self.directory = directory
+        self.used: set[str] = set()
+
+    def path(self, name: str) -> str:
+        return f"{self.directory}/object-{name.replace('/', '-')}"
+
+    def is_new(self, name: str) -> bool:
+        return name not in self.used and not (self.directory and os.path.exists(self.path(name)))
+
+    def add(self, name: str) -> None:
+        if self.directory and name not in self.used:
+            os.close(os.open(self.path(name), os.O_WRONLY | os.O_CREAT, 0o600))
+        self.used.add(name)
+
+
 class Client:
     """A protocol implements attempt(), which returns the result or raises the outcome."""
 
@@ -153,6 +175,7 @@ class Client:
         self.options = options
         self.tls = Tls(options["tls"]) if options.get("tls", False) is not False else None
         self.links = Links()
+        self.objects = Objects(greeting.get("session"))
         self.request: Message = {}
         self.deadline = 0.0
         self.hang_up_s: float | None = None

@@ -106,7 +106,7 @@ class Protocol(SqlClient):
         try:
             self.connection.select_db(self.options["database"])
         except pymysql.MySQLError as error:
-            if code_of(error) != NO_DATABASE:
+            if code_of(error) != NO_DATABASE or not self.objects.is_new("database"):
                 raise
             name = self.options["database"].replace("`", "``").replace("%", "%%")
             self.ask(f"CREATE DATABASE IF NOT EXISTS `{name}`")
@@ -123,7 +123,7 @@ class Protocol(SqlClient):
         try:
             return self.run(function, args)
         except pymysql.MySQLError as error:
-            if code_of(error) != NO_TABLE:
+            if code_of(error) != NO_TABLE or not self.objects.is_new(self.table):
                 raise
         self.connection.rollback()  # DDL would commit
         self.ask(self.schema())
@@ -140,6 +140,9 @@ class Protocol(SqlClient):
             committing = True
             self.ask("COMMIT")
             self.connections[node] = self.connection, link
+            if function != "status":
+                self.objects.add("database")
+                self.objects.add(self.table)
             return result
         except pymysql.MySQLError as error:
             text = f": {error.args[1]}" if code_of(error) and len(error.args) > 1 else ""

@@ -121,6 +121,7 @@ class Protocol(Client):
         self.sent.append(f"PUB {self.stream}.{subject} {text} {headers}".rstrip())
         reply = self.server.ask(f"{self.stream}.{subject}", str(text), headers)
         if "seq" in reply and code_of(reply) is None:
+            self.objects.add("stream")
             if reply.get("duplicate"):
                 self.facts["duplicate"] = True
             if reply["seq"]:  # 0: a duplicate of a message that is not stored yet
@@ -192,7 +193,7 @@ class Protocol(Client):
     def status(self, function: str, args: Message) -> Message:
         """The stream's leader responds, and says who it is."""
         stream = self.api("INFO", None)
-        if code_of(stream) == NO_STREAM and self.options["create"]:
+        if code_of(stream) == NO_STREAM and self.options["create"] and self.objects.is_new("stream"):
             stream = self.api("CREATE", {"name": self.stream, "subjects": [f"{self.stream}.>"],
                                          "storage": "file", "num_replicas": self.replicas})
         leader = stream.get("cluster", {"leader": self.server.name}).get("leader")

@@ -142,7 +142,7 @@ class Protocol(SqlClient):
             try:
                 result = self.begin(function, args)
             except psycopg2.Error as error:
-                if error.pgcode != UNDEFINED_TABLE:
+                if error.pgcode != UNDEFINED_TABLE or not self.objects.is_new(self.table):
                     raise
                 self.ask("ROLLBACK")
                 self.ask(self.schema())
@@ -165,4 +165,5 @@ class Protocol(SqlClient):
             raise (Failed if definite else Indeterminate)(error_name(error)) from error
         if self.connection.notices:  # its wait for the standby was cancelled
             raise Indeterminate("not_replicated")
+        self.objects.add(self.table)
         return result

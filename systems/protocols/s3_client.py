@@ -57,16 +57,19 @@ class Protocol(WebClient):
         return self.send(method, path, body, headers)
 
     def call(self, method: str, path: str, body: bytes | None = None, **headers: str) -> Response:
-        """Creates the bucket if the server has none."""
+        """Creates the bucket before its first object."""
         try:
             response = self.signed(method, path, body, headers)
-            if response.status == 404 and texts(response.body, "Code") == ["NoSuchBucket"]:
+            if (response.status == 404 and texts(response.body, "Code") == ["NoSuchBucket"]
+                    and self.objects.is_new("bucket")):
                 try:
                     self.signed("PUT", "", None, {})
                 except Indeterminate as error:
                     raise Failed(str(error)) from error
                 response = self.signed(method, path, body, headers)
             if response.status in (200, 204):
+                if method == "PUT":
+                    self.objects.add("bucket")
                 return response
             code = next(iter(texts(response.body, "Code")), f"http_{response.status}")
             if code in DEFINITE or any(code in UNMET[header] for header in headers):

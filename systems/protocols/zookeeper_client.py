@@ -105,9 +105,11 @@ class Protocol(Client):
 
     def provide(self, path: str) -> None:
         try:
-            self.create(path)
+            if self.objects.is_new(path):
+                self.create(path)
         except NodeExistsError:
             pass
+        self.objects.add(path)
 
     def write(self, path: str, value: bytes) -> None:
         try:
