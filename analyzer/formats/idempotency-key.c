@@ -10,9 +10,9 @@
 #include "base/cleanup.h"
 
 #define KEY_HEADERS "headers header metadata meta"
-#define KEY_ATTEMPT_HEADERS                                                    \
-    "attempt attempts retry retries retry-count x-attempt x-retry-count "      \
-    "request-id x-request-id trace-id traceparent date time timestamp"
+/* Headers with these words in their names say whose key it is. */
+static const char *const key_scopes[] = {"tenant",   "account",      "merchant",
+                                         "customer", "organization", "project"};
 
 /* Gives the map a copy of its items, and returns that. */
 static struct tree *
@@ -25,7 +25,16 @@ key_copy_items(struct arena *a, struct tree *map)
     return items;
 }
 
-/* Headers that describe one attempt are not arguments of its operation. */
+static bool
+key_is_scope(const struct tree *name)
+{
+    for (size_t i = 0; tree_is_text(name) && i < ARRAY_LEN(key_scopes); i++)
+        if (strcasestr(name->text, key_scopes[i]) != NULL)
+            return true;
+    return false;
+}
+
+/* Headers are not arguments: a signature or a date differs in each attempt. */
 static void
 key_drop_attempt_headers(struct arena *a, struct tree *map)
 {
@@ -33,8 +42,7 @@ key_drop_attempt_headers(struct arena *a, struct tree *map)
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < 2 * map->count; i += 2) {
-        if (tree_is_text(&items[i]) &&
-            names_have(KEY_ATTEMPT_HEADERS, items[i].text))
+        if (!key_is_scope(&items[i]))
             continue;
         items[kept++] = items[i];
         items[kept++] = items[i + 1];

@@ -68,6 +68,9 @@ struct import {
     bool padded;  /* the table has events that are not records */
     char qualifiers[NAMES_LIST_SIZE]; /* unknown fields in the values of
                                          requests */
+    /* The fields in which the attempts of one key differ: arguments, and
+     * results that are not compared. */
+    char splitting[NAMES_LIST_SIZE], uncompared[NAMES_LIST_SIZE];
 
     /* For translators. */
     struct arena arena; /* of one event */

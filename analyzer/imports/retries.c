@@ -12,15 +12,17 @@
 #include "base/json-get.h"
 #include "base/program/any-json.h"
 
-/* These describe a response, and not the execution. */
+/* These describe a response, and not the execution. The result names those
+ * that differ between two responses. */
 #define RETRIES_REPLAY_MARKS                                                   \
     "duplicate replayed replay idempotent-replayed cached deduplicated"
 #define RETRIES_VOLATILE                                                       \
     RETRIES_REPLAY_MARKS                                                       \
-    " " NAMES_SUCCESS                                                          \
-    " status status-code message headers request-id trace-id msg-id "          \
-    "in-reply-to attempt time timestamp ts date latency duration elapsed "     \
-    "node server"
+    " status-code headers request-id trace-id msg-id "                         \
+    "in-reply-to time timestamp ts date latency duration elapsed"
+/* So do these, unless they hold an object, which the call may have created. */
+#define RETRIES_VOLATILE_SCALARS                                               \
+    NAMES_SUCCESS " status message attempt node server"
 #define RETRIES_ACKNOWLEDGEMENTS                                               \
     RETRIES_REPLAY_MARKS " ok done created accepted exists already-exists"
 
@@ -38,8 +40,26 @@ retries_to_json(const struct tree *t)
                                (unsigned long long)tree_hash(t, 0));
 }
 
+/* By key: the hash of its first request. By key and place: that of a field. */
+enum fact { FACT_REQUEST, FACT_ARGUMENT, FACT_RESULT };
+
+/* Returns whether the fact is known with another hash, and else notes it. */
+static bool
+retries_differs(struct import *im, enum fact kind,
+                const struct import_attempt *a, uint64_t place, uint64_t hash)
+{
+    uint32_t *first =
+        import_fact(im, kind, (uint32_t)a->operation.lo, (uint32_t)place);
+
+    if (*first == MAP_NONE)
+        *first = (uint32_t)(hash % MAP_NONE);
+    return *first != hash % MAP_NONE;
+}
+
+/* 'place' is a hash of the path to the value. */
 static void
-retries_drop_volatile(const struct import *im, json_t *json)
+retries_drop_volatile(struct import *im, const struct import_attempt *a,
+                      uint64_t place, json_t *json)
 {
     const char *key;
     json_t *item;
@@ -47,19 +67,73 @@ retries_drop_volatile(const struct import *im, json_t *json)
     size_t i;
 
     json_array_foreach (json, i, item)
-        retries_drop_volatile(im, item);
+        retries_drop_volatile(im, a, place + i, item);
     json_object_foreach_safe(json, next, key, item)
     {
-        if (names_have(RETRIES_VOLATILE, key) || names_listed(im->ignore, key))
+        uint64_t inner = bytes_hash(key, strlen(key), place);
+
+        if (names_listed(im->ignore, key)) {
             json_object_del(json, key);
-        else
-            retries_drop_volatile(im, item);
+        } else if (names_have(RETRIES_VOLATILE, key) ||
+                   (names_have(RETRIES_VOLATILE_SCALARS, key) &&
+                    !json_is_object(item) && !json_is_array(item))) {
+            if (retries_differs(im, FACT_RESULT, a, inner,
+                                remembers_hash(item)))
+                names_add(im->uncompared, key);
+            json_object_del(json, key);
+        } else {
+            retries_drop_volatile(im, a, inner, item);
+        }
     }
+}
+
+/* Returns a hash of the arguments that are not ignored, and names those that
+ * another request with the key had otherwise. */
+static uint64_t
+retries_hash_arguments(struct import *im, const struct import_attempt *a,
+                       const char *name, uint64_t place, const struct tree *t)
+{
+    uint64_t sum = 0;
+
+    if (t->kind != TREE_MAP) {
+        sum = tree_hash(t, place);
+        if (retries_differs(im, FACT_ARGUMENT, a, place, sum))
+            names_add(im->splitting, name);
+        return sum;
+    }
+    for (const struct tree *key = t->items; key < t->items + 2 * t->count;
+         key += 2)
+        if (!tree_is_text(key) || !names_listed(im->ignore, key->text))
+            sum += retries_hash_arguments(im, a,
+                                          tree_is_text(key) ? key->text : name,
+                                          tree_hash(key, place), key + 1);
+    return sum;
+}
+
+/* The table tells the requests of one key apart by this hash. */
+static uint64_t
+retries_hash_request(struct import *im, const struct import_attempt *a,
+                     const struct record *r)
+{
+    uint64_t target =
+        bytes_hash(r->function, strlen(r->function),
+                   import_label(im, r->key) | (uint64_t)r->object << 32);
+    uint64_t arguments =
+        retries_hash_arguments(im, a, "value", target, r->value);
+
+    if (retries_differs(im, FACT_REQUEST, a, 0, target))
+        names_add(im->splitting, r->key == NULL ? "f" : "key");
+    /* One of them lacks a field. */
+    if (retries_differs(im, FACT_REQUEST, a, target, arguments) &&
+        im->splitting[0] == '\0')
+        names_add(im->splitting, "value");
+    return target + arguments;
 }
 
 /* Returns the fields that a retry must repeat, or NULL. */
 static json_t *
-retries_result(struct import *im, const struct tree *value)
+retries_result(struct import *im, const struct import_attempt *a,
+               const struct tree *value)
 {
     json_t *same = json_get_path(im->table->meta, REMEMBERS_META, "same");
     json_t *json, *item;
@@ -71,7 +145,7 @@ retries_result(struct import *im, const struct tree *value)
          names_have(RETRIES_ACKNOWLEDGEMENTS, value->text)))
         return NULL;
     json = retries_to_json(value);
-    retries_drop_volatile(im, json);
+    retries_drop_volatile(im, a, 0, json);
     if (!json_is_object(json) || json_object_size(json) > ANY_JSON_KEYS_MAX)
         return json_pack("{s:o}", "value", json);
     json_object_foreach (json, key, item) {
@@ -94,17 +168,13 @@ retries_translate(struct import *im, struct import_attempt *a,
     if (id128_is_zero(a->operation))
         return 0;
     if (r->type == RECORD_INVOKE) {
-        /* The table tells the requests of one key apart by this field. */
-        uint64_t request =
-            bytes_hash(r->function, strlen(r->function),
-                       tree_hash(r->value, import_label(im, r->key) |
-                                               (uint64_t)r->object << 32));
+        uint64_t request = retries_hash_request(im, a, r);
 
         fields = json_pack("{s:b, s:I, s:o}", "mutation", true, "key",
                            (json_int_t)(request >> 1), "arguments",
                            retries_to_json(r->value));
     } else if (r->type == RECORD_OK && !a->unsure) {
-        fields = retries_result(im, r->value);
+        fields = retries_result(im, a, r->value);
     }
     return any_json_to_fields(&im->arena, fields, &e->fields, err);
 }

@@ -48,6 +48,28 @@ inquiry_name_lines(const struct table *t, struct result_witness *w)
         w->lines.items[i] = table_place(t, (uint32_t)w->lines.items[i]);
 }
 
+/* Says what kept the attempts of a key from being compared. */
+static void
+inquiry_name_unchecked(const struct import *im, struct checker_result *entry)
+{
+    CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
+
+    if (im->splitting[0] != '\0')
+        buf_printf(&text,
+                   "requests with one idempotency key count as separate "
+                   "operations, because they differ in: %s (if that is not an "
+                   "argument, --ignore it)",
+                   im->splitting);
+    if (im->uncompared[0] != '\0')
+        buf_printf(
+            &text,
+            "%sresponses to one key differ in fields that are not compared: %s "
+            "(rename one that is a result, and --ignore the others)",
+            text.len > 0 ? "; " : "", im->uncompared);
+    if (text.len > 0)
+        entry->unchecked = result_text(buf_text(&text));
+}
+
 static void
 inquiry_report(const struct inquiry *q, const struct checker_ops *ops,
                struct finding *f, struct workload_result *result)
@@ -60,6 +82,7 @@ inquiry_report(const struct inquiry *q, const struct checker_ops *ops,
     }
     report_add(result, ops, f);
     entry = result->checkers.items[result->checkers.count - 1];
+    inquiry_name_unchecked(&q->import, entry);
     if (entry->witness != NULL)
         inquiry_name_lines(q->import.table, entry->witness);
     FOR_EACH (witness, entry->witnesses)

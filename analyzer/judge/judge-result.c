@@ -524,15 +524,14 @@ judge_model_print_how(const struct workload_result *result, FILE *out)
 {
     static const struct model_result none;
     const struct model_result *m = result->by_model ?: &none;
-    const struct checker_result *entry =
-        result_checker(result, CHECKER_LINEARIZABLE);
 
     if (m->run_settings != NULL)
         fprintf(out, "  from the settings of the run: %s\n", m->run_settings);
     if (m->remark != NULL)
         fprintf(out, "  %s\n", m->remark);
-    if (entry != NULL && entry->unchecked != NULL)
-        fprintf(out, "  %s\n", entry->unchecked);
+    FOR_EACH (entry, result->checkers)
+        if (entry->unchecked != NULL)
+            fprintf(out, "  %s\n", entry->unchecked);
     if (m->unjudged_fields != NULL)
         fprintf(out, "  unknown fields, not judged: %s\n", m->unjudged_fields);
     if (result->core != NULL && result->core->unfinished)
