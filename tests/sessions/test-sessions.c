@@ -361,11 +361,35 @@ test_only_a_fault_excuses_the_step_that_showed_the_bug(void)
     CHECK(!r.steps->items[0]->optional && r.steps->items[1]->optional);
 }
 
+static void
+test_a_step_that_needs_a_wrong_grant_is_optional(void)
+{
+    struct layout layout = {0};
+    CLEANUP(aliases_release)
+    struct aliases a = {.layout = &layout, .node_count = NODES};
+    CLEANUP(recorder_release) struct recorder r = {0};
+
+    recorder_init(&r, &a);
+    for (int i = 0; i < 4; i++) {
+        json_auto_t *id =
+            json_pack("{s:i}", i < 2 ? "value" : "reservation", i % 2);
+
+        recorder_ask(&r, &(struct recorded_ask){.capability = "reservations",
+                                                .function = i < 2 ? "reserve"
+                                                                  : "confirm",
+                                                .args = i < 2 ? NULL : id,
+                                                .result = id,
+                                                .violation = i == 1});
+        CHECK(r.steps->items[i]->optional == (i == 3));
+    }
+}
+
 int
 main(void)
 {
     RUN(test_each_saved_session_is_accepted);
     RUN(test_a_wrong_step_is_named);
+    RUN(test_a_step_that_needs_a_wrong_grant_is_optional);
     RUN(test_aliases_follow_failovers_with_and_without_terms);
     RUN(test_an_election_without_a_fault_is_not_awaited);
     RUN(test_a_fault_can_hit_a_primary_that_no_view_has_shown);

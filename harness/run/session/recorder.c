@@ -192,7 +192,13 @@ recorder_ask(struct recorder *r, const struct recorded_ask *ask)
             recorder_find_source(r, function, argument, value, s);
     FOR_EACH (source, s->sources) {
         json_object_del(s->args, source->argument);
-        s->optional |= r->steps->items[source->step]->optional;
+        /* From the violation on, a fixed system gives other responses. */
+        s->optional |= r->steps->items[source->step]->optional ||
+                       (r->violated && source->step >= r->violation);
+    }
+    if (ask->violation && !r->violated) {
+        r->violated = true;
+        r->violation = r->steps->count - 1;
     }
     json_array_set(r->results, r->steps->count - 1, ask->result);
 }

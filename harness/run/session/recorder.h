@@ -23,6 +23,8 @@ struct recorder {
     struct steps *steps;
     json_t *results;               /* for each step: an object, or null */
     uint64_t fault_ids[STEPS_MAX]; /* of the steps whose fault is active */
+    bool violated;                 /* a response has shown a violation */
+    size_t violation;              /* the first such step */
     int64_t began_ns, ended_ns;    /* of this action; of the last step */
     size_t ended_count;            /* the steps up to 'ended_ns' */
     double rate;                   /* of the last step of the load */
