@@ -9,9 +9,10 @@
  * write to a register is missed if a read returns an older value, no later read
  * returns the write, and more than a lagging reader explains that. It is lost
  * if no acknowledged write had replaced it, and the loss lasts: a final read
- * misses it, or reads go on missing writes while no fault is active and no
- * missed write ever comes back. Otherwise the read may be only stale, and the
- * write to name is the last one that was acknowledged before it.
+ * misses it, or reads go on missing writes while no fault is active, or at a
+ * node that has taken over, and no missed write ever comes back. Otherwise the
+ * read may be only stale, and the write to name is the last one that was
+ * acknowledged before it.
  */
 #include "config.h"
 
@@ -186,6 +187,29 @@ values_latest(const struct tracing *s, uint32_t key,
     return MAP_NONE;
 }
 
+/* Returns whether a fault can have kept the reader behind since 'missing_ns'.
+ * One elsewhere cannot, if the reader's node has just acknowledged a later
+ * write in place of the writer's. */
+static bool
+values_may_lag(const struct tracing *s, const struct recall_attempt *write,
+               const struct recall_attempt *read)
+{
+    const struct loss_search *q = s->q;
+    const struct recall_attempt *last = read;
+    bool took_over;
+
+    while (last > write && read - last < VALUES_WALK_MAX &&
+           !(last->wrote && last->end_ns < read->start_ns))
+        last--;
+    took_over = last->wrote && last->node == read->node &&
+                read->node != write->node &&
+                fault_spans_active(&q->faults, recall_node(q->recall, write),
+                                   last->start_ns, last->end_ns) != NULL;
+    return fault_spans_active(&q->faults,
+                              took_over ? recall_node(q->recall, read) : NULL,
+                              s->missing_ns, read->end_ns) != NULL;
+}
+
 /* The attempt found the register with this write, or empty (MAP_NONE). */
 static void
 values_observe(struct tracing *s, uint32_t key, uint32_t found,
@@ -239,9 +263,7 @@ values_observe(struct tracing *s, uint32_t key, uint32_t found,
             w->instead = found;
             w->latest = latest;
         }
-        if (a->end_ns > s->missing_ns ||
-            fault_spans_active(&s->q->faults, NULL, s->missing_ns,
-                               read->end_ns) != NULL)
+        if (a->end_ns > s->missing_ns || values_may_lag(s, a, read))
             s->missing_ns = read->end_ns;
         w->missed_long |= read->start_ns - s->missing_ns >= LOSSES_LASTING_NS;
         w->missed_finally = read->start_ns >= s->q->recall->final_ns;
