@@ -7,6 +7,7 @@
  *
  * A sum does not show whose amount it has twice. So a retry is named as the
  * cause only if no other change, retried or not, can have shifted the read.
+ * Otherwise the witness lists each retry that fits all reads.
  */
 #include "config.h"
 
@@ -15,6 +16,8 @@
 
 #include "analyzer/checkers/retries/retries.h"
 #include "analyzer/losses/sums.h"
+
+#define AMOUNTS_NAMED_MAX 8
 
 /* A read out of bounds, and the retry that explains it. */
 struct shift {
@@ -42,9 +45,32 @@ amounts_spans_restart(const struct fault_timeline *faults, uint32_t from,
     return false;
 }
 
-/* Finds the cause among the retries after the event 'since'. Of equal
- * candidates the oldest is the likeliest, since its key had the most to
- * survive. */
+/* Returns by how much a wrong retry of the change would have moved the read in
+ * the direction of its error, or 0. */
+static int64_t
+amounts_shift_by(const struct effects *e, const struct shift *of,
+                 const struct sum_entry *x)
+{
+    const struct sum_entry *read = of->read;
+    struct sendings s = effects_sendings(e, x->call, read->end);
+    bool twice = of->rule == FOUND_EFFECT_TWICE;
+    int64_t shift = twice ? x->amount : -x->amount;
+
+    if (x->read || (shift > 0) != (sum_excess(read) > 0) || s.count < 2 ||
+        (twice ? s.last_end < of->since
+               : !s.by_retry || x->end < of->since || x->end > read->begin))
+        return 0;
+    return shift;
+}
+
+static bool
+amounts_fits(const struct sum_entry *read, int64_t shift)
+{
+    return read->amount - shift >= read->low &&
+           read->amount - shift <= read->high;
+}
+
+/* Finds a retry after the event 'since' that can be the cause. */
 static void
 amounts_explain(const struct effects *e, const struct sum_entry *x,
                 uint32_t count, uint32_t since, struct shift *ret)
@@ -60,13 +86,10 @@ amounts_explain(const struct effects *e, const struct sum_entry *x,
                                                     since, read->end);
     for (; count > 0 && x->begin < read->end; x++, count--) {
         struct sendings s = effects_sendings(e, x->call, read->end);
-        int64_t shift = twice ? x->amount : -x->amount;
-        bool alone = read->amount - shift >= read->low &&
-                     read->amount - shift <= read->high;
+        int64_t shift = amounts_shift_by(e, ret, x);
+        bool alone = amounts_fits(read, shift);
 
-        if (x->read || (shift > 0) != (excess > 0) || s.count < 2 ||
-            (twice ? s.last_end < since
-                   : !s.by_retry || x->end < since || x->end > read->begin))
+        if (shift == 0)
             continue;
         sum += twice ? shift * (s.count - 1) : shift;
         if (ret->cause == NULL || (alone && ret->alone == 0))
@@ -145,15 +168,22 @@ amounts_is_suspect(const struct effects *e, const struct shift *s,
                  s->since));
 }
 
-/* A missing effect stays missing, so each later read must agree with it. */
+/* Returns whether the retry alone explains the read. Its effect stays, so later
+ * reads are off by as much, or after further repeats by more. */
 static bool
-amounts_fits_later_reads(const struct shift *s)
+amounts_retry_fits(const struct effects *e, const struct shift *s,
+                   const struct sum_entry *x)
 {
-    for (const struct sum_entry *r = s->entries;
-         s->rule == FOUND_EFFECT_MISSING && r < s->entries + s->count; r++)
-        if (r->read && r->begin > s->cause->end &&
-            (r->amount + s->cause->amount < r->low ||
-             r->amount + s->cause->amount > r->high))
+    int64_t shift = amounts_shift_by(e, s, x);
+
+    if (shift == 0 || !e->fresh_reads || !amounts_fits(s->read, shift))
+        return false;
+    for (const struct sum_entry *r = s->entries; r < s->entries + s->count; r++)
+        if (r->read && (s->rule == FOUND_EFFECT_MISSING
+                            ? r->begin > x->end && !amounts_fits(r, shift)
+                            : r->begin > s->read->end &&
+                                  (shift > 0 ? r->amount - shift < r->low
+                                             : r->amount - shift > r->high)))
             return false;
     return true;
 }
@@ -165,14 +195,21 @@ amounts_report(const struct effects *e, const struct shift *s,
 {
     const struct table *t = e->run->table;
     const struct sum_entry *end = s->entries + s->count;
-    uint32_t op = effects_sendings(e, s->cause->call, 0).operation;
-    bool example =
-        s->alone > 0 && e->fresh_reads && amounts_fits_later_reads(s);
-    struct text who = describe_operation(t, op);
-    unsigned suspects = 0;
+    CLEANUP(buf_release) struct buf retries = {.max = WITNESS_TEXT_MAX};
+    uint32_t op = TABLE_NONE;
+    unsigned suspects = 0, fitting = 0;
 
-    for (const struct sum_entry *x = s->entries; x < end; x++)
+    for (const struct sum_entry *x = s->entries; x < end; x++) {
         suspects += amounts_is_suspect(e, s, x);
+        if (!amounts_retry_fits(e, s, x) || ++fitting > AMOUNTS_NAMED_MAX)
+            continue;
+        op = effects_sendings(e, x->call, 0).operation;
+        buf_printf(&retries, "%s%s",
+                   fitting == 1 ? "; the retry of " : " or of ",
+                   describe_operation(t, op).s);
+    }
+    if (fitting > AMOUNTS_NAMED_MAX)
+        buf_printf(&retries, " or one of %u more", fitting - AMOUNTS_NAMED_MAX);
     if (suspects == 1) {
         effects_report(e, s->rule, s->cause->call, s->read->call,
                        "its amount of %" PRId64 " explains why %s",
@@ -182,18 +219,17 @@ amounts_report(const struct effects *e, const struct shift *s,
     checker_rule(e->run, s->rule);
     if (!checker_violation_at(
             e->run, effects_end(e, s->read->call), TABLE_NONE,
-            "%s (%s %u): at least one of %u operations %s%s%s%s", symptom,
+            "%s (%s %u): at least one of %u operations %s%s%s", symptom,
             table_unit(t), table_place(t, effects_end(e, s->read->call)),
             suspects,
             s->rule == FOUND_EFFECT_TWICE ? "took effect twice"
                                           : "never took effect",
-            example ? "; the retry of " : "", example ? who.s : "",
-            example ? " would explain it" : ""))
+            buf_text(&retries), fitting > 0 ? " would explain it" : ""))
         return;
     for (const struct sum_entry *x = s->entries; x < end; x++)
         if (amounts_is_suspect(e, s, x))
             witness_accuse(e->run, effects_sendings(e, x->call, 0).operation);
-    if (example)
+    if (fitting == 1)
         effects_witness(e->run, op, s->read->end);
     witness_event(e->run, effects_begin(e, s->read->call));
     witness_event(e->run, effects_end(e, s->read->call));
