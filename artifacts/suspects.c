@@ -174,6 +174,8 @@ suspects_setting_hint(const char *setting)
          "'dead_letters' of 'downstream' to true in system.yaml"},
         {"fail", "if that response does not mean that nothing happened, do not "
                  "declare it as 'fail' or 'refused'"},
+        {"tokens", "if a token only names its grant, set 'tokens: handles' in "
+                   "system.yaml"},
         {"ttl_ms", "if reservations expire by then, set the workload's "
                    "parameter 'ttl_ms' to their TTL"},
         {"value", "no read ever showed a grant; check where 'read' takes its "

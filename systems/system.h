@@ -74,6 +74,8 @@ struct system_promises {
     bool bundled;
     /* The level of its transactions; NULL: strictly serializable. */
     const char *isolation;
+    /* "fencing" or "handles"; NULL: it does not say what its tokens are. */
+    const char *tokens;
 };
 
 /* ---- optional interfaces ---- */

@@ -38,6 +38,8 @@
  * or releases, while another client may have the lease. */
 #define LOCK_SILENCE_PERCENT 150
 #define LOCK_LATE_LEASES_PERCENT 10
+/* Of so many holders that overrun the TTL, one goes on renewing. */
+#define LOCK_OVERRUNS_PER_RENEWER 4
 
 /* An audit does not wait for longer locks to expire. */
 #define LOCK_AUDIT_TTL_MAX_MS 30000
@@ -68,6 +70,7 @@ struct lock_client {
     bool known;      /* 'expected' is a value: the key had been written */
     bool late;       /* it lets its lease expire */
     bool vacant;     /* and wants to find it free when it returns */
+    bool returned;   /* it was late, and asks whether that has freed the lock */
     bool unanswered; /* its last acquisition was indeterminate */
     struct value token;
     struct arena arena; /* of the token */
@@ -76,7 +79,7 @@ struct lock_client {
 struct lock_workload {
     struct plain plain;
     int64_t ttl_ms, work_ms, renew_ms, late_percent, fenced;
-    int64_t probe_count, late_count;
+    int64_t probe_count, late_count, overrun_count;
     uint64_t unaudited; /* a bit for each of the first locks that was granted */
     bool auditing;
     struct lock_client clients[CLIENT_COUNT_MAX];
@@ -265,6 +268,38 @@ lock_return_late(struct lock_workload *w, unsigned client, struct arena *a,
     ret->once = true;
 }
 
+/* Returns whether a silent holder of the lock wants to find it so. */
+static bool
+lock_is_awaited(const struct lock_workload *w, int64_t lock, bool vacant)
+{
+    for (unsigned i = 0; i < w->plain.client_count; i++)
+        if (w->clients[i].step == LOCK_LATE && w->clients[i].vacant == vacant &&
+            w->clients[i].lock == lock)
+            return true;
+    return false;
+}
+
+/* A lease that is overrun shows nothing unless another client asks for it. */
+static int64_t
+lock_choose_key(struct lock_workload *w, unsigned client)
+{
+    const struct lock_client *c = &w->clients[client],
+                             *end = w->clients + w->plain.client_count;
+    int64_t first = lock_first_key(&w->plain.base);
+
+    if (c->returned)
+        return c->lock - first;
+    for (const struct lock_client *h = w->clients; h < end; h++) {
+        bool alone = h->late && (h->step == LOCK_LATE || h->step == LOCK_RENEW);
+
+        for (const struct lock_client *o = w->clients; alone && o < end; o++)
+            alone = o == h || o == c || o->lock != h->lock;
+        if (alone)
+            return h->lock - first;
+    }
+    return plain_key(&w->plain, client);
+}
+
 static void
 lock_next(struct workload *base, unsigned client, struct arena *a,
           struct workload_step *ret)
@@ -275,7 +310,8 @@ lock_next(struct workload *base, unsigned client, struct arena *a,
 
     switch (c->step) {
     case LOCK_ACQUIRE:
-        lock_acquire(w, client, plain_key(&w->plain, client), a, ret);
+        lock_acquire(w, client, lock_choose_key(w, client), a, ret);
+        c->returned = false;
         return;
     case LOCK_RENEW:
         lock_renew(w, client, a, ret);
@@ -407,16 +443,6 @@ lock_take_token(struct lock_client *c, const struct attempt_result *r)
     c->token = one.items[0].value;
 }
 
-static bool
-lock_is_wanted_vacant(const struct lock_workload *w, int64_t lock)
-{
-    for (unsigned i = 0; i < w->plain.client_count; i++)
-        if (w->clients[i].step == LOCK_LATE && w->clients[i].vacant &&
-            w->clients[i].lock == lock)
-            return true;
-    return false;
-}
-
 static void
 lock_done(struct workload *base, unsigned client, const struct operation *op,
           const struct attempt_result *r)
@@ -433,20 +459,23 @@ lock_done(struct workload *base, unsigned client, const struct operation *op,
         if (!ok)
             return;
         lock_take_token(c, r);
-        c->step = base->ops == &workload_locked_register_ops ? LOCK_READ
-                  : base->ops == &workload_lock_ops          ? LOCK_RELEASE
-                  : lock_is_wanted_vacant(w, c->lock)        ? LOCK_RELEASE
-                  : c->late                                  ? LOCK_LATE
-                                                             : LOCK_RENEW;
+        c->step =
+            base->ops == &workload_locked_register_ops ? LOCK_READ
+            : base->ops == &workload_lock_ops          ? LOCK_RELEASE
+            : lock_is_awaited(w, c->lock, true)        ? LOCK_RELEASE
+            : c->late && ++w->overrun_count % LOCK_OVERRUNS_PER_RENEWER != 0
+                ? LOCK_LATE
+                : LOCK_RENEW;
         return;
     case LOCK_LATE:
+        c->returned = true;
         c->step = ok && strcmp(op->function, "renew") == 0 ? LOCK_RELEASE
                                                            : LOCK_ACQUIRE;
         return;
     case LOCK_RENEW:
         if (r->kind == EVENT_FAIL && !r->again)
             c->step = LOCK_ACQUIRE; /* it is told that the lease is over */
-        else if (c->left_ns <= 0)
+        else if (c->left_ns <= 0 && !lock_is_awaited(w, c->lock, false))
             c->step = LOCK_RELEASE;
         return;
     case LOCK_READ:

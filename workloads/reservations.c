@@ -11,6 +11,11 @@
  *
  * With a stock, clients keep what they get of the contested resource until it
  * is sold out, so that they race for its last unit.
+ *
+ * The audit must hold all units of a resource at once. It cannot wait long for
+ * a refused unit, because its own would expire and be granted again. So it
+ * releases them, rests, and begins another round. Rests grow, and a refusal
+ * after one of the whole recovery time is final.
  */
 #include "config.h"
 
@@ -36,6 +41,9 @@
 #define RESERVATIONS_UNITS                                                     \
     200 /* a large stock lowers the default of "keys"                          \
          */
+/* A round accepts refusals for one part of the TTL in so many. */
+#define RESERVATIONS_ROUND_PARTS 4
+#define RESERVATIONS_REST_GROWTH 3
 
 enum holding_state { HOLDING_ACTIVE, HOLDING_KEPT, HOLDING_ABANDONED };
 
@@ -71,6 +79,11 @@ struct reservations_workload {
     int64_t audited;       /* resources */
     int64_t audited_units; /* of the next one; their holdings are the last */
     bool exhausted;        /* the audit has just taken the whole stock of one */
+    bool refused;          /* its last reserve got no unit */
+    int64_t round_ns;      /* when it got the first of 'audited_units', or 0 */
+    int64_t rounds;        /* that it gave up */
+    int64_t rest_ns;       /* the longest so far */
+    bool rest_due;
 };
 
 enum { ACTION_RESERVE, ACTION_CONFIRM, ACTION_RELEASE, ACTION_READ };
@@ -124,6 +137,14 @@ reservations_sends(const struct reservations_workload *w, unsigned action)
         return false; /* it shows a single holder */
     return w->plain.mix.weights[action] > 0 &&
            !workload_omits(&w->plain.base, reservations_actions[action]);
+}
+
+/* Returns whether a run waits for reservations to expire. */
+static bool
+reservations_awaits_ttl(const struct reservations_workload *w)
+{
+    return w->fenced && w->ttl_ms > 0 &&
+           w->ttl_ms <= RESERVATIONS_AWAITED_TTL_MS;
 }
 
 /* ---- steps ---- */
@@ -259,6 +280,33 @@ reservations_sweep(struct workload *base, unsigned *cursor, struct arena *a,
     return true;
 }
 
+/* After a refusal, the audit goes on to the next resource, asks again, begins
+ * another round, or gives up. */
+static void
+reservations_follow_refusal(struct reservations_workload *w,
+                            struct workload_audit *audit)
+{
+    int64_t ttl_ns = w->ttl_ms * NS_PER_MS,
+            full_ns = audit->recovery_ns + ttl_ns;
+
+    w->refused = false;
+    /* A clock that jumped back may have revived an expired reservation. */
+    if (w->audited_units + w->doubts[w->audited] >= w->stock ||
+        (audit->clocks_moved && ttl_ns > 0)) {
+        w->audited++;
+        w->audited_units = 0;
+    } else if (w->round_ns > 0 && ttl_ns > 0 &&
+               audit->now_ns - w->round_ns >
+                   ttl_ns / RESERVATIONS_ROUND_PARTS) {
+        audit->gives_up = w->rest_ns == full_ns;
+        w->rest_ns =
+            MIN(w->rest_ns * RESERVATIONS_REST_GROWTH ?: ttl_ns, full_ns);
+        w->rest_due = true;
+        w->rounds++;
+        w->audited_units = 0;
+    }
+}
+
 /* Releases all that need not expire, and then reserves each resource. It asks
  * for one unit more than a stock, which a short load may never have sold out.
  */
@@ -276,23 +324,25 @@ reservations_audit(struct workload *base, struct workload_audit *audit,
         reservations_reserve(w, audit->client, w->audited - 1, a, ret);
         return true;
     }
-    while (w->audited < w->plain.keys && w->doubts[w->audited] > 0) {
-        w->audited++;
-        w->audited_units = 0;
-    }
-    /* Each unit takes two steps: its reserve and its release. */
+    if (w->refused)
+        reservations_follow_refusal(w, audit);
+    if (audit->gives_up)
+        return false;
+    /* Each unit takes two steps: its reserve and its release. A new round is
+     * progress too. */
     audit->remaining =
         (int64_t)w->count +
-        2 * ((w->plain.keys - w->audited) * w->stock - w->audited_units);
+        2 * ((w->plain.keys - w->audited - w->rounds) * w->stock -
+             w->audited_units);
+    if (reservations_awaits_ttl(w))
+        audit->expiry_ns = w->ttl_ms * NS_PER_MS;
     if (reservations_retest(w, audit->client, a, ret))
         return true;
     for (size_t i = 0; i + (size_t)w->audited_units < w->count; i++) {
         struct holding *h = &w->holdings[i];
 
-        if (h->state == HOLDING_ABANDONED && !audit->clocks_moved) {
-            audit->expiry_ns = w->ttl_ms * NS_PER_MS;
+        if (h->state == HOLDING_ABANDONED && !audit->clocks_moved)
             continue;
-        }
         audit->client = h->client;
         reservations_follow_up(w, h, ACTION_RELEASE, a, ret);
         return true;
@@ -300,8 +350,10 @@ reservations_audit(struct workload *base, struct workload_audit *audit,
     if (w->audited == w->plain.keys)
         return false;
     reservations_reserve(w, audit->client, w->audited, a, ret);
-    /* A clock that jumped back may have revived an expired reservation. */
-    w->audited += audit->clocks_moved && w->ttl_ms > 0;
+    if (w->rest_due)
+        audit->rest_ns = w->rest_ns;
+    w->rest_due = false;
+    w->round_ns = w->audited_units == 0 ? 0 : w->round_ns ?: audit->now_ns;
     return true;
 }
 
@@ -349,7 +401,7 @@ reservations_record_grant(struct reservations_workload *w, struct holding *h,
     }
     if (w->ttl_ms == 0)
         reservations_draw_idle(w, h, HOLDING_KEPT);
-    else if (w->fenced && w->ttl_ms <= RESERVATIONS_AWAITED_TTL_MS)
+    else if (reservations_awaits_ttl(w))
         reservations_draw_idle(w, h, HOLDING_ABANDONED);
 }
 
@@ -422,7 +474,10 @@ reservations_done(struct workload *base, unsigned client,
         if (h != NULL && accepted)
             reservations_draw_idle(w, h, HOLDING_KEPT);
     } else {
-        reservations_track_doubt(w, op->id, resource, open);
+        reservations_track_doubt(
+            w, op->id, resource,
+            open && (w->auditing || !reservations_awaits_ttl(w)));
+        w->refused = w->auditing && !accepted && resource == w->audited;
         if (w->retests[resource] == RETEST_SENT)
             w->retests[resource] = RETEST_NONE;
         if (resource == w->contested)

@@ -64,6 +64,10 @@ struct workload_audit {
     int64_t expiry_ns; /* the step may be refused for so long */
     int64_t pool_size; /* as the user states it; 0: unknown */
     int64_t lock;      /* that the step asks for, if the clients hold locks */
+    int64_t now_ns, recovery_ns; /* from the runner */
+    int64_t
+        rest_ns;   /* the runner waits so long before the step, and zeroes it */
+    bool gives_up; /* it ends, because its last step is refused for good */
 };
 
 /* The share of mutations that are retried on purpose, under 'remembers'. */

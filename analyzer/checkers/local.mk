@@ -48,6 +48,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/order.c %D%/order.h \
 	%D%/phantom-result.c \
 	%D%/pool-overcommit.c \
+	%D%/pools/lost-lease.c \
 	%D%/pools/pool-leak.c \
 	%D%/pools/reservation-grants.c \
 	%D%/pools/reservation-reads.c \

@@ -26,6 +26,7 @@
     X(stale_holder)                                                            \
     X(fencing)                                                                 \
     X(fencing_tokens)                                                          \
+    X(lost_lease)                                                              \
     X(lost_write)                                                              \
     X(phantom_result)                                                          \
     X(position_conflict)                                                       \

@@ -10,6 +10,7 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/imports/import.h"
 #include "analyzer/models/registry.h"
+#include "analyzer/table/tokens.h"
 
 enum { ACQUIRE, WRITE, READ, RELEASE };
 
@@ -250,8 +251,6 @@ struct fence {
     struct id128 series;
 };
 
-#define TOKEN_DIGITS_MAX 38
-
 /* Integers beyond 63 bits, and those with leading zeros, are labelled as text.
  */
 static bool
@@ -259,18 +258,10 @@ fence_parse(const struct values *labels, uint32_t label, __int128 *ret)
 {
     size_t len = 0;
     const char *text = values_to_text(labels, label, &len);
-    int64_t n = 0;
-    bool small = values_to_int(labels, label, &n);
+    int64_t n;
 
-    *ret = n;
-    if (text == NULL || len == 0 || len > TOKEN_DIGITS_MAX)
-        return small;
-    for (size_t i = 0; i < len; i++) {
-        if (text[i] < '0' || text[i] > '9')
-            return false;
-        *ret = *ret * 10 + (text[i] - '0');
-    }
-    return true;
+    *ret = values_to_int(labels, label, &n) ? n : token_parse(text, len);
+    return *ret != TOKEN_OPAQUE;
 }
 
 static struct fence

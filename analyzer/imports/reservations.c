@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "analyzer/imports/import.h"
+#include "analyzer/table/tokens.h"
 #include "base/clock.h"
 
 #define RESOURCES "resource resource-id seat seat-id slot item room"
@@ -250,6 +251,9 @@ reservations_grant(struct import *im, const struct import_attempt *a,
             (unsigned long long)a->line);
     if (token != NULL && tree_whole(token, &n))
         fields_set_int(&im->arena, &e->fields, "token", n);
+    else if (token != NULL && tree_is_text(token) &&
+             token_parse(token->text, token->count) != TOKEN_OPAQUE)
+        fields_set_string(&im->arena, &e->fields, "token", token->text);
     else if (!tree_is_nil(token))
         names_add(im->file.unjudged.names, "token");
     if (id == NULL && (v->kind == TREE_INT || v->kind == TREE_STRING))

@@ -68,10 +68,7 @@ decode_allocation_answer(struct table *t, const struct event *e,
                          enum function f, struct answer_details *ret)
 {
     const struct value *value = fields_get(&e->fields, "value");
-    int64_t token;
 
-    if (f == FUNCTION_RESERVE && fields_int(&e->fields, "token", &token))
-        ret->created = table_narrow(t, token);
     if (f == FUNCTION_ALLOCATE || f == FUNCTION_RESERVE ||
         (f == FUNCTION_READ && t->promises.reservations)) {
         ret->holder = allocation_intern(t, value);

@@ -17,7 +17,6 @@
 
 #include "analyzer/table/table.h"
 #include "base/cleanup.h"
-#include "base/parse.h"
 
 static const struct register_function {
     const char *name;
@@ -98,13 +97,21 @@ register_claim(const struct event *e)
                : CLAIM_LINEARIZABLE;
 }
 
-/* The 'holder' of an acquisition, or of a write with a token, is its lock. */
+/* The 'holder' of an acquisition, or of a write with a token, is its lock.
+ * The 'lease' of an owner's request is the pair of lock and owner, and its
+ * 'amount' the TTL in ms. */
 static void
 register_decode_lock(struct table *t, const struct event *e,
                      struct invocation *ret)
 {
-    int64_t lock;
+    int64_t lock, owner;
 
+    if (fields_int(&e->fields, "lock", &lock) &&
+        fields_int(&e->fields, "owner", &owner)) {
+        ret->lease =
+            table_intern(t, (struct id128){(uint64_t)lock, (uint64_t)owner});
+        fields_int(&e->fields, "ttl_ms", &ret->amount);
+    }
     if ((ret->function == FUNCTION_ACQUIRE ||
          ((ret->function == FUNCTION_CAS || ret->function == FUNCTION_WRITE) &&
           fields_get(&e->fields, "token") != NULL)) &&
@@ -147,30 +154,15 @@ decode_register_invocation(struct table *t, const struct event *e,
                                    : 0;
 }
 
-/* Many APIs send integers of 64 bits as text. */
-static bool
-register_get_token(const struct event *e, int64_t *ret)
-{
-    const char *text = fields_text(&e->fields, "token");
-    size_t len = strspn(text, "0123456789");
-
-    return fields_int(&e->fields, "token", ret) ||
-           (len > 0 && text[len] == '\0' && parse_integer(text, len, ret));
-}
-
-/* The 'epoch' of an acquisition is its token, if that is an integer. */
 void
 decode_register_answer(struct table *t, const struct event *e, enum function f,
                        struct answer *ret)
 {
     const char *code;
-    int64_t applied, token;
+    int64_t applied;
 
     ret->slot = ret->epoch = ret->deadline = ret->version = NUMBER_NONE;
     ret->found = function_is_read(f);
-    if (f == FUNCTION_ACQUIRE && t->promises.run &&
-        register_get_token(e, &token))
-        ret->epoch = table_narrow(t, token);
     if (function_takes(f)) {
         const struct value *value = fields_get(&e->fields, "value");
 

@@ -13,6 +13,7 @@
 
 #include "analyzer/calls/column.h"
 #include "analyzer/table/table.h"
+#include "analyzer/table/tokens.h"
 
 static const char *const code_names[CODE_COUNT] = {
     [CODE_OK] = "ok",
@@ -533,6 +534,10 @@ decode_answer(struct table *t, const struct event *e, enum function f,
     }
     if (t->promises.registers || t->promises.modeled) {
         decode_register_answer(t, e, f, ret);
+        if (t->promises.reservations
+                ? f == FUNCTION_RESERVE
+                : f == FUNCTION_ACQUIRE && t->promises.run && !t->promises.own)
+            details->created = token_decode(t, e);
         if (t->promises.allocations)
             decode_allocation_answer(t, e, f, details);
         return 0;

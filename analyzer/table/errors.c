@@ -2,6 +2,8 @@
 /* The most frequent errors of attempts, which explain why nothing succeeded. */
 #include "config.h"
 
+#include <fnmatch.h>
+
 #include "analyzer/table/errors.h"
 #include "analyzer/verdict.h"
 #include "base/json-get.h"
@@ -70,6 +72,19 @@ errors_blame_client(const struct table *t, const struct remark *note)
             return true;
     }
     return false;
+}
+
+bool
+errors_is_refusal(const struct table *t, uint32_t attempt)
+{
+    static const char unserved[] =
+        "@(http_@([35]|401|408|421|425|429)*|client_*|timeout|refused|reset|no_"
+        "connection|in_progress)";
+    const char *error = t->names[t->attempts.error[attempt]];
+
+    return (t->attempts.outcome[attempt] == OUTCOME_FAIL ||
+            fnmatch("http_4*", error, 0) == 0) &&
+           fnmatch(unserved, error, FNM_EXTMATCH) != 0;
 }
 
 void

@@ -14,5 +14,8 @@ void errors_describe(const struct table *t, const struct remark *note,
                      struct buf *out);
 /* Whether a client program broke in that wait, other than by being slow. */
 bool errors_blame_client(const struct table *t, const struct remark *note);
+/* Returns whether a server declined the attempt itself, as with 404 or 409. It
+ * did not if it was unreachable, busy or not in charge. */
+bool errors_is_refusal(const struct table *t, uint32_t attempt);
 
 #endif

@@ -11,4 +11,5 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/outline.c %D%/outline.h \
 	%D%/results.c %D%/results.h \
 	%D%/recall.c %D%/recall.h \
+	%D%/tokens.c %D%/tokens.h \
 	%D%/table.c %D%/table.h

@@ -89,6 +89,10 @@ const struct key key_table[] = {
     {"deletes", AT_TOP, KEY_FLAG,
      .help =
          "true: the client offers 'delete' in the workloads register and kv."},
+    {"tokens", AT_TOP, KEY_WORD, .words = WORDS("fencing", "handles"),
+     .help = "What the 'token' of a lock, lease or reservation is. fencing: it "
+             "rises with each grant. handles: it only names its grant. By "
+             "default, integers must rise unless they look random."},
     {"value_bytes_max", AT_TOP, KEY_WHOLE, .min = 0, .max = 1000000,
      .help = "The longest text that the client can store in the workloads "
              "register and kv. Hunts then write large values. A protocol other "

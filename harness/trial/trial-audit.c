@@ -52,17 +52,31 @@ audit_conclude(struct trial *t, const struct workload_audit *audit,
     note_record(&note, t->records.history);
 }
 
+static struct patience
+audit_rest(struct trial *t, struct workload_audit *audit)
+{
+    struct patience rest =
+        patience_begin(t->deployment->monitor, audit->rest_ns);
+
+    while (!signals_hurry() && !patience_is_over(&rest))
+        clock_sleep_ns(clock_monotonic(), AUDIT_PAUSE_NS);
+    audit->rest_ns = 0;
+    return rest;
+}
+
 int
 trial_audit_pool(struct trial *t, struct error *err)
 {
     struct workload *w = t->workload;
     struct clock *clock = clock_monotonic();
     struct workload_audit audit = {.clocks_moved =
-                                       audit_clocks_moved(&t->first->plan)};
+                                       audit_clocks_moved(&t->first->plan),
+                                   .recovery_ns = trial_recovery_ns(t)};
     struct rng rng;
     CLEANUP(arena_release) struct arena a = {0};
     int64_t least = INT64_MAX;
-    struct patience wait = patience_begin(t->deployment->monitor, 0);
+    struct patience wait = patience_begin(t->deployment->monitor, 0),
+                    rest = wait;
     unsigned node = 0, repeats = 0, unknown = 0;
     bool stalled = false;
 
@@ -78,14 +92,17 @@ trial_audit_pool(struct trial *t, struct error *err)
         arena_reset(&a);
         audit.client =
             (unsigned)rng_below(&rng, t->spec.scenario->client_count);
+        audit.now_ns = clock_now_ns(clock);
         if (!w->ops->audit(w, &audit, &a, &step))
             break;
+        if (audit.rest_ns > 0)
+            rest = audit_rest(t, &audit);
         if (audit.remaining < least) {
             least = audit.remaining;
             wait = patience_begin(t->deployment->monitor, 0);
             repeats = 0;
         } else if (repeats++ > 0) {
-            wait.length_ns = trial_recovery_ns(t) + audit.expiry_ns;
+            wait.length_ns = audit.recovery_ns + audit.expiry_ns;
             stalled = patience_is_over(&wait);
             if (stalled)
                 break;
@@ -101,6 +118,7 @@ trial_audit_pool(struct trial *t, struct error *err)
         stalled = unknown >= AUDIT_UNKNOWN_MAX && !w->holds_locks;
     }
     if (!signals_hurry())
-        audit_conclude(t, &audit, stalled, &wait);
+        audit_conclude(t, &audit, stalled || audit.gives_up,
+                       audit.gives_up ? &rest : &wait);
     return 0;
 }

@@ -124,6 +124,9 @@ trial_history_meta(const struct trial *t)
                                 ?: json_object());
     if (trial_system(t)->promises.at_least_once)
         json_object_set_new(meta, "at_least_once", json_true());
+    json_object_set_new(
+        meta, "tokens",
+        json_string(trial_system(t)->promises.tokens ?: "undeclared"));
     if (trial_may_be_paged(t))
         json_object_set_new(meta, "may_be_paged", json_true());
     if (t->workload->checks_duplicates)

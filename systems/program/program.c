@@ -554,6 +554,7 @@ program_describe(struct system *s, const char *name)
     s->deletes = json_get_bool(params, "deletes");
     s->value_bytes_max = protocol_value_bytes_max(params);
     s->promises = (struct system_promises){
+        .tokens = json_get_string(params, "tokens"),
         .positions = program_promise(params, "positions"),
         .one_primary = program_promise(params, "one_primary"),
         .at_least_once = program_promise(params, "at_least_once"),

@@ -41,11 +41,11 @@ def success(place: str, value: Any) -> bool:
 
 
 def without_floats(value: Any) -> Any:
-    """The history of a stock workload has only whole numbers."""
+    """The history of a stock workload has only whole numbers of 64 bits with a sign."""
     if isinstance(value, list):
         return list(map(without_floats, value))
-    if isinstance(value, float):
-        return int(value) if value.is_integer() and abs(value) < 2**63 else str(value)
+    if type(value) in (int, float):
+        return int(value) if value % 1 == 0 and abs(value) < 2**63 else str(value)
     return value
 
 

@@ -88,6 +88,7 @@ etcd:
     deletes: true
     status: true
     promises: [positions]
+    tokens: handles
   options: {user: '', password: '', tls: false}
 mongodb:
   description: MongoDB

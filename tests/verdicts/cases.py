@@ -176,7 +176,7 @@ CASES = {
                                  "availability: partial-outage"),
     "bad_cas_stuck": Case(system("register", "bug-stuck=cas", recovery_s=4),
                           scenario("register", 8, fault("kill"), fault("pause", "5s")),
-                          "availability: partial-outage", blames("first_seen_after", "pause")),
+                          "availability: partial-outage", blames("one_of", "pause")),
     "bad_false_failure": Case(system("set", "bug-false-failure=5", (503,)),
                               scenario("set", 6, clients=1), "set-full: failed write visible"),
     "ok_pool_exhausted": Case(NEVER_FREED, scenario("slots", 6)),
@@ -209,6 +209,8 @@ CASES = {
                             scenario("lease", 14, *KILLS, **LATE_LEASES, late_percent=20)),
     "bad_late_renewal": Case(system("lease", "bug-any-holder=renew"),
                              scenario("lease", 20, **LATE_LEASES), TWO_HOLDERS % "lease"),
+    "bad_late_release": Case(system("lease", "bug-any-holder=release"),
+                             "run ./s --nemesis none --time 25s", "lost_lease"),
     "bad_lock_in_memory": Case(
         system("lock", "bug-memory"),
         scenario("lock", 14, *(kill | {"duration": "1s"} for kill in KILLS), ttl_ms=8000),
@@ -219,7 +221,7 @@ CASES = {
         "availability: partial-outage"),
     "bad_token_reset": Case(system("lock", "bug-token-reset"),
                             scenario("lock", 8, fault("kill", "4s"), **SHORT_LOCKS),
-                            "fencing_tokens: nonmonotonic token", blames("likely", "kill")),
+                            "fencing_tokens: nonmonotonic token", blames("first_seen_after", "kill")),
 }
 
 

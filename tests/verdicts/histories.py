@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What small histories say about liveness and fencing tokens, and whom they accuse."""
 import os
+import re
 import sys
 from collections.abc import Iterator
 from typing import Any
@@ -28,24 +29,64 @@ def add(h: History, number: int, amount: int, *outcomes: str) -> None:
             h.record("fail", "add", {}, error=outcome, **same)
 
 
+def token_state(sequence: list[Any], **meta: str) -> Any:
+    """None in the sequence is a kill."""
+    h = History("mutex", **meta)
+    for owner, token in enumerate(sequence):
+        if token is None:
+            h.fault("kill")
+            continue
+        h.done("acquire", {"lock": 0, "owner": 1000 - owner}, {"token": token})
+        h.done("release", {"lock": 0, "owner": 1000 - owner})
+    return {item["property"]: item["state"] for item in h.analyze()["properties"]}.get(
+        "fencing_tokens")
+
+
 def tokens() -> Iterator[Point]:
     for name, sequence, expected in (
             ("rise", [1, 2, 3, 4, None, 5], "held"),
             ("start again after a kill", [1, 2, 3, None, 1, None, 1, 2], "violated"),
-            ("are strings", ["1", "2", "3", "4", None, "1"], "violated"),
             ("repeat after a kill", [1, 2, 3, 4, None, 4], "violated"),
             ("fall once without a fault", [*range(20), 7], "violated"),
-            ("are handles", [70, 12, 55, 81, 3, 40, None, 9], "untested"),
-            ("are ids of leases", [2**60 + n for n in (5, 6, 7, 8)] + [None, 2**60], None)):
-        h = History("mutex")
-        for owner, token in enumerate(sequence):
-            if token is None:
-                h.fault("kill")
-                continue
-            h.done("acquire", {"lock": 0, "owner": owner}, {"token": token})
-            h.done("release", {"lock": 0, "owner": owner})
-        states = {item["property"]: item["state"] for item in h.analyze()["properties"]}
-        yield f"tokens that {name}", states.get("fencing_tokens"), expected
+            ("repeat one time in five", [n - n // 5 for n in range(30)], "violated"),
+            ("never change", [1] * 5, "violated"),
+            ("come from two cached blocks", [1, 21, 2, 22, 3, 23], "violated")):
+        for base, spell in (0, int), (0, str), (2**60, int), (2**63 - 3, str):
+            shifted = [None if n is None else spell(base + n) for n in sequence]
+            yield (f"tokens from {spell(base)!r} that {name}",
+                   token_state(shifted, tokens="undeclared"), expected)
+    scattered = [n * 10**7 for n in (70, 12, 55, 81, 3, 40)]
+    for declared, sequence, state in (
+            ("undeclared", scattered, "untested"), ("fencing", scattered, "violated"),
+            ("undeclared", [1000, 999, 998], "untested"), ("handles", [2, 1, 1], None),
+            ("undeclared", ["31", "2f", "17"], None), ("fencing", ["h1"], "unknown")):
+        yield f"{declared} tokens {sequence}", token_state(sequence, tokens=declared), state
+    yield "ids of leases in an older history", token_state([2**60 + 5, 2**60]), "untested"
+
+
+def stock() -> Iterator[Point]:
+    def audit(pause_ms: int, *codes: str) -> History:
+        h = History("reservations")
+        reserve = {"resource": 0, "stock": 3, "ttl_ms": 3000}
+        h.done("reserve", reserve | {"holder": 9})
+        h.done("release", {"resource": 0, "holder": 9})
+        h.record("note", "ready", {"serves": True})
+        for holder, code in enumerate(codes):
+            h.ms += pause_ms
+            h.done("reserve", reserve | {"holder": holder}, {"code": code})
+        h.record("note", "host", {"starved": "busy", "span_ms": h.ms})
+        h.record("note", "audit", {"stalled": "refused" in codes, "waited_ns": h.ms * 10**6})
+        return h
+
+    for name, h, expected in (
+            ("held at once", audit(0, "ok", "ok", "ok"), ("held", 3, 0)),
+            ("granted as the last one expires", audit(4000, "ok", "ok", "ok"), ("untested", 1, 2)),
+            ("refused promptly on a starved host", audit(4000, "refused", "refused"),
+             ("violated", 0, 0))):
+        leak = next(one for one in h.analyze()["properties"] if one["property"] == "pool_leak")
+        units = leak.get("obligations", {})
+        yield (f"units that are {name}",
+               (leak["state"], units.get("met", 0), units.get("excused", 0)), expected)
 
 
 def healed() -> History:
@@ -122,6 +163,21 @@ def accusations() -> Iterator[Point]:
                (expected, len(expected) > 1))
 
 
+def fitting_retries() -> Iterator[Point]:
+    """The counter is 2 too high. A concurrent add lets a retry of 5 fit the first read too."""
+    for amounts, named in ((5, 2), [2]), ((2, 2), [1, 2]):
+        h = History("counter", **RETRIES)
+        for number, amount in enumerate(amounts, 1):
+            add(h, number, amount, "unknown", "ok")
+        concurrent = h.invoke("add", {"key": 0, "value": 3})
+        h.done("read", {"key": 0}, {"value": sum(amounts) + 5})
+        h.record("ok", fields={}, **concurrent)
+        h.done("read", {"key": 0}, {"value": sum(amounts) + 5})
+        text = h.analyze()["findings"][0]["text"]
+        yield (f"retries of {amounts}",
+               [n for n in (1, 2) if re.search(rf"of add 0*{n} ", text)], named)
+
+
 def redeliveries() -> Iterator[Point]:
     for promised, killed in (True, True), (True, False), (False, True):
         h = History("set-full", at_least_once=promised)
@@ -147,6 +203,41 @@ def leases() -> Iterator[Point]:
                sum("lease" in one for one in signatures(h)), findings)
 
 
+def lost_leases() -> Iterator[Point]:
+    for error, between, expected in (
+            ("http_409", "nothing", "broken"), ("http_409", "a kill", "excused"),
+            ("http_409", "its TTL", "met"), ("http_409", "as many renewals as any", "met"),
+            ("http_429", "nothing", "met"), ("no_leader", "nothing", "met")):
+        h = History("lease")
+        for owner in 1, 2:
+            lease = {"lock": owner, "owner": owner}
+            h.done("acquire", lease | {"ttl_ms": 4000})
+            if owner == 1 or "renewals" in between:
+                h.done("renew", lease)
+        if between == "a kill":
+            h.fault("kill")
+        h.ms += 4000 * (between == "its TTL")
+        h.record("fail", fields={}, error=error, **h.invoke("renew", lease))
+        yield (f"a renewal gets {error} after {between}",
+               [one["obligations"].get(expected) for one in h.analyze()["properties"]
+                if one["property"] == "lost_lease"], [1 + (expected == "met")])
+
+
+def failovers() -> Iterator[Point]:
+    """n1 stays down until its last write is overwritten, so no final read misses that."""
+    for successor, lost in ("n2", True), ("n3", False):
+        h = History("cas-register", nodes=["n1", "n2", "n3"])
+        for value in 1, 2:
+            h.done("write", {"key": 0, "value": value})
+        h.record("fault", "kill", {"id": 1, "nodes": ["n1"], "stage": "injected"})
+        for value in 3, 4, 5:
+            h.ms += 1000
+            h.record("ok", fields={}, **h.invoke("write", {"key": 1, "value": value}, successor))
+            h.record("ok", fields={"value": 1}, **h.invoke("read", {"key": 0}, "n2"))
+        yield (f"n2 keeps missing a write after {successor} took over",
+               "linearizable: cas-register, lost write" in signatures(h), lost)
+
+
 def real_numbers() -> Iterator[Point]:
     for model, text, verdict in (("counter", "7.0", "valid"), ("counter", "8.0", "invalid"),
                                  ("set-full", "[7.0]", "valid")):
@@ -170,7 +261,8 @@ def hidden_duplicates() -> Iterator[Point]:
 
 def main() -> None:
     points = [*tokens(), *liveness(), *hints(), *accusations(), *redeliveries(), *leases(),
-              *real_numbers(), *hidden_duplicates()]
+              *real_numbers(), *hidden_duplicates(), *stock(), *fitting_retries(), *lost_leases(),
+              *failovers()]
     for number, (name, result, expected) in enumerate(points, 1):
         print(f"{'ok' if result == expected else 'not ok'} {number} - {name}")
         if result != expected:

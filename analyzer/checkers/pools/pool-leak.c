@@ -15,6 +15,8 @@ struct audit {
     const struct remark *note;
     uint32_t stuck; /* the operation that it ended on; NONE: it completed */
     bool held;      /* a client certainly holds something at the end */
+    struct obligations units;
+    struct strings excused; /* the resources with such units */
 };
 
 static void
@@ -53,10 +55,15 @@ leak_has_expired(const struct reservations *r, const struct reservation *v,
 {
     const struct table *t = r->table;
     int64_t ttl_ns = reservation_ttl_ns(t, v);
+    /* An indeterminate reserve cannot explain refusals for more than a TTL. */
+    uint32_t from =
+        v->granted != TABLE_NONE
+            ? v->granted
+            : t->attempts.invoke[t->operations.attempt_last[v->reserve]];
 
-    return ttl_ns > 0 && v->granted < event && v->confirm == TABLE_NONE &&
+    return ttl_ns > 0 && from < event && v->confirm == TABLE_NONE &&
            !v->reused && r->clocks_moved == TABLE_NONE &&
-           table_time(t, event) - table_time(t, v->granted) > ttl_ns;
+           table_time(t, event) - table_time(t, from) > ttl_ns;
 }
 
 /* Returns whether a resource that had to be free was granted again. */
@@ -94,6 +101,49 @@ leak_refuses_releases(const struct table *t)
     return refused;
 }
 
+/* Returns the most units of the resource that clients got after the last heal,
+ * and certainly held at once. */
+static uint32_t
+leak_count_regained(const struct reservations *r, uint32_t resource,
+                    uint32_t healed)
+{
+    uint32_t most = 0;
+
+    for (const struct tenure *a = reservations_before(r, resource, TABLE_NONE);
+         a != NULL && a->from > healed;
+         a = reservations_before(r, resource, a->from)) {
+        uint32_t others = reservations_count_holders(r, resource, a->of->holder,
+                                                     a->from, a->from, NULL);
+
+        most = MAX(most, others + 1);
+    }
+    return most;
+}
+
+/* A complete audit leaves out only units that an indeterminate operation may
+ * hold, or whose grant may have been that of an expired one. */
+static void
+leak_count_units(const struct reservations *r, struct audit *audit)
+{
+    const struct table *t = r->table;
+    const struct remark *healed = table_last_note(t, "ready");
+
+    for (uint32_t i = 0; i < r->count; i++) {
+        const struct reservation *v = r->sorted[i];
+        int64_t stock = (int64_t)operation_stock(t, v->reserve), met;
+
+        if (i > 0 && r->sorted[i - 1]->resource == v->resource)
+            continue;
+        met = leak_count_regained(r, v->resource,
+                                  healed == NULL ? 0 : healed->event);
+        audit->units.met += MIN(met, stock);
+        if (met < stock && audit->stuck == TABLE_NONE) {
+            audit->units.excused += stock - met;
+            strings_append(&audit->excused, describe_id(t, v->resource).s);
+        }
+    }
+}
+
 static void
 leak_check_reservations(struct checker_run *run, struct audit *audit)
 {
@@ -106,6 +156,7 @@ leak_check_reservations(struct checker_run *run, struct audit *audit)
     reservations_init(&r, t);
     for (uint32_t i = 0; i < r.tenure_count; i++)
         audit->held |= r.tenures[i].until == TABLE_NONE;
+    leak_count_units(&r, audit);
     if (audit->stuck == TABLE_NONE && !leak_was_testable(&r))
         checker_not_applicable(run, "no resource that had been reserved was "
                                     "certainly free after the last heal");
@@ -125,6 +176,7 @@ leak_check_reservations(struct checker_run *run, struct audit *audit)
             "wrong; an id with slashes needs {reservation|path}");
         return;
     }
+    audit->units.broken = (int64_t)operation_stock(t, audit->stuck) - held;
     last = reservations_before(&r, resource, sent);
     buf_printf(&text, "resource %s was refused, but ",
                describe_id(t, resource).s);
@@ -298,6 +350,11 @@ leak_check_slots(struct checker_run *run, struct audit *audit)
                    "; there were %u retries of allocations, and each duplicate "
                    "execution leaks a slot",
                    c.retries);
+    audit->units = (struct obligations){
+        .met = c.certain,
+        .broken = MAX(lost - c.pending, 0),
+        .excused =
+            c.listed ? 0 : MIN(MAX(size, c.peak) - c.certain, c.pending)};
     if (lost > c.pending)
         leak_report(run, audit, buf_text(&text));
     else if (size == 0 && !c.exhausted && !c.listed)
@@ -335,6 +392,25 @@ leak_granted_since(const struct table *t, uint32_t event)
 }
 
 static void
+leak_account(struct checker_run *run, struct audit *audit)
+{
+    struct property_count *n = &run->opportunities->of[run->property];
+    json_auto_t *names = json_array();
+
+    FOR_EACH (name, audit->excused)
+        json_array_append_new(names, json_string(name));
+    strings_release(&audit->excused);
+    if (run->finding.not_applicable && run->finding.verdict == VERDICT_VALID)
+        return;
+    n->obligations = audit->units;
+    n->excused_remedy =
+        "indeterminate operations may hold the units, or they expired during "
+        "the audit; use a larger pool, 'remembers' or a longer TTL";
+    if (json_array_size(names) > 0)
+        json_object_set(run->finding.entry.details, "excused_resources", names);
+}
+
+static void
 pool_leak_check(struct checker_run *run)
 {
     const struct table *t = run->table;
@@ -361,6 +437,7 @@ pool_leak_check(struct checker_run *run)
     used_up = !audit.held && !leak_granted_since(t, leak_first_heal(t));
     run->finding.entry.details = json_pack("{s:b}", "used_up", used_up);
     opportunities_list(run->opportunities, run->property, used_up);
+    leak_account(run, &audit);
     if (used_up)
         opportunities_explain(
             run->opportunities, run->property, "make it larger",

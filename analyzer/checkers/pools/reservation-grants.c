@@ -102,7 +102,7 @@ grants_check_token(struct checker_run *run, const struct reservations *r,
     const struct tenure *a = last == NULL ? NULL : last->newest;
     bool confirms = b->op != b->of->reserve;
 
-    if (a == NULL || b->of->token == SLOT_NONE || a->of == b->of ||
+    if (a == NULL || b->of->token <= TOKEN_OPAQUE || a->of == b->of ||
         a->of->token < b->of->token ||
         (a->of->holder == b->of->holder && a->of->token == b->of->token) ||
         (confirms && b->of->reused) || operation_stock(t, b->of->reserve) > 1 ||
@@ -112,11 +112,11 @@ grants_check_token(struct checker_run *run, const struct reservations *r,
                  confirms ? FOUND_STALE_HOLDER : FOUND_OWN(TOKEN_NOT_GROWING));
     if (checker_violation_at(
             run, b->from, TABLE_NONE,
-            "%s of resource %s succeeded with fencing token %lld, after %s had "
-            "got token %lld",
+            "%s of resource %s succeeded with fencing token %s, after %s had "
+            "got token %s",
             describe_operation(t, b->op).s, describe_id(t, b->of->resource).s,
-            (long long)b->of->token, describe_operation(t, a->op).s,
-            (long long)a->of->token))
+            token_format(b->of->token).s, describe_operation(t, a->op).s,
+            token_format(a->of->token).s))
         grants_add_witness(run, a, b);
 }
 
@@ -346,6 +346,7 @@ const struct checker_ops checker_reservation_grants_ops = {
                   [TOKEN_NOT_GROWING] = {.id = "nonmonotonic-token",
                                          .signature = "nonmonotonic token",
                                          .name = "nonmonotonic fencing token",
+                                         .setting = "tokens",
                                          .rank = RANK_CAUSE}},
     .check = grants_check,
 };

@@ -175,9 +175,7 @@ reservations_add_reserve(struct reservations *r, uint32_t op)
         .release_sent = TABLE_NONE,
         .gone = TABLE_NONE,
         .confirm = TABLE_NONE,
-        .token = grant == NULL
-                     ? SLOT_NONE
-                     : table_slot(t, answer_details(t, grant)->created)};
+        .token = r->handles ? TOKEN_NONE : token_of(t, grant)};
 
     if (grant == NULL && !operation_is_pending(t, op)) {
         for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
@@ -384,6 +382,7 @@ reservations_build(struct reservations *r, const struct table *t,
         .all = xcalloc(o->count + 1ul, sizeof(*r->all)),
         .sorted = xcalloc(o->count + 1ul, sizeof(*r->sorted)),
         .tenures = xcalloc(o->count + 1ul, sizeof(*r->tenures)),
+        .handles = tokens_are(t, "handles") || tokens_may_be_handles(t),
         .clocks_moved = clock == NULL ? TABLE_NONE : clock->begun.event};
     for (uint32_t op = 0; op < o->count; op++)
         if (o->function[op] == FUNCTION_RESERVE)

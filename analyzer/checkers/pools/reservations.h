@@ -18,6 +18,7 @@
 #define ORDEAL_ANALYZER_CHECKERS_POOLS_RESERVATIONS_H
 
 #include "analyzer/checkers/checker.h"
+#include "analyzer/table/tokens.h"
 
 struct reservation {
     uint32_t resource, holder; /* in the table's ids */
@@ -26,7 +27,7 @@ struct reservation {
     uint32_t release_sent;     /* the first release that did not fail */
     uint32_t gone, gone_by;    /* the response that ends it; its operation */
     uint32_t confirm;          /* the first that did not fail, or NONE */
-    int64_t token;             /* SLOT_NONE: none */
+    __int128 token;            /* TOKEN_NONE: none, or a handle */
     uint32_t expiry; /* the first event at which it may have expired */
     /* Of its holder's reservations of the resource up to this one: the one
      * before it or NULL, and that which is gone last. */
@@ -55,6 +56,7 @@ struct reservations {
     struct map refused;          /* by resource and holder: retried reserves */
     struct tenure *tenures;      /* by resource, then by 'from' */
     uint32_t tenure_count;
+    bool handles;          /* the tokens have no order */
     uint32_t clocks_moved; /* the first fault that can move a clock */
     struct map
         unnamed;      /* by resource: its first indeterminate reserve's event */

@@ -11,14 +11,15 @@
 #include "analyzer/checkers/report.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/job-backlog.h"
+#include "analyzer/table/errors.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 #include "base/text/phrases.h"
 
 /* A system that was starved for this share of a wait did not get its time. */
 #define HOST_WAIT_SHARE 0.25
-/* This share is a whole wait, but for the gaps between samples. */
-#define HOST_WHOLE_WAIT_SHARE 0.9
+/* A timeout among so many refusals does not explain them. */
+#define HOST_REFUSALS_PER_ERROR 9
 /* An exit is explained by starvation around it, or by a watchdog's timeout.
  * Starting programs saturate any host for a second, which explains nothing. */
 #define HOST_MOMENT_S 4.0
@@ -73,14 +74,15 @@ host_extension_seconds(const struct table *t, int64_t to_ns)
 
 static bool
 host_starved_wait(const struct table *t, int64_t to_ns, double wait_s,
-                  double share, struct buf *why)
+                  struct buf *why)
 {
     const char *cause = "";
     double starved = host_starved_seconds(t, to_ns, -wait_s, 0, &cause);
     double extension = host_extension_seconds(t, to_ns);
     int decimals = starved < 1;
 
-    if (starved <= 0 || starved - extension < share * (wait_s - extension))
+    if (starved <= 0 ||
+        starved - extension < HOST_WAIT_SHARE * (wait_s - extension))
         return false;
     buf_printf(why, "the host was starved for %.*f of %.*f s (%s)", decimals,
                MIN(starved, wait_s), decimals, wait_s, cause);
@@ -222,8 +224,7 @@ host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
     if (host_starved_seconds(t, time_ns, -HOST_MOMENT_S, HOST_MOMENT_S,
                              &cause) <
         (reported ? HOST_MOMENT_STARVED_REPORTED_S : HOST_MOMENT_STARVED_S))
-        return !reported && host_starved_wait(t, time_ns, HOST_WATCHDOG_S,
-                                              HOST_WAIT_SHARE, why);
+        return !reported && host_starved_wait(t, time_ns, HOST_WATCHDOG_S, why);
     buf_printf(why, "the host was starved at that moment (%s)", cause);
     return true;
 }
@@ -291,28 +292,6 @@ host_withdraw(struct checker_run *run, const char *why)
     f->entry.infra = true;
 }
 
-/* A pool that answered each request of the audit was running, so only lasting
- * starvation can have kept it from reclaiming. */
-static double
-host_excusing_share(const struct checker_run *run)
-{
-    const struct table *t = run->table;
-    const struct attempts *a = &t->attempts;
-
-    if (run->finding.anomaly != FOUND_POOL_LEAK)
-        return HOST_WAIT_SHARE;
-    for (uint32_t i = 0; i < a->count; i++) {
-        int64_t sent_ns = table_time(t, a->invoke[i]);
-
-        if (sent_ns >= run->finding.from_ns && sent_ns <= run->finding.to_ns &&
-            a->outcome[i] != OUTCOME_OK &&
-            (a->outcome[i] != OUTCOME_FAIL ||
-             strcmp(t->names[a->error[i]], "timeout") == 0))
-            return HOST_WAIT_SHARE;
-    }
-    return HOST_WHOLE_WAIT_SHARE;
-}
-
 /* No amount of CPU time brings back a daemon that has crashed. */
 static bool
 host_awaited_crashed_node(const struct checker_run *run)
@@ -323,39 +302,42 @@ host_awaited_crashed_node(const struct checker_run *run)
            exits_last_is_own(run->table, fields_text(&ready->fields, "nodes"));
 }
 
-/* Starvation causes timeouts and 5xx. It does not explain a wait in which every
- * error was a definite rejection, such as 404. */
+/* Starvation causes timeouts and 5xx. It does not explain a wait in which the
+ * awaited server answered, but not as it had to. A client program's failure may
+ * be an election's, so it is an answer only from a pool. If all succeeded, the
+ * wait may have been for a node that clients do not ask. */
 static bool
-host_only_rejections(const struct checker_run *run)
+host_served_wait(const struct checker_run *run, double wait_s)
 {
-    static const char *const classes[] = {"http_400", "http_403", "http_404",
-                                          "http_410"};
     const struct table *t = run->table;
     const struct attempts *a = &t->attempts;
-    uint32_t errors = 0, rejections = 0;
+    const struct finding *f = &run->finding;
+    const struct remark *backlog = table_last_note(t, JOB_BACKLOG_NOTE);
+    bool pool = f->anomaly == FOUND_POOL_LEAK;
+    CLEANUP(map_release) struct map nodes = {0};
+    uint32_t errors = 0, refusals = 0;
 
     for (uint32_t i = 0; i < a->count; i++) {
         int64_t sent_ns = table_time(t, a->invoke[i]);
 
-        if (a->outcome[i] == OUTCOME_OK || sent_ns < run->finding.from_ns ||
-            sent_ns > run->finding.to_ns)
+        if (sent_ns < f->from_ns || sent_ns > f->to_ns)
             continue;
-        errors++;
-        for (size_t k = 0; k < ARRAY_LEN(classes); k++)
-            rejections += strncmp(t->names[a->error[i]], classes[k],
-                                  strlen(classes[k])) == 0;
+        map_intern(&nodes, map_key(a->node[i]));
+        if (a->outcome[i] == OUTCOME_OK)
+            refusals += pool;
+        else if (errors_is_refusal(t, i) &&
+                 (pool || strncmp(t->names[a->error[i]], "http_", 5) == 0))
+            refusals++;
+        else
+            errors++;
     }
-    return errors > 0 && rejections == errors;
-}
-
-/* The driver reads the states of the missing jobs throughout its wait. */
-static bool
-host_served_during_backlog(const struct checker_run *run, double wait_s)
-{
-    const struct remark *note = table_last_note(run->table, JOB_BACKLOG_NOTE);
-
-    return note != NULL && note->time_ns == run->finding.to_ns &&
-           host_answered_promptly(run->table, note->time_ns, wait_s);
+    if (refusals > HOST_REFUSALS_PER_ERROR * errors)
+        return true;
+    /* The driver reads the states of the missing jobs throughout its wait. */
+    return ((errors == 0 && nodes.count == json_array_size(json_object_get(
+                                               t->meta, "nodes"))) ||
+            (backlog != NULL && backlog->time_ns == f->to_ns)) &&
+           host_answered_promptly(t, f->to_ns, wait_s);
 }
 
 void
@@ -369,10 +351,8 @@ host_review(struct checker_run *run)
     if (run->finding.verdict != VERDICT_INVALID || !run->finding.timed)
         return;
     if (host_was_full(t, end_ns, NULL, &why) || host_killed(t, end_ns, &why) ||
-        (!host_awaited_crashed_node(run) && !host_only_rejections(run) &&
-         !host_served_during_backlog(run, wait_s) &&
-         host_starved_wait(t, end_ns, wait_s, host_excusing_share(run),
-                           &why)) ||
+        (!host_awaited_crashed_node(run) && !host_served_wait(run, wait_s) &&
+         host_starved_wait(t, end_ns, wait_s, &why)) ||
         exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why) ||
         host_failed_to_dial(t, &why) ||
         host_refused_under_load(t, end_ns, &why))

@@ -470,7 +470,9 @@ test_what_is_wrong_is_found(void)
 {
     for (size_t i = 0; i < ARRAY_LEN(trials); i++) {
         CLEANUP_FREE char *expected =
-            xasprintf("invalid %s", trials[i].ops->checkers[0]);
+            xasprintf("invalid %s%s",
+                      trials[i].ops == &workload_lease_ops ? "lost_lease " : "",
+                      trials[i].ops->checkers[0]);
         char found[64];
 
         judge(&trials[i], true, found);

@@ -38,6 +38,7 @@ enum bug {
     FORGETS,
     READS_OLD,
     LEAKS,
+    LEAKS_ONE_UNIT,
     STOPS_GRANTING,
     EXECUTES_RETRIES,
     HAS_NO_KEYS,
@@ -148,7 +149,9 @@ find_row(struct world *w, int64_t resource, int64_t holder)
     for (struct row *row = first; row < first + stock; row++) {
         if (row->holder == holder)
             return row;
-        if (row->expires_ns <= w->now_ns + w->skew_ns)
+        if (row->expires_ns <= w->now_ns + w->skew_ns &&
+            (w->bug != LEAKS_ONE_UNIT || w->tick < TICKS / 2 ||
+             row != &w->rows[1]))
             found = row;
     }
     return found;
@@ -345,7 +348,8 @@ tick(struct world *w)
 static bool
 audit(struct world *w)
 {
-    struct workload_audit state = {.clocks_moved = w->traits & JUMPS};
+    struct workload_audit state = {.clocks_moved = w->traits & JUMPS,
+                                   .recovery_ns = AUDIT_REPEATS * NS_PER_S};
     struct event note = {.kind = EVENT_NOTE,
                          .process = HISTORY_PROCESS_NONE,
                          .function = "audit"};
@@ -356,8 +360,11 @@ audit(struct world *w)
     for (;;) {
         while (w->flight_count > 0)
             deliver(w, false);
+        state.now_ns = w->now_ns;
         if (!w->workload->ops->audit(w->workload, &state, &w->arena, &step))
             break;
+        w->now_ns += state.rest_ns;
+        state.rest_ns = 0;
         repeats = state.remaining < least ? 0 : repeats + 1;
         least = repeats == 0 ? state.remaining : least;
         if (repeats == AUDIT_REPEATS)
@@ -366,11 +373,11 @@ audit(struct world *w)
         send_attempt(w, state.client, step.op, true);
     }
     fields_set_bool(&w->arena, &note.fields, "stalled",
-                    repeats == AUDIT_REPEATS);
+                    repeats == AUDIT_REPEATS || state.gives_up);
     if (state.pool_size > 0)
         fields_set_int(&w->arena, &note.fields, "pool_size", state.pool_size);
     append(w, &note);
-    return repeats == AUDIT_REPEATS;
+    return fields_flag(&note.fields, "stalled");
 }
 
 /* Returns the analysis of one run. */
@@ -458,6 +465,8 @@ test_planted_bugs_are_found_by_name(void)
         {REMEMBERS | EXPIRES | JUMPS, GRANTS_TAKEN, "double allocation"},
         {STOCKED | LOSSY | REMEMBERS, GRANTS_TAKEN, "double allocation"},
         {STOCKED | REMEMBERS, LEAKS, "pool leak"},
+        {STOCKED | EXPIRES, LEAKS_ONE_UNIT, "pool leak"},
+        {STOCKED | EXPIRES | LOSSY, STOPS_GRANTING, "pool leak"},
         {SHOWS_IDS | READS, READS_OLD, "stale read"},
         {SHORT_TTL, GRANTS_UNCONFIRMED, "double allocation"},
         {SLOTS | READS, READS_NOTHING, "stale read"},
