@@ -155,7 +155,7 @@ int
 __wrap_main(int argc, char **argv)
 {
     static const char *const simulated[] = {"gate",  "hunt", "shrink", "pin",
-                                            "merge", "plan", "bisect"};
+                                            "merge", "plan", "bisect", "list"};
     struct error err = {0};
 
     signal(SIGPIPE, SIG_IGN);
@@ -177,6 +177,6 @@ __wrap_main(int argc, char **argv)
         if (strcmp(argv[1], simulated[i]) == 0)
             return command_main(argc, argv);
     fprintf(stderr, "usage: ordeal-sim run|gate|hunt|shrink|bisect|pin|merge|"
-                    "plan|states ...\n");
+                    "plan|list|states ...\n");
     return EXIT_USAGE;
 }

@@ -168,10 +168,13 @@ hunt_tick(void *ctx)
         h->pool.allowed = 1;
     hunt_count_lanes(h);
     hunt_turns_tick(h);
-    hunt_pairs_tick(h);
     focus_tick(h);
-    hunt_walk_tick(h);
-    hunt_sweeps_tick(h);
+    /* They would make up for the opening at the cost of the searches. */
+    if (!focus_is_opening(h)) {
+        hunt_pairs_tick(h);
+        hunt_walk_tick(h);
+        hunt_sweeps_tick(h);
+    }
     hunt_watch_size(h);
     hunt_watch_saving(h);
     if (due)
