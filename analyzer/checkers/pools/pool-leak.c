@@ -197,7 +197,8 @@ leak_check_reservations(struct checker_run *run, struct audit *audit)
         buf_printf(&text, "its last reservation, %s, had expired",
                    describe_operation(t, last->op).s);
     leak_report(run, audit, buf_text(&text));
-    if (last != NULL)
+    /* Any of its holders may have had the missing unit of a stock. */
+    if (last != NULL && operation_stock(t, audit->stuck) == 1)
         witness_operation(run,
                           last->of->gone < sent ? last->of->gone_by : last->op);
 }
