@@ -38,7 +38,7 @@ libordeal_base_a_SOURCES = \
 	%D%/output.c %D%/output.h \
 	%D%/params.c %D%/params.h \
 	%D%/program/remembers.c %D%/program/remembers.h \
-	%D%/program/locks.h \
+	%D%/program/locks.h %D%/program/wrote.h \
 	%D%/parse.c %D%/parse.h %D%/parse-json.c \
 	%D%/paths.c %D%/paths.h \
 	%D%/print.c %D%/print.h \

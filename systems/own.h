@@ -40,6 +40,14 @@ own_model(const json_t *declaration)
                : json_get_string(declaration, "model");
 }
 
+/* Returns whether the names of its functions and arguments mean nothing to
+ * Ordeal. NULL, a stock workload, is fine. */
+static inline bool
+own_is_opaque(const json_t *declaration)
+{
+    return declaration != NULL && own_model(declaration) == NULL;
+}
+
 /* Whether only test commands use the system, so that it needs no client. */
 static inline bool
 own_replaces_client(const json_t *params)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/program/wrote.h"
 #include "systems/functions.h"
 #include "workloads/plain.h"
 
@@ -191,10 +192,7 @@ plain_note_size(const struct plain *p, struct arena *a,
 bool
 plain_accepted(const struct attempt_result *r)
 {
-    const char *code = "ok";
-
-    fields_string(&r->fields, "code", &code);
-    return r->kind == EVENT_OK && strcmp(code, "ok") == 0;
+    return r->kind == EVENT_OK && response_wrote(NULL, &r->fields);
 }
 
 struct value

@@ -379,15 +379,9 @@ evidence_mutations(const struct table *t)
     json_int_t total = 0, changes = 0;
 
     for (uint32_t op = 0; op < o->count; op++) {
-        const struct answer *a;
-
         total += o->mutation[op];
-        if (!o->mutation[op] || o->outcome[op] != OUTCOME_OK)
-            continue;
-        a = &t->answers[o->answer[op]];
-        changes +=
-            a->code == CODE_OK &&
-            (a->found || !function_takes((enum function)o->function[op]));
+        changes += o->mutation[op] && o->outcome[op] == OUTCOME_OK &&
+                   t->answers[o->answer[op]].wrote;
     }
     return json_pack("{s:I, s:I}", "total", total, "changes", changes);
 }

@@ -71,9 +71,7 @@ count_find_refusal(const struct table *t)
         const struct answer *a = &t->answers[i];
         uint32_t op = a->operation;
 
-        if (ops->mutation[op] && ops->invoke[op] >= load &&
-            a->code == CODE_OK &&
-            (a->found || !function_takes(ops->function[op])))
+        if (ops->mutation[op] && ops->invoke[op] >= load && a->wrote)
             return TABLE_NONE;
     }
     for (uint32_t op = 0; op < ops->count; op++)

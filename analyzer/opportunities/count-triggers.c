@@ -31,9 +31,7 @@ count_is_change(const struct table *t, uint32_t op)
 
     return ops->mutation[op] && ops->outcome[op] == OUTCOME_OK &&
            ops->function[op] != FUNCTION_DRAIN &&
-           t->answers[ops->answer[op]].code == CODE_OK &&
-           (t->answers[ops->answer[op]].found ||
-            !function_takes(ops->function[op]));
+           t->answers[ops->answer[op]].wrote;
 }
 
 static double
@@ -84,7 +82,8 @@ count_has_crashed(const struct opportunities *o, const struct remark *hold)
 }
 
 /* A write tests a hold if its acknowledgement waited for the release, or if a
- * crash followed. Those behind a waiting one may merely have queued. */
+ * crash followed. Those behind a waiting one may merely have queued. After
+ * an early acknowledgement, a late one of that function was merely slow. */
 static void
 count_hold(const struct opportunities *o, const struct remark *hold,
            double fastest_ns, enum bug_moment moment, struct bug_triggers *all)
@@ -92,6 +91,7 @@ count_hold(const struct opportunities *o, const struct remark *hold,
     const struct table *t = o->table;
     const struct operations *ops = &t->operations;
     int64_t from_ns = fields_number(&hold->fields, "from_ns");
+    const char *early = NULL;
     bool waited = false;
 
     for (uint32_t op = LOWER_BOUND(ops->count, i,
@@ -101,10 +101,14 @@ count_hold(const struct opportunities *o, const struct remark *hold,
                  ops->end[op] > hold->event;
         if (!count_is_change(t, op))
             continue;
-        if (waited ? t->attempts.outcome[attempt_first(t, op)] == OUTCOME_OK &&
-                         count_elapsed_ns(t, ops->invoke[op], hold->event) >
-                             2 * fastest_ns
-                   : count_has_crashed(o, hold))
+        if (!waited)
+            early = operation_name(t, op);
+        if (waited
+                ? operation_name(t, op) != early &&
+                      t->attempts.outcome[attempt_first(t, op)] == OUTCOME_OK &&
+                      count_elapsed_ns(t, ops->invoke[op], hold->event) >
+                          2 * fastest_ns
+                : count_has_crashed(o, hold))
             bug_triggers_add(all, moment, operation_name(t, op), NULL, 1);
     }
 }

@@ -14,6 +14,7 @@
 #include "analyzer/calls/column.h"
 #include "analyzer/table/table.h"
 #include "analyzer/table/tokens.h"
+#include "base/program/wrote.h"
 
 static const char *const code_names[CODE_COUNT] = {
     [CODE_OK] = "ok",
@@ -528,6 +529,7 @@ decode_answer(struct table *t, const struct event *e, enum function f,
     ret->lease = TABLE_NONE;
     ret->applied = ret->index = NUMBER_NONE;
     ret->state = STATE_OTHER;
+    ret->wrote = response_wrote(function_name(f), &e->fields);
     if (e->position.known) {
         ret->term = table_narrow(t, (int64_t)e->position.term);
         ret->index = table_narrow(t, (int64_t)e->position.index);

@@ -172,11 +172,13 @@ struct answer {
     struct number slot, epoch, deadline, version;
     uint32_t details;         /* row + 1; 0: none */
     uint16_t node;            /* in table->names; 0: none */
-    uint8_t code : 7;         /* enum code */
+    uint8_t code : 6;         /* enum code */
+    bool wrote : 1;           /* of a mutation: base/program/wrote.h */
     bool client_compared : 1; /* a mismatch that no server decided */
     uint8_t state : 5;        /* enum state, of reads */
     bool cached : 1, found : 1, retired : 1; /* found: also by a dequeue */
 };
+static_assert(CODE_COUNT <= 1 << 6, "a code fits into an answer");
 static_assert(sizeof(struct answer) == 48, "bytes an answer");
 
 /* Of reads of a lease, of some other reads, and of ticks that list leases. */

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/log-template.h"
+#include "base/program/wrote.h"
 #include "harness/deployment/note.h"
 #include "harness/load/load-internal.h"
 #include "systems/own.h"
@@ -129,40 +130,37 @@ load_short_timeout_ns(struct load *l)
     return ns < l->o.attempt_timeout_ns ? ns : l->o.attempt_timeout_ns;
 }
 
-/* Returns whether the response proves a write. A refusal, an empty queue or a
- * cached response needs no more than a read. */
+/* Returns whether the node has just written to its log. A cached response or a
+ * transfer to the same account needs no more than a read. */
 bool
 load_wrote(const struct load *l, const struct operation *op,
            const struct attempt_result *r)
 {
-    const struct value *value = fields_get(&r->fields, "value");
     const struct value *from = fields_get(&op->args, "from");
     const struct value *to = fields_get(&op->args, "to");
     const char *code = "ok";
 
-    fields_string(&r->fields, "code", &code);
-    /* The names of a user's functions and arguments mean nothing here. */
-    if (l->o.workload->own != NULL && own_model(l->o.workload->own) == NULL)
-        return r->kind == EVENT_OK && strcmp(code, "ok") == 0;
-    if (r->kind != EVENT_OK || fields_flag(&r->fields, "cached") ||
+    if (r->kind != EVENT_OK)
+        return false;
+    if (own_is_opaque(l->o.workload->own))
+        return response_wrote(NULL, &r->fields);
+    if (fields_flag(&r->fields, "cached") ||
         (from != NULL && to != NULL && value_equal(from, to)))
         return false;
-    if (strcmp(op->function, "dequeue") == 0 ||
-        strcmp(op->function, "allocate") == 0)
-        return value != NULL && value->type != VALUE_NULL;
+    fields_string(&r->fields, "code", &code);
     /* A refusal with a position of its own went through the log. */
-    return strcmp(code, "ok") == 0 ||
-           (r->position.known && strcmp(code, "value_mismatch") != 0);
+    return response_wrote(op->function, &r->fields) ||
+           (r->position.known && strcmp(code, "ok") != 0 &&
+            strcmp(code, "value_mismatch") != 0);
 }
 
 bool
 load_declined(const struct delivery *p)
 {
     const struct load *l = p->by->load;
-    bool opaque =
-        l->o.workload->own != NULL && own_model(l->o.workload->own) == NULL;
 
-    return !opaque && !load_wrote(l, p->op, &p->result);
+    return !own_is_opaque(l->o.workload->own) &&
+           !load_wrote(l, p->op, &p->result);
 }
 
 static void

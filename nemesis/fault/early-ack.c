@@ -26,8 +26,10 @@
 #include "base/history.h"
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/program/wrote.h"
 #include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/registry.h"
+#include "systems/own.h"
 
 /* Well above a usual latency, and below a usual election timeout. */
 #define EARLY_HOLD_NS (120 * NS_PER_MS)
@@ -55,6 +57,7 @@ struct early_ack {
     struct early_rules hold, lead;
     struct board *boards[NODE_COUNT_MAX];
     unsigned board_count;
+    bool opaque;
     pthread_t thread;
     atomic_bool stopping, released;
     _Atomic enum early_stage stage;
@@ -116,16 +119,17 @@ early_begin(struct early_ack *h, int64_t from_ns)
     h->stage = EARLY_HOLDING;
 }
 
-/* A refusal, or a request that found nothing to take, needs no write. */
+/* An event does not name its workload, so any function may be the user's. */
 static bool
-early_acknowledges_change(const struct event *e)
+early_has_opaque_functions(const struct system *s)
 {
-    const struct value *value = fields_get(&e->fields, "value");
-    const char *code = "ok";
+    const char *name;
+    json_t *one;
 
-    fields_string(&e->fields, "code", &code);
-    return e->kind == EVENT_OK && strcmp(code, "ok") == 0 &&
-           (value == NULL || value->type != VALUE_NULL);
+    json_object_foreach (json_object_get(s->params, OWN_KEY), name, one)
+        if (own_has_functions(one) && own_is_opaque(one))
+            return true;
+    return false;
 }
 
 static void
@@ -146,7 +150,8 @@ early_observe(struct trigger_wait *w, const struct event *e, unsigned node,
         if (e->kind == EVENT_INVOKE || h->sent[i].process != e->process ||
             !id128_equal(h->sent[i].operation, e->operation))
             continue;
-        if (early_acknowledges_change(e))
+        if (e->kind == EVENT_OK &&
+            response_wrote(h->opaque ? NULL : e->function, &e->fields))
             h->acknowledger = (int)node;
         h->sent[i] = h->sent[--h->sent_count];
     }
@@ -257,6 +262,7 @@ early_arm(struct trigger_wait *w, struct error *err)
     struct early_ack *h = xcalloc(1, sizeof(*h));
 
     h->wait = w;
+    h->opaque = early_has_opaque_functions(w->world->system);
     h->hold.rule.action = BOARD_DELAY;
     h->hold.rule.delay_ns = BOARD_HOLD_NS;
     h->hold.rule.match.operations =

@@ -18,15 +18,13 @@
 const struct answer *
 operation_accepted(const struct table *t, uint32_t op)
 {
-    bool takes = function_takes((enum function)t->operations.function[op]);
     uint32_t first = TABLE_NONE;
 
     for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
          at = attempt_next(t, at)) {
         uint32_t i = t->attempts.answer[at];
 
-        if (i < first && t->answers[i].code == CODE_OK &&
-            (!takes || t->answers[i].found))
+        if (i < first && t->answers[i].wrote)
             first = i;
     }
     return first == TABLE_NONE ? NULL : &t->answers[first];
