@@ -75,6 +75,9 @@ struct client {
     int64_t usual_timeout_ns;
     /* The attempt's timeout is meant to lose the response, not the request. */
     bool hangs_up;
+    /* An attempt that reads a version first should send its write at this time
+     * of the monotonic clock, as its rivals do. */
+    int64_t write_at_ns;
     int64_t value_bytes; /* of its workload (systems/program/padding.h) */
 };
 

@@ -223,6 +223,22 @@ workload_check_sharing(const struct system *s, const char *name,
 }
 
 bool
+workload_can_burst(const struct system *s, const char *name)
+{
+    const json_t *own = workload_own(s, name);
+    struct workload *w;
+    bool can;
+
+    if (own != NULL) /* making it could start its generator */
+        return !own_is_command(own);
+    w = workload_new(s, name, NULL, 0, 1, &(struct error){0});
+    can = w != NULL && w->can_burst;
+    if (w != NULL)
+        w->ops->free(w);
+    return can;
+}
+
+bool
 workload_omits(const struct workload *w, const char *function)
 {
     return requests_omit(w->system_params, w->ops->capability, function);

@@ -60,4 +60,7 @@ int workload_own_operation(const json_t *declaration, const char *function,
                            const json_t *args, struct rng *rng, struct arena *a,
                            struct operation *ret, struct error *err);
 
+/* Returns whether a burst changes what the workload's clients do. */
+bool workload_can_burst(const struct system *s, const char *name);
+
 #endif

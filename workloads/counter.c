@@ -32,23 +32,29 @@ counter_new(const json_t *params, uint64_t seed, unsigned client_count,
 }
 
 static void
+counter_add(struct plain *p, unsigned client, int64_t key, int64_t number,
+            struct arena *a, struct workload_step *ret)
+{
+    plain_mutation(p, client, "add", ret);
+    fields_set_int(a, &ret->op.args, "key", key);
+    fields_set_int(
+        a, &ret->op.args, "value",
+        1 + (int64_t)rng_below(&p->clients[client].rng, COUNTER_AMOUNT_MAX));
+}
+
+static void
 counter_next(struct workload *base, unsigned client, struct arena *a,
              struct workload_step *ret)
 {
     struct plain *p = (struct plain *)base;
-    struct rng *rng = &p->clients[client].rng;
-    int64_t number;
+    int64_t key, number;
 
     if (plain_action(p, client) == COUNTER_READ) {
-        plain_read("read", a, ret);
-        fields_set_int(a, &ret->op.args, "key", plain_key(p, client));
+        plain_read_key(plain_key(p, client), a, ret);
         return;
     }
-    plain_mutation(p, client, "add", ret);
-    fields_set_int(a, &ret->op.args, "key",
-                   plain_key_to_write(p, client, &number));
-    fields_set_int(a, &ret->op.args, "value",
-                   1 + (int64_t)rng_below(rng, COUNTER_AMOUNT_MAX));
+    key = plain_key_to_write(p, client, &number);
+    counter_add(p, client, key, number, a, ret);
 }
 
 static bool
@@ -62,6 +68,9 @@ counter_sweep(struct workload *w, unsigned *cursor, struct arena *a,
     return true;
 }
 
+static const struct fill_ops counter_fill = {
+    .objects_per_key = 1, .write = counter_add, .read = plain_read_key};
+
 static const char *const counter_checkers[] = {"linearizable", NULL};
 
 const struct workload_ops workload_counter_ops = {
@@ -72,6 +81,7 @@ const struct workload_ops workload_counter_ops = {
     .model = "counter",
     .model_eventual = "pn-counter",
     .key_read = "read",
+    .fill = &counter_fill,
     .checkers = counter_checkers,
     .new_ = counter_new,
     .setup = plain_no_setup,

@@ -45,6 +45,18 @@ kv_new(const json_t *params, uint64_t seed, unsigned client_count,
     return &p->base;
 }
 
+static void
+kv_write(struct plain *p, unsigned client, int64_t key, int64_t number,
+         struct arena *a, struct workload_step *ret)
+{
+    plain_mutation(p, client,
+                   workload_omits(&p->base, "put") ? "append" : "put", ret);
+    fields_set_int(a, &ret->op.args, "key", key);
+    fields_set_string(a, &ret->op.args, "value",
+                      arena_printf(a, "x%" PRId64, plain_value(p, client)));
+    plain_note_size(p, a, ret);
+}
+
 static bool
 kv_setup(struct workload *base, struct arena *a, struct workload_step *ret)
 {
@@ -104,6 +116,9 @@ kv_sweep(struct workload *base, unsigned *cursor, struct arena *a,
     return true;
 }
 
+static const struct fill_ops kv_fill = {
+    .objects_per_key = 1, .write = kv_write, .read = kv_get};
+
 static const char *const kv_checkers[] = {"linearizable", NULL};
 
 const struct workload_ops workload_kv_ops = {
@@ -112,6 +127,7 @@ const struct workload_ops workload_kv_ops = {
     .capability = "kv",
     .model = "kv",
     .key_read = "get",
+    .fill = &kv_fill,
     .checkers = kv_checkers,
     .new_ = kv_new,
     .setup = kv_setup,

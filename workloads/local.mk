@@ -15,6 +15,7 @@ libordeal_workloads_a_SOURCES = \
 	%D%/lock.c %D%/log.c %D%/long-fork.c %D%/monotonic.c \
 	%D%/own/arguments.c %D%/own/check.c %D%/own/command.c \
 	%D%/own/declared.c %D%/own/generated.c %D%/own/own.c %D%/own/own.h \
+	%D%/fill.c %D%/fill.h \
 	%D%/plain.c %D%/plain.h \
 	%D%/pool-holds.c \
 	%D%/queue.c %D%/quota.c \

@@ -49,6 +49,21 @@ log_poll(int64_t key, int64_t offset, struct arena *a,
 }
 
 static void
+log_send(struct plain *p, unsigned client, int64_t key, int64_t number,
+         struct arena *a, struct workload_step *ret)
+{
+    plain_mutation(p, client, "send", ret);
+    fields_set_int(a, &ret->op.args, "key", key);
+    fields_set_int(a, &ret->op.args, "value", plain_value(p, client));
+}
+
+static void
+log_rewind(int64_t key, struct arena *a, struct workload_step *ret)
+{
+    log_poll(key, 0, a, ret);
+}
+
+static void
 log_next(struct workload *base, unsigned client, struct arena *a,
          struct workload_step *ret)
 {
@@ -58,11 +73,8 @@ log_next(struct workload *base, unsigned client, struct arena *a,
     int64_t key, number;
 
     if (action == LOG_SEND) {
-        plain_mutation(&w->plain, client, "send", ret);
-        fields_set_int(a, &ret->op.args, "key",
-                       plain_key_to_write(&w->plain, client, &number));
-        fields_set_int(a, &ret->op.args, "value",
-                       plain_value(&w->plain, client));
+        key = plain_key_to_write(&w->plain, client, &number);
+        log_send(&w->plain, client, key, number, a, ret);
         return;
     }
     key = plain_key(&w->plain, client);
@@ -103,6 +115,9 @@ log_sweep(struct workload *base, unsigned *cursor, struct arena *a,
     return true;
 }
 
+static const struct fill_ops log_fill = {
+    .objects_per_key = 200, .write = log_send, .read = log_rewind};
+
 static const char *const log_checkers[] = {"kafka", NULL};
 
 const struct workload_ops workload_log_ops = {
@@ -111,6 +126,7 @@ const struct workload_ops workload_log_ops = {
                    "or skipped",
     .capability = "log",
     .model = "kafka",
+    .fill = &log_fill,
     .checkers = log_checkers,
     .new_ = log_new,
     .setup = plain_no_setup,

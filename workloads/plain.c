@@ -9,10 +9,13 @@
 #include "systems/functions.h"
 #include "workloads/plain.h"
 
-#define PLAIN_PARAMS_MAX 20
+#define PLAIN_PARAMS_MAX 24
+#define PLAIN_FILL_MS 60000
 /* One mutation in so many races. Paced clients otherwise take turns, and a fast
  * system would never have two requests in progress. */
 #define PLAIN_RACE_SHARE 3
+/* A transfer and a write skew need two. */
+#define PLAIN_BURST_KEYS 2
 
 int
 plain_begin(struct plain *p, const struct workload_ops *ops,
@@ -30,6 +33,10 @@ plain_begin(struct plain *p, const struct workload_ops *ops,
     };
     const struct generator_param impatient[] = {
         GENERATOR_IMPATIENT_PARAMS(&p->base)};
+    int64_t objects = 0, fill_ms = PLAIN_FILL_MS;
+    const struct generator_param fill[] = {
+        {"fill", 0, FILL_OBJECTS_MAX, &objects},
+        {"fill_ms", 1, 3600000, &fill_ms}};
     size_t count = 7;
 
     assert(client_count > 0 && client_count <= CLIENT_COUNT_MAX);
@@ -41,12 +48,15 @@ plain_begin(struct plain *p, const struct workload_ops *ops,
             (struct generator_param)GENERATOR_READER_PARAM(&p->base);
     for (size_t i = 0; !p->blocks && i < ARRAY_LEN(impatient); i++)
         known[count++] = impatient[i];
+    for (size_t i = 0; ops->fill != NULL && i < ARRAY_LEN(fill); i++)
+        known[count++] = fill[i];
     assert(count + words->own_count <= PLAIN_PARAMS_MAX);
     for (size_t i = 0; i < words->own_count; i++)
         known[count++] = words->own[i];
     p->base.ops = ops;
     p->base.duplicate_percent = WORKLOAD_DUPLICATE_PERCENT;
     p->base.holds_locks = p->blocks;
+    p->base.can_burst = !p->blocks;
     p->base.stateless = ops->probe == NULL && ops->audit == NULL;
     p->client_count = client_count;
     generator_mix_init(&p->mix, words->actions, words->weights,
@@ -59,6 +69,8 @@ plain_begin(struct plain *p, const struct workload_ops *ops,
     }
     if (generator_params(ops->name, params, known, count, &p->mix, 1, err) < 0)
         return -1;
+    if (objects > 0)
+        p->base.fill = fill_new(p, objects, fill_ms * NS_PER_MS);
     p->base.one_key = p->keys == 1;
     p->base.stay = p->stay != 0;
     p->base.attempt_timeout_ns = p->attempt_timeout_ms * NS_PER_MS;
@@ -109,6 +121,10 @@ plain_action(struct plain *p, unsigned client)
     if (!p->mix_is_final)
         plain_drop_omitted(p);
     action = generator_mix_choose(&p->mix, &p->clients[client].rng);
+    /* A burst has fewer reads. */
+    if (p->base.burst_round > 0 && p->read_action != NULL &&
+        strcmp(p->mix.names[action], p->read_action) == 0)
+        action = generator_mix_choose(&p->mix, &p->clients[client].rng);
     if (workload_role(&p->base, client, p->client_count) != WORKLOAD_READER &&
         (p->base.deletes || strcmp(p->mix.names[action], "delete") != 0))
         return action;
@@ -125,6 +141,8 @@ plain_place(struct plain *p, unsigned client)
 
     if ((int64_t)rng_below(rng, 100) < p->hot_percent)
         return 0;
+    if (p->base.burst_round > 0 && p->keys > PLAIN_BURST_KEYS)
+        return (int64_t)rng_below(rng, PLAIN_BURST_KEYS);
     return (int64_t)rng_below(rng, (uint64_t)p->keys);
 }
 
@@ -174,6 +192,13 @@ plain_read(const char *function, struct arena *a, struct workload_step *ret)
     *ret = (struct workload_step){.op = {.function = function},
                                   .route = ROUTE_PRIMARY};
     fields_set_string(a, &ret->op.args, "claim", "linearizable");
+}
+
+void
+plain_read_key(int64_t key, struct arena *a, struct workload_step *ret)
+{
+    plain_read("read", a, ret);
+    fields_set_int(a, &ret->op.args, "key", key);
 }
 
 /* The system may refuse a large value for good, so no client insists on it. */
@@ -230,9 +255,17 @@ bool
 plain_sweep_key(struct plain *p, unsigned *cursor, int64_t *ret)
 {
     int64_t further = *cursor - p->key_next;
+    int64_t filled = further - (int64_t)json_array_size(p->further_keys);
 
-    if (further >= (int64_t)json_array_size(p->further_keys))
-        return false;
+    if (filled >= 0) {
+        int64_t key = fill_sweep_key(p->base.fill, FILL_FIRST_KEY + filled);
+
+        if (key < 0)
+            return false;
+        *cursor += (unsigned)(key - FILL_FIRST_KEY - filled) + 1;
+        *ret = key;
+        return true;
+    }
     *ret = further < 0 ? *cursor
                        : json_integer_value(
                              json_array_get(p->further_keys, (size_t)further));
@@ -248,8 +281,7 @@ plain_sweep_read(struct workload *w, unsigned *cursor, struct arena *a,
 
     if (!plain_sweep_key((struct plain *)w, cursor, &key))
         return false;
-    plain_read("read", a, ret);
-    fields_set_int(a, &ret->op.args, "key", key);
+    plain_read_key(key, a, ret);
     return true;
 }
 
@@ -276,5 +308,6 @@ void
 plain_free(struct workload *w)
 {
     json_decref(((struct plain *)w)->further_keys);
+    free(w->fill);
     free(w);
 }

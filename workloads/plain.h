@@ -13,6 +13,7 @@
 #define ORDEAL_WORKLOADS_PLAIN_H
 
 #include "systems/program/padding.h"
+#include "workloads/fill.h"
 #include "workloads/generator.h"
 
 #define PLAIN_KEYS_MAX 1024
@@ -80,6 +81,8 @@ void plain_mutation(struct plain *p, unsigned client, const char *function,
                     struct workload_step *ret);
 void plain_read(const char *function, struct arena *a,
                 struct workload_step *ret);
+/* Makes a "read" with "key". */
+void plain_read_key(int64_t key, struct arena *a, struct workload_step *ret);
 
 /* If the step's value will be padded, notes its size and returns true. */
 bool plain_note_size(const struct plain *p, struct arena *a,

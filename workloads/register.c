@@ -17,6 +17,7 @@
  *
  * Comparisons on so many keys seldom meet. So while one waits for its race, the
  * next mutation of another client becomes its rival, with the same expectation.
+ * In most rounds of a burst, all mutations of a key are such rivals.
  */
 #include "config.h"
 
@@ -38,6 +39,8 @@ static const int register_weights[] = {45, 30, 18, 7, 3};
 
 #define REGISTER_COLD_KEYS 16
 #define REGISTER_LATEST_PERCENT 75
+/* One round of a burst in so many keeps the usual mix. */
+#define REGISTER_MIXED_ROUND 3
 #define REGISTER_KEYS_MAX (4 * PLAIN_KEYS_MAX)
 
 struct register_workload {
@@ -90,6 +93,8 @@ register_key(struct register_workload *w, unsigned client,
     struct rng *rng = &w->plain.clients[client].rng;
     int64_t age = w->cold_keys - 1;
 
+    if (w->plain.base.burst_round > 0)
+        return plain_key(&w->plain, client);
     if (workload_role(&w->plain.base, client, w->plain.client_count) ==
             WORKLOAD_READER &&
         rng_below(rng, 100) < REGISTER_LATEST_PERCENT)
@@ -127,6 +132,14 @@ register_mutate(struct register_workload *w, unsigned client,
         register_mutate(w, client, action, key, a, ret);
 }
 
+static void
+register_write(struct plain *p, unsigned client, int64_t key, int64_t number,
+               struct arena *a, struct workload_step *ret)
+{
+    register_mutate((struct register_workload *)p, client, REGISTER_WRITE, key,
+                    a, ret);
+}
+
 /* A first value for each key: comparisons have something to compare with. */
 static bool
 register_setup(struct workload *base, struct arena *a,
@@ -160,6 +173,9 @@ register_next(struct workload *base, unsigned client, struct arena *a,
         (enum register_action)plain_action(&w->plain, client);
     int64_t key = register_key(w, client, action);
 
+    if (action != REGISTER_READ && w->plain.mix.weights[REGISTER_CAS] > 0 &&
+        base->burst_round % REGISTER_MIXED_ROUND != 0)
+        action = REGISTER_CAS;
     if (action != REGISTER_READ && !id128_is_zero(w->racer.id) &&
         w->racer.client != client) {
         register_mutate(w, client, REGISTER_CAS, w->racer.key, a, ret);
@@ -176,8 +192,7 @@ register_next(struct workload *base, unsigned client, struct arena *a,
         }
         return;
     }
-    plain_read("read", a, ret);
-    fields_set_int(a, &ret->op.args, "key", key);
+    plain_read_key(key, a, ret);
 }
 
 static void
@@ -190,7 +205,8 @@ register_done(struct workload *base, unsigned client,
 
     if (id128_equal(op->id, w->racer.id))
         w->racer.id = (struct id128){0, 0};
-    if (r->kind != EVENT_OK || !fields_int(&op->args, "key", &key))
+    if (r->kind != EVENT_OK || !fields_int(&op->args, "key", &key) ||
+        key >= FILL_FIRST_KEY)
         return;
     if (op->mutation && plain_accepted(r))
         w->latest = key;
@@ -207,6 +223,9 @@ register_done(struct workload *base, unsigned client,
     w->seen[key] = value;
 }
 
+static const struct fill_ops register_fill = {
+    .objects_per_key = 1, .write = register_write, .read = plain_read_key};
+
 static const char *const register_checkers[] = {"linearizable", NULL};
 
 const struct workload_ops workload_register_ops = {
@@ -216,6 +235,7 @@ const struct workload_ops workload_register_ops = {
     .capability = "register",
     .model = "cas-register",
     .key_read = "read",
+    .fill = &register_fill,
     .checkers = register_checkers,
     .new_ = register_new,
     .setup = register_setup,

@@ -34,6 +34,8 @@
 #define RESERVATIONS_IDLE_SHARE 6
 /* Steps of all clients; 20 s at the default rate, which outlasts a fault. */
 #define RESERVATIONS_KEPT_STEPS 800
+/* A burst stays on one resource of a stock for so many rounds. */
+#define RESERVATIONS_BURST_ROUNDS 64
 /* A run does not wait for a longer TTL to pass. */
 #define RESERVATIONS_AWAITED_TTL_MS 10000
 /* The audit reserves and releases each unit of each resource. */
@@ -224,17 +226,44 @@ reservations_awaits_retest(const struct reservations_workload *w,
     return awaits && !h->overtaken;
 }
 
+/* In a burst, clients take and release the last unit of a stock, and keep the
+ * others. So a release that counts twice leads to one holder too many. */
+static void
+reservations_race_for_unit(struct reservations_workload *w, unsigned client,
+                           struct arena *a, struct workload_step *ret)
+{
+    int64_t resource = (int64_t)w->plain.base.burst_round /
+                       RESERVATIONS_BURST_ROUNDS % w->plain.keys;
+    int64_t held = 0;
+
+    for (size_t i = 0; i < w->count; i++) {
+        struct holding *h = &w->holdings[i];
+
+        if ((h->resource != resource || ++held >= w->stock) &&
+            h->client == client) {
+            reservations_follow_up(w, h, ACTION_RELEASE, a, ret);
+            return;
+        }
+    }
+    reservations_reserve(w, client, resource, a, ret);
+}
+
 static void
 reservations_next(struct workload *base, unsigned client, struct arena *a,
                   struct workload_step *ret)
 {
     struct reservations_workload *w = (struct reservations_workload *)base;
     unsigned action = plain_action(&w->plain, client), active = 0;
-    bool aimed =
-        rng_below(&w->plain.clients[client].rng, 2) == 0 || w->stock > 1;
+    bool aimed = rng_below(&w->plain.clients[client].rng, 2) == 0 ||
+                 w->stock > 1 || base->burst_round > 0;
     int64_t any = plain_key(&w->plain, client);
     struct holding *oldest = NULL;
 
+    if (base->burst_round > 0 && w->stock > 1 &&
+        reservations_sends(w, ACTION_RELEASE)) {
+        reservations_race_for_unit(w, client, a, ret);
+        return;
+    }
     w->steps++;
     if (action != ACTION_READ && reservations_retest(w, client, a, ret))
         return;

@@ -30,22 +30,31 @@ set_new(const json_t *params, uint64_t seed, unsigned client_count,
 }
 
 static void
+set_add(struct plain *p, unsigned client, int64_t key, int64_t number,
+        struct arena *a, struct workload_step *ret)
+{
+    plain_mutation(p, client, "add", ret);
+    fields_set_int(a, &ret->op.args, "key", key);
+    fields_set_int(a, &ret->op.args, "value", plain_value(p, client));
+}
+
+static void
 set_next(struct workload *base, unsigned client, struct arena *a,
          struct workload_step *ret)
 {
     struct plain *p = (struct plain *)base;
-    int64_t number;
+    int64_t key, number;
 
     if (plain_action(p, client) == SET_READ) {
-        plain_read("read", a, ret);
-        fields_set_int(a, &ret->op.args, "key", plain_key(p, client));
+        plain_read_key(plain_key(p, client), a, ret);
         return;
     }
-    plain_mutation(p, client, "add", ret);
-    fields_set_int(a, &ret->op.args, "key",
-                   plain_key_to_write(p, client, &number));
-    fields_set_int(a, &ret->op.args, "value", plain_value(p, client));
+    key = plain_key_to_write(p, client, &number);
+    set_add(p, client, key, number, a, ret);
 }
+
+static const struct fill_ops set_fill = {
+    .objects_per_key = 100, .write = set_add, .read = plain_read_key};
 
 static const char *const set_checkers[] = {"set-full", NULL};
 
@@ -56,6 +65,7 @@ const struct workload_ops workload_set_ops = {
     .capability = "set",
     .model = "set-full",
     .key_read = "read",
+    .fill = &set_fill,
     .checkers = set_checkers,
     .new_ = set_new,
     .setup = plain_no_setup,

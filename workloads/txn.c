@@ -107,21 +107,41 @@ txn_next(struct workload *base, unsigned client, struct arena *a,
     fields_set_list(a, &ret->op.args, "value", items, count);
 }
 
+static void
+txn_write(struct plain *p, unsigned client, int64_t key, int64_t number,
+          struct arena *a, struct workload_step *ret)
+{
+    struct value one = plain_micro_operation(
+        a, ((struct txn_workload *)p)->write, key, number);
+
+    plain_mutation(p, client, "txn", ret);
+    fields_set_list(a, &ret->op.args, "value", &one, 1);
+}
+
+static void
+txn_read(int64_t key, struct arena *a, struct workload_step *ret)
+{
+    struct value one = plain_micro_operation(a, "r", key, 0);
+
+    plain_read("txn", a, ret);
+    fields_set_list(a, &ret->op.args, "value", &one, 1);
+}
+
 static bool
 txn_sweep(struct workload *base, unsigned *cursor, struct arena *a,
           struct workload_step *ret)
 {
     struct txn_workload *w = (struct txn_workload *)base;
     int64_t key;
-    struct value one;
 
     if (!plain_sweep_key(&w->plain, cursor, &key))
         return false;
-    plain_read("txn", a, ret);
-    one = plain_micro_operation(a, w->write, key, 0);
-    fields_set_list(a, &ret->op.args, "value", &one, 1);
+    txn_read(key, a, ret);
     return true;
 }
+
+static const struct fill_ops txn_fill = {
+    .objects_per_key = 1, .write = txn_write, .read = txn_read};
 
 static const char *const txn_append_checkers[] = {"list-append", NULL};
 
@@ -131,6 +151,7 @@ const struct workload_ops workload_append_ops = {
     .capability = "append",
     .model = "list-append",
     .transactions = true,
+    .fill = &txn_fill,
     .checkers = txn_append_checkers,
     .new_ = txn_new_append,
     .setup = plain_no_setup,
@@ -148,6 +169,7 @@ const struct workload_ops workload_rw_ops = {
     .capability = "rw",
     .model = "rw-register",
     .transactions = true,
+    .fill = &txn_fill,
     .checkers = txn_rw_checkers,
     .new_ = txn_new_rw,
     .setup = plain_no_setup,

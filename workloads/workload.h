@@ -73,6 +73,7 @@ struct workload_audit {
 /* The share of mutations that are retried on purpose, under 'remembers'. */
 #define WORKLOAD_DUPLICATE_PERCENT 20
 
+struct fill_ops;
 struct workload;
 
 struct workload_ops {
@@ -84,6 +85,7 @@ struct workload_ops {
     const char *model_at_least_once, *model_eventual;
     bool transactions;    /* the model has levels of isolation */
     const char *key_read; /* the function that reads one "key", or NULL */
+    const struct fill_ops *fill; /* NULL: it cannot fill a system */
     const char *const *checkers; /* that judge it, NULL-terminated */
     /* A user's workload may have this name, and then replaces this one. */
     bool yields_name;
@@ -166,6 +168,13 @@ struct workload {
     bool stateless;
     /* Set by the runner while it does: no key is retired. */
     bool keeps_keys;
+    /* Its steps neither block nor follow a clock, so they can come in rounds.
+     */
+    bool can_burst;
+    /* Set by the runner during 'next': the step belongs to this round of a
+     * burst, and should conflict with the others of it. 0: it does not. */
+    uint64_t burst_round;
+    struct fill *fill; /* workloads/fill.h; NULL: it has none */
     /* Nothing changes any more: what is read now is final. */
     bool settled;
     /* Not NULL: why the responses so far could show no violation. */

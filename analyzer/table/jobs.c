@@ -338,22 +338,16 @@ jobs_named_by(struct table *t, const struct event *e, const char *field)
 {
     const struct value *v = fields_get(&e->fields, field);
     char text[ID128_TEXT_SIZE];
+    const char *name;
 
-    if (v != NULL && v->type == VALUE_STRING)
-        return jobs_put_text(t, v->string.text, false);
     if (v != NULL && v->type == VALUE_INT && v->integer >= 0 &&
         v->integer <= UINT32_MAX)
         return jobs_put(
             t->jobs,
             map_intern(&t->jobs->names.map, map_key((uint64_t)v->integer)),
             false);
-    if (v != NULL && v->type == VALUE_INT)
-        snprintf(text, sizeof(text), "%" PRId64, v->integer);
-    else if (strcmp(field, "operation") == 0 && !id128_is_zero(e->operation))
-        id128_format(e->operation, text);
-    else
-        return TABLE_NONE;
-    return jobs_put_text(t, text, false);
+    name = downstream_job_name(&e->fields, e->operation, field, text);
+    return name == NULL ? TABLE_NONE : jobs_put_text(t, name, false);
 }
 
 /* A read has the name that the client chose as "job", and the system's as "id".

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/json-get.h"
@@ -62,4 +63,21 @@ downstream_job_field(const struct downstream_promises *p, const char *function)
             return text + len + 1;
     }
     return NULL;
+}
+
+const char *
+downstream_job_name(const struct fields *fields, struct id128 operation,
+                    const char *field, char text[static ID128_TEXT_SIZE])
+{
+    const struct value *v = fields_get(fields, field);
+
+    if (v != NULL && v->type == VALUE_STRING)
+        return v->string.text;
+    if (v != NULL && v->type == VALUE_INT)
+        snprintf(text, ID128_TEXT_SIZE, "%" PRId64, v->integer);
+    else if (strcmp(field, "operation") == 0 && !id128_is_zero(operation))
+        id128_format(operation, text);
+    else
+        return NULL;
+    return text;
 }

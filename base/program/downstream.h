@@ -34,6 +34,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/history.h"
+
 #define DOWNSTREAM_KEY "downstream"    /* of system.yaml, and of the meta */
 #define DOWNSTREAM_PORTLESS "portless" /* of the meta: such nodes */
 #define DOWNSTREAM_CALL "call"
@@ -93,5 +95,11 @@ struct downstream_promises downstream_promises_of(const json_t *owner);
  * NULL if the function submits none. */
 const char *downstream_job_field(const struct downstream_promises *p,
                                  const char *function);
+
+/* Returns the name that this field gives an operation's job, or NULL. It may
+ * lie in 'text'. */
+const char *downstream_job_name(const struct fields *fields,
+                                struct id128 operation, const char *field,
+                                char text[static ID128_TEXT_SIZE]);
 
 #endif

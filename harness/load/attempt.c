@@ -215,6 +215,7 @@ load_attempt(struct delivery *p)
         return -1;
     memory_sending(l->memory, p->op);
     expiry_sending(p);
+    c->client->write_at_ns = p->bursts ? l->burst.write_at_ns : 0;
     c->client->ops->invoke(c->client, p->op, p->node, timeout_ns, &c->arena,
                            &p->result);
     assert(p->result.kind == EVENT_OK || p->result.kind == EVENT_FAIL ||
@@ -222,6 +223,7 @@ load_attempt(struct delivery *p)
     if (p->result.kind == EVENT_UNKNOWN)
         load_track_doubt(p, load_now(l) - started_ns >=
                                 MIN(timeout_ns, LOAD_STALLED_NS));
+    burst_observe(p, load_now(l) - started_ns);
     provoke_interpret(p);
     kind = expiry_outcome(p);
     if (load_record_completion(p, attempt, kind) < 0)

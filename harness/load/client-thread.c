@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "harness/load/load-internal.h"
+#include "workloads/fill.h"
 
 /* What clients give back after the window; well below the margin. */
 #define LOAD_LEAVE_NS (5 * NS_PER_S)
@@ -35,13 +36,14 @@ load_run_step(struct load_client *c, const struct workload_step *step)
                          .op = &step->op,
                          .route = step->route,
                          .until_ns = load_now(l) + l->o.give_up_ns,
+                         .bursts = c->round > 0,
                          .windowed = true};
     enum workload_role role =
         workload_role(l->o.workload, c->index, l->o.client_count);
     enum ending ending;
 
     expiry_begin(&p, step);
-    if (role != WORKLOAD_PATIENT)
+    if (role != WORKLOAD_PATIENT && !p.bursts)
         p.timeout_ns = load_short_timeout_ns(l);
     if (role == WORKLOAD_READER) {
         p.route = ROUTE_ANY;
@@ -73,6 +75,7 @@ load_run_step(struct load_client *c, const struct workload_step *step)
         load_retire_in_doubt(&p);
     }
     load_tell_workload(l, c->index, &step->op, &p.result);
+    throttle_observe(l->throttle, p.op, &p.result);
     if (p.discounted) /* the response to a repeat would count */
         return;
     /* A system need not remember a refusal. */
@@ -84,15 +87,30 @@ load_run_step(struct load_client *c, const struct workload_step *step)
         load_send_duplicates(&p, step->duplicates);
 }
 
+static double
+load_allowed_rate(struct load *l, double rate)
+{
+    return l->o.backpressure ? throttle_rate(l->throttle, rate) : rate;
+}
+
 /* Between two operations of one client; 0: none. */
 int64_t
 load_interval_ns(struct load *l)
 {
-    double rate = atomic_load(&l->rate);
+    double rate = load_allowed_rate(l, l->rate);
 
     return rate <= 0 ? 0
                      : (int64_t)((double)(l->o.client_count - l->waiting) /
                                  rate * (double)NS_PER_S);
+}
+
+void
+load_stagger(struct load_client *c, int64_t now_ns)
+{
+    int64_t interval_ns = load_interval_ns(c->load);
+
+    c->last_ns =
+        now_ns - interval_ns + interval_ns * c->index / c->load->o.client_count;
 }
 
 /* Paced clients take turns, and so never race. This delay ends at the same
@@ -114,8 +132,15 @@ load_pace(struct load_client *c)
     for (;;) {
         uint32_t changes = atomic_load(&l->changes);
         int64_t now = load_now(l), interval_ns = load_interval_ns(l);
+        double rate = l->rate;
 
-        if (atomic_load(&l->rate) < 0 && !load_over(l)) {
+        c->round = 0;
+        if (burst_includes(c) && !load_over(l)) {
+            if ((c->round = burst_await_round(c)) > 0)
+                return;
+            continue;
+        }
+        if (rate < 0 && !load_over(l)) {
             load_keep_silent(l);
             c->last_ns = load_now(l) - load_interval_ns(l);
             continue;
@@ -125,6 +150,7 @@ load_pace(struct load_client *c)
             /* What an outage kept from being sent is not sent in a burst
              * after it. */
             c->last_ns = c->due_ns < now - NS_PER_S ? now : c->due_ns;
+            l->throttled += load_allowed_rate(l, rate) < rate;
             return;
         }
         load_sleep(l, changes, c->due_ns);
@@ -241,11 +267,14 @@ load_client_main(void *ctx)
             continue;
         arena_reset(&c->arena);
         pthread_mutex_lock(&l->workload_lock);
-        w->ops->next(w, c->index, &c->arena, &step);
+        w->burst_round = c->round;
+        if (c->round > 0 || !fill_next(w->fill, c->index, &c->arena, &step))
+            w->ops->next(w, c->index, &c->arena, &step);
+        w->burst_round = 0;
         pthread_mutex_unlock(&l->workload_lock);
         if (step.awaits_heal && l->o.faults != NULL)
             load_await_heal(c);
-        if (step.races)
+        if (step.races && c->round == 0)
             step.pause_ns += load_race_delay_ns(l);
         load_space(c, step.spacing_ns);
         load_work_until(c, load_now(l) + step.pause_ns);

@@ -9,12 +9,14 @@
 
 #include "base/program/remembers.h"
 #include "harness/load/backlog.h"
+#include "harness/load/burst.h"
 #include "harness/load/endpoints.h"
 #include "harness/load/latency.h"
 #include "harness/load/load.h"
 #include "harness/load/misreads.h"
 #include "harness/load/mix.h"
 #include "harness/load/spread.h"
+#include "harness/load/throttle.h"
 
 /* Operations whose attempts are counted on when they are sent again. */
 #define LOAD_COUNTED_MAX 1024
@@ -88,6 +90,7 @@ struct load_client {
     int64_t last_ns, spaced_ns; /* when the last operation was due, and was
                                    spaced */
     int64_t due_ns;    /* when the operation under way was to be sent */
+    uint64_t round;    /* of the burst that it belongs to, or 0 */
     int64_t expiry_ns; /* its lock cannot expire before */
     /* When the holder of a "lock" must release it at the latest. INT64_MAX:
      * after its work; 0: it is not such a holder. */
@@ -126,6 +129,9 @@ struct load {
     _Atomic uint64_t operations, refused, retries, duplicates, given_up,
         resolved, open_dropped, leader_changes, term;
     _Atomic unsigned open_count;
+    struct burst burst;
+    struct throttle *throttle; /* or NULL */
+    _Atomic uint64_t throttled;
     struct spread readers, writers;
     struct exchange *exchange; /* sees each attempt, or NULL */
     struct endpoints endpoints;
@@ -161,6 +167,8 @@ struct load {
         _Atomic uint64_t read, missed;
     } sweep;
 
+    int64_t fill_until_ns;
+
     /* One more than o.client_count: the last is setup's. */
     struct load_client *clients;
 };
@@ -186,6 +194,7 @@ struct delivery {
     bool makes_room;
     bool last;    /* no retry can resolve the doubt, or none is safe */
     bool repeats; /* another attempt may have executed it */
+    bool bursts;  /* it belongs to a round of a burst */
     bool races, hangs_up;
     bool repeat_due; /* it is sent again after its acknowledgement */
     /* Its key is reused, and this first result is expected; or NULL. */
@@ -230,6 +239,7 @@ enum ending {
 int64_t load_now(struct load *l);
 bool load_halted(struct load *l);
 bool load_over(struct load *l);
+void load_wake_clients(struct load *l);
 void load_sleep(struct load *l, uint32_t changes, int64_t until_ns);
 void load_wait_until(struct load *l, int64_t until_ns);
 void load_keep_silent(struct load *l);
@@ -286,6 +296,8 @@ bool load_reopen(struct load_client *c, struct load_open *o, int64_t until_ns,
 /* ---- client-thread.c ---- */
 
 int64_t load_interval_ns(struct load *l);
+/* Gives the client its place within the interval that begins now. */
+void load_stagger(struct load_client *c, int64_t now_ns);
 void load_leave(struct load_client *c);
 void *load_client_main(void *ctx);
 

@@ -57,7 +57,7 @@ load_over(struct load *l)
            l->o.workload->broken != NULL || load_now(l) >= l->deadline_ns;
 }
 
-static void
+void
 load_wake_clients(struct load *l)
 {
     atomic_fetch_add(&l->changes, 1);
@@ -263,6 +263,8 @@ load_new(const struct load_options *options, struct error *err)
         l->remembers = *l->o.system->promises.retries;
     if (l->o.system->promises.eventual)
         l->backlog.kind = backlog_kind_of(l->o.workload->ops->model);
+    l->throttle =
+        throttle_new(l->o.cluster->downstream, l->o.system->params, l->o.clock);
     l->began_ns = load_now(l);
     atomic_store(&l->rate, options->rate);
     atomic_store(&l->primary, -1);
@@ -361,14 +363,12 @@ load_reap(struct load *l, int64_t last_ns, struct error *err)
 int
 load_start(struct load *l, int64_t deadline_ns, struct error *err)
 {
-    int64_t now = load_now(l), interval_ns = load_interval_ns(l);
+    int64_t now = load_now(l);
 
     l->deadline_ns = deadline_ns;
     atomic_store(&l->cancelled, false);
-    /* Clients begin spread over one interval. */
     for (unsigned i = 0; i < l->o.client_count; i++)
-        l->clients[i].last_ns =
-            now - interval_ns + interval_ns * i / l->o.client_count;
+        load_stagger(&l->clients[i], now);
     return load_spawn(l, load_client_main, err);
 }
 
@@ -397,6 +397,7 @@ load_free(struct load *l)
     for (unsigned i = 0; i < LOAD_OPEN_MAX; i++)
         load_open_free(l->open[i]);
     arena_release(&l->sample.arena);
+    throttle_free(l->throttle);
     memory_free(l->memory);
     backlog_release(&l->backlog);
     json_decref(l->forbidden);
@@ -439,6 +440,8 @@ load_stats(struct load *l, struct load_stats *ret)
     ret->refused = atomic_load(&l->refused);
     ret->retries = atomic_load(&l->retries);
     ret->duplicates = atomic_load(&l->duplicates);
+    ret->burst_rounds = atomic_load(&l->burst.rounds);
+    ret->throttled = atomic_load(&l->throttled);
     ret->given_up = atomic_load(&l->given_up);
     ret->resolved = atomic_load(&l->resolved);
     ret->open_dropped = atomic_load(&l->open_dropped);

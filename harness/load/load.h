@@ -26,9 +26,9 @@
  * Where it does not remember them, an unanswered write stays open for ever.
  *
  * Threads: load_stats(), load_primary(), load_latency_ns(), load_failed(),
- * load_set_rate(), load_rate(), load_cancel() and load_abort() from any; the
- * rest from one. Threads and descriptors do not grow with time, and memory
- * does so only for the backlog.
+ * load_set_rate(), load_set_burst(), load_rate(), load_cancel() and
+ * load_abort() from any; the rest from one. Threads and descriptors do not grow
+ * with time, and memory does so only for the backlog.
  */
 #ifndef ORDEAL_HARNESS_LOAD_LOAD_H
 #define ORDEAL_HARNESS_LOAD_LOAD_H
@@ -71,6 +71,7 @@ struct load_options {
     uint32_t first_process; /* above those that the history already has */
     const json_t *tamper;   /* harness/load/tamper.h; NULL: honest clients */
     double rate; /* operations per second over all clients; 0: unlimited */
+    bool backpressure; /* a backlog lowers that rate (throttle.h) */
     /* 0: the workload's wish, else the default. */
     int64_t attempt_timeout_ns, give_up_ns;
     /* Of the system (struct system_ops), read by load_new() only. */
@@ -84,6 +85,8 @@ struct load_stats {
     uint64_t refused;    /* ended with nothing but failed attempts */
     uint64_t retries;    /* attempts after an operation's first */
     uint64_t duplicates; /* answered operations sent again on purpose */
+    uint64_t burst_rounds;
+    uint64_t throttled; /* operations that began at a lowered rate */
     uint64_t given_up;
     uint64_t resolved;       /* of those given up: answered later, or refused
                                 for their id: they cannot have happened */
@@ -102,6 +105,10 @@ void load_free(struct load *l); /* NULL is fine; joins what still runs */
  * for a system that is not ready yet, unless load_sweep() does. */
 int load_setup(struct load *l, int64_t deadline_ns, struct error *err);
 
+/* Writes the objects of the workload's fill (workloads/fill.h), with all
+ * clients and without a rate. */
+int load_fill(struct load *l, struct error *err);
+
 /* Starts the client threads; they end at the deadline. */
 int load_start(struct load *l, int64_t deadline_ns, struct error *err);
 /* Moves that deadline back, before it has passed. */
@@ -115,6 +122,8 @@ void load_cancel(struct load *l);
 /* Operations per second over all clients, 0: unlimited; from now on. */
 void load_set_rate(struct load *l, double rate);
 double load_rate(struct load *l);
+/* Begins or ends a burst (burst.h), if the workload can have one. */
+void load_set_burst(struct load *l, bool on);
 
 /* Ends everything early, sweeps and resolving too, for good. */
 void load_abort(struct load *l);

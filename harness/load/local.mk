@@ -9,6 +9,7 @@ libordeal_driver_a_SOURCES += \
 	%D%/exchange.c %D%/exchange.h \
 	%D%/ask.c %D%/attempt.c %D%/client-thread.c \
 	%D%/deliver.c %D%/probe.c %D%/resolve.c \
-	%D%/route.c %D%/sweep.c \
+	%D%/route.c %D%/sweep.c %D%/fill.c \
+	%D%/burst.c %D%/burst.h %D%/throttle.c %D%/throttle.h \
 	%D%/provoke.c %D%/window.c \
 	%D%/tamper.c %D%/tamper.h

@@ -9,6 +9,8 @@
  *   hang up   the client closes the connection before the response, and retries
  *   reuse     the next mutation is sent under this one's key
  *
+ * In a burst, most mutations of a client with a second connection race.
+ *
  * During a fault, clients also hang up on a stalled node and ask it again,
  * while it has the first attempt and cannot commit it. Ordinary retries go to
  * the next node.
@@ -271,6 +273,8 @@ provoke_first_attempt(struct delivery *p)
     if (!provoke_applies(l, p->op) || !window_holds(c, &p->mark) ||
         window_is_at_risk(l))
         return load_attempt(p);
+    if (p->bursts && c->twin != NULL && provoke_chance(c, PROVOKE_RACE_PERCENT))
+        return provoke_race(p);
     if (!provoke_chance(c, l->o.workload->duplicate_percent))
         return provoke_expects_stall(p)
                    ? provoke_hang_up(p, load_short_timeout_ns(l),

@@ -778,6 +778,7 @@ scenario_read(struct scenario *s, json_t *root, const char *file,
     s->node_count = scenario_take_uint(&r, "nodes", 3, 1, NODE_COUNT_MAX);
     s->window_ns = s->steps ? steps_duration_ns(s->steps) : 60 * NS_PER_S;
     s->window_ns = scenario_take_duration(&r, "window", s->window_ns);
+    s->backpressure = scenario_take_flag(&r, "backpressure");
     s->await_restarts = scenario_take_flag(&r, "await_restarts");
     s->skip_crash_points = scenario_take(&r, "skip_crash_points");
     if (s->skip_crash_points != NULL && !json_is_array(s->skip_crash_points))

@@ -65,6 +65,7 @@ struct scenario {
     struct scenario_workload *more;
     size_t more_count;
     int64_t window_ns;
+    bool backpressure;    /* a backlog of jobs lowers the rate */
     bool await_restarts;  /* slow restarts extend the window */
     bool quorum_liveness; /* a majority must make progress before the heal */
     enum scenario_capture capture;

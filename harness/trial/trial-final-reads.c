@@ -22,9 +22,11 @@
 #include "harness/deployment/digests.h"
 #include "harness/deployment/note.h"
 #include "harness/load/misreads.h"
+#include "harness/trial/model.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-jobs.h"
 #include "nemesis/fault/target.h"
+#include "workloads/fill.h"
 
 /* For a read, once the run has shown that the system is in trouble. */
 #define READS_SHORT_PATIENCE_NS (3 * NS_PER_S)
@@ -284,6 +286,10 @@ reads_first_sweep(struct trial *t, struct error *err)
     }
     if (reads_sweep(&r, err) < 0)
         return -1;
+    if (t->workload->fill != NULL)
+        t->workload->fill->verified =
+            !r.gave_up && !trial_system(t)->promises.eventual &&
+            !trial_allows_stale_reads(trial_system(t));
     t->ending.fully_read = r.optional;
     t->ending.readers &= ~r.silent;
     if (t == t->first)

@@ -21,6 +21,7 @@
 #include "harness/trial/trial-exchange.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/node/fanout.h"
+#include "workloads/fill.h"
 
 #define TRIAL_SETUP_TIMEOUT_NS (30 * NS_PER_S)
 #define TRIAL_POLL_NS (100 * NS_PER_MS)
@@ -54,9 +55,10 @@ trial_load_options(struct trial *t)
         .seed = t->spec.seed,
         .client_count = (unsigned)t->spec.scenario->client_count,
         .rate = t->spec.scenario->rate,
+        .backpressure = t->spec.scenario->backpressure,
         .tamper = t->spec.scenario->tamper,
-        .faults =
-            t->first->plan.entry_count > 0 ? &t->first->load_faults : NULL,
+        .faults = plan_fault_count(&t->first->plan) > 0 ? &t->first->load_faults
+                                                        : NULL,
         .first_client = t->first_client,
         .first_process = t->first_client,
     };
@@ -156,6 +158,29 @@ trial_set_up_load(struct trial *t, struct error *err)
     return 0;
 }
 
+static int
+trial_fill(struct trial *t, struct error *err)
+{
+    const struct fill *f = t->workload->fill;
+    int64_t began_ns = clock_now_ns(clock_monotonic());
+
+    if (f == NULL)
+        return 0;
+    log_info("run", "writing up to %" PRId64 " objects", f->wanted);
+    if (load_fill(t->load, err) < 0)
+        return -1;
+    trial_remark(t,
+                 "the fill wrote %" PRId64 " of %" PRId64 " objects in %.1f s",
+                 f->stored, f->wanted,
+                 (double)(clock_now_ns(clock_monotonic()) - began_ns) / 1e9);
+    if (f->stored == 0 && !signals_came())
+        trial_mark(
+            t->first, STATUS_INSUFFICIENT,
+            "the system accepted no object of the fill, whose keys begin at %d",
+            FILL_FIRST_KEY);
+    return 0;
+}
+
 int
 trial_verify(struct trial *t, struct error *err)
 {
@@ -166,7 +191,8 @@ trial_verify(struct trial *t, struct error *err)
         const struct load_options options = trial_load_options(m);
 
         if (trial_open_load(m, &options, err) < 0 ||
-            trial_exchange(m, trial_set_up_load, err) < 0)
+            trial_exchange(m, trial_set_up_load, err) < 0 ||
+            trial_fill(m, err) < 0)
             return trial_name_workload(m, err);
     }
     return 0;
@@ -203,13 +229,16 @@ static void
 trial_set_rate(void *ctx, double rate)
 {
     struct trial *t = ctx;
+    bool bursts = rate == CONTROL_RATE_BURST;
 
     pthread_mutex_lock(&t->progress.lock);
-    for (struct trial *m = t; m != NULL && m->load != NULL; m = m->next)
-        load_set_rate(m->load, isnan(rate)   ? m->spec.scenario->rate
-                               : isinf(rate) ? 0
-                               : rate > 0    ? rate
-                                             : LOAD_SILENT);
+    for (struct trial *m = t; m != NULL && m->load != NULL; m = m->next) {
+        load_set_burst(m->load, bursts);
+        load_set_rate(m->load, isnan(rate) || bursts ? m->spec.scenario->rate
+                               : isinf(rate)         ? 0
+                               : rate > 0            ? rate
+                                                     : LOAD_SILENT);
+    }
     pthread_mutex_unlock(&t->progress.lock);
 }
 
@@ -317,9 +346,20 @@ int
 trial_end_load(struct trial *t, struct error *err)
 {
     CLEANUP(buf_release) struct buf mix = {.max = 4096};
+    struct load_stats stats;
 
     if (trial_run_each(t, trial_join_load, err) < 0)
         return -1;
+    load_stats(t->load, &stats);
+    if (stats.burst_rounds > 0)
+        trial_remark(t,
+                     "rounds of simultaneous requests in the burst: %" PRIu64,
+                     stats.burst_rounds);
+    if (stats.throttled > 0)
+        trial_remark(t,
+                     "a backlog of jobs lowered the rate for %" PRIu64
+                     " of the operations",
+                     stats.throttled);
     if (t->next != NULL) /* no one mix or latency describes the run */
         return 0;
     load_describe_mix(t->load, &mix);

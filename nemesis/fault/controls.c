@@ -15,18 +15,27 @@
 static int
 control_load_setup(struct fault *f, struct error *err)
 {
+    static const struct {
+        const char *word;
+        double rate;
+    } words[] = {{"usual", NAN},
+                 {"none", 0},
+                 {"max", INFINITY},
+                 {"burst", CONTROL_RATE_BURST}};
     const json_t *given = json_object_get(f->params, "rate");
     double *rate = f->state;
 
-    *rate = json_string_is(given, "max") ? INFINITY : json_number_value(given);
-    if (json_string_is(given, "usual"))
-        *rate = NAN;
-    if (isnan(*rate) || *rate >= CONTROL_RATE_MIN ||
-        json_string_is(given, "none"))
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        *rate = words[i].rate;
+        if (json_string_is(given, words[i].word))
+            return 0;
+    }
+    *rate = json_number_value(given);
+    if (*rate >= CONTROL_RATE_MIN)
         return 0;
     return error_key(
         err, "rate",
-        "rate: must be 'usual', 'none', 'max' or a positive number of "
+        "rate: must be 'usual', 'none', 'max', 'burst' or a positive number of "
         "operations per second");
 }
 

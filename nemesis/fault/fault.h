@@ -66,12 +66,14 @@ struct fault_world {
     /* Gets each status that the view samples, in any thread. May be NULL. */
     void (*sampled)(void *ctx, unsigned node, const struct system_status *s);
     /* For controls, from any thread. A rate is in operations per second, 0 for
-     * silence or INFINITY; NAN restores the scenario's. */
+     * silence, INFINITY or CONTROL_RATE_BURST; NAN restores the scenario's. */
     void (*set_rate)(void *ctx, double rate);
     void (*end_window)(void *ctx);
     void *ctx;         /* of these three */
     struct view *view; /* NULL: no status is cached */
 };
+
+#define CONTROL_RATE_BURST (-1.0)
 
 /* Where in the drawing above a fault is; moved on by the wrappers. */
 enum fault_stage {

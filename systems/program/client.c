@@ -329,6 +329,9 @@ program_question(struct program_client *pc, const struct operation *op,
         json_object_set_new(question, "role", json_string(r->name));
     if (pc->base.hangs_up && pc->workers != NULL)
         json_object_set_new(question, "hang_up", json_true());
+    if (pc->base.write_at_ns > 0 && pc->workers != NULL)
+        json_object_set_new(question, "write_at_ns",
+                            json_integer(pc->base.write_at_ns));
     if (pc->base.value_bytes > 0)
         json_object_set_new(question, "padded", json_true());
     if (!id128_is_zero(op->id)) {

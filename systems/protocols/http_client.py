@@ -221,7 +221,8 @@ class Protocol(Wire):
     def change_by_version(self, function: str, request: Request, values: Message) -> Message:
         write = partial(self.write_version, function, request, values)
         if function == "cas":
-            return self.versions.compare_and_set(values, partial(self.read_version, values), write)
+            return self.versions.compare_and_set(values, partial(self.read_version, values), write,
+                                                 self.request.get("write_at_ns", 0))
         version = self.read_version(values)[1]
         if version is None and "removes" in self.stock.get(function, {}):
             return {}

@@ -4,8 +4,11 @@
 The client reads first. If it finds the expected value, it sends that version. Otherwise it sends a
 version that it read earlier, which the server must refuse. A refusal alone proves no mismatch,
 because a version can change while the value stays. So each mismatch has a value that was read.
+
+In a burst, rivals wait for the same instant after their reads, so that their writes race.
 """
 
+import time
 from collections.abc import Callable
 from typing import Any
 
@@ -52,7 +55,7 @@ class Versions:
                      if old is not None and is_outdated(old, current)), None)
 
     def compare_and_set(self, args: Message, read: Callable[[], tuple[Any, Any]],
-                        write: Callable[[Any], Any]) -> Message:
+                        write: Callable[[Any], Any], write_at_ns: int = 0) -> Message:
         """'read' returns a value and its version. 'write' takes a version, and may raise
         Conflict."""
         def is_expected(value: Any) -> bool:
@@ -64,6 +67,7 @@ class Versions:
             version = None if value is None else self.find_outdated(args, version)
             if version is None:
                 return {"code": "value_mismatch", "value": value, "compared": "client"}
+        time.sleep(max(write_at_ns - time.monotonic_ns(), 0) / 1e9)
         try:
             write(version)
         except Conflict:

@@ -47,6 +47,7 @@ own_init(struct own *o, const struct own_spec *spec,
     o->ops.checkers = none;
     o->base.ops = &o->ops;
     o->base.own = declaration;
+    o->base.can_burst = !own_is_command(declaration);
     o->client_count = spec->client_count;
     o->params = json_object();
     json_object_update(o->params, json_object_get(declaration, "params"));

@@ -9,8 +9,12 @@
 #include <unistd.h>
 
 #include "harness/load/load.h"
+#include "harness/load/throttle.h"
+#include "systems/downstream/service.h"
 #include "tests/lib/fake-system.h"
 #include "tests/lib/tap.h"
+#include "tests/lib/virtual-clock.h"
+#include "workloads/fill.h"
 
 struct fixture {
     char dir[64], path[96];
@@ -853,6 +857,155 @@ test_a_sticky_client_fails_over_only_after_the_fault(void)
     teardown(&f);
 }
 
+/* ---- bursts, backpressure and fills ---- */
+
+#define FILL_OBJECTS 200
+#define FILL_QUOTA 120
+
+static struct key_use {
+    unsigned writes, reads, unread_overwrites;
+    bool unread;
+} key_uses[FILL_FIRST_KEY + FILL_OBJECTS];
+
+static enum fake_fate
+fate_count_keys(const struct operation *op, unsigned node, uint64_t request)
+{
+    int64_t key = fields_number(&op->args, "key");
+    struct key_use *use = &key_uses[key];
+
+    use->writes += op->mutation;
+    use->reads += !op->mutation;
+    use->unread_overwrites += op->mutation && use->unread;
+    use->unread = op->mutation;
+    return key < FILL_FIRST_KEY + FILL_QUOTA ? FAKE_ANSWER : FAKE_CONFLICT;
+}
+
+static void
+setup_registers(struct fixture *f, unsigned clients, double rate, int fill)
+{
+    json_auto_t *params = json_pack("{s:i}", "fill", fill);
+
+    setup(f, clients, rate,
+          &(struct load_options){.workload = workload_register_ops.new_(
+                                     params, 7, clients, &(struct error){0})});
+    memset(key_uses, 0, sizeof(key_uses));
+    fake.fate = fate_count_keys;
+}
+
+static bool
+has_100_operations(void *load)
+{
+    struct load_stats stats;
+
+    load_stats(load, &stats);
+    return stats.operations >= 100;
+}
+
+static void
+test_a_burst_ignores_the_rate_and_uses_two_keys(void)
+{
+    struct load_stats stats;
+    struct error err = {0};
+    struct fixture f;
+
+    setup_registers(&f, 8, 0.001, 0);
+    load_set_burst(f.load, true);
+    CHECK_OK(load_start(f.load, in_ms(60000), &err), &err);
+    CHECK(clock_poll(clock_monotonic(), in_ms(60000), NS_PER_MS,
+                     has_100_operations, f.load));
+    load_cancel(f.load);
+    CHECK_OK(load_join(f.load, &err), &err);
+    load_stats(f.load, &stats);
+    CHECK(stats.operations > 2 * stats.burst_rounds);
+    CHECK(stats.operations <= 8 * stats.burst_rounds);
+    CHECK_INT(key_uses[0].writes + key_uses[0].reads + key_uses[1].writes +
+                  key_uses[1].reads,
+              fake.requests);
+    load_set_burst(f.load, false);
+    CHECK_OK(load_start(f.load, in_ms(100), &err), &err);
+    CHECK_OK(load_join(f.load, &err), &err);
+    CHECK(fake.requests <= stats.operations + 1);
+    teardown(&f);
+}
+
+static void
+test_a_fill_is_read_back_and_hardly_changed(void)
+{
+    struct load_sweep_result sweep;
+    struct error err = {0};
+    struct fixture f;
+
+    setup_registers(&f, 1, 0, FILL_OBJECTS);
+    CHECK_OK(load_fill(f.load, &err), &err);
+    CHECK_INT(f.workload->fill->stored, FILL_QUOTA);
+    CHECK(f.workload->fill->created < FILL_OBJECTS);
+    while (fake.requests < 10 * FILL_QUOTA)
+        run_for_ms(&f, 20);
+    CHECK_OK(load_sweep(f.load, in_ms(60000), &sweep, &err), &err);
+    for (unsigned i = 0; i < FILL_OBJECTS; i++) {
+        const struct key_use *use = &key_uses[FILL_FIRST_KEY + i];
+
+        CHECK_INT(use->reads > 0 && !use->unread, i < FILL_QUOTA);
+        CHECK_INT(use->writes > 1, i < FILL_QUOTA && i % 4 == 0);
+        CHECK(use->unread_overwrites == 0);
+    }
+    teardown(&f);
+}
+
+/* Submits jobs for five minutes, at the allowed share of 20 a second. Workers
+ * take 'speed' a second, and lose all of the first minute if 'loses'. Returns
+ * the last rate, and the number of waiting jobs. */
+static double
+run_workers(double speed, bool loses, int64_t *ret_waiting)
+{
+    json_auto_t *params = json_pack("{s:{s:s}}", "downstream", "job", "/job");
+    struct clock_virtual time;
+    struct downstream *service;
+    struct throttle *t;
+    int64_t submitted = 0, done = 0;
+    double rate = 20, capacity = 0;
+
+    clock_virtual_init(&time, 0);
+    service =
+        downstream_new(json_object_get(params, "downstream"), &time.clock);
+    t = throttle_new(service, params, &time.clock);
+    for (double s = 0; s < 300; s += 1 / rate) {
+        CLEANUP(arena_release) struct arena a = {0};
+        struct operation op = {.function = "submit"};
+
+        fields_set_int(&a, &op.args, "job", submitted++);
+        throttle_observe(t, &op, &(struct attempt_result){.kind = EVENT_OK});
+        rate = throttle_rate(t, 20);
+        clock_sleep_ns(&time.clock, (int64_t)(1e9 / rate));
+        if (loses && s < 60)
+            done = submitted;
+        for (capacity += speed / rate; capacity >= 1 && done < submitted;
+             capacity--) {
+            struct downstream_call call = {
+                .fields = {.step = "",
+                           .job = arena_printf(&a, "%d", (int)done++)}};
+
+            downstream_begin(service, &call);
+            downstream_end(service, &call, DOWNSTREAM_ANSWERED);
+        }
+    }
+    throttle_free(t);
+    downstream_free(service);
+    *ret_waiting = submitted - done;
+    return rate;
+}
+
+static void
+test_only_a_backlog_lowers_the_rate(void)
+{
+    int64_t waiting;
+
+    CHECK(run_workers(100, false, &waiting) == 20);
+    CHECK(run_workers(100, true, &waiting) == 20);
+    CHECK(run_workers(4, false, &waiting) < 6);
+    CHECK(waiting < 100);
+}
+
 int
 main(void)
 {
@@ -878,5 +1031,8 @@ main(void)
     RUN(test_setup_says_what_is_missing);
     RUN(test_a_longer_setup_waits_longer_for_its_only_attempt);
     RUN(test_a_history_that_cannot_be_written_stops_all);
+    RUN(test_a_burst_ignores_the_rate_and_uses_two_keys);
+    RUN(test_a_fill_is_read_back_and_hardly_changed);
+    RUN(test_only_a_backlog_lowers_the_rate);
     return tap_done();
 }
