@@ -30,7 +30,7 @@ def starved(story: Story) -> Story:
 
 
 def setting(story: Story) -> object:
-    return story.analyze()["findings"][0].get("setting")
+    return next((one.get("setting") for one in story.analyze()["findings"]), "no finding")
 
 
 def repeats() -> None:

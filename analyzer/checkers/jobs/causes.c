@@ -293,7 +293,7 @@ causes_add_failure(struct causes *c, const struct job_call *call)
         c->last_s = MAX(c->last_s, p.to_s);
 }
 
-static void
+void
 causes_add_waits(struct causes *c)
 {
     const struct table *t = c->table;
@@ -345,7 +345,6 @@ causes_init(struct causes *c, const struct table *t)
     for (uint32_t i = 0; i < j->call_count; i++)
         if (job_call_is_slow(&j->calls[i]) || job_call_failed(&j->calls[i]))
             causes_add_failure(c, &j->calls[i]);
-    causes_add_waits(c);
 }
 
 void

@@ -57,6 +57,8 @@ struct causes {
 };
 
 void causes_init(struct causes *c, const struct table *t);
+/* Measures the waits of jobs, which only causes_overdue() needs. */
+void causes_add_waits(struct causes *c);
 void causes_release(struct causes *c);
 
 static inline double

@@ -111,11 +111,12 @@ debts_find_discards(const struct causes *c, struct debt *debts)
 }
 
 struct debt *
-debts_list(const struct causes *c)
+debts_list(struct causes *c)
 {
     const struct jobs *j = c->table->jobs;
     struct debt *debts = xcalloc(j->count + 1ul, sizeof(*debts));
 
+    causes_add_waits(c);
     for (uint32_t i = 0; i < j->count; i++)
         if (j->items[i].accepted != TABLE_NONE &&
             j->items[i].completed == TABLE_NONE)

@@ -85,8 +85,9 @@ struct debt {
     bool of_batch; /* but that of another job did */
 };
 
-/* Returns the debt of each job. The caller frees. */
-struct debt *debts_list(const struct causes *c);
+/* Adds the waits to the causes, and returns the debt of each job. The caller
+ * frees. */
+struct debt *debts_list(struct causes *c);
 
 /* ---- backlog.c ---- */
 
