@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Draws a service from features.yaml, and lists the simpler ones that it can shrink to."""
+import itertools
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -81,6 +82,16 @@ def from_seed(mode: str, seed: int) -> Draw:
         draw = Draw(mode, seed, shape, (first, *others), (), bug).keeping(wanted)
         if draw.is_possible():
             return draw
+
+
+def pairs() -> Iterator[Draw]:
+    """Yields the simplest correct service for each endpoint and each feature that must hold."""
+    for endpoint, name in itertools.product(ENDPOINTS, FEATURES):
+        needs = {one for one in FEATURES[name].get("requires", []) if isinstance(one, str)}
+        draw = Draw("run", 1, "outbox" if endpoint == "jobs" else "single", (endpoint,), (),
+                    NO_BUG).keeping({name} | needs)
+        if "holds" in FEATURES[name] and name in draw:
+            yield draw
 
 
 def parse(text: str) -> Draw:

@@ -115,11 +115,25 @@ features:
   deep-health-check: {percent: 40, requires: [status, *tiers]}
   long-drain: {percent: 4, options: [--nemesis, stop]}
   graceful-restarts: {percent: 4, excludes: [long-drain], options: [--nemesis, 'stop:target=all']}
+  no-faults: {percent: 4, excludes: [long-drain, graceful-restarts], options: [--nemesis, none]}
+  upgrade:
+    percent: 8
+    requires: [run]
+    excludes: [long-drain, graceful-restarts, no-faults, orders]
+    options: [--nemesis, upgrade]
+    holds: [upgrade]
+  saved-steps:
+    percent: 4
+    requires: [run, [single, outbox]]
+    excludes: [long-drain, graceful-restarts, no-faults, upgrade]
+    steps: [{load: 30}, {fault: kill, target: all, after: 6s}, {heal: kill, after: 1s}, {load: none, after: 4s}]
+    holds: [progress, linearizable, lost_job, unique_ids, double_allocation, mutual_exclusion]
   key-ttl: {percent: 15, requires: [remembers], system: {remembers: {for: 6s}}}
   key-locks: {percent: 30, requires: [remembers], system: {protocol: {in_progress: [425]}}}
   short-ttl:
     percent: 60
     requires: [[lock, lease, locked_register, reservations]]
+    holds: [double_allocation, mutual_exclusion, lost_lease]
     system:
       workloads: {lock: &ttl {params: {ttl_ms: 1200}}, lease: *ttl, locked_register: *ttl, reservations: *ttl}
   stored-deadlines: {percent: 60, requires: [[lock, lease, locked_register, reservations]]}
@@ -132,6 +146,7 @@ features:
   serial-lanes: {percent: 40, requires: [outbox], excludes: [at-most-once], system: {downstream: {lane: /lane}}}
   two-steps: {percent: 30, requires: [outbox], system: {downstream: {steps: 2}}}
   job-batches: {percent: 30, requires: [outbox]}
+  delayed-jobs: {percent: 30, requires: [outbox]}
   no-job-states: {percent: 30, requires: [outbox], requests: {jobs: {state: null}}}
   group-commit: {percent: 20}
   access-log: {percent: 20}
@@ -222,6 +237,7 @@ features:
   stock:
     percent: 50
     requires: [api-style, reservations]
+    holds: [double_allocation, pool_leak]
     system: {workloads: {reservations: {params: {stock: 3}}}}
     requests: {reservations: {read: null}}
   seats-show-ids: {percent: 80, requires: [api-style, reservations], excludes: [stock, ids-with-slashes]}
@@ -364,6 +380,18 @@ bugs:
     endpoints: [jobs]
     breaks: duplicate_effect
     excludes: [exactly-once, at-most-once]
+  ack-ignored:
+    does: The first acknowledgement of every fifth job is ignored, so the job runs again.
+    endpoints: [jobs]
+    breaks: duplicate_effect
+    visible: true
+    requires: [no-faults]
+    excludes: [exactly-once, at-most-once, long-drain, graceful-restarts]
+  job-dropped:
+    does: Every tenth job is accepted, and marked as failed without a call.
+    endpoints: [jobs]
+    breaks: lost_job
+    visible: true
   lanes-ignored:
     does: A job is claimed while another one of its lane runs.
     endpoints: [jobs]

@@ -94,6 +94,12 @@ def check_falsified(correct: Observation, broken: Observation) -> None:
     falsify("an innocent operation", 3, broken, accuse_another)
     falsify("an innocent fault", 3, broken, blame_a_later_fault)
     falsify("faults that never occurred", 4, correct, lambda seen: seen.trials[0].faults.clear())
+    calm = Observation(Description(draws.parse("run,1,outbox,jobs,job-dropped")),
+                       {"status": "passed"}, [replace(broken.trials[0], faults=[])])
+    check("law 7 notices a pass", len([*laws.visible_bugs_never_pass(calm)]), 1)
+    idle = Observation(Description(draws.parse("run,1,single,set,upgrade")), {
+        "status": "passed", "properties": [{"property": "upgrade", "state": "untested"}]}, [])
+    check("law 8 notices an untested feature", {one.law for one in laws.check(idle)}, {8})
     twin = replace(correct, report=correct.report | {"status": "unknown"})
     check("law 5 notices another verdict", {one.law for one in laws.check(correct, twin)}, {1, 5})
 
@@ -102,7 +108,9 @@ def main(mode: str = "", count: str = "0") -> None:
     host.need("local-nodes", "fuse")
     with host.work_directory() as work:
         runner = rounds.Runner(ORDEAL, Path(work), host.CASES)
-        if mode:
+        if mode == "pairs":
+            check_sample(runner, [*draws.pairs()])
+        elif mode:
             first = int(os.environ["ORDEAL_SEED"])
             check_sample(runner, [draws.from_seed(mode, first + i) for i in range(int(count))])
         else:

@@ -1,22 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The five laws (README.md). Each yields the kind and the details of what contradicts it.
+"""The laws (README.md). Each yields the kind and the details of what contradicts it.
 
 A law reads a sentence of Ordeal only where no key has the fact, or where the sentence is the claim.
 """
-import math
+import itertools
 import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
 from cases import NO_BUG, Json
 from description import Description
-from draws import BUGS, Draw
+from draws import BUGS, FEATURES, Draw
 from observation import Fault, Observation, Trial
 from triggers import CRASHES, MOMENTS, TRIGGERS, Trigger, total_crashes
 
 NAMES = {1: "correct services pass", 2: "bugs are caught or untested", 3: "accusations are true",
-         4: "coverage is true", 5: "names and order do not matter"}
-LEAD_NS = 10**9  # a write that is not flushed precedes the power cut that loses it
+         4: "coverage is true", 5: "names and order do not matter",
+         7: "visible bugs never pass", 8: "features can hold"}
+CALM_NS = 6 * 10**9  # an effect shows within this time, and an aftermath ends within twice that
 Contradictions = Iterator[tuple[str, str]]
 
 
@@ -117,26 +118,12 @@ def check_operations(trial: Trial) -> Contradictions:
             yield f"innocent operation: {finding['signature']}", finding["text"]
 
 
-def acted_around(trial: Trial, fault: Fault) -> bool:
-    """The recovery from a fault may last until the end of the next one."""
-    end_ns = min((one.healed_ns for one in trial.faults if one.begun_ns > fault.healed_ns),
-                 default=math.inf)
-    return any(fault.begun_ns - LEAD_NS <= one["time_ns"] <= end_ns for one in trial.acts)
-
-
 def check_blame(service: Description, trial: Trial, diagnosis: Json) -> Contradictions:
-    blame = diagnosis.get("blame", "one_of" if "possible_faults" in diagnosis else "likely")
-    if not diagnosis.get("fault") or blame != "likely":
-        return
-    fault = min((one for one in trial.faults if one.kind == diagnosis["fault"]["fault"]),
-                key=lambda one: abs(one.begun_ns - diagnosis["fault"]["begun_ns"]))
-    causes = trigger_of(service.draw).causes
-    if causes and fault not in causes(service, trial):
-        yield "blamed a fault that cannot trigger the bug", diagnosis["headline"]
-    elif not causes and trial.acts[0]["time_ns"] < trial.faults[0].begun_ns:
-        yield "blamed a fault for a bug that acts without any", diagnosis["headline"]
-    elif not acted_around(trial, fault):
-        yield "blamed a fault at which the bug did not act", diagnosis["headline"]
+    if diagnosis.get("blame") == "likely":
+        yield "named a cause without an experiment", diagnosis["headline"]
+    elif (diagnosis.get("blame") == "none" and trigger_of(service.draw).causes and trial.faults
+          and trial.faults[0].healed_ns < (diagnosis.get("time_ns") or 0)):
+        yield "listed no fault for a bug that needs one", diagnosis["headline"]
 
 
 def accusations_are_true(seen: Observation) -> Contradictions:
@@ -227,11 +214,33 @@ def names_do_not_matter(seen: Observation, twin: Observation) -> Contradictions:
         yield " or ".join(sorted((seen.status, twin.status))), f"the twin is {twin.status}"
 
 
+def visible_bugs_never_pass(seen: Observation) -> Contradictions:
+    bug = seen.service.draw.bug
+    if seen.status != "passed" or not BUGS.get(bug, {}).get("visible"):
+        return
+    for trial in seen.trials:
+        calm = [one for one in trial.acts if not any(
+            fault.begun_ns - CALM_NS < one["time_ns"]
+            < 2 * fault.healed_ns - fault.begun_ns + 2 * CALM_NS for fault in trial.faults)]
+        if calm:
+            yield f"{bug} passed", f"it acted {len(calm)} times without a fault"
+
+
+def features_can_hold(seen: Observation) -> Contradictions:
+    draw = seen.service.draw
+    if draw.bug != NO_BUG or seen.status != "passed":
+        return
+    for feature, item in itertools.product(draw.features, seen.properties()):
+        if item["property"] in FEATURES[feature].get("holds", []) and item["state"] != "held":
+            yield (f"{item['property']} of {item['workload']} with {feature}",
+                   item.get("reason", item["state"]))
+
+
 def check(seen: Observation, twin: Observation | None = None) -> list[Failure]:
     """Returns one failure of each kind."""
-    each = (correct_services_pass, bugs_are_caught_or_untested, accusations_are_true,
-            coverage_is_true)
-    failures = [Failure(number, *found) for number, law in enumerate(each, 1)
+    each = {1: correct_services_pass, 2: bugs_are_caught_or_untested, 3: accusations_are_true,
+            4: coverage_is_true, 7: visible_bugs_never_pass, 8: features_can_hold}
+    failures = [Failure(number, *found) for number, law in each.items()
                 for one in (twin, seen) if one for found in law(one)]
     if twin:
         failures += [Failure(5, *found) for found in names_do_not_matter(seen, twin)]

@@ -42,6 +42,17 @@ class Result:
 Results = dict[Draw, Result]
 
 
+def write_steps(service: Description, directory: Path) -> Path:
+    """Writes a scenario like that of 'ordeal save' beside the draw's directory."""
+    path = directory.resolve().with_suffix(".yaml")
+    path.parent.mkdir(parents=True, exist_ok=True)
+    store_json(path, {"id": "steps", "system": str(directory.resolve() / "system"),
+                      "nodes": sum(map(len, service.nodes().values())), "window": "12s",
+                      "workload": {"name": service.workload, "clients": 8},
+                      "steps": FEATURES["saved-steps"]["steps"]})
+    return path
+
+
 @dataclass
 class Runner:
     ordeal: Path
@@ -64,7 +75,9 @@ class Runner:
         """Returns the seconds that Ordeal took."""
         draw, began = service.draw, time.monotonic()
         command = [str(self.ordeal.resolve()), *MODES[draw.mode], "--seed", str(draw.seed)]
-        if draw.mode == "run":
+        if "saved-steps" in draw:
+            command[2] = str(write_steps(service, directory))
+        elif draw.mode == "run":
             command += ["--workload", service.workload, *self.run_options]
             command += [word for one in draw.features for word in FEATURES[one].get("options", [])]
         if not stopping.is_set():
@@ -171,6 +184,7 @@ def main() -> int:
     add("draws", nargs="*", type=draws.parse, metavar="DRAW", help="as a report prints it")
     add("--runs", type=seeds, default=[], metavar="FIRST-LAST", help="the seeds for 'run'")
     add("--gates", type=seeds, default=[], metavar="FIRST-LAST", help="the seeds for 'gate ci'")
+    add("--pairs", action="store_true", help="each workload with each feature of law 8")
     add("--without", action="append", default=[], choices=FEATURES, metavar="FEATURE")
     add("--jobs", type=int, default=6, help="services at the same time (6)")
     add("--output", type=Path, default=Path("generated"), metavar="DIR", help="one for each build")
@@ -181,10 +195,11 @@ def main() -> int:
     add("--report", action="store_true", help="only print the stored results")
     args = parser.parse_intermixed_args()
     drawn = [*(draws.from_seed("gate", one) for one in args.gates), *args.draws,
-             *(draws.from_seed("run", one) for one in args.runs)]
+             *(draws.from_seed("run", one) for one in args.runs),
+             *(draws.pairs() if args.pairs else [])]
     wanted = list(dict.fromkeys(one.keeping({*one.features} - {*args.without}) for one in drawn))
     if not wanted:
-        parser.error("give --runs, --gates or a draw")
+        parser.error("give --runs, --gates, --pairs or a draw")
     stop_on_signals()
     options = args.jobs, args.fail_fast, args.keep, args.report
     runner = Runner(args.ordeal, args.output, *options)

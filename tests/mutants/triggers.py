@@ -9,7 +9,7 @@ from description import Description
 from observation import Fault, Trial
 
 CRASHES = {"kill", "power-cut"}
-RESTARTS = CRASHES | {"stop"}
+RESTARTS = CRASHES | {"stop", "release-upgrade"}
 PARTITIONS = {"partition", "net-drop", "net-hold"}
 # The kinds of fault without which Ordeal cannot have seen a moment.
 MOMENTS = {"crash": CRASHES, "pause": {"pause"}, "partition": PARTITIONS, "restart": RESTARTS,
@@ -39,7 +39,7 @@ def power_cuts(service: Description, trial: Trial) -> list[Fault]:
 
 
 def graceful_stops(service: Description, trial: Trial) -> list[Fault]:
-    return [one for one in data_restarts(service, trial) if one.kind == "stop"]
+    return [one for one in data_restarts(service, trial) if one.kind not in CRASHES]
 
 
 def elections(service: Description, trial: Trial) -> list[Fault]:

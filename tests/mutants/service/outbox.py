@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from storage import Json
 
 LEASE_S = 2
+DELAY_S = 1.5 * oddity("delayed-jobs")
 POLL_S = 0.1
 BATCH = 4 if oddity("job-batches") else 1  # a batch fails as a whole
 STEPS = ("charge", "receipt")[:1 + oddity("two-steps")]
@@ -29,9 +30,14 @@ class Outbox:
     command: Json
 
     def jobs_submit(self, job: int, lane: int) -> None:
-        if f"state/{job}" not in self.data:
-            self.data[f"state/{job}"] = "pending"
-            self.data[f"outbox/{job}"] = {"job": job, "lane": lane, "until": 0, "attempt": 0}
+        if f"state/{job}" in self.data:
+            return
+        if job % 10 == 0 and bug("job-dropped"):
+            self.data[f"state/{job}"] = "failed"
+            return
+        self.data[f"state/{job}"] = "pending"
+        self.data[f"outbox/{job}"] = {"job": job, "lane": lane, "until": 0, "attempt": 0,
+                                      "due": self.command["at"] + DELAY_S}
 
     def jobs_state(self, job: int) -> Any:
         return self.data.get(f"state/{job}")
@@ -39,7 +45,7 @@ class Outbox:
     def jobs_due_read(self) -> list[Json]:
         jobs = [one for name, one in self.data.items() if name.startswith("outbox/")]
         busy = {one["lane"] for one in jobs if one["until"] > self.command["at"]}
-        return [one for one in jobs if one["until"] <= self.command["at"] and (
+        return [one for one in jobs if max(one["until"], one["due"]) <= self.command["at"] and (
             not oddity("serial-lanes") or one["lane"] not in busy or bug("lanes-ignored"))][:BATCH]
 
     def jobs_claim(self) -> list[Json]:
@@ -56,7 +62,8 @@ class Outbox:
     def jobs_acknowledge(self, batch: list[Json]) -> None:
         """A worker that has lost its lease must not free the lane of its successor."""
         for one in batch:
-            if self.data.get(f"outbox/{one['job']}") == one:
+            if self.data.get(f"outbox/{one['job']}") == one and not (
+                    one["attempt"] == 1 and one["job"] % 5 == 0 and bug("ack-ignored")):
                 del self.data[f"outbox/{one['job']}"]
                 self.data[f"state/{one['job']}"] = "done"
 
