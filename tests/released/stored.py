@@ -141,14 +141,37 @@ def derived_gate(home: Home) -> list[str]:
         written_suite=(home.run("plan ./derived.yaml").returncode, 0))
 
 
-def gate_with_other_binary(home: Home) -> list[str]:
+def gate_with_upgrade(home: Home) -> list[str]:
     """It keeps its rows, and the interrupted one still switches a node's binary."""
     old = home.stored("gate-versions/gates/*/gate.json")
     status, gate = home.json("gate --resume last --output gate-versions --lanes 2")
+    done = sum(row["state"] == "done" for row in old["rows"])
     return differences(
         status=(status, 0), rows=(statuses(gate), dict.fromkeys(statuses(old), "passed")),
-        finished_rows=(seeds(gate["rows"][:2]), seeds(old["rows"][:2])),
-        switched=(gate["rows"][2]["attempts"][-1]["faults_confirmed"] > 0, True))
+        finished_rows=(seeds(gate["rows"][:done]), seeds(old["rows"][:done])),
+        switched=(gate["rows"][done]["attempts"][-1]["faults_confirmed"] > 0, True))
+
+
+def session(home: Home) -> list[str]:
+    status = home.run("run session.yaml").returncode
+    return differences(
+        status=(status, 1),
+        signature=(home.stored("runs/latest/manifest.json")["findings"][0]["signature"],
+                   "linearizable: register, value never written"))
+
+
+def row_ids(home: Home) -> list[str]:
+    """A suite may drop a row, but --only still selects it. The gates are simulated."""
+    promised, wrong = load(home.release + "/rows.json"), []
+    for example in promised:
+        home.run(f"system new {example} --example {example}")
+    home.ordeal += "-sim"
+    Path(home.path, "world.yaml").write_text("{}")
+    for example, suites in promised.items():
+        for suite, ids in suites.items():
+            _, gate = home.json(f"gate ./{example} {suite} --only @({'|'.join(ids)}) --budget 1ms")
+            wrong += [f"{suite}: {one}" for one in ids if one not in statuses(gate)]
+    return wrong
 
 
 def saved_state(home: Home) -> list[str]:
@@ -370,10 +393,12 @@ POINTS = [
           known_signatures),
     Point("a gate that was killed is resumed", "home/suite.yaml", NODES, killed_gate),
     Point("a derived gate is resumed", "home/derived.yaml", NODES, derived_gate),
-    Point("a gate with 'other_binary' is resumed", "home/versions", NODES, gate_with_other_binary),
+    Point("a gate with an upgrade is resumed", "home/versions", NODES, gate_with_upgrade),
+    Point("a saved session fails again", "home/invents.yaml", NODES, session),
     Point("a saved state opens", "home/state.yaml", NODES + ["fuse"], saved_state),
     Point("a shrink is resumed", "home", NODES, shrink),
-    Point("recorded file operations are replayed", "home", NODES + ["fuse"], crash_states),
+    Point("recorded file operations are replayed", "home/disks.yaml", NODES + ["fuse"],
+          crash_states),
     Point("histories keep their signatures and anomaly names", "findings.json", [], histories),
     Point("systems with 'protocol: http' pass", "home/http.yaml", NODES, http_systems),
     Point("every option of a protocol", "protocols", NODES, protocols),
@@ -386,3 +411,4 @@ POINTS = [
 if os.environ.get("ORDEAL_NIGHTLY"):
     POINTS.append(Point("a deterministic run is repeated", "deterministic.tar.xz",
                         ["x86-64", "vm"], deterministic_replay))
+    POINTS.append(Point("derived rows keep their ids", "rows.json", NODES + ["fuse"], row_ids))

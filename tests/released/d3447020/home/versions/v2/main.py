@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Release 2."""
+import runpy
+
+runpy.run_path("/data/opt/server.py")
