@@ -236,10 +236,12 @@ path_warn_of_namesake(const struct system_path *p, const char *file,
                       struct arena *a)
 {
     const char *used = path_real(json_string_value(p->value), a), *nearer;
+    CLEANUP_FREE char *cache = cache_path(""); /* Ordeal chose such a path */
     struct system_path namesake = *p;
     char *dir = path_directory_of(file, a);
 
-    if (file == NULL || !p->is_name || p->text[0] != '/' || used[0] == '\0')
+    if (file == NULL || !p->is_name || p->text[0] != '/' || used[0] == '\0' ||
+        (path_exists(cache) && path_contains(path_real(cache, a), used)))
         return;
     namesake.inside = p->inside ?: strrchr(used, '/') + 1;
     if (!path_search(&namesake, dir, a) ||

@@ -42,7 +42,7 @@ END
 check 'the bisection succeeds' [ $? = 0 ]
 sed 's/^/# /' progress answer
 check 'it names the commit' grep '^first bad commit.* Change 17$' answer
-check 'it has skipped a commit that does not build' grep 'Change 1[34] (skipped: it does not build' progress
+check_status 'it ran no commit that does not build' 1 grep -E 'Change 1[34] .(passed|failed|no result)' progress
 check_status 'its bundle has the violation' 1 "$ordeal" check "$(sed -n 's/^bundle *//p' answer)"
 check 'no worktree is left' [ "$(git worktree list | wc -l)$(ls "$work/cache/worktrees")" = 1 ]
 check 'nothing is left' nothing_left

@@ -238,6 +238,16 @@ bisect_start(void *ctx)
 }
 
 static void
+bisect_print_progress(const struct bisect *b)
+{
+    CLEANUP_FREE char *time =
+        xasprintf("%5lld s", (long long)(pool_spent_ns(&b->pool) / NS_PER_S));
+
+    if (!b->options->quiet && !bisect_must_stop(b))
+        bisect_print_commit(stderr, time, b->step.next);
+}
+
+static void
 bisect_finished(void *ctx, const struct lane *l, const json_t *manifest)
 {
     struct bisect *b = ctx;
@@ -257,6 +267,7 @@ bisect_finished(void *ctx, const struct lane *l, const json_t *manifest)
                               (unsigned)counts_get(&b->uncounted, c->name)))
             string_set(&c->skipped, bisect_find_flaw(b, l->trial));
     }
+    bisect_print_progress(b);
 }
 
 static int
@@ -293,6 +304,8 @@ bisect_run_step(struct bisect *b, struct error *err)
     b->step.runs = roundup(b->step.runs, b->pool.lanes_wanted);
     if (c == b->built)
         pool_run(&b->pool, &ops, b);
+    else
+        bisect_print_progress(b);
     if (b->pool.failure.kind == ERROR_NONE)
         return 0;
     *err = b->pool.failure;
@@ -312,17 +325,9 @@ bisect_search(struct bisect *b, struct error *err)
                 b->state.checkout);
     b->step = bisect_decide(&b->history);
     while (b->step.answer == BISECT_OPEN && !bisect_must_stop(b)) {
-        const struct bisect_commit *c = b->step.next;
-
         if (bisect_run_step(b, err) < 0)
             return -1;
         b->step = bisect_decide(&b->history);
-        if (!b->options->quiet && b->step.next != c)
-            bisect_print_commit(
-                stderr,
-                arena_printf(&b->arena, "%5" PRId64 " s",
-                             (int64_t)(pool_spent_ns(&b->pool) / NS_PER_S)),
-                c);
     }
     if (b->step.oldest_bad == NULL && bad->skipped != NULL)
         return error_set(err, ERROR_ENVIRONMENT,

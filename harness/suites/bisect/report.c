@@ -20,7 +20,7 @@ bisect_print_commit(FILE *to, const char *label, const struct bisect_commit *c)
         c->failed > 0        ? xasprintf("failed %u of %u", c->failed, runs)
         : c->skipped != NULL ? xasprintf("skipped: %s", c->skipped)
         : runs > 0           ? xasprintf("passed %u of %u", runs, runs)
-                             : xstrdup("not run");
+                             : xstrdup("no result");
 
     terminal_printf(to, REPORT_INDENT, "%-7s " BISECT_ID " %s (%s)\n", label,
                     c->name, c->subject, result);
