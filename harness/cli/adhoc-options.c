@@ -58,11 +58,24 @@ adhoc_is_suite(const char *word)
     return suite != NULL;
 }
 
+/* Before a suite it stands for a system, whose loader then names the mistake.
+ */
+static bool
+adhoc_is_broken_file(const char *path)
+{
+    json_auto_t *root = NULL;
+
+    return scenario_is_file(path) && path_exists(path) &&
+           (root = yaml_load_file(path, &(struct error){0})) == NULL;
+}
+
 const char *
 adhoc_take_suite(struct target *target, char **argv, int count)
 {
     bool first = count > 0 && !adhoc_is_suite(argv[0]) &&
-                 (adhoc_is_system(argv[0]) || adhoc_is_system_path(argv[0]));
+                 (adhoc_is_system(argv[0]) || adhoc_is_system_path(argv[0]) ||
+                  (count == 2 && adhoc_is_broken_file(argv[0]) &&
+                   adhoc_is_suite(argv[1])));
 
     if (count > 2 || target->system != NULL ||
         (!first && (count < 2 || !adhoc_is_system(argv[1]))))

@@ -162,6 +162,8 @@ done
 check "a download outside git tests the user's git checkout" says 'clone/kv/system.yaml' \
     env -C ../clone/tests ../../second/adhoc/repro.sh
 check 'a run names the system that its scenario has found' grep "^system  /.*/slow/kv/system.yaml" slow/fixed.err
+echo 'name: [kv' >copies/first/broken.yaml
+check 'a syntax error in a system before a suite is named' says 'broken.yaml.*[12]' "$ordeal" plan ./broken.yaml ci
 check 'the nearest checkout wins' says 'worktree/kv/system.yaml' "$ordeal" plan worktree/scenario.yaml
 check 'a checkout without the system is refused' says "no 'kv' in the directory of this file" \
     "$ordeal" plan ../third/scenario.yaml
