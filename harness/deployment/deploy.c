@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/activity.h"
 #include "base/arena.h"
@@ -31,8 +32,7 @@
 #define DEPLOY_SLOW_NS (15 * NS_PER_S)
 /* A role with "restart" has started when it has run for so long. */
 #define DEPLOY_CALM_NS (2 * NS_PER_S)
-/* For the roles that a role starts after; machines may be emulated. */
-#define DEPLOY_ORDER_TIMEOUT_NS (120 * NS_PER_S)
+#define DEPLOY_START_NS_MIN (120 * NS_PER_S) /* emulated machines */
 
 struct deploy_job {
     struct system_node node;
@@ -338,6 +338,12 @@ deploy_await(struct deploy_wait *w, bool (*is_over)(void *),
     return 0;
 }
 
+int64_t
+deploy_start_limit_ns(const struct system *system)
+{
+    return MAX(DEPLOY_START_NS_MIN, system->recovery_ns);
+}
+
 int
 deploy_wait_ready(const struct cluster *cluster, const struct system *system,
                   struct remote *remotes, struct clock *clock,
@@ -461,7 +467,7 @@ deploy_in_order(const struct cluster *cluster, const struct system *system,
                                 .order = &order};
 
         if (deploy_await(&w, deploy_is_over, clock_monotonic(),
-                         DEPLOY_ORDER_TIMEOUT_NS, err) < 0 ||
+                         deploy_start_limit_ns(system), err) < 0 ||
             deploy_some(cluster, system, NULL, remotes, given_up,
                         w.step.act == ORDER_START
                             ? w.step.nodes

@@ -71,4 +71,7 @@ void deploy_collect(const struct cluster *cluster, const struct system *system,
 node_set deploy_primaries(const struct cluster *cluster,
                           const struct system *system, int64_t timeout_ns);
 
+/* Returns how long the first start may take, or that of each role. */
+int64_t deploy_start_limit_ns(const struct system *system);
+
 #endif

@@ -26,9 +26,8 @@ static int
 hunt_await_serving(struct system_test *t, const char *after, struct error *err)
 {
     system_awaits(t, "all nodes to serve after %s", after);
-    return deployment_wait_ready(
-               &t->deployment,
-               MAX(SYSTEM_SERVE_TIMEOUT_NS, t->system->recovery_ns), err) < 0
+    return deployment_wait_ready(&t->deployment, system_serve_limit_ns(t),
+                                 err) < 0
                ? error_wrap(err, "after %s", after)
                : 0;
 }

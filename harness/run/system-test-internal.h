@@ -3,6 +3,8 @@
 #ifndef ORDEAL_HARNESS_RUN_SYSTEM_TEST_INTERNAL_H
 #define ORDEAL_HARNESS_RUN_SYSTEM_TEST_INTERNAL_H
 
+#include <sys/param.h>
+
 #include "harness/trial/trial.h"
 
 #define SYSTEM_SERVE_TIMEOUT_NS (50 * NS_PER_S)
@@ -65,5 +67,11 @@ void system_try_status(struct system_test *t);
 int system_try_faults(struct system_test *t, struct error *err);
 /* Leaves no usable deployment. */
 void system_try_knobs(struct system_test *t);
+
+static inline int64_t
+system_serve_limit_ns(const struct system_test *t)
+{
+    return MAX(SYSTEM_SERVE_TIMEOUT_NS, t->system->recovery_ns);
+}
 
 #endif

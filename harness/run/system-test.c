@@ -108,7 +108,7 @@ system_serve_late(struct system_test *t, const char *why, struct error *err)
 
     if (node < 0 || json_object_get(s->params, "image") != NULL ||
         json_object_get(s->params, "services") != NULL) {
-        if (deployment_wait_ready(&t->deployment, SYSTEM_SERVE_TIMEOUT_NS,
+        if (deployment_wait_ready(&t->deployment, system_serve_limit_ns(t),
                                   &late) == 0)
             return 0;
         why = late.text;
@@ -551,7 +551,7 @@ system_start_anew(struct system_test *t, const char *capability,
     if (deployment_provision(&t->deployment, err) < 0 ||
         deployment_install(&t->deployment, capability, NULL, 0, err) < 0)
         return -1;
-    return deployment_wait_ready(&t->deployment, SYSTEM_SERVE_TIMEOUT_NS, err);
+    return deployment_wait_ready(&t->deployment, system_serve_limit_ns(t), err);
 }
 
 /* Fails if a function that the defaults answered has no answer now. */

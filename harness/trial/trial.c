@@ -22,8 +22,6 @@
 #include "systems/downstream/service.h"
 #include "workloads/catalog.h"
 
-#define TRIAL_READY_TIMEOUT_NS (120 * NS_PER_S) /* emulated machines */
-
 /* ---- lifecycle ---- */
 
 /* A shortened window may lose some faults, and a scenario with a minimum of
@@ -376,13 +374,14 @@ static int
 trial_start_system(struct trial *t, struct error *err)
 {
     struct deployment *d = t->deployment;
+    int64_t limit_ns = deploy_start_limit_ns(d->spec.system);
 
     for (size_t i = 0; i < t->plan.entry_count; i++)
         if (trigger_awaits_first_start(t->plan.entries[i].on))
-            return trial_first_start(t, TRIAL_READY_TIMEOUT_NS, err);
+            return trial_first_start(t, limit_ns, err);
     if (deployment_install(d, t->workload->ops->capability, t->spec.bug,
                            t->spec.seed, err) < 0 ||
-        deployment_wait_ready(d, TRIAL_READY_TIMEOUT_NS, err) < 0)
+        deployment_wait_ready(d, limit_ns, err) < 0)
         return -1;
     /* Entrypoints install a system in its first start, and do not flush. */
     return json_object_get(d->spec.system->params, "client") == NULL
