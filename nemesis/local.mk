@@ -7,6 +7,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/process/command.c \
 	%D%/process/crash-point.c \
 	%D%/node/daemon.c %D%/node/daemon.h \
+	%D%/net/address-change.c \
 	%D%/net/downstream.c \
 	%D%/net/net-echo.c \
 	%D%/net/net-fault.h \

@@ -243,6 +243,13 @@ aim_survey(struct nemesis *n, const struct fault_ops *ops,
                      a->entry->id, ops->name);
             return n->why;
         }
+        if (!fault_may_overlap(a->entry->ops, ops)) {
+            snprintf(n->why, sizeof(n->why),
+                     "it cannot overlap fault %" PRIu64
+                     " (%s), which is not healed yet",
+                     a->entry->id, a->entry->ops->name);
+            return n->why;
+        }
         if (!plan_may_share(n->options.plan, a->entry->ops, ops))
             *(a->healed ? &room->healing : &room->busy) |= a->fault.targets;
         if (a->entry->ops->takes_nodes_down)

@@ -31,6 +31,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/oci/user.c \
 	%D%/own.h \
 	%D%/program/actions.c \
+	%D%/program/addresses.c \
 	%D%/program/answers.c \
 	%D%/program/client.c \
 	%D%/program/container-keys.c \

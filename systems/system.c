@@ -318,7 +318,9 @@ system_tolerates(const struct system *s, const char *class)
     for (unsigned i = 0; !some && i < s->layout.role_count; i++)
         some =
             !s->parts[i].role->helper && system_tolerates(&s->parts[i], class);
-    return some && (list == NULL || json_array_has(list, class));
+    if (list != NULL)
+        return some && json_array_has(list, class);
+    return s->parts != NULL ? some : strcmp(class, SYSTEM_CLASS_ADDRESS) != 0;
 }
 
 bool

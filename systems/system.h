@@ -182,6 +182,16 @@ struct system_member_ops {
                struct error *err);
 };
 
+/* Its nodes have names, and their commands can follow a change of address. */
+struct system_address_ops {
+    /* Replaces old[i] by the current address of each node i, in this node's
+     * names and commands. A second call would undo a swap. */
+    int (*replace)(const struct system_node *n, const char *const old[],
+                   struct error *err);
+    /* Returns whether this node's names have the current addresses, or -1. */
+    int (*names_are_current)(const struct system_node *n, struct error *err);
+};
+
 /* The files that hold what it must not lose. */
 struct system_data {
     /* Its own directory on a node.  A daemon that starts with an empty one has
@@ -314,6 +324,7 @@ struct system {
     const struct system_status_ops *status;
     const struct system_crash_ops *crash;
     const struct system_member_ops *members;
+    const struct system_address_ops *addresses;
     const struct system_keeper_ops *keeper;
     const struct system_release_ops *releases;
     const struct system_data *data; /* of all services */
@@ -468,7 +479,9 @@ bool system_find_exited(const struct system_node *n,
 /* Returns those of the nodes whose main daemon does not run. */
 node_set system_exited_nodes(const struct system *s, const struct cluster *c,
                              struct remote *remotes, node_set nodes);
-/* Whether the system promises to survive the class of faults. */
+/* Whether the system promises to survive the class of faults. Without
+ * "tolerates" it promises all but SYSTEM_CLASS_ADDRESS. */
+#define SYSTEM_CLASS_ADDRESS "address"
 bool system_tolerates(const struct system *s, const char *class);
 /* Whether something other than a heal may start a daemon that has exited. */
 bool system_may_restart(const struct system *s);

@@ -37,7 +37,7 @@ words_other_address(const struct words_place *p, const char *name)
 
         snprintf(own, sizeof(own), "n%u.address}", i + 1);
         if (strncmp(name, own, strlen(own)) == 0)
-            return p->cluster->nodes[i].cluster_address;
+            return node_address(&p->cluster->nodes[i]);
     }
     return NULL;
 }
@@ -67,7 +67,7 @@ words_url(const struct words_place *p, const struct role *r, unsigned index,
         return NULL;
     snprintf(text, KNOB_VALUE_MAX + 1, "%.32s%.46s:%d%.32s",
              json_get_text(url, "prefix"),
-             p->cluster->nodes[node_set_at(r->nodes, index)].cluster_address,
+             node_address(&p->cluster->nodes[node_set_at(r->nodes, index)]),
              r->port, json_get_text(url, "suffix"));
     return text;
 }
@@ -102,7 +102,7 @@ words_of_role(const struct words_place *p, const char *name, size_t len,
         return NULL;
     n = &p->cluster->nodes[node_set_at(r->nodes, number - 1)];
     if (words_is(dot, (size_t)(end - dot), ".address"))
-        return n->cluster_address;
+        return node_address(n);
     return words_is(dot, (size_t)(end - dot), ".node") ? n->name : NULL;
 }
 
@@ -155,9 +155,9 @@ words_value(const struct words_place *p, const char *name, size_t len,
         uint16_t number;
     } values[] = {
         {"node", n->name, 0},
-        {"address", n->cluster_address, 0},
+        {"address", node_address(n), 0},
         {"member", member->name, 0},
-        {"member_address", member->cluster_address, 0},
+        {"member_address", node_address(member), 0},
         {"cluster", p->cluster->run_id, 0},
         {"data", p->data, 0},
         {"capability", p->capability == NULL ? "" : p->capability, 0},
@@ -171,7 +171,7 @@ words_value(const struct words_place *p, const char *name, size_t len,
     if (p->primary != NULL && words_is(name, len, "primary"))
         return p->primary->name;
     if (p->primary != NULL && words_is(name, len, "primary_address"))
-        return p->primary->cluster_address;
+        return node_address(p->primary);
     if (knob_value(p->knobs, name, len, number))
         return number;
     of_role = words_of_own_role(p, name, len, number);

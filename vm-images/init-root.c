@@ -3,7 +3,8 @@
  * Happy path: the small file systems in memory are mounted.  Where the image
  * has Debian packages, /run gets the directories that these expect there (the
  * image's own /run, which the mount hides, has them), and /etc and /var become
- * overlays with their changes on the data disk.
+ * overlays with their changes on the data disk. Otherwise only /etc/hosts
+ * becomes writable, in memory.
  *
  * Failure modes: each is said on the console, and the rest goes on.  Without a
  * data disk /etc and /var stay read-only.
@@ -110,13 +111,29 @@ changes_mount(const char *dir)
     return mount("changes", dir, "overlay", MS_NODEV, options);
 }
 
+static void
+hosts_make_writable(void)
+{
+    static const char text[] = "127.0.0.1 localhost\n";
+    CLEANUP_CLOSE int fd =
+        open("/run/hosts", O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+
+    if (fd < 0 || file_write_all(fd, text, strlen(text)) < 0)
+        init_say("'/etc/hosts' stays read-only: %s, continuing",
+                 strerror(errno));
+    else
+        root_mount("/run/hosts", "/etc/hosts", NULL, MS_BIND, NULL);
+}
+
 void
 root_make_writable(void)
 {
     static const char *const dirs[] = {"/etc", "/var"};
 
-    if (!path_exists(PACKAGES_FILE))
+    if (!path_exists(PACKAGES_FILE)) {
+        hosts_make_writable();
         return;
+    }
     for (unsigned i = 0; i < ARRAY_LEN(dirs); i++)
         if (changes_mount(dirs[i]) < 0)
             init_say("'%s' stays read-only: %s, continuing", dirs[i],

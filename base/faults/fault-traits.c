@@ -18,6 +18,7 @@
 
 static const struct fault_kind fault_table[] = {
     {"action", FAULT_MAY_END_DAEMON, NULL},
+    {"address-change", CRASH, NULL},
     {"clock-bump", FAULT_MAY_MOVE_CLOCKS, NULL},
     {"clock-drift", FAULT_MAY_MOVE_CLOCKS, "clock-bump"},
     {"clock-freeze", FAULT_MAY_MOVE_CLOCKS, "clock-bump"},

@@ -125,7 +125,8 @@ const struct key key_table[] = {
              "node takes over from a primary that is gone."},
     {"recovery_s", AT_TOP, KEY_WHOLE, .min = 1, .max = 600, .fallback = "45",
      .help = "The seconds that nodes may take to accept a write after the last "
-             "heal."},
+             "heal. The first start may take as long, and in a run at least "
+             "120 s."},
     {"nodes", AT_TOP, KEY_WHOLE, .min = 1, .max = NODE_COUNT_MAX,
      .help = "The only number of nodes on which the system runs; 1 for a "
              "server without peers."},
@@ -218,7 +219,8 @@ const struct key key_table[] = {
      .help = "Maintenance that must do no harm, by name: a command, or a map "
              "with 'run'."},
     {"tolerates", AT_NODE, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
-     .help = "The fault classes that the promises survive (default: all)."},
+     .help = "The fault classes that the promises survive (default: all but "
+             "'address')."},
 
     /* ---- a daemon: the main service of a node, or a further one ---- */
     {"start", AT_ANY_DAEMON, KEY_COMMAND,

@@ -225,7 +225,7 @@ status_main(const struct command *self, int argc, char **argv)
             json_pack("{s:s, s:s, s:I, s:I, s:s, s:s, s:i, s:i, s:s*, s:s*}",
                       "node", node->name, "role", role, "term",
                       (json_int_t)s.term, "commit", (json_int_t)s.commit_index,
-                      "recovery", s.recovery, "address", node->cluster_address,
+                      "recovery", s.recovery, "address", node_address(node),
                       "client_port", (int)client_port, "ssh_port",
                       (int)ssh_port, "group", system_group(system, i), "shard",
                       s.shard[0] == '\0' ? NULL : s.shard));

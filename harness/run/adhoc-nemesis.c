@@ -45,6 +45,7 @@ static const struct {
     {"partition", true},
     {"pause", true},
     {"power-cut", true},
+    {"address-change", true},
     {"clock-bump", false},
     {"member-replace", false},
     {"downstream-drop-response", false},

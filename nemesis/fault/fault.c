@@ -99,6 +99,23 @@ fault_available(const struct fault_ops *ops, const struct fault_world *w)
     return ops->available == NULL || ops->available(w);
 }
 
+/* A move writes to every node, and would escape rules that match addresses. */
+static bool
+fault_allows_moves(const struct fault_ops *ops)
+{
+    return ops->control || (ops->signals && !(ops->hides & FAULT_HIDES_DISK)) ||
+           (ops->nodes & NODE_SWITCHED) ||
+           (ops->needs & FAULT_NEEDS_DOWNSTREAM) ||
+           (ops->takes & FAULT_TAKES_CLOCK);
+}
+
+bool
+fault_may_overlap(const struct fault_ops *a, const struct fault_ops *b)
+{
+    return (!(a->nodes & NODE_MOVES) || fault_allows_moves(b)) &&
+           (!(b->nodes & NODE_MOVES) || fault_allows_moves(a));
+}
+
 int
 fault_check_provider(const struct fault_ops *ops,
                      const struct provider_ops *provider, struct error *err)
@@ -113,6 +130,7 @@ fault_check_provider(const struct fault_ops *ops,
         {NODE_LOSES, "nodes that lose with their power what was not flushed"},
         {NODE_CLOCK, "nodes with a clock of their own"},
         {NODE_FILES, "local nodes, whose file operations Ordeal serves"},
+        {NODE_MOVES, "nodes whose addresses Ordeal can change"},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(traits); i++) {

@@ -143,6 +143,7 @@ enum fault_need {
     FAULT_NEEDS_PREVIOUS = 64, /* a trial with it begins on that release */
     FAULT_NEEDS_ROLLBACK = 128,
     FAULT_NEEDS_DOWNSTREAM = 256,
+    FAULT_NEEDS_NAMES = 512,
 };
 
 /* Which of the system's own exit statuses (systems/system.h). */
@@ -253,6 +254,9 @@ fault_default_target(const struct fault_ops *ops)
 {
     return ops != NULL && (ops->needs & FAULT_NEEDS_DOWNSTREAM) ? "all" : "one";
 }
+
+/* Returns whether the two may be active at once, on whichever nodes. */
+bool fault_may_overlap(const struct fault_ops *a, const struct fault_ops *b);
 
 const struct fault_ops *fault_find(const char *name); /* NULL: none */
 const struct fault_ops *const *fault_all(void);       /* NULL-terminated */

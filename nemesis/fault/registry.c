@@ -23,6 +23,7 @@ static const struct fault_ops *const registry_faults[] = {
     &fault_command_ops,
     &fault_action_ops,
     &fault_partition_ops,
+    &fault_address_change_ops,
     &fault_clock_bump_ops,
     &fault_clock_strobe_ops,
     &fault_clock_drift_ops,

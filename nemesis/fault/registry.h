@@ -11,6 +11,7 @@ extern const struct fault_ops fault_kill_ops;
 extern const struct fault_ops fault_stop_ops;
 extern const struct fault_ops fault_pause_ops;
 extern const struct fault_ops fault_thread_stall_ops;
+extern const struct fault_ops fault_address_change_ops;
 extern const struct fault_ops fault_crash_point_ops;
 extern const struct fault_ops fault_member_replace_ops;
 extern const struct fault_ops fault_upgrade_ops;

@@ -82,7 +82,7 @@ net_echo_from(void *ctx, unsigned from, struct error *err)
     snprintf(lines, sizeof(lines), "%d", NET_ECHO_LINES);
     for (unsigned to = 0; to < c->node_count; to++)
         if (to != from)
-            args[count++] = c->nodes[to].cluster_address;
+            args[count++] = node_address(&c->nodes[to]);
     args[count] = NULL;
     return probe_ask(r->world, from, &net_echo_script, args,
                      NET_ECHO_TIMEOUT_NS, net_take_echo, r, err);

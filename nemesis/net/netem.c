@@ -147,7 +147,7 @@ netem_measure(struct fault *f, unsigned node, struct netem_pings *ret,
     unsigned peer = (node + 1) % f->world->cluster->node_count;
     char count[16];
     const char *const args[] = {count, n->loss > 0.0 ? "0.05" : "0.2",
-                                f->world->cluster->nodes[peer].cluster_address,
+                                node_address(&f->world->cluster->nodes[peer]),
                                 NULL};
     CLEANUP(exec_result_release) struct exec_result result;
     struct netem_pings p = {0};

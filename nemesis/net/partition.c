@@ -326,7 +326,7 @@ partition_rule_text(const struct fault *f, const struct partition_rule *r,
 {
     const struct partition *p = f->state;
     const struct node *node = &f->world->cluster->nodes[r->node];
-    const char *address = f->world->cluster->nodes[r->peer].cluster_address;
+    const char *address = node_address(&f->world->cluster->nodes[r->peer]);
     const char *interface = node->cluster_interface, *family = NULL;
     unsigned char binary[sizeof(struct in6_addr)];
     char name[32];

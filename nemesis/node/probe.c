@@ -66,7 +66,7 @@ const char *
 probe_address(const struct cluster *c, unsigned station)
 {
     return station < c->node_count
-               ? c->nodes[station].cluster_address
+               ? node_address(&c->nodes[station])
                : c->client_addresses[station - c->node_count];
 }
 
@@ -169,7 +169,7 @@ probe_from(void *ctx, unsigned from, struct error *err)
     args[n++] = port;
     for (unsigned to = 0; to < c->node_count; to++)
         if (to != from)
-            args[n++] = c->nodes[to].cluster_address;
+            args[n++] = node_address(&c->nodes[to]);
     for (unsigned i = 0; i < c->client_host_count; i++) {
         snprintf(clients[i], sizeof(clients[i]), "%s/%" PRIu16,
                  c->client_addresses[i], p->client_port);

@@ -21,6 +21,7 @@ struct overlap {
     /* Those that may not share a node with the new fault; those of its kind. */
     struct tally rivals, kin;
     const struct plan_entry *rival;
+    const struct plan_entry *obstacle; /* rules the new fault out everywhere */
 };
 
 static void
@@ -81,6 +82,8 @@ overlap_at(const struct plan *p, size_t count, const struct plan_entry *e,
         if (x->on != NULL || x->at_ns > at_ns || plan_end_ns(x) <= at_ns)
             continue;
         overlap_add(&o, p, x);
+        if (!fault_may_overlap(x->ops, e->ops))
+            o.obstacle = x;
         if (plan_may_share(p, x->ops, e->ops))
             continue;
         if (x->ops == e->ops && x->ops->exclusive)
@@ -98,6 +101,11 @@ static int
 overlap_check(const struct plan *p, const struct plan_entry *e,
               const struct overlap *o, struct error *err)
 {
+    if (o->obstacle != NULL)
+        return error_set(
+            err, ERROR_CONFIG,
+            "it cannot overlap the fault '%s', even on other nodes",
+            o->obstacle->ops->name);
     if (tally_excludes(o->kin, p, e))
         return error_set(err, ERROR_CONFIG,
                          "it overlaps another fault of its kind on the same "

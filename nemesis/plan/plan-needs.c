@@ -28,6 +28,7 @@ static const struct {
     {FAULT_NEEDS_OTHER_PROGRAM, "the parameter '" SYSTEM_OTHER_PROGRAM "'"},
     {FAULT_NEEDS_ACTIONS, "'" ACTIONS_KEY "'"},
     {FAULT_NEEDS_DOWNSTREAM, "a '" DOWNSTREAM_KEY "' service"},
+    {FAULT_NEEDS_NAMES, "the host names that a system.yaml gives its nodes"},
     {FAULT_NEEDS_PREVIOUS, "a '" RELEASE_KEY "' release"},
     {FAULT_NEEDS_ROLLBACK, "the promise 'rollback' under '" RELEASE_KEY "'"},
 };
@@ -44,6 +45,8 @@ plan_system_has(const struct system *s, enum fault_need need)
         return s->data != NULL;
     case FAULT_NEEDS_MEMBERS:
         return s->members != NULL;
+    case FAULT_NEEDS_NAMES:
+        return s->addresses != NULL;
     case FAULT_NEEDS_ACTIONS:
         return s->act != NULL;
     case FAULT_NEEDS_DOWNSTREAM:
@@ -103,12 +106,17 @@ plan_spares(const struct plan_entry *e, const struct system *s,
     json_t *class;
     size_t i;
 
-    if (list == NULL || e->ops == &fault_action_ops || e->ops->control ||
+    if (e->ops == &fault_action_ops || e->ops->control ||
         (e->ops->needs & FAULT_NEEDS_PREVIOUS) != 0 ||
         (e->spec.nodes & r->nodes) != 0 ||
         (e->spec.scope != layout_targets(&s->layout, s->layout.node_count) &&
          (e->spec.scope & r->nodes) != 0))
         return false;
+    if (list == NULL) /* only another role may have declared the class */
+        return (e->ops->nodes & NODE_MOVES) != 0 &&
+               system_tolerates(s, SYSTEM_CLASS_ADDRESS) &&
+               !system_tolerates(system_at(s, node_set_at(r->nodes, 0)),
+                                 SYSTEM_CLASS_ADDRESS);
     pthread_once(&once, plan_load_fault_names);
     json_array_foreach (list, i, class) {
         if (json_is_string(class) &&
@@ -318,6 +326,25 @@ plan_check_members(const struct plan *p, const struct plan_entry *e,
                      e->ops->name, e->target);
 }
 
+static int
+plan_check_swap(const struct plan *p, const struct plan_entry *e,
+                const struct system *s, struct error *err)
+{
+    struct target_spec spec = e->spec;
+
+    if (e->ops != &fault_address_change_ops ||
+        !json_get_bool(e->params, "swap"))
+        return 0;
+    if (s->parts != NULL)
+        spec.scope = plan_hosts(e, s) & target_scope(&spec, p->node_count);
+    if (target_count_max(&spec, p->node_count, 1) > 1)
+        return 0;
+    return error_key(
+        err, e->ops->name,
+        "fault '%s': 'swap' needs two or more nodes, but the target is '%s'",
+        e->ops->name, e->target);
+}
+
 /* A change of release rewrites the same commands. */
 static int
 plan_check_knobs(const struct plan *p, const struct plan_entry *e,
@@ -365,6 +392,7 @@ plan_check_system(const struct plan *p, const struct system *s,
                              e->ops->name, e->target, s->name);
         if (plan_check_service(e, s, err) < 0 ||
             plan_check_members(p, e, s, err) < 0 ||
+            plan_check_swap(p, e, s, err) < 0 ||
             plan_check_knobs(p, e, s, err) < 0 ||
             plan_check_triggers(e, s, NULL, err) < 0)
             return -1;

@@ -10,7 +10,8 @@
 # 'if_declared' only if the system's 'tolerates' names it. A sparse suite aims
 # only the classes with 'each_role' at each role, and begins a row with the entries
 # under 'sparse_start', for faults whose turn would not come. 'also' names the further
-# faults of a class, which only hunts and directed trials inject.
+# faults of a class, which only hunts and directed trials inject. The row of a class with
+# 'minority' never takes more nodes down.
 crash:
   each_role: true
   sparse_start:
@@ -98,19 +99,31 @@ downstream:
     - {fault: downstream-error, status: 503}
     - {fault: downstream-slow, delay: 1s, rate: 0.2}
     - {fault: downstream-error, status: 429}
+# Only a system whose 'tolerates' names this class has it. Some node always keeps
+# running, because a restart makes a daemon resolve its peers again.
+address:
+  alone: true
+  each_role: true
+  faults:
+    - {fault: address-change, target: one}
+    - {fault: address-change, target: majority, swap: true, duration: 1s, min_nodes: 3}
+    - {fault: address-change, target: primary}
 membership:
+  minority: true
   alone: true
   faults:
     - {fault: member-replace, target: one, min_nodes: 3}
     - {fault: member-replace, target: primary, min_nodes: 3}
 # With a 'previous' release, harness/run/directed/upgrades.c plans the rows of these two.
 upgrade:
+  minority: true
   alone: true
   faults:
     - {fault: release-upgrade, target: all}
     - {fault: upgrade, target: one}
     - {fault: upgrade, target: primary}
 rollback:
+  minority: true
   alone: true
   faults:
     - {fault: release-rollback, target: all}

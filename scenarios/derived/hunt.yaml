@@ -66,6 +66,8 @@ kinds:
   downstream-drop-response: {weight: 8, entry: {fault: downstream-drop-response, target: all, rate: [0.3, 0.05, 1]}}
   downstream-error: {weight: 5, entry: {fault: downstream-error, target: all, status: [503, 429], rate: [0.3, 0.05, 1]}}
   downstream-slow: {weight: 5, entry: {fault: downstream-slow, target: all, rate: [0.05, 0.01, 1]}}
+  address-change: {weight: 4, targets: [primary, one, all], entry: {fault: address-change}}
+  address-swap: {weight: 2, min_nodes: 2, entry: {fault: address-change, target: [majority, all], swap: true}}
   member-replace: {weight: 2, alone: true, min_nodes: 3, entry: {fault: member-replace, target: [one, primary]}}
   upgrade: {weight: 3, alone: true, entry: {fault: upgrade, target: [one, primary]}}
   disk-error: {class: disk-errors, weight: 4, entry: [{fault: disk-error, target: one, kind: [write, flush]}, {fault: disk-fill, target: one}]}

@@ -36,8 +36,9 @@ struct link {
     unsigned node;
     struct downstream_http *http; /* NULL: no thread runs */
     pthread_t thread;
-    _Atomic int64_t dial_ns; /* the earliest time for the next dial */
-    atomic_uint count;       /* of the connections that have worked */
+    _Atomic int64_t dial_ns;     /* the earliest time for the next dial */
+    atomic_uint count;           /* of the connections that have worked */
+    const char *_Atomic address; /* the node's, when it was last dialled */
 
     /* The thread's own. */
     struct mux_server server;
@@ -112,10 +113,18 @@ link_step(struct link *l, int fd)
     return p.revents != 0;
 }
 
+/* A connection to a node's former address would hang. */
+static bool
+link_has_moved(const struct link *l)
+{
+    return l->address != node_address(&l->all->cluster->nodes[l->node]);
+}
+
 static bool
 link_is_silent(const struct link *l)
 {
-    return l->mux.in_fd < 0 || link_now_ns() - l->heard_ns > LINK_SILENCE_NS;
+    return l->mux.in_fd < 0 || link_has_moved(l) ||
+           link_now_ns() - l->heard_ns > LINK_SILENCE_NS;
 }
 
 static bool
@@ -142,6 +151,7 @@ static void
 link_dial(struct link *l)
 {
     const struct cluster *c = l->all->cluster;
+    const char *address = node_address(&c->nodes[l->node]);
     struct dial_answer a;
 
     l->dial_ns = link_now_ns() + LINK_RETRY_NS;
@@ -161,6 +171,7 @@ link_dial(struct link *l)
     mux_init(&l->mux, a.fd, a.fd, &l->server);
     l->heard_ns = link_now_ns();
     l->is_new = true;
+    l->address = address;
 }
 
 static void *
@@ -226,7 +237,7 @@ downstream_start_relay(const struct system_node *n, struct error *err)
         stale = 0;
     l->dial_ns = 0;
     deadline_ns = link_now_ns() + LINK_START_NS;
-    while (l->count == stale) {
+    while (l->count == stale || link_has_moved(l)) {
         if (link_now_ns() > deadline_ns ||
             (n->remote->given_up != NULL && n->remote->given_up()))
             return error_set(err, ERROR_ENVIRONMENT,

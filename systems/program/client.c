@@ -64,6 +64,9 @@ static struct {
 struct program_client {
     struct client base;
     const struct cluster *cluster;
+    /* NULL: its nodes cannot move, or this is a status program. */
+    const struct system *system;
+    unsigned address_changes; /* the cluster's count when 'hosts' was made */
     json_t *params;
     struct layout layout;
     const char *capability;
@@ -91,6 +94,15 @@ program_end(struct program_client *pc)
         workers_end_client(pc->workers, TAKE(pc->worker), &pc->talk);
     else
         talk_end(&pc->talk);
+}
+
+static void
+program_update_hosts(struct program_client *pc, const struct system *s)
+{
+    free(pc->hosts);
+    pc->address_changes = pc->cluster->address_changes;
+    pc->talk.hosts = pc->hosts =
+        environment_host_names(s, pc->cluster, pc->from);
 }
 
 /* Where the program finds the node; false: nowhere now. */
@@ -354,7 +366,7 @@ program_find_node(const struct program_client *pc, const char *text)
     snprintf(name, sizeof(name), "%.*s", (int)strcspn(text, ":"), text);
     for (unsigned i = 0; i < pc->cluster->node_count; i++)
         if (strcmp(pc->cluster->nodes[i].name, name) == 0 ||
-            strcmp(pc->cluster->nodes[i].cluster_address, name) == 0)
+            strcmp(node_address(&pc->cluster->nodes[i]), name) == 0)
             return (int)i;
     r = layout_find(&pc->layout, name, strlen(name));
     if (r != NULL)
@@ -611,8 +623,8 @@ program_parse_answer(const struct program_client *pc,
 }
 
 static void
-program_invoke(struct client *c, const struct operation *op, unsigned node,
-               int64_t timeout_ns, struct arena *a, struct attempt_result *ret)
+program_attempt(struct client *c, const struct operation *op, unsigned node,
+                int64_t timeout_ns, struct arena *a, struct attempt_result *ret)
 {
     struct program_client *pc = (struct program_client *)c;
     enum talk_outcome outcome;
@@ -664,6 +676,23 @@ program_invoke(struct client *c, const struct operation *op, unsigned node,
         }
     }
     program_doubt(pc, outcome, why, ret);
+}
+
+/* A program learns names and addresses when it starts. It may have a session,
+ * so after a move it is replaced only when an attempt gets no result. */
+static void
+program_invoke(struct client *c, const struct operation *op, unsigned node,
+               int64_t timeout_ns, struct arena *a, struct attempt_result *ret)
+{
+    struct program_client *pc = (struct program_client *)c;
+
+    program_attempt(c, op, node, timeout_ns, a, ret);
+    if (pc->system == NULL ||
+        pc->address_changes == pc->cluster->address_changes ||
+        (ret->kind != EVENT_UNKNOWN && !ret->again))
+        return;
+    program_end(pc);
+    program_update_hosts(pc, pc->system);
 }
 
 /* Some languages take seconds to start, which are not the system's. */
@@ -744,7 +773,9 @@ program_open(const struct system *s, const struct cluster *c,
     pc->eventual = s->promises.eventual;
     /* A status program lives as long as the cluster, not the instance. */
     pc->params = json_incref(s->params);
-    pc->talk.hosts = pc->hosts = environment_host_names(s, c, from);
+    if (capability != NULL && s->addresses != NULL)
+        pc->system = s;
+    program_update_hosts(pc, s);
     pc->workers = protocol_workers(pc->params);
     if ((id == 0 ? program_start : program_launch)(pc, node, err) == 0)
         return &pc->base;

@@ -346,7 +346,7 @@ container_put_hosts(const struct container *c, struct error *err)
 
     buf_puts(&text, "127.0.0.1 localhost\n::1 localhost\n");
     if (container_has(c, "hostname"))
-        buf_printf(&text, "%s %s\n", service_node(c->n)->cluster_address,
+        buf_printf(&text, "%s %s\n", node_address(service_node(c->n)),
                    buf_text(&c->hostname));
     for (unsigned i = 0; i < cluster->node_count; i++)
         buf_printf(

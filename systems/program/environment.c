@@ -380,7 +380,7 @@ environment_hosts_line(const struct system *s, const struct node *n,
                        struct arena *a)
 {
     const struct role *r = layout_role(&s->layout, n->index);
-    const char *line = arena_printf(a, "%s %s", n->cluster_address, n->name);
+    const char *line = arena_printf(a, "%s %s", node_address(n), n->name);
     const char *role;
     json_t *keys, *alias;
     size_t i;
@@ -389,7 +389,7 @@ environment_hosts_line(const struct system *s, const struct node *n,
         return line;
     json_object_foreach (json_object_get(s->params, ROLES_KEY), role, keys) {
         if (json_array_has(json_object_get(keys, "aliases"), n->name))
-            line = n->cluster_address;
+            line = node_address(n);
     }
     line = arena_printf(a, "%s %s-%u", line, r->name, role_number(r, n->index));
     if (role_number(r, n->index) == 1)
@@ -437,9 +437,9 @@ environment_put(const struct system_node *n, bool install, struct error *err)
      * without the names. */
     static const char script[] =
         "exec 3>&2 2>/dev/null\n"
-        "new=$(sed -E '/ # ordeal$/d; :a; "
+        "new=$(sed -E '/" ENVIRONMENT_HOSTS_MARK "$/d; :a; "
         "s/[ \t]n[0-9]{1,2}([ \t]|$)/\\1/; ta' /etc/hosts; "
-        "printf '%s # ordeal\\n' \"$@\")\n"
+        "printf '%s" ENVIRONMENT_HOSTS_MARK "\\n' \"$@\")\n"
         "[ \"$new\" = \"$(cat /etc/hosts)\" ] || "
         "printf '%s\\n' \"$new\" >/etc/hosts\n"
         "exec 2>&3\n"
@@ -457,8 +457,9 @@ environment_put(const struct system_node *n, bool install, struct error *err)
     json_t *secret;
 
     exec_result_init(&result);
-    /* A machine keeps its /etc over a reboot. */
-    if (!install && !any && c->shared_dir[0] == '\0')
+    /* A machine with packages keeps its /etc over a reboot. */
+    if (!install && !any && c->shared_dir[0] == '\0' &&
+        n->system->packages != NULL)
         return 0;
     if (n->index == 0 && environment_save(c, n->system->params, err) < 0)
         return -1;

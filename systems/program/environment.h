@@ -15,6 +15,7 @@
 #include "systems/words.h"
 
 #define ENVIRONMENT_SECRETS_FILE "/run/ordeal/secrets" /* on a node */
+#define ENVIRONMENT_HOSTS_MARK " # ordeal" /* ends its lines of /etc/hosts */
 #define ENVIRONMENT_REFERENCE KEYS_SECRET_IN_TEXT
 
 int environment_check(const json_t *params, struct error *err);

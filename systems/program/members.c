@@ -82,7 +82,7 @@ static bool
 members_lists(const char *text, const struct node *n)
 {
     return members_has_word(text, n->name) ||
-           members_has_word(text, n->cluster_address);
+           members_has_word(text, node_address(n));
 }
 
 /* A list without the node that was asked would prove any removal. */

@@ -566,6 +566,7 @@ program_describe(struct system *s, const char *name)
         s->promises.isolation =
             json_is_string(isolation) ? json_string_value(isolation) : "";
     s->process = &service_process_ops;
+    s->addresses = &program_address_ops;
     s->change_knobs = program_change_knobs;
     if (json_get_bool(params, "status"))
         s->status = &program_status_ops;

@@ -64,6 +64,7 @@ bool program_serves(const struct system *s, const struct cluster *c,
 bool program_ready(const struct system *s, const struct cluster *c,
                    int64_t timeout_ns, char missing[static SYSTEM_MISSING_MAX]);
 extern const struct system_status_ops program_status_ops;
+extern const struct system_address_ops program_address_ops;
 
 /* actions.c */
 int program_check_actions(const struct system *s, struct error *err);

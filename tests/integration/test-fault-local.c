@@ -433,9 +433,9 @@ test_every_fault_has_a_row_on_machines(void)
         CLEANUP_FREE char *last = xasprintf(" %s)", all[i]->name);
 
         /* The machines run the replica, whose members and program stay, and
-         * which has no actions. */
+         * which has no actions and no host names. */
         if (strcmp(all[i]->name, "action") == 0 ||
-            (all[i]->nodes & NODE_FILES) != 0 ||
+            (all[i]->nodes & (NODE_FILES | NODE_MOVES)) != 0 ||
             (all[i]->needs & (FAULT_NEEDS_MEMBERS | FAULT_NEEDS_OTHER_PROGRAM |
                               FAULT_NEEDS_PREVIOUS | FAULT_NEEDS_DOWNSTREAM)) !=
                 0)

@@ -44,7 +44,6 @@ struct command_client {
     const struct system *system;
     const struct cluster *cluster;
     uint64_t id;
-    char *hosts;
     struct oci_image image; /* zeroed: the command runs on this host */
 };
 
@@ -284,6 +283,8 @@ command_invoke(struct client *base, const struct operation *op, unsigned node,
     struct own *o = &c->workload->own;
     int64_t timeout_ns = o->base.attempt_timeout_ns;
     CLEANUP(buf_release) struct buf script = {.max = 2 * WORDS_COMMAND_MAX};
+    CLEANUP_FREE char *hosts = environment_host_names(
+        c->system, c->cluster, cluster_client_host(c->cluster, c->id));
     CLEANUP(talk_release) struct talk talk;
     CLEANUP_FREE char *text = NULL;
     struct dial_way way = {0};
@@ -293,7 +294,7 @@ command_invoke(struct client *base, const struct operation *op, unsigned node,
     (void)load_timeout_ns; /* other phases ask for shorter ones */
     *ret = (struct attempt_result){.kind = EVENT_UNKNOWN, .redirect = -1};
     talk_init(&talk, NULL, &err);
-    talk.hosts = c->hosts;
+    talk.hosts = hosts;
     /* A run may take long, and the user wants the end. */
     if (signals_came()) {
         ret->kind = EVENT_FAIL;
@@ -322,7 +323,6 @@ command_client_free(struct client *base)
     struct command_client *c = (struct command_client *)base;
 
     oci_release(&c->image);
-    free(c->hosts);
     free(c);
 }
 
@@ -351,8 +351,6 @@ command_client_new(struct workload *w, const struct system *s,
                                  .cluster = w->cluster,
                                  .id = client_id,
                                  .image = image};
-    c->hosts = environment_host_names(
-        s, w->cluster, cluster_client_host(w->cluster, client_id));
     return &c->base;
 }
 

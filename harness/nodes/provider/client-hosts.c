@@ -10,9 +10,14 @@
 
 #include <arpa/inet.h>
 #include <assert.h>
+#include <errno.h>
+#include <net/if_arp.h>
+#include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include "base/arena.h"
+#include "base/file.h"
 #include "harness/devices/fabric/namespace-port.h"
 #include "harness/nodes/provider/client-hosts.h"
 #include "harness/nodes/provider/guest-files.h"
@@ -21,6 +26,7 @@
 #define CLIENT_HOSTS_MTU 1500
 
 struct client_hosts {
+    const struct cluster *cluster;
     unsigned count;
     struct namespace_port *ports[CLIENT_HOST_COUNT_MAX];
 };
@@ -31,7 +37,6 @@ client_hosts_dial(struct client_hosts *h, unsigned host, unsigned node,
                   struct error *err)
 {
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(port)};
-    char address[GUEST_ADDRESS_SIZE];
     int fd, ttl = FRAME_DIAL_TTL;
 
     assert(host < h->count);
@@ -40,8 +45,7 @@ client_hosts_dial(struct client_hosts *h, unsigned host, unsigned node,
         return error_wrap(err, "host c%u of clients", host + 1);
     /* The switch must not count a probe as a request of a test command. */
     setsockopt(fd, IPPROTO_IP, IP_TTL, &ttl, sizeof(ttl));
-    guest_address(node, address);
-    inet_pton(AF_INET, address, &to.sin_addr);
+    inet_pton(AF_INET, node_address(&h->cluster->nodes[node]), &to.sin_addr);
     if (dial_connect(fd, &to, timeout_ns, ret, err) < 0)
         return error_wrap(err, "host c%u of clients", host + 1);
     ret->trusted = true;
@@ -91,13 +95,46 @@ client_hosts_new(const char *program, unsigned count, unsigned node_count,
 }
 
 void
-client_hosts_describe(const struct client_hosts *h, struct cluster *ret)
+client_hosts_describe(struct client_hosts *h, struct cluster *ret)
 {
     static_assert(sizeof(ret->client_addresses[0]) >= GUEST_ADDRESS_SIZE,
                   "an address fits");
+    h->cluster = ret;
     ret->client_host_count = h->count;
     for (unsigned i = 0; i < h->count; i++)
         guest_client_address(i, ret->client_addresses[i]);
+}
+
+/* The request applies to the socket's namespace, which this user owns. */
+static int
+client_hosts_set_neighbour(int fd, const struct node *n)
+{
+    struct arpreq request = {.arp_flags = ATF_COM | ATF_PERM,
+                             .arp_ha.sa_family = ARPHRD_ETHER};
+    struct sockaddr_in address = {.sin_family = AF_INET};
+
+    inet_pton(AF_INET, node_address(n), &address.sin_addr);
+    memcpy(&request.arp_pa, &address, sizeof(address));
+    guest_mac(true, n->index, (uint8_t *)request.arp_ha.sa_data);
+    return ioctl(fd, SIOCSARP, &request);
+}
+
+int
+client_hosts_update_neighbours(struct client_hosts *h, struct error *err)
+{
+    for (unsigned host = 0; h != NULL && host < h->count; host++) {
+        CLEANUP_CLOSE int fd =
+            namespace_port_socket(h->ports[host], SOCK_DGRAM, err);
+
+        if (fd < 0)
+            return error_wrap(err, "host c%u of clients", host + 1);
+        for (unsigned i = 0; i < h->cluster->node_count; i++)
+            if (client_hosts_set_neighbour(fd, &h->cluster->nodes[i]) < 0)
+                return error_errno(err, ERROR_ENVIRONMENT, errno,
+                                   "host c%u of clients: neighbour n%u",
+                                   host + 1, i + 1);
+    }
+    return 0;
 }
 
 void
@@ -121,10 +158,9 @@ void
 client_hosts_way(const struct client_hosts *h, unsigned host, unsigned node,
                  uint16_t port, struct dial_way *ret)
 {
-    static_assert(sizeof(ret->address) >= GUEST_ADDRESS_SIZE,
-                  "an address fits");
     ret->network = client_hosts_pid(h, host);
-    guest_address(node, ret->address);
+    snprintf(ret->address, sizeof(ret->address), "%s",
+             node_address(&h->cluster->nodes[node]));
     ret->port = port;
 }
 

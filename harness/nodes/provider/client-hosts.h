@@ -22,8 +22,12 @@ struct client_hosts;
 struct client_hosts *client_hosts_new(const char *program, unsigned count,
                                       unsigned node_count, struct error *err);
 
-/* Their number and addresses, for whom clients ask. */
-void client_hosts_describe(const struct client_hosts *h, struct cluster *ret);
+/* Their number and addresses, for whom clients ask. They borrow the cluster
+ * from now on, for the addresses of its nodes. */
+void client_hosts_describe(struct client_hosts *h, struct cluster *ret);
+
+/* Maps each node's current address to its MAC. 'h' may be NULL. */
+int client_hosts_update_neighbours(struct client_hosts *h, struct error *err);
 
 /* One switch port each, into ret[0] and on. */
 void client_hosts_ports(const struct client_hosts *h,

@@ -33,7 +33,7 @@ cluster_node_to_json(const struct node *n)
     return json_pack("{s:s, s:i, s:s, s:s, s:s, s:s, s:s, s:s}", "name",
                      n->name, "port", (int)e->port, "user", e->user, "key",
                      e->private_key_path, "host_key", e->host_key, "directory",
-                     e->directory, "cluster_address", n->cluster_address,
+                     e->directory, "cluster_address", node_address(n),
                      "cluster_interface", n->cluster_interface);
 }
 

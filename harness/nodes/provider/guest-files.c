@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/limits.h"
 #include "harness/nodes/provider/guest-files.h"
+#include "harness/nodes/provider/provider.h"
 
 #define TAR_BYTES_MAX (1 << 20)
 
@@ -96,6 +97,7 @@ tar_write(const char *path, const struct tar_entry *entries, unsigned count,
 {
     CLEANUP_FREE char *bytes = xcalloc(1, TAR_BYTES_MAX);
     struct archive *tar = archive_write_new();
+    CLEANUP_CLOSE int fd = -1;
     size_t used;
     bool fits;
 
@@ -111,7 +113,10 @@ tar_write(const char *path, const struct tar_entry *entries, unsigned count,
     }
     fits = archive_write_free(tar) == ARCHIVE_OK && fits;
     assert(fits);
-    return file_write_atomic(path, bytes, used, 0600, err);
+    fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0 || file_write_all(fd, bytes, used) < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
+    return 0;
 }
 
 static int
@@ -141,26 +146,22 @@ guest_write_pod_config(const char *path, unsigned index, const char *host_key,
     return guest_write_archive(path, network, host_key, authorized_key, err);
 }
 
-int
-guest_write_config(const char *path, unsigned index, unsigned node_count,
-                   unsigned client_host_count, const char *host_key,
-                   const char *authorized_key, struct error *err)
+char *
+guest_network(const struct cluster *c, unsigned index)
 {
-    CLEANUP(buf_release) struct buf network;
+    struct buf network = {.max = 4096};
     char address[GUEST_ADDRESS_SIZE], mac[GUEST_MAC_TEXT_SIZE];
 
-    buf_init(&network, 4096);
-    guest_address(index, address);
     buf_printf(&network, "hostname n%u\nmgmt %s/24\ncluster %s/24\n", index + 1,
-               GUEST_MGMT_ADDRESS, address);
-    for (unsigned i = 0; i < node_count; i++) {
+               GUEST_MGMT_ADDRESS, node_address(&c->nodes[index]));
+    for (unsigned i = 0; i < c->node_count; i++) {
         if (i == index)
             continue;
-        guest_address(i, address);
         guest_mac_text(true, i, mac);
-        buf_printf(&network, "neighbour %s %s\n", address, mac);
+        buf_printf(&network, "neighbour %s %s\n", node_address(&c->nodes[i]),
+                   mac);
     }
-    for (unsigned i = 0; i < client_host_count; i++) {
+    for (unsigned i = 0; i < c->client_host_count; i++) {
         uint8_t m[6];
 
         guest_client_address(i, address);
@@ -168,8 +169,17 @@ guest_write_config(const char *path, unsigned index, unsigned node_count,
         guest_format_mac(m, mac);
         buf_printf(&network, "neighbour %s %s\n", address, mac);
     }
-    return guest_write_archive(path, network.data, host_key, authorized_key,
-                               err);
+    return buf_take(&network);
+}
+
+int
+guest_write_config(const char *path, const struct cluster *c, unsigned index,
+                   const char *host_key, const char *authorized_key,
+                   struct error *err)
+{
+    CLEANUP_FREE char *network = guest_network(c, index);
+
+    return guest_write_archive(path, network, host_key, authorized_key, err);
 }
 
 int

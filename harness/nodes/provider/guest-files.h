@@ -33,14 +33,20 @@ struct tar_entry {
     unsigned mode;
 };
 
-/* A ustar archive of small text files; mode 0600, replaced whole. */
+/* A ustar archive of small text files; mode 0600. It is overwritten in place,
+ * because a running QEMU keeps the file open for its next boot. */
 int tar_write(const char *path, const struct tar_entry *entries, unsigned count,
               struct error *err);
 
-/* The config archive of node 'index' of 'node_count'; other nodes and hosts of
- * clients are its permanent neighbours. */
-int guest_write_config(const char *path, unsigned index, unsigned node_count,
-                       unsigned client_host_count, const char *host_key,
+struct cluster; /* provider.h */
+
+/* Returns the file "network" of a node, in which other nodes and hosts of
+ * clients are its permanent neighbours. The caller frees. */
+char *guest_network(const struct cluster *c, unsigned index);
+
+/* Writes the config archive of that node. */
+int guest_write_config(const char *path, const struct cluster *c,
+                       unsigned index, const char *host_key,
                        const char *authorized_key, struct error *err);
 
 /* The same for a guest whose one NIC is behind a pod's masquerade. */

@@ -9,7 +9,7 @@
 #define LIBVIRT_END_TIMEOUT_NS (15 * NS_PER_S)
 #define LIBVIRT_TRAITS                                                         \
     (NODE_MACHINE | NODE_KERNEL | NODE_SWITCHED | NODE_OUTLIVES | NODE_LOSES | \
-     NODE_CLOCK)
+     NODE_CLOCK | NODE_MOVES)
 
 extern const struct provider_check libvirt_checks[];
 int libvirt_recover(const char *runtime_dir, struct error *err);

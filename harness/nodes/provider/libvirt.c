@@ -245,9 +245,7 @@ libvirt_prepare_node(struct libvirt *l, const struct cluster_spec *spec,
         return -1;
     libvirt_fill_node(l, index);
     l->cluster->node_count = index + 1;
-    return guest_write_config(
-        n->config_path, index, spec->node_count, l->cluster->client_host_count,
-        n->host_key.private_text, l->key.public_line, err);
+    return 0;
 }
 
 /* Where they are not allowed, clients dial as the driver does. */
@@ -329,6 +327,27 @@ libvirt_save(const struct libvirt *l)
 }
 
 static int
+libvirt_write_files(struct libvirt *l, struct error *err)
+{
+    for (unsigned i = 0; i < l->cluster->node_count; i++)
+        if (guest_write_config(l->nodes[i].config_path, l->cluster, i,
+                               l->nodes[i].host_key.private_text,
+                               l->key.public_line, err) < 0)
+            return -1;
+    return cluster_save(l->cluster, "libvirt", libvirt_save(l), err);
+}
+
+static int
+libvirt_apply_addresses(struct provider *p, struct error *err)
+{
+    struct libvirt *l = p->state;
+
+    return client_hosts_update_neighbours(l->clients, err) < 0
+               ? -1
+               : libvirt_write_files(l, err);
+}
+
+static int
 libvirt_prepare(struct libvirt *l, const struct cluster_spec *spec,
                 struct error *err)
 {
@@ -354,7 +373,7 @@ libvirt_prepare(struct libvirt *l, const struct cluster_spec *spec,
         return -1;
     for (unsigned i = 0; i < spec->node_count; i++)
         libvirt_describe_node(l, spec, accelerator, i);
-    return cluster_save(l->cluster, "libvirt", libvirt_save(l), err);
+    return libvirt_write_files(l, err);
 }
 
 /* ---- starting guests ---- */
@@ -801,6 +820,7 @@ const struct provider_ops provider_libvirt_ops = {
     .power_off = libvirt_power_off,
     .power_on = libvirt_power_on,
     .reset = libvirt_reset,
+    .apply_addresses = libvirt_apply_addresses,
     .destroy = libvirt_destroy,
     .close = libvirt_close,
     .collect = libvirt_collect,

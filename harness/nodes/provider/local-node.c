@@ -253,7 +253,7 @@ local_node_add_neighbours(struct namespace_port_config *p,
         if (i == c->index)
             continue;
         if (i < c->node_count) {
-            guest_address(i, text);
+            snprintf(text, sizeof(text), "%.15s", node_address(&c->nodes[i]));
             guest_mac(true, i, n->mac);
         } else {
             guest_client_address(i - c->node_count, text);
@@ -346,13 +346,11 @@ local_node_start(const struct local_node_config *c, struct error *err)
                                       .mtu = LOCAL_NODE_MTU,
                                       .address_count = 1};
     struct namespace_port *node = NULL;
-    char address[GUEST_ADDRESS_SIZE];
     struct stat st = {0};
 
     (void)!stat(console, &st);
     guest_mac(true, c->index, p.mac);
-    guest_address(c->index, address);
-    inet_pton(AF_INET, address, &p.addresses[0]);
+    inet_pton(AF_INET, node_address(&c->nodes[c->index]), &p.addresses[0]);
     local_node_add_neighbours(&p, c);
     if (dir_make(data, 0755, err) == 0 && dir_make(kept, 0755, err) == 0 &&
         local_node_words(s, c, err) == 0) {

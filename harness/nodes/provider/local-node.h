@@ -29,10 +29,13 @@
 #define LOCAL_NODE_CONSOLE "console.log" /* in its directory */
 #define LOCAL_NODE_CONSOLE_BYTES_MAX (16 << 20)
 
+struct node; /* provider.h */
+
 struct local_node_config {
-    const char *name;       /* its host name */
-    const char *dir;        /* exists, and is this node's alone */
-    const char *shared_dir; /* exists; the node sees it as NODE_SHARED_DIR */
+    const char *name;         /* its host name */
+    const char *dir;          /* exists, and is this node's alone */
+    const char *shared_dir;   /* exists; the node sees it as NODE_SHARED_DIR */
+    const struct node *nodes; /* all of its cluster */
     unsigned index, node_count, client_host_count;
     int data_socket; /* to datafs.h; 0: /data is DIR/data itself */
     bool clock; /* its daemons get a wall clock of their own (wallclock.h) */

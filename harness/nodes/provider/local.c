@@ -143,7 +143,7 @@ local_dial(struct dialer *d, unsigned node, uint16_t port, int from,
     fd = local_socket(l, node, err);
     if (fd == -1)
         return error_wrap(err, "node n%u", node + 1);
-    inet_pton(AF_INET, l->cluster->nodes[node].cluster_address, &to.sin_addr);
+    inet_pton(AF_INET, node_address(&l->cluster->nodes[node]), &to.sin_addr);
     if (fd < 0)
         *ret = (struct dial_answer){.outcome = DIAL_SILENT, .fd = -1};
     else if (dial_connect(fd, &to, timeout_ns, ret, err) < 0)
@@ -165,7 +165,7 @@ local_way(struct dialer *d, unsigned node, uint16_t port, int from,
             client_hosts_way(l->clients, (unsigned)from, node, port, ret);
         return l->clients != NULL;
     }
-    snprintf(ret->address, sizeof(ret->address), "%s", n->cluster_address);
+    snprintf(ret->address, sizeof(ret->address), "%s", node_address(n));
     ret->port = port;
     return local_find_process(n->endpoint.directory, &ret->network);
 }
@@ -225,6 +225,7 @@ local_start_node(struct local *l, unsigned index, struct error *err)
         .name = n->name,
         .dir = n->endpoint.directory,
         .shared_dir = l->cluster->shared_dir,
+        .nodes = l->cluster->nodes,
         .index = index,
         .node_count = l->cluster->node_count,
         .client_host_count = l->client_host_count,
@@ -497,6 +498,16 @@ local_reset(struct provider *p, bool (*cancelled)(void), struct error *err)
     return 0;
 }
 
+static int
+local_apply_addresses(struct provider *p, struct error *err)
+{
+    struct local *l = p->state;
+
+    if (client_hosts_update_neighbours(l->clients, err) < 0)
+        return -1;
+    return cluster_save(l->cluster, "local", json_object(), err);
+}
+
 static char *
 local_console(struct provider *p, unsigned node, size_t *ret_len,
               struct error *err)
@@ -710,7 +721,8 @@ local_recover(const char *runtime_dir, struct error *err)
 
 /* clang-format off */
 #define LOCAL_OPS                                                              \
-    .traits = NODE_SWITCHED | NODE_LOSES | NODE_CLOCK | NODE_FILES,            \
+    .traits = NODE_SWITCHED | NODE_LOSES | NODE_CLOCK | NODE_FILES |           \
+              NODE_MOVES,                                                      \
     .machine = &local_machine_ops,                                             \
     .remote = &remote_local_ops,                                               \
     .open = local_open,                                                        \
@@ -719,6 +731,7 @@ local_recover(const char *runtime_dir, struct error *err)
     .power_off = local_power_off,                                              \
     .power_on = local_power_on,                                                \
     .reset = local_reset,                                                      \
+    .apply_addresses = local_apply_addresses,                                  \
     .destroy = local_destroy,                                                  \
     .close = local_close,                                                      \
     .collect = local_collect,                                                  \

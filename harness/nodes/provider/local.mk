@@ -7,6 +7,7 @@ noinst_LIBRARIES += libordeal-provider.a
 libordeal_provider_a_SOURCES = \
 	%D%/accelerator.c %D%/accelerator.h \
 	%D%/host-limits.c %D%/host-limits.h \
+	%D%/addresses.c %D%/addresses.h \
 	%D%/client-hosts.c %D%/client-hosts.h \
 	%D%/cluster.c %D%/cluster.h \
 	%D%/domain-xml.c %D%/domain-xml.h \

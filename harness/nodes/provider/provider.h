@@ -34,12 +34,22 @@
 #include "harness/nodes/remote/remote.h"
 
 struct node {
-    char name[NODE_NAME_MAX];   /* "n1".. */
-    unsigned index;             /* 0.. */
-    struct endpoint endpoint;   /* for provider_remote(); owned strings */
-    char cluster_address[64];   /* "10.77.0.11" */
-    char cluster_interface[16]; /* "cluster" inside the guest */
+    char name[NODE_NAME_MAX];     /* "n1".. */
+    unsigned index;               /* 0.. */
+    struct endpoint endpoint;     /* for provider_remote(); owned strings */
+    char cluster_address[64];     /* its first: "10.77.0.11" */
+    char cluster_interface[16];   /* "cluster" inside the guest */
+    const char *_Atomic moved_to; /* by addresses.h; NULL: it has not moved */
 };
+
+/* Returns the node's current address. Any thread may call it. */
+static inline const char *
+node_address(const struct node *n)
+{
+    const char *moved_to = n->moved_to;
+
+    return moved_to == NULL ? n->cluster_address : moved_to;
+}
 
 #define NODE_SHARED_DIR "/run/ordeal/shared"
 
@@ -68,6 +78,8 @@ struct cluster {
     unsigned client_host_count;
     char client_addresses[CLIENT_HOST_COUNT_MAX][64]; /* "10.77.0.101" */
     char no_client_hosts[256];
+    unsigned spare_addresses_used;
+    _Atomic unsigned address_changes; /* rises after nodes have moved */
 };
 
 /* What dial() takes as 'from' for a client: they are dealt out in turn. */
@@ -139,6 +151,7 @@ enum node_trait {
     NODE_LOSES = 1 << 4,    /* with its power, what was not flushed */
     NODE_CLOCK = 1 << 5,    /* a wall clock of its own: cluster_spec.clocks */
     NODE_FILES = 1 << 6,    /* its file operations pass through ordeal-datafs */
+    NODE_MOVES = 1 << 7,    /* to another address: .apply_addresses */
 };
 
 struct provider_ops {
@@ -181,6 +194,9 @@ struct provider_ops {
     /* See provider_reset(). NULL: provider_reset_by_reboot(). */
     int (*reset)(struct provider *p, bool (*cancelled)(void),
                  struct error *err);
+    /* Gives the addresses in p->cluster to the hosts of clients, to later boots
+     * and to cluster.json (addresses.h). NULL: nodes keep their addresses. */
+    int (*apply_addresses)(struct provider *p, struct error *err);
     /* Ends and removes everything; idempotent; also after half a create. */
     int (*destroy)(struct provider *p, struct error *err);
     void (*close)(struct provider *p);
@@ -256,7 +272,7 @@ int provider_power_off(struct provider *p, unsigned node, struct error *err);
 int provider_power_on(struct provider *p, unsigned node, struct error *err);
 
 /*
- * Gives every node a new boot and an empty /data; addresses and keys stay.
+ * Gives every node a new boot, an empty /data and its first address; keys stay.
  * provider_collect() then has nothing from before. Remotes must be opened
  * again. 'cancelled' may be NULL.
  */

@@ -11,7 +11,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "harness/nodes/provider/provider.h"
+#include "harness/nodes/provider/addresses.h"
 
 #define RESET_TIMEOUT_NS (180 * NS_PER_S) /* emulated guests, busy host */
 #define RESET_POLL_NS (200 * NS_PER_MS)
@@ -99,6 +99,8 @@ provider_reset_by_reboot(struct provider *p, bool (*cancelled)(void),
 int
 provider_reset(struct provider *p, bool (*cancelled)(void), struct error *err)
 {
+    if (addresses_restore(p, err) < 0)
+        return -1;
     return p->ops->reset != NULL ? p->ops->reset(p, cancelled, err)
                                  : provider_reset_by_reboot(p, cancelled, err);
 }

@@ -107,7 +107,8 @@ recording_note_read(struct recording *r, const struct event *e)
 }
 
 /* After such a fault the system need not survive a crash. One that changes
- * knobs rewrites the commands, which a crash state would tear. */
+ * knobs rewrites the commands, which a crash state would tear. After a move,
+ * the disks have other addresses than new nodes. */
 static bool
 recording_is_damage(const struct event *e)
 {
@@ -116,6 +117,7 @@ recording_is_damage(const struct event *e)
     return strcmp(fields_text(&e->fields, "stage"), "journalled") == 0 &&
            (fault == NULL || fault->breaks_durability || fault->may_exit != 0 ||
             fields_get(&e->fields, KNOBS_KEY) != NULL ||
+            (fault->nodes & NODE_MOVES) != 0 ||
             (fault->needs & FAULT_NEEDS_OTHER_PROGRAM) != 0);
 }
 

@@ -414,11 +414,11 @@ derive_class(struct derive *d, const char *family, const char *name)
     if (!json_get_bool(class, "alone"))
         derive_reach_roles(d, faults);
     count_min = DERIVE_FAULTS_MIN + json_array_size(faults) - i;
-    if (!json_get_bool(class, "alone") && count_min == DERIVE_FAULTS_MIN)
+    if (!json_get_bool(class, "minority") && count_min == DERIVE_FAULTS_MIN)
         count_min = derive_spread(d, name, faults);
     count_min += derive_start(d, class, faults);
     schedule = derive_track(faults, d->period_ns);
-    if (!json_get_bool(class, "alone") || subject_node_count(d->subject) < 3)
+    if (!json_get_bool(class, "minority") || subject_node_count(d->subject) < 3)
         json_object_set_new(schedule, "budget",
                             json_pack("{s:s}", "nodes_down", "all"));
     evidence = derive_add_faults(d, family, name, schedule,

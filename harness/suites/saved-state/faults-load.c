@@ -66,10 +66,15 @@ saved_load_faults(struct saved *s)
     struct fault_timeline t =
         faults_timeline(s->recording->bundle, saved_read_proof, proofs);
 
-    for (uint32_t i = 0; i < t.count; i++)
-        if (t.items[i].injected.event != FAULT_NEVER &&
-            !(t.items[i].traits & FAULT_UNKNOWN))
-            saved_add_fault(s, &t.items[i], proofs);
+    for (uint32_t i = 0; i < t.count; i++) {
+        const struct fault_ops *ops = fault_find(t.items[i].name);
+
+        if (t.items[i].injected.event == FAULT_NEVER || ops == NULL)
+            continue;
+        if (ops->nodes & NODE_MOVES)
+            break; /* later disks do not fit the addresses of new nodes */
+        saved_add_fault(s, &t.items[i], proofs);
+    }
     if (plan_from_json(plan, &s->plan, &(struct error){0}) < 0)
         return;
     FOR_EACH (f, s->faults) {

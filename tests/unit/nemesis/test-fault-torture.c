@@ -347,8 +347,8 @@ test_recover_without_a_journal_is_nothing_to_do(void)
  * fails this test.
  */
 static const char *const not_in_guests[] = {
-    "net-",  "vm-", "power-cut",     "action",
-    "disk-", "io-", "data-rollback", "downstream-"};
+    "address-change", "net-", "vm-",           "power-cut",  "action",
+    "disk-",          "io-",  "data-rollback", "downstream-"};
 
 static bool
 is_in_guests(const char *name)

@@ -207,6 +207,7 @@ test_matrix_of_all_faults(void)
               strncmp(all[i]->name, "disk-", 5) == 0 ||
               strncmp(all[i]->name, "io-", 3) == 0 ||
               (all[i]->needs & FAULT_NEEDS_DOWNSTREAM) != 0 ||
+              (all[i]->nodes & NODE_MOVES) != 0 || /* tests/addresses */
               strcmp(all[i]->name, "power-cut") == 0 ||
               strcmp(all[i]->name, "data-rollback") == 0 ||
               strcmp(all[i]->name, "action") == 0); /* knobs.sh */

@@ -442,11 +442,14 @@ test_config_archive_is_a_tar(void)
     CLEANUP_FREE char *path = xasprintf("%s/config.tar", scratch);
     struct process_result r;
     struct process_options o = {.output_max = 8192};
+    struct cluster c = {.node_count = 3, .client_host_count = 2};
     struct stat st;
 
+    for (unsigned i = 0; i < c.node_count; i++)
+        guest_address(i, c.nodes[i].cluster_address);
     process_result_init(&r);
     CHECK_OK(
-        guest_write_config(path, 1, 3, 2, "HOST KEY\n", "ssh-ed25519 B", &err),
+        guest_write_config(path, &c, 1, "HOST KEY\n", "ssh-ed25519 B", &err),
         &err);
     CHECK(stat(path, &st) == 0 && st.st_size % 512 == 0);
     CHECK_OK(run(&r, (const char *const[]){"tar", "-xOf", path, NULL}, &o, 10),
