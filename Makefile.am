@@ -29,6 +29,7 @@ include harness/run/session/local.mk
 include harness/run/subject/local.mk
 include harness/nodes/remote/local.mk
 include harness/nodes/provider/local.mk
+include harness/suites/findings/local.mk
 include nemesis/local.mk
 include workloads/local.mk
 include systems/local.mk

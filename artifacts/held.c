@@ -13,6 +13,7 @@
 #include "base/text/quote.h"
 #include "base/text/terminal.h"
 
+#define HELD_PAGE_COLUMNS 120
 #define HELD_OBSCURED_REMEDY "fix that bug, or test without those faults"
 
 /* The classes of fault and the workloads in which a known finding obscured a
@@ -222,16 +223,39 @@ held_put_untested(struct buf *out, const json_t *properties, bool all,
 }
 
 /* Only gates and hunts have the state "known". Its anomaly was found, too. */
-static void
-held_put_glance(struct buf *out, struct buf *gaps, const json_t *properties,
-                size_t width, int indent)
+static struct workload_result *
+held_load(const json_t *properties)
 {
     json_auto_t *saved = json_pack("{s:O}", "properties", properties);
-    CLEANUP(result_free_p) struct workload_result *r = result_load(saved);
+    struct workload_result *r = result_load(saved);
 
     for (size_t i = 0; i < r->properties.count; i++)
         if (json_get_is(json_array_get(properties, i), "state", "known"))
             r->properties.items[i]->state = PROPERTY_VIOLATED;
+    return r;
+}
+
+void
+held_html_checks(struct buf *out, const json_t *properties)
+{
+    CLEANUP(buf_release) struct buf text = {.max = SIZE_MAX / 2};
+    CLEANUP(result_free_p) struct workload_result *r = NULL;
+
+    if (json_array_size(properties) == 0)
+        return;
+    r = held_load(properties);
+    glance_put_anomalies(&text, r, HELD_PAGE_COLUMNS);
+    buf_puts(out, "<pre class=\"checks\">");
+    text_xml(out, buf_text(&text));
+    buf_puts(out, "</pre>\n");
+}
+
+static void
+held_put_glance(struct buf *out, struct buf *gaps, const json_t *properties,
+                size_t width, int indent)
+{
+    CLEANUP(result_free_p) struct workload_result *r = held_load(properties);
+
     buf_puts(out, "anomalies\n");
     glance_put_anomalies(out, r, width);
     glance_put_others(out, r, width, indent);

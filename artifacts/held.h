@@ -24,6 +24,9 @@ void held_put_limits(struct buf *out, const json_t *item);
 void held_text(struct buf *out, struct buf *gaps, const json_t *properties,
                int indent);
 
+/* Appends the three checks of glance.h for a page. */
+void held_html_checks(struct buf *out, const json_t *properties);
+
 /* Writes lines of plain text as a list. */
 void held_markdown_lines(struct buf *out, const char *text);
 

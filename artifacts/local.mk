@@ -43,6 +43,8 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/state-record.c %D%/state-record.h \
 	%D%/status.c %D%/status.h \
 	%D%/summary.c \
+	%D%/tracked/strips.c %D%/tracked/text.c \
+	%D%/tracked/tracked.c %D%/tracked/tracked.h \
 	%D%/unmet.c %D%/unmet.h \
 	%D%/watch.c %D%/watch.h
 libordeal_artifacts_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \

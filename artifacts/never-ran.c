@@ -3,6 +3,7 @@
 
 #include "artifacts/never-ran.h"
 #include "artifacts/suspects.h"
+#include "artifacts/tracked/tracked.h"
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
@@ -89,6 +90,7 @@ never_ran_put(struct buf *out, const json_t *state)
     const char *stale = json_get_string(state, "stale");
 
     never_ran_put_knobs(out, state, "; with ", NULL);
+    tracked_put_count(out, state);
     suspects_put_count(out, state);
     if (stale != NULL) {
         buf_puts(out, "; ");

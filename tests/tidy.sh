@@ -114,7 +114,7 @@ nemesis
 harness/trial
 harness/run harness/suites/crash-states
 harness/suites/ledger
-harness/suites/jobs
+harness/suites/jobs harness/suites/findings
 harness/suites/gate
 harness/suites/shrink
 harness/suites/pin harness/suites/saved-state

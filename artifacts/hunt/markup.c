@@ -15,6 +15,7 @@
 #include "artifacts/page/html.h"
 #include "artifacts/page/page.h"
 #include "artifacts/suspects.h"
+#include "artifacts/tracked/tracked.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
@@ -90,6 +91,7 @@ void
 hunt_report_body(const json_t *hunt, const struct hunt_location *at,
                  struct buf *out)
 {
+    CLEANUP(tracked_release) struct tracked tracked = tracked_from_state(hunt);
     const json_t *never = json_get_path(hunt, "events", "never_hit");
     const char *status = hunt_report_status(hunt);
     json_t *item;
@@ -113,6 +115,10 @@ hunt_report_body(const json_t *hunt, const struct hunt_location *at,
     never_ran_put_knobs(out, hunt, " and ", text_xml);
     buf_puts(out, "</span></p>\n");
     hunt_report_findings(hunt, at, out);
+    if (tracked.findings.count > 0) {
+        buf_puts(out, "<h2>Over all gates and hunts</h2>\n");
+        tracked_html(out, &tracked);
+    }
     suspects_html(out, json_object_get(hunt, "suspects"));
     html_untested(out, "<h2>Not tested</h2>\n", hunt);
     hunt_draw_crash_points(hunt, out);

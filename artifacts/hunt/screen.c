@@ -11,6 +11,7 @@
 #include "artifacts/hunt/report.h"
 #include "artifacts/never-ran.h"
 #include "artifacts/suspects.h"
+#include "artifacts/tracked/tracked.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 #include "base/text/terminal.h"
@@ -63,6 +64,14 @@ screen_put_verdict(struct buf *out, const json_t *hunt)
     buf_puts(out, "\n");
 }
 
+static void
+screen_put_tracked(struct buf *out, const json_t *hunt)
+{
+    CLEANUP(tracked_release) struct tracked t = tracked_from_state(hunt);
+
+    tracked_text(out, &t, false, SCREEN_LABEL_WIDTH);
+}
+
 void
 hunt_report_text(const json_t *hunt, struct buf *out)
 {
@@ -78,6 +87,7 @@ hunt_report_text(const json_t *hunt, struct buf *out)
                          json_get_string(finding, "known") ? "known" : NULL);
         buf_puts(out, "\n");
     }
+    screen_put_tracked(out, hunt);
     suspects_text(out, json_object_get(hunt, "suspects"), SCREEN_LABEL_WIDTH);
     screen_put_facts(out, 0, coverage, NULL);
     held_text(out, out, json_object_get(hunt, "properties"),
@@ -165,6 +175,7 @@ screen_fit(struct buf *out, const json_t *hunt, size_t width)
     for (size_t i = 0; i < SCREEN_PART_COUNT; i++)
         parts[i].text.max = out->max;
     screen_put_findings(parts, hunt);
+    screen_put_tracked(&parts[SCREEN_SUSPECTS].text, hunt);
     suspects_text(&parts[SCREEN_SUSPECTS].text,
                   json_object_get(hunt, "suspects"), SCREEN_LABEL_WIDTH);
     for (size_t i = 0; i < ARRAY_LEN(screen_problem_labels); i++)

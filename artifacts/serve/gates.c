@@ -135,12 +135,13 @@ gate_rows(struct view *v, const json_t *gate)
 bool
 view_gate(struct view *v, const char *name)
 {
-    CLEANUP(series_release) struct series series = {0};
+    CLEANUP(campaign_release) struct campaign s = {0};
+    CLEANUP(tracked_release) struct tracked tracked = {0};
     CLEANUP_FREE char *title = NULL;
     const json_t *gate;
 
-    series_load(&series, v->index, v->dir, "gate", name);
-    gate = series.campaigns->state;
+    campaign_load(&s, v->index, v->dir, "gate", name);
+    gate = s.state;
     if (gate == NULL)
         return false;
     title = xasprintf("Gate %s%s%s", json_get_text(gate, "suite"),
@@ -148,12 +149,15 @@ view_gate(struct view *v, const char *name)
                       json_get_text(gate, "system"));
     view_head(v, title);
     buf_puts(v->out, "<section id=\"gate\" data-live>\n<p>");
-    view_status(v, campaign_status(series.campaigns));
+    view_status(v, campaign_status(&s));
     buf_puts(v->out, " <span class=\"dim\">began ");
     view_time(v->out, json_get_text(gate, "started_at"));
     never_ran_put_knobs(v->out, gate, " with ", text_xml);
     buf_puts(v->out, "</span></p>\n");
-    view_findings(v, &series);
+    /* The page of a gate shows what it decided on. */
+    tracked = json_object_get(gate, "record") != NULL ? tracked_from_state(gate)
+                                                      : view_track(v, &s);
+    view_findings(v, &s, &tracked);
     gate_rows(v, gate);
     html_untested(v->out, "<h2>Not tested</h2>\n", gate);
     html_properties(v->out, gate);

@@ -248,7 +248,7 @@ void
 view_list(struct view *v)
 {
     CLEANUP(buf_release) struct buf overview = {.max = VIEW_BYTES_MAX};
-    struct view aside = {v->index, v->dir, v->query, &overview};
+    struct view aside = {v->index, v->dir, v->query, &overview, v->tracker};
     bool any = v->query->count == 0 && view_overview(&aside);
 
     view_head(v, any ? "May we release?" : "Runs");

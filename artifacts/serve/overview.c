@@ -8,7 +8,10 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <libgen.h>
+#include <sys/param.h>
 
+#include "artifacts/held.h"
 #include "artifacts/hunt/report.h"
 #include "artifacts/never-ran.h"
 #include "artifacts/serve/plain-runs.h"
@@ -36,53 +39,39 @@ struct system_series {
 
 /* ---- findings ---- */
 
-static void
-overview_sighting(struct view *v, const char *words, const struct campaign *s)
+struct tracked
+view_track(struct view *v, const struct campaign *s)
 {
-    buf_puts(v->out, words);
-    view_time(v->out, json_get_text(s->state, "started_at"));
-}
+    sqlite3_stmt *row =
+        runs_index_prepare(v->index, "SELECT path FROM campaign", NULL, 0);
+    CLEANUP(strings_release) struct strings outputs = {0};
 
-static void
-overview_finding(struct view *v, const struct series *series,
-                 const struct series_finding *f)
-{
-    static const char *const states[] = {"new", "expired", "open", "known",
-                                         "vanished"};
+    while (sqlite3_step(row) == SQLITE_ROW) {
+        CLEANUP_FREE char *dir = xasprintf("%s/%s", runs_index_dir(v->index),
+                                           runs_index_text(row, 0));
 
-    buf_printf(v->out, "<li><span class=\"tag %s\">%s</span><div>",
-               states[f->state], states[f->state]);
-    view_campaign_link(v, f->last, json_get_int(f->item, "number"));
-    html_put(v->out, "", f->signature, "</a> <span class=\"why\">");
-    if (f->last != series->campaigns)
-        overview_sighting(v, "last seen ", f->last);
-    else if (f->first != f->last)
-        overview_sighting(v, "seen since ", f->first);
-    else if (series->count > 1)
-        buf_printf(v->out, "not in the %zu before", series->count - 1);
-    if (f->absence != NULL)
-        buf_printf(v->out, "; %s", f->absence);
-    if (strncmp(f->link, "https://", 8) == 0 ||
-        strncmp(f->link, "http://", 7) == 0) {
-        html_put(v->out, " <a href=\"", f->link, "\">");
-        html_put(v->out, "", f->link, "</a>");
-    } else {
-        html_put(v->out, " ", f->link, "");
+        strings_add(&outputs, dirname(dirname(dir)));
     }
-    buf_puts(v->out, "</span></div></li>\n");
+    sqlite3_finalize(row);
+    return v->tracker.view(v->tracker.ctx, &outputs, s->path);
 }
 
 void
-view_findings(struct view *v, const struct series *series)
+view_findings(struct view *v, const struct campaign *s,
+              const struct tracked *tracked)
 {
-    if (series->findings.count == 0)
-        return;
-    buf_puts(v->out, "<ul class=\"findings\">\n");
-    for (enum series_state state = 0; state < SERIES_STATE_COUNT; state++)
-        FOR_EACH (f, series->findings)
-            if (f->state == state)
-                overview_finding(v, series, f);
-    buf_puts(v->out, "</ul>\n");
+    CLEANUP_FREE char *commit =
+        xasprintf("%.12s", json_get_text(s->state, "commit"));
+
+    if (commit[0] != '\0') {
+        html_put(v->out, "<p>Commit <code>", commit, "</code> ");
+        html_put(v->out, "", json_get_text(s->state, "commit_subject"),
+                 json_get_bool(s->state, "commit_dirty")
+                     ? " <b>(with uncommitted changes)</b></p>"
+                     : "</p>");
+    }
+    held_html_checks(v->out, json_object_get(s->state, "properties"));
+    tracked_html(v->out, tracked);
 }
 
 /* ---- one series ---- */
@@ -95,7 +84,7 @@ overview_history(struct view *v, const struct series *series)
         const struct campaign *s = &series->campaigns[i];
         const char *status = campaign_status(s);
 
-        view_campaign_link(v, s, 0);
+        view_campaign_link(v, s);
         html_put(v->out, "<span class=\"", status, "\" role=\"img\" title=\"");
         view_time(v->out, json_get_text(s->state, "started_at"));
         html_put(v->out, ": ", campaign_result(s), "\">");
@@ -154,16 +143,18 @@ overview_series(struct view *v, const struct series *series,
 {
     const struct campaign *s = series->campaigns;
     const json_t *part = json_object_get(s->state, "part");
+    size_t before;
 
     buf_puts(v->out, "<div class=\"series\"><div><h3>");
-    view_campaign_link(v, s, 0);
+    view_campaign_link(v, s);
     html_put(v->out, s->hunt ? "hunt" : "gate ",
              json_get_text(s->state, "suite"), "</a>");
     html_put_key(v->out, " --only ", s->state, "only", "");
     if (campaign_is_part(s))
         buf_printf(v->out, ", part %" PRId64 " of %" PRId64,
                    json_get_int(part, "index"), json_get_int(part, "count"));
-    overview_sighting(v, "</h3><p class=\"why\">", s);
+    buf_puts(v->out, "</h3><p class=\"why\">");
+    view_time(v->out, json_get_text(s->state, "started_at"));
     if (json_get_string(s->state, "provider") != NULL)
         html_put(v->out, OVERVIEW_DOT, json_get_text(s->state, "provider"), "");
     if (campaign_compare_builds(s, newest) == BUILD_OTHER)
@@ -175,9 +166,11 @@ overview_series(struct view *v, const struct series *series,
     buf_puts(v->out, " ");
     overview_counts(v->out, s);
     buf_puts(v->out, "</p>\n");
-    view_findings(v, series);
-    buf_puts(v->out, "</div>\n<div class=\"why\">");
-    html_untested(v->out, "<h4>Not tested</h4>", s->state);
+    before = v->out->len;
+    html_untested(v->out,
+                  "<details class=\"why\"><summary>Not tested</summary>",
+                  s->state);
+    buf_puts(v->out, v->out->len > before ? "</details>" : "");
     buf_puts(v->out, "</div></div>\n");
 }
 
@@ -205,32 +198,21 @@ overview_build_began(const struct system_series *all,
     return began;
 }
 
-/* Reopens the vanished findings that the run has. Returns whether later gates
- * or hunts have accepted all of its findings as known. */
+/* Returns whether later gates or hunts have accepted all of its findings. */
 static bool
-overview_match_run(struct system_series *all, const json_t *run)
+overview_accepts_run(const struct tracked *tracked, const json_t *run)
 {
     const json_t *item;
     size_t i, accepted = 0;
 
     json_array_foreach (json_object_get(run, "findings"), i, item) {
-        const char *signature = json_get_text(item, "signature");
         bool known = false;
 
-        FOR_EACH (series, *all)
-            FOR_EACH (f, series->findings) {
-                if (!string_is(f->signature, signature) &&
-                    !json_array_has(json_object_get(f->item, "signatures"),
-                                    signature))
-                    continue;
-                known |= f->state == SERIES_KNOWN &&
-                         strcmp(json_get_text(f->last->state, "started_at"),
-                                json_get_text(run, "started_at")) > 0;
-                if (f->state == SERIES_VANISHED) {
-                    f->state = SERIES_OPEN;
-                    f->absence = "a later run has it again";
-                }
-            }
+        FOR_EACH (f, tracked->findings)
+            known |= f->state == TRACKED_ACCEPTED &&
+                     strings_have(&f->signatures,
+                                  json_get_text(item, "signature")) &&
+                     strcmp(f->last_seen, json_get_text(run, "started_at")) > 0;
         accepted += known;
     }
     return i > 0 && accepted == i;
@@ -269,9 +251,11 @@ overview_runs(struct view *v, const json_t *runs)
 /* Of the answers of a system's series, the first in this order counts. */
 enum answer {
     ANSWER_VIOLATION,
+    ANSWER_BUILD_FAILED,
     ANSWER_PLAIN_RUN,
-    ANSWER_NO_VERDICT,
     ANSWER_OPEN,
+    ANSWER_NO_VERDICT,
+    ANSWER_DAMAGED,
     ANSWER_PART,
     ANSWER_UNREADABLE,
     ANSWER_YES,
@@ -285,35 +269,46 @@ static const struct {
     const char *class, *word, *why;
 } answers[ANSWER_COUNT] = {
     {"violation", "No", "A gate or hunt below found a violation."},
+    {"violation", "No", "This build has failed, and the finding is open."},
     {"violation", "No", "A plain run below found a violation."},
-    {"undecided", "Not yet", "A gate or hunt below has no verdict."},
     {"undecided", "Not yet", "An earlier finding is still open."},
+    {"undecided", "Not yet", "A gate or hunt below has no verdict."},
+    {"undecided", "Not yet", "The record of findings is damaged."},
     {"undecided", "Not yet", "The parts below need <code>ordeal merge</code>."},
     {"undecided", "Not yet", "A later gate or hunt cannot be read."},
-    {"passed", "Yes", "A release suite passed, and no finding is new or open."},
+    {"passed", "Yes", "A release suite passed, and no finding is open."},
     {"undecided", "Not yet", "The release suite passed only an earlier build."},
     {"undecided", "Not yet",
      "The latest gate of the release suite counts for no release."},
     {"undecided", "Not yet",
-     "Nothing failed, but no release suite has run in full:"},
+     "No finding is open, but no release suite has passed:"},
 };
 
+static enum answer
+overview_answer_findings(const struct tracked *tracked)
+{
+    if (tracked_release_status(tracked) == STATUS_VIOLATION)
+        return ANSWER_BUILD_FAILED;
+    FOR_EACH (f, tracked->findings)
+        if (tracked_blocks(f))
+            return ANSWER_OPEN;
+    return tracked->record == NULL || tracked->record->damaged.count > 0
+               ? ANSWER_DAMAGED
+               : ANSWER_NO_RELEASE_SUITE;
+}
+
+/* The record says what became of earlier violations. It has no suspects. */
 static enum answer
 overview_answer(const struct series *series, const struct campaign *newest)
 {
     const struct campaign *s = series->campaigns;
-    bool open = false, found = string_is(campaign_status(s), "violation");
 
-    FOR_EACH (f, series->findings) {
-        found |= f->state <= SERIES_EXPIRED;
-        open |= f->state == SERIES_OPEN;
-    }
-    if (found)
-        return ANSWER_VIOLATION;
+    if (string_is(campaign_status(s), "violation"))
+        return s == newest || json_get_bool(s->state, "strict")
+                   ? ANSWER_VIOLATION
+                   : ANSWER_NO_RELEASE_SUITE;
     if (!string_is(campaign_status(s), "passed"))
         return ANSWER_NO_VERDICT;
-    if (open)
-        return ANSWER_OPEN;
     if (campaign_is_part(s))
         return ANSWER_PART;
     if (!json_get_bool(s->state, "release")) {
@@ -380,6 +375,8 @@ overview_system(struct view *v, const char *system, const char *knobs)
     json_auto_t *runs = NULL;
     enum answer answer = ANSWER_NO_RELEASE_SUITE;
     const struct campaign *newest = NULL; /* of those with a known build */
+    const struct campaign *gate = NULL; /* the most telling one of that build */
+    CLEANUP(tracked_release) struct tracked tracked = {0};
     struct system_series all = {0};
 
     while (sqlite3_step(row) == SQLITE_ROW) {
@@ -395,21 +392,31 @@ overview_system(struct view *v, const char *system, const char *knobs)
         if (own == ANSWER_YES &&
             overview_precedes_unreadable(v, series->campaigns->path))
             own = ANSWER_UNREADABLE;
-        answer = own < answer ? own : answer;
+        answer = MIN(own, answer);
+        if (own == ANSWER_YES ||
+            (gate == NULL && !series->campaigns->hunt &&
+             campaign_compare_builds(series->campaigns, newest) == BUILD_SAME))
+            gate = series->campaigns;
     }
     sqlite3_finalize(row);
     if (newest == NULL)
         return;
+    if (newest->state != NULL)
+        tracked = view_track(v, newest);
+    answer = MIN(answer, overview_answer_findings(&tracked));
     runs = plain_runs_find_violations(v->index, system, knobs,
                                       overview_build_began(&all, newest));
     for (size_t i = json_array_size(runs); i-- > 0;)
-        if (overview_match_run(&all, json_array_get(runs, i)))
+        if (overview_accepts_run(&tracked, json_array_get(runs, i)))
             json_array_remove(runs, i);
     if (json_array_size(runs) > 0 && answer > ANSWER_PLAIN_RUN)
         answer = ANSWER_PLAIN_RUN;
     buf_printf(v->out, "<article class=\"system is-%s\">",
                answers[answer].class);
     overview_header(v, system, newest->state, answer);
+    buf_puts(v->out, "<div class=\"candidate\">");
+    view_findings(v, gate ?: newest, &tracked);
+    buf_puts(v->out, "</div>\n");
     overview_runs(v, runs);
     for (int hunts = 0; hunts < 2; hunts++)
         FOR_EACH (series, all)
@@ -439,11 +446,7 @@ view_overview(struct view *v)
     sqlite3_finalize(row);
     if (any)
         buf_printf(v->out,
-                   "<p class=\"dim\"><b>New</b>: no known finding accepts it. "
-                   "<b>Vanished</b>: a later build passed the tests that had "
-                   "shown it. <b>Open</b>: the latest gate or hunt lacks it, "
-                   "but nothing "
-                   "rules it out. Each line covers up to %d gates or hunts, "
+                   "<p class=\"dim\">Each line covers up to %d gates or hunts, "
                    "oldest first. Times are UTC.</p>\n",
                    SERIES_CAMPAIGNS_MAX);
     buf_puts(v->out, "</section>\n");

@@ -1,16 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A campaign is one gate or one hunt. A series is the campaigns of one system,
- * suite, provider and choice of knobs, and says what became of their findings.
- * A part, or a gate with --only, has its own series until a whole campaign
- * follows, which inherits its findings.
- *
- * A finding that the newest campaign lacks has vanished only if later campaigns
- * could have seen it, on another build than the one that had it. A gate could
- * if it passed every row that had the finding. Hunts could if they had its
- * workload and faults, and enough trials to expect it three times at its
- * earlier rate; chance then explains its absence one time in twenty. Any other
- * finding that is absent stays open.
+ * suite, provider and choice of knobs. A part, or a gate with --only, has its
+ * own series until a whole campaign follows.
  *
  * Threads: that of the index.
  */
@@ -45,29 +37,9 @@ enum build_match { BUILD_UNKNOWN, BUILD_SAME, BUILD_OTHER };
 enum build_match campaign_compare_builds(const struct campaign *a,
                                          const struct campaign *b);
 
-/* The worst comes first. */
-enum series_state {
-    SERIES_NEW,
-    SERIES_EXPIRED,
-    SERIES_OPEN,
-    SERIES_KNOWN,
-    SERIES_VANISHED,
-    SERIES_STATE_COUNT
-};
-
-/* It borrows from its campaigns. */
-struct series_finding {
-    const json_t *item; /* as 'last' has it */
-    const char *signature, *link;
-    enum series_state state;
-    const char *absence; /* why its absence means nothing, or NULL */
-    const struct campaign *first, *last;
-};
-
 struct series {
     struct campaign campaigns[SERIES_CAMPAIGNS_MAX]; /* the newest first */
     size_t count;
-    LIST_OF(struct series_finding) findings;
 };
 
 /* Fills a zeroed series with a campaign and those before it. The arguments and

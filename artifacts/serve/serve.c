@@ -51,6 +51,7 @@ struct serve {
     char *name;
     int64_t looked_ns;
     char *style;
+    struct serve_tracker tracker;
 };
 
 /* ---- answers ---- */
@@ -356,8 +357,11 @@ serve_access(void *cls, struct MHD_Connection *c, const char *url,
     struct serve *s = cls;
     struct query query = {.count = 0};
     struct buf out;
-    struct view v = {
-        .index = s->index, .dir = s->dir, .query = &query, .out = &out};
+    struct view v = {.index = s->index,
+                     .dir = s->dir,
+                     .query = &query,
+                     .out = &out,
+                     .tracker = s->tracker};
     enum MHD_Result result;
 
     (void)version;
@@ -430,6 +434,7 @@ serve_start(const struct serve_options *o, struct error *err)
     int fd = -1;
 
     s->dir = -1;
+    s->tracker = o->tracker;
     s->name = o->name == NULL ? NULL : xstrdup(o->name);
     s->style = xasprintf("%s%s%s", page_parts.uplot_css, page_parts.page_css,
                          part_serve_css);

@@ -17,9 +17,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "artifacts/tracked/tracked.h"
 #include "base/error.h"
 
+/* Tells what became of the findings of some output directories, as seen from
+ * the gate or hunt in 'dir'. */
+struct serve_tracker {
+    struct tracked (*view)(void *ctx, const struct strings *outputs,
+                           const char *dir);
+    void *ctx;
+};
+
 struct serve_options {
+    struct serve_tracker tracker;
     const char *dir;
     const char *address; /* of an interface, as a number */
     uint64_t port;       /* 0: any */

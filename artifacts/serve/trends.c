@@ -170,10 +170,11 @@ trends_table(struct view *v, const char *scenario)
     unsigned count = trends_nights(v, nights);
     sqlite3_stmt *row = runs_index_prepare(v->index, trends_rows, &scenario, 1);
 
-    trends_heads(v, "scenarios by night",
-                 "scenario</th><th>runs</th><th>not passed</th><th>flaky</th>"
-                 "<th>bad since",
-                 nights, count);
+    trends_heads(
+        v, "scenarios by night",
+        "scenario</th><th>runs</th><th>not passed</th><th>intermittent</th>"
+        "<th>bad since",
+        nights, count);
     while (sqlite3_step(row) == SQLITE_ROW) {
         trends_row(v, row);
         trends_cells(v, trends_statuses, trends_cell, runs_index_text(row, 0),

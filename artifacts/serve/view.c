@@ -134,17 +134,14 @@ view_problem(struct view *v, const char *what)
 }
 
 void
-view_campaign_link(struct view *v, const struct campaign *s, int64_t finding)
+view_campaign_link(struct view *v, const struct campaign *s)
 {
     const char *pages = s->hunt ? "hunts/" : "gates/";
 
     buf_printf(v->out, "<a href=\"/%s",
                strncmp(s->path, pages, strlen(pages)) == 0 ? "" : pages);
     view_link(v->out, s->path);
-    buf_puts(v->out, "/");
-    if (finding > 0)
-        buf_printf(v->out, "#finding-%lld", (long long)finding);
-    buf_puts(v->out, "\">");
+    buf_puts(v->out, "/\">");
 }
 
 void
@@ -171,7 +168,7 @@ view_campaigns(struct view *v, const char *kind, const char *heads,
             !campaign_load(&s, v->index, v->dir, kind, runs_index_text(row, 0)))
             continue;
         buf_puts(v->out, "<tr><td>");
-        view_campaign_link(v, &s, 0);
+        view_campaign_link(v, &s);
         html_put(v->out, "", runs_index_text(row, 1), "</a>");
         never_ran_put_knobs(v->out, s.state, " with ", text_xml);
         buf_puts(v->out, "</td><td>");

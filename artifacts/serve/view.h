@@ -13,6 +13,7 @@
 
 #include "artifacts/page/html.h"
 #include "artifacts/serve/series.h"
+#include "artifacts/serve/serve.h"
 #include "base/buf.h"
 
 #define QUERY_ITEMS_MAX 64u
@@ -34,6 +35,7 @@ struct view {
     int dir; /* its directory */
     const struct query *query;
     struct buf *out;
+    struct serve_tracker tracker;
 };
 
 /* ---- which runs ---- */
@@ -82,15 +84,17 @@ void view_problem(struct view *v, const char *what);
 
 void view_head(struct view *v, const char *title);
 void view_foot(struct view *v);
-/* Opens a link to the campaign's page, or to that finding of it if above 0. */
-void view_campaign_link(struct view *v, const struct campaign *s,
-                        int64_t finding);
+/* Opens a link to the campaign's page. */
+void view_campaign_link(struct view *v, const struct campaign *s);
 /* Appends a table of the newest campaigns of a kind. 'cells' appends the cells
  * of one that 'heads' names. */
 void view_campaigns(struct view *v, const char *kind, const char *heads,
                     void (*cells)(struct view *, const json_t *));
-/* Appends a list of the findings, if there are any. */
-void view_findings(struct view *v, const struct series *series);
+/* Returns the findings as the campaign's build and commit have them now. */
+struct tracked view_track(struct view *v, const struct campaign *s);
+/* Appends its commit, its three checks and those findings. */
+void view_findings(struct view *v, const struct campaign *s,
+                   const struct tracked *tracked);
 /* A word with a sign and a colour. */
 void view_status(struct view *v, const char *status);
 /* Into an attribute in double quotes: part of a path or of a query. */

@@ -9,6 +9,7 @@
 #include "base/output.h"
 #include "base/signals.h"
 #include "harness/cli/commands.h"
+#include "harness/suites/gate/tracking/tracker.h"
 
 #define SERVE_PORT 7420
 #define SERVE_POLL_NS (200 * NS_PER_MS)
@@ -16,7 +17,10 @@
 static int
 serve_main(const struct command *self, int argc, char **argv)
 {
-    struct serve_options o = {.address = "127.0.0.1", .port = SERVE_PORT};
+    CLEANUP(night_store_release) struct night_store store = {0};
+    struct serve_options o = {.tracker = {tracker_view, &store},
+                              .address = "127.0.0.1",
+                              .port = SERVE_PORT};
     const struct option_spec specs[] = {
         {"port", 'p', OPTION_UINT, &o.port, "NUMBER",
          "where it listens; 0: any that is free (default: 7420)"},

@@ -243,7 +243,7 @@ plan_derive(const struct plan_suite *o, struct calibration *c, char **ret_basis,
                              : xasprintf("Assumed: %s; 'ordeal plan --measure' "
                                          "measures them, as a gate does.",
                                          figures);
-    return subjects_derive(&all, o->matrix.suite, err);
+    return subjects_derive_for(&all, o->matrix.suite, NULL, err);
 }
 
 int

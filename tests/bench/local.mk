@@ -235,6 +235,12 @@ bench-merge: all
 	$(srcdir)/%D%/bench-merge ./ordeal$(EXEEXT) $(BENCH_MERGE)
 EXTRA_DIST += %D%/bench-merge
 
+# 'make bench-findings': what 1,000 nights on record add to a gate.
+.PHONY: bench-findings
+bench-findings: ordeal-sim$(EXEEXT)
+	ORDEAL_BUILDDIR=. $(srcdir)/%D%/bench-findings
+EXTRA_DIST += %D%/bench-findings
+
 # 'make bench-hunt-open [BENCH_HUNT_OPEN="--check"]': hunts on the newest versions of
 # eight shipped systems; four hours.  Run it again to resume.
 BENCH_HUNT_OPEN =

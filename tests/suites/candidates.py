@@ -175,7 +175,7 @@ def test_the_page_alone_reproduces_a_failure(w: World) -> None:
     release_suite(w)
     w.keys["bugs"] = [bug(STALE, "kill")]
     w.run(ROWS, VIOLATION)
-    found, markup = w.trials()[-1], page(w)
+    found, markup = w.trials()[1], page(w)
     shutil.rmtree(w.home / "runs")
     script = html.unescape(re.findall('<pre class="command">(.*?)</pre>', markup, re.S)[-1])
     setup, words = script.split("\nordeal ")
@@ -212,7 +212,7 @@ def test_a_resumed_gate_names_the_commit_of_its_build(w: World) -> None:
 
 def test_a_gate_that_cannot_calibrate_has_a_page(w: World) -> None:
     w.run("gate ./kv", INFRA, failing_sizes=[3])
-    assert_in_order(page(w), "infra", "calibration", "commit")
+    assert_in_order(page(w), "infra", "calibration", "Commit")
 
 
 if __name__ == "__main__":

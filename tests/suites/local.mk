@@ -10,4 +10,7 @@ ordeal_sim_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=main,--wrap=clock_wall_ns,--wrap=rng_fresh_seed \
 	-Wl,--wrap=readiness_quick,--wrap=plan_check_provider \
 	-Wl,--wrap=write,--wrap=fsync,--wrap=fdatasync,--wrap=rename
+check_PROGRAMS += test-months
+test_months_SOURCES = %D%/test-months.c
+test_months_LDADD = $(ordeal_LDADD)
 EXTRA_DIST += %D%/README.md %D%/record.py %D%/simulated.py %D%/kv/system.yaml %D%/kv/server

@@ -41,12 +41,10 @@ def make_week(w: World) -> None:
                            ("ledger", [noise] + [LOST] * (day >= 5))):
             w.append(f"{name}/server", "rebuilt\n")
             w.run(f"gate ci --system ./{name}", bugs=bugs)
-            # A finding vanishes only if later hunts inject its fault.
-            faults = " --nemesis pause" if name == "kv" else ""
-            w.run(f"hunt ./{name} --time 3m --no-shrink{faults}", bugs=bugs)
+            w.run(f"hunt ./{name} --time 3m --no-shrink", bugs=bugs)
         if day < 6:
             next_day(w)
-    w.run("gate release-gate --system ./kv")
+    w.run("gate release-gate --system ./kv --budget 9h")
     w.run("gate ci --system ./locks", failover_ms=0)
 
 
@@ -85,36 +83,29 @@ def release_suite(w: World, *faults: str) -> None:
     w.write("rows.yaml", w.load("rows.yaml") | {"release": True})
 
 
-def a_finding_vanishes_only_if_another_build_passes_its_row(w: World) -> None:
+def a_finding_is_open_until_another_build_passes_its_retests(w: World) -> None:
     release_suite(w, "pause", "kill")
     w.run(ROWS, 1, bugs=[STALE])
-    expect(w, "No", "new")
-    w.run(ROWS, 0)
-    expect(w, "Not yet", "open", says="the build has not changed")
+    expect(w, "No", "open")
+    for _ in range(15):
+        w.run(ROWS + " --only with-pause", 0)
+    expect(w, "No", "open", says="This build has failed")
     w.rebuild()
-    release_suite(w, "kill")
+    w.run(ROWS + " --only with-pause", 0)
+    expect(w, "Not yet", "open", says="0 of the 4 passes")
     w.run(ROWS, 0)
-    expect(w, "Not yet", "open", says="passed its rows")
-    release_suite(w, "pause", "kill")
-    w.run(ROWS, 0)
-    expect(w, "Yes", "vanished")
+    expect(w, "Yes", "fixed")
+    shutil.rmtree(w.home / "runs/findings")
+    expect(w, "Yes", "fixed")
+    assert not w.paths("runs/findings")
 
 
-def a_hunt_rules_out_only_what_it_could_find(w: World) -> None:
+def a_hunt_without_retests_closes_nothing(w: World) -> None:
     w.run(HUNT + "pause", 1, bugs=[STALE])
-    expect(w, "No", "new")
+    expect(w, "No", "open")
     w.rebuild()
-    w.run(HUNT + "kill", 0)
-    expect(w, "Not yet", "open", says="workload and faults")
     w.run(HUNT + "pause", 0)
-    expect(w, "Not yet", "vanished", says="no release suite")
-
-
-def a_rare_finding_outlasts_a_short_hunt(w: World) -> None:
-    w.run(HUNT + "pause --time 60m --max-findings 1", 1, bugs=[STALE | {"probability": 0.03}])
-    w.rebuild()
-    w.run(HUNT + "pause --time 1m", 0)
-    expect(w, "Not yet", "open", says="too short")
+    expect(w, "Not yet", "open", says="An earlier finding is still open")
 
 
 def only_a_whole_release_suite_of_the_newest_build_says_yes(w: World) -> None:
@@ -137,7 +128,7 @@ def a_known_finding_allows_a_release_and_stays_text(w: World) -> None:
     release_suite(w, "pause", "kill")
     w.write("kv/known-findings.yaml", [{"signature": "fatal_log: *", "link": "javascript:x"}])
     w.run(ROWS, 0, bugs=[bug(f"fatal_log: {MARKUP}", "pause")])
-    page = expect(w, "Yes", "known", says=MARKUP)
+    page = expect(w, "Yes", "accepted", says=MARKUP)
     assert "<img" not in page and 'href="javascript' not in page
 
 
@@ -166,7 +157,7 @@ def an_unreadable_gate_withdraws_a_yes(w: World) -> None:
     expect(w, "Not yet", "Not yet", says="A later gate or hunt cannot be read")
     w.run("gate ci --system ./kv", 1, bugs=[STALE])
     w.last("runs/gates/ci-*/gate.json").write_text("{")
-    expect(w, "Not yet", "No", "run", "run")
+    expect(w, "Not yet", "No", "open", "run", "run")
 
 
 def pages_and_terminal_agree_on_what_was_not_tested(w: World) -> None:
@@ -194,7 +185,7 @@ def other_knobs_get_their_own_answer(w: World) -> None:
     w.run(ROWS, 1, bugs=[LOST])
     knobs = "--knob sync=extra --knob batch=2"
     assert knobs in w.run(f"{ROWS} {knobs}", 0).out
-    expect(w, "No", "new", "Yes", says=f"kv with {knobs}")
+    expect(w, "No", "open", "Yes", says=f"kv with {knobs}")
     gate = w.last("runs/gates/rows-*")
     for report in ((gate / "summary.md").read_text(), (gate / "junit.xml").read_text(),
                    *(fetch(w.home / "runs", path) for path in ("/gates", f"/gates/{gate.name}/"))):
@@ -202,10 +193,10 @@ def other_knobs_get_their_own_answer(w: World) -> None:
     knobs = "--knob batch=2 --knob sync=extra"
     w.write("one.yaml", scenario("one", "kill"))
     w.run(f"run ./one.yaml {knobs}", 1, bugs=[LOST])
-    expect(w, "No", "new", "No", "run")
+    expect(w, "No", "open", "No", "run")
     assert knobs in w.run(f"{HUNT}pause {knobs}", 1, bugs=[STALE]).out.splitlines()[-1]
     assert f"and {knobs}" in w.last("runs/hunts/kv-*/report.html").read_text()
-    expect(w, "No", "new", "No", "run", "new")
+    expect(w, "No", "open", "No", "open", "run")
 
 
 def a_plain_run_withdraws_a_yes(w: World) -> None:
@@ -215,30 +206,28 @@ def a_plain_run_withdraws_a_yes(w: World) -> None:
     w.run(ROWS, 0)
     w.write("one.yaml", scenario("meant", "kill") | {"expect": "linearizable"})
     w.run("run ./one.yaml", 1, bugs=[LOST])
-    expect(w, "Yes", "vanished")
+    expect(w, "Yes", "fixed")
     w.write("one.yaml", scenario("by-hand", "kill"))
     w.run("run ./one.yaml", 1, bugs=[LOST])
-    expect(w, "No", "run", "open", says='">by-hand</a> <span class="why">')
+    expect(w, "No", "fixed", "run", says='">by-hand</a> <span class="why">')
     w.run(ROWS, 0)
-    expect(w, "No", "run", "open")
+    expect(w, "No", "fixed", "run")
     w.rebuild()
     w.run(ROWS, 0)
-    expect(w, "Yes", "vanished")
+    expect(w, "Yes", "fixed")
     w.run("run ./one.yaml", 1, bugs=[LOST])
     w.write("kv/known-findings.yaml", [{"signature": LOST["signature"], "link": "issue-1"}])
     w.run(ROWS, 0, bugs=[LOST])
-    expect(w, "Yes", "known")
+    expect(w, "Yes", "accepted")
 
 
 def a_whole_gate_inherits_findings(w: World) -> None:
     release_suite(w, "pause", "kill")
     for option in "--part 1/2", "--only with-kill":
         w.run(f"{ROWS} {option}", 1, bugs=[bug(LOST["signature"])])
-        w.run(ROWS, 0)
-        expect(w, "Not yet", "open", says="the build has not changed")
-        w.rebuild()
-        w.run(ROWS, 0)
-        expect(w, "Yes", "vanished")
+        w.run(ROWS, 1)
+        expect(w, "No", "open", says="this build has the bug")
+        shutil.rmtree(w.home / "runs")
 
 
 def a_filter_is_shown_and_hides_no_whole_gate(w: World) -> None:
@@ -265,8 +254,8 @@ def what_has_no_row_is_named(w: World) -> None:
 
 
 def main() -> int:
-    tests = [a_finding_vanishes_only_if_another_build_passes_its_row,
-             a_hunt_rules_out_only_what_it_could_find, a_rare_finding_outlasts_a_short_hunt,
+    tests = [a_finding_is_open_until_another_build_passes_its_retests,
+             a_hunt_without_retests_closes_nothing,
              only_a_whole_release_suite_of_the_newest_build_says_yes,
              a_known_finding_allows_a_release_and_stays_text, a_canary_is_no_violation,
              gaps_and_damage_are_visible, an_unreadable_gate_withdraws_a_yes,

@@ -106,56 +106,28 @@ findings_plain(struct buf *out, const char *before, const char *text)
     text_plain(out, text, strlen(text));
 }
 
-/* A JSON string is a quoted YAML string, once a few characters that YAML
- * forbids or takes for line breaks are escaped. */
-static void
-findings_put_quoted(struct buf *out, const char *text)
-{
-    static const char *const escapes[][2] = {{"\xef\xbf\xbe", "\\uFFFE"},
-                                             {"\xef\xbf\xbf", "\\uFFFF"},
-                                             {"\xef\xbb\xbf", "\\uFEFF"},
-                                             {"\xe2\x80\xa8", "\\u2028"},
-                                             {"\xe2\x80\xa9", "\\u2029"}};
-    json_auto_t *string = json_string(text);
-    CLEANUP_FREE char *quoted = json_dumps(string, JSON_ENCODE_ANY);
-    CLEANUP(buf_release) struct buf yaml = {.max = 2 * strlen(quoted)};
-
-    for (const char *at = quoted; *at != '\0';) {
-        size_t i = 0;
-
-        while (i < ARRAY_LEN(escapes) && strncmp(at, escapes[i][0], 3) != 0)
-            i++;
-        if (i < ARRAY_LEN(escapes))
-            buf_puts(&yaml, escapes[i][1]);
-        else
-            buf_append(&yaml, at, 1);
-        at += i < ARRAY_LEN(escapes) ? 3 : 1;
-    }
-    findings_plain(out, "", buf_text(&yaml));
-}
-
 void
 findings_hint(struct buf *out, const struct gate_state *state)
 {
     const char *file = state->plan.known_file;
-    bool begun = false;
+    CLEANUP(strings_release) struct strings signatures = {0};
 
-    FOR_EACH (item, state->findings) {
-        if (file == NULL || item->state != FINDING_NEW)
-            continue;
-        if (!begun) {
-            findings_plain(out, "To accept a new finding, add it to ", file);
-            buf_puts(out, state->merged.count == 0
-                              ? ":\n"
-                              : ", and merge with --known and that file:\n");
-        }
-        begun = true;
-        buf_puts(out, "- {signature: ");
-        findings_put_quoted(out, item->signature);
-        if (strchr(item->signature, '*') != NULL)
-            buf_puts(out, ", exact: true");
-        buf_puts(out, ", link: \"URL of its issue\"}\n");
-    }
+    FOR_EACH (item, state->findings)
+        if (file != NULL && item->state == FINDING_NEW)
+            strings_add(&signatures, item->signature);
+    FOR_EACH (f, state->tracked.findings)
+        if (tracked_blocks(f) &&
+            (state->plan.scope.release || f->obstacle != NULL))
+            strings_add_all(&signatures, &f->signatures);
+    if (signatures.count == 0)
+        return;
+    findings_plain(out, "To accept a finding, add it to ",
+                   file ?: "a file for --known");
+    buf_puts(out, state->merged.count == 0
+                      ? ":\n"
+                      : ", and merge with --known and that file:\n");
+    FOR_EACH (signature, signatures)
+        tracked_put_entry(out, signature);
 }
 
 struct strings

@@ -8,6 +8,7 @@
 #include "harness/suites/gate/gate.h"
 #include "harness/suites/gate/live.h"
 #include "harness/suites/gate/state.h"
+#include "harness/suites/gate/tracking/tracker.h"
 
 /* The files of an attempt: the row's number, and the attempt's from 1. */
 #define GATE_STEM_FORMAT "row-%03" PRId64 "-%zu"
@@ -18,13 +19,22 @@ struct gate {
     struct pool pool;
     struct gate_state *state;
     struct known known;
+    struct tracker tracker;
     int64_t opened_ns; /* wall clock */
     struct gate_live live;
     bool told_of_signal, checked_system;
+    bool only_reevaluates; /* it had finished, and no row needs a run */
 };
 
 /* Sets directory, pool, state and known findings, of a new or resumed gate. */
 int gate_open(struct gate *g, struct error *err);
+void gate_close(struct gate *g);
+
+/* Updates the record of findings, and the state's view of it. */
+void gate_track(struct gate *g, enum tracker_step step);
+
+/* Retests findings before or after the rows, if the suite is one that does. */
+void gate_retest(struct gate *g, bool first);
 
 /* Adds a record for each attempt that the ledger lacks, and for a finished hunt
  * that had no ledger. */

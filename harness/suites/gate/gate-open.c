@@ -241,6 +241,7 @@ gate_open_old(struct gate *g, const char *resume, int64_t budget_ns,
     } else {
         g->pool.zero_ns -= g->state->spent_ns;
     }
+    g->only_reevaluates = g->state->progress == GATE_FINISHED && budget_ns == 0;
     g->state->progress = GATE_RUNNING;
     g->state->outcome.ended = false;
     string_set(&g->state->stale, NULL);
@@ -300,5 +301,6 @@ gate_open(struct gate *g, struct error *err)
     if (o->resume != NULL)
         gate_check_sources(g);
     gate_save(g);
+    g->only_reevaluates &= gate_state_next(g->state) == NULL;
     return 0;
 }

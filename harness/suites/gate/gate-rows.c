@@ -239,6 +239,8 @@ gate_run_rows(struct gate *g)
     gate_live_begin(&g->live, g->options->quiet);
     g->live.label = gate_lane_label;
     gate_announce_duration(g);
+    gate_retest(g, true);
     pool_run(&g->pool, &ops, g);
+    gate_retest(g, false);
     gate_live_end(&g->live);
 }

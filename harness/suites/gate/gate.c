@@ -19,8 +19,9 @@
 #include "harness/suites/gate/results.h"
 
 static enum run_status
-gate_update(struct gate *g)
+gate_update(struct gate *g, enum tracker_step step)
 {
+    gate_track(g, step);
     if (g->state->merged.count == 0)
         g->state->spent_ns = pool_spent_ns(&g->pool);
     return gate_update_results(g->state, &g->pool.ledger, &g->known,
@@ -32,7 +33,7 @@ gate_save(struct gate *g)
 {
     struct error err = {0};
 
-    gate_update(g);
+    gate_update(g, TRACK_TRIALS);
     if (gate_state_save(g->dir, g->state, &err) < 0)
         log_warning("gate", "%s, continuing", err.text);
 }
@@ -45,9 +46,10 @@ gate_mark_stale(struct gate *g, char *why)
     g->pool.stopping = true;
 }
 
-static void
+void
 gate_close(struct gate *g)
 {
+    tracker_release(&g->tracker);
     gate_state_free_p(&g->state);
     known_release(&g->known);
     pool_release(&g->pool);
@@ -157,6 +159,7 @@ static int
 gate_conclude(struct gate *g, enum run_status status, struct error *err)
 {
     g->state->outcome = gate_outcome_of(status);
+    gate_track(g, TRACK_END);
     if ((!gate_has_claims(g->state) ||
          claims_update(g->state, g->options->tests, err) == 0) &&
         gate_state_save(g->dir, g->state, err) == 0 &&
@@ -205,7 +208,7 @@ gate_run(const struct gate_options *options, enum run_status *ret,
      * configure a system in different ways. */
     if (g.pool.ledger.count > MAX(earlier_count, 1))
         gate_check_builds(&g);
-    *ret = gate_update(&g);
+    *ret = gate_update(&g, TRACK_ALL);
     if (g.pool.failure.kind == ERROR_ENVIRONMENT)
         *ret = run_status_worst(*ret, STATUS_INFRA);
     g.state->progress =
@@ -217,11 +220,14 @@ gate_run(const struct gate_options *options, enum run_status *ret,
 
 int
 gate_judge_merge(const struct gate_options *options, const char *dir,
-                 struct gate_state *state, enum run_status *ret,
-                 struct error *err)
+                 struct gate_state *state, struct tracker *tracker,
+                 enum run_status *ret, struct error *err)
 {
     CLEANUP(gate_close)
-    struct gate g = {.options = options, .dir = xstrdup(dir), .state = state};
+    struct gate g = {.options = options,
+                     .dir = xstrdup(dir),
+                     .state = state,
+                     .tracker = *tracker};
     CLEANUP_FREE char *known = xasprintf("%s/" KNOWN_FILE, dir);
 
     pool_init(&g.pool, options->runner);
@@ -230,6 +236,6 @@ gate_judge_merge(const struct gate_options *options, const char *dir,
         return -1;
     if (state->hunt != NULL)
         gate_hunt_describe(state->hunt, &(struct error){0});
-    *ret = gate_update(&g);
+    *ret = gate_update(&g, TRACK_ALL);
     return gate_conclude(&g, *ret, err);
 }

@@ -77,11 +77,12 @@ int gate_run(const struct gate_options *options, enum run_status *ret,
              struct error *err);
 
 struct gate_state;
+struct tracker;
 
 /* The same for a directory in which a merge has joined ledgers and known
- * findings. Takes the state. */
+ * findings. Takes the state, and the content of the tracker. */
 int gate_judge_merge(const struct gate_options *options, const char *dir,
-                     struct gate_state *state, enum run_status *ret,
-                     struct error *err);
+                     struct gate_state *state, struct tracker *tracker,
+                     enum run_status *ret, struct error *err);
 
 #endif

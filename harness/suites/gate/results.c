@@ -18,6 +18,7 @@ gate_verdict_plan(const struct gate_state *state)
 {
     struct gate_verdict_plan p = {
         .plan = {.release = state->plan.scope.release,
+                 .earlier = tracked_release_status(&state->tracked),
                  .whole = state->plan.scope.whole,
                  .all_workloads = state->plan.scope.whole &&
                                   gate_state_count(state, ROW_SKIPPED) == 0,
@@ -241,43 +242,71 @@ results_show_row(struct gate_row *row, const struct verdict_result *r,
     }
 }
 
+/* All retests of a scenario share a row. */
 static struct gate_row *
-results_calibration_row(struct gate_state *state, const struct ledger_trial *t)
+results_unplanned_row(struct gate_state *state, const struct ledger *l,
+                      const struct ledger_trial *t)
 {
     const struct gate_row *last = &(struct gate_row){0};
     struct gate_row *added;
 
     FOR_EACH (row, state->rows) {
-        if (gate_row_attempt_of(row, t) != NULL)
+        const struct ledger_trial *shown =
+            ledger_find(l, gate_row_attempt(row)->trial);
+
+        if (gate_row_attempt_of(row, t) != NULL ||
+            (shown != NULL && string_is(shown->stored, t->stored)))
             return row;
         last = row;
     }
     added = LIST_NEW(state->rows);
-    *added = (struct gate_row){.number = last->number + 1,
-                               .scenario = xstrdup("calibration"),
-                               .system = xstrdup(last->system ?: ""),
-                               .workload = xstrdup(t->workload ?: ""),
-                               .provider = xstrdup(last->provider ?: ""),
-                               .blocking = true,
-                               .calibration = true};
+    *added = (struct gate_row){
+        .number = last->number + 1,
+        .scenario = t->stored == NULL
+                        ? xstrdup("calibration")
+                        : xasprintf("%s-%s",
+                                    t->purpose == PURPOSE_RETEST ? "retest"
+                                                                 : "regression",
+                                    t->scenario ?: ""),
+        .system = xstrdup(last->system ?: ""),
+        .workload = xstrdup(t->workload ?: ""),
+        .provider = xstrdup(last->provider ?: ""),
+        .window_ns = t->stored == NULL ? 0 : t->window_ns,
+        .blocking = true,
+        .calibration = true};
     return added;
 }
 
-/* A calibration is in no plan. It gets a row if it has found something. */
+/* Calibrations and retests are in no plan. A row lists their failures, and has
+ * the result of the first of the worst. */
 static void
-results_show_calibration(struct gate_state *state, const struct ledger_trial *t,
-                         const struct known *known)
+results_show_unplanned(struct gate_state *state, const struct ledger *l,
+                       const struct ledger_trial *t, const struct known *known)
 {
     bool is_new = verdict_of_trial(t, NULL, known).status == STATUS_VIOLATION;
-    const struct verdict_result result = {.trial = t,
-                                          .status = is_new ? STATUS_VIOLATION
-                                                           : STATUS_PASSED,
-                                          .known = !is_new};
-    struct gate_row *row = results_calibration_row(state, t);
+    const struct verdict_result result = {
+        .trial = t,
+        .status = is_new ? STATUS_VIOLATION : STATUS_PASSED,
+        .known = !is_new && ledger_trial_violates(t)};
+    struct gate_row *row = results_unplanned_row(state, l, t);
 
+    if (!row->outcome.ended || ledger_trial_violates(t))
+        results_show_trial(row, NULL, t);
+    if (row->outcome.ended &&
+        (result.status == row->outcome.status ? result.known <= row->known
+                                              : !is_new))
+        return;
     row->state = ROW_DONE;
-    results_show_trial(row, NULL, t);
     results_set_outcome(row, &result);
+}
+
+static bool
+results_needs_row(const struct ledger_trial *t)
+{
+    if (ledger_trial_is_retest(t))
+        return ledger_trial_violates(t) ||
+               (t->state == LEDGER_FINISHED && t->status == STATUS_PASSED);
+    return t->purpose == PURPOSE_CALIBRATION && ledger_trial_violates(t);
 }
 
 /* ---- what was not tested ---- */
@@ -337,14 +366,16 @@ gate_update_results(struct gate_state *state, const struct ledger *l,
     CLEANUP(verdict_release) struct ledger_verdict v = {0};
 
     verdict_decide(l, &p.plan, known, &v);
+    FOR_EACH (row, state->rows)
+        row->outcome.ended &= !row->calibration;
     for (size_t i = 0; i < l->count; i++) {
         const struct ledger_trial *t = l->trials[i];
         const struct verdict_row *planned = verdict_row_of(&p.plan, t);
 
         if (planned != NULL)
             results_show_trial(state->rows.items[planned - p.rows], planned, t);
-        else if (t->purpose == PURPOSE_CALIBRATION && ledger_trial_violates(t))
-            results_show_calibration(state, t, known);
+        else if (results_needs_row(t))
+            results_show_unplanned(state, l, t, known);
     }
     for (size_t i = 0; i < p.plan.row_count; i++)
         results_show_row(state->rows.items[i], &v.rows[i], v.build_change,

@@ -35,6 +35,7 @@ enum screen_part {
     SCREEN_PROMISES,
     SCREEN_UNTESTED,
     SCREEN_FINDINGS,
+    SCREEN_TRACKED,
     SCREEN_HINT,
     SCREEN_SUSPECTS,
     SCREEN_HELD,
@@ -332,7 +333,9 @@ gate_screen(struct buf *out, const struct gate_state *state, const char *dir,
         [SCREEN_PROMISES] = {.optional = true},
         [SCREEN_UNTESTED] = {.weight = 1},
         [SCREEN_FINDINGS] = {.weight = 3},
-        [SCREEN_HINT] = {.optional = true},
+        [SCREEN_TRACKED] = {.weight = 3},
+        /* Without it, nothing would say how to unblock the release. */
+        [SCREEN_HINT] = {.optional = !state->plan.scope.release, .weight = 3},
         [SCREEN_SUSPECTS] = {.weight = 1},
         [SCREEN_GAPS] = {.weight = 2},
         [SCREEN_COUNTS] = {.weight = 1},
@@ -354,6 +357,8 @@ gate_screen(struct buf *out, const struct gate_state *state, const char *dir,
     promises_text(screen_begin(&v, SCREEN_PROMISES), state, width);
     promises_put_untested(screen_begin(&v, SCREEN_UNTESTED), state, v.brief);
     findings_text(screen_begin(&v, SCREEN_FINDINGS), state);
+    tracked_text(screen_begin(&v, SCREEN_TRACKED), &state->tracked, true,
+                 SCREEN_LABEL_WIDTH);
     findings_hint(screen_begin(&v, SCREEN_HINT), state);
     suspects_text(screen_begin(&v, SCREEN_SUSPECTS), state->suspects,
                   SCREEN_LABEL_WIDTH);

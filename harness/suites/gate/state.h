@@ -11,6 +11,7 @@
 #ifndef ORDEAL_HARNESS_GATE_STATE_H
 #define ORDEAL_HARNESS_GATE_STATE_H
 
+#include "artifacts/tracked/tracked.h"
 #include "harness/suites/gate/calibration.h"
 #include "harness/suites/gate/matrix.h"
 #include "harness/suites/gate/part.h"
@@ -169,6 +170,8 @@ struct gate_state {
     /* The view. */
     struct gate_outcome outcome;
     LIST_OF(struct gate_finding) findings;
+    struct tracked
+        tracked; /* of all nights; the tracker renews it before each verdict */
     LIST_OF(struct gate_promise) promises;
     LIST_OF(struct gate_claim) claims;
     json_t *suspects; /* for artifacts/suspects.h */

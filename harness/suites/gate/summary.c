@@ -141,6 +141,7 @@ gate_summary(struct buf *out, const struct gate_state *state, const char *dir)
         buf_puts(out, "\n");
     }
     never_ran_put_parts(out, saved, "\n- ", text_markdown);
+    tracked_markdown(out, &state->tracked);
     if (state->promises.count > 0 || state->findings.count > 0) {
         promises_markdown(out, state);
         findings_markdown(out, state);

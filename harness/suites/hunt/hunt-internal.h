@@ -14,6 +14,7 @@
 #include "artifacts/hunt/report.h"
 #include "harness/suites/gate/live.h"
 #include "harness/suites/gate/roles.h"
+#include "harness/suites/gate/tracking/tracker.h"
 #include "harness/suites/hunt/focus/focus.h"
 #include "harness/suites/hunt/pairs.h"
 #include "harness/suites/hunt/state.h"
@@ -25,6 +26,7 @@ struct hunt {
     struct hunt_state state;
     struct catalogue catalogue;
     struct known known;
+    struct tracker tracker;
     struct subject subject;
     struct swarm swarm;
     struct rng rng;
@@ -88,6 +90,12 @@ hunt_draft_of(const struct lane *lane)
 
 int hunt_open(struct hunt *h, struct error *err); /* new or resumed */
 void hunt_close(struct hunt *h);
+
+/* ---- tracking/hunt-findings.c ---- */
+
+/* Updates the record of findings, and the state's view of it. */
+void hunt_track(struct hunt *h, enum tracker_step step);
+void hunt_retest(struct hunt *h);
 
 /* ---- save.c; a failure stops the pool ---- */
 

@@ -200,6 +200,7 @@ hunt_search(struct hunt *h)
     /* Emulated machines that share a CPU miss their own timeouts. */
     h->pool.governor.greedy = (h->subject.provider->traits & NODE_MACHINE) == 0;
     h->pool.governor.allowed += h->pool.governor.greedy;
+    hunt_retest(h);
     pool_run(&h->pool, &ops, h);
     focus_release(&h->focus);
 }

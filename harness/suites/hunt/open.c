@@ -305,6 +305,7 @@ hunt_open(struct hunt *h, struct error *err)
 void
 hunt_close(struct hunt *h)
 {
+    tracker_release(&h->tracker);
     hunt_close_subject(h);
     catalogue_release(&h->catalogue);
     state_sweep_release(&h->sweeps.memory);

@@ -207,8 +207,10 @@ void
 hunt_count_trials(struct hunt *h, const struct lane *lane)
 {
     CLEANUP(strings_release) struct strings bundles = {0};
+    size_t finding_count = h->state.findings.count;
     const struct ledger_trial *t;
 
+    hunt_track(h, TRACK_TRIALS);
     while ((t = hunt_advance_cursor(h->state.ledger, &h->pool.ledger)) !=
            NULL) {
         hunt_count_trial(h, t,
@@ -223,6 +225,8 @@ hunt_count_trials(struct hunt *h, const struct lane *lane)
     }
     hunt_prune_recordings(h, false);
     hunt_save(h);
+    if (h->state.findings.count != finding_count)
+        hunt_track(h, TRACK_ALL);
     FOR_EACH (bundle, bundles)
         hunt_move_to_place(h, bundle);
 }

@@ -91,4 +91,5 @@ hunt_end_shrink(struct hunt *h, const struct lane *lane)
     h->state.shrink_ms += ms;
     hunt_regroup(h, NULL);
     hunt_save_all(h);
+    hunt_track(h, TRACK_ALL);
 }

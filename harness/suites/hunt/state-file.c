@@ -212,7 +212,7 @@ static const struct schema state_schema = SCHEMA(
     MEMBER_CUSTOM(calibration, state_load_calibration, state_save_calibration),
     MEMBER_STRUCT(lanes, lanes_schema), MEMBER(aimed_faults),
     MEMBER_DICT(knobs, knob_schema), MEMBER_DICT(variants, named_text_schema),
-    MEMBER_SPARSE(shrink_ms), MEMBER_SPARSE(merged),
+    MEMBER_SPARSE(shrink_ms), MEMBER_SPARSE(merged), MEMBER_TRACKED(tracked),
     MEMBER_CUSTOM(gaps, state_load_gaps, state_save_gaps), MEMBER(never_ran),
     MEMBER_LIST(properties, exposure_item_schema, .sparse = true),
     MEMBER_SPARSE(all_workloads), MEMBER(no_fault_tested),

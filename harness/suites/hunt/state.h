@@ -12,6 +12,7 @@
 #ifndef ORDEAL_HARNESS_HUNT_STATE_H
 #define ORDEAL_HARNESS_HUNT_STATE_H
 
+#include "artifacts/tracked/tracked.h"
 #include "harness/suites/crash-states/state-sweep.h"
 #include "harness/suites/hunt/catalogue.h"
 #include "harness/suites/hunt/hunt.h"
@@ -163,6 +164,7 @@ struct hunt_state {
 
     LIST_OF(struct hunt_finding) findings;
     int64_t merged; /* findings that are gone; their numbers are not reused */
+    struct tracked tracked; /* the findings of all gates and hunts */
     LIST_OF(struct hunt_problem) problems;
     struct texts variants;        /* places, by signatures and kinds of fault */
     struct texts suspect_bundles; /* places, by signature */

@@ -14,7 +14,7 @@
  * each that does. */
 #define FIX_UNCOUNTED_MAX 5u
 
-static int64_t
+int64_t
 fix_confirmed(const struct ledger_trial *t, const char *kind)
 {
     int64_t count = 0;

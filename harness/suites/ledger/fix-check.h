@@ -17,6 +17,9 @@
 
 #define FIX_CONFIDENCE_PERCENT 99
 
+/* Returns how many faults of this kind the trial has confirmed. */
+int64_t fix_confirmed(const struct ledger_trial *t, const char *kind);
+
 /* Adds a run with a verdict to the measurement. */
 void fix_measure(struct failure_rate *rate, const struct ledger_trial *t,
                  bool failed);

@@ -594,6 +594,8 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     if (plan->strict && suspects_fail_strict(l, plan, known))
         v.status = STATUS_VIOLATION;
     missing_reopen_rows(&v, plan);
+    if (plan->release)
+        v.status = run_status_worst(v.status, plan->earlier);
     *ret = v;
 }
 

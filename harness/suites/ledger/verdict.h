@@ -16,6 +16,7 @@
  * 6. It is 'insufficient' if a promise was never at risk (exposure.h).
  * 7. A whole suite, or that of a release, is 'insufficient' if it has no row
  *    for a class of faults that the system declares.
+ * 8. A release does not pass while an earlier finding is open.
  *
  * Threads: any.
  */
@@ -54,8 +55,9 @@ struct verdict_plan {
     const struct verdict_row *rows; /* by rising number */
     size_t row_count;
     bool release;
-    bool faults;         /* its search was asked for some */
-    bool unfinished;     /* its search or its repeats were interrupted */
+    enum run_status earlier; /* what the open findings allow a release */
+    bool faults;             /* its search was asked for some */
+    bool unfinished;         /* its search or its repeats were interrupted */
     bool stalled;        /* the system did not fail over in its calibration */
     bool aimed;          /* its search aimed faults at the primary */
     bool all_workloads;  /* of the system have their turn */

@@ -39,7 +39,8 @@ gates_add_row(struct merge *m, const struct merge_part *p,
     FOR_EACH (attempt, row->attempts) {
         CLEANUP_FREE char *written = TAKE(attempt->bundle);
 
-        string_set(&attempt->bundle, merge_part_locate(p, written, &m->arena));
+        string_set(&attempt->bundle,
+                   leftovers_locate(p->dir, written, &m->arena));
     }
     LIST_ADD(state->rows, row);
 }
@@ -74,6 +75,7 @@ merge_gates(struct merge *m, const char *hunt_dir, enum run_status *ret,
     const struct gate_options options = {.runner = m->options->runner,
                                          .as_json = m->options->as_json};
     struct gate_state *state = gate_state_load(m->model->dir, err);
+    struct tracker tracker;
 
     if (state == NULL)
         return -1;
@@ -98,5 +100,6 @@ merge_gates(struct merge *m, const char *hunt_dir, enum run_status *ret,
     state->plan.strict = m->strict;
     state->progress = GATE_FINISHED;
     state->merged = m->summary;
-    return gate_judge_merge(&options, m->dir, state, ret, err);
+    tracker = merge_records(m);
+    return gate_judge_merge(&options, m->dir, state, &tracker, ret, err);
 }

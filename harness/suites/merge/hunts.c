@@ -182,6 +182,8 @@ merge_hunts(struct merge *m, bool silent, enum run_status *ret,
     merge_join_states(m, &h);
     h.state.parts = part_summary_to_json(&m->summary);
     h.pool.zero_ns = pool_now_ns(&h.pool) - h.state.spent_ms * NS_PER_MS;
+    h.tracker = merge_records(m);
+    hunt_track(&h, TRACK_ALL);
     hunt_drop_duplicates(&h);
     merge_copy_evidence(&h);
     hunt_regroup(&h, NULL);

@@ -8,6 +8,8 @@
 #define ORDEAL_HARNESS_MERGE_MERGE_INTERNAL_H
 
 #include "harness/suites/gate/state.h"
+#include "harness/suites/gate/tracking/leftovers.h"
+#include "harness/suites/gate/tracking/tracker.h"
 #include "harness/suites/ledger/builds.h"
 #include "harness/suites/merge/merge.h"
 
@@ -57,6 +59,9 @@ struct merge {
     for (struct merge_part *p = (m)->parts; p < (m)->parts + (m)->part_count;  \
          p++)
 
+/* Returns a tracker that has joined the records of all parts. */
+struct tracker merge_records(struct merge *m);
+
 /* ---- search.c ---- */
 
 /* Adds the parts below the options' directories. CONFIG: there is none. */
@@ -82,10 +87,6 @@ struct digest merge_part_load_ledger(const struct merge_part *p,
  */
 bool merge_part_settle(const struct merge_part *p, struct ledger *l,
                        struct digest digest);
-
-/* Returns where a bundle is now: the part may have been moved. */
-const char *merge_part_locate(const struct merge_part *p, const char *bundle,
-                              struct arena *a);
 
 /* ---- admit.c ---- */
 

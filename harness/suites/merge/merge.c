@@ -6,6 +6,7 @@
 
 #include "artifacts/hunt/report.h"
 #include "base/file.h"
+#include "harness/suites/gate/page/commit.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/merge/merge-internal.h"
 
@@ -66,6 +67,31 @@ merge_write_known(struct merge *m, const struct known *given, struct error *err)
 
     return file_write_atomic(arena_printf(&m->arena, "%s/" KNOWN_FILE, m->dir),
                              text, strlen(text), 0644, err);
+}
+
+/* ---- the record of findings ---- */
+
+struct tracker
+merge_records(struct merge *m)
+{
+    struct tracker t = {0};
+
+    tracker_open(&t, m->dir, m->options->output,
+                 m->model->gate == NULL
+                     ? NULL
+                     : commit_find_checkout(&m->model->gate->plan));
+    MERGE_EACH_PART (p, m)
+        tracker_add_part(&t, p->dir, p == m->model);
+    /* A part that came without its record would lose its open findings. */
+    MERGE_EACH_PART (p, m)
+        if (p->gate != NULL &&
+            night_store_find_directory(&t.store, p->dir) == NULL)
+            FOR_EACH (f, p->gate->tracked.findings)
+                if (tracked_blocks(f) && !f->failed_now)
+                    strings_add(
+                        &t.store.damaged,
+                        arena_printf(&m->arena, "%s/../../" STORE_DIR, p->dir));
+    return t;
 }
 
 /* ---- the directory ---- */

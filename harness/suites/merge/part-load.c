@@ -68,18 +68,6 @@ part_copy_text(struct merge *m, const json_t *object, const char *key)
     return text == NULL ? NULL : arena_strdup(&m->arena, text);
 }
 
-static int64_t
-part_parse_utc(const char *text)
-{
-    struct tm tm = {0};
-    int64_t ns;
-
-    if (text == NULL || strptime(text, "%Y-%m-%dT%H:%M:%SZ", &tm) == NULL ||
-        __builtin_mul_overflow(timegm(&tm), NS_PER_S, &ns))
-        return 0;
-    return ns;
-}
-
 static const char *
 part_why_no_verdict(const struct merge_part *p, const json_t *state)
 {
@@ -127,69 +115,12 @@ merge_part_load(struct merge *m, struct merge_part *p)
     if (p->part.known != NULL)
         json_array_append(m->known_lists, p->part.known);
     if (p->part.started_ns == 0)
-        p->part.started_ns = part_parse_utc(p->started_at);
+        p->part.started_ns = leftovers_parse_utc(p->started_at);
     p->no_verdict = part_why_no_verdict(p, state);
     return HOLDS_PART;
 }
 
 /* ---- the trials ---- */
-
-const char *
-merge_part_locate(const struct merge_part *p, const char *bundle,
-                  struct arena *a)
-{
-    static const char *const places[] = {"", ("/" CALIBRATION_DIR), "/../.."};
-    const char *run = bundle == NULL ? NULL : strrchr(bundle, '/');
-    const char *scenario =
-        run == NULL ? NULL : memrchr(bundle, '/', (size_t)(run - bundle));
-
-    for (size_t i = 0; scenario != NULL && i < ARRAY_LEN(places); i++) {
-        CLEANUP_FREE char *moved =
-            xasprintf("%s%s%s", p->dir, places[i], scenario);
-        CLEANUP_FREE char *real =
-            path_exists(moved) ? realpath(moved, NULL) : NULL;
-
-        if (real != NULL)
-            return arena_strdup(a, real);
-    }
-    return bundle;
-}
-
-/* The run of a killed part may have ended by itself. It is read as a resumed
- * part would read it, but only its findings count. */
-static void
-part_settle_trial(const struct merge_part *p, struct ledger *l,
-                  struct ledger_trial t)
-{
-    CLEANUP(arena_release) struct arena a = {0};
-    CLEANUP_CLOSE int fd =
-        open(arena_printf(&a, "%s/%s.out", p->dir, t.stem ?: ""),
-             O_RDONLY | O_CLOEXEC);
-    int64_t offset = t.offset;
-    json_auto_t *first = lane_next_line(fd, &offset);
-    json_auto_t *last = lane_next_line(fd, &offset);
-    json_auto_t *manifest = NULL;
-
-    t.state = LEDGER_INTERRUPTED;
-    t.status = STATUS_INSUFFICIENT;
-    t.ended_ns = t.started_ns;
-    t.bundle = merge_part_locate(p, json_get_string(first, "bundle"), &a);
-    manifest = bundle_manifest(t.bundle);
-    if (manifest != NULL) {
-        ledger_trial_read(&t, manifest, &a);
-    } else if (json_get_is(last, "status", run_status_name(STATUS_VIOLATION))) {
-        /* The analysis is written before the manifest. */
-        json_auto_t *analysis = json_load_file(
-            arena_printf(&a, "%s/analysis.json", t.bundle ?: p->dir), 0, NULL);
-        const char *bundle = TAKE(t.bundle);
-
-        json_object_set(last, "findings",
-                        json_object_get(analysis, "findings"));
-        ledger_trial_read(&t, last, &a);
-        t.bundle = analysis == NULL ? NULL : bundle;
-    }
-    ledger_append(l, &t, NULL, &(struct error){0});
-}
 
 static bool
 part_ledger_shows(const struct ledger *l, const char *signature)
@@ -239,9 +170,7 @@ merge_part_settle(const struct merge_part *p, struct ledger *l,
     bool readable = digest.hex[0] != '\0';
     bool sealed = readable && strcmp(digest.hex, p->part.ledger.hex) == 0;
 
-    for (size_t i = 0; i < l->count; i++)
-        if (l->trials[i]->state == LEDGER_STARTED)
-            part_settle_trial(p, l, *l->trials[i]);
+    leftovers_settle(p->dir, l);
     if (!sealed)
         part_recover_findings(p, l);
     return p->finished ? sealed : readable;

@@ -80,7 +80,7 @@ trials_write(struct joint *j, const struct ledger_trial *from)
     /* A hunt moves or removes the bundle of each trial that it has seen end. */
     if ((t.purpose != PURPOSE_SEARCH && t.purpose != PURPOSE_OPTIONAL) ||
         !j->part->covers)
-        t.bundle = merge_part_locate(j->part, t.bundle, &j->ledger.arena);
+        t.bundle = leftovers_locate(j->part->dir, t.bundle, &j->ledger.arena);
     if (t.bundle != NULL && !j->part->covers)
         trials_note_violations(j, &t);
     if (!j->part->is_gate) {

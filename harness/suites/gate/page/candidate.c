@@ -2,7 +2,9 @@
 /*
  * What a gate tested, and how that differs from the last pass. That is the
  * newest passed gate of the same system beside this one. A gate of the same
- * suite is preferred; a part, or a gate with --only, is not a pass.
+ * suite is preferred; a part, or a gate with --only, is not a pass. While a
+ * finding is open, a later pass may have been luck, so the record of findings
+ * names the pass.
  */
 #include "config.h"
 
@@ -10,6 +12,7 @@
 
 #include "artifacts/page/html.h"
 #include "base/file.h"
+#include "base/text/quote.h"
 #include "harness/suites/gate/page/commit.h"
 #include "harness/suites/gate/page/page.h"
 #include "harness/suites/ledger/builds.h"
@@ -33,13 +36,29 @@ last_pass_release(struct last_pass *last)
 
 /* ---- the last pass ---- */
 
+/* Returns the open finding that may be oldest, or NULL. */
+static const struct tracked_finding *
+last_pass_limit(const struct gate_state *now)
+{
+    const struct tracked_finding *oldest = NULL;
+
+    FOR_EACH (f, now->tracked.findings)
+        if (tracked_blocks(f) &&
+            (oldest == NULL ||
+             strcmp(f->good_at ?: "", oldest->good_at ?: "") < 0))
+            oldest = f;
+    return oldest;
+}
+
 static bool
 last_pass_fits(const struct gate_state *old, const struct gate_state *now)
 {
+    const struct tracked_finding *open = last_pass_limit(now);
+
     if (old == NULL || !gate_outcome_is(old->outcome, STATUS_PASSED) ||
         old->plan.only != NULL || old->plan.part.count > 0 ||
         old->rows.count == 0 || now->rows.count == 0 ||
-        strcmp(old->started_at, now->started_at) > 0)
+        strcmp(old->started_at, open == NULL ? now->started_at : open->good_at ?: "") > 0)
         return false;
     return string_is(old->rows.items[0]->system, now->rows.items[0]->system);
 }
@@ -201,8 +220,6 @@ candidate_put_changes(const struct gate_page *p, const struct last_pass *last,
     CLEANUP(ledger_release) struct ledger ledger = {0};
     CLEANUP(builds_release) struct builds old = {0};
     CLEANUP(strings_release) struct strings changes = {0};
-    CLEANUP(strings_release)
-    struct strings commits = commit_log_since(is, was->commit.id);
 
     if (ledger_join(&ledger, path, &(struct error){0}) == 0)
         old = candidate_builds(&ledger);
@@ -217,11 +234,63 @@ candidate_put_changes(const struct gate_page *p, const struct last_pass *last,
                          knobs ?: "default");
     candidate_add_change(&changes, "Ordeal", last->state->ordeal,
                          p->state->ordeal);
+    candidate_put_list(p->out, "changed since", &changes);
+}
+
+void
+gate_page_put_commit(const struct gate_page *p)
+{
+    buf_puts(p->out, "<p id=\"commit\">Commit ");
+    if (p->state->plan.commit.id == NULL)
+        buf_puts(p->out, "unknown: no git checkout, and no $ORDEAL_COMMIT");
+    else
+        candidate_put_commit(p->out, &p->state->plan.commit);
+    buf_puts(p->out, "</p>\n");
+}
+
+/* 'dir' may be NULL: a CI job keeps the record of findings, but no gates. */
+static void
+candidate_put_pass(const struct gate_page *p, const char *dir,
+                   const char *started_at, const struct gate_commit *commit)
+{
+    CLEANUP(strings_release)
+    struct strings commits = commit_log_since(&p->state->plan, commit->id);
+
+    gate_page_put_link(p, dir, started_at);
+    if (commit->id != NULL) {
+        buf_puts(p->out, ", at ");
+        candidate_put_commit(p->out, commit);
+    }
+    if (last_pass_limit(p->state) != NULL)
+        buf_puts(
+            p->out,
+            " <span class=\"dim\">(later passes may have been luck)</span>");
+    buf_puts(p->out, "</dd>\n");
     candidate_put_list(p->out,
                        commits.count < COMMIT_LOG_MAX ? "commits since"
                                                       : "newest commits",
                        &commits);
-    candidate_put_list(p->out, "changed since", &changes);
+}
+
+static void
+candidate_put_bisect(struct buf *out, const struct tracked_finding *f)
+{
+    const char *const words[][2] = {
+        {"", f->scenario},
+        {" --signature", f->signatures.count == 1 ? f->signature : NULL},
+        {" --good", f->good_commit},
+        {" --bad", f->bad_commit}};
+    CLEANUP(buf_release) struct buf command = {.max = SIZE_MAX / 2};
+
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (words[i][1] == NULL)
+            continue;
+        buf_printf(&command, "%s ", words[i][0]);
+        text_shell_word(&command, words[i][1]);
+    }
+    html_put(out,
+             "<dt>find the commit</dt><dd><pre class=\"command\">ordeal bisect",
+             buf_text(&command), "</pre></dd>\n");
 }
 
 void
@@ -229,26 +298,27 @@ gate_page_put_candidate(const struct gate_page *p)
 {
     CLEANUP(last_pass_release) struct last_pass last = last_pass_find(p);
     CLEANUP(builds_release) struct builds now = candidate_builds(p->ledger);
+    const struct tracked_finding *open = last_pass_limit(p->state);
 
-    buf_puts(p->out, "<dl id=\"candidate\">\n<dt>commit</dt><dd>");
-    if (p->state->plan.commit.id == NULL)
-        buf_puts(p->out, "unknown: no git checkout, and no $ORDEAL_COMMIT");
-    else
-        candidate_put_commit(p->out, &p->state->plan.commit);
-    buf_puts(p->out, "</dd>\n");
+    buf_puts(p->out, "<dl id=\"candidate\">\n");
     candidate_put_builds(p->out, &now);
     buf_puts(p->out, "<dt>last pass</dt><dd>");
-    if (last.state == NULL) {
-        buf_puts(p->out, "none in this output directory (gates with --only or "
-                         "--nemesis do not count)</dd>\n</dl>\n");
-        return;
+    if (last.state != NULL) {
+        candidate_put_pass(p, last.dir, last.state->started_at,
+                           &last.state->plan.commit);
+        candidate_put_changes(p, &last, &now);
+    } else if (open != NULL && open->good_at != NULL) {
+        candidate_put_pass(p, NULL, open->good_at,
+                           &(struct gate_commit){.id = open->good_commit});
+    } else {
+        buf_printf(
+            p->out,
+            "none %s (gates with --only or --nemesis do not count)</dd>\n",
+            open != NULL ? "before the open finding"
+                         : "in this output directory");
     }
-    gate_page_put_link(p, last.dir, last.state->started_at);
-    if (last.state->plan.commit.id != NULL) {
-        buf_puts(p->out, ", at ");
-        candidate_put_commit(p->out, &last.state->plan.commit);
-    }
-    buf_puts(p->out, "</dd>\n");
-    candidate_put_changes(p, &last, &now);
+    FOR_EACH (f, p->state->tracked.findings)
+        if (tracked_blocks(f) && f->scenario != NULL && f->bad_commit != NULL)
+            candidate_put_bisect(p->out, f);
     buf_puts(p->out, "</dl>\n");
 }

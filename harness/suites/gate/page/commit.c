@@ -8,20 +8,34 @@
 #include "harness/suites/gate/page/commit.h"
 #include "harness/suites/ledger/git.h"
 
-/* Returns the directory of the user's system or suite; NULL if both ship. */
-static char *
-commit_find_checkout(const struct gate_plan *plan)
+char *
+commit_directory_of(const char *name)
 {
-    CLEANUP_FREE char *path = NULL;
+    CLEANUP_FREE char *path =
+        name != NULL && scenario_is_file(name) ? realpath(name, NULL) : NULL;
     struct stat st;
 
-    if (plan->target.system != NULL && scenario_is_file(plan->target.system))
-        path = realpath(plan->target.system, NULL);
-    else if (plan->sources.count > 0)
-        path = realpath(plan->sources.items[0]->name, NULL);
     if (path == NULL || stat(path, &st) < 0)
         return NULL;
     return xstrdup(S_ISDIR(st.st_mode) ? path : dirname(path));
+}
+
+char *
+commit_find_checkout(const struct gate_plan *plan)
+{
+    return commit_directory_of(plan->target.system)
+               ?: commit_directory_of(plan->sources.count > 0
+                                          ? plan->sources.items[0]->name
+                                          : NULL);
+}
+
+char *
+commit_of_checkout(const char *dir)
+{
+    CLEANUP(strings_release)
+    struct strings head = git_ask(dir, GIT("rev-parse", "HEAD"), NULL);
+
+    return head.count > 0 ? xstrdup(head.items[0]) : NULL;
 }
 
 /* Returns the lines of git's output; none if it fails or is not installed. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The git commit of the user's checkout. It only labels a gate: the build
- * decides which results belong together (harness/suites/ledger/build.h).
+ * The git commit of the user's checkout. It places a gate on a branch, but the
+ * build decides which results belong together (harness/suites/ledger/build.h).
  *
  * Threads: any.
  */
@@ -10,7 +10,13 @@
 
 #include "harness/suites/gate/state.h"
 
-#define COMMIT_LOG_MAX 30
+#define COMMIT_LOG_MAX 200
+
+/* Each returns a text that the caller frees, or NULL: the directory of a user's
+ * system or suite; that of the plan's; the commit of such a directory. */
+char *commit_directory_of(const char *name);
+char *commit_find_checkout(const struct gate_plan *plan);
+char *commit_of_checkout(const char *dir);
 
 /* Sets the plan's commit from git, or else from $ORDEAL_COMMIT. */
 void commit_note(struct gate_plan *plan);

@@ -3,10 +3,12 @@
 
 #include <inttypes.h>
 
+#include "artifacts/held.h"
 #include "artifacts/never-ran.h"
 #include "artifacts/page/gate-tables.h"
 #include "artifacts/page/html.h"
 #include "artifacts/suspects.h"
+#include "harness/suites/gate/findings.h"
 #include "harness/suites/gate/page/page.h"
 #include "harness/suites/gate/reports.h"
 
@@ -34,6 +36,11 @@ page_decision(const struct gate_state *state)
         [STATUS_INTERNAL] = "Ordeal itself failed.",
         [STATUS_VIOLATION] = "The system broke a promise."};
 
+    if (state->plan.scope.release &&
+        state->outcome.status == tracked_release_status(&state->tracked))
+        FOR_EACH (f, state->tracked.findings)
+            if (tracked_blocks(f) && !f->failed_now)
+                return "An earlier finding is still open.";
     return meanings[state->outcome.status];
 }
 
@@ -60,8 +67,6 @@ page_put_decision(const struct gate_page *p, const json_t *saved)
         xasprintf("%s%s%s", state->plan.suite, named ? " of " : "",
                   named ? state->rows.items[0]->system : "");
     CLEANUP_FREE char *title = xasprintf("%s: %s", status, name);
-    CLEANUP(buf_release) struct buf rows = {.max = GATE_REPORT_BYTES_MAX};
-    CLEANUP(counts_release) struct counts by_status = {0};
 
     html_begin(p->out, title);
     buf_printf(p->out, "<h1><span class=\"badge %s\">%s</span> ", status,
@@ -71,6 +76,29 @@ page_put_decision(const struct gate_page *p, const json_t *saved)
     html_put(p->out, "", page_consequence(state), "</b></p>\n");
     if (p->failure->kind != ERROR_NONE)
         html_put(p->out, "<p class=\"violation\">", p->failure->text, "</p>\n");
+    gate_page_put_commit(p);
+    held_html_checks(p->out, json_object_get(saved, "properties"));
+    tracked_html(p->out, &state->tracked);
+}
+
+static void
+page_put_entries(const struct gate_page *p)
+{
+    CLEANUP(buf_release) struct buf hint = {.max = GATE_REPORT_BYTES_MAX};
+
+    findings_hint(&hint, p->state);
+    if (hint.len > 0)
+        html_put(p->out, "<details><summary>Accept as known</summary><pre>",
+                 buf_text(&hint), "</pre></details>\n");
+}
+
+static void
+page_put_counts(const struct gate_page *p, const json_t *saved)
+{
+    const struct gate_state *state = p->state;
+    CLEANUP(buf_release) struct buf rows = {.max = GATE_REPORT_BYTES_MAX};
+    CLEANUP(counts_release) struct counts by_status = {0};
+
     FOR_EACH (row, state->rows)
         counts_add(&by_status, gate_row_word(row), 1);
     FOR_EACH (count, by_status)
@@ -143,6 +171,8 @@ gate_page_render(const struct gate_page *p)
     json_auto_t *saved = gate_state_to_json(p->state);
 
     page_put_decision(p, saved);
+    page_put_entries(p);
+    page_put_counts(p, saved);
     gate_page_put_candidate(p);
     gate_page_put_failures(p);
     page_put_findings(p);

@@ -22,7 +22,9 @@ struct gate_page {
 
 void gate_page_render(const struct gate_page *p);
 
-/* Appends the commit, the build, and what changed since the last pass. */
+void gate_page_put_commit(const struct gate_page *p);
+
+/* Appends the build, and what changed since the last pass. */
 void gate_page_put_candidate(const struct gate_page *p);
 
 /* Appends a section for each failed row, and for each finding of the hunt. */

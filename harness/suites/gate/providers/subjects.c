@@ -8,6 +8,7 @@
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/matrix.h"
 #include "harness/suites/gate/providers/subjects.h"
+#include "harness/suites/gate/tracking/saved-rows.h"
 
 int
 subjects_open(struct subjects *all, const struct target *target,
@@ -206,7 +207,10 @@ subjects_derive_for(const struct subjects *all, const char *suite,
     bool matched = false;
     size_t i;
 
-    if (usual == NULL || only == NULL)
+    if (usual == NULL ||
+        saved_rows_add(usual, all->items[0].target.system, err) < 0)
+        return NULL;
+    if (only == NULL)
         return TAKE(usual);
     if ((full = subjects_join(all, suite, true, err)) == NULL)
         return NULL;

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the record of findings says about one gate or hunt: the keys "tracked"
+ * and "record" of its state. harness/suites/findings/life.h decides the states.
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_ARTIFACTS_TRACKED_TRACKED_H
+#define ORDEAL_ARTIFACTS_TRACKED_TRACKED_H
+
+#include "artifacts/status.h"
+#include "base/buf.h"
+#include "base/schema.h"
+
+#define TRACKED_NIGHTS_MAX 30
+/* A finding that needs so many passes is too rare to be shown fixed. */
+#define TRACKED_PASSES_MAX 10000
+
+/* The worst comes first. */
+enum tracked_state {
+    TRACKED_RETURNED,
+    TRACKED_OPEN,
+    TRACKED_ACCEPTED,
+    TRACKED_FIXED,
+    TRACKED_STATE_COUNT
+};
+extern const char *const tracked_state_names[];
+
+struct tracked_night {
+    char *started_at, *suite;
+    char *commit;           /* or NULL */
+    int64_t failed, passed; /* runs */
+};
+
+struct tracked_finding {
+    char *id, *system, *signature;
+    struct strings signatures; /* all that the bug has shown */
+    enum tracked_state state;
+    bool failed_now;              /* in this gate or hunt */
+    bool build_failed;            /* this build has shown it at some time */
+    bool outdated_entry;          /* its known entry is older than its return */
+    char *link;                   /* of that entry, or NULL */
+    char *first_seen, *last_seen; /* UTC; since its last return */
+    /* The commit of its first failure, and a gate before it. Each may be NULL.
+     */
+    char *bad_commit, *good_commit, *good_at;
+    char *scenario;         /* a file, or NULL */
+    char *obstacle;         /* why it cannot be retested here, or NULL */
+    int64_t failed, runs;   /* of that scenario, on builds with the bug */
+    int64_t passed, needed; /* on later builds */
+    LIST_OF(struct tracked_night) nights; /* the last ones, oldest first */
+};
+
+struct tracked_record {
+    int64_t earlier_gates;
+    int64_t other_branches; /* signatures that only their commits have shown */
+    bool shallow;           /* git cannot tell branches apart */
+    struct strings damaged; /* paths */
+};
+
+struct tracked {
+    LIST_OF(struct tracked_finding) findings; /* by state */
+    struct tracked_record *record; /* NULL in a state of an older release */
+};
+
+extern const struct schema tracked_finding_schema, tracked_record_schema;
+
+/* clang-format off */
+#define MEMBER_TRACKED(m) \
+    MEMBER_AT("tracked", m.findings, .kind = SCHEMA_LIST, \
+              .schema = &tracked_finding_schema), \
+    MEMBER_AT("record", m.record, .kind = SCHEMA_POINTER, \
+              .schema = &tracked_record_schema)
+/* clang-format on */
+
+struct tracked tracked_from_state(const json_t *state);
+void tracked_release(struct tracked *t);
+
+static inline bool
+tracked_blocks(const struct tracked_finding *f)
+{
+    return f->state <= TRACKED_OPEN;
+}
+
+/* Returns the best status that a release can have. */
+enum run_status tracked_release_status(const struct tracked *t);
+
+/* ---- text.c ---- */
+
+/* Each returns one line of untrusted text. The caller frees. */
+char *tracked_explain(const struct tracked_finding *f);
+char *tracked_explain_record(const struct tracked_record *r);
+
+/* Appends a line for known-findings.yaml that accepts the signature. */
+void tracked_put_entry(struct buf *out, const char *signature);
+/* Appends lines for a terminal. 'indent' is the width of the labels. */
+void tracked_text(struct buf *out, const struct tracked *t, bool of_gate,
+                  int indent);
+/* Appends "; 2 open findings" and the like, for the last line. */
+void tracked_put_count(struct buf *out, const json_t *state);
+void tracked_markdown(struct buf *out, const struct tracked *t);
+
+/* ---- strips.c ---- */
+
+void tracked_html(struct buf *out, const struct tracked *t);
+
+#endif

@@ -1,0 +1,408 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "harness/suites/findings/life.h"
+
+/* What a run takes beside its window, to compare scenarios. */
+#define LIFE_OVERHEAD_S 10
+
+/* ---- rule 1 ---- */
+
+/* Returns the first signature of the bug to which 'signature' belongs. */
+static const char *
+lives_find_lead(struct texts *leads, const char *system, const char *signature,
+                const char *otherwise)
+{
+    CLEANUP_FREE char *key = xasprintf("%s\n%s", system, signature);
+    struct named_text *lead = DICT_PUT(*leads, key);
+
+    if (lead->text == NULL)
+        lead->text = xstrdup(otherwise);
+    return lead->text;
+}
+
+static void
+lives_add_failure(struct lives *lives, struct texts *leads,
+                  const struct known *known, struct life_failure failure)
+{
+    const struct night_runs *r = failure.runs;
+    const struct ledger_trial *t = r->trial.record;
+    const char *first = lives_find_lead(leads, r->system, r->lead, r->lead);
+
+    for (size_t i = 0; i < t->finding_count; i++) {
+        const struct ledger_finding *f = &t->findings[i];
+        const struct known_match m = known_find(known, t, f);
+        CLEANUP_FREE char *name =
+            xasprintf("%d %s\n%s", m.fit == KNOWN_ACCEPTED, r->system,
+                      lives_find_lead(leads, r->system, f->signature, first));
+        struct life *life = DICT_PUT(*lives, name);
+
+        life->system = r->system;
+        life->entry = m.fit == KNOWN_ACCEPTED ? m.entry : NULL;
+        strings_add(&life->signatures, f->signature);
+        strings_add(&life->checkers, f->checker);
+        if (life->failures.count == 0 ||
+            life->failures.items[life->failures.count - 1]->runs != r)
+            *LIST_NEW(life->failures) = failure;
+    }
+}
+
+static void
+lives_collect(struct lives *lives, const struct known *known)
+{
+    struct texts leads = {0};
+
+    for (size_t i = 0; i < lives->lineage.own.count; i++)
+        FOR_EACH (r, lives->lineage.own.items[i]->runs)
+            if (r->lead != NULL &&
+                strings_have(&lives->now->systems, r->system))
+                lives_add_failure(lives, &leads, known,
+                                  (struct life_failure){i, r});
+    FOR_EACH (lead, leads)
+        free(lead->text);
+    dict_release(&leads.dict);
+}
+
+/* ---- rule 4 ---- */
+
+/* The builds that have failed, by their inputs. Older releases recorded none.
+ */
+struct failed_inputs {
+    const char *name;
+    LIST_OF(const struct build) builds;
+};
+
+struct failed_builds {
+    DICT_OF(struct failed_inputs);
+};
+
+static bool
+failed_inputs_have(const struct failed_inputs *inputs, const struct build *b)
+{
+    for (size_t i = 0; inputs != NULL && i < inputs->builds.count; i++)
+        if (lineage_same_build(inputs->builds.items[i], b))
+            return true;
+    return false;
+}
+
+static bool
+failed_builds_have(const struct failed_builds *all, const struct build *b)
+{
+    return failed_inputs_have(DICT_GET(*all, b->parts[BUILD_INPUTS]), b) ||
+           failed_inputs_have(DICT_GET(*all, ""), b);
+}
+
+static bool
+failed_builds_have_night(const struct failed_builds *all, const struct night *n)
+{
+    FOR_EACH (b, n->builds) {
+        const struct build build = night_build_borrow(b);
+
+        if (failed_builds_have(all, &build))
+            return true;
+    }
+    return false;
+}
+
+static struct failed_builds
+failed_builds_of(const struct life *life)
+{
+    struct failed_builds all = {0};
+
+    FOR_EACH (failure, life->failures) {
+        const struct build *b = &failure->runs->trial.record->build;
+        struct failed_inputs *inputs =
+            DICT_PUT(all, b->parts[BUILD_INPUTS] ?: "");
+
+        LIST_ADD(inputs->builds, b);
+    }
+    return all;
+}
+
+static void
+failed_builds_release(struct failed_builds *all)
+{
+    FOR_EACH (inputs, *all)
+        list_release(&inputs->builds.list);
+    dict_release(&all->dict);
+}
+
+/* ---- rules 2, 3 and 5 ---- */
+
+unsigned
+life_passes_needed(const struct life_scenario *s)
+{
+    return fix_passes_at_attempt(&s->rate, s->attempt, TRACKED_PASSES_MAX);
+}
+
+static struct life_scenario *
+life_find_scenario(struct life *life, const char *key)
+{
+    for (size_t i = 0; i < life->scenario_count; i++)
+        if (string_is(life->scenarios[i].key, key))
+            return &life->scenarios[i];
+    return NULL;
+}
+
+static void
+life_drop_scenario(struct life *life, size_t index)
+{
+    failure_rate_release(&life->scenarios[index].rate);
+    memmove(&life->scenarios[index], &life->scenarios[index + 1],
+            (--life->scenario_count - index) * sizeof(*life->scenarios));
+}
+
+/* If there are too many, the oldest with the fewest failures goes. */
+static void
+life_add_scenario(struct life *life, const struct night_runs *r)
+{
+    struct life_scenario s = {.key = r->scenario, .failure = r->trial.record};
+    size_t weakest = 0;
+
+    /* A shrunk scenario need not show the other signatures. */
+    if (r->rate != NULL && !strings_have(&life->signatures, r->lead))
+        return;
+    failure_rate_from_json(r->rate, &s.rate, &(struct error){0});
+    for (int64_t i = s.failure->stored == NULL ? 1 : r->count;
+         r->rate == NULL && i > 0; i--)
+        fix_measure(&s.rate, s.failure, true);
+    if (s.rate.failed == 0)
+        return;
+    for (size_t i = 0; i < life->scenario_count; i++)
+        if (life->scenarios[i].rate.failed <
+            life->scenarios[weakest].rate.failed)
+            weakest = i;
+    if (life->scenario_count == LIFE_SCENARIOS_MAX)
+        life_drop_scenario(life, weakest);
+    life->scenarios[life->scenario_count++] = s;
+}
+
+static void
+life_count_failure(struct life *life, const struct night_runs *r)
+{
+    struct life_scenario *s = life_find_scenario(life, r->scenario);
+
+    if (s == NULL) {
+        if (r->scenario != NULL)
+            life_add_scenario(life, r);
+        return;
+    }
+    s->failure = r->trial.record;
+    s->quiet_max = 0;
+    for (int64_t i = 0; s->failure->stored != NULL && i < r->count; i++)
+        fix_measure(&s->rate, s->failure, true);
+}
+
+/* A known finding of the same checker may have hidden the bug. */
+static bool
+life_pass_counts(const struct life *life, const struct life_scenario *s,
+                 const struct night_runs *r)
+{
+    FOR_EACH (checker, r->despite)
+        if (strings_have(&life->checkers, checker))
+            return false;
+    return fix_missing_fault(&s->rate, r->trial.record) == NULL;
+}
+
+static int64_t
+life_count_passes(struct life *life, const struct night *n,
+                  const struct failed_builds *failed)
+{
+    int64_t sum = 0;
+
+    FOR_EACH (r, n->runs) {
+        struct life_scenario *s =
+            r->lead != NULL ? NULL : life_find_scenario(life, r->scenario);
+
+        if (s == NULL || !life_pass_counts(life, s, r))
+            continue;
+        if (failed_builds_have(failed, &r->trial.record->build))
+            s->rate.runs += (unsigned)r->count;
+        else
+            s->passed += (unsigned)r->count;
+        s->quiet += (unsigned)r->count;
+        sum += r->count;
+    }
+    return sum;
+}
+
+/* Ends a night that had the bug. A 'quiet_max' of 0 marks the scenarios that
+ * have failed in it. */
+static void
+life_discount_passes(struct life *life)
+{
+    bool replaceable = false;
+
+    for (size_t i = 0; i < life->scenario_count; i++)
+        replaceable |= life->scenarios[i].quiet_max == 0;
+    for (size_t i = life->scenario_count; i-- > 0;) {
+        struct life_scenario *s = &life->scenarios[i];
+
+        s->attempt += s->quiet_max == 0 || s->passed > 0;
+        s->rate.runs += s->passed;
+        s->passed = 0;
+        if (s->quiet_max == 0) {
+            s->quiet = 0;
+            s->quiet_max = life_passes_needed(s);
+        } else if (replaceable && s->quiet >= s->quiet_max) {
+            life_drop_scenario(life, i);
+        }
+    }
+}
+
+static bool
+life_shows_fix(const struct life *life)
+{
+    for (size_t i = 0; i < life->scenario_count; i++) {
+        const struct life_scenario *s = &life->scenarios[i];
+
+        if (s->passed > 0 &&
+            s->passed >=
+                fix_passes_at_attempt(&s->rate, s->attempt, s->passed + 1))
+            return true;
+    }
+    return false;
+}
+
+/* Returns about the seconds that its missing passes take. */
+static int64_t
+life_cost(const struct life_scenario *s)
+{
+    return ((int64_t)life_passes_needed(s) - s->passed) *
+           (s->failure->window_ns / NS_PER_S + LIFE_OVERHEAD_S);
+}
+
+static int
+life_compare_scenarios(const void *left, const void *right)
+{
+    const struct life_scenario *a = left, *b = right;
+    int64_t more = life_cost(a) - life_cost(b);
+
+    return more == 0 ? strcmp(a->key, b->key) : more > 0 ? 1 : -1;
+}
+
+/* ---- night by night ---- */
+
+/* What returns may be another bug, so its own scenarios replace the old ones.
+ */
+static void
+life_return(struct life *life, const struct night *n, size_t index)
+{
+    bool has_scenario = false;
+
+    FOR_EACH (failure, life->failures)
+        has_scenario |=
+            failure->night == index && failure->runs->scenario != NULL;
+    while (has_scenario && life->scenario_count > 0)
+        life_drop_scenario(life, 0);
+    for (size_t i = 0; i < life->scenario_count; i++)
+        life->scenarios[i].passed = life->scenarios[i].quiet = 0;
+    life->state = TRACKED_RETURNED;
+    life->returned_in = n;
+    life->first = life->last = index;
+}
+
+static void
+life_replay(struct life *life, const struct lives *lives)
+{
+    CLEANUP(failed_builds_release)
+    struct failed_builds failed = failed_builds_of(life);
+    struct life_failure **next = life->failures.items;
+
+    life->nights = xcalloc(lives->lineage.own.count, sizeof(*life->nights));
+    life->state = TRACKED_OPEN;
+    life->first = (*next)->night;
+    life->build_failed = failed_builds_have_night(&failed, lives->now);
+    for (size_t i = life->first; i < lives->lineage.own.count; i++) {
+        const struct night *n = lives->lineage.own.items[i];
+        /* A night without runs may be that of an unmerged branch. */
+        bool has_bug = (*next != NULL && (*next)->night == i) ||
+                       ((n == lives->now || n->runs.count > 0) &&
+                        failed_builds_have_night(&failed, n));
+
+        if (life->state == TRACKED_FIXED && !has_bug)
+            continue;
+        if (life->state == TRACKED_FIXED)
+            life_return(life, n, i);
+        for (; *next != NULL && (*next)->night == i; next++) {
+            life_count_failure(life, (*next)->runs);
+            life->nights[i].failed += (*next)->runs->count;
+            life->last = i;
+        }
+        life->nights[i].passed = life_count_passes(life, n, &failed);
+        if (has_bug) {
+            life_discount_passes(life);
+        } else if ((!life->build_failed || i < lives->place) &&
+                   life->nights[i].passed > 0 && life_shows_fix(life)) {
+            life->state = TRACKED_FIXED;
+            life->fixed_in = n;
+        }
+    }
+    qsort(life->scenarios, life->scenario_count, sizeof(*life->scenarios),
+          life_compare_scenarios);
+}
+
+/* ---- rule 6 ---- */
+
+static void
+life_apply_entries(struct life *life, struct known *known)
+{
+    if (life->entry == NULL || life->state == TRACKED_FIXED)
+        return;
+    for (size_t i = 0; life->state == TRACKED_RETURNED && i < known->count; i++)
+        if (night_had_entry(life->fixed_in, known, i, false) &&
+            night_had_entry(life->returned_in, known, i, true))
+            strings_add_all(&known->entries[i].returned, &life->signatures);
+    FOR_EACH (failure, life->failures) {
+        const struct ledger_trial *t = failure->runs->trial.record;
+        /* The return of a build that had failed brings no failure of its own.
+         */
+        bool recent = failure->night >= life->first ||
+                      failure == life->failures.items[life->failures.count - 1];
+
+        for (size_t i = 0; recent && i < t->finding_count; i++)
+            if (strings_have(&life->signatures, t->findings[i].signature) &&
+                known_find(known, t, &t->findings[i]).fit == KNOWN_OUTDATED)
+                return;
+    }
+    life->state = TRACKED_ACCEPTED;
+}
+
+void
+lives_decide(const struct night *now, const struct nights *all,
+             struct known *known, struct lives *ret)
+{
+    struct lives lives = {.now = now, .lineage = lineage_of(now, all)};
+
+    for (size_t i = 0; i < known->count; i++)
+        strings_release(&known->entries[i].returned);
+    while (lives.lineage.own.items[lives.place] != now)
+        lives.place++;
+    lives_collect(&lives, known);
+    FOR_EACH (life, lives) {
+        life_replay(life, &lives);
+        life_apply_entries(life, known);
+    }
+    *ret = lives;
+}
+
+void
+lives_release(struct lives *lives)
+{
+    FOR_EACH (life, *lives) {
+        while (life->scenario_count > 0)
+            life_drop_scenario(life, 0);
+        FOR_EACH (failure, life->failures)
+            free(failure);
+        list_release(&life->failures.list);
+        strings_release(&life->signatures);
+        strings_release(&life->checkers);
+        free(life->nights);
+    }
+    dict_release(&lives->dict);
+    lineage_release(&lives->lineage);
+}

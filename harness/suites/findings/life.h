@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The life of each finding: a pure function of the nights and the known
+ * findings.
+ *
+ *   open, accepted --(enough passes)--> fixed --(a failure)--> returned
+ *
+ * 1. Signatures that first appeared as one bug are one finding. Those of its
+ *    failures that a known entry accepts form a finding of their own.
+ * 2. Runs of a scenario on builds that have the bug measure its failure rate.
+ *    Only its first failure and its retests count: the passes of other rows are
+ *    not on record.
+ * 3. Passes on later builds add up, until fix-check.h calls the bug fixed. A
+ *    further failure shows that they were chance, and they join the rate.
+ * 4. A build that has failed has the bug, whenever it is tested.
+ * 5. A scenario that passed the test while another one still failed does not
+ *    show the bug, and can close nothing.
+ * 6. An entry from before the fix accepts a return only if it is edited after
+ * it.
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_HARNESS_FINDINGS_LIFE_H
+#define ORDEAL_HARNESS_FINDINGS_LIFE_H
+
+#include "artifacts/tracked/tracked.h"
+#include "harness/suites/findings/lineage.h"
+#include "harness/suites/ledger/fix-check.h"
+
+#define LIFE_SCENARIOS_MAX 8
+
+struct life_scenario {
+    const char *key;
+    const struct ledger_trial *failure; /* its last one */
+    struct failure_rate rate;
+    unsigned passed;           /* since the bug was last seen */
+    unsigned attempt;          /* of fix_passes_at_attempt() */
+    unsigned quiet, quiet_max; /* passes since its own failure; rule 5 */
+};
+
+/* What one night showed of a finding. */
+struct life_night {
+    int64_t failed, passed;
+};
+
+struct life_failure {
+    size_t night;
+    const struct night_runs *runs;
+};
+
+struct life {
+    const char *name; /* unique */
+    const char *system;
+    struct strings signatures, checkers;
+    LIST_OF(struct life_failure) failures;
+    const struct known_entry *entry; /* that matches its failures, or NULL */
+
+    enum tracked_state state;
+    bool build_failed;
+    struct life_scenario scenarios[LIFE_SCENARIOS_MAX]; /* the best first */
+    size_t scenario_count;
+    struct life_night *nights; /* as those of the lineage */
+    size_t first, last; /* the nights of its failures since it was last fixed */
+    const struct night *fixed_in, *returned_in; /* the last ones, or NULL */
+};
+
+struct lives {
+    DICT_OF(struct life);
+    const struct night *now;
+    struct lineage lineage;
+    size_t place; /* of 'now' in it */
+};
+
+/* Decides for the night 'now', which 'all' has. It marks the entries that rule
+ * 6 outdates. The result borrows from the nights and from 'known'. */
+void lives_decide(const struct night *now, const struct nights *all,
+                  struct known *known, struct lives *ret);
+void lives_release(struct lives *lives);
+
+/* Returns the passes that show a fix, up to TRACKED_PASSES_MAX. */
+unsigned life_passes_needed(const struct life_scenario *s);
+
+/* ---- life-view.c ---- */
+
+/* Returns the view for reports, without scenario files and obstacles. */
+struct tracked lives_describe(const struct lives *lives);
+struct digest life_id(const struct lives *lives, const struct life *life);
+
+#endif

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/buf.h"
+#include "harness/suites/findings/lineage.h"
+#include "harness/suites/ledger/git.h"
+
+#define LINEAGE_SHA1_LEN 40
+
+/* ---- git ---- */
+
+/* $ORDEAL_COMMIT may be any text. */
+static bool
+lineage_is_commit(const char *id)
+{
+    return id != NULL && strlen(id) >= LINEAGE_SHA1_LEN &&
+           id[strspn(id, "0123456789abcdef")] == '\0';
+}
+
+static void
+lineage_add_unmerged(struct night *n, const char *commit)
+{
+    CLEANUP_FREE char *brief = xasprintf("%.*s", NIGHT_COMMIT_LEN, commit);
+
+    strings_append(&n->unmerged, brief);
+}
+
+/* A complete clone lacks only the commits of other branches. */
+static void
+lineage_find_unmerged(struct night *n, const char *head,
+                      const struct counts *commits, const char *checkout)
+{
+    CLEANUP(buf_release) struct buf input = {.max = SIZE_MAX / 2};
+    CLEANUP(strings_release) struct strings types = {0}, ahead = {0};
+
+    FOR_EACH (commit, *commits)
+        buf_printf(&input, "%s\n", commit->name);
+    types = git_ask(checkout, GIT("cat-file", "--batch-check=%(objecttype)"),
+                    buf_text(&input));
+    if (types.count != commits->count)
+        return;
+    buf_reset(&input);
+    for (size_t i = 0; i < types.count; i++)
+        if (string_is(types.items[i], "commit"))
+            buf_printf(&input, "%s\n", commits->items[i]->name);
+        else
+            lineage_add_unmerged(n, commits->items[i]->name);
+    buf_printf(&input, "^%s\n", head);
+    ahead = git_ask(checkout, GIT("rev-list", "--stdin"), buf_text(&input));
+    FOR_EACH (commit, ahead)
+        if (counts_get(commits, commit) > 0)
+            lineage_add_unmerged(n, commit);
+}
+
+void
+lineage_ask_git(struct night *n, const char *head, const struct nights *all,
+                const char *checkout)
+{
+    CLEANUP(strings_release) struct strings shallow = {0}, depth = {0};
+    CLEANUP(counts_release) struct counts commits = {0};
+
+    if (!lineage_is_commit(head))
+        return;
+    shallow =
+        git_ask(checkout, GIT("rev-parse", "--is-shallow-repository"), NULL);
+    n->shallow = strings_have(&shallow, "true");
+    if (strings_have(&shallow, "false"))
+        depth = git_ask(checkout, GIT("rev-list", "--count", head, "--"), NULL);
+    if (depth.count != 1)
+        return;
+    n->depth = strtoll(depth.items[0], NULL, 10);
+    strings_release(&n->unmerged);
+    FOR_EACH (other, *all)
+        if (other->runs.count > 0 && lineage_is_commit(other->commit))
+            counts_add(&commits, other->commit, 1);
+    if (commits.count > 0)
+        lineage_find_unmerged(n, head, &commits, checkout);
+}
+
+/* ---- the nights that count ---- */
+
+bool
+lineage_same_build(const struct build *a, const struct build *b)
+{
+    for (enum build_part part = 0; part < BUILD_PART_COUNT; part++)
+        if (a->parts[part] != NULL && b->parts[part] != NULL)
+            return !build_differs(a, b);
+    return false;
+}
+
+static bool
+lineage_has_subject(const struct night *n, const struct night *other)
+{
+    FOR_EACH (system, n->systems)
+        if (strings_have(&other->systems, system))
+            return json_equal(n->knobs ?: json_null(),
+                              other->knobs ?: json_null());
+    return false;
+}
+
+static bool
+lineage_ran_build_of(const struct night *other, const struct night *n)
+{
+    FOR_EACH (b, n->builds) {
+        const struct build own = night_build_borrow(b);
+
+        FOR_EACH (r, other->runs)
+            if (lineage_same_build(&own, &r->trial.record->build))
+                return true;
+    }
+    return false;
+}
+
+static bool
+lineage_is_unmerged(const struct night *n, const struct night *other)
+{
+    FOR_EACH (commit, n->unmerged)
+        if (strncmp(commit, other->commit ?: "", NIGHT_COMMIT_LEN) == 0)
+            return true;
+    return false;
+}
+
+struct lineage_place {
+    int64_t depth;
+    const struct night *night;
+};
+
+static int
+lineage_compare(const void *left, const void *right)
+{
+    const struct lineage_place *a = left, *b = right;
+
+    if (a->depth != b->depth)
+        return a->depth > b->depth ? 1 : -1;
+    if (a->night->started_s != b->night->started_s)
+        return a->night->started_s > b->night->started_s ? 1 : -1;
+    return strcmp(a->night->directory, b->night->directory);
+}
+
+/* A night without a depth follows all that began before it. None lies deeper
+ * than 'n'. */
+static void
+lineage_sort(struct nights *own, const struct night *n)
+{
+    CLEANUP_FREE struct lineage_place *places =
+        xcalloc(own->count + 1, sizeof(*places));
+    int64_t deepest = 0;
+
+    for (size_t i = 0; i < own->count; i++)
+        places[i].night = own->items[i];
+    qsort(places, own->count, sizeof(*places), lineage_compare);
+    for (size_t i = 0; i < own->count; i++) {
+        places[i].depth =
+            MIN(places[i].night->depth ?: deepest, n->depth ?: INT64_MAX);
+        deepest = MAX(deepest, places[i].depth);
+    }
+    qsort(places, own->count, sizeof(*places), lineage_compare);
+    for (size_t i = 0; i < own->count; i++)
+        own->items[i] = places[i].night;
+}
+
+struct lineage
+lineage_of(const struct night *n, const struct nights *all)
+{
+    struct lineage l = {0};
+
+    FOR_EACH (other, *all) {
+        if (other != n && !lineage_has_subject(n, other))
+            continue;
+        if (other != n && lineage_is_unmerged(n, other) &&
+            !lineage_ran_build_of(other, n))
+            LIST_ADD(l.unmerged, other);
+        else
+            LIST_ADD(l.own, other);
+    }
+    lineage_sort(&l.own, n);
+    return l;
+}
+
+void
+lineage_release(struct lineage *l)
+{
+    list_release(&l->own.list);
+    list_release(&l->unmerged.list);
+}

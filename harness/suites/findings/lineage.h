@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Which nights count for a gate or a hunt, and in which order.
+ *
+ * They have one of its systems and its choice of --knob, and tested its build
+ * or an ancestor of its commit. Without git, all commits count as ancestors.
+ * Git is asked only by the night itself, so a merge and 'serve' need no
+ * checkout.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_FINDINGS_LINEAGE_H
+#define ORDEAL_HARNESS_FINDINGS_LINEAGE_H
+
+#include "harness/suites/findings/night.h"
+
+/* Sets the night's depth and unmerged commits, as seen from the commit 'head'.
+ * That and 'checkout' may be NULL. */
+void lineage_ask_git(struct night *n, const char *head,
+                     const struct nights *all, const char *checkout);
+
+struct lineage {
+    /* Ancestors come first, so a late gate of an old commit undoes no fix. */
+    struct nights own;
+    struct nights unmerged; /* they would count, but for their commits */
+};
+
+struct lineage lineage_of(const struct night *n, const struct nights *all);
+void lineage_release(struct lineage *l);
+
+/* Returns whether two builds are known to be the same. */
+bool lineage_same_build(const struct build *a, const struct build *b);
+
+#endif

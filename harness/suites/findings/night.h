@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A night is what one gate or hunt adds to the record of findings: its builds,
+ * its commit, its failures, and the passes of its retests. It holds facts;
+ * life.h decides what they mean.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_FINDINGS_NIGHT_H
+#define ORDEAL_HARNESS_FINDINGS_NIGHT_H
+
+#include "base/digest.h"
+#include "base/schema.h"
+#include "harness/suites/ledger/groups.h"
+
+#define NIGHT_FORMAT 1
+#define NIGHT_COMMIT_LEN 12 /* of an abbreviated id */
+
+struct night_build {
+    char *parts[BUILD_PART_COUNT];
+};
+
+/* Equal runs. A run with several bugs is listed once for each. */
+struct night_runs {
+    int64_t count;
+    char *system;
+    char *lead;     /* the first signature of the bug; NULL: they passed */
+    char *scenario; /* the key of its file, or NULL */
+    json_t *rate;   /* the failure_rate from a shrink, or NULL */
+    struct strings despite; /* of passes: the checkers with known findings */
+    /* The first one, with little more than its build, faults and findings. */
+    struct night_trial {
+        const struct ledger_trial *record;
+        struct arena arena;
+    } trial;
+};
+
+enum night_kind { NIGHT_GATE, NIGHT_PART, NIGHT_HUNT };
+
+struct night {
+    int64_t format;
+    char *directory; /* its last component */
+    char *seed;      /* with the directory, it identifies the night */
+    int64_t revision;
+    int64_t ledger_bytes; /* that it was made from */
+    bool unsettled;       /* a trial had not ended */
+    enum night_kind kind;
+    char *suite;
+    int64_t started_s; /* wall clock */
+    bool passed;       /* with all rows of its suite */
+    struct strings systems;
+    json_t *knobs;                      /* of --knob, or NULL */
+    LIST_OF(struct night_build) builds; /* the newest of each subject */
+
+    char *commit;  /* or NULL */
+    int64_t depth; /* the number of its ancestors; 0: not known */
+    bool shallow;
+    struct strings unmerged; /* commits on record that are not its ancestors */
+
+    struct strings
+        entries; /* digests of the known findings at its first start */
+    char *known; /* the key of those of its last start, or NULL */
+    LIST_OF(struct night_runs) runs;
+};
+
+struct nights {
+    LIST_OF(const struct night);
+};
+
+extern const struct schema night_schema;
+
+void night_free_p(struct night **n);
+
+/* Returns a new copy without builds and runs. */
+struct night *night_copy_header(const struct night *n);
+
+/* Returns whether a loaded night has all that life.h relies on. */
+bool night_is_whole(const struct night *n);
+
+struct build night_build_borrow(const struct night_build *b);
+void night_add_build(struct night *n, const struct build *b);
+
+void night_note_entries(struct night *n, const struct known *known);
+/* Returns whether the night had an entry with the link of this one. */
+bool night_had_entry(const struct night *n, const struct known *known,
+                     size_t index, bool unedited);
+
+/*
+ * Adds a run, with those of its findings that 'signatures' has; the first one
+ * leads. Without any, it is a pass. Returns NULL if it was counted with equal
+ * runs. With 'apart' it never is.
+ */
+struct night_runs *night_add_run(struct night *n, const char *system,
+                                 const struct ledger_trial *t,
+                                 const struct strings *signatures, bool apart);
+
+#endif

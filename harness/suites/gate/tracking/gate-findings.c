@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A gate's use of the record of findings. */
+#include "config.h"
+
+#include <string.h>
+
+#include "harness/suites/gate/budget.h"
+#include "harness/suites/gate/gate-internal.h"
+#include "harness/suites/gate/page/commit.h"
+#include "harness/suites/gate/tracking/retests.h"
+#include "harness/suites/gate/tracking/saved-rows.h"
+
+/* The share of retests before the rows, and in all. The rest of it measures
+ * what the rows have found. */
+#define GATE_RETESTS_FIRST_PERCENT 25
+#define GATE_RETESTS_PERCENT 33
+
+static struct night_source
+gate_source(void *ctx)
+{
+    struct gate *g = ctx;
+
+    return (struct night_source){.dir = g->dir,
+                                 .gate = g->state,
+                                 .ledger = &g->pool.ledger,
+                                 .known = &g->known};
+}
+
+void
+gate_track(struct gate *g, enum tracker_step step)
+{
+    const struct night_source source = gate_source(g);
+
+    if (g->tracker.output == NULL)
+        tracker_open(&g->tracker, g->dir, g->options->output,
+                     commit_find_checkout(&g->state->plan));
+    tracker_advance(&g->tracker, &source, step, &g->state->tracked);
+    if (g->tracker.store.failure.kind != ERROR_NONE)
+        pool_fail(&g->pool, &g->tracker.store.failure);
+}
+
+static void
+gate_retest_finished(void *ctx, const struct lane *l)
+{
+    (void)l;
+    gate_save(ctx);
+}
+
+void
+gate_retest(struct gate *g, bool first)
+{
+    const struct gate_plan *plan = &g->state->plan;
+    bool release = plan->scope.release || plan->share.gate.release;
+    CLEANUP(strings_release) struct strings providers = {0};
+    struct retests r = {
+        .tracker = &g->tracker,
+        .pool = &g->pool,
+        .live = &g->live,
+        .providers = &providers,
+        .uri = g->options->target.uri,
+        .output = g->options->output,
+        .percent = first ? GATE_RETESTS_FIRST_PERCENT : GATE_RETESTS_PERCENT,
+        .overhead_ns = budget_overhead_ns(g->state),
+        /* The other findings must not shorten the rows of a release. */
+        .only_blocking = first && release,
+        .measures = true,
+        .source = gate_source,
+        .finished = gate_retest_finished,
+        .ctx = g};
+
+    if (g->only_reevaluates || plan->only != NULL ||
+        !suite_retests(plan->suite, release))
+        return;
+    FOR_EACH (row, g->state->rows) {
+        strings_add(&providers, row->provider);
+        r.planned_ns += row->calibration ? 0 : row->window_ns;
+    }
+    retests_run(&r);
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Repeats the scenarios of earlier findings, within a share of the time.
+ *
+ * Findings take turns, and those that block a release get most.
+ *
+ * Threads: the main thread.
+ */
+#ifndef ORDEAL_HARNESS_GATE_TRACKING_RETESTS_H
+#define ORDEAL_HARNESS_GATE_TRACKING_RETESTS_H
+
+#include "harness/suites/gate/live.h"
+#include "harness/suites/gate/tracking/tracker.h"
+
+struct retests {
+    struct tracker *tracker;
+    struct pool *pool;
+    struct gate_live *live;
+    const struct strings *providers; /* that it may use, beside local nodes */
+    const char *uri, *output;
+    /* Of the pool's budget, or else of 'planned_ns'. Earlier retests count. */
+    unsigned percent;
+    int64_t planned_ns, overhead_ns;
+    bool only_blocking; /* findings */
+    bool measures;
+    struct night_source (*source)(void *ctx);
+    /* It must update the tracker. */
+    void (*finished)(void *ctx, const struct lane *l);
+    void *ctx;
+};
+
+void retests_run(const struct retests *r);
+
+#endif

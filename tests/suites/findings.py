@@ -1,0 +1,257 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A finding stays open until a fix is shown: whole commands over several nights, as a TAP test."""
+import html
+import os
+import random
+import re
+import shutil
+import subprocess
+import sys
+
+from simulated import (INSUFFICIENT, KILLED, PASSED, USAGE, VIOLATION, Json, World, bug, run_tests,
+                       scenario)
+
+STALE, LOST = "linearizable: register, stale read", "set-full: lost"
+BUG = [bug(STALE, "kill")]
+NIGHTLY, RELEASE, CI = (f"gate ./{name}.yaml --system ./kv" for name in ("nightly", "rc", "ci"))
+HUNT = "hunt ./kv --time 4m"
+
+
+def suites(w: World) -> None:
+    runs = [{"scenario": scenario(f"with-{fault}", fault)} for fault in ("kill", "pause")]
+    for name in "nightly", "rc", "ci":
+        w.write(f"{name}.yaml",
+                {"id": name, "provider": "local", "release": name == "rc", "runs": runs})
+
+
+def git(w: World, *words: str) -> None:
+    subprocess.run(["git", "-C", w.home / "kv", "-c", "user.name=t", "-c", "user.email=t@t.test",
+                    *words], check=True, capture_output=True,
+                   env=os.environ | {"GIT_CONFIG_GLOBAL": os.devnull})
+
+
+def commit(w: World, subject: str) -> None:
+    w.append("kv/server", subject + "\n")
+    for words in ["init", "-b", "main"], ["add", "."], ["commit", "-m", subject]:
+        git(w, *words)
+
+
+def gate(w: World, command: str, status: int, *states: str, **keys: Json) -> Json:
+    state = w.run(command + " --format json", status, **keys).json
+    assert [f["state"] for f in state["tracked"]] == list(states), state["tracked"]
+    return state
+
+
+def keep_only_the_record(w: World) -> None:
+    w.last("runs/findings").rename(w.home / "kept")
+    shutil.rmtree(w.home / "runs")
+    (w.home / "runs").mkdir()
+    w.last("kept").rename(w.home / "runs/findings")
+
+
+def accept(w: World, **keys: Json) -> None:
+    w.write("kv/known-findings.yaml", [{"signature": STALE, "link": "issue-1"} | keys])
+
+
+def test_a_build_that_failed_is_never_released(w: World) -> None:
+    suites(w)
+    first = gate(w, RELEASE, VIOLATION, "open", bugs=BUG)["tracked"][0]
+    assert (first["failed"], first["runs"], first["failed_now"]) == (5, 5, True), first
+    w.run(f"run {first['scenario']} --output elsewhere", VIOLATION, bugs=BUG)
+    keep_only_the_record(w)
+    out = w.run(RELEASE, VIOLATION).out
+    assert "1 earlier gate\n" in out and "1 earlier finding is still open" in out, out
+    gate(w, NIGHTLY, PASSED, "open")
+    w.rebuild()
+    assert gate(w, RELEASE, PASSED, "fixed")["tracked"][0]["id"] == first["id"]
+    (w.home / "kv/server").write_text(w.trials()[0]["build"])
+    gate(w, RELEASE, VIOLATION, "returned")
+
+
+def test_ci_only_mentions_and_passes_add_up_within_their_share(w: World) -> None:
+    suites(w)
+    gate(w, CI, VIOLATION, "open", bugs=BUG)
+    w.rebuild()
+    gate(w, CI, PASSED, "open")
+    assert len(w.trials()) == 4
+    passed = gate(w, RELEASE + " --budget 20m", INSUFFICIENT, "open")["tracked"][0]["passed"]
+    assert 30 <= passed <= 400 / 8, passed
+    assert w.trials()[4]["seed"] == w.trials()[0]["seed"] != w.trials()[5]["seed"]
+    w.rebuild()
+    assert gate(w, NIGHTLY, PASSED, "fixed")["tracked"][0]["passed"] == 100
+    assert len(w.trials()) == 8 + 100
+
+
+def test_a_return_is_red_despite_an_old_entry(w: World) -> None:
+    suites(w)
+    accept(w)
+    gate(w, RELEASE, PASSED, "accepted", bugs=BUG)
+    w.rebuild()
+    assert "remove its known entry" in w.run(NIGHTLY, PASSED).out
+    w.write("nightly.yaml", w.load("nightly.yaml") | {"runs": w.load("ci.yaml")["runs"][1:]})
+    w.rebuild()
+    state = gate(w, NIGHTLY, VIOLATION, "returned", bugs=BUG)
+    assert [r["scenario"] for r in state["rows"] if r["status"] == "violation"] == [
+        "regression-with-kill"]
+    gate(w, CI, VIOLATION, "returned", bugs=BUG)
+    gate(w, HUNT + " --no-shrink --time 1m", VIOLATION, "returned", bugs=BUG)
+    accept(w, note="it is back")
+    gate(w, f"gate --resume {w.last('runs/gates/nightly-*')}", PASSED, "accepted")
+    gate(w, RELEASE, PASSED, "accepted", bugs=BUG)
+    accept(w, expires="2001-01-01")
+    gate(w, RELEASE, VIOLATION, "returned")
+
+
+def test_an_accepted_twin_neither_hides_a_bug_nor_keeps_it_open(w: World) -> None:
+    suites(w)
+    accept(w, faults=["pause"])
+    twin = [bug(STALE, "pause")]
+    gate(w, RELEASE, VIOLATION, "open", "accepted", bugs=BUG + twin)
+    w.rebuild()
+    gate(w, RELEASE, PASSED, "accepted", "fixed", bugs=twin)
+
+
+def test_passes_without_the_fault_close_nothing(w: World) -> None:
+    suites(w)
+    gate(w, NIGHTLY, VIOLATION, "open", bugs=BUG)
+    w.rebuild()
+    found = gate(w, RELEASE, INSUFFICIENT, "open", harmless_faults=["kill"])["tracked"][0]
+    assert found["passed"] == 0 and "faults" in found["obstacle"], found
+
+
+def test_the_printed_entry_accepts_what_cannot_be_retested(w: World) -> None:
+    path = w.home / "kv/system.yaml"
+    text = path.read_text()
+    path.write_text(text.replace("[register]", "[register, set]"))
+    w.write("one.yaml", scenario("one", "kill") | {"workload": {"name": "set"}})
+    gate(w, "gate ./one.yaml", VIOLATION, "open", bugs=[bug('fatal_log: "a*" <b>')])
+    path.write_text(text)
+    suites(w)
+    assert "- {signature" in w.run(RELEASE, INSUFFICIENT, terminal=True).out
+    out = w.run(RELEASE, INSUFFICIENT).out
+    assert "not retested: its scenario" in out, out
+    w.append("kv/known-findings.yaml", re.findall("^- {.*", out, re.M)[0])
+    count = len(w.trials())
+    gate(w, f"gate --resume {w.last('runs/gates/rc-*')}", PASSED, "accepted")
+    assert len(w.trials()) == count
+
+
+def test_branches_share_neither_findings_nor_fixes_until_merged(w: World) -> None:
+    suites(w)
+    commit(w, "base")
+    git(w, "checkout", "-b", "feature")
+    commit(w, "bug")
+    gate(w, NIGHTLY, VIOLATION, "open", bugs=BUG)
+    git(w, "checkout", "main")
+    assert gate(w, RELEASE, PASSED)["record"]["other_branches"] == 1
+    git(w, "merge", "feature")
+    commit(w, "comment")
+    git(w, "checkout", "-b", "fix")
+    commit(w, "fix")
+    gate(w, NIGHTLY, PASSED, "fixed")
+    git(w, "checkout", "main")
+    gate(w, CI, PASSED, "open")
+    gate(w, CI, VIOLATION, "open", bugs=BUG)
+    git(w, "merge", "fix")
+    gate(w, RELEASE, PASSED, "fixed")
+
+
+def test_commits_since_begin_before_a_lucky_pass(w: World) -> None:
+    suites(w)
+    for subject, bugs in ("base", []), ("the culprit", []), ("innocent", BUG):
+        commit(w, subject)
+        w.run(NIGHTLY, len(bugs), bugs=bugs)
+        page = html.unescape(w.last("runs/gates/*/report.html").read_text())
+        keep_only_the_record(w)
+    assert "the culprit" in page.split("commits since")[1] and "ordeal bisect" in page
+
+
+def test_parts_and_concurrent_jobs_join(w: World) -> None:
+    suites(w)
+    gate(w, NIGHTLY + " --output a", VIOLATION, "open", bugs=BUG)
+    gate(w, NIGHTLY + " --output b", VIOLATION, "open", bugs=[bug(LOST, "pause")])
+    for number, output in enumerate("ab", 1):
+        w.run(f"{RELEASE} --part {number}/2 --output {output}", PASSED)
+    assert gate(w, "merge a b", VIOLATION, "open", "open")["record"]["earlier_gates"] == 2
+    for output in "ab":
+        shutil.rmtree(w.home / output / "findings")
+    assert gate(w, "merge a b --output bare", INSUFFICIENT)["record"]["damaged"]
+    w.rebuild()
+    for number, output in enumerate("cd", 1):
+        shutil.copytree(w.home / "runs/findings", w.home / output / "findings")
+        w.run(f"{RELEASE} --part {number}/2 --output {output}", PASSED)
+    gate(w, "merge c d --output e", PASSED, "fixed", "fixed")
+
+
+def test_a_hunt_opens_remembers_and_closes(w: World) -> None:
+    suites(w)
+    found = gate(w, HUNT + " --max-findings 1", VIOLATION, "open", bugs=BUG)["tracked"][0]
+    assert found["failed"] > 1, found
+    for _ in range(2):
+        keep_only_the_record(w)
+        assert f"open      {STALE}".split() in [
+            line.split() for line in w.run(HUNT + " --time 1m", PASSED).out.splitlines()]
+    gate(w, RELEASE, VIOLATION, "open")
+    w.rebuild()
+    gate(w, HUNT, PASSED, "fixed")
+
+
+def test_directories_without_a_record_get_one(w: World) -> None:
+    suites(w)
+    w.run(CI, VIOLATION, bugs=BUG)
+    w.run(HUNT + " --max-findings 1", VIOLATION, bugs=[bug(LOST, "pause")])
+    for gone in "findings", "with-kill":
+        shutil.rmtree(w.home / "runs" / gone)
+    gate(w, CI, PASSED, "open", "open")
+    keep_only_the_record(w)
+    w.rebuild()
+    gate(w, RELEASE + " --budget 2h", PASSED, "fixed", "fixed")
+
+
+def test_a_killed_gate_loses_no_finding(w: World) -> None:
+    suites(w)
+    found = 0
+    for after in range(1, w.run(CI, VIOLATION, bugs=BUG).writes):
+        before = len(w.trials())
+        w.run(f"{CI} --output {after}", KILLED, bugs=BUG, mishap="kill", after=after)
+        failed = any(t["findings"] for t in w.trials()[before:])
+        gate(w, f"{CI} --output {after}", PASSED, *["open"] * failed)
+        found += failed
+    assert found > 3
+
+
+def test_canaries_and_manual_runs_open_nothing(w: World) -> None:
+    w.write("one.yaml", scenario("one", "kill"))
+    w.run("run ./one.yaml", VIOLATION, bugs=BUG)
+    w.write("one.yaml", scenario("one", "kill") | {"expect": "linearizable"})
+    gate(w, "gate ./one.yaml", PASSED, bugs=BUG)
+    gate(w, "gate ./kv ci", PASSED)
+
+
+def test_a_damaged_record_is_named_and_blocks(w: World) -> None:
+    suites(w)
+    w.run(NIGHTLY, VIOLATION, bugs=BUG)
+    keep_only_the_record(w)
+    path, draw = w.last("runs/findings/*.json"), random.Random(w.keys["seed"])
+    whole = path.read_bytes()
+    at = draw.randrange(len(whole))
+    for damaged in b"", b"{}", whole[:at], whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1:]:
+        path.write_bytes(damaged)
+        assert path.name in w.run(RELEASE, INSUFFICIENT).out
+    path.write_bytes(whole + b"\r\n")
+    gate(w, RELEASE, VIOLATION, "open")
+
+
+def test_saved_scenarios_join_derived_suites(w: World) -> None:
+    (w.home / "kv/regressions").mkdir()
+    w.write("kv/regressions/old.yaml", scenario("saved", "kill") | {
+        "system": ".../kv", "failure_rate": {"failed": 1, "runs": 3}})
+    gate(w, "gate ./kv ci", VIOLATION, "open", bugs=[bug(STALE) | {"scenario": "saved"}])
+    assert w.run("plan ./kv nightly", PASSED).out.count("old.yaml") == 5
+    w.append("kv/regressions/broken.yml", "id: [")
+    assert "broken.yml" in w.run("gate ./kv ci", USAGE).err
+
+
+if __name__ == "__main__":
+    sys.exit(run_tests(globals()))
