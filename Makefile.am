@@ -26,6 +26,7 @@ include base/local.mk
 include harness/local.mk
 include harness/run/directed/local.mk
 include harness/run/session/local.mk
+include harness/suites/bisect/local.mk
 include harness/run/subject/local.mk
 include harness/nodes/remote/local.mk
 include harness/nodes/provider/local.mk

@@ -4,4 +4,3 @@ libordeal_driver_a_SOURCES += \
 	%D%/playback.c %D%/playback.h %D%/recorder.c %D%/recorder.h \
 	%D%/saved.c %D%/saved.h %D%/wrong-reads.c %D%/wrong-reads.h \
 	harness/scenario/steps.c harness/scenario/steps.h
-include harness/suites/bisect/local.mk
