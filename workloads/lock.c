@@ -38,8 +38,6 @@
  * or releases, while another client may have the lease. */
 #define LOCK_SILENCE_PERCENT 150
 #define LOCK_LATE_LEASES_PERCENT 10
-/* Of so many holders that overrun the TTL, one goes on renewing. */
-#define LOCK_OVERRUNS_PER_RENEWER 4
 
 /* An audit does not wait for longer locks to expire. */
 #define LOCK_AUDIT_TTL_MAX_MS 30000
@@ -79,7 +77,7 @@ struct lock_client {
 struct lock_workload {
     struct plain plain;
     int64_t ttl_ms, work_ms, renew_ms, late_percent, fenced;
-    int64_t probe_count, late_count, overrun_count;
+    int64_t probe_count, late_count;
     uint64_t unaudited; /* a bit for each of the first locks that was granted */
     bool auditing;
     struct lock_client clients[CLIENT_COUNT_MAX];
@@ -279,7 +277,7 @@ lock_is_awaited(const struct lock_workload *w, int64_t lock, bool vacant)
     return false;
 }
 
-/* A lease that is overrun shows nothing unless another client asks for it. */
+/* A late holder shows nothing unless another client asks for its lease. */
 static int64_t
 lock_choose_key(struct lock_workload *w, unsigned client)
 {
@@ -290,7 +288,7 @@ lock_choose_key(struct lock_workload *w, unsigned client)
     if (c->returned)
         return c->lock - first;
     for (const struct lock_client *h = w->clients; h < end; h++) {
-        bool alone = h->late && (h->step == LOCK_LATE || h->step == LOCK_RENEW);
+        bool alone = h->step == LOCK_LATE;
 
         for (const struct lock_client *o = w->clients; alone && o < end; o++)
             alone = o == h || o == c || o->lock != h->lock;
@@ -459,13 +457,11 @@ lock_done(struct workload *base, unsigned client, const struct operation *op,
         if (!ok)
             return;
         lock_take_token(c, r);
-        c->step =
-            base->ops == &workload_locked_register_ops ? LOCK_READ
-            : base->ops == &workload_lock_ops          ? LOCK_RELEASE
-            : lock_is_awaited(w, c->lock, true)        ? LOCK_RELEASE
-            : c->late && ++w->overrun_count % LOCK_OVERRUNS_PER_RENEWER != 0
-                ? LOCK_LATE
-                : LOCK_RENEW;
+        c->step = base->ops == &workload_locked_register_ops ? LOCK_READ
+                  : base->ops == &workload_lock_ops          ? LOCK_RELEASE
+                  : lock_is_awaited(w, c->lock, true)        ? LOCK_RELEASE
+                  : c->late                                  ? LOCK_LATE
+                                                             : LOCK_RENEW;
         return;
     case LOCK_LATE:
         c->returned = true;

@@ -332,6 +332,46 @@ def amqp() -> None:
            ([FAIL, "ok"], [mock.call(2, multiple=False)]))
 
 
+def create_if_missing(name: str, client: Any, missing: bool) -> bool:
+    """Writes to a server that may lack the object, and returns whether the client creates it."""
+    module, server = sys.modules[f"{name}_client"], mock.MagicMock(notices=[])
+    client.connect = mock.Mock(return_value=server)
+    sign = "CREATE"
+    if name in ("postgres", "mysql"):
+        error: Any = Error(1146, "")
+        error.pgcode, error.diag = "42P01", mock.Mock()
+        server.ask.side_effect = failing_at(client.PUT if missing else "-", error)
+        client.ask = server.ask
+        client.reach = client.connect = lambda: setattr(client, "connection", server)
+    elif name == "s3":
+        server.signed.return_value = module.Response(404 if missing else 200, {},
+                                                     b"<Code>NoSuchBucket</Code>")
+        client.signed, sign = server.signed, "'PUT', ''"
+    elif name == "nats":
+        server.ask.return_value = {"error": {"err_code": 10059}} if missing else {"seq": 1}
+        module.Connection.return_value = server
+        client.capability = "" if missing else "register"
+    elif name == "zookeeper":
+        server.set_async.side_effect = module.NoNodeError
+        client.capability, sign = "unique_ids", "create_async"
+    else:
+        module.amqp.Connection.return_value.channel.return_value = server
+        outcome(client, "enqueue")
+        return not server.queue_declare.call_args.kwargs.get("passive")
+    outcome(client)
+    return sign in str(server.mock_calls)
+
+
+def vanished_objects(directory: str) -> None:
+    for name in "postgres", "mysql", "s3", "nats", "zookeeper", "amqp":
+        os.mkdir(session := f"{directory}/{name}")
+        greeting = {"capability": "register", "nodes": [NODE], "session": session}
+        first, _, again = (
+            create_if_missing(name, load(name).Protocol(greeting, OPTIONS | {"create": True}), gone)
+            for gone in (True, False, True))
+        expect(f"{name}: an object is created, but not again", (first, again), (True, False))
+
+
 class Mongod(socketserver.StreamRequestHandler):
     """It responds to each OP_QUERY and OP_MSG as a standalone server does to 'ismaster'."""
 
@@ -384,6 +424,7 @@ for table in (postgres, mysql, redis, etcd, mongodb, s3, s3_conditions, nats_dea
               zookeeper, amqp):
     table()
 with host.work_directory() as temporary:
+    vanished_objects(temporary)
     mongodb_tls(temporary)
 print(f"1..{len(points)}")
 sys.exit(not all(points))

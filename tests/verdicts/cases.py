@@ -210,7 +210,7 @@ CASES = {
     "bad_late_renewal": Case(system("lease", "bug-any-holder=renew"),
                              scenario("lease", 20, **LATE_LEASES), TWO_HOLDERS % "lease"),
     "bad_late_release": Case(system("lease", "bug-any-holder=release"),
-                             "run ./s --nemesis none --time 25s", "lost_lease"),
+                             "run ./s --nemesis none --time 25s", TWO_HOLDERS % "lease"),
     "bad_lock_in_memory": Case(
         system("lock", "bug-memory"),
         scenario("lock", 14, *(kill | {"duration": "1s"} for kill in KILLS), ttl_ms=8000),
