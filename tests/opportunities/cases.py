@@ -296,7 +296,7 @@ def unchecked() -> Iterator[Point]:
 
 
 def starved_audits() -> Iterator[Point]:
-    for seconds, kind, expected in ((5, "ok", "violated"), (10, "ok", "unknown"),
+    for seconds, kind, expected in ((5, "ok", "violated"), (10, "ok", "violated"),
                                     (5, "unknown", "unknown")):
         pool = Script("slots").call("allocate", {}, value=0).call("free", {"value": 0})
         pool.wait(5).call("allocate", {}, kind).wait(5).call("allocate", {})
