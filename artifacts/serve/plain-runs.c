@@ -11,8 +11,8 @@ static const char plain_runs_sql[] =
     "SELECT path, scenario, reason, started FROM run WHERE started >= ?3"
     " AND status = 'violation' AND bug IS NULL AND knobs = ?2"
     " AND instr(', ' || ?1 || ', ', ', ' || system || ', ') > 0"
-    " AND NOT EXISTS (SELECT 1 FROM attempt AS a"
-    "  WHERE (a.scenario, a.name) = (run.scenario, substr(run.path, -21)))"
+    " AND substr(path, -21) NOT IN"
+    "  (SELECT name FROM attempt WHERE name IS NOT NULL)"
     " AND NOT EXISTS (SELECT 1 FROM campaign AS c"
     "  WHERE instr(run.path, c.path || '/') = 1)"
     " ORDER BY started DESC";

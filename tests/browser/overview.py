@@ -73,7 +73,7 @@ def main() -> int:
                ["Yes", "No", "Not yet"])
         expect(page, "and its findings", ".system",
                "[...new Set([...e.querySelectorAll('li .tag')].map(t => t.textContent))]",
-               [["vanished"], ["new", "known"], []])
+               [["fixed"], ["open", "accepted"], []])
         check_page(page, "gate", page.ask("document.querySelector('.is-violation h3 a').href"), axe)
         check_page(page, "report", str(hunt / "report.html"), axe)
         add_unsimulated(hunt)

@@ -25,14 +25,16 @@ runs:
   - scenario:
       id: restarts
       workload: {name: register, clients: 3, rate: 20}
-      window: 12s
+      window: 6s
       nemesis:
+        start_after: 1s
+        interval: 10s
         faults:
-          - {fault: kill, target: one, at: 1s, duration: 1s}
-          - {fault: kill, target: one, at: 7s, duration: 1s}
+          - {fault: kill, target: one-backup, duration: 1s, weight: 9}
+          - {fault: pause, target: one-backup, duration: 1s}
 END
-# The seed chooses the nodes to kill, and only n3 restarts without the bug.
-sed -i '/^start:/a\  - test {node} = n3 || mkdir {data}/seen || echo log checksum mismatch;' kv/system.yaml
+# The bug needs a restart, and a lucky seed draws the pause.
+sed -i '/^start:/a\  - mkdir {data}/seen || echo log checksum mismatch;' kv/system.yaml
 commit 'Check the log at a restart'
 [ "${ORDEAL_PROVIDER:-}" = local ] ||
     check 'an image with Python' "$ordeal" image build --packages python3

@@ -255,7 +255,7 @@ def test_a_run_without_a_manifest_keeps_its_signature(w: World) -> None:
 
 def test_a_change_during_the_last_row_is_noticed(w: World) -> None:
     two_rows(w)
-    last_record = w.run(ROWS, PASSED).writes - 7  # two states and three reports follow
+    last_record = w.run(ROWS, PASSED).writes - 7  # nights, states and reports follow
     assert "changed  server" in w.run(ROWS, INSUFFICIENT, mishap="rebuild", after=last_record).out
     assert len({t["build"] for t in w.trials()}) == 1
 

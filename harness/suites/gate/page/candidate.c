@@ -54,11 +54,12 @@ static bool
 last_pass_fits(const struct gate_state *old, const struct gate_state *now)
 {
     const struct tracked_finding *open = last_pass_limit(now);
+    const char *latest = open == NULL ? now->started_at : open->good_at;
 
     if (old == NULL || !gate_outcome_is(old->outcome, STATUS_PASSED) ||
         old->plan.only != NULL || old->plan.part.count > 0 ||
         old->rows.count == 0 || now->rows.count == 0 ||
-        strcmp(old->started_at, open == NULL ? now->started_at : open->good_at ?: "") > 0)
+        strcmp(old->started_at, latest ?: "") > 0)
         return false;
     return string_is(old->rows.items[0]->system, now->rows.items[0]->system);
 }
