@@ -40,7 +40,7 @@ commit 'Check the log at a restart'
     check 'an image with Python' "$ordeal" image build --packages python3
 
 check_status 'the candidate is refused' 1 gate 1
-check_status 'and again with a lucky seed' 1 gate LUCKY
+check_status 'and again with a lucky seed' 1 gate 10
 sed 's/^/# /' out
 check 'with which its row passes' grep -q '| passed | restarts |' runs/gates/*/summary.md
 sed -i '/seen/d' kv/system.yaml

@@ -160,7 +160,8 @@ life_drop_scenario(struct life *life, size_t index)
 static void
 life_add_scenario(struct life *life, const struct night_runs *r)
 {
-    struct life_scenario s = {.key = r->scenario, .failure = r->trial.record};
+    struct life_scenario s = {
+        .key = r->scenario, .failure = r->trial.record, .failed = true};
     size_t weakest = 0;
 
     /* A shrunk scenario need not show the other signatures. */
@@ -192,7 +193,8 @@ life_count_failure(struct life *life, const struct night_runs *r)
         return;
     }
     s->failure = r->trial.record;
-    s->quiet_max = 0;
+    s->failed = true;
+    s->retested |= s->failure->stored != NULL;
     for (int64_t i = 0; s->failure->stored != NULL && i < r->count; i++)
         fix_measure(&s->rate, s->failure, true);
 }
@@ -230,27 +232,37 @@ life_count_passes(struct life *life, const struct night *n,
     return sum;
 }
 
-/* Ends a night that had the bug. A 'quiet_max' of 0 marks the scenarios that
- * have failed in it. */
+static bool
+life_passes_suffice(const struct failure_rate *rate, unsigned attempt,
+                    unsigned passes)
+{
+    return passes >= fix_passes_at_attempt(rate, attempt, passes + 1);
+}
+
+/* Ends a night that had the bug. */
 static void
 life_discount_passes(struct life *life)
 {
     bool replaceable = false;
 
     for (size_t i = 0; i < life->scenario_count; i++)
-        replaceable |= life->scenarios[i].quiet_max == 0;
+        replaceable |= life->scenarios[i].failed;
     for (size_t i = life->scenario_count; i-- > 0;) {
         struct life_scenario *s = &life->scenarios[i];
+        struct failure_rate before;
+        bool blind;
 
-        s->attempt += s->quiet_max == 0 || s->passed > 0;
         s->rate.runs += s->passed;
+        s->quiet = s->failed ? 0 : s->quiet;
+        before = (struct failure_rate){s->rate.failed, s->rate.runs - s->quiet,
+                                       NULL};
+        blind =
+            !s->failed && life_passes_suffice(&before, s->attempt, s->quiet);
+        s->attempt += s->attempt == 0 || s->retested || s->passed > 0;
         s->passed = 0;
-        if (s->quiet_max == 0) {
-            s->quiet = 0;
-            s->quiet_max = life_passes_needed(s);
-        } else if (replaceable && s->quiet >= s->quiet_max) {
+        s->failed = s->retested = false;
+        if (blind && replaceable)
             life_drop_scenario(life, i);
-        }
     }
 }
 
@@ -260,9 +272,7 @@ life_shows_fix(const struct life *life)
     for (size_t i = 0; i < life->scenario_count; i++) {
         const struct life_scenario *s = &life->scenarios[i];
 
-        if (s->passed > 0 &&
-            s->passed >=
-                fix_passes_at_attempt(&s->rate, s->attempt, s->passed + 1))
+        if (life_passes_suffice(&s->rate, s->attempt, s->passed))
             return true;
     }
     return false;

@@ -33,9 +33,10 @@ struct life_scenario {
     const char *key;
     const struct ledger_trial *failure; /* its last one */
     struct failure_rate rate;
-    unsigned passed;           /* since the bug was last seen */
-    unsigned attempt;          /* of fix_passes_at_attempt() */
-    unsigned quiet, quiet_max; /* passes since its own failure; rule 5 */
+    unsigned passed;       /* since the bug was last seen */
+    unsigned attempt;      /* of fix_passes_at_attempt() */
+    unsigned quiet;        /* passes since its own last failure, for rule 5 */
+    bool failed, retested; /* since the last night with the bug */
 };
 
 /* What one night showed of a finding. */
