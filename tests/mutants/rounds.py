@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
-"""Holds Ordeal to five laws on generated services (README.md). Run it again to resume.
+"""Holds Ordeal to its laws on generated services (README.md). Run it again to resume.
 
 Exits with 1 if a law was broken, or if a draw has no result.
 """

@@ -26,7 +26,7 @@
 #define CAUSES_AFTERMATH_S 10.0
 
 struct cause {
-    const char *name; /* "kill", "failed call"; NULL: there is no cause */
+    const char *name; /* of a fault, or "failed call"; NULL: no cause */
     uint32_t event;
 };
 
