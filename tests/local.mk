@@ -16,6 +16,7 @@ include tests/applications/local.mk
 include tests/dedupe/local.mk
 include tests/downstream/local.mk
 include tests/focus/local.mk
+include tests/load/local.mk
 include tests/jobs/local.mk
 include tests/mutants/local.mk
 include tests/protocols/local.mk

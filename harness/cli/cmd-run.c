@@ -280,7 +280,7 @@ const struct command command_run = {
                 "       ordeal run SCENARIO... [options]",
     .summary = "test a system under load and faults, and check its history",
     .details =
-        "A SYSTEM is one that ships or the directory of yours. It runs for 60 "
+        "A SYSTEM is one that ships or the directory of yours. It runs for 72 "
         "s "
         "on local\nnodes, unless a fault needs virtual machines:\n\n"
         "    ordeal run ./kv\n"

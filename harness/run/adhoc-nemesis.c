@@ -20,6 +20,7 @@
 #include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/plan-machines.h"
 #include "systems/release.h"
+#include "workloads/catalog.h"
 
 #define ADHOC_INTERVAL_NS (8 * NS_PER_S)
 #define ADHOC_INTERVAL_NS_MIN NS_PER_S
@@ -35,6 +36,13 @@
 #define ADHOC_AIMED_SHARE_OF_TWO 4
 #define ADHOC_AIMED_WINDOW_NS_MIN (15 * NS_PER_S)
 #define ADHOC_ROLE_PERIOD_NS_MIN (2 * NS_PER_S)
+
+/* The phases without faults have these lengths in a window of so many seconds,
+ * and shrink with it. The calm end comes before the reserve for heals. */
+#define ADHOC_BURST_S 8
+#define ADHOC_CALM_S 4
+#define ADHOC_FAULTLESS_WINDOW_S 60
+#define ADHOC_FAULTLESS_WINDOW_S_MIN 24
 
 /* The faults of a run without --nemesis, and of "all". */
 static const struct {
@@ -407,7 +415,7 @@ adhoc_drop(const struct adhoc_schedule *s, const char *what)
 }
 
 /*
- * Returns the schedule of a run without --nemesis. It looks for early
+ * Returns the usual faults of a run without --nemesis. It looks for early
  * acknowledgements until its mix begins. A window that is long enough ends with
  * the other roles, and with kills between commit and reply.
  */
@@ -454,18 +462,54 @@ adhoc_standard(const struct adhoc_schedule *s, const struct adhoc *a)
     return whole;
 }
 
-/* The faults for a downstream service add to the default window, or take up to
- * half of the user's. */
 static json_t *
-adhoc_standard_with_calls(json_t *root, const struct adhoc_schedule *s,
-                          const struct adhoc *a)
+adhoc_load_phase(const char *rate, int64_t length_ns)
+{
+    return json_pack("{s:o, s:[{s:s, s:s, s:s, s:o, s:b}]}", "length",
+                     quantity_of_ns(length_ns), "faults", "fault", "load",
+                     "rate", rate, "at", "0s", "duration",
+                     quantity_of_ns(length_ns), "optional", true);
+}
+
+/* Returns the length of a phase without faults, in whole seconds. */
+static int64_t
+adhoc_faultless_ns(const struct adhoc_schedule *s, int64_t window_ns,
+                   const char *name, int64_t full_s)
+{
+    int64_t window_s = MIN(window_ns / NS_PER_S, ADHOC_FAULTLESS_WINDOW_S);
+
+    if (window_s >= ADHOC_FAULTLESS_WINDOW_S_MIN)
+        return howmany(full_s * window_s, ADHOC_FAULTLESS_WINDOW_S) * NS_PER_S;
+    adhoc_drop(s, name);
+    return 0;
+}
+
+/*
+ * Returns the schedule of a run without --nemesis: a burst, the faults, and a
+ * calm end. That end has a control, so that a slow restart postpones it. Burst,
+ * calm end and the faults for a downstream service add to the default window.
+ * Of the user's window, those faults take up to half.
+ */
+static json_t *
+adhoc_default(json_t *root, const struct adhoc_schedule *s,
+              const struct adhoc *a)
 {
     CLEANUP(call_faults_release)
     struct call_faults calls = call_faults_of(
         s->system, s->node_count, a->workload,
         a->window_may_grow ? CALL_FAULTS_USUAL_NS : a->window_ns / 2);
+    int64_t calls_ns = calls.count > 0 ? calls.length_ns : 0;
+    int64_t left_ns = a->window_ns - (a->window_may_grow ? 0 : calls_ns);
+    int64_t burst_ns =
+        workload_can_burst(s->system, a->workload)
+            ? adhoc_faultless_ns(s, left_ns, "the burst", ADHOC_BURST_S)
+            : 0;
+    int64_t calm_ns =
+        adhoc_faultless_ns(s, left_ns, "the calm end", ADHOC_CALM_S);
+    int64_t added_ns = burst_ns + calls_ns + calm_ns;
     json_auto_t *usual = NULL;
     struct adhoc rest = *a;
+    json_t *whole, *phases;
 
     FOR_EACH (class, calls.dropped) {
         CLEANUP_FREE char *what =
@@ -473,18 +517,30 @@ adhoc_standard_with_calls(json_t *root, const struct adhoc_schedule *s,
 
         adhoc_drop(s, what);
     }
-    if (calls.count == 0)
-        return adhoc_standard(s, a);
     if (a->window_may_grow)
         json_object_set_new(root, "window",
-                            quantity_of_ns(a->window_ns + calls.length_ns));
+                            quantity_of_ns(a->window_ns + added_ns));
     else
-        rest.window_ns -= calls.length_ns;
-    usual = adhoc_standard(s, &rest);
+        rest.window_ns -= added_ns;
+    usual = json_array_size(s->kinds) > 0 ? adhoc_standard(s, &rest)
+                                          : json_object();
+    if (added_ns == 0)
+        return TAKE(usual);
     json_object_del(usual, "budget");
     json_object_del(usual, "max_concurrent");
-    json_object_set_new(usual, "length", quantity_of_ns(rest.window_ns));
-    return call_faults_schedule(&calls, NULL, usual);
+    json_object_set_new(
+        usual, "length",
+        quantity_of_ns(rest.window_ns -
+                       (calm_ns > 0 ? PLAN_HEAL_RESERVE_NS : 0)));
+    whole = calls.count > 0 ? call_faults_schedule(&calls, NULL, usual)
+                            : json_pack("{s:{s:s}, s:[O]}", "budget",
+                                        "nodes_down", "all", "phases", usual);
+    phases = json_object_get(whole, "phases");
+    if (burst_ns > 0)
+        json_array_insert_new(phases, 0, adhoc_load_phase("burst", burst_ns));
+    if (calm_ns > 0)
+        json_array_append_new(phases, adhoc_load_phase("usual", calm_ns));
+    return whole;
 }
 
 static void
@@ -492,14 +548,15 @@ adhoc_set_schedule(json_t *root, struct adhoc_schedule *s,
                    const struct adhoc *a)
 {
     size_t kinds = json_array_size(s->kinds);
-    size_t nemeses = json_array_size(s->blocks), count = nemeses + (kinds > 0);
+    bool mixes = kinds > 0 || a->nemesis == NULL;
+    size_t nemeses = json_array_size(s->blocks), count = nemeses + mixes;
     int64_t length_ns = a->window_ns / (int64_t)MAX(count, 1);
 
-    if (kinds > 0)
+    if (mixes)
         json_array_append_new(
             s->blocks,
             a->nemesis == NULL
-                ? adhoc_standard_with_calls(root, s, a)
+                ? adhoc_default(root, s, a)
                 : adhoc_mix(s, adhoc_interval_ns(a, s->system), length_ns));
     if (count > 0)
         json_object_set_new(root, "nemesis",

@@ -142,6 +142,8 @@ adhoc_complete(json_t *root, json_t *untested, const struct adhoc *a,
     json_object_set_new(root, "id",
                         json_sprintf("%s-%s", s->system, a->workload));
     workload_adapt_preset(system, json_object_get(root, "workload"));
+    if (workload_has_effects(system, a->workload))
+        json_object_set_new(root, "backpressure", json_true());
     /* One run of a test command may take the whole window. */
     if (own_is_command(workload_own(system, a->workload)))
         json_object_set_new(json_object_get(root, "evidence"), "operations",

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 libordeal_driver_a_SOURCES += harness/run/adhoc-trial.c \
+	%D%/burst.c \
 	%D%/calls.c \
 	%D%/commit-kills.c \
 	%D%/directed.c \
 	%D%/directed.h \
 	%D%/early-ack.c \
 	%D%/episodic.c \
+	%D%/full-store.c \
 	%D%/knob-change.c \
 	%D%/knob-values.c \
 	%D%/large-values.c \

@@ -12,12 +12,14 @@
     X(commit_kills)                                                            \
     X(early_ack)                                                               \
     X(stale_standby)                                                           \
+    X(burst)                                                                   \
     X(knob_values)                                                             \
     X(knob_change)                                                             \
     X(large_values)                                                            \
     X(stalled_threads)                                                         \
     X(idle_restart)                                                            \
     X(aftermath)                                                               \
+    X(full_store)                                                              \
     X(long_absence)                                                            \
     X(sequences)
 

@@ -461,10 +461,12 @@ subject_scenario(const struct subject *s, const char *family, const char *id)
         system = knobs_apply(system, s->knobs);
     system = knobs_apply(system, s->target.knobs);
     return json_pack(
-        "{s:s, s:o, s:s, s:I, s:o}", "id", id, "system", system, "provider",
-        s->target.provider, "nodes", (json_int_t)s->target.node_count,
-        "workload",
-        json_deep_copy(json_get_path(s->families, family, "workload")));
+        "{s:s, s:o, s:s, s:I, s:o, s:o*}", "id", id, "system", system,
+        "provider", s->target.provider, "nodes",
+        (json_int_t)s->target.node_count, "workload",
+        json_deep_copy(json_get_path(s->families, family, "workload")),
+        "backpressure",
+        workload_has_effects(s->system, family) ? json_true() : NULL);
 }
 
 json_t *

@@ -1,0 +1,44 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# planted.sh SYSTEM: its bugs of README.md show, and it passes without them.
+set -u
+# shellcheck source=tests/lib/tap.sh disable=SC1091
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+need local-nodes fuse
+cd "$ORDEAL_SRCDIR/tests/load" || exit 99
+
+# ends STATUS ARGUMENT...
+ends() {
+    wanted=$1
+    shift
+    check_status "run $* exits with $wanted" "$wanted" \
+        "${ordeal:?}" run "$@" --seed "$ORDEAL_SEED" --output "${work:?}/runs"
+}
+found() {
+    check "it is '$1'" json_is "$work/runs/latest/manifest.json" \
+        "any('$1' in f['signature'] + f['text'] for f in j['findings'])"
+}
+
+case $1 in
+depot)
+    ends 1 ./depot --nemesis early-ack --stop-on-violation
+    found lost
+    ;;
+tickets)
+    ends 0 ./tickets --nemesis burst
+    ends 1 ./tickets --nemesis burst --knob bug=double-release
+    found double_allocation
+    ;;
+segments)
+    ends 0 ./segments --nemesis full-store
+    check 'all episodes finished' json_is "$work/runs/latest/crash-points.json" \
+        "set(j['episodes'].values()) == {'finished'}"
+    ends 1 ./segments --nemesis full-store --knob bug=dropped-update
+    found linearizable
+    ends 1 ./segments --nemesis full-store --knob bug=half-generation
+    found lost
+    ;;
+*) bail_out "no system '$1'" ;;
+esac
+check 'nothing is left' nothing_left
+done_testing

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Two tickets for each event, in memory, with the planted bug of ../README.md."""
+import threading
+import time
+from collections import Counter
+
+
+class Store:
+    def __init__(self, _directory: str, settings: dict[str, str]) -> None:
+        self.bug, self.lock = settings["bug"], threading.Lock()
+        self.sold: Counter[str] = Counter()
+        self.holders: set[str] = set()
+
+    def reserve(self, event: str, holder: str) -> bool:
+        with self.lock:
+            if self.sold[event] < 2:
+                self.sold[event] += 1
+                self.holders.add(holder)
+            return holder in self.holders
+
+    def release(self, event: str, holder: str) -> bool:
+        held = holder in self.holders
+        time.sleep(0.001)
+        with self.lock:
+            if held if self.bug == "double-release" else holder in self.holders:
+                self.sold[event] = max(self.sold[event] - 1, 0)
+            self.holders.discard(holder)
+        return True
+
+    def act(self, path: str) -> bool:
+        function, *args = path.split("/")
+        return {"reserve": self.reserve, "release": self.release}[function](*args)
