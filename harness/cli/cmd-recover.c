@@ -5,9 +5,26 @@
 #include <stdio.h>
 
 #include "base/cleanup.h"
+#include "base/file.h"
 #include "base/output.h"
 #include "harness/cli/commands.h"
 #include "harness/run/run.h"
+#include "harness/suites/gate/tracking/collect.h"
+
+/* A CI job keeps only the record, so no later gate could add these findings. */
+static int
+recover_findings(const char *output, struct error *err)
+{
+    CLEANUP(night_store_release)
+    struct night_store store = {.dir = xasprintf("%s/" STORE_DIR, output)};
+
+    if (path_exists(store.dir))
+        collect_output(&store, output, NULL);
+    if (store.failure.kind == ERROR_NONE)
+        return 0;
+    *err = store.failure;
+    return -1;
+}
 
 static int
 recover_main(const struct command *self, int argc, char **argv)
@@ -34,6 +51,8 @@ recover_main(const struct command *self, int argc, char **argv)
     else
         printf("%u left behind, %s\n", recovered,
                result == 0 ? "all ended" : "NOT ALL ENDED");
+    if (recover_findings(output_directory(output), &err) < 0)
+        result = -1;
     return result == 0 ? 0 : command_failed(self, &err);
 }
 
@@ -44,6 +63,7 @@ const struct command command_recover = {
     .details =
         "Looks at the bundles in DIR and at this user's private runtime "
         "directories.\nWhat a living driver owns is left alone. Harmless when "
-        "there is nothing to do.",
+        "there is nothing to do.\nWhat a killed gate or hunt has found goes on "
+        "record.",
     .run = recover_main,
 };

@@ -154,8 +154,9 @@ sim_run_alone(struct runner *r, char **argv)
 int
 __wrap_main(int argc, char **argv)
 {
-    static const char *const simulated[] = {"gate",  "hunt", "shrink", "pin",
-                                            "merge", "plan", "bisect", "list"};
+    static const char *const simulated[] = {"gate",   "hunt",    "shrink",
+                                            "pin",    "merge",   "plan",
+                                            "bisect", "recover", "list"};
     struct error err = {0};
 
     signal(SIGPIPE, SIG_IGN);
@@ -177,6 +178,6 @@ __wrap_main(int argc, char **argv)
         if (strcmp(argv[1], simulated[i]) == 0)
             return command_main(argc, argv);
     fprintf(stderr, "usage: ordeal-sim run|gate|hunt|shrink|bisect|pin|merge|"
-                    "plan|list|states ...\n");
+                    "plan|list|states|recover ...\n");
     return EXIT_USAGE;
 }
