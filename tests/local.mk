@@ -31,7 +31,7 @@ include tests/suites/local.mk
 include tests/kubevirt/local.mk
 EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
 EXTRA_DIST += %D%/lib/seed.h %D%/lib/chance.py %D%/lib/chance.sh
-EXTRA_DIST += %D%/lib/virtual-clock.h %D%/lib/jobs.py
+EXTRA_DIST += %D%/lib/virtual-clock.h %D%/lib/jobs.py %D%/lib/ci_services.py
 EXTRA_DIST += %D%/ci/helpers %D%/allowed-skips %D%/older-python
 EXTRA_DIST += %D%/older-javascript %D%/eslint.json %D%/lib/cppcheck-macros.h
 EXTRA_DIST += %D%/histories/answers.txt %D%/histories/runs \

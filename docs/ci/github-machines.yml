@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # GitHub Actions: a nightly on virtual machines, and the release gate on a tag.
-# Give the job that publishes your release 'needs: gate'.
+# It needs .ci/ordeal-ci.py. Give the job that publishes your release 'needs: gate'.
 name: ordeal-machines
 on:
   schedule:
@@ -15,17 +15,19 @@ env:
   ORDEAL_SHA256: CHECKSUM
   SYSTEM: ./kv # the directory with your system.yaml
   SUITE: ${{ github.ref_type == 'tag' && 'release-gate' || 'nightly' }}
-  # A release gate that does not fit is insufficient. 'ordeal plan' prints its time.
-  BUDGET: ${{ github.ref_type == 'tag' && '330m' || '3h' }}
+  BUDGET: ${{ github.ref_type == 'tag' && '320m' || '3h' }} # of each part
+  SPLIT: 4h # the planned time of a release gate's part; the rest of the budget is a reserve
 jobs:
-  gate:
+  plan:
     runs-on: ubuntu-24.04
-    container:
+    container: &machines
       image: debian:13
       options: --privileged --init # for /dev/kvm, /dev/fuse and namespaces
-    timeout-minutes: 360
+    outputs:
+      parts: ${{ steps.plan.outputs.parts }}
     steps:
-      - name: Install Ordeal
+      - &install
+        name: Install Ordeal
         # Add the packages of your system to python3.
         run: |
           apt-get update
@@ -36,44 +38,99 @@ jobs:
           apt-get install -y --no-install-recommends "$HOME"/ordeal_*.deb "$HOME"/ordeal-vm_*.deb
           getent passwd libvirt-qemu || useradd --system --user-group libvirt-qemu
           git config --global --add safe.directory "$PWD"
-      - uses: actions/checkout@v4
+      - &checkout
+        uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the report lists the commits since the last pass
-      - uses: actions/cache@v4 # earlier passes
+          fetch-depth: 0 # a finding concerns the commits that descend from it
+      # Build your system here, and add its files to candidate.tar: all parts need one build.
+      - name: Plan
+        id: plan
+        run: |
+          python3 .ci/ordeal-ci.py restore
+          tar -cf candidate.tar runs
+          count=1
+          if [ "$GITHUB_REF_TYPE" = tag ]; then
+            count=$(ordeal plan "$SUITE" --system "$SYSTEM" --provider libvirt,local --split "$SPLIT")
+          fi
+          echo "parts=[$(seq -s, "$count")]" >>"$GITHUB_OUTPUT"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: candidate
+          path: candidate.tar
+          overwrite: true
+  part:
+    needs: plan
+    runs-on: ubuntu-24.04
+    container: *machines
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.plan.outputs.parts) }}
+    env:
+      PART: ${{ matrix.part }}/${{ strategy.job-total }}
+    steps:
+      - *install
+      - *checkout
+      - uses: actions/download-artifact@v4
+        with:
+          name: candidate
+      - name: Gate
+        timeout-minutes: 340 # leaves time for the next steps
+        run: |
+          tar -xf candidate.tar
+          ordeal gate "$SUITE" --system "$SYSTEM" --provider libvirt,local --part "$PART" --budget "$BUDGET" --output runs || [ $? -le 5 ]
+      - if: always()
+        run: ordeal recover --output runs
+      - if: always()
+        run: python3 .ci/ordeal-ci.py pack runs.tar.gz 500
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: part-${{ matrix.part }}-${{ github.run_attempt }}
+          path: runs.tar.gz
+          retention-days: 30
+  # It gives the verdict. Only this job may write, and it does not run your system.
+  gate:
+    needs: part
+    if: always()
+    runs-on: ubuntu-24.04
+    container: debian:13
+    permissions:
+      contents: write
+      issues: write
+    steps:
+      - *install
+      - *checkout
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: part-*
+          path: ordeal-parts
+      - uses: actions/cache@v4 # only for the report's comparison with the last pass
         with:
           key: ordeal-gates-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: ordeal-gates-
           path: |
             runs/gates/*/gate.json
             runs/gates/*/ledger.jsonl
-      # Build your system here.
-      - name: Gate
-        run: ordeal gate "$SUITE" --system "$SYSTEM" --provider libvirt,local --budget "$BUDGET" --output runs
-      - name: Summarize and prune
-        if: always()
+      - name: Merge
         run: |
-          cat runs/gates/*/summary.md >>"$GITHUB_STEP_SUMMARY"
+          find ordeal-parts -name runs.tar.gz -exec tar -xf {} -C ordeal-parts \;
+          python3 .ci/ordeal-ci.py restore
+          ordeal merge ordeal-parts --output runs
           find runs/gates -type f -mtime +90 -delete
-          ordeal prune runs --keep 1 --size 1G --yes
+      - if: always()
+        run: python3 .ci/ordeal-ci.py save
+      - if: always()
+        run: python3 .ci/ordeal-ci.py issues
+        env:
+          ISSUES_TOKEN: ${{ github.token }}
+      - if: always()
+        run: cat runs/gates/*/summary.md >>"$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v4
         if: always()
         with:
-          name: report
-          path: runs/gates/*/report.html
-      - uses: actions/upload-artifact@v4
-        if: failure()
-        with:
-          name: bundles
-          path: runs
-          retention-days: 30
-  notify:
-    needs: gate
-    if: always() && needs.gate.result != 'success' # a timeout counts as cancelled
-    runs-on: ubuntu-24.04
-    permissions:
-      issues: write
-    env:
-      GH_TOKEN: ${{ github.token }}
-      GH_REPO: ${{ github.repository }}
-    steps:
-      - run: gh issue create --title "Ordeal's $SUITE failed on $GITHUB_REF_NAME" --body "$GITHUB_SERVER_URL/$GH_REPO/actions/runs/$GITHUB_RUN_ID"
+          name: report-${{ github.run_attempt }}
+          path: |
+            runs/gates/*/report.html
+            runs/gates/*/finding-*.yaml

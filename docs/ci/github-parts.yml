@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # GitHub Actions: a nightly hunt on four runners, as .github/workflows/hunt.yml.
+# It needs .ci/ordeal-ci.py.
 name: hunt
 on:
   schedule:
@@ -25,6 +26,8 @@ jobs:
       PART: ${{ matrix.part }}/${{ strategy.job-total }}
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # a finding concerns the commits that descend from it
       - name: Install Ordeal
         # Add the packages of your system to python3.
         run: |
@@ -37,24 +40,32 @@ jobs:
           tar -xf "$HOME/ordeal.tar.gz" -C "$HOME/ordeal" --strip-components=1
           echo "$HOME/ordeal/bin" >>"$GITHUB_PATH"
       - name: Learn from the last merge
-        uses: actions/cache/restore@v4
-        with:
-          path: runs/hunts/*/*.json
-          key: hunt-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: hunt-
+        run: python3 .ci/ordeal-ci.py restore
       - name: Hunt
+        timeout-minutes: 75 # leaves time for the next steps
         # The merge gives the verdict.
         run: ordeal hunt "$SYSTEM" --part "$PART" --budget "$BUDGET" --output runs || [ $? -le 5 ]
+      - if: always()
+        run: ordeal recover --output runs
+      - if: always()
+        run: python3 .ci/ordeal-ci.py pack runs.tar.gz 500
       - uses: actions/upload-artifact@v4
         if: always()
         with:
           name: part-${{ matrix.part }}-${{ github.run_attempt }}
-          path: runs
+          path: runs.tar.gz
+  # Only this job may write, and it does not run your system.
   merge:
     needs: part
     if: always()
     runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+      issues: write
     steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       - name: Install Ordeal
         run: |
           curl -fsSL -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
@@ -65,16 +76,22 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           pattern: part-*
-          path: parts
+          path: ordeal-parts
       - name: Merge
-        run: ordeal merge parts --output runs
-      - uses: actions/cache/save@v4
-        if: always()
-        with:
-          path: runs/hunts/*/*.json
-          key: hunt-${{ github.run_id }}-${{ github.run_attempt }}
+        run: |
+          find ordeal-parts -name runs.tar.gz -exec tar -xf {} -C ordeal-parts \;
+          python3 .ci/ordeal-ci.py restore
+          ordeal merge ordeal-parts --output runs
+      - if: always()
+        run: python3 .ci/ordeal-ci.py save
+      - if: always()
+        run: python3 .ci/ordeal-ci.py issues
+        env:
+          ISSUES_TOKEN: ${{ github.token }}
+      - if: always()
+        run: python3 .ci/ordeal-ci.py pack runs.tar.gz 500
       - uses: actions/upload-artifact@v4
         if: always()
         with:
           name: hunt-${{ github.run_attempt }}
-          path: runs
+          path: runs.tar.gz

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# GitHub Actions: .github/workflows/ordeal.yml of your own repository.
+# GitHub Actions: .github/workflows/ordeal.yml of your own repository. It needs .ci/ordeal-ci.py.
 name: ordeal
 on:
   pull_request:
@@ -21,6 +21,8 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # a finding concerns the commits that descend from it
       - name: Install Ordeal
         # Add the packages of your system to python3.
         run: |
@@ -32,13 +34,42 @@ jobs:
           mkdir "$HOME/ordeal"
           tar -xf "$HOME/ordeal.tar.gz" -C "$HOME/ordeal" --strip-components=1
           echo "$HOME/ordeal/bin" >>"$GITHUB_PATH"
+      - name: Restore the findings
+        run: python3 .ci/ordeal-ci.py restore
       - name: Gate
+        timeout-minutes: 105 # leaves time for the next steps
         run: ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" --output runs
       - name: Summary
         if: always()
         run: cat runs/gates/*/summary.md >>"$GITHUB_STEP_SUMMARY"
+      - if: always()
+        run: ordeal recover --output runs
+      - if: always()
+        run: python3 .ci/ordeal-ci.py pack runs.tar.gz 500
       - uses: actions/upload-artifact@v4
-        if: failure()
+        if: always() && (failure() || github.event_name != 'pull_request')
         with:
-          name: bundles
-          path: runs
+          name: runs
+          path: runs.tar.gz
+          overwrite: true
+          retention-days: 30
+  # Only this job may write, and it does not run your system.
+  record:
+    needs: gate
+    if: always() && github.event_name != 'pull_request'
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+      issues: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: runs
+      - run: tar -xf runs.tar.gz
+      - if: always()
+        run: python3 .ci/ordeal-ci.py save
+      - if: always()
+        run: python3 .ci/ordeal-ci.py issues
+        env:
+          ISSUES_TOKEN: ${{ github.token }}

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # GitLab CI: include it in .gitlab-ci.yml, and add a nightly schedule.  The runner
 # needs privileged containers, or nodes in Kubernetes (--provider kubevirt).
+# It needs .ci/ordeal-ci.py, and job tokens that may push.
 ordeal:
   image: debian:13-slim
   rules:
@@ -15,20 +16,31 @@ ordeal:
     SYSTEM: ./kv # the directory with your system.yaml
     SUITE: nightly
     BUDGET: 90m
+    GIT_DEPTH: "0" # a finding concerns the commits that descend from it
+    RUNNER_SCRIPT_TIMEOUT: 105m # leaves time for after_script and the artifacts
   before_script:
     - apt-get update
     # Add the packages of your system to python3.
-    - apt-get install -y --no-install-recommends ca-certificates curl bubblewrap busybox nftables python3
+    - apt-get install -y --no-install-recommends ca-certificates curl git bubblewrap busybox nftables python3
     - curl -fsSL -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
     - echo "$ORDEAL_SHA256  $HOME/ordeal.tar.gz" | sha256sum -c
     - mkdir "$HOME/ordeal"
     - tar -xf "$HOME/ordeal.tar.gz" -C "$HOME/ordeal" --strip-components=1
     - export PATH="$HOME/ordeal/bin:$PATH"
   script:
+    - python3 .ci/ordeal-ci.py restore
     - ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" --output runs
+    # A night that cannot save must not pass, and after_script cannot fail a job.
+    - test "$CI_PIPELINE_SOURCE" != schedule || python3 .ci/ordeal-ci.py save
+  after_script:
+    - export PATH="$HOME/ordeal/bin:$PATH"
+    - ordeal recover --output runs || true
+    - python3 .ci/ordeal-ci.py pack runs.tar.gz 90
+    - test "$CI_PIPELINE_SOURCE" != schedule || python3 .ci/ordeal-ci.py save
+    - test "$CI_PIPELINE_SOURCE" != schedule || python3 .ci/ordeal-ci.py issues
   artifacts:
     when: always
     expire_in: 30 days
-    paths: [runs]
+    paths: [runs.tar.gz, runs/gates/*/report.html]
     reports:
       junit: runs/gates/*/junit.xml

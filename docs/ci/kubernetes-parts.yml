@@ -79,6 +79,7 @@ spec:
               last=$(ls -d "$RESULTS"/hunts/* 2>/dev/null | tail -n 1)
               mkdir -p "$out/hunts/${last##*/}"
               [ -z "$last" ] || cp "$last"/*.json "$out/hunts/${last##*/}"
+              [ -d "$out/findings" ] || [ ! -d "$RESULTS/findings" ] || cp -r "$RESULTS/findings" "$out"
               ordeal hunt "$SYSTEM" --part "$part/$PARTS" --budget "$BUDGET" --lanes 2 --output "$out" &
               trap 'kill $!; wait; exit 143' TERM
               # The merge gives the verdict.

@@ -48,6 +48,16 @@ spec:
     requests:
       storage: 10Gi
 ---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: ordeal-findings # shared, so that a night's finding blocks a release
+spec:
+  accessModes: [ReadWriteMany]
+  resources:
+    requests:
+      storage: 1Gi
+---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -77,11 +87,15 @@ spec:
                 secretKeyRef: {name: ordeal-notify, key: url, optional: true}
             volumeMounts:
             - {name: runs, mountPath: /runs}
+            - {name: findings, mountPath: /runs/findings}
             - {name: settings, mountPath: /etc/ordeal}
           volumes:
           - name: runs
             persistentVolumeClaim:
               claimName: ordeal-runs
+          - name: findings
+            persistentVolumeClaim:
+              claimName: ordeal-findings
           - name: settings
             configMap:
               name: ordeal-settings

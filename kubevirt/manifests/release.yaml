@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The release gate, with the settings and the second claim of nightly.yaml. On a tag, your
+# The release gate, with the settings and the claims of nightly.yaml. On a tag, your
 # pipeline pushes that file's image under the tag, and then runs:
 #   job=$(sed "s/:TAG$/:$TAG/" release.yaml | kubectl create -f - -o name)
 #   kubectl wait "$job" --for=jsonpath='{.status.conditions[0].status}'=True --timeout=24h
@@ -30,11 +30,15 @@ spec:
             secretKeyRef: {name: ordeal-notify, key: url, optional: true}
         volumeMounts:
         - {name: runs, mountPath: /runs}
+        - {name: findings, mountPath: /runs/findings}
         - {name: settings, mountPath: /etc/ordeal}
       volumes:
       - name: runs
         persistentVolumeClaim:
           claimName: ordeal-releases
+      - name: findings
+        persistentVolumeClaim:
+          claimName: ordeal-findings
       - name: settings
         configMap:
           name: ordeal-settings

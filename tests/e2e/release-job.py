@@ -46,7 +46,7 @@ def release(runner: Runner, tag: str, subject: str) -> tuple[int, Any, str]:
     """Returns the job's exit status, the gate's state and its page."""
     runner.tag(tag, subject)
     status = runner.github(tag)
-    page = max(runner.checkout.glob("runs/gates/*/report.html"))
+    page = runner.page()
     return status, json.loads(page.with_name("gate.json").read_text()), page.read_text()
 
 

@@ -7,9 +7,10 @@ set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 work=${work:?}
-need curl patchelf
+need curl git patchelf
 need_local_nodes
-unset ORDEAL_PROVIDER ORDEAL_OUTPUT MAKEFLAGS MAKELEVEL
+unset ORDEAL_PROVIDER ORDEAL_OUTPUT MAKEFLAGS MAKELEVEL ISSUES_TOKEN
+export CI_PIPELINE_SOURCE=schedule
 jobs=$ORDEAL_SRCDIR/docs/ci
 
 check 'the tarball is made' make -s -C "$ORDEAL_BUILDDIR" tarball TARBALL=for-ci-jobs
@@ -34,12 +35,16 @@ suites() {
 # job FILE SUITE COMMANDS: runs the commands that this script of sed prints.
 job() {
     mkdir -p "$work/$1" && cd "$work/$1" && "$ordeal" system new kv >/dev/null || exit 99
+    mkdir .ci && cp "$jobs/ordeal-ci.py" .ci && git init -q && git init -q --bare origin &&
+        git remote add origin "$PWD/origin" && git add kv &&
+        git -c user.name=x -c user.email=x@example.org commit -qm 'Add kv' || exit 99
     {
         sed -nE "s/^( *)(SYSTEM|BUDGET)(: | = )('?[^ ']*'?).*/\\2=\\4/p" "$jobs/$1"
         echo ": \"\$BUDGET\"; BUDGET=150s SUITE=$2"
         sed -nE "$3" "$jobs/$1"
     } >job.sh
     check "$1 runs" env HOME="$PWD" GITHUB_PATH=path GITHUB_STEP_SUMMARY=step.md sh -eux job.sh
+    check 'it has saved the findings' git -C origin cat-file -e ordeal-findings:findings
     check 'its gate has passed a row' json_is "$(echo ./*runs/gates/*/gate.json)" \
         'any(row.get("status") == "passed" for row in j["rows"])'
     [ "$2" != "$short" ] || return 0

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# The commands of the Kubernetes Jobs and the matrix jobs in docs/ci, as written,
+# The commands of the Kubernetes Jobs in docs/ci, as written,
 # with fewer parts and a shorter budget.  A pod is a process namespace with a /tmp
 # of its own.  ci-jobs.sh tests the installation that the jobs share.
 set -u
@@ -68,30 +68,11 @@ check 'it has learned from the merge' grep "\"continues\": \"${last##*/}\"" -r r
 check_status "last night's parts do not stand in for missing ones" 4 merge_job second
 check 'which are named' grep 'parts 1 to 2 of 3 are missing' out
 
-# ---- matrices ----
+# ---- matrices, which tests/suites/nights.py runs ----
 
 installs() { grep -E 'apt-get|sysctl|ordeal.tar.gz|HOME/ordeal' "$jobs/$1" | sort -u; }
 for service in github gitlab; do
     check "$service-parts.yml installs as $service.yml does" [ "$(installs $service-parts.yml)" = "$(installs $service.yml)" ]
-done
-echo diverge >raft/bug
-# step DIR FILE PATTERN: runs the job's matching commands in that directory.
-step() {
-    mkdir -p "$1"
-    env -C "$1" sh -ec "$(sed -nE "s/^ *(run:|-) (($3) .*)/\\2/p" "$jobs/$2")"
-}
-for part in 1 2; do
-    export PART=$part/2 CI_NODE_INDEX=$part CI_NODE_TOTAL=2
-    check "GitHub's part $part succeeds" step "github-$part" github-parts.yml 'ordeal hunt'
-    mkdir -p github/parts gitlab
-    mv "github-$part/runs" "github/parts/part-$part-1"
-    check "GitLab's part $part succeeds" step "gitlab-$part" gitlab-parts.yml 'ordeal hunt'
-    cp -r "gitlab-$part/runs" gitlab
-done
-for service in github gitlab; do
-    check_status "the merge of $service fails" 1 step $service $service-parts.yml 'mv|ordeal merge'
-    check 'its one result is where the cache and JUnit look' json_is "$(echo $service/runs/hunts/*/hunt.json)" \
-        'j["parts"]["notes"] == [] and len(j["findings"]) == 1'
 done
 
 # ---- a derived gate, whose canaries violate on purpose ----

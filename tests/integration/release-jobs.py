@@ -5,10 +5,8 @@
 Their one row names local nodes. tests/e2e/release-job.py runs a job on machines.
 """
 import concurrent.futures
-import http.server
 import json
 import sys
-import threading
 from pathlib import Path
 
 sys.dont_write_bytecode = True
@@ -19,45 +17,33 @@ host.need("local-nodes", "git", "curl", "package:python3-yaml")
 from jobs import Runner  # noqa: E402
 
 JOBS = ["github", "gitlab", "systemd", "systemd_nightly", "kubevirt"]
+BAD = "api/v2.0-rc1+b1"
 ROW = {"id": "row", "provider": "local", "nodes": 1, "window": "1s",
        "workload": {"name": "register", "clients": 1, "rate": 100, "keys": 1}}
-posted: dict[str, str] = {}
 
 
-class Webhook(http.server.BaseHTTPRequestHandler):
-    def do_POST(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        posted[self.path[1:]] = json.loads(body)["text"]
-        self.send_response_only(204)
-        self.end_headers()
-
-
-def test(job: str, home: Path, url: str) -> None:
+def test(job: str, home: Path) -> None:
     def has_notice() -> bool:
-        return "failed" in posted.get(job, "") + (home / "noted").read_text()
+        return bool(runner.site.issues if job == "github" else runner.site.notices)
 
     runner = Runner(home, "./cut.yaml")
-    runner.env["NOTIFY_URL"] = url
-    runner.must('ordeal system new kv; mkdir -p ~/.config/ordeal; : >~/noted\n'
+    runner.must('ordeal system new kv; mkdir -p ~/.config/ordeal\n'
                 'echo "url = $NOTIFY_URL" >~/.config/ordeal/notify')
     (runner.checkout / "cut.yaml").write_text(
         json.dumps({"id": "cut", "release": True, "runs": [{"scenario": ROW}]}))
     runner.tag("v1", "Add the server")
     assert getattr(runner, job)("v1") == 0 and not has_notice(), runner.log.read_text()[-3000:]
     runner.must(r"sed -i 's/self.values\[key\] = value/pass/' kv/server.py")
-    runner.tag("v2", "Drop the writes")
-    assert getattr(runner, job)("v2") == 1 and has_notice(), runner.log.read_text()[-3000:]
-    page = max(home.glob("**/gates/*/report.html")).read_text()
+    runner.tag(BAD, "Drop the writes")
+    assert getattr(runner, job)(BAD) == 1 and has_notice(), runner.log.read_text()[-3000:]
+    page = runner.page().read_text()
     for text in "Do not release", "Add the server", "Drop the writes", "server.py", "repro.sh":
         assert text in page, text
 
 
 def main() -> int:
-    server = http.server.HTTPServer(("127.0.0.1", 0), Webhook)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
     with host.work_directory() as work, concurrent.futures.ThreadPoolExecutor(host.CASES) as pool:
-        cases = [pool.submit(test, job, Path(work, job),
-                             f"http://127.0.0.1:{server.server_port}/{job}") for job in JOBS]
+        cases = [pool.submit(test, job, Path(work, job)) for job in JOBS]
     for number, (job, case) in enumerate(zip(JOBS, cases), 1):
         print(f"{'not ok' if case.exception() else 'ok'} {number} - {job}")
         for line in str(case.exception() or "").splitlines():
