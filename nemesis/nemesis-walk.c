@@ -13,6 +13,10 @@
  * so the episode is repeated until it reaches no new point. Then the next one
  * has its turn, and the window ends after the last.
  *
+ * Maintenance commits with a rename, which hundreds of other points may
+ * precede. So an episode with "renames_first" crashes at nothing else until a
+ * run of it has reached no new rename.
+ *
  * What a crash leaves behind may do harm only once the episode has run to its
  * end on newer data, and show only at the next start. So an episode with the
  * key "aftermath", usually a restart, has no turn of its own. It follows a run
@@ -69,6 +73,7 @@ struct nemesis_walk {
     node_set inside, spared;
     unsigned crashes;
     bool entered, injected, rehearses;
+    unsigned renamed; /* the turns before this one have had their renames */
 
     const struct nemesis_trigger *aftermath; /* or NULL */
     bool interrupted; /* an episode has had a crash since the last aftermath */
@@ -253,6 +258,22 @@ walk_may_crash(const struct nemesis_walk *w, unsigned node)
             (w->crashes < crashes_max && node_set_has(w->inside, node)));
 }
 
+static bool
+walk_wants_renames(const struct nemesis_walk *w)
+{
+    return json_get_bool(w->spec, "renames_first") && w->renamed <= w->turn;
+}
+
+/* A trigger that names its operation, as after a shrink, does not wait. */
+static bool
+walk_defers(const struct nemesis_walk *w, const json_t *spec, const char *call)
+{
+    CLEANUP_FREE char *kind = xasprintf("%.*s ", (int)strcspn(call, " "), call);
+
+    return walk_wants_renames(w) && strcmp(kind, "rename ") != 0 &&
+           strstr(json_get_text(spec, "crash_point"), kind) == NULL;
+}
+
 /* Returns a point's name without the state of its node. The caller frees. */
 static char *
 walk_name_operation(const struct nemesis_walk *w, const json_t *spec,
@@ -337,7 +358,8 @@ nemesis_walk_offer(struct nemesis *n, const json_t *spec, unsigned node,
     const char *state = walk_state(n, node);
     void *point;
 
-    if (!walk_may_crash(w, node) || (role != NULL && role->helper))
+    if (!walk_may_crash(w, node) || walk_defers(w, spec, call) ||
+        (role != NULL && role->helper))
         return NULL;
     point = walk_list_point(w, spec, state, role, call);
     if (point == NULL)
@@ -481,9 +503,12 @@ walk_next(struct nemesis *n)
     const json_t *aftermath = walk_aftermath(n);
     bool each = json_get_is(aftermath, "aftermath", "each");
     bool crashed = w->spec != NULL && w->crashes > 0;
+    bool exhausted = w->spec != NULL && !crashed && !w->rehearses;
 
-    if (w->spec != NULL && w->crashes == 0 && !w->rehearses &&
-        n->triggers[w->turn].fired >= (size_t)json_get_int(w->spec, "repeats"))
+    if (exhausted && w->injected && walk_wants_renames(w))
+        w->renamed = w->turn + 1;
+    else if (exhausted && n->triggers[w->turn].fired >=
+                              (size_t)json_get_int(w->spec, "repeats"))
         json_object_set_new(
             w->episodes, json_get_text(w->spec, "episode"),
             json_string(w->injected ? "finished" : "not injected"));

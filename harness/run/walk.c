@@ -201,6 +201,8 @@ walk_add_episode(const struct walk_spec *spec, const json_t *table,
     json_object_update_new(
         taken, json_pack("{s:o, s:s*}", "patience", walk_duration(patience_ms),
                          "delete", spec->deletes ? "delete" : NULL));
+    if (!spec->no_crashes)
+        json_object_set_new(taken, "crashes", json_true());
     steps = walk_expand(spec, json_object_get(row, "steps"), taken);
     one = json_pack("{s:{s:o, s:O*, s:I, s:b, s:O*, s:b, s:b}}",
                     json_get_text(taken, "episode"), "steps", steps, "length",

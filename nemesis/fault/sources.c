@@ -181,7 +181,7 @@ source_episode_check(const json_t *spec, struct error *err)
 
 const struct trigger_source trigger_source_episode = {
     .keys = FAULT_KEYS("episode", "crash", "crashes", "repeats", "warm_up",
-                       "aftermath"),
+                       "aftermath", "renames_first"),
     .check = source_episode_check,
     .matches = source_name_matches,
 };

@@ -55,7 +55,7 @@ interruption: {fault: kill, on: {operation: [create, mkdir, rename, link, unlink
 # 'only' limits one to the live walk, or to the recordings for state sweeps. One with
 # 'each_knob' is recorded with one small knob value at a time, since one can mask another.
 # One with 'maintains' rewrites files, so each of its crashes gets an aftermath in one pass.
-# One with 'idle' needs no crash point, so a hunt runs it early as a focused trial.
+# One with 'idle' needs no crash point, so it is a directed trial too.
 episodes:
   first-start:
     opt_in: true
@@ -112,7 +112,7 @@ episodes:
     maintains: true
     lengths: [1000]
     steps:
-      - {fault: load, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode, crash: all, warm_up: 1}}
+      - {fault: load, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode, crash: all, warm_up: 1, renames_first: $crashes}}
   # The node falls behind the log that its peers keep, and needs a state transfer.
   long-absence:
     maintains: true
@@ -125,7 +125,7 @@ episodes:
   action:
     maintains: true
     actions: true
-    steps: [{fault: action, name: $action, target: $target, duration: 1ms, on: {episode: $episode, crash: all}}]
+    steps: [{fault: action, name: $action, target: $target, duration: 1ms, on: {episode: $episode, crash: all, renames_first: $crashes}}]
   # No later write flushes what the action left behind. If the workload deletes, the
   # last write is a tombstone, unless one overtakes it. So it waits out the burst after a
   # restart, and a hunt has one client.
