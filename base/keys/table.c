@@ -144,7 +144,7 @@ const struct key key_table[] = {
          "Groups of nodes with their own count, programs and ports, by name."},
     {"knobs", AT_TOP, KEY_TEXT | KEY_EMPTY | KEY_REAL | KEY_FLAG | KEY_ARRAY,
      .shape = KEY_NAMED, .build = KEY_BUILD_NOTHING, .flags = KEY_OWN_CHECK,
-     .help = "Settings that a hunt varies, each with its values; the first is "
+     .help = "Settings that trials vary, each with its values; the first is "
              "the default. Commands use them as {NAME}."},
     {"init", AT_TOP, KEY_COMMAND,
      .help = "A command that runs once, on the first node, when all nodes "

@@ -8,7 +8,7 @@ import yaml
 
 sys.dont_write_bytecode = True
 from record import SYSTEMS  # noqa: E402
-from simulated import PASSED, USAGE, VIOLATION, Json, World, bug, run_tests  # noqa: E402
+from simulated import HERE, PASSED, USAGE, VIOLATION, Json, World, bug, run_tests  # noqa: E402
 
 RICH = {"name": "kv", "client": "false", "capabilities": ["register", "counter"], "ports": [1],
         "status": True, "tolerates": ["crash", "power", "pause", "partition"],
@@ -55,18 +55,21 @@ def assert_whole_table(w: World) -> None:
 
 def test_a_gate_runs_each_trial_or_says_why_not(w: World) -> None:
     describe(w, RICH)
-    out = w.run("gate ./kv nightly", PASSED, lanes=8).out
+    out = w.run("gate ./kv nightly --time 20s", PASSED, lanes=8).out
+    rows = w.load("runs/gates/*-*/gate.json")["rows"]
+    assert not any(row["shortened"] for row in rows if row.get("source") == "stalled-threads")
     assert_whole_table(w)
     assert "not tested: upgrade: the system has no 'previous' release" in out, out
     assert "calls: the workload calls no" in w.last("runs/gates/*-*/summary.md").read_text()
 
 
 def test_a_release_gate_drops_no_trial_silently(w: World) -> None:
+    trials = table(w)
     for name, system in SYSTEMS.items():
         describe(w, system)
         suite = derived(w, "release-gate")
         named = {row.get("source") for row in suite["runs"]} | set(suite["not_tested"])
-        assert table(w) <= named, (name, table(w) - named)
+        assert trials <= named, (name, trials - named)
 
 
 def test_a_hunt_opens_with_each_trial_in_its_default_setting(w: World) -> None:
@@ -91,6 +94,11 @@ def test_a_run_takes_each_listed_name(w: World) -> None:
     assert "its own faults" in w.run("plan ./kv --nemesis kill,large-values", USAGE).err
 
 
+def test_the_manual_describes_each_trial(w: World) -> None:
+    page = (HERE / "../../docs/reference/TRIALS.md").read_text()
+    assert not [name for name in table(w) if f"\n| `{name}` |" not in page]
+
+
 def test_a_gate_has_each_value_of_many_knobs(w: World) -> None:
     knobs = {f"k{i}": list(range(3 if i else 15)) for i in range(20)}
     start = " ".join(f"{{{name}}}" for name in [*knobs, "lease"])
@@ -109,7 +117,7 @@ def test_only_finds_rows_that_the_suite_leaves_out(w: World) -> None:
     describe(w, RICH)
     for pattern, ids in {"*-counter-power": ["kv-counter-power"],
                          "kv-*r-pause": ["kv-register-pause"],
-                         "kv-@(register-none|counter-none)": ["kv-register-none", "kv-counter-none"],
+                         "*-@(register-none|counter-none)": ["kv-register-none", "kv-counter-none"],
                          "*-large-values": ["kv-register-large-values"]}.items():
         w.run(f"gate ./kv ci --only '{pattern}'", PASSED)
         assert [one["id"] for _, one in started(w)] == ids

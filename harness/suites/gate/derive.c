@@ -283,9 +283,11 @@ derive_variant(struct derive *d, const struct directed_trial *t,
         return;
     }
     json_object_del(p.scenario, "nodes");
-    json_object_update_new(
-        row, json_pack("{s:s, s:s, s:O}", "class", p.class, "source", t->name,
-                       "min_window", json_object_get(p.scenario, "window")));
+    json_object_set_new(row, "class", json_string(p.class));
+    json_object_set_new(row, "source", json_string(t->name));
+    if (!p.elastic)
+        json_object_set(row, "min_window",
+                        json_object_get(p.scenario, "window"));
 }
 
 /* Adds the trial's extra variants, or else its others. */

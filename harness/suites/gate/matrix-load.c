@@ -13,6 +13,7 @@
 #include "base/program/remembers.h"
 #include "base/yaml.h"
 #include "harness/deployment/readiness.h"
+#include "harness/run/directed/table.h"
 #include "harness/run/parts.h"
 #include "harness/run/slips.h"
 #include "harness/scenario/expectation.h"
@@ -196,7 +197,18 @@ matrix_unavailable(const char *program, const struct scenario *s)
                : xasprintf("the nodes have no program '%s'", program);
 }
 
-/* A canary keeps its window: its fault may come at a fixed time. */
+/* The faults of a canary, and the steps of a further directed trial, come at
+ * fixed times. */
+static bool
+matrix_row_keeps_window(const struct matrix_row *row)
+{
+    const struct directed_trial *t = directed_find(row->source);
+
+    return row->canary != NULL ||
+           (t != NULL && (t->traits & DIRECTED_BASIC) == 0 &&
+            row->min_window_ns > 0);
+}
+
 static int
 matrix_row_windows(struct matrix_row *row, const json_t *run,
                    const struct scenario *s, int64_t window_ns,
@@ -209,7 +221,7 @@ matrix_row_windows(struct matrix_row *row, const json_t *run,
         return -1;
     if (s->steps != NULL) /* they always run to their end */
         row->window_ns = row->min_window_ns = s->window_ns;
-    else if (window_ns > 0 && row->canary == NULL)
+    else if (window_ns > 0 && !matrix_row_keeps_window(row))
         row->window_ns = window_ns;
     if (row->blocked == NULL)
         row->blocked = matrix_blocked_plan(s, row->window_ns);
