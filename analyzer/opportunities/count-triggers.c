@@ -82,8 +82,8 @@ count_has_crashed(const struct opportunities *o, const struct remark *hold)
 }
 
 /* A write tests a hold if its acknowledgement waited for the release, or if a
- * crash followed. Those behind a waiting one may merely have queued. After
- * an early acknowledgement, a late one of that function was merely slow. */
+ * crash followed. Those behind a waiting one may merely have queued. One
+ * that was held for less than two latencies may merely have been slow. */
 static void
 count_hold(const struct opportunities *o, const struct remark *hold,
            double fastest_ns, enum bug_moment moment, struct bug_triggers *all)
@@ -91,7 +91,8 @@ count_hold(const struct opportunities *o, const struct remark *hold,
     const struct table *t = o->table;
     const struct operations *ops = &t->operations;
     int64_t from_ns = fields_number(&hold->fields, "from_ns");
-    const char *early = NULL;
+    double latency_ns =
+        MAX(fastest_ns, (double)fields_number(&hold->fields, "latency_ns"));
     bool waited = false;
 
     for (uint32_t op = LOWER_BOUND(ops->count, i,
@@ -101,14 +102,10 @@ count_hold(const struct opportunities *o, const struct remark *hold,
                  ops->end[op] > hold->event;
         if (!count_is_change(t, op))
             continue;
-        if (!waited)
-            early = operation_name(t, op);
-        if (waited
-                ? operation_name(t, op) != early &&
-                      t->attempts.outcome[attempt_first(t, op)] == OUTCOME_OK &&
-                      count_elapsed_ns(t, ops->invoke[op], hold->event) >
-                          2 * fastest_ns
-                : count_has_crashed(o, hold))
+        if (waited ? t->attempts.outcome[attempt_first(t, op)] == OUTCOME_OK &&
+                         count_elapsed_ns(t, ops->invoke[op], hold->event) >
+                             2 * latency_ns
+                   : count_has_crashed(o, hold))
             bug_triggers_add(all, moment, operation_name(t, op), NULL, 1);
     }
 }

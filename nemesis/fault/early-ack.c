@@ -21,6 +21,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 #include "base/faults/fault-timeline.h"
 #include "base/history.h"
@@ -33,6 +34,10 @@
 
 /* Well above a usual latency, and below a usual election timeout. */
 #define EARLY_HOLD_NS (120 * NS_PER_MS)
+/* A slower system gets so many of its latencies, or its early acknowledgement
+ * would come after the hold. */
+#define EARLY_HOLD_LATENCIES 3
+#define EARLY_HOLD_MAX_NS (500 * NS_PER_MS)
 /* Lets the requests that have queued finish. */
 #define EARLY_REST_NS (80 * NS_PER_MS)
 #define EARLY_POLL_NS (10 * NS_PER_MS)
@@ -69,7 +74,10 @@ struct early_ack {
         struct id128 operation;
     } sent[EARLY_SENT_MAX];
     unsigned sent_count, turn;
-    int acknowledger; /* a node, or -1 */
+    /* By process: when it sent a mutation that has met no hold, or 0. */
+    int64_t unheld_ns[EARLY_SENT_MAX];
+    _Atomic int64_t latency_ns; /* the moving average of such mutations */
+    int acknowledger;           /* a node, or -1 */
 };
 
 static void
@@ -133,6 +141,21 @@ early_has_opaque_functions(const struct system *s)
 }
 
 static void
+early_track_latency(struct early_ack *h, const struct event *e, bool sends)
+{
+    int64_t *sent_ns = &h->unheld_ns[e->process % EARLY_SENT_MAX];
+    int64_t took_ns = MIN(e->time_ns - *sent_ns, EARLY_HOLD_MAX_NS);
+
+    if (h->stage != EARLY_IDLE) {
+        memset(h->unheld_ns, 0, sizeof(h->unheld_ns));
+        return;
+    }
+    if (e->kind == EVENT_OK && *sent_ns != 0)
+        h->latency_ns = (3 * (h->latency_ns ?: took_ns) + took_ns) / 4;
+    *sent_ns = sends ? e->time_ns : 0;
+}
+
+static void
 early_observe(struct trigger_wait *w, const struct event *e, unsigned node,
               bool wanted)
 {
@@ -143,6 +166,7 @@ early_observe(struct trigger_wait *w, const struct event *e, unsigned node,
     pthread_mutex_lock(&h->lock);
     if (sends && wanted && h->stage < EARLY_HOLDING)
         early_begin(h, e->time_ns);
+    early_track_latency(h, e, sends);
     if (sends && h->stage == EARLY_HOLDING && h->sent_count < EARLY_SENT_MAX)
         h->sent[h->sent_count++] =
             (struct early_sent){e->process, e->operation};
@@ -189,6 +213,7 @@ early_close(struct early_ack *h)
     early_set_stage(h, EARLY_CLOSING);
     fields_set_string(&a, &note.fields, "call", call);
     fields_set_int(&a, &note.fields, "from_ns", h->from_ns);
+    fields_set_int(&a, &note.fields, "latency_ns", h->latency_ns);
     if (h->wait->history != NULL)
         history_append(h->wait->history, &note, HISTORY_BUFFERED,
                        &(struct error){0});
@@ -235,7 +260,10 @@ early_main(void *arg)
             early_end_lead(h);
         if (h->stage != EARLY_HOLDING)
             continue;
-        clock_sleep_ns(clock_monotonic(), EARLY_HOLD_NS);
+        clock_sleep_ns(
+            clock_monotonic(),
+            MIN(MAX(EARLY_HOLD_NS, EARLY_HOLD_LATENCIES * h->latency_ns),
+                EARLY_HOLD_MAX_NS));
         early_close(h);
         clock_sleep_ns(clock_monotonic(), EARLY_REST_NS);
         early_set_stage(h, EARLY_IDLE);

@@ -148,11 +148,12 @@ def late_holders() -> Iterator[Point]:
 
 
 def holds() -> Iterator[Point]:
-    for name, latency_ms, waits, cut, expected in (
-            ("an acknowledgement that waits", 0, True, False, 1),
-            ("a system that is slower than the hold", 200, True, False, 0),
-            ("an early acknowledgement alone", 0, False, False, 0),
-            ("an early acknowledgement and a power cut", 0, False, True, 1)):
+    for name, latency_ms, usual_ms, waits, cut, expected in (
+            ("an acknowledgement that waits", 0, 0, True, False, 1),
+            ("a system that is slower than the hold", 200, 0, True, False, 0),
+            ("a system that was fast only once", 0, 130, True, False, 0),
+            ("an early acknowledgement alone", 0, 0, False, False, 0),
+            ("an early acknowledgement and a power cut", 0, 0, False, True, 1)):
         run = Run("counter")
         sent = run.send("add", ADD, 1)
         run.ms += latency_ms
@@ -161,7 +162,8 @@ def holds() -> Iterator[Point]:
         if not waits:
             run.answer(sent)
         run.ms += 120
-        run.record("note", "hold", {"call": "fsync", "from_ns": from_ns})
+        run.record("note", "hold", {"call": "fsync", "from_ns": from_ns,
+                                    "latency_ns": usual_ms * 10**6})
         if waits:
             run.answer(sent)
         run.strike("power-cut", at_early_ack=cut)
