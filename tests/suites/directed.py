@@ -21,6 +21,7 @@ MARKS = {"early-ack": '"early_ack"', "large-values": '"value_bytes": 1000000',
          "stalled-threads": "thread-stall", "long-absence": "long-partition/",
          "aftermath": '"aftermath": "each"', "sequences": '"label": "a-',
          "commit-crash": '"when": "after", "during": "serving"', "idle-restart": "idle-action",
+         "burst": '"rate": "burst"', "full-store": '"fill": 100000',
          "stale-standby": '"until": {"fault": "crash"}'}
 
 
@@ -74,7 +75,7 @@ def test_a_release_gate_drops_no_trial_silently(w: World) -> None:
 
 def test_a_hunt_opens_with_each_trial_in_its_default_setting(w: World) -> None:
     describe(w, RICH)
-    w.run("hunt ./kv --time 6m", PASSED)
+    w.run("hunt ./kv --time 8m", PASSED)
     assert_whole_table(w)
     sources = [source for source, _ in started(w)]
     first = dict(reversed(started(w)))
@@ -140,6 +141,17 @@ def test_a_short_run_keeps_its_aimed_kill_or_names_it(w: World) -> None:
     assert "too short" not in w.run("plan ./kv", PASSED).out
     describe(w, SYSTEMS["payments"])
     assert "commit-crash" in w.run("plan ./kv --time 10s", PASSED).out
+
+
+def test_a_default_run_begins_with_a_burst_and_ends_calmly(w: World) -> None:
+    for system, time in ("payments", ""), ("payments", "--time 25s"), ("jobs", ""):
+        describe(w, SYSTEMS[system])
+        lines = [line for line in w.run(f"plan ./kv {time}", PASSED).out.splitlines()
+                 if line.startswith(" ")]
+        assert "0.0 s  load rate=burst" in lines[0] and " 0.0 s" not in lines[1], lines
+        assert "load rate=usual" in lines[-1], lines
+    assert all(row["scenario"].get("backpressure") for row in derived(w, "ci")["runs"])
+    assert "the burst, the calm end" in w.run("plan ./kv --time 10s", PASSED).out
 
 
 if __name__ == "__main__":
