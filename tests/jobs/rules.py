@@ -47,7 +47,7 @@ def repeats() -> None:
             ("an exit", lambda promise: twice(promise).note(30.5, "exit", status=0)),
             ("a lost link", lambda promise: twice(promise).note(32, "call_link", up=False)),
             ("starvation",
-             lambda promise: starved(twice(promise).read(31, 1, None, 0.8))),
+             lambda promise: starved(twice(promise).read(31, 1, None, 1.2))),
             ("a stalled server", lambda promise: twice(promise).read(31, 1, None, 2.5)),
             ("a much later power cut", lambda promise: twice(promise, 60).fault(55, "power-cut"))):
         point(f"a repeat after {name}", [outcome_of(legal(one).analyze()) for one in (
@@ -59,7 +59,7 @@ def repeats() -> None:
     case("a downstream fault that missed it", twice().fault(29, "downstream-error", 9), DUPLICATE)
     case("another worker's error", twice().job(30, 8, node="n4", result="refused"), DUPLICATE)
     case("starvation shorter than any lease",
-         starved(twice(again=30.1).read(30, 1, None, 0.8)), DUPLICATE)
+         starved(twice(again=30.1).read(30, 1, None, 1.2)), DUPLICATE)
     case("starvation with prompt answers", starved(twice()), DUPLICATE)
     claim("an excuse names its event", twice().fault(30.1, "kill"), DUPLICATE, "excuses",
           [{"job": "7", "cause": "kill", "event": 8}])
@@ -148,6 +148,8 @@ def overlaps() -> None:
     case("two jobs in a lane", lanes(), CROWDED)
     queued = Story(lane="/lane").submit(1, 7).submit(1, 8).call(30, 7, lane=1).call(30, 8, lane=1)
     case("that have waited in the queue", queued, CROWDED)
+    case("some seconds after starvation",
+         queued.read(22, 7, None, 1.5).note(24, "host", span_ms=3000, starved="load"), CROWDED)
     case("even through a fault", queued.fault(2, "pause").job(4, 9, lane=2), CROWDED)
     case("no call names its lane", Story(lane="/lane").job(1, 7).wait(), "unknown")
     case("in two lanes", lanes(2), VALID)

@@ -80,6 +80,12 @@ periods_meet(const struct periods *p, double from_s, double to_s)
 
 /* ---- collecting ---- */
 
+static double
+causes_shortest_lease_s(const struct causes *c)
+{
+    return MIN(MOMENT_S, c->lease_s / 2);
+}
+
 /* Returns the time of the first call after the event, or else its own. */
 static double
 causes_resumed(const struct table *t, uint32_t event)
@@ -198,9 +204,10 @@ causes_add_starvation(struct causes *c, const struct remark *r)
     double to_s = (double)r->time_ns / 1e9;
     double span_s = (double)fields_number(&r->fields, "span_ms") / 1e3;
 
-    if (!host_answered_promptly(c->table, r->time_ns, span_s))
+    if (!host_answered_within(c->table, r->time_ns, span_s,
+                              causes_shortest_lease_s(c)))
         periods_add(
-            &c->delays,
+            &c->stalls,
             (struct period){to_s - span_s, to_s, {"starved host", r->event}});
 }
 
@@ -261,7 +268,7 @@ causes_add_slow_responses(struct causes *c)
             {"slow response", a->invoke[i]}};
 
         if (p.to_s - p.from_s >= c->lease_s / 2)
-            periods_add(&c->delays, p);
+            periods_add(&c->stalls, p);
     }
 }
 
@@ -338,6 +345,7 @@ causes_init(struct causes *c, const struct table *t)
     periods_finish(&c->faults);
     periods_finish(&c->rollbacks);
     periods_finish(&c->delays);
+    periods_finish(&c->stalls);
     periods_finish(&c->shared);
     periods_finish(&c->deaths);
     for (uint32_t i = 0; i < t->name_count; i++)
@@ -360,6 +368,7 @@ causes_release(struct causes *c)
     free(c->faults.items);
     free(c->rollbacks.items);
     free(c->delays.items);
+    free(c->stalls.items);
     free(c->failures.items);
     free(c->waits.items);
     free(c->wait_lengths.items);
@@ -437,10 +446,13 @@ causes_of_overrun(const struct causes *c, const struct job_call *call,
     return NO_CAUSE;
 }
 
-static double
-causes_shortest_lease_s(const struct causes *c)
+static struct cause
+causes_of_delay(const struct causes *c, double from_s, double to_s)
 {
-    return MIN(MOMENT_S, c->lease_s / 2);
+    if (to_s - from_s < causes_shortest_lease_s(c))
+        return NO_CAUSE;
+    return cause_or(periods_meet(&c->delays, from_s, to_s),
+                    periods_meet(&c->stalls, from_s, to_s));
 }
 
 struct cause
@@ -460,8 +472,7 @@ causes_of_repeat(const struct causes *c, const struct job_call *first,
     found = cause_or(found, periods_meet(&c->rollbacks, from_s, again_s));
     found = cause_or(
         found, periods_meet(&c->nodes[first->node].failures, from_s, to_s));
-    if (to_s - from_s >= causes_shortest_lease_s(c))
-        found = cause_or(found, periods_meet(&c->delays, from_s, to_s));
+    found = cause_or(found, causes_of_delay(c, from_s, to_s));
     return cause_or(found, causes_of_overrun(c, first, worked_s));
 }
 
@@ -473,14 +484,15 @@ causes_of_lost_lane(const struct causes *c, const struct job_call *call,
 {
     const struct table *t = c->table;
     double now_s = causes_time(t, event);
-    double from_s =
-        fmax(causes_since(c, call), causes_time(t, call->begin) - c->lease_s) -
-        CAUSES_AFTERMATH_S;
+    double taken_s =
+        fmax(causes_since(c, call), causes_time(t, call->begin) - c->lease_s);
+    double from_s = taken_s - CAUSES_AFTERMATH_S;
     struct cause found = causes_of_own_call(c, causes_job(c, call), event);
 
     found = cause_or(found, causes_of_fault(c, call, event, from_s, now_s));
     found = cause_or(found, periods_meet(&c->delays, from_s,
                                          now_s - causes_shortest_lease_s(c)));
+    found = cause_or(found, causes_of_delay(c, taken_s, now_s));
     return cause_or(found, causes_of_overrun(c, call, now_s));
 }
 
@@ -526,5 +538,5 @@ causes_between(const struct causes *c, double from_s, double to_s)
 {
     return cause_or(periods_meet(&c->faults, from_s - CAUSES_AFTERMATH_S, to_s),
                     cause_or(causes_of_batch(c, from_s, to_s),
-                             periods_meet(&c->delays, from_s, to_s)));
+                             causes_of_delay(c, from_s, to_s)));
 }

@@ -48,6 +48,7 @@ struct causes {
     double last_s;   /* when the last cause ended; -INFINITY: there is none */
     uint32_t linked; /* the event since which all nodes reach the service */
     struct periods faults, rollbacks, delays, failures;
+    struct periods stalls;       /* the delays that Ordeal has only observed */
     struct periods shared;       /* the faults without the workers' outages */
     struct periods deaths;       /* the moments at which those began */
     struct node_causes *nodes;   /* by name */

@@ -90,7 +90,8 @@ host_starved_wait(const struct table *t, int64_t to_ns, double wait_s,
 }
 
 bool
-host_answered_promptly(const struct table *t, int64_t to_ns, double span_s)
+host_answered_within(const struct table *t, int64_t to_ns, double span_s,
+                     double limit_s)
 {
     const struct attempts *a = &t->attempts;
     size_t first = LOWER_BOUND(
@@ -101,7 +102,7 @@ host_answered_promptly(const struct table *t, int64_t to_ns, double span_s)
     for (; at < a->count && table_time(t, a->invoke[at]) < to_ns; at++)
         if (a->complete[at] == TABLE_NONE ||
             runtime_seconds(table_time(t, a->invoke[at]),
-                            table_time(t, a->complete[at])) >= HOST_PROMPT_S)
+                            table_time(t, a->complete[at])) >= limit_s)
             return false;
     return at > first;
 }
@@ -337,7 +338,7 @@ host_served_wait(const struct checker_run *run, double wait_s)
     return ((errors == 0 && nodes.count == json_array_size(json_object_get(
                                                t->meta, "nodes"))) ||
             (backlog != NULL && backlog->time_ns == f->to_ns)) &&
-           host_answered_promptly(t, f->to_ns, wait_s);
+           host_answered_within(t, f->to_ns, wait_s, HOST_PROMPT_S);
 }
 
 void

@@ -112,9 +112,9 @@ bool host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
 void host_withdraw(struct checker_run *run, const char *why);
 
 /* Returns whether requests were sent in the span that ends at this time, and
- * none of them had to wait. Starvation then explains nothing. */
-bool host_answered_promptly(const struct table *t, int64_t to_ns,
-                            double span_s);
+ * each was answered within the limit. Starvation then explains nothing. */
+bool host_answered_within(const struct table *t, int64_t to_ns, double span_s,
+                          double limit_s);
 
 /* Withdraws a violation that is timed (checker_timed), if the host explains it.
  */
