@@ -465,8 +465,8 @@ lock_done(struct workload *base, unsigned client, const struct operation *op,
         return;
     case LOCK_LATE:
         c->returned = true;
-        c->step = ok && strcmp(op->function, "renew") == 0 ? LOCK_RELEASE
-                                                           : LOCK_ACQUIRE;
+        c->step =
+            strcmp(op->function, "renew") == 0 ? LOCK_RELEASE : LOCK_ACQUIRE;
         return;
     case LOCK_RENEW:
         if (r->kind == EVENT_FAIL && !r->again)

@@ -12,7 +12,8 @@ runs:
     failure_rate: {failed: 10, runs: 10}
   # etcd revokes 16 leases at a time. With more, a deposed leader need not win a
   # race: it forwards the rest to its successor.
-  - scenario:
+  - may: [lost_lease]
+    scenario:
       id: lease-long-pause
       system: etcd
       nodes: 3

@@ -193,7 +193,8 @@ class Protocol(Client):
     def status(self, function: str, args: Message) -> Message:
         """The stream's leader responds, and says who it is."""
         stream = self.api("INFO", None)
-        if code_of(stream) == NO_STREAM and self.options["create"] and self.objects.is_new("stream"):
+        if (code_of(stream) == NO_STREAM and self.options["create"]
+                and self.objects.is_new("stream")):
             stream = self.api("CREATE", {"name": self.stream, "subjects": [f"{self.stream}.>"],
                                          "storage": "file", "num_replicas": self.replicas})
         leader = stream.get("cluster", {"leader": self.server.name}).get("leader")

@@ -221,7 +221,8 @@ CASES = {
         "availability: partial-outage"),
     "bad_token_reset": Case(system("lock", "bug-token-reset"),
                             scenario("lock", 8, fault("kill", "4s"), **SHORT_LOCKS),
-                            "fencing_tokens: nonmonotonic token", blames("first_seen_after", "kill")),
+                            "fencing_tokens: nonmonotonic token",
+                            blames("first_seen_after", "kill")),
 }
 
 
