@@ -114,7 +114,7 @@ tracked_put_line(struct buf *out, const char *label, int indent,
     buf_puts(out, "\n");
 }
 
-/* The gate or hunt itself lists what it has just found, and what is known. */
+/* The gate or hunt itself lists what it has just found. */
 static bool
 tracked_needs_line(const struct tracked_finding *f)
 {
@@ -122,8 +122,10 @@ tracked_needs_line(const struct tracked_finding *f)
         return f->link != NULL || f->obstacle != NULL ||
                (f->nights.count > 0 &&
                 f->nights.items[f->nights.count - 1]->passed > 0);
-    return tracked_blocks(f) && (f->state == TRACKED_RETURNED ||
-                                 !f->failed_now || f->nights.count > 1);
+    if (f->state == TRACKED_ACCEPTED)
+        return !f->failed_now;
+    return (f->state == TRACKED_RETURNED || !f->failed_now ||
+            f->nights.count > 1);
 }
 
 void

@@ -157,6 +157,35 @@ def test_branches_share_neither_findings_nor_fixes_until_merged(w: World) -> Non
     gate(w, RELEASE, PASSED, "fixed")
 
 
+def test_a_squash_with_the_same_build_inherits_for_good(w: World) -> None:
+    suites(w)
+    commit(w, "bug")
+    gate(w, CI, VIOLATION, "open", bugs=BUG)
+    git(w, "commit", "--amend", "-m", "squashed")
+    gate(w, CI, PASSED, "open")
+    commit(w, "comment")
+    gate(w, CI, PASSED, "open")
+
+
+def test_an_amended_commit_keeps_its_finding(w: World) -> None:
+    suites(w)
+    commit(w, "bug")
+    gate(w, CI, VIOLATION, "open", bugs=BUG)
+    w.rebuild()
+    git(w, "commit", "--all", "--amend", "--no-edit")
+    gate(w, CI, PASSED, "open")
+
+
+def test_a_release_needs_its_regression_tests(w: World) -> None:
+    suites(w)
+    w.run(NIGHTLY, VIOLATION, bugs=BUG)
+    w.rebuild()
+    gate(w, RELEASE, PASSED, "fixed")
+    state = gate(w, RELEASE + " --budget 20s", INSUFFICIENT, "fixed")
+    assert state["never_ran"] == ["regression tests"], state["never_ran"]
+    gate(w, f"gate --resume {w.last('runs/gates/rc-*')} --budget 1m", PASSED, "fixed")
+
+
 def test_commits_since_begin_before_a_lucky_pass(w: World) -> None:
     suites(w)
     for subject, bugs in ("base", []), ("the culprit", []), ("innocent", BUG):

@@ -329,10 +329,8 @@ life_replay(struct life *life, const struct lives *lives)
     life->build_failed = failed_builds_have_night(&failed, lives->now);
     for (size_t i = life->first; i < lives->lineage.own.count; i++) {
         const struct night *n = lives->lineage.own.items[i];
-        /* A night without runs may be that of an unmerged branch. */
         bool has_bug = (*next != NULL && (*next)->night == i) ||
-                       ((n == lives->now || n->runs.count > 0) &&
-                        failed_builds_have_night(&failed, n));
+                       failed_builds_have_night(&failed, n);
 
         if (life->state == TRACKED_FIXED && !has_bug)
             continue;

@@ -9,6 +9,26 @@
 #include "harness/suites/ledger/git.h"
 
 #define LINEAGE_SHA1_LEN 40
+/* An amend or a rebase keeps the author, the date and usually the subject. */
+#define LINEAGE_CHANGE "--format=%at %ae %s"
+#define LINEAGE_CHANGES_MAX "-10000"
+
+static void
+lineage_add_inputs(struct counts *inputs, const struct night *n)
+{
+    FOR_EACH (b, n->builds)
+        if (b->parts[BUILD_INPUTS] != NULL)
+            counts_add(inputs, b->parts[BUILD_INPUTS], 1);
+}
+
+static bool
+lineage_has_inputs(const struct counts *inputs, const struct night *n)
+{
+    FOR_EACH (b, n->builds)
+        if (counts_get(inputs, b->parts[BUILD_INPUTS]) > 0)
+            return true;
+    return false;
+}
 
 /* ---- git ---- */
 
@@ -55,12 +75,52 @@ lineage_find_unmerged(struct night *n, const char *head,
             lineage_add_unmerged(n, commit);
 }
 
+static struct counts
+lineage_list_changes(const char *checkout, const char *head, const char *limit)
+{
+    CLEANUP(strings_release)
+    struct strings lines =
+        git_ask(checkout, GIT("log", limit, LINEAGE_CHANGE, head, "--"), NULL);
+    struct counts changes = {0};
+
+    FOR_EACH (line, lines) {
+        struct digest d = digest_of(line, strlen(line));
+
+        d.hex[NIGHT_COMMIT_LEN] = '\0';
+        counts_add(&changes, d.hex, 1);
+    }
+    return changes;
+}
+
+/* A rewritten commit keeps its failures, but must show its fixes again. */
+static void
+lineage_adopt_rewritten(struct night *n, const char *head,
+                        const struct nights *all, const char *checkout)
+{
+    CLEANUP(counts_release)
+    struct counts changes =
+        lineage_list_changes(checkout, head, LINEAGE_CHANGES_MAX);
+
+    FOR_EACH (other, *all) {
+        bool failed = false;
+
+        if (counts_get(&changes, other->change) != 1 || other->commit == NULL)
+            continue;
+        FOR_EACH (r, other->runs)
+            failed |= r->lead != NULL;
+        for (size_t i = n->unmerged.count; failed && i-- > 0;)
+            if (strncmp(n->unmerged.items[i], other->commit,
+                        NIGHT_COMMIT_LEN) == 0)
+                free(list_remove(&n->unmerged.list, i));
+    }
+}
+
 void
 lineage_ask_git(struct night *n, const char *head, const struct nights *all,
                 const char *checkout)
 {
     CLEANUP(strings_release) struct strings shallow = {0}, depth = {0};
-    CLEANUP(counts_release) struct counts commits = {0};
+    CLEANUP(counts_release) struct counts commits = {0}, ran = {0}, own = {0};
 
     if (!lineage_is_commit(head))
         return;
@@ -72,12 +132,22 @@ lineage_ask_git(struct night *n, const char *head, const struct nights *all,
     if (depth.count != 1)
         return;
     n->depth = strtoll(depth.items[0], NULL, 10);
+    own = lineage_list_changes(checkout, head, "-1");
+    if (own.count > 0 && string_is(head, n->commit))
+        string_set(&n->change, own.items[0]->name);
     strings_release(&n->unmerged);
+    /* Only builds with runs on record can change a state. */
     FOR_EACH (other, *all)
-        if (other->runs.count > 0 && lineage_is_commit(other->commit))
+        if (other->runs.count > 0)
+            lineage_add_inputs(&ran, other);
+    FOR_EACH (other, *all)
+        if ((other->runs.count > 0 || lineage_has_inputs(&ran, other)) &&
+            lineage_is_commit(other->commit))
             counts_add(&commits, other->commit, 1);
     if (commits.count > 0)
         lineage_find_unmerged(n, head, &commits, checkout);
+    if (n->unmerged.count > 0)
+        lineage_adopt_rewritten(n, head, all, checkout);
 }
 
 /* ---- the nights that count ---- */
@@ -98,19 +168,6 @@ lineage_has_subject(const struct night *n, const struct night *other)
         if (strings_have(&other->systems, system))
             return json_equal(n->knobs ?: json_null(),
                               other->knobs ?: json_null());
-    return false;
-}
-
-static bool
-lineage_ran_build_of(const struct night *other, const struct night *n)
-{
-    FOR_EACH (b, n->builds) {
-        const struct build own = night_build_borrow(b);
-
-        FOR_EACH (r, other->runs)
-            if (lineage_same_build(&own, &r->trial.record->build))
-                return true;
-    }
     return false;
 }
 
@@ -165,13 +222,17 @@ lineage_sort(struct nights *own, const struct night *n)
 struct lineage
 lineage_of(const struct night *n, const struct nights *all)
 {
+    CLEANUP(counts_release) struct counts tested = {0};
     struct lineage l = {0};
 
+    FOR_EACH (other, *all)
+        if (other == n || !lineage_is_unmerged(n, other))
+            lineage_add_inputs(&tested, other);
     FOR_EACH (other, *all) {
         if (other != n && !lineage_has_subject(n, other))
             continue;
         if (other != n && lineage_is_unmerged(n, other) &&
-            !lineage_ran_build_of(other, n))
+            !lineage_has_inputs(&tested, other))
             LIST_ADD(l.unmerged, other);
         else
             LIST_ADD(l.own, other);

@@ -2,10 +2,10 @@
 /*
  * Which nights count for a gate or a hunt, and in which order.
  *
- * They have one of its systems and its choice of --knob, and tested its build
- * or an ancestor of its commit. Without git, all commits count as ancestors.
- * Git is asked only by the night itself, so a merge and 'serve' need no
- * checkout.
+ * They have one of its systems and its choice of --knob, and tested an ancestor
+ * of its commit, or a build that such a night has tested too: a squash keeps
+ * the build. Without git, all commits count as ancestors. Git is asked only by
+ * the night itself, so a merge and 'serve' need no checkout.
  *
  * Threads: one.
  */

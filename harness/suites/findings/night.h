@@ -53,6 +53,7 @@ struct night {
     LIST_OF(struct night_build) builds; /* the newest of each subject */
 
     char *commit;  /* or NULL */
+    char *change;  /* a digest of what an amend or a rebase keeps of it */
     int64_t depth; /* the number of its ancestors; 0: not known */
     bool shallow;
     struct strings unmerged; /* commits on record that are not its ancestors */

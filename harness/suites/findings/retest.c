@@ -21,10 +21,11 @@ retest_is_due(const struct lives *lives, const struct life *life,
     unsigned needed = life_passes_needed(s);
 
     if (life->state == TRACKED_FIXED)
-        return c.started == 0 || (life->fixed_in != lives->now &&
-                                  c.started < RETEST_REGRESSION_RUNS &&
-                                  (c.started + 1) * s->failure->window_ns <=
-                                      RETEST_REGRESSION_NS);
+        return c.started == c.undecided ||
+               (life->fixed_in != lives->now &&
+                c.started < RETEST_REGRESSION_RUNS &&
+                (c.started + 1) * s->failure->window_ns <=
+                    RETEST_REGRESSION_NS);
     if (c.started >= RETEST_MINOR_RUNS &&
         (life->state == TRACKED_ACCEPTED || needed >= TRACKED_PASSES_MAX))
         return false;

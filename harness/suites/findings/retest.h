@@ -17,6 +17,7 @@
 /* The retests of one finding in this night. */
 struct retest_counts {
     unsigned started, running;
+    unsigned undecided; /* they ended without a verdict */
 };
 
 /* Without 'measures', one run on a build with the bug is enough. */

@@ -30,6 +30,7 @@ gate_verdict_plan(const struct gate_state *state)
                  .untestable = &state->plan.untestable,
                  .unfinished = (state->hunt != NULL && !state->hunt->done) ||
                                state->merged.incomplete ||
+                               state->regressions_left_out > 0 ||
                                state->stale != NULL},
         .rows = xcalloc(state->rows.count + 1, sizeof(*p.rows)),
         .expectations = json_array()};
@@ -330,6 +331,8 @@ results_list_never_ran(struct gate_state *state)
         else
             strings_add(&scenarios, row->scenario);
     }
+    if (state->regressions_left_out > 0)
+        strings_add(&state->never_ran, "regression tests");
     strings_add_all(&state->never_ran, &scenarios);
 }
 

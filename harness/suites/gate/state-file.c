@@ -233,7 +233,7 @@ static const struct schema state_schema = SCHEMA(
     CUSTOM("gaps", gaps, gaps), MEMBER(suspects),
     MEMBER_LIST(properties, exposure_item_schema),
     MEMBER_LIST(findings, finding_schema), MEMBER(unused_faults),
-    MEMBER_TRACKED(tracked),
+    MEMBER_TRACKED(tracked), MEMBER_SPARSE(regressions_left_out),
     MEMBER(never_ran), MEMBER(no_fault_tested), MEMBER(other_build_trials),
     MEMBER(build_change), MEMBER_POINTER(hunt, hunt_schema),
     CUSTOM("parts", merged, merged), MEMBER_SPARSE(seeds_differ),

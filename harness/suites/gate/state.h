@@ -162,8 +162,9 @@ struct gate_state {
     enum gate_progress progress;
     char *started_at, *ended_at; /* UTC; the second may be NULL */
     int64_t spent_ns;
-    struct gate_hunt *hunt; /* NULL until it begins */
-    json_t *stored_part;    /* a loaded part borrows from it */
+    int64_t regressions_left_out; /* of a release */
+    struct gate_hunt *hunt;       /* NULL until it begins */
+    json_t *stored_part;          /* a loaded part borrows from it */
     struct part_summary merged;
     bool seeds_differ; /* between merged parts */
 

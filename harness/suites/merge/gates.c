@@ -57,6 +57,8 @@ gates_add_part(struct merge *m, struct merge_part *p, struct gate_state *state)
     /* One failover shows that the system can fail over. */
     if (plan->calibration.measured && !plan->calibration.stalled)
         state->plan.calibration = plan->calibration;
+    state->regressions_left_out =
+        MAX(state->regressions_left_out, p->gate->regressions_left_out);
     state->spent_ns += p->gate->spent_ns;
 }
 

@@ -63,6 +63,7 @@ gate_retest(struct gate *g, bool first)
         .overhead_ns = budget_overhead_ns(g->state),
         /* The other findings must not shorten the rows of a release. */
         .only_blocking = first && release,
+        .owes_regressions = release,
         .measures = true,
         .source = gate_source,
         .finished = gate_retest_finished,
@@ -75,5 +76,5 @@ gate_retest(struct gate *g, bool first)
         strings_add(&providers, row->provider);
         r.planned_ns += row->calibration ? 0 : row->window_ns;
     }
-    retests_run(&r);
+    g->state->regressions_left_out = retests_run(&r);
 }

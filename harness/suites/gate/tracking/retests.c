@@ -33,6 +33,9 @@ retests_count(const struct ledger *l, const struct life *life)
             if (string_is(l->trials[i]->stored, life->scenarios[k].key)) {
                 c.started += l->trials[i]->state != LEDGER_INTERRUPTED;
                 c.running += l->trials[i]->state == LEDGER_STARTED;
+                c.undecided += l->trials[i]->state == LEDGER_FINISHED &&
+                               l->trials[i]->status != STATUS_PASSED &&
+                               !ledger_trial_violates(l->trials[i]);
             }
     return c;
 }
@@ -91,9 +94,9 @@ retests_scenario(struct retesting *x, const struct life *life)
     return s;
 }
 
-/* The first retest needs only to fit the budget. */
+/* The first retest, and one that is owed, need only fit the budget. */
 static bool
-retests_has_time(const struct retests *r, int64_t window_ns)
+retests_has_time(const struct retests *r, int64_t window_ns, bool owed)
 {
     const struct pool *p = r->pool;
     int64_t whole_ns = p->budget_ns > 0
@@ -109,12 +112,22 @@ retests_has_time(const struct retests *r, int64_t window_ns)
                            ? MAX(t->ended_ns - t->started_ns, NS_PER_S)
                            : t->window_ns + r->overhead_ns;
     }
-    return (p->budget_ns == 0 ||
-            next_ns <= MIN(pool_left_ns(p), p->budget_ns / 2)) &&
-           (used_ns == 0 || used_ns + next_ns <= whole_ns / 100 * r->percent);
+    if (p->budget_ns > 0 &&
+        next_ns > MIN(pool_left_ns(p), p->budget_ns / (owed ? 1 : 2)))
+        return false;
+    return owed || used_ns == 0 ||
+           used_ns + next_ns <= whole_ns / 100 * r->percent;
 }
 
 /* ---- what should run ---- */
+
+static bool
+retests_owes(const struct retests *r, const struct life *life,
+             struct retest_counts c)
+{
+    return r->owes_regressions && life->state == TRACKED_FIXED &&
+           c.started == c.undecided;
+}
 
 /* Returns the scenario of the finding's next retest, or NULL. */
 static const struct life_scenario *
@@ -140,7 +153,10 @@ retests_offer(struct retesting *x, const struct life *life,
                         "another finding");
         return NULL;
     }
-    return retests_has_time(x->r, counts_get(&x->windows, s->key)) ? s : NULL;
+    return retests_has_time(x->r, counts_get(&x->windows, s->key),
+                            retests_owes(x->r, life, c))
+               ? s
+               : NULL;
 }
 
 /* The first run on a new build has the seed that failed. On a build with the
@@ -228,7 +244,7 @@ retests_tick(void *ctx)
     gate_live_draw(x->r->live, x->r->pool, "retesting findings");
 }
 
-void
+unsigned
 retests_run(const struct retests *r)
 {
     static const struct pool_ops ops = {.start = retests_start,
@@ -236,12 +252,18 @@ retests_run(const struct retests *r)
                                         .tick = retests_tick};
     const char *(*label)(const void *) = r->live->label;
     struct retesting x = {.r = r};
+    unsigned left_out = 0;
 
     if (r->tracker->lives.count == 0)
-        return;
+        return 0;
     x.rotation = rng_fresh_seed();
     r->live->label = NULL;
     pool_run(r->pool, &ops, &x);
     r->live->label = label;
+    FOR_EACH (life, r->tracker->lives)
+        left_out +=
+            retests_owes(r, life, retests_count(&r->pool->ledger, life)) &&
+            retests_scenario(&x, life) != NULL;
     counts_release(&x.windows);
+    return left_out;
 }

@@ -21,7 +21,8 @@ struct retests {
     /* Of the pool's budget, or else of 'planned_ns'. Earlier retests count. */
     unsigned percent;
     int64_t planned_ns, overhead_ns;
-    bool only_blocking; /* findings */
+    bool only_blocking;    /* findings */
+    bool owes_regressions; /* one run of each fixed finding, beyond the share */
     bool measures;
     struct night_source (*source)(void *ctx);
     /* It must update the tracker. */
@@ -29,6 +30,7 @@ struct retests {
     void *ctx;
 };
 
-void retests_run(const struct retests *r);
+/* Returns the number of owed regression tests that it has left out. */
+unsigned retests_run(const struct retests *r);
 
 #endif
