@@ -231,9 +231,11 @@ def features_can_hold(seen: Observation) -> Contradictions:
     if draw.bug != NO_BUG or seen.status != "passed":
         return
     for feature, item in itertools.product(draw.features, seen.properties()):
-        if item["property"] in FEATURES[feature].get("holds", []) and item["state"] != "held":
+        if item["property"] in FEATURES[feature].get("holds", []) and (
+                item["state"] != "held" or "queued jobs" in item.get("untested_for", [])
+                and "at-most-once" not in draw):
             yield (f"{item['property']} of {item['workload']} with {feature}",
-                   item.get("reason", item["state"]))
+                   item.get("reason") or f"not tested for {item.get('untested_for')}")
 
 
 def check(seen: Observation, twin: Observation | None = None) -> list[Failure]:

@@ -9,6 +9,7 @@
 
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/program/downstream.h"
 #include "base/text/quantity.h"
 #include "harness/run/directed/steps.h"
 #include "harness/run/directed/upgrades.h"
@@ -27,6 +28,7 @@
 #define UPGRADES_CRASHES_MIN 12
 #define UPGRADES_CRASHES_ROUND 8
 #define UPGRADES_DRAIN_NS (300 * NS_PER_MS)
+#define UPGRADES_QUEUE_NS (2 * NS_PER_S)
 #define UPGRADES_CUT_LABEL "idle-power-cut"
 #define UPGRADES_LAST_LABEL "last-step"
 
@@ -41,6 +43,7 @@ struct steps {
     unsigned order[NODE_COUNT_MAX], node_count; /* of the nodes to upgrade */
     json_t *faults;                             /* for mixed versions */
     size_t next_fault;
+    bool overlaps; /* a step lasts into the next one */
 };
 
 const char *
@@ -396,6 +399,26 @@ steps_order_nodes(struct steps *s)
     }
 }
 
+/* A fast queue is empty, so held calls leave jobs for the candidate. They end
+ * soon after the stop begins, because a graceful one waits for them. */
+static void
+steps_queue_jobs(struct steps *s)
+{
+    struct downstream_promises p =
+        downstream_promises_of(s->subject->system->params);
+    json_auto_t *entry =
+        json_pack("{s:s, s:s, s:i, s:b}", "fault", "downstream-slow", "target",
+                  "all", "rate", 1, "optional", true);
+
+    if (!workload_has_effects(s->subject->system, s->spec->family) ||
+        p.promise == DOWNSTREAM_AT_MOST_ONCE ||
+        steps_class(s, "downstream") == NULL)
+        return;
+    steps_add(s, json_incref(entry), UPGRADES_QUEUE_NS + NS_PER_S, -NS_PER_S);
+    s->idle_ns += UPGRADES_QUEUE_NS;
+    s->overlaps = true;
+}
+
 static void
 steps_follow_path(struct steps *s)
 {
@@ -406,6 +429,8 @@ steps_follow_path(struct steps *s)
         steps_switch_binary(s);
         return;
     }
+    if (path == UPGRADE_FULL_STOP)
+        steps_queue_jobs(s);
     if (path == UPGRADE_ROLLING)
         steps_roll_with_faults(s);
     else if (path == UPGRADE_INTERRUPTED)
@@ -486,6 +511,9 @@ upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
                       spec->subject, spec->family, s.at_ns - s.idle_ns),
                   "nemesis", "start_after", "0s", "budget", "nodes_down", "all",
                   "faults", entries));
+    if (s.overlaps)
+        json_object_set_new(json_object_get(scenario, "nemesis"),
+                            "max_concurrent", json_integer(2));
     /* The actions and faults suit one workload. */
     json_object_del(scenario, MORE_WORKLOADS_KEY);
     walk_adapt_workload(json_object_get(scenario, "workload"));
