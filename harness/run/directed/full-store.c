@@ -18,11 +18,13 @@
 #include "workloads/catalog.h"
 #include "workloads/fill.h"
 
-#define FULL_FILL_MS 5000
-#define FULL_FILL_ROUND_MS 2000
+#define FULL_FILL_MS 10000
+#define FULL_FILL_ROUND_MS 1500
 /* Of one variant, whose schedule has room for no more. */
 #define FULL_ACTIONS_MAX 6
 #define FULL_WHOLE_RUNS 3
+/* A short action meets few writes, and the final reads check all of these. */
+#define FULL_LAST_RUNS 8
 #define FULL_KILLED_RUNS_MAX 24
 #define FULL_TIMED_KILLS 2
 /* An action usually takes as long as so many restarts, and may take twice that.
@@ -200,6 +202,8 @@ full_plan(struct directed_plan *p)
            end = MIN(first + FULL_ACTIONS_MAX, actions.count);
     bool at_files;
 
+    json_object_del(sketch_workload(p->scenario), "reader_percent");
+    json_object_del(sketch_workload(p->scenario), "impatient_percent");
     full_set_times(p, end - first);
     at_files = full_add_kills_at_files(p);
     for (size_t i = first; i < end; i++) {
@@ -219,7 +223,8 @@ full_plan(struct directed_plan *p)
     }
     for (size_t i = first; i < end; i++)
         full_add(p, actions.items[i],
-                 full_episode("last-", actions.items[i], 1, 1));
+                 full_episode("last-", actions.items[i], FULL_LAST_RUNS,
+                              FULL_LAST_RUNS));
     return p->proofs > 0;
 }
 
