@@ -186,7 +186,7 @@ check 'the doctor names the version of Python' grep '^ok  *python .* is 3\.[0-9]
 
 check 'without FUSE a run keeps its status' exits no_fuse/run 0
 check 'and names the fault that it left out' grep 'power-cut was not tested.*fix: ' no_fuse/run.out
-check 'also as data' json_is no_fuse/manifest.json '[f["class"] for f in j["untested_faults"]] == ["power"]'
+check 'also as data' json_is no_fuse/manifest.json '[f["class"] for f in j["untested_faults"]] == ["power", "aimed"]'
 check 'durability gets the same remedy' grep 'Not tested: durability.*fix this host' no_fuse/summary.md
 if [ -n "${ORDEAL_NIGHTLY-}" ]; then
     check 'a hunt is insufficient' exits no_fuse/default 4

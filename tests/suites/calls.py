@@ -27,9 +27,9 @@ def planned(w: World, words: str, status: int = PASSED) -> str:
 def test_a_run_begins_calm_and_outlasts_the_lease(w: World) -> None:
     describe(w, {"lease": "30s"})
     plan = planned(w, "")
-    assert re.search(r"^ +1 +at +8\.0 s +downstream-drop-response all", plan, re.M), plan
+    assert re.search(r"^ +2 +at +16\.0 s +downstream-drop-response all", plan, re.M), plan
     assert "pause event for 37.5 s, on call effect" in plan
-    assert re.search(r"load .*none.*\n.*kill all of db for 37\.5 s\s*$", plan), plan
+    assert re.search(r"load .*none.*\n.*kill all of db for 37\.5 s\n.*usual.*\s*$", plan), plan
 
 
 def test_the_users_window_and_classes_hold(w: World) -> None:
