@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/run/walk.h"
@@ -188,7 +190,8 @@ walk_add_episode(const struct walk_spec *spec, const json_t *table,
 {
     static const char *const labels[] = {"a", "b", "c", "d", NULL};
     int64_t patience_ms =
-        json_get_int(values, "length") * WALK_OPERATION_MS +
+        json_get_int(values, "length") *
+            MAX(spec->operation_ms, WALK_OPERATION_MS) +
         WALK_PATIENCE_FAILOVERS * spec->failover_ns / NS_PER_MS;
     size_t number = json_object_size(episodes) + 1, i;
     json_auto_t *taken = values, *one = NULL;

@@ -19,6 +19,7 @@ struct walk_spec {
     const char *workload;
     bool deletes; /* the workload's mix has them */
     int64_t failover_ns;
+    int64_t operation_ms; /* on a slow system: the patience for each; else 0 */
     const struct strings *kinds; /* of a hunt; NULL: all that it tolerates */
     bool no_crashes;             /* only the episodes, for a recording */
     bool every_episode;          /* both the live and the recorded ones */

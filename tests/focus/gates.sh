@@ -17,7 +17,8 @@ ends() {
 # refuses TEXT SYSTEM ROW KNOB BAD GOOD
 refuses() {
     ends 1 "$2" "$3" "$4=$5"
-    check "it is '$1'" grep -q "\"findings\".*$1" "runs-$3-1"/gates/*-*/ledger.jsonl
+    check "it is '$1'" json_is "runs-$3-1"/gates/*-*/gate.json \
+        "'$1' in str([a['findings'] for r in j['rows'] for a in r['attempts']])"
     ends 0 "$2" "$3" "$4=$6"
 }
 

@@ -131,7 +131,7 @@ def a_violation_outlives_its_gate_and_its_bundle(w: World) -> None:
 def a_nightly_fails_with_the_finding_of_its_hunt(w: World) -> None:
     """Only a hunt's trials show the bug. The name of the output is no pattern."""
     w.keys["bugs"] = [bug(STALE) | {"scenario": "trial"}]
-    result = w.run("gate nightly --system ./kv --window 10s --budget 4m --output job[1]", VIOLATION)
+    result = w.run("gate nightly --system ./kv --time 10s --budget 8m --output job[1]", VIOLATION)
     assert_has(result.out, "^hunt  .*finding.*stale read")
     gate = w.load("job*/gates/*/gate.json")
     assert "violation" not in [one.get("status") for one in gate["rows"]]
@@ -324,7 +324,8 @@ def shrinks_get_the_time_that_a_stopped_search_leaves(w: World) -> None:
 
 @case
 def one_lane_sweeps_an_episode_before_it_searches_on(w: World) -> None:
-    report = w.run("hunt ./kv --nemesis crash,pause --time 2m --format json", lanes=1,
+    """The directed trials have the first half."""
+    report = w.run("hunt ./kv --nemesis crash,pause --time 4m --format json", lanes=1,
                    state_bug=STALE).json
     assert [finding["of_sweep"] for finding in report["findings"]] == [True]
 

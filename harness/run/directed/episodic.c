@@ -13,12 +13,25 @@
 /* The return of an absent node takes at most so many failover times. */
 #define EPISODIC_RETURN_STEPS 12
 #define EPISODIC_ROUND_MS 2000
+#define EPISODIC_RATE_MIN 16.0 /* a slower system does not reach the length */
+
+/* A thorough trial waits for its operations, even at half of the throughput. */
+static struct walk_spec
+episodic_spec(const struct directed_context *c, const json_t *scenario)
+{
+    struct walk_spec spec = episodes_spec(c->kinds, scenario);
+    double rate = MAX(c->kinds->calibration->throughput / 2, EPISODIC_RATE_MIN);
+
+    if (c->rounds > 0)
+        spec.operation_ms = (int64_t)(1000 / rate);
+    return spec;
+}
 
 static void
 episodic_load(const struct directed_context *c, struct episodes *all)
 {
     json_auto_t *scenario = subject_scenario(c->subject, c->workload, "");
-    const struct walk_spec spec = episodes_spec(c->kinds, scenario);
+    const struct walk_spec spec = episodic_spec(c, scenario);
 
     episodes_load(all, &spec);
 }
@@ -52,7 +65,7 @@ static bool
 episodic_plan(struct directed_plan *p)
 {
     const struct kinds *k = p->context->kinds;
-    struct walk_spec spec = episodes_spec(k, p->scenario);
+    struct walk_spec spec = episodic_spec(p->context, p->scenario);
     CLEANUP(episodes_release) struct episodes all = {0};
     CLEANUP_FREE char *points = NULL;
     const struct episode *e;

@@ -162,7 +162,8 @@ subjects_derive(const struct subjects *all, const char *suite,
 static const char *
 subjects_row_id(const json_t *row)
 {
-    return json_get_text(json_object_get(row, "scenario"), "id");
+    return json_get_string(row, "scenario")
+               ?: json_get_text(json_object_get(row, "scenario"), "id");
 }
 
 /* Returns the row's id after the name of the system. */
