@@ -186,6 +186,17 @@ def test_a_release_needs_its_regression_tests(w: World) -> None:
     gate(w, f"gate --resume {w.last('runs/gates/rc-*')} --budget 1m", PASSED, "fixed")
 
 
+def test_a_fix_that_is_never_committed_closes_nothing(w: World) -> None:
+    suites(w)
+    commit(w, "bug")
+    w.run(NIGHTLY, VIOLATION, bugs=BUG)
+    w.rebuild()
+    gate(w, NIGHTLY, PASSED, "fixed")
+    git(w, "checkout", "server")
+    commit(w, "comment")
+    gate(w, CI, PASSED, "open")
+
+
 def test_commits_since_begin_before_a_lucky_pass(w: World) -> None:
     suites(w)
     for subject, bugs in ("base", []), ("the culprit", []), ("innocent", BUG):

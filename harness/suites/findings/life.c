@@ -341,7 +341,8 @@ life_replay(struct life *life, const struct lives *lives)
             life->nights[i].failed += (*next)->runs->count;
             life->last = i;
         }
-        life->nights[i].passed = life_count_passes(life, n, &failed);
+        if (has_bug || lineage_trusts(&lives->lineage, lives->now, n))
+            life->nights[i].passed = life_count_passes(life, n, &failed);
         if (has_bug) {
             life_discount_passes(life);
         } else if ((!life->build_failed || i < lives->place) &&

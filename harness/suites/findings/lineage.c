@@ -237,13 +237,26 @@ lineage_of(const struct night *n, const struct nights *all)
         else
             LIST_ADD(l.own, other);
     }
+    FOR_EACH (other, l.own)
+        if (!other->dirty)
+            lineage_add_inputs(&l.committed, other);
     lineage_sort(&l.own, n);
     return l;
+}
+
+/* Some builds always change tracked files, and their passes must add up too. */
+bool
+lineage_trusts(const struct lineage *l, const struct night *n,
+               const struct night *other)
+{
+    return !other->dirty || n->dirty ||
+           lineage_has_inputs(&l->committed, other);
 }
 
 void
 lineage_release(struct lineage *l)
 {
+    counts_release(&l->committed);
     list_release(&l->own.list);
     list_release(&l->unmerged.list);
 }

@@ -23,10 +23,17 @@ struct lineage {
     /* Ancestors come first, so a late gate of an old commit undoes no fix. */
     struct nights own;
     struct nights unmerged; /* they would count, but for their commits */
+    struct counts
+        committed; /* the inputs of own builds without uncommitted changes */
 };
 
 struct lineage lineage_of(const struct night *n, const struct nights *all);
 void lineage_release(struct lineage *l);
+
+/* Returns whether the passes of 'other' count for 'n'. An uncommitted fix may
+ * never have been committed. */
+bool lineage_trusts(const struct lineage *l, const struct night *n,
+                    const struct night *other);
 
 /* Returns whether two builds are known to be the same. */
 bool lineage_same_build(const struct build *a, const struct build *b);

@@ -57,8 +57,9 @@ const struct schema night_schema = SCHEMA(
     MEMBER_WORD(kind, night_kinds), MEMBER(suite), MEMBER(started_s),
     MEMBER_SPARSE(passed), MEMBER(systems), MEMBER(knobs),
     MEMBER_LIST(builds, build_schema), MEMBER(commit), MEMBER(change),
-    MEMBER_SPARSE(depth), MEMBER_SPARSE(shallow), MEMBER_SPARSE(unmerged),
-    MEMBER_SPARSE(entries), MEMBER(known), MEMBER_LIST(runs, runs_schema));
+    MEMBER_SPARSE(dirty), MEMBER_SPARSE(depth), MEMBER_SPARSE(shallow),
+    MEMBER_SPARSE(unmerged), MEMBER_SPARSE(entries), MEMBER(known),
+    MEMBER_LIST(runs, runs_schema));
 #undef SCHEMA_OF
 
 void

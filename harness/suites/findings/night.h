@@ -52,10 +52,10 @@ struct night {
     json_t *knobs;                      /* of --knob, or NULL */
     LIST_OF(struct night_build) builds; /* the newest of each subject */
 
-    char *commit;  /* or NULL */
-    char *change;  /* a digest of what an amend or a rebase keeps of it */
-    int64_t depth; /* the number of its ancestors; 0: not known */
-    bool shallow;
+    char *commit;        /* or NULL */
+    char *change;        /* a digest of what an amend or a rebase keeps of it */
+    int64_t depth;       /* the number of its ancestors; 0: not known */
+    bool shallow, dirty; /* its clone; its tracked files */
     struct strings unmerged; /* commits on record that are not its ancestors */
 
     struct strings

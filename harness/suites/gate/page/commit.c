@@ -29,50 +29,45 @@ commit_find_checkout(const struct gate_plan *plan)
                                           : NULL);
 }
 
-char *
+struct gate_commit
 commit_of_checkout(const char *dir)
 {
     CLEANUP(strings_release)
-    struct strings head = git_ask(dir, GIT("rev-parse", "HEAD"), NULL);
+    struct strings head =
+        git_ask(dir, GIT("log", "-1", "--format=%H%n%s"), NULL);
+    CLEANUP(strings_release) struct strings edits = {0};
 
-    return head.count > 0 ? xstrdup(head.items[0]) : NULL;
-}
-
-/* Returns the lines of git's output; none if it fails or is not installed. */
-static struct strings
-commit_ask_git(const struct gate_plan *plan, const char *const argv[])
-{
-    CLEANUP_FREE char *dir = commit_find_checkout(plan);
-
-    return git_ask(dir, argv, NULL);
+    if (head.count > 0)
+        edits = git_ask(dir, GIT("status", "--porcelain", "-uno"), NULL);
+    else
+        head = git_split_lines(getenv("ORDEAL_COMMIT") ?: "");
+    return (struct gate_commit){
+        .id = head.count > 0 ? xstrdup(head.items[0]) : NULL,
+        .subject = head.count > 1 ? xstrdup(head.items[1]) : NULL,
+        .dirty = edits.count > 0};
 }
 
 void
 commit_note(struct gate_plan *plan)
 {
-    CLEANUP(strings_release)
-    struct strings head =
-        commit_ask_git(plan, GIT("log", "-1", "--format=%H%n%s"));
-    CLEANUP(strings_release) struct strings edits = {0};
+    CLEANUP_FREE char *dir = commit_find_checkout(plan);
 
-    if (head.count > 0)
-        edits = commit_ask_git(plan, GIT("status", "--porcelain", "-uno"));
-    else
-        head = git_split_lines(getenv("ORDEAL_COMMIT") ?: "");
-    string_set(&plan->commit.id, head.count > 0 ? head.items[0] : NULL);
-    string_set(&plan->commit.subject, head.count > 1 ? head.items[1] : NULL);
-    plan->commit.dirty = edits.count > 0;
+    free(plan->commit.id);
+    free(plan->commit.subject);
+    plan->commit = commit_of_checkout(dir);
 }
 
 struct strings
 commit_log_since(const struct gate_plan *plan, const char *older)
 {
     CLEANUP_FREE char *limit = xasprintf("-%d", COMMIT_LOG_MAX);
-    CLEANUP_FREE char *range = NULL;
+    CLEANUP_FREE char *dir = commit_find_checkout(plan), *range = NULL;
 
     if (older == NULL || plan->commit.id == NULL)
         return (struct strings){0};
     range = xasprintf("%s..%s", older, plan->commit.id);
-    return commit_ask_git(plan, GIT("log", limit, "--format=%h %s",
-                                    "--end-of-options", range, "--"));
+    return git_ask(
+        dir,
+        GIT("log", limit, "--format=%h %s", "--end-of-options", range, "--"),
+        NULL);
 }

@@ -12,13 +12,14 @@
 
 #define COMMIT_LOG_MAX 200
 
-/* Each returns a text that the caller frees, or NULL: the directory of a user's
- * system or suite; that of the plan's; the commit of such a directory. */
+/* Each returns the directory of a user's system or suite; NULL if it ships. The
+ * caller frees. */
 char *commit_directory_of(const char *name);
 char *commit_find_checkout(const struct gate_plan *plan);
-char *commit_of_checkout(const char *dir);
 
-/* Sets the plan's commit from git, or else from $ORDEAL_COMMIT. */
+/* Asks git in 'dir' (may be NULL), or else $ORDEAL_COMMIT. The caller owns the
+ * texts. */
+struct gate_commit commit_of_checkout(const char *dir);
 void commit_note(struct gate_plan *plan);
 
 /* Returns "ID SUBJECT" for the plan's commit and its ancestors that 'older'

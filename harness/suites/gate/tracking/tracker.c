@@ -83,7 +83,11 @@ tracker_place(const struct tracker *t, struct night *n,
     } else if (source->gate != NULL && n->runs.count == 0) {
         string_set(&n->commit, source->gate->plan.commit.id);
     } else if (source->gate == NULL && n->commit == NULL) {
-        n->commit = commit_of_checkout(t->checkout);
+        struct gate_commit head = commit_of_checkout(t->checkout);
+
+        n->commit = head.id;
+        n->dirty = head.dirty;
+        free(head.subject);
     }
     lineage_ask_git(
         n, source->gate != NULL ? source->gate->plan.commit.id : n->commit,
