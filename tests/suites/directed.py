@@ -11,7 +11,7 @@ from record import SYSTEMS  # noqa: E402
 from simulated import HERE, PASSED, USAGE, VIOLATION, Json, World, bug, run_tests  # noqa: E402
 
 RICH = {"name": "kv", "client": "false", "capabilities": ["register", "counter"], "ports": [1],
-        "status": True, "tolerates": ["crash", "power", "pause", "partition"],
+        "status": True, "tolerates": ["crash", "power", "pause", "partition", "address"],
         "remembers": {"for": "24h"}, "value_bytes_max": 1000000, "deletes": True,
         "failover": {"promote": "true", "rejoin": "true"}, "actions": {"compact": "true"},
         "knobs": {"page": [8, 16]}, "changeable": ["page"], "start": "server {page}"}
@@ -22,6 +22,7 @@ MARKS = {"early-ack": '"early_ack"', "large-values": '"value_bytes": 1000000',
          "aftermath": '"aftermath": "each"', "sequences": '"label": "a-',
          "commit-crash": '"when": "after", "during": "serving"', "idle-restart": "idle-action",
          "burst": '"rate": "burst"', "full-store": '"fill": 100000',
+         "moved-cluster": "address-change",
          "stale-standby": '"until": {"fault": "crash"}'}
 
 
