@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# together.sh [PROVIDER]: changes of address by hand, with other faults and a killed driver.
+# together.sh [PROVIDER]: changes of address with other faults, a reset and a killed driver.
 set -u
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -50,5 +50,28 @@ check 'a moved node loses its power' fault power-cut --target n2 policy=drop
 check 'the addresses outlast a boot' are_at 12 180 181
 check 'and so do the neighbours' fault partition --target n1
 check 'the session passes' "$ordeal" down
-check 'nothing is left' nothing_left
+
+cat >twice.yaml <<END
+id: twice
+system: $system
+provider: $provider
+workload: {name: register, clients: 2, rate: 5}
+window: 10s
+await_restarts: true
+nemesis:
+  budget: {nodes_down: all}
+  faults: [{fault: address-change, target: '[n1,n2]', swap: true, at: 1s, duration: 1s}]
+END
+check 'two trials pass' "$ordeal" gate twice.yaml --repeat 2 --lanes 1 --output twice
+check 'on the same nodes' grep -rq --include=manifest.json '"phase": *"reset"' twice
+check 'each from the first addresses' test \
+    "$(grep -rl --include=faults.jsonl '"n1":{"before":"10.77.0.11"' twice | wc -l)" = 2
+
+sed 's/window: 10s/window: 1h/; s/duration: 1s/duration: 50m/' twice.yaml >long.yaml
+"$ordeal" run long.yaml --output killed >long.out 2>&1 &
+while kill -0 $! && ! grep -qs '"proved"' killed/*/*/faults.jsonl; do sleep 1; done
+check 'a driver is killed during a move' kill -KILL $!
+wait
+check 'its run is recovered' "$ordeal" recover --output killed
+check 'with its runtime directory' test -z "$(find . -name cluster.json -path './ordeal-*')"
 done_testing
