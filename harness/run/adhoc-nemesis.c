@@ -414,6 +414,21 @@ adhoc_drop(const struct adhoc_schedule *s, const char *what)
     buf_printf(s->dropped, "%s%s", s->dropped->len == 0 ? "" : ", ", what);
 }
 
+/* Drops the last kinds of a mix that is too short for all. A run without time
+ * for any keeps them, and cannot pass. */
+static void
+adhoc_fit_kinds(const struct adhoc_schedule *s, int64_t length_ns)
+{
+    int64_t fit = (length_ns - ADHOC_START_NS - PLAN_HEAL_RESERVE_NS) /
+                  ADHOC_INTERVAL_NS_MIN;
+    json_t *entry;
+
+    while (fit > 0 && (entry = json_array_get(s->kinds, (size_t)fit)) != NULL) {
+        adhoc_drop(s, json_get_text(entry, "fault"));
+        json_array_remove(s->kinds, (size_t)fit);
+    }
+}
+
 /*
  * Returns the usual faults of a run without --nemesis. It looks for early
  * acknowledgements until its mix begins. A window that is long enough ends with
@@ -444,6 +459,7 @@ adhoc_standard(const struct adhoc_schedule *s, const struct adhoc *a)
         mix_ns -= 2 * shared_ns;
     else if (roles != NULL || json_array_size(kills) > 0)
         mix_ns -= share_ns;
+    adhoc_fit_kinds(s, mix_ns);
     mix = adhoc_mix(s, adhoc_interval_ns(a, s->system), mix_ns);
     json_array_append_new(phases, mix);
     if (mix_ns == a->window_ns && json_array_size(cuts) == 0)
@@ -547,8 +563,7 @@ static void
 adhoc_set_schedule(json_t *root, struct adhoc_schedule *s,
                    const struct adhoc *a)
 {
-    size_t kinds = json_array_size(s->kinds);
-    bool mixes = kinds > 0 || a->nemesis == NULL;
+    bool mixes = json_array_size(s->kinds) > 0 || a->nemesis == NULL;
     size_t nemeses = json_array_size(s->blocks), count = nemeses + mixes;
     int64_t length_ns = a->window_ns / (int64_t)MAX(count, 1);
 
@@ -563,8 +578,9 @@ adhoc_set_schedule(json_t *root, struct adhoc_schedule *s,
                             count == 1
                                 ? json_incref(json_array_get(s->blocks, 0))
                                 : adhoc_phases(s->blocks, length_ns));
-    json_object_set_new(json_object_get(root, "evidence"), "faults",
-                        json_integer((json_int_t)(kinds + nemeses)));
+    json_object_set_new(
+        json_object_get(root, "evidence"), "faults",
+        json_integer((json_int_t)(json_array_size(s->kinds) + nemeses)));
     json_object_set_new(root, "id", json_string(buf_text(&s->id)));
 }
 

@@ -184,8 +184,10 @@ adhoc_trial(const struct adhoc *a, const struct target *t, json_t *untested,
     FOR_EACH (trial, directed_table) {
         const char *why = adhoc_trial_offer(&d, trial, a->workload);
 
-        if (!string_is(trial->name, a->nemesis) &&
-            DICT_GET(d.variants, a->nemesis) == NULL)
+        if (strings_have(&d.variants.barred, a->nemesis))
+            why = DIRECTED_IMPOSSIBLE;
+        else if (!string_is(trial->name, a->nemesis) &&
+                 DICT_GET(d.variants, a->nemesis) == NULL)
             continue;
         if (why == NULL && (*ret = adhoc_trial_choose(&d, a, untested)) != NULL)
             return 0;
@@ -194,6 +196,19 @@ adhoc_trial(const struct adhoc *a, const struct target *t, json_t *untested,
                          a->nemesis, why ?: DIRECTED_IMPOSSIBLE);
     }
     return 0;
+}
+
+static json_t *
+adhoc_trial_describe(struct adhoc_trial *d, const char *variant)
+{
+    json_auto_t *root = adhoc_trial_plan(d, DICT_GET(d->variants, variant), 0);
+    CLEANUP_FREE char *knobs =
+        json_dumps(sketch_knobs(root), JSON_REAL_PRECISION(15));
+    bool whole = string_is(variant, d->trial->name);
+
+    return json_sprintf("%s%s%s%s", whole ? "" : "a variant of ",
+                        whole ? d->trial->description : d->trial->name,
+                        knobs == NULL ? "" : "; sets ", knobs ?: "");
 }
 
 json_t *
@@ -216,9 +231,7 @@ adhoc_list_trials(const char *system)
                 ? json_sprintf("does not apply: %s", why ?: DIRECTED_IMPOSSIBLE)
                 : json_string(trial->description));
         FOR_EACH (name, names)
-            if (!string_is(name, trial->name))
-                json_object_set_new(
-                    all, name, json_sprintf("a variant of %s", trial->name));
+            json_object_set_new(all, name, adhoc_trial_describe(&d, name));
     }
     return all;
 }

@@ -96,6 +96,12 @@ def test_a_run_takes_each_listed_name(w: World) -> None:
     assert "its own faults" in w.run("plan ./kv --nemesis kill,large-values", USAGE).err
 
 
+def test_a_variant_that_is_ruled_out_is_named(w: World) -> None:
+    describe(w, SYSTEMS["locks"])
+    assert "'tolerates'" in w.run("plan ./kv --nemesis early-ack-power", USAGE).err
+    assert "early-ack-power" in derived(w, "nightly")["not_tested"]
+
+
 def test_the_manual_describes_each_trial(w: World) -> None:
     page = (HERE / "../../docs/reference/TRIALS.md").read_text()
     assert not [name for name in table(w) if f"\n| `{name}` |" not in page]
@@ -142,6 +148,7 @@ def test_a_short_run_keeps_its_aimed_kill_or_names_it(w: World) -> None:
     assert "too short" not in w.run("plan ./kv", PASSED).out
     describe(w, SYSTEMS["payments"])
     assert "commit-crash" in w.run("plan ./kv --time 10s", PASSED).out
+    assert "pause, power-cut" in w.run("plan ./kv --time 6s", PASSED).out
 
 
 def test_a_default_run_begins_with_a_burst_and_ends_calmly(w: World) -> None:

@@ -51,8 +51,10 @@ directed_add_variant(const struct directed_context *c,
     struct directed_variant *copy;
 
     if (variant.kind != NULL &&
-        (kind == NULL || !kinds_suit_workload(c->kinds, c->workload, kind)))
+        (kind == NULL || !kinds_suit_workload(c->kinds, c->workload, kind))) {
+        strings_add(&all->barred, variant.name);
         return;
+    }
     copy = DICT_PUT(*all, variant.name);
     variant.name = copy->name;
     if (kind != NULL) {
@@ -66,6 +68,7 @@ void
 directed_variants_release(struct directed_variants *all)
 {
     dict_release(&all->dict);
+    strings_release(&all->barred);
 }
 
 const char *

@@ -42,6 +42,7 @@ struct directed_variant {
 
 struct directed_variants {
     DICT_OF(struct directed_variant);
+    struct strings barred; /* the names of those whose kind is not allowed */
 };
 
 struct directed_plan {
@@ -92,7 +93,7 @@ struct directed_trial {
 };
 
 #define DIRECTED_IMPOSSIBLE                                                    \
-    "the system or the provider does not allow its faults"
+    "'tolerates', the nodes or the provider rule out its faults"
 
 /* Returns the context for a brief trial. */
 struct directed_context directed_context_of(const struct kinds *k,

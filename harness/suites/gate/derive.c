@@ -302,6 +302,10 @@ derive_trial(struct derive *d, const struct directed_trial *t,
     FOR_EACH (v, all)
         if (v->extra == extra)
             derive_variant(d, t, &c, v);
+    FOR_EACH (name, all.barred)
+        if (extra)
+            json_object_set_new(d->untested, name,
+                                json_string(DIRECTED_IMPOSSIBLE));
 }
 
 /* Adds the first paths that the system allows. They are the rows of a class. */
