@@ -162,8 +162,8 @@ class Tracker:
         text += f"\n\nCommit {git('rev-parse', 'HEAD')}, tested in {self.job}"
         if key not in self.issues:
             self.call("POST", "", title=f"Ordeal: {title} [{key}]",
-                      **({"labels": LABEL, "description": text} if self.gitlab else
-                         {"labels": [LABEL], "body": text}))
+                      labels=LABEL if self.gitlab else [LABEL],
+                      **{"description" if self.gitlab else "body": text})
         elif self.gitlab:
             path = f"/{self.issues[key]['iid']}"
             self.call("POST", path + "/notes", body=text)
