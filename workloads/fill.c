@@ -115,6 +115,9 @@ fill_next(struct fill *f, unsigned client, struct arena *a,
 
     if (f == NULL || f->stored == 0)
         return false;
+    if (!f->answered[client])
+        f->due[client] = NULL;
+    f->answered[client] = false;
     if (f->due[client] != NULL) {
         fill_change(f, client, TAKE(f->due[client]), a, ret);
         return true;

@@ -40,7 +40,9 @@ struct fill {
 
     struct plain *plain;
     uint64_t changes;
-    struct fill_key *due[CLIENT_COUNT_MAX]; /* has been read; or NULL */
+    struct fill_key *due[CLIENT_COUNT_MAX]; /* to be changed; or NULL */
+    bool answered[CLIENT_COUNT_MAX]; /* the last step; the client's thread sets
+                                        it */
     struct fill_key {
         uint32_t writes;
         bool stored, changed;

@@ -75,6 +75,8 @@ load_run_step(struct load_client *c, const struct workload_step *step)
         load_retire_in_doubt(&p);
     }
     load_tell_workload(l, c->index, &step->op, &p.result);
+    if (l->o.workload->fill != NULL)
+        l->o.workload->fill->answered[c->index] = ending == ENDING_RECORDED;
     throttle_observe(l->throttle, p.op, &p.result);
     if (p.discounted) /* the response to a repeat would count */
         return;

@@ -55,6 +55,8 @@ load_fill_main(void *ctx)
         if (failures == 0)
             fill_confirm(f, object);
         pthread_mutex_unlock(&l->workload_lock);
+        if (failures > 0)
+            clock_sleep_ns(l->o.clock, LOAD_BACKOFF_MAX_NS);
     }
     return NULL;
 }

@@ -28,6 +28,9 @@
 /* For the last retries: without a stated recovery time, and at least. */
 #define TRIAL_RESOLVE_NS (60 * NS_PER_S)
 #define TRIAL_RESOLVE_MIN_NS (10 * NS_PER_S)
+/* The objects that a pass needs of a fill, and of one that the system ended. */
+#define TRIAL_FILL_MIN 100
+#define TRIAL_FILL_QUOTA_MIN 1000
 
 /*
  * How long this system may take over what others do in 'ns': where an operator
@@ -162,22 +165,31 @@ static int
 trial_fill(struct trial *t, struct error *err)
 {
     const struct fill *f = t->workload->fill;
-    int64_t began_ns = clock_now_ns(clock_monotonic());
+    int64_t began_ns = clock_now_ns(clock_monotonic()), took_ns;
+    size_t remark = t->first->verdict.remark_count;
+    bool refused;
 
     if (f == NULL)
         return 0;
     log_info("run", "writing up to %" PRId64 " objects", f->wanted);
     if (load_fill(t->load, err) < 0)
         return -1;
-    trial_remark(t,
+    took_ns = clock_now_ns(clock_monotonic()) - began_ns;
+    refused = took_ns < f->limit_ns;
+    trial_remark(t->first,
                  "the fill wrote %" PRId64 " of %" PRId64 " objects in %.1f s",
-                 f->stored, f->wanted,
-                 (double)(clock_now_ns(clock_monotonic()) - began_ns) / 1e9);
-    if (f->stored == 0 && !signals_came())
+                 f->stored, f->wanted, (double)took_ns / 1e9);
+    trial_repeat_remarks(t->first, remark);
+    if (f->stored < MIN((f->wanted + 1) / 2,
+                        refused ? TRIAL_FILL_QUOTA_MIN : TRIAL_FILL_MIN) &&
+        !signals_came())
         trial_mark(
             t->first, STATUS_INSUFFICIENT,
-            "the system accepted no object of the fill, whose keys begin at %d",
-            FILL_FIRST_KEY);
+            "the fill wrote only %" PRId64 " objects, because %s", f->stored,
+            refused
+                ? "the system refused more; raise its limits, or set the "
+                  "workload's parameter 'fill' to 0"
+                : "its time ran out; raise the workload's parameter 'fill_ms'");
     return 0;
 }
 

@@ -30,6 +30,8 @@ tickets)
     found double_allocation
     ;;
 segments)
+    ends 4 ./small-fill.yaml --knob quota=40
+    check 'it blames the refusals' grep 'wrote only 16 objects' "$work/runs/latest/summary.md"
     ends 0 ./segments --nemesis full-store
     check 'all episodes finished' json_is "$work/runs/latest/crash-points.json" \
         "set(j['episodes'].values()) == {'finished'}"

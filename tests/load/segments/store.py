@@ -13,6 +13,7 @@ class Store:
     def __init__(self, directory: str, settings: dict[str, str]) -> None:
         os.chdir(directory)
         self.bug, self.lock = settings["bug"], threading.Lock()
+        self.quota = int(settings["quota"])
         self.index: dict[str, str] = {}
         self.rebuilt: dict[str, str] | None = None
         marks = Path().glob("*.seg" if self.bug == "half-generation" else "*.done")
@@ -36,6 +37,8 @@ class Store:
 
     def put(self, key: str, value: str) -> None:
         with self.lock:
+            if key not in self.index and len(self.index) >= self.quota:
+                raise MemoryError
             os.write(self.log, json.dumps([key, value]).encode() + b"\n")
             self.index[key] = value
             if self.rebuilt is not None and self.bug != "dropped-update":
