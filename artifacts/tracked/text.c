@@ -18,6 +18,8 @@ tracked_put_progress(struct buf *out, const struct tracked_finding *f)
         buf_puts(out, "; this build has the bug");
     else if (f->needed >= TRACKED_PASSES_MAX)
         buf_puts(out, "; too rare to show a fix");
+    else if (f->needed > 0 && f->passed >= f->needed)
+        buf_puts(out, "; its other scenarios must still pass");
     else if (f->needed > 0)
         buf_printf(out,
                    "; %" PRId64 " of the %" PRId64 " passes that show a fix",
@@ -53,6 +55,9 @@ tracked_explain_record(const struct tracked_record *r)
 
     buf_printf(&text, "%" PRId64 " earlier gate%s", r->earlier_gates,
                r->earlier_gates == 1 ? "" : "s");
+    if (r->earlier_hunts > 0)
+        buf_printf(&text, " and %" PRId64 " hunt%s", r->earlier_hunts,
+                   r->earlier_hunts == 1 ? "" : "s");
     if (r->other_branches > 0)
         buf_printf(&text,
                    "; %" PRId64

@@ -27,7 +27,7 @@ const struct schema tracked_finding_schema =
 
 #define SCHEMA_OF struct tracked_record
 const struct schema tracked_record_schema =
-    SCHEMA(MEMBER(earlier_gates), MEMBER(other_branches),
+    SCHEMA(MEMBER(earlier_gates), MEMBER(earlier_hunts), MEMBER(other_branches),
            MEMBER_SPARSE(shallow), MEMBER(damaged));
 #undef SCHEMA_OF
 

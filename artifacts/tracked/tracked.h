@@ -52,7 +52,7 @@ struct tracked_finding {
 };
 
 struct tracked_record {
-    int64_t earlier_gates;
+    int64_t earlier_gates, earlier_hunts;
     int64_t other_branches; /* signatures that only their commits have shown */
     bool shallow;           /* git cannot tell branches apart */
     struct strings damaged; /* paths */

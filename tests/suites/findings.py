@@ -197,6 +197,18 @@ def test_a_fix_that_is_never_committed_closes_nothing(w: World) -> None:
     gate(w, CI, PASSED, "open")
 
 
+def test_a_partial_fix_closes_nothing(w: World) -> None:
+    suites(w)
+    w.write("rc.yaml", w.load("rc.yaml") | {"runs": [{"scenario": scenario("calm")}]})
+    for left in "kill", "pause":
+        gate(w, NIGHTLY, VIOLATION, "open", bugs=BUG + [bug(STALE, "pause")])
+        w.rebuild()
+        gate(w, RELEASE, VIOLATION, "open", bugs=[bug(STALE, left)])
+        w.rebuild()
+        gate(w, RELEASE, PASSED, "fixed")
+        shutil.rmtree(w.home / "runs")
+
+
 def test_commits_since_begin_before_a_lucky_pass(w: World) -> None:
     suites(w)
     for subject, bugs in ("base", []), ("the culprit", []), ("innocent", BUG):

@@ -128,8 +128,11 @@ view_count_nights(struct tracked_record *record, const struct lives *lives)
     FOR_EACH (life, *lives)
         if (life->state != TRACKED_FIXED)
             strings_add_all(&leads, &life->signatures);
-    FOR_EACH (n, lives->lineage.own)
+    FOR_EACH (n, lives->lineage.own) {
         record->earlier_gates += n->kind == NIGHT_GATE && n != lives->now;
+        record->earlier_hunts +=
+            n->kind == NIGHT_HUNT && n->started_s < lives->now->started_s;
+    }
     FOR_EACH (n, lives->lineage.unmerged) {
         record->earlier_gates += n->kind == NIGHT_GATE;
         FOR_EACH (r, n->runs)

@@ -9,6 +9,9 @@
 
 /* What a run takes beside its window, to compare scenarios. */
 #define LIFE_OVERHEAD_S 10
+/* Rule 7 asks for one pass, or for up to so many within this time. */
+#define LIFE_CHECKS_MAX 4
+#define LIFE_CHECKS_NS (60 * NS_PER_S)
 
 /* ---- rule 1 ---- */
 
@@ -139,6 +142,16 @@ life_passes_needed(const struct life_scenario *s)
     return fix_passes_at_attempt(&s->rate, s->attempt, TRACKED_PASSES_MAX);
 }
 
+unsigned
+life_checks_missing(const struct life_scenario *s)
+{
+    int64_t fitting = LIFE_CHECKS_NS / MAX(s->failure->window_ns, NS_PER_S);
+    unsigned checks = fix_passes_at_attempt(
+        &s->rate, 1, (unsigned)MIN(MAX(fitting, 1), LIFE_CHECKS_MAX));
+
+    return checks - MIN(checks, s->checked);
+}
+
 static struct life_scenario *
 life_find_scenario(struct life *life, const char *key)
 {
@@ -173,6 +186,12 @@ life_add_scenario(struct life *life, const struct night_runs *r)
         fix_measure(&s.rate, s.failure, true);
     if (s.rate.failed == 0)
         return;
+    /* Each calibration derives a row a little differently. */
+    for (size_t i = life->scenario_count; i-- > 0;)
+        if (life->scenarios[i].rate.runs == 1 &&
+            string_is(life->scenarios[i].failure->scenario,
+                      s.failure->scenario))
+            life_drop_scenario(life, i);
     for (size_t i = 0; i < life->scenario_count; i++)
         if (life->scenarios[i].rate.failed <
             life->scenarios[weakest].rate.failed)
@@ -201,13 +220,12 @@ life_count_failure(struct life *life, const struct night_runs *r)
 
 /* A known finding of the same checker may have hidden the bug. */
 static bool
-life_pass_counts(const struct life *life, const struct life_scenario *s,
-                 const struct night_runs *r)
+life_pass_counts(const struct life *life, const struct night_runs *r)
 {
     FOR_EACH (checker, r->despite)
         if (strings_have(&life->checkers, checker))
             return false;
-    return fix_missing_fault(&s->rate, r->trial.record) == NULL;
+    return true;
 }
 
 static int64_t
@@ -220,7 +238,10 @@ life_count_passes(struct life *life, const struct night *n,
         struct life_scenario *s =
             r->lead != NULL ? NULL : life_find_scenario(life, r->scenario);
 
-        if (s == NULL || !life_pass_counts(life, s, r))
+        if (s == NULL || !life_pass_counts(life, r))
+            continue;
+        s->checked += (unsigned)r->count;
+        if (fix_missing_fault(&s->rate, r->trial.record) != NULL)
             continue;
         if (failed_builds_have(failed, &r->trial.record->build))
             s->rate.runs += (unsigned)r->count;
@@ -259,7 +280,7 @@ life_discount_passes(struct life *life)
         blind =
             !s->failed && life_passes_suffice(&before, s->attempt, s->quiet);
         s->attempt += s->attempt == 0 || s->retested || s->passed > 0;
-        s->passed = 0;
+        s->passed = s->checked = 0;
         s->failed = s->retested = false;
         if (blind && replaceable)
             life_drop_scenario(life, i);
@@ -276,6 +297,15 @@ life_shows_fix(const struct life *life)
             return true;
     }
     return false;
+}
+
+static bool
+life_is_confirmed(const struct life *life)
+{
+    for (size_t i = 0; i < life->scenario_count; i++)
+        if (life_checks_missing(&life->scenarios[i]) > 0)
+            return false;
+    return true;
 }
 
 /* Returns about the seconds that its missing passes take. */
@@ -346,11 +376,13 @@ life_replay(struct life *life, const struct lives *lives)
         if (has_bug) {
             life_discount_passes(life);
         } else if ((!life->build_failed || i < lives->place) &&
-                   life->nights[i].passed > 0 && life_shows_fix(life)) {
+                   life_shows_fix(life) && life_is_confirmed(life)) {
             life->state = TRACKED_FIXED;
             life->fixed_in = n;
         }
     }
+    life->confirming = life->state != TRACKED_FIXED && !life->build_failed &&
+                       life_shows_fix(life);
     qsort(life->scenarios, life->scenario_count, sizeof(*life->scenarios),
           life_compare_scenarios);
 }

@@ -17,6 +17,7 @@
  *    show the bug, and can close nothing.
  * 6. An entry from before the fix accepts a return only if it is edited after
  * it.
+ * 7. A fix may be partial, so each other scenario that failed must pass too.
  *
  * Threads: any.
  */
@@ -27,13 +28,14 @@
 #include "harness/suites/findings/lineage.h"
 #include "harness/suites/ledger/fix-check.h"
 
-#define LIFE_SCENARIOS_MAX 8
+#define LIFE_SCENARIOS_MAX 16
 
 struct life_scenario {
     const char *key;
     const struct ledger_trial *failure; /* its last one */
     struct failure_rate rate;
     unsigned passed;       /* since the bug was last seen */
+    unsigned checked;      /* the same, with those that had fewer faults */
     unsigned attempt;      /* of fix_passes_at_attempt() */
     unsigned quiet;        /* passes since its own last failure, for rule 5 */
     bool failed, retested; /* since the last night with the bug */
@@ -58,6 +60,7 @@ struct life {
 
     enum tracked_state state;
     bool build_failed;
+    bool confirming; /* it lacks only the passes of rule 7 */
     struct life_scenario scenarios[LIFE_SCENARIOS_MAX]; /* the best first */
     size_t scenario_count;
     struct life_night *nights; /* as those of the lineage */
@@ -80,6 +83,9 @@ void lives_release(struct lives *lives);
 
 /* Returns the passes that show a fix, up to TRACKED_PASSES_MAX. */
 unsigned life_passes_needed(const struct life_scenario *s);
+
+/* Returns the passes that rule 7 still asks of the scenario. */
+unsigned life_checks_missing(const struct life_scenario *s);
 
 /* ---- life-view.c ---- */
 

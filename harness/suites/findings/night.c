@@ -211,6 +211,7 @@ night_reduce(const struct ledger_trial *t, const struct strings *signatures)
         .state = t->state,
         .status = t->status,
         .seed = t->seed,
+        .scenario = t->purpose == PURPOSE_ROW ? t->scenario : NULL,
         .stored = t->stored,
         .window_ns = t->window_ns,
         .faults = t->faults,

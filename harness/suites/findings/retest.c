@@ -26,6 +26,8 @@ retest_is_due(const struct lives *lives, const struct life *life,
                 c.started < RETEST_REGRESSION_RUNS &&
                 (c.started + 1) * s->failure->window_ns <=
                     RETEST_REGRESSION_NS);
+    if (life->confirming)
+        return c.running < life_checks_missing(s);
     if (c.started >= RETEST_MINOR_RUNS &&
         (life->state == TRACKED_ACCEPTED || needed >= TRACKED_PASSES_MAX))
         return false;

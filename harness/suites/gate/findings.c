@@ -121,6 +121,13 @@ findings_hint(struct buf *out, const struct gate_state *state)
             strings_add_all(&signatures, &f->signatures);
     if (signatures.count == 0)
         return;
+    FOR_EACH (f, state->tracked.findings)
+        if (tracked_blocks(f) && !f->build_failed && !f->failed_now &&
+            f->obstacle == NULL) {
+            buf_puts(out, "A further gate, or a larger budget, adds passes "
+                          "(FINDINGS.md).\n");
+            break;
+        }
     findings_plain(out, "To accept a finding, add it to ",
                    file ?: "a file for --known");
     buf_puts(out, state->merged.count == 0

@@ -280,7 +280,7 @@ screen_verdict(struct screen *v, const struct gate_state *state,
     never_ran_put_parts(v->out, saved, "parts    ", NULL);
     if (state->plan.part.count > 0)
         screen_line(v, "note     only a part: 'ordeal merge' has the verdict");
-    if (!state->plan.scope.release)
+    else if (!state->plan.scope.release)
         screen_line(
             v, "note     suite '%s' counts for no release%s", state->plan.suite,
             state->plan.only == NULL ? "" : " with --only or --nemesis");

@@ -336,6 +336,10 @@ collect_trial(struct collection *c, const struct ledger_trial *record)
     const struct gate_row *row =
         planned == NULL ? NULL : gate_state_row(c->source->gate, record->row);
     const char *system = collect_system_of(c, record, row);
+    /* Each row of an open finding keeps its scenario. */
+    bool apart = row != NULL &&
+                 verdict_of_trial(record, planned, c->source->known).status ==
+                     STATUS_VIOLATION;
     struct ledger_trial t = *record;
 
     t.findings =
@@ -353,7 +357,7 @@ collect_trial(struct collection *c, const struct ledger_trial *record)
         if (shown &&
             !strings_have(&c->added, arena_printf(&c->arena, "%s %s", t.id,
                                                   bug->items[0])))
-            r = night_add_run(c->night, system, &t, bug, false);
+            r = night_add_run(c->night, system, &t, bug, apart);
         /* A canary's scenario fails on any build. */
         if (r != NULL && r->scenario == NULL && c->source->gate != NULL &&
             (row == NULL || row->must == NULL))

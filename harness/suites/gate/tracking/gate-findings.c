@@ -63,7 +63,7 @@ gate_retest(struct gate *g, bool first)
         .overhead_ns = budget_overhead_ns(g->state),
         /* The other findings must not shorten the rows of a release. */
         .only_blocking = first && release,
-        .owes_regressions = release,
+        .of_release = release,
         .measures = true,
         .source = gate_source,
         .finished = gate_retest_finished,

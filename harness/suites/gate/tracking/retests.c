@@ -125,7 +125,7 @@ static bool
 retests_owes(const struct retests *r, const struct life *life,
              struct retest_counts c)
 {
-    return r->owes_regressions && life->state == TRACKED_FIXED &&
+    return r->of_release && life->state == TRACKED_FIXED &&
            c.started == c.undecided;
 }
 
@@ -154,7 +154,10 @@ retests_offer(struct retesting *x, const struct life *life,
         return NULL;
     }
     return retests_has_time(x->r, counts_get(&x->windows, s->key),
-                            retests_owes(x->r, life, c))
+                            retests_owes(x->r, life, c) ||
+                                (life->confirming &&
+                                 life->state <= TRACKED_OPEN &&
+                                 x->r->of_release && !x->r->only_blocking))
                ? s
                : NULL;
 }
@@ -166,15 +169,18 @@ retests_launch(const struct retesting *x, const struct life *life,
                const struct life_scenario *s)
 {
     const struct retests *r = x->r;
-    bool first = retests_count(&r->pool->ledger, life).started == 0;
+    struct retest_counts c = retests_count(&r->pool->ledger, life);
     bool fixed = life->state == TRACKED_FIXED;
+    bool same_seed =
+        fixed ? c.started == 0
+              : !life->build_failed && s->checked == 0 && c.running == 0;
     json_auto_t *scenario = retests_load(r, life, s);
     const json_t *provider = json_object_get(scenario, "provider");
     bool local = json_string_is(json_object_get(provider, "name") ?: provider,
                                 TARGET_LOCAL);
     struct buf line = {.max = SIZE_MAX / 2};
 
-    if (first) {
+    if (c.started == 0) {
         buf_printf(&line, "retesting the %s finding ",
                    tracked_state_names[life->state]);
         text_plain(&line, life->signatures.items[0],
@@ -190,10 +196,7 @@ retests_launch(const struct retesting *x, const struct life *life,
                    .stored = s->key,
                    .definition = scenario,
                    .output = r->output,
-                   .seed = first && (fixed ||
-                                     (!life->build_failed && s->passed == 0))
-                               ? s->failure->seed
-                               : NULL,
+                   .seed = same_seed ? s->failure->seed : NULL,
                    .window_ns = counts_get(&x->windows, s->key),
                    .target = {.uri = local ? NULL : r->uri,
                               .knobs = r->tracker->lives.now->knobs}}) != NULL;

@@ -21,8 +21,10 @@ struct retests {
     /* Of the pool's budget, or else of 'planned_ns'. Earlier retests count. */
     unsigned percent;
     int64_t planned_ns, overhead_ns;
-    bool only_blocking;    /* findings */
-    bool owes_regressions; /* one run of each fixed finding, beyond the share */
+    bool only_blocking; /* findings */
+    /* Regression tests, and the runs that confirm a fix, may exceed the share.
+     */
+    bool of_release;
     bool measures;
     struct night_source (*source)(void *ctx);
     /* It must update the tracker. */

@@ -134,7 +134,8 @@ const struct life_scenario *
 tracker_scenario(const struct tracker *t, const struct life *life)
 {
     for (size_t i = 0; i < life->scenario_count; i++)
-        if (DICT_GET(t->obstacles, life->scenarios[i].key) == NULL)
+        if (DICT_GET(t->obstacles, life->scenarios[i].key) == NULL &&
+            (!life->confirming || life_checks_missing(&life->scenarios[i]) > 0))
             return &life->scenarios[i];
     return NULL;
 }
@@ -211,9 +212,13 @@ tracker_complete(struct tracker *t, const struct night_source *source,
                                      failure->runs->trial.record->id) != NULL;
     if (life->scenario_count == 0)
         return;
-    if (s == NULL)
-        string_set(&f->obstacle,
-                   DICT_GET(t->obstacles, life->scenarios[0].key)->text);
+    for (size_t i = life->scenario_count; s == NULL && i-- > 0;) {
+        const struct named_text *obstacle =
+            DICT_GET(t->obstacles, life->scenarios[i].key);
+
+        if (obstacle != NULL)
+            string_set(&f->obstacle, obstacle->text);
+    }
     if (files && life->state != TRACKED_FIXED)
         tracker_write_scenario(t, source, s ?: life->scenarios, f);
 }

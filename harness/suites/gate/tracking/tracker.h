@@ -43,7 +43,7 @@ enum tracker_step {
 void tracker_advance(struct tracker *t, const struct night_source *source,
                      enum tracker_step step, struct tracked *view);
 
-/* Returns the best scenario without an obstacle, or NULL. */
+/* Returns the best scenario that needs runs and has no obstacle, or NULL. */
 const struct life_scenario *tracker_scenario(const struct tracker *t,
                                              const struct life *life);
 /* Returns a new copy of a stored scenario, or NULL. It tests 'system' unless
