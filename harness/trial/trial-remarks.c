@@ -243,6 +243,25 @@ remark_graceful_restart(struct trial *t)
                         "stop, or a gate");
 }
 
+/* Drawn moves may miss a node, and a restart cures a stale address. */
+static void
+remark_drawn_moves(struct trial *t)
+{
+    bool drawn = false;
+
+    for (size_t i = 0; i < t->plan.entry_count; i++) {
+        const struct plan_entry *e = &t->plan.entries[i];
+
+        drawn |= (e->ops->nodes & NODE_MOVES) != 0 &&
+                 e->spec.kind != TARGET_NODES && e->spec.kind != TARGET_ALL;
+    }
+    if (drawn && t->plan.node_count > 1 &&
+        result_verdict(trial_result(t)) == VERDICT_VALID)
+        trial_remark(t,
+                     "this run did not test the move of each node alone; use a "
+                     "nightly gate, or --nemesis address-change:target=NODE");
+}
+
 static void
 remark_sometimes(struct trial *t, json_t *sometimes)
 {
@@ -292,6 +311,7 @@ trial_remark_analysis(struct trial *t)
         if (json_get_string(checker->details, "note") != NULL)
             trial_remark(t, "%s", json_get_string(checker->details, "note"));
     remark_graceful_restart(t);
+    remark_drawn_moves(t);
     trial_repeat_remarks(t, first_doubt);
     remark_host(t);
     remark_containers(t);

@@ -62,7 +62,7 @@ nemesis:
   budget: {nodes_down: all}
   faults: [{fault: address-change, target: '[n1,n2]', swap: true, at: 1s, duration: 1s}]
 END
-check 'two trials pass' "$ordeal" gate twice.yaml --repeat 2 --lanes 1 --output twice
+check 'two trials pass' "$ordeal" run twice.yaml --trials 2 --output twice
 check 'on the same nodes' grep -rq --include=manifest.json '"phase": *"reset"' twice
 check 'each from the first addresses' test \
     "$(grep -rl --include=faults.jsonl '"n1":{"before":"10.77.0.11"' twice | wc -l)" = 2
@@ -70,7 +70,7 @@ check 'each from the first addresses' test \
 sed 's/window: 10s/window: 1h/; s/duration: 1s/duration: 50m/' twice.yaml >long.yaml
 "$ordeal" run long.yaml --output killed >long.out 2>&1 &
 while kill -0 $! && ! grep -qs '"proved"' killed/*/*/faults.jsonl; do sleep 1; done
-check 'a driver is killed during a move' kill -KILL $!
+check 'a driver is killed during a move' kill -KILL "$(pgrep -o -P $!)" # below its supervisor
 wait
 check 'its run is recovered' "$ordeal" recover --output killed
 check 'with its runtime directory' test -z "$(find . -name cluster.json -path './ordeal-*')"

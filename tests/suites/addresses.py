@@ -21,6 +21,9 @@ def moves(w: World, options: str = "") -> int:
 def test_a_declared_class_is_tested(w: World) -> None:
     w.write("kv/system.yaml", SYSTEM | DECLARED)
     assert moves(w)
+    rows = w.run("plan ./kv nightly", PASSED).out
+    assert all(f"-moved-{name} " in rows for name in ["n1", "n2", "n3", "cluster"]), rows
+    assert "-moved-n1 " in w.run("plan ./kv ci", PASSED).out
     for command in COMMANDS:
         w.run(command, PASSED)
     for command in COMMANDS:

@@ -22,7 +22,7 @@ MARKS = {"early-ack": '"early_ack"', "large-values": '"value_bytes": 1000000',
          "aftermath": '"aftermath": "each"', "sequences": '"label": "a-',
          "commit-crash": '"when": "after", "during": "serving"', "idle-restart": "idle-action",
          "burst": '"rate": "burst"', "full-store": '"fill": 100000',
-         "moved-cluster": "address-change",
+         "moves": "address-change",
          "stale-standby": '"until": {"fault": "crash"}'}
 
 

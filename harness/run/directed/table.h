@@ -17,7 +17,7 @@
     X(knob_change)                                                             \
     X(large_values)                                                            \
     X(stalled_threads)                                                         \
-    X(moved_cluster)                                                           \
+    X(moves)                                                                   \
     X(idle_restart)                                                            \
     X(aftermath)                                                               \
     X(full_store)                                                              \
