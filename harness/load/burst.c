@@ -25,7 +25,8 @@ load_set_burst(struct load *l, bool on)
     struct burst *b = &l->burst;
 
     pthread_mutex_lock(&l->lock);
-    b->on = on && l->o.workload->can_burst;
+    b->on = on && l->o.workload->can_burst &&
+            burst_racer_count(l) >= BURST_WIDTH_MIN;
     b->released = b->tickets;
     b->width = BURST_WIDTH_MIN;
     b->began_ns = load_now(l);

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/json-get.h"
 #include "base/keys/keys.h"
 #include "base/log.h"
 #include "base/signals.h"
@@ -354,6 +355,42 @@ trial_join_load(struct trial *t, struct error *err)
     return load_join(t->load, err);
 }
 
+/* A planned burst without any round has tested nothing. */
+static void
+trial_check_burst(struct trial *t)
+{
+    static const char none[] = "the burst had no rounds: it needs two clients "
+                               "that write, and a workload without locks";
+    size_t remark = t->verdict.remark_count;
+    bool planned = false, required = false;
+    uint64_t rounds = 0;
+
+    for (size_t i = 0; i < t->plan.entry_count; i++) {
+        const struct plan_entry *e = &t->plan.entries[i];
+        bool bursts =
+            e->ops->control && json_get_is(e->params, "rate", "burst");
+
+        planned |= bursts;
+        required |= bursts && e->required;
+    }
+    for (const struct trial *m = t; m != NULL; m = m->next) {
+        struct load_stats stats;
+
+        load_stats(m->load, &stats);
+        rounds += stats.burst_rounds;
+    }
+    if (rounds > 0) {
+        trial_remark(t,
+                     "rounds of simultaneous requests in the burst: %" PRIu64,
+                     rounds);
+    } else if (required && !t->verdict.cut_short && !signals_came()) {
+        trial_mark(t, STATUS_INSUFFICIENT, "%s", none);
+    } else if (planned) {
+        trial_remark(t, "%s", none);
+        trial_repeat_remarks(t, remark);
+    }
+}
+
 int
 trial_end_load(struct trial *t, struct error *err)
 {
@@ -363,10 +400,7 @@ trial_end_load(struct trial *t, struct error *err)
     if (trial_run_each(t, trial_join_load, err) < 0)
         return -1;
     load_stats(t->load, &stats);
-    if (stats.burst_rounds > 0)
-        trial_remark(t,
-                     "rounds of simultaneous requests in the burst: %" PRIu64,
-                     stats.burst_rounds);
+    trial_check_burst(t);
     if (stats.throttled > 0)
         trial_remark(t,
                      "a backlog of jobs lowered the rate for %" PRIu64

@@ -25,6 +25,7 @@ depot)
     found lost
     ;;
 tickets)
+    ends 4 ./tickets --nemesis burst --clients 1
     ends 0 ./tickets --nemesis burst
     ends 1 ./tickets --nemesis burst --knob bug=double-release
     found double_allocation
@@ -32,6 +33,7 @@ tickets)
 segments)
     ends 4 ./small-fill.yaml --knob quota=40
     check 'it blames the refusals' grep 'wrote only 16 objects' "$work/runs/latest/summary.md"
+    ends 4 ./segments --nemesis full-store --knob bug=failing-actions
     ends 0 ./segments --nemesis full-store
     check 'all episodes finished' json_is "$work/runs/latest/crash-points.json" \
         "set(j['episodes'].values()) == {'finished'}"

@@ -26,6 +26,7 @@ burst_plan(struct directed_plan *p)
     sketch_set_window(p->scenario,
                       (BURST_NS + p->context->rounds * BURST_ROUND_NS) /
                           NS_PER_MS);
+    json_object_del(sketch_schedule(p->scenario), "optional");
     p->elastic = true;
     return true;
 }

@@ -200,7 +200,7 @@ full_plan(struct directed_plan *p)
     struct strings actions = full_list_actions(p->context);
     size_t first = p->variant->index,
            end = MIN(first + FULL_ACTIONS_MAX, actions.count);
-    bool at_files;
+    bool at_files, any = false;
 
     json_object_del(sketch_workload(p->scenario), "reader_percent");
     json_object_del(sketch_workload(p->scenario), "impatient_percent");
@@ -208,12 +208,14 @@ full_plan(struct directed_plan *p)
     at_files = full_add_kills_at_files(p);
     for (size_t i = first; i < end; i++) {
         const char *action = actions.items[i];
+        json_t *whole =
+            full_episode("whole-", action, FULL_WHOLE_RUNS, FULL_WHOLE_RUNS);
 
-        if (!full_add(p, action,
-                      full_episode("whole-", action, FULL_WHOLE_RUNS,
-                                   FULL_WHOLE_RUNS)))
+        /* A pass needs each action to succeed once. */
+        json_object_set_new(whole, "optional", json_false());
+        if (!full_add(p, action, whole))
             continue;
-        p->proofs = 1;
+        any = true;
         if (at_files)
             full_add(p, action,
                      full_episode("killed-", action, 1, FULL_KILLED_RUNS_MAX));
@@ -225,7 +227,7 @@ full_plan(struct directed_plan *p)
         full_add(p, actions.items[i],
                  full_episode("last-", actions.items[i], FULL_LAST_RUNS,
                               FULL_LAST_RUNS));
-    return p->proofs > 0;
+    return any;
 }
 
 const struct directed_trial directed_full_store = {

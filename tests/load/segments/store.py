@@ -69,4 +69,5 @@ class Store:
             self.remove_other_generations()
 
     def act(self, name: str) -> None:
+        assert self.bug != "failing-actions"
         {"reindex": self.reindex, "compact": self.compact}[name]()
