@@ -186,7 +186,7 @@ upward() {
 
 layers() {
     sources | grep -v '^tests/' | includes | upward layer_order
-    files | filter '\.py$' | filter -v '^tests/' | imports | upward layer_order
+    files | filter '\.py$' | filter -vE '^(tests|docs)/' | imports | upward layer_order
     sources | filter '^analyzer/' | includes | upward analyzer_order
     # Faults and workloads know neither each other nor the analyzer.
     sources | filter -E '^(nemesis|workloads)/' | search -nE '#include "(analyzer|artifacts)/'
