@@ -434,6 +434,27 @@ reservations_record_grant(struct reservations_workload *w, struct holding *h,
         reservations_draw_idle(w, h, HOLDING_ABANDONED);
 }
 
+static void
+reservations_forget(struct reservations_workload *w, struct holding *h)
+{
+    json_decref(h->grant);
+    w->count--;
+    memmove(h, h + 1, (size_t)(w->holdings + w->count - h) * sizeof(*h));
+}
+
+/* The grant of another unit does not show that an abandoned one has expired,
+ * and its late release would hide that it has not. So some are never released.
+ */
+static void
+reservations_draw_forgotten(struct reservations_workload *w, struct holding *h)
+{
+    if (w->stock > 1 && !w->auditing && reservations_awaits_ttl(w) &&
+        h->state == HOLDING_ACTIVE &&
+        rng_below(&w->plain.clients[h->client].rng, RESERVATIONS_IDLE_SHARE) ==
+            0)
+        reservations_forget(w, h);
+}
+
 /* Without fencing, a second release could end another client's reservation. */
 static void
 reservations_record_release(struct reservations_workload *w, struct holding *h,
@@ -445,9 +466,7 @@ reservations_record_release(struct reservations_workload *w, struct holding *h,
     if (h->overtaken && plain_accepted(r))
         w->retests[h->resource] = RETEST_DUE;
     w->doubts[h->resource] += r->kind != EVENT_OK && h->grant != NULL;
-    json_decref(h->grant);
-    w->count--;
-    memmove(h, h + 1, (size_t)(w->holdings + w->count - h) * sizeof(*h));
+    reservations_forget(w, h);
 }
 
 static void
@@ -517,8 +536,10 @@ reservations_done(struct workload *base, unsigned client,
             *h = (struct holding){
                 .client = client, .resource = resource, .holder = holder};
         }
-        if (accepted)
+        if (accepted) {
             reservations_record_grant(w, h, &r->fields);
+            reservations_draw_forgotten(w, h);
+        }
     }
 }
 

@@ -26,7 +26,8 @@ static bool
 audit_clocks_moved(const struct plan *p)
 {
     for (size_t i = 0; i < p->entry_count; i++)
-        if (fault_has(p->entries[i].ops->name, FAULT_MAY_MOVE_CLOCKS))
+        if (!p->entries[i].ops->control &&
+            fault_has(p->entries[i].ops->name, FAULT_MAY_MOVE_CLOCKS))
             return true;
     return false;
 }

@@ -219,6 +219,10 @@ CASES = {
         system("lock", "bug-ttl-lost", recovery_s=4),
         scenario("lock", 8, fault("kill", "4s"), **SHORT_LOCKS | {"keys": 2, "work_ms": 600}),
         "availability: partial-outage"),
+    "bad_leak_after_a_burst": Case(
+        system("reservations", "bug-ttl-lost", recovery_s=4),
+        scenario("reservations", 8, {"fault": "load", "at": "1s", "duration": "1s", "rate": 80},
+                 fault("kill", "4s"), ttl_ms=2000), "pool_leak"),
     "bad_token_reset": Case(system("lock", "bug-token-reset"),
                             scenario("lock", 8, fault("kill", "4s"), **SHORT_LOCKS),
                             "fencing_tokens: nonmonotonic token",

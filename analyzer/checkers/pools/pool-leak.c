@@ -180,7 +180,10 @@ leak_check_reservations(struct checker_run *run, struct audit *audit)
     last = reservations_before(&r, resource, sent);
     buf_printf(&text, "resource %s was refused, but ",
                describe_id(t, resource).s);
-    if (last == NULL)
+    if (last == NULL && map_get(&r.unnamed, map_key(resource)) != MAP_NONE)
+        buf_puts(&text, "no client was given it, and its indeterminate "
+                        "reserves do not explain that");
+    else if (last == NULL)
         buf_puts(&text, "no client was ever given it; the resources from 0 to "
                         "'keys' - 1 must exist and begin free");
     else if (operation_stock(t, audit->stuck) > 1)

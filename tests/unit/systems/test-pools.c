@@ -474,6 +474,7 @@ test_planted_bugs_are_found_by_name(void)
         {EXPIRES, EXPIRES_EARLY, "double allocation"},
         {EXPIRES, EXPIRES_CONFIRMED, "double allocation"},
         {EXPIRES, NEVER_EXPIRES, "pool leak"},
+        {STOCKED | EXPIRES, NEVER_EXPIRES, "pool leak"},
         {EXPIRES, RELEASES_OTHERS, "double allocation"},
         {EXPIRES, CONFIRMS_STALE, "stale fencing token accepted"},
         {LOSSY, REPEATS_TOKENS, "nonmonotonic fencing token"},
