@@ -61,6 +61,7 @@ def test_a_gate_runs_each_trial_or_says_why_not(w: World) -> None:
     rows = w.load("runs/gates/*-*/gate.json")["rows"]
     assert not any(row["shortened"] for row in rows if row.get("source") == "stalled-threads")
     assert_whole_table(w)
+    assert json.dumps(dict(started(w))["knob-values"]).count('"early_ack"') == 1
     assert "not tested: upgrade: the system has no 'previous' release" in out, out
     assert "calls: the workload calls no" in w.last("runs/gates/*-*/summary.md").read_text()
 
@@ -126,6 +127,7 @@ def test_only_finds_rows_that_the_suite_leaves_out(w: World) -> None:
     for pattern, ids in {"*-counter-power": ["kv-counter-power"],
                          "kv-*r-pause": ["kv-register-pause"],
                          "*-@(register-none|counter-none)": ["kv-register-none", "kv-counter-none"],
+                         "*-register-burst": ["kv-register-burst"],
                          "*-large-values": ["kv-register-large-values"]}.items():
         w.run(f"gate ./kv ci --only '{pattern}'", PASSED)
         assert [one["id"] for _, one in started(w)] == ids

@@ -71,11 +71,13 @@ knob_values_set(struct directed_plan *p)
                 sketch_set_knob(p->scenario, name, json_array_get(values, i));
 }
 
+/* It holds one sort of call: a held write would hide that no fsync is awaited.
+ */
 static void
-knob_values_aim(struct directed_plan *p, const char *name)
+knob_values_aim(struct directed_plan *p)
 {
     const struct directed_context *c = p->context;
-    const struct kind *kind = kinds_get(c->kinds, name);
+    const struct kind *kind = kinds_strongest_crash(c->kinds);
     json_auto_t *entries = NULL;
 
     if (!kinds_suit(c->kinds, p->scenario, kind) ||
@@ -104,8 +106,7 @@ knob_values_plan(struct directed_plan *p)
         directed_append(p, "pause", json_copy(loss));
     directed_append_action(p);
     directed_append_blackout(p);
-    knob_values_aim(p, "power-cut");
-    knob_values_aim(p, "kill");
+    knob_values_aim(p);
     return true;
 }
 

@@ -25,6 +25,7 @@
 #include "harness/suites/gate/matrix.h"
 #include "harness/suites/gate/providers/list.h"
 #include "harness/suites/ledger/build.h"
+#include "harness/suites/ledger/exposure.h"
 #include "nemesis/plan/plan-machines.h"
 #include "workloads/catalog.h"
 
@@ -299,6 +300,8 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
         .blocked = matrix_blocked(s),
         .unavailable = matrix_unavailable(needs, s),
     };
+    /* Such a trial only changes the load. */
+    ret->faults &= source == NULL || !string_is(class, CLASS_NONE);
     return matrix_expect(ret, s, err) < 0 ||
                    matrix_row_tries(ret, json_object_get(run, FAILURE_RATE_KEY),
                                     err) < 0 ||
