@@ -129,6 +129,18 @@ def killed_gate(home: Home) -> list[str]:
         accepted_rows=(seeds(accepted["rows"]), seeds(gate["rows"])))
 
 
+def failed_gate(home: Home) -> list[str]:
+    """A gate with no time for a row still learns the release's finding, and its scenario."""
+    old = home.stored("gate-failed/gates/*/gate.json")
+    _, new = home.json("gate ./nightly.yaml --system ./invents.yaml --output gate-failed "
+                       "--budget 1s")
+    tracked = [f for f in new["tracked"] if f["state"] == "open" and "scenario" in f]
+    return differences(gates=(new["record"]["earlier_gates"], 1),
+                       signatures=({s for f in tracked for s in f["signatures"]},
+                                   {f["signature"] for f in old["findings"]
+                                    if f["state"] == "new"}))
+
+
 def derived_gate(home: Home) -> list[str]:
     """The stored canary and the stored row still prove their promise."""
     old = home.stored("gate-derived/gates/*/gate.json")
@@ -392,6 +404,7 @@ POINTS = [
     Point("known findings match by their signatures", "home/signatures.yaml", NODES,
           known_signatures),
     Point("a gate that was killed is resumed", "home/suite.yaml", NODES, killed_gate),
+    Point("a failed gate opens its finding", "home/nightly.yaml", NODES, failed_gate),
     Point("a derived gate is resumed", "home/derived.yaml", NODES, derived_gate),
     Point("a gate with an upgrade is resumed", "home/versions", NODES, gate_with_upgrade),
     Point("a saved session fails again", "home/invents.yaml", NODES, session),
