@@ -16,7 +16,7 @@
 
 #define CALL_TABLE "scenarios/derived/aimed.yaml"
 #define CALL_CALM_NS (8 * NS_PER_S)
-#define CALL_CALM_SHARE 3 /* of a small budget */
+#define CALL_CALM_SHARE 4 /* of a small budget */
 /* A redelivery needs this long after the lease, or a share of the lease. */
 #define CALL_REDELIVERY_NS (3 * NS_PER_S)
 #define CALL_REDELIVERY_SHARE 4
@@ -25,7 +25,7 @@ struct call_choice {
     const struct system *system;
     unsigned node_count;
     int64_t budget_ns;
-    int64_t reserved_ns; /* for a later row */
+    int64_t reserved_ns; /* for later rows */
     struct call_faults chosen;
     bool stretches[CALL_FAULTS_MAX];
 };
@@ -63,10 +63,10 @@ call_add(struct call_choice *c, const json_t *row, json_t *keys)
 
     json_object_update_new(entry, keys);
     json_object_set_new(entry, "optional", json_true());
-    if (json_get_bool(row, "reserved"))
-        c->reserved_ns = 0;
     if (!system_tolerates(c->system, class) || !call_is_possible(c, entry))
         return;
+    if (json_get_bool(row, "reserved"))
+        c->reserved_ns = MAX(c->reserved_ns - period_ns, 0);
     if (all->count == CALL_FAULTS_MAX ||
         all->length_ns + period_ns + c->reserved_ns > c->budget_ns) {
         strings_add(&all->dropped, class);
@@ -134,8 +134,8 @@ call_reserve(struct call_choice *c, const json_t *row)
 
     if (json_get_bool(row, "reserved") &&
         system_tolerates(c->system, fault_names_class(fault)) &&
-        c->chosen.length_ns + period_ns <= c->budget_ns)
-        c->reserved_ns = period_ns;
+        c->chosen.length_ns + c->reserved_ns + period_ns <= c->budget_ns)
+        c->reserved_ns += period_ns;
 }
 
 struct call_faults

@@ -24,9 +24,9 @@ commit_kills:
 
 # For a system with a downstream service (harness/run/call-faults.h), the most
 # important first. 'kind' is one of hunt.yaml. 'period' includes the recovery. A short
-# run keeps the one with 'reserved' before all others.
+# run keeps those with 'reserved' before all others.
 calls:
-  - {kind: downstream-drop-response, period: 3s, entry: {fault: downstream-drop-response, at: 0s, duration: 2s}}
+  - {kind: downstream-drop-response, period: 3s, reserved: true, entry: {fault: downstream-drop-response, at: 0s, duration: 2s}}
   - {kind: pause, period: 4s, outlasts_lease: true, entry: {fault: pause, target: event, duration: 2s, on: {call: effect}}}
   - {kind: kill, period: 6s, reserved: true, entry: {fault: kill, target: event, duration: 100ms, on: {call: effect, cooldown: 2s, limit: 2}}}
   - {kind: downstream-error, period: 2s, entry: {fault: downstream-error, status: 503, at: 0s, duration: 1500ms}}

@@ -146,6 +146,7 @@ def test_a_short_run_keeps_its_aimed_kill_or_names_it(w: World) -> None:
     describe(w, SYSTEMS["jobs"])
     plan = w.run("plan ./kv --time 25s", PASSED).out
     assert "kill event for 0.1 s, on call effect" in plan, plan
+    assert "downstream-drop-response all" in plan, plan
     assert "too short for" in plan and "calls-pause" in plan, plan
     assert "too short" not in w.run("plan ./kv", PASSED).out
     describe(w, SYSTEMS["payments"])

@@ -27,12 +27,13 @@ def drawn(w: World, text: str) -> list[Json]:
 def test_each_sort_comes_early_and_on_one_node(w: World) -> None:
     describe(w, changeable=["threads"], value_bytes_max=300000)
     w.run(f"{HUNT} --time 5m", PASSED)
-    write, fsync = (drawn(w, f'"early_ack": "{call}"')[0] for call in ("write", "fsync"))
-    assert write["system"]["knobs"] == {"threads": 4, "page": 16} and "knobs" not in fsync["system"]
-    assert write["workload"]["name"] == "set"
+    default, last = drawn(w, '"early_ack": "fsync"')[:2]
+    assert "knobs" not in default["system"] and default["workload"]["name"] == "set"
+    assert last["system"]["knobs"] == {"threads": 4, "page": 16}
+    assert drawn(w, '"early_ack": "write"')
     walk, large = drawn(w, '"aftermath": "each"')[0], drawn(w, '"value_bytes": 300000')[0]
     change = drawn(w, '"knobs": {}')[0]
-    assert [one["nodes"] for one in (write, fsync, walk, large, change)] == [1] * 5
+    assert [one["nodes"] for one in (default, last, walk, large, change)] == [1] * 5
     assert [f["knobs"] for f in change["nemesis"]["faults"]] == [{"threads": 4}, {}]
     assert drawn(w, '"aftermath": "last"')[0]["nodes"] == 3
     assert {f["fault"] for f in drawn(w, "long-partition")[0]["nemesis"]["faults"]} == {
