@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "analyzer/checkers/jobs/rules.h"
+#include "base/text/quote.h"
 
 /* A result names the events of so many excused jobs. */
 #define ACCOUNTS_LISTED_MAX 100
@@ -62,8 +63,9 @@ accounts_report(const struct accounts *a, const char *subject,
         sum->broken += a->fates[i] == FATE_BROKEN;
     }
     FOR_EACH (cause, a->by_cause) {
-        buf_printf(&parts, "%s%s (%" PRId64 ")", total > 0 ? ", " : "",
-                   cause->name, cause->value);
+        buf_puts(&parts, total > 0 ? ", " : "");
+        text_plain(&parts, cause->name, strlen(cause->name));
+        buf_printf(&parts, " (%" PRId64 ")", cause->value);
         total += cause->value;
     }
     run->finding.entry.details = details = json_pack("{s:I}", "legal", total);
