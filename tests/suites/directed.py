@@ -165,5 +165,10 @@ def test_a_default_run_begins_with_a_burst_and_ends_calmly(w: World) -> None:
     assert "the burst, the calm end" in w.run("plan ./kv --time 10s", PASSED).out
 
 
+def test_a_gate_of_bursts_needs_no_fault(w: World) -> None:
+    describe(w, RICH)
+    w.run("gate ./kv --nemesis burst", PASSED)
+
+
 if __name__ == "__main__":
     sys.exit(run_tests(globals()))

@@ -292,9 +292,10 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
         .bug = xstrdup_or_null(json_get_string(run, "bug")),
         .window_ns = s->window_ns,
         .full_window_ns = s->window_ns,
-        .faults = json_object_size(s->schedule) + json_array_size(s->schedule) +
-                      steps_count(s->steps, STEP_FAULT) >
-                  0,
+        .faults = !string_is(class, CLASS_NONE) &&
+                  json_object_size(s->schedule) + json_array_size(s->schedule) +
+                          steps_count(s->steps, STEP_FAULT) >
+                      0,
         .steps = s->steps != NULL,
         .blocking = blocking == NULL || json_is_true(blocking),
         .blocked = matrix_blocked(s),
