@@ -41,19 +41,18 @@ struct fill {
     struct plain *plain;
     uint64_t changes;
     struct fill_key *due[CLIENT_COUNT_MAX]; /* to be changed; or NULL */
-    bool answered[CLIENT_COUNT_MAX]; /* the last step; the client's thread sets
-                                        it */
+    /* Each client's thread sets whether its last step got a response. */
+    bool answered[CLIENT_COUNT_MAX];
     struct fill_key {
         uint32_t writes;
         bool stored, changed;
     } keys[];
 };
 
-struct fill *fill_new(struct plain *p, int64_t objects,
-                      int64_t limit_ns); /* free() */
+/* The caller frees it. */
+struct fill *fill_new(struct plain *p, int64_t objects, int64_t limit_ns);
 
-/* Makes the write of a new object, and returns its number; -1: there is none.
- */
+/* Makes the write of a new object, and returns its number; -1: all are made. */
 int64_t fill_create(struct fill *f, unsigned client, struct arena *a,
                     struct workload_step *ret);
 void fill_confirm(struct fill *f, int64_t object);
