@@ -459,7 +459,8 @@ adhoc_standard(const struct adhoc_schedule *s, const struct adhoc *a)
         mix_ns -= 2 * shared_ns;
     else if (roles != NULL || json_array_size(kills) > 0)
         mix_ns -= share_ns;
-    adhoc_fit_kinds(s, mix_ns);
+    if (mix_ns == a->window_ns)
+        adhoc_fit_kinds(s, mix_ns);
     mix = adhoc_mix(s, adhoc_interval_ns(a, s->system), mix_ns);
     json_array_append_new(phases, mix);
     if (mix_ns == a->window_ns && json_array_size(cuts) == 0)

@@ -149,6 +149,8 @@ def test_a_short_run_keeps_its_aimed_kill_or_names_it(w: World) -> None:
     assert "downstream-drop-response all" in plan, plan
     assert "too short for" in plan and "calls-pause" in plan, plan
     assert "too short" not in w.run("plan ./kv", PASSED).out
+    describe(w, SYSTEMS["application"])
+    assert "policy=tear" in w.run("plan ./kv --time 15s", PASSED).out
     describe(w, SYSTEMS["payments"])
     assert "commit-crash" in w.run("plan ./kv --time 10s", PASSED).out
     assert "pause, power-cut" in w.run("plan ./kv --time 6s", PASSED).out
