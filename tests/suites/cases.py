@@ -324,8 +324,7 @@ def shrinks_get_the_time_that_a_stopped_search_leaves(w: World) -> None:
 
 @case
 def one_lane_sweeps_an_episode_before_it_searches_on(w: World) -> None:
-    """The directed trials have the first half."""
-    report = w.run("hunt ./kv --nemesis crash,pause --time 4m --format json", lanes=1,
+    report = w.run("hunt ./kv --nemesis crash,pause --time 2m --format json", lanes=1,
                    state_bug=STALE).json
     assert [finding["of_sweep"] for finding in report["findings"]] == [True]
 

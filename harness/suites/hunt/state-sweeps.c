@@ -190,6 +190,8 @@ hunt_next_episode(struct hunt *h, int64_t left_ns)
         return NULL;
     if (s->round == 0 && episode->each_knob)
         swarm_shrink_one_knob(&h->swarm, draft, knob);
+    /* A recording is of no use without time for its sweep. */
+    left_ms = MAX(left_ms / 2, HUNT_EPISODE_MIN_MS);
     hunt_plan_episode(h, draft, &spec, episode,
                       s->round == 0 && !episode->each_knob, left_ms);
     rate = json_object_get(draft_workload(draft), "rate");
