@@ -219,7 +219,7 @@ turns_next_search(struct hunt *h, int64_t left_ns)
 {
     const char *const sources[] = {[SWARM_INDEPENDENT] = "swarm",
                                    [SWARM_LISTED] = directed_sequences.name,
-                                   [SWARM_COMPOSED] = "moves"};
+                                   [SWARM_COMPOSED] = "composed"};
     enum turn turn = turns_advance(h);
     enum swarm_sort sort =
         turn >= TURN_AIMED ? SWARM_INDEPENDENT : (enum swarm_sort)turn;

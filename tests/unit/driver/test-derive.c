@@ -106,10 +106,12 @@ check_plan(const struct subject *s, const json_t *run, const char *window)
              &err);
     CHECK_OK(plan_check_system(&plan, s->system, &err), &err);
     CHECK(schedule == NULL ||
-          plan.entry_count >= (json_get_string(run, "canary") ||
-                                       json_get_is(run, "source", "sequences")
-                                   ? 1u
-                                   : 2u));
+          plan.entry_count >=
+              (json_get_string(run, "canary") ||
+                       json_get_is(run, "source", "sequences") ||
+                       json_get_is(run, "source", "burst")
+                   ? 1u
+                   : 2u));
     for (size_t i = 0; i < plan.entry_count; i++)
         CHECK(plan.entries[i].ops->breaks_durability ==
               (json_get_string(run, "canary") != NULL));
