@@ -201,9 +201,10 @@ night_runs_cover(const struct night_runs *r, const struct ledger_trial *t)
            (night_has_faults_of(t, old) && night_has_faults_of(old, t));
 }
 
-/* The result borrows from the trial, and its findings are allocated. */
+/* The result borrows from the trial and the arena. */
 static struct ledger_trial
-night_reduce(const struct ledger_trial *t, const struct strings *signatures)
+night_reduce(const struct ledger_trial *t, const struct strings *signatures,
+             struct arena *a)
 {
     struct ledger_trial brief = {
         .id = t->id,
@@ -216,7 +217,8 @@ night_reduce(const struct ledger_trial *t, const struct strings *signatures)
         .window_ns = t->window_ns,
         .faults = t->faults,
         .fault_count = t->fault_count,
-        .findings = xcalloc(t->finding_count + 1, sizeof(*t->findings))};
+        .findings =
+            arena_alloc(a, (t->finding_count + 1) * sizeof(*t->findings))};
 
     memcpy(brief.build.parts, t->build.parts, sizeof(brief.build.parts));
     for (size_t i = 0; i < t->finding_count; i++) {
@@ -233,8 +235,8 @@ struct night_runs *
 night_add_run(struct night *n, const char *system, const struct ledger_trial *t,
               const struct strings *signatures, bool apart)
 {
-    const struct ledger_trial brief = night_reduce(t, signatures);
-    CLEANUP_FREE struct ledger_finding *findings = brief.findings;
+    CLEANUP(arena_release) struct arena a = {0};
+    const struct ledger_trial brief = night_reduce(t, signatures, &a);
     CLEANUP(strings_release) struct strings despite = {0};
     json_auto_t *json = NULL;
     struct night_runs *added;
