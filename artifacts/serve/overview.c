@@ -53,6 +53,7 @@ view_track(struct view *v, const struct campaign *s)
         strings_add(&outputs, dirname(dirname(dir)));
     }
     sqlite3_finalize(row);
+    /* cppcheck-suppress returnDanglingLifetime ; the view owns its texts */
     return v->tracker.view(v->tracker.ctx, &outputs, s->path);
 }
 

@@ -65,7 +65,7 @@ view_add_nights(struct tracked_finding *f, const struct lives *lives,
                 const struct life *life)
 {
     const struct nights *own = &lives->lineage.own;
-    size_t shown[TRACKED_NIGHTS_MAX], count = 0;
+    size_t shown[TRACKED_NIGHTS_MAX] = {0}, count = 0;
 
     for (size_t i = own->count;
          i-- > life->failures.items[0]->night && count < TRACKED_NIGHTS_MAX;)
