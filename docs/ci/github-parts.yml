@@ -32,7 +32,7 @@ jobs:
         # Add the packages of your system to python3.
         run: |
           sudo apt-get update
-          sudo apt-get install -y --no-install-recommends bubblewrap busybox nftables python3
+          sudo apt-get install -y --no-install-recommends bubblewrap busybox iproute2 nftables python3
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
           curl -fsSL -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
           echo "$ORDEAL_SHA256  $HOME/ordeal.tar.gz" | sha256sum -c

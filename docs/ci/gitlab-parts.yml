@@ -18,7 +18,7 @@
   before_script:
     - apt-get update
     # Add the packages of your system to python3.
-    - apt-get install -y --no-install-recommends ca-certificates curl git bubblewrap busybox nftables python3
+    - apt-get install -y --no-install-recommends ca-certificates curl git bubblewrap busybox iproute2 nftables python3
     - curl -fsSL -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
     - echo "$ORDEAL_SHA256  $HOME/ordeal.tar.gz" | sha256sum -c
     - mkdir "$HOME/ordeal"
