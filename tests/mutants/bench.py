@@ -37,10 +37,13 @@ def read_result(case: Case, directory: Path, exit_status: int) -> Json:
     else:
         for path in directory.glob("runs/*/[0-9]*/analysis.json"):
             report |= json.loads(path.read_text())
+        for path in directory.glob("runs/*/[0-9]*/manifest.json"):
+            report["notes"] = json.loads(path.read_text()).get("notes", [])
         for event in read_lines(directory / "stdout"):
             report |= event
         findings = report.get("findings", [])
     return {"status": report["status"], "properties": report.get("properties", []),
+            "notes": report.get("notes", []),
             "signatures": sorted({one["signature"] for one in findings}),
             "reached": any(one["event"] == "acted"
                            for one in read_lines(directory / "truth.jsonl"))}

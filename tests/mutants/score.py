@@ -31,7 +31,8 @@ def outcome(case: Case, result: Json) -> str:
     items = [item for item in result["properties"] if item["property"] == bug["breaks"]]
     if any(is_claimed(bug, item) for item in items):
         return CLAIMED
-    return UNTESTED if items or status != "passed" else UNMENTIONED
+    noted = SETUPS[case.setup].get("notes", {}).get(bug["breaks"]) in result.get("notes", [])
+    return UNTESTED if items or noted or status != "passed" else UNMENTIONED
 
 
 def group(case: Case) -> str:

@@ -6,6 +6,7 @@
 #   params     parameters of the workload
 #   wrapper    a command that runs Ordeal
 #   known      the content of known-findings.yaml
+#   notes      by property: the note with which a run names it as not tested
 
 # Ordinary mistakes. They can hide a bug, and Ordeal must then not claim the property.
 bad:
@@ -16,6 +17,7 @@ bad:
   no-fuse:
     wrapper: [unshare, -rm, sh, -c, 'mount --bind /dev/null /dev/fuse; exec "$@"', sh]
   no-cas:
+    notes: {compare_and_set: "not tested, because no request is declared: 'cas'"}
     workloads: [register]
     system: {protocol: {requests: {register: {cas: null}}}}
   misspelt-path:
