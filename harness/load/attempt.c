@@ -163,6 +163,19 @@ load_declined(const struct delivery *p)
            !load_wrote(l, p->op, &p->result);
 }
 
+bool
+load_counts_in_spread(const struct load *l, const struct operation *op)
+{
+    const json_t *own = l->o.workload->own;
+
+    if (own_is_command(own)) /* it asks any node */
+        return false;
+    if (op->mutation)
+        return !l->o.system->promises.one_primary;
+    return own != NULL ||
+           strcmp(fields_text(&op->args, "claim"), "linearizable") == 0;
+}
+
 static void
 load_track_spread(struct load *l, const struct delivery *p)
 {
@@ -171,13 +184,8 @@ load_track_spread(struct load *l, const struct delivery *p)
 
     if (p->op->mutation && !atomic_load(&l->wrote) && load_wrote(l, p->op, r))
         atomic_store(&l->wrote, true);
-    /* A command asks any node, and a node can answer a repeat from memory. */
-    if (own_is_command(l->o.workload->own) || p->repeats)
-        return;
-    if (p->op->mutation ? l->o.system->promises.one_primary
-                        : l->o.workload->own == NULL &&
-                              strcmp(fields_text(&p->op->args, "claim"),
-                                     "linearizable") != 0)
+    /* A node can answer a repeat from memory. */
+    if (p->repeats || !load_counts_in_spread(l, p->op))
         return;
     /* During a fault, a deposed primary may serve beside its successor. */
     if (r->kind == EVENT_UNKNOWN || (r->kind == EVENT_FAIL && r->again) ||

@@ -266,6 +266,8 @@ uint32_t load_attempt_number(struct load_client *c, struct id128 id);
 int64_t load_short_timeout_ns(struct load *l);
 bool load_wrote(const struct load *l, const struct operation *op,
                 const struct attempt_result *r);
+/* Returns whether its response shows which nodes serve side by side. */
+bool load_counts_in_spread(const struct load *l, const struct operation *op);
 /* Returns whether an 'ok' says that nothing changed, as a CAS mismatch does. */
 bool load_declined(const struct delivery *p);
 int load_attempt(struct delivery *p);

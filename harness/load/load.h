@@ -143,6 +143,10 @@ struct load_sweep_result {
 int load_sweep(struct load *l, int64_t deadline_ns,
                struct load_sweep_result *ret, struct error *err);
 
+/* Reads from each node in turn, until load_serving_nodes() has all of them or
+ * one refuses. A thin load may not show that before the first fault. */
+int load_survey(struct load *l, struct error *err);
+
 struct load_answer {
     struct attempt_result result; /* of the last attempt */
     unsigned node;                /* that it asked */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The first reads of all objects, by all clients at once. */
+/* The first reads: of all objects by all clients at once, and from each node.
+ */
 #include "config.h"
+
+#include <sys/param.h>
 
 #include "harness/load/load-internal.h"
 
@@ -66,5 +69,27 @@ load_sweep(struct load *l, int64_t deadline_ns, struct load_sweep_result *ret,
         return -1;
     ret->read = atomic_load(&l->sweep.read);
     ret->missed = atomic_load(&l->sweep.missed);
+    return 0;
+}
+
+int
+load_survey(struct load *l, struct error *err)
+{
+    struct workload *w = l->o.workload;
+    CLEANUP(arena_release) struct arena a = {0};
+    unsigned count = node_set_count(l->nodes), cursor = 0;
+    enum event_kind kind = EVENT_OK;
+    struct workload_step step;
+
+    if (count < 2 || w->ops->sweep == NULL ||
+        !w->ops->sweep(w, &cursor, &a, &step) ||
+        !load_counts_in_spread(l, &step.op) || load_is_drain(l, &step.op))
+        return 0;
+    for (unsigned i = 0;
+         i <= MAX(SPREAD_SWITCHES + 1, count) && kind == EVENT_OK &&
+         load_serving_nodes(l, false) != l->nodes && !load_halted(l);
+         i++)
+        if (load_read(l, 0, &step.op, node_set_at(l->nodes, i), &kind, err) < 0)
+            return -1;
     return 0;
 }

@@ -205,7 +205,7 @@ trial_verify(struct trial *t, struct error *err)
 
         if (trial_open_load(m, &options, err) < 0 ||
             trial_exchange(m, trial_set_up_load, err) < 0 ||
-            trial_fill(m, err) < 0)
+            load_survey(m->load, err) < 0 || trial_fill(m, err) < 0)
             return trial_name_workload(m, err);
     }
     return 0;

@@ -9,9 +9,9 @@ if [ "$provider" = local ]; then need_local_nodes; else need_vm; fi
 system=$ORDEAL_SRCDIR/tests/addresses
 cd "$work" || exit 99
 
-# run RESOLVE NEMESIS
+# run RESOLVE NEMESIS [RATE]
 run() {
-    "$ordeal" run "$system" --provider "$provider" --seed "$ORDEAL_SEED" --time 20s --rate 20 \
+    "$ordeal" run "$system" --provider "$provider" --seed "$ORDEAL_SEED" --time 20s --rate "${3-20}" \
         --knob "resolve=$1" --nemesis "$2"
 }
 is_outage() {
@@ -27,6 +27,9 @@ if [ "$provider" = local ]; then
     check 'kills do not show the bug' run once kill
     check_status 'stored addresses outlast a move of all nodes' 1 run stored address-change:target=all
     check 'as an outage' is_outage
+    echo "{name: '$system', workloads: {register: {params: {keys: 6}}}}" >thin.yaml
+    system=./thin.yaml
+    check_status 'a thin load on few keys shows the bug too' 1 run once address 2
 fi
 check 'nothing is left' nothing_left
 done_testing

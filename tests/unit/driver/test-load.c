@@ -254,6 +254,22 @@ test_two_primaries_owe_no_reads_after_the_heal(void)
     teardown(&f);
 }
 
+static void
+test_a_survey_finds_the_nodes_that_owe_reads(void)
+{
+    for (int followers_refuse = 0; followers_refuse < 2; followers_refuse++) {
+        struct error err = {0};
+        struct fixture f;
+
+        setup(&f, 1, 0, NULL);
+        fake.fate = followers_refuse ? fate_only_the_primary_answers : NULL;
+        CHECK_OK(load_setup(f.load, in_ms(2000), &err), &err);
+        CHECK_OK(load_survey(f.load, &err), &err);
+        CHECK_INT(load_serving_nodes(f.load, false), followers_refuse ? 0 : 7);
+        teardown(&f);
+    }
+}
+
 static bool fate_healed;
 static int64_t fate_slot;
 
@@ -1013,6 +1029,7 @@ main(void)
     RUN(test_unknown_attempts_are_retried_with_their_id);
     RUN(test_redirects_are_followed);
     RUN(test_two_primaries_owe_no_reads_after_the_heal);
+    RUN(test_a_survey_finds_the_nodes_that_owe_reads);
     RUN(test_an_operation_by_hand_is_recorded_and_resolved);
     RUN(test_given_up_operations_are_resolved);
     RUN(test_a_full_memory_is_emptied_to_resolve);
