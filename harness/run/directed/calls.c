@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The faults of harness/run/call-faults.h, with a variant for each class. */
+/* The faults of harness/run/call-faults.h, with a variant for each class, or a
+ * short one for each fault. */
 #include "config.h"
 
 #include "harness/run/call-faults.h"
@@ -11,9 +12,12 @@
 static struct call_faults
 calls_choose(const struct directed_context *c)
 {
-    return call_faults_of(
-        c->subject->system, (unsigned)c->subject->target.node_count,
-        c->workload, c->rounds == 0 ? CALL_FAULTS_USUAL_NS : CALLS_THOROUGH_NS);
+    int64_t usual_ns =
+        c->rounds == 0 ? CALL_FAULTS_USUAL_NS : CALLS_THOROUGH_NS;
+
+    return call_faults_of(c->subject->system,
+                          (unsigned)c->subject->target.node_count, c->workload,
+                          c->round_ns ?: usual_ns);
 }
 
 static int64_t
@@ -36,12 +40,31 @@ calls_why_not(const struct directed_context *c)
 }
 
 static void
+calls_add_single_faults(const struct directed_context *c,
+                        const struct call_faults *faults,
+                        struct directed_variants *all)
+{
+    for (unsigned i = 0; i < faults->count; i++) {
+        CLEANUP_FREE char *name = xasprintf("calls-%u", i + 1);
+
+        directed_add_variant(
+            c, all,
+            (struct directed_variant){
+                .name = name, .kind = faults->items[i].kind, .index = i});
+    }
+}
+
+static void
 calls_variants(const struct directed_context *c, struct directed_variants *all)
 {
     CLEANUP(call_faults_release) struct call_faults faults = calls_choose(c);
     const char *class;
     json_t *unused;
 
+    if (c->round_ns > 0) {
+        calls_add_single_faults(c, &faults, all);
+        return;
+    }
     json_object_foreach (c->subject->classes, class, unused) {
         CLEANUP_FREE char *name = xasprintf("calls-%s", class);
 
@@ -53,6 +76,44 @@ calls_variants(const struct directed_context *c, struct directed_variants *all)
     }
 }
 
+/* Returns the keys that make the fault wait for the end of the calm period. */
+static json_t *
+calls_delay(const struct call_fault *f, int64_t calm_ms)
+{
+    json_t *keys = json_deep_copy(f->entry), *on = json_object_get(keys, "on");
+
+    json_object_del(keys, "fault");
+    if (on == NULL)
+        json_object_set_new(keys, "at",
+                            sketch_duration(calm_ms + f->idle_ns / NS_PER_MS));
+    else
+        json_object_set_new(keys, "on",
+                            json_pack("[{s:s, s:o}, O]", "call", "effect",
+                                      "after", sketch_duration(calm_ms), on));
+    return keys;
+}
+
+static bool
+calls_plan_single_fault(struct directed_plan *p,
+                        const struct call_faults *faults)
+{
+    const struct call_fault *f = &faults->items[p->variant->index];
+    const struct kinds *k = p->context->kinds;
+    int64_t calm_ms = faults->calm_ns / NS_PER_MS;
+
+    sketch_set_window(p->scenario,
+                      calm_ms +
+                          (f->period_ns + PLAN_HEAL_RESERVE_NS) / NS_PER_MS);
+    if (f->idle_ns > 0)
+        kinds_add_fault(k, p->scenario, "silence",
+                        json_pack("{s:o, s:o}", "at", sketch_duration(calm_ms),
+                                  "duration",
+                                  sketch_duration(f->idle_ns / NS_PER_MS)),
+                        p->rng);
+    return kinds_add_fault(k, p->scenario, f->kind, calls_delay(f, calm_ms),
+                           p->rng);
+}
+
 static bool
 calls_plan(struct directed_plan *p)
 {
@@ -60,6 +121,8 @@ calls_plan(struct directed_plan *p)
     struct call_faults faults = calls_choose(p->context);
     int64_t ns = calls_length_ns(&faults, p->variant->class);
 
+    if (p->context->round_ns > 0)
+        return calls_plan_single_fault(p, &faults);
     json_object_update_new(
         p->scenario,
         json_pack("{s:o, s:b}", "nemesis",

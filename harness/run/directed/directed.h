@@ -25,6 +25,9 @@ struct directed_context {
     const char *workload;
     unsigned rounds;  /* how thorough it is: from 0 to DIRECTED_ROUNDS_MAX */
     unsigned sharers; /* so many trials share the time of one; at least 1 */
+    /* Not 0: the caller prefers many short variants, and has so long for one
+     * round of them. */
+    int64_t round_ns;
     int64_t
         period_ns; /* of a fault that causes a failover, with its recovery */
 };

@@ -39,7 +39,7 @@ struct hunt {
         unsigned searches;
         unsigned blackouts;
         unsigned upgrades;
-        unsigned calls;     /* trials with a fault of call-faults.h */
+        unsigned calls;     /* turns of the directed trial 'calls' */
         struct share share; /* of searches */
     } turns;
     struct {

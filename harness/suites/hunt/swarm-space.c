@@ -271,7 +271,6 @@ void
 swarm_release(struct swarm *s)
 {
     tables_release(&s->tables);
-    call_faults_release(&s->calls);
     kinds_release(&s->kinds);
     strings_release(&s->families);
     strings_release(&s->sharing);

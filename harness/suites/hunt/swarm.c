@@ -10,7 +10,6 @@
 #include "harness/suites/hunt/swarm-internal.h"
 #include "harness/suites/ledger/exposure.h"
 #include "nemesis/plan/schedule.h"
-#include "workloads/catalog.h"
 
 #define SWARM_UPGRADE_KNOB_MAX 10000 /* no trial reaches a larger threshold */
 #define SWARM_TRIES 50
@@ -464,84 +463,6 @@ swarm_draw_upgrade(const struct swarm *s, enum upgrade_path path, bool drawn,
                   draft->scenario);
     draft_add_feature(draft, "path", upgrades_name(path));
     return draft;
-}
-
-/* Returns the keys that make the fault wait for the end of the calm period. */
-static json_t *
-swarm_delay_call_fault(const struct call_fault *f, int64_t calm_ms)
-{
-    json_t *keys = json_deep_copy(f->entry), *on = json_object_get(keys, "on");
-
-    json_object_del(keys, "fault");
-    if (on == NULL)
-        json_object_set_new(keys, "at",
-                            sketch_duration(calm_ms + f->idle_ns / NS_PER_MS));
-    else
-        json_object_set_new(keys, "on",
-                            json_pack("[{s:s, s:o}, O]", "call", "effect",
-                                      "after", sketch_duration(calm_ms), on));
-    return keys;
-}
-
-/* Each fault has its first trial in the default setting. */
-static struct draft *
-swarm_draw_call_fault(const struct swarm *s, const char *family,
-                      const struct call_faults *all, struct rng *rng)
-{
-    CLEANUP(setting_release) struct setting set = {0};
-    const struct call_fault *next = NULL;
-    CLEANUP_FREE char *next_name = NULL;
-    CLEANUP_DRAFT struct draft *draft = NULL;
-    int64_t calm_ms = all->calm_ns / NS_PER_MS;
-    double fewest = INFINITY;
-
-    for (unsigned i = 0; i < all->count; i++) {
-        const struct kind *kind = kinds_get(&s->kinds, all->items[i].kind);
-        CLEANUP_FREE char *name = xasprintf("%s-%u", family, i + 1);
-        CLEANUP_FREE char *feature = xasprintf("calls %s", name);
-
-        if (kind == NULL || !kinds_suit_workload(&s->kinds, family, kind) ||
-            swarm_trials(s, feature) >= fewest)
-            continue;
-        next = &all->items[i];
-        fewest = swarm_trials(s, feature);
-        string_set(&next_name, name);
-    }
-    if (next == NULL)
-        return NULL;
-    setting_add(&set, pair_table_find(s->pairs, PAIR_WORKLOAD, family));
-    setting_add(&set, pairs_size(s, s->subject->target.node_count));
-    draft = swarm_draw_setting(s, &set, fewest < 1 ? SWARM_DEFAULTS : 0, rng);
-    draft_add_feature(draft, "calls", next_name);
-    swarm_set_window(draft, calm_ms + next->period_ns / NS_PER_MS);
-    if (next->idle_ns > 0)
-        swarm_add_fault(s, draft, "silence",
-                        json_pack("{s:o, s:o}", "at", sketch_duration(calm_ms),
-                                  "duration",
-                                  sketch_duration(next->idle_ns / NS_PER_MS)),
-                        rng);
-    return swarm_add_fault(s, draft, next->kind,
-                           swarm_delay_call_fault(next, calm_ms), rng)
-               ? TAKE(draft)
-               : NULL;
-}
-
-struct draft *
-swarm_draw_calls(struct swarm *s, unsigned turn, int64_t budget_ns,
-                 struct rng *rng)
-{
-    for (size_t i = 0; i < s->families.count; i++) {
-        const char *family = s->families.items[(turn + i) % s->families.count];
-
-        if (!workload_has_effects(s->subject->system, family))
-            continue;
-        if (s->calls.length_ns == 0)
-            s->calls = call_faults_of(s->subject->system,
-                                      (unsigned)s->subject->target.node_count,
-                                      family, budget_ns);
-        return swarm_draw_call_fault(s, family, &s->calls, rng);
-    }
-    return NULL;
 }
 
 struct draft *

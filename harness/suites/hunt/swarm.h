@@ -11,7 +11,6 @@
 
 #include "artifacts/hunt/pair-table.h"
 #include "base/rng.h"
-#include "harness/run/call-faults.h"
 #include "harness/run/directed/upgrades.h"
 #include "harness/suites/gate/calibration.h"
 #include "harness/suites/hunt/draft.h"
@@ -54,7 +53,6 @@ struct swarm {
     const struct swarm_options *options;
     struct calibration calibration;
     struct swarm_tables tables;
-    struct call_faults calls; /* chosen for the first draft that needs them */
     struct kinds kinds;
     struct strings families; /* those that are enabled and possible */
     unsigned upgrade_paths;  /* a bit for each enum upgrade_path */
@@ -120,11 +118,6 @@ struct draft *swarm_draw_blackout(const struct swarm *s, bool shared,
  */
 struct draft *swarm_draw_upgrade(const struct swarm *s, enum upgrade_path path,
                                  bool drawn, struct rng *rng);
-
-/* Returns a draft with the next of the faults for a downstream service, whose
- * periods together fit the budget; NULL if there are none. */
-struct draft *swarm_draw_calls(struct swarm *s, unsigned turn,
-                               int64_t budget_ns, struct rng *rng);
 
 /* Counts the draft's features. */
 void swarm_record(struct swarm *s, const struct draft *draft, bool found);

@@ -197,9 +197,9 @@ turns_next_calls(struct hunt *h)
     if (h->turns.calls >=
         HUNT_OPENING_CALLS + h->turns.drafts / HUNT_CALLS_TURN)
         return NULL;
-    return swarm_draw_calls(&h->swarm, h->turns.calls++,
-                            h->state.budget_ms * NS_PER_MS / HUNT_CALLS_SHARE,
-                            &h->rng);
+    return focus_draw_mixed_in(h, &directed_calls, h->turns.calls++,
+                               h->state.budget_ms * NS_PER_MS /
+                                   HUNT_CALLS_SHARE);
 }
 
 static enum turn

@@ -251,6 +251,20 @@ focus_next(struct hunt *h, int64_t left_ns)
     return draft;
 }
 
+struct draft *
+focus_draw_mixed_in(struct hunt *h, const struct directed_trial *trial,
+                    unsigned number, int64_t round_ns)
+{
+    CLEANUP(strings_release)
+    struct strings families =
+        directed_workloads(trial, &h->swarm.kinds, &h->swarm.families);
+    const struct focus_sort sort = {.trial = trial, .families = families};
+    struct focus_turn turn = focus_turn_of(h, &sort, number, INT64_MAX);
+
+    turn.round_ns = round_ns;
+    return families.count == 0 ? NULL : focus_draw_directed(&turn);
+}
+
 /* Nodes may forbid ptrace, which only an attempt shows. */
 static void
 focus_count_stalls(struct hunt *h, const struct ledger_trial *t)

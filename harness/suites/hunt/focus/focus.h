@@ -63,6 +63,11 @@ void focus_release(struct focus *f);
 bool focus_is_opening(const struct hunt *h);
 /* Returns a checked draft, or NULL if it is not their turn. */
 struct draft *focus_next(struct hunt *h, int64_t left_ns);
+/* Returns a turn of a trial that the searches mix in, or NULL if it does not
+ * apply. Its variants together fit 'round_ns'. */
+struct draft *focus_draw_mixed_in(struct hunt *h,
+                                  const struct directed_trial *trial,
+                                  unsigned number, int64_t round_ns);
 void focus_tick(struct hunt *h);
 /* Learns from any trial that has ended. 'draft' may be NULL. */
 void focus_count(struct hunt *h, const struct ledger_trial *t,

@@ -79,8 +79,12 @@ focus_draw_directed(struct focus_turn *t)
     CLEANUP_DRAFT struct draft *draft = NULL;
 
     c.sharers = FOCUS_SHARERS;
+    c.round_ns = t->round_ns;
     if (directed_offer(trial, &c, &all) != NULL)
         return NULL;
+    /* The opening leaves such a trial out, so its first round is its own. */
+    t->opens |=
+        (trial->traits & DIRECTED_MIXED_IN) != 0 && t->number < all.count;
     p.variant = all.items[t->number % all.count];
     draft = focus_begin_directed(t, c.workload, p.variant->kind);
     if (draft == NULL || !string_is(draft->family, c.workload))

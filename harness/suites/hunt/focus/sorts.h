@@ -11,10 +11,11 @@ struct focus_turn {
     struct swarm *swarm;
     struct rng *rng;
     const struct focus_sort *sort;
-    unsigned number; /* of this sort's trials, from 0 */
-    bool opens;      /* it has the default setting */
-    int64_t left_ms; /* for the window */
-    int64_t cost_ns; /* a directed trial sets it */
+    unsigned number;  /* of this sort's trials, from 0 */
+    bool opens;       /* it has the default setting */
+    int64_t left_ms;  /* for the window */
+    int64_t round_ns; /* as in struct directed_context */
+    int64_t cost_ns;  /* a directed trial sets it */
 };
 
 /* ---- sorts.c ---- */
