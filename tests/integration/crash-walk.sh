@@ -128,6 +128,13 @@ action() {
     set_key actions '{rewrite: pkill -USR1 -x python3}'
     walk action-rewrite
 }
+# The action's create, write and fsync come before its rename.
+renames() {
+    prepare
+    sed -i 's/save_meta(True)/save_meta(False)/' kv/server.py
+    set_key actions '{rewrite: pkill -USR1 -x python3}'
+    walk action-rewrite
+}
 # The episode's fault comes late, as on a busy host, and new crash points keep coming.
 late() {
     sed -i '/^def serve/a \    open(PATH + chr(97 + int(time.time()) % 26), "a").close()' kv/server.py
@@ -207,7 +214,7 @@ has_second_size() {
 }
 
 for case in unanswered continued correct snapshot in_place first_start noisy action forgets hunted late \
-    revisited planned; do
+    revisited planned renames; do
     start $case
 done
 wait
@@ -258,6 +265,11 @@ check 'it is a point of its own' json_is unanswered/points.json \
     'any(n.startswith("restart: fsync db/wal (done)") and "node" in p for n, p in j["points"].items())'
 check 'the first start can be walked' has_failed first_start 'first-start: write db/meta'
 check 'so can an action' has_failed action 'action-rewrite: write db/meta'
+check 'the rename of an action gets the first crash' python3 -c '
+import json
+causes = [step.get("cause", "") for step in map(json.loads, open("renames/runs/latest/faults.jsonl"))]
+calls = [cause.split()[1] for cause in causes if cause.startswith("action-rewrite: ")]
+assert calls[0] == "rename" and "write" in calls, calls'
 check 'no crash races with the first fault of an episode' python3 -c '
 import json
 steps = [(step["fault"], step["stage"]) for step in map(json.loads, open("late/runs/latest/faults.jsonl"))]

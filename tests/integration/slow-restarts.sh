@@ -24,6 +24,15 @@ single() {
     restart_in 30
     step run run ./kv --seed "$ORDEAL_SEED"
 }
+short() {
+    restart_in 10
+    seeded run run ./kv --time 15s --nemesis kill
+}
+first_start() {
+    set_key start 'sleep 125; exec python3 -S /data/opt/server.py {data}'
+    set_key recovery_s 200
+    seeded run run ./kv --time 3s --nemesis none
+}
 derived() {
     restart_in 15
     step gate gate ci --system ./kv --lanes 1
@@ -32,10 +41,20 @@ derived() {
 need fuse
 start single
 start derived
+start short
+start first_start
 wait
 check 'a run passes' exits single/run 0
 check 'with all of its faults' json_is single/runs/latest/manifest.json \
     '{f.get("effect") for f in j["faults"]} == {"confirmed"}'
+check 'a short run passes' exits short/run 0
+"$ordeal" history convert --as jsonl short/runs/latest >short.jsonl
+check 'and the server serves between any two kills' python3 -c '
+import json, re
+events = "".join("s" if e.get("type") == "ok" else "k" * (e.get("fields", {}).get("stage") == "injected")
+                 for e in map(json.loads, open("short.jsonl")) if e.get("f") != "load")
+assert re.fullmatch("s+(ks+){2,}", events), re.sub("s+", "s", events)'
+check 'recovery_s extends the first start' exits first_start/run 0
 check 'a gate passes' exits derived/gate 0
 check 'nothing is left' nothing_left
 done_testing
