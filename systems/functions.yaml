@@ -80,8 +80,9 @@ stock:
     release:
       {args: {resource: number, holder: number, reservation: 'token?', token: 'token?'},
        from: {reservation: [reserve, value], token: [reserve, token]}, refusal: refused,
-       spare: [holder]}
+       spare: [holder], optional: true}
     read: {args: {resource: number}, reads: true, value: token, optional: true}
+    usage: {args: {resource: number, stock: 'number?'}, reads: true, value: number, optional: extra}
   jobs:
     submit:
       {args: {job: number, lane: 'number?'}, value: 'token?', advised: [job], deferrable: true,

@@ -20,6 +20,7 @@ libordeal_workloads_a_SOURCES = \
 	%D%/pool-holds.c \
 	%D%/queue.c %D%/quota.c \
 	%D%/register.c \
+	%D%/supply.c %D%/supply.h \
 	%D%/registry.c \
 	%D%/jobs.c %D%/jobs.h \
 	%D%/reservations.c \

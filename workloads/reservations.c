@@ -12,6 +12,9 @@
  * With a stock, clients keep what they get of the contested resource until it
  * is sold out, so that they race for its last unit.
  *
+ * Without a release, clients race for one fresh resource after another
+ * (supply.h), and ask again for those that are taken.
+ *
  * The audit must hold all units of a resource at once. It cannot wait long for
  * a refused unit, because its own would expire and be granted again. So it
  * releases them, rests, and begins another round. Rests grow, and a refusal
@@ -27,6 +30,7 @@
 #include "base/map.h"
 #include "systems/program/requests.h"
 #include "workloads/plain.h"
+#include "workloads/supply.h"
 
 /* A client with so many reservations to finish makes no new one. */
 #define RESERVATIONS_ACTIVE_MAX 2
@@ -46,6 +50,10 @@
 /* A round accepts refusals for one part of the TTL in so many. */
 #define RESERVATIONS_ROUND_PARTS 4
 #define RESERVATIONS_REST_GROWTH 3
+/* The default of "keys" where no request releases. */
+#define RESERVATIONS_FRESH_KEYS 1000
+/* One step in so many reads the usage. */
+#define RESERVATIONS_USAGE_SHARE 5
 
 enum holding_state { HOLDING_ACTIVE, HOLDING_KEPT, HOLDING_ABANDONED };
 
@@ -66,7 +74,8 @@ enum retest { RETEST_NONE, RETEST_DUE, RETEST_SENT };
 
 struct reservations_workload {
     struct plain plain;
-    int64_t ttl_ms, fenced, stock;
+    int64_t ttl_ms, fenced, stock, usage;
+    struct supply supply;
     struct holding *holdings;
     size_t count, cap;
     uint64_t steps;
@@ -102,6 +111,7 @@ reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
         {"ttl_ms", 0, INT32_MAX, &w->ttl_ms},
         {"fenced", 0, 1, &w->fenced},
         {"stock", 1, RESERVATIONS_STOCK_MAX, &w->stock},
+        {"usage", 0, 1, &w->usage},
     };
     const struct plain_words words = {
         reservations_actions, reservations_weights,
@@ -112,10 +122,12 @@ reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
     w->plain.read_action = "read";
     w->fenced = w->stock = 1;
     if (plain_begin(&w->plain, &workload_reservations_ops, &words, params, seed,
-                    client_count, err) == 0)
-        return &w->plain.base;
-    free(w);
-    return NULL;
+                    client_count, err) < 0) {
+        free(w);
+        return NULL;
+    }
+    w->supply = (struct supply){.total = w->plain.keys, .stock = w->stock};
+    return &w->plain.base;
 }
 
 static json_t *
@@ -127,9 +139,15 @@ reservations_infer_params(const json_t *requests)
         requests_mention(json_object_get(requests, "release"), "token");
     bool expires =
         requests_mention(json_object_get(requests, "reserve"), "ttl_ms");
+    json_t *params =
+        json_pack("{s:i, s:i}", "fenced", fenced, "ttl_ms", expires ? 4000 : 0);
 
-    return json_pack("{s:i, s:i}", "fenced", fenced, "ttl_ms",
-                     expires ? 4000 : 0);
+    if (json_object_get(requests, "release") == NULL)
+        json_object_set_new(params, "keys",
+                            json_integer(RESERVATIONS_FRESH_KEYS));
+    if (json_object_get(requests, "usage") != NULL)
+        json_object_set_new(params, "usage", json_integer(1));
+    return params;
 }
 
 static bool
@@ -139,6 +157,14 @@ reservations_sends(const struct reservations_workload *w, unsigned action)
         return false; /* it shows a single holder */
     return w->plain.mix.weights[action] > 0 &&
            !workload_omits(&w->plain.base, reservations_actions[action]);
+}
+
+/* Returns how many resources clients may have asked for. */
+static int64_t
+reservations_in_play(const struct reservations_workload *w)
+{
+    return reservations_sends(w, ACTION_RELEASE) ? w->plain.keys
+                                                 : w->supply.newest + 1;
 }
 
 /* Returns whether a run waits for reservations to expire. */
@@ -199,6 +225,39 @@ reservations_read(int64_t resource, struct arena *a, struct workload_step *ret)
     fields_set_int(a, &ret->op.args, "resource", resource);
 }
 
+static void
+reservations_read_usage(const struct reservations_workload *w, int64_t resource,
+                        struct arena *a, struct workload_step *ret)
+{
+    plain_read("usage", a, ret);
+    fields_set_int(a, &ret->op.args, "resource", resource);
+    if (w->stock > 1)
+        fields_set_int(a, &ret->op.args, "stock", w->stock);
+}
+
+static bool
+reservations_reads_usage(struct reservations_workload *w, unsigned client,
+                         unsigned action)
+{
+    return w->usage &&
+           ((action == ACTION_READ && !reservations_sends(w, ACTION_READ)) ||
+            rng_below(&w->plain.clients[client].rng,
+                      RESERVATIONS_USAGE_SHARE) == 0);
+}
+
+/* A resource that fails may not exist, so it gets only the aimed reserves. */
+static void
+reservations_reserve_for_good(struct reservations_workload *w, unsigned client,
+                              bool aimed, int64_t any, struct arena *a,
+                              struct workload_step *ret)
+{
+    bool fresh = supply_advance(&w->supply, &w->plain.base) &&
+                 (aimed || !w->supply.failed);
+
+    reservations_reserve(w, client, fresh ? w->supply.newest : any, a, ret);
+    ret->races = fresh;
+}
+
 static bool
 reservations_retest(struct reservations_workload *w, unsigned client,
                     struct arena *a, struct workload_step *ret)
@@ -256,7 +315,7 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
     unsigned action = plain_action(&w->plain, client), active = 0;
     bool aimed = rng_below(&w->plain.clients[client].rng, 2) == 0 ||
                  w->stock > 1 || base->burst_round > 0;
-    int64_t any = plain_key(&w->plain, client);
+    int64_t any = plain_key(&w->plain, client) % reservations_in_play(w);
     struct holding *oldest = NULL;
 
     if (base->burst_round > 0 && w->stock > 1 &&
@@ -279,7 +338,10 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
             !reservations_awaits_retest(w, h) && active++ == 0)
             oldest = h;
     }
-    if (action == ACTION_READ && reservations_sends(w, ACTION_READ)) {
+    if (reservations_reads_usage(w, client, action)) {
+        reservations_read_usage(w, w->steps % 2 == 0 ? w->changed : any, a,
+                                ret);
+    } else if (action == ACTION_READ && reservations_sends(w, ACTION_READ)) {
         reservations_read(aimed ? w->changed : any, a, ret);
     } else if (action == ACTION_CONFIRM && oldest != NULL &&
                oldest->grant != NULL && !oldest->confirm_sent &&
@@ -289,6 +351,8 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
                (action != ACTION_RESERVE ||
                 active >= RESERVATIONS_ACTIVE_MAX)) {
         reservations_follow_up(w, oldest, ACTION_RELEASE, a, ret);
+    } else if (!reservations_sends(w, ACTION_RELEASE)) {
+        reservations_reserve_for_good(w, client, aimed, any, a, ret);
     } else {
         reservations_reserve(w, client, aimed ? w->contested : any, a, ret);
         ret->races = aimed;
@@ -300,12 +364,15 @@ reservations_sweep(struct workload *base, unsigned *cursor, struct arena *a,
                    struct workload_step *ret)
 {
     struct reservations_workload *w = (struct reservations_workload *)base;
-    int64_t resource;
+    int64_t count = reservations_in_play(w), at = (*cursor)++;
+    int64_t reads = reservations_sends(w, ACTION_READ) ? count : 0;
 
-    if (!reservations_sends(w, ACTION_READ) ||
-        !plain_sweep_key(&w->plain, cursor, &resource))
+    if (at < reads)
+        reservations_read(at, a, ret);
+    else if (w->usage && at - reads < count)
+        reservations_read_usage(w, at - reads, a, ret);
+    else
         return false;
-    reservations_read(resource, a, ret);
     return true;
 }
 
@@ -455,6 +522,21 @@ reservations_draw_forgotten(struct reservations_workload *w, struct holding *h)
         reservations_forget(w, h);
 }
 
+/* Forgets the reservations that will get no further request. */
+static void
+reservations_forget_permanent(struct reservations_workload *w)
+{
+    if (reservations_sends(w, ACTION_RELEASE))
+        return;
+    for (size_t i = w->count; i-- > 0;) {
+        struct holding *h = &w->holdings[i];
+
+        if (h->confirm_sent || h->grant == NULL ||
+            !reservations_sends(w, ACTION_CONFIRM))
+            reservations_forget(w, h);
+    }
+}
+
 /* Without fencing, a second release could end another client's reservation. */
 static void
 reservations_record_release(struct reservations_workload *w, struct holding *h,
@@ -528,6 +610,7 @@ reservations_done(struct workload *base, unsigned client,
         w->refused = w->auditing && !accepted && resource == w->audited;
         if (w->retests[resource] == RETEST_SENT)
             w->retests[resource] = RETEST_NONE;
+        supply_record(&w->supply, resource, r);
         if (resource == w->contested)
             reservations_move_contest(w, client, accepted);
         if (h == NULL && (accepted || (open && w->fenced && w->bare))) {
@@ -541,6 +624,7 @@ reservations_done(struct workload *base, unsigned client,
             reservations_draw_forgotten(w, h);
         }
     }
+    reservations_forget_permanent(w);
 }
 
 static void

@@ -168,6 +168,8 @@ struct workload {
     bool stateless;
     /* Set by the runner while it does: no key is retired. */
     bool keeps_keys;
+    /* Set by the runner: it wants a write that succeeds, to test progress. */
+    bool probing;
     /* Its steps neither block nor follow a clock, so they can come in rounds.
      */
     bool can_burst;

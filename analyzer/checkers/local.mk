@@ -52,6 +52,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/pools/pool-leak.c \
 	%D%/pools/reservation-grants.c \
 	%D%/pools/reservation-reads.c \
+	%D%/pools/reservation-usage.c \
 	%D%/pools/reservations.c %D%/pools/reservations.h \
 	%D%/pools/slot-listings.c \
 	%D%/position-conflict.c \

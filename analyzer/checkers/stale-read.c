@@ -20,7 +20,7 @@
 #include "analyzer/checkers/order.h"
 #include "analyzer/checkers/pools/reservations.h"
 
-enum { STALE_FENCED_READ };
+enum { STALE_FENCED_READ, WRONG_USAGE };
 
 /* The position of what an answer shows, or of what it did. */
 static uint64_t
@@ -200,7 +200,7 @@ stale_read_check(struct checker_run *run)
     if (blocks)
         block_values_check(run, false);
     if (t->promises.reservations) {
-        reservations_check_reads(run);
+        reservations_check_reads(run, FOUND_OWN(WRONG_USAGE));
     } else if (t->promises.allocations) {
         slots_check_listings(run);
         run->finding.not_applicable &= !checked;
@@ -227,6 +227,10 @@ const struct checker_ops checker_stale_read_ops = {
     .decides = PROPERTY_BIT(STALE_READ),
     .anomalies = {[STALE_FENCED_READ] = {.id = "stale-fenced-read",
                                          .signature = "stale fenced read",
-                                         .rank = RANK_CAUSE}},
+                                         .rank = RANK_CAUSE},
+                  [WRONG_USAGE] = {.id = "wrong-usage",
+                                   .signature = "wrong usage",
+                                   .name = "wrong usage count",
+                                   .rank = RANK_CAUSE}},
     .check = stale_read_check,
 };

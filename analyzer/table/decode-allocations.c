@@ -47,7 +47,7 @@ decode_allocation_invocation(struct table *t, const struct event *e,
     resource = allocation_intern(t, fields_get(&e->fields, "resource"));
     ret->holder = allocation_intern(t, fields_get(&e->fields, "holder"));
     if (resource == TABLE_NONE ||
-        (ret->holder == TABLE_NONE && ret->function != FUNCTION_READ)) {
+        (ret->holder == TABLE_NONE && !function_is_read(ret->function))) {
         table_cut(t, "event %u: '%.40s' lacks its resource or holder",
                   (uint32_t)e->index, e->function);
         return -1;
@@ -69,8 +69,13 @@ decode_allocation_answer(struct table *t, const struct event *e,
 {
     const struct value *value = fields_get(&e->fields, "value");
 
-    if (f == FUNCTION_ALLOCATE || f == FUNCTION_RESERVE ||
-        (f == FUNCTION_READ && t->promises.reservations)) {
+    if (f == FUNCTION_USAGE && value != NULL && value->type == VALUE_INT &&
+        value->integer < 0) {
+        ret->holder = table_intern(
+            t, (struct id128){TABLE_NEGATIVE, (uint64_t)value->integer});
+    } else if (f == FUNCTION_ALLOCATE || f == FUNCTION_RESERVE ||
+               f == FUNCTION_USAGE ||
+               (f == FUNCTION_READ && t->promises.reservations)) {
         ret->holder = allocation_intern(t, value);
     } else if (f == FUNCTION_READ && value != NULL &&
                value->type == VALUE_LIST) {

@@ -50,9 +50,10 @@ static const struct register_function {
     {"inc", FUNCTION_INC},
     {"reserve", FUNCTION_RESERVE},
     {"confirm", FUNCTION_CONFIRM},
+    {"usage", FUNCTION_USAGE},
 };
 /* The last ones may mean something else in a user's workload. */
-#define REGISTER_STOCK_ONLY 5
+#define REGISTER_STOCK_ONLY 6
 
 static void
 register_push(struct table *t, uint64_t hi, uint64_t lo)

@@ -84,6 +84,7 @@ static const char *const function_names[FUNCTION_COUNT] = {
     [FUNCTION_SEND] = "send",
     [FUNCTION_INC] = "inc",
     [FUNCTION_POLL] = "poll",
+    [FUNCTION_USAGE] = "usage",
 };
 
 const char *

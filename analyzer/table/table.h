@@ -43,6 +43,8 @@
 /* What table_recorded() counts: answers, and with this bit the rows of ticks.
  * Both are below it, for an answer takes two events. */
 #define TABLE_ROW (UINT32_C(1) << 31)
+/* The upper half of the id of a negative usage. */
+#define TABLE_NEGATIVE UINT64_MAX
 #define TABLE_EXPIRED_MAX (TABLE_ROW - 1)
 
 enum function {
@@ -89,8 +91,9 @@ enum function {
     FUNCTION_READ, /* of registers: decode-registers.c */
     FUNCTION_WATCH,
     FUNCTION_POLL,
+    FUNCTION_USAGE,
 };
-#define FUNCTION_COUNT 40
+#define FUNCTION_COUNT 41
 
 enum code {
     CODE_OK,

@@ -21,7 +21,9 @@ load_draw_write(struct load *l, struct arena *a, struct workload_step *ret)
     }
     for (unsigned i = 0; i < LOAD_PROBE_DRAWS; i++) {
         arena_reset(a);
+        w->probing = true;
         w->ops->next(w, 0, a, ret);
+        w->probing = false;
         if (w->broken != NULL)
             return false;
         if (ret->op.mutation)

@@ -30,6 +30,19 @@ tickets)
     ends 1 ./tickets --nemesis burst --knob bug=double-release
     found double_allocation
     ;;
+for-good)
+    ends 0 ./tickets/for-good.yaml --time 20s
+    check 'fresh resources are won until the end' python3 -c '
+import json, subprocess, sys
+lines = subprocess.check_output([sys.argv[1], "history", "convert", "--as", "jsonl", sys.argv[2]])
+events = [e for e in map(json.loads, lines.splitlines()) if e.get("f") == "reserve"]
+asked = [e["fields"]["resource"] for e in events if e["type"] == "invoke"]
+assert max(asked) > max(asked[:-100]) > 24, asked[-100:]' "$ordeal" "$work/runs/latest"
+    ends 1 ./tickets/for-good.yaml --time 20s --knob bug=oversell --stop-on-violation
+    found double_allocation
+    ends 1 ./tickets/for-good.yaml --time 5s --knob bug=undercount
+    found 'wrong usage'
+    ;;
 segments)
     ends 4 ./small-fill.yaml --knob quota=40
     check 'it blames the refusals' grep 'wrote only 16 objects' "$work/runs/latest/summary.md"

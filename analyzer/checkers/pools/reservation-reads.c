@@ -141,7 +141,7 @@ reads_count(struct opportunities *out, const struct reservations *r,
 }
 
 void
-reservations_check_reads(struct checker_run *run)
+reservations_check_reads(struct checker_run *run, enum anomaly wrong_usage)
 {
     const struct table *t = run->table;
     CLEANUP(reservations_release) struct reservations r;
@@ -172,9 +172,10 @@ reservations_check_reads(struct checker_run *run)
         if (w.anomaly != FOUND_NONE)
             reads_report(run, &r, &t->answers[i], &w);
     }
-    f->anomaly = f->rules[f->first_rule].anomaly;
     if (f->verdict == VERDICT_INVALID && (ttl_explains || !any_holder))
         string_set(&f->entry.setting, any_holder ? "ttl_ms" : "value");
+    tested |= reservations_check_usage(run, &r, wrong_usage);
+    f->anomaly = f->rules[f->first_rule].anomaly;
     if (r.reads == READS_SHOW_NEITHER)
         checker_unknown(
             run, "reads return neither a holder nor the id of a reservation; "

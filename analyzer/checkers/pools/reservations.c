@@ -114,7 +114,8 @@ reservations_classify_reads(struct reservations *r)
         uint32_t resource = operation_resource(t, a->operation);
         uint32_t shown = answer_details(t, a)->holder;
 
-        if (shown == TABLE_NONE)
+        if (shown == TABLE_NONE ||
+            t->operations.function[a->operation] == FUNCTION_USAGE)
             continue;
         if (t->operations.function[a->operation] == FUNCTION_RESERVE) {
             uint32_t *named =

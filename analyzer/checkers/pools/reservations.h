@@ -130,7 +130,12 @@ bool reservation_may_be_shorter(const struct table *t, uint32_t op,
                                 uint32_t event);
 
 /* The parts of the checker stale_read for reservations, and for slots. */
-void reservations_check_reads(struct checker_run *run);
+void reservations_check_reads(struct checker_run *run,
+                              enum anomaly wrong_usage);
+/* Returns whether a read of the usage followed a grant or a release. */
+bool reservations_check_usage(struct checker_run *run,
+                              const struct reservations *r,
+                              enum anomaly anomaly);
 void slots_check_listings(struct checker_run *run);
 
 #endif

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two tickets for each event, in memory, with the planted bug of ../README.md."""
+"""Two tickets for each event, in memory, with the planted bugs of ../README.md."""
 import threading
 import time
 from collections import Counter
@@ -12,8 +12,10 @@ class Store:
         self.holders: set[str] = set()
 
     def reserve(self, event: str, holder: str) -> bool:
+        sold = self.sold[event]
+        time.sleep(0.001)
         with self.lock:
-            if self.sold[event] < 2:
+            if (sold if self.bug == "oversell" else self.sold[event]) < 2:
                 self.sold[event] += 1
                 self.holders.add(holder)
             return holder in self.holders
@@ -27,6 +29,9 @@ class Store:
             self.holders.discard(holder)
         return True
 
-    def act(self, path: str) -> bool:
+    def usage(self, event: str) -> int:
+        return min(self.sold[event], 1) if self.bug == "undercount" else self.sold[event]
+
+    def act(self, path: str) -> object:
         function, *args = path.split("/")
-        return {"reserve": self.reserve, "release": self.release}[function](*args)
+        return getattr(self, function)(*args)

@@ -40,6 +40,9 @@ enum bug {
     LEAKS,
     LEAKS_ONE_UNIT,
     STOPS_GRANTING,
+    UNDERCOUNTS,
+    OVERCOUNTS,
+    RACES_LATE, /* after a while, a new grant does not count at once */
     EXECUTES_RETRIES,
     HAS_NO_KEYS,
 };
@@ -57,6 +60,8 @@ enum trait {
     HEALS = 256,      /* a fault ends early in the run */
     STOCKED = 512,    /* a resource has STOCK rows */
     SHOWS_IDS = 1024, /* reads return a reservation's id */
+    COUNTS = 2048,    /* it implements "usage" */
+    FOR_GOOD = 4096,  /* it has no "release" */
 };
 
 struct message {
@@ -157,6 +162,19 @@ find_row(struct world *w, int64_t resource, int64_t holder)
     return found;
 }
 
+/* Expired rows still count. */
+static int64_t
+count_rows(struct world *w, int64_t resource)
+{
+    int64_t stock = w->traits & STOCKED ? STOCK : 1, count = 0;
+
+    for (int64_t i = 0; i < stock; i++)
+        count += w->rows[resource * stock + i].holder != 0;
+    if (w->tick < TICKS / 2 || resource != 1)
+        return count;
+    return count - (w->bug == UNDERCOUNTS) + (w->bug == OVERCOUNTS);
+}
+
 /* Expiry is lazy: a holder can confirm until another takes the resource.
  * Returns false for a refusal. */
 static bool
@@ -171,12 +189,18 @@ serve_reservations(struct world *w, const struct operation *op,
     int64_t now_ns = w->now_ns + w->skew_ns;
     int64_t current = row->expires_ns > now_ns ? row->holder : 0;
 
-    if (!op->mutation) {
+    if (strcmp(op->function, "usage") == 0) {
+        fields_set_int(&w->arena, ret, "value",
+                       count_rows(w, fields_number(&op->args, "resource")));
+    } else if (!op->mutation) {
         current = w->bug == READS_OLD && one_in(w, 5) ? row->former : current;
         if (current != 0 && w->bug != READS_NOTHING)
             fields_set_int(&w->arena, ret, "value", current + ids);
     } else if (strcmp(op->function, "reserve") == 0) {
         if (w->bug == GRANTS_UNCONFIRMED && row->expires_ns != INT64_MAX)
+            current = 0;
+        if (w->bug == RACES_LATE && w->tick > TICKS / 20 &&
+            w->tick < row->granted + 20)
             current = 0;
         if (stopped(w) ||
             (current != 0 && !(w->bug == GRANTS_TAKEN && one_in(w, 5))))
@@ -409,6 +433,11 @@ simulate(unsigned traits, enum bug bug, uint64_t seed)
     if (traits & STOCKED)
         json_object_update_new(params, json_pack("{s:i, s:i}", "stock", STOCK,
                                                  "keys", RESOURCES / STOCK));
+    if (traits & COUNTS)
+        json_object_set_new(params, "usage", json_integer(1));
+    if (traits & FOR_GOOD)
+        json_object_set_new(json_object_get(params, "weights"), "release",
+                            json_integer(0));
     w->clock.now_ns = world_now;
     w->now_ns = 1000 * NS_PER_S;
     w->traits = traits;
@@ -435,8 +464,9 @@ simulate(unsigned traits, enum bug bug, uint64_t seed)
 static void
 test_honest_services_pass_without_a_stalled_audit(void)
 {
-    for (unsigned i = 0; i < test_trials(3 * TRAITS_END); i++) {
-        static const unsigned kinds[] = {0, STOCKED, SHOWS_IDS};
+    for (unsigned i = 0; i < test_trials(5 * TRAITS_END); i++) {
+        static const unsigned kinds[] = {0, STOCKED, SHOWS_IDS,
+                                         COUNTS | STOCKED, COUNTS | FOR_GOOD};
         unsigned kind =
             i & SLOTS ? 0 : kinds[i / TRAITS_END % ARRAY_LEN(kinds)];
         json_auto_t *result =
@@ -467,6 +497,11 @@ test_planted_bugs_are_found_by_name(void)
         {STOCKED | REMEMBERS, LEAKS, "pool leak"},
         {STOCKED | EXPIRES, LEAKS_ONE_UNIT, "pool leak"},
         {STOCKED | EXPIRES | LOSSY, STOPS_GRANTING, "pool leak"},
+        {STOCKED | COUNTS, UNDERCOUNTS, "wrong usage count"},
+        {STOCKED | COUNTS | EXPIRES | FOR_GOOD, UNDERCOUNTS,
+         "wrong usage count"},
+        {COUNTS | READS, OVERCOUNTS, "wrong usage count"},
+        {FOR_GOOD | READS, RACES_LATE, "double allocation"},
         {SHOWS_IDS | READS, READS_OLD, "stale read"},
         {SHORT_TTL, GRANTS_UNCONFIRMED, "double allocation"},
         {SLOTS | READS, READS_NOTHING, "stale read"},
