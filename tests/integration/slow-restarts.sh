@@ -26,7 +26,7 @@ single() {
 }
 short() {
     restart_in 10
-    seeded run run ./kv --time 15s --nemesis kill
+    seeded run run ./kv --time 15s --nemesis kill --nemesis-interval 4s
 }
 first_start() {
     set_key start 'sleep 125; exec python3 -S /data/opt/server.py {data}'
