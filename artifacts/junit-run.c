@@ -14,6 +14,7 @@
 #include "artifacts/junit.h"
 #include "artifacts/report.h"
 #include "base/clock.h"
+#include "base/host/version.h"
 #include "base/json-get.h"
 
 static void
@@ -113,7 +114,7 @@ junit_render(const struct run_report *r, struct buf *out)
         {"workload", r->workload},
         {"provider", r->provider},
         {"bug", r->bug},
-        {"ordeal", PACKAGE_VERSION}};
+        {"ordeal", ordeal_version}};
     char started[21] = "";
     struct junit j = {.name = r->scenario,
                       .seconds =

@@ -17,6 +17,7 @@
 #include "artifacts/report.h"
 #include "base/arena.h"
 #include "base/clock.h"
+#include "base/host/version.h"
 #include "base/json-get.h"
 #include "base/tally.h"
 #include "base/text/quote.h"
@@ -332,7 +333,7 @@ report_to_json(const struct run_report *r)
     /* Text: most JSON readers spoil integers above 2^53. */
     snprintf(seed, sizeof(seed), "%" PRIu64, r->seed);
     json_object_set_new(m, "schema", json_integer(BUNDLE_SCHEMA_VERSION));
-    json_object_set_new(m, "ordeal", json_string(PACKAGE_VERSION));
+    json_object_set_new(m, "ordeal", json_string(ordeal_version));
     json_object_set_new(m, "run", report_string(r->run_id));
     json_object_set_new(m, "scenario", report_string(r->scenario));
     if (r->scenario_is_file)

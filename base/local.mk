@@ -43,6 +43,7 @@ libordeal_base_a_SOURCES = \
 	%D%/paths.c %D%/paths.h \
 	%D%/print.c %D%/print.h \
 	%D%/host/proc-stat.c %D%/host/proc-stat.h \
+	%D%/host/version.c %D%/host/version.h \
 	%D%/process.c %D%/process.h \
 	%D%/program/any-json.c %D%/program/any-json.h \
 	%D%/program/downstream.c %D%/program/downstream.h \

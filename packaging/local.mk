@@ -2,6 +2,19 @@
 # 'make tarball' and 'make container': Ordeal for local nodes, ready to run.
 EXTRA_DIST += %D%/dnf-packages
 
+# The commit is in one object of one program, and replaces base/host/version.c there.
+EXTRA_DIST += %D%/commit %D%/find-commit .gitattributes
+nodist_ordeal_SOURCES = commit-version.c
+CLEANFILES += commit-version.c
+.PHONY: FORCE
+commit-version.c: FORCE
+	@commit=$$($(srcdir)/%D%/find-commit) && \
+	line="const char ordeal_version[] = \"$(VERSION)$${commit:++g$$commit}\";" && \
+	{ grep -qsxF "$$line" $@ || echo "$$line" >$@; }
+dist-hook:
+	rm -f '$(distdir)/%D%/commit'
+	{ grep '^#' $(srcdir)/%D%/commit && $(srcdir)/%D%/find-commit; } >'$(distdir)/%D%/commit'
+
 # ordeal without libvirt, which cannot be bundled: it loads the host's drivers.
 # The provider's stand-in comes first, so the linker leaves the real one out.
 check_PROGRAMS += ordeal-light
@@ -17,15 +30,15 @@ CONTAINER_TAG = ordeal
 .PHONY: tarball container
 tarball: all
 	$(MAKE) $(AM_MAKEFLAGS) ordeal-light$(EXEEXT)
-	rm -rf tarball-stage
+	rm -rf $(TARBALL).stage
 	$(MAKE) $(AM_MAKEFLAGS) install-strip \
-		DESTDIR='$(abs_builddir)/tarball-stage' >/dev/null
-	$(INSTALL_PROGRAM) -s ordeal-light$(EXEEXT) 'tarball-stage$(bindir)/ordeal'
-	$(INSTALL_DATA) '$(srcdir)/LICENSE' 'tarball-stage$(docdir)'
-	rm -f 'tarball-stage$(pkglibdir)/ordeal-platter.so'
-	$(srcdir)/%D%/make-tarball 'tarball-stage$(prefix)' \
-		'tarball-stage$(pkglibdir)' $(TARBALL)
-	rm -rf tarball-stage
+		DESTDIR='$(abs_builddir)/$(TARBALL).stage' >/dev/null
+	$(INSTALL_PROGRAM) -s ordeal-light$(EXEEXT) '$(TARBALL).stage$(bindir)/ordeal'
+	$(INSTALL_DATA) '$(srcdir)/LICENSE' '$(TARBALL).stage$(docdir)'
+	rm -f '$(TARBALL).stage$(pkglibdir)/ordeal-platter.so'
+	$(srcdir)/%D%/make-tarball '$(TARBALL).stage$(prefix)' \
+		'$(TARBALL).stage$(pkglibdir)' $(TARBALL)
+	rm -rf $(TARBALL).stage
 container:
 	$(CONTAINER_ENGINE) build -f $(srcdir)/%D%/Containerfile \
 		-t $(CONTAINER_TAG) $(srcdir)

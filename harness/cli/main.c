@@ -15,6 +15,7 @@
 #include "artifacts/bundle.h"
 #include "artifacts/status.h"
 #include "base/activity.h"
+#include "base/host/version.h"
 #include "base/log.h"
 #include "base/print.h"
 #include "base/suggest.h"
@@ -212,7 +213,7 @@ main_run(int argc, char **argv)
         return first >= argc ? EXIT_USAGE : 0;
     }
     if (strcmp(argv[first], "--version") == 0) {
-        printf("ordeal %s\n", PACKAGE_VERSION);
+        printf("ordeal %s\n", ordeal_version);
         return 0;
     }
     if (strcmp(argv[first], "--debug") != 0)

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/arena.h"
+#include "base/host/version.h"
 #include "base/paths.h"
 #include "base/program/python.h"
 #include "base/self.h"
@@ -24,7 +25,7 @@ guest_complete(const char *verb, json_t *request)
     return json_pack("{s:o, s:s, s:{s:s, s:s, s:s, s:s, s:s}}", "request",
                      request, "verb", verb, "places", "program", program,
                      "data", data, "agent", agent, "libraries", libraries,
-                     "version", PACKAGE_VERSION);
+                     "version", ordeal_version);
 }
 
 static json_t *

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "base/clock.h"
+#include "base/host/version.h"
 #include "base/rng.h"
 #include "harness/suites/gate/providers/list.h"
 #include "harness/suites/gate/state.h"
@@ -48,7 +49,7 @@ gate_state_new(const struct matrix *m, uint64_t seed, int64_t started_wall_ns)
 
     clock_format_utc(started_wall_ns, started);
     state->schema = GATE_SCHEMA_VERSION;
-    state->ordeal = xstrdup(PACKAGE_VERSION);
+    state->ordeal = xstrdup(ordeal_version);
     state->started_at = xstrdup(started);
     state->plan = (struct gate_plan){.suite = xstrdup(m->suite),
                                      .description = xstrdup(m->description),

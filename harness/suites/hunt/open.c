@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "base/host/version.h"
 #include "base/parse.h"
 #include "base/process.h"
 #include "harness/suites/hunt/hunt-internal.h"
@@ -207,7 +208,7 @@ hunt_open_new(struct hunt *h, struct error *err)
 
     clock_format_utc(clock_wall_ns(), now);
     h->state = (struct hunt_state){.format = HUNT_FORMAT,
-                                   .version = xstrdup(PACKAGE_VERSION),
+                                   .version = xstrdup(ordeal_version),
                                    .started_at = xstrdup(now),
                                    .seed = xasprintf("%" PRIu64, o->seed),
                                    .options = hunt_new_settings(o),
