@@ -107,6 +107,26 @@ fault_print_probes(json_t *probes)
     printf("\n");
 }
 
+/* The same in words: "cannot connect: n1 to n2, n2 to n1". */
+static void
+fault_print_cut_pairs(json_t *probes)
+{
+    CLEANUP(buf_release) struct buf cut = {.max = FAULT_EVIDENCE_BYTES_MAX};
+    const char *pair;
+    json_t *result;
+
+    json_object_foreach (probes, pair, result) {
+        size_t from = strcspn(pair, ">");
+
+        if (fault_is(probes, pair, "cut") && pair[from] != '\0')
+            buf_printf(&cut, "%s%.*s to %s", cut.len == 0 ? "" : ", ",
+                       (int)from, pair, pair + from + 1);
+    }
+    if (cut.len != 0)
+        terminal_printf(stdout, FAULT_INDENT, "    cannot connect: %s\n",
+                        buf_text(&cut));
+}
+
 /* Appends "pid before: 17, alive: no". Inner maps and lists get parentheses. */
 static void
 fault_put_evidence(struct buf *out, json_t *value, bool inner)
@@ -154,7 +174,8 @@ fault_print_evidence(const char *key, json_t *value)
                     json ?: buf_text(&words));
 }
 
-/* "fault 3 kill n1 n2 (primary)" and what was seen, node by node. */
+/* Prints "fault 3 kill n1 n2 (primary)" and the measurements of its proof. A
+ * terminal gets those only if the proof failed, or with ORDEAL_VERBOSE. */
 static void
 fault_print(const json_t *fault, const char *what)
 {
@@ -169,6 +190,11 @@ fault_print(const json_t *fault, const char *what)
     }
     printf("%s: %s %s\n", json_get_bool(fault, "primary") ? " (primary)" : "",
            what, json_get_text(fault, "result"));
+    if (isatty(STDOUT_FILENO) && !terminal_is_verbose() &&
+        fault_is(fault, "result", "confirmed")) {
+        fault_print_cut_pairs(json_get_path(fault, "evidence", "probes"));
+        return;
+    }
     json_object_foreach (json_object_get(fault, "evidence"), key, value) {
         if (strcmp(key, "probes") == 0)
             fault_print_probes(value);

@@ -231,10 +231,10 @@ status_main(const struct command *self, int argc, char **argv)
                       s.shard[0] == '\0' ? NULL : s.shard));
         if (as_json)
             continue;
-        printf("%-4s %-12s term %-4" PRIu64 " commit %-8" PRIu64
-               " came back: %-8s",
-               node->name, still ? "paused" : role, s.term, s.commit_index,
-               s.recovery);
+        printf("%-4s %-12s term %-4" PRIu64 " commit %-8" PRIu64, node->name,
+               still ? "paused" : role, s.term, s.commit_index);
+        if (s.recovery[0] != '\0')
+            printf(" recovery: %-8s", s.recovery);
         if (client_port != 0)
             printf(" clients 127.0.0.1:%-5u ssh port %u", client_port,
                    ssh_port);

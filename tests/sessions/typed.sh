@@ -44,6 +44,7 @@ is_replaced() { new=$(primary) && [ -n "$new" ] && [ "$new" != "$1" ]; }
 depose() {
     types 'fault inject partition --target primary'
     old=$(sed -n 's/^fault 1 partition \(n[0-9]\).*/\1/p' said)
+    check 'the proof is in words' said "confirmed cannot connect: [^{(]*$old to n[^{(]*$"
     check 'another node takes over' soon is_replaced "$old"
 }
 
@@ -229,6 +230,8 @@ case_newcomer() {
     done
     check_status 'the watch of another directory ends' 0 timeout 20 "$ordeal" watch .
     check_status 'an unknown cluster is refused' 64 "$ordeal" watch --cluster other
+    types status
+    check 'status has no empty field' said ' commit [0-9]* [^:]*$'
     types 'put 7 5'
     check 'a terminal gets the request as text' said 'ms) POST /sets/7/5 -> 200'
     for view in plain named; do
