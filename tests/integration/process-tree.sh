@@ -16,18 +16,26 @@ states_are() {
     [ "$states" = "$1" ]
 }
 
+# states_become TEXT: a child has its own name only after its exec, which no start waits for.
+states_become() {
+    for _ in $(seq 300); do
+        if states_are "$1"; then return; else sleep 0.1; fi
+    done
+    return 1
+}
+
 "$ordeal" system new kv >out
 sed -i 's|^  - exec python3|  - ln -sf /bin/sleep /tmp/sleep-a; ln -sf /bin/sleep /tmp/sleep-b;\
   - setsid /tmp/sleep-a 1000 \& /tmp/sleep-b 1000 \& echo $! >/tmp/b;\
 &|' kv/system.yaml
 
 check 'a cluster starts' "$ordeal" up --system ./kv
-check 'the service has three processes' states_are SSS
+check 'the service has three processes' states_become SSS
 for fault in kill stop; do
     check "$fault is confirmed" "$ordeal" fault inject $fault --target n1
     check 'and leaves none' states_are ''
     check 'the heal is confirmed' "$ordeal" fault heal all
-    check 'and starts three' states_are SSS
+    check 'and starts three' states_become SSS
 done
 check 'pause is confirmed' "$ordeal" fault inject pause --target n1
 check 'and stops all three' states_are TTT
@@ -36,7 +44,7 @@ check 'and resumes all three' states_are SSS
 check 'kill is confirmed' "$ordeal" fault inject kill --target n1
 check 'and ends all three' states_are ''
 check 'its heal is confirmed' "$ordeal" fault heal all
-check 'and starts all three' states_are SSS
+check 'and starts all three' states_become SSS
 check 'pause is confirmed again' "$ordeal" fault inject pause --target n1
 # The timer reads its lease again when its sleep ends.  The driver may renew it.
 check 'the lease runs out' "$ordeal" exec n1 -- timeout 30 sh -c '

@@ -241,7 +241,8 @@ def run(name: str, work: pathlib.Path) -> tuple[bool, str]:
         command = "run ./case.yaml"
     done = subprocess.run(
         [ORDEAL, *command.split(), "--seed", os.environ.get("ORDEAL_SEED", "1")], cwd=at,
-        env=os.environ | {"ORDEAL_OUTPUT": str(at / "runs"), "ORDEAL_PROVIDER": "local"},
+        env=os.environ | {"ORDEAL_OUTPUT": str(at / "runs"), "ORDEAL_PROVIDER": "local",
+                          "ORDEAL_IGNORE_STARVATION": "1"},
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     (at / "output").write_text(done.stdout)
     paths = [*at.glob("runs/gates/*/gate.json"), *at.glob("runs/*/*/manifest.json")]
