@@ -229,9 +229,7 @@ system_main(const struct command *self, int argc, char **argv)
         {"from", 0, OPTION_STRING, &origin.from, "SYSTEM",
          "'new' copies this system ('ordeal list systems')"},
         {"example", 0, OPTION_STRING, &origin.example, "NAME",
-         "'new' writes kv (default), raft, payments, booking, jobs, or "
-         "embedded for "
-         "a library ('ordeal list examples')"},
+         "'new' writes this example ('ordeal list examples'; default: kv)"},
         {"lang", 0, OPTION_STRING, &origin.language, "NAME",
          "the language of kv: python (default), go, rust or java"},
         {"nodes", 0, OPTION_UINT, &target.node_count, "N",
