@@ -44,4 +44,4 @@ include packaging/local.mk
 include tests/local.mk
 
 EXTRA_DIST += bootstrap build-packages LICENSE README.md .clang-format
-EXTRA_DIST += CHANGELOG.md HACKING.md docs .ci/run
+EXTRA_DIST += CHANGELOG.md HACKING.md docs .ci/run .github

@@ -156,6 +156,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \
 	%D%/run/call-faults.c %D%/run/call-faults.h \
 	%D%/run/aimed.c %D%/run/aimed.h \
+	%D%/run/default-seed.c %D%/run/default-seed.h \
 	%D%/run/guest.c %D%/run/guest.h %D%/run/run-guest.c \
 	%D%/run/walk.c %D%/run/walk.h \
 	%D%/run/parts.c %D%/run/parts.h \

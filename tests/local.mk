@@ -45,7 +45,7 @@ EXTRA_DIST += %D%/histories/answers.txt %D%/histories/runs \
 	%D%/histories/two-digests.jsonl
 
 # tests/table lists the tests, and tests/run runs them.
-EXTRA_DIST += %D%/run %D%/runner %D%/table \
+EXTRA_DIST += %D%/README.md %D%/run %D%/runner %D%/table \
 	$(sort $(shell grep -o '^tests/[^ ]*' $(srcdir)/%D%/table))
 RUN_TESTS = $(srcdir)/%D%/run --build . $(if $(RESUME),--resume)
 

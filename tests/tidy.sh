@@ -321,6 +321,21 @@ table() {
     comm -23 "$work/listed" "$work/tests" | sed 's,$, is listed but is no test of the tree,'
 }
 
+# The map has each layer in its first column, each folder of tests/, and only paths that exist.
+test_map() {
+    layer_order | xargs -n 1 | while read -r folder; do
+        grep -qE "^\|[^|]*\`$folder\`" tests/README.md || echo "tests/README.md: no row for $folder"
+    done
+    files | sed -nE 's,^tests/((unit/)?[^/]*)/.*,\1,p' | filter -vx unit | sort -u | while read -r folder; do
+        grep -qE "\`${folder}[\`/]" tests/README.md || echo "tests/README.md does not name $folder"
+    done
+    awk -F'|' '/^\|/ { for (i = 2; i <= 3; i++) {
+        n = split($i, word, "`"); for (j = 2; j < n; j += 2) print (i == 2 ? "" : "tests/") word[j] } }' tests/README.md |
+        while read -r path; do
+            [ -e "$path" ] || echo "tests/README.md: there is no $path"
+        done
+}
+
 # tests/run executes them.
 not_executable() {
     files | grep '^tests/' |
@@ -406,6 +421,7 @@ point 'no path or host of a machine is named' private_names
 point 'every page that is named is there' pages
 point 'tests can be executed' not_executable
 point 'every test has a row in tests/table' table
+point 'the map of the tests is whole' test_map
 point 'tests skip only after a probe of the host' skips
 tool_point /usr/bin/flake8 'new Python passes flake8' python_lint
 tool_point /usr/bin/mypy 'new Python outside tests passes mypy' python_types

@@ -15,6 +15,7 @@
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
+#include "harness/run/default-seed.h"
 #include "harness/run/parts.h"
 #include "harness/suites/gate/claims.h"
 #include "harness/suites/gate/derive.h"
@@ -131,7 +132,7 @@ gate_run_hunt(const struct gate_hunt_order *order, struct error *err)
                                    .strategy = HUNT_AIMED,
                                    .budget_ns = order->budget_ns,
                                    .lanes = order->lanes,
-                                   .seed = rng_fresh_seed() >> 16,
+                                   .seed = default_seed("hunt") >> 16,
                                    .quiet = true,
                                    .silent = true};
     enum run_status ignored; /* the gate's verdict reads the ledger */

@@ -12,6 +12,7 @@
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/devices/datafs/disk-model.h"
+#include "harness/run/default-seed.h"
 #include "harness/run/guest.h"
 #include "harness/suites/hunt/hunt.h"
 #include "harness/suites/jobs/lanes-auto.h"
@@ -61,7 +62,7 @@ hunt_main(const struct command *self, int argc, char **argv)
 {
     struct hunt_options o = {.runner = command_globals.runner,
                              .target = target_default(),
-                             .seed = rng_fresh_seed() >> 16};
+                             .seed = default_seed("hunt") >> 16};
     const char *lanes = "auto", *strategy = NULL, *part = NULL;
     const struct option_spec specs[] = {
         {"budget", 0, OPTION_DURATION, &o.budget_ns, "DURATION",

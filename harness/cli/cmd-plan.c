@@ -17,6 +17,7 @@
 #include "harness/cli/commands.h"
 #include "harness/cli/plan-suite.h"
 #include "harness/cli/target-options.h"
+#include "harness/run/default-seed.h"
 #include "harness/run/parts.h"
 #include "harness/run/session/playback.h"
 #include "harness/run/slips.h"
@@ -76,7 +77,8 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
     if (slips_check(s, s->workload, err) < 0)
         return -1;
     result = plan_build_for(
-        system, s->schedule, o->seed == UINT64_MAX ? rng_fresh_seed() : o->seed,
+        system, s->schedule,
+        o->seed == UINT64_MAX ? default_seed("plan") : o->seed,
         name != NULL && o->window_ns != 0 ? o->window_ns : s->window_ns,
         (unsigned)s->node_count, &plan, err);
     if (result == 0)

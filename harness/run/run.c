@@ -8,6 +8,7 @@
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/signals.h"
+#include "harness/run/default-seed.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/run/session/playback.h"
@@ -51,7 +52,7 @@ run_open_trial(struct run *r, bool first, struct error *err)
     const struct plan *plan;
 
     if (!o->seed_given && o->plan == NULL)
-        r->spec.seed = rng_fresh_seed();
+        r->spec.seed = default_seed(r->spec.scenario->id);
     trial_free(TAKE(r->trial));
     r->trial = trial_new(&r->deployment, &r->spec, err);
     if (r->trial == NULL)

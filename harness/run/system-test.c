@@ -12,6 +12,7 @@
 #include "base/signals.h"
 #include "base/text/terminal.h"
 #include "harness/nodes/provider/supervise.h"
+#include "harness/run/default-seed.h"
 #include "harness/run/parts.h"
 #include "harness/run/slips.h"
 #include "harness/run/system-test-internal.h"
@@ -301,7 +302,7 @@ system_ask_delete(struct system_test *t, struct trial *trial, struct arena *a)
         workload_omits(trial->workload,
                        strcmp(capability, "kv") == 0 ? "put" : "write"))
         return true;
-    rng_init(&rng, rng_fresh_seed());
+    rng_init(&rng, default_seed("system test"));
     for (size_t i = 0; on && i < ARRAY_LEN(functions); i++) {
         json_auto_t *args = json_pack("{s:i}", "key", 0);
         struct workload_step step = {.route = ROUTE_PRIMARY};

@@ -6,10 +6,12 @@ set -u
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 unset ORDEAL_BUILD ORDEAL_NIGHTLY ORDEAL_PROVIDER ORDEAL_SEED
 
-mkdir -p "$work/tree/tests/ci" "$work/tree/build" "$work/tree/.ci"
+mkdir -p "$work/tree/tests/ci" "$work/tree/build" "$work/tree/.ci" "$work/tree/packaging"
+cp "$ORDEAL_SRCDIR/packaging/find-commit" "$work/tree/packaging"
 cp "$ORDEAL_SRCDIR/.ci/run" "$work/tree/.ci"
 (cd "$ORDEAL_SRCDIR/tests" && cp -R lib run runner tidy.sh "$work/tree/tests")
 cd "$work/tree" || exit 99
+output=$work/output # outside the sources
 printf '%s\n' 'env:LISTED t.sh' 'env:OTHERS other.sh' >tests/allowed-skips
 printf '%s\n' 'all: ; @:' 'broken: ; @false' >build/Makefile
 printf '#!/bin/sh\necho "broken on purpose" >&2\nexit 3\n' >build/ordeal
@@ -26,10 +28,10 @@ ends() {
     expected=$1 pattern=$2
     script "$3"
     shift 3
-    tests/run --cores 2 "$@" >output 2>&1
+    tests/run --cores 2 "$@" >"$output" 2>&1
     status=$?
-    cat output
-    [ "$status" = "$expected" ] && grep -q "$pattern" output
+    cat "$output"
+    [ "$status" = "$expected" ] && grep -q "$pattern" "$output"
 }
 holds='check "it holds" true'
 
@@ -40,17 +42,24 @@ check 'a failed point fails' ends 1 '^0 passed, 1 failed, 0 skipped$' \
     'touch "$work/evidence"; check "it was tried before" test -e tried; touch tried'
 check 'it is not retried' [ "$(wc -l <build/directories)" = 1 ]
 check 'it proves no claim' grep FAIL build/tests/t.trs
-log=$(sed -n 's/^ *log: //p' output) kept=$(sed -n 's/^ *directory: //p' output)
+log=$(sed -n 's/^ *log: //p' "$output") kept=$(sed -n 's/^ *directory: //p' "$output")
 check 'a pass has its times' ends 0 '^PASS .* s wall .* s CPU  a:tests/t.sh$' "$holds"
-check 'the last line counts' [ "$(tail -n 1 output)" = '1 passed, 0 failed, 0 skipped' ]
+check 'the last line counts' [ "$(tail -n 1 "$output")" = '1 passed, 0 failed, 0 skipped' ]
 check 'it proves a claim' grep -x ':global-test-result: PASS' build/tests/t.trs
 check 'its directory is gone' [ ! -e "$(tail -n 1 build/directories)" ]
 check 'the directory of the failure stays' ls "$kept"/*/evidence
 check 'so does its log' grep '^not ok 1' "$log"
-check 'a resumed run leaves out a pass' ends 0 'without 1 tests' 'exit 1' --resume
-check 'and says where it passed' grep '^passed at commit .* with seed 1: a:tests/t.sh' output
+check 'a resumed run leaves out a pass' ends 0 'without 1 tests' "$holds" --resume
+check 'and says where it passed' grep '^passed at commit .* with seed 1: a:tests/t.sh' "$output"
+echo 'int x;' >product.c
+check 'but not a pass of other sources' ends 0 'without 0 tests' "$holds" --resume
+check 'a run without a build passes' ends 0 '^1 passed' "$holds" --no-build
+check 'but its programs may be of other sources' ends 0 'without 0 tests' "$holds" --resume
 check 'an exit status fails' ends 1 'exit status 3' 'echo ok; echo 1..1; exit 3'
-check 'a resumed run repeats a failure' ends 1 'signal 9' 'kill -9 $$' --resume
+check 'a resumed run repeats a failure' ends 1 'exit status 3' 'echo ok; echo 1..1; exit 3' --resume
+check 'a signal fails' ends 1 'signal 9' 'kill -9 $$'
+check 'the costs are those of the last pass' ends 0 '^   1   5 *[0-9.]* *2 .* a:tests/t.sh$' '' --costs
+check 'and are summed up' grep '^1 of 2 rows are measured: they are booked at 1.7 core-minutes' "$output"
 check 'an early exit fails' ends 1 'planned none' "$holds; exit 0"
 check 'a test without points fails' ends 1 'no points' ''
 check 'a failure that is marked TODO fails' ends 1 '1 failed' \
@@ -71,14 +80,52 @@ nightly='echo "$ORDEAL_SEED" >>seeds; check row [ "$ORDEAL_NIGHTLY $SIZE $1" = "
 for name in nightly b b:t.sh; do
     check "$name selects the nightly row" ends 0 '^1 passed' "$nightly" $name
 done
-check 'each night has its own seed' [ "$(sort -u build/seeds | wc -l)" = 3 ]
-check 'that seed is printed' grep "seed $(tail -n 1 build/seeds)," output
-check 'a night fails' ends 1 '1 failed' "$nightly; exit 1" b
-check 'a resumed run keeps its seed' ends 0 '^1 passed' \
-    'check seed [ "$ORDEAL_SEED" = "$(tail -n 1 seeds)" ]' b --resume
+check 'a night has the same seed' [ "$(sort -u build/seeds)" = 1 ]
 export ORDEAL_SEED=7
 check 'a given seed is used' ends 0 'seed 7,' 'check seed [ "$ORDEAL_SEED" = 7 ]' b
+check 'a row passes with it' ends 0 'seed 7,' "$holds" b
+check 'no search has a given seed' ends 2 'unset ORDEAL_SEED' '' --time 1s
+unset ORDEAL_SEED
+check 'that is no pass with its own seed' ends 0 'without 0 tests' "$holds" b --resume
 check 'an unknown name is refused' ends 64 "no tier, shard or test 'c'" '' c
+
+table '[check a]' 'tests/t.sh 1 5' 'tests/t.sh 1 5 x:1' 'tests/t.sh 1 5 x:1 y' 'tests/t.sh 1 5 ORDEAL_SEED=9'
+# lists NAMES ARGUMENT...
+lists() {
+    expected=$1
+    shift
+    [ "$(tests/run --list "$@" | sed 's/.*t.sh *//' | paste -sd,)" = "$expected" ]
+}
+check 'a test selects all its rows' lists ',x:1,x:1 y,ORDEAL_SEED=9' t.sh
+check 'an argument selects those that begin with it' lists 'x:1,x:1 y' 'a:t.sh x:1'
+for variant in x:1 'x:1 y' ORDEAL_SEED=9; do
+    check "--exact selects $variant alone" lists "$variant" --exact "a:t.sh $variant"
+done
+check 'or the row without arguments' ends 0 '^1 passed' 'check none [ $# = 0 ]' --exact t.sh
+check 'a row is repeated with its seed' ends 0 '^3 passed' \
+    'check seed [ "$ORDEAL_SEED" = 9 ]' --repeat 3 't.sh ORDEAL_SEED=9'
+check 'until it fails' ends 1 '^1 passed, 1 failed' \
+    'check first mkdir once' --repeat 5 't.sh x:1 y'
+check 'a failure names its row' grep -F "ORDEAL_SEED=1 tests/run --exact 'a:tests/t.sh x:1 y'" "$output"
+
+# ---- searches ----
+
+table '[nightly b]' 'tests/t.sh 1 5' '[search b]' 'tests/t.sh 1 5 SIZE=large word' \
+    '[search only]' 'tests/t.sh 1 5 SIZE=large word 2'
+check "a shard's name selects its tests" lists '' b
+check 'or else its searches' lists 'word 2' only
+check 'a search ends with its budget' ends 0 ' 0 failed' "$nightly" search:b --time 1s
+rm build/seeds
+third="$nightly"'; check third [ "$(wc -l <seeds)" != 3 ]'
+check 'or at its first failure' ends 1 '^5 passed, 1 failed' "$third" search:b --time 2h
+check 'each round has a fresh seed' [ "$(sort -u build/seeds | grep -cvx 1)" = 3 ]
+failing=$(tail -n 1 build/seeds)
+advice=$(sed -n '/add this row to \[nightly b\]/ { n; p; }' "$output")
+same_seed="check seed [ \$ORDEAL_SEED,\$SIZE = $failing,large ]"
+check 'a resumed search keeps the seed that failed' ends 0 '^1 passed' "$same_seed" search:b --resume
+table '[nightly b]' "$advice"
+check 'the printed row is a test with that seed' ends 0 '^1 passed' "$same_seed" b
+table '[check a]' 'tests/t.sh 1 5'
 
 # ---- skips ----
 
@@ -113,7 +160,7 @@ soon() {
 }
 script "$daemon; sleep 600"
 for signal in TERM KILL; do
-    tests/run >output 2>&1 &
+    tests/run >"$output" 2>&1 &
     soon test -s build/pid
     kill -$signal $!
     wait $!

@@ -102,6 +102,14 @@ check 'the page as it is passes' with_page '' "$tidy" picture
 check 'a missing layer of the analyzer on the page fails' \
     with_page '/^analyzer\/own /d' finds 'Inside the analyzer' picture
 
+# with_map SCRIPT PATTERN: the map of tests, edited by sed, fails.
+with_map() {
+    with_file tests/README.md "$(sed "$1" "${tidy%/*}/README.md")" finds "$2" test_map
+}
+check 'a layer without tests fails' with_map '/^| `base`/d' 'no row for base'
+check 'a folder of tests that the map lacks fails' with_map 's/`lib`//' 'does not name lib'
+check 'a path that is gone fails' with_map '/^| `base`/s/`unit.base`/`gone`/' 'there is no tests/gone'
+
 # with_overrun FILE: a copy of that source, with the real headers, passes until an overrun is added.
 with_overrun() (
     export ORDEAL_SRCDIR="$work/planted"

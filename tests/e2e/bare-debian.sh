@@ -1,10 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # On a bare Debian the packages are built, lintian finds nothing, and an ordinary
-# user runs a cluster with what apt installed.  Of the supported releases, the seed
-# chooses one; it downloads some 350 MB, so it is part of check-nightly.
+# user runs a cluster with what apt installed.  It downloads some 350 MB for each
+# release, so it is part of check-nightly.
 #
-#   bare-debian.sh [RELEASE...]     these
+#   bare-debian.sh RELEASE...
 #
 # Functions are called by 'check'; '$' in quotes is for the tree's shell.
 # shellcheck disable=SC2016,SC2317
@@ -50,12 +50,6 @@ machines_stay() {
         ! apt-get -s autoremove | grep ^Remv'
 }
 
-if [ $# = 0 ]; then
-    case $((ORDEAL_SEED % 2)) in
-    0) set -- bookworm ;;
-    1) set -- trixie ;;
-    esac
-fi
 for release; do
     check "$release: a bare tree" bare "$release"
     check "$release: the packages are built" build

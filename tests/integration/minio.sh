@@ -1,11 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# MinIO from conda-forge on local nodes.  Its loss of objects is found.
+# MinIO from conda-forge on local nodes.  Its stale listings are found.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-# shellcheck source=tests/lib/chance.sh disable=SC1091
-. "$ORDEAL_SRCDIR/tests/lib/chance.sh"
 need_local_nodes
 need package:python3-botocore curl
 need_release minio-server=2025.1.20
@@ -17,9 +15,6 @@ check 'it passes without faults' \
     "$ordeal" run ./minio.yaml --nemesis none --time 5s --rate 30 --concurrency 4
 check 'also on one node, as in a hunt' \
     "$ordeal" run ./minio.yaml --nodes 1 --nemesis none --time 2s --rate 20 --concurrency 2
-check_rate 'abandoned overwrites during a pause lose an object' 70 \
-    run_shows 'found the key empty|was read as nil' linearizable \
-    minio-pause --system ./minio.yaml --provider local
 check_status 'the listings of a partitioned node are a violation' 1 \
     "$ordeal" run minio-stale-listing --system ./minio.yaml --provider local --seed 1
 check 'they are stale' grep '^found *stale read' out

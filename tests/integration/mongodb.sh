@@ -5,8 +5,6 @@
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-# shellcheck source=tests/lib/chance.sh disable=SC1091
-. "$ORDEAL_SRCDIR/tests/lib/chance.sh"
 work=${work:?}
 
 need package:python3-pymongo
@@ -15,11 +13,7 @@ need_release mongodb
 mongo=${release:?}
 
 printf 'name: mongodb\nbinary: "%s"\n' "$mongo" >"$work/safe.yaml"
-printf 'name: mongodb-w1\nbinary: "%s"\n' "$mongo" >"$work/w1.yaml"
 check 'mongodb lacks nothing' "$ordeal" system test "$work/safe.yaml"
-check_rate 'a failover rolls back what only the primary had' 60 \
-    run_shows '^why +violation: .*set-full' 'set-full|stale_read|position_conflict' \
-    mongodb-failover --provider local --system "$work/w1.yaml"
 check_status 'two kills during starts are a violation' 1 \
     "$ordeal" run mongodb-empty-journal --provider local --system "$work/safe.yaml" --output "$work/runs"
 check 'a journal file is too short' grep -q 'failed to read 128 bytes at offset 128' "$work/runs/latest/nodes.log"

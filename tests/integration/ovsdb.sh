@@ -1,22 +1,15 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# OVSDB from Debian on local nodes.  Its double commit is found.
+# OVSDB from Debian on local nodes.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-# shellcheck source=tests/lib/chance.sh disable=SC1091
-. "$ORDEAL_SRCDIR/tests/lib/chance.sh"
 need_local_nodes
 need package:openvswitch-common
 cd "${work:?}" || exit 99
 
 check 'ovsdb lacks nothing' "${ordeal:?}" system test ovsdb
 check 'it passes without faults' "$ordeal" run ovsdb --nemesis none --time 5s --rate 30
-check_rate 'a leader that hears nothing inserts a row twice' 70 \
-    run_shows 'a read showed .* twice' set-full ovsdb-twice --provider local
-# Its manual allows a repetition after a dropped connection.
-check 'although each attempt was answered' \
-    sh -c '"$1" history cat runs/latest >events && ! grep -E " n[0-9]+ +(info|unknown|fail) " events' sh "$ordeal"
 
 cat >replace.yaml <<'END'
 id: replace

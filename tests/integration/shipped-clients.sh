@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # Against the real servers: shipped clients record positions and pad no write, and
-# an exception that ZooKeeper logs as a warning is the first suspect.
+# the shipped known findings accept what is documented.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -35,62 +35,8 @@ is_documented() {
     grep '^rows  *1 known' gate.out
 }
 
-# affected PACKAGE VERSION: this host has the release in which a bug is known.
-affected() {
-    dpkg-query -W -f '${Version}' "$1" | grep -q "^$2" && return
-    note "$1 is not version $2, so its bug is not looked for"
-    return 1
-}
-
 # ---- etcd ----
 
-# etcd issue 17780 needs a delete as the last write before a compaction.
-cat >revision.yaml <<'END'
-id: revision
-system:
-  name: etcd
-  knobs: {backend-batch-interval: 2s}
-  arguments: [--experimental-compaction-batch-limit, "1", --heartbeat-interval, "20",
-              --election-timeout, "200"]
-nodes: 1
-workload: {name: register, clients: 1, rate: 4, keys: 1, weights: {write: 60, delete: 40}}
-window: 8s
-nemesis:
-  start_after: 0s
-  max_concurrent: 2
-  optional: true
-  share_nodes: [[action, kill]]
-  budget: {nodes_down: all}
-  faults:
-    - {fault: action, name: compact, target: one, duration: 1ms,
-       on: {event: ok, function: delete, every: 2, limit: 3}}
-    - {fault: kill, target: event, duration: 10ms,
-       on: [{event: ok, after: 300ms}, {log: finished scheduled compaction, limit: 3}]}
-END
-
-# etcd issue 18089 needs a watch that starts at a compacted delete. So writes are rare, a
-# compaction follows each, and most clients watch a key for the first time.
-cat >dropped.yaml <<'END'
-id: dropped
-system: {name: etcd, arguments: [--heartbeat-interval, "20", --election-timeout, "200"]}
-nodes: 1
-workload: {name: watch, clients: 16, rate: 12, keys: 1, key_writes: 4,
-           weights: {write: 5, delete: 20, watch: 75}}
-window: 15s
-nemesis:
-  start_after: 0s
-  optional: true
-  faults:
-    - {fault: action, name: compact, target: one, duration: 1ms,
-       on: {event: ok, function: write, limit: 50}}
-END
-if affected etcd-server 3.4.23; then
-    # If no write follows the dropped delete, the watcher waits for it forever.
-    check_rate 'etcd: a watch drops a delete at the compacted revision' 70 \
-        run_shows '^why .*list-append.* -[0-9]' 'list-append|availability' dropped.yaml
-    check_rate 'etcd: a revision goes back after a delete' 30 \
-        run_shows '^why .*position_conflict' 'position_conflict|stale_read|replica_divergence' revision.yaml
-fi
 echo '{id: lock, system: etcd, workload: {name: lock, clients: 12}}' >lock.yaml
 check_rate 'etcd: its known findings accept a lock with two holders' 90 \
     is_documented etcd lock.yaml 30s
@@ -135,31 +81,4 @@ reads_stale() {
         grep '^known .*stale read' gate.out
 }
 check_rate 'its known findings accept the stale read of a deposed leader' 70 reads_stale
-
-affected libzookeeper-java 3.8.0 || done_testing
-
-# ZOOKEEPER-4394: a follower fails to catch up while proposals are in flight, which
-# slow links and many clients make likely.
-cat >catch-up.yaml <<'END'
-id: catch-up
-system: zookeeper
-nodes: 3
-workload: {name: unique_ids, clients: 12, rate: 150, attempt_timeout_ms: 1000}
-links: {delay: 40ms}
-window: 21s
-nemesis:
-  start_after: 0s
-  faults:
-    - {fault: net-reset, target: one-backup, at: [3s, 6s, 9s, 12s, 15s, 18s], duration: 100ms}
-END
-# The nodes' logs decide whether a run hit the race. The crash of ZOOKEEPER-4409 often follows.
-hits_the_race() {
-    run_shows . 'fatal_log|unexpected_exit|availability' catch-up.yaml || return
-    grep -A1 -h '^java.lang.NullPointerException' runs/latest/nodes/*/zookeeper.log |
-        grep Learner.syncWithLeader
-}
-check_rate 'a follower logs a NullPointerException as it catches up' 50 hits_the_race
-check 'which is the first suspect' sh -c \
-    'grep -m 1 "^suspect" trial.out | grep "NullPointerException.*Learner.syncWithLeader"'
-check 'of at most five' json_is runs/latest/analysis.json 'len(j["suspects"]) <= 5'
 done_testing

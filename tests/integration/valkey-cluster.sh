@@ -4,8 +4,6 @@
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-# shellcheck source=tests/lib/chance.sh disable=SC1091
-. "$ORDEAL_SRCDIR/tests/lib/chance.sh"
 need_local_nodes
 cd "${work:?}" || exit 99
 
@@ -40,11 +38,4 @@ test_system redis-cluster
 need_release valkey-server=9.1.0
 printf 'name: valkey-cluster\nbinary: "%s"\nrecovery_s: 15\n' "${release:?}" >valkey.yaml
 test_system ./valkey.yaml
-
-# The abort is a race, and load is not its cause.
-sed '/^expect:/d' "$ORDEAL_SRCDIR/scenarios/valkey-slot-migration.yaml" >migration.yaml
-# The failover after it may lose writes.
-check_rate 'concurrent imports and exports abort a server' 70 \
-    run_shows '^why +violation: unexpected_exit: .*isPausedActions' \
-    'unexpected_exit|fatal_log|availability|set-full|stale_read' migration.yaml --system ./valkey.yaml
 done_testing

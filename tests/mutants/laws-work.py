@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
 """The generator reaches all its features and shrinks, and a sample of its services breaks no law.
-Each law notices a falsified result. By night, the sample comes from fresh seeds."""
+Each law notices a falsified result. With arguments, ORDEAL_SEED draws the sample."""
 import copy
 import itertools
 import os

@@ -4,6 +4,8 @@ import json
 import math
 import os
 import re
+import shlex
+import shutil
 import subprocess
 import time
 from dataclasses import asdict, dataclass
@@ -18,6 +20,8 @@ CASES_PER_CORE = 3
 # Processes get this long to end by themselves, and again after SIGTERM.
 GRACE_S = 20
 EXCERPT_LINES = 60
+# Names the directory of harness/run/default-seed.h. It lies beside the test's, which tests list.
+SEEDS_SUFFIX = ".seeds"
 
 
 @dataclass
@@ -30,11 +34,14 @@ class Result:
 
 @dataclass
 class Record:
-    """The last run of a row, for --resume."""
+    """The last run of a row, for --resume, and the times of its last pass, for --costs."""
     commit: str
+    sources: str
     seed: str
     passed: bool = False
     needs_any_skip: bool = False
+    wall_s: float = 0
+    cpu_s: float = 0
 
 
 def excerpt(log: Path) -> list[str]:
@@ -51,15 +58,19 @@ class Job:
     source: Path
     build: Path
     commit: str
+    sources: str  # their digest; "" if the programs may be built from others
     seed: str
+    searches: bool  # its seed is a fresh one
     any_skip: bool
     background: bool
+    passes: int = 0  # of this row so far, and their time
+    spent_s: float = 0
 
     @property
     def passed_log(self) -> Path:
         """Only the log of a pass gets this name, so no run overwrites that of a failure."""
         name = re.sub(r"[/ ]", "-", self.row.name.removeprefix("tests/"))
-        return self.build / "test-logs" / self.row.shard / f"{name}.log"
+        return self.build / "test-logs" / self.row.place.replace(":", "-") / f"{name}.log"
 
     @property
     def record_path(self) -> Path:
@@ -71,8 +82,12 @@ class Job:
         except (OSError, ValueError, TypeError):
             return None
 
-    def write_record(self, passed: bool = False, skipped: bool = False) -> None:
-        record = Record(self.commit, self.seed, passed, skipped and self.any_skip)
+    def write_record(self, passed: Result | None = None) -> None:
+        skipped = bool(passed and passed.points.skipped)
+        record = Record(self.commit, self.sources, self.seed, bool(passed),
+                        skipped and self.any_skip)
+        if times := passed if passed and passed.points.passed else self.read_record():
+            record.wall_s, record.cpu_s = round(times.wall_s, 2), round(times.cpu_s, 2)
         self.record_path.parent.mkdir(parents=True, exist_ok=True)
         self.record_path.write_text(json.dumps(asdict(record)))
 
@@ -80,11 +95,12 @@ class Job:
         dropped = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "XDG_RUNTIME_DIR")
         return {
             **{name: value for name, value in os.environ.items() if name not in dropped},
-            **({"ORDEAL_NIGHTLY": "1"} if self.row.tier == "nightly" else {}),
+            **({"ORDEAL_NIGHTLY": "1"} if self.row.tier in ("nightly", "search") else {}),
             "ORDEAL_SRCDIR": str(self.source),
             "ORDEAL_BUILDDIR": str(self.build),
             "ORDEAL_VERBOSE": "1",
             "ORDEAL_SEED": self.seed,
+            "ORDEAL_TEST_SEEDS": directory + SEEDS_SUFFIX,
             "ORDEAL_CASES": str(math.ceil(CASES_PER_CORE * self.row.cores)),
             "ORDEAL_TEST_DIR": directory,
             "TMPDIR": directory,
@@ -116,6 +132,16 @@ class Job:
             points.refuse_skips(found, row.test, environment)
         return found
 
+    def advise(self) -> list[str]:
+        """Says how to repeat a failure, and how to keep a fresh seed as a test."""
+        row = self.row
+        lines = [f"again: ORDEAL_SEED={self.seed} tests/run --exact {shlex.quote(row.title)}"]
+        if self.searches:
+            tier = "nightly" if row.tier == "search" else row.tier
+            lines += [f"to make it a test, add this row to [{tier} {row.shard}] in tests/table:",
+                      "  " + " ".join([*row.words, f"ORDEAL_SEED={self.seed}"])]
+        return lines
+
     def run(self) -> Result:
         """Needs a process of its own."""
         os.chdir(self.build)
@@ -124,19 +150,21 @@ class Job:
         os.chmod(directory, 0o755)  # some tests change their user
         log = self.passed_log.with_suffix(Path(directory).suffix + ".log")
         self.record_for_claims("FAIL")
+        self.write_record()
+        os.mkdir(directory + SEEDS_SUFFIX)
         begun = time.monotonic()
         found = self.execute(directory, log)
+        shutil.rmtree(directory + SEEDS_SUFFIX, ignore_errors=True)
         times = os.times()
         result = Result(found, time.monotonic() - begun,
                         times.children_user + times.children_system)
         if found.failed:
             result.details = "\n".join([
-                *excerpt(log), f"log: {log}", f"directory: {directory}",
-                f"again: ORDEAL_SEED={self.seed} tests/run {self.row.shard}:{self.row.test}"])
+                *excerpt(log), f"log: {log}", f"directory: {directory}", *self.advise()])
         else:
             self.record_for_claims("PASS" if found.passed else "SKIP")
             log.replace(self.passed_log)
-            self.write_record(passed=True, skipped=bool(found.skipped))
+            self.write_record(result)
             subprocess.call(["find", directory, "-xdev", "-type", "d", "!", "-perm", "-700",
                              "-exec", "chmod", "u+rwx", "{}", ";"])
             subprocess.call(["rm", "-rf", "--one-file-system", directory])

@@ -6,13 +6,14 @@ from dataclasses import dataclass, field
 from fractions import Fraction
 from pathlib import Path
 
-TIERS = ("check", "ci", "nightly")
+TIERS = ("check", "ci", "nightly", "search")
 
 
 @dataclass
 class Row:
     tier: str
     shard: str
+    words: list[str]  # as the table has them
     test: str
     cores: Fraction
     timeout_s: float
@@ -23,8 +24,22 @@ class Row:
     targets: list[str] = field(default_factory=list)
 
     @property
+    def variant(self) -> list[str]:
+        """What distinguishes the rows of one test in a shard."""
+        return self.arguments + [word for word in self.words if word.startswith("ORDEAL_SEED=")]
+
+    @property
     def name(self) -> str:
-        return " ".join([self.test, *self.arguments])
+        return " ".join([self.test, *self.variant])
+
+    @property
+    def place(self) -> str:
+        """A shard of searches shares its name, and so its packages, with a shard of tests."""
+        return f"search:{self.shard}" if self.tier == "search" else self.shard
+
+    @property
+    def title(self) -> str:
+        return f"{self.place}:{self.name}"
 
     @property
     def is_script(self) -> bool:
@@ -36,7 +51,7 @@ def parse_row(tier: str, shard: str, words: list[str], host_cores: Fraction) -> 
         raise ValueError("expected TEST CORES MINUTES")
     alone, idle = words[1] == "all", words[1] == "idle"
     cores = host_cores if alone else min(Fraction(1 if idle else words[1]), host_cores)
-    row = Row(tier, shard, words[0], cores, 60 * float(words[2]), alone, idle)
+    row = Row(tier, shard, words, words[0], cores, 60 * float(words[2]), alone, idle)
     if row.cores <= 0 or not 0 < row.timeout_s < math.inf:
         raise ValueError("cores and minutes must be positive")
     if not row.is_script:
@@ -53,7 +68,7 @@ def parse_row(tier: str, shard: str, words: list[str], host_cores: Fraction) -> 
 
 def read(path: Path, host_cores: Fraction) -> list[Row]:
     """Returns all rows. None asks for more cores than the host has."""
-    rows: dict[tuple[str, str], Row] = {}
+    rows: dict[str, Row] = {}
     heading = None
     for number, line in enumerate(path.read_text().splitlines(), 1):
         line = line.partition("#")[0].strip()
@@ -64,24 +79,31 @@ def read(path: Path, host_cores: Fraction) -> list[Row]:
                     raise ValueError(f"expected [TIER SHARD]; the tiers are {', '.join(TIERS)}")
             elif line and heading:
                 row = parse_row(heading[1], heading[2], line.split(), host_cores)
-                if rows.setdefault((row.shard, row.name), row) is not row:
+                if rows.setdefault(row.title, row) is not row:
                     raise ValueError(f"'{row.name}' is in shard '{row.shard}' twice")
         except ValueError as error:
             raise ValueError(f"{path}:{number}: {error}") from None
     return list(rows.values())
 
 
-def select(rows: list[Row], name: str) -> list[Row]:
-    """Returns the rows of a tier, of a shard, or of a test in the first shard that has it."""
-    if group := [row for row in rows if name in (row.tier, row.shard)]:
+def select(rows: list[Row], name: str, exact: bool) -> list[Row]:
+    """Returns the rows of a tier, of a shard, or of a test in the first shard that has it.
+
+    Words after a test are its first arguments, or with 'exact' all of them.
+    """
+    if group := ([row for row in rows if name in (row.tier, row.place)] or
+                 [row for row in rows if name == row.shard]):
         return group
-    within, _, test = name.rpartition(":")
+    path, *variant = name.split() or [""]
+    within, _, test = path.rpartition(":")
     test = test.removeprefix("./")
     found = [row for row in rows
-             if f"/{row.test}".endswith(f"/{test}") and within in ("", row.tier, row.shard)]
+             if f"/{row.test}".endswith(f"/{test}")
+             and within in ("", row.tier, row.shard, row.place)
+             and variant == (row.variant if exact else row.variant[:len(variant)])]
     tests = sorted({row.test for row in found})
     if not tests:
         raise ValueError(f"tests/table has no tier, shard or test '{name}'; see --list")
     if len(tests) > 1:
         raise ValueError(f"'{name}' is ambiguous: {', '.join(tests)}")
-    return [row for row in found if row.shard == found[0].shard]
+    return [row for row in found if row.place == found[0].place]

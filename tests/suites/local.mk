@@ -8,7 +8,7 @@ ordeal_sim_LDADD = $(ordeal_OBJECTS) $(ordeal_LDADD)
 ordeal_sim_DEPENDENCIES = $(ordeal_OBJECTS) $(ordeal_DEPENDENCIES)
 ordeal_sim_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=main,--wrap=clock_wall_ns,--wrap=rng_fresh_seed \
-	-Wl,--wrap=readiness_quick,--wrap=plan_check_provider \
+	-Wl,--wrap=default_seed,--wrap=readiness_quick,--wrap=plan_check_provider \
 	-Wl,--wrap=write,--wrap=fsync,--wrap=fdatasync,--wrap=rename
 check_PROGRAMS += test-months
 test_months_SOURCES = %D%/test-months.c

@@ -17,6 +17,7 @@
 #include "artifacts/status.h"
 #include "harness/cli/commands.h"
 #include "harness/deployment/readiness.h"
+#include "harness/run/default-seed.h"
 #include "nemesis/plan/schedule.h"
 #include "tests/suites/sim-trial.h"
 #include "tests/suites/world.h"
@@ -26,6 +27,7 @@
 #define WRAP(name) __typeof__(name) __real_##name, __wrap_##name
 WRAP(clock_wall_ns);
 WRAP(rng_fresh_seed);
+WRAP(default_seed);
 WRAP(readiness_quick);
 WRAP(plan_check_provider);
 WRAP(write);
@@ -45,6 +47,14 @@ uint64_t
 __wrap_rng_fresh_seed(void)
 {
     return rng_u64(&world.state->entropy) >> 16;
+}
+
+/* A world has its own seed, whichever test runs it. */
+uint64_t
+__wrap_default_seed(const char *purpose)
+{
+    (void)purpose;
+    return __wrap_rng_fresh_seed();
 }
 
 int

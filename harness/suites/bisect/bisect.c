@@ -15,6 +15,7 @@
 #include "base/rng.h"
 #include "base/schema.h"
 #include "base/signals.h"
+#include "harness/run/default-seed.h"
 #include "harness/scenario/system-path.h"
 #include "harness/suites/bisect/report.h"
 #include "harness/suites/bisect/repository.h"
@@ -233,7 +234,7 @@ bisect_start(void *ctx)
         return false;
     b->step.runs--;
     job.options = options;
-    job.seed = arena_printf(&b->arena, "%" PRIu64, rng_fresh_seed());
+    job.seed = arena_printf(&b->arena, "%" PRIu64, default_seed("bisect"));
     return pool_start(&b->pool, &job) != NULL;
 }
 

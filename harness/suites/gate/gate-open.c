@@ -10,6 +10,7 @@
 #include "base/rng.h"
 #include "base/signals.h"
 #include "harness/deployment/readiness.h"
+#include "harness/run/default-seed.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/gate-internal.h"
@@ -23,7 +24,7 @@ gate_seed(const struct gate_options *o, const struct matrix *m)
 {
     if (o->seed != GATE_SEED_ANY)
         return o->seed;
-    return m->seeded ? m->seed : rng_fresh_seed();
+    return m->seeded ? m->seed : default_seed("gate");
 }
 
 /* The file of an earlier start counts until another is named. */

@@ -13,9 +13,11 @@
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/host/version.h"
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/yaml.h"
+#include "harness/run/default-seed.h"
 #include "harness/scenario/failure-rate.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/scenario/steps.h"
@@ -342,10 +344,10 @@ shrink_state_from_bundle(struct shrink_state *s, const struct shrink_options *o,
     clock_format_utc(wall_ns, started);
     state = json_pack(
         "{s:i, s:s, s:s, s:s, s:O, s:O, s:s*, s:o, s:i, s:O}", "ordeal-shrink",
-        SHRINK_FORMAT, "version", PACKAGE_VERSION, "started_at", started,
+        SHRINK_FORMAT, "version", ordeal_version, "started_at", started,
         "bundle", path == NULL ? o->bundle : path, "scenario", scenario,
         "checkers", checkers, "signature", o->signature, "seed",
-        json_sprintf("%" PRIu64, rng_fresh_seed()), "clients",
+        json_sprintf("%" PRIu64, default_seed("shrink")), "clients",
         (int)strtoul(json_get_string_or(options, "clients", "1"), NULL, 10),
         "options", options);
     if (state == NULL)

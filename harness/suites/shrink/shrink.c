@@ -22,6 +22,7 @@
 #include "base/rng.h"
 #include "base/signals.h"
 #include "base/text/terminal.h"
+#include "harness/run/default-seed.h"
 #include "harness/suites/crash-states/crash-state.h"
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/jobs/work-dir.h"
@@ -152,7 +153,7 @@ shrink_write_case(struct shrink *s, const struct search_case *c, bool whole,
 
     if (shrink_state_plan(&s->state, c, &plan, err) < 0)
         return -1;
-    plan.seed = rng_fresh_seed() >> 16;
+    plan.seed = default_seed("shrink") >> 16;
     if (whole ? shrink_save_scenario(&s->state, path,
                                      shrink_state_scenario(&s->state, &plan, c),
                                      "", err) < 0
@@ -204,18 +205,18 @@ shrink_start_case(struct shrink *s, size_t number)
     CLEANUP_FREE char *path =
         xasprintf("%s/case-%zu.%s", s->pool.dir, s->pool.ledger.count,
                   whole ? "yaml" : "json");
-    struct job job = {.purpose = PURPOSE_SHRINK,
-                      .row = (int64_t)number + 1,
-                      .scenario = whole ? path : s->scenario,
-                      .output = s->runs,
-                      .seed =
-                          arena_printf(&a, "%" PRIu64, rng_fresh_seed() >> 16),
-                      .bug = s->state.bug,
-                      .plan = whole ? NULL : path,
-                      .clients = arena_printf(&a, "%u", c->clients),
-                      .target.uri = s->options->target.uri,
-                      .record_disks = s->records_disks,
-                      .ctx = path};
+    struct job job = {
+        .purpose = PURPOSE_SHRINK,
+        .row = (int64_t)number + 1,
+        .scenario = whole ? path : s->scenario,
+        .output = s->runs,
+        .seed = arena_printf(&a, "%" PRIu64, default_seed("shrink") >> 16),
+        .bug = s->state.bug,
+        .plan = whole ? NULL : path,
+        .clients = arena_printf(&a, "%u", c->clients),
+        .target.uri = s->options->target.uri,
+        .record_disks = s->records_disks,
+        .ctx = path};
     struct error err = {0};
     int64_t window_ns = shrink_write_case(s, c, whole, path, &err);
 

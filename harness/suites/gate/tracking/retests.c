@@ -8,6 +8,7 @@
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/text/quote.h"
+#include "harness/run/default-seed.h"
 #include "harness/suites/findings/retest.h"
 #include "harness/suites/gate/tracking/retests.h"
 
@@ -259,7 +260,7 @@ retests_run(const struct retests *r)
 
     if (r->tracker->lives.count == 0)
         return 0;
-    x.rotation = rng_fresh_seed();
+    x.rotation = default_seed("retests");
     r->live->label = NULL;
     pool_run(r->pool, &ops, &x);
     r->live->label = label;

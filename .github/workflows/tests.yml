@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+# Ordeal's own tests: CI for each change, and each night the shards of tests/table.
+name: tests
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  plan:
+    runs-on: ubuntu-24.04
+    outputs:
+      shards: ${{ steps.list.outputs.shards }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        name: List the shards
+        shell: bash
+        run: |
+          {
+            echo ci
+            if [ "$GITHUB_REF_TYPE" = tag ] || [[ $GITHUB_EVENT_NAME =~ ^(schedule|workflow_dispatch)$ ]]; then
+              tests/run --list nightly search | awk '{ print ($1 == "search" ? "search:" : "") $2 }' | uniq
+            fi
+          } | jq -Rnr '"shards=\([inputs])"' >>"$GITHUB_OUTPUT"
+  run:
+    name: ${{ matrix.shard }}
+    needs: plan
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --privileged --init # for /dev/kvm, /dev/fuse and namespaces
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: ${{ fromJSON(needs.plan.outputs.shards) }}
+    env:
+      SHARD: ${{ matrix.shard }}
+    steps:
+      - name: Prepare the host
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends bzip2 ca-certificates curl git procps python3
+          git config --global --add safe.directory "$PWD"
+          sysctl -ew kernel.apparmor_restrict_unprivileged_userns=0
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # some tests clone the checkout
+          persist-credentials: false
+      # Tests fetch the servers that Debian lacks with it, and would otherwise skip.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Run
+        run: |
+          case $SHARD in
+          ci) .ci/run ;;
+          search:*) ./bootstrap check "$SHARD" --time 5m ;;
+          *) ./bootstrap check "$SHARD" ;;
+          esac
+      - name: Compare the bookings with the costs
+        if: ${{ !cancelled() }}
+        run: |
+          tests/run --costs
+          tar -czf test-logs.tar.gz -C build test-logs
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: logs-${{ strategy.job-index }}
+          path: test-logs.tar.gz
+          retention-days: 14
