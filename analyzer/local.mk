@@ -5,6 +5,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/anomaly.c %D%/anomaly.h \
 	%D%/analysis.h %D%/checkers.h \
 	%D%/result.c %D%/result.h %D%/result-file.c %D%/result-model.h \
+	%D%/result-service.c %D%/result-service.h %D%/service-watch.h \
 	%D%/bug-triggers.c %D%/bug-triggers.h \
 	%D%/history-tool.h \
 	%D%/obligations.c %D%/obligations.h \

@@ -16,6 +16,9 @@
 #define PROMISES_EXPORTED "exported"
 #define PROMISES_IMPORTED "imported"
 
+/* The key of the meta that has the system's recovery time. */
+#define PROMISES_RECOVERY "recovery_ns"
+
 struct promises {
     bool remembers; /* operation ids: retries of one execute once */
     /* It states its window, and duplicate_execution alone compares responses.

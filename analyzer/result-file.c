@@ -129,7 +129,8 @@ static const struct schema workload_schema = SCHEMA(
     MEMBER_STRUCT(operations, operations_schema), MEMBER(evidence),
     MEMBER_LIST(findings, result_finding_schema),
     MEMBER_LIST(suspects, result_suspect_schema), MEMBER(routine),
-    MEMBER_LIST(properties, result_property_schema));
+    MEMBER_LIST(properties, result_property_schema),
+    MEMBER_POINTER(service, result_service_schema));
 #undef SCHEMA_OF
 
 /* ---- the parts of a model, whose keys stand among those of the result ---- */

@@ -13,6 +13,7 @@
 #include "analyzer/bug-triggers.h"
 #include "analyzer/properties.h"
 #include "analyzer/result-model.h"
+#include "analyzer/result-service.h"
 #include "analyzer/verdict.h"
 
 /* Events of a run's history, or lines of an imported one. */
@@ -133,6 +134,7 @@ struct workload_result {
     struct strings routine; /* signatures that occurred before any fault */
     struct result_operations operations;
     json_t *evidence; /* statistics of Ordeal's own history, or NULL */
+    struct result_service *service; /* NULL: the history has no load */
     char *model;
     struct model_result *by_model;
     struct result_core *core;

@@ -322,9 +322,9 @@ report_borrowed(const json_t *json)
 json_t *
 report_to_json(const struct run_report *r)
 {
-    static const char *const copied[] = {"properties", "diagnosis",
-                                         "findings",   "suspects",
-                                         "routine",    ANALYZER_WORKLOADS};
+    static const char *const copied[] = {
+        "properties", "diagnosis", "findings",        "suspects",
+        "routine",    "service",   ANALYZER_WORKLOADS};
     enum run_status status = report_status(r);
     json_t *m = json_object(), *checker;
     char seed[24];

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "analyzer/properties.h"
+#include "analyzer/result-service.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
 #include "artifacts/held.h"
@@ -24,6 +25,7 @@
 #define SUMMARY_EVENTS_MAX 32
 /* Longer reasons are cut: they stand whole among the witnesses. */
 #define SUMMARY_REASON_MAX 400u
+#define SUMMARY_OUTAGES_MAX 3u
 /* A core of more calls is a heap. */
 #define SUMMARY_CORE_MAX 12u
 
@@ -85,6 +87,48 @@ summary_properties(const json_t *analysis, struct buf *out)
     held_put_untested(&text, properties, true, "Not tested: ");
     buf_puts(out, "\n## Properties\n");
     held_markdown_lines(out, buf_text(&text));
+}
+
+static void
+summary_downtimes(const struct result_service *s, struct buf *out)
+{
+    if (s->classes.count > 0)
+        buf_puts(out, "\n| class | faults | with an outage | median | worst | "
+                      "|\n|---|--:|--:|--:|--:|---|\n");
+    FOR_EACH (c, s->classes) {
+        buf_puts(out, "| ");
+        text_markdown(out, c->class);
+        buf_printf(out, " | %" PRId64 " | %zu | %.1f s | %.1f s | %s |\n",
+                   c->faults, c->times.count, summary_seconds(c->median_ns),
+                   summary_seconds(c->worst_ns),
+                   c->starved ? "starved host" : "");
+    }
+}
+
+static void
+summary_service(const json_t *analysis, struct buf *out)
+{
+    const json_t *saved = json_object_get(analysis, "service");
+    CLEANUP(buf_release) struct buf text = {.max = REPORT_TEXT_BYTES_MAX};
+    struct result_service s = {0};
+
+    if (saved == NULL)
+        return;
+    schema_load(&result_service_schema, saved, &s);
+    buf_printf(&text, "%.1f s without service in %.1f s of load\n",
+               summary_seconds(s.outage_ns), summary_seconds(s.load_ns));
+    for (size_t i = 0; i < s.outages.count && i < SUMMARY_OUTAGES_MAX; i++) {
+        buf_puts(&text, "an outage of ");
+        result_outage_put(&text, s.outages.items[i]);
+        buf_puts(&text, "\n");
+    }
+    result_service_put_failures(&text, &s);
+    result_service_put_jobs(&text, "\n", &s);
+    buf_puts(&text, "\n");
+    buf_puts(out, "\n## Time without service\n");
+    held_markdown_lines(out, buf_text(&text));
+    summary_downtimes(&s, out);
+    schema_release(&result_service_schema, &s);
 }
 
 static void
@@ -509,6 +553,7 @@ summary_render(const struct run_report *r, struct buf *out)
     summary_untested_faults(r, out);
     summary_not_proven(r, out);
     buf_init(&rest, REPORT_TEXT_BYTES_MAX);
+    summary_service(r->analysis, r->reason_count == 0 ? out : &rest);
     summary_witnesses(r, &rest);
     summary_attempts(r, &rest);
     summary_errors(r, &rest);

@@ -65,6 +65,7 @@ struct finding {
 struct checker_run {
     const struct table *table;
     const struct facts *facts;
+    const struct service_timeline *service; /* NULL for an import */
     /* The history as its model decodes it, or NULL. A call's line is its event
      * plus 'line_offset'. */
     const struct calls *calls;

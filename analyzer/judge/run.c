@@ -26,6 +26,7 @@
 #include "analyzer/judge/suspects.h"
 #include "analyzer/own/own.h"
 #include "analyzer/table/load.h"
+#include "analyzer/table/service.h"
 #include "base/host/host-load.h"
 #include "base/json-get.h"
 
@@ -178,10 +179,13 @@ run_checkers(const struct table *t, const struct load *l,
         read_limit_left_ns(options->limit, options->deadline_ns > 0
                                                ? options->deadline_ns
                                                : ANALYZER_DEADLINE_DEFAULT_NS);
+    CLEANUP(service_timeline_free_p)
+    struct service_timeline *service = service_timeline_new(t);
     struct facts facts;
     struct checker_run template = {
         .table = t,
         .facts = &facts,
+        .service = service,
         .opportunities = options->opportunities,
         .calls = l == NULL ? NULL : l->calls,
         .line_offset = l != NULL && l->format == &format_ordeal_jsonl ? 2 : 0,
@@ -200,6 +204,7 @@ run_checkers(const struct table *t, const struct load *l,
     facts_init(&facts, t);
     work_run(w);
     *ret = report_new(t);
+    (*ret)->service = service_summarize(service);
     for (unsigned i = 0; i < w->count; i++) {
         apply_cut(&w->runs[i]);
         report_add(*ret, w->ops[i], &w->runs[i].finding);

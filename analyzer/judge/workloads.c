@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 #include "analyzer/analysis.h"
 #include "base/file.h"
@@ -214,6 +215,20 @@ join_operations(struct result_operations *sum,
     counts_add_all(&sum->by_function, &more->by_function);
 }
 
+/* The workloads share their nodes, so the times are those of the leading one.
+ */
+static void
+join_service(struct result_service *sum, const struct result_service *more)
+{
+    if (sum == NULL || more == NULL)
+        return;
+    if (more->calm_failures > sum->calm_failures)
+        string_set(&sum->calm_error, more->calm_error);
+    sum->calm_requests += more->calm_requests;
+    sum->calm_failures += more->calm_failures;
+    sum->backlog_stall_ns = MAX(sum->backlog_stall_ns, more->backlog_stall_ns);
+}
+
 /* Adds a count, or an object of counts. */
 static void
 join_counts(json_t *sums, const json_t *counts, const char *key)
@@ -272,6 +287,7 @@ analysis_join(struct analysis *a, const char *name, struct analysis *other)
         join_property(a->whole, name, p);
     a->whole->is_run |= w->is_run;
     join_operations(&a->whole->operations, &w->operations);
+    join_service(a->whole->service, w->service);
     join_evidence(a->whole->evidence, w->evidence);
 }
 

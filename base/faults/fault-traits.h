@@ -44,7 +44,7 @@ enum fault_trait {
 #define FAULT_MAY_LOSE_STATE (FAULT_MAY_LOSE_MEMORY | FAULT_MAY_LOSE_FILES)
 
 struct fault_kind {
-    const char *name;
+    const char *name, *class;
     unsigned traits; /* enum fault_trait */
     /* The fault that stands for all with the same harm; NULL: this one. */
     const char *like;
@@ -62,6 +62,9 @@ fault_has(const char *name, unsigned traits)
 {
     return (fault_traits(name) & traits) != 0;
 }
+
+/* Returns the fault's class (docs/reference/GATE.md), or "other". */
+const char *fault_class(const char *name);
 
 /* Returns one name for all faults that can do the same harm. */
 const char *fault_harm(const char *name);

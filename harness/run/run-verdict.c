@@ -279,6 +279,31 @@ run_put_load(const struct trial *t, struct buf *out)
     buf_puts(out, "\n");
 }
 
+/* A screen names only the classes that interrupted service. */
+static void
+run_put_service(const struct trial *t, bool brief, struct buf *out)
+{
+    const struct result_service *s = trial_result(t)->service;
+    CLEANUP(buf_release) struct buf text = {.max = out->max};
+
+    if (s == NULL || trial_worst(t) != STATUS_PASSED)
+        return;
+    result_service_put_failures(&text, s);
+    result_service_put_jobs(&text, "; ", s);
+    run_put_text(out, "service", buf_text(&text));
+    if (s->outages.count == 0)
+        return;
+    buf_puts(out, "outages longest ");
+    result_outage_put(out, s->outages.items[0]);
+    FOR_EACH (c, s->classes) {
+        if (brief && c->times.count == 0)
+            continue;
+        buf_printf(out, "%s%s: ", brief ? "; " : "\noutages ", c->class);
+        class_downtime_put(out, c);
+    }
+    buf_puts(out, "\n");
+}
+
 /* Without --workload, the order of a system's workloads chooses one. */
 static void
 run_put_other_workloads(const struct run *r, struct buf *out)
@@ -413,6 +438,7 @@ run_put_lines(const struct run *r, const json_t *suspects, struct buf *out)
         buf_puts(out, "; ");
         run_put_load(t, out);
     }
+    run_put_service(t, false, out);
     run_put_untested(r, out);
     run_put_omitted(t, out);
     run_put_untested_faults(r->scenario, out);
@@ -483,6 +509,7 @@ run_put_screen(const struct run *r, const json_t *suspects, size_t width,
 {
     enum {
         HEAD,
+        SERVICE,
         STORY,
         WHY,
         SENT,
@@ -498,7 +525,7 @@ run_put_screen(const struct run *r, const json_t *suspects, size_t width,
         [STORY] = {.weight = 3},      [WHY] = {.weight = 4},
         [NODES] = {.optional = true}, [GAPS] = {.weight = 6},
         [NOTES] = {.weight = 3},      [WALK] = {.weight = 2},
-        [SUSPECTS] = {.weight = 1},
+        [SUSPECTS] = {.weight = 1},   [SERVICE] = {.weight = 3},
     };
     const struct trial *t = r->trial;
     const struct workload_result *result = trial_result(t);
@@ -516,6 +543,7 @@ run_put_screen(const struct run *r, const json_t *suspects, size_t width,
         run_put_load(t, &parts[HEAD].text);
         glance_put_exceptions(&parts[GAPS].text, result);
     }
+    run_put_service(t, true, &parts[SERVICE].text);
     run_put_story(t, &parts[STORY].text);
     run_put_reasons(t, true, &parts[WHY].text);
     run_put_exchange(t, width, &parts[SENT].text);

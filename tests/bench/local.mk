@@ -263,5 +263,8 @@ EXTRA_DIST += %D%/bench-replay
 bench-replay: all
 	ORDEAL_BUILDDIR=. $(srcdir)/%D%/bench-replay $(REPLAYS)
 
+# The CPU time of a check with the timeline of service.
+EXTRA_DIST += %D%/bench-service
+
 # The CPU time of runs that record their disks.
 EXTRA_DIST += %D%/bench-trial

@@ -10,6 +10,7 @@
  */
 #include "config.h"
 
+#include "analyzer/service-watch.h"
 #include "artifacts/status.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -34,29 +35,16 @@ struct calibration_scan {
     int64_t load_ns, calm_end_ns, paused_ns, served_ns,
         last_ns; /* 0: not yet */
     bool loading, skipped, aimed;
+    int64_t written_ns;  /* when a write first succeeded in the pause */
     int64_t promoted_ns; /* by the operator */
     unsigned failures;   /* of its commands */
     char *failure;       /* gets the last of too many */
     uint64_t calm_count;
-    json_t *writers; /* processes whose open attempt is a write in the pause */
-    char shard[SYSTEM_SHARD_SIZE]; /* of the paused node, or "" */
 };
-
-/* Other shards take writes without a failover. */
-static bool
-calibration_in_shard(const struct calibration_scan *s, const struct event *e)
-{
-    const char *shard = fields_text(&e->fields, "shard");
-
-    return s->shard[0] == '\0' || shard[0] == '\0' ||
-           strcmp(shard, s->shard) == 0;
-}
 
 static void
 calibration_scan_event(struct calibration_scan *s, const struct event *e)
 {
-    char process[16];
-
     if (e->kind == EVENT_NOTE && strcmp(e->function, "phase") == 0 &&
         strcmp(fields_text(&e->fields, "name"), "load") == 0)
         s->loading = true;
@@ -67,8 +55,6 @@ calibration_scan_event(struct calibration_scan *s, const struct event *e)
         s->paused_ns = e->time_ns;
         s->aimed = fields_flag(&e->fields, "primary") &&
                    fields_get(&e->fields, "error") == NULL;
-        snprintf(s->shard, sizeof(s->shard), "%s",
-                 fields_text(&e->fields, "shard"));
     }
     s->skipped |= e->kind == EVENT_FAULT &&
                   strcmp(fields_text(&e->fields, "stage"), "skipped") == 0;
@@ -90,15 +76,8 @@ calibration_scan_event(struct calibration_scan *s, const struct event *e)
         s->calm_count++;
         s->calm_end_ns = e->time_ns;
     }
-    if (s->paused_ns == 0 || e->kind > EVENT_UNKNOWN)
-        return;
-    snprintf(process, sizeof(process), "%u", e->process);
-    if (e->kind == EVENT_INVOKE)
-        json_object_set_new(s->writers, process,
-                            json_boolean(fields_flag(&e->fields, "mutation")));
-    else if (e->kind == EVENT_OK && json_get_bool(s->writers, process) &&
-             calibration_in_shard(s, e))
-        s->served_ns = e->time_ns;
+    if (s->written_ns != 0 && e->time_ns >= s->written_ns)
+        s->served_ns = s->written_ns;
 }
 
 bool
@@ -106,8 +85,7 @@ calibration_read_history(const char *path, struct calibration *c)
 {
     struct error ignored = {0}; /* it may not exist yet, and is not sealed */
     struct history_reader *reader = history_reader_open(path, &ignored);
-    json_auto_t *writers = json_object();
-    struct calibration_scan s = {.writers = writers,
+    struct calibration_scan s = {.written_ns = service_watch_failover(path),
                                  .failure = c->operator_failure};
     struct event e;
 

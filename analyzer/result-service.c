@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <inttypes.h>
+
+#include "analyzer/result-service.h"
+#include "base/cleanup.h"
+#include "base/compare.h"
+
+#define SCHEMA_OF struct outage_fault
+static const struct schema outage_fault_schema =
+    SCHEMA(MEMBER(id), MEMBER(fault, .never_null = true), MEMBER(nodes));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct result_outage
+const struct schema result_outage_schema =
+    SCHEMA(MEMBER(from_ns), MEMBER(to_ns), MEMBER(starved),
+           MEMBER_LIST(faults, outage_fault_schema));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct downtime
+const struct schema downtime_schema =
+    SCHEMA(MEMBER(id), MEMBER(ns), MEMBER_SPARSE(starved));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct class_downtime
+const struct schema class_downtime_schema =
+    SCHEMA(MEMBER(class, .never_null = true), MEMBER(faults),
+           MEMBER_LIST(times, downtime_schema), MEMBER(median_ns),
+           MEMBER(worst_ns), MEMBER(starved));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct result_service
+const struct schema result_service_schema =
+    SCHEMA(MEMBER(load_ns), MEMBER(outage_count), MEMBER(outage_ns),
+           MEMBER_LIST(classes, class_downtime_schema),
+           MEMBER_LIST(outages, result_outage_schema), MEMBER(calm_requests),
+           MEMBER(calm_failures), MEMBER(calm_error),
+           MEMBER_SPARSE(backlog_stall_ns), MEMBER_SPARSE(ticks),
+           MEMBER_SPARSE(ticks_expected), MEMBER_SPARSE(tick_gap_ns));
+#undef SCHEMA_OF
+
+void
+class_downtime_sum_up(struct class_downtime *c)
+{
+    size_t count = c->times.count;
+    CLEANUP_FREE int64_t *ns = xcalloc(count + 1, sizeof(*ns));
+
+    c->median_ns = c->worst_ns = 0;
+    c->starved = false;
+    if (count == 0)
+        return;
+    for (size_t i = 0; i < count; i++) {
+        ns[i] = c->times.items[i]->ns;
+        c->starved |= c->times.items[i]->starved;
+    }
+    qsort(ns, count, sizeof(*ns), compare_i64);
+    c->median_ns = (ns[(count - 1) / 2] + ns[count / 2]) / 2;
+    c->worst_ns = ns[count - 1];
+}
+
+void
+class_downtime_put(struct buf *out, const struct class_downtime *c)
+{
+    if (c->times.count == 0)
+        buf_puts(out, "none (");
+    else if (c->times.count == 1)
+        buf_printf(out, "%.1f s (1 of ", (double)c->worst_ns / 1e9);
+    else
+        buf_printf(out, "median %.1f s, worst %.1f s (%zu of ",
+                   (double)c->median_ns / 1e9, (double)c->worst_ns / 1e9,
+                   c->times.count);
+    buf_printf(out, "%" PRId64 " fault%s%s)", c->faults,
+               c->faults == 1 ? "" : "s", c->starved ? ", starved host" : "");
+}
+
+void
+result_service_put_failures(struct buf *out, const struct result_service *s)
+{
+    double percent;
+
+    if (s->calm_requests == 0) {
+        buf_puts(out, "no request was sent outside faults");
+        return;
+    }
+    if (s->calm_failures == 0) {
+        buf_printf(out, "none of %" PRId64 " requests failed outside faults",
+                   s->calm_requests);
+        return;
+    }
+    percent = 100 * (double)s->calm_failures / (double)s->calm_requests;
+    buf_printf(out,
+               "%" PRId64 " of %" PRId64
+               " requests (%.*f %%) failed outside faults",
+               s->calm_failures, s->calm_requests,
+               (percent < 10) + (percent < 0.1), percent);
+    if (s->calm_error != NULL)
+        buf_printf(out, ", most often with %s", s->calm_error);
+}
+
+void
+result_service_put_jobs(struct buf *out, const char *before,
+                        const struct result_service *s)
+{
+    if (s->backlog_stall_ns > 0)
+        buf_printf(out, "%sthe backlog stalled for at most %.1f s", before,
+                   (double)s->backlog_stall_ns / 1e9);
+    if (s->ticks_expected > 0)
+        buf_printf(
+            out,
+            "%s%" PRId64 " of %" PRId64 " ticks came, at most %.1f s apart",
+            before, s->ticks, s->ticks_expected, (double)s->tick_gap_ns / 1e9);
+}
+
+void
+result_outage_put(struct buf *out, const struct result_outage *o)
+{
+    const char *before = ", under ";
+
+    buf_printf(out, "%.1f s at %.1f s", (double)(o->to_ns - o->from_ns) / 1e9,
+               (double)o->from_ns / 1e9);
+    FOR_EACH (f, o->faults) {
+        buf_printf(out, "%s%s", before, f->fault);
+        for (size_t i = 0; i < f->nodes.count; i++)
+            buf_printf(out, "%s%s", i == 0 ? " of " : ", ", f->nodes.items[i]);
+        before = " and ";
+    }
+    if (o->faults.count == 0)
+        buf_puts(out, ", under no fault");
+    if (o->starved)
+        buf_puts(out, ", on a starved host");
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What the timeline of service says about a history that is still growing. A
+ * history that cannot be read is empty.
+ *
+ * Threads: calls are independent of each other.
+ */
+#ifndef ORDEAL_ANALYZER_SERVICE_WATCH_H
+#define ORDEAL_ANALYZER_SERVICE_WATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Returns when a write was first acknowledged that began under the first fault,
+ * in that fault's shard. Returns 0 if none was before its heal. */
+int64_t service_watch_failover(const char *history);
+
+/* Returns whether something that has worked is failing since the last fault,
+ * and still has some of its recovery time. */
+bool service_watch_is_recovering(const char *history);
+
+#endif

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Finds the gaps of a backlog and of a schedule. Each lies between two calls:
+ * what never runs again is lost, or stopped, which other rules decide.
+ *
+ * Workers may back off for any time after a job was refused again and again, so
+ * no gap begins with such a call.
+ */
+#include "config.h"
+
+#include "analyzer/table/jobs.h"
+#include "analyzer/table/service.h"
+
+/* Returns for each call when the oldest job was accepted whose first call is
+ * this or a later one. The caller frees. */
+static int64_t *
+jobs_list_oldest(struct service_timeline *s)
+{
+    const struct table *t = s->table;
+    const struct jobs *j = t->jobs;
+    int64_t *oldest = xcalloc(j->call_count + 1ul, sizeof(*oldest));
+
+    oldest[j->call_count] = s->shortest_wait_ns = SERVICE_TIME_MAX;
+    for (uint32_t i = j->call_count; i-- > 0;) {
+        const struct job_call *c = &j->calls[i];
+        int64_t accepted_ns;
+
+        oldest[i] = oldest[i + 1];
+        if (t->outline || c->job == TABLE_NONE ||
+            j->items[c->job].first_call != i ||
+            j->items[c->job].accepted == TABLE_NONE)
+            continue;
+        accepted_ns = service_time(t, j->items[c->job].accepted);
+        oldest[i] = MIN(oldest[i], accepted_ns);
+        s->shortest_wait_ns =
+            MIN(s->shortest_wait_ns,
+                MAX(service_time(t, c->begin) - accepted_ns, 0));
+    }
+    return oldest;
+}
+
+void
+service_find_job_gaps(struct service_timeline *s)
+{
+    const struct table *t = s->table;
+    const struct jobs *j = t->jobs;
+    CLEANUP_FREE int64_t *oldest = jobs_list_oldest(s);
+    /* Since when jobs, and ticks, have made no call. */
+    struct service_gap idle[2] = {0};
+
+    for (uint32_t i = 0; i < j->call_count; i++) {
+        const struct job_call *c = &j->calls[i];
+        const struct job_record *job =
+            c->job == TABLE_NONE ? NULL : &j->items[c->job];
+        bool is_tick = job != NULL && job->is_tick;
+        struct service_gap *since = &idle[is_tick], gap = *since;
+
+        if (job == NULL)
+            continue;
+        gap.to_ns = service_time(t, c->begin);
+        gap.from_ns = MAX(gap.from_ns, is_tick ? s->from_ns : oldest[i]);
+        if (gap.worked && (is_tick || service_gap_ns(&gap) >= s->least_ns))
+            service_gaps_add(is_tick ? &s->schedule : &s->backlog, gap);
+        s->ticks += is_tick && job->first_call == i &&
+                    gap.to_ns >= s->from_ns && gap.to_ns < s->to_ns;
+        since->worked = !job_call_failed(c) || job->refusals <= 1;
+        since->from_ns =
+            MAX(since->from_ns,
+                c->end == TABLE_NONE ? gap.to_ns : service_time(t, c->end));
+    }
+}

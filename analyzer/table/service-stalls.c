@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Weighs the evidence that a lane did not serve. */
+#include "config.h"
+
+#include <math.h>
+
+#include "analyzer/table/errors.h"
+#include "analyzer/table/service.h"
+#include "base/compare.h"
+#include "base/json-get.h"
+
+/* So many failures in a row, which chance explains less often than this. */
+#define STALLS_FAILURES_MIN 5
+#define STALLS_CHANCE_MAX 1e-9
+/* A request that has waited so long is not merely under way. */
+#define STALLS_WAIT_NS NS_PER_S
+
+bool
+service_failed(const struct service_timeline *s, uint32_t attempt)
+{
+    const struct table *t = s->table;
+    const struct service_request *r = &s->requests[attempt];
+
+    if (r->reply < REPLY_REDIRECTED ||
+        t->attempts.complete[attempt] == TABLE_NONE)
+        return false;
+    if (!s->functions[r->function].contended)
+        return true;
+    /* A lock that is held has no other way to say so. */
+    return r->reply == REPLY_FAILED && !errors_is_refusal(t, attempt) &&
+           !(t->attempts.outcome[attempt] == OUTCOME_FAIL &&
+             strncmp(t->names[t->attempts.error[attempt]], "http_503", 8) == 0);
+}
+
+bool
+service_lane_is_owed(const struct service_timeline *s,
+                     const struct service_lane *lane)
+{
+    /* One execution of a test command may take any time, on any node. */
+    if (json_get_is(s->table->meta, "own", "command"))
+        return false;
+    return lane->kind != LANE_NODE ||
+           (s->functions[lane->function].shared >> lane->node & 1);
+}
+
+/* Returns whether the lane's node may refuse the attempt as a follower. */
+static bool
+stalls_asks_follower(const struct service_timeline *s,
+                     const struct service_lane *lane, uint32_t attempt)
+{
+    const struct service_request *r = &s->requests[attempt];
+
+    return lane->kind == LANE_NODE &&
+           (r->reply == REPLY_REDIRECTED ||
+            (r->writes && s->table->promises.primary &&
+             s->table->attempts.outcome[attempt] == OUTCOME_FAIL));
+}
+
+/*
+ * A request that is sent and fails shows an outage up to its sending. One that
+ * only waits may have lost its connection, so it takes a second one.
+ */
+struct service_stall
+service_measure(const struct service_timeline *s,
+                const struct service_lane *lane, const struct service_gap *span)
+{
+    const struct table *t = s->table;
+    const struct attempts *a = &t->attempts;
+    struct service_stall stall = {0};
+    int64_t longest_ns = 0;
+    uint32_t at =
+        LOWER_BOUND(s->end, i, service_time(t, a->invoke[i]) < span->from_ns);
+
+    for (; at < s->end && service_time(t, a->invoke[at]) < span->to_ns; at++) {
+        int64_t sent_ns = service_time(t, a->invoke[at]);
+        int64_t ended_ns = service_time(t, a->complete[at]);
+        int64_t waited_ns = MIN(ended_ns, span->to_ns) - sent_ns;
+        bool waits = !s->functions[s->requests[at].function].contended &&
+                     waited_ns >= MAX(STALLS_WAIT_NS, s->least_ns);
+
+        if (!service_lane_has(s, lane, at) ||
+            !(waits || (ended_ns <= span->to_ns && service_failed(s, at) &&
+                        !stalls_asks_follower(s, lane, at))))
+            continue;
+        stall.first = stall.unserved == 0 ? at : stall.first;
+        stall.last = at;
+        stall.unserved++;
+        stall.proven_ns = MAX(stall.proven_ns, sent_ns - span->from_ns);
+        if (waits) {
+            stall.proven_ns = MAX(stall.proven_ns, MIN(waited_ns, longest_ns));
+            longest_ns = MAX(longest_ns, waited_ns);
+        }
+    }
+    return stall;
+}
+
+/* The share of successes that a failure follows is the chance of a failure, if
+ * they are independent. An outage counts only once in it. */
+bool
+service_is_significant(const struct service_lane *lane, uint32_t failures)
+{
+    double chance = (lane->breaks + 1.0) / (lane->served + 2.0);
+
+    return failures >= STALLS_FAILURES_MIN &&
+           pow(chance, failures) < STALLS_CHANCE_MAX;
+}
