@@ -100,6 +100,8 @@ enum anomaly {
     FOUND_NO_RECOVERY,
     FOUND_NO_PROGRESS,
     FOUND_NO_PROGRESS_ON_NODE,
+    FOUND_UPGRADE_OUTAGE,
+    FOUND_STALLED_BACKLOG,
     /* Further rules of those checkers. */
     FOUND_EFFECT_TWICE,
     FOUND_EFFECT_MISSING,

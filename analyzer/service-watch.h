@@ -16,7 +16,7 @@
 int64_t service_watch_failover(const char *history);
 
 /* Returns whether something that has worked is failing since the last fault,
- * and still has some of its recovery time. */
+ * and nothing has been failing for longer than the recovery time. */
 bool service_watch_is_recovering(const char *history);
 
 #endif

@@ -4,6 +4,10 @@
  * of the plan and the end of the window move back while a slow restart lasts,
  * just far enough that the node serves for a moment before the next fault.
  *
+ * After a step of an upgrade, each further fault also waits until the clients
+ * are served again, as an operator would. Otherwise the next step would replace
+ * a broken node before its recovery time is over.
+ *
  * Failure modes: after a restart that exceeds the system's recovery time, the
  * plan waits for none. The checkers decide about that node. A VM also gets
  * the time that its provider allows for a boot.
@@ -12,6 +16,7 @@
 
 #include <sys/param.h>
 
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
@@ -53,6 +58,8 @@ nemesis_pace_measure(struct nemesis *n, const struct nemesis_active *a)
     n->restarting = a->fault.targets & ~a->fault.exited;
     n->restarting_machine = pace_reboots_machine(a);
     n->restarting_since_ns = a->heal_ns;
+    n->has_stepped |= fault_has(a->entry->ops->name, FAULT_CHANGES_BUILD) &&
+                      fault_has(a->entry->ops->name, FAULT_STOPS);
 }
 
 /* Whether the heal is overdue because the operator is restarting nodes. */
@@ -177,8 +184,8 @@ pace_count_starts(const struct nemesis *n)
     return 1 + crashes;
 }
 
-int64_t
-nemesis_pace(struct nemesis *n)
+static int64_t
+pace_await_restart(struct nemesis *n)
 {
     bool healing = pace_follow_faults(n);
     int64_t since_ns, took_ns;
@@ -204,4 +211,48 @@ nemesis_pace(struct nemesis *n)
     else
         pace_postpone(n);
     return nemesis_now_ns(n) + PACE_POLL_NS;
+}
+
+/* Starvation extends the recovery time, to at most twice its length. After a
+ * wait in vain, the plan waits no more. */
+static int64_t
+pace_await_service(struct nemesis *n)
+{
+    int64_t now_ns = nemesis_now_ns(n), next_ns, waited_ns;
+    bool recovering;
+
+    if (!n->has_stepped || n->options.is_recovering == NULL ||
+        n->options.await_restarts_ns == 0)
+        return INT64_MAX;
+    for (unsigned i = 0; i < n->active_count; i++)
+        if (!n->active[i]->gone)
+            return INT64_MAX;
+    next_ns = pace_next_fault_ns(n, now_ns);
+    if (next_ns == INT64_MAX || next_ns == n->served_for_ns)
+        return INT64_MAX;
+    if (now_ns < next_ns - PACE_POLL_NS)
+        return next_ns - PACE_POLL_NS;
+    pthread_mutex_unlock(&n->state);
+    recovering = n->options.is_recovering(n->options.recovering_ctx);
+    pthread_mutex_lock(&n->state);
+    n->recovering_ns = n->recovering_ns ?: now_ns;
+    waited_ns = now_ns - n->recovering_ns;
+    if (recovering &&
+        waited_ns < 2 * (n->options.await_restarts_ns + PACE_SERVE_NS)) {
+        pace_postpone(n);
+        return nemesis_now_ns(n) + PACE_SERVE_NS - PACE_POLL_NS;
+    }
+    if (waited_ns > n->options.await_restarts_ns)
+        n->options.is_recovering = NULL;
+    n->recovering_ns = 0;
+    n->served_for_ns = next_ns;
+    return INT64_MAX;
+}
+
+int64_t
+nemesis_pace(struct nemesis *n)
+{
+    int64_t next_ns = pace_await_restart(n);
+
+    return nemesis_min(next_ns, pace_await_service(n));
 }

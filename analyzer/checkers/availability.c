@@ -5,14 +5,15 @@
  * "stuck"), and the final reads are answered (note "unread"), and each key
  * and function works again (note "outage"), and no idempotency key stays in
  * progress (note "unresolved"). The driver writes these notes only after every
- * heal is proven, so a failure is the system's.
+ * heal is proven, so a failure is the system's. runtime/outages.c has the
+ * rules for the time before.
  *
  * quorum_liveness: writes succeed on a connected majority while the faults on
  * the other nodes stay active (note "quorum").
  */
 #include "config.h"
 
-#include "analyzer/checkers/checker.h"
+#include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/table/errors.h"
 
 enum { STUCK_REPLICA, NO_READS, PARTIAL_OUTAGE, STUCK_KEY };
@@ -216,6 +217,7 @@ availability_check(struct checker_run *run)
         }
         for (uint32_t i = 0; i < run->table->remark_count; i++)
             availability_check_reads(run, &run->table->remarks[i]);
+        outages_check(run, FOUND_OWN(PARTIAL_OUTAGE));
         if (run->finding.verdict == VERDICT_INVALID)
             string_set(&run->finding.entry.reason, run->finding.text);
         return;
@@ -265,7 +267,8 @@ availability_count(struct opportunities *o, enum property p)
 
 const struct checker_ops checker_availability_ops = {
     .name = "availability",
-    .description = "all nodes serve and writes succeed after the last heal",
+    .description =
+        "all nodes serve and writes succeed while no fault is active",
     .anomaly = FOUND_NO_PROGRESS,
     .model = CHECKER_EVERY_MODEL,
     .note = "ready",

@@ -41,6 +41,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/jobs/refused-job.c \
 	%D%/jobs/rules.h \
 	%D%/jobs/schedule.c \
+	%D%/jobs/stalls.c \
 	%D%/jobs/witness.c \
 	%D%/judge-read.c %D%/judge-read.h \
 	%D%/lost-write.c \
@@ -66,6 +67,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/runtime/replica-repair.c \
 	%D%/runtime/fatal-log.c \
 	%D%/runtime/host.c \
+	%D%/runtime/outages.c \
 	%D%/runtime/runtime.h \
 	%D%/runtime/sdk-assertions.c \
 	%D%/stale-holder.c \

@@ -91,6 +91,15 @@ upgrade_count_without_reads(struct opportunities *o)
         upgrade_count_responses(o);
 }
 
+static void
+upgrade_discard_hurried(struct opportunities *o)
+{
+    opportunities_discard(o, PROPERTY_UPGRADE);
+    opportunities_explain(
+        o, PROPERTY_UPGRADE, "set 'await_restarts', or leave more time",
+        "a node failed all requests of a function from one step to the next");
+}
+
 void
 opportunities_count_upgrade(struct opportunities *o)
 {
@@ -116,6 +125,8 @@ opportunities_count_upgrade(struct opportunities *o)
     else if (o->upgrade_done == 0)
         opportunities_explain(o, PROPERTY_UPGRADE, "upgrade all nodes",
                               "not all nodes served on the candidate");
+    else if (o->upgrade_hurried)
+        upgrade_discard_hurried(o);
     else if (!writes->listed)
         upgrade_count_without_reads(o);
 }

@@ -53,6 +53,8 @@ struct opportunities {
     /* The events at which the first node left the previous release, and the
      * last got the candidate. Both are 0 without a complete upgrade. */
     uint32_t upgrade_begun, upgrade_done;
+    /* The next step of an upgrade came while a node was still failing. */
+    bool upgrade_hurried;
     struct property_count of[PROPERTY_COUNT];
     /* Is called for each opportunity among the calls. Optional. */
     void (*visit)(void *arg, const struct opportunity *one);

@@ -195,7 +195,8 @@ service_starved_ns(const struct service_timeline *s, int64_t from_ns,
     int64_t ns = 0;
 
     for (size_t i = service_gaps_after(all, from_ns);
-         i < all->count && all->items[i].from_ns < to_ns; i++)
+         from_ns < to_ns && i < all->count && all->items[i].from_ns < to_ns;
+         i++)
         ns += MIN(all->items[i].to_ns, to_ns) -
               MAX(all->items[i].from_ns, from_ns);
     return ns;

@@ -37,24 +37,20 @@ service_watch_failover(const char *history)
     return first == f->healed.event ? 0 : table_time(t, first);
 }
 
-/* Returns the stall that the lane is in, or one without requests. */
-static struct service_stall
-watch_measure(const struct service_timeline *s, const struct service_lane *lane,
-              const struct service_gap *calm)
+/* Returns the gap that the lane is in, if it owes service; or NULL. */
+static const struct service_gap *
+watch_find_gap(const struct service_timeline *s,
+               const struct service_lane *lane)
 {
     const struct service_gap *gap;
-    struct service_gap span;
-    struct service_stall stall;
 
     if (lane->gaps.count == 0 || !service_lane_is_owed(s, lane))
-        return (struct service_stall){0};
+        return NULL;
     gap = &lane->gaps.items[lane->gaps.count - 1];
-    if (gap->ended || !gap->worked || s->to_ns - gap->to_ns > WATCH_SILENCE_NS)
-        return (struct service_stall){0};
-    span = service_overlap(gap, calm);
-    stall = service_measure(s, lane, &span);
-    stall.proven_ns -= service_starved_ns(s, span.from_ns, span.to_ns);
-    return stall;
+    return gap->ended || !gap->worked ||
+                   s->to_ns - gap->to_ns > WATCH_SILENCE_NS
+               ? NULL
+               : gap;
 }
 
 bool
@@ -64,16 +60,23 @@ service_watch_is_recovering(const char *history)
     struct table *t = outline_read(history, false, &(struct error){0});
     CLEANUP(service_timeline_free_p)
     struct service_timeline *s = service_timeline_new(t);
-    const struct service_gap *calm = service_gap_at(&s->calm, s->to_ns - 1);
     bool recovering = false;
 
-    for (uint32_t i = 0; calm != NULL && i < s->lane_count; i++) {
-        struct service_stall stall = watch_measure(s, &s->lanes[i], calm);
+    for (uint32_t l = 0; l < s->lane_count; l++) {
+        const struct service_lane *lane = &s->lanes[l];
+        const struct service_gap *gap = watch_find_gap(s, lane);
 
-        if (stall.proven_ns > s->recovery_ns &&
-            service_is_significant(&s->lanes[i], stall.unserved))
-            return false;
-        recovering |= stall.unserved > 0;
+        for (size_t i = 0; gap != NULL && i < s->calm.count; i++) {
+            struct service_gap span = service_overlap(gap, &s->calm.items[i]);
+            struct service_stall stall = service_measure(s, lane, &span);
+
+            stall.proven_ns -= service_starved_ns(s, span.from_ns, span.to_ns);
+            if (stall.proven_ns > s->recovery_ns &&
+                service_is_significant(lane, stall.unserved))
+                return false;
+            recovering |=
+                stall.unserved > 0 && s->calm.items[i].to_ns >= s->to_ns;
+        }
     }
     return recovering;
 }

@@ -204,7 +204,8 @@ static bool
 witness_is_stall(const struct diagnosis *d)
 {
     return d->found == FOUND_NO_PROGRESS ||
-           d->found == FOUND_NO_PROGRESS_ON_NODE;
+           d->found == FOUND_NO_PROGRESS_ON_NODE ||
+           json_object_get(d->checker, "stall") != NULL;
 }
 
 /* Returns the only node that the note of an outage lists, or else the only one
@@ -306,13 +307,32 @@ witness_notes(struct inquiry *q, struct witness *w, struct diagnosis *d)
                   json_get_int(note, "time"));
 }
 
+/* The requests in the witness of a stall are only samples of it. */
+static bool
+witness_stall(struct inquiry *q, struct diagnosis *d)
+{
+    const json_t *stall = json_object_get(d->checker, "stall");
+    const char *node = json_get_string(stall, "node");
+
+    if (stall == NULL)
+        return false;
+    d->node = node == NULL ? NULL : arena_strdup(&q->arena, node);
+    d->time_ns = json_get_int(stall, "since_ns");
+    d->event = json_integer_value(
+        json_array_get(json_get_path(d->checker, "witness", "events"), 0));
+    blame_between(
+        q, d, d->time_ns,
+        json_get_int(json_object_get(d->checker, "timed"), "from_ns"));
+    return true;
+}
+
 void
 diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
 {
     json_auto_t *notes = json_array(), *unreachable = json_object();
     struct witness w = {.notes = notes, .unreachable = unreachable};
 
-    if (!witness_operations(q, d))
+    if (!witness_stall(q, d) && !witness_operations(q, d))
         witness_notes(q, &w, d);
     if (d->node != NULL && d->node[0] == '\0')
         d->node = NULL;

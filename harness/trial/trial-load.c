@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "analyzer/service-watch.h"
 #include "base/json-get.h"
 #include "base/keys/keys.h"
 #include "base/log.h"
@@ -261,6 +262,15 @@ trial_end_window(void *ctx)
     atomic_store(&((struct trial *)ctx)->window_ended, true);
 }
 
+static bool
+trial_is_recovering(void *ctx)
+{
+    for (const struct trial *m = ctx; m != NULL; m = m->next)
+        if (service_watch_is_recovering(m->records.history_path))
+            return true;
+    return false;
+}
+
 void
 trial_open_nemesis(struct trial *t, struct nemesis_options options)
 {
@@ -287,6 +297,8 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
     options.skipped_points = t->spec.scenario->skip_crash_points;
     if (t->spec.scenario->await_restarts)
         options.await_restarts_ns = trial_recovery_ns(t);
+    options.is_recovering = trial_is_recovering;
+    options.recovering_ctx = t;
     options.journal = t->records.journal;
     options.history = t->records.history;
     options.faults = t->records.faults_file;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
+#include "analyzer/promises.h"
 #include "analyzer/workloads.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -146,6 +147,10 @@ trial_history_meta(const struct trial *t)
     if (json_object_size(limits) > 0)
         json_object_set(meta, "limits", limits);
     json_decref(limits);
+    /* In a session by hand, a user may stop a daemon without any record. */
+    if (!t->spec.manual || t->spec.scenario->steps != NULL)
+        json_object_set_new(meta, PROMISES_RECOVERY,
+                            json_integer(trial_recovery_ns(t)));
     trial_add_downstream_meta(t, meta);
     trial_add_services_meta(t, meta);
     trial_add_own_meta(t, meta);

@@ -69,7 +69,7 @@ class Description:
             return store | {"helper": "data-in-helper" in self.draw}
         own = "{address} " if part == "node" else ""
         role: Json = {"start": f"{START} {part} {own}{stores}"}
-        if "upgrade" in self.draw:
+        if "upgrade" in self.draw or "rolling-upgrade" in self.draw:
             role["previous"] = {"start": f"export RELEASE=1; {role['start']}"}
         if part == self.front:
             role["ports"] = [CLIENT_PORT]

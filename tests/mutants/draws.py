@@ -67,7 +67,9 @@ def from_seed(mode: str, seed: int) -> Draw:
     def choose(items: dict[str, Json]) -> str:
         return rng.choices(list(items), [one.get("weight", 1) for one in items.values()])[0]
 
-    bug = choose(BUGS) if rng.randrange(100) < BUG_PERCENT[mode] else NO_BUG
+    possible = {name: one for name, one in BUGS.items()
+                if mode == "run" or "run" not in one.get("requires", [])}
+    bug = choose(possible) if rng.randrange(100) < BUG_PERCENT[mode] else NO_BUG
     while True:
         shape = choose(SHAPES)
         first = rng.choice(SHAPES[shape].get("endpoints", ENDPOINTS) if bug == NO_BUG

@@ -128,6 +128,21 @@ features:
     excludes: [long-drain, graceful-restarts, no-faults, upgrade]
     steps: [{load: 30}, {fault: kill, target: all, after: 6s}, {heal: kill, after: 1s}, {load: none, after: 4s}]
     holds: [progress, linearizable, lost_job, unique_ids, double_allocation, mutual_exclusion]
+  rolling-upgrade:
+    percent: 30
+    requires: [run, proxy, two-gateways]
+    excludes: [long-drain, graceful-restarts, no-faults, upgrade, orders]
+    system: {recovery_s: 6}
+    options: [--nemesis, rolling-upgrade]
+  # A calm time that outlasts the recovery time comes before a restart, and another after it.
+  calm-window:
+    percent: 6
+    requires: [run, [single, outbox]]
+    excludes: [long-drain, graceful-restarts, no-faults, upgrade, saved-steps, slow-store, warm-up]
+    system: {recovery_s: 5}
+    steps: [{load: 30}, {fault: kill, target: all, after: 12s}, {heal: kill, after: 300ms}, {load: none, after: 6s}]
+  short-stall: {percent: 50, requires: [calm-window]}
+  slow-recovery: {percent: 50, requires: [calm-window]}
   key-ttl: {percent: 15, requires: [remembers], system: {remembers: {for: 6s}}}
   key-locks: {percent: 30, requires: [remembers], system: {protocol: {in_progress: [425]}}}
   short-ttl:
@@ -314,6 +329,23 @@ bugs:
     breaks: progress
     trigger: restart
     excludes: [replicas]
+  writes-stall-until-restart:
+    does: Soon after its first start, a store takes no more writes. A restart cures that.
+    endpoints: [register, set, counter]
+    breaks: progress
+    requires: [run, calm-window]
+  workers-stall-until-restart:
+    does: Soon after their first start, the workers take no more jobs. A restart cures that.
+    endpoints: [jobs]
+    breaks: progress
+    requires: [run, calm-window]
+    excludes: [delayed-jobs, at-most-once]
+  migration-breaks-old-release:
+    does: Once an upgraded gateway has used the store, all requests of the previous release fail.
+    endpoints: [register, set, counter]
+    breaks: progress
+    requires: [run, two-gateways, rolling-upgrade]
+    excludes: [data-in-side-service]
   cas-unconditional: {trigger: request to refuse}
   cas-race: {}
   lost-update: {}

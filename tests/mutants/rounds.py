@@ -42,14 +42,14 @@ class Result:
 Results = dict[Draw, Result]
 
 
-def write_steps(service: Description, directory: Path) -> Path:
+def write_steps(service: Description, directory: Path, steps: list[object]) -> Path:
     """Writes a scenario like that of 'ordeal save' beside the draw's directory."""
     path = directory.resolve().with_suffix(".yaml")
     path.parent.mkdir(parents=True, exist_ok=True)
     store_json(path, {"id": "steps", "system": str(directory.resolve() / "system"),
                       "nodes": sum(map(len, service.nodes().values())), "window": "12s",
                       "workload": {"name": service.workload, "clients": 8},
-                      "steps": FEATURES["saved-steps"]["steps"]})
+                      "steps": steps})
     return path
 
 
@@ -75,8 +75,8 @@ class Runner:
         """Returns the seconds that Ordeal took."""
         draw, began = service.draw, time.monotonic()
         command = [str(self.ordeal.resolve()), *MODES[draw.mode], "--seed", str(draw.seed)]
-        if "saved-steps" in draw:
-            command[2] = str(write_steps(service, directory))
+        if steps := [step for one in draw.features for step in FEATURES[one].get("steps", [])]:
+            command[2] = str(write_steps(service, directory, steps))
         elif draw.mode == "run":
             command += ["--workload", service.workload, *self.run_options]
             command += [word for one in draw.features for word in FEATURES[one].get("options", [])]

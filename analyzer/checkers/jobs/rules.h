@@ -62,6 +62,12 @@ void repeats_check(struct checker_run *run, const struct causes *causes,
  * again. */
 void repeats_observe_retries(const struct table *t, bool *observed);
 
+/* ---- stalls.c ---- */
+
+/* The first is a rule of availability, and the second one of schedule. */
+void stalls_check_backlog(struct checker_run *run);
+void stalls_check_schedule(struct checker_run *run, enum anomaly stopped);
+
 /* ---- paths.c ---- */
 
 /* Checks the jobs that took effect at more paths than they have steps. */

@@ -102,6 +102,7 @@ schedule_check(struct checker_run *run)
     if (run->table->jobs->promises.every_ns > 0) {
         schedule_check_gaps(run, &causes);
         schedule_check_end(run, &causes);
+        stalls_check_schedule(run, FOUND_OWN(SCHEDULE_STOPPED));
     } else {
         run->opportunities->of[run->property].untested_for = "a stop";
     }

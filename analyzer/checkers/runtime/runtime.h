@@ -86,6 +86,22 @@ bool exits_host_explains(const struct table *t, int64_t to_ns, struct buf *why);
 /* Whether the node's last exit is a crash that the host does not explain. */
 bool exits_last_is_own(const struct table *t, const char *node);
 
+/* ---- outages.c ---- */
+
+struct service_gap;
+
+/* Reports a stall during the load, unless availability has a violation already.
+ * 'partial' is the anomaly of one function or key. */
+void outages_check(struct checker_run *run, enum anomaly partial);
+
+/* Tells a diagnosis since when availability's stall lasted; 'node' may be 0. */
+void outages_locate(struct checker_run *run, int64_t since_ns, uint16_t node);
+
+/* Marks the violation as timed, and withdraws it if it is 'starved': the stall
+ * is short enough without the time in which the host was. */
+void outages_time(struct checker_run *run, const struct service_gap *span,
+                  bool starved);
+
 /* ---- host.c.  When one of these is true, it has appended the measurement. */
 
 /* The host ran out of disk space by then, or the node of 'about' says so just

@@ -9,10 +9,11 @@ from __future__ import annotations
 import json
 from time import monotonic, time
 
+import network
 from machine import Machine, is_read
 from raft import ELECTION_S, HEARTBEAT_S, NOT_LEADER, Raft
 from storage import load_json, replace_file
-from switches import BUG, bug, oddity, planted
+from switches import BUG, FirstStart, bug, log_truth, oddity, planted
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -27,13 +28,17 @@ CHECK_THEN_ACT = {"cas-race": "register_cas", "slot-race": "slots_allocate",
                   "lost-update": "append_txn", "write-skew": "append_txn",
                   "abort-keeps-writes": "append_txn"}
 ID_RANGE = 16
-IN_PROGRESS = 425
+IN_PROGRESS, BROKEN = 425, 500
+STALL_AFTER_S, SHORT_STALL_S = 3, 3.5
 
 
 class Api:
     def __init__(self, raft: Raft) -> None:
         self.raft, self.machine = raft, raft.machine
         self.started_at = monotonic()
+        self.first_start = FirstStart()
+        self.stall = "before"
+        self.release = 1
         self.deadlines: dict[tuple[str, float], float] = {}
         self.cache: dict[Any, Any] = {}  # only bugs use it
         self.last_keys = [one["key"] for one in raft.log.entries if one.get("key")][-1:]
@@ -46,7 +51,10 @@ class Api:
 
     def serve(self, command: Json, reply: Reply) -> None:
         reads = is_read(command)
-        if self.is_stuck(command):
+        self.release = max(self.release, command.get("release", 1))
+        if command.get("release", 2) < self.release and bug("migration-breaks-old-release"):
+            reply(BROKEN, None)
+        elif self.is_stuck(command) or (not reads and self.is_stalled()):
             reply(NOT_LEADER, None)
         elif reads and self.skips_quorum():
             reply(*self.machine.execute(command))
@@ -71,6 +79,18 @@ class Api:
         return self.raft.recovered > 0 and not is_read(command) and (
             (command["args"].get("key", 0) % 2 == 1 and bug("keys-stuck-after-restart"))
             or (command["f"] == "register_cas" and bug("cas-stuck-after-restart")))
+
+    def is_stalled(self) -> bool:
+        if not self.first_start.has_worked(STALL_AFTER_S):
+            return False
+        if self.stall == "before" and oddity("short-stall"):
+            self.set_stall("stalled")
+            network.later(SHORT_STALL_S, lambda: self.set_stall("resumed"))
+        return self.stall == "stalled" or bug("writes-stall-until-restart")
+
+    def set_stall(self, state: str) -> None:
+        self.stall = state
+        log_truth(state)
 
     def expire_reservations(self) -> None:
         """Only the leader keeps deadlines, so by default a TTL starts again after a failover."""

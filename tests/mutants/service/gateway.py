@@ -7,6 +7,7 @@ It calls stores with lines of JSON. A call has an "id" and a "command", and its 
 from __future__ import annotations
 
 import json
+import os
 from time import monotonic
 
 import network
@@ -24,6 +25,7 @@ STORE_PORT = 8082
 BAD_GATEWAY, GATEWAY_TIMEOUT = 502, 504
 TIMEOUT_S = 1.5
 CACHE_S = 2
+RELEASE = int(os.environ.get("RELEASE", 2))
 DEFERRED = ("counter_add", "set_add")
 
 
@@ -72,6 +74,8 @@ class Gateway:
 
     def serve(self, command: Json, reply: Reply) -> None:
         args = command["args"]
+        if oddity("rolling-upgrade"):
+            command = command | {"release": RELEASE}
         shard = self.shards[args.get("key", args.get("resource", args.get("lock", 0)))
                             % len(self.shards)]
         if self.defers and command["f"] in DEFERRED:

@@ -7,7 +7,7 @@ import os
 from time import monotonic
 
 import network
-from switches import bug, oddity
+from switches import FirstStart, bug, oddity
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 LEASE_S = 2
 DELAY_S = 1.5 * oddity("delayed-jobs")
 POLL_S = 0.1
+STALL_AFTER_S = 1
 BATCH = 4 if oddity("job-batches") else 1  # a batch fails as a whole
 STEPS = ("charge", "receipt")[:1 + oddity("two-steps")]
 
@@ -85,8 +86,8 @@ def post(step: str, job: Json, then: Callable[[int], None]) -> None:
 class Caller:
     """One slot of a worker."""
 
-    def __init__(self, store: Callable[[Json, Reply], None]) -> None:
-        self.store = store
+    def __init__(self, store: Callable[[Json, Reply], None], first_start: FirstStart) -> None:
+        self.store, self.first_start = store, first_start
         self.poll()
 
     def ask(self, function: str, reply: Reply, **args: Any) -> None:
@@ -98,6 +99,8 @@ class Caller:
     def claim(self, status: int, due: Any) -> None:
         if status != 200 or not due:
             return network.later(POLL_S, self.poll)
+        if self.first_start.has_worked(STALL_AFTER_S) and bug("workers-stall-until-restart"):
+            return
         self.ask("jobs_claim", self.begin)
 
     def begin(self, status: int, batch: Any) -> None:

@@ -23,7 +23,7 @@ from network import Connection
 from outbox import Caller
 from raft import Raft
 from storage import sync_directory
-from switches import Handling, bug, oddity
+from switches import FirstStart, Handling, bug, oddity
 from web import Web, one_in
 from worker import Worker
 
@@ -105,8 +105,9 @@ def main(data: str, part: str, *addresses: str) -> None:
     if part == "worker":
         Worker(*addresses)
     elif part == "caller":
+        first_start = FirstStart()
         for _ in range(CALLER_SLOTS):
-            Caller(Upstream(*addresses).call)
+            Caller(Upstream(*addresses).call, first_start)
     elif part != "store":
         web = Web(store or Gateway(list(addresses), defers=part == "api"))
     while True:

@@ -36,7 +36,7 @@ class Handling:
 
 
 def log_truth(event: str) -> None:
-    if BUG == "none" or not TRUTH:
+    if (BUG == "none" and event == "executed") or not TRUTH:
         return
     record = {"event": event, "time_ns": time.monotonic_ns(), "node": socket.gethostname(),
               "function": commands[-1].get("f"), "operation": commands[-1].get("operation"),
@@ -58,6 +58,21 @@ def bug(name: str) -> bool:
         return False
     log_truth("acted")
     return True
+
+
+class FirstStart:
+    """Knows whether the process is the first on its data, and for how long it has worked."""
+
+    def __init__(self) -> None:
+        self.is_first = not os.path.exists("started")
+        self.since = 0.0
+        if oddity("calm-window"):
+            open("started", "w").close()
+
+    def has_worked(self, seconds: float) -> bool:
+        """The first call starts the clock."""
+        self.since = self.since or time.monotonic()
+        return self.is_first and time.monotonic() >= self.since + seconds
 
 
 def oddity(name: str) -> bool:

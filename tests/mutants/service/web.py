@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 CLIENT_PORT = 8080
 THROTTLED, UNAVAILABLE = 429, 503
-WARM_UP_S = 2
+WARM_UP_S = 2 * oddity("warm-up") + 3.5 * oddity("slow-recovery")
 
 
 def one_in(count: int) -> bool:
@@ -45,7 +45,7 @@ def open_access_log() -> int | None:
 class Web:
     def __init__(self, backend: Gateway | Store) -> None:
         self.backend, self.styles = backend, Styles(self.serve)
-        self.serves_from = monotonic() + WARM_UP_S * oddity("warm-up")
+        self.serves_from = monotonic() + WARM_UP_S
         self.access_log = open_access_log()
         network.listen(CLIENT_PORT, self.parse_request)
 

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A backlog or a schedule does not stall for longer than a lease and the
+ * recovery time (table/service.h), even if a later restart revives it.
+ */
+#include "config.h"
+
+#include "analyzer/checkers/jobs/rules.h"
+#include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/table/service.h"
+#include "base/compare.h"
+
+struct stall {
+    const struct service_gap *gap; /* NULL: none was found */
+    struct service_gap span;
+    bool starved;
+};
+
+/* Returns by when a call was due in a span, or SERVICE_TIME_MAX. */
+typedef int64_t stall_deadline(const struct service_timeline *s,
+                               const struct service_gap *span);
+
+static uint32_t
+stalls_first_call(const struct table *t, int64_t time_ns)
+{
+    const struct jobs *j = t->jobs;
+
+    return LOWER_BOUND(j->call_count, i,
+                       service_time(t, j->calls[i].begin) < time_ns);
+}
+
+static int64_t
+stalls_patience_ns(const struct service_timeline *s)
+{
+    return service_clamp(s->recovery_ns +
+                         service_clamp(s->table->jobs->promises.lease_ns));
+}
+
+/* Returns the first stall, and if possible one that starvation cannot explain.
+ */
+static struct stall
+stalls_search(const struct service_timeline *s, const struct service_gaps *gaps,
+              stall_deadline *deadline)
+{
+    const struct service_gaps *calm = &s->calm_nodes;
+    struct stall best = {0};
+
+    for (size_t g = 0; g < gaps->count; g++) {
+        struct stall one = {.gap = &gaps->items[g]};
+
+        for (size_t i = service_gaps_after(calm, one.gap->from_ns);
+             i < calm->count && calm->items[i].from_ns < one.gap->to_ns; i++) {
+            int64_t late_ns;
+
+            one.span = service_overlap(one.gap, &calm->items[i]);
+            if (service_gap_ns(&one.span) <= stalls_patience_ns(s) ||
+                (late_ns = one.span.to_ns - deadline(s, &one.span)) <= 0)
+                continue;
+            one.starved = late_ns <= service_starved_ns(s, one.span.from_ns,
+                                                        one.span.to_ns);
+            if (!one.starved)
+                return one;
+            best = best.gap == NULL ? one : best;
+        }
+    }
+    return best;
+}
+
+/* ---- the backlog ---- */
+
+/* Counts the jobs that were accepted by a time and first ran after the span. */
+static uint32_t
+stalls_count_waiting(const struct table *t, const struct service_gap *span,
+                     int64_t by_ns, uint32_t *ret_first)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < t->jobs->count; i++) {
+        const struct job_record *job = &t->jobs->items[i];
+
+        if (job->accepted != TABLE_NONE && job->first_call != TABLE_NONE &&
+            service_time(t, job->accepted) <= by_ns &&
+            service_time(t, t->jobs->calls[job->first_call].begin) >=
+                span->to_ns &&
+            count++ == 0)
+            *ret_first = i;
+    }
+    return count;
+}
+
+/* A system may delay all its jobs, or a few of them for any time. */
+static int64_t
+stalls_backlog_deadline(const struct service_timeline *s,
+                        const struct service_gap *span)
+{
+    int64_t patience_ns = stalls_patience_ns(s) + s->shortest_wait_ns;
+    uint32_t first;
+
+    return stalls_count_waiting(s->table, span, span->to_ns - patience_ns,
+                                &first) < LOST_STOPPED_JOBS
+               ? SERVICE_TIME_MAX
+               : span->from_ns + patience_ns;
+}
+
+void
+stalls_check_backlog(struct checker_run *run)
+{
+    const struct table *t = run->table;
+    struct stall stall = stalls_search(run->service, &run->service->backlog,
+                                       stalls_backlog_deadline);
+    uint32_t first = 0, waiting;
+
+    if (stall.gap == NULL)
+        return;
+    waiting = stalls_count_waiting(t, &stall.span, stall.span.to_ns, &first);
+    run->finding.anomaly = FOUND_STALLED_BACKLOG;
+    checker_violation(
+        run,
+        "no worker made a call for %.0f s from %.1f s on, with "
+        "no fault active on a node, while %u accepted jobs "
+        "waited. The first, %s, ran at %.1f s",
+        (double)service_gap_ns(&stall.span) / 1e9,
+        (double)stall.span.from_ns / 1e9, waiting, jobs_name(t->jobs, first).s,
+        causes_time(t, t->jobs->calls[t->jobs->items[first].first_call].begin));
+    witness_event(run, t->jobs->items[first].accepted);
+    witness_event(run, t->jobs->calls[t->jobs->items[first].first_call].begin);
+    outages_locate(run, stall.gap->from_ns, 0);
+    outages_time(run, &stall.span, stall.starved);
+}
+
+/* ---- the schedule ---- */
+
+/* A tick may queue behind the jobs that were submitted before it was due. */
+static int64_t
+stalls_schedule_deadline(const struct service_timeline *s,
+                         const struct service_gap *span)
+{
+    const struct table *t = s->table;
+    const struct jobs *j = t->jobs;
+    int64_t every_ns = service_clamp(j->promises.every_ns);
+    int64_t due_ns =
+        service_clamp(span->from_ns + stalls_patience_ns(s) + every_ns);
+    int64_t turn_ns = due_ns;
+
+    for (uint32_t i = stalls_first_call(t, due_ns);
+         i < j->call_count && service_time(t, j->calls[i].begin) < span->to_ns;
+         i++)
+        if (j->calls[i].job != TABLE_NONE &&
+            service_time(t, j->items[j->calls[i].job].submitted) < due_ns)
+            turn_ns = service_time(t, j->calls[i].end);
+    return turn_ns + every_ns;
+}
+
+/* Returns the last call of a tick before a gap that ends at this time. */
+static const struct job_call *
+stalls_last_tick(const struct table *t, int64_t to_ns)
+{
+    const struct jobs *j = t->jobs;
+    const struct job_call *c =
+        &j->calls[MAX(stalls_first_call(t, to_ns), 1) - 1];
+
+    while (c > j->calls && (c->job == TABLE_NONE || !j->items[c->job].is_tick))
+        c--;
+    return c;
+}
+
+void
+stalls_check_schedule(struct checker_run *run, enum anomaly stopped)
+{
+    const struct table *t = run->table;
+    const struct job_call *last;
+    struct stall stall;
+
+    if (run->service == NULL || run->service->recovery_ns == 0 ||
+        run->finding.verdict != VERDICT_VALID)
+        return;
+    stall = stalls_search(run->service, &run->service->schedule,
+                          stalls_schedule_deadline);
+    if (stall.gap == NULL)
+        return;
+    last = stalls_last_tick(t, stall.gap->to_ns);
+    checker_rule(run, stopped);
+    checker_violation(run,
+                      "the schedule stopped: no tick came for %.0f s from "
+                      "%.1f s on, with no fault active on a node. The last "
+                      "before was by %s",
+                      (double)service_gap_ns(&stall.span) / 1e9,
+                      (double)stall.span.from_ns / 1e9,
+                      describe_call(t, last).s);
+    witness_call(run, last);
+    jobs_name_finding(run);
+    outages_time(run, &stall.span, stall.starved);
+}

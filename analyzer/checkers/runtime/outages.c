@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The rules of availability for the time of the load: what has worked does not
+ * stall for longer than the recovery time (table/service.h). A later restart
+ * would hide such a stall from the checks after the last heal.
+ *
+ * The widest lane is reported, and there a stall that starvation cannot
+ * explain.
+ */
+#include "config.h"
+
+#include "analyzer/checkers/jobs/rules.h"
+#include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/table/service.h"
+
+struct outage {
+    const struct service_lane *lane; /* NULL: none was found */
+    const struct service_gap *gap;
+    struct service_gap span;
+    struct service_stall stall;
+    bool starved;
+};
+
+static bool
+outages_is_step(const struct fault_record *f)
+{
+    return (f->traits & FAULT_CHANGES_BUILD) && (f->traits & FAULT_STOPS);
+}
+
+/* Returns the last step of an upgrade that began by then, or NULL. */
+static const struct fault_record *
+outages_last_step(const struct table *t, int64_t time_ns)
+{
+    for (uint32_t i = t->faults.count; i-- > 0;)
+        if (outages_is_step(&t->faults.items[i]) &&
+            t->faults.items[i].begun.time_ns <= time_ns)
+            return &t->faults.items[i];
+    return NULL;
+}
+
+static bool
+outages_can_count(const struct service_timeline *s,
+                  const struct service_lane *lane,
+                  const struct service_gap *gap)
+{
+    return gap->worked && service_is_significant(lane, gap->requests) &&
+           service_lane_is_owed(s, lane);
+}
+
+static void
+outages_search_gap(const struct service_timeline *s, struct outage one,
+                   struct outage *best)
+{
+    const struct service_gaps *calm = &s->calm;
+
+    for (size_t i = service_gaps_after(calm, one.gap->from_ns);
+         i < calm->count && calm->items[i].from_ns < one.gap->to_ns; i++) {
+        int64_t starved_ns;
+
+        one.span = service_overlap(one.gap, &calm->items[i]);
+        if (service_gap_ns(&one.span) <= s->recovery_ns ||
+            (best->lane != NULL && !best->starved))
+            continue;
+        starved_ns = service_starved_ns(s, one.span.from_ns, one.span.to_ns);
+        if (best->lane != NULL &&
+            service_gap_ns(&one.span) - starved_ns <= s->recovery_ns)
+            continue;
+        one.stall = service_measure(s, one.lane, &one.span);
+        one.starved = one.stall.proven_ns - starved_ns <= s->recovery_ns;
+        if (one.stall.proven_ns > s->recovery_ns &&
+            service_is_significant(one.lane, one.stall.unserved) &&
+            (best->lane == NULL || !one.starved))
+            *best = one;
+    }
+}
+
+static struct outage
+outages_search(struct checker_run *run)
+{
+    const struct service_timeline *s = run->service;
+    struct outage best = {0};
+
+    for (enum lane_kind kind = 0; kind < LANE_KINDS; kind++)
+        for (const struct service_lane *l = s->lanes;
+             l < s->lanes + s->lane_count; l++)
+            for (size_t i = 0; l->kind == kind && i < l->gaps.count; i++)
+                if (outages_can_count(s, l, &l->gaps.items[i]) &&
+                    !checker_expired(run))
+                    outages_search_gap(
+                        s, (struct outage){.lane = l, .gap = &l->gaps.items[i]},
+                        &best);
+    return best;
+}
+
+static void
+outages_put_lane(const struct service_timeline *s,
+                 const struct service_lane *lane, struct buf *out)
+{
+    if (lane->kind == LANE_WRITES)
+        buf_puts(out, s->only_reads ? "no read" : "no write");
+    else
+        buf_printf(out, "no '%s'", s->functions[lane->function].name);
+    if (lane->kind == LANE_KEY)
+        buf_printf(out, " of key %s", describe_id(s->table, lane->key).s);
+    buf_puts(out, " succeeded");
+    if (lane->kind == LANE_NODE)
+        buf_printf(out, " through %s", s->table->names[s->nodes[lane->node]]);
+}
+
+static void
+outages_put_story(const struct service_timeline *s, const struct outage *o,
+                  const struct fault_record *step, struct buf *out)
+{
+    const struct table *t = s->table;
+    const char *error = t->names[t->attempts.error[o->stall.first]];
+
+    outages_put_lane(s, o->lane, out);
+    buf_printf(out, " for %.0f s from %.1f s on, with no fault active",
+               (double)service_gap_ns(&o->span) / 1e9,
+               (double)o->span.from_ns / 1e9);
+    for (size_t i = 0; step != NULL && i < step->node_count; i++) {
+        if (i == 0)
+            buf_printf(out, ", after the %s of", step->name);
+        buf_printf(out, "%s %s", i == 0 ? "" : ",", step->nodes[i]);
+    }
+    buf_printf(out, "; it had worked before. %u requests failed or waited",
+               o->stall.unserved);
+    if (error[0] != '\0')
+        buf_printf(out, ", the first with %s", error);
+}
+
+static void
+outages_report(struct checker_run *run, const struct outage *o,
+               enum anomaly partial)
+{
+    const struct service_timeline *s = run->service;
+    const struct attempts *a = &run->table->attempts;
+    const struct fault_record *step =
+        outages_last_step(run->table, o->gap->from_ns);
+    enum lane_kind kind = o->lane->kind;
+    CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
+
+    outages_put_story(s, o, step, &text);
+    run->finding.anomaly = step != NULL          ? FOUND_UPGRADE_OUTAGE
+                           : kind == LANE_WRITES ? FOUND_NO_PROGRESS
+                           : kind == LANE_NODE   ? FOUND_NO_PROGRESS_ON_NODE
+                                                 : partial;
+    checker_violation(run, "%s", buf_text(&text));
+    witness_event(run, a->invoke[o->stall.first]);
+    witness_event(run, a->complete[o->stall.first]);
+    witness_event(run, a->invoke[o->stall.last]);
+    witness_event(run, a->complete[o->stall.last]);
+    outages_locate(run, o->gap->from_ns,
+                   kind == LANE_NODE ? s->nodes[o->lane->node] : 0);
+    outages_time(run, &o->span, o->starved);
+}
+
+void
+outages_locate(struct checker_run *run, int64_t since_ns, uint16_t node)
+{
+    json_object_set_new(run->finding.entry.details, "stall",
+                        json_pack("{s:I, s:s*}", "since_ns",
+                                  (json_int_t)since_ns, "node",
+                                  node == 0 ? NULL : run->table->names[node]));
+}
+
+void
+outages_time(struct checker_run *run, const struct service_gap *span,
+             bool starved)
+{
+    CLEANUP_FREE char *why = xasprintf(
+        "the host was starved for %.1f of %.1f s",
+        (double)service_starved_ns(run->service, span->from_ns, span->to_ns) /
+            1e9,
+        (double)service_gap_ns(span) / 1e9);
+
+    checker_timed(run, span->from_ns, span->to_ns);
+    if (starved)
+        host_withdraw(run, why);
+}
+
+/* Returns whether the lane failed from one step of an upgrade until the next.
+ */
+static bool
+outages_spans_steps(const struct service_timeline *s,
+                    const struct service_lane *lane,
+                    const struct service_gap *gap)
+{
+    const struct fault_record *next = outages_last_step(s->table, gap->to_ns);
+    uint32_t unserved = 0;
+
+    if (next == NULL || next->begun.time_ns <= gap->from_ns ||
+        outages_last_step(s->table, gap->from_ns) == NULL)
+        return false;
+    for (size_t i = service_gaps_after(&s->calm, gap->from_ns);
+         i < s->calm.count && s->calm.items[i].from_ns < next->begun.time_ns;
+         i++) {
+        struct service_gap span = service_overlap(gap, &s->calm.items[i]);
+
+        unserved += service_measure(s, lane, &span).unserved;
+    }
+    return service_is_significant(lane, unserved);
+}
+
+/* A plan that does not wait leaves open whether such a lane would have
+ * recovered. */
+static bool
+outages_find_hurry(const struct service_timeline *s)
+{
+    for (const struct service_lane *l = s->lanes; l < s->lanes + s->lane_count;
+         l++)
+        for (size_t i = 0; l->kind != LANE_KEY && i < l->gaps.count; i++)
+            if (outages_can_count(s, l, &l->gaps.items[i]) &&
+                outages_spans_steps(s, l, &l->gaps.items[i]))
+                return true;
+    return false;
+}
+
+void
+outages_check(struct checker_run *run, enum anomaly partial)
+{
+    struct outage found;
+
+    if (run->service == NULL || run->service->lane_count == 0)
+        return;
+    if (table_last_note(run->table, "upgrade") != NULL)
+        run->opportunities->upgrade_hurried = outages_find_hurry(run->service);
+    if (run->service->recovery_ns == 0 ||
+        run->finding.verdict == VERDICT_INVALID)
+        return;
+    if ((found = outages_search(run)).lane != NULL)
+        outages_report(run, &found, partial);
+    else if (run->table->jobs != NULL)
+        stalls_check_backlog(run);
+}

@@ -1,0 +1,210 @@
+#!/usr/bin/python3 -B
+# SPDX-License-Identifier: Apache-2.0
+"""The timeline of service and its rules, with a small history on either side of each."""
+import os
+import random
+from collections.abc import Callable
+from typing import Any
+
+from story import Json, Story, entry, outcome_of, plan, point
+
+VALID, NO_PROGRESS = "valid", "availability: no-progress"
+PARTIAL, ON_NODE = "availability: partial-outage", "availability: no-progress-on-node"
+UPGRADE, BACKLOG = "availability: upgrade-outage", "availability: stalled-backlog"
+NODES, RECOVERY = ["n1", "n2", "n3"], {"recovery_ns": 10 * 10**9}
+# Returns the outcome, the error and the latency of a request; or None if it succeeds.
+Reply = tuple[str, str, float]
+Service = Callable[[float, str, str, int], Reply | None]
+BROKEN: Reply = "unknown", "http_500", 0.002
+TIMEOUT: Reply = "unknown", "timeout", 2
+
+
+def end(story: Story, at: float) -> Story:
+    return story.add(at, "note", "phase", {"name": "heal"}).note(at, "ready", serves=True, waited_ns=0).note(
+        at, "progress", stalled=False, waited_ns=0)
+
+
+def run(service: Service, seconds: float = 40, rate: float = 20, idle: range = range(0),
+        functions: tuple[str, ...] = ("write", "read"), **meta: Any) -> Story:
+    """No model reads the requests, so only their outcomes matter."""
+    story, rng = Story(), random.Random(1)
+    story.meta = {"scenario": "s", "system": "app", "workload": "w", "model": "none",
+                  "own": "operations", "nodes": NODES} | RECOVERY | meta
+    story.add(0, "note", "phase", {"name": "load"})
+    for number in range(int(seconds * rate)):
+        at, node, key = (number + 1) / rate, rng.choice(NODES), rng.randrange(4)
+        function = rng.choice(functions)
+        outcome, error, took = service(at, function, node, key) or ("ok", "", 0.002)
+        if int(at) not in idle:
+            same: Json = {"process": number, "node": node}
+            story.add(at, "invoke", function, {"key": key, "mutation": function != "read"}, **same)
+            story.add(at + took, outcome, function, {}, **same, **{"error": error} if error else {})
+    return end(story, seconds + 0.1)
+
+
+def down(start: float, stop: float, reply: Reply = BROKEN, **only: object) -> Service:
+    def service(at: float, function: str, node: str, key: int) -> Reply | None:
+        asked = {"function": function, "node": node, "key": key}
+        return reply if start <= at < stop and only.items() <= asked.items() else None
+    return service
+
+
+def case(name: str, story: Story, expected: str) -> None:
+    point(name, outcome_of(story.analyze()), expected)
+
+
+def stalls() -> None:
+    def revived(reply: Reply = BROKEN, **only: object) -> Story:
+        return run(down(10, 30, reply, **only)).fault(29, "kill")
+
+    case("an outage that a restart ends", revived(), NO_PROGRESS)
+    case("of one function", revived(function="read"), PARTIAL)
+    case("of one key", revived(key=2), PARTIAL)
+    case("of one node", revived(node="n2"), ON_NODE)
+    case("in which requests time out", revived(TIMEOUT), NO_PROGRESS)
+    case("or wait for longer than it lasts", run(
+        lambda at, *_: ("ok", "", 30 - at) if 10 <= at < 30 else None, idle=range(11, 30)),
+        NO_PROGRESS)
+    case("one that outlasts its fault", run(down(5, 30)).fault(5, "kill", 10), NO_PROGRESS)
+    case("a fault that does nothing is no cause", revived().fault(15, "null", 10), NO_PROGRESS)
+    case("under a thin load", run(down(20, 80), 120, 0.5), NO_PROGRESS)
+    point("it violates progress, and names its setting", [
+        entry(analysis := revived().analyze(), "progress")["state"],
+        analysis["findings"][0]["setting"]], ["violated", "recovery_s"])
+    starved = revived().note(28, "host", span_ms=18000, starved="load")
+    point("a starved host decides nothing",
+          [outcome_of(starved.analyze()), entry(starved.analyze(), "availability")["infra"]],
+          ["unknown", True])
+    case("a moment of starvation explains little",
+         revived().note(20, "host", span_ms=1000, starved="load"), NO_PROGRESS)
+
+
+def honest_systems() -> None:
+    def leader(at: float, _: str, node: str, __: int) -> Reply | None:
+        return None if node == NODES[at > 10] else ("fail", "http_503", 0.002)
+
+    rng = random.Random(int(os.environ.get("ORDEAL_SEED", "1")))
+    left = run(down(6, 39, node="n3"))
+    for name, story in (
+            ("a slow recovery", run(down(5, 24.5)).fault(5, "kill", 10)),
+            ("whose last request times out", run(down(5, 24.5, TIMEOUT)).fault(5, "kill", 10)),
+            ("a recovery that faults keep interrupting",
+             run(down(5, 31)).fault(5, "kill").fault(13, "kill").fault(21, "kill")),
+            ("a long fault", run(down(5, 35)).fault(5, "partition", 30)),
+            ("followers that refuse", run(leader)),
+            ("a lock that is held", run(down(5, 35, ("fail", "http_409", 0.002)),
+                                        functions=("acquire",))),
+            ("clients that wait for it", run(down(5, 35, TIMEOUT), functions=("acquire",))),
+            ("an exhausted pool", run(down(5, 35, ("fail", "http_503", 0.002)),
+                                      functions=("allocate",))),
+            ("a rate limit", run(down(5, 35, ("fail", "http_429", 0.002)))),
+            ("a full store", run(down(5, 35, ("fail", "no_space", 0.002)))),
+            ("a broken client program", run(down(5, 35, ("unknown", "client_ended", 0.002)))),
+            ("a paused load", run(down(5, 35), idle=range(6, 34))),
+            ("errors by chance", run(lambda *_: BROKEN if rng.random() < 0.65 else None, 400, 2)),
+            ("one lost connection", run(down(5, 5.01, ("unknown", "timeout", 30)))),
+            ("a function that never worked", run(down(0, 35, function="read"))),
+            ("a node that exited by design", left.note(6, "exit", status=0, by_design=True)),
+            ("one that a full disk left behind",
+             run(down(6, 39, node="n3")).fault(5, "disk-fill")),
+            ("a test command", run(down(5, 35), own="command")),
+            ("a history without a recovery time", run(down(5, 35), recovery_ns=None))):
+        point(name, entry(story.analyze(), "availability")["verdict"], VALID)
+    case("a restart ends the excuse of an exit", run(down(6, 39, node="n3")).note(
+        6, "exit", status=0, by_design=True).fault(10, "kill"), ON_NODE)
+
+
+def upgrades() -> None:
+    def rolled(service: Service, second: float) -> Story:
+        story = run(service).note(41, "upgrade", complete=True)
+        return story.fault(10, "release-upgrade", 0.1, "n1").fault(second, "release-upgrade", 0.1)
+
+    def result(story: Story) -> list[str]:
+        analysis = story.analyze()
+        return [outcome_of(analysis), entry(analysis, "upgrade")["state"]]
+
+    point("a migration breaks the old node", result(rolled(down(10.1, 25, node="n3"), 25)),
+          [UPGRADE, "violated"])
+    point("and the next step does not wait", entry(
+        rolled(down(10.1, 15, node="n3"), 15).analyze(), "upgrade").get("remedy"),
+        "set 'await_restarts', or leave more time")
+    point("an old node that recovers by itself", "step" in entry(
+        rolled(down(10.1, 18, node="n3"), 25).analyze(), "upgrade").get("reason", ""), False)
+
+
+def jobs() -> None:
+    def queue(resumed: float = 40, count: int = 8, delay: float = 0.01) -> Story:
+        story = Story().having(**RECOVERY).add(0, "note", "phase", {"name": "load"})
+        story.submit(0.5, 0).call(0.5 + delay, 0)
+        for job in range(1, count + 1):
+            story.submit(delay + job, job).call(resumed + job / 10, job)
+        return end(story, 60).wait(60, 1)
+
+    def ticks(resumed: int = 30, **downstream: Any) -> Story:
+        story = Story(tick="/tick", every="1s", **downstream).having(**RECOVERY)
+        story.add(0, "note", "phase", {"name": "load"}).job(0.5, 1)
+        for tick in *range(1, 7), *range(resumed, 64):
+            story.call(tick, None, tick=tick)
+        return end(story, 60).wait(60, 4)
+
+    case("idle workers that a restart revives", queue().fault(39, "kill"), BACKLOG)
+    case("a downstream fault that met no call", queue().fault(5, "downstream-error", 30), BACKLOG)
+    case("a lease and the recovery time", queue(14.5), VALID)
+    case("workers under a fault", queue().fault(2, "pause", 30), VALID)
+    case("a few jobs that are due later", queue(count=2), VALID)
+    case("a delay of all jobs", queue(40, delay=20), VALID)
+    case("workers that cannot reach the service",
+         queue().note(2, "call_link", up=False).note(39, "call_link", up=True), VALID)
+    case("a schedule that a restart revives", ticks().fault(29, "kill"), "schedule: stopped")
+    case("which had not recovered from a fault", ticks().fault(6.5, "kill"), "schedule: stopped")
+    case("a few skipped ticks", ticks(20), VALID)
+    case("ticks behind a backlog", ticks().submit(5, 2).call(29.5, 2), VALID)
+    service = ticks(20).analyze()["service"]
+    point("a pass counts the ticks", [service[key] for key in (
+        "ticks", "ticks_expected", "tick_gap_ns")], [46, 60, 13_950_000_000])
+
+
+def figures() -> None:
+    def classes(story: Story) -> list[tuple[object, ...]]:
+        return [(one["class"], one["faults"], len(one["times"]), round(one["median_ns"] / 1e9),
+                 round(one["worst_ns"] / 1e9), one["starved"])
+                for one in story.analyze()["service"]["classes"]]
+
+    def share(story: Story) -> tuple[int, str | None]:
+        service = story.analyze()["service"]
+        return round(100 * service["calm_failures"] / service["calm_requests"]), service.get(
+            "calm_error")
+
+    def failovers(at: float, *_: object) -> Reply | None:
+        return BROKEN if 5 <= at < 6 or 10 <= at < 12 or 15 <= at < 19 or 30 <= at < 33 else None
+
+    story = run(failovers, rate=40).fault(30, "partition", 4).fault(36, "pause")
+    for at in 5, 10, 15, 25:
+        story.fault(at, "kill", 4.5)
+    point("time without service by class", classes(story), [
+        ("crash", 4, 3, 2, 4, False), ("partition", 1, 1, 3, 3, False),
+        ("pause", 1, 0, 0, 0, False)])
+    worst = story.analyze()["service"]["outages"][0]
+    point("the worst outage has its fault",
+          (round(worst["from_ns"] / 1e9), [(one["fault"], one["nodes"]) for one in worst["faults"]]),
+          (15, [("kill", ["n3"])]))
+    point("its failures are not outside faults", share(story), (0, None))
+    point("starvation marks a class", [one[-1] for one in classes(
+        story.note(33, "host", span_ms=2000, starved="load"))], [False, True, False])
+    alone = run(down(5, 17), roles=[{"name": "api", "count": 2}, {"name": "db", "count": 1}])
+    point("the only database answers for the time after its heal",
+          classes(alone.fault(5, "kill", 10)), [("crash", 1, 1, 2, 2, False)])
+    point("overlapping classes are combined", classes(run(down(6, 8)).fault(
+        5, "clock-bump", 5).fault(6, "kill", 3))[0], ("combined", 1, 1, 2, 2, False))
+    point("idle clients are no outage",
+          run(lambda *_: None, idle=range(5, 30)).analyze()["service"]["outage_count"], 0)
+    busy = run(lambda at, *_: ("fail", "http_503", 0.002) if round(at * 20) % 20 < 13 else None)
+    point("a pass has the share of failed requests", (outcome_of(busy.analyze()), share(busy)),
+          (VALID, (65, "http_503")))
+    point("which leaves out followers", share(run(
+        down(0, 40, ("fail", "http_503", 0.002), node="n3"), primary=True)), (0, None))
+
+
+for section in stalls, honest_systems, upgrades, jobs, figures:
+    section()
+plan()
