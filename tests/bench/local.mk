@@ -195,6 +195,12 @@ bench-faults: all
 	$(srcdir)/%D%/bench-faults ./ordeal$(EXEEXT) $(BENCH_FAULTS)
 EXTRA_DIST += %D%/bench-faults
 
+# 'make bench-power-cut': a cut of a local node with 2 GiB, and with none.
+.PHONY: bench-power-cut
+bench-power-cut: all
+	$(srcdir)/%D%/bench-power-cut ./ordeal$(EXEEXT)
+EXTRA_DIST += %D%/bench-power-cut
+
 # 'make bench-hunt [BENCH_HUNT="--stages aimed --seeds 1 2 3 --seconds 300"]':
 # strategies of search on the planted bugs of tests/raft; up to two hours.
 BENCH_HUNT =

@@ -15,3 +15,7 @@ check_PROGRAMS += test-disk-log
 test_disk_log_SOURCES = %D%/test-disk-log.c harness/devices/datafs/remake.c \
 	$(DATAFS_TREE_SOURCES)
 test_disk_log_LDADD = libordeal-datafs.a $(ORDEAL_BASE_LIBS)
+
+check_PROGRAMS += test-disk-cuts
+test_disk_cuts_SOURCES = %D%/test-disk-cuts.c $(DATAFS_TREE_SOURCES)
+test_disk_cuts_LDADD = libordeal-datafs.a $(ORDEAL_BASE_LIBS)

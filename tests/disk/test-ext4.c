@@ -156,6 +156,21 @@ read_state(const char *root)
     return state;
 }
 
+/* Returns what a cut at this moment leaves, by the node's recording. */
+static const char *
+remake_state(enum cut_policy policy)
+{
+    const struct cut_spec spec = {.policy = policy, .unit_bytes = 512};
+    CLEANUP_FREE char *log = xasprintf("%s/n1/disk.log", f.dir);
+    CLEANUP_FREE char *dir = xasprintf("%s/remade", f.dir);
+    struct cut_result result;
+
+    CHECK_OK(dir_remove(dir, &f.err), &f.err);
+    CHECK_INT(disk_remake(log, INT64_MAX, DISK_EXT4, &spec, dir, NULL, &result),
+              0);
+    return read_state("remade");
+}
+
 static const char *
 play(const struct sequence *s)
 {
@@ -173,21 +188,7 @@ play(const struct sequence *s)
     CHECK_INT(code, 0);
     if (f.real)
         CHECK_OK(process_must(argv, TIMEOUT_NS, &f.err), &f.err);
-    return read_state(f.real ? "left" : "n1/stable");
-}
-
-static void
-check_remade(enum cut_policy policy, const char *expected)
-{
-    const struct cut_spec spec = {.policy = policy, .unit_bytes = 512};
-    CLEANUP_FREE char *log = xasprintf("%s/n1/disk.log", f.dir);
-    CLEANUP_FREE char *dir = xasprintf("%s/remade", f.dir);
-    struct cut_result result;
-
-    CHECK_INT(disk_remake(log, INT64_MAX, DISK_EXT4, &spec, dir, NULL, &result),
-              0);
-    CHECK_STR(read_state("remade"), expected);
-    CHECK_OK(dir_remove(dir, &f.err), &f.err);
+    return f.real ? read_state("left") : remake_state(CUT_DROP);
 }
 
 static void
@@ -199,8 +200,7 @@ check_cut(const char *expected)
 
     CHECK_OK(machine_cut(&f.provider, 0, &drop, &result, &f.err), &f.err);
     CHECK_STR(read_state("n1/data"), expected);
-    check_remade(CUT_DROP, expected);
-    check_remade(CUT_KEEP, live);
+    CHECK_STR(remake_state(CUT_KEEP), live);
     close(f.player);
     CHECK_OK(provider_power_on(&f.provider, 0, &f.err), &f.err);
     start_player();

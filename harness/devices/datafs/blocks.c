@@ -3,7 +3,6 @@
 
 #include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "base/arena.h"
 #include "harness/devices/datafs/blocks.h"
@@ -26,20 +25,16 @@ blocks_around(struct range r)
 }
 
 enum block_state
-blocks_state(const struct blocks *b, int stable, int64_t offset)
+blocks_state(const struct blocks *b, int64_t offset)
 {
     int64_t index = offset / BLOCK_BYTES;
     enum block_state state = index < b->count ? b->states[index] : BLOCK_HOLE;
-    char data[BLOCK_BYTES];
-    ssize_t size;
 
     if (index >= BLOCKS_MAX)
         return BLOCK_UNKNOWN;
     if (state == BLOCK_WRITTEN || index * BLOCK_BYTES >= b->inherited_bytes)
         return state;
-    size = pread(stable, data, sizeof(data), index * BLOCK_BYTES);
-    return size < 0 || blocks_are_zero(data, (size_t)size) ? BLOCK_UNKNOWN
-                                                           : BLOCK_WRITTEN;
+    return BLOCK_INHERITED;
 }
 
 void

@@ -23,6 +23,7 @@ enum block_state {
     /* Zeros from an earlier boot, or a block beyond 64 GiB. The model takes it
      * for the state that loses least. */
     BLOCK_UNKNOWN,
+    BLOCK_INHERITED, /* from an earlier boot: only its contents tell more */
 };
 
 /* Zeroed is a new file. */
@@ -32,9 +33,7 @@ struct blocks {
     int64_t inherited_bytes; /* the part of the file whose past is not known */
 };
 
-/* 'stable' is the descriptor of the file's stable contents. */
-enum block_state blocks_state(const struct blocks *b, int stable,
-                              int64_t offset);
+enum block_state blocks_state(const struct blocks *b, int64_t offset);
 /* Raises each block that the range touches to at least this state. */
 void blocks_raise(struct blocks *b, struct range r, enum block_state state);
 /* Makes holes of the blocks that lie wholly in the range. */

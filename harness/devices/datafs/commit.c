@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The stable directory: changes are done there again in their order. The tree's
- * lock is held for all of it, so that a cut finds it done or not begun.
+ * The journal: changes become stable in their order. The tree's lock is held
+ * for all of it, so that a cut finds it done or not begun.
  *
  * The POSIX model commits a change before earlier ones that it does not depend
- * on. A file that is flushed before its name waits in the directory
- * COMMIT_LIMBO, which a cut removes.
+ * on. A file that is flushed before its name is lost with that name.
  *
- * Failure modes: a change that cannot be done again (no space) breaks the tree:
- * this flush and all later ones fail, as on a disk that is broken.
+ * Failure modes: if the stable state cannot be kept (no space), the tree is
+ * broken: this flush and all later ones fail, as on a disk that is broken.
  */
 #include "config.h"
 
@@ -16,13 +15,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/param.h>
 
 #include "base/arena.h"
-#include "base/file.h"
 #include "harness/devices/datafs/changes.h"
-
-#define COMMIT_LIMBO ".ordeal-limbo" /* in the stable root */
+#include "harness/devices/datafs/stable-file.h"
 
 /* ---- the list of changes ---- */
 
@@ -39,7 +36,7 @@ change_map_blocks(const struct tree_change *c, enum block_state written)
         blocks_punch(&c->file->blocks, (struct range){c->length, INT64_MAX});
     if (c->kind != CHANGE_ALLOCATE)
         return;
-    if ((c->flags & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0)
+    if ((c->flags & CONTENTS_ZEROING) != 0)
         blocks_punch(&c->file->blocks, r);
     if ((c->flags & FALLOC_FL_PUNCH_HOLE) == 0)
         blocks_raise(&c->file->blocks, r, BLOCK_UNWRITTEN);
@@ -52,7 +49,7 @@ change_join_transaction(const struct tree *t, const struct tree_change *c)
     if (c->file == NULL || c->kind == CHANGE_CONTENTS)
         return;
     c->file->sync_transaction = t->transaction;
-    if (c->kind == CHANGE_RESIZE && c->length == contents_size(c->file->stable))
+    if (c->kind == CHANGE_RESIZE && c->length == c->file->stable.size)
         return;
     if (c->kind != CHANGE_LINK && c->kind != CHANGE_RENAME &&
         c->kind != CHANGE_MODE)
@@ -63,12 +60,11 @@ void
 changes_add(struct tree *t, const struct tree_change *c)
 {
     struct tree_change *new = xcalloc(1, sizeof(*new));
-    struct tree_file *const files[] = {c->file, c->parent, c->to};
+    struct tree_file *const files[] = {c->file, c->parent, c->to, c->old};
 
     *new = *c;
     new->name = xstrdup_or_null(c->name);
     new->to_name = xstrdup_or_null(c->to_name);
-    new->target = xstrdup_or_null(c->target);
     for (size_t i = 0; i < ARRAY_LEN(files); i++)
         if (files[i] != NULL)
             files[i]->references++;
@@ -86,12 +82,13 @@ void
 changes_forget_at(struct tree *t, struct tree_change **at)
 {
     struct tree_change *c = *at;
-    struct tree_file *const files[] = {c->file, c->parent, c->to};
+    struct tree_file *const files[] = {c->file, c->parent, c->to, c->old};
 
     *at = c->next;
     if (*at == NULL)
         t->last = at;
     t->change_count--;
+    undo_release(t, c);
     for (size_t i = 0; i < ARRAY_LEN(files); i++)
         if (files[i] != NULL)
             file_unref(t, files[i], 1);
@@ -99,7 +96,6 @@ changes_forget_at(struct tree *t, struct tree_change **at)
     free(c->data);
     free((char *)c->name);
     free((char *)c->to_name);
-    free((char *)c->target);
     free(c);
 }
 
@@ -160,121 +156,46 @@ changes_want_dependencies(struct tree *t)
     }
 }
 
-/* ---- doing a change again ---- */
+/* ---- making a change stable ---- */
 
-static int
-change_make_at(const struct tree_change *c, int dir, const char *name)
+void
+file_make_stable(struct tree_file *f)
 {
-    int rc = 0;
-
-    if (S_ISREG(c->mode)) {
-        c->file->stable = openat(
-            dir, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, c->mode & 07777);
-        return c->file->stable < 0 ? -1 : 0;
-    }
-    if (S_ISDIR(c->mode))
-        rc = mkdirat(dir, name, c->mode & 07777);
-    else if (S_ISLNK(c->mode))
-        rc = symlinkat(c->target, dir, name);
-    else
-        rc = mknodat(dir, name, c->mode, 0);
-    if (rc == 0)
-        c->file->stable = entry_open(dir, name);
-    return rc < 0 || c->file->stable < 0 ? -1 : 0;
-}
-
-static void
-limbo_path(const struct tree_file *f, char ret[static 64])
-{
-    snprintf(ret, 64, COMMIT_LIMBO "/%llu", (unsigned long long)f->ino);
-}
-
-int
-limbo_add(struct tree *t, struct tree_file *f)
-{
-    const struct tree_change *c = t->first;
-    char path[64];
-
-    if (f == NULL || f->stable >= 0)
-        return 0;
-    while (c->kind != CHANGE_MAKE || c->file != f)
-        c = c->next;
-    if (mkdirat(t->root->stable, COMMIT_LIMBO, 0700) < 0 && errno != EEXIST)
-        return -1;
-    limbo_path(f, path);
-    return change_make_at(c, t->root->stable, path);
-}
-
-int
-limbo_remove(struct tree *t)
-{
-    CLEANUP_FREE char *path =
-        xasprintf("/proc/self/fd/%d/" COMMIT_LIMBO, t->root->stable);
-    struct error err = {0};
-
-    if (dir_remove(path, &err) == 0)
-        return 0;
-    errno = err.code != 0 ? err.code : EIO;
-    return -1;
-}
-
-static int
-change_make(const struct tree *t, const struct tree_change *c)
-{
-    char path[64];
-
-    if (c->file->stable < 0)
-        return change_make_at(c, c->parent->stable, c->name);
-    limbo_path(c->file, path);
-    return renameat(t->root->stable, path, c->parent->stable, c->name);
-}
-
-static int
-change_link(const struct tree_change *c)
-{
-    char path[32];
-
-    snprintf(path, sizeof(path), "/proc/self/fd/%d", c->file->stable);
-    return linkat(AT_FDCWD, path, c->parent->stable, c->name,
-                  AT_SYMLINK_FOLLOW);
+    f->stable.links += !f->stable.made;
+    f->stable.made = true;
 }
 
 /* -1 with errno. */
 static int
-change_do(struct tree *t, const struct tree_change *c)
+change_do(const struct tree *t, const struct tree_change *c)
 {
-    if (limbo_add(t, c->parent != NULL ? c->parent : c->file) < 0 ||
-        limbo_add(t, c->to) < 0)
-        return -1;
+    struct tree_file *f = c->file;
+
+    if (c->kind == CHANGE_MAKE || c->parent == NULL)
+        file_make_stable(f);
+    if (c->old != NULL && c->old != f)
+        c->old->stable.links--;
     change_map_blocks(c, BLOCK_WRITTEN);
     switch (c->kind) {
-    case CHANGE_MAKE:
-        return change_make(t, c);
     case CHANGE_LINK:
-        return change_link(c);
-    case CHANGE_REMOVE:
-        return unlinkat(c->parent->stable, c->name, (int)c->flags);
-    case CHANGE_RENAME:
-        return renameat2(c->parent->stable, c->name, c->to->stable, c->to_name,
-                         c->flags);
+        f->stable.links++;
+        return 0;
     case CHANGE_RESIZE:
-        return ftruncate(c->file->stable, c->length);
+        stable_file_resize(f, c->length);
+        return 0;
     case CHANGE_GROW:
         /* The parts of a large direct write can overtake each other. */
-        return c->length <= contents_size(c->file->stable)
-                   ? 0
-                   : ftruncate(c->file->stable, c->length);
-    case CHANGE_MODE:
-        return entry_chmod(c->file->stable, c->mode);
+        stable_file_resize(f, MAX(c->length, f->stable.size));
+        return 0;
     case CHANGE_ALLOCATE:
-        return contents_allocate(t, c->file->stable, (int)c->flags, c->offset,
-                                 c->length);
+        stable_file_allocate(f, (int)c->flags,
+                             (struct range){c->offset, c->offset + c->length});
+        return 0;
     case CHANGE_CONTENTS:
-        return contents_write(t, c->file->stable, c->data, (size_t)c->length,
-                              c->offset);
+        return stable_file_write(t, f, c->data, (size_t)c->length, c->offset);
+    default:
+        return 0; /* it is stable once no cut can undo it */
     }
-    errno = EINVAL;
-    return -1;
 }
 
 /* ---- commit ---- */
@@ -284,7 +205,7 @@ commit_result(struct tree *t, int rc)
 {
     if (rc < 0 && t->broken == 0) {
         t->broken = errno;
-        fprintf(stderr, "the stable directory cannot be kept up: %s\n",
+        fprintf(stderr, "the stable state cannot be kept up: %s\n",
                 strerror(errno));
     }
     return t->broken != 0 ? -EIO : 0;

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The bytes of files in the live and the stable directory. */
+/* The bytes of files on the host, and which of them are dirty. */
 #include "config.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 #include "harness/devices/datafs/changes.h"
-
-#define CONTENTS_CHUNK_BYTES (128 << 10)
 
 int64_t
 contents_size(int fd)
@@ -25,7 +22,7 @@ contents_allocate(const struct tree *t, int fd, int mode, int64_t offset,
 {
     if (!t->sparse)
         return fallocate(fd, mode, offset, length);
-    if ((mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0 &&
+    if ((mode & CONTENTS_ZEROING) != 0 &&
         fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, offset,
                   length) < 0)
         return -1;
@@ -50,26 +47,6 @@ contents_write(const struct tree *t, int fd, const char *data, size_t size,
         if (n < 0 && errno != EINTR)
             return -1;
         done += n < 0 ? 0 : (size_t)n;
-    }
-    return 0;
-}
-
-int
-contents_copy(const struct tree *t, const struct tree_file *f, struct range r)
-{
-    char chunk[CONTENTS_CHUNK_BYTES];
-
-    while (r.start < r.end) {
-        ssize_t n =
-            pread(f->live, chunk,
-                  (size_t)MIN(r.end - r.start, CONTENTS_CHUNK_BYTES), r.start);
-
-        if (n == 0)
-            return 0;
-        if (n < 0 ||
-            contents_write(t, f->stable, chunk, (size_t)n, r.start) < 0)
-            return -1;
-        r.start += n;
     }
     return 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A power cut: chooses which pending changes and which unflushed contents reach
- * the stable directory, and lists each decision.
+ * A power cut: chooses which pending changes and which unflushed contents
+ * become stable, lists each decision, and undoes the rest.
  *
  * Ordeal's own files are not part of the system's state. They survive whole and
  * are not counted.
@@ -16,6 +16,7 @@
 #include "base/rng.h"
 #include "harness/devices/datafs/changes.h"
 #include "harness/devices/datafs/operation.h"
+#include "harness/devices/datafs/stable-file.h"
 
 #define CUT_CHUNK_BYTES (64 << 10)
 #define CUT_LINES_MAX 10000
@@ -255,7 +256,7 @@ cut_lost_sectors(const struct tree_file *f, int64_t offset, int64_t end)
     char live[CUT_CHUNK_BYTES], stable[CUT_CHUNK_BYTES];
     size_t size = (size_t)MIN(end - offset, CUT_CHUNK_BYTES);
     ssize_t written = pread(f->live, live, size, offset);
-    ssize_t left = f->stable < 0 ? 0 : pread(f->stable, stable, size, offset);
+    ssize_t left = stable_file_read(f, stable, size, offset);
     uint64_t lost = 0;
 
     for (ssize_t at = 0; at < written; at += TREE_SECTOR_BYTES) {
@@ -291,8 +292,8 @@ struct cut_draw {
     bool keeps;
 };
 
-static int
-cut_range(struct cut *c, const struct tree_file *f, struct range r,
+static void
+cut_range(struct cut *c, struct tree_file *f, struct range r,
           struct cut_draw *d)
 {
     int64_t unit = c->spec->unit_bytes, kept_from = r.start;
@@ -307,11 +308,10 @@ cut_range(struct cut *c, const struct tree_file *f, struct range r,
         }
         if (d->keeps)
             continue;
-        if (contents_copy(c->tree, f, (struct range){kept_from, at}) < 0)
-            return -1;
+        stable_file_copy(f, (struct range){kept_from, at});
         kept_from = at + unit;
     }
-    return contents_copy(c->tree, f, (struct range){kept_from, r.end});
+    stable_file_copy(f, (struct range){kept_from, r.end});
 }
 
 static void
@@ -326,39 +326,33 @@ cut_count_range(struct cut *c, const struct tree_file *f, struct range range,
     cut_count_write(c, range, path, lost);
 }
 
-static int
-cut_file(struct cut *c, const struct tree_file *f, const char *path)
+static void
+cut_file(struct cut *c, struct tree_file *f, const char *path)
 {
     struct cut_draw draw = {cut_first_units(c, f), -1, false};
-    struct stat live, stable;
+    int64_t size = contents_size(f->live);
 
     /* Without data=ordered the new size can reach the disk before the data. */
     if (draw.first_units < 0 && c->tree->model == DISK_POSIX &&
-        rng_chance(&c->rng, 0.5) && fstat(f->live, &live) == 0 &&
-        fstat(f->stable, &stable) == 0 && live.st_size > stable.st_size) {
+        rng_chance(&c->rng, 0.5) && size > f->stable.size) {
         cut_list(c, "kept", "size", path, "", "");
-        if (ftruncate(f->stable, live.st_size) < 0)
-            return -1;
+        stable_file_resize(f, size);
     }
     for (unsigned i = 0; i < f->dirty.count; i++)
-        if (cut_range(c, f, f->dirty.list[i], &draw) < 0)
-            return -1;
+        cut_range(c, f, f->dirty.list[i], &draw);
     for (unsigned i = 0; i < f->dirty.count; i++)
         cut_count_range(c, f, f->dirty.list[i], path);
-    return 0;
 }
 
-static int
-cut_own_file(const struct tree *t, const struct tree_file *f)
+static void
+cut_own_file(struct tree_file *f)
 {
-    for (unsigned i = 0; f->stable >= 0 && i < f->dirty.count; i++)
-        if (contents_copy(t, f, f->dirty.list[i]) < 0)
-            return -1;
-    return 0;
+    for (unsigned i = 0; i < f->dirty.count; i++)
+        stable_file_copy(f, f->dirty.list[i]);
 }
 
 /* Each file draws by its path: inode numbers differ from replay to replay. */
-static int
+static void
 cut_files(struct cut *c)
 {
     const struct rng seeded = c->rng;
@@ -371,11 +365,39 @@ cut_files(struct cut *c)
                 continue;
             tree_path(c->tree, f, NULL, path);
             c->rng = rng_fork(&seeded, path, 0);
-            if ((file_is_own(path) ? cut_own_file(c->tree, f)
-                                   : cut_file(c, f, path)) < 0)
+            if (file_is_own(path))
+                cut_own_file(f);
+            else
+                cut_file(c, f, path);
+        }
+}
+
+/* Undoing spoils the times of files, so those come last. */
+static int
+cut_undo(struct tree *t)
+{
+    if (undo_changes(t) < 0)
+        return -1;
+    for (size_t i = 0; i < TREE_BUCKETS; i++)
+        for (struct tree_file *f = t->buckets[i]; f != NULL; f = f->next) {
+            if (stable_file_restore(t, f) < 0)
                 return -1;
+            mtime_store(f);
         }
     return 0;
+}
+
+static int
+cut_tree(struct cut *c)
+{
+    /* Each file stays until its stable state is restored. */
+    for (size_t i = 0; i < TREE_BUCKETS; i++)
+        for (struct tree_file *f = c->tree->buckets[i]; f != NULL; f = f->next)
+            f->references++;
+    if (cut_changes(c) < 0)
+        return -1;
+    cut_files(c);
+    return cut_undo(c->tree);
 }
 
 int
@@ -388,16 +410,10 @@ tree_cut(struct tree *t, const struct cut_spec *spec, FILE *list,
     rng_init(&c.rng, spec->seed);
     pthread_mutex_lock(&t->lock);
     *ret = (struct cut_result){0};
-    rc = t->broken != 0 || cut_changes(&c) < 0 || cut_files(&c) < 0 ||
-                 limbo_remove(t) < 0
-             ? -1
-             : 0;
-    rc = commit_result(t, rc);
+    rc = commit_result(t, t->broken != 0 ? -1 : cut_tree(&c));
     changes_forget(t);
-    for (size_t i = 0; i < TREE_BUCKETS; i++)
-        for (const struct tree_file *f = t->buckets[i]; f != NULL; f = f->next)
-            mtime_store(f);
     t->broken = EIO; /* for good: there is no power */
+    t->off = true;
     pthread_mutex_unlock(&t->lock);
     return rc;
 }

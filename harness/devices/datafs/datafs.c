@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Happy path: copy the data to DIR/stable, start ordeal-datafs over both; at a
- * power cut take what it made of DIR/stable for the data.
+ * Happy path: start ordeal-datafs over DIR/data and an empty DIR/undo. At a
+ * power cut it undoes there what was not flushed.
  *
  * Failure modes: the process ends before its node: the node's programs get
  * errors from their disk, and the next order to it fails.
@@ -23,15 +23,14 @@
 #include "base/process.h"
 #include "base/self.h"
 #include "harness/devices/datafs/board.h"
-#include "harness/devices/datafs/copy.h"
 #include "harness/devices/datafs/datafs.h"
 #include "harness/devices/datafs/wire.h"
 
 #define DATAFS_PROGRAM "ordeal-datafs"
 #define DATAFS_LOG "datafs.log"
-#define DATAFS_STABLE "stable"
+#define DATAFS_UNDO "undo"
 #define DATAFS_CHECK_TIMEOUT_NS (10 * NS_PER_S)
-#define DATAFS_REPLY_TIMEOUT_S 60 /* a cut compares and copies */
+#define DATAFS_REPLY_TIMEOUT_S 60 /* a cut rewrites what is unflushed */
 #define DATAFS_FD_MIN 10          /* above those that the program is given */
 
 int
@@ -57,31 +56,6 @@ datafs_check(struct error *err)
                : error_set(err, ERROR_ENVIRONMENT, "%s", buf_text(&result.err));
 }
 
-/* ---- directories ---- */
-
-static int
-datafs_copy(const char *from, const char *to, struct error *err)
-{
-    if (dir_remove(to, err) < 0)
-        return -1;
-    if (rmdir(from) == 0) /* there is nothing yet */
-        return dir_make(from, 0755, err) < 0 ? -1 : dir_make(to, 0755, err);
-    return datafs_copy_tree(from, to, err);
-}
-
-static int
-datafs_take_survivors(const char *dir, struct error *err)
-{
-    CLEANUP_FREE char *data = xasprintf("%s/" DATAFS_DATA, dir);
-    CLEANUP_FREE char *stable = xasprintf("%s/" DATAFS_STABLE, dir);
-
-    if (dir_remove(data, err) < 0)
-        return -1;
-    return rename(stable, data) == 0
-               ? 0
-               : error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", stable);
-}
-
 /* ---- the process ---- */
 
 static int
@@ -90,18 +64,19 @@ datafs_launch(struct datafs *d, const struct datafs_record *record, int theirs,
 {
     CLEANUP_FREE char *program = self_find_program(DATAFS_PROGRAM);
     CLEANUP_FREE char *data = xasprintf("%s/" DATAFS_DATA, d->dir);
-    CLEANUP_FREE char *stable = xasprintf("%s/" DATAFS_STABLE, d->dir);
+    CLEANUP_FREE char *undo = xasprintf("%s/" DATAFS_UNDO, d->dir);
     CLEANUP_FREE char *log = xasprintf("%s/" DATAFS_LOG, d->dir);
     CLEANUP_FREE char *zero = xasprintf("%" PRId64, record->zero_ns);
     const char *const argv[] = {
         program, d->dir,       data,
-        stable,  record->path, record->path == NULL ? NULL : zero,
+        undo,    record->path, record->path == NULL ? NULL : zero,
         NULL};
     posix_spawn_file_actions_t actions;
     int rc;
 
-    /* Both begin with the same. */
-    if (datafs_copy(data, stable, err) < 0 || board_create(d->dir, err) < 0 ||
+    /* A boot that ended without a cut leaves its links there. */
+    if (dir_remove(undo, err) < 0 || dir_make(undo, 0700, err) < 0 ||
+        board_create(d->dir, err) < 0 ||
         (d->board = board_open(d->dir, err)) == NULL)
         return -1;
     d->board->power_off = false;
@@ -184,7 +159,7 @@ datafs_order(struct datafs *d, const struct datafs_request *r,
                          d->dir);
     return ret->code == 0 ? 0
                           : error_errno(err, ERROR_ENVIRONMENT, ret->code,
-                                        "'%s/" DATAFS_STABLE "'", d->dir);
+                                        "'%s/" DATAFS_DATA "'", d->dir);
 }
 
 int
@@ -233,18 +208,15 @@ datafs_cut(struct datafs *d, const struct cut_spec *spec, const char *list,
                                .seed = spec->seed,
                                .percent = spec->percent,
                                .unit_bytes = spec->unit_bytes};
-    CLEANUP_FREE char *dir = d->dir == NULL ? NULL : xstrdup(d->dir);
     struct datafs_reply reply;
 
     snprintf(r.list, sizeof(r.list), "%s", list);
-    if ((dir != NULL && datafs_begin_list(d, spec, list, err) < 0) ||
+    if ((d->dir != NULL && datafs_begin_list(d, spec, list, err) < 0) ||
         datafs_order(d, &r, &reply, err) < 0)
         return -1;
     if (!d->board->sees_sync_calls && reply.cut.lost + reply.cut.torn > 0)
         d->board->lost_unseen = true;
     datafs_stop(d);
-    if (datafs_take_survivors(dir, err) < 0)
-        return -1;
     *ret = reply.cut;
     return 0;
 }

@@ -16,7 +16,8 @@ libordeal_datafs_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 
 DATAFS_TREE_SOURCES = \
 	%D%/changes.h %D%/commit.c %D%/contents.c %D%/cut.c %D%/mtime.c \
-	%D%/tree.c %D%/tree.h %D%/writeback.c
+	%D%/stable-file.c %D%/stable-file.h %D%/tree.c %D%/tree.h \
+	%D%/undo.c %D%/writeback.c
 pkglibexec_PROGRAMS += ordeal-datafs
 ordeal_datafs_SOURCES = \
 	%D%/intercept.c %D%/intercept.h \

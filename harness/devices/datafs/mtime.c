@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Modification times. A flush writes to the stable file and so spoils its time.
- * Each file in use therefore remembers its durable time, and the later ones
- * with their places in the journal. The stable file gets its time when the file
- * goes out of use, or at a cut.
+ * Modification times. Each file in use remembers its durable time, and the
+ * later ones with their places in the journal. A cut gives it the last one that
+ * survives.
  */
 #include "config.h"
 
@@ -77,16 +76,17 @@ mtime_add(const struct tree *t, struct tree_file *f, struct timespec time)
 void
 mtime_store(const struct tree_file *f)
 {
-    if (f->stable >= 0 && f->mtime_count > 0)
-        mtime_write(f->stable, f->mtimes[f->mtime_count - 1].time);
+    if (f->mtime_count > 0)
+        mtime_write(f->live, f->mtimes[f->mtime_count - 1].time);
 }
 
 int
 tree_set_mtime(struct tree *t, struct tree_file *f, struct timespec time)
 {
-    int rc = mtime_write(f->live, time);
+    int rc;
 
     pthread_mutex_lock(&t->lock);
+    rc = t->off ? -EIO : mtime_write(f->live, time);
     if (rc == 0 && t->broken == 0) {
         mtime_add(t, f, time);
         f->sync_transaction = t->transaction;

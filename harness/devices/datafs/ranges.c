@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <stdbool.h>
 #include <string.h>
 
 #include "base/arena.h"
@@ -29,8 +30,8 @@ ranges_replace(struct ranges *r, unsigned at, unsigned gone, struct range new)
     r->count += 1 - gone;
 }
 
-void
-ranges_add(struct ranges *r, int64_t start, int64_t end)
+static void
+ranges_join(struct ranges *r, int64_t start, int64_t end, bool exact)
 {
     struct range new = {start, end};
     unsigned at = ranges_find(r, start), gone = 0;
@@ -38,7 +39,7 @@ ranges_add(struct ranges *r, int64_t start, int64_t end)
     assert(start < end);
     while (at + gone < r->count && r->list[at + gone].start <= end)
         gone++;
-    if (gone == 0 && r->count >= RANGES_MAX) {
+    if (gone == 0 && !exact && r->count >= RANGES_MAX) {
         at -= at == r->count ? 1 : 0;
         gone = 1;
     }
@@ -49,6 +50,27 @@ ranges_add(struct ranges *r, int64_t start, int64_t end)
         new.end = last->end > end ? last->end : end;
     }
     ranges_replace(r, at, gone, new);
+}
+
+void
+ranges_add(struct ranges *r, int64_t start, int64_t end)
+{
+    ranges_join(r, start, end, false);
+}
+
+void
+ranges_add_exact(struct ranges *r, struct range new)
+{
+    ranges_join(r, new.start, new.end, true);
+}
+
+struct range
+ranges_next(const struct ranges *r, int64_t at)
+{
+    unsigned next = ranges_find(r, at + 1);
+
+    return next < r->count ? r->list[next]
+                           : (struct range){INT64_MAX, INT64_MAX};
 }
 
 void

@@ -235,7 +235,7 @@ disk_remake(const char *log, int64_t at_ns, enum disk_model model,
             const struct cut_spec *spec, const char *dir, FILE *list,
             struct cut_result *ret)
 {
-    CLEANUP_FREE char *live = xasprintf("%s.live", dir);
+    CLEANUP_FREE char *undo = xasprintf("%s.undo", dir);
     struct disk_reader *in = disk_reader_open(log);
     struct remake r = {0};
     struct error ignored = {0};
@@ -246,10 +246,10 @@ disk_remake(const char *log, int64_t at_ns, enum disk_model model,
     rc = disk_reader_end_ns(in) != INT64_MAX && at_ns >= disk_reader_end_ns(in)
              ? -ENODATA
          : !disk_reader_seek_boot(in, at_ns) ? -ENOENT
-         : dir_make(live, 0755, &ignored) < 0 ||
+         : dir_make(undo, 0700, &ignored) < 0 ||
                  dir_make(dir, 0755, &ignored) < 0
              ? -EIO
-             : tree_open(&r.tree, live, dir);
+             : tree_open(&r.tree, dir, undo);
     if (rc == 0) {
         r.tree.sparse = true;
         tree_set_model(&r.tree, model);
@@ -260,6 +260,6 @@ disk_remake(const char *log, int64_t at_ns, enum disk_model model,
     }
     tdestroy(r.files, free);
     disk_reader_close(in);
-    dir_remove(live, &ignored);
+    dir_remove(undo, &ignored);
     return rc;
 }

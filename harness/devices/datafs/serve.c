@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * ordeal-datafs: serves /data of a local node, as a FUSE file system over
- * DIR/data and DIR/stable (tree.h).
+ * DIR/data (tree.h).
  *
  * Happy path: the node sends the descriptor of its mount; its kernel's requests
  * are answered until the node or the driver has ended.
@@ -207,10 +207,10 @@ serve_file(fuse_ino_t ino)
 static int
 serve_stat(const struct tree_file *f, struct stat *ret)
 {
-    if (fstat(f->live, ret) < 0)
-        return -errno;
+    int rc = tree_stat(&tree, f, ret);
+
     ret->st_uid = ret->st_gid = 0;
-    return 0;
+    return rc;
 }
 
 /* The kernel has the reference from here on. */
@@ -945,7 +945,7 @@ serve_remake(char **argv)
     return rc < 0;
 }
 
-/* DIR LIVE STABLE [LOG ZERO_NS] */
+/* DIR LIVE UNDO [LOG ZERO_NS] */
 static int
 serve_open(int argc, char **argv)
 {
@@ -977,7 +977,7 @@ main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "--try") == 0)
         return serve_try();
     umask(0);
-    /* Two for each file that the kernel knows. */
+    /* Up to two for each file that the kernel knows. */
     if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
         files.rlim_cur = files.rlim_max;
         setrlimit(RLIMIT_NOFILE, &files);
@@ -985,7 +985,7 @@ main(int argc, char **argv)
     if (argc == 9 && strcmp(argv[1], "--remake") == 0)
         return serve_remake(argv);
     if (argc != 4 && argc != 6) {
-        fprintf(stderr, "usage: ordeal-datafs DIR LIVE STABLE; 'ordeal run "
+        fprintf(stderr, "usage: ordeal-datafs DIR LIVE UNDO; 'ordeal run "
                         "--provider local' starts it\n");
         return 2;
     }

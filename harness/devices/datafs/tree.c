@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The live directory, and the table of files that are in use.  Each change is
- * made there at once and noted for the stable directory.
+ * made there at once, and noted with all that a cut needs to undo it.
  *
- * A file that is not in the table is named by no change that waits: its entry
- * in the stable directory is where the live one is.
+ * A file that is not in the table is named by no change that waits, and has no
+ * dirty pages: its stable state is the live one.
  */
 #include "config.h"
 
@@ -17,6 +17,7 @@
 
 #include "base/arena.h"
 #include "harness/devices/datafs/changes.h"
+#include "harness/devices/datafs/stable-file.h"
 
 /* ---- files ---- */
 
@@ -35,7 +36,9 @@ entry_open_anyway(int dir, const char *name, mode_t mode)
     return fd;
 }
 
-int
+/* Opens an entry of a directory, whatever its type and mode: a regular file to
+ * read and write, a directory to read, anything else as a name. */
+static int
 entry_open(int dir, const char *name)
 {
     struct stat st;
@@ -79,9 +82,9 @@ file_find(struct tree *t, ino_t ino)
     return f;
 }
 
-/* Takes the descriptors; with one reference. */
+/* Takes the descriptor; with one reference. */
 static struct tree_file *
-file_add(struct tree *t, ino_t ino, int live, int stable)
+file_add(struct tree *t, ino_t ino, int live)
 {
     struct tree_file *f = xcalloc(1, sizeof(*f));
     struct tree_file **bucket = file_bucket(t, ino);
@@ -89,7 +92,7 @@ file_add(struct tree *t, ino_t ino, int live, int stable)
     *f = (struct tree_file){.next = *bucket,
                             .ino = ino,
                             .live = live,
-                            .stable = stable,
+                            .stable.scratch = -1,
                             .references = 1};
     *bucket = f;
     return f;
@@ -108,11 +111,9 @@ file_unref(struct tree *t, struct tree_file *f, uint64_t references)
         at = &(*at)->next;
     *at = f->next;
     blocks_reset(&f->blocks, 0);
-    mtime_store(f);
     free(f->mtimes);
     close(f->live);
-    if (f->stable >= 0)
-        close(f->stable);
+    stable_file_release(f);
     ranges_clear(&f->dirty);
     free(f);
 }
@@ -122,8 +123,21 @@ file_is_gone(const struct tree_file *f)
 {
     struct stat st;
 
-    return fstat(f->live, &st) == 0 && st.st_nlink == 0 &&
-           (f->stable < 0 || (fstat(f->stable, &st) == 0 && st.st_nlink == 0));
+    return f->stable.links == 0 && fstat(f->live, &st) == 0 &&
+           st.st_nlink == f->undo_links;
+}
+
+int
+tree_stat(struct tree *t, const struct tree_file *f, struct stat *ret)
+{
+    int rc;
+
+    pthread_mutex_lock(&t->lock);
+    rc = fstat(f->live, ret) < 0 ? -errno : 0;
+    if (rc == 0)
+        ret->st_nlink -= f->undo_links;
+    pthread_mutex_unlock(&t->lock);
+    return rc;
 }
 
 /* Returns the length of the absolute path. */
@@ -163,18 +177,18 @@ tree_path(const struct tree *t, const struct tree_file *f, const char *name,
 /* ---- open, close ---- */
 
 int
-tree_open(struct tree *t, const char *live, const char *stable)
+tree_open(struct tree *t, const char *live, const char *undo)
 {
-    int fds[2] = {entry_open(AT_FDCWD, live), entry_open(AT_FDCWD, stable)};
+    int fds[2] = {entry_open(AT_FDCWD, live), entry_open(AT_FDCWD, undo)};
     char path[PATH_MAX];
     struct stat st;
 
-    *t = (struct tree){.transaction = 1};
+    *t = (struct tree){.transaction = 1, .undo = fds[1]};
     t->last = &t->first;
     if (fds[0] < 0 || fds[1] < 0 || fstat(fds[0], &st) < 0)
         return fds[0] < 0 ? fds[0] : fds[1] < 0 ? fds[1] : -errno;
     pthread_mutex_init(&t->lock, NULL);
-    t->root = file_add(t, st.st_ino, fds[0], fds[1]);
+    t->root = file_add(t, st.st_ino, fds[0]);
     mtime_add(t, t->root, st.st_mtim);
     t->root_length = file_path(t->root, path);
     return 0;
@@ -195,6 +209,7 @@ tree_close(struct tree *t)
     for (size_t i = 0; i < TREE_BUCKETS; i++)
         while (t->buckets[i] != NULL)
             file_unref(t, t->buckets[i], t->buckets[i]->references);
+    close(t->undo);
     pthread_mutex_destroy(&t->lock);
 }
 
@@ -206,7 +221,7 @@ file_lookup(struct tree *t, struct tree_file *parent, const char *name,
 {
     struct tree_file *f;
     struct stat st;
-    int live, stable;
+    int live;
 
     if (fstatat(parent->live, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
         return -errno;
@@ -219,12 +234,10 @@ file_lookup(struct tree *t, struct tree_file *parent, const char *name,
     live = entry_open(parent->live, name);
     if (live < 0)
         return live;
-    stable = entry_open(parent->stable, name);
-    if (stable < 0) {
-        close(live);
-        return stable;
-    }
-    *ret = file_add(t, st.st_ino, live, stable);
+    *ret = file_add(t, st.st_ino, live);
+    (*ret)->stable.made = true;
+    (*ret)->stable.links = st.st_nlink;
+    (*ret)->stable.size = st.st_size;
     blocks_reset(&(*ret)->blocks, st.st_size);
     mtime_add(t, *ret, st.st_mtim);
     /* The kernel may have dropped a file whose times are not committed. */
@@ -292,15 +305,14 @@ tree_make(struct tree *t, struct tree_file *parent, const char *name,
     int live;
 
     pthread_mutex_lock(&t->lock);
-    live = live_make(parent->live, name, mode, target);
+    live = t->off ? -EIO : live_make(parent->live, name, mode, target);
     if (live >= 0 && fstat(live, &st) == 0) {
-        *ret = file_add(t, st.st_ino, live, -1);
+        *ret = file_add(t, st.st_ino, live);
         changes_add(t, &(struct tree_change){.kind = CHANGE_MAKE,
                                              .file = *ret,
                                              .parent = parent,
                                              .name = name,
-                                             .mode = mode,
-                                             .target = target});
+                                             .mode = mode});
     }
     pthread_mutex_unlock(&t->lock);
     return live < 0 ? live : 0;
@@ -315,7 +327,8 @@ tree_link(struct tree *t, struct tree_file *f, struct tree_file *parent,
 
     snprintf(path, sizeof(path), "/proc/self/fd/%d", f->live);
     pthread_mutex_lock(&t->lock);
-    rc = linkat(AT_FDCWD, path, parent->live, name, AT_SYMLINK_FOLLOW) < 0
+    rc = t->off ? -EIO
+         : linkat(AT_FDCWD, path, parent->live, name, AT_SYMLINK_FOLLOW) < 0
              ? -errno
              : 0;
     if (rc == 0)
@@ -327,39 +340,51 @@ tree_link(struct tree *t, struct tree_file *f, struct tree_file *parent,
     return rc;
 }
 
-/* Notes that an entry's inode is about to lose a link. Returns its number, or 0
- * if there is no such entry. */
-static ino_t
-file_note_unlink(struct tree *t, const struct tree_file *parent,
-                 const char *name)
+/* Sets c->old to the file that is about to lose this entry. */
+static int
+file_keep_old(struct tree *t, struct tree_change *c, struct tree_file *parent,
+              const char *name)
 {
-    struct tree_file *f;
-    struct stat st;
+    int rc = file_lookup(t, parent, name, &c->old);
 
-    if (fstatat(parent->live, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
-        return 0;
-    f = file_find(t, st.st_ino);
-    if (f != NULL)
-        f->sync_transaction = t->transaction;
-    return st.st_ino;
+    if (rc < 0)
+        return rc;
+    c->old->sync_transaction = t->transaction;
+    commit_result(t, undo_keep(t, c, parent, name));
+    return 0;
+}
+
+/* Adds the change if it was made, and ends the references of its lookups. */
+static int
+file_end_change(struct tree *t, const struct tree_change *c, int rc)
+{
+    if (rc == 0)
+        changes_add(t, c);
+    else
+        undo_release(t, c);
+    if (c->old != NULL)
+        file_unref(t, c->old, 1);
+    if (c->file != NULL)
+        file_unref(t, c->file, 1);
+    return rc;
 }
 
 int
 tree_remove(struct tree *t, struct tree_file *parent, const char *name,
             bool directory)
 {
-    unsigned flags = directory ? AT_REMOVEDIR : 0;
+    struct tree_change c = {.kind = CHANGE_REMOVE,
+                            .parent = parent,
+                            .name = name,
+                            .flags = directory ? AT_REMOVEDIR : 0,
+                            .barrier = directory};
     int rc;
 
     pthread_mutex_lock(&t->lock);
-    file_note_unlink(t, parent, name);
-    rc = unlinkat(parent->live, name, (int)flags) < 0 ? -errno : 0;
-    if (rc == 0)
-        changes_add(t, &(struct tree_change){.kind = CHANGE_REMOVE,
-                                             .parent = parent,
-                                             .name = name,
-                                             .flags = flags,
-                                             .barrier = directory});
+    rc = t->off ? -EIO : file_keep_old(t, &c, parent, name);
+    if (rc == 0 && unlinkat(parent->live, name, (int)c.flags) < 0)
+        rc = -errno;
+    rc = file_end_change(t, &c, rc);
     pthread_mutex_unlock(&t->lock);
     return rc;
 }
@@ -372,28 +397,42 @@ file_is_directory(const struct tree_file *f)
     return fstat(f->live, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
+/* An exchange takes no file's name, but changes both inodes. */
+static int
+file_find_target(struct tree *t, struct tree_change *c)
+{
+    struct tree_file *other;
+    int rc;
+
+    if ((c->flags & RENAME_EXCHANGE) == 0)
+        return file_keep_old(t, c, c->to, c->to_name);
+    rc = file_lookup(t, c->to, c->to_name, &other);
+    if (rc == 0) {
+        other->sync_transaction = t->transaction;
+        file_unref(t, other, 1);
+    }
+    return rc;
+}
+
 static int
 file_rename(struct tree *t, struct tree_change *c)
 {
-    ino_t old = file_note_unlink(t, c->to, c->to_name);
-    bool replaces = c->flags == 0 && old != 0;
-    int rc = file_lookup(t, c->parent, c->name, &c->file);
+    int rc = file_find_target(t, c);
+    bool replaces = c->flags == 0 && c->old != NULL;
 
+    if (rc == 0 || rc == -ENOENT)
+        rc = file_lookup(t, c->parent, c->name, &c->file);
     if (rc < 0)
         return rc;
     if (renameat2(c->parent->live, c->name, c->to->live, c->to_name, c->flags) <
-        0) {
-        rc = -errno;
-    } else {
-        c->barrier =
-            (c->flags & RENAME_EXCHANGE) != 0 ||
-            ((replaces || c->to != c->parent) && file_is_directory(c->file));
-        if (replaces && old != c->file->ino)
-            commit_result(t, writeback_replacement(t, c->file));
-        changes_add(t, c);
-    }
-    file_unref(t, c->file, 1);
-    return rc;
+        0)
+        return -errno;
+    c->barrier =
+        (c->flags & RENAME_EXCHANGE) != 0 ||
+        ((replaces || c->to != c->parent) && file_is_directory(c->file));
+    if (replaces && c->old != c->file)
+        commit_result(t, writeback_replacement(t, c->file));
+    return 0;
 }
 
 int
@@ -409,12 +448,20 @@ tree_rename(struct tree *t, struct tree_file *from, const char *name,
     int rc;
 
     pthread_mutex_lock(&t->lock);
-    rc = file_rename(t, &c);
+    rc = file_end_change(t, &c, t->off ? -EIO : file_rename(t, &c));
     pthread_mutex_unlock(&t->lock);
     return rc;
 }
 
 /* ---- contents ---- */
+
+/* Comes before each change of these bytes. */
+static int
+file_prepare_change(struct tree *t, struct tree_file *f, struct range r)
+{
+    commit_result(t, stable_file_save(t, f, r));
+    return t->off ? -EIO : 0;
+}
 
 int
 tree_resize(struct tree *t, struct tree_file *f, int64_t size)
@@ -424,13 +471,15 @@ tree_resize(struct tree *t, struct tree_file *f, int64_t size)
 
     pthread_mutex_lock(&t->lock);
     c.flags = size <= contents_size(f->live) ? RESIZE_FREES : 0;
-    rc = ftruncate(f->live, size) < 0 ? -errno : 0;
+    rc = file_prepare_change(t, f, (struct range){size, INT64_MAX});
+    if (rc == 0 && ftruncate(f->live, size) < 0)
+        rc = -errno;
     if (rc == 0) {
         contents_mark_clean(t, f, (struct range){size, INT64_MAX});
         /* ext4 zeroes the rest of the last block. */
         if (t->model == DISK_EXT4 && c.flags == RESIZE_FREES &&
             size % BLOCK_BYTES != 0 &&
-            blocks_state(&f->blocks, f->stable, size) >= BLOCK_PENDING)
+            stable_file_block_state(f, size) >= BLOCK_PENDING)
             writeback_order(f, (struct range){size, size + 1});
         changes_add(t, &c);
         if (size == 0)
@@ -443,16 +492,20 @@ tree_resize(struct tree *t, struct tree_file *f, int64_t size)
 int
 tree_chmod(struct tree *t, struct tree_file *f, mode_t mode)
 {
+    struct stat st;
     int rc = 0;
 
     pthread_mutex_lock(&t->lock);
-    if (entry_chmod(f->live, mode) < 0)
+    if (t->off)
+        rc = -EIO;
+    else if (fstat(f->live, &st) < 0 || entry_chmod(f->live, mode) < 0)
         rc = -errno;
     else
         changes_add(t, &(struct tree_change){.kind = CHANGE_MODE,
                                              .file = f,
                                              .mode = mode,
-                                             .barrier = file_is_directory(f)});
+                                             .old_mode = st.st_mode,
+                                             .barrier = S_ISDIR(st.st_mode)});
     pthread_mutex_unlock(&t->lock);
     return rc;
 }
@@ -461,16 +514,17 @@ int
 tree_allocate(struct tree *t, struct tree_file *f, int mode, int64_t offset,
               int64_t length)
 {
-    int rc = 0;
+    const struct range r = {offset, offset + length};
+    bool zeroes = (mode & CONTENTS_ZEROING) != 0;
+    int rc;
 
     pthread_mutex_lock(&t->lock);
-    if ((mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0)
-        commit_result(
-            t, writeback_range(t, f, (struct range){offset, offset + length},
-                               false));
-    if (contents_allocate(t, f->live, mode, offset, length) < 0)
+    if (zeroes)
+        commit_result(t, writeback_range(t, f, r, false));
+    rc = file_prepare_change(t, f, zeroes ? r : (struct range){0});
+    if (rc == 0 && contents_allocate(t, f->live, mode, offset, length) < 0)
         rc = -errno;
-    else
+    if (rc == 0)
         changes_add(t, &(struct tree_change){.kind = CHANGE_ALLOCATE,
                                              .file = f,
                                              .flags = (unsigned)mode,
@@ -488,32 +542,44 @@ file_grow(struct tree *t, struct tree_file *f, struct range r, int64_t old_size)
     int64_t block_end = blocks_around((struct range){0, old_size}).end;
 
     if (old_size < block_end && r.start < block_end &&
-        blocks_state(&f->blocks, f->stable, old_size) >= BLOCK_PENDING)
+        stable_file_block_state(f, old_size) >= BLOCK_PENDING)
         changes_add(t, &(struct tree_change){
                            .kind = CHANGE_GROW,
                            .file = f,
                            .length = r.end < block_end ? r.end : block_end});
 }
 
-/* It is noted once it is there: a flush that comes between copies it again. */
-int
-tree_write(struct tree *t, struct tree_file *f, const char *data, size_t size,
-           int64_t offset)
+static int
+file_write(struct tree *t, struct tree_file *f, const char *data,
+           struct range r)
 {
-    const struct range r = {offset, offset + (int64_t)size};
     int64_t old_size = contents_size(f->live);
+    int rc = file_prepare_change(t, f, r);
 
-    if (size == 0)
-        return 0;
-    if (contents_write(t, f->live, data, size, offset) < 0)
+    if (rc < 0)
+        return rc;
+    if (contents_write(t, f->live, data, (size_t)(r.end - r.start), r.start) <
+        0)
         return -errno;
-    pthread_mutex_lock(&t->lock);
     contents_mark_dirty(t, f, r);
     f->sync_transaction = t->transaction; /* for its mtime */
     if (t->model == DISK_EXT4 && r.end > old_size)
         file_grow(t, f, r, old_size);
-    pthread_mutex_unlock(&t->lock);
     return 0;
+}
+
+int
+tree_write(struct tree *t, struct tree_file *f, const char *data, size_t size,
+           int64_t offset)
+{
+    int rc;
+
+    if (size == 0)
+        return 0;
+    pthread_mutex_lock(&t->lock);
+    rc = file_write(t, f, data, (struct range){offset, offset + (int64_t)size});
+    pthread_mutex_unlock(&t->lock);
+    return rc;
 }
 
 int64_t

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Two directories: 'live' is what programs see, 'stable' what a power cut
- * leaves.  Programs change the live one; a flush brings the stable one up to
- * it. The model DISK_EXT4 has the rules of ext4's defaults (data=ordered):
+ * A directory in two states: 'live' is what programs see, 'stable' what a power
+ * cut leaves. Only the live one is on the disk. The stable one is kept as what
+ * a cut must undo there (stable-file.h, undo.c), and a flush brings it up to
+ * the live one. The model DISK_EXT4 has the rules of ext4's defaults
+ * (data=ordered):
  *
  *   page cache --writeback--> disk's cache --any flush--> stable (overwrites)
  *                             journal ------commit------> stable (the rest)
@@ -27,9 +29,7 @@
  *
  * A program that is killed loses nothing: the live directory outlives it.
  *
- * All of these return 0 or a negative errno.  Threads: any, but a file's
- * contents and its size are not changed by two at once, which the kernel sees
- * to.
+ * All of these return 0 or a negative errno.  Threads: any.
  */
 #ifndef ORDEAL_DATAFS_TREE_H
 #define ORDEAL_DATAFS_TREE_H
@@ -53,11 +53,22 @@ enum tree_rewrite { REWRITE_NONE, REWRITE_OPEN, REWRITE_CLOSED };
 
 struct tree_mtime; /* mtime.c */
 
+/* How a file's stable state differs from its live one (stable-file.h). */
+struct stable_file {
+    bool made;     /* it has an inode, perhaps without a name */
+    nlink_t links; /* its names; 1 for such an inode */
+    int64_t size;
+    struct ranges saved, zeros;
+    int scratch; /* descriptor of the saved bytes, or -1 */
+};
+
 /* A file of any type.  It stays while it has references. */
 struct tree_file {
     struct tree_file *next; /* in its bucket */
     ino_t ino;              /* of the live one */
-    int live, stable;       /* descriptors; stable -1: not there yet */
+    int live;               /* descriptor */
+    struct stable_file stable;
+    nlink_t undo_links; /* its names in the undo directory */
     uint64_t references;
     /* Since the last flush; a file with some refers to itself. */
     struct ranges dirty;
@@ -79,7 +90,7 @@ struct tree_file {
 struct tree_change; /* commit.c */
 
 struct tree {
-    pthread_mutex_t lock; /* guards everything but contents */
+    pthread_mutex_t lock;
     struct tree_file *root, *buckets[TREE_BUCKETS];
     struct tree_change *first, **last; /* not stable yet, oldest first */
     uint64_t change_count;
@@ -87,14 +98,18 @@ struct tree {
     uint64_t transaction; /* the running one, from 1 */
     int64_t held_bytes;   /* of the changes' contents */
     int64_t now_ns;       /* of the last tree_age() */
-    bool sparse;          /* zeros take no space in either directory */
+    bool sparse;          /* zeros take no space */
     enum disk_model model;
-    size_t root_length; /* of the live directory's path */
-    int broken;         /* errno: the stable directory could not be kept up */
+    size_t root_length;  /* of the live directory's path */
+    int undo;            /* descriptor of the undo directory */
+    uint64_t undo_count; /* links that were made there */
+    int broken;          /* errno: the stable state could not be kept up */
+    bool off;            /* after the cut: each change fails */
 };
 
-/* Of directories with the same contents. */
-int tree_open(struct tree *t, const char *live, const char *stable);
+/* All of 'live' is stable at first. 'undo' is an empty directory on the same
+ * file system. */
+int tree_open(struct tree *t, const char *live, const char *undo);
 void tree_close(struct tree *t);
 
 void tree_set_model(struct tree *t, enum disk_model model);
@@ -104,6 +119,7 @@ void tree_set_model(struct tree *t, enum disk_model model);
 void tree_path(const struct tree *t, const struct tree_file *f,
                const char *name, char ret[static PATH_MAX]);
 
+int tree_stat(struct tree *t, const struct tree_file *f, struct stat *ret);
 int64_t tree_unflushed_sectors(struct tree *t, const struct tree_file *f);
 
 /* Whether a power cut can tear that write. */
@@ -157,7 +173,7 @@ int tree_sync(struct tree *t, struct tree_file *f);
 int tree_age(struct tree *t, int64_t now_ns);
 
 /*
- * Brings the stable directory to what the cut leaves, and counts what is lost.
+ * Brings the live directory to what the cut leaves, and counts what is lost.
  * Writes a line for each change and each unflushed range to 'list', unless that
  * is NULL. docs/dev/DATAFS.md says what each policy keeps.
  */

@@ -14,6 +14,7 @@
 #include "base/arena.h"
 #include "base/clock.h"
 #include "harness/devices/datafs/changes.h"
+#include "harness/devices/datafs/stable-file.h"
 
 #define WRITEBACK_PAGES_NS (30 * NS_PER_S)
 /* A disk's cache is finite too. Above this size the journal commits. */
@@ -42,7 +43,7 @@ writeback_states(const struct tree_file *f, struct range r)
 
         for (int64_t at = piece.start; at < piece.end;
              at += BLOCK_BYTES - at % BLOCK_BYTES)
-            states |= 1u << blocks_state(&f->blocks, f->stable, at);
+            states |= 1u << stable_file_block_state(f, at);
     }
     return states;
 }
@@ -55,7 +56,7 @@ static int64_t
 writeback_run(struct tree *t, struct tree_file *f, struct range r,
               bool may_tear)
 {
-    enum block_state state = blocks_state(&f->blocks, f->stable, r.start);
+    enum block_state state = stable_file_block_state(f, r.start);
     struct tree_change c = {.kind = CHANGE_CONTENTS,
                             .file = f,
                             .offset = r.start,
@@ -64,7 +65,7 @@ writeback_run(struct tree *t, struct tree_file *f, struct range r,
     int64_t end = blocks_around(r).start + BLOCK_BYTES;
 
     while (end < r.end && end - r.start < WRITEBACK_RUN_BYTES_MAX &&
-           blocks_state(&f->blocks, f->stable, end) == state)
+           stable_file_block_state(f, end) == state)
         end += BLOCK_BYTES;
     end = MIN(end, r.end);
     c.data = xrealloc(NULL, (size_t)(end - r.start));
@@ -73,8 +74,7 @@ writeback_run(struct tree *t, struct tree_file *f, struct range r,
         free(c.data);
         return c.length < 0 ? -1 : end;
     }
-    if (state != BLOCK_WRITTEN ||
-        c.offset + c.length > contents_size(f->stable))
+    if (state != BLOCK_WRITTEN || c.offset + c.length > f->stable.size)
         f->sync_transaction = f->datasync_transaction = t->transaction;
     changes_add(t, &c);
     if (t->held_bytes > WRITEBACK_HELD_BYTES_MAX && changes_commit_all(t) < 0)
@@ -87,7 +87,7 @@ static struct range
 writeback_extend(const struct tree_file *f, struct range piece)
 {
     if (piece.start < piece.end && piece.end % BLOCK_BYTES != 0 &&
-        blocks_state(&f->blocks, f->stable, piece.end) < BLOCK_PENDING)
+        stable_file_block_state(f, piece.end) < BLOCK_PENDING)
         piece.end = blocks_around(piece).end;
     return piece;
 }
@@ -156,7 +156,7 @@ tree_write_direct(struct tree *t, struct tree_file *f, const char *data,
         return rc;
     pthread_mutex_lock(&t->lock);
     if (t->model == DISK_EXT4 && r.end > old_end &&
-        blocks_state(&f->blocks, f->stable, r.end - 1) == BLOCK_HOLE)
+        stable_file_block_state(f, r.end - 1) == BLOCK_HOLE)
         writeback_order(f, (struct range){MAX(r.start, old_end), r.end});
     rc = commit_result(t, writeback_range(t, f, r, true));
     pthread_mutex_unlock(&t->lock);
@@ -198,11 +198,10 @@ flush_disk_cache(struct tree *t)
         struct tree_change *c = *at;
 
         if (c->in_place) {
-            int64_t size =
-                MIN(c->length, contents_size(c->file->stable) - c->offset);
+            int64_t size = MIN(c->length, c->file->stable.size - c->offset);
 
-            if (size > 0 && contents_write(t, c->file->stable, c->data,
-                                           (size_t)size, c->offset) < 0)
+            if (size > 0 && stable_file_write(t, c->file, c->data, (size_t)size,
+                                              c->offset) < 0)
                 return -1;
             c->flushed = size == c->length;
             c->in_place = c->may_tear = false;
@@ -216,29 +215,26 @@ flush_disk_cache(struct tree *t)
     return 0;
 }
 
-static int
+static void
 flush_pages(struct tree *t, struct tree_file *f, struct range r)
 {
     if (f->dirty.count == 0)
-        return 0;
-    if (limbo_add(t, f) < 0)
-        return -1;
+        return;
+    file_make_stable(f);
     for (unsigned i = 0, count = file_is_gone(f) ? 0 : f->dirty.count;
          i < count; i++) {
         struct range piece = writeback_extend(f, writeback_piece(f, i, r));
 
         if (piece.start >= piece.end)
             continue;
-        if (contents_copy(t, f, piece) < 0)
-            return -1;
+        stable_file_copy(f, piece);
         blocks_raise(&f->blocks, piece, BLOCK_WRITTEN);
     }
     contents_mark_clean(t, f, r);
-    return 0;
 }
 
 /* A commit allocates nothing, so it writes only pages that have a block. */
-static int
+static void
 flush_ordered(struct tree *t, struct tree_file *f)
 {
     const struct range r = f->ordered;
@@ -246,10 +242,8 @@ flush_ordered(struct tree *t, struct tree_file *f)
     f->ordered = (struct range){0};
     for (int64_t at = r.start; at < r.end && f->dirty.count > 0;
          at += BLOCK_BYTES)
-        if (blocks_state(&f->blocks, f->stable, at) >= BLOCK_WRITTEN &&
-            flush_pages(t, f, (struct range){at, at + BLOCK_BYTES}) < 0)
-            return -1;
-    return 0;
+        if (stable_file_block_state(f, at) >= BLOCK_WRITTEN)
+            flush_pages(t, f, (struct range){at, at + BLOCK_BYTES});
 }
 
 static int
@@ -268,7 +262,7 @@ flush_journal(struct tree *t)
     rc = changes_commit_all(t);
     for (size_t i = 0; i < count; i++) {
         if (rc == 0)
-            rc = flush_ordered(t, files[i]);
+            flush_ordered(t, files[i]);
         file_unref(t, files[i], 1);
     }
     return rc;
@@ -291,7 +285,7 @@ flush_file(struct tree *t, struct tree_file *f, bool datasync, struct range r)
     else
         rc = flush_disk_cache(t);
     if (rc == 0)
-        rc = flush_pages(t, f, r);
+        flush_pages(t, f, r);
     if (rc == 0 && t->model == DISK_POSIX)
         mtime_commit(t, f, UINT64_MAX);
     file_unref(t, f, 1);
@@ -305,7 +299,7 @@ flush_older(struct tree *t, int64_t before_ns)
 {
     for (size_t i = 0; i < TREE_BUCKETS; i++)
         for (struct tree_file *f = t->buckets[i]; f != NULL;) {
-            bool gone = f->dirty.count > 0 && f->stable >= 0 && file_is_gone(f);
+            bool gone = f->dirty.count > 0 && f->stable.made && file_is_gone(f);
 
             if (!gone &&
                 (f->dirty.count == 0 || f->dirty_since_ns >= before_ns)) {

@@ -43,7 +43,7 @@ struct model_file {
 };
 
 static struct {
-    char dir[64], *live, *stable;
+    char dir[64], *live, *undo;
     struct tree tree;
     struct rng rng;
     struct names now;
@@ -270,7 +270,7 @@ static char *
 read_left(int slot, int name, size_t *ret_size)
 {
     CLEANUP_FREE char *path =
-        xasprintf("%s/%s/%s", f.stable, dirs[slot], names[name]);
+        xasprintf("%s/%s/%s", f.live, dirs[slot], names[name]);
     struct error ignored = {0};
 
     *ret_size = 0;
@@ -281,7 +281,7 @@ static bool
 has_names(const struct names *n)
 {
     for (int slot = 0; slot < DIRS; slot++) {
-        CLEANUP_FREE char *path = xasprintf("%s/%s", f.stable, dirs[slot]);
+        CLEANUP_FREE char *path = xasprintf("%s/%s", f.live, dirs[slot]);
         int dir = n->dir[slot], count = 0;
 
         if (path_exists(path) != (dir >= 0))
@@ -336,17 +336,16 @@ check_survivors(void)
 static void
 open_tree(void)
 {
-    f.live = xasprintf("%s/live", f.dir);
-    f.stable = xasprintf("%s/stable", f.dir);
-    for (int i = 0; i < 2; i++) {
-        struct error err = {0};
-        CLEANUP_FREE char *x = xasprintf("%s/x", i == 0 ? f.live : f.stable);
-        CLEANUP_FREE char *y = xasprintf("%s/y", i == 0 ? f.live : f.stable);
+    CLEANUP_FREE char *x = xasprintf("%s/live/x", f.dir);
+    CLEANUP_FREE char *y = xasprintf("%s/live/y", f.dir);
+    struct error err = {0};
 
-        CHECK_OK(dir_make(x, 0755, &err), &err);
-        CHECK_OK(dir_make(y, 0755, &err), &err);
-    }
-    CHECK_INT(tree_open(&f.tree, f.live, f.stable), 0);
+    f.live = xasprintf("%s/live", f.dir);
+    f.undo = xasprintf("%s/undo", f.dir);
+    CHECK_OK(dir_make(x, 0755, &err), &err);
+    CHECK_OK(dir_make(y, 0755, &err), &err);
+    CHECK_OK(dir_make(f.undo, 0700, &err), &err);
+    CHECK_INT(tree_open(&f.tree, f.live, f.undo), 0);
     f.now = (struct names){.dir = {0, 1, -1}};
     memset(f.now.file, -1, sizeof(f.now.file));
     f.state_count = f.file_count = 0;
@@ -360,9 +359,9 @@ close_tree(void)
 
     tree_close(&f.tree);
     CHECK_OK(dir_remove(f.live, &err), &err);
-    CHECK_OK(dir_remove(f.stable, &err), &err);
+    CHECK_OK(dir_remove(f.undo, &err), &err);
     free(f.live);
-    free(f.stable);
+    free(f.undo);
     free(f.files);
 }
 

@@ -21,7 +21,7 @@
 #define FILE_BYTES_MAX 4096
 
 static struct {
-    char dir[64], live[80], stable[80];
+    char dir[64], live[80], undo[80];
     struct tree tree;
     struct cut_result result;
     char *list;
@@ -33,12 +33,12 @@ open_tree(enum disk_model model)
     struct error err = {0};
 
     for (int i = 0; i < 2; i++) {
-        const char *dir = i == 0 ? f.live : f.stable;
+        const char *dir = i == 0 ? f.live : f.undo;
 
         CHECK_OK(dir_remove(dir, &err), &err);
         CHECK_OK(dir_make(dir, 0755, &err), &err);
     }
-    CHECK_INT(tree_open(&f.tree, f.live, f.stable), 0);
+    CHECK_INT(tree_open(&f.tree, f.live, f.undo), 0);
     tree_set_model(&f.tree, model);
 }
 
@@ -210,14 +210,14 @@ test_scripts_leave_what_their_model_allows(void)
         printf("# %s: %s\n", DISK_MODEL_NAMES[rows[i].model], rows[i].script);
         play(rows[i].model, rows[i].script);
         cut(CUT_DROP, 1);
-        CHECK_STR(contents(f.stable, rows[i].path), rows[i].drop);
+        CHECK_STR(contents(f.live, rows[i].path), rows[i].drop);
         for (uint64_t seed = 1; seed <= SEEDS; seed++) {
             CLEANUP_FREE char *left = NULL;
             const char *at;
 
             play(rows[i].model, rows[i].script);
             cut(CUT_TEAR, seed);
-            left = xasprintf("|%s|", contents(f.stable, rows[i].path));
+            left = xasprintf("|%s|", contents(f.live, rows[i].path));
             at = strstr(rows[i].some, left);
             CHECK_STR(at == NULL ? left : "allowed", "allowed");
             memset(unseen + (at - rows[i].some), '|', strlen(left));
@@ -233,7 +233,7 @@ test_a_torn_tail_always_tears(void)
         play(DISK_EXT4, "create d/f;append d/f *500;fsync d/f;append d/f *30;"
                         "mv d/f d/g");
         cut(CUT_TORN_TAIL, seed);
-        CHECK_INT(strlen(contents(f.stable, "d/g")), 512);
+        CHECK_INT(strlen(contents(f.live, "d/g")), 512);
         CHECK_STR(f.list, "kept rename d/f d/g\n"
                           "torn write d/g offset=500 length=30 "
                           "lost_sectors=1/2\n");
@@ -245,7 +245,7 @@ test_a_write_before_lost_padding_is_kept(void)
 {
     play(DISK_EXT4, "create d/f;append d/f head;pad d/f");
     cut(CUT_TORN_TAIL, 1);
-    CHECK_STR(contents(f.stable, "d/f"), "head");
+    CHECK_STR(contents(f.live, "d/f"), "head");
     CHECK_STR(f.list, "kept create d/f\n"
                       "kept write d/f offset=0 length=4 lost_sectors=0/1\n"
                       "lost write d/f offset=4096 length=1 lost_sectors=1/1\n");
@@ -256,10 +256,10 @@ test_direct_writes_tear_unless_a_commit_follows(void)
 {
     play(DISK_EXT4, "create d/f;append d/f *1024;submit d/f");
     cut(CUT_TORN_TAIL, 1);
-    CHECK_INT(strlen(contents(f.stable, "d/f")), 512);
+    CHECK_INT(strlen(contents(f.live, "d/f")), 512);
     play(DISK_EXT4, "create d/f;append d/f *1024;submit d/f;mv d/f d/g");
     cut(CUT_TORN_TAIL, 1);
-    CHECK_INT(strlen(contents(f.stable, "d/g")), 1024);
+    CHECK_INT(strlen(contents(f.live, "d/g")), 1024);
 }
 
 static void
@@ -267,11 +267,14 @@ test_pages_age_while_names_are_pending(void)
 {
     play(DISK_EXT4, "create d/f;append d/f a");
     CHECK_INT(tree_age(&f.tree, 29 * NS_PER_S), 0);
-    CHECK_STR(contents(f.stable, "d/f"), "");
+    cut(CUT_DROP, 1);
+    CHECK_STR(contents(f.live, "d/f"), "");
+    play(DISK_EXT4, "create d/f;append d/f a");
+    CHECK_INT(tree_age(&f.tree, 29 * NS_PER_S), 0);
     CHECK_INT(step("create d/journal"), 0);
     CHECK_INT(tree_age(&f.tree, 31 * NS_PER_S), 0);
     cut(CUT_DROP, 1);
-    CHECK_STR(contents(f.stable, "d/f"), "a");
+    CHECK_STR(contents(f.live, "d/f"), "a");
 }
 
 static void
@@ -281,7 +284,7 @@ test_own_files_survive_and_do_not_count(void)
         play((enum disk_model)model,
              "create d/f;mkdir log;create log/a;append log/a line");
         cut(CUT_DROP, 1);
-        CHECK_STR(contents(f.stable, "log/a"), "line");
+        CHECK_STR(contents(f.live, "log/a"), "line");
         CHECK_STR(f.list, "lost create d/f\n");
         CHECK_INT(f.result.records, 1);
         CHECK_INT(f.result.lost_sectors, 0);
@@ -330,11 +333,11 @@ static void
 test_posix_keeps_what_was_made_durable(void)
 {
     static const enum cut_policy policies[] = {CUT_DROP, CUT_SUBSET, CUT_KEEP};
-    CLEANUP_FREE char *limbo = xasprintf("%s/.ordeal-limbo", f.stable);
 
     for (uint64_t seed = 1; seed <= RANDOM_TRIALS; seed++) {
         enum cut_policy policy = policies[seed % ARRAY_LEN(policies)];
         size_t durable = seed % ARRAY_LEN(paths);
+        char *live[ARRAY_LEN(paths)];
         struct rng rng;
 
         rng_init(&rng, test_case_seed(seed));
@@ -342,13 +345,13 @@ test_posix_keeps_what_was_made_durable(void)
         for (int i = 0; i < RANDOM_STEPS; i++)
             random_step(&rng);
         make_durable(&rng, paths[durable]);
+        for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+            live[i] = xstrdup(contents(f.live, paths[i]));
         cut(policy, seed);
-        CHECK(!path_exists(limbo));
         for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-            CLEANUP_FREE char *live = xstrdup(contents(f.live, paths[i]));
-
             if (i == durable || policy == CUT_KEEP)
-                CHECK_STR(contents(f.stable, paths[i]), live);
+                CHECK_STR(contents(f.live, paths[i]), live[i]);
+            free(live[i]);
         }
     }
 }
@@ -364,7 +367,7 @@ main(void)
     if (mkdtemp(f.dir) == NULL)
         return 1;
     snprintf(f.live, sizeof(f.live), "%s/live", f.dir);
-    snprintf(f.stable, sizeof(f.stable), "%s/stable", f.dir);
+    snprintf(f.undo, sizeof(f.undo), "%s/undo", f.dir);
     RUN(test_scripts_leave_what_their_model_allows);
     RUN(test_a_torn_tail_always_tears);
     RUN(test_a_write_before_lost_padding_is_kept);
