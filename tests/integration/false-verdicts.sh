@@ -78,7 +78,7 @@ END
 
 # The nodes' disks are on a tmpfs of this test, which is full for a second.
 part_full_disk() {
-    small=$(mktemp -d /tmp/full.XXXXXX) # a longer $TMPDIR would not be used
+    small=$(mktemp -d /tmp/full.XXXXXX)
     check_status 'a full disk of the host is infra' 3 unshare --map-root-user --mount sh -c '
         mount -t tmpfs -o size=300m small "$2" || exit 99
         { until grep -qs "\"phase\": *\"load\"" runs/full/*/*/status.json; do sleep 0.2; done

@@ -145,7 +145,7 @@ class Job:
     def run(self) -> Result:
         """Needs a process of its own."""
         os.chdir(self.build)
-        # Ordeal ignores a long $TMPDIR (RUNTIME_BASE_MAX), and tests would then share clusters.
+        # A long $TMPDIR has links in /tmp, by which 'recover' would find other tests' clusters.
         directory = subprocess.check_output(["mktemp", "-d", "/tmp/ord.XXXXX"], text=True).strip()
         os.chmod(directory, 0o755)  # some tests change their user
         log = self.passed_log.with_suffix(Path(directory).suffix + ".log")

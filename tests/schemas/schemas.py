@@ -148,7 +148,6 @@ def main() -> int:
         point("check --format json",
               problems("analysis.json", printed("ordeal", "check", path,
                                                 "--format", "json")))
-    # With a longer TMPDIR, the cluster would lie among those of other tests.
     with host.work_directory() as work:
         made = subprocess.run([os.path.join(BUILD, "make-sample"), work, "100",
                                "violation"], check=True, text=True,

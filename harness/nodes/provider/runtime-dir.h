@@ -3,7 +3,9 @@
  * The private, short directories that hold what lives outside this process:
  * /var/tmp/ordeal-UID/XXXXXXXX, or below $TMPDIR.  Machines' disks need a place
  * that is no memory and outlasts a login.  Short because a unix socket's path
- * ends at 108 bytes.
+ * ends at 108 bytes: below a long $TMPDIR, a directory goes by the path
+ * /tmp/ordeal-UID/XXXXXXXX/XXXXXXXX, whose third part is a link to
+ * $TMPDIR/ordeal-UID.
  *
  * Each holds a file 'owner' ("PID START-TICKS RUN-ID"), by which another
  * process tells a living cluster from one whose driver died.
@@ -37,10 +39,10 @@ int runtime_dir_remove(const char *path, struct error *err);
 bool runtime_dir_is_foreign(const char *path);
 
 /* All of this user's, living or left over, but no foreign ones; at most
- * RUNTIME_DIR_COUNT_MAX. */
+ * RUNTIME_DIR_COUNT_MAX. Restores links that /tmp has lost. */
 size_t runtime_dir_list(char (*ret)[RUNTIME_DIR_SIZE], size_t max);
 
-/* Whether it was made with another $TMPDIR: it lies below /tmp, and this
+/* Whether it was made with another $TMPDIR: its path is below /tmp, and this
  * process has a $TMPDIR elsewhere that it can use. */
 bool runtime_dir_is_aside(const char *path);
 
@@ -54,7 +56,7 @@ bool runtime_dir_owner(const char *path, int *ret_pid);
  * -1: it is not ours, or the driver is alive. */
 int runtime_dir_is_left(const char *path, struct error *err);
 
-/* Copies a file of evidence. */
+/* Copies a log, or the end of one above COLLECT_FILE_BYTES_MAX. */
 int runtime_dir_copy_out(const char *from, const char *to, struct error *err);
 /* Copies the files of 'from' that match the glob into 'dir'. None is fine. */
 int runtime_dir_copy_all(const char *from, const char *pattern, const char *dir,

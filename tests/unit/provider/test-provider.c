@@ -225,9 +225,39 @@ test_runtime_dir_follows_tmpdir_when_it_can(void)
     CHECK(runtime_dir_check(link, &err) < 0);
     CHECK_INT(err.kind, ERROR_ENVIRONMENT);
     CHECK(rmdir(link) == 0);
-    setenv("TMPDIR", "/a/very/long/path/that/leaves/no/room", 1);
+    setenv("TMPDIR", "/no/such/directory", 1);
     CHECK_OK(runtime_dir_create("test", dir, &err), &err);
     CHECK_OK(runtime_dir_remove(dir, &err), &err);
+    unsetenv("TMPDIR");
+}
+
+static void
+test_a_long_tmpdir_is_used_by_a_short_path(void)
+{
+    CLEANUP_FREE char *tmpdir = xasprintf("%s/a, b %0200d", scratch, 0);
+    CLEANUP_FREE char *real = NULL, *link = NULL;
+    char dir[RUNTIME_DIR_SIZE];
+
+    CHECK(mkdir(tmpdir, 0700) == 0);
+    setenv("TMPDIR", tmpdir, 1);
+    CHECK_OK(runtime_dir_create("test", dir, &err), &err);
+    real = realpath(dir, NULL);
+    link = xasprintf("%.*s", (int)(strrchr(dir, '/') - dir), dir);
+    CHECK(strstr(real, strrchr(tmpdir, '/')) != NULL && strlen(dir) <= 40);
+    CHECK(listed(dir) && !runtime_dir_is_aside(dir));
+    CHECK(unlink(link) == 0); /* a reboot has emptied /tmp */
+    CHECK(listed(dir) && path_exists(dir));
+    setenv("TMPDIR", scratch, 1);
+    CHECK(listed(dir) && runtime_dir_is_aside(dir));
+    CHECK_OK(runtime_dir_remove(dir, &err), &err);
+    CHECK(!path_exists(real) && !path_exists(link));
+
+    setenv("TMPDIR", tmpdir, 1);
+    CHECK_OK(runtime_dir_adopt(dir, "test", &err), &err);
+    CHECK(path_exists(real) && listed(dir));
+    CHECK_OK(runtime_dir_remove(real, &err), &err); /* killed before the link */
+    CHECK(!listed(dir) && !path_exists(link));
+    CHECK(rmdir(tmpdir) == 0);
     unsetenv("TMPDIR");
 }
 
@@ -275,7 +305,7 @@ test_clusters_of_another_tmpdir_are_not_meant(void)
     CHECK_OK(runtime_dir_create("test", dir, &err), &err);
     CHECK_OK(clusters_claim(dir, name, &err), &err);
     CHECK_OK(clusters_choose(name, meant, &err), &err);
-    setenv("TMPDIR", "/a/very/long/path/that/leaves/no/room", 1);
+    setenv("TMPDIR", "/no/such/directory", 1);
     CHECK_OK(clusters_choose(name, meant, &err), &err);
     setenv("TMPDIR", scratch, 1);
     CHECK(clusters_choose(NULL, meant, &err) < 0);
@@ -840,6 +870,7 @@ main(void)
     RUN(test_a_process_that_nobody_reaped_is_none);
     RUN(test_runtime_dir_is_private_and_short);
     RUN(test_runtime_dir_follows_tmpdir_when_it_can);
+    RUN(test_a_long_tmpdir_is_used_by_a_short_path);
     RUN(test_a_new_runtime_dir_is_not_taken_for_a_dead_one);
     RUN(test_clusters_of_another_tmpdir_are_not_meant);
     RUN(test_runtime_dirs_of_a_session_are_listed);
