@@ -15,19 +15,24 @@
 
 /*
  * ?1 what 'latest' points to, ?2 how many passes to keep.  'turn': 0 goes in
- * any case, 1 and 2 when there is too much; what is not there stays.
+ * any case, 1 to 3 when there is too much; what is not there stays.
  */
 static const char prune_rows[] =
-    "WITH ranked AS (SELECT path, status, started, bytes,"
-    "  row_number() OVER (PARTITION BY scenario, system, status = 'passed'"
-    "   ORDER BY started DESC, path DESC) AS age,"
-    "  row_number() OVER (PARTITION BY scenario, system, status = 'passed',"
-    "   strftime('%Y %W', started) ORDER BY started DESC, path DESC) AS of_week"
+    "WITH results AS (SELECT *, CASE WHEN canary = '" PRUNE_CANARY "'"
+    "  THEN canary ELSE status END AS result"
     "  FROM run WHERE status IN ('passed', 'insufficient', 'unknown', 'infra',"
-    "   'dirty', 'internal', 'violation'))"
-    " SELECT path, status, started, bytes, CASE WHEN status != 'passed' THEN 2"
-    "  WHEN age > CAST(?2 AS INTEGER) AND of_week > 1 THEN 0 ELSE 1 END AS turn"
-    " FROM ranked WHERE path IS NOT ?1 AND (status != 'passed' OR age > 1)"
+    "   'dirty', 'internal', 'violation')),"
+    " ranked AS (SELECT path, result, started, bytes,"
+    "  row_number() OVER (PARTITION BY scenario, system, result"
+    "   ORDER BY started DESC, path DESC) AS age,"
+    "  row_number() OVER (PARTITION BY scenario, system, result,"
+    "   strftime('%Y %W', started) ORDER BY started DESC, path DESC) AS of_week"
+    "  FROM results)"
+    " SELECT path, result, started, bytes, CASE result"
+    "  WHEN '" PRUNE_CANARY "' THEN age <= CAST(?2 AS INTEGER)"
+    "  WHEN 'passed' THEN 2 * (age <= CAST(?2 AS INTEGER) OR of_week = 1)"
+    "  ELSE 3 END AS turn"
+    " FROM ranked WHERE path IS NOT ?1 AND (result != 'passed' OR age > 1)"
     " ORDER BY turn, started, path";
 
 static int64_t
@@ -60,7 +65,7 @@ prune_plan(struct runs_index *x, const struct prune_options *o,
         int turn = sqlite3_column_int(row, 4);
         bool too_much = o->bytes_max > 0 && left > o->bytes_max;
 
-        if (turn > 0 && (!too_much || (turn == 2 && !o->failures)))
+        if (turn > 0 && (!too_much || (turn == 3 && !o->failures)))
             continue;
         left -= sqlite3_column_int64(row, 3);
         json_array_append_new(

@@ -2,7 +2,8 @@
 /*
  * Which runs may go.  Runs that did not pass stay, unless 'failures' and the
  * size ask for them; those that are not finished, the newest pass of each
- * scenario on each system, and what 'latest' points to stay always.
+ * scenario on each system, and what 'latest' points to stay always. A canary
+ * that its gate detected is no failure, and goes before any pass.
  *
  * Threads: that of the index.
  */
@@ -14,6 +15,8 @@
 #include <stdint.h>
 
 #include "artifacts/serve/index.h"
+
+#define PRUNE_CANARY "canary detected" /* its status in a plan */
 
 struct prune_options {
     uint64_t keep;     /* newest passes of each scenario; of older ones one a

@@ -213,7 +213,8 @@ prune_sum(const json_t *plan, int64_t bytes_left, const struct prune_options *o,
 
     json_array_foreach ((json_t *)plan, i, run) {
         bytes += json_get_int(run, "bytes");
-        failed += !json_get_is(run, "status", "passed");
+        failed += !json_get_is(run, "status", "passed") &&
+                  !json_get_is(run, "status", PRUNE_CANARY);
     }
     buf_init(&out, RUNS_LINE_MAX);
     buf_printf(&out, "%zu %s %s, ", i, i == 1 ? "run" : "runs",
@@ -246,11 +247,13 @@ prune_apply(struct runs_index *x, const json_t *plan, const char *dir, bool yes,
         return -1;
     json_array_foreach ((json_t *)plan, i, run) {
         const char *path = json_get_string(run, "path");
+        bool canary = json_get_is(run, "status", PRUNE_CANARY);
 
         if (yes && prune_remove(x, path, err) < 0)
             return -1;
-        runs_print_line(json_get_string(run, "status"),
-                        json_get_string(run, "started"), dir, path, "");
+        runs_print_line(canary ? "canary" : json_get_string(run, "status"),
+                        json_get_string(run, "started"), dir, path,
+                        canary ? PRUNE_CANARY : "");
     }
     return 0;
 }
@@ -306,6 +309,7 @@ const struct command command_prune = {
     .details =
         "Lists the runs that it would remove; --yes removes them. Runs that "
         "did not pass stay,\nunless --failures and --size ask for them. "
-        "Unfinished runs, and the newest pass of each\nscenario, always stay.",
+        "Unfinished runs, and the newest pass of each\nscenario, always stay. "
+        "A gate's detected canaries go before any pass.",
     .run = prune_main,
 };

@@ -4,6 +4,7 @@
 import contextlib
 import html
 import http.client
+import json
 import os
 import re
 import shutil
@@ -141,6 +142,22 @@ def a_canary_is_no_violation(w: World) -> None:
     assert ">held<" in page and ">proven<" not in page
 
 
+def prune_removes_detected_canaries_first(w: World) -> None:
+    def says(*words: str) -> str:
+        return subprocess.check_output([PROGRAM.with_name("ordeal"), *words, w.home / "runs"],
+                                       env=os.environ | {"ORDEAL_CACHE_DIR": str(w.home / "cache")},
+                                       text=True)
+
+    w.run("gate ci --system ./kv", 0)
+    w.run("gate ci --system ./kv", 0)
+    for path in w.home.glob("runs/*/2*/manifest.json"):  # simulated bundles are empty
+        path.write_text(json.dumps(json.loads(path.read_text()) | {"files": [{"size": 1000}]}))
+    assert "canary" not in says("prune") and "canary" in says("prune", "--keep", "1")
+    said = says("prune", "--size", "1", "--yes")
+    assert said.startswith("canary ") and "DID NOT PASS" not in said, said
+    assert says("runs").count("canary detected") <= 1  # 'latest' may point to it
+
+
 def gaps_and_damage_are_visible(w: World) -> None:
     gate = w.run("gate ci --system ./kv --format json", 4, failover_ms=0).json
     expect(w, "Not yet", says=gate["gaps"][0]["text"])
@@ -258,6 +275,7 @@ def main() -> int:
              a_hunt_without_retests_closes_nothing,
              only_a_whole_release_suite_of_the_newest_build_says_yes,
              a_known_finding_allows_a_release_and_stays_text, a_canary_is_no_violation,
+             prune_removes_detected_canaries_first,
              gaps_and_damage_are_visible, an_unreadable_gate_withdraws_a_yes,
              pages_and_terminal_agree_on_what_was_not_tested, an_unfinished_shrink_says_so,
              other_knobs_get_their_own_answer, a_plain_run_withdraws_a_yes,
