@@ -186,9 +186,10 @@ const struct key key_table[] = {
      .help = "Path on each node: file or directory beside this file. /data/opt "
              "is the place for them."},
     {"prepare", AT_NODE | AT_PREVIOUS, KEY_COMMAND,
-     .help = "A command that fills {data} once for all nodes of a role, as "
-             "'initdb' does. Up to 256 MiB (compressed) are cached until the "
-             "command or your programs change."},
+     .help =
+         "A command that fills {data} once for all nodes of a role, as "
+         "'initdb' does. The data are cached until the command or your "
+         "programs change. The first node also needs room for their archive."},
     {"install", AT_NODE | AT_PREVIOUS, KEY_COMMAND,
      .help = "A command that runs once on each node, before its first start."},
     {"setup", AT_NODE, KEY_COMMAND,

@@ -5,7 +5,8 @@
  * Happy path: the first node that needs the data runs the command.  Its archive
  * stays in the user's cache, named by all that it was made from, and each node
  * of this run and of later ones unpacks it.  So does the node that made it: the
- * first run starts as all others do.
+ * first run starts as all others do.  A remote holds what it moves in memory,
+ * so an archive travels in pieces.
  *
  * Failure modes: a command that fails or is interrupted leaves no archive.
  * Without a cache to write to, the archive lasts as long as the cluster.
@@ -14,6 +15,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -33,7 +36,13 @@
 #define PREPARED_TIMEOUT_NS (300 * NS_PER_S)
 /* Another run may be preparing, and then a node of this one. */
 #define PREPARED_WAIT_NS (1800 * NS_PER_S)
+#define PREPARED_PIECE_MIB 16
+#define PREPARED_PIECE_BYTES (PREPARED_PIECE_MIB << 20)
+/* For an emulated machine on a busy host. */
+#define PREPARED_PIECE_NS (PREPARED_PIECE_MIB * 3 * NS_PER_S)
+/* The cache keeps the newest archive, and others within these limits. */
 #define PREPARED_KEPT "32"
+#define PREPARED_KEPT_GIB "16"
 
 /* Templates are filled in for the role's first node, so that all of its nodes
  * get the same text. */
@@ -180,6 +189,107 @@ prepared_is_due(void *ctx)
            flock(w->dir_fd, LOCK_EX | LOCK_NB) == 0;
 }
 
+/* ---- pieces ---- */
+
+static int
+prepared_exec(const struct system_node *n, const char *script, int64_t piece,
+              const struct exec_options *o, struct exec_result *ret,
+              struct error *err)
+{
+    CLEANUP_FREE char *number = xasprintf("%" PRId64, piece);
+    const char *const argv[] = {"sh", "-c", script, "prepare", number, NULL};
+
+    if (remote_exec(n->remote, argv, o, ret, err) < 0)
+        return -1;
+    return ret->status == 0 ? 0
+                            : error_set(err, ERROR_ENVIRONMENT, "%.300s",
+                                        buf_text(&ret->err));
+}
+
+static int
+prepared_get_pieces(const struct system_node *n, int fd, struct error *err)
+{
+    CLEANUP_FREE char *script = xasprintf(
+        "exec dd if=" PREPARED_ARCHIVE " bs=1M count=%d skip=$(($1 * %d))",
+        PREPARED_PIECE_MIB, PREPARED_PIECE_MIB);
+    const struct exec_options o = {.timeout_ns = PREPARED_TIMEOUT_NS,
+                                   .output_max = PREPARED_PIECE_BYTES};
+    CLEANUP(exec_result_release) struct exec_result piece;
+    int64_t index = 0;
+
+    exec_result_init(&piece);
+    do {
+        if (prepared_exec(n, script, index++, &o, &piece, err) < 0)
+            return -1;
+        if (file_write_all(fd, buf_text(&piece.out), piece.out.len) < 0)
+            return error_errno(err, ERROR_ENVIRONMENT, errno, "write");
+    } while (piece.out.len == PREPARED_PIECE_BYTES);
+    return 0;
+}
+
+/* The caller has the directory's lock, so one temporary name serves all. */
+static int
+prepared_get(const struct system_node *n, const char *dir, const char *path,
+             struct error *err)
+{
+    CLEANUP_FREE char *temp = xasprintf("%s/partial", dir);
+    CLEANUP_CLOSE int fd =
+        open(temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    int rc;
+
+    if (fd < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", temp);
+    rc = prepared_get_pieces(n, fd, err);
+    if (rc == 0 && (fsync(fd) < 0 || rename(temp, path) < 0))
+        rc = error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
+    if (rc < 0)
+        unlink(temp);
+    return rc;
+}
+
+/* Each piece goes as soon as it is unpacked, which leaves its space to the
+ * data. */
+static int
+prepared_unpack_pieces(const struct system_node *n, int archive,
+                       struct error *err)
+{
+    static const char put[] = "cat >" PREPARED_ARCHIVE ".$1";
+    static const char unpack[] =
+        "mkdir -p " PROGRAM_DATA " && cd " PROGRAM_DATA " &&\n"
+        "for i in $(seq $1); do\n"
+        "    cat " PREPARED_ARCHIVE ".$i && rm " PREPARED_ARCHIVE ".$i\n"
+        "done | tar -xzf - && sync";
+    CLEANUP_FREE char *piece = xrealloc(NULL, PREPARED_PIECE_BYTES);
+    struct exec_options o = {.input = piece, .timeout_ns = PREPARED_TIMEOUT_NS};
+    CLEANUP(exec_result_release) struct exec_result result;
+    int64_t count = 0;
+    ssize_t len;
+
+    exec_result_init(&result);
+    while ((len = read(archive, piece, PREPARED_PIECE_BYTES)) > 0) {
+        o.input_len = (size_t)len;
+        if (prepared_exec(n, put, ++count, &o, &result, err) < 0)
+            return -1;
+    }
+    if (len < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "read");
+    o.input_len = 0;
+    o.timeout_ns += count * PREPARED_PIECE_NS;
+    return prepared_exec(n, unpack, count, &o, &result, err);
+}
+
+static int
+prepared_unpack(const struct system_node *n, int archive, struct error *err)
+{
+    struct stat st;
+
+    return fstat(archive, &st) == 0 && st.st_size <= PREPARED_PIECE_BYTES
+               ? program_unpack(n, archive, "-xzf", PROGRAM_DATA, err)
+               : prepared_unpack_pieces(n, archive, err);
+}
+
+/* ---- the whole ---- */
+
 static int
 prepared_make(const struct system_node *n, const char *key, const char *dir,
               const char *path, struct error *err)
@@ -187,8 +297,15 @@ prepared_make(const struct system_node *n, const char *key, const char *dir,
     static const char pack[] =
         "set -e; cd " PROGRAM_DATA "; tar -czf " PREPARED_ARCHIVE " .\n"
         "find . -mindepth 1 -maxdepth 1 -exec rm -rf {} +";
-    static const char prune[] = "cd \"$1\" && ls -At | sed 1," PREPARED_KEPT
-                                "d | xargs -r -d '\\n' rm -f --";
+    static const char prune[] =
+        "sum=0 count=0\n"
+        "cd \"$1\" && ls -At | xargs -d '\\n' stat -c '%s %n' -- | {\n"
+        "while read -r size name; do\n"
+        "    sum=$((sum + size)) count=$((count + 1))\n"
+        "    [ $count = 1 ] || { [ $count -le " PREPARED_KEPT " ] &&\n"
+        "        [ $sum -le $((" PREPARED_KEPT_GIB
+        " << 30)) ]; } || rm -f -- \"$name\"\n"
+        "done; }";
     static const char *const drop[] = {"rm", PREPARED_ARCHIVE, NULL};
     const char *const argv[] = {"sh", "-c", prune, "prune", dir, NULL};
 
@@ -197,8 +314,7 @@ prepared_make(const struct system_node *n, const char *key, const char *dir,
     if (program_run_as(n, key, "prepare", PREPARED_COMMAND_FILE, err) < 0 ||
         program_exec(n, "prepare", pack, "", err) < 0)
         return -1;
-    if (remote_get(n->remote, PREPARED_ARCHIVE, path, REMOTE_PUT_BYTES_MAX,
-                   err) < 0)
+    if (prepared_get(n, dir, path, err) < 0)
         return error_wrap(err, "the data of '%s'", key);
     return remote_run(n->remote, drop, err) < 0
                ? -1
@@ -244,7 +360,7 @@ program_put_prepared(const struct system_node *n, const json_t *params,
     if (archive < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
     futimens(archive, NULL); /* what was used last is kept longest */
-    return program_unpack(n, archive, "-xzf", PROGRAM_DATA, err) == 0
+    return prepared_unpack(n, archive, err) == 0
                ? 0
                : error_wrap(err, "'%s' (remove it to prepare anew)", path);
 }
