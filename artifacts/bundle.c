@@ -21,6 +21,7 @@
 #include <sys/stat.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/log-trim.h"
 #include "artifacts/manifest.h"
 #include "artifacts/page/page.h"
 #include "artifacts/scrub.h"
@@ -431,9 +432,31 @@ bundle_note_full_disk(const struct bundle *b, int code)
         mknod(path, S_IFREG | 0644, 0);
 }
 
-int
-bundle_finish(struct bundle *b, const struct run_report *report,
-              struct error *err)
+/* Returns a note for the report, or NULL if nodes.log stays whole. */
+static char *
+bundle_trim_logs(const struct bundle *b, const json_t *analysis)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_LOGS, b->dir);
+    struct error err = {0};
+    int64_t dropped = log_trim(path, LOG_TRIM_BUNDLE_BYTES_MAX, analysis, &err);
+
+    if (dropped < 0)
+        return xasprintf(
+            BUNDLE_LOGS
+            " is too large for the report, and could not be shortened: %s",
+            err.text);
+    if (dropped == 0)
+        return NULL;
+    return xasprintf(
+        BUNDLE_LOGS
+        " exceeded %d MiB, so %.1f MiB were dropped. It keeps its start, its "
+        "end and the lines around findings, and marks each gap",
+        LOG_TRIM_BUNDLE_BYTES_MAX >> 20, (double)dropped / (1 << 20));
+}
+
+static int
+bundle_write_reports(struct bundle *b, const struct run_report *report,
+                     struct error *err)
 {
     /* Markdown and HTML would escape a secret beyond recognition. */
     bundle_redact_json((json_t *)report->host);
@@ -446,7 +469,25 @@ bundle_finish(struct bundle *b, const struct run_report *report,
         bundle_note_full_disk(b, err->code);
         return error_wrap(err, "bundle %s", b->dir);
     }
-    return bundle_publish(b, err);
+    return 0;
+}
+
+int
+bundle_finish(struct bundle *b, const struct run_report *report,
+              struct error *err)
+{
+    CLEANUP_FREE char *note = bundle_trim_logs(b, report->analysis);
+    CLEANUP_FREE const char **notes =
+        xcalloc(report->note_count + 1, sizeof(*notes));
+    struct run_report noted = *report;
+
+    for (size_t i = 0; i < report->note_count; i++)
+        notes[i] = report->notes[i];
+    notes[report->note_count] = note;
+    noted.notes = notes;
+    noted.note_count += note != NULL;
+    return bundle_write_reports(b, &noted, err) < 0 ? -1
+                                                    : bundle_publish(b, err);
 }
 
 int

@@ -16,6 +16,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/hunt/markup.c %D%/hunt/report.h %D%/hunt/screen.c %D%/hunt/text.c \
 	%D%/issue/archive.c %D%/issue/issue.h %D%/issue/markdown.c \
 	%D%/junit.c %D%/junit.h %D%/junit-run.c \
+	%D%/log-trim.c %D%/log-trim.h \
 	%D%/manifest.c %D%/manifest.h \
 	%D%/page/cycle.c \
 	%D%/page/excerpt.c \
@@ -27,6 +28,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/page/logs.c \
 	%D%/page/page.c %D%/page/page.h \
 	%D%/page/plots.c \
+	%D%/page/resources.c %D%/page/resources.h \
 	%D%/page/service.c \
 	%D%/page/story.c %D%/page/story.h \
 	%D%/page/timeline.c %D%/page/timeline.h \
@@ -53,6 +55,7 @@ ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a $(ORDEAL_ANALYZER_LIBS)
 
 # What the report's page brings along, as strings.
 PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/timeline.js \
+	%D%/page/resources.js \
 	%D%/page/cycle.js %D%/page/uPlot.iife.js %D%/page/uPlot.min.css
 %D%/page/parts.h: $(PAGE_PARTS) %D%/page/embed.sh
 	$(AM_V_GEN)$(MKDIR_P) %D%/page && \
@@ -60,6 +63,7 @@ PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/timeline.js \
 		cycle_js=$(srcdir)/%D%/page/cycle.js \
 		page_css=$(srcdir)/%D%/page/page.css \
 		page_js=$(srcdir)/%D%/page/page.js \
+		resources_js=$(srcdir)/%D%/page/resources.js \
 		timeline_js=$(srcdir)/%D%/page/timeline.js \
 		uplot_css=$(srcdir)/%D%/page/uPlot.min.css \
 		uplot_js=$(srcdir)/%D%/page/uPlot.iife.js >$@.new && mv $@.new $@

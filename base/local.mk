@@ -24,6 +24,7 @@ libordeal_base_a_SOURCES = \
 	%D%/history/reader.c \
 	%D%/history/writer.c \
 	%D%/history.h \
+	%D%/host/disk-usage.c %D%/host/disk-usage.h \
 	%D%/host/host-load.c %D%/host/host-load.h \
 	%D%/id128.c %D%/id128.h \
 	%D%/json-get.h \

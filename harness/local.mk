@@ -31,6 +31,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/deployment/loss.c %D%/deployment/loss.h \
 	%D%/deployment/monitor.c %D%/deployment/monitor.h \
 	%D%/deployment/node-logs.c %D%/deployment/node-logs.h \
+	%D%/deployment/sampler.c %D%/deployment/sampler.h \
 	%D%/deployment/note.c %D%/deployment/note.h \
 	%D%/deployment/order.c %D%/deployment/order.h \
 	%D%/deployment/unsupported.c %D%/deployment/unsupported.h \

@@ -527,8 +527,8 @@ struct run_figures
 page_render(const char *dir, const json_t *manifest, struct buf *out)
 {
     CLEANUP_FREE char *script =
-        xasprintf("%s%s%s%s", part_uplot_js, part_timeline_js, part_cycle_js,
-                  part_page_js);
+        xasprintf("%s%s%s%s%s", part_uplot_js, part_timeline_js, part_cycle_js,
+                  part_resources_js, part_page_js);
     CLEANUP(page_release) struct page p;
     CLEANUP(timeline_release) struct timeline timeline;
 

@@ -346,6 +346,8 @@
   points();
   buckets();
   host();
+  for (const r of resourcePlots(data.resources))
+    plot(r.title, r.says, r.columns, r.series, r.scale, r.unit);
   zoom(Math.min(data.load, ...faults.map(f => f.from), (violated ?? Infinity) / 1e9),
        data.end);
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", redraw);

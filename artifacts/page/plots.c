@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "artifacts/page/resources.h"
 #include "artifacts/page/timeline.h"
 #include "base/clock.h"
 #include "base/compare.h"
@@ -302,6 +303,8 @@ page_plots(struct page *p)
     page_put_json(out, faults_json(json_object_get(p->manifest, "faults")));
     buf_puts(out, ",\"anomaly\":");
     page_put_json(out, page_string(json_get_text(p->diagnosis, "anomaly")));
+    buf_puts(out, ",\"resources\":");
+    page_resources(p->dir, p->recall->end_ns, out);
     buf_puts(out, ",\"views\":");
     page_put_json(out, views_json(p->recall));
     buf_puts(out, "}\n");

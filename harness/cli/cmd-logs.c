@@ -7,8 +7,10 @@
 #include "config.h"
 
 #include <errno.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "artifacts/status.h"
 #include "base/arena.h"
@@ -21,21 +23,27 @@
 #include "systems/system.h"
 
 #define LOGS_TIMEOUT_NS (120 * NS_PER_S)
+#define LOGS_WHOLE_BYTES_MAX 60000000
 #define LOGS_POLL_NS (100 * NS_PER_MS)
 
 struct logs_wish {
     char **nodes; /* none: all */
     int node_count;
     double from_s; /* on the clock of the lines */
+    double read_s; /* of the last line so far */
 };
 
 static bool
-logs_wanted(const struct logs_wish *w, const char *line)
+logs_wanted(struct logs_wish *w, const char *line)
 {
     double at_s = 0;
     char node[32] = "";
 
-    if (sscanf(line, " %lfs %31s", &at_s, node) != 2 || at_s < w->from_s)
+    /* A line without a time marks a gap. */
+    if (sscanf(line, " %lfs %31s", &at_s, node) != 2)
+        return w->read_s >= w->from_s;
+    w->read_s = at_s;
+    if (at_s < w->from_s)
         return false;
     for (int i = 0; i < w->node_count; i++)
         if (strcmp(w->nodes[i], node) == 0)
@@ -45,7 +53,7 @@ logs_wanted(const struct logs_wish *w, const char *line)
 
 /* Up to the end; a line that is half written is for the next time. */
 static void
-logs_print_new(FILE *in, const struct logs_wish *w)
+logs_print_new(FILE *in, struct logs_wish *w)
 {
     CLEANUP_FREE char *line = NULL;
     size_t size = 0;
@@ -61,6 +69,22 @@ logs_print_new(FILE *in, const struct logs_wish *w)
     }
     clearerr(in);
     fflush(stdout);
+}
+
+/* A trim replaces the file. Returns the one to go on with. */
+static FILE *
+logs_follow_trim(FILE *in, const char *path, struct logs_wish *w)
+{
+    struct stat st;
+    FILE *trimmed;
+
+    if (fstat(fileno(in), &st) < 0 || st.st_nlink > 0 ||
+        (trimmed = fopen(path, "re")) == NULL)
+        return in;
+    logs_print_new(in, w);
+    fclose(in);
+    w->from_s = nextafter(w->read_s, INFINITY);
+    return trimmed;
 }
 
 /* 'follow': until the cluster ends, or the reader of our output does. */
@@ -85,6 +109,7 @@ logs_merged(const char *dir, struct logs_wish *w, int64_t since_ns, bool follow,
         int pid;
 
         held = held && runtime_dir_owner(dir, &pid) && !ferror(stdout);
+        in = logs_follow_trim(in, path, w);
         logs_print_new(in, w);
         if (held)
             clock_sleep_ns(clock_monotonic(), LOGS_POLL_NS);
@@ -96,8 +121,9 @@ logs_merged(const char *dir, struct logs_wish *w, int64_t since_ns, bool follow,
 static int
 logs_whole(struct provider *p, const struct node *node, struct error *err)
 {
-    const char *const argv[] = {"sh", "-c",
-                                "cat " SYSTEM_LOGS " | tail -c 60000000", NULL};
+    CLEANUP_FREE char *script =
+        xasprintf("cat " SYSTEM_LOGS " | tail -c %d", LOGS_WHOLE_BYTES_MAX);
+    const char *const argv[] = {"sh", "-c", script, NULL};
     const struct exec_options o = {.output_max = COLLECT_FILE_BYTES_MAX,
                                    .timeout_ns = LOGS_TIMEOUT_NS};
     CLEANUP(exec_result_release) struct exec_result result;
@@ -112,6 +138,11 @@ logs_whole(struct provider *p, const struct node *node, struct error *err)
     redact(result.out.data, result.out.len);
     fwrite(buf_text(&result.out), 1, result.out.len, stdout);
     fputs(buf_text(&result.err), stderr);
+    if (result.out.len == LOGS_WHOLE_BYTES_MAX)
+        fprintf(stderr,
+                "ordeal logs: these are only the last %d MB; 'ordeal ssh %s' "
+                "reaches the files\n",
+                LOGS_WHOLE_BYTES_MAX / 1000000, node->name);
     return status;
 }
 

@@ -15,6 +15,7 @@
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/order.h"
+#include "harness/deployment/sampler.h"
 #include "harness/devices/datafs/board.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
@@ -116,8 +117,10 @@ deploy_collect_one(void *arg)
     CLEANUP_FREE char *dir = xasprintf("%s/%s", job->dir, name);
 
     job->result = dir_make(dir, 0755, &job->err);
-    if (job->result == 0)
-        job->result = system_collect(&job->node, dir, &job->err);
+    if (job->result < 0)
+        return NULL;
+    sampler_collect(job->node.cluster, job->node.index, dir);
+    job->result = system_collect(&job->node, dir, &job->err);
     if (job->result == 0)
         inventory_collect(&job->node, dir);
     return NULL;

@@ -11,7 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/statvfs.h>
 
+#include "artifacts/log-trim.h"
 #include "base/arena.h"
 #include "base/array.h"
 #include "base/log.h"
@@ -23,6 +25,7 @@
 #include "harness/deployment/logs/scan.h"
 #include "harness/deployment/logs/stream.h"
 #include "harness/deployment/node-logs.h"
+#include "harness/deployment/sampler.h"
 #include "harness/nodes/provider/machine.h"
 #include "harness/nodes/remote/remote.h"
 #include "nemesis/harm/follow.h"
@@ -32,6 +35,9 @@
 #define LOGS_SIGNALLED 128 /* plus the signal */
 #define LOGS_NO_PROGRAM 127
 #define LOGS_LINE_MAX 4000u /* in nodes.log */
+/* 150 kB a second for eight hours. */
+#define LOGS_BYTES_MAX (INT64_C(4) << 30)
+#define LOGS_CHECK_BYTES (16 << 20) /* between checks of the file's size */
 /* What the logs had when the run ended is read for this long, and for at least
  * this many answers of 1 to 4 MiB.  So the verdict on a backlog below that size
  * does not depend on the speed of the host. */
@@ -69,6 +75,7 @@ struct logs_node {
     const char *name;
     struct remote remote;
     struct follower follower;
+    struct sampler sampler;
     struct logs_file *files, assertions, console;
     size_t file_count, file_cap;
     unsigned answers;
@@ -91,8 +98,9 @@ struct node_logs {
     void *ctx;
     _Atomic bool stopping;
     pthread_mutex_t lock; /* of: */
+    char *path;
     FILE *out;
-    _Atomic size_t written;
+    size_t unchecked; /* bytes since the last check */
     unsigned node_count;
     struct logs_node nodes[NODE_COUNT_MAX];
     /* Fills the console of nodes whose consoles the host keeps. */
@@ -100,20 +108,59 @@ struct node_logs {
 };
 
 static void
+logs_open_file(struct node_logs *l)
+{
+    l->out = fopen(l->path, "ae");
+    if (l->out == NULL)
+        log_warning("logs", "%s: %s, continuing", l->path, strerror(errno));
+    else
+        setvbuf(l->out, NULL, _IOLBF, 0); /* 'ordeal logs -f' reads on */
+}
+
+static void
+logs_limit_file(struct node_logs *l)
+{
+    int64_t size = ftello(l->out);
+    struct error err = {0};
+    struct statvfs fs;
+
+    l->unchecked = 0;
+    if (size <= LOG_TRIM_BUNDLE_BYTES_MAX ||
+        (size < LOGS_BYTES_MAX && fstatvfs(fileno(l->out), &fs) == 0 &&
+         fs.f_bavail * fs.f_frsize > (uint64_t)size))
+        return;
+    fclose(l->out);
+    if (log_trim(l->path, size / 2, NULL, &err) < 0)
+        log_warning("logs", "%s, continuing", err.text);
+    else
+        log_warning(
+            "logs",
+            "%s has %" PRId64
+            " MiB, so its older half is dropped; lower the daemons' log level",
+            l->path, size >> 20);
+    logs_open_file(l);
+}
+
+/* The time is read under the lock, which keeps the file in order. */
+static void
 logs_write_line(const struct logs_file *f, struct buf *line)
 {
     struct node_logs *all = f->node->all;
     CLEANUP(buf_release) struct buf out = {.max = 4 * LOGS_LINE_MAX};
     size_t len = terminal_strip(line->data, line->len);
 
-    buf_printf(&out, "%12.6fs  %-4s %-16s ",
-               (double)clock_now_ns(all->clock) / 1e9, f->node->name, f->name);
     text_plain(&out, buf_text(line), MIN(len, LOGS_LINE_MAX));
-    buf_puts(&out, len > LOGS_LINE_MAX ? " ...\n" : "\n");
     pthread_mutex_lock(&all->lock);
-    all->written += out.len;
-    if (all->out != NULL && all->written <= NODE_LOGS_BYTES_MAX)
-        fwrite(out.data, 1, out.len, all->out);
+    if (all->out != NULL && all->unchecked >= LOGS_CHECK_BYTES)
+        logs_limit_file(all);
+    if (all->out != NULL) {
+        int written =
+            fprintf(all->out, "%12.6fs  %-4s %-16s %s%s\n",
+                    (double)clock_now_ns(all->clock) / 1e9, f->node->name,
+                    f->name, buf_text(&out), len > LOGS_LINE_MAX ? " ..." : "");
+
+        all->unchecked += (size_t)MAX(written, 0);
+    }
     pthread_mutex_unlock(&all->lock);
 }
 
@@ -135,7 +182,7 @@ logs_put_line(void *ctx, struct buf *line)
               raw != NULL && f->in_key == 0 && strstr(raw, "-----") == NULL
                   ? raw
                   : buf_text(line));
-    if (f->event != NODE_LOGS_ASSERTION && all->written < NODE_LOGS_BYTES_MAX)
+    if (f->event != NODE_LOGS_ASSERTION)
         logs_write_line(f, line);
 }
 
@@ -238,6 +285,12 @@ logs_take_part(struct logs_node *n, const struct logs_part *p)
     n->empty_assertions |= p->cursor == FOLLOW_EMPTY_ASSERTIONS;
     n->too_many |= p->cursor == FOLLOW_TOO_MANY;
     n->packed += p->cursor == FOLLOW_UNREADABLE;
+    if (p->cursor == FOLLOW_SAMPLE) {
+        CLEANUP_FREE char *text =
+            xasprintf("%.*s", (int)p->len, p->path + p->path_len);
+
+        sampler_record(&n->sampler, text);
+    }
     if (f == NULL)
         return;
     if (p->cursor >= 0 && p->offset != f->offset)
@@ -304,7 +357,9 @@ static int
 logs_run_follower(struct logs_node *n, const char *wait_ms,
                   const struct buf *cursors, struct exec_result *ret)
 {
-    const char *const argv[] = {LOGS_PROGRAM, "follow", wait_ms, NULL};
+    bool sample = sampler_is_due(&n->sampler);
+    const char *const argv[] = {LOGS_PROGRAM, "follow", wait_ms,
+                                sample ? "sample" : NULL, NULL};
     const struct exec_options o = {.input = buf_text(cursors),
                                    .input_len = cursors->len,
                                    .timeout_ns = LOGS_EXEC_TIMEOUT_NS,
@@ -313,7 +368,7 @@ logs_run_follower(struct logs_node *n, const char *wait_ms,
 
     if (n->follower.pid != 0) {
         CLEANUP_FREE char *question =
-            xasprintf("%s %zu\n%s", wait_ms, n->file_count, o.input);
+            xasprintf("%s %d %zu\n%s", wait_ms, sample, n->file_count, o.input);
 
         ret->out.max = o.output_max;
         ret->status =
@@ -509,11 +564,8 @@ node_logs_start(struct provider *provider, const char *path,
     l->program = program;
     l->sink = sink;
     l->ctx = ctx;
-    l->out = fopen(path, "ae");
-    if (l->out == NULL)
-        log_warning("logs", "%s: %s, continuing", path, strerror(errno));
-    else
-        setvbuf(l->out, NULL, _IOLBF, 0); /* 'ordeal logs -f' reads on */
+    l->path = xstrdup(path);
+    logs_open_file(l);
     pthread_mutex_init(&l->lock, NULL);
     l->node_count = provider->cluster.node_count;
     for (unsigned i = 0; i < l->node_count; i++) {
@@ -527,6 +579,7 @@ node_logs_start(struct provider *provider, const char *path,
         n->console = (struct logs_file){.node = n,
                                         .event = NODE_LOGS_CONSOLE,
                                         .name = xstrdup(PROVIDER_CONSOLE)};
+        sampler_init(&n->sampler, &provider->cluster, i, clock);
         provider_remote(provider, i, &n->remote);
         logs_start_thread(&n->thread, logs_main, n);
     }
@@ -582,5 +635,6 @@ node_logs_stop(struct node_logs *l)
         log_warning("logs", "the nodes' logs are not whole: %s, continuing",
                     strerror(errno));
     pthread_mutex_destroy(&l->lock);
+    free(l->path);
     free(l);
 }

@@ -10,6 +10,9 @@
  * A node that is off, paused or unreachable is asked again; its lines come
  * late, then, but none twice.  What cannot be read in the end is reported.
  *
+ * The bundle trims the file (artifacts/log-trim.h). Until then it loses its
+ * older half only at 4 GiB, or when it is larger than its disk's free space.
+ *
  * Threads: one for each node, which has a connection of its own.
  */
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_NODE_LOGS_H
@@ -17,8 +20,6 @@
 
 #include "artifacts/bundle.h"
 #include "harness/nodes/provider/provider.h"
-
-#define NODE_LOGS_BYTES_MAX (64u << 20)
 
 struct node_logs;
 

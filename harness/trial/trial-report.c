@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 
 #include "analyzer/analyzer.h"
@@ -24,6 +25,8 @@
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
+#include "harness/devices/datafs/copy.h"
+#include "harness/nodes/provider/runtime-dir.h"
 #include "harness/scenario/claims.h"
 #include "harness/scenario/expectation.h"
 #include "harness/scenario/failure.h"
@@ -47,19 +50,26 @@ static int
 trial_collect_file(struct trial *t, const char *from, const char *to,
                    struct error *err)
 {
-    CLEANUP_FREE char *text = NULL, *path = NULL;
-    size_t len = 0;
+    CLEANUP_FREE char *path = NULL;
+    struct stat st;
 
-    if (!path_exists(from))
-        return 0;
-    text = file_read(from, COLLECT_FILE_BYTES_MAX, &len, err);
-    if (text == NULL)
-        return -1;
-    if (len == 0)
+    if (stat(from, &st) < 0 || st.st_size == 0)
         return 0;
     /* A private key in it is withheld when the bundle is finished. */
     path = bundle_path(t->records.bundle, to, err);
-    return path == NULL ? -1 : file_write_atomic(path, text, len, 0644, err);
+    return path == NULL ? -1 : runtime_dir_copy_out(from, path, err);
+}
+
+/* The logs of a session are older than its bundle, which will trim them. */
+static int
+trial_collect_session_logs(struct trial *t, struct error *err)
+{
+    CLEANUP_FREE char *to =
+        xasprintf("%s/" BUNDLE_LOGS, bundle_dir(t->records.bundle));
+
+    return !path_exists(t->records.logs_path) || path_exists(to)
+               ? 0
+               : datafs_copy_tree(t->records.logs_path, to, err);
 }
 
 /* What programs of clients said, where there are any. */
@@ -134,10 +144,7 @@ trial_phase_collect(struct trial *t, struct error *err)
                                 : monitor_finish(d->monitor, nodes, err);
     monitor_free(TAKE(d->monitor));
     trial_network_collect(t);
-    /* The logs of a session are older than its bundle. */
-    if ((trial_is_session(t) &&
-         trial_collect_file(t, t->records.logs_path, BUNDLE_LOGS, &ignored) <
-             0) ||
+    if ((trial_is_session(t) && trial_collect_session_logs(t, &ignored) < 0) ||
         trial_collect_clients(t, &ignored) < 0 ||
         trial_disks_collect(t, &ignored) < 0)
         log_warning("collect", "%s, continuing", ignored.text);

@@ -373,8 +373,18 @@ follow_watch(const struct follow *f, const char *path, uint32_t events)
     return inotify_add_watch(f->watch, path, events) >= 0 || errno == ENOENT;
 }
 
+static void
+follow_print_sample(void)
+{
+    CLEANUP(buf_release) struct buf text = {.max = FOLLOW_FILE_BYTES_MAX};
+
+    harm_sample(&text);
+    follow_print_header(FOLLOW_SAMPLE, 0, text.len, 0, 0, NULL);
+    fputs(buf_text(&text), stdout);
+}
+
 static int
-follow_answer(struct follow *f, int wait_ms, struct error *err)
+follow_answer(struct follow *f, int wait_ms, bool sample, struct error *err)
 {
     struct pollfd ready = {.fd = f->watch, .events = POLLIN};
     bool any;
@@ -391,31 +401,33 @@ follow_answer(struct follow *f, int wait_ms, struct error *err)
         follow_look(f);
     }
     follow_print_logs(f);
+    if (sample)
+        follow_print_sample();
     return fflush(stdout) == 0
                ? 0
                : error_errno(err, ERROR_ENVIRONMENT, errno, "standard output");
 }
 
 int
-harm_follow(int64_t wait_ms, struct error *err)
+harm_follow(int64_t wait_ms, bool sample, struct error *err)
 {
     static struct follow f;
 
     f.watch = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
     follow_read_cursors(&f, FOLLOW_FILES_MAX);
-    return follow_answer(&f, (int)wait_ms, err);
+    return follow_answer(&f, (int)wait_ms, sample, err);
 }
 
 int
 harm_follow_repeatedly(struct error *err)
 {
     static struct follow f;
-    int wait_ms, count;
+    int wait_ms, sample, count;
 
     f.watch = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-    while (scanf("%d %d", &wait_ms, &count) == 2) {
+    while (scanf("%d %d %d", &wait_ms, &sample, &count) == 3) {
         follow_read_cursors(&f, count);
-        if (follow_answer(&f, wait_ms, err) < 0)
+        if (follow_answer(&f, wait_ms, sample != 0, err) < 0)
             return -1;
         /* The next answer begins with a look, so it needs no earlier event. */
         (void)!read(f.watch, f.bytes, sizeof(f.bytes));

@@ -20,9 +20,15 @@
  * read again from its start. LEFT bytes did not fit into this answer. For a
  * file that gzip has compressed, all numbers are those of its content.
  *
+ * With "sample" after MS, the answer also has a part FOLLOW_SAMPLE. Its first
+ * line is about the node and the sample, and each other one about a service:
+ *
+ *   DISK-BYTES COST-NS
+ *   NAME PID PROCESSES MEMORY-BYTES DESCRIPTORS
+ *
  * Without MS it answers many questions, and standard input is a socket. A
- * question is a line "MS COUNT", and COUNT cursors. One byte on that socket
- * follows each answer.
+ * question is a line "MS SAMPLE COUNT", with 0 or 1 for SAMPLE, and COUNT
+ * cursors. One byte on that socket follows each answer.
  */
 #ifndef ORDEAL_NEMESIS_HARM_FOLLOW_H
 #define ORDEAL_NEMESIS_HARM_FOLLOW_H
@@ -36,6 +42,7 @@
 #define FOLLOW_ANSWER_BYTES_MAX (4u << 20) /* of all files */
 #define FOLLOW_UNPACKED_BYTES_MAX (128u << 20)
 #define FOLLOW_CONSOLE "/data/console"
+#define FOLLOW_DISK_UNKNOWN (-1) /* as on the FUSE mount of a local node */
 
 /* Instead of a cursor. */
 enum {
@@ -45,6 +52,7 @@ enum {
     FOLLOW_EMPTY_ASSERTIONS = -3, /* such a file exists, but is empty */
     FOLLOW_TOO_MANY = -4,         /* files */
     FOLLOW_UNREADABLE = -5,       /* the log at this path */
+    FOLLOW_SAMPLE = -6,
 };
 
 /* Whether a log has a name such as "a.log.1", which only a rotation gives. */

@@ -13,7 +13,7 @@
  *   load NAME                       what the processes of a held harm take
  *   stalled NAME                    which thread a held harm has stalled
  *   spin MS                         how long so much processor time takes
- *   follow MS                       what is new in the logs (follow.h)
+ *   follow MS [sample]              what is new in the logs (follow.h)
  *   relay                           the way to the downstream service (relay.h)
  *   probe-space DIR BYTES           how much of that can be written there
  *   probe-write DIR                 whether one ends within a second
@@ -35,6 +35,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/buf.h"
 #include "base/error.h"
 
 #define HARM_DIR "/run/ordeal-harm"
@@ -121,8 +122,10 @@ int64_t harm_clock_ns(int clock_id);
 int harm_clock_look(struct error *err);
 /* On a local node: these services, a bit each, keep the host's time. */
 int harm_clock_spare(uint32_t services, struct error *err);
-int harm_follow(int64_t wait_ms, struct error *err);
+int harm_follow(int64_t wait_ms, bool sample, struct error *err);
 int harm_follow_repeatedly(struct error *err);
+/* Appends what the services use, for an answer of follow.h. */
+void harm_sample(struct buf *out);
 /* The wall clock shall be 'realtime_ns' when CLOCK_MONOTONIC_RAW is 'raw_ns',
  * and go on evenly. */
 int harm_clock_set(int64_t raw_ns, int64_t realtime_ns, struct error *err);

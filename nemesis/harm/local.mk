@@ -14,8 +14,9 @@ ordeal_harm_SOURCES = \
 	%D%/main.c \
 	%D%/note.c \
 	%D%/relay.c %D%/relay.h \
+	%D%/sample.c \
 	%D%/stall.c \
-	base/rng.c harness/nodes/remote/mux.c \
+	base/host/disk-usage.c base/rng.c harness/nodes/remote/mux.c \
 	$(GUEST_BASE)
 ordeal_harm_CFLAGS = $(GUEST_COMPILE)
 ordeal_harm_LDFLAGS = $(GUEST_LINK)

@@ -123,8 +123,9 @@ main_verb(const char *verb, char *words[], int count, struct error *err)
         return harm_stall_look(words[0], err);
     if (strcmp(verb, "spin") == 0 && count == 1 && main_int(words[0], &a))
         return harm_spin(a, err);
-    if (strcmp(verb, "follow") == 0 && count == 1 && main_int(words[0], &a))
-        return harm_follow(a, err);
+    if (strcmp(verb, "follow") == 0 && (count == 1 || count == 2) &&
+        main_int(words[0], &a))
+        return harm_follow(a, count == 2, err);
     if (strcmp(verb, "follow") == 0 && count == 0)
         return harm_follow_repeatedly(err);
     if (strcmp(verb, "relay") == 0 && count == 0)

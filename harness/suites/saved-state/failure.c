@@ -6,11 +6,11 @@
 #include <sys/param.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/log-trim.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/program/exchange.h"
 #include "harness/deployment/logs/last-error.h"
-#include "harness/deployment/node-logs.h"
 #include "harness/suites/saved-state/saved-internal.h"
 
 #define FAILURE_NEEDLE_MIN 6
@@ -191,7 +191,7 @@ saved_exit_is_logged(struct saved *s, const char *bundle)
 {
     CLEANUP_FREE char *logs =
         file_read(arena_printf(&s->arena, "%s/" BUNDLE_LOGS, bundle),
-                  NODE_LOGS_BYTES_MAX, NULL, &(struct error){0});
+                  LOG_TRIM_BUNDLE_BYTES_MAX, NULL, &(struct error){0});
 
     return s->failure.symptom == SAVED_EXIT &&
            strstr(logs ?: "", s->failure.needle) != NULL;
