@@ -2,6 +2,7 @@
 """Who is the system, who gets its operations, by which protocol and as which user."""
 
 import re
+from collections.abc import Callable
 from typing import Any, NamedTuple
 from urllib.parse import parse_qsl, unquote, urlsplit
 
@@ -13,6 +14,7 @@ from project import (CHANGED, WARNING, Json, Project, Service, is_true, mapping,
 from values import Values
 
 EXAMPLE = "--connect PROTOCOL://[USER@]SERVICE[:PORT][/DATABASE]"
+APPLICATION = known.Known("http", "", 0)
 COORDINATORS = ("zookeeper", "etcd", "http")
 PROMISES = {
     "amqp": "each confirmed message is delivered at least once",
@@ -29,6 +31,31 @@ class Choice(NamedTuple):
 
 def settings_of(project: Project) -> str:
     return "\n".join(f"{one.image}\n{one.settings}" for one in project.services)
+
+
+def declares_http(project: Project) -> bool:
+    own = mapping(project.keys.get("x-ordeal")).get("protocol")
+    return own == "http" or mapping(own).get("name") == "http" or "requests" in mapping(own)
+
+
+def choose_api(project: Project) -> list[list[Service]]:
+    """Returns the groups that can be an application's HTTP server. Each sign narrows them, unless
+    none has it. Without an application, a store that may speak HTTP is the system."""
+    def is_store(one: Service) -> bool:
+        return bool(one.evidence or re.search(known.SQL_PROXIES, one.base)) or any(
+            re.fullmatch(images, one.base) for images in known.CLIENT_PORTS)
+
+    groups = [group for group in project.groups() if group[0].ports and not is_store(group[0])]
+    apps = [one for group in groups for one in group]
+    signs: list[Callable[[Service], Any]] = [
+        lambda one: one.keys.get("ports"),
+        lambda one: re.search(known.PROXIES, one.base) and any(map(one.uses, apps)),
+        lambda one: {"api", "backend"} & set(topology.words_of(one.name)),
+        lambda one: any(map(one.uses, project.services))]
+    for sign in signs:
+        groups = [group for group in groups if any(map(sign, group))] or groups
+    return groups or [group for group in choose_group(project)
+                      if group[0].protocol in ("", "http", "etcd", "s3")]
 
 
 def choose_group(project: Project) -> list[list[Service]]:
@@ -159,15 +186,20 @@ def follow_url(project: Project, url: str, protocols: Json, values: Values) -> C
     scheme = {"postgresql": "postgres", "mongo": "mongodb"}.get(parts.scheme, parts.scheme)
     if service is None or service.job:
         raise Refusal(f"--connect: no service '{name}'; there are {names_of(project.services)}")
-    if scheme and (scheme not in protocols or scheme == "http"):
+    if scheme and scheme not in protocols:
         raise Refusal(f"--connect: no protocol '{scheme}'; there are "
-                      + ", ".join(sorted(set(protocols) - {"http"})))
+                      + ", ".join(sorted(protocols)))
     if parts.password:
         raise Refusal("--connect: others can read a password there; write ?password=VARIABLE, "
                       "and export the variable")
     found = topology.server_of(service)
     server = found[0] if found and scheme in ("", found[0].protocol) else None
-    if scheme and not server:
+    if not server and (scheme == "http" or (not scheme and declares_http(project))):
+        if not declares_http(project):
+            raise Refusal("--connect: HTTP needs its requests; add them to the compose file as "
+                          "'x-ordeal: {protocol: {name: http, requests: ...}}'")
+        server = APPLICATION
+    elif scheme and not server:
         plain = [one for one in known.SERVERS if one.protocol == scheme and not one.options]
         server = [*plain, known.Known(scheme, "", protocols[scheme]["system"]["ports"][0])][0]
     try:
@@ -187,6 +219,8 @@ def follow_url(project: Project, url: str, protocols: Json, values: Values) -> C
     if parts.username:
         protocol["access_key" if scheme == "s3" else "user"] = unquote(parts.username)
     if parts.path.strip("/"):
+        if server.protocol == "http":
+            raise Refusal("--connect: the path belongs in the 'path' of each request")
         key = {"s3": "bucket", "amqp": "vhost"}.get(server.protocol, "database")
         protocol[key] = unquote(parts.path[1:])
     for key, value in parse_qsl(parts.query):
@@ -200,7 +234,12 @@ def choose(project: Project, values: Values) -> Choice:
     if given.get("connect"):
         return follow_url(project, given["connect"], given["protocols"], values)
     marked = [one for one in project.services if is_true(one.own.get("clients"))]
-    groups = [marked] if marked else choose_group(project)
+    http = declares_http(project)
+    groups = [marked] if marked else choose_api(project) if http else choose_group(project)
+    if http and len(groups) != 1:
+        options = " or ".join(f"--connect {group[0].name}" for group in groups)
+        return Choice([], None, "name the service that gets the HTTP requests: "
+                      + (options or "--connect http://SERVICE:PORT"))
     if not groups:
         return Choice([], None, f"no service has a port; name the one that clients use: {EXAMPLE}")
     if len(groups) > 1:

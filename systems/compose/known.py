@@ -150,7 +150,8 @@ CONSUL_SERVER = r"(?<!\w)-(server|dev|bootstrap)\b|\bserver\W+true|AGENT_MODE=se
 CONSUL_GOSSIP = 8301
 UNFORMED = r"--join|replSet|cluster-enabled\W+yes|(REDIS|VALKEY)_NODES"  # until a command forms it
 VOTERS = "witness|arbiter|arbitrator|garbd?"  # members without the data
-PROXIES = "proxy|pgpool|pgbouncer|pgcat|nginx|maxscale|router|envoy|traefik"
+SQL_PROXIES = "pgpool|pgbouncer|pgcat|maxscale|proxysql"
+PROXIES = f"proxy|nginx|router|envoy|traefik|{SQL_PROXIES}"
 TOOLS = (r"\b(psql|pg_dump|pgbench|(redis|valkey)-(cli|benchmark)|mongo(sh|import|restore)?"
          r"|mysql(sh|admin)?|etcdctl|mc|rabbitmq(ctl|admin)|kafka-topics(\.sh)?|cqlsh)(?![\w:/.-])"
          r"|^'?(\S*cockroach )?(init|sql)\b")

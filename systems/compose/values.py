@@ -11,6 +11,7 @@ SECRET_MIN = 8  # a shorter one cannot be told from other text
 SECRET_NAMES = "PASS|SECRET|TOKEN|KEY|CREDENTIAL|(^|_)(PWD|AUTH)$|PW$"
 URL_LOGIN = r"://[^/\s:]*:[^/\s]+@"
 REFERENCE = re.compile(r"\$\{secret:(\w+)\}")
+DOWNSTREAM = re.compile(r"\{(\{downstream\.(?:url|address|port)\})")  # as literal() leaves it
 SWARM = re.compile(r"\{\{ *\.((?:Task|Service|Node)\.[\w.]+) *\}\}")
 SWARM_NAMES = {"Task.Slot": "{role_number}", "Task.Name": "{host}", "Service.Name": "{role}",
                "Node.Hostname": "{host}"}
@@ -91,6 +92,11 @@ class Values:
                 service.note(REFUSED, f"{name}: only Swarm fills this template in")
         text = "".join(SWARM_NAMES.get(part, part) if index % 2 else literal(part)
                        for index, part in enumerate(parts))
+        if "downstream" in mapping(self.project.keys.get("x-ordeal")):
+            text = DOWNSTREAM.sub(r"\1", text)
+        elif found := DOWNSTREAM.search(text):
+            service.note(WARNING, f"{found[1]}: it stays text, because x-ordeal has no "
+                         "'downstream'")
         for other in self.project.services:
             for address in other.addresses:
                 if mentions(text, address):

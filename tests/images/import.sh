@@ -62,6 +62,40 @@ services:
 END
 check 'CrateDB is not PostgreSQL' has said 'knows no protocol of crate1, crate2'
 
+mkdir shop
+cat >shop.yaml <<'END'
+x-app: &app
+  image: localhost/shop:1
+  environment: ['DB_DSN=postgresql://shop@pool/shop', 'HOOK_URL={downstream.url}/{x}']
+  depends_on: [cache, pool]
+x-ordeal:
+  downstream: {lease: 5s}
+  protocol: {name: http, requests: {jobs: {submit: {method: PUT, path: '/jobs/{job}'}}}}
+services:
+  db: {image: 'postgres:18', ports: ['5432:5432']}
+  pool: {image: pgbouncer, ports: ['6432:6432'], environment: {DB_HOST: db}}
+  cache: {image: 'redis:7'}
+  mail: {image: mailpit, ports: ['8025:8025']}
+  shop: {<<: *app, ports: ['8071:8071']}
+  worker: {<<: *app, command: worker}
+END
+imports shop <shop.yaml
+check 'HTTP requests go to the application' has said '^clients  shop:8071$'
+check 'only the templates of downstream stay templates' has flat "HOOK_URL:'?.downstream.url./..x."
+for url in http://worker:9000 worker:9000; do
+    rm shop/system.yaml
+    "$ordeal" system import shop --connect $url >said 2>&1
+    check "--connect $url names the application" has said '^clients  worker:9000$'
+done
+{ cat shop.yaml; echo "  edge: {image: nginx, ports: ['80:80'], depends_on: [shop]}"; } | imports edge
+check 'or to the proxy before it' has said '^clients  edge:80$'
+{ cat shop.yaml; echo "  admin: {image: admin, ports: ['90'], depends_on: [db]}"; } | imports two
+check 'the user chooses between two applications' has said 'connect shop or --connect admin'
+grep -v '^  shop:\|^  mail:' shop.yaml | imports portless
+check 'a database never gets them' has said 'connect http://SERVICE:PORT'
+grep -v '^  downstream:' shop.yaml | imports undeclared
+check 'a template without its service is named' has said "downstream.url.*has no 'downstream'"
+
 for image in '' redis:; do
     echo "services: {db: {image: '$image\${NOT_SET}'}}" | imports unset
     check "the unset variable of an image '$image' is named" has said 'NOT_SET. becomes'
