@@ -32,6 +32,7 @@
 #include "base/json-get.h"
 #include "base/process.h"
 #include "base/rng.h"
+#include "base/text/json-redact.h"
 #include "base/text/redact.h"
 
 /* Collisions of 16 random bits within one second of one scenario. */
@@ -367,24 +368,6 @@ bundle_write_page(const char *dir, json_t *manifest, struct error *err)
     return status;
 }
 
-static void
-bundle_redact_json(json_t *json)
-{
-    CLEANUP_FREE char *text =
-        json_is_string(json) ? xstrdup(json_string_value(json)) : NULL;
-    const char *key;
-    json_t *value;
-    size_t i;
-
-    if (text != NULL && redact(text, strlen(text)) &&
-        json_string_set(json, text) < 0)
-        json_string_set(json, "***"); /* a character was cut in two */
-    json_object_foreach (json, key, value)
-        bundle_redact_json(value);
-    json_array_foreach (json, i, value)
-        bundle_redact_json(value);
-}
-
 static int
 bundle_render_page(struct bundle *b, const struct run_report *report,
                    struct error *err)
@@ -412,7 +395,7 @@ bundle_write_manifest(struct bundle *b, const struct run_report *report,
         return -1;
     }
     manifest = report_to_json(report);
-    bundle_redact_json(manifest);
+    json_redact(manifest);
     json_object_set_new(manifest, "withheld", withheld);
     json_object_set_new(manifest, "files", files);
     text = json_dumps(manifest, JSON_INDENT(2));
@@ -459,7 +442,7 @@ bundle_write_reports(struct bundle *b, const struct run_report *report,
                      struct error *err)
 {
     /* Markdown and HTML would escape a secret beyond recognition. */
-    bundle_redact_json((json_t *)report->host);
+    json_redact((json_t *)report->host);
     if (scrub_learn(b->dir, err) < 0 ||
         bundle_render(b, report, "junit.xml", 0644, junit_render, err) < 0 ||
         bundle_render(b, report, "summary.md", 0644, summary_render, err) < 0 ||

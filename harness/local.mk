@@ -232,6 +232,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-internal.h \
 	%D%/trial/trial-final-reads.c \
 	%D%/trial/trial-jobs.c %D%/trial/trial-jobs.h \
+	%D%/trial/trial-responses.c %D%/trial/trial-responses.h \
 	%D%/trial/trial-load.c \
 	%D%/trial/trial-network.c \
 	%D%/trial/trial-own.c \

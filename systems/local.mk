@@ -63,6 +63,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/databases.c %D%/databases.h %D%/program/responses.h \
 	%D%/downstream/http.c %D%/downstream/http.h \
 	%D%/downstream/links.c %D%/downstream/links.h \
+	%D%/downstream/parameters.c %D%/downstream/parameters.h \
 	%D%/downstream/request.c %D%/downstream/request.h \
 	%D%/downstream/service.c %D%/downstream/service.h \
 	%D%/service.c %D%/service.h \

@@ -33,6 +33,8 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/jobs/accounts.c %D%/jobs/debts.c \
 	%D%/jobs/backlog.c analyzer/job-backlog.h \
 	%D%/jobs/causes.c %D%/jobs/causes.h \
+	%D%/jobs/changed-retry.c \
+	%D%/jobs/responses.c %D%/jobs/responses.h analyzer/job-responses.h \
 	%D%/jobs/duplicate-effect.c \
 	%D%/jobs/job-overlap.c \
 	%D%/jobs/job-state.c \
@@ -68,6 +70,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/runtime/fatal-log.c \
 	%D%/runtime/host.c \
 	%D%/runtime/outages.c \
+	%D%/runtime/obstacles.c \
 	%D%/runtime/runtime.h \
 	%D%/runtime/sdk-assertions.c \
 	%D%/stale-holder.c \

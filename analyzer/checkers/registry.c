@@ -40,6 +40,7 @@
     X(job_overlap)                                                             \
     X(lost_job)                                                                \
     X(refused_job)                                                             \
+    X(changed_retry)                                                           \
     X(job_state)                                                               \
     X(schedule)                                                                \
     X(linearizable)                                                            \

@@ -229,7 +229,7 @@ exits_excused(const struct table *t, const struct remark *ended,
                                     fields_flag(&log->fields, "uncaught"));
     int64_t signo = fields_number(&ended->fields, "signal");
 
-    if (host_refused_call(t, ended, exits_reason(t, ended, log), why))
+    if (obstacles_explain_crash(t, ended, exits_reason(t, ended, log), why))
         return true;
     if (signo == SIGSEGV || signo == SIGFPE || signo == SIGILL ||
         signo == SIGSYS || signo == SIGTRAP || crash_is_defect(log))

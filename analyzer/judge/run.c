@@ -59,6 +59,7 @@ work_check(const struct checker_ops *ops, struct checker_run *run)
 
     ops->check(run);
     host_review(run);
+    obstacles_review(ops, run);
     if (work_has_data(run->table, ops->needs))
         return;
     for (unsigned f = 0; f < FUNCTION_COUNT; f++)

@@ -26,8 +26,11 @@ jobs_new(const json_t *meta)
     struct downstream_promises promises = downstream_promises_of(meta);
     struct jobs *j = promises.declared ? xcalloc(1, sizeof(*j)) : NULL;
 
-    if (j != NULL)
-        j->promises = promises;
+    if (j == NULL)
+        return NULL;
+    j->promises = promises;
+    j->refused_change.call = j->ignored_change.call = j->shared_key.call =
+        TABLE_NONE;
     return j;
 }
 
@@ -46,6 +49,7 @@ jobs_free(struct jobs *j)
     map_release(&j->words.map);
     map_release(&j->further_tasks);
     map_release(&j->unnamed);
+    map_release(&j->early);
     free(j);
 }
 
@@ -65,26 +69,49 @@ jobs_parse_number(const char *text, uint64_t *ret)
     return true;
 }
 
-/* Ticks have names of their own: tick 7 is not job 7. */
+/* Ticks have names of their own: tick 7 is not job 7. Only the key of a number
+ * has a 'hi' below 2. */
+static struct id128
+jobs_key(const char *text, bool is_tick)
+{
+    struct id128 key = {.hi = is_tick};
+    size_t len;
+
+    if (jobs_parse_number(text, &key.lo))
+        return key;
+    len = strlen(text);
+    key.hi = bytes_hash(text, len, is_tick) | 2;
+    key.lo = bytes_hash(text, len, key.hi);
+    return key;
+}
+
 static uint32_t
 jobs_intern(struct table *t, struct job_names *names, const char *text,
             bool is_tick)
 {
-    struct id128 key = {.hi = is_tick};
-    uint32_t known = names->map.count, number;
-    size_t len;
+    struct id128 key = jobs_key(text, is_tick);
+    uint32_t known = names->map.count, number = map_intern(&names->map, key);
 
-    if (jobs_parse_number(text, &key.lo))
-        return map_intern(&names->map, key);
-    len = strlen(text);
-    key.hi = bytes_hash(text, len, is_tick) | 2;
-    key.lo = bytes_hash(text, len, key.hi);
-    number = map_intern(&names->map, key);
-    if (number == known) {
+    if (number == known && key.hi >= 2) {
         JOBS_RESERVE(names->texts, number, names->cap);
         names->texts[number] = arena_strdup(&t->arena, text);
     }
     return number;
+}
+
+uint32_t
+jobs_find(const struct jobs *j, const char *name)
+{
+    size_t len;
+    const char *digits = downstream_number_in(name, &len);
+    uint32_t job = map_get(&j->names.map, jobs_key(name, false));
+
+    if (job == MAP_NONE && digits != NULL) {
+        struct id128 number = map_key(strtoull(digits, NULL, 10));
+
+        job = MIN(map_get(&j->names.map, number), map_get(&j->early, number));
+    }
+    return job == MAP_NONE ? TABLE_NONE : job;
 }
 
 struct job_name
@@ -150,27 +177,45 @@ jobs_put_text(struct table *t, const char *text, bool is_tick)
 /* ---- calls ---- */
 
 /* Calls may name the submitted job 7 "order-7". The first one that names any
- * decides the form, so that "refund-7" stays another job. */
-static uint32_t
-jobs_put_called(struct table *t, const char *name)
+ * decides the form, so that "refund-7" stays another job. The name must have a
+ * number. */
+static bool
+jobs_has_form(struct table *t, const char *name)
 {
     struct jobs *j = t->jobs;
     size_t start = strcspn(name, "0123456789");
-    char *suffix;
-    uint32_t job =
-        map_get(&j->names.map, map_key(strtoull(name + start, &suffix, 10)));
+    const char *suffix = name + start + strspn(name + start, "0123456789");
 
-    if (job == MAP_NONE || j->promises.from != NULL || suffix == name + start ||
-        name[start] == '0' || strpbrk(suffix, "0123456789") != NULL)
-        return jobs_put_text(t, name, false);
     if (j->prefix == NULL) {
         j->prefix = arena_printf(&t->arena, "%.*s", (int)start, name);
         j->suffix = arena_strdup(&t->arena, suffix);
     }
     return strlen(j->prefix) == start && memcmp(j->prefix, name, start) == 0 &&
-                   strcmp(j->suffix, suffix) == 0
-               ? job
-               : jobs_put_text(t, name, false);
+           strcmp(j->suffix, suffix) == 0;
+}
+
+/* With several entries in 'from', "refund-7" may be a name of its own. */
+static uint32_t
+jobs_put_called(struct table *t, const char *name)
+{
+    struct jobs *j = t->jobs;
+    size_t len;
+    const char *digits = downstream_number_in(name, &len);
+    struct id128 number;
+    uint32_t job, *early;
+
+    if (digits == NULL || json_array_size(j->promises.from) > 1)
+        return jobs_put_text(t, name, false);
+    number = map_key(strtoull(digits, NULL, 10));
+    job = map_get(&j->names.map, number);
+    if (job != MAP_NONE)
+        return jobs_has_form(t, name) ? job : jobs_put_text(t, name, false);
+    job = jobs_put_text(t, name, false);
+    if (j->promises.from == NULL || name[len] == '\0')
+        return job;
+    early = map_put(&j->early, number);
+    *early = MIN(*early, job);
+    return job;
 }
 
 /* Most jobs have one step, and so need no entry in the map. */
@@ -192,7 +237,8 @@ jobs_put_task(struct jobs *j, uint32_t job, uint32_t step)
 /* The fields of both notes. */
 struct call_fields {
     int64_t id, held_ns;
-    const char *step, *job, *lane, *tick, *key, *result, *end;
+    const char *step, *job, *lane, *tick, *key, *result, *end, *changed;
+    bool shared;
 };
 
 static struct call_fields
@@ -208,6 +254,8 @@ jobs_read_fields(const struct fields *all)
             ret.id = v->integer;
         else if (v->type == VALUE_INT && table_same_word(key, "held_ns"))
             ret.held_ns = v->integer;
+        else if (v->type == VALUE_BOOL && table_same_word(key, "shared"))
+            ret.shared = true;
         else if (v->type != VALUE_STRING)
             continue;
         else if (table_same_word(key, "step"))
@@ -224,6 +272,8 @@ jobs_read_fields(const struct fields *all)
             ret.result = v->string.text;
         else if (table_same_word(key, "end"))
             ret.end = v->string.text;
+        else if (table_same_word(key, "changed"))
+            ret.changed = v->string.text;
     }
     return ret;
 }
@@ -237,6 +287,21 @@ jobs_find_word(const char *const *words, uint8_t count, const char *word)
     while (i < count && !table_same_word(words[i], word))
         i++;
     return i;
+}
+
+static void
+jobs_note_key_use(struct table *t, const struct call_fields *f, uint8_t result)
+{
+    struct jobs *j = t->jobs;
+    struct key_use *use = result == DOWNSTREAM_KEY_CHANGED ? &j->refused_change
+                          : f->changed != NULL             ? &j->ignored_change
+                          : f->shared                      ? &j->shared_key
+                                                           : NULL;
+
+    if (use != NULL && use->call == TABLE_NONE)
+        *use = (struct key_use){
+            j->call_count,
+            arena_strdup(&t->arena, f->changed ?: "a parameter")};
 }
 
 static bool
@@ -265,6 +330,7 @@ jobs_begin_call(struct table *t, const struct event *e)
                                : jobs_put_called(t, f.job);
         c.task =
             jobs_put_task(j, c.job, jobs_intern(t, &j->words, f.step, false));
+        jobs_note_key_use(t, &f, c.result);
     } else if (c.result == DOWNSTREAM_EFFECT) {
         uint32_t *first = map_put(
             &j->unnamed, map_key(jobs_intern(t, &j->words, f.step, false)));
@@ -338,16 +404,25 @@ jobs_named_by(struct table *t, const struct event *e, const char *field)
 {
     const struct value *v = fields_get(&e->fields, field);
     char text[ID128_TEXT_SIZE];
-    const char *name;
+    const char *name = NULL;
+    struct jobs *j = t->jobs;
+    struct id128 key;
+    uint32_t early;
 
     if (v != NULL && v->type == VALUE_INT && v->integer >= 0 &&
         v->integer <= UINT32_MAX)
-        return jobs_put(
-            t->jobs,
-            map_intern(&t->jobs->names.map, map_key((uint64_t)v->integer)),
-            false);
-    name = downstream_job_name(&e->fields, e->operation, field, text);
-    return name == NULL ? TABLE_NONE : jobs_put_text(t, name, false);
+        key = map_key((uint64_t)v->integer);
+    else if ((name = downstream_job_name(&e->fields, e->operation, field,
+                                         text)) != NULL)
+        key = jobs_key(name, false);
+    else
+        return TABLE_NONE;
+    early = map_get(&j->early, key);
+    if (early != MAP_NONE && map_get(&j->names.map, key) == MAP_NONE &&
+        jobs_has_form(t, j->names.texts[early]))
+        return early;
+    return name != NULL ? jobs_put_text(t, name, false)
+                        : jobs_put(j, map_intern(&j->names.map, key), false);
 }
 
 /* A read has the name that the client chose as "job", and the system's as "id".

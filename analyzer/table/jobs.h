@@ -71,6 +71,12 @@ struct job_names {
     uint32_t cap;
 };
 
+/* The first call that used its idempotency key in some way. */
+struct key_use {
+    uint32_t call;
+    const char *changed; /* a parameter */
+};
+
 struct jobs {
     struct downstream_promises promises;
     struct job_record *items;
@@ -89,6 +95,10 @@ struct jobs {
     const char *prefix, *suffix;
     bool has_submissions, has_reads;
     bool has_keys, has_lanes; /* in any call */
+    /* By number: a job that a call named before any result had that number. */
+    struct map early;
+    /* A change that was refused, one that was not, and a key of two steps. */
+    struct key_use refused_change, ignored_change, shared_key;
 };
 
 /* Returns NULL if the meta declares no downstream service. */
@@ -105,6 +115,9 @@ void jobs_finish(struct table *t);
 
 /* Returns the call that begins with the event, or NULL. 'j' may be NULL. */
 const struct job_call *jobs_call_at(const struct jobs *j, uint32_t event);
+
+/* Returns the job with that name, or with the number in it, or TABLE_NONE. */
+uint32_t jobs_find(const struct jobs *j, const char *name);
 
 /* A name for people: short, and without control characters. */
 struct job_name {

@@ -161,6 +161,7 @@ story_add_call(struct story *s, const struct job_call *c)
         [DOWNSTREAM_REPLAYED] = "has a known key",
         [DOWNSTREAM_IN_PROGRESS] = "has a key in progress",
         [DOWNSTREAM_KEY_REUSED] = "has another job's key",
+        [DOWNSTREAM_KEY_CHANGED] = "has a known key with other parameters",
         [DOWNSTREAM_REFUSED] = "is refused"};
     const struct jobs *j = s->table->jobs;
     const char *node = s->table->names[c->node];

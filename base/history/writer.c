@@ -71,6 +71,7 @@ struct history_writer {
     struct writer_buffer buffers[2];
     int open; /* the buffer that takes appends */
     struct writer_dictionary dictionary;
+    struct history_masks masks;
     int64_t last_ns;
     uint64_t appended, written_events, synced_events;
     void (*tap)(void *ctx, const struct event *event);
@@ -88,6 +89,7 @@ struct history_writer {
 struct encoder {
     unsigned char *p, *end;
     struct writer_dictionary *dictionary;
+    struct history_masks *masks;
     const char *problem; /* the first; nothing is written after it */
 };
 
@@ -268,7 +270,7 @@ static void
 put_event(struct encoder *e, const struct event *given, int64_t since_ns)
 {
     CLEANUP(arena_release) struct arena a = {0};
-    const struct event *event = history_redact(&a, given);
+    const struct event *event = history_redact(e->masks, &a, given);
     unsigned tag = event->kind;
 
     if (!id128_is_zero(event->operation))
@@ -476,7 +478,8 @@ writer_encode(struct history_writer *w, struct event *event, struct error *err)
     unsigned defined = w->dictionary.count;
     struct encoder e = {.p = start,
                         .end = start + HISTORY_EVENT_BYTES_MAX,
-                        .dictionary = &w->dictionary};
+                        .dictionary = &w->dictionary,
+                        .masks = &w->masks};
 
     put_event(&e, event, w->last_ns);
     if (e.problem != NULL) {
@@ -635,6 +638,7 @@ writer_free(struct history_writer *w)
     free(w->packed);
     ZSTD_freeCCtx(w->zstd);
     arena_release(&w->dictionary.arena);
+    history_masks_release(&w->masks);
     pthread_mutex_destroy(&w->lock);
     pthread_cond_destroy(&w->written);
     pthread_cond_destroy(&w->stopping);

@@ -391,6 +391,15 @@ const struct key key_table[] = {
              "path)."},
     {"key", AT_DOWNSTREAM, CALL_PLACE, .fallback = "header:Idempotency-Key",
      .help = "Where a call has its idempotency key."},
+    {"compare", AT_DOWNSTREAM, KEY_TEXT, .shape = KEY_LIST, .count_max = 24,
+     .example = "[/amount]",
+     .help = "Where a call has the parameters that a retry with its key must "
+             "not change (default: the body's fields, except those about the "
+             "attempt)."},
+    {"lookups", AT_DOWNSTREAM, KEY_TEXT, .shape = KEY_LIST, .count_max = 24,
+     .example = "['/payouts/{job}']",
+     .help = "The GET requests by which workers ask whether a job has taken "
+             "effect. They get its response, or 404."},
     {"lane", AT_DOWNSTREAM, CALL_PLACE,
      .help = "Where a call names the serial queue or lock that its job holds."},
     {"tick", AT_DOWNSTREAM, CALL_PLACE,

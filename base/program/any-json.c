@@ -122,7 +122,7 @@ any_json_from_value(const struct value *v)
 
 /* Returns a new reference. */
 static json_t *
-any_json_masked(json_t *json)
+any_json_masked(json_t *json, void (*mask)(void *, char *, size_t), void *ctx)
 {
     json_t *ret, *item;
     const char *key;
@@ -133,26 +133,28 @@ any_json_masked(json_t *json)
         CLEANUP_FREE char *text =
             memcpy(xcalloc(1, len + 1), json_string_value(json), len);
 
-        redact_value(text, len);
+        mask(ctx, text, len);
         return json_stringn(text, len);
     }
     ret = json_is_array(json)    ? json_array()
           : json_is_object(json) ? json_object()
                                  : json_incref(json);
     json_array_foreach (json, i, item)
-        json_array_append_new(ret, any_json_masked(item));
+        json_array_append_new(ret, any_json_masked(item, mask, ctx));
     json_object_foreach (json, key, item) {
         CLEANUP_FREE char *name = xstrdup(key);
 
         if (!redact_is_name(name))
-            redact_value(name, strlen(name));
-        json_object_set_new(ret, name, any_json_masked(item));
+            mask(ctx, name, strlen(name));
+        json_object_set_new(ret, name, any_json_masked(item, mask, ctx));
     }
     return ret;
 }
 
 bool
-any_json_redact(struct arena *a, const struct value *v, struct value *ret)
+any_json_redact(struct arena *a, const struct value *v,
+                void (*mask)(void *ctx, char *text, size_t len), void *ctx,
+                struct value *ret)
 {
     CLEANUP(buf_release) struct buf text = {.max = 2 * ANY_JSON_BYTES_MAX};
     json_auto_t *json = NULL, *masked = NULL;
@@ -162,7 +164,7 @@ any_json_redact(struct arena *a, const struct value *v, struct value *ret)
             json_loads(buf_text(&text), JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     if (json == NULL)
         return false;
-    masked = any_json_masked(json);
+    masked = any_json_masked(json, mask, ctx);
     *ret = json_equal(json, masked) ? *v : any_json_wrap(a, masked);
     return true;
 }

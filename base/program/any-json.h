@@ -25,8 +25,10 @@ json_t *any_json_from_fields(const struct fields *f); /* new reference */
 /* Returns whether the value is such a list, and then appends its JSON. */
 bool any_json_text(const struct value *v, struct buf *out);
 
-/* The same, and then *ret is that list with redact_value() applied to the
- * strings and keys of its JSON. */
-bool any_json_redact(struct arena *a, const struct value *v, struct value *ret);
+/* The same, and then *ret is that list with 'mask' applied to the strings of
+ * its JSON, and to the keys that are not names (base/text/redact.h). */
+bool any_json_redact(struct arena *a, const struct value *v,
+                     void (*mask)(void *ctx, char *text, size_t len), void *ctx,
+                     struct value *ret);
 
 #endif

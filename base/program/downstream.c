@@ -8,9 +8,12 @@
 #include "base/keys/keys.h"
 #include "base/program/downstream.h"
 
-const char *const downstream_results[] = {"effect", "replayed", "in_progress",
-                                          "key_reused", "refused"};
+const char *const downstream_results[] = {"effect",      "replayed",
+                                          "in_progress", "key_reused",
+                                          "refused",     "key_changed"};
 const char *const downstream_ends[] = {"answered", "dropped", "hung_up"};
+const char *const downstream_obstacles[] = {"too_large", "no_connection",
+                                            "guessed"};
 
 static enum downstream_habit
 downstream_read_habit(const json_t *map, const char *key)
@@ -63,6 +66,19 @@ downstream_job_field(const struct downstream_promises *p, const char *function)
             return text + len + 1;
     }
     return NULL;
+}
+
+const char *
+downstream_number_in(const char *name, size_t *ret_len)
+{
+    static const char digits[] = "0123456789";
+    const char *start = name + strcspn(name, digits);
+    size_t len = strspn(start, digits);
+
+    if (len == 0 || *start == '0' || strpbrk(start + len, digits) != NULL)
+        return NULL;
+    *ret_len = len;
+    return start;
 }
 
 const char *

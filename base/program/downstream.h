@@ -12,8 +12,10 @@
  *               step    the declared place, or else "POST /path"
  *               job, lane, tick, key    each only if the call has it
  *               result  enum downstream_result; an effect happens at this note
- *               first   with "replayed", "in_progress" and "key_reused": the
- *                       id of the call that had the key's effect
+ *               first   if its key is known: the call that had that effect
+ *               changed a parameter that differs from that call's. Unless the
+ *                       result is "key_changed", the service overlooked it
+ *               shared  true: the job has used the key at another step too
  *               body    its scrubbed start, for people; may be missing
  *   "call_end"  id
  *               end     enum downstream_end
@@ -24,6 +26,10 @@
  *
  * A note "call_link" with "up": false says that the node cannot reach the
  * service, until one with true. Responses of the last seconds may be lost.
+ *
+ * A note "obstacle" says that the service could not serve a node as a provider
+ * would. It has a "kind" (enum downstream_obstacle), the request as "step", and
+ * as "about" a word that may name its job.
  *
  * Threads: pure functions.
  */
@@ -41,6 +47,9 @@
 #define DOWNSTREAM_CALL "call"
 #define DOWNSTREAM_CALL_END "call_end"
 #define DOWNSTREAM_LINK "call_link"
+#define DOWNSTREAM_OBSTACLE "obstacle"
+
+#define DOWNSTREAM_BODY_BYTES_MAX (32u << 20)
 
 enum downstream_result {
     DOWNSTREAM_EFFECT,      /* the only one that changes the outside world */
@@ -48,7 +57,15 @@ enum downstream_result {
     DOWNSTREAM_IN_PROGRESS, /* 409: the key's first call is still open */
     DOWNSTREAM_KEY_REUSED,  /* 422: the key belongs to another job */
     DOWNSTREAM_REFUSED,     /* a fault's 429 or 503, or a body too large */
+    DOWNSTREAM_KEY_CHANGED, /* 422: the key came with other parameters */
     DOWNSTREAM_RESULT_COUNT,
+};
+
+enum downstream_obstacle {
+    DOWNSTREAM_TOO_LARGE,     /* 413: a body is above the limit */
+    DOWNSTREAM_NO_CONNECTION, /* the service could not accept one */
+    DOWNSTREAM_GUESSED, /* it answered a lookup without understanding it */
+    DOWNSTREAM_OBSTACLE_COUNT,
 };
 
 enum downstream_end {
@@ -61,6 +78,7 @@ enum downstream_end {
 /* The words in a history: "effect", "answered" and so on. */
 extern const char *const downstream_results[DOWNSTREAM_RESULT_COUNT];
 extern const char *const downstream_ends[DOWNSTREAM_END_COUNT];
+extern const char *const downstream_obstacles[DOWNSTREAM_OBSTACLE_COUNT];
 
 enum downstream_promise {
     DOWNSTREAM_AT_LEAST_ONCE,
@@ -95,6 +113,9 @@ struct downstream_promises downstream_promises_of(const json_t *owner);
  * NULL if the function submits none. */
 const char *downstream_job_field(const struct downstream_promises *p,
                                  const char *function);
+
+/* Returns the only number in a name, such as 7 in "order-7", or NULL. */
+const char *downstream_number_in(const char *name, size_t *ret_len);
 
 /* Returns the name that this field gives an operation's job, or NULL. It may
  * lie in 'text'. */

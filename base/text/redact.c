@@ -18,17 +18,15 @@
 #define REDACT_KEY_ARMOUR "PRIVATE KEY-----"
 /* Lines without key material that end a key: encrypted ones have headers. */
 #define REDACT_KEY_GAP_LINES 4u
-#define REDACT_MASKS "*#%+=@~^!?&$|;<>"
 
 struct redact_window {
     struct redact_window *next;
     unsigned char len;
-    char mask; /* of its secret, in values */
     char bytes[REDACT_WINDOW];
 };
 
 static _Atomic(struct redact_window *) redact_buckets[1u << REDACT_BUCKET_BITS];
-static atomic_uint redact_count, redact_secret_count;
+static atomic_uint redact_count;
 
 struct redact_kept {
     struct redact_kept *next;
@@ -62,8 +60,8 @@ redact_match(const char *text, size_t len)
     return longest;
 }
 
-static void
-redact_add_windows(const char *secret, size_t len, char mask)
+void
+redact_add_form(const char *secret, size_t len)
 {
     size_t size = MIN(len, REDACT_WINDOW);
 
@@ -78,7 +76,6 @@ redact_add_windows(const char *secret, size_t len, char mask)
             continue;
         w = xcalloc(1, sizeof(*w));
         w->len = (unsigned char)size;
-        w->mask = mask;
         memcpy(w->bytes, secret + at, size);
         while (!atomic_compare_exchange_weak(head, &w->next, w))
             ;
@@ -99,23 +96,11 @@ redact_line_len(const char *text, size_t len)
 void
 redact_add(const char *secret, size_t len)
 {
-    char mask = REDACT_MASKS[redact_secret_count % strlen(REDACT_MASKS)];
-    unsigned before = redact_count;
-
-    redact_add_windows(secret, len, mask);
+    redact_add_form(secret, len);
     for (size_t at = 0, line; at < len; at += line + 1) {
         line = redact_line_len(secret + at, len - at);
-        redact_add_windows(secret + at, line, mask);
+        redact_add_form(secret + at, line);
     }
-    redact_secret_count += redact_count > before;
-}
-
-void
-redact_add_form(const char *form, size_t len)
-{
-    unsigned last = MAX(redact_secret_count, 1) - 1;
-
-    redact_add_windows(form, len, REDACT_MASKS[last % strlen(REDACT_MASKS)]);
 }
 
 bool
@@ -156,37 +141,28 @@ redact_is_kept(const char *text, size_t len, size_t at, size_t match)
     return false;
 }
 
-static bool
-redact_overwrite(char *text, size_t len, bool distinct)
+bool
+redact(char *text, size_t len)
 {
     size_t until = 0; /* bytes are overwritten late, as windows overlap */
-    char mask = '*';
 
     if (!redact_has_secrets())
         return false;
     for (size_t i = 0; i < len; i++) {
         const struct redact_window *w = redact_match(text + i, len - i);
 
-        if (w != NULL && !redact_is_kept(text, len, i, w->len)) {
+        if (w != NULL && !redact_is_kept(text, len, i, w->len))
             until = MAX(until, i + w->len);
-            mask = distinct ? w->mask : '*';
-        }
         if (i < until)
-            text[i] = mask;
+            text[i] = '*';
     }
     return until > 0;
 }
 
 bool
-redact(char *text, size_t len)
-{
-    return redact_overwrite(text, len, false);
-}
-
-bool
 redact_value(char *text, size_t len)
 {
-    if (!redact_overwrite(text, len, true))
+    if (!redact(text, len))
         return false;
     /* A window may have cut a character in two. */
     for (size_t i = 0, size; i < len; i += size) {
@@ -220,7 +196,7 @@ redact_learn_material(const char *text, size_t len)
                 strchr("+/=", text[at + run]) == NULL)
                 break;
         if (run >= REDACT_WINDOW)
-            redact_add_windows(text + at, run, '*');
+            redact_add_form(text + at, run);
         found = found || run >= REDACT_WINDOW;
     }
     return found;

@@ -20,8 +20,8 @@
 
 /* Also adds each line of the secret. */
 void redact_add(const char *secret, size_t len);
-/* Adds an encoding of the last secret, with that secret's mask. */
-void redact_add_form(const char *form, size_t len);
+/* Adds only the whole text, such as an encoding of a secret. */
+void redact_add_form(const char *secret, size_t len);
 bool redact_has_secrets(void);
 
 /* Keeps this name or path whole wherever it occurs, even if a secret is a part
@@ -31,8 +31,7 @@ void redact_keep(const char *text);
 /* Overwrites each byte of a secret with '*'. Returns whether there was one. */
 bool redact(char *text, size_t len);
 
-/* The same for a UTF-8 value that checkers compare. Each of the first 16
- * secrets has its own mask character, so values that differ still differ. */
+/* The same, but UTF-8 stays valid. */
 bool redact_value(char *text, size_t len);
 
 /* Whether it has only lowercase letters, '_' and '-', as Ordeal's names do. */

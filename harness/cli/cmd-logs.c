@@ -24,7 +24,7 @@
 
 #define LOGS_TIMEOUT_NS (120 * NS_PER_S)
 #define LOGS_WHOLE_BYTES_MAX 60000000
-#define LOGS_POLL_NS (100 * NS_PER_MS)
+#define LOGS_POLL_NS (250 * NS_PER_MS)
 
 struct logs_wish {
     char **nodes; /* none: all */
@@ -51,21 +51,27 @@ logs_wanted(struct logs_wish *w, const char *line)
     return w->node_count == 0;
 }
 
-/* Up to the end; a line that is half written is for the next time. */
+/* Prints the whole lines before the offset 'end'. A server may log a token
+ * before its response makes it a secret, so the file has some in clear. */
 static void
-logs_print_new(FILE *in, struct logs_wish *w)
+logs_print_new(FILE *in, off_t end, const struct cluster *c,
+               struct logs_wish *w)
 {
     CLEANUP_FREE char *line = NULL;
     size_t size = 0;
     ssize_t len;
 
-    while ((len = getline(&line, &size, in)) > 0) {
+    if (ftello(in) < end)
+        environment_hide_saved(c);
+    while (ftello(in) < end && (len = getline(&line, &size, in)) > 0) {
         if (line[len - 1] != '\n') {
             fseeko(in, -len, SEEK_CUR);
             break;
         }
-        if (logs_wanted(w, line))
-            fwrite(line, 1, (size_t)len, stdout);
+        if (!logs_wanted(w, line))
+            continue;
+        redact(line, (size_t)len);
+        fwrite(line, 1, (size_t)len, stdout);
     }
     clearerr(in);
     fflush(stdout);
@@ -73,7 +79,8 @@ logs_print_new(FILE *in, struct logs_wish *w)
 
 /* A trim replaces the file. Returns the one to go on with. */
 static FILE *
-logs_follow_trim(FILE *in, const char *path, struct logs_wish *w)
+logs_follow_trim(FILE *in, const char *path, const struct cluster *c,
+                 struct logs_wish *w)
 {
     struct stat st;
     FILE *trimmed;
@@ -81,7 +88,7 @@ logs_follow_trim(FILE *in, const char *path, struct logs_wish *w)
     if (fstat(fileno(in), &st) < 0 || st.st_nlink > 0 ||
         (trimmed = fopen(path, "re")) == NULL)
         return in;
-    logs_print_new(in, w);
+    logs_print_new(in, st.st_size, c, w);
     fclose(in);
     w->from_s = nextafter(w->read_s, INFINITY);
     return trimmed;
@@ -89,10 +96,10 @@ logs_follow_trim(FILE *in, const char *path, struct logs_wish *w)
 
 /* 'follow': until the cluster ends, or the reader of our output does. */
 static int
-logs_merged(const char *dir, struct logs_wish *w, int64_t since_ns, bool follow,
-            struct error *err)
+logs_merged(const struct cluster *c, struct logs_wish *w, int64_t since_ns,
+            bool follow, struct error *err)
 {
-    json_auto_t *state = command_state(dir, err);
+    json_auto_t *state = command_state(c->runtime_dir, err);
     const char *path = json_get_string(state, "logs");
     bool held = follow;
     FILE *in;
@@ -106,13 +113,16 @@ logs_merged(const char *dir, struct logs_wish *w, int64_t since_ns, bool follow,
         w->from_s = json_get_number(state, "seconds") -
                     (double)since_ns / (double)NS_PER_S;
     do {
+        struct stat st = {0};
         int pid;
 
-        held = held && runtime_dir_owner(dir, &pid) && !ferror(stdout);
-        in = logs_follow_trim(in, path, w);
-        logs_print_new(in, w);
-        if (held)
+        held =
+            held && runtime_dir_owner(c->runtime_dir, &pid) && !ferror(stdout);
+        in = logs_follow_trim(in, path, c, w);
+        fstat(fileno(in), &st);
+        if (held) /* the response with a token may still be on its way */
             clock_sleep_ns(clock_monotonic(), LOGS_POLL_NS);
+        logs_print_new(in, st.st_size, c, w);
     } while (held);
     fclose(in);
     return 0;
@@ -177,8 +187,7 @@ logs_main(const struct command *self, int argc, char **argv)
         (w.node_count == 1 && !follow && since_ns == 0
              ? logs_whole(&provider, cluster_node(&provider.cluster, argv[0]),
                           &err)
-             : logs_merged(provider.cluster.runtime_dir, &w, since_ns, follow,
-                           &err)) < 0)
+             : logs_merged(&provider.cluster, &w, since_ns, follow, &err)) < 0)
         exit_status = command_failed(self, &err);
     provider_close(&provider);
     return exit_status;

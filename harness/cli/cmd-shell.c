@@ -11,6 +11,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/log.h"
 #include "base/output.h"
 #include "base/paths.h"
 #include "base/print.h"
@@ -222,6 +223,10 @@ save_write(const char *dir, const char *path, json_t *answer, struct error *err)
     text_shell_word(&command, path);
     if (bug != NULL)
         buf_printf(&command, " --bug %s", bug);
+    if (json_get_bool(answer, "masked"))
+        log_warning("save",
+                    "a secret in the steps is masked with '*'; edit the "
+                    "file if a step needs its value");
     printf("saved %zu step%s; to repeat: ordeal run %s\n", count,
            count == 1 ? "" : "s", buf_text(&command));
     return 0;

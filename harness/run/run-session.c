@@ -33,6 +33,7 @@
 #include "base/log.h"
 #include "base/output.h"
 #include "base/signals.h"
+#include "base/text/json-redact.h"
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/control.h"
 #include "harness/nodes/provider/cluster.h"
@@ -580,15 +581,19 @@ session_check(struct session *s, struct error *err)
 static json_t *
 session_save(struct session *s, struct error *err)
 {
-    json_auto_t *steps = NULL;
+    json_auto_t *steps = NULL, *copy = NULL;
+    bool masked;
 
     if (session_may_load(s, err) < 0 ||
         (steps = recorder_write(&s->recorder, clock_now_ns(&s->t->since.clock),
                                 err)) == NULL)
         return NULL;
-    return json_pack("{s:o, s:o, s:s*}", "scenario",
-                     saved_scenario(&s->t->spec, steps, false), "findings",
-                     session_new_findings(s, NULL), "bug", s->t->spec.bug);
+    copy = json_deep_copy(steps); /* the recorder shares their arguments */
+    masked = json_redact(copy);
+    return json_pack("{s:o, s:o, s:s*, s:b}", "scenario",
+                     saved_scenario(&s->t->spec, copy, false), "findings",
+                     session_new_findings(s, NULL), "bug", s->t->spec.bug,
+                     "masked", masked);
 }
 
 /* What follows is said to the command, which waits for the verdict. */

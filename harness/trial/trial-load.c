@@ -22,6 +22,7 @@
 #include "harness/trial/patience.h"
 #include "harness/trial/trial-exchange.h"
 #include "harness/trial/trial-internal.h"
+#include "harness/trial/trial-responses.h"
 #include "nemesis/node/fanout.h"
 #include "workloads/fill.h"
 
@@ -206,6 +207,7 @@ trial_verify(struct trial *t, struct error *err)
 
         if (trial_open_load(m, &options, err) < 0 ||
             trial_exchange(m, trial_set_up_load, err) < 0 ||
+            trial_watch_responses(m, err) < 0 ||
             load_survey(m->load, err) < 0 || trial_fill(m, err) < 0)
             return trial_name_workload(m, err);
     }

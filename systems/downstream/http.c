@@ -38,39 +38,59 @@ http_add_value(void *object, enum MHD_ValueKind kind, const char *name,
 }
 
 /* A long value comes in parts. */
+struct http_form {
+    json_t *fields;
+    struct buf name, value; /* of the last field */
+};
+
+static void
+http_end_field(struct http_form *f)
+{
+    if (f->value.len > 0)
+        http_add_value(f->fields, MHD_POSTDATA_KIND, buf_text(&f->name),
+                       buf_text(&f->value));
+    buf_release(&f->name);
+    buf_release(&f->value);
+    f->name = f->value = (struct buf){.max = DOWNSTREAM_BODY_BYTES_MAX};
+}
+
 static enum MHD_Result
 http_add_field(void *form, enum MHD_ValueKind kind, const char *name,
                const char *file, const char *type, const char *encoding,
                const char *data, uint64_t offset, size_t len)
 {
-    CLEANUP_FREE char *text = NULL;
+    struct http_form *f = form;
 
     if (name == NULL || file != NULL || len == 0)
         return MHD_YES;
-    text = xasprintf("%s%.*s", offset == 0 ? "" : json_get_text(form, name),
-                     (int)len, data);
-    return http_add_value(form, kind, name, text);
+    if (offset == 0) {
+        http_end_field(f);
+        buf_puts(&f->name, name);
+    }
+    buf_append(&f->value, data, len);
+    return MHD_YES;
 }
 
-static struct downstream_fields
-http_read(const struct downstream_http *h, struct MHD_Connection *c,
-          struct downstream_request r, struct arena *a)
+/* Adds the headers, the query and the form. */
+static void
+http_read(struct MHD_Connection *c, struct downstream_request *r)
 {
-    json_auto_t *headers = json_object(), *query = json_object();
-    json_auto_t *form = json_object();
-    struct MHD_PostProcessor *p = MHD_create_post_processor(
-        c, HTTP_FORM_BUFFER_BYTES, http_add_field, form);
+    struct http_form form = {.fields = r->form = json_object()};
+    struct MHD_PostProcessor *p =
+        r->body.truncated ? NULL
+                          : MHD_create_post_processor(c, HTTP_FORM_BUFFER_BYTES,
+                                                      http_add_field, &form);
 
     if (p != NULL) {
-        MHD_post_process(p, buf_text(&r.body), r.body.len);
+        MHD_post_process(p, buf_text(&r->body), r->body.len);
         MHD_destroy_post_processor(p);
     }
-    MHD_get_connection_values(c, MHD_HEADER_KIND, http_add_value, headers);
-    MHD_get_connection_values(c, MHD_GET_ARGUMENT_KIND, http_add_value, query);
-    r.headers = headers;
-    r.query = query;
-    r.form = form;
-    return downstream_read(h->map, &r, a);
+    http_end_field(&form);
+    r->headers = json_object();
+    r->query = json_object();
+    MHD_get_connection_values(c, MHD_HEADER_KIND, http_add_value, r->headers);
+    MHD_get_connection_values(c, MHD_GET_ARGUMENT_KIND, http_add_value,
+                              r->query);
 }
 
 static enum downstream_end
@@ -102,7 +122,9 @@ http_respond(const struct downstream_http *h, struct MHD_Connection *c,
 
     if (call->status >= MHD_HTTP_BAD_REQUEST)
         buf_printf(&body, "{\"error\":{\"code\":\"%s\",\"message\":\"%s\"}}",
-                   downstream_results[call->result],
+                   call->status == MHD_HTTP_NOT_FOUND
+                       ? "not_found"
+                       : downstream_results[call->result],
                    MHD_get_reason_phrase_for(call->status));
     else if (call->status != MHD_HTTP_NO_CONTENT)
         type = downstream_write_response(h->map, call->effect, call->fields.job,
@@ -129,17 +151,23 @@ http_serve(struct downstream_http *h, struct MHD_Connection *c,
 {
     CLEANUP(arena_release) struct arena a = {0};
     struct downstream_call call = {.node = h->node,
-                                   .fields = http_read(h, c, *r, &a),
+                                   .fields = downstream_read(h->map, r, &a),
                                    .too_large = r->body.truncated};
 
-    if (strcmp(r->method, "GET") == 0 || strcmp(r->method, "HEAD") == 0 ||
-        strcmp(r->method, "OPTIONS") == 0) {
-        if (!atomic_exchange(&h->warned_of_read, true))
-            log_warning("downstream",
-                        "n%u sent '%s'; a read gets the declared response, and "
-                        "is not recorded",
-                        h->node + 1, call.fields.step);
+    if (strcmp(r->method, "OPTIONS") == 0) {
         call.status = MHD_HTTP_OK;
+        return http_respond(h, c, &call);
+    }
+    if (strcmp(r->method, "GET") == 0 || strcmp(r->method, "HEAD") == 0) {
+        struct downstream_lookup lookup = downstream_read_lookup(h->map, r, &a);
+
+        if (lookup.may_ask && !atomic_exchange(&h->warned_of_read, true))
+            log_warning(
+                "downstream",
+                "n%u sent '%s', and gets 'response'; if it asks whether "
+                "a job has taken effect, declare it in 'lookups'",
+                h->node + 1, call.fields.step);
+        downstream_look_up(h->service, &call, &lookup);
         return http_respond(h, c, &call);
     }
     if (call.too_large && !atomic_exchange(&h->warned_of_size, true))
@@ -169,6 +197,7 @@ http_handle(void *ctx, struct MHD_Connection *c, const char *path,
     }
     r->method = method;
     r->path = path;
+    http_read(c, r);
     return http_serve(ctx, c, r);
 }
 
@@ -178,8 +207,12 @@ http_complete(void *ctx, struct MHD_Connection *c, void **state,
 {
     CLEANUP_FREE struct downstream_request *r = TAKE(*state);
 
-    if (r != NULL)
-        buf_release(&r->body);
+    if (r == NULL)
+        return;
+    buf_release(&r->body);
+    json_decref(r->headers);
+    json_decref(r->query);
+    json_decref(r->form);
 }
 
 struct downstream_http *
@@ -216,11 +249,14 @@ downstream_http_connect(struct downstream_http *h)
     int pair[2];
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0,
-                   pair) < 0)
-        return -1;
-    if (MHD_add_connection(h->daemon, pair[1], (const struct sockaddr *)&none,
-                           sizeof(none)) == MHD_YES)
-        return pair[0];
-    close(pair[0]);
+                   pair) == 0) {
+        if (MHD_add_connection(h->daemon, pair[1],
+                               (const struct sockaddr *)&none,
+                               sizeof(none)) == MHD_YES)
+            return pair[0];
+        close(pair[0]);
+    }
+    downstream_note_obstacle(h->service, h->node, DOWNSTREAM_NO_CONNECTION,
+                             NULL, NULL);
     return -1;
 }

@@ -9,12 +9,15 @@
 #include "base/hash.h"
 #include "base/json-get.h"
 #include "base/keys/keys.h"
-#include "base/program/downstream.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "systems/downstream/request.h"
 
-#define REQUEST_BOM "\xef\xbb\xbf"
+/* A history keeps far less of a value, which may be an attachment. */
+#define REQUEST_SCANNED_BYTES 4096
+#define REQUEST_JOB "{job}"
+/* A shorter segment, such as "v1", is a word despite its digit. */
+#define REQUEST_ID_LEN_MIN 5
 
 /* ---- places ---- */
 
@@ -36,18 +39,6 @@ request_index(const char *text)
     size_t index = strtoul(text, &end, 10);
 
     return isdigit((unsigned char)text[0]) && *end == '\0' ? index : SIZE_MAX;
-}
-
-/* Returns an object or an array, or NULL. One integer beyond 64 bits must not
- * hide the other fields. */
-static json_t *
-request_parse_json(const char *text)
-{
-    if (request_after(text, REQUEST_BOM) != NULL)
-        text += strlen(REQUEST_BOM);
-    return json_loads(text, JSON_ALLOW_NUL, NULL)
-               ?: json_loads(text, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL,
-                             NULL);
 }
 
 /* Appends the first token of a JSON pointer, and returns the rest. */
@@ -74,7 +65,7 @@ request_follow(json_t *value, const char *pointer)
     if (value == NULL || *pointer == '\0')
         return json_incref(value);
     if (json_is_string(value))
-        value = inner = request_parse_json(json_string_value(value));
+        value = inner = parameters_parse_json(json_string_value(value));
     pointer = request_take_token(pointer, &name);
     if (json_is_array(value))
         return request_follow(
@@ -130,11 +121,22 @@ static const char *
 request_cut(const char *text, size_t len, struct arena *a)
 {
     CLEANUP(buf_release) struct buf plain = {.max = DOWNSTREAM_BODY_BYTES_MAX};
-    char *copy = memcpy(arena_alloc(a, len + 1), text, len);
+    size_t read = MIN(len, DOWNSTREAM_KEPT_BYTES_MAX + REDACT_WINDOW);
+    char *copy = memcpy(arena_alloc(a, read + 1), text, read);
 
-    redact(copy, len);
+    redact(copy, read);
     text_plain(&plain, copy, MIN(len, DOWNSTREAM_KEPT_BYTES_MAX));
     return arena_strdup(a, buf_text(&plain));
+}
+
+/* The history masks such a value as it masks the same one in an operation. */
+static bool
+request_is_plain(const char *text, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (i == DOWNSTREAM_KEPT_BYTES_MAX || text[i] < ' ' || text[i] > '~')
+            return false;
+    return strspn(text, REDACT_NAME_CHARS) < len;
 }
 
 /* Values that differ must still differ, so an altered one gets a hash. */
@@ -147,6 +149,8 @@ request_keep(const char *text, size_t len, struct arena *a)
         len--;
     if (len == 0)
         return NULL;
+    if (request_is_plain(text, len))
+        return arena_strndup(a, text, len);
     kept = request_cut(text, len, a);
     return strlen(kept) == len && memcmp(kept, text, len) == 0
                ? kept
@@ -180,9 +184,11 @@ request_is_sensitive(const char *text)
         "auth", "bearer", "card",    "cookie",    "credential",
         "cvc",  "cvv",    "iban",    "jwt",       "key",
         "pass", "secret", "session", "signature", "token"};
+    char start[REQUEST_SCANNED_BYTES];
 
+    *(char *)mempcpy(start, text, strnlen(text, sizeof(start) - 1)) = '\0';
     for (size_t i = 0; i < ARRAY_LEN(words); i++)
-        if (strcasestr(text, words[i]) != NULL)
+        if (strcasestr(start, words[i]) != NULL)
             return true;
     return false;
 }
@@ -224,23 +230,123 @@ request_excerpt(const struct buf *body, json_t *document, struct arena *a)
                               body->truncated ? "more than " : "", body->len);
 }
 
+/* A body without fields may be compressed, or have several encodings, so it is
+ * compared only on request. */
+static struct parameters
+request_parameters(const json_t *map, const struct downstream_request *r,
+                   json_t *document, struct arena *a)
+{
+    json_t *places = json_object_get(map, "compare"), *item;
+    struct parameters p = {0};
+    size_t i;
+
+    if (places == NULL)
+        parameters_add(&p, "", r->body.len == 0 ? r->query : document, true, a);
+    json_array_foreach (places, i, item) {
+        const char *place = json_string_value(item);
+        bool whole = strcmp(place, "body") == 0;
+        json_auto_t *value = whole && document != NULL
+                                 ? json_incref(document)
+                                 : request_find(r, document, place);
+
+        parameters_add(&p, whole ? "" : place, value, false, a);
+    }
+    for (i = 0; i < p.count; i++)
+        p.names[i] = request_cut(p.names[i], strlen(p.names[i]), a);
+    return p;
+}
+
 struct downstream_fields
 downstream_read(const json_t *map, const struct downstream_request *r,
                 struct arena *a)
 {
-    json_auto_t *document = request_parse_json(buf_text(&r->body));
+    json_auto_t *document =
+        r->body.truncated ? NULL : parameters_parse_json(buf_text(&r->body));
     const char *line = arena_printf(a, "%s %s", r->method, r->path);
+    struct downstream_fields f;
 
     if (document == NULL && json_object_size(r->form) > 0)
         document = json_incref(r->form);
-    return (struct downstream_fields){
+    f = (struct downstream_fields){
         .step = request_field(map, "step", r, document, a)
                     ?: request_keep(line, strlen(line), a) ?: "",
         .job = request_field(map, "job", r, document, a),
         .lane = request_field(map, "lane", r, document, a),
         .tick = request_field(map, "tick", r, document, a),
         .key = request_field(map, "key", r, document, a),
-        .body = request_excerpt(&r->body, document, a)};
+        .body = request_excerpt(&r->body, document, a),
+        .path = r->path};
+    if (f.key != NULL)
+        f.parameters = request_parameters(map, r, document, a);
+    return f;
+}
+
+/* ---- lookups ---- */
+
+size_t
+downstream_collection_len(const char *path)
+{
+    const char *at = path;
+
+    for (size_t len; *at == '/'; at += len + 1) {
+        len = strcspn(at + 1, "/");
+        if (isdigit((unsigned char)at[1]) ||
+            (len >= REQUEST_ID_LEN_MIN && strcspn(at + 1, "0123456789") < len))
+            break;
+    }
+    return (size_t)(at - path);
+}
+
+/* Returns what the text has where the pattern has {job}, or NULL. */
+static const char *
+request_match(const char *pattern, const char *text, struct arena *a)
+{
+    const char *mark = strstr(pattern, REQUEST_JOB);
+    const char *suffix = mark + strlen(REQUEST_JOB);
+    size_t start = (size_t)(mark - pattern), len = strlen(text);
+
+    if (len <= start + strlen(suffix) || strncmp(text, pattern, start) != 0 ||
+        strcmp(text + len - strlen(suffix), suffix) != 0)
+        return NULL;
+    len -= start + strlen(suffix);
+    return memchr(text + start, '/', len) == NULL
+               ? request_keep(text + start, len, a)
+               : NULL;
+}
+
+static const char *
+request_match_lookup(const char *pattern, const struct downstream_request *r,
+                     struct arena *a)
+{
+    const char *name, *job = request_match(pattern, r->path, a);
+    json_t *value;
+
+    json_object_foreach (r->query, name, value)
+        if (job == NULL && strchr(pattern, '?') != NULL)
+            job = request_match(pattern,
+                                arena_printf(a, "%s?%s=%s", r->path, name,
+                                             json_string_value(value)),
+                                a);
+    return job;
+}
+
+struct downstream_lookup
+downstream_read_lookup(const json_t *map, const struct downstream_request *r,
+                       struct arena *a)
+{
+    json_t *patterns = json_object_get(map, "lookups"), *item;
+    struct downstream_lookup l = {.path = r->path, .may_ask = patterns == NULL};
+    const char *last = strrchr(r->path, '/') ?: "/";
+    bool has_query = json_object_size(r->query) > 0;
+    size_t i;
+
+    json_array_foreach (patterns, i, item)
+        l.job = l.job ?: request_match_lookup(json_string_value(item), r, a);
+    l.has_object =
+        has_query || downstream_collection_len(r->path) < strlen(r->path);
+    if (!has_query && downstream_collection_len(last) == 0)
+        l.id = request_keep(last + 1, strlen(last + 1), a);
+    return l;
 }
 
 /* ---- the response ---- */
@@ -267,7 +373,7 @@ downstream_write_response(const json_t *map, uint64_t effect, const char *job,
             buf_append(out, text, 1);
         }
     }
-    parsed = request_parse_json(buf_text(out));
+    parsed = parameters_parse_json(buf_text(out));
     return parsed != NULL ? "application/json" : "text/plain; charset=utf-8";
 }
 
@@ -287,23 +393,53 @@ request_is_place(const char *place)
 }
 
 static int
+request_check_place(const char *key, const char *place, struct error *err)
+{
+    if (place == NULL || request_is_place(place))
+        return 0;
+    return error_key(err, key,
+                     "'%s': '%.80s' is not a place in a call; write /FIELD, "
+                     "header:NAME, query:NAME, path:NUMBER, path or body",
+                     key, place);
+}
+
+/* {job} is the only variable, and a query has one parameter, which holds it. */
+static int
+request_check_lookup(const char *pattern, struct error *err)
+{
+    const char *mark = strstr(pattern, REQUEST_JOB);
+    const char *query = strchr(pattern, '?');
+
+    if (pattern[0] == '/' && mark != NULL && strchr(pattern, '{') == mark &&
+        strpbrk(mark + 1, "{?") == NULL &&
+        (query == NULL || strchr(query, '&') == NULL))
+        return 0;
+    return error_key(err, "lookups",
+                     "'lookups': '%.80s' must be a path with one {job}, as "
+                     "/payouts/{job} or /payouts?reference={job}",
+                     pattern);
+}
+
+static int
 request_check_map(const json_t *map, struct error *err)
 {
     static const char *const places[] = {"job", "step", "key", "lane", "tick"};
     static const char *const needs[][2] = {{"concurrency", "lane"},
                                            {"every", "tick"}};
+    json_t *item;
+    size_t at;
 
-    for (size_t i = 0; i < ARRAY_LEN(places); i++) {
-        const char *place = json_get_string(map, places[i]);
-
-        if (place != NULL && !request_is_place(place))
-            return error_key(
-                err, places[i],
-                "'%s': '%.80s' is not a place in a call; write "
-                "/FIELD, header:NAME, query:NAME, path:NUMBER, path or "
-                "body",
-                places[i], place);
-    }
+    for (size_t i = 0; i < ARRAY_LEN(places); i++)
+        if (request_check_place(places[i], json_get_string(map, places[i]),
+                                err) < 0)
+            return -1;
+    json_array_foreach (json_object_get(map, "compare"), at, item)
+        if (request_check_place("compare", json_string_value(item) ?: "", err) <
+            0)
+            return -1;
+    json_array_foreach (json_object_get(map, "lookups"), at, item)
+        if (request_check_lookup(json_string_value(item) ?: "", err) < 0)
+            return -1;
     for (size_t i = 0; i < ARRAY_LEN(needs); i++)
         if (json_object_get(map, needs[i][0]) != NULL &&
             json_object_get(map, needs[i][1]) == NULL)

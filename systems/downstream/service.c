@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Idempotency keys are kept for the whole trial. Each step has its own, because
- * one service may stand in for several providers.
+ * one service may stand in for several providers. A retry is compared with the
+ * first call of its key only if both have one path, for the same reason.
  *
  * Failure modes: a history that cannot be written fails the load and the seal,
  * so it is not reported here.
@@ -12,12 +13,15 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/keys/keys.h"
 #include "base/map.h"
 #include "base/rng.h"
 #include "systems/downstream/service.h"
 
+#define STATUS_OK 200
+#define STATUS_NOT_FOUND 404
 #define STATUS_CONFLICT 409
 #define STATUS_TOO_LARGE 413
 #define STATUS_UNPROCESSABLE 422
@@ -31,10 +35,19 @@ struct active_rule {
     struct active_rule *next;
 };
 
+/* The call that had the effect of a key. */
+struct keyed_call {
+    uint32_t id;
+    struct id128 owner; /* its job or tick */
+    uint64_t path;
+    struct parameters_digest parameters;
+};
+
 struct downstream {
     struct clock *clock;
     int64_t latency_ns;
     unsigned status;
+    bool has_lookups, has_steps;
 
     pthread_mutex_t watch_lock; /* is taken before 'lock' */
     struct downstream_watch *watches;
@@ -45,8 +58,12 @@ struct downstream {
     struct downstream_call *open;
     struct active_rule *rules;
     unsigned last_rule;
-    struct map keys;   /* of a step and a key: the call that had the effect */
-    struct map owners; /* a set of those, each with its job or tick */
+    struct keyed_call *keyed;
+    size_t keyed_count, keyed_cap;
+    struct map keys;        /* by step and key: an index of 'keyed' */
+    struct map job_keys;    /* a set of keys, each with its job or tick */
+    struct map collections; /* a set of the jobs' paths, up to their ids */
+    struct map effects;     /* by job, and by job and path: the first */
 };
 
 struct downstream *
@@ -57,6 +74,8 @@ downstream_new(const json_t *map, struct clock *clock)
     d->clock = clock;
     d->latency_ns = keys_duration_ns(map, AT_DOWNSTREAM, "latency");
     d->status = (unsigned)keys_whole(map, AT_DOWNSTREAM, "status");
+    d->has_lookups = json_array_size(json_object_get(map, "lookups")) > 0;
+    d->has_steps = keys_whole(map, AT_DOWNSTREAM, "steps") > 1;
     pthread_mutex_init(&d->watch_lock, NULL);
     pthread_mutex_init(&d->lock, NULL);
     return d;
@@ -70,7 +89,10 @@ downstream_free(struct downstream *d)
     while (d->rules != NULL)
         downstream_remove_rule(d, d->rules->number);
     map_release(&d->keys);
-    map_release(&d->owners);
+    map_release(&d->job_keys);
+    map_release(&d->collections);
+    map_release(&d->effects);
+    free(d->keyed);
     pthread_mutex_destroy(&d->watch_lock);
     pthread_mutex_destroy(&d->lock);
     free(d);
@@ -140,7 +162,7 @@ downstream_note_call(struct downstream *d, const struct downstream_call *c)
         {"job", c->fields.job},   {"step", c->fields.step},
         {"lane", c->fields.lane}, {"tick", c->fields.tick},
         {"key", c->fields.key},   {"result", downstream_results[c->result]},
-        {"body", c->fields.body}};
+        {"body", c->fields.body}, {"changed", c->changed}};
     CLEANUP(arena_release) struct arena a = {0};
     struct fields fields = {0};
 
@@ -150,6 +172,8 @@ downstream_note_call(struct downstream *d, const struct downstream_call *c)
             fields_set_string(&a, &fields, texts[i][0], texts[i][1]);
     if (c->effect != 0 && c->effect != c->id)
         fields_set_int(&a, &fields, "first", c->effect);
+    if (c->shared)
+        fields_set_bool(&a, &fields, "shared", true);
     downstream_note(d, DOWNSTREAM_CALL, c->node, fields, &a);
 }
 
@@ -181,6 +205,121 @@ downstream_note_link(struct downstream *d, unsigned node, bool up)
     pthread_mutex_lock(&d->lock);
     downstream_note(d, DOWNSTREAM_LINK, node, fields, &a);
     pthread_mutex_unlock(&d->lock);
+}
+
+void
+downstream_note_obstacle(struct downstream *d, unsigned node,
+                         enum downstream_obstacle kind, const char *step,
+                         const char *about)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct fields fields = {0};
+
+    fields_set_string(&a, &fields, "kind", downstream_obstacles[kind]);
+    if (step != NULL)
+        fields_set_string(&a, &fields, "step", step);
+    if (about != NULL)
+        fields_set_string(&a, &fields, "about", about);
+    pthread_mutex_lock(&d->lock);
+    downstream_note(d, DOWNSTREAM_OBSTACLE, node, fields, &a);
+    pthread_mutex_unlock(&d->lock);
+}
+
+/* ---- lookups ---- */
+
+static struct id128
+downstream_path_id(const char *job, const char *path, size_t len)
+{
+    struct id128 id = DOWNSTREAM_ID(job);
+
+    while (len > 0 && path[len - 1] == '/')
+        len--;
+    id.lo = bytes_hash(path, len, id.lo);
+    return id;
+}
+
+/* "order-7" and "7" have one id. */
+static struct id128
+downstream_number_id(const char *job)
+{
+    size_t len = strlen(job);
+    const char *number = downstream_number_in(job, &len) ?: job;
+
+    return downstream_path_id(NULL, number, len);
+}
+
+/* Returns the value for the path, or for the nearest path above it. */
+static uint32_t
+downstream_find_above(const struct map *m, const char *job, const char *path)
+{
+    for (size_t len = strlen(path); len > 0; len--)
+        if (path[len] == '\0' || path[len] == '/') {
+            uint32_t value = map_get(m, downstream_path_id(job, path, len));
+
+            if (value != MAP_NONE)
+                return value;
+        }
+    return MAP_NONE;
+}
+
+static void
+downstream_index_call(struct downstream *d, const struct downstream_call *c)
+{
+    const char *job = c->fields.tick ?: c->fields.job;
+    const char *path = c->fields.path ?: "";
+    const struct id128 ids[] = {downstream_number_id(job), DOWNSTREAM_ID(job),
+                                downstream_path_id(job, path, strlen(path))};
+
+    map_intern(&d->collections,
+               downstream_path_id(NULL, path, downstream_collection_len(path)));
+    if (!d->has_lookups || c->result != DOWNSTREAM_EFFECT)
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+        uint32_t *first = map_put(&d->effects, ids[i]);
+
+        *first = MIN(*first, c->id);
+    }
+}
+
+/* Returns whether the answer is a guess. A 404 is one if the job has taken
+ * effect under another name, or at a step that may be the one in question. */
+static bool
+downstream_answer(const struct downstream *d, struct downstream_call *c,
+                  const struct downstream_lookup *l)
+{
+    bool is_known =
+        downstream_find_above(&d->collections, NULL, l->path) != MAP_NONE;
+    uint32_t any, effect;
+
+    c->status = STATUS_OK;
+    if (l->job == NULL)
+        return l->may_ask && (l->has_object || is_known);
+    any = map_get(&d->effects, DOWNSTREAM_ID(l->job));
+    effect = d->has_steps ? downstream_find_above(&d->effects, l->job, l->path)
+                          : any;
+    c->fields.job = l->job;
+    if (effect != MAP_NONE) {
+        c->effect = effect;
+        return false;
+    }
+    c->status = STATUS_NOT_FOUND;
+    return any != MAP_NONE
+               ? !is_known
+               : map_get(&d->effects, downstream_number_id(l->job)) != MAP_NONE;
+}
+
+void
+downstream_look_up(struct downstream *d, struct downstream_call *c,
+                   const struct downstream_lookup *l)
+{
+    bool guessed;
+
+    pthread_mutex_lock(&d->lock);
+    guessed = downstream_answer(d, c, l);
+    pthread_mutex_unlock(&d->lock);
+    if (guessed)
+        downstream_note_obstacle(d, c->node, DOWNSTREAM_GUESSED, c->fields.step,
+                                 l->job ?: l->id);
 }
 
 /* ---- rules ---- */
@@ -280,25 +419,52 @@ downstream_find_open(const struct downstream *d, uint32_t id)
 }
 
 static enum downstream_result
-downstream_execute(struct downstream *d, struct downstream_call *c)
+downstream_repeat(const struct downstream *d, struct downstream_call *c,
+                  const struct keyed_call *own, const struct keyed_call *first)
+{
+    c->effect = first->id;
+    if (!id128_equal(own->owner, first->owner))
+        return DOWNSTREAM_KEY_REUSED;
+    if (own->path != 0 && own->path == first->path)
+        c->changed =
+            parameters_find_change(&c->fields.parameters, &first->parameters);
+    if (c->changed != NULL &&
+        own->parameters.strict != first->parameters.strict)
+        return DOWNSTREAM_KEY_CHANGED;
+    return downstream_find_open(d, first->id) != NULL ? DOWNSTREAM_IN_PROGRESS
+                                                      : DOWNSTREAM_REPLAYED;
+}
+
+/* Only the calls of jobs are compared. */
+static enum downstream_result
+downstream_execute(struct downstream *d, struct downstream_call *c, bool of_job)
 {
     const struct downstream_fields *f = &c->fields;
-    struct id128 key = DOWNSTREAM_ID(f->step, f->key);
-    struct id128 owner = DOWNSTREAM_ID(f->step, f->key, f->job, f->tick);
+    const struct keyed_call own = {
+        c->id, DOWNSTREAM_ID(f->key, f->job, f->tick),
+        of_job ? DOWNSTREAM_ID(f->path).lo : 0, f->parameters.digest};
+    uint32_t *index;
 
-    c->effect = map_get(&d->keys, key);
-    if (c->effect != MAP_NONE && map_get(&d->owners, owner) == MAP_NONE)
-        return DOWNSTREAM_KEY_REUSED;
-    if (c->effect != MAP_NONE)
-        return downstream_find_open(d, c->effect) != NULL
-                   ? DOWNSTREAM_IN_PROGRESS
-                   : DOWNSTREAM_REPLAYED;
     c->effect = c->id;
-    if (f->key != NULL) {
-        *map_put(&d->keys, key) = c->id;
-        map_intern(&d->owners, owner);
-    }
+    if (f->key == NULL)
+        return DOWNSTREAM_EFFECT;
+    index = map_put(&d->keys, DOWNSTREAM_ID(f->step, f->key));
+    if (*index != MAP_NONE)
+        return downstream_repeat(d, c, &own, &d->keyed[*index]);
+    *index = (uint32_t)d->keyed_count;
+    ARRAY_GROW(d->keyed, d->keyed_count, d->keyed_cap, 64);
+    d->keyed[d->keyed_count++] = own;
+    c->shared = of_job && map_get(&d->job_keys, own.owner) != MAP_NONE;
+    map_intern(&d->job_keys, own.owner);
     return DOWNSTREAM_EFFECT;
+}
+
+static unsigned
+downstream_status(const struct downstream *d, enum downstream_result result)
+{
+    if (result == DOWNSTREAM_KEY_REUSED || result == DOWNSTREAM_KEY_CHANGED)
+        return STATUS_UNPROCESSABLE;
+    return result == DOWNSTREAM_IN_PROGRESS ? STATUS_CONFLICT : d->status;
 }
 
 /* A release may come before its hold is counted. */
@@ -324,6 +490,9 @@ downstream_begin(struct downstream *d, struct downstream_call *c)
 {
     bool of_job = c->fields.job != NULL || c->fields.tick != NULL;
 
+    if (c->too_large)
+        downstream_note_obstacle(d, c->node, DOWNSTREAM_TOO_LARGE,
+                                 c->fields.step, c->fields.job);
     pthread_mutex_lock(&d->lock);
     c->id = ++d->last_call;
     c->usual_ns = clock_now_ns(d->clock) + d->latency_ns;
@@ -331,11 +500,12 @@ downstream_begin(struct downstream *d, struct downstream_call *c)
         c->status = STATUS_TOO_LARGE;
     else if (of_job)
         downstream_apply_rules(d, c);
-    c->result = c->status != 0 ? DOWNSTREAM_REFUSED : downstream_execute(d, c);
+    c->result =
+        c->status != 0 ? DOWNSTREAM_REFUSED : downstream_execute(d, c, of_job);
     if (c->status == 0)
-        c->status = c->result == DOWNSTREAM_IN_PROGRESS  ? STATUS_CONFLICT
-                    : c->result == DOWNSTREAM_KEY_REUSED ? STATUS_UNPROCESSABLE
-                                                         : d->status;
+        c->status = downstream_status(d, c->result);
+    if (of_job)
+        downstream_index_call(d, c);
     c->next = d->open;
     d->open = c;
     downstream_note_call(d, c);

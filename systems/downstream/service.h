@@ -32,6 +32,10 @@ void downstream_suspend(struct downstream *d);
 void downstream_resume(struct downstream *d, struct history_writer *history);
 
 void downstream_note_link(struct downstream *d, unsigned node, bool up);
+/* 'step' and 'about' may be NULL. */
+void downstream_note_obstacle(struct downstream *d, unsigned node,
+                              enum downstream_obstacle kind, const char *step,
+                              const char *about);
 
 /* ---- calls ---- */
 
@@ -48,6 +52,8 @@ struct downstream_call {
     bool drop; /* it gets no response */
 
     /* The service's own. */
+    const char *changed;
+    bool shared;
     struct downstream_call *next;
     int64_t usual_ns, slow_ns, hold_ns; /* when each wait ends */
     unsigned slow_rule;
@@ -60,6 +66,11 @@ int64_t downstream_wait_ns(struct downstream *d,
                            const struct downstream_call *call);
 void downstream_end(struct downstream *d, struct downstream_call *call,
                     enum downstream_end end);
+
+/* Answers a GET: sets the call's status, its effect and its job. That is not a
+ * call of the history, and no fault hits it. */
+void downstream_look_up(struct downstream *d, struct downstream_call *call,
+                        const struct downstream_lookup *lookup);
 
 /* ---- faults ---- */
 

@@ -17,7 +17,10 @@ EXTRA_DIST += \
 	%D%/libraries/stripe/app/app.js \
 	%D%/libraries/stripe/app/package.json \
 	%D%/libraries/stripe/system.yaml \
+	%D%/obstacles.py \
+	%D%/provider.py \
 	%D%/service.py \
 	%D%/shop/probe.py \
 	%D%/shop/shop.py \
-	%D%/shop/system.yaml
+	%D%/shop/system.yaml \
+	%D%/workers/workers.py

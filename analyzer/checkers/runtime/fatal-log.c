@@ -42,10 +42,10 @@ fatal_log_check(struct checker_run *run)
         if (!remark_is_note(r, "log") || !fields_flag(&r->fields, "finding") ||
             exits_cover(t, r) || crash_is_provoked(t, r))
             continue;
-        explained =
-            (!crash_is_defect(r) && crash_blames_disk(r) &&
-             host_was_full(t, r->time_ns, r, &own)) ||
-            host_refused_call(t, r, fields_text(&r->fields, "text"), &own);
+        explained = (!crash_is_defect(r) && crash_blames_disk(r) &&
+                     host_was_full(t, r->time_ns, r, &own)) ||
+                    obstacles_explain_crash(
+                        t, r, fields_text(&r->fields, "text"), &own);
         fatal_log_report(run, r, explained ? buf_text(&own) : NULL);
         if (explained && excused == NULL) {
             excused = r;

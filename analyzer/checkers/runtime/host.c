@@ -14,7 +14,6 @@
 #include "analyzer/table/errors.h"
 #include "base/compare.h"
 #include "base/json-get.h"
-#include "base/text/phrases.h"
 
 /* A system that was starved for this share of a wait did not get its time. */
 #define HOST_WAIT_SHARE 0.25
@@ -149,73 +148,6 @@ host_was_full(const struct table *t, int64_t time_ns,
     return logged != NULL;
 }
 
-static void
-host_describe_refusal(const struct table *t, const struct remark *r,
-                      struct buf *why)
-{
-    const char *call = fields_text(&r->fields, "call"), *limit;
-
-    if (fields_string(&r->fields, "limit", &limit)) {
-        buf_printf(why, "%s reached a limit of the host (%s)",
-                   t->names[r->node], limit);
-        return;
-    }
-    buf_printf(why,
-               "the file system of the local node %s does not support %s (use "
-               "virtual machines)",
-               t->names[r->node],
-               call[0] != '\0' ? call : "a call that its log names");
-}
-
-static bool
-host_refusal_fits(const struct remark *r, const char *reason)
-{
-    if (reason == NULL || fields_flag(&r->fields, "last"))
-        return true;
-    return fields_get(&r->fields, "limit") != NULL
-               ? text_names_limit(reason) != LIMIT_NONE
-               : text_names_unsupported(reason);
-}
-
-/* Many daemons try such a call and then do without it. So it explains nothing
- * if the daemon went on writing, and then gave another reason. */
-bool
-host_refused_call(const struct table *t, const struct remark *about,
-                  const char *reason, struct buf *why)
-{
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        double before_s = runtime_seconds(r->time_ns, about->time_ns);
-
-        if (remark_is_note(r, "unsupported") && r->node == about->node &&
-            before_s >= -HOST_LATE_S && before_s <= HOST_MOMENT_S &&
-            host_refusal_fits(r, reason)) {
-            host_describe_refusal(t, r, why);
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A daemon that cannot save a snapshot, for example, never catches up. */
-static bool
-host_refused_under_load(const struct table *t, int64_t to_ns, struct buf *why)
-{
-    for (uint32_t i = 0; i < t->remark_count && t->attempts.count > 0; i++) {
-        const struct remark *r = &t->remarks[i];
-
-        if (remark_is_note(r, "unsupported") && r->time_ns <= to_ns &&
-            r->event > t->attempts.invoke[0] &&
-            (fields_get(&r->fields, "call") != NULL ||
-             fields_get(&r->fields, "limit") != NULL) &&
-            !fields_flag(&r->fields, "last")) {
-            host_describe_refusal(t, r, why);
-            return true;
-        }
-    }
-    return false;
-}
-
 bool
 host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
                   struct buf *why)
@@ -264,18 +196,6 @@ host_at_quota(const struct table *t, struct buf *why)
     buf_puts(why, "the system reached its space quota (error no_space) without "
                   "a disk fault");
     return true;
-}
-
-/* A node that Ordeal could not even try to reach says nothing of the system. */
-static bool
-host_failed_to_dial(const struct table *t, struct buf *why)
-{
-    const struct remark *note = table_last_note(t, "dial_failed");
-
-    if (note != NULL)
-        buf_printf(why, "Ordeal itself failed (%s)",
-                   fields_text(&note->fields, "text"));
-    return note != NULL;
 }
 
 void
@@ -354,9 +274,7 @@ host_review(struct checker_run *run)
     if (host_was_full(t, end_ns, NULL, &why) || host_killed(t, end_ns, &why) ||
         (!host_awaited_crashed_node(run) && !host_served_wait(run, wait_s) &&
          host_starved_wait(t, end_ns, wait_s, &why)) ||
-        exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why) ||
-        host_failed_to_dial(t, &why) ||
-        host_refused_under_load(t, end_ns, &why))
+        exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why))
         host_withdraw(run, buf_text(&why));
 }
 

@@ -102,6 +102,16 @@ void outages_locate(struct checker_run *run, int64_t since_ns, uint16_t node);
 void outages_time(struct checker_run *run, const struct service_gap *span,
                   bool starved);
 
+/* ---- obstacles.c: what Ordeal itself put in the system's way ---- */
+
+/* Returns whether an obstacle explains the exit or the crash report 'about',
+ * and then appends it. 'reason' is the one that the daemon gave, or NULL. */
+bool obstacles_explain_crash(const struct table *t, const struct remark *about,
+                             const char *reason, struct buf *why);
+
+/* Withdraws any other violation that an obstacle explains. */
+void obstacles_review(const struct checker_ops *ops, struct checker_run *run);
+
 /* ---- host.c.  When one of these is true, it has appended the measurement. */
 
 /* The host ran out of disk space by then, or the node of 'about' says so just
@@ -109,12 +119,6 @@ void outages_time(struct checker_run *run, const struct service_gap *span,
  * so under load. */
 bool host_was_full(const struct table *t, int64_t time_ns,
                    const struct remark *about, struct buf *why);
-
-/* The file system of a local node refused a call, which explains the exit or
- * the crash report 'about'. 'reason' is the one that the daemon gave, or NULL.
- */
-bool host_refused_call(const struct table *t, const struct remark *about,
-                       const char *reason, struct buf *why);
 
 /* The host's OOM killer may have ended a daemon by then. */
 bool host_killed(const struct table *t, int64_t to_ns, struct buf *why);

@@ -37,8 +37,13 @@ assert call(b'--cut\r\nContent-Disposition: form-data; name="meta[job]"\r\n\r\nf
             kind="multipart/form-data; boundary=cut")[1]["for"] == "f"
 assert call(iter([of("g")[:5], of("g")[5:]]))[1]["for"] == "g"
 assert call(of("h", note=os.environ["API_SECRET"], Password="in-field", pad="x" * 10**6))[0] == 201
-assert call(of("i", pad="x" * 2**20))[0] == 413
 assert call(of("read"), method="GET")[0] == 200
+paid = call(of("j", amount="5", to="é"), "j")
+assert call(b"to=%C3%A9&meta%5Bjob%5D=j&amount=5", "j", FORM) == paid
+assert call(' {"meta": {"job": "j"}, "to": "é", "amount": 5.0, "sentAt": 1}'.encode(), "j") == paid
+assert call(b"", method="GET", path="/probe/j") == (200, paid[1])
+assert call(b"", method="GET", path="/probe?limit=1&reference=job-j") == (200, paid[1])
+assert call(b"", method="GET", path="/probe/unpaid")[0] == 404
 
 with socket.create_connection(("127.0.0.1", PORT)) as cut:
     cut.sendall(b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 99\r\n\r\n" + of("cut"))

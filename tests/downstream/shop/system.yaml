@@ -17,6 +17,7 @@ protocol:
       submit: {path: '/{job}', method: POST}
 downstream:
   job: /meta/job
+  lookups: ['/probe/{job}', '/probe?reference=job-{job}']
   status: 201
   response: {id: 'ch_{id}', for: '{job}'}
   promise: exactly_once

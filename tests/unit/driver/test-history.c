@@ -15,6 +15,7 @@
 #include "base/program/any-json.h"
 #include "base/text/redact.h"
 #include "tests/lib/random-event.h"
+#include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 
 #define SEED UINT64_C(20260131)
@@ -806,7 +807,7 @@ check_stored(enum event_kind kind, const char *given, const char *expected)
     CHECK_STR(text, expected);
 }
 
-/* Secrets are never forgotten, so this test comes last. */
+/* Secrets are never forgotten, so these tests come last. */
 static void
 test_secrets_are_redacted(void)
 {
@@ -816,17 +817,17 @@ test_secrets_are_redacted(void)
     for (size_t i = 0; i < ARRAY_LEN(secrets); i++)
         redact_add(secrets[i], strlen(secrets[i]));
     check_stored(EVENT_OK, "{\"a\":[\"hunter2-A\",\"xhunter2-Bhunter2-A\"]}",
-                 "{\"a\":[\"*********\",\"x#########*********\"]}");
+                 "{\"a\":[\"*1*******\",\"x*2****************\"]}");
     check_stored(EVENT_OK, "{\"hunter2-A\":{\"hunter2-B\":12345678}}",
-                 "{\"*********\":{\"#########\":12345678}}");
+                 "{\"*1*******\":{\"*2*******\":12345678}}");
     check_stored(EVENT_OK, "{\"confirmed\":\"confirmed\"}",
-                 "{\"confirmed\":\"%%%%%%%%%\"}");
+                 "{\"confirmed\":\"*1*******\"}");
     check_stored(EVENT_FAULT,
                  "{\"result\":\"confirmed\",\"error\":\"u:confirmed\"}",
-                 "{\"result\":\"confirmed\",\"error\":\"u:%%%%%%%%%\"}");
+                 "{\"result\":\"confirmed\",\"error\":\"u:*********\"}");
     /* The first 16 bytes of the secret end inside a character. */
     check_stored(EVENT_OK, "{\"a\":\"abcdefghijklmnoè ü\"}",
-                 "{\"a\":\"================* ü\"}");
+                 "{\"a\":\"*1*************** ü\"}");
     /* Long JSON is stored in pieces, wherever the secret lies. */
     for (int pad = VALUE_STRING_MAX - 12; pad < VALUE_STRING_MAX; pad++) {
         json_auto_t *fields =
@@ -834,8 +835,60 @@ test_secrets_are_redacted(void)
         json_auto_t *stored = stored_fields(EVENT_OK, fields);
 
         CHECK_STR(json_string_value(json_object_get(stored, "a")) + pad,
-                  "*********...");
+                  "*1*******...");
     }
+}
+
+/* Equal values stay equal and different ones different, whichever of them, or
+ * of their shared prefixes, become secrets meanwhile. */
+static void
+test_masks_keep_equality(void)
+{
+    enum { VALUES = 300, EVENTS = 3000 };
+    const char *values[VALUES], *stored[VALUES] = {0};
+    bool exposed[VALUES] = {0}, secret[VALUES] = {0};
+    unsigned order[EVENTS];
+    struct history_writer *w;
+    struct history_reader *r;
+    struct fixture f;
+    struct rng rng;
+
+    setup(&f);
+    rng_init(&rng, test_case_seed(1071));
+    for (unsigned i = 0; i < VALUES; i++)
+        values[i] = arena_printf(&f.arena, "%c%0*u", 'A' + i % 3,
+                                 7 + (int)(i % 3) * 9, i);
+    w = writer_of(&f);
+    for (unsigned n = 0; n < EVENTS; n++) {
+        unsigned i = order[n] = (unsigned)rng_below(&rng, VALUES);
+        struct event e = {.kind = EVENT_OK, .function = "read"};
+
+        if (rng_chance(&rng, 0.3)) {
+            redact_add(values[i], strlen(values[i]));
+            secret[i] = true;
+        }
+        exposed[i] |= !secret[i];
+        fields_set_string(&f.arena, &e.fields, "value", values[i]);
+        CHECK_OK(history_append(w, &e, HISTORY_BUFFERED, &f.err), &f.err);
+    }
+    CHECK_OK(history_seal(w, &f.err), &f.err);
+    r = reader_of(&f, f.path);
+    for (unsigned n = 0; n < EVENTS; n++) {
+        unsigned i = order[n];
+        struct event e;
+
+        CHECK(history_next(r, &e, &f.err) == 1);
+        stored[i] =
+            stored[i]
+                ?: arena_strdup(&f.arena, fields_text(&e.fields, "value"));
+        CHECK_STR(fields_text(&e.fields, "value"), stored[i]);
+        CHECK(exposed[i] || strcmp(stored[i], values[i]) != 0);
+    }
+    for (unsigned i = 0; i < VALUES; i++)
+        for (unsigned k = 0; k < i && stored[i] != NULL; k++)
+            CHECK(strcmp(stored[i], stored[k] ?: "") != 0);
+    history_reader_free(r);
+    teardown(&f);
 }
 
 int
@@ -856,5 +909,6 @@ main(void)
     RUN(test_kill_loses_no_acknowledged_invocation);
     RUN(test_foreign_files_are_refused);
     RUN(test_secrets_are_redacted);
+    RUN(test_masks_keep_equality);
     return tap_done();
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/text/redact.h"
 #include "harness/suites/gate/page/commit.h"
 #include "harness/suites/ledger/git.h"
 
@@ -41,6 +42,8 @@ commit_of_checkout(const char *dir)
         edits = git_ask(dir, GIT("status", "--porcelain", "-uno"), NULL);
     else
         head = git_split_lines(getenv("ORDEAL_COMMIT") ?: "");
+    if (head.count > 1)
+        redact_value(head.items[1], strlen(head.items[1]));
     return (struct gate_commit){
         .id = head.count > 0 ? xstrdup(head.items[0]) : NULL,
         .subject = head.count > 1 ? xstrdup(head.items[1]) : NULL,
@@ -62,12 +65,16 @@ commit_log_since(const struct gate_plan *plan, const char *older)
 {
     CLEANUP_FREE char *limit = xasprintf("-%d", COMMIT_LOG_MAX);
     CLEANUP_FREE char *dir = commit_find_checkout(plan), *range = NULL;
+    struct strings lines;
 
     if (older == NULL || plan->commit.id == NULL)
         return (struct strings){0};
     range = xasprintf("%s..%s", older, plan->commit.id);
-    return git_ask(
+    lines = git_ask(
         dir,
         GIT("log", limit, "--format=%h %s", "--end-of-options", range, "--"),
         NULL);
+    FOR_EACH (line, lines)
+        redact_value(line, strlen(line));
+    return lines;
 }

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <sys/param.h>
+
+#include "analyzer/checkers/jobs/causes.h"
+#include "analyzer/checkers/jobs/responses.h"
+#include "analyzer/table/load.h"
+
+/* One repeat of each job is as likely a second enqueue as a retry. */
+#define RESPONSES_CALLS_MIN 3
+#define RESPONSES_JOBS_MIN 2
+/* A retry is overdue after so many times the longest wait for one. */
+#define RESPONSES_PATIENCE 2
+
+/* The successful calls of a step, each after the response to the one before. */
+struct series {
+    uint32_t count;
+    const struct job_call *first, *second, *last;
+};
+
+/* Returns the longest series of each job. The caller frees. */
+static struct series *
+responses_list(const struct jobs *j)
+{
+    CLEANUP_FREE struct series *steps =
+        xcalloc(j->task_count + 1ul, sizeof(*steps));
+    struct series *jobs = xcalloc(j->count + 1ul, sizeof(*jobs));
+
+    for (uint32_t i = 0; i < j->call_count; i++) {
+        const struct job_call *c = &j->calls[i];
+        struct series *s;
+
+        if (c->job == TABLE_NONE || job_call_failed(c) || job_call_is_slow(c))
+            continue;
+        s = &steps[c->task];
+        if (s->count > 0 && c->begin < s->last->end)
+            continue;
+        s->last = c;
+        if (++s->count == 1)
+            s->first = c;
+        if (s->count == 2)
+            s->second = c;
+        if (s->count > jobs[c->job].count)
+            jobs[c->job] = *s;
+    }
+    return jobs;
+}
+
+struct job_responses
+responses_measure(const struct table *t)
+{
+    const struct jobs *j = t->jobs;
+    CLEANUP_FREE struct series *all = responses_list(j);
+    uint32_t calm = t->faults.count > 0 ? t->faults.items[0].begun.event
+                                        : t->event_count - 1;
+    struct job_responses ret = {0};
+    double wait_s = 0, silence_s = 0;
+    uint32_t persistent = 0, done = 0;
+
+    for (uint32_t i = 0; i < j->call_count; i++)
+        ret.calls +=
+            j->calls[i].job != TABLE_NONE && !j->items[j->calls[i].job].is_tick;
+    for (uint32_t i = 0; i < j->count; i++) {
+        const struct series *s = &all[i];
+
+        ret.accepted += j->items[i].accepted != TABLE_NONE;
+        done += j->items[i].state == JOB_DONE;
+        if (s->count == 0 || s->first->end > calm)
+            continue;
+        if (s->count == 1 || s->second->begin > calm) {
+            silence_s = MAX(silence_s, causes_time(t, calm) -
+                                           causes_time(t, s->first->end));
+            continue;
+        }
+        wait_s = MAX(wait_s, causes_time(t, s->second->begin) -
+                                 causes_time(t, s->first->begin));
+        ret.repeated++;
+        ret.duplicated |= s->second->result == DOWNSTREAM_EFFECT;
+        persistent +=
+            s->count >= RESPONSES_CALLS_MIN || j->items[i].state == JOB_FAILED;
+    }
+    ret.rejected = persistent >= RESPONSES_JOBS_MIN && done == 0 &&
+                   silence_s <= RESPONSES_PATIENCE * wait_s;
+    return ret;
+}
+
+int
+job_responses_read(const char *history, struct job_responses *ret,
+                   struct error *err)
+{
+    CLEANUP(load_release) struct load l = {0};
+
+    if (load_open(&l, history, true, err) < 0)
+        return -1;
+    load_events(&l, false);
+    *ret = l.table->jobs == NULL ? (struct job_responses){0}
+                                 : responses_measure(l.table);
+    return 0;
+}
