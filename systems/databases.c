@@ -2,8 +2,10 @@
 #include "config.h"
 
 #include <pthread.h>
+#include <string.h>
 
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/collections.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -13,6 +15,10 @@
 #include "base/yaml.h"
 #include "systems/databases.h"
 #include "systems/layout.h"
+#include "systems/migrations.h"
+
+#define DATABASE_LOG_COLUMNS 100
+#define DATABASE_LOG_BYTES_MAX 400
 
 static json_t *databases;
 
@@ -82,6 +88,10 @@ database_add_defaults(json_t *params, json_t *role)
     if (!json_array_has(packages, json_get_text(entry, "package")))
         json_array_append(packages, json_object_get(entry, "package"));
     json_object_update_missing(params, json_object_get(entry, "system"));
+    if (json_object_get(entry, "env") != NULL)
+        json_object_update_missing(
+            database_default(params, "env", json_object()),
+            json_object_get(entry, "env"));
     json_object_update_missing(role, json_object_get(entry, "role"));
     database_default(role, "clients", json_false());
     database_default(role, "count", json_integer(database_node_count(role)));
@@ -156,12 +166,23 @@ database_check_name(const json_t *role, struct error *err)
     return params_choice(role, "database", names, &ignored, err);
 }
 
+static char *
+database_path(const json_t *params, const char *given)
+{
+    return xasprintf(
+        "%s/%s",
+        given[0] == '/' ? "" : json_get_string_or(params, "directory", "."),
+        given);
+}
+
 static int
 database_check_migrations(const json_t *params, const json_t *role,
                           struct error *err)
 {
     const char *given = json_get_string(role, "migrations");
+    CLEANUP(migrations_release) struct migrations all = {0};
     CLEANUP_FREE char *path = NULL;
+    struct error why = {0};
 
     if (given == NULL)
         return 0;
@@ -169,17 +190,59 @@ database_check_migrations(const json_t *params, const json_t *role,
         return error_key(err, "migrations",
                          "'migrations' needs 'database: postgres'; other roles "
                          "take a command as 'init'");
-    path = xasprintf(
-        "%s/%s",
-        given[0] == '/' ? "" : json_get_string_or(params, "directory", "."),
-        given);
+    path = database_path(params, given);
     if (!path_exists(path))
         return error_key(
             err, "migrations",
             "'migrations': there is no file or directory '%.200s'; the command "
             "of a migration tool goes into 'init'",
             given);
+    if (migrations_read(path, &all, &why) < 0)
+        return error_key(err, "migrations", "'migrations': %s", why.text);
     return 0;
+}
+
+static void
+database_log_migrations(const struct migrations *all, const char *path,
+                        bool down)
+{
+    CLEANUP(buf_release) struct buf names = {.max = DATABASE_LOG_BYTES_MAX};
+    const char *verb = down ? "skipped as down migrations" : "applied in order";
+
+    for (size_t i = 0; i < all->count; i++) {
+        const struct migration *m = all->items[i];
+
+        if (m->is_down == down)
+            buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
+                       *m->name ? m->name : basename(path));
+        if (names.len > (i + 1 < all->count ? DATABASE_LOG_COLUMNS : 0)) {
+            log_info("migrations", "%s: %s", verb, buf_text(&names));
+            buf_reset(&names);
+        }
+    }
+}
+
+char *
+database_plan_migrations(const json_t *params, const json_t *role,
+                         bool announce, struct error *err)
+{
+    const char *place = json_get_text(database_of(role), "migrations");
+    CLEANUP_FREE char *path = database_path(
+        params, json_get_text(json_object_get(role, "files"), place));
+    CLEANUP(migrations_release) struct migrations all = {0};
+    CLEANUP(buf_release) struct buf plan = {.max = SIZE_MAX / 2};
+
+    if (migrations_read(path, &all, err) < 0)
+        return NULL;
+    FOR_EACH (m, all)
+        if (!m->is_down)
+            buf_printf(&plan, "%u %u %s%s%s\n", m->first_line, m->last_line,
+                       place, *m->name ? "/" : "", m->name);
+    if (announce) {
+        database_log_migrations(&all, path, false);
+        database_log_migrations(&all, path, true);
+    }
+    return buf_take(&plan);
 }
 
 int

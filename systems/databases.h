@@ -10,6 +10,7 @@
 #define ORDEAL_SYSTEMS_DATABASES_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 #include "base/error.h"
 
@@ -25,5 +26,10 @@ void database_narrow_to_role(json_t *params, const json_t *role);
 
 /* Checks any role. CONFIG errors. */
 int database_check(const json_t *params, const json_t *role, struct error *err);
+
+/* Returns a line "FIRST_LINE LAST_LINE PATH" for each migration that the role's
+ * "prepare" must apply, or NULL. With 'announce', it logs their names. */
+char *database_plan_migrations(const json_t *params, const json_t *role,
+                               bool announce, struct error *err);
 
 #endif

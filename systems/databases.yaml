@@ -2,8 +2,9 @@
 # The values of a role's key 'database' (docs/reference/ROLES.md). The role's second node is the standby.
 #   package     Debian's
 #   url         the text around ADDRESS:PORT
-#   migrations  where a node gets the role's 'migrations'
+#   migrations  where a node gets the role's 'migrations'. systems/migrations.c writes the plan beside them
 #   system      defaults for the top level
+#   env         defaults for its 'env'
 #   prelude     what each command of the role begins with
 #   role        defaults for the role. 'install' and 'init' are left to the user
 postgres:
@@ -11,17 +12,22 @@ postgres:
   url: {prefix: 'postgresql://postgres@', suffix: /postgres}
   migrations: /data/opt/.migrations
   system: {memory_mib: 384}
+  # Go's lib/pq demands TLS by default. The URL has no query, because applications append their own.
+  env: {PGSSLMODE: disable}
   # The server refuses to run as root. The application's PG variables are not meant for it.
   prelude: |
-    bin=$(ls -d /usr/lib/postgresql/*/bin/postgres | sort -t/ -k5n | tail -n 1)
+    bin=$(ls -d /usr/lib/postgresql/*/bin/postgres /usr/lib/postgresql?*/bin/postgres /usr/pgsql-*/bin/postgres 2>/dev/null |
+      sort -V | tail -n 1)
+    [ -n "$bin" ] || bin=$(command -v postgres) || { echo "the PostgreSQL server is not installed"; exit 1; }
     unset $(env | sed -n 's/^\(PG[A-Z_]*\)=.*/\1/p') PGDATA
     export PATH="${bin%/*}:$PATH" PGDATA={data}/postgres PGHOST=127.0.0.1 PGPORT={client_port} PGUSER=postgres
-    as="unshare --user --map-user=$(id -u postgres) --map-group=$(id -g postgres) --"
+    owner=$(id -un postgres 2>/dev/null) || owner=nobody
+    as="unshare --user --map-user=$(id -u $owner) --map-group=$(id -g $owner) --"
   role:
     ports: [5432]
     # Both nodes get a copy of this data, so the standby needs no base backup.
     prepare: |
-      $as initdb --encoding=UTF8 --locale=C.UTF-8 --data-checksums --no-sync --auth=trust --wal-segsize=1 >/dev/null
+      $as initdb --username=postgres --encoding=UTF8 --locale=C.UTF-8 --data-checksums --no-sync --auth=trust --wal-segsize=1 >/dev/null
       echo 'host all,replication all all trust' >>$PGDATA/pg_hba.conf
       cat >>$PGDATA/postgresql.conf <<END
       listen_addresses = '*'
@@ -37,23 +43,19 @@ postgres:
       END
       from=/data/opt/.migrations
       [ -e $from ] || exit 0
-      find $from -type f \( -path $from -o -iname '*.sql' \) ! -name down.sql ! -name '*.down.sql' \
-        ! -name 'U[0-9]*__*' ! -name '._*' |
-        awk '{ rest = $0; key = ""; sub(/\/R__/, "/zzz", rest); sub(/__.*/, "", rest)
-          for (; match(rest, /[0-9]+/); rest = substr(rest, RSTART + RLENGTH))
-            key = key substr(rest, 1, RSTART - 1) substr("000000000000000000000000", RLENGTH) substr(rest, RSTART, RLENGTH)
-          print key rest "\t" $0 }' | LC_ALL=C sort | cut -f2 >/tmp/migrations
-      [ -s /tmp/migrations ] ||
-        { echo "'migrations' has no .sql file; the command of a migration tool goes into 'init'"; exit 1; }
       $as pg_ctl start -s -t 300 -l /tmp/migrations.log -o '-F -h 127.0.0.1' || { cat /tmp/migrations.log; exit 1; }
       trap '$as pg_ctl stop -s -t 300' EXIT
-      while read -r file; do
-        awk '{ line = tolower($0) }
-          line ~ /^--[- ]*(down migration|(\+goose |\+migrate |migrate:)down)/ { down = 1 }
-          line ~ /^--[- ]*(up migration|(\+goose |\+migrate |migrate:)up)/ { down = 0 }
-          { print down ? "" : $0 }' "$file" | PGCLIENTENCODING=UTF8 psql -Xq -v ON_ERROR_STOP=1 -f - >/dev/null ||
-          { file=${file#$from}; echo "in the migration ${file#/}"; exit 1; }
-      done </tmp/migrations
+      apply() {
+        PGCLIENTENCODING=UTF8 psql -Xq -v ON_ERROR_STOP=1 -v VERBOSITY=verbose "$@" -f - </tmp/up.sql >/dev/null 2>/tmp/up.log
+      }
+      # A file runs in a transaction, as with migration tools, unless it has its own or a statement that forbids one.
+      own='^ *(\\c|(begin|start transaction|commit|rollback) *;)|^[^-]* concurrently '
+      while read -r first last file; do
+        awk -v first=$first -v last=$last '{ print (NR < first || NR > last ? "" : $0) }' "$file" >/tmp/up.sql
+        if grep -qiE "$own" /tmp/up.sql; then apply
+        else apply -1 || { grep -qE 'ERROR: +(25001|2D000|55006|55P04)' /tmp/up.log && apply; }
+        fi || { grep -v ^LOCATION /tmp/up.log; file=${file#$from}; echo "in the migration ${file#/}"; exit 1; }
+      done <$from.plan
     start: |
       rm -f $PGDATA/postmaster.pid # after a reboot, another process may have that pid
       [ {role_number} = 1 ] || [ -e $PGDATA/standby.signal ] || touch $PGDATA/standby.signal

@@ -61,6 +61,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/release.c \
 	%D%/release.h \
 	%D%/databases.c %D%/databases.h %D%/program/responses.h \
+	%D%/migrations.c %D%/migrations.h \
 	%D%/downstream/http.c %D%/downstream/http.h \
 	%D%/downstream/links.c %D%/downstream/links.h \
 	%D%/downstream/parameters.c %D%/downstream/parameters.h \

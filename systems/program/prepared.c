@@ -32,6 +32,7 @@
 #include "systems/service.h"
 
 #define PREPARED_COMMAND_FILE PROGRAM_SCRIPTS "/prepare.sh"
+#define PREPARED_MIGRATIONS "/data/opt/.migrations.plan"
 #define PREPARED_ARCHIVE PROGRAM_SCRIPTS "/prepared.tar.gz"
 #define PREPARED_TIMEOUT_NS (300 * NS_PER_S)
 /* Another run may be preparing, and then a node of this one. */
@@ -98,6 +99,21 @@ prepared_key(const struct system_node *n, const json_t *params)
         return "prepare";
     return json_object_get(sources, "migrations") != NULL ? "migrations"
                                                           : "database";
+}
+
+static int
+prepared_put_migrations(const struct system_node *n, const json_t *params,
+                        struct error *err)
+{
+    CLEANUP_FREE char *plan = NULL;
+
+    if (strcmp(prepared_key(n, params), "migrations") != 0)
+        return 0;
+    plan = database_plan_migrations(
+        params, prepared_sources(n, params),
+        n->index == node_set_at(n->system->role->nodes, 0), err);
+    return plan == NULL ? -1
+                        : service_put_text(n, plan, PREPARED_MIGRATIONS, err);
 }
 
 /* The archive's name: a digest of the node and of the user's files. */
@@ -350,6 +366,7 @@ program_put_prepared(const struct system_node *n, const json_t *params,
         return 0;
     if (program_put_command(n, params, "prepare", PREPARED_COMMAND_FILE, err) <
             0 ||
+        prepared_put_migrations(n, params, err) < 0 ||
         (name = prepared_name(n, params, err)) == NULL ||
         (dir = prepared_directory(n->cluster, err)) == NULL)
         return error_wrap(err, "prepare");

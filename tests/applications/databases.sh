@@ -28,6 +28,7 @@ roles:
     start: exec busybox httpd -f -p 8080 -h /tmp
     ports: [8080]
     setup: |
+      test $PGSSLMODE = disable
       echo 1 >/tmp/index.html
       redis-cli -u {cache.url} set greeting hello
       until redis-cli -u {cache.standby_url} get greeting | grep hello; do sleep 0.1; done
@@ -45,9 +46,21 @@ check 'the standby has the migrations in their order, and then init' \
     "$ordeal" exec n1 grep -x 't.abcdef' /tmp/steps
 check 'it ends' "$ordeal" down
 
-echo 'SELEKT 1;' >app/sql/V3__typo.sql
+mkdir app/sql/tables app/sql/data
+echo 'CREATE TABLE accounts (id int, balance int);' >app/sql/tables/V3__accounts.sql
+echo 'LOCK TABLE accounts; INSERT INTO accounts VALUES (1, 0);' >app/sql/data/V4__lock.sql
+echo 'CREATE UNIQUE INDEX CONCURRENTLY one ON accounts (id);' >app/sql/V5__index.sql
+echo 'DROP INDEX one;' >app/sql/005.undo.index.sql
+echo 'VACUUM accounts;' >app/sql/V6__vacuum.sql
+check_status 'files have transactions where they can' 0 "$ordeal" up ./app --provider local
+check 'they are listed' grep 'applied in order: .*tables/V3__accounts.sql' err
+check 'and so are the others' grep 'skipped as down migrations: .*005.undo.index.sql' err
+check 'the index is there' "$ordeal" exec n2 psql -h 127.0.0.1 -U postgres -c 'REINDEX INDEX one'
+check 'that ends too' "$ordeal" down
+
+echo 'SELEKT 1;' >app/sql/V7__typo.sql
 check_status 'a wrong migration fails' 3 "$ordeal" system test ./app
-check 'with its file' grep V3__typo.sql out
+check 'with its file' grep V7__typo.sql out
 check 'under its own key' grep "'migrations' ended" out
 check 'and its error' grep 'syntax error' out
 

@@ -190,6 +190,9 @@ test_fault_nemesis_SOURCES = %D%/nemesis/test-fault-nemesis.c \
 	tests/lib/fake-held.c tests/lib/fake-remote.c tests/lib/fake-remote.h \
 	tests/lib/nemesis-fixture.h
 test_fault_nemesis_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
+UNIT_TESTS += test-migrations
+test_migrations_SOURCES = %D%/systems/test-migrations.c
+test_migrations_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-roles
 test_roles_SOURCES = %D%/nemesis/test-roles.c
 test_roles_LDADD = $(ORDEAL_YAML_LIBS) $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_REMOTE_LIBS)
