@@ -127,7 +127,8 @@ parameters_walk(struct parameters *p, const struct parameters_path *path,
     json_t *item;
     size_t i;
 
-    value = inner ?: value;
+    if (inner != NULL)
+        value = inner;
     json_object_foreach (value, key, item) {
         below = parameters_enter(*path, key);
         parameters_walk(p, &below, item, lenient, a);

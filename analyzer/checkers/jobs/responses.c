@@ -94,7 +94,8 @@ job_responses_read(const char *history, struct job_responses *ret,
     if (load_open(&l, history, true, err) < 0)
         return -1;
     load_events(&l, false);
-    *ret = l.table->jobs == NULL ? (struct job_responses){0}
-                                 : responses_measure(l.table);
+    *ret = (struct job_responses){0};
+    if (l.table->jobs != NULL)
+        *ret = responses_measure(l.table);
     return 0;
 }
