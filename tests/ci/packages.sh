@@ -32,11 +32,11 @@ bootstrap() {
         --ro-bind / / --dev /dev --bind "$work" "$work" --bind "$work/sbin" /usr/sbin \
         --bind "$work/run" /run --chdir "$work" tree/bootstrap "$@"
 }
-# asks PART PACKAGES: of seven packages, that part installs these.
+# asks PART PACKAGES: of eight packages, that part installs these.
 asks() {
     # shellcheck disable=SC2086 # a part and its operands
     bootstrap $1
-    [ "$(grep -xE 'gcc|patchelf|nbdkit|iproute2|etcd-server|openssh-server|patroni' asked | xargs)" = "$2" ]
+    [ "$(grep -xE 'gcc|patchelf|nbdkit|iproute2|etcd-server|openssh-server|gdb|patroni' asked | xargs)" = "$2" ]
 }
 no_files() { ! find sbin run -type f | grep .; }
 
@@ -46,14 +46,14 @@ check 'tarball adds its tool' asks tarball 'gcc patchelf'
 check 'deps installs no package of the tests' asks deps 'gcc patchelf nbdkit'
 check 'neither does image' asks image 'gcc patchelf nbdkit'
 check 'check installs no server' asks check 'gcc patchelf nbdkit iproute2'
-check 'the tier ci adds its own' asks 'check ci' 'gcc patchelf nbdkit iproute2 etcd-server'
+check 'the tier ci adds its own' asks 'check ci' 'gcc patchelf nbdkit iproute2 etcd-server openssh-server'
 for name in found nightly; do
     check "$name adds the servers of its shards" asks "check $name" \
-        'gcc patchelf nbdkit iproute2 etcd-server openssh-server patroni'
+        'gcc patchelf nbdkit iproute2 etcd-server openssh-server gdb patroni'
 done
 check_status 'an unknown shard is refused' 64 bootstrap check no-such-shard
 check 'check-full installs what all shards share' asks check-full \
-    'gcc patchelf nbdkit iproute2 etcd-server openssh-server'
+    'gcc patchelf nbdkit iproute2 etcd-server openssh-server gdb'
 check 'services may not start meanwhile' grep -x 101 policy
 check 'or be enabled' grep -xF 'disable *' preset
 check 'but those of another run of apt may start' grep -x 0 others-policy
