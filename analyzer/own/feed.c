@@ -51,6 +51,7 @@ feed_attempt(const struct event *e, bool final)
 
     json_object_del(args, "client");
     json_object_del(args, "mutation");
+    json_object_del(args, "attempt-of"); /* an export has it */
     return shared;
 }
 
@@ -63,6 +64,7 @@ feed_result(const struct event *e)
     const char *text = json_get_text(result, EXCHANGE_TEXT), *end, *next;
 
     json_object_del(result, EXCHANGE_CAPTURES);
+    json_object_del(result, "attempt-of");
     while ((end = strstr(text, EXCHANGE_RESPONSE)) != NULL &&
            (next = strchr(end + 1, '\n')) != NULL)
         text = next + 1;

@@ -18,7 +18,7 @@
 /* Checkers of operations read these. The other notes are about the nodes. */
 #define EXPORT_NOTES                                                           \
     "phase control converged ready audit unresolvable forbidden "              \
-    "workload_broken host dial_failed unsupported"
+    "workload_broken host dial_failed unsupported doubt"
 
 /* ---- writing ---- */
 
@@ -46,6 +46,23 @@ export_put(const struct exporter *x, json_t *line, const struct record *r,
     return record_writer_add_extra(x->maps, r, &extra, err);
 }
 
+/* In JSONL, an attempt that is an execution of its own says so. */
+static json_t *
+export_line(const struct exporter *x, const struct event *e,
+            const struct record *r)
+{
+    json_t *line = event_to_json(e);
+    json_t *id = json_object_get(line, "op");
+
+    if (x->maps != NULL || r == NULL || !r->unremembered || id == NULL ||
+        e->fields.count == FIELDS_MAX)
+        return line;
+    if (e->fields.count == 0)
+        json_object_set_new(line, "fields", json_object());
+    json_object_set(json_object_get(line, "fields"), "attempt-of", id);
+    return line;
+}
+
 static int
 export_put_events(const struct exporter *x, struct history_reader *run,
                   struct error *err)
@@ -67,6 +84,7 @@ export_put_events(const struct exporter *x, struct history_reader *run,
             .time_ns = MAX(e.time_ns, 0)};
         struct record r;
         enum typed_status is = ordeal_record(&ps, &e, &typed, &r);
+        const struct record *record = is == TYPED_RECORD ? &r : NULL;
 
         if (is == TYPED_ERROR && x->maps != NULL)
             return error_set(err, ERROR_CONFIG,
@@ -77,8 +95,7 @@ export_put_events(const struct exporter *x, struct history_reader *run,
             continue;
         e.index = count++;
         end_ns = extra.time_ns;
-        if (export_put(x, event_to_json(&e), is == TYPED_RECORD ? &r : NULL,
-                       extra, err) < 0)
+        if (export_put(x, export_line(x, &e, record), record, extra, err) < 0)
             return -1;
     }
     if (status < 0 || !history_reader_sealed(run))
