@@ -66,10 +66,29 @@ declared_weight(const json_t *one)
     return (int)keys_whole(one, AT_OPERATION, "weight");
 }
 
+/* Returns whether "setup" calls the function of each source. */
+static bool
+declared_setup_fills(const json_t *declaration, json_t *sources)
+{
+    const char *from;
+    json_t *unused;
+
+    json_object_foreach (sources, from, unused) {
+        CLEANUP_FREE char *function =
+            xasprintf("%.*s", (int)strcspn(from, "."), from);
+
+        if (!json_array_find(json_object_get(declaration, "setup"), "function",
+                             function))
+            return false;
+    }
+    return true;
+}
+
 static int
-declared_check_operations(json_t *operations, json_t *sources,
+declared_check_operations(const json_t *declaration, json_t *sources,
                           struct error *err)
 {
+    json_t *operations = json_object_get(declaration, "operations");
     bool begins = false;
     const char *name;
     json_t *one;
@@ -87,13 +106,15 @@ declared_check_operations(json_t *operations, json_t *sources,
             error_at(err, name);
             return error_at(err, "operations");
         }
-        begins |= json_object_size(own) == 0 && declared_weight(one) > 0;
+        begins |=
+            declared_setup_fills(declaration, own) && declared_weight(one) > 0;
         json_object_update(sources, own);
     }
     return begins ? 0
                   : error_key(err, "operations",
                               "'operations' needs a function with a weight "
-                              "above 0 and without a from");
+                              "above 0 and without a from, unless 'setup' "
+                              "gives its values");
 }
 
 static int
@@ -163,8 +184,7 @@ declared_check(const json_t *declaration, json_t *sources, struct error *err)
     const char *from;
     json_t *source;
 
-    if (declared_check_operations(json_object_get(declaration, "operations"),
-                                  sources, err) < 0 ||
+    if (declared_check_operations(declaration, sources, err) < 0 ||
         declared_check_steps(declaration, "setup", sources, err) < 0 ||
         declared_check_steps(declaration, "final", sources, err) < 0)
         return -1;
@@ -207,6 +227,21 @@ declared_draw(struct declared *d, unsigned client, unsigned function,
 }
 
 static void
+declared_break_without_value(struct declared *d)
+{
+    const char *from;
+    json_t *source;
+
+    json_object_foreach (d->sources, from, source) {
+        if (json_get_int(source, "count") == 0)
+            own_break(&d->own,
+                      "no operation can begin: after 'setup', no argument or "
+                      "result has a value for 'from: %s'",
+                      from);
+    }
+}
+
+static void
 declared_next(struct workload *w, unsigned client, struct arena *a,
               struct workload_step *ret)
 {
@@ -221,10 +256,13 @@ declared_next(struct workload *w, unsigned client, struct arena *a,
         if (!workload_omits(w, d->names[function]))
             operation = declared_draw(d, client, function, reader);
     }
-    /* One function has no "from". Those with a weight come first. */
+    /* One function needs only what "setup" gave. Those with a weight come
+     * first. */
     for (unsigned i = 0; operation == NULL && i < 2 * d->mix.count; i++)
         if (i >= d->mix.count || d->mix.weights[i] > 0)
             operation = declared_draw(d, client, i % d->mix.count, false);
+    if (operation == NULL)
+        declared_break_without_value(d);
     own_step(&d->own, client, operation, a, ret);
 }
 

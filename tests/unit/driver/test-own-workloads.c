@@ -125,6 +125,9 @@ test_mistakes_are_named(void)
         {"{operations: {a: {args: {k: {range: [2, 1]}}}}}", "[LOW, HIGH]"},
         {"{operations: {a: {args: {k: {choice: []}}}}}", "list of values"},
         {"{operations: {a: {args: {k: {from: a.k}}}}}", "without a from"},
+        {"{operations: {a: {args: {k: {from: a.k}, l: {from: s.l}}}}, setup: "
+         "[{function: s}]}",
+         "without a from"},
         {"{operations: {put: , b: {args: {k: {from: pt.k}}}}}", "no function"},
         {"{operations: {a: }, final: [{function: a}]}", "is a mutation"},
         {"{operations: {a: }, setup: [{function: a, args: {k: {unique: "
