@@ -32,6 +32,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/imports/retries.c \
 	%D%/judge/claims.c %D%/judge/claims.h \
 	%D%/judge/coverage.c \
+	%D%/judge/doubts.c %D%/judge/doubts.h \
 	%D%/judge/findings.c %D%/judge/findings.h \
 	%D%/judge/pages.c %D%/judge/pages.h \
 	%D%/judge/suspects.c %D%/judge/suspects.h \

@@ -97,6 +97,7 @@ dist_protocols_DATA = \
 	%D%/protocols/http_values.py %D%/protocols/workers.py \
 	%D%/protocols/http_follow.py %D%/protocols/http_session.py \
 	%D%/protocols/http_signs.py %D%/protocols/http_wire.py \
+	%D%/protocols/http_cookies.py %D%/protocols/http_steps.py \
 	%D%/protocols/versions.py \
 	%D%/protocols/http_places.py %D%/protocols/templates.py \
 	%D%/protocols/web_messages.py %D%/protocols/zookeeper_client.py

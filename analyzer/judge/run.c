@@ -20,6 +20,7 @@
 #include "analyzer/formats/formats.h"
 #include "analyzer/imports/import.h"
 #include "analyzer/judge/claims.h"
+#include "analyzer/judge/doubts.h"
 #include "analyzer/judge/findings.h"
 #include "analyzer/judge/judge-import.h"
 #include "analyzer/judge/pages.h"
@@ -386,7 +387,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     CLEANUP(opportunities_free_p) struct opportunities *o = NULL;
     CLEANUP(load_release) struct load l = {.limit = options->limit};
     CLEANUP_FREE char *history = analyzer_history_path(path);
-    bool asked, by_model;
+    bool asked, by_model, doubted;
     uint32_t page_size;
     const struct table *t;
     struct workload_result *result = NULL;
@@ -427,6 +428,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     }
     pages_review(result, page_size);
     own_check(history, t, options, result);
+    doubted = doubts_review(t, result);
     host_review_final_reads(t, result);
     run_expect_checker(result);
     if (options->origin == ORIGIN_RUN ||
@@ -436,7 +438,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
         result_verdict(result) == VERDICT_INVALID && result->core == NULL)
         run_add_core(history, t, options, result);
     findings_add(result, t);
-    if (!options->growing && page_size == 0)
+    if (!options->growing && page_size == 0 && !doubted)
         findings_add_loss(result, t, history);
     if (t->promises.run)
         suspects_add(result, t);

@@ -176,8 +176,17 @@ key_check_item(const struct key *k, const char *name, const json_t *value,
     return error_wrap(err, "%s", k->name);
 }
 
-/* Checks the names of keys. The code that reads it refuses what is not a map.
- */
+/* Checks the names of keys in a map, or in a list of maps. The code that reads
+ * it refuses anything else. */
+static int
+key_check_inner(const struct key *k, const json_t *item, struct error *err)
+{
+    for (size_t i = 0; i < json_array_size(item); i++)
+        if (key_check_inner(k, json_array_get(item, i), err) < 0)
+            return error_at_index(err, i);
+    return json_is_object(item) ? keys_check(item, k->nested, err) : 0;
+}
+
 static int
 key_check_inner_maps(const struct key *k, const char *outer, json_t *maps,
                      struct error *err)
@@ -186,7 +195,7 @@ key_check_inner_maps(const struct key *k, const char *outer, json_t *maps,
     json_t *item;
 
     json_object_foreach (maps, name, item) {
-        if (json_is_object(item) && keys_check(item, k->nested, err) < 0) {
+        if (key_check_inner(k, item, err) < 0) {
             error_wrap_key(err, name);
             return error_wrap(err, "%s: %.64s", k->name, outer);
         }

@@ -141,6 +141,20 @@ keys_visit_value(const struct key_value *v,
     keys_visit(v->value, key_nested_place(v->key, v->value), visit, context);
 }
 
+static void
+keys_visit_one_or_list(struct key_value v, json_t *given,
+                       void (*visit)(const struct key_value *, void *),
+                       void *context)
+{
+    size_t i;
+
+    v.value = given;
+    if (!json_is_array(given))
+        keys_visit_value(&v, visit, context);
+    json_array_foreach (given, i, v.value)
+        keys_visit_value(&v, visit, context);
+}
+
 void
 keys_visit(const json_t *map, unsigned place,
            void (*visit)(const struct key_value *, void *), void *context)
@@ -150,7 +164,7 @@ keys_visit(const json_t *map, unsigned place,
         struct key_value v = {k, place, (json_t *)map, whole};
         enum key_shape shape = key_shape_of(k, whole);
         const char *name, *outer;
-        json_t *inner;
+        json_t *inner, *item;
         size_t i;
 
         if (shape == KEY_LIST) {
@@ -158,8 +172,8 @@ keys_visit(const json_t *map, unsigned place,
                 keys_visit_value(&v, visit, context);
         } else if (shape == KEY_NAMED_TWICE) {
             json_object_foreach (whole, outer, inner)
-                json_object_foreach (inner, name, v.value)
-                    keys_visit_value(&v, visit, context);
+                json_object_foreach (inner, name, item)
+                    keys_visit_one_or_list(v, item, visit, context);
         } else if (shape == KEY_NAMED) {
             json_object_foreach (whole, name, v.value)
                 keys_visit_value(&v, visit, context);

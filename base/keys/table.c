@@ -519,7 +519,8 @@ const struct key key_table[] = {
              "arguments."},
     {"requests", AT_PROTOCOL, KEY_MAP, .shape = KEY_NAMED_TWICE,
      .nested = AT_REQUEST,
-     .help = "For each workload, the HTTP request of each function."},
+     .help = "For each workload, the HTTP request of each function, or a list "
+             "of them."},
     {"status", AT_PROTOCOL, KEY_MAP, .shape = KEY_ONE_OR_NAMED,
      .nested = AT_REQUEST, .example = "{path: /health}",
      .help =
@@ -547,7 +548,8 @@ const struct key key_table[] = {
 
     /* ---- HTTP requests ---- */
     {"path", AT_HTTP | AT_POLL, HTTP_VALUE(KEY_TEXT),
-     .help = "The request's path, with placeholders such as {key}."},
+     .help = "The request's path, with placeholders such as {key}. A "
+             "placeholder at its start is a captured URL."},
     {"method", AT_HTTP, HTTP_VALUE(KEY_TEXT),
      .words = WORDS("GET", "POST", "PUT", "PATCH", "DELETE"),
      .help = "The method (default: GET, or POST with a body)."},
@@ -566,8 +568,7 @@ const struct key key_table[] = {
     {"body", AT_HTTP, HTTP_VALUE(KEY_TEXT | KEY_EMPTY),
      .help = "The body, as text."},
     {"ok", AT_HTTP, HTTP_RESPONSES,
-     .help =
-         "The responses that mean success (default: any 2xx other than 202)."},
+     .help = "The responses that mean success (default: any 2xx)."},
     {"fail", AT_REQUEST | AT_POLL, HTTP_RESPONSES,
      .help = "The responses that certainly mean that nothing happened. If one "
              "has a Location header, that host is taken as the primary. "
@@ -618,9 +619,14 @@ const struct key key_table[] = {
      .words = WORDS("header:Location"),
      .help = "How to wait for the result after a 202: the place of the URL to "
              "poll, or a map."},
-    {"captures", AT_SESSION | AT_POLL, HTTP_PLACE, .shape = KEY_NAMED,
+    {"effect", AT_REQUEST, HTTP_VALUE(KEY_FLAG),
+     .help = "In a list of requests: true marks the one that takes effect "
+             "(default: the last)."},
+    {"captures", AT_HTTP | AT_POLL, HTTP_VALUE(KEY_TEXT | KEY_MAP),
+     .words = WORDS("/id", "body", "header:Location"), .shape = KEY_NAMED,
      .help = "Places in the response, by name. Later requests send their "
-             "values as {NAME}."},
+             "values as {NAME}. {value: PLACE, match: REGEX} takes only the "
+             "expression's one group."},
     {"each", AT_SETUP_REQUEST, HTTP_VALUE(KEY_TEXT),
      .words = WORDS("key", "resource"),
      .help = "The request runs once for each value of this argument."},

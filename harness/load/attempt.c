@@ -228,6 +228,7 @@ load_attempt(struct delivery *p)
                            &p->result);
     assert(p->result.kind == EVENT_OK || p->result.kind == EVENT_FAIL ||
            p->result.kind == EVENT_UNKNOWN);
+    misreads_settle_doubt(p, faults_ended);
     if (p->result.kind == EVENT_UNKNOWN)
         load_track_doubt(p, load_now(l) - started_ns >=
                                 MIN(timeout_ns, LOAD_STALLED_NS));

@@ -330,7 +330,7 @@ system_polls(const struct system_test *t, const struct workload *w)
 
     json_object_foreach (json_object_get(all, w->ops->capability), function,
                          request) {
-        if (json_object_get(request, "poll") != NULL)
+        if (json_object_get(requests_effect(request), "poll") != NULL)
             return true;
     }
     return false;

@@ -88,7 +88,7 @@ trial_may_be_paged(const struct trial *t)
                       t->workload->ops->capability, "read");
 
     return string_is(t->workload->ops->capability, "set") && read != NULL &&
-           json_object_get(read, "next") == NULL;
+           json_object_get(requests_effect(read), "next") == NULL;
 }
 
 json_t *

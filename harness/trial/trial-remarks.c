@@ -97,6 +97,12 @@ remark_misreads(struct trial *t)
 {
     const struct misreads m = misreads_of(t->load);
 
+    if (m.doubted > 0)
+        trial_remark(t, "%u %s despite a sign of trouble; the first was to %s",
+                     m.doubted,
+                     m.doubted == 1 ? "response counts as a success"
+                                    : "responses count as successes",
+                     m.doubt);
     if (m.unexplained > 0 && !t->spec.manual)
         trial_mark(t, STATUS_INSUFFICIENT,
                    "%u %s not understood, and no fault explains that; the "

@@ -73,6 +73,7 @@ struct program_client {
     const json_t *own; /* the workload, if the user has named its functions */
     char *session;     /* its directory */
     bool eventual;     /* the promise */
+    bool retried;      /* an operation may be sent again after it took effect */
     uint64_t client_id;
     int from; /* dial()'s */
     struct talk talk;
@@ -194,6 +195,8 @@ program_greeting(const struct program_client *pc, json_t *nodes)
     if (pc->eventual || (pc->own != NULL && own_model(pc->own) == NULL &&
                          json_object_get(pc->own, "checker") == NULL))
         json_object_set_new(greeting, "eventual", json_true());
+    if (pc->retried)
+        json_object_set_new(greeting, "retried", json_true());
     json_object_set_new(greeting, "servers",
                         json_integer(node_set_count(servers)));
     return greeting;
@@ -575,9 +578,10 @@ program_take_answer(const struct program_client *pc, const json_t *json,
     ret->duplicate = json_get_bool(json, "duplicate");
     if (ret->duplicate && ret->kind == EVENT_FAIL)
         return "a 'duplicate' has the outcome 'ok' or 'unknown'";
-    if (ret->duplicate)
+    if (ret->duplicate && ret->kind != EVENT_OK)
         error = REMEMBERS_DUPLICATE;
-    if (ret->kind == EVENT_OK)
+    /* The error of a doubtful success names the sign of trouble. */
+    if (ret->kind == EVENT_OK && !json_get_bool(json, "misread"))
         return NULL;
     ret->again = again == NULL || json_is_true(again);
     ret->error = error == NULL
@@ -771,6 +775,7 @@ program_open(const struct system *s, const struct cluster *c,
     }
     pc->session = TAKE(dir);
     pc->eventual = s->promises.eventual;
+    pc->retried = s->promises.remembers || s->promises.retries != NULL;
     /* A status program lives as long as the cluster, not the instance. */
     pc->params = json_incref(s->params);
     if (capability != NULL && s->addresses != NULL)

@@ -68,6 +68,19 @@ requests_mention(const json_t *json, const char *name)
     return false;
 }
 
+const json_t *
+requests_effect(const json_t *declared)
+{
+    const json_t *step = declared;
+
+    for (size_t i = 0; i < json_array_size(declared); i++) {
+        step = json_array_get(declared, i);
+        if (json_get_bool(step, "effect"))
+            break;
+    }
+    return step;
+}
+
 /* The retry of a write by version would read what it wrote itself. */
 static bool
 requests_can_retry(const json_t *params, const json_t *requests,
@@ -102,7 +115,8 @@ requests_limit_retries(json_t *params)
             if (json_get_bool(function, "reads") ||
                 json_is_false(json_object_get(function, "mutation")))
                 continue;
-            if (requests_can_retry(params, requests, function, request))
+            if (requests_can_retry(params, requests, function,
+                                   requests_effect(request)))
                 json_array_append_new(retried,
                                       json_sprintf("%s.%s", workload, name));
             else

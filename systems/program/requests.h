@@ -18,6 +18,10 @@ json_t *requests_declared(const json_t *params);
 bool requests_omit(const json_t *params, const char *workload,
                    const char *function);
 
+/* Returns a function's request that takes effect: in a list, the marked one or
+ * else the last. */
+const json_t *requests_effect(const json_t *declared);
+
 /* Returns whether a text in 'json' has {NAME} or {NAME|FILTER}. */
 bool requests_mention(const json_t *json, const char *name);
 

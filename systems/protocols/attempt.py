@@ -61,6 +61,13 @@ class TransientMisread(Misread):
     """An outage can cause such a response, as it can a 5xx."""
 
 
+class OverLimit(Indeterminate):
+    """The response exceeds a limit of Ordeal's own. The analyzer knows this prefix."""
+
+    def __init__(self, limit: str) -> None:
+        super().__init__(f"over_limit: {limit}")
+
+
 def error_name(error: Exception) -> str:
     return "timeout" if isinstance(error, socket.timeout) else "reset"
 

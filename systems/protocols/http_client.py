@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Requests that system.yaml declares (docs/reference/HTTP.md).
-What it does not declare is indeterminate."""
+A status that it does not declare is indeterminate. A 2xx with a sign of trouble is a success with
+a doubt, which harness/load/misreads.h explains."""
 
 import base64
 import re
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
@@ -14,8 +16,10 @@ from attempt import Failed, Indeterminate, Message, Misread, TransientMisread
 from http_follow import ACCEPTED, await_job, read_pages, without_key
 from http_places import NOTHING, find, is_false, pick
 from http_request import Request, parse_requests, parse_statuses
-from http_session import Session, before_the_write
-from http_values import Reader, error_of, error_text, one_line, success, without_floats
+from http_session import Session, before_the_write, captured_credentials
+from http_steps import Sent, Steps
+from http_values import (Reader, boolean, error_of, error_text, may_name_error, one_line,
+                         without_floats)
 from http_wire import Wire
 from templates import text_of, uuid_of
 from versions import Conflict, Versions
@@ -71,6 +75,11 @@ class Protocol(Wire):
         self.session, self.versions = Session(self, greeting, options), Versions()
         self.versioned = ""  # the last operation that sent a version
         self.accepted: Response | None = None  # this attempt's response before it polled
+        self.last: tuple[str, Response] | None = None  # what exchange() has returned
+        self.doubt: Misread | None = None  # why this attempt's success may be none
+        self.steps = Steps(self.session, greeting.get("retried", False))
+        self.captured |= {name for one in self.requests.values() for step in one.steps
+                          for name in step.captures}
 
     def exchange(self, request: Request, values: Message) -> tuple[str, Response]:
         """Returns the last response with its declared meaning, which is not a failure."""
@@ -99,21 +108,42 @@ class Protocol(Wire):
             raise Indeterminate("duplicate")
         if request.poll and meaning in ("ok", "duplicate"):
             self.accepted = response
-            return await_job(self.session, request.poll, values, response)
-        return meaning, response
+            meaning, response = await_job(self.session, request.poll, values, response)
+        self.last = meaning, response
+        return self.last
 
-    def require_success(self, function: str, request: Request, response: Response) -> None:
-        """Raises Misread if the response says that the work is not done."""
+    def doubt_success(self, function: str, request: Request, response: Response) -> None:
+        """Notes a sign that the work is not done."""
         if response.status == ACCEPTED and not (
                 self.eventual or "ok" in request.declared or request.poll
                 or "deferrable" in self.stock.get(function, {})):
-            raise Misread("http_202 (declare 'poll', or 'ok: [202]' if the write is visible at "
-                          "once, or 'promises: [eventual]')")
+            self.doubt = Misread("http_202 (declare 'poll', or 'ok: [202]' if the write is visible "
+                                 "at once, or 'promises: [eventual]')")
         place = request.undeclared_error(response, "operation" in self.request)
         if place and not (request.allows_missing("absent")
                           and SAYS_ABSENT.search(text_of(find(response, place)))):
-            raise TransientMisread(error_of(
+            self.doubt = TransientMisread(error_of(
                 response, f" with {one_line(place)} (list it under 'fail', 'refused' or 'ok')"))
+            if request.poll:  # the job may have failed
+                raise self.doubt
+
+    def has_succeeded(self, function: str, request: Request, response: Response,
+                      value: Any) -> bool:
+        """A word such as "created" is a success, unless the place has had booleans."""
+        place = request.declared["succeeded"]
+        mark = f"boolean-{self.capability}-{function}-{place}"
+        if function == "status":
+            return not is_false(value)
+        with suppress(ValueError):
+            decided = boolean(value)
+            self.objects.add(mark)
+            return decided
+        if may_name_error(place, value) and not request.declares_success(response):
+            if not self.objects.is_new(mark):
+                raise Indeterminate(f"{place} is not a boolean: {one_line(value)}")
+            self.doubt = Misread(f"{place} is not a boolean (list each word under 'ok', 'fail' or "
+                                 f"'refused', as in {{{place}: done}}): {one_line(value)}")
+        return bool(value)
 
     def refusal_key(self, function: str, request: Request) -> str:
         """Returns the key of CODES with which the function can be refused, or ""."""
@@ -130,17 +160,16 @@ class Protocol(Wire):
         if meaning == "refused" and "exhausts" in (stock or {}):
             return {"value": None}
         if meaning == "absent" and (stock is None or "value" in stock or "removes" in stock):
-            return {"value": None} if "value" in declared else {}
+            return {"value": None} if request.declares("value") else {}
         if meaning in CODES and stock is None:
             return {"code": CODES[meaning]}
         if meaning in (*CODES, "absent"):
             raise Indeterminate(error_of(response))
         if meaning == "ok" and function != "status":
-            self.require_success(function, request, response)
+            self.doubt_success(function, request, response)
         if "succeeded" in declared and not read_place(
                 response, declared["succeeded"], "a boolean",
-                lambda value: (not is_false(value) if function == "status" else
-                               success(declared["succeeded"], value)),
+                partial(self.has_succeeded, function, request, response),
                 request.allows_missing(refusal or "mismatch")):
             if not refusal:
                 raise Indeterminate(f"not_succeeded: {error_text(response)}")
@@ -257,8 +286,8 @@ class Protocol(Wire):
             self.facts["snapshot"] = False
         return result
 
-    def require_last_page(self, function: str, request: Request, response: Response,
-                          items: list[Any]) -> None:
+    def doubt_last_page(self, function: str, request: Request, response: Response,
+                        items: list[Any]) -> None:
         """A client that can ask for the rest may get a part of the list."""
         if "next" in request.declared or "operation" in self.request or (
                 "partial" in self.stock.get(function, {})
@@ -266,8 +295,9 @@ class Protocol(Wire):
             return
         for place in http_signs.further_pages(response, len(items)):
             if place not in request.results:
-                raise Misread(f"{one_line(place)} shows a further page (declare 'next', or "
-                              "'next: false' if the list is whole)")
+                self.doubt = Misread(f"{one_line(place)} shows a further page (declare 'next', or "
+                                     "'next: false' if the list is whole)")
+                return
 
     # ---- an attempt ----
 
@@ -277,11 +307,34 @@ class Protocol(Wire):
             return self.interpret_duplicate(function, request, meaning, response)
         result = self.interpret(function, request, meaning, response)
         if lists := [one for one in result.values() if isinstance(one, list)]:
-            self.require_last_page(function, request, response, max(lists, key=len))
+            self.doubt_last_page(function, request, response, max(lists, key=len))
         if "version" in request.declared and (
                 version := find(response, request.declared["version"])) is not NOTHING:
             self.versions.remember(values.get("key"), result.get("value"), version)
         return result
+
+    def perform(self, function: str, request: Request, values: Message) -> Message:
+        """Sends the request that takes effect."""
+        if "version" in request.names - values.keys() - self.captured:
+            return self.change_by_version(function, request, values)
+        return (self.read_list if request.pages else self.call)(function, request, values)
+
+    def send_step(self, function: str, request: Request, step: Request, values: Message) -> Sent:
+        self.accepted, doubt = None, self.doubt
+        if step is request:
+            result = self.perform(function, request, values)
+        else:
+            meaning, response = self.exchange(step, values)
+            result = self.interpret(function, step if meaning == "ok" else request, meaning,
+                                    response)
+            if self.doubt and self.doubt is not doubt:
+                raise self.doubt
+        assert self.last
+        meaning, response = self.last
+        if meaning not in ("ok", "duplicate") or result.get("code") in CODES.values():
+            return result, None
+        self.session.hide_short_lived(captured_credentials(step, self.accepted or response))
+        return result, self.session.capture(step, response, self.accepted or response)
 
     def attempt(self, function: str, args: Message) -> Message:
         request = self.requests.get(function)
@@ -291,13 +344,20 @@ class Protocol(Wire):
             raise Failed("not_declared", again=False)
         values = {key: self.request[key] for key in ("node", "operation") if key in self.request}
         values |= {"client": self.number, **args}
-        self.accepted = None
+        self.accepted = self.doubt = self.session.own = None
         try:
             if function != "status":
                 values = self.session.prepare(values)
                 self.session.require_own_object(request, values)
-            if "version" in request.names - values.keys() - self.captured:
-                return self.change_by_version(function, request, values)
-            return (self.read_list if request.pages else self.call)(function, request, values)
+            result = (self.perform(function, request, values) if len(request.steps) == 1 else
+                      self.steps.run(request, values, partial(self.send_step, function, request)))
+        except Misread as error:
+            if self.facts.get("duplicate"):  # a replay may lack what later requests need
+                raise Indeterminate("duplicate") from error
+            raise self.doubt or error  # a sign of trouble explains a missing result
         except (ValueError, TypeError, RecursionError) as error:
             raise Indeterminate("malformed_reply") from error
+        if self.doubt:
+            self.facts |= {"error": str(self.doubt), "misread": True,
+                           "transient": isinstance(self.doubt, TransientMisread)}
+        return result

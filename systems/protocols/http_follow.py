@@ -6,10 +6,10 @@ from collections.abc import Callable
 from typing import Any
 
 import http_signs
-from attempt import Failed, Indeterminate, Message, Misread, TransientMisread
+from attempt import Failed, Indeterminate, Message, Misread, OverLimit, TransientMisread
 from http_places import NOTHING, find, find_link
 from http_request import Pages, Poll, Request
-from http_session import Session
+from http_session import Session, cut
 from http_values import error_of, error_text, one_line
 from templates import text_of
 from web_messages import Response
@@ -18,6 +18,7 @@ PAGES_MAX, EMPTY_PAGES_MAX = 1000, 50
 POLL_FIRST_S, POLL_LONGEST_S = 0.01, 0.2
 JOB_APPEARS_S = 0.5  # a job may be stored only after its 202 was sent
 ACCEPTED, SEE_OTHER, NOT_FOUND, TOO_MANY = 202, 303, 404, 429
+REDIRECTS, REDIRECTS_MAX = (301, 302, SEE_OTHER, 307, 308), 10
 
 
 def without_key(values: Message) -> Message:
@@ -34,14 +35,24 @@ def follow(session: Session, request: Request, values: Message, url: str) -> Res
 
 # ---- polling ----
 
-def job_outcome(poll: Poll, response: Response, is_new: bool = False) -> str | None:
-    """Returns the meaning of a job's state, or None while the job runs."""
-    key = next((key for key, one in poll.rules
-                if (one.status or response.status < 300) and one.holds(response)), None)
+def declared_key(poll: Poll, response: Response) -> str | None:
+    return next((key for key, one in poll.rules
+                 if (one.status or response.status < 300) and one.holds(response)), None)
+
+
+def job_outcome(poll: Poll, response: Response, is_new: bool = False,
+                is_result: bool = False) -> str | None:
+    """Returns the meaning of a job's state, or None while the job runs. The result behind a 303
+    is a success, unless it has a place of 'until' with another value."""
+    key = declared_key(poll, response)
     if key == "fail":
         raise Failed(f"job_failed: {error_text(response)}", again=False)
     if key:
         return "ok" if key == "until" else key
+    if is_result and response.status == 200 and all(
+            find(response, place) is NOTHING
+            for key, one in poll.rules if key == "until" for place in one.places):
+        return "ok"
     if response.status in (ACCEPTED, TOO_MANY) or response.status >= 500 or (
             is_new and response.status == NOT_FOUND):
         return None
@@ -55,34 +66,44 @@ def job_outcome(poll: Poll, response: Response, is_new: bool = False) -> str | N
     return "ok"
 
 
+def poll_once(session: Session, poll: Poll, values: Message, url: str) -> tuple[Response, bool]:
+    """Returns the response after any redirects, and whether a 303 led to it."""
+    is_result = False
+    for _ in range(REDIRECTS_MAX + 1):
+        response = follow(session, poll.request, values, url)
+        key = declared_key(poll, response)
+        if response.status not in REDIRECTS or "Location" not in response.headers or (
+                key and (key, response.status) != ("until", SEE_OTHER)):
+            return response, is_result
+        url = session.wire.resolve(response.headers["Location"])
+        is_result |= response.status == SEE_OTHER
+    raise OverLimit(f"a poll has more than {REDIRECTS_MAX} redirects")
+
+
 def await_job(session: Session, poll: Poll, values: Message,
               response: Response) -> tuple[str, Response]:
     """Returns the meaning of the job's last response, and that response."""
     wire, url, pause_s = session.wire, "", POLL_FIRST_S
     if outcome := job_outcome(poll, response):
         return outcome, response
-    found = {name: find(response, place) for name, place in poll.places.items()}
+    found = {name: cut(response, one) for name, one in poll.captures.items()}
     for name, value in found.items():
         if value not in (NOTHING, None, ""):
             continue
-        if response.status != ACCEPTED and poll.places[name].startswith("header:") and not any(
+        place = poll.captures[name].place
+        if response.status != ACCEPTED and place.startswith("header:") and not any(
                 http_signs.unfinished(response)):
             return "ok", response  # the server did it at once
-        raise Misread(f"poll: no {poll.places[name]} in the response (list it under 'until' if "
-                      "the work is done)")
+        raise Misread(f"poll: no {place} in the response (list it under 'until' if the work is "
+                      "done)")
     if "url" in poll.declared:
         url = wire.resolve(text_of(found["url"]))
     appears_at = time.monotonic() + JOB_APPEARS_S
     while wire.left() > 2 * pause_s:
         time.sleep(pause_s)
         pause_s = min(1.5 * pause_s, POLL_LONGEST_S)
-        response = follow(session, poll.request, values | found, url)
-        if response.status == SEE_OTHER and "Location" in response.headers:
-            response = follow(session, poll.request, values | found,
-                              wire.resolve(response.headers["Location"]))
-            if response.status == 200:
-                return "ok", response
-        if outcome := job_outcome(poll, response, time.monotonic() < appears_at):
+        response, is_result = poll_once(session, poll, values | found, url)
+        if outcome := job_outcome(poll, response, time.monotonic() < appears_at, is_result):
             return outcome, response
     raise (Indeterminate if response.status >= TOO_MANY else TransientMisread)(
         "poll: the job did not end in time (check 'until', or raise 'attempt_timeout_ms'): "
@@ -160,4 +181,4 @@ def read_pages(session: Session, request: Request, values: Message, response: Re
             raise Indeterminate(f"next: {error_of(response)}")
         if items and response.body == previous.body:
             raise Misread(f"next: the same page came twice; does the server get the {pages.kind}?")
-    raise Misread(f"next: the list has more than {PAGES_MAX} pages")
+    raise OverLimit(f"a list has more than {PAGES_MAX} pages")

@@ -30,8 +30,10 @@ def is_place(text: Any) -> bool:
 
 
 def follow(document: Any, steps: list[str]) -> Any:
-    """Follows a JSON pointer (RFC 6901), in which * stands for each item of a list."""
+    """Follows a JSON pointer (RFC 6901), in which * stands for each item of a list or a map."""
     for index, step in enumerate(steps):
+        if isinstance(document, dict) and step == "*" and step not in document:
+            document = list(document.values())
         if isinstance(document, list) and step == "*":
             items = [follow(item, steps[index + 1:]) for item in document]
             return NOTHING if NOTHING in items else items
@@ -46,9 +48,9 @@ def follow(document: Any, steps: list[str]) -> Any:
 
 
 def cookies_of(response: Response) -> dict[str, str]:
-    pairs = (line.split(";")[0].partition("=")
-             for line in response.headers.get_all("Set-Cookie", []))
-    return {name.strip(): value.strip() for name, equals, value in pairs if equals}
+    from http_cookies import Cookies  # the checks of requests start without it
+
+    return Cookies(response.headers.get_all("Set-Cookie", [])).values()
 
 
 def next_link(response: Response) -> Any:

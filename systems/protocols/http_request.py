@@ -4,12 +4,13 @@ base/keys/table.c has its keys."""
 
 import re
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
 import http_signs
 from attempt import BadOption, Message, Secret
 from http_places import MISSING, Condition, is_place, listed
-from templates import Template, form_pieces, in_url, json_pieces, text_of, text_pieces
+from templates import (PLACEHOLDER, Template, form_pieces, in_url, json_pieces, path_pieces,
+                       text_of, text_pieces)
 from web_messages import Response
 
 PLACES = ("value", "version", "succeeded", "position", "term", "role", "primary", "commit")
@@ -32,18 +33,56 @@ def check_place(key: str, place: Any) -> None:
         raise BadOption(f"'{key}' must be body, header:NAME, or a JSON pointer: /a/0/b", key)
 
 
+def check_match(declared: Message) -> None:
+    try:
+        if "match" in declared and re.compile(declared["match"]).groups != 1:
+            raise BadOption("'match' must have one group", "match")
+    except (re.error, TypeError) as error:
+        raise BadOption(f"'match': {error}", "match") from error
+
+
+class Capture(NamedTuple):
+    place: str
+    match: str | None
+
+
+def parse_captures(declared: Message) -> dict[str, Capture]:
+    if not isinstance(given := declared.get("captures", {}), dict):
+        raise BadOption("'captures' must be a map", "captures")
+    captures = {}
+    for name, one in given.items():
+        one = one if isinstance(one, dict) else {"value": one}
+        try:
+            if not is_place(one.get("value")) or one.keys() - {"value", "match"}:
+                raise BadOption("it must be a place, such as /id or header:Location, or a map such "
+                                "as {value: header:Location, match: '/(\\d+)$'}")
+            check_match(one)
+        except BadOption as error:
+            raise error.below("captures", name) from None
+        captures[name] = Capture(one["value"], one.get("match"))
+    return captures
+
+
+def url_name(path: Any) -> str:
+    """Returns the name of the placeholder with which a path begins, or ""."""
+    return (first[1] or "") if (first := PLACEHOLDER.match(str(path))) else ""
+
+
 def check(declared: Any) -> None:
     if not isinstance(declared, dict):
         raise BadOption("it must be a map with a 'path' that begins with /")
     for key, value in declared.items():
-        if key in ("headers", "query", "form", "result", "captures") and type(value) is not dict:
+        if key in ("headers", "query", "form", "result") and type(value) is not dict:
             raise BadOption(f"'{key}' must be a map", key)
         if key in ("method", "body", "match", "each") and not isinstance(value, str):
             raise BadOption(f"'{key}' must be text; text that begins with {{ needs quotes", key)
-        for place in value.values() if key in ("result", "captures") else [value] * (key in PLACES):
+        for place in value.values() if key == "result" else [value] * (key in PLACES):
             check_place(key, place)
-    if not str(declared.get("path")).startswith("/"):
-        raise BadOption("'path' must begin with /", "path")
+    path = declared.get("path")
+    if not (isinstance(path, str) and (path.startswith("/") or url_name(path))):
+        raise BadOption("'path' must begin with /, or with a URL such as '{url}'", "path")
+    if not isinstance(declared.get("effect", False), bool):
+        raise BadOption("'effect' must be true or false", "effect")
     if not re.fullmatch(r"[!-~]+", declared["path"]):
         raise BadOption("'path' must be percent-encoded, and a placeholder has no spaces", "path")
     if not re.fullmatch("[A-Za-z]+", declared.get("method", "GET")):
@@ -52,11 +91,7 @@ def check(declared: Any) -> None:
         raise BadOption("'decode' must be base64", "decode")
     if len(bodies := [key for key in ("body", "json", "form") if key in declared]) > 1:
         raise BadOption(f"it has '{bodies[0]}' or '{bodies[1]}', not both")
-    try:
-        if "match" in declared and re.compile(declared["match"]).groups != 1:
-            raise BadOption("'match' must have one group", "match")
-    except re.error as error:
-        raise BadOption(f"'match': {error}", "match") from error
+    check_match(declared)
 
 
 def parse_headers(given: Message) -> dict[str, Template]:
@@ -117,25 +152,32 @@ class Pages:
 
 
 class Poll:
-    """The key 'poll'. Its 'places' are read from the first response."""
+    """The key 'poll'. Its 'captures' are read from the first response."""
 
     def __init__(self, declared: Message) -> None:
         kind, self.declared = one_of(declared["poll"], ("url", "path"))
-        self.places: dict[str, str] = (
-            {"url": self.declared["url"]} if kind == "url" else self.declared.get("captures", {}))
-        check({"path": "/", "captures": self.places})
+        self.captures = ({"url": Capture(self.declared["url"], None)} if kind == "url" else
+                         parse_captures(self.declared))
         self.request = follow_up(declared, self.declared.get("path", "/"))
         self.rules = parse_rules(self.declared, ("fail", "mismatch", "refused", "until"))
         self.rules.sort(key=lambda rule: (rule[0] == "until", -len(rule[1].places)))
 
 
 class Request:
+    """In a list, the request that takes effect stands for its operation, and has the others in
+    'before' and 'after'. Ordeal never loses the response to a preparatory one on purpose."""
+
     def __init__(self, declared: Any, options: Message, preparatory: bool = False) -> None:
         check(declared)
         self.declared: Message = declared
         self.options, self.preparatory = options, preparatory
-        self.captures: dict[str, str] = declared.get("captures", {})
+        self.captures = parse_captures(declared)
+        self.before: list[Request] = []
+        self.after: list[Request] = []
+        self.steps = [self]
+        self.is_side_step = False  # it is in a list, and another request takes effect
         self.parse_message(declared)
+        self.sends = self.names  # the placeholders of all steps
         self.rules = parse_rules(declared, MEANINGS) + parse_rules(
             options, [key for key in RETRIES if key not in declared])
         self.rules.sort(key=lambda rule: -len(rule[1].places))
@@ -151,7 +193,7 @@ class Request:
         self.results: list[str] = [*(declared[key] for key in PLACES if key in declared),
                                    *declared.get("result", {}).values()]
         places = [*self.results, *(place for _, one in self.rules for place in one.places),
-                  *(self.poll.places.values() if self.poll else ()),
+                  *(one.place for one in (self.poll.captures if self.poll else {}).values()),
                   str(self.pages and self.pages.source)]
         self.read_headers = sorted({place[len("header:"):].strip() for place in places
                                     if place.startswith("header:")})
@@ -162,7 +204,7 @@ class Request:
         headers |= declared.get("headers", {})
         effective = {name.lower(): str(value).lower() for name, value in (
             *self.options.get("headers", {}).items(), *headers.items())}
-        path = list(text_pieces(declared["path"], in_url))
+        path, self.url_name = list(path_pieces(declared["path"])), url_name(declared["path"])
         if declared.get("query"):
             path += ["&" if "?" in declared["path"] else "?", *form_pieces(declared["query"])]
         is_form = FORM in effective.get("content-type", "") and "=" in declared.get("body", "")
@@ -191,7 +233,8 @@ class Request:
         return self.variants[name]
 
     def declares(self, key: str) -> bool:
-        return key in self.declared or bool(self.poll and key in self.poll.declared)
+        return any(key in one.declared or (one.poll and key in one.poll.declared)
+                   for one in self.steps)
 
     def declares_success(self, response: Response) -> bool:
         """Returns whether 'ok' recognizes the response by more than its status."""
@@ -223,13 +266,54 @@ class Request:
         return MISSING in listed(self.declared.get(key))
 
 
+def parse_step(declared: Any, options: Message, offset: int, is_last: bool) -> Request:
+    """'offset' is the distance from the request that takes effect."""
+    step = (Request(declared, {"headers": options.get("headers", {})}, preparatory=True) if offset
+            else Request(declared, options))
+    step.is_side_step = offset != 0
+    for key in declared:
+        if offset and key in ("next", *RETRIES):
+            raise BadOption(f"'{key}' belongs to the request with 'effect: true'", key)
+        if offset > 0 and key in ("fail", "mismatch", "refused", "absent", "succeeded", "poll"):
+            raise BadOption(f"'{key}' cannot follow the request with 'effect: true', which decides "
+                            "the outcome; that one can wait for it with 'poll'", key)
+        if key == "next" and not is_last:
+            raise BadOption("only the last request can have 'next'", key)
+        if key == "captures" and is_last:
+            raise BadOption("no later request sends these 'captures'; the place of the result goes "
+                            "under 'value'", key)
+    return step
+
+
+def parse_operation(declared: Any, options: Message) -> Request:
+    """Parses a request, or a list in which the marked or else the last one takes effect."""
+    if not isinstance(declared, list) or not declared:
+        return parse_step(declared, options, 0, True)
+    marked = [at for at, one in enumerate(declared) if isinstance(one, dict) and one.get("effect")]
+    if len(marked) > 1:
+        raise BadOption("only one request can have 'effect: true'", str(marked[1]), "effect")
+    steps, last = [], len(declared) - 1
+    effect = marked[0] if marked else last
+    for at, one in enumerate(declared):
+        try:
+            steps.append(parse_step(one, options, at - effect, at == last))
+            if last and "version" in one:
+                raise BadOption("a read with 'version' must be a single request", "version")
+        except BadOption as error:
+            raise BadOption(f"request {at + 1}: {error}", str(at), *error.path) from None
+    request = steps[effect]
+    request.before, request.after, request.steps = steps[:effect], steps[effect + 1:], steps
+    request.sends = {name for one in steps for name in one.names}
+    return request
+
+
 def parse_requests(where: list[str], functions: Any, options: Message) -> dict[str, Request]:
     if not isinstance(functions, dict) or not functions:
         raise BadOption("it must be a map of functions to their requests").below(*where)
     parsed = {}
     for function, declared in functions.items():
         try:
-            parsed[function] = Request(declared, options)
+            parsed[function] = parse_operation(declared, options)
         except BadOption as error:
             raise error.below(*where, function) from None
     return parsed

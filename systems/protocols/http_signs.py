@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Signs that a response with a successful status is not a whole success. They only ever make an
-outcome indeterminate, and each names the place that a description must declare."""
+"""Signs that a response with a successful status may not be a whole success. They never cause a
+violation, and each names the place that a description can declare."""
 
 import re
 from collections.abc import Iterator

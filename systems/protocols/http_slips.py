@@ -62,7 +62,8 @@ def misspelling(declared: Message, name: str) -> Slip | None:
 
 
 def has_field(request: Request | None, field: str) -> bool:
-    return request is not None and field in (*request.declared, *request.declared.get("result", {}))
+    return request is not None and any(
+        field in (*one.declared, *one.declared.get("result", {})) for one in request.steps)
 
 
 def has_version(requests: dict[str, Request]) -> bool:
@@ -70,25 +71,50 @@ def has_version(requests: dict[str, Request]) -> bool:
     return read is not None and "version" in read.declared
 
 
+def in_step(request: Request, step: Request, slip: Slip) -> Slip:
+    at = request.steps.index(step)
+    return slip if len(request.steps) == 1 else slip._replace(
+        text=f"request {at + 1}: {slip.text}", path=(str(at), *slip.path))
+
+
+def check_known(request: Request, known: list[str], taken: set[str],
+                fatal: bool) -> Iterator[Slip]:
+    """A request of a list also knows what earlier ones have captured."""
+    for step in request.steps:
+        usable = [word for word in known if step is request or word != "version"]
+        usable += [step.pages.kind] if step.pages else []
+        polled = step.poll.request.names - step.poll.captures.keys() if step.poll else set()
+        for word in sorted((step.names | polled) - set(usable)):
+            key = next(key for key in (*SENT, "poll")
+                       if "{" + word in json.dumps(step.declared.get(key), ensure_ascii=False))
+            yield in_step(request, step, Slip(f"{{{word}}} is no argument; {suggest(word, usable)}",
+                                              fatal).below(key))
+        for word in sorted(step.captures.keys() & taken):
+            yield in_step(request, step, Slip(
+                f"the name '{word}' is taken; choose another", True).below("captures"))
+        known = [*known, *step.captures]
+
+
+def check_effect(request: Request) -> Iterator[Slip]:
+    if "effect" not in request.declared and any(one.method != "GET" for one in request.before):
+        yield Slip("no request has 'effect: true', so the last one is taken to have the effect, "
+                   "and the operation has failed if an earlier one times out")
+
+
 def check_placeholders(name: str, function: Message, requests: dict[str, Request],
                        shared: set[str], captured: dict[str, str]) -> Iterator[Slip]:
     """'captured' has the names that 'login' and 'setup' capture, with their 'each'."""
     request, args = requests[name], function.get("args", {})
-    sent, sources = request.names | shared, function.get("from", {})
+    sent, sources = request.sends | shared, function.get("from", {})
     known = [*args, *BUILT_IN, *["claim"] * function.get("reads", False),
              *["version"] * (name == "cas" or not function.get("reads") and has_version(requests)),
-             *(word for word, each in captured.items() if each in ("", *args, *BUILT_IN)),
-             *([request.pages.kind] if request.pages else [])]
+             *(word for word, each in captured.items() if each in ("", *args, *BUILT_IN))]
     sent |= {captured[word] for word in sent & captured.keys()}
-    polled = request.poll.request.names - request.poll.places.keys() if request.poll else set()
-    unknown = sorted((request.names | polled) - set(known))
-    for word in unknown:
-        key = next(key for key in (*SENT, "poll")
-                   if "{" + word in json.dumps(request.declared.get(key), ensure_ascii=False))
-        yield Slip(f"{{{word}}} is no argument; {suggest(word, known)}",
-                   not function.get("optional")).below(key)
+    unknown = list(check_known(request, known, {*args, *BUILT_IN, "version"},
+                               not function.get("optional")))
+    yield from unknown
     for word, (source, field) in sources.items():
-        if word in request.names and not has_field(requests.get(source), field):
+        if word in request.sends and not has_field(requests.get(source), field):
             yield Slip(f"{{{word}}} is never known; '{source}' must say where its response has "
                        f"the {field}", not function.get("optional"))
     if unknown:  # the request is never sent
@@ -99,7 +125,8 @@ def check_placeholders(name: str, function: Message, requests: dict[str, Request
         # What an earlier response returned, such as a reservation's id, names the object.
         needed = word in args and word not in function.get("spare", []) and not (
             args[word].endswith("?") or (word != "value" and sent & sources.keys()))
-        why = misspelling(request.declared, word) or (
+        why = next((in_step(request, one, slip) for one in request.steps
+                    if (slip := misspelling(one.declared, word))), None) or (
             word == "expected" and misspelling(request.declared, "version"))
         if why or needed:
             hint = SLOTS_HINT if (name, word) == ("reserve", "resource") else ""
@@ -151,9 +178,9 @@ def check_response(function: Message, request: Request, mutation: bool) -> Itera
 
 
 def check_holder(requests: dict[str, Request], shared: set[str]) -> Iterator[Slip]:
-    users = [name for name, one in requests.items() if "holder" in one.names
+    users = [name for name, one in requests.items() if "holder" in one.sends
              or (name == "read" and not has_field(requests.get("reserve"), "value"))]
-    if users and "reserve" in requests and "holder" not in requests["reserve"].names | shared:
+    if users and "reserve" in requests and "holder" not in requests["reserve"].sends | shared:
         yield Slip(f"reserve: the request never sends {{holder}}; '{users[0]}' needs it", True,
                    path=("reserve",))
 
@@ -170,8 +197,7 @@ def keys_of(request: Request, shared: Message) -> list[str]:
 
 def check_essentials(name: str, requests: dict[str, Request]) -> None:
     """Raises what a function of this name cannot lack, in any workload."""
-    declared = requests[name].declared
-    if name in ("read", "get") and not {"value", "result"} & set(declared):
+    if name in ("read", "get") and not any(map(requests[name].declares, ("value", "result"))):
         raise BadOption("'value' must say where the response has the value", "value")
     if name == "cas" and not any(map(requests[name].declares, ("mismatch", "succeeded"))):
         raise BadOption("'mismatch' or 'succeeded' must say when it did not swap", "mismatch")
@@ -199,6 +225,11 @@ class Description:
             return None
         return self.given["stock"].get(workload)
 
+    def declared_requests(self) -> list[Message]:
+        return [step.declared for workload, declared in self.options["requests"].items()
+                for one in parse_requests(["requests", workload], declared, self.options).values()
+                for step in one.steps]
+
     def check_retries(self, workload: str, name: str, function: Message,
                       request: Request) -> Iterator[Slip]:
         remembers = self.given.get("remembers")
@@ -219,8 +250,8 @@ class Description:
             yield Slip("no response is declared for a key with other arguments; "
                        "'reuse: refused' needs one, such as 'reused: [422]'", True)
         unsent = sorted({arg for arg, kind in function.get("args", {}).items()
-                         if not str(kind).endswith("?")} - request.names - self.shared
-                        - {self.captured.get(word) for word in request.names})
+                         if not str(kind).endswith("?")} - request.sends - self.shared
+                        - {self.captured.get(word) for word in request.sends})
         if reused and unsent and (
                 name not in ("free", "release", "confirm") and "version" not in request.names):
             yield Slip(f"the request never sends {{{unsent[0]}}}, so the server cannot see that a "
@@ -262,7 +293,9 @@ class Description:
             function, mutation = functions[name], not functions[name].get("reads")
             for slip in itertools.chain(
                     check_placeholders(name, function, requests, self.shared, self.captured),
-                    check_response(function, request, mutation),
+                    (in_step(request, request, one)
+                     for one in check_response(function, request, mutation)),
+                    check_effect(request) if mutation else (),
                     self.check_retries(workload, name, function, request) if mutation else ()):
                 yield slip.below(name)
         if "token" in self.captured and any(
@@ -306,7 +339,8 @@ class Description:
                               for word in one.get("args", {}))}
         generated = any("generator" in one for one in self.own.values())
         self.check_steps(known, generated)
-        known |= self.captured.keys()
+        known |= self.captured.keys() | {name for one in self.declared_requests()
+                                         for name in one.get("captures", {})}
         if not generated:
             for word in sorted(self.shared - known):
                 yield Slip(f"headers: {{{word}}} is no argument, so it is sent as it stands; "
@@ -321,7 +355,7 @@ class Description:
     def check_same(self) -> None:
         fields = sorted({"code"}.union(*(
             {"value", "position"} & set(one) | set(one.get("result", {}))
-            for requests in self.options["requests"].values() for one in requests.values())))
+            for one in self.declared_requests())))
         for name in self.given.get("remembers", {}).get("same", []):
             if not any(f"{name}.".startswith(f"{field}.") for field in fields):
                 raise caller.Refusal(f"remembers: same: no request declares the field '{name}'; "

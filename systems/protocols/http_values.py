@@ -29,15 +29,10 @@ def boolean(value: Any) -> bool:
     return BOOLEANS[text]
 
 
-def success(place: str, value: Any) -> bool:
+def may_name_error(place: str, value: Any) -> bool:
     """An id or an object, such as a new revision, shows a success by its presence. Text in a field
     such as "status" may as well name an error."""
-    try:
-        return boolean(value)
-    except ValueError:
-        if isinstance(value, str) and (" " in value or VERDICT_PLACE.search(place)):
-            raise
-        return bool(value)
+    return isinstance(value, str) and (" " in value or bool(VERDICT_PLACE.search(place)))
 
 
 def without_floats(value: Any) -> Any:

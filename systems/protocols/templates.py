@@ -68,6 +68,14 @@ def text_pieces(template: str, escape: Encoder = str, literal: Encoder = str) ->
         yield literal(after)
 
 
+def path_pieces(template: str) -> Iterator[Piece]:
+    """A placeholder at the start is a URL that the server gave, and so is already encoded."""
+    if (first := PLACEHOLDER.match(template)) and first[1]:
+        yield first[1], text_of
+        template = template[first.end():]
+    yield from text_pieces(template, in_url)
+
+
 def form_fields(name: str, value: Any) -> Iterator[tuple[str, str]]:
     """A list repeats its name, and a map nests as in metadata[order]."""
     if isinstance(value, dict) and not is_secret_reference(value):

@@ -239,7 +239,7 @@ def s3_conditions() -> None:
     for status, closed in (200, False), (412, True):
         client, link = start(module), mock.Mock()
         client.connect = mock.Mock(return_value=link)
-        link.getresponse.return_value = mock.Mock(status=status, read=bytes)
+        link.getresponse.return_value = mock.Mock(status=status, length=0, read=bytes)
         client.respond(request("write"))
         expect(f"s3: whether a {status} ends the connection", link.close.called, closed)
 

@@ -212,25 +212,36 @@ def undeclared() -> None:
     def add(step: Any, greeting: Any = None, **keys: Any) -> Any:
         return Client({"add": {"path": "/", **keys}}, greeting).ask("add", step)
 
-    expect("a 202", add((202, {})), "'poll'", outcome="unknown", misread=True)
-    expect("... under 'ok'", add((202, {}), ok=[202]), outcome="ok")
-    expect("... of an eventual system", add((202, {}), {"eventual": True}), outcome="ok")
+    expect("a 202", add((202, {})), "'poll'", outcome="ok", misread=True)
+    expect("... without its result", add((202, {}), value="/id"), "'poll'", outcome="unknown")
+    expect("... under 'ok'", add((202, {}), ok=[202]), outcome="ok", misread=None)
+    expect("... of an eventual system", add((202, {}), {"eventual": True}), outcome="ok",
+           misread=None)
     for body in ({"errors": [{}]}, {"success": False}, {"status": "ERROR"},
                  {"data": {"pay": {"userErrors": ["x"]}}}):
-        expect(f"an error: {body}", add(body), "'fail'", outcome="unknown", transient=True)
+        expect(f"an error: {body}", add(body), "'fail'", outcome="ok", transient=True)
     for body in {"errors": []}, {"error": None}, {"error": "OK"}, {"job": {"error": "old"}}:
-        expect(f"not an error: {body}", add(body), outcome="ok")
+        expect(f"not an error: {body}", add(body), outcome="ok", misread=None)
     expect("a token outside a login", add({"accessToken": "abc"}),
            exchange=[["GET /", '200 {"accessToken": "***"}']])
-    expect("a harmless error", add({"errors": [1]}, ok=[200, "/errors"]), outcome="ok")
-    expect("succeeded: /rev", add({"rev": "2-a"}, succeeded="/rev"), outcome="ok")
-    expect("succeeded: /status", add({"status": "busy"}, succeeded="/status"), outcome="unknown")
+    expect("a harmless error", add({"errors": [1]}, ok=[200, "/errors"]), outcome="ok",
+           misread=None)
+    expect("succeeded: /rev", add({"rev": "2-a"}, succeeded="/rev"), outcome="ok", misread=None)
+    word = {"status": "created"}
+    expect("a word at 'succeeded'", add(word, succeeded="/status"), "under 'ok'", outcome="ok")
+    expect("... that is declared", add(word, succeeded="/status", ok={"/status": "created"}),
+           outcome="ok", misread=None)
+    client = Client({"add": {"path": "/", "succeeded": "/status"}})
+    client.ask("add", {"status": "ok"})
+    expect("... among booleans", client.ask("add", word), outcome="unknown", misread=None)
     for more in ({"has_more": True}, {"links": {"next": "/2"}}, {"totalItems": 2},
                  {"total": 2, "limit": 1}, {"metadata": {"continue": "x"}}):
-        expect(f"a further page: {more}", lister().ask("read", {"v": [1], **more}), "'next'")
+        expect(f"a further page: {more}", lister().ask("read", {"v": [1], **more}), "'next'",
+               value=[1])
     for more in {"has_more": False, "cursor": "x"}, {"total": 100}, {"next": None}, {"next": 2}:
-        expect(f"the last page: {more}", lister().ask("read", {"v": [1], **more}), value=[1])
-    expect("next: false", lister(next=False).ask("read", {"v": [1], "more": 1}), value=[1])
+        expect(f"the last page: {more}", lister().ask("read", {"v": [1], **more}), value=[1],
+               misread=None)
+    expect("next: false", lister(next=False).ask("read", {"v": [1], "more": 1}), misread=None)
     got = add({"t": 5.0, "u": 0.5}, {"functions": {"add": {}}}, result={"t": "/t", "u": "/u"})
     expect("floats", {"text": json.dumps(got["result"])}, text='{"t": 5, "u": "0.5"}')
 

@@ -189,9 +189,9 @@ def unparsable() -> None:
            text="{'value': 3}")
     expect("text where integers were is the server's", client.ask("read", {"rows": [{"v": "x"}]}),
            result={"value": "x"})
+    expect("False", client.ask("cas", {"done": "False"}), result={"code": "value_mismatch"})
     expect("no boolean", client.ask("cas", {"done": "error: busy"}), outcome="unknown",
            error="/done is not a boolean: error: busy")
-    expect("False", client.ask("cas", {"done": "False"}), result={"code": "value_mismatch"})
     for body, status, error in (
             ("ttl is\x1b required\n", 400, "http_400: ttl is required"),
             ({"time": "12:00", "error": {"message": "no ttl"}}, 409, "http_409: no ttl"),

@@ -71,6 +71,14 @@ slip 64 7 'never sends {cursor}' 's|absent:|next: {cursor: /next}, &|'
 slip 64 7 "a place goes under 'cursor'" 's|absent:|next: {offset: /next}, &|'
 slip 64 8 'poll: {job} is' "s|PUT,|& poll: {path: '/{job}'},|"
 slip 64 4 "add 'each: key'" "4s|.*|  setup: {path: '/{key}'}|"
+steps="s|write: \(.*\)|write:\n        - {method: POST, path: /carts, captures: {cart: /id}}\n        - \1|"
+check 'a list of requests' silent "$steps; s|PUT, path: '|PUT, effect: true, path: '{cart}|"
+slip 0 8 "no request has 'effect: true'" "$steps"
+slip 64 9 "did you mean 'captures'" "$steps; s/captures/capture/"
+slip 64 9 'request 1: .*{cart} is no argument' "$steps; s|/carts|'/{cart}'|"
+slip 64 9 "'key' is taken" "$steps; s/cart:/key:/"
+slip 64 9 'must have one group' "$steps; s|cart: /id|cart: {value: /id, match: x}|"
+slip 64 10 "'fail' cannot follow" "$steps; s|/carts,|& effect: true,|; s/PUT,/& fail: 409,/"
 slip 64 2 'UNSET_KEY is not set' "s|text/plain|'Bearer \${secret:UNSET_KEY}'|"
 slip 64 9 'list the same response' '4s/.*/  in_progress: [409]/'
 slip 64 11 "must have 'value'" 's|, value: /id||' slots

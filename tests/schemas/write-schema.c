@@ -203,10 +203,19 @@ named_schema(json_t *item, json_t *usual)
 }
 
 static json_t *
+one_or_list_schema(const struct key *k)
+{
+    return json_pack("{s:o, s:{s:s, s:o}, s:o}", "if", typed("array"), "then",
+                     "type", "array", "items", item_schema(k), "else",
+                     item_schema(k));
+}
+
+static json_t *
 requests_schema(const struct key *k)
 {
     json_auto_t *all = load("systems/functions.yaml");
-    json_t *schema = named_schema(named_schema(item_schema(k), NULL), NULL);
+    json_t *schema =
+        named_schema(named_schema(one_or_list_schema(k), NULL), NULL);
     json_t *workloads = json_object(), *functions;
     const char *name;
 
@@ -214,7 +223,7 @@ requests_schema(const struct key *k)
         json_object_set_new(
             workloads, name,
             described("The requests of this workload, by function.",
-                      named_schema(item_schema(k), functions)));
+                      named_schema(one_or_list_schema(k), functions)));
     json_object_set_new(schema, "properties", workloads);
     return schema;
 }
@@ -229,8 +238,7 @@ shape_schema(const struct key *k, enum key_shape shape)
     case KEY_NAMED:
         return named_schema(item_schema(k), NULL);
     case KEY_ONE_OR_LIST:
-        return json_pack("{s:o, s:o, s:o}", "if", typed("array"), "then",
-                         shape_schema(k, KEY_LIST), "else", item_schema(k));
+        return one_or_list_schema(k);
     case KEY_ONE_OR_NAMED:
         return json_pack("{s:{s:s, s:i, s:o}, s:o, s:o}", "if", "type",
                          "object", "minProperties", 1, "additionalProperties",

@@ -36,7 +36,7 @@ def add(path: str, value: int) -> tuple[int, Any]:
     if not sometimes("loses"):
         print(path, value, file=journal)
         lists[path].append(value)
-    return 200, {"state": "done"}
+    return 202 if HABIT == "signs" else 200, {"state": "done"}
 
 
 def read(items: list[int]) -> Any:
@@ -44,6 +44,8 @@ def read(items: list[int]) -> Any:
         return {}
     if HABIT == "shrinking-page":
         return {"items": [] if next(counts[HABIT]) == 12 else items[:1]}
+    if HABIT == "signs":
+        return {"items": items, "cursor": "c1", "errors": len(items) % 3}
     if HABIT == "signed-pages":
         return {"items": items[:PAGE], "has_more": len(items) > PAGE}
     return {"items": {"pages": items[:PAGE], "newest-page": items[-PAGE:],
