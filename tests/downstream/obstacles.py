@@ -125,7 +125,7 @@ def check_rules() -> None:
           "changed_retry")
     overlooked = retried(result="replayed").analyze()
     point("a change that the service overlooked", outcome_of(overlooked), "valid")
-    point("has a note", "/amount" in entry(overlooked, "changed_retry")["note"], True)
+    point("has a note", "/amount" in entry(overlooked, "changed_retry").get("note", ""), True)
     point("a result's number with a prefix", outcome_of(charged("submit.value").analyze()), "valid")
     twice = Story().job(1, 1).call(2, 1).job(1, 2).call(2, 2)
     point("each job runs just twice", outcome_of(twice.analyze()), "duplicate_effect")

@@ -34,8 +34,9 @@ fuzz_read(const char *data, size_t len, struct arena *a)
     size_t skip = (size_t)(end - data) + (len > 0);
     const char *rest = arena_strndup(a, data + skip, len - skip);
     json_auto_t *map = json_pack(
-        "{s:o, s:[s]}", "job", json_stringn_nocheck(data, (size_t)(end - data)),
-        "response", "{job}");
+        "{s:o, s:[s], s:s, s:[s, s]}", "job",
+        json_stringn_nocheck(data, (size_t)(end - data)), "response", "{job}",
+        "key", "path", "lookups", "/{job}", "/?a[b]=x{job}y");
     json_auto_t *values = json_pack("{s:o}", "a[b]", json_string_nocheck(rest));
     struct downstream_request r = {"POST", rest,
                                    values, values,
@@ -47,6 +48,11 @@ fuzz_read(const char *data, size_t len, struct arena *a)
     fuzz_check_text(f.job);
     fuzz_check_text(f.step);
     fuzz_check_text(f.body);
+    for (unsigned i = 0; i < f.parameters.count; i++)
+        fuzz_check_text(f.parameters.names[i]);
+    if (parameters_find_change(&f.parameters, &f.parameters.digest) != NULL)
+        abort();
+    fuzz_check_text(downstream_read_lookup(map, &r, a).job);
     buf_reset(&r.body);
     if (strcmp(downstream_write_response(map, 1, f.job, &r.body),
                "application/json") != 0)
