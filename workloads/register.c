@@ -18,6 +18,9 @@
  * Comparisons on so many keys seldom meet. So while one waits for its race, the
  * next mutation of another client becomes its rival, with the same expectation.
  * In most rounds of a burst, all mutations of a key are such rivals.
+ *
+ * The setup has only short values. So with large ones, the first client begins
+ * by giving each frozen key one of the largest, which nothing replaces.
  */
 #include "config.h"
 
@@ -41,12 +44,16 @@ static const int register_weights[] = {45, 30, 18, 7, 3};
 #define REGISTER_LATEST_PERCENT 75
 /* One round of a burst in so many keeps the usual mix. */
 #define REGISTER_MIXED_ROUND 3
+/* A value is one of the largest if it lacks less than this share of the size.
+ */
+#define REGISTER_LARGEST_SHARE 32
 #define REGISTER_KEYS_MAX (4 * PLAIN_KEYS_MAX)
 
 struct register_workload {
     struct plain plain;
     int64_t cold_keys, oldest; /* the ring follows the other keys */
     int64_t frozen_keys;       /* follow the ring, and are written once */
+    int64_t enlarged;          /* of those, with a large value */
     int64_t deleted_keys;      /* come last, and are written and deleted once */
     int64_t latest;            /* the key of the last acknowledged change */
     struct {
@@ -164,6 +171,23 @@ register_setup_again(struct workload *base)
     ((struct plain *)base)->set_up--;
 }
 
+static bool
+register_enlarge(struct register_workload *w, struct arena *a,
+                 struct workload_step *ret)
+{
+    int64_t max = w->plain.base.value_bytes;
+
+    if (max == 0 || w->enlarged == w->frozen_keys || w->plain.base.probing ||
+        w->plain.mix.weights[REGISTER_WRITE] == 0)
+        return false;
+    do
+        register_mutate(w, 0, REGISTER_WRITE,
+                        w->plain.keys + w->cold_keys + w->enlarged, a, ret);
+    while (padding_size(&ret->op, max) < max - max / REGISTER_LARGEST_SHARE);
+    w->enlarged++;
+    return true;
+}
+
 static void
 register_next(struct workload *base, unsigned client, struct arena *a,
               struct workload_step *ret)
@@ -173,6 +197,8 @@ register_next(struct workload *base, unsigned client, struct arena *a,
         (enum register_action)plain_action(&w->plain, client);
     int64_t key = register_key(w, client, action);
 
+    if (client == 0 && register_enlarge(w, a, ret))
+        return;
     if (action != REGISTER_READ && w->plain.mix.weights[REGISTER_CAS] > 0 &&
         base->burst_round % REGISTER_MIXED_ROUND != 0)
         action = REGISTER_CAS;

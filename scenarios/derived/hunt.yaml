@@ -118,6 +118,7 @@ large_workload:
   - {clients: 6, reader_percent: 0, impatient_percent: 0, attempt_timeout_ms: 10000}
   - {weights: {read: 25, write: 65, cas: 10}}
   - {weights: {get: 25, put: 55, append: 20}, keys: 16}
+  - {frozen_keys: 4}
 
 # The targets of any kind; those named twice are twice as likely.
 targets: [primary, primary, one, one, one-backup, one-backup, backups, backups,

@@ -27,6 +27,14 @@ check 'the bundle has no large value' test "$(du -sk "$work/runs/latest/" | cut 
 ends 0 one-block request_bytes_max=10000
 ends 1 one-block bug=one-block
 found 'corrupt from byte 65536'
+# largest STATUS KNOB=VALUE
+largest() {
+    check_status "large-values with $2 exits with $1" "$1" \
+        "$ordeal" run ./store --nemesis large-values --workload register --knob "$2" --output "$work/runs"
+}
+largest 1 bug=limit-937500
+found corrupt
+largest 0 request_bytes_max=10000
 ends 0 stale-cache gap=1000000
 ends 1 stale-cache gap=300
 found diverge

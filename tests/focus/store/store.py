@@ -61,11 +61,12 @@ class Store:
             self.values[key] = value
 
     def act(self, _name: str) -> None:
+        limit = int(self.bug[6:]) if self.bug.startswith("limit-") else None
         with self.lock:
             if self.bug != "stale-snapshot" or not os.path.exists("snapshot.ready"):
                 with open("snapshot.new", "wb") as file:
-                    file.write(b"".join(self.encode(*item, self.checksum)
-                                        for item in self.values.items()))
+                    file.write(b"".join(self.encode(key, value[:limit], self.checksum)
+                                        for key, value in self.values.items()))
                     file.flush()
                     os.fsync(file.fileno())
                 os.rename("snapshot.new", "snapshot.ready")
