@@ -667,6 +667,7 @@ trial_await_recovery(struct trial *t)
 static void
 trial_check_required(struct trial *t)
 {
+    size_t remark = t->verdict.remark_count;
     struct nemesis_summary faults;
     struct error err = {0};
 
@@ -679,6 +680,7 @@ trial_check_required(struct trial *t)
         trial_mark_insufficient(t, CAUSE_FAULT, "%s", err.text);
     else if (nemesis_check_injected(t->nemesis, &err) < 0)
         trial_remark(t, "%s", err.text);
+    trial_repeat_remarks(t, remark);
 }
 
 int
