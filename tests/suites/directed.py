@@ -122,6 +122,14 @@ def test_a_gate_has_each_value_of_many_knobs(w: World) -> None:
           bugs=[bug("linearizable: stale read") | {"settings": {"k7": 1}}])
 
 
+def test_each_workload_meets_other_knob_values(w: World) -> None:
+    describe(w, RICH | {"knobs": {"page": [8, 16, 32]}})
+    suite = derived(w, "release-gate")
+    assert {"kv-register-knob-values", "kv-counter-knob-values"} <= {
+        row["scenario"]["id"] for row in suite["runs"] if row.get("source") == "knob-values"}
+    assert "has all variants" in suite["not_tested"]["the rest of knob-values"]
+
+
 def test_only_finds_rows_that_the_suite_leaves_out(w: World) -> None:
     describe(w, RICH)
     for pattern, ids in {"*-counter-power": ["kv-counter-power"],

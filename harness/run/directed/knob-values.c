@@ -35,7 +35,8 @@ static const char *
 knob_values_why_not(const struct directed_context *c)
 {
     return knob_values_count(c->subject) == 0
-               ? "no knob has several values, apart from 'timeouts'"
+               ? "no knob has several values, apart from 'timeouts' and those "
+                 "that --knob sets"
                : NULL;
 }
 
@@ -113,8 +114,8 @@ knob_values_plan(struct directed_plan *p)
 const struct directed_trial directed_knob_values = {
     .name = "knob-values",
     .description = "each declared knob value under heavy load and crashes",
-    .traits = DIRECTED_LASTING | DIRECTED_HEAVY | DIRECTED_SINGLE |
-              DIRECTED_OWN_KNOBS,
+    .traits = DIRECTED_EACH_WORKLOAD | DIRECTED_LASTING | DIRECTED_HEAVY |
+              DIRECTED_SINGLE | DIRECTED_OWN_KNOBS,
     .clients = "walk_workload",
     .why_not = knob_values_why_not,
     .variants = knob_values_variants,

@@ -334,6 +334,23 @@ derive_basic_trials(struct derive *d, const char *family)
             derive_trial(d, t, family, false);
 }
 
+/* Names the variants that the other workloads of such a trial lack. */
+static void
+derive_note_extras(struct derive *d, const struct directed_trial *t,
+                   const char *best)
+{
+    const struct directed_context c = derive_context(d, best);
+    CLEANUP(directed_variants_release) struct directed_variants all = {0};
+    CLEANUP_FREE char *what = xasprintf("the rest of %s", t->name);
+
+    directed_offer(t, &c, &all);
+    FOR_EACH (v, all)
+        if (v->extra)
+            json_object_set_new(
+                d->untested, what,
+                json_sprintf("only the workload '%s' has all variants", best));
+}
+
 /* Adds the trials that are not basic, or else the extra variants of all. Only
  * the best workload gets those. */
 static void
@@ -357,6 +374,9 @@ derive_further_trials(struct derive *d, bool extra)
             if ((extra || (t->traits & DIRECTED_BASIC) == 0) &&
                 (each || family == families.items[0]))
                 derive_trial(d, t, family, extra);
+        if (!each && families.count > 1 &&
+            (t->traits & DIRECTED_EACH_WORKLOAD) != 0)
+            derive_note_extras(d, t, families.items[0]);
     }
 }
 
