@@ -78,6 +78,7 @@ class Node:
                 self.ask("queue_declare", queue, durable=True, auto_delete=False,
                          passive=not self.objects.is_new(queue), arguments=self.arguments)
                 self.queues.add(queue)
+                self.objects.add(queue)
         except (OSError, AMQPError) as error:
             raise self.failure(error) from error
 
@@ -89,7 +90,6 @@ class Node:
         except (OSError, AMQPError, MessageNacked) as error:
             self.close()
             raise Indeterminate(type(error).__name__) from error
-        self.objects.add(queue)
 
     def get(self, queue: str) -> Any:
         """Returns the next message, or None. It comes back unless it is acknowledged."""

@@ -150,9 +150,10 @@ class Tls:
 
 
 class Objects:
-    """The tables, queues and other objects on which an operation of the run has succeeded. No
-    client creates one of them again, because that would hide its loss. Each has a file in the
-    directory that the run's clients share."""
+    """The tables, queues and other objects that have existed during the load. No client creates
+    one of them again, because that would hide its loss. Each has a file in the directory that
+    the run's clients share. A client asks is_new() before its request, since another one may
+    create the object meanwhile."""
 
     def __init__(self, directory: str | None) -> None:
         self.directory = directory

@@ -103,14 +103,16 @@ class Protocol(SqlClient):
         return {"role": "backup" if self.is_backup(True) else "primary"}
 
     def open_session(self) -> None:
+        may_create = self.objects.is_new("database")
         try:
             self.connection.select_db(self.options["database"])
         except pymysql.MySQLError as error:
-            if code_of(error) != NO_DATABASE or not self.objects.is_new("database"):
+            if code_of(error) != NO_DATABASE or not may_create:
                 raise
             name = self.options["database"].replace("`", "``").replace("%", "%%")
             self.ask(f"CREATE DATABASE IF NOT EXISTS `{name}`")
             self.connection.select_db(self.options["database"])
+        self.objects.add("database")
         self.ask("SET autocommit = 0")  # pymysql trusts the greeting, which precedes init_connect
         self.ask(f"SET SESSION TRANSACTION ISOLATION LEVEL {self.level}")
 
@@ -120,14 +122,17 @@ class Protocol(SqlClient):
         if new:
             self.connection.rollback()
             self.open_session()
+        may_create = self.select_table()
         try:
-            return self.run(function, args)
+            result = self.run(function, args)
         except pymysql.MySQLError as error:
-            if code_of(error) != NO_TABLE or not self.objects.is_new(self.table):
+            if code_of(error) != NO_TABLE or not may_create:
                 raise
-        self.connection.rollback()  # DDL would commit
-        self.ask(self.schema())
-        return self.run(function, args)
+            self.connection.rollback()  # DDL would commit
+            self.create_table()
+            result = self.run(function, args)
+        self.objects.add(self.table)
+        return result
 
     def attempt(self, function: str, args: Message) -> Message:
         node, committing = self.request["node"], False
@@ -140,9 +145,6 @@ class Protocol(SqlClient):
             committing = True
             self.ask("COMMIT")
             self.connections[node] = self.connection, link
-            if function != "status":
-                self.objects.add("database")
-                self.objects.add(self.table)
             return result
         except pymysql.MySQLError as error:
             text = f": {error.args[1]}" if code_of(error) and len(error.args) > 1 else ""

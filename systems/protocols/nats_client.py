@@ -121,7 +121,6 @@ class Protocol(Client):
         self.sent.append(f"PUB {self.stream}.{subject} {text} {headers}".rstrip())
         reply = self.server.ask(f"{self.stream}.{subject}", str(text), headers)
         if "seq" in reply and code_of(reply) is None:
-            self.objects.add("stream")
             if reply.get("duplicate"):
                 self.facts["duplicate"] = True
             if reply["seq"]:  # 0: a duplicate of a message that is not stored yet
@@ -205,6 +204,8 @@ class Protocol(Client):
     def attempt(self, function: str, args: Message) -> Message:
         node, self.publishing = self.request["node"], False
         self.server = self.connections.pop(node, None)
+        if self.capability:  # the status has created it before the load
+            self.objects.add("stream")
         try:
             if self.server and not is_idle(self.server.socket):
                 self.server.close()

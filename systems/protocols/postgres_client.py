@@ -139,14 +139,16 @@ class Protocol(SqlClient):
             begun = True
             if function == "status":
                 return self.status()
+            may_create = self.select_table()
             try:
                 result = self.begin(function, args)
             except psycopg2.Error as error:
-                if error.pgcode != UNDEFINED_TABLE or not self.objects.is_new(self.table):
+                if error.pgcode != UNDEFINED_TABLE or not may_create:
                     raise
                 self.ask("ROLLBACK")
-                self.ask(self.schema())
+                self.create_table()
                 result = self.begin(function, args)
+            self.objects.add(self.table)
             self.connection.notices.clear()
             committing = True
             self.ask(COMMIT if self.single_primary else "COMMIT")
@@ -165,5 +167,4 @@ class Protocol(SqlClient):
             raise (Failed if definite else Indeterminate)(error_name(error)) from error
         if self.connection.notices:  # its wait for the standby was cancelled
             raise Indeterminate("not_replicated")
-        self.objects.add(self.table)
         return result

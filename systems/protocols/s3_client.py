@@ -57,21 +57,23 @@ class Protocol(WebClient):
         return self.send(method, path, body, headers)
 
     def call(self, method: str, path: str, body: bytes | None = None, **headers: str) -> Response:
-        """Creates the bucket before its first object."""
+        """The status creates the bucket before the load; without one, the first operation does."""
+        may_create = self.objects.is_new("bucket")
         try:
             response = self.signed(method, path, body, headers)
-            if (response.status == 404 and texts(response.body, "Code") == ["NoSuchBucket"]
-                    and self.objects.is_new("bucket")):
+            if (may_create and response.status == 404
+                    and texts(response.body, "Code") == ["NoSuchBucket"]):
                 try:
                     self.signed("PUT", "", None, {})
                 except Indeterminate as error:
                     raise Failed(str(error)) from error
                 response = self.signed(method, path, body, headers)
-            if response.status in (200, 204):
-                if method == "PUT":
-                    self.objects.add("bucket")
+            code = "" if response.status in (200, 204) else next(
+                iter(texts(response.body, "Code")), f"http_{response.status}")
+            if self.capability and code in ("", "NoSuchKey"):
+                self.objects.add("bucket")
+            if not code:
                 return response
-            code = next(iter(texts(response.body, "Code")), f"http_{response.status}")
             if code in DEFINITE or any(code in UNMET[header] for header in headers):
                 raise Failed(code, again=code != "NotImplemented")
             raise Indeterminate(code)

@@ -47,6 +47,16 @@ class SqlClient(Client):
         columns = "k BIGINT, v BIGINT, PRIMARY KEY (k, v)" if self.capability == "set" else NUMBERS
         return f"CREATE TABLE IF NOT EXISTS {{t}} ({self.COLUMNS.get(self.capability, columns)})"
 
+    def select_table(self) -> bool:
+        """Selects the request's table, and returns whether it may be created."""
+        if self.request.get("padded"):
+            self.table = self.options["prefix"] + "texts"
+        return self.objects.is_new(self.table)
+
+    def create_table(self) -> None:
+        self.ask(self.schema())
+        self.objects.add(self.table)
+
     def value_of(self, key: int) -> Any:
         rows = self.ask("SELECT v FROM {t} WHERE k = %s", key)
         return rows[0][0] if rows else None
@@ -90,8 +100,6 @@ class SqlClient(Client):
 
     def run(self, function: str, args: Message) -> Message:
         """The statements between BEGIN and COMMIT."""
-        if self.request.get("padded"):
-            self.table = self.options["prefix"] + "texts"
         if function == "txn":
             return self.transaction(args["value"])
         if function == "cas":

@@ -372,6 +372,27 @@ def vanished_objects(directory: str) -> None:
         expect(f"{name}: an object is created, but not again", (first, again), (True, False))
 
 
+def unused_objects(directory: str) -> None:
+    """The object vanishes before any write has succeeded on it."""
+    for name in "postgres", "mysql", "s3", "nats", "amqp":
+        os.mkdir(session := f"{directory}/unused-{name}")
+        greeting = {"capability": "register", "nodes": [NODE], "session": session}
+        first, second = (load(name).Protocol(greeting, OPTIONS | {"create": True}) for _ in "12")
+        module = sys.modules[f"{name}_client"]
+        if name == "amqp":
+            first.reach(first.nodes[0], 0).declare("1")
+        elif name == "nats":
+            module.Connection.return_value.ask.side_effect = TimeoutError
+            outcome(first)
+        elif name == "s3":
+            first.signed = mock.Mock(return_value=module.Response(
+                404, {}, b"<Code>NoSuchKey</Code>"))
+            outcome(first, "read")
+        else:
+            create_if_missing(name, first, True)
+        expect(f"{name}: nor is one without a write", create_if_missing(name, second, True), False)
+
+
 class Mongod(socketserver.StreamRequestHandler):
     """It responds to each OP_QUERY and OP_MSG as a standalone server does to 'ismaster'."""
 
@@ -425,6 +446,7 @@ for table in (postgres, mysql, redis, etcd, mongodb, s3, s3_conditions, nats_dea
     table()
 with host.work_directory() as temporary:
     vanished_objects(temporary)
+    unused_objects(temporary)
     mongodb_tls(temporary)
 print(f"1..{len(points)}")
 sys.exit(not all(points))
