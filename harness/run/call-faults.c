@@ -20,6 +20,11 @@
 /* A redelivery needs this long after the lease, or a share of the lease. */
 #define CALL_REDELIVERY_NS (3 * NS_PER_S)
 #define CALL_REDELIVERY_SHARE 4
+/* The clients fall silent so late that a slow restart of the phase before has
+ * been noticed, and postpones the silence. It ends as long after its fault has
+ * begun, because a single job would wake the workers for a fault that is late.
+ */
+#define CALL_SILENCE_DELAY_NS (3 * NS_PER_S)
 
 struct call_choice {
     const struct system *system;
@@ -27,7 +32,7 @@ struct call_choice {
     int64_t budget_ns;
     int64_t reserved_ns; /* for later rows */
     struct call_faults chosen;
-    bool stretches[CALL_FAULTS_MAX];
+    const json_t *rows[CALL_FAULTS_MAX]; /* of the chosen ones */
 };
 
 static int64_t
@@ -57,7 +62,8 @@ call_add(struct call_choice *c, const json_t *row, json_t *keys)
 {
     json_auto_t *entry = json_deep_copy(json_object_get(row, "entry"));
     const char *class = fault_names_class(json_get_text(entry, "fault"));
-    int64_t period_ns = call_read_ns(row, "period");
+    int64_t short_ns = call_read_ns(row, "short");
+    int64_t period_ns = short_ns ?: call_read_ns(row, "period");
     int64_t idle_ns = call_read_ns(entry, "at");
     struct call_faults *all = &c->chosen;
 
@@ -65,15 +71,14 @@ call_add(struct call_choice *c, const json_t *row, json_t *keys)
     json_object_set_new(entry, "optional", json_true());
     if (!system_tolerates(c->system, class) || !call_is_possible(c, entry))
         return;
-    if (json_get_bool(row, "reserved"))
-        c->reserved_ns = MAX(c->reserved_ns - period_ns, 0);
+    c->reserved_ns = MAX(c->reserved_ns - short_ns, 0);
     if (all->count == CALL_FAULTS_MAX ||
         all->length_ns + period_ns + c->reserved_ns > c->budget_ns) {
         strings_add(&all->dropped, class);
         return;
     }
     all->length_ns += period_ns;
-    c->stretches[all->count] = json_get_bool(row, "outlasts_lease");
+    c->rows[all->count] = row;
     all->items[all->count++] =
         (struct call_fault){.kind = xstrdup(json_get_text(row, "kind")),
                             .class = class,
@@ -107,6 +112,24 @@ call_add_each_store(struct call_choice *c, const json_t *row)
                                s->services[i].name));
 }
 
+/* Gives the faults their whole periods, as far as the budget allows. */
+static void
+call_lengthen(struct call_choice *c)
+{
+    for (unsigned i = 0; i < c->chosen.count; i++) {
+        struct call_fault *f = &c->chosen.items[i];
+        int64_t more_ns = call_read_ns(c->rows[i], "period") - f->period_ns;
+
+        if (c->chosen.length_ns + more_ns <= c->budget_ns) {
+            f->period_ns += more_ns;
+            c->chosen.length_ns += more_ns;
+        } else if (call_read_ns(f->entry, "duration") > f->period_ns) {
+            json_object_set_new(f->entry, "duration",
+                                quantity_of_ns(f->period_ns));
+        }
+    }
+}
+
 static void
 call_outlast(struct call_choice *c, int64_t lease_ns)
 {
@@ -117,7 +140,7 @@ call_outlast(struct call_choice *c, int64_t lease_ns)
         struct call_fault *f = &c->chosen.items[i];
         int64_t more_ns = long_ns - call_read_ns(f->entry, "duration");
 
-        if (!c->stretches[i] || more_ns <= 0 ||
+        if (!json_get_bool(c->rows[i], "outlasts_lease") || more_ns <= 0 ||
             c->chosen.length_ns + more_ns > c->budget_ns)
             continue;
         json_object_set_new(f->entry, "duration", quantity_of_ns(long_ns));
@@ -130,10 +153,9 @@ static void
 call_reserve(struct call_choice *c, const json_t *row)
 {
     const char *fault = json_get_text(json_object_get(row, "entry"), "fault");
-    int64_t period_ns = call_read_ns(row, "period");
+    int64_t period_ns = call_read_ns(row, "short");
 
-    if (json_get_bool(row, "reserved") &&
-        system_tolerates(c->system, fault_names_class(fault)) &&
+    if (system_tolerates(c->system, fault_names_class(fault)) &&
         c->chosen.length_ns + c->reserved_ns + period_ns <= c->budget_ns)
         c->reserved_ns += period_ns;
 }
@@ -161,6 +183,7 @@ call_faults_of(const struct system *s, unsigned node_count,
         else
             call_add(&c, row, NULL);
     }
+    call_lengthen(&c);
     if (json_get_path(s->params, DOWNSTREAM_KEY, "lease") != NULL)
         call_outlast(&c, downstream_promises_of(s->params).lease_ns);
     return c.chosen;
@@ -183,8 +206,9 @@ call_phase(const struct call_fault *f)
 
     if (f->idle_ns > 0)
         json_array_insert_new(faults, 0,
-                              json_pack("{s:s, s:s, s:s, s:o, s:b}", "fault",
-                                        "load", "rate", "none", "at", "0s",
+                              json_pack("{s:s, s:s, s:o, s:o, s:b}", "fault",
+                                        "load", "rate", "none", "at",
+                                        quantity_of_ns(CALL_SILENCE_DELAY_NS),
                                         "duration", quantity_of_ns(f->idle_ns),
                                         "optional", true));
     return json_pack("{s:o, s:o}", "length", quantity_of_ns(f->period_ns),

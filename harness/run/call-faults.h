@@ -6,7 +6,7 @@
  *
  * A lease may be much longer than a run. So the faults that fit a budget are
  * chosen in their short form, the most important first, and what remains of the
- * budget lets some of them outlast the lease.
+ * budget gives them their whole periods, and lets some outlast the lease.
  *
  * Threads: any.
  */
@@ -26,7 +26,7 @@ struct call_fault {
     const char *class;
     json_t *entry; /* of a schedule; it has "on", or else "at" */
     int64_t period_ns;
-    int64_t idle_ns; /* clients are silent until its "at" */
+    int64_t idle_ns; /* its "at", if the workers shall be idle by then */
     /* A later restart of the workers would hide that they never resumed. */
     bool last;
 };

@@ -24,17 +24,17 @@ commit_kills:
 
 # For a system with a downstream service (harness/run/call-faults.h), the most
 # important first. 'kind' is one of hunt.yaml. 'period' includes the recovery. A short
-# run keeps those with 'reserved' before all others.
+# run keeps those with a 'short' period before all others, and shortens them to it.
 calls:
-  - {kind: downstream-drop-response, period: 3s, reserved: true, entry: {fault: downstream-drop-response, at: 0s, duration: 2s}}
+  - {kind: downstream-drop-response, period: 3s, short: 1500ms, entry: {fault: downstream-drop-response, at: 0s, duration: 2s}}
   - {kind: pause, period: 4s, outlasts_lease: true, entry: {fault: pause, target: event, duration: 2s, on: {call: effect}}}
-  - {kind: kill, period: 6s, reserved: true, entry: {fault: kill, target: event, duration: 100ms, on: {call: effect, cooldown: 2s, limit: 2}}}
-  - {kind: downstream-error, period: 2s, entry: {fault: downstream-error, status: 503, at: 0s, duration: 1500ms}}
+  - {kind: kill, period: 6s, short: 4s, entry: {fault: kill, target: event, duration: 100ms, on: {call: effect, cooldown: 2s, limit: 2}}}
+  - {kind: downstream-error, period: 2s, short: 1s, entry: {fault: downstream-error, status: 503, at: 0s, duration: 1500ms}}
   # Clients give up reconnecting after a while, whatever the lease. The load
   # stops before it: other faults meet busy workers, and none in a blocking read.
-  - {kind: kill, period: 24s, outlasts_lease: true, each_store: true, entry: {fault: kill, at: 10s, duration: 10s}}
+  - {kind: kill, period: 25s, outlasts_lease: true, each_store: true, entry: {fault: kill, at: 12s, duration: 10s}}
   - {kind: isolate, period: 4s, outlasts_lease: true, entry: {fault: partition, target: event, duration: 2s, on: {call: effect}}}
-  - {kind: downstream-error, period: 2s, entry: {fault: downstream-error, status: 429, at: 0s, duration: 1500ms}}
+  - {kind: downstream-error, period: 2s, short: 1s, entry: {fault: downstream-error, status: 429, at: 0s, duration: 1500ms}}
   # Few calls wait, so that a worker is free to take their jobs.
   - {kind: downstream-slow, period: 3s, outlasts_lease: true, entry: {fault: downstream-slow, rate: 0.01, at: 0s, duration: 2s}}
 

@@ -32,12 +32,27 @@ def test_a_run_begins_calm_and_outlasts_the_lease(w: World) -> None:
     assert re.search(r"load .*none.*\n.*kill all of db for 37\.5 s\n.*usual.*\s*$", plan), plan
 
 
+def test_the_silence_before_an_outage_reaches_into_it(w: World) -> None:
+    describe(w, {"lease": "5s"})
+    found = re.search(r"at +([\d.]+) s +load rate=none for ([\d.]+) s\n.*at +([\d.]+) s +kill all",
+                      planned(w, ""))
+    assert found
+    silent_s, length_s, killed_s = map(float, found.groups())
+    assert (killed_s - silent_s, silent_s + length_s - killed_s) == (9, 3)
+
+
 def test_the_users_window_and_classes_hold(w: World) -> None:
     describe(w, {"lease": "4h"}, tolerates=["pause"])
     plan = planned(w, "--time 40s")
     assert " 40 s" in plan and "pause event for 2.0 s, on call effect" in plan
     assert "kill" not in plan and "downstream-" not in plan
     assert "call effect" not in planned(w, "--workload register")
+
+
+def test_a_short_run_has_each_error_and_then_a_kill(w: World) -> None:
+    describe(w, {"lease": "4s"})
+    plan = planned(w, "--time 25s")
+    assert re.search(r"drop-response.*\n.*503.*\n.*429.*\n.*kill event.*on call effect", plan), plan
 
 
 def test_a_gate_aims_at_the_workload_with_calls(w: World) -> None:
