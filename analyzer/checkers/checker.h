@@ -29,6 +29,9 @@
 
 #define CHECKER_RULES_MAX 4
 
+/* A result names the events of so many excused obligations. */
+#define EXCUSES_LISTED_MAX 100
+
 /* The earliest violation of one rule. */
 struct rule_witness {
     enum anomaly anomaly; /* FOUND_NONE: the checker's */

@@ -17,6 +17,7 @@
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/story.h"
 #include "analyzer/formats/names.h"
+#include "analyzer/formats/token.h"
 
 uint32_t
 words_number(const struct decision *d, uint32_t call)
@@ -498,15 +499,15 @@ static void
 lock_tokens(struct story *s)
 {
     const struct calls *c = s->c;
-    int64_t token, other;
+    __int128 token = token_of_value(c->values, c->result[s->last]);
 
-    if (!value_to_int(c, c->result[s->last], &token))
+    if (token == TOKEN_OPAQUE)
         return;
     for (uint32_t i = 0; i < s->d->core_count; i++) {
         uint32_t call = s->d->core[i];
 
         if (c->function[call] == LOCK_ACQUIRE && story_before(s, call) &&
-            value_to_int(c, c->result[call], &other) && other >= token)
+            !token_rises(token_of_value(c->values, c->result[call]), token))
             s->other = call;
     }
 }

@@ -10,7 +10,7 @@
 #include "base/cleanup.h"
 
 #define KEY_HEADERS "headers header metadata meta"
-/* Headers with these words in their names say whose key it is. */
+/* Fields with these words in their names say whose key it is. */
 static const char *const key_scopes[] = {"tenant",   "account",      "merchant",
                                          "customer", "organization", "project"};
 
@@ -25,8 +25,8 @@ key_copy_items(struct arena *a, struct tree *map)
     return items;
 }
 
-static bool
-key_is_scope(const struct tree *name)
+bool
+idempotency_key_is_scope(const struct tree *name)
 {
     for (size_t i = 0; tree_is_text(name) && i < ARRAY_LEN(key_scopes); i++)
         if (strcasestr(name->text, key_scopes[i]) != NULL)
@@ -42,7 +42,7 @@ key_drop_attempt_headers(struct arena *a, struct tree *map)
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < 2 * map->count; i += 2) {
-        if (!key_is_scope(&items[i]))
+        if (!idempotency_key_is_scope(&items[i]))
             continue;
         items[kept++] = items[i];
         items[kept++] = items[i + 1];

@@ -15,6 +15,9 @@
 const char *idempotency_key_remove(struct arena *a, const char *name,
                                    struct tree *map);
 
+/* Returns whether a field with this name says whose key it is. */
+bool idempotency_key_is_scope(const struct tree *name);
+
 /* Makes the key, which may be NULL, the operation id of a mutation. */
 void idempotency_key_apply(struct arena *a, const char *key, struct record *r);
 

@@ -17,6 +17,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/limit.c %D%/limit.h \
 	%D%/limo.c \
 	%D%/names.c %D%/names.h \
+	%D%/token.c %D%/token.h \
 	%D%/ordeal/export.c %D%/ordeal/export.h \
 	%D%/ordeal/ordeal.c \
 	%D%/ordeal/ordeal-jsonl.c \

@@ -8,9 +8,9 @@
 #include "config.h"
 
 #include "analyzer/checkers/checker.h"
+#include "analyzer/formats/token.h"
 #include "analyzer/imports/import.h"
 #include "analyzer/models/registry.h"
-#include "analyzer/table/tokens.h"
 
 enum { ACQUIRE, WRITE, READ, RELEASE };
 
@@ -251,19 +251,6 @@ struct fence {
     struct id128 series;
 };
 
-/* Integers beyond 63 bits, and those with leading zeros, are labelled as text.
- */
-static bool
-fence_parse(const struct values *labels, uint32_t label, __int128 *ret)
-{
-    size_t len = 0;
-    const char *text = values_to_text(labels, label, &len);
-    int64_t n;
-
-    *ret = values_to_int(labels, label, &n) ? n : token_parse(text, len);
-    return *ret != TOKEN_OPAQUE;
-}
-
 static struct fence
 fence_of(const struct import *im, uint32_t op)
 {
@@ -273,7 +260,8 @@ fence_of(const struct import *im, uint32_t op)
                       .scope = import_recall(im, FACT_SCOPE, o->invoke[op], 0)};
 
     f.label = token;
-    f.known = fence_parse(im->table->labels, token, &f.token);
+    f.token = token_of_value(im->table->labels, token);
+    f.known = f.token != TOKEN_OPAQUE;
     f.series = (struct id128){o->holder[op], f.grants ? UINT64_MAX : f.scope};
     return f;
 }
@@ -338,7 +326,8 @@ fencing_compare(const struct import *im, struct checker_run *run,
     const struct table *t = run->table;
     struct fence a = fence_of(im, before), b = fence_of(im, op);
 
-    if (b.token > a.token || (b.token == a.token && a.scope == b.scope))
+    if (token_rises(a.token, b.token) ||
+        (b.token == a.token && a.scope == b.scope))
         return;
     if (t->operations.outcome[op] == OUTCOME_FAIL && im->model->weaker == NULL)
         opportunities_add(run->opportunities, run->property,

@@ -57,8 +57,10 @@ struct import {
     /* Set by the caller; of the file only its 'reading'. */
     const struct import_model *model;
     struct record_file file;
-    bool lenient;        /* as in struct calls_options */
-    bool validated;      /* a model has accepted the order of its records */
+    bool lenient;   /* as in struct calls_options */
+    bool validated; /* a model has accepted the order of its records */
+    bool unsplit;   /* only function, object and scope tell a key's operations
+                       apart */
     struct calls *calls; /* empty, of the model's 'values'; or NULL */
 
     const struct format_ops *format;
@@ -71,6 +73,8 @@ struct import {
     /* The fields in which the attempts of one key differ: arguments, and
      * results that are not compared. */
     char splitting[NAMES_LIST_SIZE], uncompared[NAMES_LIST_SIZE];
+    char possible_ids[NAMES_LIST_SIZE]; /* of those, the ones that may be
+                                           results */
 
     /* For translators. */
     struct arena arena; /* of one event */

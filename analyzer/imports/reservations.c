@@ -8,8 +8,8 @@
 #include <math.h>
 #include <sys/param.h>
 
+#include "analyzer/formats/token.h"
 #include "analyzer/imports/import.h"
-#include "analyzer/table/tokens.h"
 #include "base/clock.h"
 
 #define RESOURCES "resource resource-id seat seat-id slot item room"

@@ -6,6 +6,7 @@
  */
 #include "config.h"
 
+#include "analyzer/formats/idempotency-key.h"
 #include "analyzer/formats/print.h"
 #include "analyzer/imports/import.h"
 #include "base/cleanup.h"
@@ -23,6 +24,8 @@
 /* So do these, unless they hold an object, which the call may have created. */
 #define RETRIES_VOLATILE_SCALARS                                               \
     NAMES_SUCCESS " status message attempt node server"
+/* These may also name what the call has created, if they have a digit. */
+#define RETRIES_POSSIBLE_IDS "message node server location"
 #define RETRIES_ACKNOWLEDGEMENTS                                               \
     RETRIES_REPLAY_MARKS " ok done created accepted exists already-exists"
 
@@ -41,7 +44,7 @@ retries_to_json(const struct tree *t)
 }
 
 /* By key: the hash of its first request. By key and place: that of a field. */
-enum fact { FACT_REQUEST, FACT_ARGUMENT, FACT_RESULT };
+enum fact { FACT_REQUEST, FACT_ARGUMENT, FACT_RESULT, FACT_ID };
 
 /* Returns whether the fact is known with another hash, and else notes it. */
 static bool
@@ -54,6 +57,26 @@ retries_differs(struct import *im, enum fact kind,
     if (*first == MAP_NONE)
         *first = (uint32_t)(hash % MAP_NONE);
     return *first != hash % MAP_NONE;
+}
+
+/* Notes the parts of a dropped field that may be results, and differ. */
+static void
+retries_note_ids(struct import *im, const struct import_attempt *a,
+                 const char *name, uint64_t place, json_t *json)
+{
+    const char *key, *text = json_string_value(json) ?: "";
+    json_t *item;
+
+    if (names_listed(im->ignore, name))
+        return;
+    if (names_have("headers", name))
+        json_object_foreach (json, key, item)
+            if (names_have("location", key))
+                retries_note_ids(im, a, key, place, item);
+    if (names_have(RETRIES_POSSIBLE_IDS, name) &&
+        (json_is_integer(json) || strpbrk(text, "0123456789") != NULL) &&
+        retries_differs(im, FACT_ID, a, place, remembers_hash(json)))
+        names_add(im->possible_ids, name);
 }
 
 /* 'place' is a hash of the path to the value. */
@@ -80,6 +103,7 @@ retries_drop_volatile(struct import *im, const struct import_attempt *a,
             if (retries_differs(im, FACT_RESULT, a, inner,
                                 remembers_hash(item)))
                 names_add(im->uncompared, key);
+            retries_note_ids(im, a, key, inner, item);
             json_object_del(json, key);
         } else {
             retries_drop_volatile(im, a, inner, item);
@@ -91,7 +115,8 @@ retries_drop_volatile(struct import *im, const struct import_attempt *a,
  * another request with the key had otherwise. */
 static uint64_t
 retries_hash_arguments(struct import *im, const struct import_attempt *a,
-                       const char *name, uint64_t place, const struct tree *t)
+                       const char *name, bool scope, uint64_t place,
+                       const struct tree *t)
 {
     uint64_t sum = 0;
 
@@ -99,14 +124,15 @@ retries_hash_arguments(struct import *im, const struct import_attempt *a,
         sum = tree_hash(t, place);
         if (retries_differs(im, FACT_ARGUMENT, a, place, sum))
             names_add(im->splitting, name);
-        return sum;
+        return im->unsplit && !scope ? 0 : sum;
     }
     for (const struct tree *key = t->items; key < t->items + 2 * t->count;
          key += 2)
         if (!tree_is_text(key) || !names_listed(im->ignore, key->text))
-            sum += retries_hash_arguments(im, a,
-                                          tree_is_text(key) ? key->text : name,
-                                          tree_hash(key, place), key + 1);
+            sum += retries_hash_arguments(
+                im, a, tree_is_text(key) ? key->text : name,
+                scope || idempotency_key_is_scope(key), tree_hash(key, place),
+                key + 1);
     return sum;
 }
 
@@ -119,7 +145,7 @@ retries_hash_request(struct import *im, const struct import_attempt *a,
         bytes_hash(r->function, strlen(r->function),
                    import_label(im, r->key) | (uint64_t)r->object << 32);
     uint64_t arguments =
-        retries_hash_arguments(im, a, "value", target, r->value);
+        retries_hash_arguments(im, a, "value", false, target, r->value);
 
     if (retries_differs(im, FACT_REQUEST, a, 0, target))
         names_add(im->splitting, r->key == NULL ? "f" : "key");

@@ -189,10 +189,13 @@ findings_add_loss(struct workload_result *result, const struct table *t,
     loss = losses_find(history, json_get_int(t->meta, "zero_ns"), checker);
     if (loss == NULL)
         return;
-    /* A broken invariant already says that the balances are wrong. */
-    if (m->access == access_bank &&
-        result_checker_is(result, m->name, CHECKED_INVALID) &&
-        loss->found != FOUND_LOST) {
+    /* A doubtful loss only qualifies a stale read. A broken invariant already
+     * says that the balances are wrong. */
+    if (loss->found == FOUND_STALE_READ
+            ? findings_of(all, CHECKER_LINEARIZABLE, FOUND_STALE_READ) == NULL
+            : m->access == access_bank &&
+                  result_checker_is(result, m->name, CHECKED_INVALID) &&
+                  loss->found != FOUND_LOST) {
         schema_free(&result_finding_schema, loss);
         return;
     }

@@ -12,6 +12,7 @@
 
 #include "analyzer/calls/txn.h"
 #include "analyzer/formats/names.h"
+#include "analyzer/formats/token.h"
 #include "analyzer/judge/judge-model.h"
 #include "analyzer/models/registry.h"
 
@@ -212,7 +213,7 @@ guess_answer(struct guess *g, const struct record *r)
         (v->kind == TREE_LIST && v->count > 0 && guess_is_row(&v->items[0])))
         g->looks |= LOOK_ROWS;
     if (names_have("acquire lock", r->function) &&
-        ((v->kind == TREE_INT && !g->numbered) || v->kind == TREE_MAP))
+        ((token_is_bare(v) && !g->numbered) || v->kind == TREE_MAP))
         g->looks |= tree_get(v, "fence") != NULL ? LOOK_FENCES : LOOK_TOKENS;
     if (!names_have(NAMES_READ, r->function))
         return;

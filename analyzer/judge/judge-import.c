@@ -17,6 +17,8 @@ struct inquiry {
     struct import import;
     const struct calls *effects; /* with events as lines; or NULL */
     char doubt[REASON_TEXT_MAX]; /* why a violation is not proven, or "" */
+    /* The model "none" has only results to show a second execution. */
+    bool by_results, split_hides_duplicate;
 };
 
 static void
@@ -68,6 +70,27 @@ inquiry_name_unchecked(const struct import *im, struct checker_result *entry)
             text.len > 0 ? "; " : "", im->uncompared);
     if (text.len > 0)
         entry->unchecked = result_text(buf_text(&text));
+}
+
+/* A verdict of valid must not rest on a guess about a field. */
+static void
+inquiry_doubt_valid(const struct inquiry *q, struct checker_run *run)
+{
+    const struct import *im = &q->import;
+
+    if (q->split_hides_duplicate)
+        checker_unknown(run,
+                        "one idempotency key got different results for "
+                        "requests that differ in: %s (--ignore a field that is "
+                        "not an argument, or give each operation its own key)",
+                        im->splitting);
+    else if (im->possible_ids[0] != '\0' &&
+             run->opportunities->of[PROPERTY_DUPLICATE_EXECUTION].total == 0)
+        checker_unknown(run,
+                        "only a field that is not compared could show a second "
+                        "execution: %s (rename it if it is a result, or else "
+                        "--ignore it)",
+                        im->possible_ids);
 }
 
 static void
@@ -125,6 +148,8 @@ inquiry_check(const struct inquiry *q, struct workload_result *result)
         else
             ops->check(&run);
         invalid |= run.finding.verdict == VERDICT_INVALID;
+        if (q->by_results)
+            inquiry_doubt_valid(q, &run);
         if (result != NULL)
             inquiry_report(q, ops, &run.finding, result);
         else
@@ -135,21 +160,27 @@ inquiry_check(const struct inquiry *q, struct workload_result *result)
 
 /* Returns whether the history is invalid in another reading, too. */
 static bool
-inquiry_stays_invalid(const struct inquiry *q, const struct import_model *model,
-                      bool lenient, const char *split)
+inquiry_is_invalid_as(const struct inquiry *q, struct import reading,
+                      const char *split)
 {
     CLEANUP(inquiry_release)
-    struct inquiry other = {.options = q->options,
-                            .import = {.model = model,
-                                       .file.reading = q->import.file.reading,
-                                       .lenient = lenient,
-                                       .validated = q->import.validated}};
+    struct inquiry other = {.options = q->options, .import = reading};
     struct error ignored;
 
+    other.import.validated = q->import.validated;
+    other.import.file.reading = q->import.file.reading;
     other.import.file.reading.split = split;
     return import_read(&other.import, q->path, q->import.format->name,
                        &ignored) == 0 &&
            inquiry_check(&other, NULL);
+}
+
+static bool
+inquiry_stays_invalid(const struct inquiry *q, const struct import_model *model,
+                      bool lenient, const char *split)
+{
+    return inquiry_is_invalid_as(
+        q, (struct import){.model = model, .lenient = lenient}, split);
 }
 
 /* A violation that an unknown field could explain is not proven. */
@@ -328,6 +359,11 @@ judge_by_checkers(const char *path, const struct analyzer_options *o,
                          "which of them the system promises",
                          path, model->name, model->weaker->name);
     inquiry_find_doubt(&q);
+    q.by_results = model == &import_none;
+    q.split_hides_duplicate =
+        q.by_results && q.import.splitting[0] != '\0' &&
+        inquiry_is_invalid_as(
+            &q, (struct import){.model = model, .unsplit = true}, NULL);
     if ((result = inquiry_begin_result(&q, err)) == NULL)
         return -1;
     inquiry_check(&q, result);

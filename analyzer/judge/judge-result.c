@@ -567,9 +567,10 @@ judge_model_print(const struct workload_result *result, const char *path,
         }
         fprintf(out, "  %-8s %s\n", checked_names[c->verdict], c->checker);
         /* The explanation is about the first checker, which is the model. */
-        if (c->witness != NULL &&
+        if ((c->witness != NULL || c->reason != NULL) &&
             (c != result->checkers.items[0] || m->explanation == NULL))
-            fprintf(out, "           %s\n", c->witness->text);
+            fprintf(out, "           %s\n",
+                    c->witness != NULL ? c->witness->text : c->reason);
     }
     fprintf(
         out,

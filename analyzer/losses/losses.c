@@ -105,7 +105,8 @@ losses_finding(const struct recall *r, struct arena *arena,
     text_plain(&text, witness, strlen(witness));
     *f = (struct result_finding){
         .signature = linearizable
-                         ? xasprintf("%s, %s", former, name)
+                         ? xasprintf("%s, %s", former,
+                                     all->doubtful ? LOSSES_DOUBTFUL : name)
                          : xasprintf("%s: %s", model_find(r->model)->name,
                                      info->signature),
         .former = linearizable ? xstrdup(former) : NULL,
@@ -125,8 +126,11 @@ struct result_finding *
 losses_find(const char *history, int64_t zero_ns, const char *checker)
 {
     struct recall *r = recall_new(history, zero_ns);
-    const struct loss_search search = {
-        history, r, fault_spans_of(r, &r->arena), &r->arena, NULL, false};
+    const struct loss_search search = {.history = history,
+                                       .recall = r,
+                                       .faults = fault_spans_of(r, &r->arena),
+                                       .arena = &r->arena,
+                                       .overwritten = true};
     struct losses all = {0};
     struct result_finding *finding;
 

@@ -14,6 +14,8 @@
 #include "analyzer/result.h"
 #include "base/map.h"
 
+#define LOSSES_DOUBTFUL "stale read or lost write"
+
 struct loss_search {
     const char *history;
     const struct recall *recall;
@@ -24,6 +26,9 @@ struct loss_search {
     const struct map *stale_read;
     /* Only linearizable reads miss an element; an empty dequeue is one. */
     bool strict;
+    /* If no loss lasts, the writes that may have been lost at a fault and
+     * overwritten are returned as doubtful. */
+    bool overwritten;
 };
 
 /* Attempts are indexes into the recall, or MAP_NONE. */
@@ -66,7 +71,8 @@ struct result_finding *losses_finding(const struct recall *r,
                                       const struct losses *all,
                                       const char *checker);
 
-/* Returns that finding for a run's history, or NULL if no loss lasts. */
+/* Returns that finding for a run's history. If no loss lasts, it returns that
+ * of a stale read which may be a lost write, or NULL. */
 struct result_finding *losses_find(const char *history, int64_t zero_ns,
                                    const char *checker);
 

@@ -13,6 +13,10 @@
  * node that has taken over, and no missed write ever comes back. Otherwise the
  * read may be only stale, and the write to name is the last one that was
  * acknowledged before it.
+ *
+ * Such a write is a suspect if it was missed across a crash or a failover, and
+ * the history's other stale reads do not explain that: there are none, or they
+ * lag less than half as long and the reader had already returned a later write.
  */
 #include "config.h"
 
@@ -33,7 +37,10 @@ struct write {
     uint32_t attempt, seen, missed; /* MAP_NONE: none */
     uint32_t instead;               /* the write that 'missed' returned */
     uint32_t own_miss, own_instead; /* the first miss on the writer's node */
-    uint32_t latest;  /* the last write acknowledged before 'missed' */
+    uint32_t latest; /* the last write acknowledged before 'missed' */
+    /* The first miss across a fault, and what it returned. */
+    uint32_t suspect_miss, suspect_instead;
+    bool overtaken;   /* that reader had returned a later write */
     int64_t done_ns;  /* it took effect by then */
     int64_t ended_ns; /* a concurrent write had replaced it by then */
     bool repeated, replaced, piece, removed;
@@ -60,7 +67,10 @@ struct tracing {
     size_t key_cap, write_cap;
     int64_t missing_ns; /* since when reads miss writes without a fault */
     size_t piece_len;   /* of the longest piece that was appended */
-    bool came_back;     /* a missed write was read later */
+    int64_t lag_ns;     /* the oldest miss that no loss at a fault explains */
+    int64_t newest_ns[RECALL_NAMES_MAX + 1]; /* by node: the latest start of a
+                                                write that it returned */
+    bool came_back;                          /* a missed write was read later */
 };
 
 /* A text goes by its hash, so that a piece of another text can be looked up. */
@@ -136,6 +146,7 @@ values_write(struct tracing *s, uint32_t call, const struct access *x)
         .seen = MAP_NONE,
         .missed = MAP_NONE,
         .own_miss = MAP_NONE,
+        .suspect_miss = MAP_NONE,
         .done_ns = a->wrote ? a->end_ns : INT64_MAX,
         .ended_ns = INT64_MAX,
     };
@@ -210,6 +221,83 @@ values_may_lag(const struct tracing *s, const struct recall_attempt *write,
                               s->missing_ns, read->end_ns) != NULL;
 }
 
+/* Returns whether a fault between the two destroyed state, or can have moved
+ * the writer's role to the reader. */
+static bool
+values_cross_fault(const struct loss_search *q,
+                   const struct recall_attempt *write,
+                   const struct recall_attempt *read)
+{
+    for (size_t i = 0; i < q->faults.count; i++) {
+        const struct fault_span *f = &q->faults.items[i];
+
+        if (f->begun_ns <= read->end_ns &&
+            (f->destroys != DESTROYS_NOTHING
+                 ? f->from_ns >= write->start_ns
+                 : f->to_ns >= write->start_ns &&
+                       fault_span_hits(f, recall_node(q->recall, write)) &&
+                       !fault_span_hits(f, recall_node(q->recall, read))))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the reader's node made the write, or takes later ones. */
+static bool
+values_reader_writes(const struct tracing *s,
+                     const struct recall_attempt *write,
+                     const struct recall_attempt *read)
+{
+    size_t at = (size_t)(read - s->attempts);
+    size_t end = MIN(at + VALUES_WALK_MAX, s->q->recall->count);
+    bool writes = read->node == write->node;
+
+    for (at -= MIN(at, VALUES_WALK_MAX); at < end && !writes; at++)
+        writes = s->attempts[at].wrote && s->attempts[at].node == read->node &&
+                 s->attempts[at].start_ns > write->end_ns;
+    return writes;
+}
+
+/* The attempt has missed the write, and found another one. */
+static void
+values_note_miss(struct tracing *s, struct write *w, uint32_t found,
+                 uint32_t attempt)
+{
+    const struct recall_attempt *a = &s->attempts[w->attempt];
+    const struct recall_attempt *read = &s->attempts[attempt];
+
+    if (!values_cross_fault(s->q, a, read)) {
+        s->lag_ns = MAX(s->lag_ns, read->start_ns - a->end_ns);
+    } else if (w->suspect_miss == MAP_NONE && !w->replaced &&
+               values_reader_writes(s, a, read)) {
+        w->suspect_miss = attempt;
+        w->suspect_instead = found;
+        w->overtaken = s->newest_ns[read->node] > a->end_ns;
+    }
+}
+
+/* Returns how old the write was at its first miss across a fault. */
+static int64_t
+values_suspect_age_ns(const struct tracing *s, const struct write *w)
+{
+    return s->attempts[w->suspect_miss].start_ns -
+           s->attempts[w->attempt].end_ns;
+}
+
+/* The attempt has returned the write, so an earlier miss was only stale. */
+static void
+values_note_hit(struct tracing *s, struct write *w,
+                const struct recall_attempt *read)
+{
+    if (!w->repeated)
+        s->newest_ns[read->node] =
+            MAX(s->newest_ns[read->node], s->attempts[w->attempt].start_ns);
+    if (w->suspect_miss == MAP_NONE)
+        return;
+    s->lag_ns = MAX(s->lag_ns, values_suspect_age_ns(s, w));
+    w->suspect_miss = MAP_NONE;
+}
+
 /* The attempt found the register with this write, or empty (MAP_NONE). */
 static void
 values_observe(struct tracing *s, uint32_t key, uint32_t found,
@@ -225,6 +313,7 @@ values_observe(struct tracing *s, uint32_t key, uint32_t found,
 
         if (read->end_ns < w->done_ns)
             w->done_ns = read->end_ns;
+        values_note_hit(s, w, read);
         w->seen = attempt;
         w->own_miss = MAP_NONE;
         done_ns = w->repeated ? INT64_MAX : w->done_ns;
@@ -255,8 +344,10 @@ values_observe(struct tracing *s, uint32_t key, uint32_t found,
             w->own_miss = attempt;
             w->own_instead = found;
         }
-        if (w->repeated || a->start_ns <= done_ns ||
-            !values_may_be_loss(s->q, a, read))
+        if (w->repeated || a->start_ns <= done_ns)
+            continue;
+        values_note_miss(s, w, found, attempt);
+        if (!values_may_be_loss(s->q, a, read))
             continue;
         if (w->missed == MAP_NONE) {
             w->missed = attempt;
@@ -547,6 +638,25 @@ values_add_observed(struct tracing *s, struct losses *ret)
     }
 }
 
+static void
+values_add_suspects(struct tracing *s, struct losses *ret)
+{
+    for (uint32_t i = 0; i < s->write_ids.count; i++) {
+        const struct write *w = &s->writes[i];
+
+        if (w->suspect_miss == MAP_NONE || (s->lag_ns > 0 && !w->overtaken) ||
+            values_suspect_age_ns(s, w) / 2 < s->lag_ns)
+            continue;
+        ARRAY_GROW(ret->items, ret->count, ret->cap, 64);
+        ret->items[ret->count++] =
+            values_loss(s, i,
+                        &(struct write){.missed = w->suspect_miss,
+                                        .instead = w->suspect_instead});
+        ret->doubtful = true;
+        ret->anomaly = FOUND_STALE_READ;
+    }
+}
+
 void
 lost_values_find(const struct run_calls *r, enum shape shape,
                  struct losses *ret)
@@ -584,6 +694,8 @@ lost_values_find(const struct run_calls *r, enum shape shape,
     }
     if (ret->count == 0)
         values_add_observed(&s, ret);
+    if (ret->count == 0 && q->overwritten)
+        values_add_suspects(&s, ret);
     ret->unproven |=
         ret->count <= s.open_takes ||
         (shape != SHAPE_REGISTER && q->recall->final_ns == INT64_MAX);

@@ -5,20 +5,45 @@
  *
  *   holder        nothing, an owner, or somebody unnamed
  *   exact         1: the last token is known, 0: it is at least ...
- *   token         ... this; two words
+ *   token         ... this; four words
  *
  * Tokens are integers: each acquisition whose token nobody told raises the
  * least that the last one can be by one.
  */
 #include "config.h"
 
-#include <inttypes.h>
-
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
+#include "analyzer/formats/token.h"
 #include "analyzer/models/registry.h"
 
-enum { FENCED_HOLDER, FENCED_EXACT, FENCED_TOKEN, FENCED_WORDS = 4 };
+enum { FENCED_HOLDER, FENCED_EXACT, FENCED_TOKEN, FENCED_WORDS = 6 };
+
+static __int128
+fenced_get_token(const struct model_state *s)
+{
+    __int128 token;
+
+    memcpy(&token, s->words + FENCED_TOKEN, sizeof(token));
+    return token;
+}
+
+static void
+fenced_put_token(struct model_state *s, __int128 token)
+{
+    memcpy(s->words + FENCED_TOKEN, &token, sizeof(token));
+}
+
+/* Returns whether the value is absent or a token. Drops its leading zeros. */
+static bool
+fenced_read_token(struct calls *c, uint32_t *value)
+{
+    __int128 token = token_of_value(c->values, *value);
+
+    if (token != TOKEN_OPAQUE && token <= INT64_MAX)
+        *value = value_of_int(c, (int64_t)token);
+    return token != TOKEN_OPAQUE || *value == VALUE_ABSENT;
+}
 
 static enum decoded
 fenced_lock_decode(struct calls *c, const struct record *invoke,
@@ -28,9 +53,8 @@ fenced_lock_decode(struct calls *c, const struct record *invoke,
     enum decoded decoded = lock_decode(c, invoke, end, ret, err);
     int64_t n;
 
-    if (decoded == DECODED_CALL &&
-        ((ret->result != VALUE_ABSENT && !value_to_int(c, ret->result, &n)) ||
-         (ret->b != VALUE_ABSENT && !value_to_int(c, ret->b, &n)))) {
+    if (decoded == DECODED_CALL && !(fenced_read_token(c, &ret->result) &&
+                                     fenced_read_token(c, &ret->b))) {
         return model_bad_value(c, invoke, "a token is not an integer", err);
     }
     uint32_t name = lock_name(c, invoke, ret);
@@ -55,30 +79,28 @@ fenced_lock_init(const struct calls *c, uint32_t key, struct model_state *out)
     model_state_resize(out, FENCED_WORDS);
     out->words[FENCED_HOLDER] = VALUE_NIL;
     out->words[FENCED_EXACT] = 0;
-    model_put64(out->words + FENCED_TOKEN, INT64_MIN);
+    fenced_put_token(out, INT64_MIN);
 }
 
 static bool
 fenced_lock_acquire(const struct calls *c, uint32_t call,
                     const struct model_state *in, struct model_state *out)
 {
-    int64_t last = model_get64(in->words + FENCED_TOKEN), token;
+    __int128 last = fenced_get_token(in), token;
 
     out->words[FENCED_HOLDER] = c->a[call];
-    if (in->words[FENCED_HOLDER] != VALUE_NIL || last == INT64_MAX) {
+    if (in->words[FENCED_HOLDER] != VALUE_NIL) {
         return false;
     }
     if (c->result[call] == VALUE_ABSENT) {
         out->words[FENCED_EXACT] = 0;
-        model_put64(out->words + FENCED_TOKEN, last + 1);
+        fenced_put_token(out, last + 1);
         return true;
     }
-    if (!value_to_int(c, c->result[call], &token)) {
-        return false;
-    }
+    token = token_of_value(c->values, c->result[call]);
     out->words[FENCED_EXACT] = 1;
-    model_put64(out->words + FENCED_TOKEN, token);
-    return token > last;
+    fenced_put_token(out, token);
+    return token_rises(last, token);
 }
 
 static bool
@@ -86,7 +108,7 @@ fenced_lock_step(const struct calls *c, uint32_t call,
                  const struct model_state *in, struct model_state *out)
 {
     uint32_t holder = in->words[FENCED_HOLDER], owner = c->a[call];
-    int64_t last = model_get64(in->words + FENCED_TOKEN), token;
+    __int128 last = fenced_get_token(in), token;
 
     model_state_copy(out, in);
     if (c->function[call] == LOCK_ACQUIRE) {
@@ -100,12 +122,10 @@ fenced_lock_step(const struct calls *c, uint32_t call,
     if (c->b[call] == VALUE_ABSENT) {
         return true;
     }
-    if (!value_to_int(c, c->b[call], &token)) {
-        return false;
-    }
+    token = token_of_value(c->values, c->b[call]);
     /* A token that was not told shows itself. */
     out->words[FENCED_EXACT] = 1;
-    model_put64(out->words + FENCED_TOKEN, token);
+    fenced_put_token(out, token);
     return in->words[FENCED_EXACT] == 1 ? token == last : token >= last;
 }
 
@@ -114,7 +134,6 @@ fenced_lock_describe_state(const struct calls *c, const struct model_state *s,
                            struct buf *out)
 {
     uint32_t holder = s->words[FENCED_HOLDER];
-    int64_t token = model_get64(s->words + FENCED_TOKEN);
 
     buf_puts(out,
              holder == VALUE_NIL ? "the lock is free" : "the lock is held");
@@ -123,7 +142,8 @@ fenced_lock_describe_state(const struct calls *c, const struct model_state *s,
         model_words_value(c, holder, out);
     }
     if (s->words[FENCED_EXACT] == 1) {
-        buf_printf(out, ", the last token is %" PRId64, token);
+        buf_printf(out, ", the last token is %s",
+                   token_format(fenced_get_token(s)).s);
     }
 }
 
@@ -180,7 +200,7 @@ static bool
 reentrant_fenced_step(const struct calls *c, uint32_t call,
                       const struct model_state *in, struct model_state *out)
 {
-    int64_t last = model_get64(in->words + FENCED_TOKEN), token = last;
+    __int128 last = fenced_get_token(in), token = last;
     bool acquires = c->function[call] == LOCK_ACQUIRE;
 
     model_state_copy(out, in);
@@ -188,8 +208,8 @@ reentrant_fenced_step(const struct calls *c, uint32_t call,
         return acquires && fenced_lock_acquire(c, call, in, out);
     if (acquires) {
         if (c->result[call] != VALUE_ABSENT)
-            value_to_int(c, c->result[call], &token);
-        model_put64(out->words + FENCED_TOKEN, token);
+            token = token_of_value(c->values, c->result[call]);
+        fenced_put_token(out, token);
         out->words[FENCED_REENTRIES]++;
     } else if (in->words[FENCED_REENTRIES] > 0) {
         out->words[FENCED_REENTRIES]--;

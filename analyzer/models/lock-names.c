@@ -13,6 +13,7 @@
 
 #include "analyzer/calls/decode.h"
 #include "analyzer/formats/names.h"
+#include "analyzer/formats/token.h"
 #include "base/arena.h"
 #include "base/map.h"
 
@@ -40,7 +41,8 @@ lock_is_number(const struct calls *c, uint32_t value)
 {
     int64_t n;
 
-    return value_to_int(c, value, &n);
+    return value_to_int(c, value, &n) ||
+           token_of_value(c->values, value) > INT64_MAX;
 }
 
 /* A number is a name only if acquisitions and the other calls have one: else

@@ -9,6 +9,7 @@
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
 #include "analyzer/formats/names.h"
+#include "analyzer/formats/token.h"
 #include "analyzer/models/registry.h"
 
 #define MUTEX_SOMEBODY VALUE_ABSENT
@@ -58,12 +59,12 @@ lock_decode_words(struct calls *c, const struct record *invoke,
         ret->a = value_of_int(c, invoke->process);
     }
     if (acquires && model_ended(end) == ENDED_OK) {
-        token = end->value->kind == TREE_INT ? end->value
-                                             : lock_field(end->value, tokens);
+        token = token_is_bare(end->value) ? end->value
+                                          : lock_field(end->value, tokens);
         if (token != NULL) {
             ret->result = value_number(c, token);
         }
-    } else if (!acquires && value->kind == TREE_INT) {
+    } else if (!acquires && token_is_bare(value)) {
         ret->b = value_number(c, value);
     } else if (!acquires && token != NULL) {
         ret->b = value_number(c, token);

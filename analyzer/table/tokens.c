@@ -1,49 +1,46 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <math.h>
+#include <sys/param.h>
+
 #include "analyzer/table/tokens.h"
 #include "base/cleanup.h"
+#include "base/compare.h"
 #include "base/json-get.h"
 
-/* A plunge is a fall that no cached block of a sequence and no clock skew
- * explains: by more than this, and by more than one part in so many. */
-#define TOKEN_PLUNGE_MIN (1 << 14)
+/* A plunge is a fall that no clock skew explains: by more than one part in so
+ * many. A cached block of a sequence does not explain a deep one either. */
 #define TOKEN_PLUNGE_PARTS 256
-/* Random numbers plunge every other time, and a counter that is reset seldom.
- */
-#define TOKEN_STEPS_PER_PLUNGE 8
-/* Releases without the key "tokens" allowed any handle above this. */
-#define TOKEN_RELEASED_MAX (INT64_C(1) << 53)
+#define TOKEN_DEEP_PLUNGE_MIN (1 << 14)
+/* Handles fall about every other time, and a counter that is reset seldom. */
+#define TOKEN_STEPS_PER_FALL 8
+/* Small numbers must be so many to show that they have no trend. */
+#define TOKEN_TREND_GRANTS_MIN 16
+/* Counters stay below this; clocks and generated ids do not. */
+#define TOKEN_SMALL_MAX (INT64_C(1) << 53)
 
-__int128
-token_parse(const char *text, size_t len)
+/* A step leads from a grant to the next one of its lock or resource. */
+struct survey {
+    struct map last, last_of_client; /* answers */
+    struct map granted;              /* pairs of object and token */
+    struct map numbers;              /* tokens */
+    __int128 highest;
+    uint64_t grants, falls, plunges, deep_plunges;
+    uint64_t calm_steps, calm_falls; /* no fault began in between */
+    uint64_t echoes;                 /* the token is the owner's name */
+    uint64_t kept;                   /* the client had it last time too */
+    uint64_t returns;                /* it did, and the token fell */
+    uint64_t successors; /* the number below it was granted before */
+    uint64_t records;    /* it is the highest so far */
+    bool large;
+};
+
+static struct id128
+token_key(__int128 token)
 {
-    __int128 token = 0;
-
-    if (len == 0 || len > TOKEN_DIGITS_MAX)
-        return TOKEN_OPAQUE;
-    for (size_t i = 0; i < len; i++) {
-        if (text[i] < '0' || text[i] > '9')
-            return TOKEN_OPAQUE;
-        token = token * 10 + (text[i] - '0');
-    }
-    return token;
-}
-
-struct token_text
-token_format(__int128 token)
-{
-    unsigned __int128 rest = (unsigned __int128)(token < 0 ? -token : token);
-    struct token_text ret = {0};
-    size_t at = sizeof(ret.s) - 1;
-
-    do
-        ret.s[--at] = (char)('0' + rest % 10);
-    while ((rest /= 10) > 0);
-    if (token < 0)
-        ret.s[--at] = '-';
-    memmove(ret.s, ret.s + at, sizeof(ret.s) - at);
-    return ret;
+    return (struct id128){(uint64_t)((unsigned __int128)token >> 64),
+                          (uint64_t)token};
 }
 
 struct number
@@ -58,10 +55,7 @@ token_decode(struct table *t, const struct event *e)
         token = v->integer;
     else if (v->type == VALUE_STRING)
         token = token_parse(v->string.text, v->string.len);
-    return table_narrow(
-        t, table_intern(
-               t, (struct id128){(uint64_t)((unsigned __int128)token >> 64),
-                                 (uint64_t)token}));
+    return table_narrow(t, table_intern(t, token_key(token)));
 }
 
 __int128
@@ -82,47 +76,125 @@ tokens_are(const struct table *t, const char *kind)
     return json_get_is(t->meta, "tokens", kind);
 }
 
-bool
-tokens_may_be_handles(const struct table *t)
+static void
+survey_release(struct survey *s)
+{
+    map_release(&s->last);
+    map_release(&s->last_of_client);
+    map_release(&s->granted);
+    map_release(&s->numbers);
+}
+
+/* Notes the answer under the key, and returns the token of the one before. */
+static __int128
+survey_follow(const struct table *t, struct map *last, uint64_t key,
+              uint32_t answer)
+{
+    uint32_t *cell = map_put(last, map_key(key)), before = *cell;
+
+    *cell = answer;
+    return before == MAP_NONE ? TOKEN_NONE : token_of(t, &t->answers[before]);
+}
+
+static bool
+survey_is_calm(const struct table *t, uint32_t earlier, uint32_t later)
+{
+    const struct fault_timeline *all = &t->faults;
+    size_t at = LOWER_BOUND(
+        all->count, i, all->items[i].begun.event < t->answers[earlier].event);
+
+    return at == all->count ||
+           all->items[at].begun.event > t->answers[later].event;
+}
+
+static void
+survey_add(struct survey *s, const struct table *t, uint32_t answer)
 {
     const struct operations *o = &t->operations;
-    CLEANUP(map_release) struct map seen = {0}, last = {0};
-    uint64_t grants = 0, echoes = 0, falls = 0, plunges = 0;
-    bool large = false;
+    const struct answer *a = &t->answers[answer];
+    uint32_t op = a->operation, object = o->holder[op], owner = o->lease[op];
+    int64_t client = operation_client(t, op);
+    __int128 token = token_of(t, a), before;
+    uint32_t previous;
+    bool calm, kept, plunges;
+
+    if (t->promises.reservations) {
+        object = t->lists[o->resources[op].first];
+        owner = o->holder[op];
+    }
+    previous = map_get(&s->last, map_key(object));
+    calm = previous != MAP_NONE && survey_is_calm(t, previous, answer);
+    before = survey_follow(t, &s->last, object, answer);
+    kept =
+        client != SLOT_NONE &&
+        survey_follow(t, &s->last_of_client, (uint64_t)client, answer) == token;
+    plunges = token < before && before - token > before / TOKEN_PLUNGE_PARTS;
+    s->grants++;
+    s->falls += token < before;
+    s->calm_steps += calm;
+    s->calm_falls += calm && token < before;
+    s->plunges += plunges;
+    s->deep_plunges += plunges && before - token > TOKEN_DEEP_PLUNGE_MIN;
+    s->echoes += owner != TABLE_NONE && token == t->ids[owner].lo;
+    s->kept += kept;
+    s->returns += kept && token < before;
+    s->successors += map_get(&s->numbers, token_key(token - 1)) != MAP_NONE;
+    s->records += token > s->highest;
+    s->highest = MAX(s->highest, token);
+    s->large |= token < 0 || token > TOKEN_SMALL_MAX;
+    map_intern(&s->numbers, token_key(token));
+    map_intern(&s->granted,
+               (struct id128){object, answer_details(t, a)->created.n});
+}
+
+static bool
+survey_is_often(const struct survey *s, uint64_t count)
+{
+    return count * TOKEN_STEPS_PER_FALL > s->grants - s->last.count;
+}
+
+/* Interleaved counters fall as often as random numbers. But most of their
+ * tokens follow an earlier one, and they keep setting records, of which n
+ * random numbers set about ln n. An uptime falls only at restarts. Large ids
+ * may count within a prefix. */
+static bool
+survey_looks_random(const struct survey *s)
+{
+    if (!s->large && (2 * s->successors > s->grants ||
+                      (s->calm_steps >= TOKEN_TREND_GRANTS_MIN &&
+                       s->calm_falls * TOKEN_STEPS_PER_FALL < s->calm_steps)))
+        return false;
+    return survey_is_often(s, s->deep_plunges) ||
+           (survey_is_often(s, s->plunges) &&
+            s->grants >= TOKEN_TREND_GRANTS_MIN &&
+            (double)s->records <= log2((double)s->grants) + 3);
+}
+
+enum tokens_shape
+tokens_survey(const struct table *t)
+{
+    CLEANUP(survey_release) struct survey s = {.highest = TOKEN_NONE};
 
     if (!t->promises.run || tokens_are(t, "fencing"))
-        return false;
+        return TOKENS_PLAIN;
     for (uint32_t i = 0; i < t->answer_count; i++) {
-        const struct answer *a = &t->answers[i];
-        __int128 token = token_of(t, a), before;
-        uint32_t op = a->operation, object = o->holder[op],
-                 owner = o->lease[op], *previous;
+        __int128 token = token_of(t, &t->answers[i]);
 
         if (token == TOKEN_OPAQUE)
-            return true;
-        if (token == TOKEN_NONE || o->answer[op] != i)
-            continue;
-        if (t->promises.reservations) {
-            object = t->lists[o->resources[op].first];
-            owner = o->holder[op];
-        }
-        grants++;
-        echoes += owner != TABLE_NONE && token == t->ids[owner].lo;
-        large |= token < 0 || token > TOKEN_RELEASED_MAX;
-        map_intern(&seen,
-                   (struct id128){object, answer_details(t, a)->created.n});
-        previous = map_put(&last, map_key(object));
-        before =
-            *previous == MAP_NONE ? token : token_of(t, &t->answers[*previous]);
-        falls += token < before;
-        plunges += before - token > TOKEN_PLUNGE_MIN &&
-                   before - token > before / TOKEN_PLUNGE_PARTS;
-        *previous = i;
+            return TOKENS_HANDLES;
+        if (token != TOKEN_NONE &&
+            t->operations.answer[t->answers[i].operation] == i)
+            survey_add(&s, t, i);
     }
-    if (falls == 0 || seen.count < grants)
-        return false;
-    return echoes == grants ||
-           plunges * TOKEN_STEPS_PER_PLUNGE > grants - last.count ||
-           (large && !t->promises.reservations &&
-            json_object_get(t->meta, "tokens") == NULL);
+    if (s.falls == 0)
+        return TOKENS_PLAIN;
+    if (s.echoes == s.grants || survey_looks_random(&s) ||
+        (2 * s.kept > s.grants && survey_is_often(&s, s.returns)))
+        return TOKENS_HANDLES;
+    if (!s.large || s.granted.count < s.grants || t->promises.reservations)
+        return TOKENS_PLAIN;
+    /* Older histories cannot declare their tokens. */
+    return s.plunges == s.falls || json_object_get(t->meta, "tokens") == NULL
+               ? TOKENS_HANDLES
+               : TOKENS_LARGE_IDS;
 }

@@ -4,28 +4,16 @@
  * fencing token, whatever its size and also as text, unless the key "tokens" of
  * system.yaml says that it is a handle.
  *
- * Without that key, tokens are exempt only if nothing in them suggests an order
- * (tokens_may_be_handles). How often they fail to rise does not matter.
+ * Without that key, tokens are exempt only if they have the shape of handles
+ * (tokens_survey). How often they fail to rise does not matter for that.
  *
  * Threads: as for the table.
  */
 #ifndef ORDEAL_ANALYZER_TABLE_TOKENS_H
 #define ORDEAL_ANALYZER_TABLE_TOKENS_H
 
+#include "analyzer/formats/token.h"
 #include "analyzer/table/table.h"
-
-#define TOKEN_DIGITS_MAX 38
-/* These are below all tokens: there is none, or it is not an integer. */
-#define TOKEN_NONE (-((__int128)1 << 65))
-#define TOKEN_OPAQUE (TOKEN_NONE + 1)
-
-struct token_text {
-    char s[TOKEN_DIGITS_MAX + 2];
-};
-
-/* Returns the integer that the digits spell, or TOKEN_OPAQUE. */
-__int128 token_parse(const char *text, size_t len);
-struct token_text token_format(__int128 token);
 
 /* While building: returns the token of a grant, as the 'created' of its
  * answer's details. */
@@ -37,8 +25,15 @@ __int128 token_of(const struct table *t, const struct answer *a);
 /* Returns whether the user has declared the tokens as this kind. */
 bool tokens_are(const struct table *t, const char *kind);
 
-/* Returns whether the tokens are undeclared, and are not integers, or are the
- * clients' own names, or are distinct and scattered like random numbers. */
-bool tokens_may_be_handles(const struct table *t);
+enum tokens_shape {
+    TOKENS_PLAIN, /* they are declared, or nothing in them suggests handles */
+    /* They never repeat, and are as large as clocks and generated ids. */
+    TOKENS_LARGE_IDS,
+    /* They are not integers, or they are the owners' names, ids of the clients'
+     * sessions, or random. */
+    TOKENS_HANDLES,
+};
+
+enum tokens_shape tokens_survey(const struct table *t);
 
 #endif

@@ -225,7 +225,7 @@ losses_explain(struct inquiry *q, const struct losses *all, struct diagnosis *d)
     }
     if (all->doubtful) {
         d->rank = RANK_SYMPTOM;
-        d->anomaly = "stale read or lost write";
+        d->anomaly = LOSSES_DOUBTFUL;
         buf_printf(&d->headline, "%s on %s at %.1f s, ", d->anomaly, d->node,
                    (double)d->time_ns / 1e9);
         return;
@@ -257,13 +257,12 @@ bool
 diagnosis_from_losses(struct inquiry *q, struct diagnosis *d)
 {
     const char *checker = json_get_text(d->checker, "checker");
-    const struct loss_search search = {q->history,
-                                       q->recall,
-                                       q->faults,
-                                       &q->arena,
-                                       d->found == FOUND_STALE_READ ? &d->events
-                                                                    : NULL,
-                                       false};
+    const struct loss_search search = {
+        .history = q->history,
+        .recall = q->recall,
+        .faults = q->faults,
+        .arena = &q->arena,
+        .stale_read = d->found == FOUND_STALE_READ ? &d->events : NULL};
     struct losses all = {0};
     bool lists = strncmp(checker, "list-append", 11) == 0, explained;
 

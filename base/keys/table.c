@@ -92,7 +92,7 @@ const struct key key_table[] = {
     {"tokens", AT_TOP, KEY_WORD, .words = WORDS("fencing", "handles"),
      .help = "What the 'token' of a lock, lease or reservation is. fencing: it "
              "rises with each grant. handles: it only names its grant. By "
-             "default, integers must rise unless they look random."},
+             "default, integers must rise unless they look like handles."},
     {"value_bytes_max", AT_TOP, KEY_WHOLE, .min = 0, .max = 1000000,
      .help = "The longest text that the client can store in the workloads "
              "register and kv. Hunts then write large values. A protocol other "
@@ -423,8 +423,8 @@ const struct key key_table[] = {
      .help = "The end or start of a worker may redeliver the jobs of other "
              "workers, as in a consumer group."},
     {"prefetch", AT_DOWNSTREAM, KEY_FLAG,
-     .help = "Workers fetch jobs ahead without renewing their leases, so a job "
-             "that has waited may run twice without any fault."},
+     .help = "Whether workers fetch jobs ahead without renewing their leases, "
+             "so that a job that has waited may run twice without any fault."},
     {"dead_letters", AT_DOWNSTREAM, KEY_FLAG,
      .help = "Whether the system may give up on a job after a failed call or a "
              "fault. With false, each job without an effect is lost."},

@@ -40,7 +40,7 @@ downstream_promises_of(const json_t *owner)
     ret.steps = (unsigned)keys_whole(map, AT_DOWNSTREAM, "steps");
     ret.from = json_object_get(map, "from");
     ret.rebalances = keys_flag(map, AT_DOWNSTREAM, "rebalances");
-    ret.prefetch = keys_flag(map, AT_DOWNSTREAM, "prefetch");
+    ret.prefetch = downstream_read_habit(map, "prefetch");
     ret.dead_letters = downstream_read_habit(map, "dead_letters");
     ret.exclusive = downstream_read_habit(map, "exclusive");
     ret.every_ns = keys_duration_ns(map, AT_DOWNSTREAM, "every");

@@ -102,8 +102,7 @@ struct downstream_promises {
     unsigned steps;       /* that each job has at least */
     const json_t *from;   /* borrowed, or NULL */
     bool rebalances;      /* the end of a worker disturbs the jobs of others */
-    bool prefetch;        /* a lease may expire before its job begins */
-    enum downstream_habit dead_letters, exclusive;
+    enum downstream_habit dead_letters, exclusive, prefetch;
 };
 
 /* 'owner' is a system's parameters or a history's meta, and may be NULL. */

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
-"""laws.py [HISTORIES]: laws 1, 6 and 7 of tests/mutants/README.md on generated histories.
+"""laws.py [HISTORIES]: laws 1 and 6 to 8 of tests/mutants/README.md on generated histories.
 
 Each seed gives a service with a bug, and variants that differ from it in one respect."""
 import os
@@ -12,14 +12,22 @@ from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from story import API, CHECK, DB, NODES, WORKERS, Story, plan, point
+from story import API, CHECK, DB, NODES, WORKERS, Story, entry, plan, point
 
 FIRST_SEED = 1_000_000 * int(os.environ.get("ORDEAL_SEED", "1"))
 ITEMS, START_S, END_S = 12, 100, 300
-BUGS = ("repeat", "race", "no-lock", "drop", "fail", "done", "upgrade", "tick", "token")
+# Each bug, with a property that its correct twin must reach.
+BUGS = {"repeat": "duplicate_effect", "race": "job_overlap", "no-lock": "job_overlap",
+        "drop": "lost_job", "fail": "lost_job", "done": "lost_job", "upgrade": "upgrade",
+        "tick": "schedule", "token": "fencing_tokens", "lost-lease": "lost_lease",
+        "two-holders": "mutual_exclusion", "oversold": "double_allocation", "leak": "pool_leak"}
+MODELS = {"token": ("lock", "mutex"), "lost-lease": ("lease", "lease"),
+          "two-holders": ("lease", "lease"), "oversold": ("reservations", "reservations"),
+          "leak": ("reservations", "reservations")}
 FAULTS = ("kill", "stop", "pause", "partition", "net-delay", "downstream-error")
 PASSED, UNDECIDED, VIOLATED = VERDICTS = "passed", "undecided", "violated"
 CORRECT, VISIBLE = "law 1: a correct service passes", "law 7: a bug without a fault never passes"
+HELD = "law 8: a correct service without a fault reaches 'held'"
 WORSE = "law 6: the verdict is no better with "
 
 
@@ -32,10 +40,14 @@ class Service:
     every_s: float  # between two items
     queued_s: float
     faults: tuple[tuple[float, str, float, str], ...]
+    stock: int
+    expires: bool  # reservations have a TTL
     starved: bool = False
+    backlog_s: float = 0  # each job waits so much longer than the one before
+    declared: bool = False  # it has no habits, and says so
 
     def add_job(self, story: Story, at: float, job: int, bug: str) -> None:
-        run = at + 0.01 + self.queued_s
+        run = at + 0.01 + self.queued_s + job * self.backlog_s
         story.submit(at, job)
         if bug in ("fail", "upgrade", "done", "drop"):
             story.read(END_S + 1, job, {"done": "done", "drop": None}.get(bug, "failed"))
@@ -52,25 +64,68 @@ class Service:
     def add_grant(self, story: Story, at: float, number: int) -> None:
         token = 1 + number - sum(victim <= number for victim in self.victims)
         for begin, function, result in (at, "acquire", {"token": token}), (at + 0.1, "release", {}):
-            story.request(begin, function, {"lock": 1, "owner": number, "mutation": True}, result,
-                          process=number)
+            story.mutate(begin, function, result, lock=1, owner=number)
+
+    def add_lease(self, story: Story, at: float, number: int, bug: str) -> None:
+        holder = {"lock": number, "owner": 2 * number}
+        story.mutate(at, "acquire", {}, ttl_ms=1000 * self.lease_s, **holder)
+        story.mutate(at + 0.05, "renew", None if bug == "lost-lease" else {}, **holder)
+        story.mutate(at + 0.1, "acquire", {} if bug == "two-holders" else None,
+                     ttl_ms=1000 * self.lease_s, lock=number, owner=2 * number + 1)
+        if bug != "lost-lease":
+            story.mutate(at + 0.15, "release", {}, **holder)
+
+    def reserve(self, story: Story, at: float, resource: int, holder: int, granted: bool) -> None:
+        story.mutate(at, "reserve", {"code": "ok" if granted else "refused"}, resource=resource,
+                     holder=holder, stock=self.stock, ttl_ms=1000 * self.lease_s * self.expires)
+
+    def add_sales(self, story: Story, at: float, resource: int, bug: str) -> None:
+        """One customer more than there are units asks for one."""
+        for holder in range(self.stock + 1):
+            granted = holder < self.stock or bug == "oversold"
+            self.reserve(story, at + holder / 100, resource, holder, granted)
+            if granted:
+                story.mutate(at + 0.1 + holder / 100, "release", {}, resource=resource,
+                             holder=holder)
+
+    def add_audit(self, story: Story) -> None:
+        """It ends at the first resource that lacks a unit."""
+        story.note(END_S, "ready", serves=True)
+        stalls = self.bug == "leak" and bool(self.victims)
+        last = min(self.victims) if stalls else ITEMS - 1
+        for resource in range(last + 1):
+            for unit in range(self.stock):
+                self.reserve(story, END_S + 1 + resource + unit / 100, resource, 100 + unit,
+                             not (stalls and (resource, unit) == (last, self.stock - 1)))
+        story.note(END_S + 40, "audit", stalled=stalls, waited_ns=39 * 10**9)
 
     def story(self) -> Story:
-        story = Story(promise=self.promise, lease=f"{self.lease_s}s", lane="/lane", tick="/tick")
-        if self.bug == "token":
-            story.having(workload="lock", model="mutex").meta.pop("downstream")
+        story = Story(promise=self.promise, lease=f"{self.lease_s}s", lane="/lane", tick="/tick",
+                      **{"prefetch": False} if self.declared else {})
+        workload, model = MODELS.get(self.bug, ("jobs", "jobs"))
+        story.having(workload=workload, model=model,
+                     tokens="fencing" if self.declared else "undeclared")
+        if workload == "jobs":  # It shows that work has resumed after an early fault.
+            story.submit(30, 100).call(30.01 + self.queued_s, 100, lane=1)
         else:
-            story.job(30, 100, lane=1)  # It shows that work has resumed after an early fault.
+            story.meta.pop("downstream")
         for item in range(ITEMS):
-            at = START_S + item * self.every_s
-            if self.bug == "token":
+            at, bug = START_S + item * self.every_s, self.bug * (item in self.victims)
+            if workload == "lock":
                 self.add_grant(story, at, item)
+            elif workload == "lease":
+                self.add_lease(story, at, item, bug)
+            elif workload == "reservations":
+                self.add_sales(story, at, item, bug)
             else:
-                self.add_job(story, at, item + 1, self.bug * (item in self.victims))
+                self.add_job(story, at, item + 1, bug)
+        if workload == "reservations":
+            self.add_audit(story)
         for fault in self.faults:
             story.fault(*fault)
         if self.bug == "upgrade":
             story.fault(START_S + ITEMS * self.every_s, "release-upgrade", 0.5, DB)
+            story.job(200, 101).note(290, "upgrade", complete=True)
         if self.starved:
             story.note(END_S + 39, "host", span_ms=1000 * END_S, starved="load")
         return story.wait(END_S)
@@ -87,7 +142,7 @@ def judge(service: Service) -> str:
 def check_seed(seed: int) -> Iterator[tuple[str, Service, bool]]:
     """Yields a law, a history, and whether it keeps that law. The first item is always correct,
     since a service that never works may be described wrongly."""
-    rng, bug = random.Random(seed), BUGS[seed % len(BUGS)]
+    rng, bug = random.Random(seed), list(BUGS)[seed % len(BUGS)]
 
     def fault(from_s: float, to_s: float) -> tuple[float, str, float, str]:
         return rng.uniform(from_s, to_s), rng.choice(FAULTS), rng.uniform(0.2, 5), rng.choice(NODES)
@@ -97,7 +152,8 @@ def check_seed(seed: int) -> Iterator[tuple[str, Service, bool]]:
     base = Service(bug, tuple(order[:count]), rng.choice(promises), rng.choice((2, 5, 30)),
                    rng.choice((0.3, 1, 4)), rng.choice((0, 0, 1, 7)),
                    tuple(fault(START_S - 20, START_S + 60)
-                         for _ in range(rng.choice((0, 0, 1, 3)))))
+                         for _ in range(rng.choice((0, 0, 1, 3)))),
+                   rng.choice((1, 3)), rng.random() < 0.5, declared=rng.random() < 0.5)
     verdict, correct = judge(base), replace(base, victims=())
     yield CORRECT, correct, judge(correct) == PASSED
     yield VISIBLE, base, verdict != PASSED or bool(base.faults)
@@ -110,6 +166,12 @@ def check_seed(seed: int) -> Iterator[tuple[str, Service, bool]]:
              "a starved host and prompt answers": replace(base, starved=True)}
     if not base.faults:  # Otherwise the job may wait into a fault.
         worse["a longer wait in the queue"] = replace(base, queued_s=base.queued_s + 40)
+        yield HELD, correct, entry(correct.story().analyze(), BUGS[bug]).get("state") == "held"
+        # Without a declaration, a backlog may leave it open whether workers prefetch.
+        behind = replace(base, backlog_s=3)
+        yield VISIBLE, behind, judge(behind) != PASSED
+        if base.declared:
+            worse["a backlog"] = behind
     for change, variant in worse.items():
         yield WORSE + change, variant, VERDICTS.index(judge(variant)) >= VERDICTS.index(verdict)
 

@@ -84,6 +84,37 @@ def repeats() -> None:
     point("a name is shortened plain text", ("\x1b" in text, "ü..." in text), (False, True))
 
 
+def buffers() -> None:
+    def batches(count: int, victims: int, again_s: float = 0.3, **downstream: Any) -> Story:
+        """A worker takes four jobs at once, and the last ones wait for 2.1 s."""
+        story = Story(**downstream)
+        for job in range(4 * count):
+            at, place = 10 * (job // 4), job % 4
+            story.submit(at, job).call(at + 0.01 + 0.7 * place, job)
+            if place == 3 and job // 4 < victims:
+                story.call(at + 2.11 + again_s, job, "n4")
+        return story
+
+    for name, victims, unsaid in ("once", 1, "unknown"), ("in each batch", 8, VALID):
+        point(f"a lease expires in a buffer {name}", [
+            outcome_of(batches(8, victims, **keys).analyze())
+            for keys in ({}, {"prefetch": True}, {"prefetch": False})], [unsaid, VALID, DUPLICATE])
+    point("an undecided repeat names the key",
+          "'prefetch'" in entry(batches(8, 1).analyze(), DUPLICATE)["reason"], True)
+    case("the habit also explains overlaps", batches(8, 8, 0.01), VALID)
+    case("but not the repeat of a job that did not wait", batches(8, 8).call(1, 0), DUPLICATE)
+    late = Story()
+    for job in range(40):
+        late.submit(job, job).call(job + 0.01 + job / 10, job)
+        if job >= 30:
+            late.call(job + 0.5 + job / 10, job, "n4")
+    case("repeats that begin in a growing backlog, and never end", late, "unknown")
+    for name, first_s, expected in ("behind others", 0.01, "unknown"), ("as all do", 3, CROWDED):
+        case(f"two jobs in a lane have waited {name}",
+             Story(lane="/lane").submit(1, 1).call(1 + first_s, 1, lane=1).submit(9, 7)
+             .submit(9, 8).call(12, 7, lane=1).call(12.01, 8, "n4", lane=1), expected)
+
+
 def bystanders() -> None:
     def other(at: float = 30.1, fault: str = "kill") -> Story:
         return twice().fault(at, fault, 1, "n4")
@@ -146,7 +177,8 @@ def overlaps() -> None:
     case("for a concurrent retry", shared().having(**REMEMBERS).submit(1, 7, operation=1), VALID)
     case("but not for a later one", shared().having(**REMEMBERS).submit(9, 7, operation=1), SHARED)
     case("two jobs in a lane", lanes(), CROWDED)
-    queued = Story(lane="/lane").submit(1, 7).submit(1, 8).call(30, 7, lane=1).call(30, 8, lane=1)
+    queued = Story(lane="/lane", prefetch=False).submit(1, 7).submit(1, 8).call(
+        30, 7, lane=1).call(30, 8, lane=1)
     case("that have waited in the queue", queued, CROWDED)
     case("some seconds after starvation",
          queued.read(22, 7, None, 1.5).note(24, "host", span_ms=3000, starved="load"), CROWDED)
@@ -352,7 +384,7 @@ def exports() -> None:
                 [CHECK, exported.name, "--format=json"], stdout=subprocess.PIPE).stdout)), expected)
 
 
-for group in (repeats, bystanders, paths, overlaps, exclusive_workers, dead_letters, queued_jobs,
-              losses, submissions, states, schedules, claims, exports):
+for group in (repeats, buffers, bystanders, paths, overlaps, exclusive_workers, dead_letters,
+              queued_jobs, losses, submissions, states, schedules, claims, exports):
     group()
 plan()

@@ -54,6 +54,13 @@ class Story:
         self.add(at, "invoke", function, args, process=process, node=API)
         return self.add(at + took, "ok", function, result, process=process, node=API)
 
+    def mutate(self, at: float, function: str, result: Json | None, **args: Any) -> "Story":
+        """Without a result, the server answers 409."""
+        self.request(at, function, args | {"mutation": True}, result or {}, len(self.events))
+        if result is None:
+            self.events[-1] |= {"type": "fail", "error": "http_409"}
+        return self
+
     def read(self, at: float, job: int, state: str | None, took: float = 0.005) -> "Story":
         return self.request(at, "state", {"job": job, "mutation": False}, {"value": state},
                             len(self.events), took)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What small histories say about liveness and fencing tokens, and whom they accuse."""
 import os
+import random
 import re
 import sys
 from collections.abc import Iterator
@@ -30,13 +31,13 @@ def add(h: History, number: int, amount: int, *outcomes: str) -> None:
 
 
 def token_state(sequence: list[Any], **meta: str) -> Any:
-    """None in the sequence is a kill."""
+    """None in the sequence is a kill. Three clients take turns."""
     h = History("mutex", **meta)
     for owner, token in enumerate(sequence):
         if token is None:
             h.fault("kill")
             continue
-        h.done("acquire", {"lock": 0, "owner": 1000 - owner}, {"token": token})
+        h.done("acquire", {"lock": 0, "owner": 1000 - owner, "client": owner % 3}, {"token": token})
         h.done("release", {"lock": 0, "owner": 1000 - owner})
     return {item["property"]: item["state"] for item in h.analyze()["properties"]}.get(
         "fencing_tokens")
@@ -49,8 +50,12 @@ def tokens() -> Iterator[Point]:
             ("repeat after a kill", [1, 2, 3, 4, None, 4], "violated"),
             ("fall once without a fault", [*range(20), 7], "violated"),
             ("repeat one time in five", [n - n // 5 for n in range(30)], "violated"),
-            ("never change", [1] * 5, "violated"),
-            ("come from two cached blocks", [1, 21, 2, 22, 3, 23], "violated")):
+            ("repeat four times in five", [n // 5 for n in range(30)], "violated"),
+            ("never change", [1] * 5, "unknown"),
+            ("change only at kills", [1, 1, None, 2, 2, None, 3, 3, None, 4, 4], "unknown"),
+            ("come from two counters", [n // 2 + n % 2 * 20 for n in range(30)], "unknown")):
+        yield f"fencing tokens that {name}", token_state(sequence, tokens="fencing"), (
+            "held" if expected == "held" else "violated")
         for base, spell in (0, int), (0, str), (2**60, int), (2**63 - 3, str):
             shifted = [None if n is None else spell(base + n) for n in sequence]
             yield (f"tokens from {spell(base)!r} that {name}",
@@ -61,6 +66,18 @@ def tokens() -> Iterator[Point]:
             ("undeclared", [1000, 999, 998], "untested"), ("handles", [2, 1, 1], None),
             ("undeclared", ["31", "2f", "17"], None), ("fencing", ["h1"], "unknown")):
         yield f"{declared} tokens {sequence}", token_state(sequence, tokens=declared), state
+    rng = random.Random(1)
+    for name, sequence, state in (
+            ("the ids of three sessions", [412, 415, 413] * 8, "untested"),
+            ("random numbers that may repeat", [rng.randrange(300) for _ in range(40)], "untested"),
+            ("large ids with the prefix of a node",
+             [9 << 56, (9 << 56) + 1, (9 << 56) + 2, None, *range(3 << 56, (3 << 56) + 20)],
+             "untested"),
+            ("an uptime", [n and 10**6 * n for n in [1, 3, 5, 7, None] * 8], "violated"),
+            ("a clock that steps back", [2**60 + n for n in (10, 20, 30, 40, 15, 50)], "unknown"),
+            ("counters that lie far apart", [n // 2 + n % 2 * 10**6 for n in range(30)], "unknown"),
+            ("two skewed clocks", [100 * n + n % 2 * 150 for n in range(40)], "unknown")):
+        yield f"undeclared tokens are {name}", token_state(sequence, tokens="undeclared"), state
     yield "ids of leases in an older history", token_state([2**60 + 5, 2**60]), "untested"
 
 
@@ -206,7 +223,8 @@ def leases() -> Iterator[Point]:
 def lost_leases() -> Iterator[Point]:
     for error, between, expected in (
             ("http_409", "nothing", "broken"), ("http_409", "a kill", "excused"),
-            ("http_409", "its TTL", "met"), ("http_409", "as many renewals as any", "met"),
+            ("http_409", "a downstream fault", "broken"), ("http_409", "its TTL", "met"),
+            ("http_409", "as many renewals as any", "met"),
             ("http_429", "nothing", "met"), ("no_leader", "nothing", "met")):
         h = History("lease")
         for owner in 1, 2:
@@ -214,8 +232,8 @@ def lost_leases() -> Iterator[Point]:
             h.done("acquire", lease | {"ttl_ms": 4000})
             if owner == 1 or "renewals" in between:
                 h.done("renew", lease)
-        if between == "a kill":
-            h.fault("kill")
+        if between in ("a kill", "a downstream fault"):
+            h.fault("kill" if between == "a kill" else "downstream-error")
         h.ms += 4000 * (between == "its TTL")
         h.record("fail", fields={}, error=error, **h.invoke("renew", lease))
         yield (f"a renewal gets {error} after {between}",
@@ -236,6 +254,37 @@ def failovers() -> Iterator[Point]:
             h.record("ok", fields={"value": 1}, **h.invoke("read", {"key": 0}, "n2"))
         yield (f"n2 keeps missing a write after {successor} took over",
                "linearizable: cas-register, lost write" in signatures(h), lost)
+
+
+def overwritten_losses() -> Iterator[Point]:
+    """Key 0 has its old value after a fault, and is overwritten at once."""
+    def read(h: History, key: int, value: int) -> None:
+        h.done("read", {"key": key}, {"value": value})
+
+    for name, fault, lag_ms, returns, suspect in (
+            ("a kill", "kill", 0, False, True), ("a pause", "pause", 0, False, False),
+            ("a kill, and comes back", "kill", 0, True, False),
+            ("a kill, beside a short-lived cache", "kill", 100, False, True),
+            ("a kill, beside a long-lived cache", "kill", 2000, False, False)):
+        h = History("cas-register", workload="register")
+        for key, value in (1, 11), (1, 12):
+            h.done("write", {"key": key, "value": value})
+        h.ms += lag_ms
+        read(h, 1, 11 if lag_ms else 12)
+        for value in 1, 2:
+            h.done("write", {"key": 0, "value": value})
+        h.fault(fault)
+        h.ms += 1000
+        h.done("write", {"key": 1, "value": 13})
+        read(h, 1, 13)
+        read(h, 0, 1)
+        if returns:
+            read(h, 0, 2)
+        h.done("write", {"key": 0, "value": 3})
+        read(h, 0, 3)
+        yield (f"a write is missed after {name}", sorted(signatures(h)),
+               ["linearizable: register, stale read"]
+               + ["linearizable: register, stale read or lost write"] * suspect)
 
 
 def real_numbers() -> Iterator[Point]:
@@ -262,7 +311,7 @@ def hidden_duplicates() -> Iterator[Point]:
 def main() -> None:
     points = [*tokens(), *liveness(), *hints(), *accusations(), *redeliveries(), *leases(),
               *real_numbers(), *hidden_duplicates(), *stock(), *fitting_retries(), *lost_leases(),
-              *failovers()]
+              *failovers(), *overwritten_losses()]
     for number, (name, result, expected) in enumerate(points, 1):
         print(f"{'ok' if result == expected else 'not ok'} {number} - {name}")
         if result != expected:

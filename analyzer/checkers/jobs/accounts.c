@@ -7,9 +7,6 @@
 #include "analyzer/checkers/jobs/rules.h"
 #include "base/text/quote.h"
 
-/* A result names the events of so many excused jobs. */
-#define ACCOUNTS_LISTED_MAX 100
-
 void
 accounts_init(struct accounts *a, struct checker_run *run)
 {
@@ -35,9 +32,15 @@ accounts_set(struct accounts *a, uint32_t job, enum fate fate)
 void
 accounts_excuse(struct accounts *a, uint32_t job, struct cause cause)
 {
+    if (cause.unproven)
+        checker_unknown(a->run,
+                        "a lease may have expired in a worker's buffer: set "
+                        "'%s' in 'downstream' to true if it may, or else to "
+                        "false (the job was submitted at %.3f s)",
+                        cause.name, causes_time(a->run->table, cause.event));
     counts_add(&a->by_cause, cause.name, 1);
     if (job != TABLE_NONE && a->fates[job] < FATE_EXCUSED &&
-        json_array_size(a->excuses) < ACCOUNTS_LISTED_MAX)
+        json_array_size(a->excuses) < EXCUSES_LISTED_MAX)
         json_array_append_new(
             a->excuses,
             json_pack("{s:s, s:s, s:I}", "job",

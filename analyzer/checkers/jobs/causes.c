@@ -155,7 +155,7 @@ causes_add_fault(struct causes *c, const struct fault_record *f)
     const struct table *t = c->table;
     uint32_t end = MIN(f->recovered.event, t->event_count - 1);
     struct period p = {.from_s = causes_time(t, f->begun.event),
-                       .cause = {f->name, f->begun.event}};
+                       .cause = {.name = f->name, .event = f->begun.event}};
 
     if (f->traits & (FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM))
         return;
@@ -193,9 +193,10 @@ causes_add_link(struct causes *c, const struct remark *down, uint32_t first)
         return;
     c->linked = MAX(c->linked, event);
     c->last_s = MAX(c->last_s, causes_time(t, event));
-    causes_add_shared(c, (struct period){(double)down->time_ns / 1e9 - NOTICE_S,
-                                         causes_time(t, event),
-                                         {"broken link", down->event}});
+    causes_add_shared(
+        c, (struct period){(double)down->time_ns / 1e9 - NOTICE_S,
+                           causes_time(t, event),
+                           {.name = "broken link", .event = down->event}});
 }
 
 static void
@@ -206,9 +207,10 @@ causes_add_starvation(struct causes *c, const struct remark *r)
 
     if (!host_answered_within(c->table, r->time_ns, span_s,
                               causes_shortest_lease_s(c)))
-        periods_add(
-            &c->stalls,
-            (struct period){to_s - span_s, to_s, {"starved host", r->event}});
+        periods_add(&c->stalls, (struct period){to_s - span_s,
+                                                to_s,
+                                                {.name = "starved host",
+                                                 .event = r->event}});
 }
 
 static void
@@ -238,15 +240,17 @@ causes_add_notes(struct causes *c)
         if (remark_is_note(r, "host") && fields_get(f, "starved") != NULL)
             causes_add_starvation(c, r);
         if (promotes)
-            causes_add_shared(c, (struct period){at_s - NOTICE_S,
-                                                 causes_resumed(t, r->event),
-                                                 {"failover", r->event}});
+            causes_add_shared(
+                c, (struct period){at_s - NOTICE_S,
+                                   causes_resumed(t, r->event),
+                                   {.name = "failover", .event = r->event}});
         else if (remark_is_note(r, "exit"))
-            causes_add_outage(c, r->node,
-                              (struct period){at_s - MOMENT_S - late_s,
-                                              causes_resumed(t, r->event),
-                                              {"exit", r->event}},
-                              at_s);
+            causes_add_outage(
+                c, r->node,
+                (struct period){at_s - MOMENT_S - late_s,
+                                causes_resumed(t, r->event),
+                                {.name = "exit", .event = r->event}},
+                at_s);
         else
             continue;
         c->last_s = MAX(c->last_s, at_s);
@@ -265,7 +269,7 @@ causes_add_slow_responses(struct causes *c)
         struct period p = {
             causes_time(t, a->invoke[i]),
             causes_time(t, MIN(a->complete[i], t->event_count - 1)),
-            {"slow response", a->invoke[i]}};
+            {.name = "slow response", .event = a->invoke[i]}};
 
         if (p.to_s - p.from_s >= c->lease_s / 2)
             periods_add(&c->stalls, p);
@@ -278,7 +282,8 @@ causes_period_of_call(const struct table *t, const struct job_call *call)
     return (struct period){
         causes_time(t, call->begin),
         causes_time(t, MIN(call->end, t->event_count - 1)),
-        {job_call_failed(call) ? "failed call" : "slow call", call->begin}};
+        {.name = job_call_failed(call) ? "failed call" : "slow call",
+         .event = call->begin}};
 }
 
 /* The lists of faults and delays must be finished. */
@@ -330,9 +335,13 @@ causes_init(struct causes *c, const struct table *t)
     *c = (struct causes){.table = t,
                          .lease_s = (double)j->promises.lease_ns / 1e9,
                          .rebalances = j->promises.rebalances,
-                         .prefetch = j->promises.prefetch,
+                         .buffered_s = INFINITY,
                          .last_s = -INFINITY,
                          .shortest_wait_s = INFINITY};
+    if (j->promises.prefetch == DOWNSTREAM_DECLARED) {
+        c->prefetch = true;
+        c->buffered_s = causes_least_buffered_s(c);
+    }
     c->nodes = xcalloc(t->name_count, sizeof(*c->nodes));
     causes_find_workers(c);
     for (uint32_t i = 0; i < t->faults.count; i++)
@@ -353,6 +362,8 @@ causes_init(struct causes *c, const struct table *t)
     for (uint32_t i = 0; i < j->call_count; i++)
         if (job_call_is_slow(&j->calls[i]) || job_call_failed(&j->calls[i]))
             causes_add_failure(c, &j->calls[i]);
+    if (j->promises.prefetch == DOWNSTREAM_UNSAID)
+        causes_infer_prefetch(c);
 }
 
 void
@@ -436,13 +447,19 @@ static struct cause
 causes_of_overrun(const struct causes *c, const struct job_call *call,
                   double worked_s)
 {
+    const struct table *t = c->table;
     uint32_t submitted = causes_job(c, call)->submitted;
+    double begun_s = causes_time(t, call->begin), least_s = c->buffered_s;
 
-    if (worked_s - causes_time(c->table, call->begin) >= c->lease_s)
-        return (struct cause){"job longer than its lease", call->begin};
-    if (c->prefetch && submitted < call->begin &&
-        worked_s - causes_time(c->table, submitted) >= c->lease_s / 2)
-        return (struct cause){"prefetch", submitted};
+    if (worked_s - begun_s >= c->lease_s)
+        return (struct cause){.name = "job longer than its lease",
+                              .event = call->begin};
+    /* A call that is long by itself must fit into the whole lease. */
+    if (causes_period_of_call(t, call).to_s - begun_s >= c->lease_s / 2)
+        least_s = fmax(least_s, c->lease_s);
+    if (submitted < call->begin &&
+        worked_s - causes_time(t, submitted) >= least_s)
+        return (struct cause){"prefetch", submitted, !c->prefetch};
     return NO_CAUSE;
 }
 
@@ -503,7 +520,9 @@ causes_find_habit(const struct causes *c, const struct job_call *call,
     struct causes coupled = *c, buffered = *c;
     double worked_s = causes_time(c->table, MIN(call->end, event));
 
-    coupled.rebalances = buffered.prefetch = true;
+    coupled.rebalances = true;
+    if (c->table->jobs->promises.prefetch != DOWNSTREAM_DENIED)
+        buffered.buffered_s = causes_least_buffered_s(c);
     if (causes_of_repeat(c, call, call, event).name == NULL &&
         causes_of_repeat(&coupled, call, call, event).name != NULL)
         return "rebalances";

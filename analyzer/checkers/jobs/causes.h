@@ -28,6 +28,7 @@
 struct cause {
     const char *name; /* of a fault, or "failed call"; NULL: no cause */
     uint32_t event;
+    bool unproven; /* it is a habit that is neither declared nor shown */
 };
 
 struct periods {
@@ -44,9 +45,11 @@ struct node_causes {
 struct causes {
     const struct table *table;
     double lease_s;
-    bool rebalances, prefetch;
-    double last_s;   /* when the last cause ended; -INFINITY: there is none */
-    uint32_t linked; /* the event since which all nodes reach the service */
+    bool rebalances;
+    bool prefetch;     /* it is declared or shown */
+    double buffered_s; /* a lease may expire in a buffer after such a wait */
+    double last_s;     /* when the last cause ended; -INFINITY: there is none */
+    uint32_t linked;   /* the event since which all nodes reach the service */
     struct periods faults, rollbacks, delays, failures;
     struct periods stalls;       /* the delays that Ordeal has only observed */
     struct periods shared;       /* the faults without the workers' outages */
@@ -61,6 +64,18 @@ void causes_init(struct causes *c, const struct table *t);
 /* Measures the waits of jobs, which only causes_overdue() needs. */
 void causes_add_waits(struct causes *c);
 void causes_release(struct causes *c);
+
+/* Sets 'buffered_s' and 'prefetch' for a system that does not declare them,
+ * once all other causes are known (prefetch.c). */
+void causes_infer_prefetch(struct causes *c);
+
+/* Half of a declared lease may be the time that it takes to notice an expiry.
+ */
+static inline double
+causes_least_buffered_s(const struct causes *c)
+{
+    return c->lease_s / 2;
+}
 
 static inline double
 causes_time(const struct table *t, uint32_t event)

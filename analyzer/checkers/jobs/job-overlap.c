@@ -79,9 +79,9 @@ overlaps_check_same_key(struct overlaps *o, const struct job_call *c,
     const struct job_record *job = &o->jobs->items[c->job];
 
     if (job->submitted < c->begin && MIN(c->end, other->end) < job->accepted) {
-        accounts_excuse(
-            &o->accounts, c->job,
-            (struct cause){"call within the request", job->submitted});
+        accounts_excuse(&o->accounts, c->job,
+                        (struct cause){.name = "call within the request",
+                                       .event = job->submitted});
         o->run->opportunities->of[o->run->property].excused_remedy =
             "set 'exclusive' in 'downstream'";
         return;
@@ -189,7 +189,8 @@ overlaps_check_lane(struct overlaps *o, uint32_t call)
 {
     const struct job_call *c = &o->jobs->calls[call], *other = c;
     uint32_t limit = o->jobs->promises.concurrency, inside = 0, holders = 0;
-    struct cause excuse = {0};
+    uint32_t doubtful = 0;
+    struct cause excuse = {0}, doubt = {0};
 
     accounts_set(&o->accounts, c->job, FATE_MET);
     open_calls_add(&o->lanes, o->jobs, c->lane, call);
@@ -205,13 +206,18 @@ overlaps_check_lane(struct overlaps *o, uint32_t call)
         inside++;
         holders += cause.name == NULL;
         other = cause.name == NULL ? one : other;
-        excuse = cause_or(cause, excuse);
+        doubtful += cause.unproven;
+        if (cause.unproven)
+            doubt = cause;
+        else
+            excuse = cause_or(cause, excuse);
     }
     overlaps_count_lane(o, call, holders == limit);
     if (holders > limit)
         overlaps_report_lane(o, call, inside, other);
     else if (inside > limit)
-        accounts_excuse(&o->accounts, c->job, excuse);
+        accounts_excuse(&o->accounts, c->job,
+                        holders + doubtful > limit ? doubt : excuse);
 }
 
 static uint32_t *

@@ -88,6 +88,7 @@ paths_check(struct checker_run *run, const struct causes *causes)
         const struct job_call *c = &j->calls[i], *first;
         const struct job_record *job =
             c->job == TABLE_NONE ? NULL : &j->items[c->job];
+        struct cause cause;
         uint32_t *twin;
         uint64_t shape;
 
@@ -98,8 +99,8 @@ paths_check(struct checker_run *run, const struct causes *causes)
         twin = map_put(&seen, (struct id128){shape, c->job});
         if (*twin != MAP_NONE) {
             first = &j->calls[*twin];
-            if (once ||
-                causes_of_repeat(causes, first, first, c->begin).name == NULL)
+            cause = causes_of_repeat(causes, first, first, c->begin);
+            if (once || cause.name == NULL || cause.unproven)
                 paths_report(run, first, c,
                              job->steps > usual && (job_call_failed(first) ||
                                                     job_call_is_slow(first)));

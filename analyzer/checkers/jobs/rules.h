@@ -43,7 +43,7 @@ struct accounts {
 void accounts_init(struct accounts *a, struct checker_run *run);
 void accounts_release(struct accounts *a);
 
-/* 'job' may be TABLE_NONE. */
+/* 'job' may be TABLE_NONE. An unproven cause leaves the checker undecided. */
 void accounts_set(struct accounts *a, uint32_t job, enum fate fate);
 void accounts_excuse(struct accounts *a, uint32_t job, struct cause cause);
 

@@ -20,8 +20,9 @@ struct lease {
     uint32_t renewals;
     uint32_t
         refused; /* the first such operation since 'proof', or TABLE_NONE */
+    /* An indeterminate request, which may end a session; or TABLE_NONE. */
+    uint32_t doubt;
     bool released;
-    bool doubtful; /* a request was indeterminate, which may end a session */
 };
 
 struct leases {
@@ -46,8 +47,8 @@ leases_follow(struct leases *all, struct lease *l, uint32_t op)
 
     l->released =
         o->function[op] == FUNCTION_RELEASE && o->outcome[op] != OUTCOME_FAIL;
-    l->doubtful |=
-        o->outcome[op] == OUTCOME_UNKNOWN && l->refused == TABLE_NONE;
+    if (o->outcome[op] == OUTCOME_UNKNOWN && l->refused == TABLE_NONE)
+        l->doubt = op;
     if (o->outcome[op] == OUTCOME_FAIL &&
         errors_is_refusal(t, o->attempt_last[op]))
         l->refused = MIN(l->refused, op);
@@ -59,7 +60,7 @@ leases_follow(struct leases *all, struct lease *l, uint32_t op)
     if (l->refused != TABLE_NONE)
         all->transient[lease_error(t, l->refused)] = true;
     l->refused = TABLE_NONE;
-    l->doubtful = false;
+    l->doubt = TABLE_NONE;
     l->proof = op;
     l->renewals += !l->released;
     all->renewals_max = MAX(all->renewals_max, l->renewals);
@@ -87,7 +88,8 @@ leases_collect(struct leases *all)
                     MIN(MAX(operation_amount(t, op), 0), INT32_MAX) * NS_PER_MS,
                 .grant = op,
                 .proof = op,
-                .refused = TABLE_NONE};
+                .refused = TABLE_NONE,
+                .doubt = TABLE_NONE};
             *grant = op;
         } else if (o->function[op] != FUNCTION_ACQUIRE && l->ttl_ns > 0 &&
                    !l->released) {
@@ -126,9 +128,10 @@ lease_is_denied(const struct leases *all, const struct lease *l)
                l->ttl_ns / 2;
 }
 
-/* A deposed primary can grant and renew for a while after its fault. */
-static bool
-lease_met_fault(const struct table *t, const struct lease *l)
+/* Returns the event that may have ended the lease, or TABLE_NONE. A deposed
+ * primary can grant and renew for a while after its fault. */
+static uint32_t
+lease_find_excuse(const struct table *t, const struct lease *l)
 {
     int64_t from_ns =
         table_time(t, t->operations.invoke[l->proof]) - RISK_RECENT_NS;
@@ -136,12 +139,12 @@ lease_met_fault(const struct table *t, const struct lease *l)
     for (uint32_t i = 0; i < t->faults.count; i++) {
         const struct fault_record *f = &t->faults.items[i];
 
-        if ((f->traits & FAULT_DOES_NOTHING) == 0 &&
+        if ((f->traits & (FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM)) == 0 &&
             f->begun.event < lease_refusal_event(t, l) &&
             f->healed.time_ns > from_ns)
-            return true;
+            return f->begun.event;
     }
-    return false;
+    return l->doubt == TABLE_NONE ? TABLE_NONE : t->operations.invoke[l->doubt];
 }
 
 static void
@@ -179,22 +182,31 @@ lost_lease_check(struct checker_run *run)
                          .of = of,
                          .transient = errors,
                          .of_former = errors + t->name_count};
+    json_auto_t *excuses = json_array();
 
     leases_collect(&all);
     for (const struct lease *l = of; l < of + t->id_count; l++) {
+        uint32_t event;
+
         if (l->ttl_ns == 0)
             continue;
         if (!lease_is_denied(&all, l)) {
             n->met++;
             if (l->renewals > 0)
                 opportunities_add_under(run->opportunities, run->property, 0);
-        } else if (l->doubtful || lease_met_fault(t, l)) {
-            n->excused++;
+        } else if ((event = lease_find_excuse(t, l)) != TABLE_NONE) {
+            if (n->excused++ < EXCUSES_LISTED_MAX)
+                json_array_append_new(
+                    excuses, json_pack("{s:s, s:I}", "lease",
+                                       describe_operation(t, l->grant).s,
+                                       "event", (json_int_t)event));
         } else {
             n->broken++;
             lease_report(run, l);
         }
     }
+    if (n->excused > 0)
+        run->finding.entry.details = json_pack("{s:O}", "excuses", excuses);
 }
 
 static bool

@@ -103,7 +103,7 @@ grants_check_token(struct checker_run *run, const struct reservations *r,
     bool confirms = b->op != b->of->reserve;
 
     if (a == NULL || b->of->token <= TOKEN_OPAQUE || a->of == b->of ||
-        a->of->token < b->of->token ||
+        token_rises(a->of->token, b->of->token) ||
         (a->of->holder == b->of->holder && a->of->token == b->of->token) ||
         (confirms && b->of->reused) || operation_stock(t, b->of->reserve) > 1 ||
         (confirms && a->of->granted < b->of->granted))

@@ -381,7 +381,8 @@ reservations_build(struct reservations *r, const struct table *t,
         .all = xcalloc(o->count + 1ul, sizeof(*r->all)),
         .sorted = xcalloc(o->count + 1ul, sizeof(*r->sorted)),
         .tenures = xcalloc(o->count + 1ul, sizeof(*r->tenures)),
-        .handles = tokens_are(t, "handles") || tokens_may_be_handles(t),
+        .handles =
+            tokens_are(t, "handles") || tokens_survey(t) == TOKENS_HANDLES,
         .clocks_moved = clock == NULL ? TABLE_NONE : clock->begun.event};
     for (uint32_t op = 0; op < o->count; op++)
         if (o->function[op] == FUNCTION_RESERVE)

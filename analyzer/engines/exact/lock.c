@@ -23,6 +23,7 @@
 
 #include "analyzer/calls/functions.h"
 #include "analyzer/engines/exact/toggle.h"
+#include "analyzer/formats/token.h"
 
 struct lock_hold {
     uint32_t acquire, release; /* release: EXACT_NONE: never */
@@ -184,17 +185,23 @@ lock_decide_zones(struct lock *l)
 
 /* ---- tokens ---- */
 
+static __int128
+lock_token(const struct lock *l, uint32_t hold)
+{
+    return token_of_value(l->c->values, l->c->result[l->holds[hold].acquire]);
+}
+
 static int
 lock_compare(const void *a, const void *b, void *arg)
 {
     const struct lock *l = arg;
     uint64_t x, y;
-    int64_t tx = 0, ty = 0;
+    __int128 tx, ty;
 
     memcpy(&x, a, sizeof(x));
     memcpy(&y, b, sizeof(y));
-    (void)value_to_int(l->c, l->c->result[l->holds[x].acquire], &tx);
-    (void)value_to_int(l->c, l->c->result[l->holds[y].acquire], &ty);
+    tx = lock_token(l, (uint32_t)x);
+    ty = lock_token(l, (uint32_t)y);
     return tx != ty ? (tx < ty ? -1 : 1) : (x > y) - (x < y);
 }
 
@@ -202,12 +209,11 @@ static bool
 lock_tokens(struct lock *l)
 {
     const struct calls *c = l->c;
-    int64_t token;
 
     for (uint32_t i = 0; i < l->count; i++) {
         const struct lock_hold *h = &l->holds[i];
         uint32_t told = c->result[h->acquire];
-        if (!value_to_int(c, told, &token)) {
+        if (lock_token(l, i) == TOKEN_OPAQUE) {
             exact_unknown(l->d, "'%s' answered without a token",
                           exact_call(c, h->acquire).text);
             return false;
@@ -238,7 +244,7 @@ lock_decide_tokens(struct lock *l)
         const struct lock_hold *h = &l->holds[hold];
         if (i > 0) {
             uint32_t before = (uint32_t)l->line[i - 1];
-            if (c->result[h->acquire] == c->result[l->holds[before].acquire]) {
+            if (!token_rises(lock_token(l, before), lock_token(l, hold))) {
                 lock_conflict(l, before, hold, "one token was given out twice");
                 return;
             }
