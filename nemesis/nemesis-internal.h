@@ -166,11 +166,12 @@ struct nemesis {
     bool restarting_machine; /* the last restart includes the boot of a VM */
     node_set restarting;
     int64_t restarting_since_ns;
-    bool has_stepped;      /* a node has changed its release */
-    int64_t recovering_ns; /* since when the plan waits for service, or 0 */
-    int64_t served_for_ns; /* the due time of a fault that need not wait */
-    node_set returned;     /* from the latest outage */
-    node_set suspect;      /* durable state broken, not proven whole */
+    int64_t restarting_due_ns; /* when the fault of that restart was due */
+    bool has_stepped;          /* a node has changed its release */
+    int64_t recovering_ns;     /* since when the plan waits for service, or 0 */
+    int64_t served_for_ns;     /* the due time of a fault that need not wait */
+    node_set returned;         /* from the latest outage */
+    node_set suspect;          /* durable state broken, not proven whole */
     uint64_t floor[NODE_COUNT_MAX]; /* of a suspect: proven at this commit */
     node_set healed;                /* suspects whose fault is healed */
     /* By hand: entries and undo records of all, by id - 1. */

@@ -3,6 +3,8 @@
  * Measures restarts, and spaces faults by them. With 'await_restarts', the rest
  * of the plan and the end of the window move back while a slow restart lasts,
  * just far enough that the node serves for a moment before the next fault.
+ * A control that began after that restart was due, such as a silence, gets its
+ * whole duration afterwards.
  *
  * After a step of an upgrade, each further fault also waits until the clients
  * are served again, as an operator would. Otherwise the next step would replace
@@ -60,6 +62,7 @@ nemesis_pace_measure(struct nemesis *n, const struct nemesis_active *a)
     n->restarting_since_ns = a->heal_ns;
     n->has_stepped |= fault_has(a->entry->ops->name, FAULT_CHANGES_BUILD) &&
                       fault_has(a->entry->ops->name, FAULT_STOPS);
+    n->restarting_due_ns = a->start_ns;
 }
 
 /* Whether the heal is overdue because the operator is restarting nodes. */
@@ -86,6 +89,7 @@ pace_follow_faults(struct nemesis *n)
         if (pace_is_restart(a) || pace_awaits_operator(n, a) ||
             (pace_reboots_machine(a) && !a->injected)) {
             n->restarting_since_ns = a->heal_ns ?: a->start_ns;
+            n->restarting_due_ns = a->start_ns;
             n->restarting_machine = pace_reboots_machine(a);
             healing = true;
         } else if (a->entry->ops->takes_nodes_down) {
@@ -107,7 +111,7 @@ pace_follow_operator(struct nemesis *n)
         if (!n->active[i]->gone)
             return;
     if (n->restarting == 0)
-        n->restarting_since_ns = nemesis_now_ns(n);
+        n->restarting_since_ns = n->restarting_due_ns = nemesis_now_ns(n);
     n->restarting |= fenced;
 }
 
@@ -156,6 +160,13 @@ pace_next_fault_ns(const struct nemesis *n, int64_t now_ns)
     return next_ns;
 }
 
+static bool
+pace_holds_control(const struct nemesis *n, const struct nemesis_active *a)
+{
+    return a->entry->ops->control && a->injected && !a->ending && !a->busy &&
+           a->due_ns != INT64_MAX && a->start_ns > n->restarting_due_ns;
+}
+
 static void
 pace_postpone(struct nemesis *n)
 {
@@ -163,6 +174,15 @@ pace_postpone(struct nemesis *n)
     int64_t delay_ns =
         MAX(now_ns + PACE_SERVE_NS - pace_next_fault_ns(n, now_ns), 0);
 
+    for (unsigned i = 0; i < n->active_count; i++)
+        if (pace_holds_control(n, n->active[i]))
+            delay_ns = MAX(delay_ns, now_ns - n->active[i]->start_ns);
+    for (unsigned i = 0; i < n->active_count; i++) {
+        if (!pace_holds_control(n, n->active[i]))
+            continue;
+        n->active[i]->start_ns += delay_ns;
+        n->active[i]->due_ns += delay_ns;
+    }
     for (unsigned i = 0; i < n->pending_count; i++)
         if (n->pending[i].entry->on == NULL)
             n->pending[i].due_ns += delay_ns;

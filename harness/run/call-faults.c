@@ -20,11 +20,9 @@
 /* A redelivery needs this long after the lease, or a share of the lease. */
 #define CALL_REDELIVERY_NS (3 * NS_PER_S)
 #define CALL_REDELIVERY_SHARE 4
-/* The clients fall silent so late that a slow restart of the phase before has
- * been noticed, and postpones the silence. It ends as long after its fault has
- * begun, because a single job would wake the workers for a fault that is late.
- */
-#define CALL_SILENCE_DELAY_NS (3 * NS_PER_S)
+/* A silence reaches so far into its fault, which may be late: a single job
+ * would wake the workers. */
+#define CALL_SILENCE_OVERLAP_NS (3 * NS_PER_S)
 
 struct call_choice {
     const struct system *system;
@@ -205,12 +203,12 @@ call_phase(const struct call_fault *f)
     json_t *faults = json_pack("[O]", f->entry);
 
     if (f->idle_ns > 0)
-        json_array_insert_new(faults, 0,
-                              json_pack("{s:s, s:s, s:o, s:o, s:b}", "fault",
-                                        "load", "rate", "none", "at",
-                                        quantity_of_ns(CALL_SILENCE_DELAY_NS),
-                                        "duration", quantity_of_ns(f->idle_ns),
-                                        "optional", true));
+        json_array_insert_new(
+            faults, 0,
+            json_pack("{s:s, s:s, s:s, s:o, s:b}", "fault", "load", "rate",
+                      "none", "at", "0s", "duration",
+                      quantity_of_ns(f->idle_ns + CALL_SILENCE_OVERLAP_NS),
+                      "optional", true));
     return json_pack("{s:o, s:o}", "length", quantity_of_ns(f->period_ns),
                      "faults", faults);
 }

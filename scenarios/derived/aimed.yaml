@@ -32,7 +32,7 @@ calls:
   - {kind: downstream-error, period: 2s, short: 1s, entry: {fault: downstream-error, status: 503, at: 0s, duration: 1500ms}}
   # Clients give up reconnecting after a while, whatever the lease. The load
   # stops before it: other faults meet busy workers, and none in a blocking read.
-  - {kind: kill, period: 25s, outlasts_lease: true, each_store: true, entry: {fault: kill, at: 12s, duration: 10s}}
+  - {kind: kill, period: 24s, outlasts_lease: true, each_store: true, entry: {fault: kill, at: 10s, duration: 10s}}
   - {kind: isolate, period: 4s, outlasts_lease: true, entry: {fault: partition, target: event, duration: 2s, on: {call: effect}}}
   - {kind: downstream-error, period: 2s, short: 1s, entry: {fault: downstream-error, status: 429, at: 0s, duration: 1500ms}}
   # Few calls wait, so that a worker is free to take their jobs.

@@ -38,7 +38,7 @@ def test_the_silence_before_an_outage_reaches_into_it(w: World) -> None:
                       planned(w, ""))
     assert found
     silent_s, length_s, killed_s = map(float, found.groups())
-    assert (killed_s - silent_s, silent_s + length_s - killed_s) == (9, 3)
+    assert (killed_s - silent_s, silent_s + length_s - killed_s) == (10, 3)
 
 
 def test_the_users_window_and_classes_hold(w: World) -> None:

@@ -472,9 +472,52 @@ test_the_plan_waits_for_a_machine_to_boot(void)
     CHECK(!postpones("kill", true, 96));
 }
 
+/* A kill was due at 2 s and is still healing at 9 s. Returns when a silence of
+ * 10 s ends. */
+static int64_t
+silence_end_s(int64_t start_s)
+{
+    struct plan_entry entries[] = {{.ops = fault_find("kill")},
+                                   {.ops = fault_find_entry("load")},
+                                   {.at_ns = (start_s + 12) * NS_PER_S}};
+    const struct plan plan = {.entries = entries, .entry_count = 3};
+    struct nemesis_active killed = {.entry = &entries[0],
+                                    .injected = true,
+                                    .start_ns = 2 * NS_PER_S,
+                                    .heal_ns = 2 * NS_PER_S};
+    struct nemesis_active silence = {.entry = &entries[1],
+                                     .injected = true,
+                                     .start_ns = start_s * NS_PER_S,
+                                     .due_ns = (start_s + 10) * NS_PER_S};
+    CLEANUP_FREE struct nemesis *n = xcalloc(1, sizeof(*n));
+    struct fake *fake = fake_new(3);
+
+    fake->clock.now_ns = 9 * NS_PER_S;
+    n->world = fake->world;
+    n->options = (struct nemesis_options){
+        .world = &n->world, .plan = &plan, .await_restarts_ns = 30 * NS_PER_S};
+    n->parallel = true;
+    n->next = 2;
+    n->active[n->active_count++] = &killed;
+    n->active[n->active_count++] = &silence;
+    nemesis_pace(n);
+    fake_free(fake);
+    CHECK(silence.due_ns - n->summary.postponed_ns ==
+          (start_s + 10) * NS_PER_S);
+    return silence.due_ns / NS_PER_S;
+}
+
+static void
+test_an_earlier_restart_does_not_use_up_a_silence(void)
+{
+    CHECK(silence_end_s(3) == 19);
+    CHECK(silence_end_s(1) == 11);
+}
+
 int
 main(void)
 {
+    RUN(test_an_earlier_restart_does_not_use_up_a_silence);
     RUN(test_the_plan_waits_for_a_machine_to_boot);
     RUN(test_a_reset_waits_as_long_as_the_provider_allows);
     RUN(test_capability_is_asked);
