@@ -34,11 +34,15 @@ part_owns(const struct part *part, size_t place)
            place % (size_t)part->count + 1 == (size_t)part->index;
 }
 
+/* Stored parts have this text in the digest of their plan. It is not the
+ * version of Ordeal, so a later release continues and merges them. */
+#define PART_PLAN_FORMAT "0.1.0"
+
 void
 part_begin(struct part *part, json_t *plan, const char *system, int64_t wall_ns)
 {
     json_auto_t *all =
-        json_pack("[s, i, o]", PACKAGE_VERSION, part->count, plan);
+        json_pack("[s, i, o]", PART_PLAN_FORMAT, part->count, plan);
     CLEANUP_FREE char *place = system == NULL ? NULL : realpath(system, NULL);
 
     if (place == NULL)
