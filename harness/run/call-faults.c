@@ -20,9 +20,6 @@
 /* A redelivery needs this long after the lease, or a share of the lease. */
 #define CALL_REDELIVERY_NS (3 * NS_PER_S)
 #define CALL_REDELIVERY_SHARE 4
-/* A silence reaches so far into its fault, which may be late: a single job
- * would wake the workers. */
-#define CALL_SILENCE_OVERLAP_NS (3 * NS_PER_S)
 
 struct call_choice {
     const struct system *system;

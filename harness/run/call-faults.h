@@ -20,6 +20,9 @@
 #define CALL_FAULTS_MAX 16
 /* Enough for two faults that outlast a lease of 30 s. */
 #define CALL_FAULTS_USUAL_NS (120 * NS_PER_S)
+/* A silence reaches so far into its fault, which may be late: a single job
+ * would wake the workers. */
+#define CALL_SILENCE_OVERLAP_NS (3 * NS_PER_S)
 
 struct call_fault {
     char *kind; /* of hunt.yaml */

@@ -105,11 +105,12 @@ calls_plan_single_fault(struct directed_plan *p,
                       calm_ms +
                           (f->period_ns + PLAN_HEAL_RESERVE_NS) / NS_PER_MS);
     if (f->idle_ns > 0)
-        kinds_add_fault(k, p->scenario, "silence",
-                        json_pack("{s:o, s:o}", "at", sketch_duration(calm_ms),
-                                  "duration",
-                                  sketch_duration(f->idle_ns / NS_PER_MS)),
-                        p->rng);
+        kinds_add_fault(
+            k, p->scenario, "silence",
+            json_pack("{s:o, s:o}", "at", sketch_duration(calm_ms), "duration",
+                      sketch_duration((f->idle_ns + CALL_SILENCE_OVERLAP_NS) /
+                                      NS_PER_MS)),
+            p->rng);
     return kinds_add_fault(k, p->scenario, f->kind, calls_delay(f, calm_ms),
                            p->rng);
 }
