@@ -540,6 +540,7 @@ logs_main(void *arg)
                            logs_pause_ns(n->all) *
                                (answered ? 1 : LOGS_PAUSES_FAILED));
     }
+    n->sampler.due_ns = 0; /* a leak is largest at the end */
     logs_drain(n);
     follower_stop(&n->follower);
     return NULL;

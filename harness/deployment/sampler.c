@@ -20,7 +20,6 @@
 #define SAMPLER_INTERVAL_MIN_NS NS_PER_S
 #define SAMPLER_RUN_PER_INTERVAL 600
 #define SAMPLER_INTERVAL_PER_COST 50
-/* A machine that was paused during a sample reports the pause as its cost. */
 #define SAMPLER_COST_MAX_NS NS_PER_S
 
 static char *
@@ -90,7 +89,7 @@ sampler_write(const struct sampler *s, int64_t now_ns, const char *lines,
 void
 sampler_record(struct sampler *s, const char *text)
 {
-    int64_t now_ns = clock_now_ns(s->clock), disk_bytes, cost_ns;
+    int64_t now_ns = clock_now_ns(s->clock), disk_bytes, cost_ns, usual_ns;
     int len;
 
     if (sscanf(text, "%" SCNd64 " %" SCNd64 "%n", &disk_bytes, &cost_ns,
@@ -101,9 +100,12 @@ sampler_record(struct sampler *s, const char *text)
     sampler_write(s, now_ns, text + len, disk_bytes);
     cost_ns = MAX(MIN(cost_ns, SAMPLER_COST_MAX_NS), 0) +
               clock_now_ns(s->clock) - now_ns;
+    /* One slow sample proves nothing: the node may have been paused. */
+    usual_ns = MIN(cost_ns, s->last_cost_ns);
+    s->last_cost_ns = cost_ns;
     s->due_ns = s->asked_ns + MAX(MAX(SAMPLER_INTERVAL_MIN_NS,
                                       now_ns / SAMPLER_RUN_PER_INTERVAL),
-                                  cost_ns * SAMPLER_INTERVAL_PER_COST);
+                                  usual_ns * SAMPLER_INTERVAL_PER_COST);
 }
 
 void

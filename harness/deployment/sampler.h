@@ -6,7 +6,8 @@
  * sees the samples.
  *
  * Samples are a second apart at first, and later a 600th of the time so far:
- * eight hours have 2,900. They take at most 2 % of the time.
+ * eight hours have 2,900. Samples that are slow, as with very many files,
+ * are further apart, and take about 2 % of the time.
  *
  *   sampler_init -> (sampler_is_due -> sampler_record)* -> sampler_collect
  *
@@ -20,8 +21,9 @@
 struct sampler {
     const struct cluster *cluster;
     unsigned node;
-    struct clock *clock; /* of the run */
-    int64_t asked_ns, due_ns;
+    struct clock *clock;      /* of the run */
+    int64_t asked_ns, due_ns; /* a due time of 0 asks for a sample now */
+    int64_t last_cost_ns;
 };
 
 /* Forgets the samples of an earlier trial. */
