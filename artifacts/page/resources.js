@@ -27,8 +27,8 @@ function resourcePlots(data) {
   const describe = (title, all, inKib) => {
     const lines = all.filter(line => line.values);
     const top = Math.max(0, ...lines.map(line => Math.max(...line.values)));
-    const [unit, divisor] =
-      !inKib ? ["", 1] : top < 4 * 2 ** 20 ? [" MiB", 2 ** 10] : [" GiB", 2 ** 20];
+    const power = [1, 2].filter(p => inKib && top >= 4 * 1024 ** p).length;
+    const unit = inKib ? [" KiB", " MiB", " GiB"][power] : "", divisor = 1024 ** power;
     return {
       title,
       says: `The largest sample of each ${data.width} s. A daemon that is down has 0.`,
