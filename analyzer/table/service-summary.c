@@ -275,6 +275,23 @@ summary_add_outages(const struct service_timeline *s, struct result_service *r)
 
 /* ---- requests outside faults ---- */
 
+/* Returns whether the request's node has not served it since a fault, and is
+ * within its recovery time. 'calm' begins when connections have settled. */
+static bool
+summary_is_recovering(const struct service_timeline *s,
+                      const struct service_request *r, int64_t sent_ns,
+                      const struct service_gap *calm)
+{
+    const struct service_gap *gap =
+        service_gap_at(&s->lanes[s->grid[r->function][r->node]].gaps, sent_ns);
+
+    return gap != NULL && calm->from_ns > s->from_ns &&
+           gap->from_ns < calm->from_ns &&
+           (s->recovery_ns == 0 ||
+            MIN(gap->to_ns, calm->to_ns) - calm->from_ns + SUMMARY_SETTLE_NS <=
+                s->recovery_ns);
+}
+
 /* Returns whether an unsuccessful attempt says nothing about the time without
  * faults in which it was sent. 'writer' is the node of the last write. */
 static bool
@@ -285,8 +302,6 @@ summary_excuses(const struct service_timeline *s, uint32_t attempt,
     const struct service_request *r = &s->requests[attempt];
     int64_t sent_ns = service_time(t, t->attempts.invoke[attempt]);
     int64_t ended_ns = service_time(t, t->attempts.complete[attempt]);
-    const struct service_gap *gap =
-        service_gap_at(&s->lanes[s->grid[r->function][r->node]].gaps, sent_ns);
 
     if (r->reply == REPLY_LIMITED)
         return false;
@@ -295,9 +310,8 @@ summary_excuses(const struct service_timeline *s, uint32_t attempt,
         (r->reply == REPLY_TIMED_OUT &&
          ended_ns - sent_ns < SUMMARY_PATIENCE_NS))
         return true;
-    /* It is still recovering, or is a follower. */
-    return (gap != NULL && gap->from_ns < calm->from_ns &&
-            calm->from_ns > s->from_ns) ||
+    /* A follower may refuse what only the primary serves. */
+    return summary_is_recovering(s, r, sent_ns, calm) ||
            (t->promises.primary && r->node != writer &&
             t->attempts.outcome[attempt] == OUTCOME_FAIL &&
             !(s->functions[r->function].shared >> r->node & 1));

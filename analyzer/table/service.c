@@ -116,7 +116,7 @@ static int64_t
 service_median(int64_t *ns, size_t count)
 {
     qsort(ns, count, sizeof(*ns), compare_i64);
-    return count == 0 ? 0 : MIN(ns[count / 2], SERVICE_USUAL_MAX_NS);
+    return count == 0 ? 0 : MIN(ns[(count - 1) / 2], SERVICE_USUAL_MAX_NS);
 }
 
 /* A mean would grow with the outages, and hide them. */

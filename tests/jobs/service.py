@@ -201,7 +201,9 @@ def figures() -> None:
     busy = run(lambda at, *_: ("fail", "http_503", 0.002) if round(at * 20) % 20 < 13 else None)
     point("a pass has the share of failed requests", (outcome_of(busy.analyze()), share(busy)),
           (VALID, (65, "http_503")))
-    point("which leaves out followers", share(run(
+    point("a recovery counts in it only if it is too slow", [
+        share(run(down(5, stop)).fault(5, "kill"))[0] > 0 for stop in (15, 20)], [False, True])
+    point("followers do not count in it", share(run(
         down(0, 40, ("fail", "http_503", 0.002), node="n3"), primary=True)), (0, None))
 
 

@@ -138,7 +138,7 @@ features:
   calm-window:
     percent: 6
     requires: [run, [single, outbox]]
-    excludes: [long-drain, graceful-restarts, no-faults, upgrade, saved-steps, slow-store, warm-up]
+    excludes: &not-calm [long-drain, graceful-restarts, no-faults, upgrade, saved-steps, slow-store, warm-up]
     system: {recovery_s: 5}
     steps: [{load: 30}, {fault: kill, target: all, after: 12s}, {heal: kill, after: 300ms}, {load: none, after: 6s}]
   short-stall: {percent: 50, requires: [calm-window]}
@@ -334,18 +334,19 @@ bugs:
     endpoints: [register, set, counter]
     breaks: progress
     requires: [run, calm-window]
+    excludes: *not-calm
   workers-stall-until-restart:
     does: Soon after their first start, the workers take no more jobs. A restart cures that.
     endpoints: [jobs]
     breaks: progress
     requires: [run, calm-window]
-    excludes: [delayed-jobs, at-most-once]
+    excludes: [long-drain, graceful-restarts, no-faults, upgrade, saved-steps, slow-store, warm-up, delayed-jobs, at-most-once]
   migration-breaks-old-release:
     does: Once an upgraded gateway has used the store, all requests of the previous release fail.
     endpoints: [register, set, counter]
     breaks: progress
     requires: [run, two-gateways, rolling-upgrade]
-    excludes: [data-in-side-service]
+    excludes: [long-drain, graceful-restarts, no-faults, upgrade, data-in-side-service]
   cas-unconditional: {trigger: request to refuse}
   cas-race: {}
   lost-update: {}

@@ -172,7 +172,7 @@ stalls_check_schedule(struct checker_run *run, enum anomaly stopped)
     struct stall stall;
 
     if (run->service == NULL || run->service->recovery_ns == 0 ||
-        run->finding.verdict != VERDICT_VALID)
+        !table_knows_nodes(t) || run->finding.verdict != VERDICT_VALID)
         return;
     stall = stalls_search(run->service, &run->service->schedule,
                           stalls_schedule_deadline);
