@@ -125,7 +125,8 @@ service_find_pace(struct service_timeline *s)
 {
     const struct table *t = s->table;
     uint32_t stride = (s->end - s->first) / SERVICE_SAMPLES + 1;
-    int64_t latencies[SERVICE_SAMPLES], intervals[SERVICE_SAMPLES], usual_ns;
+    int64_t latencies[SERVICE_SAMPLES] = {0}, intervals[SERVICE_SAMPLES] = {0};
+    int64_t usual_ns;
     uint32_t at = service_next_served(s, s->first), next;
     size_t count = 0;
 
