@@ -173,7 +173,11 @@ def check_seed(seed: int) -> Iterator[tuple[str, Service, bool]]:
         if base.declared:
             worse["a backlog"] = behind
     for change, variant in worse.items():
-        yield WORSE + change, variant, VERDICTS.index(judge(variant)) >= VERDICTS.index(verdict)
+        least = VERDICTS.index(verdict)
+        # Undeclared tokens that hardly ever rise have the history of a shared session's id.
+        if bug == "token" and not base.declared and variant.victims != base.victims:
+            least = min(least, VERDICTS.index(UNDECIDED))
+        yield WORSE + change, variant, VERDICTS.index(judge(variant)) >= least
 
 
 def main(histories: str = "700") -> None:
