@@ -39,6 +39,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/secrets.c %D%/secrets.h \
 	%D%/glance.c %D%/glance.h \
 	%D%/held.c %D%/held.h \
+	%D%/outage-table.c %D%/outage-table.h \
 	%D%/phases.c %D%/phases.h \
 	%D%/never-ran.c %D%/never-ran.h \
 	%D%/suspects.c %D%/suspects.h \

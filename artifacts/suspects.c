@@ -159,6 +159,8 @@ suspects_setting_hint(const char *setting)
                   "'exits' in system.yaml"},
         {"recovery_s", "if the system only needs more time, raise 'recovery_s' "
                        "in system.yaml"},
+        {"max_outage", "if so long a failover is acceptable, raise "
+                       "'max_outage' in system.yaml"},
         {"promises", "if it may deliver a message twice, add at_least_once to "
                      "'promises' in system.yaml"},
         {"promise", "if a redelivery may repeat an effect, set 'promise' of "

@@ -147,6 +147,8 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/exposure.c %D%/suites/ledger/exposure.h \
 	%D%/suites/ledger/missing.c %D%/suites/ledger/missing.h \
 	%D%/suites/ledger/trial.c \
+	%D%/suites/ledger/outages.c %D%/suites/ledger/outages.h \
+	%D%/suites/ledger/outages-load.c \
 	%D%/suites/ledger/verdict.c %D%/suites/ledger/verdict.h \
 	%D%/suites/merge/admit.c %D%/suites/merge/gates.c \
 	%D%/suites/merge/hunt-catalogue.c %D%/suites/merge/hunt-evidence.c \

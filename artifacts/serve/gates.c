@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "artifacts/never-ran.h"
+#include "artifacts/outage-table.h"
 #include "artifacts/page/gate-tables.h"
 #include "artifacts/serve/view.h"
 #include "artifacts/suspects.h"
@@ -137,6 +138,7 @@ view_gate(struct view *v, const char *name)
 {
     CLEANUP(campaign_release) struct campaign s = {0};
     CLEANUP(tracked_release) struct tracked tracked = {0};
+    CLEANUP(outage_table_release) struct outage_table outages = {0};
     CLEANUP_FREE char *title = NULL;
     const json_t *gate;
 
@@ -158,6 +160,8 @@ view_gate(struct view *v, const char *name)
     tracked = json_object_get(gate, "record") != NULL ? tracked_from_state(gate)
                                                       : view_track(v, &s);
     view_findings(v, &s, &tracked);
+    outages = outage_table_from_gate(gate);
+    outage_table_section(v->out, &outages, NULL);
     gate_rows(v, gate);
     html_untested(v->out, "<h2>Not tested</h2>\n", gate);
     html_properties(v->out, gate);

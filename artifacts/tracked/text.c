@@ -119,15 +119,16 @@ tracked_put_line(struct buf *out, const char *label, int indent,
     buf_puts(out, "\n");
 }
 
-/* The gate or hunt itself lists what it has just found. */
+/* The gate or hunt itself lists what it has just found. A gate also says if it
+ * was found before. */
 static bool
-tracked_needs_line(const struct tracked_finding *f)
+tracked_needs_line(const struct tracked_finding *f, bool of_gate)
 {
     if (f->state == TRACKED_FIXED)
         return f->link != NULL || f->obstacle != NULL ||
                (f->nights.count > 0 &&
                 f->nights.items[f->nights.count - 1]->passed > 0);
-    if (f->state == TRACKED_ACCEPTED)
+    if (f->state == TRACKED_ACCEPTED || of_gate)
         return !f->failed_now;
     return (f->state == TRACKED_RETURNED || !f->failed_now ||
             f->nights.count > 1);
@@ -139,7 +140,7 @@ tracked_text(struct buf *out, const struct tracked *t, bool of_gate, int indent)
     FOR_EACH (f, t->findings) {
         CLEANUP_FREE char *why = tracked_explain(f);
 
-        if (!tracked_needs_line(f))
+        if (!tracked_needs_line(f, of_gate))
             continue;
         tracked_put_line(out, tracked_state_names[f->state], indent,
                          f->signature);

@@ -58,6 +58,17 @@ tracked_release(struct tracked *t)
     *t = (struct tracked){0};
 }
 
+const struct tracked_finding *
+tracked_find_recurrence(const struct tracked *t, const char *signature)
+{
+    FOR_EACH (f, t->findings)
+        if (tracked_blocks(f) && f->failed_now &&
+            (f->state == TRACKED_RETURNED || f->nights.count > 1) &&
+            strings_have(&f->signatures, signature))
+            return f;
+    return NULL;
+}
+
 enum run_status
 tracked_release_status(const struct tracked *t)
 {

@@ -82,6 +82,11 @@ tracked_blocks(const struct tracked_finding *f)
     return f->state <= TRACKED_OPEN;
 }
 
+/* Returns the open or returned finding with that signature if an earlier night
+ * has shown it too, or NULL. */
+const struct tracked_finding *tracked_find_recurrence(const struct tracked *t,
+                                                      const char *signature);
+
 /* Returns the best status that a release can have. */
 enum run_status tracked_release_status(const struct tracked *t);
 

@@ -127,6 +127,10 @@ const struct key key_table[] = {
      .help = "The seconds that nodes may take to accept a write after the last "
              "heal. The first start may take as long, and in a run at least "
              "120 s."},
+    {"max_outage", AT_TOP, KEY_DURATION | KEY_MAP,
+     .example = "5s or {crash: 3s, partition: 10s}",
+     .help = "The longest time without service that a gate accepts after a "
+             "fault, for all fault classes or for the named ones."},
     {"nodes", AT_TOP, KEY_WHOLE, .min = 1, .max = NODE_COUNT_MAX,
      .help = "The only number of nodes on which the system runs; 1 for a "
              "server without peers."},

@@ -3,10 +3,12 @@
 
 #include <string.h>
 
+#include "analyzer/result-service.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/suggest.h"
+#include "base/text/quantity.h"
 #include "base/yaml.h"
 #include "harness/load/tamper.h"
 #include "harness/nodes/provider/provider.h"
@@ -264,6 +266,42 @@ parts_check_tolerates(const json_t *keys, struct error *err)
                            buf_text(&names));
 }
 
+/* A misspelt class would have no limit. */
+static int
+parts_check_max_outage(const json_t *keys, struct error *err)
+{
+    json_t *limits = json_object_get(keys, "max_outage"), *value;
+    json_auto_t *classes = NULL;
+    const char *name;
+
+    if (json_object_size(limits) == 0)
+        return 0;
+    classes = yaml_load_data("scenarios/derived/fault-classes.yaml", err);
+    if (classes == NULL)
+        return -1;
+    json_object_set_new(classes, SERVICE_CLASS_COMBINED, json_object());
+    json_object_foreach (limits, name, value) {
+        struct suggestion close = {.word = name};
+        const char *class;
+        json_t *unused;
+        int64_t ns;
+
+        json_object_foreach (classes, class, unused)
+            suggest_consider(&close, class);
+        if (json_object_get(classes, name) == NULL)
+            error_key(err, name, "max_outage: no fault class '%.64s'%s", name,
+                      close.text);
+        else if (!quantity_duration(value, &ns) || ns <= 0)
+            error_key(err, name,
+                      "max_outage: '%s' must be a duration, for example 5s",
+                      name);
+        else
+            continue;
+        return error_at(err, "max_outage");
+    }
+    return 0;
+}
+
 static int
 parts_check_description(const struct system *system, struct error *err)
 {
@@ -276,7 +314,8 @@ parts_check_description(const struct system *system, struct error *err)
                          system->name);
     if (system_check(system, err) < 0 || parts_check_own(system, err) < 0 ||
         parts_check_typos(system, err) < 0 ||
-        parts_check_tolerates(system->params, err) < 0)
+        parts_check_tolerates(system->params, err) < 0 ||
+        parts_check_max_outage(system->params, err) < 0)
         return -1;
     return trial_check_level("isolation", system->promises.isolation, err);
 }

@@ -35,7 +35,7 @@ class Project(Runner):
                      "XDG_RUNTIME_DIR": str(w.home), "ORDEAL_CACHE_DIR": f"{w.home}/cache"}
         self.settings["SPLIT"] = "1m"
         w.checkout(f"{service}/release")
-        rows = [{"scenario": scenario(name, "kill", window_s=30) | {"provider": name}}
+        rows = [{"scenario": scenario(name, *["kill"] * 3, window_s=30) | {"provider": name}}
                 for name in ("local", "libvirt")]
         w.write(f"{service}/release/nightly.yaml", {"id": "nightly", "runs": rows[:1]})
         w.write(f"{service}/release/release-gate.yaml",
@@ -100,8 +100,9 @@ def seven_nights(p: Project, kind: str) -> None:
     p.play(1, VIOLATION, kind=kind)
     p.expect("returned", "open")
 
-    p.commit("", "Fix the stale read again")
-    p.play(1, PASSED, kind=kind)
+    p.commit("", "Fix the stale read again, and slow down elections")
+    p.play(1, PASSED, kind=kind, failover_ms=8000)
+    assert [s["signature"] for s in p.gate()["suspects"]] == ["time without service rose: crash"]
     p.release(1, PASSED)
     p.expect("fixed", "closed")
 

@@ -13,9 +13,11 @@
 #include <sys/param.h>
 #include <sys/wait.h>
 
+#include "analyzer/result-service.h"
 #include "artifacts/faults.h"
 #include "base/array.h"
 #include "base/collections.h"
+#include "base/faults/fault-traits.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "harness/run/run-internal.h"
@@ -671,6 +673,46 @@ sim_episodes(const struct sim_trial *t)
     return ends;
 }
 
+/* Each fault that takes the primary away costs a failover. Its time varies as
+ * in Raft: timeouts are random, and each twentieth vote is split. */
+static json_t *
+sim_service(const struct sim_trial *t)
+{
+    struct rng rng = rng_fork(&t->rng, "outages", 0);
+    struct result_service s = {.load_ns = t->load_end_ns - SIM_DEPLOY_NS};
+    json_t *json;
+
+    for (const struct sim_moment *m = t->moments; m < t->moments + t->next;
+         m++) {
+        struct class_downtime *c = NULL;
+        struct downtime time = {0};
+
+        if (m->step != SIM_INJECT)
+            continue;
+        FOR_EACH (other, s.classes)
+            if (string_is(other->class, fault_class(m->fault->ops->name)))
+                c = other;
+        c = c ?: LIST_NEW(s.classes);
+        string_set(&c->class, fault_class(m->fault->ops->name));
+        c->faults++;
+        if (world.failover_ms == 0 || strstr(m->fault->target, "backup") ||
+            !fault_has(m->fault->ops->name,
+                       FAULT_STOPS | FAULT_PAUSES | FAULT_PARTITIONS))
+            continue;
+        time.id = m->fault->id;
+        time.starved = rng_chance(&rng, world.starved_outages);
+        do
+            time.ns += (int64_t)(world.failover_ms *
+                                 (700000 + rng_below(&rng, 700000)));
+        while (rng_chance(&rng, 0.05));
+        *LIST_NEW(c->times) = time;
+        class_downtime_sum_up(c);
+    }
+    json = schema_save(&result_service_schema, &s);
+    schema_release(&result_service_schema, &s);
+    return json;
+}
+
 static json_t *
 sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
 {
@@ -690,6 +732,7 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
             checkers,
             json_pack("{s:s, s:b}", "checker", "availability", "infra", true));
     json_object_set_new(manifest, "properties", sim_properties(t));
+    json_object_set_new(manifest, "service", sim_service(t));
     sim_describe_workloads(t, manifest);
     if (records->faults_file != NULL)
         fflush(records->faults_file);

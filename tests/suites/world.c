@@ -35,6 +35,7 @@ world_read(const json_t *file, struct error *err)
                                        "names_primary",
                                        "lost_node",
                                        "starved_above",
+                                       "starved_outages",
                                        "dead_driver",
                                        "mishap",
                                        "after",
@@ -86,6 +87,7 @@ world_read(const json_t *file, struct error *err)
     world.broken_workload = json_get_string(file, "broken_workload");
     world.state_bug = json_get_string(file, "state_bug");
     world.starved_above = json_get_int(file, "starved_above");
+    world.starved_outages = json_get_number(file, "starved_outages");
     world.lost_node = json_get_number(file, "lost_node");
     world.dead_driver = json_get_number(file, "dead_driver");
     world.mishap_after = (uint64_t)json_get_int(file, "after");

@@ -60,8 +60,9 @@ extern struct world {
     const char *broken_workload; /* its trials lose a node; or NULL */
     bool names_primary;
     const json_t *at_risk;
-    const char *state_bug; /* the signature that state sweeps find, or NULL */
-    int64_t starved_above; /* so many running trials; 0: never */
+    const char *state_bug;  /* the signature that state sweeps find, or NULL */
+    int64_t starved_above;  /* so many running trials; 0: never */
+    double starved_outages; /* the probability for each */
     double lost_node, dead_driver; /* probabilities for each trial */
     enum world_mishap mishap;
     uint64_t mishap_after; /* so many writes */

@@ -59,7 +59,7 @@ const struct schema night_schema = SCHEMA(
     MEMBER_LIST(builds, build_schema), MEMBER(commit), MEMBER(change),
     MEMBER_SPARSE(dirty), MEMBER_SPARSE(depth), MEMBER_SPARSE(shallow),
     MEMBER_SPARSE(unmerged), MEMBER_SPARSE(entries), MEMBER(known),
-    MEMBER_LIST(runs, runs_schema));
+    MEMBER_LIST(runs, runs_schema), MEMBER_SPARSE(outages_ms));
 #undef SCHEMA_OF
 
 void
@@ -145,13 +145,6 @@ night_had_entry(const struct night *n, const struct known *known, size_t index,
 
 /* ---- runs ---- */
 
-static bool
-night_fault_precedes(const struct ledger_fault *fault,
-                     const struct ledger_finding *f)
-{
-    return f->time_ns == 0 || fault->begun_ns <= f->time_ns;
-}
-
 /* Returns whether each known entry that accepts 'old' also accepts 'f'. */
 static bool
 night_finding_implies(const struct ledger_trial *earlier,
@@ -160,11 +153,11 @@ night_finding_implies(const struct ledger_trial *earlier,
                       const struct ledger_finding *f)
 {
     for (size_t i = 0; i < earlier->fault_count; i++) {
-        bool met = !night_fault_precedes(&earlier->faults[i], old);
+        bool met = !ledger_fault_precedes(&earlier->faults[i], old);
 
         for (size_t k = 0; k < t->fault_count; k++)
             met |= string_is(t->faults[k].kind, earlier->faults[i].kind) &&
-                   night_fault_precedes(&t->faults[k], f);
+                   ledger_fault_precedes(&t->faults[k], f);
         if (!met)
             return false;
     }

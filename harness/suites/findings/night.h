@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A night is what one gate or hunt adds to the record of findings: its builds,
- * its commit, its failures, and the passes of its retests. It holds facts;
- * life.h decides what they mean.
+ * its commit, its failures, the passes of its retests, and its outages. It
+ * holds facts; life.h decides what they mean.
  *
  * Threads: one.
  */
@@ -62,6 +62,7 @@ struct night {
         entries; /* digests of the known findings at its first start */
     char *known; /* the key of those of its last start, or NULL */
     LIST_OF(struct night_runs) runs;
+    struct counts outages_ms; /* the medians of ledger/outages.h */
 };
 
 struct nights {

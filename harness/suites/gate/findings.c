@@ -86,7 +86,7 @@ findings_update(struct gate_state *state, const struct ledger *l,
         findings_add_seen(state, signature);
     for (size_t k = 0; k < known->count; k++) {
         const struct known_entry *e = &known->entries[k];
-        bool seen = false;
+        bool seen = outages_show(&state->outages, e);
 
         for (size_t i = 0; i < l->count && !seen; i++)
             seen = findings_trial_shows(l->trials[i],
@@ -104,6 +104,17 @@ findings_plain(struct buf *out, const char *before, const char *text)
 {
     buf_puts(out, before);
     text_plain(out, text, strlen(text));
+}
+
+const char *
+findings_word(const struct gate_state *state, const struct gate_finding *f)
+{
+    const struct tracked_finding *earlier =
+        tracked_find_recurrence(&state->tracked, f->signature);
+
+    return f->state == FINDING_NEW && earlier != NULL
+               ? tracked_state_names[earlier->state]
+               : finding_state_names[f->state];
 }
 
 void
@@ -155,12 +166,15 @@ findings_unmet(const struct gate_state *state)
 void
 findings_text(struct buf *out, const struct gate_state *state)
 {
+    CLEANUP(strings_release) struct strings explained = {0};
 
     FOR_EACH (item, state->findings) {
         size_t count = (size_t)item->runs;
         const char *hint = suspects_setting_hint(item->setting);
+        const struct tracked_finding *earlier =
+            tracked_find_recurrence(&state->tracked, item->signature);
 
-        buf_printf(out, "%-8s ", finding_state_names[item->state]);
+        buf_printf(out, "%-8s ", findings_word(state, item));
         findings_plain(out, "", item->signature);
         if (count > 0)
             buf_printf(out, "  (%zu %s)", count, count == 1 ? "run" : "runs");
@@ -176,6 +190,12 @@ findings_text(struct buf *out, const struct gate_state *state)
         if (item->link != NULL)
             findings_plain(out, "  ", item->link);
         buf_puts(out, "\n");
+        if (earlier != NULL && strings_add(&explained, earlier->id)) {
+            CLEANUP_FREE char *why = tracked_explain(earlier);
+
+            findings_plain(out, "         ", why);
+            buf_puts(out, "\n");
+        }
         if (hint != NULL && item->state == FINDING_NEW &&
             state->plan.target.system != NULL)
             buf_printf(out, "%9s%s\n", "", hint);
@@ -191,7 +211,7 @@ findings_markdown(struct buf *out, const struct gate_state *state)
                       "rows |\n|---|---|---|---|---|\n");
     FOR_EACH (item, state->findings) {
         buf_puts(out, "|");
-        table_cell(out, finding_state_names[item->state]);
+        table_cell(out, findings_word(state, item));
         table_cell(out, item->signature);
         table_cell(out, item->link ?: "");
         table_cell(out, item->expires ?: "");

@@ -21,6 +21,11 @@ void findings_update(struct gate_state *state, const struct ledger *l,
  * releases them. */
 struct strings findings_unmet(const struct gate_state *state);
 
+/* Returns the finding's state. One that an earlier night has shown too is not
+ * "new", but "open" or "returned". */
+const char *findings_word(const struct gate_state *state,
+                          const struct gate_finding *f);
+
 /* Lines for the terminal, and a section for summary.md. */
 void findings_text(struct buf *out, const struct gate_state *state);
 void findings_markdown(struct buf *out, const struct gate_state *state);

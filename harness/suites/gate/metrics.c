@@ -35,10 +35,10 @@ put_metric(struct buf *out, const char *name, const char *help)
     buf_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
 }
 
-/* name{suite="...",label="value"} number */
+/* name{suite="...",label="value"} */
 static void
-put_sample(struct buf *out, const char *name, const struct gate_state *state,
-           const char *label, const char *value, int64_t number)
+put_series(struct buf *out, const char *name, const struct gate_state *state,
+           const char *label, const char *value)
 {
     buf_printf(out, "%s{", name);
     put_label(out, "suite", state->plan.suite);
@@ -46,7 +46,15 @@ put_sample(struct buf *out, const char *name, const struct gate_state *state,
         buf_puts(out, ",");
         put_label(out, label, value);
     }
-    buf_printf(out, "} %" PRId64 "\n", number);
+    buf_puts(out, "}");
+}
+
+static void
+put_sample(struct buf *out, const char *name, const struct gate_state *state,
+           const char *label, const char *value, int64_t number)
+{
+    put_series(out, name, state, label, value);
+    buf_printf(out, " %" PRId64 "\n", number);
 }
 
 /* ---- the gate ---- */
@@ -172,6 +180,52 @@ put_promises(struct buf *out, const struct gate_state *state)
                    cell_state_names[i], counts[i]);
 }
 
+/* ---- time without service ---- */
+
+static void
+put_outages(struct buf *out, const struct gate_state *state)
+{
+    static const struct {
+        const char *name, *help;
+        size_t offset;
+        bool is_time; /* 0 then has no sample */
+    } metrics[] = {
+        {"ordeal_gate_faults", "Faults during the load, by class.",
+         offsetof(struct outage_row, faults), false},
+        {"ordeal_gate_outages", "Faults that interrupted service.",
+         offsetof(struct outage_row, outages), false},
+        {"ordeal_gate_outages_starved",
+         "Outages that a starved host may explain.",
+         offsetof(struct outage_row, starved), false},
+        {"ordeal_gate_outage_median_seconds",
+         "The median time without service.",
+         offsetof(struct outage_row, median_ns), true},
+        {"ordeal_gate_outage_worst_seconds",
+         "The longest time without service.",
+         offsetof(struct outage_row, worst_ns), true},
+        {"ordeal_gate_outage_limit_seconds", "The system's max_outage.",
+         offsetof(struct outage_row, limit_ns), true},
+    };
+
+    for (size_t i = 0; state->outages.count > 0 && i < ARRAY_LEN(metrics);
+         i++) {
+        put_metric(out, metrics[i].name, metrics[i].help);
+        FOR_EACH (row, state->outages) {
+            int64_t value;
+
+            memcpy(&value, (const char *)row + metrics[i].offset,
+                   sizeof(value));
+            if (!metrics[i].is_time) {
+                put_sample(out, metrics[i].name, state, "class", row->class,
+                           value);
+            } else if (value > 0) {
+                put_series(out, metrics[i].name, state, "class", row->class);
+                buf_printf(out, " %.3f\n", (double)value / 1e9);
+            }
+        }
+    }
+}
+
 void
 gate_metrics(struct buf *out, const struct gate_state *state)
 {
@@ -182,6 +236,7 @@ gate_metrics(struct buf *out, const struct gate_state *state)
     put_gate(out, state);
     put_findings(out, state);
     put_promises(out, state);
+    put_outages(out, state);
     put_rows(out, state, "ordeal_gate_row_passed",
              "1 for a row that passed, 0 for one that did not.", row_passed);
     put_rows(out, state, "ordeal_gate_row_seconds",

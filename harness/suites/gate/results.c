@@ -28,6 +28,7 @@ gate_verdict_plan(const struct gate_state *state)
                  .stalled = state->plan.calibration.stalled,
                  .roles = &state->plan.roles,
                  .untestable = &state->plan.untestable,
+                 .norms = &state->outage_norms,
                  .unfinished = (state->hunt != NULL && !state->hunt->done) ||
                                state->merged.incomplete ||
                                state->regressions_left_out > 0 ||
@@ -52,6 +53,7 @@ gate_verdict_plan(const struct gate_state *state)
             .tries = row->tries,
             .workload = row->workload,
             .class = row->class,
+            .provider = row->provider,
             .moments = gate_row_moments(row),
             .derived = gate_row_is_derived(row),
             .canary = row->canary != NULL,
@@ -360,6 +362,20 @@ results_list_unused_faults(struct gate_state *state, const struct ledger *l)
 
 /* ---- the whole ---- */
 
+/* Takes all of the outages. Their rises lead the suspects. */
+static void
+results_show_outages(struct gate_state *state, struct outages *o)
+{
+    outage_table_release(&state->outages);
+    counts_release(&state->outage_medians);
+    json_array_extend(o->suspects, state->suspects);
+    json_decref(state->suspects);
+    state->outages = o->table;
+    state->outage_medians = o->medians;
+    state->suspects = o->suspects;
+    *o = (struct outages){0};
+}
+
 enum run_status
 gate_update_results(struct gate_state *state, const struct ledger *l,
                     const struct known *known, int64_t since_ns)
@@ -399,6 +415,7 @@ gate_update_results(struct gate_state *state, const struct ledger *l,
     state->suspects = suspects_list(
         l, &p.plan, known,
         state->hunt == NULL ? NULL : state->hunt->suspect_bundles);
+    results_show_outages(state, &v.outages);
     findings_update(state, l, &p.plan, known);
     promises_update(state);
     results_list_never_ran(state);

@@ -31,6 +31,10 @@ gate_attempt_load(struct gate_attempt *a, const struct ledger_trial *t)
         string_set(&a->bundle, t->bundle);
     if (manifest == NULL && t->reason_count > 0)
         string_set(&a->text, t->reasons[0].text);
+    /* The run itself passes if it only exceeds the limit for outages. */
+    if (t->status == STATUS_VIOLATION && manifest != NULL &&
+        !json_get_is(manifest, "status", "violation") && t->finding_count > 0)
+        string_set(&a->text, t->findings[t->finding_count - 1].text);
     row_copy(&a->manifest.findings, json_object_get(record, "findings"));
     row_copy(&a->manifest.evidence, json_object_get(manifest, "evidence"));
     row_copy(&a->manifest.reasons, json_object_get(manifest, "reasons"));

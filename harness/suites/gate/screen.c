@@ -39,6 +39,7 @@ enum screen_part {
     SCREEN_HINT,
     SCREEN_SUSPECTS,
     SCREEN_HELD,
+    SCREEN_OUTAGES,
     SCREEN_GAPS,
     SCREEN_COUNTS,
     SCREEN_HUNT,
@@ -337,6 +338,7 @@ gate_screen(struct buf *out, const struct gate_state *state, const char *dir,
         /* Without it, nothing would say how to unblock the release. */
         [SCREEN_HINT] = {.optional = !state->plan.scope.release, .weight = 3},
         [SCREEN_SUSPECTS] = {.weight = 1},
+        [SCREEN_OUTAGES] = {.weight = 1},
         [SCREEN_GAPS] = {.weight = 2},
         [SCREEN_COUNTS] = {.weight = 1},
         [SCREEN_HUNT] = {.weight = 2},
@@ -364,6 +366,8 @@ gate_screen(struct buf *out, const struct gate_state *state, const char *dir,
                   SCREEN_LABEL_WIDTH);
     held_text(screen_begin(&v, SCREEN_HELD), gaps,
               json_object_get(saved, "properties"), SCREEN_LABEL_WIDTH);
+    outage_table_text(screen_begin(&v, SCREEN_OUTAGES), &state->outages,
+                      SCREEN_LABEL_WIDTH);
     screen_totals(&v, state, claims);
     screen_verdict(&v, state, saved, dir);
     if (v.brief)

@@ -234,6 +234,7 @@ static const struct schema state_schema = SCHEMA(
               .schema = &named_text_schema, .sparse = true),
     CUSTOM("gaps", gaps, gaps), MEMBER(suspects),
     MEMBER_LIST(properties, exposure_item_schema),
+    MEMBER_LIST(outages, outage_row_schema, .sparse = true),
     MEMBER_LIST(findings, finding_schema), MEMBER(unused_faults),
     MEMBER_TRACKED(tracked), MEMBER_SPARSE(regressions_left_out),
     MEMBER(never_ran), MEMBER(no_fault_tested), MEMBER(other_build_trials),
@@ -326,8 +327,11 @@ gate_state_save(const char *dir, const struct gate_state *state,
 void
 gate_state_free_p(struct gate_state **state)
 {
-    if (*state != NULL)
-        schema_release(&share_schema, &(*state)->plan.share);
+    if (*state == NULL)
+        return;
+    schema_release(&share_schema, &(*state)->plan.share);
+    dict_release(&(*state)->outage_norms.dict);
+    counts_release(&(*state)->outage_medians);
     schema_free(&state_schema, TAKE(*state));
 }
 

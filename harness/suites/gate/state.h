@@ -17,6 +17,7 @@
 #include "harness/suites/gate/part.h"
 #include "harness/suites/gate/row.h"
 #include "harness/suites/ledger/gaps.h"
+#include "harness/suites/ledger/outages.h"
 
 #define GATE_FILE "gate.json"
 #define GATE_SCHEMA_VERSION 1
@@ -178,6 +179,10 @@ struct gate_state {
     json_t *suspects; /* for artifacts/suspects.h */
     struct gaps gaps;
     struct exposure properties;
+    struct outage_table outages;
+    /* These two are not saved: they come from the record, and go to it. */
+    struct outage_norms outage_norms;
+    struct counts outage_medians;
     struct strings never_ran, unused_faults;
     bool no_fault_tested;
     int64_t other_build_trials;

@@ -142,7 +142,9 @@ gate_summary(struct buf *out, const struct gate_state *state, const char *dir)
     }
     never_ran_put_parts(out, saved, "\n- ", text_markdown);
     tracked_markdown(out, &state->tracked);
-    if (state->promises.count > 0 || state->findings.count > 0) {
+    outage_table_markdown(out, &state->outages);
+    if (state->promises.count > 0 || state->findings.count > 0 ||
+        state->outages.count > 0) {
         promises_markdown(out, state);
         findings_markdown(out, state);
         summary_hunt(out, state->hunt);

@@ -162,6 +162,7 @@ hunt_conclude(struct hunt *h, struct error *err)
     h->state.stage = signals_came() || failure->kind != ERROR_NONE
                          ? HUNT_INTERRUPTED
                          : HUNT_FINISHED;
+    hunt_track(h, TRACK_ALL);
     hunt_track(h, TRACK_END);
     hunt_save_all(h);
     gate_live_end(&h->live);

@@ -65,7 +65,6 @@ known_names(const struct known_entry *e, const struct ledger_finding *f)
            known_former_pattern(e, f->former) != NULL;
 }
 
-/* A fault that began after the finding cannot be its cause. */
 static bool
 known_has_faults(const struct known_entry *e, const struct ledger_trial *t,
                  const struct ledger_finding *f)
@@ -78,7 +77,7 @@ known_has_faults(const struct known_entry *e, const struct ledger_trial *t,
 
         for (size_t i = 0; i < t->fault_count; i++)
             found |= json_object_get(kinds, t->faults[i].kind) != NULL &&
-                     (f->time_ns == 0 || t->faults[i].begun_ns <= f->time_ns);
+                     ledger_fault_precedes(&t->faults[i], f);
         if (!found)
             return false;
     }

@@ -76,6 +76,14 @@ struct ledger_fault {
     int64_t begun_ns; /* of the first one, in the run; 0: not known */
 };
 
+/* The time without service that one fault cost. */
+struct ledger_outage {
+    const char *class, *fault;
+    int64_t nodes; /* that the fault hit */
+    int64_t ns;
+    bool primary, starved, over_limit;
+};
+
 struct ledger_counts {
     struct named_count *items; /* each above 0 */
     size_t count;
@@ -131,6 +139,9 @@ struct ledger_trial {
     size_t finding_count, reason_count, fault_count, suspect_count;
     struct ledger_property *properties; /* older releases recorded none */
     size_t property_count;
+    struct ledger_outage *outages; /* older releases recorded none */
+    size_t outage_count;
+    struct ledger_counts class_faults, outage_limits_ns; /* by class */
 };
 
 /* Zeroed: empty, and without a file. */
@@ -195,6 +206,11 @@ bool ledger_trial_is_excused(const struct ledger_trial *t);
 bool ledger_trial_shows(const struct ledger_trial *t, const char *signature);
 bool ledger_trial_has_cause(const struct ledger_trial *t,
                             enum report_cause cause);
+
+/* Returns whether the fault may have caused the finding: it did not begin
+ * later. */
+bool ledger_fault_precedes(const struct ledger_fault *fault,
+                           const struct ledger_finding *f);
 
 bool ledger_counts_have(const struct ledger_counts *c, const char *name);
 void ledger_counts_add(struct ledger_counts *c, const char *name, int64_t value,

@@ -41,6 +41,7 @@ static const char *const record_states[] = {"started", "interrupted",
 #define FINDING(name, kind) FIELD(ledger_finding, name, kind, NULL)
 #define SUSPECT(name, kind) FIELD(ledger_suspect, name, kind, NULL)
 #define FAULT(name, kind) FIELD(ledger_fault, name, kind, NULL)
+#define OUTAGE(name, kind) FIELD(ledger_outage, name, kind, NULL)
 #define PROPERTY(name, kind) FIELD(ledger_property, name, kind, NULL)
 #define OBLIGATIONS(name)                                                      \
     {                                                                          \
@@ -74,6 +75,8 @@ static const struct record_field record_trial[] = {
     TRIAL(bundle, RECORD_TEXT),
     TRIAL(operations, RECORD_NUMBER),
     TRIAL(alike, RECORD_NUMBER),
+    TRIAL(class_faults, RECORD_COUNTS),
+    TRIAL(outage_limits_ns, RECORD_COUNTS),
     {0},
 };
 static const struct record_field record_status[] = {
@@ -123,6 +126,12 @@ static const struct record_field record_fault[] = {
     FAULT(primary, RECORD_FLAG),    FAULT(first_start, RECORD_FLAG),
     FAULT(injected, RECORD_NUMBER), FAULT(confirmed, RECORD_NUMBER),
     FAULT(begun_ns, RECORD_NUMBER), {0},
+};
+static const struct record_field record_outage[] = {
+    OUTAGE(class, RECORD_NAME),      OUTAGE(fault, RECORD_TEXT),
+    OUTAGE(nodes, RECORD_NUMBER),    OUTAGE(primary, RECORD_FLAG),
+    OUTAGE(ns, RECORD_NUMBER),       OUTAGE(starved, RECORD_FLAG),
+    OUTAGE(over_limit, RECORD_FLAG), {0},
 };
 static const struct record_field record_trigger[] = {
     FIELD(bug_trigger, moment, RECORD_WORD, bug_moment_names),
@@ -254,6 +263,10 @@ ledger_trial_to_json(const struct ledger_trial *t)
         json_object_set_new(json, "properties",
                             RECORD_WRITE_LIST(record_property, t->properties,
                                               t->property_count));
+    if (t->outage_count > 0)
+        json_object_set_new(
+            json, "outages",
+            RECORD_WRITE_LIST(record_outage, t->outages, t->outage_count));
     return json;
 }
 
@@ -389,8 +402,11 @@ ledger_trial_from_tree(struct arena *a, const struct tree *tree)
     t->properties = record_read_list(
         record_property, RECORD_FIND(tree, "properties") ?: &none,
         sizeof(*t->properties), a, &t->property_count);
+    t->outages =
+        record_read_list(record_outage, RECORD_FIND(tree, "outages") ?: &none,
+                         sizeof(*t->outages), a, &t->outage_count);
     if (t->findings == NULL || t->properties == NULL || t->reasons == NULL ||
-        t->faults == NULL || t->suspects == NULL ||
+        t->faults == NULL || t->suspects == NULL || t->outages == NULL ||
         !record_read(record_status, tree, a, t) ||
         !record_read(record_build, RECORD_FIND(tree, "build"), a, &t->build))
         return NULL;

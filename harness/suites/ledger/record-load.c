@@ -270,6 +270,7 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
     if (t->bundle != NULL && build_was_seen_whole(t))
         build_load_reported(&t->build, t->bundle, t->started_ns, t->ended_ns,
                             a);
+    outages_read(t, result, manifest, a);
     if (t->option != NULL)
         suspects_demote_optional(t, a);
 }

@@ -53,6 +53,13 @@ ledger_trial_has_cause(const struct ledger_trial *t, enum report_cause cause)
     return false;
 }
 
+bool
+ledger_fault_precedes(const struct ledger_fault *fault,
+                      const struct ledger_finding *f)
+{
+    return f->time_ns == 0 || fault->begun_ns <= f->time_ns;
+}
+
 void
 ledger_triggers_add(struct ledger_triggers *all, const struct bug_trigger *t,
                     struct arena *a)

@@ -135,7 +135,7 @@ verdict_follows_damage(const struct ledger_trial *t,
 
         /* A record without its bundle may not name the fault. */
         if ((ops == NULL || ops->breaks_durability) &&
-            (f->time_ns == 0 || t->faults[i].begun_ns <= f->time_ns))
+            ledger_fault_precedes(&t->faults[i], f))
             return true;
     }
     return false;
@@ -174,7 +174,7 @@ verdict_expect(const struct ledger_trial *t, const struct verdict_row *row)
     for (size_t i = 0; i < t->finding_count; i++) {
         const char *checker = t->findings[i].checker;
 
-        if (t->findings[i].excused)
+        if (t->findings[i].excused || string_is(checker, OUTAGE_LIMIT))
             continue;
         json_array_append_new(fired, json_pack("{s:s, s:s}", "checker", checker,
                                                "verdict", "invalid"));
@@ -591,7 +591,9 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     if (plan->unfinished || v.gaps.unproven || (!v.tested && !only_canaries) ||
         (v.faults_asked && !v.faults_tested))
         v.status = run_status_worst(v.status, STATUS_INSUFFICIENT);
-    if (plan->strict && suspects_fail_strict(l, plan, known))
+    v.outages = outages_sum_up(l, plan, known, v.counts);
+    if (plan->strict && (suspects_fail_strict(l, plan, known) ||
+                         json_array_size(v.outages.suspects) > 0))
         v.status = STATUS_VIOLATION;
     missing_reopen_rows(&v, plan);
     if (plan->release)
@@ -603,6 +605,7 @@ void
 verdict_release(struct ledger_verdict *v)
 {
     exposure_release(&v->exposure);
+    outages_release(&v->outages);
     free(v->rows);
     free(v->counts);
     free(v->build_change);

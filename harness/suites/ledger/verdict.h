@@ -24,7 +24,7 @@
 #define ORDEAL_HARNESS_LEDGER_VERDICT_H
 
 #include "harness/suites/ledger/gaps.h"
-#include "harness/suites/ledger/known.h"
+#include "harness/suites/ledger/outages.h"
 
 /* Times that a row runs again after 'infra', and after a missed canary. */
 #define VERDICT_RETRIES 1
@@ -38,8 +38,8 @@
 
 struct verdict_row {
     int64_t number;
-    const json_t *expectation;    /* harness/scenario/expectation.h; or NULL */
-    const char *workload, *class; /* may be NULL */
+    const json_t *expectation; /* harness/scenario/expectation.h; or NULL */
+    const char *workload, *class, *provider; /* may be NULL */
     int64_t tries;    /* for a race in the system; 0: it expects none */
     unsigned moments; /* a bit for each enum bug_moment that it is there for */
     bool derived;     /* its faults must put its workload's promises at risk */
@@ -68,6 +68,7 @@ struct verdict_plan {
     const struct gap_roles *roles; /* or NULL */
     /* By declared class: why some provider cannot test it. May be NULL. */
     const struct texts *untestable;
+    const struct outage_norms *norms; /* of earlier nights, or NULL */
     bool strict; /* a suspect that is not known is a violation */
 };
 
@@ -107,6 +108,7 @@ struct ledger_verdict {
     char *build_change; /* what differs in the newest of them, or NULL */
     struct gaps gaps;
     struct exposure exposure;
+    struct outages outages;
     bool tested, faults_asked, faults_tested;
 };
 

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/paths.h"
 #include "base/text/quote.h"
+#include "harness/suites/gate/findings.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/page/page.h"
 #include "harness/suites/gate/reports.h"
@@ -112,7 +113,7 @@ failures_put_findings(const struct gate_page *p, const struct gate_row *row,
 
         if (entry == NULL)
             continue;
-        html_put(p->out, "<dt>", finding_state_names[entry->state],
+        html_put(p->out, "<dt>", findings_word(p->state, entry),
                  " finding</dt>");
         html_put(p->out, "<dd><code>", f->signature, "</code>");
         html_put(p->out, "<br>", f->text ?: "", "</dd>\n");

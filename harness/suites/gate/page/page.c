@@ -58,6 +58,24 @@ page_consequence(const struct gate_state *state)
 }
 
 static void
+page_put_outages(const struct gate_page *p)
+{
+    struct texts urls = {0};
+
+    FOR_EACH (class, p->state->outages) {
+        const struct gate_row *row = gate_state_row(p->state, class->worst_row);
+
+        if (row != NULL)
+            DICT_PUT(urls, class->class)->text =
+                gate_report_url(p->dir, gate_row_attempt(row)->bundle);
+    }
+    outage_table_section(p->out, &p->state->outages, &urls);
+    FOR_EACH (url, urls)
+        free(url->text);
+    dict_release(&urls.dict);
+}
+
+static void
 page_put_decision(const struct gate_page *p, const json_t *saved)
 {
     const struct gate_state *state = p->state;
@@ -124,7 +142,7 @@ page_put_findings(const struct gate_page *p)
         "<h2>Findings</h2>\n<table><thead><tr><th>state</th><th>signature</"
         "th><th>rows</th><th>issue</th></tr></thead><tbody>\n");
     FOR_EACH (f, p->state->findings) {
-        const char *word = finding_state_names[f->state];
+        const char *word = findings_word(p->state, f);
 
         buf_printf(p->out, "<tr><td><span class=\"tag %s\">%s</span></td>",
                    word, word);
@@ -169,11 +187,17 @@ void
 gate_page_render(const struct gate_page *p)
 {
     json_auto_t *saved = gate_state_to_json(p->state);
+    bool passed = gate_outcome_is(p->state->outcome, STATUS_PASSED);
 
     page_put_decision(p, saved);
     page_put_entries(p);
     page_put_counts(p, saved);
+    /* A list of commits may be long, and explains only a failure. */
+    if (passed)
+        page_put_outages(p);
     gate_page_put_candidate(p);
+    if (!passed)
+        page_put_outages(p);
     gate_page_put_failures(p);
     page_put_findings(p);
     suspects_html(p->out, p->state->suspects);

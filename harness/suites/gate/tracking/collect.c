@@ -56,6 +56,11 @@ collect_gate_header(struct night *n, const struct gate_state *gate)
                 gate_outcome_is(gate->outcome, STATUS_PASSED);
     if (gate->merged.count > 0)
         n->started_s = leftovers_parse_utc(gate->ended_at) / NS_PER_S;
+    if (n->kind == NIGHT_GATE && gate->outcome.ended &&
+        gate->outage_medians.count > 0) {
+        counts_release(&n->outages_ms);
+        counts_add_all(&n->outages_ms, &gate->outage_medians);
+    }
     n->dirty = gate->plan.commit.dirty;
     string_set(&n->suite, gate->plan.suite);
     /* A resumed gate may have moved on to the fix of its failures. */

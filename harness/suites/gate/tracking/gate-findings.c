@@ -26,6 +26,19 @@ gate_source(void *ctx)
                                  .known = &g->known};
 }
 
+/* Other suites have other durations of faults. */
+static void
+gate_learn_outages(struct gate_state *state, const struct lives *lives)
+{
+    dict_release(&state->outage_norms.dict);
+    for (size_t i = lives->place; i-- > 0;) {
+        const struct night *n = lives->lineage.own.items[i];
+
+        if (string_is(n->suite, state->plan.suite))
+            outage_norms_add(&state->outage_norms, &n->outages_ms);
+    }
+}
+
 void
 gate_track(struct gate *g, enum tracker_step step)
 {
@@ -35,6 +48,8 @@ gate_track(struct gate *g, enum tracker_step step)
         tracker_open(&g->tracker, g->dir, g->options->output,
                      commit_find_checkout(&g->state->plan));
     tracker_advance(&g->tracker, &source, step, &g->state->tracked);
+    if (step == TRACK_ALL)
+        gate_learn_outages(g->state, &g->tracker.lives);
     if (g->tracker.store.failure.kind != ERROR_NONE)
         pool_fail(&g->pool, &g->tracker.store.failure);
 }

@@ -227,10 +227,10 @@ void
 tracker_advance(struct tracker *t, const struct night_source *source,
                 enum tracker_step step, struct tracked *view)
 {
-    bool all = step != TRACK_TRIALS || t->lives.now == NULL;
+    bool all = step == TRACK_ALL || t->lives.now == NULL;
     size_t count = tracker_count_trials(source);
 
-    if (!all && count == t->trials_seen)
+    if (!all && step == TRACK_TRIALS && count == t->trials_seen)
         return;
     t->trials_seen = count;
     if (all)

@@ -35,7 +35,7 @@ void tracker_add_part(struct tracker *t, const char *dir, bool model);
 enum tracker_step {
     TRACK_TRIALS, /* what its own trials have shown */
     TRACK_ALL,    /* also a rebuild, and what other jobs have recorded */
-    TRACK_END,    /* it also writes the scenario files */
+    TRACK_END,    /* after that: saves the status and the scenario files */
 };
 
 /* Saves the own night, decides anew and replaces the view. It marks outdated

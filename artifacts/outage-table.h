@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Time without service by class of faults, as pages and a gate's reports show
+ * it. It is the key "outages" of gate.json. harness/suites/ledger/outages.h
+ * fills it for a gate.
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_ARTIFACTS_OUTAGE_TABLE_H
+#define ORDEAL_ARTIFACTS_OUTAGE_TABLE_H
+
+#include "analyzer/result-service.h"
+
+struct outage_row {
+    char *class;
+    int64_t faults;
+    int64_t outages, starved; /* the host may explain the starved outages */
+    int64_t median_ns, worst_ns;
+    int64_t worst_row; /* of the gate; 0: none */
+    int64_t limit_ns;  /* 0: none is declared */
+    int64_t usual_ns;  /* in earlier nights; 0: not known */
+    bool over_limit, risen;
+};
+
+struct outage_table {
+    LIST_OF(struct outage_row); /* the worst first */
+};
+
+extern const struct schema outage_row_schema;
+
+/* Adds a row with the figures of a class that is summed up. */
+struct outage_row *outage_table_add(struct outage_table *t,
+                                    const struct class_downtime *c);
+struct outage_table outage_table_from_gate(const json_t *gate);
+void outage_table_release(struct outage_table *t);
+
+/* Each appends nothing for an empty table. 'indent' is the label's width. */
+void outage_table_text(struct buf *out, const struct outage_table *t,
+                       int indent);
+void outage_table_markdown(struct buf *out, const struct outage_table *t);
+/* 'urls' has the page of each class's worst outage, and may be NULL. */
+void outage_table_html(struct buf *out, const struct outage_table *t,
+                       const struct texts *urls);
+/* Appends the table as a section of a gate's page. */
+void outage_table_section(struct buf *out, const struct outage_table *t,
+                          const struct texts *urls);
+
+#endif

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads a trial's outages from its bundle, and holds them against the limit. */
+#include "config.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "analyzer/checkers.h"
+#include "analyzer/result.h"
+#include "artifacts/issue/issue.h"
+#include "base/json-get.h"
+#include "base/text/quantity.h"
+#include "harness/suites/ledger/outages.h"
+
+/* A search varies the system's timeouts, and an emulated machine is slow. A
+ * planted bug or a finding of another checker explains an outage better. */
+static bool
+outages_are_limited(const struct ledger_trial *t, const json_t *manifest)
+{
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (checker_is(t->findings[i].checker, CHECKER_OUTAGE | CHECKER_CRASH))
+            return false;
+    return t->bundle != NULL && json_get_string(manifest, "bug") == NULL &&
+           !json_get_is(manifest, "provider", REPORT_DETERMINISTIC) &&
+           (t->purpose == PURPOSE_ROW || t->purpose == PURPOSE_REPEAT ||
+            ledger_trial_is_retest(t));
+}
+
+/* Returns the key's value, or NULL. New reference. */
+static json_t *
+outages_load_limits(const char *bundle)
+{
+    CLEANUP_FREE char *text = issue_read(bundle, "system.json");
+    json_auto_t *system = json_loads(text, 0, NULL);
+
+    return json_incref(json_object_get(system, OUTAGE_LIMIT));
+}
+
+static int64_t
+outages_limit_ns(const json_t *limits, const char *class)
+{
+    const json_t *value =
+        json_is_object(limits) ? json_object_get(limits, class) : limits;
+    int64_t ns;
+
+    return value != NULL && quantity_duration(value, &ns) && ns > 0 ? ns : 0;
+}
+
+static const json_t *
+outages_find_fault(const json_t *manifest, int64_t id)
+{
+    const json_t *fault;
+    size_t i;
+
+    json_array_foreach (json_object_get(manifest, "faults"), i, fault)
+        if (json_get_int(fault, "id") == id)
+            return fault;
+    return NULL;
+}
+
+static void
+outages_add_finding(struct ledger_trial *t, const struct ledger_outage *o,
+                    const json_t *fault, int64_t limit_ns, struct arena *a)
+{
+    struct ledger_finding *grown =
+        arena_alloc(a, (t->finding_count + 1) * sizeof(*grown));
+
+    memcpy(grown, t->findings, t->finding_count * sizeof(*grown));
+    grown[t->finding_count++] = (struct ledger_finding){
+        .signature = arena_printf(a, OUTAGE_LIMIT ": %s", o->class),
+        .checker = OUTAGE_LIMIT,
+        .anomaly = "slow failover",
+        .setting = OUTAGE_LIMIT,
+        .text = arena_printf(a,
+                             "no service for %.2f s after fault %" PRId64
+                             " (%s%s); " OUTAGE_LIMIT " is %g s",
+                             (double)o->ns / 1e9, json_get_int(fault, "id"),
+                             o->fault, o->primary ? " of the primary" : "",
+                             (double)limit_ns / 1e9),
+        .time_ns = json_get_int(fault, "injected_ns") + limit_ns};
+    t->findings = grown;
+    t->status = STATUS_VIOLATION;
+}
+
+static void
+outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
+                   const json_t *manifest, int64_t limit_ns, struct arena *a)
+{
+    const char *class = arena_strdup(a, c->class);
+    const struct ledger_outage *worst = NULL;
+    const json_t *blamed = NULL;
+
+    ledger_counts_add(&t->class_faults, class, c->faults, a);
+    ledger_counts_add(&t->outage_limits_ns, class, limit_ns, a);
+    FOR_EACH (time, c->times) {
+        const json_t *fault = outages_find_fault(manifest, time->id);
+        struct ledger_outage *o = &t->outages[t->outage_count++];
+
+        *o = (struct ledger_outage){
+            .class = class,
+            .fault = json_get_text(fault, "fault"),
+            .nodes = (int64_t)json_array_size(json_object_get(fault, "nodes")),
+            .primary = json_get_bool(fault, "primary"),
+            .ns = time->ns,
+            .starved = time->starved,
+            .over_limit =
+                limit_ns > 0 && time->ns > limit_ns && !time->starved};
+        if (o->over_limit && (worst == NULL || o->ns > worst->ns)) {
+            worst = o;
+            blamed = fault;
+        }
+    }
+    if (worst != NULL)
+        outages_add_finding(t, worst, blamed, limit_ns, a);
+}
+
+void
+outages_read(struct ledger_trial *t, const struct workload_result *r,
+             const json_t *manifest, struct arena *a)
+{
+    json_auto_t *limits = NULL;
+    size_t count = 0;
+
+    if (r->service == NULL)
+        return;
+    if (outages_are_limited(t, manifest))
+        limits = outages_load_limits(t->bundle);
+    /* Only rows are summed up, and a hunt has thousands of records. */
+    if (limits == NULL && t->purpose != PURPOSE_ROW)
+        return;
+    FOR_EACH (c, r->service->classes)
+        count += c->times.count;
+    t->outages = arena_alloc(a, (count + 1) * sizeof(*t->outages));
+    FOR_EACH (c, r->service->classes)
+        if (c->class != NULL)
+            outages_read_class(t, c, manifest,
+                               outages_limit_ns(limits, c->class), a);
+}
