@@ -57,14 +57,17 @@ ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a $(ORDEAL_ANALYZER_LIBS)
 # What the report's page brings along, as strings.
 PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/timeline.js \
 	%D%/page/resources.js \
+	%D%/page/overview.js %D%/page/run.js \
 	%D%/page/cycle.js %D%/page/uPlot.iife.js %D%/page/uPlot.min.css
 %D%/page/parts.h: $(PAGE_PARTS) %D%/page/embed.sh
 	$(AM_V_GEN)$(MKDIR_P) %D%/page && \
 	$(SHELL) $(srcdir)/%D%/page/embed.sh \
 		cycle_js=$(srcdir)/%D%/page/cycle.js \
+		overview_js=$(srcdir)/%D%/page/overview.js \
 		page_css=$(srcdir)/%D%/page/page.css \
 		page_js=$(srcdir)/%D%/page/page.js \
 		resources_js=$(srcdir)/%D%/page/resources.js \
+		run_js=$(srcdir)/%D%/page/run.js \
 		timeline_js=$(srcdir)/%D%/page/timeline.js \
 		uplot_css=$(srcdir)/%D%/page/uPlot.min.css \
 		uplot_js=$(srcdir)/%D%/page/uPlot.iife.js >$@.new && mv $@.new $@

@@ -3,18 +3,14 @@
  * Draws the transactions of a cycle on a circle, with an arrow for each
  * dependency. Arrows bend to one side, so those of a pair do not overlap.
  */
+/* global run */
 "use strict";
 (() => {
   const WIDTH = 280, HEIGHT = 170, RADIUS = 17, BEND = 0.2;
   /* Adya's names. */
   const LABELS = { "overwrite": "ww", "observed": "wr", "not yet seen": "rw" };
 
-  const shape = (parent, tag, attributes, text = "") => {
-    const e = document.createElementNS("http://www.w3.org/2000/svg", tag);
-    for (const name in attributes) e.setAttribute(name, attributes[name]);
-    e.textContent = text;
-    return parent.appendChild(e);
-  };
+  const { shape } = run;
 
   /** Returns where the line to 'to' leaves the circle around 'from'. */
   const rim = (from, to) => {

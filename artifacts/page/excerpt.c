@@ -25,7 +25,7 @@ static const struct {
     bool by_node; /* each node has its own n */
 } excerpt_kinds[MOMENT_KIND_COUNT] = {
     [MOMENT_WITNESS] = {"witness", 64, 0.2, 8, false},
-    [MOMENT_FAULT] = {"fault", 400, 0.4, 5, false},
+    [MOMENT_FAULT] = {"fault", 700, 0.4, 5, false},
     [MOMENT_PRIMARY] = {"primary", 100, 0.5, 3, false},
     [MOMENT_ROLE] = {"role", 200, 1.4, 2, true},
     [MOMENT_SAMPLE] = {"sample", 200, 1.2, 1, true},
@@ -39,6 +39,7 @@ void
 timeline_json(const struct timeline *t, struct buf *out)
 {
     size_t bytes[MOMENT_KIND_COUNT] = {0}, omitted[MOMENT_KIND_COUNT] = {0};
+    double reach = 1e9; /* from an anchor, with all changes of role */
 
     buf_puts(out, "{\"moments\":[");
     for (size_t i = 0; i < t->count; i++) {
@@ -47,6 +48,8 @@ timeline_json(const struct timeline *t, struct buf *out)
 
         if (bytes[m->kind] >> 10 >= excerpt_kinds[m->kind].page_kib) {
             omitted[m->kind]++;
+            if (m->kind == MOMENT_PRIMARY || m->kind == MOMENT_ROLE)
+                reach = m->cost < reach ? m->cost : reach;
             continue;
         }
         buf_puts(out, i > 0 ? ",\n" : "");
@@ -60,7 +63,11 @@ timeline_json(const struct timeline *t, struct buf *out)
     for (unsigned k = 0; k < MOMENT_KIND_COUNT; k++)
         buf_printf(out, "%s\"%s\":%zu", k == 0 ? "],\"omitted\":{" : ",",
                    excerpt_kinds[k].name, omitted[k]);
-    buf_puts(out, "},\"findings\":");
+    buf_printf(out, "},\"reach\":%.3f,\"anchors\":[", reach);
+    for (unsigned i = 0; i < t->anchor_count; i++)
+        buf_printf(out, "%s%.3f", i > 0 ? "," : "",
+                   (double)t->anchors_ns[i] / 1e9);
+    buf_puts(out, "],\"findings\":");
     page_put_json(out, json_incref(t->page->findings));
     buf_puts(out, "}");
 }

@@ -149,6 +149,9 @@ timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
                         healed, "nodes", nodes, "links", links, "cut",
                         fault_has(name, FAULT_PARTITIONS), "off",
                         fault_has(name, FAULT_CUTS_POWER));
+    if (fault_has(name, FAULT_STOPS) &&
+        json_object_get(fault, "service") == NULL)
+        json_object_set_new(m->more, "stops", json_true());
     if (page_fault_covers(fault, t->anchors_ns[0], t->until_ns))
         m->cost = fmin(m->cost, 0.001);
     if (json_equal(json_object_get(fault, "id"),

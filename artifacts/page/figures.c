@@ -8,6 +8,12 @@
 #include "base/compare.h"
 #include "base/json-get.h"
 
+struct recovery {
+    const json_t *fault; /* of the manifest; NULL ends an array */
+    enum { RECOVERY_DONE, RECOVERY_NEXT_FAULT, RECOVERY_NEVER } end;
+    int64_t duration_ns;
+};
+
 struct phase_span
 figures_phase(const json_t *manifest, const char *name)
 {
@@ -61,7 +67,8 @@ figures_next_fault(const struct phase_span *faults, size_t count,
     return MAX(next_ns, after_ns);
 }
 
-struct recovery *
+/* Returns an item for each healed fault. The caller frees the array. */
+static struct recovery *
 figures_recoveries(const struct recall *r, const json_t *manifest)
 {
     const json_t *faults = json_object_get(manifest, "faults"), *fault;

@@ -30,16 +30,6 @@ struct phase_span {
 /* Returns zeros if the run never had the phase. */
 struct phase_span figures_phase(const json_t *manifest, const char *name);
 
-struct recovery {
-    const json_t *fault; /* of the manifest; NULL ends an array */
-    enum { RECOVERY_DONE, RECOVERY_NEXT_FAULT, RECOVERY_NEVER } end;
-    int64_t duration_ns;
-};
-
-/* Returns an item for each healed fault. The caller frees the array. */
-struct recovery *figures_recoveries(const struct recall *r,
-                                    const json_t *manifest);
-
 struct run_figures figures_measure(const struct recall *r,
                                    const json_t *manifest);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The page from top to bottom.  The verdict and, if there is one, the violation
- * come first; then how it went over time; then what the verdict rests on, and
- * what it does not say.
+ * come first, or else the three checks and the time without service; then how
+ * it went over time; then what the verdict rests on, and what it does not say.
  */
 #include "config.h"
 
@@ -11,8 +11,11 @@
 #include <nettle/sha2.h>
 #include <string.h>
 
+#include "analyzer/result-service.h"
 #include "analyzer/table/outline.h"
+#include "analyzer/table/service.h"
 #include "artifacts/diagnosis/diagnosis.h"
+#include "artifacts/held.h"
 #include "artifacts/page/html.h"
 #include "artifacts/page/timeline.h"
 #include "artifacts/report.h"
@@ -205,8 +208,6 @@ put_over_time(struct page *p)
                  "<p><strong>The history could not be read to its "
                  "end:</strong> ",
                  p->recall->problem, "</p>\n");
-    buf_puts(p->out, "<h2 id=\"service\">Service</h2>\n");
-    page_service(p);
     json_array_foreach (json_get_path(p->analysis, "evidence", "errors"), i,
                         item) {
         page_put(p, i == 0 ? "<p id=\"errors\">Most frequent errors: " : ", ",
@@ -491,6 +492,8 @@ static void
 page_release(struct page *p)
 {
     ladder_free_p(&p->lead.ladder);
+    schema_free(&result_service_schema, p->service);
+    service_timeline_free(p->served);
     recall_free(p->recall);
     json_decref(p->findings);
     json_decref(p->diagnosis);
@@ -526,23 +529,29 @@ page_measure(const char *dir, const json_t *manifest)
 struct run_figures
 page_render(const char *dir, const json_t *manifest, struct buf *out)
 {
-    CLEANUP_FREE char *script =
-        xasprintf("%s%s%s%s%s", part_uplot_js, part_timeline_js, part_cycle_js,
-                  part_resources_js, part_page_js);
+    CLEANUP_FREE char *script = xasprintf(
+        "%s%s%s%s%s%s%s", part_uplot_js, part_run_js, part_overview_js,
+        part_timeline_js, part_cycle_js, part_resources_js, part_page_js);
     CLEANUP(page_release) struct page p;
     CLEANUP(timeline_release) struct timeline timeline;
 
     page_init(&p, dir, manifest);
+    page_read_service(&p);
     timeline_init(&timeline, &p, p.diagnosis != NULL);
     p.timeline = &timeline;
     p.out = out;
     put_head(&p, script);
     put_verdict(&p);
-    if (p.lead.checker == NULL)
+    if (p.lead.checker == NULL) {
         put_other_reasons(&p);
+        held_html_checks(out, json_object_get(manifest, "properties"));
+        page_service(&p);
+    }
     page_violation(&p);
-    if (p.lead.checker != NULL)
+    if (p.lead.checker != NULL) {
         put_other_reasons(&p);
+        page_service(&p);
+    }
     suspects_html(out, json_object_get(manifest, "suspects"));
     put_over_time(&p);
     buf_puts(out, "<div id=\"faults\"></div>\n");

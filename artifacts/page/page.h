@@ -23,6 +23,7 @@
 
 #define PAGE_FILE "report.html"
 #define PAGE_BYTES_MAX (5u << 20)
+#define PAGE_WORST_MAX 5u   /* outages that keep their details */
 #define PAGE_WORDS_MAX 400u /* bytes of an operation or a log line */
 
 /* The report of the bundle in 'dir'; 'manifest' is the one of the bundle, or
@@ -67,6 +68,11 @@ struct page {
     int64_t zero_ns;          /* of the run, on the history's clock */
     struct page_finding lead; /* without a violation its ladder is empty */
     struct timeline *timeline;
+    struct service_timeline *served;
+    struct result_service *service;          /* NULL if the run had no load */
+    struct phase_span worst[PAGE_WORST_MAX]; /* the longest outage first */
+    size_t worst_count;
+    bool is_long;        /* it needs an overview */
     json_t *findings;    /* their operations, for timeline.js */
     const json_t *quote; /* the stack that the first screen shows */
     struct buf *out;
@@ -112,9 +118,12 @@ long page_transaction(const struct page_finding *f,
 void page_anomalies(struct page *p);
 /* logs.c: the end of a node's logs, for a bundle without nodes.log. */
 void page_logs_untimed(struct page *p, const char *node);
-/* plots.c: the numbers of the plots as one JSON object; time without service
- * and to recover as HTML. */
+/* plots.c: the numbers of the plots as one JSON object. */
 void page_plots(struct page *p);
+/* service.c: sets the page's outages; appends their section; appends them as
+ * members of that object. */
+void page_read_service(struct page *p);
 void page_service(struct page *p);
+void page_service_json(struct page *p);
 
 #endif

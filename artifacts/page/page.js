@@ -2,21 +2,25 @@
 /*
  * The plots of report.html, drawn with uPlot from the numbers in the page's
  * element "data".  All have one time axis: zooming one zooms the others.
- * Below each stand when any fault was active and who was primary.
+ * Below each are a lane of faults and one of primaries, or their numbers if
+ * there are too many to draw.
  */
 "use strict";
 (() => {
   const place = document.getElementById("plots");
-  const data = JSON.parse(document.getElementById("data").textContent);
+  const { data } = run;
   const faults = data.timeline.moments.filter(m => m[1] === "fault")
-    .map(([from, , , text, { to }]) =>
-      ({ from: from / 1e9, to: to === null ? data.end : to / 1e9, text }));
+    .map(([from, , , text, more]) =>
+      ({ ...more, from: from / 1e9, to: more.to === null ? data.end : more.to / 1e9, text }))
+    .sort((a, b) => a.from - b.from);
   const violated = data.timeline.findings[0]?.[1] ?? null;
   const OUTCOMES = ["ok", "fail", "unknown"];
-  const LANE = 15;
+  const LANE = 15, STRETCHES_MAX = 30, DENSE_POINTS = 4000, BUCKETS_MIN = 40;
   /** @type {any[]} */
   const plots = [];
-  let zooming = false;
+  /** Each gives its plot the data that suits a range of time. */
+  const refiners = [];
+  let view = [0, 0];
   const shown = document.createElement("output");
   shown.id = "shown";
 
@@ -55,13 +59,6 @@
     ctx.lineWidth = ratio;
     ctx.setLineDash(kind === "fault" ? [4 * ratio, 2 * ratio] : []);
     ctx.strokeRect(x0, y, wide, tall);
-    if (kind === "fault") { /* and its begin and end through the plot */
-      ctx.beginPath();
-      for (const x of [x0, x1]) { ctx.moveTo(x, top); ctx.lineTo(x, y); }
-      ctx.globalAlpha = 0.6;
-      ctx.stroke();
-      ctx.globalAlpha = 1;
-    }
     ctx.setLineDash([]);
     if (wide < 20 * ratio) return;
     ctx.save();
@@ -76,25 +73,54 @@
     ctx.restore();
   };
 
-  /* A node is no primary while one of these faults has it down. */
-  const stops = data.faults[0].filter(f => f.injected_ns && !f.service && f.stops);
+  /* A node is no primary while a fault has it down. */
+  const stops = faults.filter(f => f.stops), reigns = [];
+  data.views.forEach(([time, primary], i) => {
+    const to = data.views[i + 1] ? data.views[i + 1][0] / 1e9 : data.end;
+    const name = "primary " + primary;
+    let from = time / 1e9;
+    if (primary === "none") return;
+    for (const f of stops) {
+      if (f.from < from || f.from > to || !f.nodes?.includes(primary)) continue;
+      reigns.push({ from, to: f.from, name });
+      from = f.to;
+    }
+    if (from < to) reigns.push({ from, to, name });
+  });
+
+  /** @param {any} u @param {any[]} all @returns {any[]} those in view */
+  const visible = (u, all) =>
+    all.filter(s => s.from <= u.scales.x.max && s.to >= u.scales.x.min);
 
   /** @param {any} u */
   const lanes = u => {
+    const { min, max } = u.scales.x;
+    const hits = visible(u, faults), led = visible(u, reigns);
     u.ctx.save();
-    for (const f of faults) stretch(u, f.from, f.to, 0, "", "fault");
-    data.views.forEach(([time, primary], i) => {
-      const next = data.views[i + 1];
-      const to = next ? next[0] / 1e9 : data.end, name = "primary " + primary;
-      let from = time / 1e9;
-      for (const f of stops) {
-        const begin = f.injected_ns / 1e9, healed = (f.healed_ns ?? Infinity) / 1e9;
-        if (!f.nodes?.includes(primary) || begin < from || begin > to) continue;
-        stretch(u, from, begin, 1, name, "view");
-        from = healed;
-      }
-      if (from < to) stretch(u, from, to, 1, name, "view");
-    });
+    if (hits.length > STRETCHES_MAX)
+      stretch(u, min, max, 0, run.count(hits.length) + " faults; zoom in to see them", "view");
+    else
+      for (const f of hits) stretch(u, f.from, f.to, 0, f.fault, "fault");
+    if (led.length > 2 * STRETCHES_MAX)
+      stretch(u, min, max, 1, run.count(led.filter((r, i) =>
+        i > 0 && r.name !== led[i - 1].name).length) + " changes of primary", "view");
+    else
+      for (const r of led) stretch(u, r.from, r.to, 1, r.name, "view");
+    u.ctx.restore();
+  };
+
+  /** Shades the times of a few faults, behind the data. @param {any} u */
+  const shades = u => {
+    const { left, top, width, height } = u.bbox, hits = visible(u, faults);
+    if (hits.length > STRETCHES_MAX) return;
+    u.ctx.save();
+    u.ctx.fillStyle = colour("fault");
+    u.ctx.globalAlpha = 0.35;
+    for (const f of hits) {
+      const x0 = Math.max(u.valToPos(f.from, "x", true), left);
+      const x1 = Math.min(u.valToPos(f.to, "x", true), left + width);
+      u.ctx.fillRect(x0, top, Math.max(x1 - x0, 1), height);
+    }
     u.ctx.restore();
   };
 
@@ -120,18 +146,20 @@
    *  @param {number} to @returns {boolean} that uPlot need not draw */
   const marks = (u, series, from, to) => {
     const ctx = u.ctx, r = 2.2 * devicePixelRatio, values = u.data[series];
-    const kind = OUTCOMES[series - 1];
+    /* So many shapes would hide each other. */
+    const dense = to - from > DENSE_POINTS, kind = dense ? "ok" : OUTCOMES[series - 1];
     ctx.save();
     ctx.beginPath();
     ctx.rect(u.bbox.left, u.bbox.top, u.bbox.width, u.bbox.height);
     ctx.clip();
     ctx.beginPath();
     for (let i = from; i <= to; i++) {
-      if (values[i] === null) continue;
+      if (values[i] === null || (dense && data.points[i][6])) continue;
       const x = u.valToPos(u.data[0][i], "x", true);
       const y = u.valToPos(values[i], "y", true);
       if (kind === "ok") {
-        ctx.rect(x - r / 2, y - r / 2, r, r);
+        const side = dense ? r * 0.6 : r;
+        ctx.rect(x - side / 2, y - side / 2, side, side);
       } else if (kind === "fail") { /* a cross */
         ctx.moveTo(x - r, y - r); ctx.lineTo(x + r, y + r);
         ctx.moveTo(x - r, y + r); ctx.lineTo(x + r, y - r);
@@ -155,11 +183,11 @@
     min = Math.max(0, min);
     max = Math.min(data.end, max);
     if (max - min < least) return;
-    zooming = true;
+    view = [min, max];
+    for (const refine of refiners) refine(min, max);
     for (const u of plots) u.setScale("x", { min, max });
-    zooming = false;
-    shown.textContent =
-      `${min.toFixed(3)} s to ${max.toFixed(3)} s`;
+    shown.textContent = data.long ? `${run.clock(min, 1)} to ${run.clock(max, 1)}`
+      : `${min.toFixed(3)} s to ${max.toFixed(3)} s`;
   };
   /** @param {number} factor @param {number} shift in widths */
   const change = (factor, shift) => {
@@ -210,10 +238,13 @@
       height: 250,
       scales: { x: { time: false }, y: scale },
       legend: { live: true },
-      cursor: { sync: { key: "run", scales: ["x", null] }, points: { size: 7 } },
+      cursor: { sync: { key: "run", scales: ["x", null] }, points: { size: 7 },
+                bind: { dblclick: () => () => zoom(0, data.end) } },
       axes: [
         { ...axis, size: 34 + 2 * LANE, gap: 2 * LANE + 6,
-          values: (_, ticks) => ticks.map(t => +t.toFixed(4) + " s") },
+          incrs: run.steps, space: 80,
+          values: (_, ticks, _axis, _space, step) => ticks.map(t => data.long
+            ? run.clock(t, run.digits(step)) : +t.toFixed(4) + " s") },
         { ...axis, size: 68,
           values: (_, ticks) => ticks.map(t => t === null ? "" : t + unit) },
       ],
@@ -224,13 +255,17 @@
       hooks: {
         draw: [lanes, violation],
         setScale: [(u, key) => {
-          if (key === "x" && !zooming && plots.includes(u))
-            zoom(u.scales.x.min, u.scales.x.max);
+          const { min, max } = u.scales.x;
+          /* uPlot ignores a new scale while it applies this one. */
+          if (key === "x" && (min !== view[0] || max !== view[1]))
+            queueMicrotask(() => zoom(min, max));
         }],
         ...hooks,
+        drawClear: [shades, ...hooks?.drawClear ?? []],
       },
     }, columns, box);
     plots.push(u);
+    return u;
   };
 
   /** @param {string} digits @returns {(u: any, v: number|null) => string} */
@@ -263,29 +298,37 @@
          });
     place.append(read);
     if (rows.length < data.total)
-      place.append(element("p", rows.length + " of " + data.total + " attempts: " +
-        "of those that would be drawn at one place, one is.", "dim"));
+      place.append(element("p", "Overlapping attempts share a point: the plot has " +
+        run.count(rows.length) + " points for " + run.count(data.total) + " attempts.",
+        "dim note"));
+  };
+
+  /** Returns the coarsest series that has enough buckets for a range of time. */
+  const seriesFor = (min, max) => {
+    const fitting = data.buckets
+      .filter((b, i) => i === 0 || (b.from <= min && max <= b.from + b.count * b.width))
+      .sort((a, b) => b.width - a.width);
+    return fitting.find(b => (max - min) / b.width >= BUCKETS_MIN) ?? fitting.pop();
   };
 
   const buckets = () => {
-    const b = data.buckets, time = [];
-    for (let i = 0; i < b.count; i++) time.push((i + 0.5) * b.width);
     const dashes = [[], [8, 3], [3, 3], [1, 3]];
     const line = (name, i, unit, colours) => ({
-      label: name, width: 2, dash: dashes[i], spanGaps: false,
+      label: name, width: 1.5, dash: dashes[i], spanGaps: false,
       stroke: () => colour(colours[i]), value: value(unit),
       points: { show: false },
     });
-    plot("Latency of answers that were ok", "Quantiles of each " + b.width +
-         " seconds: half, 95 %, 99 % and the slowest.",
-         [time, b.p50, b.p95, b.p99, b.max],
-         ["p50", "p95", "p99", "max"].map((n, i) =>
-           line(n, i, " ms", ["ok", "doubt", "bad", "dim"])),
-         { distr: 3 }, " ms");
-    plot("Answers per second", "By outcome.",
-         [time, b.ok, b.fail, b.unknown],
-         OUTCOMES.map((n, i) => line(n, i, "/s", ["ok", "bad", "doubt"])),
-         {}, "/s");
+    const add = (title, says, names, colours, scale, unit) => {
+      const columns = b =>
+        [b.ok.map((_, i) => b.from + (i + 0.5) * b.width), ...names.map(n => b[n])];
+      const u = plot(title, says, columns(data.buckets[0]),
+                     names.map((n, i) => line(n, i, unit, colours)), scale, unit);
+      refiners.push((min, max) => u.setData(columns(seriesFor(min, max)), false));
+    };
+    add("Responses per second", "By outcome.", OUTCOMES, ["ok", "bad", "doubt"],
+        { range: (_u, _min, max) => [0, (max || 1) * 1.05] }, "/s");
+    add("Latency of successful attempts", "Quantiles: p50, p95, p99 and the maximum.",
+        ["p50", "p95", "p99", "max"], ["ok", "doubt", "bad", "dim"], { distr: 3 }, " ms");
   };
 
   /** Shades the samples of a starved or full host. @param {any} u */
@@ -343,8 +386,8 @@
     return;
   }
   place.append(buttons);
-  points();
   buckets();
+  points();
   host();
   for (const r of resourcePlots(data.resources))
     plot(r.title, r.says, r.columns, r.series, r.scale, r.unit);
@@ -353,4 +396,5 @@
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", redraw);
   matchMedia("print").addEventListener("change", redraw);
   addEventListener("resize", resize);
+  run.on("zoom", zoom);
 })();

@@ -6,6 +6,9 @@
  *             place, one of them
  *   buckets   of equal time: quantiles of latency, answers by outcome
  *
+ * A long run also gets finer buckets for zooming, and both in full detail
+ * around its worst outages.
+ *
  * Times are in seconds and latencies in milliseconds, with as many digits as a
  * screen can show.
  */
@@ -14,25 +17,49 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "analyzer/result-service.h"
 #include "artifacts/page/resources.h"
 #include "artifacts/page/timeline.h"
 #include "base/clock.h"
 #include "base/compare.h"
-#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
+#include "base/tally.h"
 
 #define POINTS_MAX 24000u
+#define POINTS_NEAR_MAX 2000u /* further ones for each of the worst outages */
 #define POINT_COLUMNS 1200u
 #define POINT_ROWS                                                             \
     (8u * 64u) /* eight places for each doubling of a latency                  \
                 */
 #define POINT_OUTCOMES 3u
 #define BUCKETS_MAX 300u
+#define BUCKETS_FINE_MAX 6000u
 #define FAULTS_MAX 500u
-#define VIEWS_MAX 2000u
+#define VIEWS_MAX 8000u
+#define NEAR_MARGIN_NS (10 * NS_PER_S)
+
+/* Returns the time around an outage that keeps its details. */
+static struct phase_span
+span_near(const struct recall *r, struct phase_span outage)
+{
+    int64_t margin_ns = MAX(NEAR_MARGIN_NS, outage.to_ns - outage.from_ns);
+
+    return (struct phase_span){MAX(outage.from_ns - margin_ns, 0),
+                               MIN(outage.to_ns + margin_ns, r->end_ns)};
+}
+
+/* Attempts are in the order of their starts. */
+static size_t
+first_attempt(const struct recall *r, int64_t time_ns)
+{
+    return LOWER_BOUND(r->count, i, recall_attempt(r, i).start_ns < time_ns);
+}
 
 /* ---- points ---- */
+
+enum { POINT_SAMPLE = 1, POINT_DETAIL };
 
 /* The number's highest bit and the three after it. */
 static size_t
@@ -44,12 +71,13 @@ points_row(uint64_t latency_us)
 }
 
 static size_t
-points_cell(const struct recall *r, const struct recall_attempt *a,
+points_cell(struct phase_span span, const struct recall_attempt *a,
             unsigned columns)
 {
     size_t row = points_row((uint64_t)(a->end_ns - a->start_ns) / 1000);
     size_t column =
-        (size_t)((double)a->start_ns / ((double)r->end_ns + 1) * columns);
+        (size_t)((double)MAX(a->start_ns - span.from_ns, 0) /
+                 ((double)MAX(span.to_ns - span.from_ns, 0) + 1) * columns);
 
     column = column < columns ? column : columns - 1;
     return (column * POINT_ROWS + row) * POINT_OUTCOMES + a->outcome;
@@ -62,54 +90,63 @@ points_has(const struct recall_attempt *a)
            a->end_ns >= a->start_ns;
 }
 
-/* Marks in 'keep' at most one attempt of each cell; how many. */
-static size_t
-points_choose(const struct recall *r, unsigned columns, uint8_t *keep)
+/* Marks in 'keep' at most 'max' further attempts of the span. If it has more,
+ * it keeps one of each cell. */
+static void
+points_choose(const struct recall *r, struct phase_span span, size_t max,
+              uint8_t mark, uint8_t *keep)
 {
-    CLEANUP_FREE uint8_t *seen =
-        xcalloc((size_t)columns * POINT_ROWS * POINT_OUTCOMES, 1);
-    size_t count = 0;
+    size_t first = first_attempt(r, span.from_ns), count = SIZE_MAX;
+    size_t end = MAX(first, first_attempt(r, span.to_ns + 1));
+    CLEANUP_FREE uint8_t *chosen = xcalloc(end - first + 1, 1);
 
-    for (size_t i = 0; i < r->count; i++) {
-        const struct recall_attempt a = recall_attempt(r, i);
-        size_t cell;
+    for (unsigned columns = POINT_COLUMNS; count > max && columns > 0;
+         columns = columns * 3 / 4) {
+        CLEANUP_FREE uint8_t *seen =
+            xcalloc((size_t)columns * POINT_ROWS * POINT_OUTCOMES, 1);
 
-        keep[i] = 0;
-        if (!points_has(&a))
-            continue;
-        cell = points_cell(r, &a, columns);
-        keep[i] = !seen[cell];
-        seen[cell] = 1;
-        count += keep[i];
+        count = 0;
+        for (size_t i = first; i < end; i++) {
+            const struct recall_attempt a = recall_attempt(r, i);
+            uint8_t *cell;
+
+            if (!points_has(&a))
+                continue;
+            cell = &seen[points_cell(span, &a, columns)];
+            count += chosen[i - first] = end - first <= max || !*cell;
+            *cell = 1;
+        }
     }
-    return count;
+    for (size_t i = first; i < end; i++)
+        keep[i] = keep[i] ?: chosen[i - first] * mark;
 }
 
-/* Each row is: time, latency, outcome, function, node, event. */
+/* Each row is: time, latency, outcome, function, node, event, and 1 if it is
+ * there only for zooming. */
 static void
-put_points(struct buf *out, const struct recall *r)
+put_points(const struct page *p)
 {
+    const struct recall *r = p->recall;
     CLEANUP_FREE uint8_t *keep = xcalloc(r->count + 1, 1);
-    unsigned columns = POINT_COLUMNS;
-    size_t count = 0;
+    struct buf *out = p->out;
+    const char *comma = "";
 
-    for (size_t i = 0; r->count <= POINTS_MAX && i < r->count; i++) {
-        const struct recall_attempt a = recall_attempt(r, i);
-
-        count += keep[i] = points_has(&a);
-    }
-    if (r->count > POINTS_MAX)
-        while ((count = points_choose(r, columns, keep)) > POINTS_MAX)
-            columns = columns * 3 / 4;
+    points_choose(r, (struct phase_span){0, r->end_ns}, POINTS_MAX,
+                  POINT_SAMPLE, keep);
+    for (size_t i = 0; p->is_long && i < p->worst_count; i++)
+        points_choose(r, span_near(r, p->worst[i]), POINTS_NEAR_MAX,
+                      POINT_DETAIL, keep);
     buf_printf(out, "\"total\":%zu,\"points\":[", r->count);
     for (size_t i = 0; i < r->count; i++)
         if (keep[i]) {
             const struct recall_attempt a = recall_attempt(r, i);
 
-            buf_printf(out, "[%.4f,%.3f,%u,%u,%u,%" PRIu32 "]%s",
+            buf_printf(out, "%s[%.4f,%.3f,%u,%u,%u,%" PRIu32 "%s]", comma,
                        (double)a.start_ns / 1e9,
                        (double)(a.end_ns - a.start_ns) / 1e6, a.outcome,
-                       a.function, a.node, a.from, --count > 0 ? "," : "");
+                       a.function, a.node, a.from,
+                       keep[i] == POINT_DETAIL ? ",1" : "");
+            comma = ",";
         }
     buf_puts(out, "],\n");
 }
@@ -117,11 +154,11 @@ put_points(struct buf *out, const struct recall *r)
 /* ---- buckets ---- */
 
 struct buckets {
-    int64_t width_ns;
+    int64_t from_ns, width_ns;
     unsigned count;
-    uint32_t answers[BUCKETS_MAX + 1][POINT_OUTCOMES];
+    uint32_t answers[BUCKETS_FINE_MAX + 1][POINT_OUTCOMES];
     /* Milliseconds; negative: no answer. */
-    double quantiles[BUCKETS_MAX + 1][4];
+    double quantiles[BUCKETS_FINE_MAX + 1][4];
 };
 
 static const unsigned quantile_parts[4] = {50, 95, 99, 100};
@@ -129,7 +166,7 @@ static const char *const quantile_names[4] = {"p50", "p95", "p99", "max"};
 
 /* 0.1, 0.2, 0.5, 1, 2, 5, ... seconds. */
 static int64_t
-buckets_width(int64_t end_ns)
+buckets_width(int64_t span_ns, unsigned max)
 {
     static const int64_t steps[] = {1, 2, 5};
     int64_t unit = NS_PER_S / 10;
@@ -139,7 +176,7 @@ buckets_width(int64_t end_ns)
             i = 0;
             unit *= 10;
         }
-        if (end_ns / (steps[i] * unit) < BUCKETS_MAX)
+        if (span_ns / (steps[i] * unit) < max)
             return steps[i] * unit;
     }
 }
@@ -154,19 +191,22 @@ quantile(const int64_t *sorted, size_t count, unsigned percent)
 }
 
 static void
-buckets_make(const struct recall *r, struct buckets *b)
+buckets_make(const struct recall *r, struct phase_span span, unsigned max,
+             struct buckets *b)
 {
     CLEANUP_FREE int64_t *latency = xcalloc(r->count + 1, sizeof(*latency));
-    size_t i = 0;
+    int64_t span_ns = MAX(span.to_ns - span.from_ns, 0);
+    size_t i = first_attempt(r, span.from_ns);
 
-    memset(b, 0, sizeof(*b));
-    b->width_ns = buckets_width(r->end_ns);
-    b->count = (unsigned)(r->end_ns / b->width_ns) + 1;
+    b->from_ns = span.from_ns;
+    b->width_ns = buckets_width(span_ns, max);
+    /* A last bucket that is mostly empty would look like an outage. */
+    b->count = (unsigned)MAX((span_ns + b->width_ns / 5) / b->width_ns, 1);
     for (size_t k = 0; k < r->count; k++) {
         const struct recall_attempt a = recall_attempt(r, k);
-        int64_t at = a.end_ns / b->width_ns;
+        int64_t at = (a.end_ns - b->from_ns) / b->width_ns;
 
-        if (points_has(&a) && at < b->count)
+        if (points_has(&a) && a.end_ns >= b->from_ns && at < b->count)
             b->answers[at][a.outcome]++;
     }
     for (unsigned at = 0; at < b->count; at++) {
@@ -176,7 +216,7 @@ buckets_make(const struct recall *r, struct buckets *b)
         for (; i < r->count; i++) {
             const struct recall_attempt a = recall_attempt(r, i);
 
-            if (a.start_ns >= (at + 1) * b->width_ns)
+            if (a.start_ns >= b->from_ns + (at + 1) * b->width_ns)
                 break;
             if (points_has(&a) && a.outcome == RECALL_OK)
                 latency[count++] = a.end_ns - a.start_ns;
@@ -188,15 +228,17 @@ buckets_make(const struct recall *r, struct buckets *b)
 }
 
 static void
-put_buckets(struct buf *out, const struct recall *r)
+put_buckets(struct buf *out, const struct recall *r, struct phase_span span,
+            unsigned max)
 {
     static const char *const outcomes[] = {"ok", "fail", "unknown"};
     CLEANUP_FREE struct buckets *b = xcalloc(1, sizeof(*b));
     double width = 0;
 
-    buckets_make(r, b);
+    buckets_make(r, span, max, b);
     width = (double)b->width_ns / 1e9;
-    buf_printf(out, "\"buckets\":{\"width\":%g,\"count\":%u", width, b->count);
+    buf_printf(out, "{\"from\":%.3f,\"width\":%g,\"count\":%u",
+               (double)b->from_ns / 1e9, width, b->count);
     for (unsigned o = 0; o < POINT_OUTCOMES; o++) {
         buf_printf(out, ",\"%s\":[", outcomes[o]);
         for (unsigned i = 0; i < b->count; i++)
@@ -213,7 +255,26 @@ put_buckets(struct buf *out, const struct recall *r)
                 buf_printf(out, "%s%.3f", i > 0 ? "," : "", b->quantiles[i][q]);
         buf_puts(out, "]");
     }
-    buf_puts(out, "},\n");
+    buf_puts(out, "}\n");
+}
+
+/* The first series has the whole run. */
+static void
+put_series(const struct page *p)
+{
+    const struct recall *r = p->recall;
+    const struct phase_span whole = {0, r->end_ns};
+
+    buf_puts(p->out, "\"buckets\":[");
+    put_buckets(p->out, r, whole, BUCKETS_MAX);
+    for (size_t i = 0; p->is_long && i <= p->worst_count; i++) {
+        buf_puts(p->out, ",");
+        if (i == 0)
+            put_buckets(p->out, r, whole, BUCKETS_FINE_MAX);
+        else
+            put_buckets(p->out, r, span_near(r, p->worst[i - 1]), BUCKETS_MAX);
+    }
+    buf_puts(p->out, "],\n");
 }
 
 /* ---- what stands under the plots ---- */
@@ -228,19 +289,33 @@ names_json(const struct recall_names *names)
     return ret;
 }
 
-static json_t *
-faults_json(const json_t *faults)
+static void
+faults_add_outage(const struct result_service *s, json_t *fault)
 {
-    json_t *first = json_array();
+    int64_t id = json_get_int(fault, "id");
 
-    for (size_t i = 0; i < json_array_size(faults) && i < FAULTS_MAX; i++) {
-        json_t *fault = json_copy(json_array_get(faults, i));
+    FOR_EACH (class, s->classes)
+        FOR_EACH (time, class->times)
+            if (time->id == id)
+                json_object_set_new(fault, "outage_ns", json_integer(time->ns));
+}
 
-        if (fault_has(json_get_text(fault, "fault"), FAULT_STOPS))
-            json_object_set_new(fault, "stops", json_true());
-        json_array_append_new(first, fault);
+/* Returns the first faults, the number of all, and that of each kind. */
+static json_t *
+faults_json(const struct page *p)
+{
+    json_t *first = json_array(), *kinds = json_object(), *fault;
+    size_t i;
+
+    json_array_foreach (json_object_get(p->manifest, "faults"), i, fault) {
+        tally_add(kinds, json_get_string_or(fault, "fault", "?"), 1);
+        if (i >= FAULTS_MAX)
+            continue;
+        json_array_append_new(first, json_copy(fault));
+        if (p->service != NULL)
+            faults_add_outage(p->service, json_array_get(first, i));
     }
-    return json_pack("[o, I]", first, (json_int_t)json_array_size(faults));
+    return json_pack("[o, I, o]", first, (json_int_t)i, kinds);
 }
 
 static json_t *
@@ -248,10 +323,10 @@ views_json(const struct recall *r)
 {
     json_t *ret = json_array();
 
-    for (size_t i = 0; i < r->view_count && i < VIEWS_MAX; i++)
-        json_array_append_new(ret, json_pack("[I, s]",
-                                             (json_int_t)r->views[i].time_ns,
-                                             r->views[i].primary));
+    for (size_t i = 0; i < r->view_count && i <= VIEWS_MAX; i++)
+        json_array_append_new(
+            ret, json_pack("[I, s]", (json_int_t)r->views[i].time_ns,
+                           i < VIEWS_MAX ? r->views[i].primary : "?"));
     return ret;
 }
 
@@ -290,8 +365,9 @@ page_plots(struct page *p)
     buf_printf(out, "{\"end\":%.3f,", (double)p->recall->end_ns / 1e9);
     buf_printf(out, "\"load\":%.3f,",
                (double)figures_phase(p->manifest, "load").from_ns / 1e9);
-    put_points(out, p->recall);
-    put_buckets(out, p->recall);
+    page_service_json(p);
+    put_points(p);
+    put_series(p);
     put_host(out, p->recall);
     buf_puts(out, "\"functions\":");
     page_put_json(out, names_json(&p->recall->functions));
@@ -300,7 +376,7 @@ page_plots(struct page *p)
     buf_puts(out, ",\"timeline\":");
     timeline_json(p->timeline, out);
     buf_puts(out, ",\"faults\":");
-    page_put_json(out, faults_json(json_object_get(p->manifest, "faults")));
+    page_put_json(out, faults_json(p));
     buf_puts(out, ",\"anomaly\":");
     page_put_json(out, page_string(json_get_text(p->diagnosis, "anomaly")));
     buf_puts(out, ",\"resources\":");

@@ -62,6 +62,10 @@ timeline_anchors(struct timeline *t)
             t->until_ns = t->anchors_ns[i];
     if (p->lead.ladder->count == 0)
         timeline_anchor(t, json_get_path(p->diagnosis, "fault", "healed_ns"));
+    for (i = 0; p->diagnosis == NULL && i < p->worst_count; i++) {
+        t->anchors_ns[t->anchor_count++] = p->worst[i].from_ns;
+        t->anchors_ns[t->anchor_count++] = p->worst[i].to_ns;
+    }
 }
 
 /* The calls in the story of a job are not operations of a client. */

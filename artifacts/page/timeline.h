@@ -7,8 +7,9 @@
  *       --> a few lines before the violation, for the terminal and the issue
  *
  * A moment's cost is its distance in seconds from the nearest step of the
- * violation, or from the end of a run without one.  A log line's is multiplied
- * by how often its node logged that template, so rare lines come first.
+ * violation, or else from the worst outages and the end of the run.  A log
+ * line's is multiplied by how often its node logged that template, so rare
+ * lines come first.
  *
  * Threads: one at a time.
  */

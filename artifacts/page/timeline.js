@@ -9,16 +9,19 @@
  * stretched: each gap between two events of the witness then gets extra width.
  * The view is a range of that stretched time; ticks always show real times.
  */
+/* global run */
 "use strict";
 (() => {
-  const data = JSON.parse(document.getElementById("data").textContent);
+  const { data, shape } = run;
   const root = document.getElementById("timeline");
   const LEFT = 84, RIGHT = 12, ROW = 17, LETTER = 7, LISTED_MAX = 400;
+  /* In a long run, a view with more faults or seconds has no lanes. */
+  const FAULTS_MAX = 30, SPAN_MAX = 600;
   const OUTCOMES = ["ok", "fail", "unknown", "open"];
   const SIGNS = ["\u2713", "\u2717", "?", "?"];
   const OPEN = 3;
   const ROLES = ["unreachable", "primary", "backup", "other"];
-  const { omitted } = data.timeline;
+  const { omitted, anchors, reach } = data.timeline;
 
   /* ---- data, with times in seconds ---- */
 
@@ -61,6 +64,14 @@
   const stops = (m, name) =>
     m.kind === "fault" && m.more.off && m.more.nodes?.includes(name);
 
+  /** The ranges of time in which the page has every change of role. */
+  const known = [];
+  for (const time of [...anchors].sort((a, b) => a - b)) {
+    const last = known[known.length - 1];
+    if (last?.to >= time - reach) last.to = time + reach;
+    else known.push({ from: time - reach, to: time + reach });
+  }
+
   /** A node's roles. Statuses come once a second, and only when they change.
    *  So an exit ends a role if one follows soon; else the role has outlived it. */
   const reigns = name => {
@@ -92,13 +103,8 @@
     for (const r of all)
       if (r.moment.kind === "fault") r.to = Math.min(r.to, healed(r.moment));
     /* Beyond the last change that the page has, the role is not known. */
-    if (omitted.primary + omitted.role === 0) return all;
-    const ranges = ["primary", "role"].filter(kind => omitted[kind] > 0)
-      .map(kind => ofKind(kind).map(m => m.time));
-    const from = Math.max(...ranges.map(times => times[0]));
-    const to = Math.min(...ranges.map(times => times[times.length - 1]));
-    return all.map(r => ({ ...r, from: Math.max(r.from, from),
-                           to: Math.min(r.to, to) })).filter(r => r.from < r.to);
+    return all.flatMap(r => known.filter(k => k.from <= r.from && r.from < k.to)
+      .map(k => ({ ...r, to: Math.min(r.to, k.to) }))).filter(r => r.from < r.to);
   };
 
   const nodes = names.map(name => ({
@@ -155,17 +161,15 @@
     (m.kind === "log" ? `${m.more} | ` : "") + m.text +
     (m.kind === "client" ? ` (${OUTCOMES[m.more[1]]}, event ${m.more[2]})` : "");
 
+  const byCount = pairs => pairs.sort((a, b) => b[1] - a[1])
+    .map(([name, count]) => `${run.count(count)} ${name}`).join(", ");
+
   /* ---- elements ---- */
 
   const element = (parent, tag, text = "", className = "") => {
     const e = document.createElement(tag);
     e.textContent = text;
     if (className) e.className = className;
-    return parent.appendChild(e);
-  };
-  const shape = (parent, tag, attributes) => {
-    const e = document.createElementNS("http://www.w3.org/2000/svg", tag);
-    for (const name in attributes) e.setAttribute(name, attributes[name]);
     return parent.appendChild(e);
   };
   const button = (parent, name, act) => {
@@ -288,6 +292,39 @@
     rule();
   };
 
+  /** Says what lanes would show if there were room for them. */
+  const drawSummary = shown => {
+    layer = shape(svg, "g", { "class": "summary" });
+    label(LEFT, LEFT + width, `${run.count(shown.length)} faults in ${run.clock(to - from)}. ` +
+          "Drag to zoom in, or choose an outage above.", "name");
+    y += ROW + 5;
+    for (const node of nodes) {
+      const kinds = new Map();
+      for (const { more } of shown.filter(m => m.more.nodes?.includes(node.name)))
+        kinds.set(more.fault, (kinds.get(more.fault) ?? 0) + 1);
+      label(0, LEFT, node.name, "name");
+      label(LEFT, LEFT + width, byCount([...kinds]) || "no fault");
+      y += ROW;
+    }
+    rule();
+  };
+
+  const drawOutages = all => {
+    const shown = all.filter(([begin, until]) => begin <= to && until >= from);
+    if (shown.length === 0) return;
+    layer = shape(svg, "g", { "class": "outages" });
+    label(0, LEFT, "outage", "name");
+    for (const [begin, until] of shown) {
+      const length = (until - begin).toFixed(1);
+      const texts = [`${length} s without service`, `${length} s`, length];
+      const room = Math.min(xOf(until), LEFT + width) - Math.max(xOf(begin), LEFT) - 3;
+      bar(begin, until, "outage", `${begin} s  ${texts[0]}`,
+          texts.find(text => text.length * LETTER <= room));
+    }
+    y += ROW;
+    rule();
+  };
+
   const drawLinks = () => {
     const top = y;
     layer = shape(svg, "g", { "class": "links" });
@@ -363,19 +400,19 @@
 
   /** Ticks at the witness's events if they are stretched, and at round times. */
   const drawAxis = back => {
-    const rough = (to - from) / 10, unit = 10 ** Math.floor(Math.log10(rough));
-    const step = unit * [1, 2, 5, 10].find(n => n * unit >= rough);
-    const digits = Math.max(3, -Math.floor(Math.log10(step)));
+    const step = run.step(to - from, 10), asClock = data.long && extra === 0;
+    const digits = Math.max(extra > 0 ? 3 : 0, run.digits(step));
     const times = extra > 0 ? knots.filter(t => t >= from && t <= to) : [];
     const taken = [];
     for (let i = Math.ceil(from / step); i * step <= to; i++) times.push(i * step);
     layer = svg;
-    label(0, LEFT, "seconds", "axis");
+    label(0, LEFT, asClock ? "time" : "seconds", "axis");
     for (const time of times) {
-      const x = xOf(time), text = time.toFixed(digits), room = text.length * LETTER;
+      const text = asClock ? run.clock(time, digits) : time.toFixed(digits);
+      const x = xOf(time), room = text.length * LETTER;
       if (taken.some(other => Math.abs(other - x) < room + 6)) continue;
       taken.push(x);
-      shape(back, "line", { "x1": x, "x2": x, "y1": ROW, "y2": y, "class": "tick" });
+      if (back) shape(back, "line", { "x1": x, "x2": x, "y1": ROW, "y2": y, "class": "tick" });
       label(Math.min(x - room / 2, LEFT + width + RIGHT - room), Infinity, text, "axis");
     }
   };
@@ -391,12 +428,21 @@
   const drawLanes = () => {
     svg.replaceChildren();
     const back = shape(svg, "g", {});
+    const shown = faults.filter(m => m.time <= to && healed(m) >= from);
+    const dense = data.long && extra === 0 &&
+      (shown.length > FAULTS_MAX || to - from > SPAN_MAX);
     y = ROW;
-    nodes.forEach(drawNode);
-    drawLinks();
-    finding.operations.forEach(drawOperation);
-    nodes.forEach(drawAttempts);
-    drawAxis(back);
+    if (dense) {
+      drawSummary(shown);
+      drawOutages(data.worst);
+    } else {
+      if (finding.time === null) drawOutages(data.outages);
+      nodes.forEach(drawNode);
+      drawLinks();
+      finding.operations.forEach(drawOperation);
+      nodes.forEach(drawAttempts);
+    }
+    drawAxis(dense ? null : back);
     vertical(chosen?.time ?? null, "cursor");
     const height = y + ROW, name = finding === findings[0] ? data.anomaly : "violation";
     if (vertical(finding.time, "violation")) {
@@ -450,6 +496,7 @@
     stretcher.setAttribute("aria-pressed", extra > 0);
     drawLanes();
     drawList();
+    run.emit("view", from, to);
   };
 
   /* ---- what the reader does ---- */
@@ -473,14 +520,17 @@
     show(stretch(begin), stretch(until));
   };
 
-  /** The witness, with the seconds before it and its fault's begin. */
+  /** The witness, with the seconds before it and its fault's begin. A long run
+   *  without one shows its worst outage. */
   const showFinding = (which = findings[0] ?? finding) => {
     finding = which;
     chosen = null;
     const times = finding.operations.flatMap(o => o.attempts.flatMap(a => [a.from, a.to]));
     knots = [...new Set(times)].sort((a, b) => a - b);
     if (finding.time === null && knots.length === 0)
-      return showTimes(Math.min(data.load, faults[0]?.time ?? end), end, false);
+      return data.long && data.worst.length > 0
+        ? showTimes(...run.around(data.worst[0]), false)
+        : showTimes(Math.min(data.load, faults[0]?.time ?? end), end, false);
     if (finding.time !== null) times.push(finding.time);
     if (finding === findings[0]) times.push(...ofKind("witness").map(m => m.time));
     const first = Math.min(...times), last = Math.max(...times);
@@ -581,6 +631,10 @@
     zoom(e.deltaY > 0 ? 1.25 : 0.8, placeAt(pointerX(e)));
   }, { passive: false });
   addEventListener("resize", draw);
+  run.on("zoom", (begin, until) => {
+    chosen = null;
+    showTimes(begin, until, false);
+  });
 
   /* ---- tables ---- */
 
@@ -611,24 +665,27 @@
           ])));
   };
 
-  const faultsTable = (place, [first, count]) => {
+  const faultsTable = (section, [first, count, kinds]) => {
     const seconds = ns => ns === undefined ? "" : `${(ns / 1e9).toFixed(3)} s`;
     const where = f => ["service", "role", "shard"].filter(key => f[key])
       .map(key => `${key} ${f[key]}`).join(", ");
     if (count === 0) return;
-    element(place, "h2", "Faults");
+    element(section, "h2", "Faults");
+    const place = count > FAULTS_MAX ? element(section, "details") : section;
+    if (place !== section)
+      element(place, "summary", `${run.count(count)} faults: ${byCount(Object.entries(kinds))}`);
     table(region(element(place, "div", "", "scroll"), "region", "faults"),
-          { number: "n", fault: "", nodes: "", injected: "n", healed: "n", effect: "",
-            heal: "" },
+          { number: "n", fault: "", nodes: "", injected: "n", healed: "n", outage: "n",
+            effect: "", heal: "" },
           first.map(f => [
             f.id, f.fault,
             (f.nodes ?? []).join(" ") + (where(f) && ` (${where(f)})`) +
               (f.primary ? " (primary)" : ""),
-            seconds(f.injected_ns), seconds(f.healed_ns), f.effect ?? "not proven",
-            f.heal ?? "not proven",
+            seconds(f.injected_ns), seconds(f.healed_ns), seconds(f.outage_ns),
+            f.effect ?? "not proven", f.heal ?? "not proven",
           ]));
     if (count > first.length)
-      element(place, "p", `The first ${first.length} of ${count}; all stand in ` +
+      element(place, "p", `The first ${first.length} of ${count}; all are in ` +
               "faults.jsonl.", "dim");
   };
 

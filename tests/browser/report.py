@@ -80,8 +80,8 @@ def barriers(page: browser.Page, axe: str) -> list[str]:
 def hover_and_zoom(page: browser.Page) -> list[str]:
     """The mouse over the points names an event; keys change what is shown."""
     problems = []
-    page.ask("document.querySelector('.plot').scrollIntoView()")
-    box = page.ask("(() => { const r = document.querySelector('.u-over')"
+    page.ask("document.querySelectorAll('.plot')[2].scrollIntoView()")
+    box = page.ask("(() => { const r = document.querySelectorAll('.u-over')[2]"
                    ".getBoundingClientRect(); return [r.x, r.y, r.width, "
                    "r.height]; })()")
     page.point(box[0] + box[2] / 2, box[1] + box[3] / 2)

@@ -56,6 +56,24 @@ def longest_recovery(events: list[Json]) -> float | None:
     return None if healed else max(waits, default=None)
 
 
+def waits_for_writes(events: list[Json], start: float, end: float) -> Iterator[float]:
+    """Each lasts from a write that waits or fails to the next one that succeeds."""
+    since, pending = None, set()
+    for e in events:
+        if not (e["mutation"] and start <= e["time"] <= end):
+            continue
+        if e["type"] == "invoke":
+            since = since or e["time"]
+            pending.add(e["process"])
+        elif e["type"] in ("ok", "fail", "unknown"):
+            pending.discard(e["process"])
+        if e["type"] == "ok" and since:
+            yield e["time"] - since
+            since = e["time"] if pending else None
+    if since:
+        yield end - since
+
+
 def check_pages(runs: Path, bundle: Path) -> Iterator[Point]:
     events, path = read_events(bundle), bundle.relative_to(runs)
     phases = {e["fields"]["name"]: e["time"] for e in events if e["f"] == "phase"}
@@ -75,10 +93,10 @@ def check_pages(runs: Path, bundle: Path) -> Iterator[Point]:
     for label, cell in zip(list(truth)[1:], cells[1:]):
         yield f"the list's {label}", cell or None, truth[label]
     report = ordeal("report", bundle, "--output", "-")
-    least = min(2, float(re.findall(r"time of more than ([\d.]+) s", report)[0]))
-    gaps = [b - a for a, b in zip([start, *times], [*times, end]) if b - a > least]
-    shown = re.findall(r"([\d.]+) s without service", report)[0]
-    yield "time without service", shown, math.fsum(gaps)
+    least = float(re.findall(r"outages? of ([\d.]+) s or more", report)[0])
+    gaps = [gap for gap in waits_for_writes(events, start, end) if gap >= least]
+    shown = re.findall(r"<p[^>]*>(?:No outage|([\d.]+) s without service)", report)[0]
+    yield "time without service", shown or "0", math.fsum(gaps)
 
 
 def check_run(work: Path, name: str, system: Path, window: str, outage: str) -> Iterator[Point]:
