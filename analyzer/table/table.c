@@ -739,6 +739,8 @@ add_outline_completion(struct table *t, const struct event *e)
     t->attempts.complete[at] = (uint32_t)e->index;
     if (t->jobs != NULL)
         jobs_add_request(t, e, at);
+    if (e->kind != EVENT_OK)
+        t->attempts.error[at] = table_error(t, e->error);
     if (e->kind != EVENT_UNKNOWN)
         t->attempts.outcome[at] =
             e->kind == EVENT_OK ? OUTCOME_OK : OUTCOME_FAIL;
