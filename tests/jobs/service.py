@@ -20,8 +20,8 @@ TIMEOUT: Reply = "unknown", "timeout", 2
 
 
 def end(story: Story, at: float) -> Story:
-    return story.add(at, "note", "phase", {"name": "heal"}).note(at, "ready", serves=True, waited_ns=0).note(
-        at, "progress", stalled=False, waited_ns=0)
+    story.add(at, "note", "phase", {"name": "heal"}).note(at, "ready", serves=True, waited_ns=0)
+    return story.note(at, "progress", stalled=False, waited_ns=0)
 
 
 def run(service: Service, seconds: float = 40, rate: float = 20, idle: range = range(0),
@@ -186,7 +186,8 @@ def figures() -> None:
         ("pause", 1, 0, 0, 0, False)])
     worst = story.analyze()["service"]["outages"][0]
     point("the worst outage has its fault",
-          (round(worst["from_ns"] / 1e9), [(one["fault"], one["nodes"]) for one in worst["faults"]]),
+          (round(worst["from_ns"] / 1e9),
+           [(one["fault"], one["nodes"]) for one in worst["faults"]]),
           (15, [("kill", ["n3"])]))
     point("its failures are not outside faults", share(story), (0, None))
     point("starvation marks a class", [one[-1] for one in classes(
