@@ -49,7 +49,8 @@ def check_draws() -> None:
                    for path in (HERE / "description.py", HERE / "rounds.py", *HERE.glob("*/*.py")))
     check("only a group of features has no effect of its own",
           [name for name, one in (draws.FEATURES | draws.BUGS).items() if f'"{name}"' not in code
-           and not one.keys() & {"system", "requests", "promises", "options", "steps"}], ["api-style"])
+           and not one.keys() & {"system", "requests", "promises", "options", "steps"}],
+          ["api-style"])
     large = draws.parse("run,1,shards,log,set,status,remembers,key-ttl,warm-up,twin,memory-only")
     check("a draw shrinks to what its failure needs",
           str(rounds.shrink(large, lambda steps: [one for one in steps if "key-ttl" in one], 2)),
