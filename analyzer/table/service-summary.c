@@ -160,8 +160,8 @@ summary_add_fault(const struct service_timeline *s, const struct active *a,
     const struct fault_record *f = a->faults[a->count - 1];
     const struct service_gap turn = {.from_ns = summary_begun_ns(f),
                                      .to_ns = next_ns};
-    struct class_downtime *c = summary_find_class(r, active_class(a));
     struct downtime time = {.id = f->id};
+    struct class_downtime *c;
 
     for (size_t i = service_gaps_after(&s->outages, turn.from_ns);
          i < s->outages.count && s->outages.items[i].from_ns < next_ns; i++) {
@@ -175,6 +175,10 @@ summary_add_fault(const struct service_timeline *s, const struct active *a,
         time.ns += service_gap_ns(&part);
         time.starved |= summary_is_starved(s, &part);
     }
+    /* A fault that failed does not show that its class is harmless. */
+    if (time.ns == 0 && fields_get(&f->injected.fields, "error") != NULL)
+        return;
+    c = summary_find_class(r, active_class(a));
     c->faults++;
     if (time.ns > 0)
         *LIST_NEW(c->times) = time;

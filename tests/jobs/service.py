@@ -197,6 +197,9 @@ def figures() -> None:
           classes(alone.fault(5, "kill", 10)), [("crash", 1, 1, 2, 2, False)])
     point("overlapping classes are combined", classes(run(down(6, 8)).fault(
         5, "clock-bump", 5).fault(6, "kill", 3))[0], ("combined", 1, 1, 2, 2, False))
+    failed = run(lambda *_: None).fault(5, "action")
+    failed.events[-5]["fields"]["error"] = "exit status 7"
+    point("a fault that was not injected has no class", classes(failed), [])
     point("idle clients are no outage",
           run(lambda *_: None, idle=range(5, 30)).analyze()["service"]["outage_count"], 0)
     busy = run(lambda at, *_: ("fail", "http_503", 0.002) if round(at * 20) % 20 < 13 else None)
