@@ -151,8 +151,9 @@ outage_put_row(struct buf *out, const struct outage_row *row,
     if (columns->limit)
         outage_put_cell(out, row->limit_ns, NULL);
     buf_printf(out,
-               "<td><span class=\"range\"><span style=\"width:%.1f%%\"></span>"
-               "<span style=\"width:%.1f%%\"></span></span>",
+               "<td><svg class=\"range\" aria-hidden=\"true\"><rect "
+               "width=\"%.1f%%\" height=\"100%%\"/><rect width=\"%.1f%%\" "
+               "height=\"100%%\"/></svg>",
                100 * (double)row->worst_ns / (double)columns->scale_ns,
                100 * (double)row->median_ns / (double)columns->scale_ns);
     if (row->over_limit)
