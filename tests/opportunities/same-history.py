@@ -108,7 +108,7 @@ def results(fault: str, names: list[str]) -> Iterator[str]:
 
 def law() -> Iterator[Point]:
     alike = {"no row": ["meteor", "vm-meteor", "clock-meteor", "net-meteor", "disk-meteor"]}
-    for name, traits in re.findall(r'\{"([\w-]+)",\s+([^,]+),', TABLE.read_text()):
+    for name, traits in re.findall(r'\{"([\w-]+)",\s+"[\w-]+",\s+([^,]+),', TABLE.read_text()):
         alike.setdefault(" ".join(sorted(re.findall(r"\w+", traits))), []).append(name)
     yield "the table has faults with equal traits", "vm-stop" in alike["POWER_CUT"], True
     for traits, names in alike.items():
