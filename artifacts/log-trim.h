@@ -7,7 +7,7 @@
  *
  *   [ordeal: 1234 bytes of logs were dropped here, from 5.000 s to 9.250 s]
  *
- * Threads: any, but nobody may write the file meanwhile.
+ * Threads: any, but the file must have no writer meanwhile.
  */
 #ifndef ORDEAL_ARTIFACTS_LOG_TRIM_H
 #define ORDEAL_ARTIFACTS_LOG_TRIM_H

@@ -5,7 +5,7 @@
 #include "analyzer/table/outline.h"
 #include "analyzer/table/service.h"
 
-/* A lane that nobody has asked for so long cannot show that it serves. */
+/* A lane without requests for so long cannot show that it serves. */
 #define WATCH_SILENCE_NS (5 * NS_PER_S)
 
 /* Other shards take writes without a failover. */
