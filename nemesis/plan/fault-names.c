@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include <pthread.h>
 #include <string.h>
 
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "nemesis/fault/fault.h"
@@ -74,51 +74,12 @@ fault_names_load(struct error *err)
     return names;
 }
 
-static json_t *fault_names_classes; /* by fault */
-
-/* 'value' is as for fault_names_add(). A fault keeps its first class. */
-static void
-fault_names_classify(const json_t *value, const char *class)
-{
-    json_auto_t *names = json_object();
-    const char *fault;
-    json_t *unused;
-
-    fault_names_add(names, class, value);
-    json_object_foreach (json_object_get(names, class), fault, unused)
-        json_object_update_missing_new(fault_names_classes,
-                                       json_pack("{s:s}", fault, class));
-}
-
-/* The kinds add only the classes that no system can declare. */
-static void
-fault_names_load_classes(void)
-{
-    struct error ignored = {0}; /* gates and hunts report it */
-    json_auto_t *classes = yaml_load_data(FAULT_NAMES_CLASSES, &ignored);
-    json_auto_t *hunt = yaml_load_data(FAULT_NAMES_KINDS, &ignored);
-    const char *name;
-    json_t *item;
-
-    fault_names_classes = json_object();
-    json_object_foreach (classes, name, item) {
-        fault_names_classify(json_object_get(item, "faults"), name);
-        fault_names_classify(json_object_get(item, "if_declared"), name);
-        fault_names_classify(json_object_get(item, "also"), name);
-    }
-    json_object_foreach (json_object_get(hunt, "kinds"), name, item)
-        if (json_get_string(item, "class") != NULL)
-            fault_names_classify(json_object_get(item, "entry"),
-                                 json_get_text(item, "class"));
-}
-
 const char *
 fault_names_class(const char *fault)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    const char *class = fault_class(fault);
 
-    pthread_once(&once, fault_names_load_classes);
-    return json_get_string_or(fault_names_classes, fault, fault);
+    return strcmp(class, "other") == 0 ? fault : class;
 }
 
 char *

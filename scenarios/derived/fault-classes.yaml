@@ -9,9 +9,8 @@
 # not survive a class with 'between_nodes'. A class has the entries under
 # 'if_declared' only if the system's 'tolerates' names it. A sparse suite aims
 # only the classes with 'each_role' at each role, and begins a row with the entries
-# under 'sparse_start', for faults whose turn would not come. 'also' names the further
-# faults of a class, which only hunts and directed trials inject. The row of a class with
-# 'minority' never takes more nodes down.
+# under 'sparse_start', for faults whose turn would not come. The row of a class with
+# 'minority' never takes more nodes down. base/faults/fault-traits.c has each fault's class.
 crash:
   each_role: true
   sparse_start:
@@ -23,7 +22,6 @@ crash:
     - {fault: kill, target: majority, duration: 1s, min_nodes: 3}
     - {fault: stop, target: one, timeout: 60s, duration: 1s}
 partition:
-  also: [net-drop]
   each_role: true
   between_nodes: true
   background: true
@@ -38,7 +36,6 @@ partition:
     - {fault: vm-link-down, target: one, min_nodes: 2}
     - {fault: vm-unplug, target: one, min_nodes: 2}
 pause:
-  also: [thread-stall]
   each_role: true
   faults:
     - {fault: pause, target: primary}
@@ -59,7 +56,6 @@ power:
     - {fault: vm-kill, target: primary}
     - {fault: vm-evict, target: one, duration: 1s}
 clock:
-  also: [clock-freeze]
   background: true
   faults:
     - {fault: clock-bump, target: primary}
@@ -67,7 +63,6 @@ clock:
     - {fault: clock-strobe, target: one, duration: 4s}
     - {fault: clock-drift, target: one, duration: 6s}
 network:
-  also: [net-drop-next]
   background: true
   faults:
     - {fault: net-delay, target: one, delay: 200ms, jitter: 150ms, min_nodes: 2}

@@ -3,8 +3,8 @@
 # {T: [a, b]} is a duration from a to b times the failover time, log-uniform,
 # within 'min' and 'max' ms; with 'unit: number' it is a number of ms.
 
-# Kinds of faults. A kind has the class of its fault (fault-classes.yaml), unless it
-# names one; a class that is not in that file makes it opt-in.
+# Kinds of faults. A kind has the class of its fault, unless it names one. A class
+# that is not in fault-classes.yaml makes it opt-in.
 # 'entry' is an entry of a schedule; 'fallback' replaces it where the
 # provider cannot inject it. An entry without a target mostly gets one of
 # the kind's 'targets', which are those that stress a protocol most.
@@ -70,9 +70,9 @@ kinds:
   address-swap: {weight: 2, min_nodes: 2, entry: {fault: address-change, target: [majority, all], swap: true}}
   member-replace: {weight: 2, alone: true, min_nodes: 3, entry: {fault: member-replace, target: [one, primary]}}
   upgrade: {weight: 3, alone: true, entry: {fault: upgrade, target: [one, primary]}}
-  disk-error: {class: disk-errors, weight: 4, entry: [{fault: disk-error, target: one, kind: [write, flush]}, {fault: disk-fill, target: one}]}
-  io-error: {class: disk-errors, weight: 4, entry: {fault: io-error, error: [EIO, ENOSPC]}}
-  corrupt: {class: corruption, weight: 4, entry: [{fault: file-truncate, target: one}, {fault: file-flip, target: one}]}
+  disk-error: {weight: 4, entry: [{fault: disk-error, target: one, kind: [write, flush]}, {fault: disk-fill, target: one}]}
+  io-error: {weight: 4, entry: {fault: io-error, error: [EIO, ENOSPC]}}
+  corrupt: {weight: 4, entry: [{fault: file-truncate, target: one}, {fault: file-flip, target: one}]}
 
 # Changes of the load, which sequences use like kinds. A quarter of the swarm's trials
 # has one of the 'load_changes'.
