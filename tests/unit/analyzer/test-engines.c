@@ -159,7 +159,7 @@ program_of(const char *model)
     return random_model_find(model) != NULL ? "test-engines" : NULL;
 }
 
-/* Whether tests/table has a nightly row for the program. */
+/* Whether tests/table has a nightly test or a search for the program. */
 static bool
 nightly_runs(const char *program)
 {
@@ -173,7 +173,8 @@ nightly_runs(const char *program)
     CHECK(f != NULL);
     while (!found && fgets(line, sizeof(line), f) != NULL) {
         if (line[0] == '[') {
-            nightly = strncmp(line, "[nightly ", strlen("[nightly ")) == 0;
+            nightly = strncmp(line, "[nightly ", strlen("[nightly ")) == 0 ||
+                      strncmp(line, "[search ", strlen("[search ")) == 0;
         }
         found = nightly && strncmp(line, program, len) == 0 && line[len] == ' ';
     }
