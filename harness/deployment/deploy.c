@@ -208,8 +208,9 @@ deploy_has_ended(struct deploy_wait *w, unsigned i)
         !system_find_exited(&node, what))
         return false;
     if (json_get_bool(node.system->params, "restart") &&
-        w->restarts[i]++ < SYSTEM_RESTARTS_MAX &&
-        system_start_down(&node, &ignored) == 0) {
+        w->restarts[i]++ < SYSTEM_RESTARTS_MAX) {
+        /* This fails if the restarter of 'exits' was quicker. */
+        system_start_down(&node, &ignored);
         w->started_ns = clock_now_ns(clock_monotonic());
         return false;
     }
