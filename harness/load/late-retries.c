@@ -30,6 +30,8 @@
  * backups, which refuse all writes. */
 #define LATE_TRIES_MAX 100
 #define LATE_FURTHER_TRIES_MAX 5
+/* Rounds without a response in a row that end the wait for a key. */
+#define LATE_FAILED_ROUNDS_MAX 10
 
 /* Grows with each heal and each failover. */
 static uint64_t
@@ -254,13 +256,15 @@ late_has_time(struct load *l, int64_t deadline_ns)
 }
 
 /* Asks the nodes in turn until one answers. It waits for a key that is in
- * progress: its lock may outlive a crash for a while, but not for good. */
+ * progress: its lock may outlive a crash for a while, but not for good. A
+ * few failures meanwhile, as of a rate limit, do not show that it is gone. */
 static enum repeat_outcome
 late_await_answer(struct load_client *c, const struct kept *k,
                   int64_t deadline_ns)
 {
     struct load *l = c->load;
     unsigned node = load_first_node(c, ROUTE_PRIMARY);
+    unsigned patience = l->stuck.by != NULL ? LATE_FAILED_ROUNDS_MAX : 0;
 
     for (unsigned round = 0;; round++) {
         enum repeat_outcome outcome = REPEAT_UNANSWERED;
@@ -269,6 +273,14 @@ late_await_answer(struct load_client *c, const struct kept *k,
              n > 0 && outcome == REPEAT_UNANSWERED && !load_halted(l); n--) {
             outcome = late_repeat(c, k, node);
             node = node_set_from(l->nodes, node + 1);
+        }
+        if (outcome == REPEAT_IN_PROGRESS) {
+            patience = LATE_FAILED_ROUNDS_MAX;
+        } else if (outcome == REPEAT_UNANSWERED && patience > 0 &&
+                   !load_halted(l)) {
+            patience--;
+            clock_sleep_ns(l->o.clock, load_backoff(c, round));
+            continue;
         }
         l->stuck = (struct late_sampled){
             k->op, k->mark, outcome == REPEAT_IN_PROGRESS ? c : NULL};

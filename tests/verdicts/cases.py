@@ -192,6 +192,9 @@ CASES = {
     "bad_stuck_old_key": Case(system("counter", "relock=1e9", recovery_s=10, **CLAIMS),
                               scenario("counter", 10, fault("kill", "6s", "500ms"), rate=100),
                               "availability: stuck-key"),
+    "bad_stuck_throttled_key": Case(
+        system("counter", "relock=1e9 throttle=7", recovery_s=10, **CLAIMS),
+        scenario("counter", 10, fault("kill", "6s", "500ms"), rate=100), "availability: stuck-key"),
     # Locks and leases
     "ok_lock_expiry": Case(system("lock"), scenario("lock", 14, *KILLS, **SHORT_LOCKS)),
     "ok_lock_slow_rate": Case(system("lock"), scenario("lock", 16, clients=5, rate=4, ttl_ms=1200)),

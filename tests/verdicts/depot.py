@@ -34,6 +34,7 @@ recovered: set[str] = set()  # keys that were old at the last start
 files: dict[str, int] = {}
 backlog: queue.Queue[tuple[str, Json, float]] = queue.Queue()
 mutex, draining, mutations = threading.Lock(), threading.Event(), itertools.count(1)
+waiters = itertools.count(1)  # requests that met a locked key
 
 
 def option(name: str, default: float = 0) -> float:
@@ -139,6 +140,8 @@ def mutate(path: str, args: Json, key: str) -> Response:
         acted("stuck")
         return 503, {"error": "unavailable"}
     if key in recovered and time.monotonic() - BORN < option("relock"):
+        if "throttle" in ON and next(waiters) % option("throttle") == 0:
+            return 429, {}
         return 425, {"error": "in progress"}
     if key in responses:
         return responses[key]
