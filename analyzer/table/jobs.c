@@ -135,6 +135,17 @@ jobs_word(const struct job_names *names, uint32_t number)
     return ret;
 }
 
+uint32_t
+jobs_count_calls(const struct jobs *j)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < j->call_count; i++)
+        count +=
+            j->calls[i].job != TABLE_NONE && !j->items[j->calls[i].job].is_tick;
+    return count;
+}
+
 struct job_name
 jobs_name(const struct jobs *j, uint32_t job)
 {

@@ -128,6 +128,9 @@ struct job_name jobs_word(const struct job_names *names, uint32_t number);
 /* Returns "job 7" or "tick 12". */
 struct job_name jobs_name(const struct jobs *j, uint32_t job);
 
+/* Returns the number of calls that name a job, without those of ticks. */
+uint32_t jobs_count_calls(const struct jobs *j);
+
 /* Returns whether the caller may have lost patience, or its lease. */
 static inline bool
 job_call_is_slow(const struct job_call *c)

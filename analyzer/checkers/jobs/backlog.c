@@ -110,9 +110,7 @@ backlog_measure(const struct table *t, int64_t since_ns, struct job_backlog *b)
     for (uint32_t i = 0; i < j->count; i++)
         if (debts[i].kind == DEBT_OPEN && b->jobs++ < JOB_BACKLOG_NAMES_MAX)
             strings_append(&b->names, jobs_word(&j->names, i).s);
-    for (uint32_t i = 0; i < j->call_count; i++)
-        b->calls +=
-            j->calls[i].job != TABLE_NONE && !j->items[j->calls[i].job].is_tick;
+    b->calls = jobs_count_calls(j);
     if (j->promises.every_ns <= BACKLOG_WAIT_MAX_NS)
         b->ticks = backlog_missing_ticks(t, since_ns);
     b->needs_job = backlog_needs_job(&c, debts);

@@ -54,13 +54,10 @@ responses_measure(const struct table *t)
     CLEANUP_FREE struct series *all = responses_list(j);
     uint32_t calm = t->faults.count > 0 ? t->faults.items[0].begun.event
                                         : t->event_count - 1;
-    struct job_responses ret = {0};
+    struct job_responses ret = {.calls = jobs_count_calls(j)};
     double wait_s = 0, silence_s = 0;
     uint32_t persistent = 0, done = 0;
 
-    for (uint32_t i = 0; i < j->call_count; i++)
-        ret.calls +=
-            j->calls[i].job != TABLE_NONE && !j->items[j->calls[i].job].is_tick;
     for (uint32_t i = 0; i < j->count; i++) {
         const struct series *s = &all[i];
 
