@@ -52,7 +52,7 @@ struct result_service {
     LIST_OF(struct class_downtime) classes; /* the worst first */
     LIST_OF(struct result_outage) outages;  /* the longest first */
     /* The requests outside faults and their recoveries, and those of them that
-     * failed or timed out. A redirect to the primary is no failure. */
+     * failed or timed out. Redirects to the primary do not count. */
     int64_t calm_requests, calm_failures;
     char *calm_error; /* the most frequent one, or NULL */
     /* The longest time in which accepted jobs waited and no worker called. */

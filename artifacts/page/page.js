@@ -73,7 +73,7 @@
     ctx.restore();
   };
 
-  /* A node is no primary while a fault has it down. */
+  /* A node is not shown as primary while a fault has it down. */
   const stops = faults.filter(f => f.stops), reigns = [];
   data.views.forEach(([time, primary], i) => {
     const to = data.views[i + 1] ? data.views[i + 1][0] / 1e9 : data.end;

@@ -3,7 +3,7 @@
  * Which runs may go.  Runs that did not pass stay, unless 'failures' and the
  * size ask for them; those that are not finished, the newest pass of each
  * scenario on each system, and what 'latest' points to stay always. A canary
- * that its gate detected is no failure, and goes before any pass.
+ * that its gate detected is not kept as a failure, and goes before any pass.
  *
  * Threads: that of the index.
  */

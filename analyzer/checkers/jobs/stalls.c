@@ -16,7 +16,7 @@ struct stall {
     bool starved;
 };
 
-/* Returns by when a call was due in a span, or SERVICE_TIME_MAX. */
+/* Returns the deadline for a call in a span, or SERVICE_TIME_MAX. */
 typedef int64_t stall_deadline(const struct service_timeline *s,
                                const struct service_gap *span);
 

@@ -9,9 +9,9 @@
  *   a call or a limit that a local node lacks  a crash, a wait in vain
  *   a node that Ordeal could not dial          a wait in vain
  *   a response above a client's limit          a wait in vain
- *   a call above the downstream's limits       a crash, a wait, a missing
- * effect a lookup whose answer was a guess          a crash, a missing or
- * second effect a response that no worker accepts          a second effect
+ *   a call above the downstream's limits       a crash, a wait, no effect
+ *   a lookup whose answer was a guess          a crash, no or a second effect
+ *   a response that no worker accepts          a second effect
  *
  * None explains a wrong value, or two workers in one job.
  */
