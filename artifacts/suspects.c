@@ -167,6 +167,9 @@ suspects_setting_hint(const char *setting)
                     "'downstream' to at_least_once in system.yaml"},
         {"lease", "if a redelivery or a retry only takes longer, raise 'lease' "
                   "of 'downstream' in system.yaml"},
+        {"resume", "if workers only need longer to come back after a fault, "
+                   "say so with "
+                   "'resume' of 'downstream' in system.yaml"},
         {"rebalances", "only another worker went down; if that may move this "
                        "job, set 'rebalances' of 'downstream' in system.yaml"},
         {"prefetch", "if a lease may expire while its job waits in a worker's "

@@ -421,6 +421,9 @@ const struct key key_table[] = {
     {"lease", AT_DOWNSTREAM, KEY_DURATION, .fallback = "30s",
      .help = "How long the system takes to redeliver the job of a silent "
              "worker. Short leases make short runs."},
+    {"resume", AT_DOWNSTREAM, KEY_DURATION,
+     .help = "How long workers may be away after a fault has ended, if the "
+             "system does not keep the jobs that it accepts meanwhile."},
     {"concurrency", AT_DOWNSTREAM, KEY_WHOLE, .min = 1, .max = 1000,
      .fallback = "1", .help = "How many jobs of one lane may run at once."},
     {"rebalances", AT_DOWNSTREAM, KEY_FLAG,

@@ -37,6 +37,9 @@ downstream_promises_of(const json_t *owner)
     if (json_get_is(map, "promise", "exactly_once"))
         ret.promise = DOWNSTREAM_EXACTLY_ONCE;
     ret.lease_ns = keys_duration_ns(map, AT_DOWNSTREAM, "lease");
+    ret.resume_ns = json_object_get(map, "resume") == NULL
+                        ? -1
+                        : keys_duration_ns(map, AT_DOWNSTREAM, "resume");
     ret.steps = (unsigned)keys_whole(map, AT_DOWNSTREAM, "steps");
     ret.from = json_object_get(map, "from");
     ret.rebalances = keys_flag(map, AT_DOWNSTREAM, "rebalances");

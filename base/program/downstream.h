@@ -97,6 +97,7 @@ struct downstream_promises {
     bool declared; /* the system has a downstream service */
     enum downstream_promise promise;
     int64_t lease_ns;     /* until a silent worker's job is redelivered */
+    int64_t resume_ns;    /* until workers are back; negative: it is unsaid */
     unsigned concurrency; /* of each lane; 0: calls have no lanes */
     int64_t every_ns;     /* the tick interval, or 0 without a schedule */
     unsigned steps;       /* that each job has at least */

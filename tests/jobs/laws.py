@@ -3,6 +3,7 @@
 """laws.py [HISTORIES]: laws 1 and 6 to 8 of tests/mutants/README.md on generated histories.
 
 Each seed gives a service with a bug, and variants that differ from it in one respect."""
+import itertools
 import os
 import random
 import subprocess
@@ -15,6 +16,8 @@ from dataclasses import dataclass, replace
 from story import API, CHECK, DB, NODES, WORKERS, Story, entry, plan, point
 
 FIRST_SEED = 1_000_000 * int(os.environ.get("ORDEAL_SEED", "1"))
+# In these, more lost jobs also make the silence after a fault longer.
+RARE_SEEDS = (1003554, 1005361, 1005777, 2000576, 2000755, 2003670, 2005228)
 ITEMS, START_S, END_S = 12, 100, 300
 # Each bug, with a property that its correct twin must reach.
 BUGS = {"repeat": "duplicate_effect", "race": "job_overlap", "no-lock": "job_overlap",
@@ -101,7 +104,7 @@ class Service:
 
     def story(self) -> Story:
         story = Story(promise=self.promise, lease=f"{self.lease_s}s", lane="/lane", tick="/tick",
-                      **{"prefetch": False} if self.declared else {})
+                      **{"prefetch": False, "resume": "0s"} if self.declared else {})
         workload, model = MODELS.get(self.bug, ("jobs", "jobs"))
         story.having(workload=workload, model=model,
                      tokens="fencing" if self.declared else "undeclared")
@@ -174,20 +177,21 @@ def check_seed(seed: int) -> Iterator[tuple[str, Service, bool]]:
             worse["a backlog"] = behind
     for change, variant in worse.items():
         least = VERDICTS.index(verdict)
-        # Undeclared tokens that hardly ever rise have the history of a shared session's id.
-        if bug == "token" and not base.declared and variant.victims != base.victims:
+        # Without their keys, tokens that hardly ever rise have the history of a shared session's
+        # id, and jobs that are all lost after a fault that of workers that return slowly.
+        habit = bug == "token" or bug in ("drop", "done", "fail", "upgrade") and base.faults
+        if habit and not base.declared and variant.victims != base.victims:
             least = min(least, VERDICTS.index(UNDECIDED))
         yield WORSE + change, variant, VERDICTS.index(judge(variant)) >= least
 
 
 def main(histories: str = "700") -> None:
     broken: dict[str, list[Service]] = defaultdict(list)
-    seed, count = FIRST_SEED, 0
+    seeds, count = itertools.chain(RARE_SEEDS, itertools.count(FIRST_SEED)), 0
     while count < int(histories):
-        for law, service, kept in check_seed(seed):
+        for law, service, kept in check_seed(next(seeds)):
             broken[law] += [service] * (not kept)
             count += 1
-        seed += 1
     for law, services in sorted(broken.items()):
         point(law, len(services), 0)
         for service in {one.bug: one for one in services}.values():

@@ -99,6 +99,8 @@ def buffers() -> None:
         point(f"a lease expires in a buffer {name}", [
             outcome_of(batches(8, victims, **keys).analyze())
             for keys in ({}, {"prefetch": True}, {"prefetch": False})], [unsaid, VALID, DUPLICATE])
+    case("a bug that repeats a job by chance has the same history", batches(8, 0).call(
+        2.41, 3, "n4"), "unknown")
     point("an undecided repeat names the key",
           "'prefetch'" in entry(batches(8, 1).analyze(), DUPLICATE)["reason"], True)
     case("the habit also explains overlaps", batches(8, 8, 0.01), VALID)
@@ -113,6 +115,35 @@ def buffers() -> None:
         case(f"two jobs in a lane have waited {name}",
              Story(lane="/lane").submit(1, 1).call(1 + first_s, 1, lane=1).submit(9, 7)
              .submit(9, 8).call(12, 7, lane=1).call(12.01, 8, "n4", lane=1), expected)
+
+
+def held_in_buffers() -> None:
+    def burst(ahead: int, victims: range, **downstream: Any) -> Story:
+        """One worker takes so many jobs of a burst at once. The other takes the next jobs."""
+        story = Story(**downstream)
+        for job in range(300):
+            place = job - 100
+            at = 10 if 0 <= place < ahead else job / 10
+            run = at + 0.01 + (0.3 * place if at == 10 else 0)
+            story.submit(at, job).call(run, job, "n3" if at == 10 else "n4")
+            if place in victims:
+                story.call(run + 0.2, job, "n4" if at == 10 else "n3")
+        return story
+
+    def joined() -> Story:
+        """One worker falls behind. A second one starts, and takes the running job too."""
+        story = Story()
+        for job in range(300):
+            story.submit(job / 10, job).call(0.01 + max(job / 10, min(job / 8, 10 + job / 16)), job)
+        return story.call(20.2, 160, "n4")
+
+    for name, story, expected in (
+            ("the last job of a buffer repeats", burst(12, range(11, 12)), VALID),
+            ("which may be denied", burst(12, range(11, 12), prefetch=False), DUPLICATE),
+            ("a job repeats, but not those behind it", burst(20, range(8, 9)), "unknown"),
+            ("one outside the buffer repeats too", burst(12, range(11, 13)), DUPLICATE),
+            ("the longest waiter repeats, and was never overtaken", joined(), "unknown")):
+        case(name, story, expected)
 
 
 def bystanders() -> None:
@@ -291,6 +322,39 @@ def losses() -> None:
           .wait().note(139, "host", span_ms=30000, starved="load"), LOST, "infra", None)
 
 
+def absences() -> None:
+    def after_kill(lost: range, waits_until: float = 0, state: str | None = None,
+                   **downstream: Any) -> Story:
+        """A job comes each second. The kill's own aftermath ends at 22 s."""
+        story = Story(**{"promise": "at_most_once"} | downstream).fault(10, "kill").wait()
+        for job in range(60):
+            story.submit(job + 0.5, job)
+            if job in lost:
+                story.read(101, job, state)
+            else:
+                story.call(max(job + 0.51, waits_until * (job >= 10)), job)
+        return story
+
+    def results(lost: range, **rest: Any) -> list[str]:
+        return [outcome_of(after_kill(lost, **rest, **keys).analyze())
+                for keys in ({}, {"resume": "0s"}, {"resume": "20s"})]
+
+    point("one job is dropped long after a kill", results(range(28, 29)), [LOST, LOST, VALID])
+    point("all are, or the workers are away", results(range(10, 30)), ["unknown", LOST, VALID])
+    point("for longer than declared", results(range(10, 50)), ["unknown", LOST, LOST])
+    point("which names the key",
+          "'resume'" in entry(after_kill(range(10, 30)).analyze(), LOST)["reason"], True)
+    point("workers are back within the aftermath", results(range(10, 21)), [VALID] * 3)
+    point("a full queue shows that they were away", results(range(15, 30), waits_until=30),
+          [VALID] * 3)
+    point("as does one whose first jobs are lost", results(range(10, 12), waits_until=30),
+          [VALID] * 3)
+    case("two jobs that swap places show nothing",
+         after_kill(range(10, 31)).call(31.6, 30), "unknown")
+    case("all jobs fail for long after the kill", after_kill(
+        range(10, 30), state="failed", promise="at_least_once", dead_letters=True), "unknown")
+
+
 def submissions() -> None:
     def orders(field: str) -> Story:
         return Story(**{"from": [f"order.{field}"]}).having(model="none", own="operations").submit(
@@ -384,7 +448,8 @@ def exports() -> None:
                 [CHECK, exported.name, "--format=json"], stdout=subprocess.PIPE).stdout)), expected)
 
 
-for group in (repeats, buffers, bystanders, paths, overlaps, exclusive_workers, dead_letters,
-              queued_jobs, losses, submissions, states, schedules, claims, exports):
+for group in (repeats, buffers, held_in_buffers, bystanders, paths, overlaps, exclusive_workers,
+              dead_letters, queued_jobs, losses, absences, submissions, states, schedules, claims,
+              exports):
     group()
 plan()

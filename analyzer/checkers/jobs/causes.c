@@ -86,14 +86,57 @@ causes_shortest_lease_s(const struct causes *c)
     return MIN(MOMENT_S, c->lease_s / 2);
 }
 
-/* Returns the time of the first call after the event, or else its own. */
+/* Returns when calls would have resumed after the event if no job had been
+ * lost. 'call' is the first one. A job that waited for it shows that the
+ * workers were away, but a lost one does not: they may have taken it and
+ * dropped it. */
 static double
-causes_resumed(const struct table *t, uint32_t event)
+causes_resumed_without_losses(const struct table *t, uint32_t event,
+                              const struct job_call *call)
 {
     const struct jobs *j = t->jobs;
-    size_t at = LOWER_BOUND(j->call_count, i, j->calls[i].begin < event);
+    double resumed_s = causes_time(t, call->begin), wait_s = 0;
+    uint32_t end = call->job == TABLE_NONE ? 0 : call->job + 1, first = end;
 
-    return causes_time(t, at < j->call_count ? j->calls[at].begin : event);
+    for (; first > 0; first--) {
+        const struct job_record *job = &j->items[first - 1];
+
+        if (job->first_call == TABLE_NONE || job->accepted == TABLE_NONE)
+            continue;
+        if (j->calls[job->first_call].begin < event)
+            break;
+        wait_s = fmax(wait_s, resumed_s - causes_time(t, job->accepted));
+    }
+    for (uint32_t i = first; i < end; i++) {
+        const struct job_record *job = &j->items[i];
+
+        if (job->first_call == TABLE_NONE && job->accepted != TABLE_NONE &&
+            causes_time(t, job->accepted) + wait_s >= causes_time(t, event))
+            return fmin(resumed_s, causes_time(t, job->accepted) + wait_s);
+    }
+    return resumed_s;
+}
+
+/* Returns the period of a fault that ended with the event, extended until the
+ * next call. Adds the part of it that can explain a loss. */
+static struct period
+causes_await_workers(struct causes *c, struct period p, uint32_t event)
+{
+    const struct table *t = c->table;
+    const struct jobs *j = t->jobs;
+    size_t at = LOWER_BOUND(j->call_count, i, j->calls[i].begin < event);
+    struct period absence = p;
+
+    absence.to_s = fmax(p.to_s, causes_time(t, event) +
+                                    (double)j->promises.resume_ns / 1e9);
+    if (at < j->call_count) {
+        absence.to_s =
+            fmax(absence.to_s,
+                 causes_resumed_without_losses(t, event, &j->calls[at]));
+        p.to_s = fmax(p.to_s, causes_time(t, j->calls[at].begin));
+    }
+    periods_add(&c->absences, absence);
+    return p;
 }
 
 static void
@@ -170,7 +213,8 @@ causes_add_fault(struct causes *c, const struct fault_record *f)
         return;
     }
     /* An exponential backoff can last as long again as the fault. */
-    p.to_s = MAX(causes_resumed(t, end), p.to_s + (p.to_s - p.from_s));
+    p.to_s += p.to_s - p.from_s;
+    p = causes_await_workers(c, p, end);
     causes_add_targets(c, f, p);
     if (f->traits & (FAULT_MAY_LOSE_FILES | FAULT_MAY_MOVE_CLOCKS))
         periods_add(&c->rollbacks, p);
@@ -182,6 +226,8 @@ causes_add_link(struct causes *c, const struct remark *down, uint32_t first)
 {
     const struct table *t = c->table;
     const struct remark *up = down, *end = t->remarks + t->remark_count;
+    struct period p = {.from_s = (double)down->time_ns / 1e9 - NOTICE_S,
+                       .cause = {.name = "broken link", .event = down->event}};
     uint32_t event;
 
     while (up < end &&
@@ -192,11 +238,10 @@ causes_add_link(struct causes *c, const struct remark *down, uint32_t first)
     if (event < first)
         return;
     c->linked = MAX(c->linked, event);
-    c->last_s = MAX(c->last_s, causes_time(t, event));
-    causes_add_shared(
-        c, (struct period){(double)down->time_ns / 1e9 - NOTICE_S,
-                           causes_time(t, event),
-                           {.name = "broken link", .event = down->event}});
+    p.to_s = causes_time(t, event);
+    c->last_s = MAX(c->last_s, p.to_s);
+    causes_add_shared(c, p);
+    periods_add(&c->absences, p);
 }
 
 static void
@@ -228,6 +273,7 @@ causes_add_notes(struct causes *c)
         double at_s = (double)r->time_ns / 1e9;
         double late_s = (double)fields_number(f, "late_ns") / 1e9;
         bool promotes = remark_promotes(r, backup);
+        struct period p = {.to_s = at_s};
 
         /* From here on, Ordeal takes the nodes down. */
         if (remark_is_note(r, "standstill") ||
@@ -239,20 +285,16 @@ causes_add_notes(struct causes *c)
             continue;
         if (remark_is_note(r, "host") && fields_get(f, "starved") != NULL)
             causes_add_starvation(c, r);
-        if (promotes)
-            causes_add_shared(
-                c, (struct period){at_s - NOTICE_S,
-                                   causes_resumed(t, r->event),
-                                   {.name = "failover", .event = r->event}});
-        else if (remark_is_note(r, "exit"))
-            causes_add_outage(
-                c, r->node,
-                (struct period){at_s - MOMENT_S - late_s,
-                                causes_resumed(t, r->event),
-                                {.name = "exit", .event = r->event}},
-                at_s);
-        else
+        if (!promotes && !remark_is_note(r, "exit"))
             continue;
+        p.from_s = at_s - (promotes ? NOTICE_S : MOMENT_S + late_s);
+        p.cause = (struct cause){.name = promotes ? "failover" : "exit",
+                                 .event = r->event};
+        p = causes_await_workers(c, p, r->event);
+        if (promotes)
+            causes_add_shared(c, p);
+        else
+            causes_add_outage(c, r->node, p, at_s);
         c->last_s = MAX(c->last_s, at_s);
     }
 }
@@ -356,6 +398,7 @@ causes_init(struct causes *c, const struct table *t)
     periods_finish(&c->delays);
     periods_finish(&c->stalls);
     periods_finish(&c->shared);
+    periods_finish(&c->absences);
     periods_finish(&c->deaths);
     for (uint32_t i = 0; i < t->name_count; i++)
         periods_finish(&c->nodes[i].outages);
@@ -375,6 +418,7 @@ causes_release(struct causes *c)
     }
     free(c->nodes);
     free(c->shared.items);
+    free(c->absences.items);
     free(c->deaths.items);
     free(c->faults.items);
     free(c->rollbacks.items);
@@ -534,12 +578,13 @@ causes_find_habit(const struct causes *c, const struct job_call *call,
 /* Its turn comes when all earlier jobs have run. Queues need not keep the
  * order, so the margin grows with the longest wait so far. */
 double
-causes_overdue(const struct causes *c, const struct job_record *job)
+causes_overdue_after(const struct causes *c, const struct job_record *job,
+                     double wait_s)
 {
     double accepted_s = causes_time(c->table, job->accepted);
     double longest_s = periods_before(&c->wait_lengths, accepted_s).to_s;
-    double turn_s = fmax(accepted_s + c->shortest_wait_s,
-                         periods_before(&c->waits, accepted_s).to_s);
+    double turn_s =
+        fmax(accepted_s + wait_s, periods_before(&c->waits, accepted_s).to_s);
 
     if (!isfinite(longest_s))
         return turn_s + c->lease_s;
@@ -552,10 +597,29 @@ causes_of_batch(const struct causes *c, double from_s, double to_s)
     return periods_meet(&c->failures, from_s, to_s);
 }
 
+static struct cause
+causes_among(const struct causes *c, const struct periods *faults,
+             double from_s, double to_s)
+{
+    return cause_or(periods_meet(faults, from_s - CAUSES_AFTERMATH_S, to_s),
+                    cause_or(causes_of_batch(c, from_s, to_s),
+                             causes_of_delay(c, from_s, to_s)));
+}
+
 struct cause
 causes_between(const struct causes *c, double from_s, double to_s)
 {
-    return cause_or(periods_meet(&c->faults, from_s - CAUSES_AFTERMATH_S, to_s),
-                    cause_or(causes_of_batch(c, from_s, to_s),
-                             causes_of_delay(c, from_s, to_s)));
+    return causes_among(c, &c->faults, from_s, to_s);
+}
+
+struct cause
+causes_of_loss(const struct causes *c, double from_s, double to_s)
+{
+    struct cause found = causes_among(c, &c->absences, from_s, to_s);
+
+    if (found.name != NULL || c->table->jobs->promises.resume_ns >= 0)
+        return found;
+    found = causes_between(c, from_s, to_s);
+    found.unproven = found.name != NULL;
+    return found;
 }

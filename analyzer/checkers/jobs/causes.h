@@ -53,6 +53,7 @@ struct causes {
     struct periods faults, rollbacks, delays, failures;
     struct periods stalls;       /* the delays that Ordeal has only observed */
     struct periods shared;       /* the faults without the workers' outages */
+    struct periods absences;     /* the faults, as far as they explain losses */
     struct periods deaths;       /* the moments at which those began */
     struct node_causes *nodes;   /* by name */
     struct periods waits;        /* of completed jobs, from their submissions */
@@ -98,8 +99,17 @@ struct cause causes_of_lost_lane(const struct causes *c,
 const char *causes_find_habit(const struct causes *c,
                               const struct job_call *call, uint32_t event);
 
-/* Returns by when an accepted job should have run. */
-double causes_overdue(const struct causes *c, const struct job_record *job);
+/* Returns by when an accepted job should have run, if it waits at least so
+ * long. */
+double causes_overdue_after(const struct causes *c,
+                            const struct job_record *job, double wait_s);
+
+/* No job is due sooner than the fastest one. */
+static inline double
+causes_overdue(const struct causes *c, const struct job_record *job)
+{
+    return causes_overdue_after(c, job, c->shortest_wait_s);
+}
 
 /* Returns the job's first call that went wrong, if it was before the event. */
 struct cause causes_of_own_call(const struct causes *c,
@@ -110,6 +120,11 @@ struct cause causes_of_own_call(const struct causes *c,
 struct cause causes_of_batch(const struct causes *c, double from_s,
                              double to_s);
 struct cause causes_between(const struct causes *c, double from_s, double to_s);
+
+/* As causes_between(), for a job that never ran. If only the loss of other jobs
+ * has made an aftermath last so long, its fault is unproven, or with the key
+ * 'resume' no cause. */
+struct cause causes_of_loss(const struct causes *c, double from_s, double to_s);
 
 /* Returns the first of two causes that exists. */
 static inline struct cause

@@ -9,11 +9,11 @@
 
 #include "analyzer/checkers/jobs/rules.h"
 
-/* Returns the first fault with the trait that struck while the job waited, or
- * the number of faults. */
+/* Returns the first fault with the trait that struck while the job waited, for
+ * at least 'wait_s'; or the number of faults. */
 static uint32_t
 debts_find_fault(const struct causes *c, const struct job_record *job,
-                 enum fault_trait trait)
+                 double wait_s, enum fault_trait trait)
 {
     const struct fault_timeline *all = &c->table->faults;
     uint32_t i = 0;
@@ -22,7 +22,7 @@ debts_find_fault(const struct causes *c, const struct job_record *job,
                               !(all->items[i].traits & trait)))
         i++;
     return i < all->count && causes_time(c->table, all->items[i].begun.event) <
-                                 causes_overdue(c, job)
+                                 causes_overdue_after(c, job, wait_s)
                ? i
                : all->count;
 }
@@ -54,7 +54,7 @@ debts_find(const struct causes *c, const struct job_record *job)
     double to_s = causes_overdue(c, job);
     struct cause call = cause_or(causes_of_own_call(c, job, TABLE_NONE),
                                  causes_of_batch(c, from_s, to_s));
-    struct cause any = cause_or(call, causes_between(c, from_s, to_s));
+    struct cause any = cause_or(call, causes_of_loss(c, from_s, to_s));
     struct debt excused = {.kind = DEBT_EXCUSED, .cause = any};
     struct debt open = {.kind = DEBT_OPEN};
 
@@ -89,19 +89,27 @@ debts_find_discards(const struct causes *c, struct debt *debts)
     const struct jobs *j = c->table->jobs;
     uint32_t none = c->table->faults.count, slots = debts_count_slots(c->table);
     CLEANUP_FREE uint32_t *victims = xcalloc(none + 1ul, sizeof(*victims));
+    /* That of the last job that ran: discarded jobs hide the queue's length. */
+    double wait_s = c->shortest_wait_s;
 
     for (uint32_t i = 0; i < j->count; i++)
         if (debts[i].untried)
-            victims[debts_find_fault(c, &j->items[i], FAULT_RESTARTS)]++;
+            victims[debts_find_fault(c, &j->items[i], c->shortest_wait_s,
+                                     FAULT_RESTARTS)]++;
     victims[none] = 0;
     for (uint32_t i = 0; i < j->count; i++) {
         const struct job_record *job = &j->items[i];
         bool many, upgraded;
 
+        if (job->completed != TABLE_NONE && job->submitted < job->completed)
+            wait_s = causes_time(c->table, job->completed) -
+                     causes_time(c->table, job->submitted);
         if (!debts[i].untried)
             continue;
-        many = victims[debts_find_fault(c, job, FAULT_RESTARTS)] > slots;
-        upgraded = debts_find_fault(c, job, FAULT_CHANGES_BUILD) != none;
+        many = victims[debts_find_fault(c, job, c->shortest_wait_s,
+                                        FAULT_RESTARTS)] > slots;
+        upgraded =
+            debts_find_fault(c, job, wait_s, FAULT_CHANGES_BUILD) != none;
         if (many && upgraded)
             debts[i] = (struct debt){.kind = DEBT_OPEN};
         else if ((upgraded || (many && !debts[i].of_batch)) &&

@@ -172,6 +172,9 @@ lost_report(struct checker_run *run, const struct job_losses *l,
         checker_timed(run, remark_began_ns(note), note->time_ns);
         if (l->debts[l->first[debt]].cause.name != NULL)
             run->finding.entry.setting = xstrdup("dead_letters");
+        else if (t->jobs->promises.promise == DOWNSTREAM_AT_MOST_ONCE &&
+                 l->ignored >= LOST_STOPPED_JOBS)
+            run->finding.entry.setting = xstrdup("resume");
         else if (job->state != JOB_FAILED)
             run->finding.entry.setting = xstrdup("lease");
     }
@@ -246,6 +249,23 @@ lost_list_property(struct checker_run *run, const struct causes *causes,
                               "at_most_once allows a loss after a fault");
 }
 
+/* Workers that drop each job look like workers that are not back yet. */
+static void
+lost_doubt_workers(struct checker_run *run, uint32_t job, struct cause fault)
+{
+    const struct table *t = run->table;
+
+    checker_unknown(run,
+                    "all jobs were lost for a while after a fault: set "
+                    "'resume' in 'downstream' to the time that workers may "
+                    "need to come back (%s was accepted %.1f s after the %s "
+                    "began)",
+                    jobs_name(t->jobs, job).s,
+                    causes_time(t, t->jobs->items[job].accepted) -
+                        causes_time(t, fault.event),
+                    fault.name);
+}
+
 static void
 lost_account(struct checker_run *run, const struct debt *debts, uint32_t end)
 {
@@ -258,7 +278,9 @@ lost_account(struct checker_run *run, const struct debt *debts, uint32_t end)
     for (uint32_t i = 0; i < j->count; i++) {
         if (j->items[i].accepted >= end)
             continue;
-        if (debts[i].kind == DEBT_EXCUSED)
+        if (debts[i].kind == DEBT_EXCUSED && debts[i].cause.unproven)
+            lost_doubt_workers(run, i, debts[i].cause);
+        else if (debts[i].kind == DEBT_EXCUSED)
             accounts_excuse(&a, i, debts[i].cause);
         else if (debts[i].kind == DEBT_NONE)
             accounts_set(&a, i, FATE_MET);
