@@ -22,17 +22,20 @@
 
 /* A step leads from a grant to the next one of its lock or resource. */
 struct survey {
-    struct map last, last_of_client; /* answers */
-    struct map granted;              /* pairs of object and token */
-    struct map numbers;              /* tokens */
+    struct map last, last_of_client, last_of_node; /* answers */
+    struct map granted; /* pairs of object and token */
+    struct map numbers; /* tokens */
     __int128 highest;
     uint64_t grants, falls, plunges, deep_plunges;
     uint64_t calm_steps, calm_falls; /* no fault began in between */
     uint64_t echoes;                 /* the token is the owner's name */
-    uint64_t kept;                   /* the client had it last time too */
-    uint64_t returns;                /* it did, and the token fell */
-    uint64_t successors; /* the number below it was granted before */
-    uint64_t records;    /* it is the highest so far */
+    uint64_t names;                  /* it is the object's name */
+    uint64_t counted;      /* the client had the number below it last time */
+    uint64_t node_changes; /* its node had another one, and no fault between */
+    uint64_t kept;         /* the client had it last time too */
+    uint64_t returns;      /* it did, and the token fell */
+    uint64_t successors;   /* the number below it was granted before */
+    uint64_t records;      /* it is the highest so far */
     bool large;
 };
 
@@ -81,6 +84,7 @@ survey_release(struct survey *s)
 {
     map_release(&s->last);
     map_release(&s->last_of_client);
+    map_release(&s->last_of_node);
     map_release(&s->granted);
     map_release(&s->numbers);
 }
@@ -114,8 +118,8 @@ survey_add(struct survey *s, const struct table *t, uint32_t answer)
     const struct answer *a = &t->answers[answer];
     uint32_t op = a->operation, object = o->holder[op], owner = o->lease[op];
     int64_t client = operation_client(t, op);
-    __int128 token = token_of(t, a), before;
-    uint32_t previous;
+    __int128 token = token_of(t, a), before, of_client = TOKEN_NONE;
+    uint32_t previous, at_node = map_get(&s->last_of_node, map_key(a->node));
     bool calm, kept, plunges;
 
     if (t->promises.reservations) {
@@ -125,9 +129,10 @@ survey_add(struct survey *s, const struct table *t, uint32_t answer)
     previous = map_get(&s->last, map_key(object));
     calm = previous != MAP_NONE && survey_is_calm(t, previous, answer);
     before = survey_follow(t, &s->last, object, answer);
-    kept =
-        client != SLOT_NONE &&
-        survey_follow(t, &s->last_of_client, (uint64_t)client, answer) == token;
+    if (client != SLOT_NONE)
+        of_client =
+            survey_follow(t, &s->last_of_client, (uint64_t)client, answer);
+    kept = of_client == token;
     plunges = token < before && before - token > before / TOKEN_PLUNGE_PARTS;
     s->grants++;
     s->falls += token < before;
@@ -136,6 +141,11 @@ survey_add(struct survey *s, const struct table *t, uint32_t answer)
     s->plunges += plunges;
     s->deep_plunges += plunges && before - token > TOKEN_DEEP_PLUNGE_MIN;
     s->echoes += owner != TABLE_NONE && token == t->ids[owner].lo;
+    s->names += object != TABLE_NONE && token == t->ids[object].lo;
+    s->counted += of_client == token - 1;
+    s->node_changes +=
+        survey_follow(t, &s->last_of_node, a->node, answer) != token &&
+        at_node != MAP_NONE && survey_is_calm(t, at_node, answer);
     s->kept += kept;
     s->returns += kept && token < before;
     s->successors += map_get(&s->numbers, token_key(token - 1)) != MAP_NONE;
@@ -170,6 +180,29 @@ survey_looks_random(const struct survey *s)
             (double)s->records <= log2((double)s->grants) + 3);
 }
 
+/* A session keeps its id, whether a client or a node holds it. */
+static bool
+survey_shows_sessions(const struct survey *s)
+{
+    return (2 * s->kept > s->grants && survey_is_often(s, s->returns)) ||
+           (s->node_changes == 0 && s->calm_steps >= TOKEN_TREND_GRANTS_MIN &&
+            survey_is_often(s, s->calm_falls));
+}
+
+/* Clients number their own grants. Blocks of one sequence would share no
+ * numbers, and clients that share a node's counter would skip some. */
+static bool
+survey_shows_own_counts(const struct survey *s)
+{
+    uint64_t clients = s->last_of_client.count;
+
+    return clients > s->last_of_node.count &&
+           s->grants >= TOKEN_TREND_GRANTS_MIN &&
+           survey_is_often(s, s->falls) &&
+           survey_is_often(s, s->grants - s->numbers.count) &&
+           !survey_is_often(s, s->grants - clients - s->counted);
+}
+
 enum tokens_shape
 tokens_survey(const struct table *t)
 {
@@ -186,10 +219,12 @@ tokens_survey(const struct table *t)
             t->operations.answer[t->answers[i].operation] == i)
             survey_add(&s, t, i);
     }
+    if (s.names == s.grants && s.last.count > 1 && s.grants > s.granted.count)
+        return TOKENS_HANDLES;
     if (s.falls == 0)
         return TOKENS_PLAIN;
     if (s.echoes == s.grants || survey_looks_random(&s) ||
-        (2 * s.kept > s.grants && survey_is_often(&s, s.returns)))
+        survey_shows_sessions(&s) || survey_shows_own_counts(&s))
         return TOKENS_HANDLES;
     if (!s.large || s.granted.count < s.grants || t->promises.reservations)
         return TOKENS_PLAIN;

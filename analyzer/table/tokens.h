@@ -29,8 +29,9 @@ enum tokens_shape {
     TOKENS_PLAIN, /* they are declared, or nothing in them suggests handles */
     /* They never repeat, and are as large as clocks and generated ids. */
     TOKENS_LARGE_IDS,
-    /* They are not integers, or they are the owners' names, ids of the clients'
-     * sessions, or random. */
+    /* They are not integers, or they are the names of the owners or locks, ids
+     * of the sessions of clients or nodes, each client's own count, or random.
+     */
     TOKENS_HANDLES,
 };
 

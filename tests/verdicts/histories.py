@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What small histories say about liveness and fencing tokens, and whom they accuse."""
+import itertools
 import os
 import random
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../opportunities"))
@@ -19,15 +21,15 @@ def signatures(h: History) -> list[str]:
     return [finding["signature"] for finding in h.analyze()["findings"]]
 
 
-def add(h: History, number: int, amount: int, *outcomes: str) -> None:
+def add(h: History, number: int, amount: int, *outcomes: str, function: str = "add") -> None:
     """Each outcome is that of one attempt: 'ok', 'unknown', or the error of a failure."""
     for outcome in outcomes:
         same = {"process": len(h.events), "node": "n1", "op": f"{number:032x}"}
-        h.record("invoke", "add", {"key": 0, "value": amount, "mutation": True}, **same)
+        h.record("invoke", function, {"key": 0, "value": amount, "mutation": True}, **same)
         if outcome in ("ok", "unknown"):
-            h.record(outcome, "add", {}, **same)
+            h.record(outcome, function, {}, **same)
         else:
-            h.record("fail", "add", {}, error=outcome, **same)
+            h.record("fail", function, {}, error=outcome, **same)
 
 
 def token_state(sequence: list[Any], **meta: str) -> Any:
@@ -79,6 +81,53 @@ def tokens() -> Iterator[Point]:
             ("two skewed clocks", [100 * n + n % 2 * 150 for n in range(40)], "unknown")):
         yield f"undeclared tokens are {name}", token_state(sequence, tokens="undeclared"), state
     yield "ids of leases in an older history", token_state([2**60 + 5, 2**60]), "untested"
+
+
+def issued(issue: Callable[..., int], **meta: str) -> Any:
+    """Five clients ask two nodes for three locks."""
+    h, rng = History("mutex", nodes=["n1", "n2"], **meta), random.Random(1)
+    for owner in range(1000, 1090):
+        lock, client, node = rng.randrange(3), rng.randrange(5), rng.randrange(2)
+        holder = {"lock": lock, "owner": owner}
+        h.record("ok", fields={"token": issue(lock=lock, client=client, node=node)},
+                 **h.invoke("acquire", holder | {"client": client}, f"n{node + 1}"))
+        h.done("release", holder)
+    return {item["property"]: item["state"] for item in h.analyze()["properties"]}.get(
+        "fencing_tokens")
+
+
+def counters(block: int = 0) -> Callable[[int], int]:
+    """Returns a counter for each key. With 'block', they cache blocks of one sequence."""
+    last: dict[int, int] = {}
+    blocks = itertools.count(0, block)
+
+    def count(key: int) -> int:
+        cached = last.get(key, 0)
+        last[key] = 1 + (next(blocks) if block and cached % block == 0 else cached)
+        return last[key]
+    return count
+
+
+def issuers() -> Iterator[Point]:
+    for name, block, issue, state in (
+            ("count for each lock", 0, lambda count, lock, **_: count(lock), "held"),
+            ("name their lock", 0, lambda count, lock, **_: lock, "untested"),
+            ("name their node's session", 0, lambda count, node, **_: 412 + node, "untested"),
+            ("count for each client", 0, lambda count, client, **_: count(client), "untested"),
+            ("are cached by clients", 50, lambda count, client, **_: count(client), "unknown"),
+            ("are cached by nodes", 20, lambda count, node, **_: count(node), "unknown"),
+            ("count in each process of a server", 0,
+             lambda count, client, **_: count(client % 2), "unknown"),
+            ("are stale at one node", 0, lambda count, node, **_: node or count(0), "unknown")):
+        yield (f"undeclared tokens {name}",
+               issued(partial(issue, counters(block)), tokens="undeclared"), state)
+    # A correct service with such handles, and one whose fencing tokens are broken, record the same.
+    for name, issue in (("a constant, or a counter that is stuck", lambda count, **_: 1),
+                        ("each node's handles, or a counter that nodes do not share",
+                         lambda count, node, **_: count(node))):
+        yield f"only the key decides on {name}", [
+            issued(partial(issue, counters()), tokens=key)
+            for key in ("undeclared", "handles", "fencing")], ["unknown", None, "violated"]
 
 
 def stock() -> Iterator[Point]:
@@ -308,10 +357,36 @@ def hidden_duplicates() -> Iterator[Point]:
                states.get("duplicate_execution"), expected)
 
 
+def lost_retries() -> Iterator[Point]:
+    """A write is acknowledged to its retry, and no read shows it."""
+    for model, write, read, empty in (("set-full", "add", "read", [1]),
+                                      ("counter", "add", "read", 1),
+                                      ("cas-register", "write", "read", 1),
+                                      ("total-queue", "enqueue", "drain", None)):
+        for order, blamed in ("KWR", True), ("WRKR", True), ("WKR", False):
+            h = History(model, **RETRIES)
+            h.done(write, {"key": 0, "value": 1})
+            left = [1]
+            for step in order:
+                if step == "K":
+                    h.fault("kill")
+                elif step == "W":
+                    add(h, 7, 2, "unknown", "ok", function=write)
+                else:
+                    h.done(read, {"key": 0}, {"value": empty or left})
+                    left = []
+            h.record("note", "phase", {"name": "sweep2"})
+            h.done(read, {"key": 0}, {"value": empty or []})
+            found = signatures(h)
+            yield (f"{model}: the order {order} of write, kill and read",
+                   (bool(found), "duplicate_execution: duplicate without effect" in found),
+                   (True, blamed))
+
+
 def main() -> None:
-    points = [*tokens(), *liveness(), *hints(), *accusations(), *redeliveries(), *leases(),
-              *real_numbers(), *hidden_duplicates(), *stock(), *fitting_retries(), *lost_leases(),
-              *failovers(), *overwritten_losses()]
+    points = [*tokens(), *issuers(), *liveness(), *hints(), *accusations(), *redeliveries(),
+              *leases(), *real_numbers(), *hidden_duplicates(), *stock(), *fitting_retries(),
+              *lost_leases(), *failovers(), *overwritten_losses(), *lost_retries()]
     for number, (name, result, expected) in enumerate(points, 1):
         print(f"{'ok' if result == expected else 'not ok'} {number} - {name}")
         if result != expected:

@@ -58,7 +58,8 @@ amounts_shift_by(const struct effects *e, const struct shift *of,
 
     if (x->read || (shift > 0) != (sum_excess(read) > 0) || s.count < 2 ||
         (twice ? s.last_end < of->since
-               : !s.by_retry || x->end < of->since || x->end > read->begin))
+               : x->end < of->since || x->end > read->begin ||
+                     !effects_retry_explains_lack(e, x->call, read->call)))
         return 0;
     return shift;
 }

@@ -44,7 +44,9 @@ effects_sendings(const struct effects *e, uint32_t call, uint32_t before)
     const struct table *t = e->run->table;
     const struct attempts *a = &t->attempts;
     struct sendings s = {.operation = effects_operation(e, call),
-                         .second_invoke = TABLE_NONE};
+                         .second_invoke = TABLE_NONE,
+                         .acked_retry = TABLE_NONE};
+    bool acked = false;
 
     if (s.operation == TABLE_NONE)
         return s;
@@ -54,15 +56,34 @@ effects_sendings(const struct effects *e, uint32_t call, uint32_t before)
 
         if (a->outcome[at] == OUTCOME_FAIL)
             continue;
-        if (++s.count == 1)
-            s.by_retry =
-                !answered && t->operations.outcome[s.operation] == OUTCOME_OK;
+        if (++s.count > 1 && answered && !acked)
+            s.acked_retry = a->invoke[at];
+        acked |= answered;
         if (s.count == 2)
             s.second_invoke = a->invoke[at];
         s.last_invoke = a->invoke[at];
         s.last_end = MAX(s.last_end, a->complete[at]);
     }
     return s;
+}
+
+bool
+effects_retry_explains_lack(const struct effects *e, uint32_t write,
+                            uint32_t read)
+{
+    const unsigned harmless =
+        FAULT_DOES_NOTHING | FAULT_ONLY_DELAYS | FAULT_OF_DOWNSTREAM;
+    const struct fault_timeline *all = &e->run->table->faults;
+    uint32_t sent = effects_sendings(e, write, TABLE_NONE).acked_retry;
+
+    if (sent == TABLE_NONE)
+        return false;
+    for (const struct fault_record *f = all->items; f < all->items + all->count;
+         f++)
+        if ((f->traits & harmless) == 0 && f->injected.event > sent &&
+            f->injected.event < effects_end(e, read))
+            return false;
+    return true;
 }
 
 void

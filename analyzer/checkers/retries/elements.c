@@ -2,7 +2,8 @@
 /*
  * Retries of mutations that insert a unique element: into a set, queue, log,
  * list or string. Retries explain the duplicated elements only if each of them
- * was retried, and the missing ones only if each was acknowledged to a retry.
+ * was retried, and the missing ones only if each was acknowledged to a retry,
+ * and was found missing before a fault could lose it.
  */
 #include "config.h"
 
@@ -10,6 +11,7 @@
 #include "analyzer/checkers/retries/retries.h"
 #include "analyzer/models/registry.h"
 #include "base/array.h"
+#include "base/compare.h"
 
 struct element {
     uint32_t key, value;
@@ -20,12 +22,20 @@ struct element {
     uint32_t offset;      /* in a log */
 };
 
+/* A call that read all of a key. */
+struct whole_read {
+    uint32_t key, begin, call;
+};
+
+COMPARATOR(whole_read_compare, struct whole_read, ASC(key) || ASC(begin));
+
 struct elements {
     const struct effects *e;
     struct element *items;
     uint32_t count, cap;
     struct map by_value;
-    struct map last_reads; /* by key: the last call that read all of it */
+    struct whole_read *reads;
+    uint32_t read_count, read_cap;
 };
 
 static void
@@ -33,7 +43,31 @@ elements_release(struct elements *all)
 {
     free(all->items);
     map_release(&all->by_value);
-    map_release(&all->last_reads);
+    free(all->reads);
+}
+
+static void
+elements_add_whole_read(struct elements *all, uint32_t call, uint32_t key)
+{
+    ARRAY_GROW(all->reads, all->read_count, all->read_cap, 64);
+    all->reads[all->read_count++] =
+        (struct whole_read){key, effects_begin(all->e, call), call};
+}
+
+/* Returns the first call that read all of the key from the event on, or else
+ * the last one before; TABLE_NONE if there is none. The reads must be sorted.
+ */
+static uint32_t
+elements_whole_read(const struct elements *all, uint32_t key, uint32_t event)
+{
+    const struct whole_read bound = {.key = key, .begin = event};
+    uint32_t at = LOWER_BOUND(all->read_count, i,
+                              whole_read_compare(&all->reads[i], &bound) < 0);
+
+    if (at < all->read_count && all->reads[at].key == key)
+        return all->reads[at].call;
+    return at > 0 && all->reads[at - 1].key == key ? all->reads[at - 1].call
+                                                   : TABLE_NONE;
 }
 
 static void
@@ -74,7 +108,7 @@ static void
 elements_see_list(struct elements *all, uint32_t call, uint32_t read,
                   uint32_t key, const uint32_t *values, uint32_t count)
 {
-    *map_put(&all->last_reads, map_key(key)) = call;
+    elements_add_whole_read(all, call, key);
     for (uint32_t i = 0; i < count; i++) {
         struct element *x = elements_find(all, key, values[i]);
 
@@ -129,7 +163,7 @@ elements_add_reads(struct elements *all, uint32_t call)
 
     for (uint32_t at = 0; access_next(all->e->calls, call, &at, &a);) {
         if (a.kind == ACCESS_END)
-            *map_put(&all->last_reads, map_key(a.key)) = call;
+            elements_add_whole_read(all, call, a.key);
         if (a.kind != ACCESS_READ && a.kind != ACCESS_REFUSED)
             continue;
         if (a.shape == SHAPE_REGISTER) {
@@ -164,13 +198,13 @@ static uint32_t
 elements_symptom(const struct elements *all, const struct element *x,
                  enum anomaly rule)
 {
-    uint32_t read = map_get(&all->last_reads, map_key(x->key));
+    uint32_t read = elements_whole_read(all, x->key, TABLE_NONE);
 
     if (x->ambiguous)
         return TABLE_NONE;
     if (rule == FOUND_EFFECT_TWICE)
         return x->twice;
-    return x->seen == TABLE_NONE && read != MAP_NONE &&
+    return x->seen == TABLE_NONE && read != TABLE_NONE &&
                    effects_begin(all->e, read) > all->e->final_event &&
                    effects_end(all->e, x->put) < effects_begin(all->e, read)
                ? read
@@ -189,7 +223,10 @@ elements_judge(const struct elements *all, enum anomaly rule)
 
         if (read != TABLE_NONE &&
             (twice ? effects_sendings(e, x->put, TABLE_NONE).count < 2
-                   : !effects_sendings(e, x->put, TABLE_NONE).by_retry))
+                   : !effects_retry_explains_lack(
+                         e, x->put,
+                         elements_whole_read(all, x->key,
+                                             effects_end(e, x->put)))))
             return;
     }
     for (const struct element *x = all->items; x < all->items + all->count;
@@ -214,9 +251,9 @@ elements_mark_observed(const struct elements *all)
     for (const struct element *x = all->items; x < all->items + all->count;
          x++) {
         struct sendings s = effects_sendings(all->e, x->put, TABLE_NONE);
-        uint32_t read = map_get(&all->last_reads, map_key(x->key));
+        uint32_t read = elements_whole_read(all, x->key, TABLE_NONE);
 
-        read = read == MAP_NONE ? x->seen : read;
+        read = read == TABLE_NONE ? x->seen : read;
         if (s.count > 1 && read != TABLE_NONE &&
             effects_begin(all->e, read) > s.second_invoke)
             all->e->observed[s.operation] = true;
@@ -243,6 +280,9 @@ elements_check(const struct effects *e)
     }
     if (all.count == 0)
         return;
+    if (all.read_count > 0)
+        qsort(all.reads, all.read_count, sizeof(*all.reads),
+              whole_read_compare);
     elements_judge(&all, FOUND_EFFECT_TWICE);
     if (!unseen_takes && e->fresh_reads)
         elements_judge(&all, FOUND_EFFECT_MISSING);

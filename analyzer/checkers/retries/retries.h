@@ -19,7 +19,9 @@ struct sendings {
     uint32_t second_invoke; /* event, or TABLE_NONE */
     uint32_t last_end;      /* event; TABLE_NONE: an attempt has not ended */
     uint32_t last_invoke;   /* event */
-    bool by_retry;          /* it was acknowledged, but not its first attempt */
+    /* The invocation of the first acknowledged attempt, if that is a retry; or
+     * TABLE_NONE. */
+    uint32_t acked_retry;
 };
 
 struct effects {
@@ -57,6 +59,12 @@ void effects_check(struct checker_run *run, bool *observed);
 /* Counts the attempts that began before the event. */
 struct sendings effects_sendings(const struct effects *e, uint32_t call,
                                  uint32_t before);
+
+/* Returns whether a retry explains why the call 'read' lacks the effect of
+ * 'write': only a retry was acknowledged, and no fault struck between the two
+ * that could have lost an effect. */
+bool effects_retry_explains_lack(const struct effects *e, uint32_t write,
+                                 uint32_t read);
 
 /* Return the events of a call; TABLE_NONE if it is open. */
 uint32_t effects_begin(const struct effects *e, uint32_t call);

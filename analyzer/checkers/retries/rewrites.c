@@ -27,6 +27,7 @@ struct rewrites {
     struct map
         writers; /* calls by key and value; 'count' of the calls if several */
     struct map last_reads; /* calls by key and value */
+    struct map lacks;      /* by write: the first read that lacks it */
 };
 
 static void
@@ -35,6 +36,7 @@ rewrites_release(struct rewrites *r)
     free(r->writes);
     map_release(&r->writers);
     map_release(&r->last_reads);
+    map_release(&r->lacks);
 }
 
 /* Returns the key, and what the call wrote or else found. */
@@ -98,12 +100,12 @@ rewrites_overwriter(const struct rewrites *r, uint32_t old, uint32_t event)
 
 /* Returns false for a stale read that no retry explains. */
 static bool
-rewrites_explain(const struct rewrites *r, uint32_t read, bool report)
+rewrites_explain(struct rewrites *r, uint32_t read, bool report)
 {
     const struct effects *e = r->e;
     const struct calls *c = e->calls;
     uint32_t old = map_get(&r->writers, rewrites_value(c, read)), newer;
-    uint32_t found = access_first(c, read).found;
+    uint32_t found = access_first(c, read).found, *lack;
     struct sendings s;
     char value[64];
     bool twice;
@@ -115,8 +117,10 @@ rewrites_explain(const struct rewrites *r, uint32_t read, bool report)
     s = effects_sendings(e, old, effects_end(e, read));
     twice = s.second_invoke < effects_end(e, read) &&
             s.last_end > effects_begin(e, newer);
-    if (effects_sendings(e, newer, TABLE_NONE).by_retry &&
-        map_get(&r->last_reads, rewrites_value(c, newer)) == MAP_NONE)
+    lack = map_put(&r->lacks, map_key(newer));
+    *lack = MIN(*lack, read);
+    if (map_get(&r->last_reads, rewrites_value(c, newer)) == MAP_NONE &&
+        effects_retry_explains_lack(e, newer, *lack))
         twice = false;
     else if (!twice)
         return false;
