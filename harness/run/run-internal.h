@@ -42,7 +42,8 @@ struct progress *run_start_progress(struct run *r);
 void run_print_events(const struct run *r, uint64_t around);
 
 /* run-verdict.c */
-void run_print_verdict(const struct run *r, const json_t *suspects);
+void run_print_verdict(const struct run *r, const json_t *suspects,
+                       const struct run_limit *limit);
 
 /* run-session.c: the phase of 'up' in which commands drive the trial. */
 int run_session(struct trial *t, struct error *err);

@@ -120,6 +120,7 @@ run_conclude(struct run *r)
     const struct trial *t = r->trial;
     struct run_result result = {0};
     json_auto_t *suspects = NULL;
+    struct run_limit limit = {0};
 
     result.status = trial_worst(t);
     result.interrupted = signals_came();
@@ -128,7 +129,11 @@ run_conclude(struct run *r)
                  bundle_dir(t->records.bundle));
         suspects = run_suspects(r);
         r->suspected |= json_array_size(suspects) > 0;
-        run_print_verdict(r, suspects);
+        if (r->options->limit != NULL)
+            limit = r->options->limit(r->scenario->system_params, result.bundle,
+                                      t->verdict.manifest);
+        result.status = run_status_worst(result.status, limit.status);
+        run_print_verdict(r, suspects, &limit);
     }
     result.suspected = r->suspected;
     return result;

@@ -36,6 +36,12 @@ struct run_result {
     bool interrupted;  /* by a signal: start no further run */
 };
 
+/* What a limit of the system adds to the verdict of a trial's bundle. */
+struct run_limit {
+    enum run_status status;
+    char text[512]; /* "": nothing */
+};
+
 /* What the command line says; 0 and NULL mean the scenario's own. */
 struct run_options {
     const char *scenario;        /* id or path */
@@ -66,6 +72,9 @@ struct run_options {
      * as by --system. NULL: all of them. */
     json_t *(*suspects)(const struct run_options *o, const char *system,
                         const json_t *manifest);
+    /* Holds a trial against its system's limits. NULL: the caller does. */
+    struct run_limit (*limit)(const json_t *system, const char *bundle,
+                              const json_t *manifest);
     /* Get the bundle of each trial before its load, and its result. May be
      * NULL. */
     void (*started)(void *ctx, const char *bundle);

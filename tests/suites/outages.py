@@ -7,7 +7,8 @@ import random
 import statistics
 import sys
 
-from simulated import PASSED, ROWS, USAGE, VIOLATION, Json, World, run_tests, scenario
+from simulated import (INFRA, INSUFFICIENT, PASSED, ROWS, USAGE, VIOLATION, Json, World,
+                       run_tests, scenario)
 
 RISE = "time without service rose: "
 
@@ -60,7 +61,6 @@ def test_a_limit_is_enforced_for_its_class(w: World) -> None:
     w.append("kv/system.yaml", "max_outage: {crash: 8s}\n")
     assert {r["class"]: r.get("limit_ns") for r in gate(w)["outages"]} == {
         "crash": 8 * 10**9, "pause": None}
-    gate(w, failover_ms=20_000, starved_outages=1)
     state = gate(w, VIOLATION, failover_ms=20_000)
     assert [f["signature"] for f in state["tracked"]] == ["max_outage: crash"]
     assert [r["class"] for r in state["outages"] if r.get("over_limit")] == ["crash"]
@@ -70,6 +70,26 @@ def test_a_limit_is_enforced_for_its_class(w: World) -> None:
     assert "\nnew " not in out, out
     w.write("kv/known-findings.yaml", [{"signature": "max_outage: crash", "link": "issue"}])
     gate(w, failover_ms=20_000)
+
+
+def test_a_starved_host_leaves_a_limit_untested(w: World) -> None:
+    suite(w)
+    gate(w, starved_outages=1)
+    w.append("kv/system.yaml", "max_outage: {crash: 8s}\n")
+    state = gate(w, INSUFFICIENT, starved_outages=1)
+    assert [gap["text"].split(": ")[1] for gap in state["gaps"]] == ["max_outage"], state["gaps"]
+    state = gate(w, INFRA, failover_ms=20_000, starved_outages=1)
+    assert [row["status"] for row in state["rows"]] == ["infra", "passed"]
+    gate(w, starved_outages=0.3)
+
+
+def test_a_starved_retest_shows_no_fix(w: World) -> None:
+    suite(w)
+    w.append("kv/system.yaml", "max_outage: {crash: 8s}\n")
+    gate(w, VIOLATION, failover_ms=20_000)
+    w.rebuild()
+    state = gate(w, INFRA, failover_ms=20_000, starved_outages=1)
+    assert [f["state"] for f in state["tracked"]] == ["open"], state["tracked"]
 
 
 def test_one_limit_is_for_all_classes_and_blocks_a_release(w: World) -> None:

@@ -70,6 +70,15 @@ gaps_add_promise(struct gaps *gaps, const struct exposure_item *item)
         gaps_add(gaps, GAP_PROMISE, true, line, "");
 }
 
+void
+gaps_add_limit(struct gaps *gaps, const char *class)
+{
+    gaps_add(gaps, GAP_HOST, true,
+             "not tested: " OUTAGE_LIMIT
+             ": the host was starved in every outage of the class ",
+             class);
+}
+
 static bool
 gaps_has_row(const struct verdict_plan *plan, const char *class)
 {

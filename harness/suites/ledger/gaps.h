@@ -26,7 +26,7 @@ struct gap {
 };
 
 struct gaps {
-    struct gap items[4 + NODE_COUNT_MAX + GAPS_PROMISES_MAX + GAPS_CLASSES_MAX];
+    struct gap items[5 + NODE_COUNT_MAX + GAPS_PROMISES_MAX + GAPS_CLASSES_MAX];
     size_t count;
     bool unproven; /* one of them rules out a pass */
 };
@@ -46,6 +46,9 @@ void gaps_add_classes(struct gaps *gaps, const struct verdict_plan *plan);
 
 /* Adds a promise that was never at risk, which rules out a pass. */
 void gaps_add_promise(struct gaps *gaps, const struct exposure_item *item);
+
+/* Adds a class whose limit met only starved outages, which rules out a pass. */
+void gaps_add_limit(struct gaps *gaps, const char *class);
 
 /* ---- gaps-file.c: the keys "gaps" and "roles"; new references ---- */
 

@@ -58,6 +58,37 @@ outages_find_fault(const json_t *manifest, int64_t id)
     return NULL;
 }
 
+static const char *
+outages_describe(const struct ledger_outage *o, const json_t *fault,
+                 int64_t limit_ns, struct arena *a)
+{
+    return arena_printf(a,
+                        "no service for %.2f s after fault %" PRId64
+                        " (%s%s); " OUTAGE_LIMIT " is %g s",
+                        (double)o->ns / 1e9, json_get_int(fault, "id"),
+                        o->fault, o->primary ? " of the primary" : "",
+                        (double)limit_ns / 1e9);
+}
+
+/* The trial has no verdict, as after any finding that the host explains. */
+static void
+outages_add_excuse(struct ledger_trial *t, const char *text, struct arena *a)
+{
+    struct report_reason *grown =
+        arena_alloc(a, (t->reason_count + 1) * sizeof(*grown));
+
+    for (size_t i = 0; i < t->reason_count; i++)
+        grown[i] = t->reasons[i];
+    grown[t->reason_count++] = (struct report_reason){
+        .status = STATUS_INFRA,
+        .text = arena_printf(a, "the host was starved, which can explain: %s",
+                             text),
+        .cause = CAUSE_CHECKER,
+        .name = OUTAGE_LIMIT};
+    t->reasons = grown;
+    t->status = run_status_worst(t->status, STATUS_INFRA);
+}
+
 static void
 outages_add_finding(struct ledger_trial *t, const struct ledger_outage *o,
                     const json_t *fault, int64_t limit_ns, struct arena *a)
@@ -71,24 +102,21 @@ outages_add_finding(struct ledger_trial *t, const struct ledger_outage *o,
         .checker = OUTAGE_LIMIT,
         .anomaly = "slow failover",
         .setting = OUTAGE_LIMIT,
-        .text = arena_printf(a,
-                             "no service for %.2f s after fault %" PRId64
-                             " (%s%s); " OUTAGE_LIMIT " is %g s",
-                             (double)o->ns / 1e9, json_get_int(fault, "id"),
-                             o->fault, o->primary ? " of the primary" : "",
-                             (double)limit_ns / 1e9),
+        .text = outages_describe(o, fault, limit_ns, a),
         .time_ns = json_get_int(fault, "injected_ns") + limit_ns};
     t->findings = grown;
     t->status = STATUS_VIOLATION;
 }
 
-static void
+/* Returns the text of a starved outage above the limit, or NULL. */
+static const char *
 outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
                    const json_t *manifest, int64_t limit_ns, struct arena *a)
 {
     const char *class = arena_strdup(a, c->class);
     const struct ledger_outage *worst = NULL;
     const json_t *blamed = NULL;
+    const char *excused = NULL;
 
     ledger_counts_add(&t->class_faults, class, c->faults, a);
     ledger_counts_add(&t->outage_limits_ns, class, limit_ns, a);
@@ -105,6 +133,8 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
             .starved = time->starved,
             .over_limit =
                 limit_ns > 0 && time->ns > limit_ns && !time->starved};
+        if (limit_ns > 0 && o->ns > limit_ns && o->starved)
+            excused = outages_describe(o, fault, limit_ns, a);
         if (o->over_limit && (worst == NULL || o->ns > worst->ns)) {
             worst = o;
             blamed = fault;
@@ -112,6 +142,7 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
     }
     if (worst != NULL)
         outages_add_finding(t, worst, blamed, limit_ns, a);
+    return excused;
 }
 
 void
@@ -119,6 +150,7 @@ outages_read(struct ledger_trial *t, const struct workload_result *r,
              const json_t *manifest, struct arena *a)
 {
     json_auto_t *limits = NULL;
+    const char *excused = NULL;
     size_t count = 0;
 
     if (r->service == NULL)
@@ -133,6 +165,9 @@ outages_read(struct ledger_trial *t, const struct workload_result *r,
     t->outages = arena_alloc(a, (count + 1) * sizeof(*t->outages));
     FOR_EACH (c, r->service->classes)
         if (c->class != NULL)
-            outages_read_class(t, c, manifest,
-                               outages_limit_ns(limits, c->class), a);
+            excused = outages_read_class(t, c, manifest,
+                                         outages_limit_ns(limits, c->class), a)
+                          ?: excused;
+    if (excused != NULL && t->finding_count == 0)
+        outages_add_excuse(t, excused, a);
 }

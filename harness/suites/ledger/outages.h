@@ -2,7 +2,9 @@
 /*
  * The time without service of a gate's rows: its sum by class of faults, the
  * declared limit, and its rise against earlier nights. An outage that a starved
- * host may explain is listed, and decides nothing.
+ * host may explain is listed, and decides nothing: above the limit it leaves
+ * its trial without a verdict, and a limit that met only such outages is not
+ * tested.
  *
  * An outage above the limit is a finding of its trial, so it can be known, is
  * retested, and blocks a release like any other.
@@ -62,6 +64,9 @@ struct outages outages_sum_up(const struct ledger *l,
                               const struct verdict_plan *plan,
                               const struct known *known, const bool *counts);
 void outages_release(struct outages *o);
+
+/* Returns whether the row has a limit, and only starved outages. */
+bool outages_lack_test(const struct outage_row *row);
 
 /* Returns whether the entry names a rise that the table has. */
 bool outages_show(const struct outage_table *t, const struct known_entry *e);

@@ -13,7 +13,8 @@
  * 4. It is 'insufficient' if nothing was tested, or if faults were asked for
  *    and no trial with a verdict had a confirmed one.
  * 5. Suspects change nothing, unless the plan is strict.
- * 6. It is 'insufficient' if a promise was never at risk (exposure.h).
+ * 6. It is 'insufficient' if a promise was never at risk (exposure.h), or a
+ *    limit never tested (outages.h).
  * 7. A whole suite, or that of a release, is 'insufficient' if it has no row
  *    for a class of faults that the system declares.
  * 8. A release does not pass while an earlier finding is open.

@@ -5,6 +5,7 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/status.h"
+#include "base/json-get.h"
 #include "base/process.h"
 #include "base/signals.h"
 #include "harness/suites/saved-state/live-kill.h"
@@ -28,6 +29,8 @@ live_kill_run(const struct recording *r, const char *output, struct buf *report,
     json_auto_t *manifest = bundle_manifest(r->bundle);
     json_auto_t *scenario = shrink_bundle_scenario(r->bundle, manifest, err);
     CLEANUP_FREE char *path = xasprintf("%s/kill-all.yaml", r->dir);
+    CLEANUP_FREE char *latest = xasprintf("%s/latest", output);
+    json_auto_t *killed = NULL;
     CLEANUP_FREE char *self = realpath("/proc/self/exe", NULL);
     const char *const argv[] = {self ?: "ordeal", "run",  path, "--quiet",
                                 "--output",       output, NULL};
@@ -51,5 +54,8 @@ live_kill_run(const struct recording *r, const char *output, struct buf *report,
                     &result, err) < 0)
         return -1;
     buf_puts(report, buf_text(result.out.len > 0 ? &result.out : &result.err));
-    return result.status == run_status_exit(STATUS_VIOLATION);
+    /* An outage above the system's limit has that exit status too. */
+    killed = bundle_manifest(latest);
+    return result.status == run_status_exit(STATUS_VIOLATION) &&
+           json_get_is(killed, "status", run_status_name(STATUS_VIOLATION));
 }
