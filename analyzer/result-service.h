@@ -28,9 +28,9 @@ struct result_outage {
 };
 
 /*
- * The time without service that one fault cost. If faults held half the nodes
- * of a role or more, and service returned only after their heal, the time until
- * that heal is the plan's choice and is left out.
+ * The longest outage that one fault caused, up to the next fault. If faults
+ * held half the nodes of a role or more, and service returned only after their
+ * heal, the time until that heal is the plan's choice and is left out.
  */
 struct downtime {
     int64_t id; /* of the fault */

@@ -16,7 +16,8 @@
 int64_t service_watch_failover(const char *history);
 
 /* Returns whether something that has worked is failing since the last fault,
- * and nothing has been failing for longer than the recovery time. */
-bool service_watch_is_recovering(const char *history);
+ * and nothing has been failing for longer than the recovery time. Without
+ * 'at_once', it must have failed for long, and before that fault too. */
+bool service_watch_is_recovering(const char *history, bool at_once);
 
 #endif

@@ -10,8 +10,8 @@
 #include "base/text/quote.h"
 
 #define OUTAGE_LEGEND                                                          \
-    "Median and worst are per fault that cost service. If it left no "         \
-    "majority, its time counts from the heal."
+    "Median and worst are of each fault's longest outage, up to the next "     \
+    "fault. If it left no majority, its time counts from the heal."
 
 #define SCHEMA_OF struct outage_row
 const struct schema outage_row_schema = SCHEMA(

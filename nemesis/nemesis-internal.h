@@ -170,6 +170,7 @@ struct nemesis {
     bool has_stepped;          /* a node has changed its release */
     int64_t recovering_ns;     /* since when the plan waits for service, or 0 */
     int64_t served_for_ns;     /* the due time of a fault that need not wait */
+    int64_t look_ns;           /* the next look at the service is not earlier */
     node_set returned;         /* from the latest outage */
     node_set suspect;          /* durable state broken, not proven whole */
     uint64_t floor[NODE_COUNT_MAX]; /* of a suspect: proven at this commit */

@@ -6,9 +6,11 @@
  * A control that began after that restart was due, such as a silence, gets its
  * whole duration afterwards.
  *
- * After a step of an upgrade, each further fault also waits until the clients
- * are served again, as an operator would. Otherwise the next step would replace
- * a broken node before its recovery time is over.
+ * A fault also waits for a long stall that has outlasted an earlier fault,
+ * until the clients are served again or the recovery time is over. Otherwise
+ * nobody could tell a stuck system from one whose recovery each fault restarts.
+ * After a step of an upgrade it waits for any stall, as an operator would: the
+ * next step would replace the broken node.
  *
  * Failure modes: after a restart that exceeds the system's recovery time, the
  * plan waits for none. The checkers decide about that node. A VM also gets
@@ -26,6 +28,9 @@
 
 #define PACE_SERVE_NS (2 * NS_PER_S)
 #define PACE_POLL_NS (200 * NS_PER_MS)
+/* A look at the service reads the whole history. Routine ones get at most this
+ * part of the time. */
+#define PACE_LOOK_PARTS 20
 
 static bool
 pace_is_restart(const struct nemesis_active *a)
@@ -233,6 +238,22 @@ pace_await_restart(struct nemesis *n)
     return nemesis_now_ns(n) + PACE_POLL_NS;
 }
 
+/* A routine look must not delay a fault that closely follows a heal. */
+static bool
+pace_is_recovering(struct nemesis *n, int64_t now_ns, int64_t next_ns)
+{
+    bool at_once = n->has_stepped, recovering;
+
+    if (!at_once && n->recovering_ns == 0 &&
+        (now_ns < n->look_ns || next_ns - now_ns < PACE_POLL_NS / 2))
+        return false;
+    pthread_mutex_unlock(&n->state);
+    recovering = n->options.is_recovering(n->options.recovering_ctx, at_once);
+    pthread_mutex_lock(&n->state);
+    n->look_ns = now_ns + PACE_LOOK_PARTS * (nemesis_now_ns(n) - now_ns);
+    return recovering;
+}
+
 /* Starvation extends the recovery time, to at most twice its length. After a
  * wait in vain, the plan waits no more. */
 static int64_t
@@ -241,8 +262,8 @@ pace_await_service(struct nemesis *n)
     int64_t now_ns = nemesis_now_ns(n), next_ns, waited_ns;
     bool recovering;
 
-    if (!n->has_stepped || n->options.is_recovering == NULL ||
-        n->options.await_restarts_ns == 0)
+    if (n->start_ns == NEMESIS_NOT_OPEN_NS ||
+        n->options.is_recovering == NULL || n->options.await_restarts_ns == 0)
         return INT64_MAX;
     for (unsigned i = 0; i < n->active_count; i++)
         if (!n->active[i]->gone)
@@ -252,9 +273,7 @@ pace_await_service(struct nemesis *n)
         return INT64_MAX;
     if (now_ns < next_ns - PACE_POLL_NS)
         return next_ns - PACE_POLL_NS;
-    pthread_mutex_unlock(&n->state);
-    recovering = n->options.is_recovering(n->options.recovering_ctx);
-    pthread_mutex_lock(&n->state);
+    recovering = pace_is_recovering(n, now_ns, next_ns);
     n->recovering_ns = n->recovering_ns ?: now_ns;
     waited_ns = now_ns - n->recovering_ns;
     if (recovering &&

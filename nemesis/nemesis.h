@@ -60,9 +60,10 @@ struct nemesis_options {
     bool early;
     /* The plan waits for a slow restart, up to so long; 0: it does not. */
     int64_t await_restarts_ns;
-    /* After a step of an upgrade, the plan also waits while this is true before
-     * a fault. It is called without a lock. NULL: it does not wait. */
-    bool (*is_recovering)(void *ctx);
+    /* The plan also waits while this is true before a fault. 'at_once' is set
+     * after a step of an upgrade. It is called without a lock. NULL: it does
+     * not wait. */
+    bool (*is_recovering)(void *ctx, bool at_once);
     void *recovering_ctx;
     const json_t
         *skipped_points; /* names or operations of crash points; or NULL */

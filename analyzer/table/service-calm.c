@@ -27,6 +27,7 @@ struct calm {
     struct service_gaps *periods;
     unsigned ignored; /* traits of faults */
     int64_t load_ns, since_ns;
+    const char *after; /* the class of the last fault, until a note */
     unsigned active;
     struct harm harms[CALM_HARMS_MAX];
     unsigned harm_count;
@@ -37,10 +38,12 @@ static void
 calm_interrupt(struct calm *c, int64_t from_ns, int64_t to_ns)
 {
     if (c->active == 0 && c->harm_count == 0)
-        service_gaps_add(
-            c->periods,
-            (struct service_gap){.from_ns = c->since_ns, .to_ns = from_ns});
+        service_gaps_add(c->periods,
+                         (struct service_gap){.from_ns = c->since_ns,
+                                              .to_ns = from_ns,
+                                              .after = c->after});
     c->since_ns = MAX(c->since_ns, to_ns);
+    c->after = NULL;
 }
 
 static void
@@ -70,6 +73,7 @@ calm_end_fault(struct calm *c, const struct fault_record *f)
                     FAULT_MAY_LOSE_MEMORY;
 
     c->active--;
+    c->after = fault_class(f->name);
     for (size_t i = 0; i < f->node_count; i++)
         if (restarts)
             calm_end_harm(c, f->nodes[i], false,

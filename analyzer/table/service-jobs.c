@@ -46,18 +46,19 @@ service_find_job_gaps(struct service_timeline *s)
     const struct jobs *j = t->jobs;
     CLEANUP_FREE int64_t *oldest = jobs_list_oldest(s);
     /* Since when jobs, and ticks, have made no call. */
-    struct service_gap idle[2] = {0};
+    struct service_gap *idle[2] = {&s->last_backlog, &s->last_schedule};
 
     for (uint32_t i = 0; i < j->call_count; i++) {
         const struct job_call *c = &j->calls[i];
         const struct job_record *job =
             c->job == TABLE_NONE ? NULL : &j->items[c->job];
         bool is_tick = job != NULL && job->is_tick;
-        struct service_gap *since = &idle[is_tick], gap = *since;
+        struct service_gap *since = idle[is_tick], gap = *since;
 
         if (job == NULL)
             continue;
         gap.to_ns = service_time(t, c->begin);
+        gap.ended = true;
         gap.from_ns = MAX(gap.from_ns, is_tick ? s->from_ns : oldest[i]);
         if (gap.worked && (is_tick || service_gap_ns(&gap) >= s->least_ns))
             service_gaps_add(is_tick ? &s->schedule : &s->backlog, gap);
@@ -68,4 +69,5 @@ service_find_job_gaps(struct service_timeline *s)
             MAX(since->from_ns,
                 c->end == TABLE_NONE ? gap.to_ns : service_time(t, c->end));
     }
+    s->last_backlog.to_ns = s->last_schedule.to_ns = service_clamp(t->last_ns);
 }

@@ -6,6 +6,7 @@
 
 #include "analyzer/table/errors.h"
 #include "analyzer/table/service.h"
+#include "base/collections.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 
@@ -92,6 +93,48 @@ service_measure(const struct service_timeline *s,
         }
     }
     return stall;
+}
+
+static void
+stalls_add(struct service_sum *sum, struct service_stall one, bool explained)
+{
+    if (one.proven_ns == 0)
+        return;
+    sum->all.first = sum->stalls++ == 0 ? one.first : sum->all.first;
+    sum->all.last = one.last;
+    sum->all.unserved += one.unserved;
+    sum->all.proven_ns += one.proven_ns;
+    sum->unexplained_ns += explained ? 0 : one.proven_ns;
+}
+
+struct service_sum
+service_add_up(const struct service_timeline *s,
+               const struct service_lane *lane, const struct service_gap *gap,
+               int64_t least_ns)
+{
+    const struct service_gaps *calm = lane == NULL ? &s->calm_nodes : &s->calm;
+    const struct service_gap *last =
+        gap->ended ? service_gap_at(calm, gap->to_ns) : NULL;
+    struct service_sum sum = {0};
+
+    if (service_gap_ns(gap) <= least_ns)
+        return sum;
+    for (size_t i = service_gaps_after(calm, gap->from_ns);
+         i < calm->count && calm->items[i].from_ns < gap->to_ns; i++) {
+        const struct service_gap *period = &calm->items[i];
+        struct service_gap span = service_overlap(gap, period);
+        struct service_stall one = {.proven_ns = service_gap_ns(&span)};
+
+        if (lane != NULL)
+            one = service_measure(s, lane, &span);
+        stalls_add(
+            &sum, one,
+            period == last ||
+                (last != NULL && string_is(period->after, last->after) &&
+                 span.to_ns - period->from_ns <= gap->to_ns - last->from_ns));
+        sum.starved_ns += service_starved_ns(s, span.from_ns, span.to_ns);
+    }
+    return sum;
 }
 
 /* The share of successes that a failure follows is the chance of a failure, if

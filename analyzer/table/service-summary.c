@@ -2,7 +2,7 @@
 /*
  * Sums up the timeline for a result. The time from the beginning of a fault to
  * that of the next belongs to the fault, and so do the outages in that time,
- * unless they began long after its heal.
+ * unless they began long after its heal. The longest of them is the fault's.
  */
 #include "config.h"
 
@@ -13,8 +13,6 @@
 
 /* A node that returns can still cause an election for so long. */
 #define SUMMARY_AFTERMATH_NS (5 * NS_PER_S)
-/* Connections that a fault has broken fail once more within this time. */
-#define SUMMARY_SETTLE_NS (2 * NS_PER_S)
 /* Impatient clients give up sooner than this, which says little. */
 #define SUMMARY_PATIENCE_NS (500 * NS_PER_MS)
 /* Starvation for this share of an outage can explain its length. */
@@ -169,11 +167,11 @@ summary_add_fault(const struct service_timeline *s, const struct active *a,
         struct service_gap part = service_overlap(outage, &turn);
 
         part.from_ns = MAX(part.from_ns, active_owed_ns(a, s, outage));
-        if (service_gap_ns(&part) < s->least_ns ||
+        if (service_gap_ns(&part) < MAX(s->least_ns, time.ns) ||
             !summary_can_explain(f, outage))
             continue;
-        time.ns += service_gap_ns(&part);
-        time.starved |= summary_is_starved(s, &part);
+        time.ns = service_gap_ns(&part);
+        time.starved = summary_is_starved(s, &part);
     }
     /* A fault that failed does not show that its class is harmless. */
     if (time.ns == 0 && fields_get(&f->injected.fields, "error") != NULL)
@@ -292,7 +290,7 @@ summary_is_recovering(const struct service_timeline *s,
     return gap != NULL && calm->from_ns > s->from_ns &&
            gap->from_ns < calm->from_ns &&
            (s->recovery_ns == 0 ||
-            MIN(gap->to_ns, calm->to_ns) - calm->from_ns + SUMMARY_SETTLE_NS <=
+            MIN(gap->to_ns, calm->to_ns) - calm->from_ns + SERVICE_SETTLE_NS <=
                 s->recovery_ns);
 }
 
@@ -343,7 +341,7 @@ summary_add_requests(const struct service_timeline *s, struct result_service *r)
         uint32_t first, end = summary_first_attempt(s, calm.to_ns);
 
         if (calm.from_ns > s->from_ns)
-            calm.from_ns += SUMMARY_SETTLE_NS;
+            calm.from_ns += SERVICE_SETTLE_NS;
         for (first = summary_first_attempt(s, calm.from_ns); at < end; at++) {
             const struct service_request *one = &s->requests[at];
             uint16_t error = t->attempts.error[at];

@@ -2,11 +2,17 @@
 #include "config.h"
 
 #include "analyzer/service-watch.h"
+#include "analyzer/table/jobs.h"
 #include "analyzer/table/outline.h"
 #include "analyzer/table/service.h"
 
 /* A lane without requests for so long cannot show that it serves. */
 #define WATCH_SILENCE_NS (5 * NS_PER_S)
+/* The stalls of a gap are long once they add up to this part of the recovery
+ * time, which is the usual interval of faults. */
+#define WATCH_LONG_PARTS 6
+/* So many writes since the last call have left some jobs to wait. */
+#define WATCH_WRITES_MIN 5
 
 /* Other shards take writes without a failover. */
 static bool
@@ -53,8 +59,64 @@ watch_find_gap(const struct service_timeline *s,
                : gap;
 }
 
+static bool
+watch_is_long(const struct service_timeline *s, const struct service_lane *lane,
+              const struct service_gap *gap, int64_t usual_ns)
+{
+    int64_t least_ns = usual_ns + s->recovery_ns / WATCH_LONG_PARTS;
+    struct service_sum sum = service_add_up(s, lane, gap, least_ns);
+
+    return sum.stalls > 1 && sum.all.proven_ns > least_ns &&
+           (lane == NULL || service_is_significant(lane, sum.all.unserved));
+}
+
+static bool
+watch_has_backlog(const struct service_timeline *s)
+{
+    const struct table *t = s->table;
+    uint32_t writes = 0;
+
+    for (uint32_t at = s->end;
+         at-- > s->first && writes < WATCH_WRITES_MIN &&
+         service_time(t, t->attempts.invoke[at]) > s->last_backlog.from_ns;)
+        writes +=
+            s->requests[at].writes && s->requests[at].reply == REPLY_SERVED;
+    return writes == WATCH_WRITES_MIN;
+}
+
+/* Returns whether calls have long been missing, and may still come in time. A
+ * plan cannot wait for a lease that exceeds the recovery time. */
+static bool
+watch_awaits_calls(const struct service_timeline *s,
+                   const struct service_gap *gap, int64_t every_ns)
+{
+    const struct service_gap *calm =
+        service_gap_at(&s->calm_nodes, s->to_ns - 1);
+    int64_t lease_ns = service_clamp(s->table->jobs->promises.lease_ns);
+
+    return gap->worked && calm != NULL && lease_ns <= s->recovery_ns &&
+           every_ns <= s->recovery_ns &&
+           watch_is_long(s, NULL, gap, every_ns) &&
+           s->to_ns - calm->from_ns - WATCH_SILENCE_NS - lease_ns <=
+               s->recovery_ns + 2 * every_ns;
+}
+
+static bool
+watch_awaits_jobs(const struct service_timeline *s)
+{
+    int64_t every_ns;
+
+    if (s->table->jobs == NULL || s->lane_count == 0)
+        return false;
+    every_ns = MIN(service_clamp(s->table->jobs->promises.every_ns),
+                   SERVICE_TIME_MAX / 2);
+    return (watch_has_backlog(s) &&
+            watch_awaits_calls(s, &s->last_backlog, 0)) ||
+           (every_ns > 0 && watch_awaits_calls(s, &s->last_schedule, every_ns));
+}
+
 bool
-service_watch_is_recovering(const char *history)
+service_watch_is_recovering(const char *history, bool at_once)
 {
     CLEANUP(table_free_p)
     struct table *t = outline_read(history, false, &(struct error){0});
@@ -66,7 +128,9 @@ service_watch_is_recovering(const char *history)
         const struct service_lane *lane = &s->lanes[l];
         const struct service_gap *gap = watch_find_gap(s, lane);
 
-        for (size_t i = 0; gap != NULL && i < s->calm.count; i++) {
+        if (gap == NULL || !(at_once || watch_is_long(s, lane, gap, 0)))
+            continue;
+        for (size_t i = 0; i < s->calm.count; i++) {
             struct service_gap span = service_overlap(gap, &s->calm.items[i]);
             struct service_stall stall = service_measure(s, lane, &span);
 
@@ -78,5 +142,5 @@ service_watch_is_recovering(const char *history)
                 stall.unserved > 0 && s->calm.items[i].to_ns >= s->to_ns;
         }
     }
-    return recovering;
+    return recovering || watch_awaits_jobs(s);
 }

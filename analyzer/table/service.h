@@ -14,7 +14,9 @@
  *   calm       ------|      |-------------------------------
  *   stall                   |-------------------------|
  *
- * A stall is the part of a gap that lies in one calm period.
+ * A stall is the part of a gap that lies in one calm period. Each fault may
+ * restart a recovery, so the stalls of one gap do not add up to a violation.
+ * But their sum shows that the faults may have hidden one.
  *
  * Times are those of the history, limited to a range in which sums fit.
  *
@@ -31,6 +33,8 @@
 #define SERVICE_TIME_MAX (INT64_C(1) << 61)
 /* Further functions and nodes share the slot 0, which has no lanes. */
 #define SERVICE_SLOTS 64
+/* Connections that a fault has broken fail once more within this time. */
+#define SERVICE_SETTLE_NS (2 * NS_PER_S)
 
 enum service_reply {
     REPLY_SERVED,
@@ -63,7 +67,9 @@ struct service_gap {
     int64_t from_ns, to_ns;
     uint32_t requests; /* that were sent in it */
     bool worked;       /* the lane had served before */
-    bool ended;        /* by a response, not by silence */
+    bool ended;        /* by a response or a call, not by silence */
+    /* Of a calm period: the class of the fault before it, or NULL. */
+    const char *after;
 };
 
 /* In the order of time, without overlaps. */
@@ -112,6 +118,8 @@ struct service_timeline {
 
     /* Accepted jobs waited and no worker called; no tick called. */
     struct service_gaps backlog, schedule;
+    /* From the last call of a job, and of a tick, to the history's end. */
+    struct service_gap last_backlog, last_schedule;
     int64_t shortest_wait_ns; /* from a job's acceptance to its first call */
     uint32_t ticks;           /* during the load */
 };
@@ -180,6 +188,16 @@ struct service_stall {
     int64_t proven_ns;    /* the lane did not serve for at least so long */
 };
 
+/* What the stalls of one gap add up to. */
+struct service_sum {
+    struct service_stall all;
+    uint32_t stalls;
+    /* Without the stalls that the gap's own end explains: it came by itself, at
+     * least as long after a fault of the same class. */
+    int64_t unexplained_ns;
+    int64_t starved_ns;
+};
+
 /* Returns whether the attempt failed, other than a correct system may make it
  * fail at any time. A redirect is such a failure. */
 bool service_failed(const struct service_timeline *s, uint32_t attempt);
@@ -192,6 +210,13 @@ bool service_lane_is_owed(const struct service_timeline *s,
 struct service_stall service_measure(const struct service_timeline *s,
                                      const struct service_lane *lane,
                                      const struct service_gap *span);
+
+/* 'lane' is NULL for a gap of a backlog or a schedule. A sum that cannot exceed
+ * 'least_ns' may be left at zero. */
+struct service_sum service_add_up(const struct service_timeline *s,
+                                  const struct service_lane *lane,
+                                  const struct service_gap *gap,
+                                  int64_t least_ns);
 
 /* Returns whether so many failures in a row are more than the lane's usual ones
  * explain. */

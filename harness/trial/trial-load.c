@@ -265,10 +265,10 @@ trial_end_window(void *ctx)
 }
 
 static bool
-trial_is_recovering(void *ctx)
+trial_is_recovering(void *ctx, bool at_once)
 {
     for (const struct trial *m = ctx; m != NULL; m = m->next)
-        if (service_watch_is_recovering(m->records.history_path))
+        if (service_watch_is_recovering(m->records.history_path, at_once))
             return true;
     return false;
 }

@@ -114,6 +114,38 @@ def honest_systems() -> None:
         6, "exit", status=0, by_design=True).fault(10, "kill"), ON_NODE)
 
 
+def frequent_faults() -> None:
+    def hit(story: Story, name: str = "kill", node: str = "n3", last: int = 53) -> Story:
+        for at in range(5, last + 1, 8):
+            story.fault(at, name, node=node)
+        return story
+
+    def stalled(start: float = 5, stop: float = 54, **only: object) -> Story:
+        return run(down(start, stop, BROKEN, **only), 70)
+
+    for name, only in (("all writes", {}), ("a function", {"function": "read"}),
+                       ("a key", {"key": 2}), ("a node", {"node": "n3"})):
+        case(f"frequent faults leave a stall of {name} undecided", hit(stalled(**only)), "unknown")
+    checked = entry(hit(stalled()).analyze(), "availability")
+    point("the verdict names the remedy", ["await_restarts" in checked.get("reason", ""),
+                                           checked.get("infra", False)], [True, False])
+    point("or the starved host", entry(hit(stalled()).note(
+        54, "host", span_ms=45000, starved="load").analyze(), "availability").get("infra"), True)
+    case("a stall until the end of the load", hit(stalled(stop=70), last=69), "unknown")
+    case("a slow recovery explains the stalls before it", hit(stalled(stop=62)), VALID)
+    case("but not those after other faults",
+         hit(stalled(stop=62), "pause", last=45).fault(53, "kill"), "unknown")
+    case("service between the faults", hit(run(
+        lambda at, *_: BROKEN if at >= 5 and (at - 5) % 8 < 7 else None, 70)), VALID)
+    case("stalls that add up to less than the recovery time", hit(stalled(stop=14)), VALID)
+    case("a node that stops while faults hit only others",
+         hit(stalled(10, node="n2"), last=45).fault(53, "kill", node="n2"), ON_NODE)
+    case("unless a fault stopped it", hit(stalled(5.5, node="n2")), "unknown")
+    case("or they keep the others from serving", hit(run(
+        lambda at, _, node, __: BROKEN if 10 <= at < 54 and (
+            node == "n2" or (at - 5) % 8 < 1) else None, 70)), "unknown")
+
+
 def upgrades() -> None:
     def rolled(service: Service, second: float) -> Story:
         story = run(service).note(41, "upgrade", complete=True)
@@ -159,6 +191,14 @@ def jobs() -> None:
     case("which had not recovered from a fault", ticks().fault(6.5, "kill"), "schedule: stopped")
     case("a few skipped ticks", ticks(20), VALID)
     case("ticks behind a backlog", ticks().submit(5, 2).call(29.5, 2), VALID)
+    for name, story in ("workers", queue()), ("a schedule", ticks(40)):
+        for at in range(7, 40, 8):
+            story.fault(at, "kill")
+        case(f"{name} that frequent faults leave undecided", story, "unknown")
+    for name, story in ("workers", queue()), ("a schedule", ticks(40)):
+        for at in range(7, 32, 8):
+            story.fault(at, "kill")
+        case(f"{name} whose slow recovery they interrupt", story, VALID)
     service = ticks(20).analyze()["service"]
     point("a pass counts the ticks", [service[key] for key in (
         "ticks", "ticks_expected", "tick_gap_ns")], [46, 60, 13_950_000_000])
@@ -192,6 +232,9 @@ def figures() -> None:
     point("its failures are not outside faults", share(story), (0, None))
     point("starvation marks a class", [one[-1] for one in classes(
         story.note(33, "host", span_ms=2000, starved="load"))], [False, True, False])
+    twice = run(lambda at, *_: BROKEN if 5 <= at < 8 or 9 <= at < 11 else None)
+    point("a fault's time is its longest outage", classes(twice.fault(5, "kill", 4)),
+          [("crash", 1, 1, 3, 3, False)])
     alone = run(down(5, 17), roles=[{"name": "api", "count": 2}, {"name": "db", "count": 1}])
     point("the only database answers for the time after its heal",
           classes(alone.fault(5, "kill", 10)), [("crash", 1, 1, 2, 2, False)])
@@ -211,6 +254,6 @@ def figures() -> None:
         down(0, 40, ("fail", "http_503", 0.002), node="n3"), primary=True)), (0, None))
 
 
-for section in stalls, honest_systems, upgrades, jobs, figures:
+for section in stalls, honest_systems, frequent_faults, upgrades, jobs, figures:
     section()
 plan()

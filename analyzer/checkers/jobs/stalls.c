@@ -66,6 +66,29 @@ stalls_search(const struct service_timeline *s, const struct service_gaps *gaps,
     return best;
 }
 
+/* The stalls of a gap count as one that ends with it. */
+static void
+stalls_check_hidden(struct checker_run *run, const struct service_gaps *gaps,
+                    stall_deadline *deadline, const char *what)
+{
+    const struct service_timeline *s = run->service;
+
+    for (size_t g = 0; g < gaps->count; g++) {
+        const struct service_gap *gap = &gaps->items[g];
+        struct service_sum sum =
+            service_add_up(s, NULL, gap, stalls_patience_ns(s));
+        const struct service_gap span = {
+            .from_ns = gap->to_ns - sum.unexplained_ns, .to_ns = gap->to_ns};
+
+        if (sum.unexplained_ns > stalls_patience_ns(s) &&
+            deadline(s, &span) < span.to_ns) {
+            outages_doubt(run, what, gap, &sum,
+                          deadline(s, &span) - span.from_ns);
+            return;
+        }
+    }
+}
+
 /* ---- the backlog ---- */
 
 /* Counts the jobs that were accepted by a time and first ran after the span. */
@@ -110,8 +133,12 @@ stalls_check_backlog(struct checker_run *run)
                                        stalls_backlog_deadline);
     uint32_t first = 0, waiting;
 
-    if (stall.gap == NULL)
+    if (stall.gap == NULL) {
+        stalls_check_hidden(run, &run->service->backlog,
+                            stalls_backlog_deadline,
+                            "jobs waited and no worker made a call");
         return;
+    }
     waiting = stalls_count_waiting(t, &stall.span, stall.span.to_ns, &first);
     run->finding.anomaly = FOUND_STALLED_BACKLOG;
     checker_violation(
@@ -176,8 +203,11 @@ stalls_check_schedule(struct checker_run *run, enum anomaly stopped)
         return;
     stall = stalls_search(run->service, &run->service->schedule,
                           stalls_schedule_deadline);
-    if (stall.gap == NULL)
+    if (stall.gap == NULL) {
+        stalls_check_hidden(run, &run->service->schedule,
+                            stalls_schedule_deadline, "no tick came");
         return;
+    }
     last = stalls_last_tick(t, stall.gap->to_ns);
     checker_rule(run, stopped);
     checker_violation(run,

@@ -5,7 +5,8 @@
  * would hide such a stall from the checks after the last heal.
  *
  * The widest lane is reported, and there a stall that starvation cannot
- * explain.
+ * explain. If only the sum of a gap's stalls is too long, the verdict is
+ * unknown, unless the faults between them cannot have prolonged it.
  */
 #include "config.h"
 
@@ -19,6 +20,7 @@ struct outage {
     struct service_gap span;
     struct service_stall stall;
     bool starved;
+    bool summed; /* the span is the gap, and has faults on other nodes */
 };
 
 static bool
@@ -74,8 +76,77 @@ outages_search_gap(const struct service_timeline *s, struct outage one,
     }
 }
 
+/* Returns whether a node stopped serving without a cause, and no later fault
+ * hit it or kept the other nodes from serving. It then had nothing to recover
+ * from.
+ */
+static bool
+outages_is_apart(const struct service_timeline *s, const struct outage *o)
+{
+    const struct service_gaps *others =
+        &s->lanes[s->grid[o->lane->function][0]].gaps;
+    const struct service_gap *calm = service_gap_at(&s->calm, o->gap->from_ns);
+    const struct fault_timeline *all = &s->table->faults;
+    size_t next = service_gaps_after(others, o->gap->from_ns);
+
+    if (o->lane->kind != LANE_NODE || calm == NULL ||
+        o->gap->from_ns - calm->from_ns < SERVICE_SETTLE_NS ||
+        (next < others->count && others->items[next].from_ns < o->span.to_ns))
+        return false;
+    for (const struct fault_record *f = all->items; f < all->items + all->count;
+         f++)
+        if (f->begun.time_ns >= o->gap->from_ns &&
+            f->begun.time_ns < o->span.to_ns &&
+            (f->node_count == 0 || (f->traits & FAULT_CHANGES_BUILD) ||
+             fault_record_hits(f, s->table->names[s->nodes[o->lane->node]])))
+            return false;
+    while (++calm < s->calm.items + s->calm.count &&
+           calm->from_ns < o->span.to_ns)
+        if (calm->after == NULL)
+            return false;
+    return true;
+}
+
+static void
+outages_search_sum(const struct service_timeline *s, struct outage one,
+                   struct outage *best)
+{
+    struct service_sum sum;
+
+    if (best->lane != NULL || one.lane->kind != LANE_NODE)
+        return;
+    sum = service_add_up(s, one.lane, one.gap, s->recovery_ns);
+    if (sum.all.proven_ns - sum.starved_ns <= s->recovery_ns ||
+        !service_is_significant(one.lane, sum.all.unserved))
+        return;
+    one.span = *one.gap;
+    one.span.to_ns =
+        service_time(s->table, s->table->attempts.invoke[sum.all.last]);
+    one.stall = sum.all;
+    one.summed = true;
+    if (outages_is_apart(s, &one))
+        *best = one;
+}
+
+static void
+outages_search_hidden(const struct service_timeline *s, struct outage one,
+                      struct outage *best)
+{
+    struct service_sum sum;
+
+    if (best->lane != NULL)
+        return;
+    sum = service_add_up(s, one.lane, one.gap, s->recovery_ns);
+    if (sum.unexplained_ns > s->recovery_ns &&
+        service_is_significant(one.lane, sum.all.unserved))
+        *best = one;
+}
+
+/* Offers each gap to 'search', those of the widest lanes first. */
 static struct outage
-outages_search(struct checker_run *run)
+outages_search(struct checker_run *run,
+               void (*search)(const struct service_timeline *s,
+                              struct outage one, struct outage *best))
 {
     const struct service_timeline *s = run->service;
     struct outage best = {0};
@@ -86,9 +157,9 @@ outages_search(struct checker_run *run)
             for (size_t i = 0; l->kind == kind && i < l->gaps.count; i++)
                 if (outages_can_count(s, l, &l->gaps.items[i]) &&
                     !checker_expired(run))
-                    outages_search_gap(
-                        s, (struct outage){.lane = l, .gap = &l->gaps.items[i]},
-                        &best);
+                    search(s,
+                           (struct outage){.lane = l, .gap = &l->gaps.items[i]},
+                           &best);
     return best;
 }
 
@@ -115,9 +186,11 @@ outages_put_story(const struct service_timeline *s, const struct outage *o,
     const char *error = t->names[t->attempts.error[o->stall.first]];
 
     outages_put_lane(s, o->lane, out);
-    buf_printf(out, " for %.0f s from %.1f s on, with no fault active",
+    buf_printf(out, " for %.0f s from %.1f s on, %s",
                (double)service_gap_ns(&o->span) / 1e9,
-               (double)o->span.from_ns / 1e9);
+               (double)o->span.from_ns / 1e9,
+               o->summed ? "while no fault hit it and other nodes served"
+                         : "with no fault active");
     for (size_t i = 0; step != NULL && i < step->node_count; i++) {
         if (i == 0)
             buf_printf(out, ", after the %s of", step->name);
@@ -179,6 +252,39 @@ outages_time(struct checker_run *run, const struct service_gap *span,
         host_withdraw(run, why);
 }
 
+void
+outages_doubt(struct checker_run *run, const char *what,
+              const struct service_gap *gap, const struct service_sum *sum,
+              int64_t limit_ns)
+{
+    bool starved = sum->unexplained_ns - sum->starved_ns <= limit_ns;
+
+    checker_unknown(
+        run,
+        "%s for %.0f s from %.1f s on, %.0f s of them with no fault "
+        "active%s. Faults came too often to show whether it "
+        "recovers; set 'await_restarts', or leave more time between "
+        "them",
+        what, (double)service_gap_ns(gap) / 1e9, (double)gap->from_ns / 1e9,
+        (double)sum->all.proven_ns / 1e9, starved ? ", on a starved host" : "");
+    run->finding.entry.infra = starved;
+}
+
+static void
+outages_check_hidden(struct checker_run *run)
+{
+    const struct service_timeline *s = run->service;
+    struct outage o = outages_search(run, outages_search_hidden);
+    CLEANUP(buf_release) struct buf what = {.max = REASON_TEXT_MAX};
+    struct service_sum sum;
+
+    if (o.lane == NULL)
+        return;
+    sum = service_add_up(s, o.lane, o.gap, 0);
+    outages_put_lane(s, o.lane, &what);
+    outages_doubt(run, buf_text(&what), o.gap, &sum, s->recovery_ns);
+}
+
 /* Returns whether the lane failed from one step of an upgrade until the next.
  */
 static bool
@@ -228,8 +334,11 @@ outages_check(struct checker_run *run, enum anomaly partial)
     if (run->service->recovery_ns == 0 ||
         run->finding.verdict == VERDICT_INVALID)
         return;
-    if ((found = outages_search(run)).lane != NULL)
+    if ((found = outages_search(run, outages_search_gap)).lane != NULL ||
+        (found = outages_search(run, outages_search_sum)).lane != NULL)
         outages_report(run, &found, partial);
     else if (run->table->jobs != NULL)
         stalls_check_backlog(run);
+    if (run->finding.verdict == VERDICT_VALID)
+        outages_check_hidden(run);
 }

@@ -89,6 +89,7 @@ bool exits_last_is_own(const struct table *t, const char *node);
 /* ---- outages.c ---- */
 
 struct service_gap;
+struct service_sum;
 
 /* Reports a stall during the load, unless availability has a violation already.
  * 'partial' is the anomaly of one function or key. */
@@ -101,6 +102,12 @@ void outages_locate(struct checker_run *run, int64_t since_ns, uint16_t node);
  * is short enough without the time in which the host was. */
 void outages_time(struct checker_run *run, const struct service_gap *span,
                   bool starved);
+
+/* Makes the verdict unknown, because the stalls of a gap exceed the limit only
+ * together. 'what' begins the sentence, as in "no tick came". */
+void outages_doubt(struct checker_run *run, const char *what,
+                   const struct service_gap *gap, const struct service_sum *sum,
+                   int64_t limit_ns);
 
 /* ---- obstacles.c: what Ordeal itself put in the system's way ---- */
 
