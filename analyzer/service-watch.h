@@ -11,8 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Returns when a write was first acknowledged that began under the first fault,
- * in that fault's shard. Returns 0 if none was before its heal. */
+/* Returns when writes were acknowledged again under the first fault, in that
+ * fault's shard. Returns 0 if they were not before its heal. */
 int64_t service_watch_failover(const char *history);
 
 /* Returns whether something that has worked is failing since the last fault,

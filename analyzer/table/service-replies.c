@@ -145,3 +145,19 @@ service_find_replies(struct service_timeline *s)
             replies_add(&r, at, t->promises.own ? o->name[op] : o->function[op],
                         operation_name(t, op), o->mutation[op]);
 }
+
+/* Other shards take writes without a failover, and a follower may decline one.
+ */
+void
+service_keep_shard(struct service_timeline *s, const char *shard)
+{
+    const struct table *t = s->table;
+
+    for (uint32_t at = 0; at < t->attempts.count; at++) {
+        uint16_t own = t->attempts.outline[at].shard;
+
+        if (s->requests[at].reply == REPLY_DECLINED ||
+            (shard[0] != '\0' && own != 0 && strcmp(t->names[own], shard) != 0))
+            s->requests[at].reply = REPLY_VOID;
+    }
+}

@@ -14,33 +14,22 @@
 /* So many writes since the last call have left some jobs to wait. */
 #define WATCH_WRITES_MIN 5
 
-/* Other shards take writes without a failover. */
-static bool
-watch_is_in_shard(const struct table *t, uint32_t attempt, const char *shard)
-{
-    uint16_t own = t->attempts.outline[attempt].shard;
-
-    return shard[0] == '\0' || own == 0 || strcmp(t->names[own], shard) == 0;
-}
-
 int64_t
 service_watch_failover(const char *history)
 {
     CLEANUP(table_free_p)
     struct table *t = outline_read(history, false, &(struct error){0});
+    CLEANUP(service_timeline_free_p) struct service_timeline *s = NULL;
     const struct fault_record *f = t->faults.items;
-    const struct attempts *a = &t->attempts;
-    uint32_t first;
+    int64_t resumed_ns;
 
     if (t->faults.count == 0)
         return 0;
-    first = f->healed.event;
-    for (uint32_t at = 0; at < a->count && a->invoke[at] < first; at++)
-        if (a->invoke[at] > f->injected.event && a->outline[at].mutation &&
-            a->outcome[at] == OUTCOME_OK &&
-            watch_is_in_shard(t, at, fields_text(&f->injected.fields, "shard")))
-            first = MIN(first, a->complete[at]);
-    return first == f->healed.event ? 0 : table_time(t, first);
+    s = service_timeline_of_shard(t, fields_text(&f->injected.fields, "shard"));
+    resumed_ns = service_resumed_ns(s, f->injected.time_ns);
+    return !s->only_reads && resumed_ns < service_clamp(f->healed.time_ns)
+               ? resumed_ns
+               : 0;
 }
 
 /* Returns the gap that the lane is in, if it owes service; or NULL. */

@@ -74,6 +74,29 @@ service_lane_has(const struct service_timeline *s,
            (lane->kind == LANE_FUNCTION || r->node == lane->node);
 }
 
+int64_t
+service_resumed_ns(const struct service_timeline *s, int64_t from_ns)
+{
+    const struct table *t = s->table;
+    const struct attempts *a = &t->attempts;
+    int64_t resumed_ns = SERVICE_TIME_MAX;
+
+    for (uint32_t at =
+             LOWER_BOUND(a->count, i, service_time(t, a->invoke[i]) < from_ns);
+         at < a->count && service_time(t, a->invoke[at]) < resumed_ns; at++) {
+        const struct service_gap *gap;
+
+        if (!s->requests[at].writes && !s->only_reads)
+            continue;
+        gap = service_gap_at(&s->outages, service_time(t, a->invoke[at]));
+        if (gap != NULL && gap->ended)
+            return MIN(resumed_ns, gap->to_ns);
+        if (s->requests[at].reply <= REPLY_DECLINED)
+            resumed_ns = MIN(resumed_ns, service_time(t, a->complete[at]));
+    }
+    return resumed_ns;
+}
+
 /* ---- the load ---- */
 
 /* Returns the event that ends the load, or 0 without a load. */
@@ -323,7 +346,7 @@ service_sweep(struct service_timeline *s, uint32_t end_event)
 /* ---- life ---- */
 
 struct service_timeline *
-service_timeline_new(const struct table *t)
+service_timeline_of_shard(const struct table *t, const char *shard)
 {
     struct service_timeline *s = xcalloc(1, sizeof(*s));
     uint32_t end_event;
@@ -331,19 +354,28 @@ service_timeline_new(const struct table *t)
     s->table = t;
     s->least_ns = SERVICE_LEAST_NS;
     s->recovery_ns = service_clamp(json_get_int(t->meta, PROMISES_RECOVERY));
-    if ((end_event = service_find_load(s)) == 0)
-        return s;
-    service_add_lane(s, (struct service_lane){.kind = LANE_WRITES});
+    end_event = service_find_load(s);
     service_find_replies(s);
-    service_find_pace(s);
-    if (s->recovery_ns > 0)
-        service_add_key_lanes(s);
-    if (s->first < s->end)
-        service_sweep(s, end_event);
-    service_find_calm(s);
+    if (shard != NULL)
+        service_keep_shard(s, shard);
+    if (end_event != 0) {
+        service_add_lane(s, (struct service_lane){.kind = LANE_WRITES});
+        service_find_pace(s);
+        if (s->recovery_ns > 0)
+            service_add_key_lanes(s);
+        if (s->first < s->end)
+            service_sweep(s, end_event);
+        service_find_calm(s);
+    }
     if (t->jobs != NULL)
         service_find_job_gaps(s);
     return s;
+}
+
+struct service_timeline *
+service_timeline_new(const struct table *t)
+{
+    return service_timeline_of_shard(t, NULL);
 }
 
 void

@@ -126,6 +126,10 @@ struct service_timeline {
 
 /* Borrows the table. Never returns NULL. */
 struct service_timeline *service_timeline_new(const struct table *t);
+/* The same for an outline, in which only the acknowledged writes of one shard
+ * are service. "" stands for all shards. */
+struct service_timeline *service_timeline_of_shard(const struct table *t,
+                                                   const char *shard);
 void service_timeline_free(struct service_timeline *s);
 void service_timeline_free_p(struct service_timeline **s);
 
@@ -162,9 +166,15 @@ const struct service_gap *service_gap_at(const struct service_gaps *all,
 bool service_lane_has(const struct service_timeline *s,
                       const struct service_lane *lane, uint32_t attempt);
 
+/* Returns when writes were served again from a time on: at the end of the
+ * outage that they met, or else with the first response. SERVICE_TIME_MAX:
+ * never. */
+int64_t service_resumed_ns(const struct service_timeline *s, int64_t from_ns);
+
 /* ---- the steps of service_timeline_new() ---- */
 
 void service_find_replies(struct service_timeline *s);
+void service_keep_shard(struct service_timeline *s, const char *shard);
 void service_find_calm(struct service_timeline *s);
 void service_find_job_gaps(struct service_timeline *s);
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "analyzer/table/service.h"
 #include "artifacts/page/figures.h"
-#include "base/compare.h"
 #include "base/json-get.h"
 
 struct recovery {
@@ -23,22 +23,6 @@ figures_phase(const json_t *manifest, const char *name)
 
     return (struct phase_span){from_ns,
                                from_ns + json_get_int(phase, "duration_ns")};
-}
-
-/* Fills 'times' with the sorted ends of successes, and returns their number. */
-static size_t
-figures_list_successes(const struct recall *r, bool only_writes, int64_t *times)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < r->count; i++) {
-        const struct recall_attempt a = recall_attempt(r, i);
-
-        if (only_writes ? a.wrote : a.outcome == RECALL_OK)
-            times[count++] = a.end_ns;
-    }
-    qsort(times, count, sizeof(*times), compare_i64);
-    return count;
 }
 
 /* Returns the first start of an unsuccessful attempt after the given time. */
@@ -69,15 +53,14 @@ figures_next_fault(const struct phase_span *faults, size_t count,
 
 /* Returns an item for each healed fault. The caller frees the array. */
 static struct recovery *
-figures_recoveries(const struct recall *r, const json_t *manifest)
+figures_recoveries(const struct recall *r, const struct service_timeline *s,
+                   const json_t *manifest)
 {
     const json_t *faults = json_object_get(manifest, "faults"), *fault;
     size_t i, count = 0, max = json_array_size(faults) + 1;
     struct recovery *all = xcalloc(max, sizeof(*all));
     CLEANUP_FREE struct phase_span *spans = xcalloc(max, sizeof(*spans));
-    CLEANUP_FREE int64_t *times = xcalloc(r->count + 1, sizeof(*times));
-    size_t successes = figures_list_successes(r, true, times)
-                           ?: figures_list_successes(r, false, times);
+    int64_t zero_ns = service_clamp(r->zero_ns);
     int64_t ready_ns = figures_phase(manifest, "heal").to_ns;
     int64_t failure_ns = figures_next_failure(r, ready_ns);
 
@@ -89,14 +72,16 @@ figures_recoveries(const struct recall *r, const json_t *manifest)
     }
     for (i = 0; i < count; i++) {
         int64_t healed_ns = spans[i].to_ns;
-        size_t next = LOWER_BOUND(successes, k, times[k] < healed_ns);
-        int64_t served_ns = next < successes ? times[next] : INT64_MAX;
+        int64_t resumed_ns =
+            service_resumed_ns(s, service_clamp(healed_ns) + zero_ns);
+        bool resumed = resumed_ns < SERVICE_TIME_MAX;
+        int64_t served_ns = resumed ? resumed_ns - zero_ns : INT64_MAX;
         int64_t fault_ns = figures_next_fault(spans, count, healed_ns);
 
         if (healed_ns <= ready_ns && served_ns < failure_ns)
             served_ns = MIN(served_ns, ready_ns);
         all[i].end = fault_ns < served_ns ? RECOVERY_NEXT_FAULT
-                     : next < successes   ? RECOVERY_DONE
+                     : resumed            ? RECOVERY_DONE
                                           : RECOVERY_NEVER;
         all[i].duration_ns = MIN(served_ns, fault_ns) - healed_ns;
     }
@@ -104,9 +89,10 @@ figures_recoveries(const struct recall *r, const json_t *manifest)
 }
 
 struct run_figures
-figures_measure(const struct recall *r, const json_t *manifest)
+figures_measure(const struct recall *r, const struct service_timeline *s,
+                const json_t *manifest)
 {
-    CLEANUP_FREE struct recovery *all = figures_recoveries(r, manifest);
+    CLEANUP_FREE struct recovery *all = figures_recoveries(r, s, manifest);
     struct phase_span load = figures_phase(manifest, "load");
     struct run_figures f = {-1, -1};
     size_t successes = 0;

@@ -2,9 +2,8 @@
 /*
  * A run's throughput and recovery times, measured from its history.
  *
- * A recovery lasts from a heal to the next acknowledged write, because a backup
- * may serve reads while the primary is down. If the run has no such write at
- * all, any success counts. The next fault ends the measurement. After the load,
+ * A recovery lasts from a heal until the timeline of service has writes served
+ * again. The next fault ends the measurement. After the load,
  * the final reads come before the next write. If none of them fails, the
  * recovery ended when all nodes reported that they serve.
  *
@@ -16,6 +15,8 @@
 #include <jansson.h>
 
 #include "analyzer/table/recall.h"
+
+struct service_timeline;
 
 /* A negative figure is not known. */
 struct run_figures {
@@ -31,6 +32,7 @@ struct phase_span {
 struct phase_span figures_phase(const json_t *manifest, const char *name);
 
 struct run_figures figures_measure(const struct recall *r,
+                                   const struct service_timeline *s,
                                    const json_t *manifest);
 
 /* Returns the manifest's "figures". New reference. */

@@ -520,8 +520,10 @@ page_measure(const char *dir, const json_t *manifest)
     struct error problem = {0};
     struct table *table = outline_read(history, false, &problem);
     struct recall *r = recall_from(table, &problem, page_zero(manifest, table));
-    struct run_figures figures = figures_measure(r, manifest);
+    struct service_timeline *s = service_timeline_new(table);
+    struct run_figures figures = figures_measure(r, s, manifest);
 
+    service_timeline_free(s);
     recall_free(r);
     return figures;
 }
@@ -567,5 +569,5 @@ page_render(const char *dir, const json_t *manifest, struct buf *out)
     buf_puts(out, "</script>\n<script>");
     buf_puts(out, script);
     buf_puts(out, "</script></body></html>\n");
-    return figures_measure(p.recall, manifest);
+    return figures_measure(p.recall, p.served, manifest);
 }

@@ -64,8 +64,10 @@ void repeats_observe_retries(const struct table *t, bool *observed);
 
 /* ---- stalls.c ---- */
 
-/* The first is a rule of availability, and the second one of schedule. */
+/* The first is a rule of availability, and the others are rules of schedule. */
 void stalls_check_backlog(struct checker_run *run);
+void stalls_check_overtaken(struct checker_run *run,
+                            const struct causes *causes, enum anomaly stopped);
 void stalls_check_schedule(struct checker_run *run, enum anomaly stopped);
 
 /* ---- paths.c ---- */

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * schedule: a tick takes effect as often as a job may, and new ticks come after
- * the last heal. Schedulers may skip ticks, so a gap is a violation only if
- * it is long, has no cause, and new jobs overtake the missing tick.
+ * the last heal. stalls.c has the rules for the gaps before that.
  */
 #include "config.h"
 
@@ -54,44 +53,6 @@ schedule_check_end(struct checker_run *run, const struct causes *causes)
     witness_event(run, note->event);
 }
 
-/* A later restart may revive a schedule that has stopped. */
-static void
-schedule_check_gaps(struct checker_run *run, const struct causes *causes)
-{
-    const struct table *t = run->table;
-    const struct jobs *j = t->jobs;
-    double longest_s = 2 * (double)j->promises.every_ns / 1e9 +
-                       causes->lease_s + CAUSES_AFTERMATH_S;
-    const struct job_call *tick = NULL;
-
-    for (uint32_t i = 0; i < j->call_count; i++) {
-        const struct job_call *c = &j->calls[i];
-        const struct job_record *job =
-            c->job == TABLE_NONE ? NULL : &j->items[c->job];
-        double tick_s, now_s = causes_time(t, c->begin);
-
-        if (job != NULL && job->is_tick)
-            tick = c;
-        if (tick == NULL || job == NULL || job->submitted > c->begin)
-            continue;
-        tick_s = causes_time(t, tick->begin);
-        if (causes_time(t, job->submitted) - tick_s < longest_s ||
-            causes_between(causes, tick_s - causes->lease_s, now_s).name !=
-                NULL)
-            continue;
-        checker_rule(run, FOUND_OWN(SCHEDULE_STOPPED));
-        checker_violation_at(
-            run, c->begin, TABLE_NONE,
-            "the schedule stopped: no tick came for %.0f s after %s by %s, "
-            "although jobs ran and nothing had gone wrong",
-            now_s - tick_s, jobs_name(j, tick->job).s,
-            describe_call(t, tick).s);
-        witness_call(run, tick);
-        witness_call(run, c);
-        return;
-    }
-}
-
 static void
 schedule_check(struct checker_run *run)
 {
@@ -100,7 +61,7 @@ schedule_check(struct checker_run *run)
     causes_init(&causes, run->table);
     repeats_check(run, &causes, true);
     if (run->table->jobs->promises.every_ns > 0) {
-        schedule_check_gaps(run, &causes);
+        stalls_check_overtaken(run, &causes, FOUND_OWN(SCHEDULE_STOPPED));
         schedule_check_end(run, &causes);
         stalls_check_schedule(run, FOUND_OWN(SCHEDULE_STOPPED));
     } else {

@@ -191,6 +191,64 @@ stalls_last_tick(const struct table *t, int64_t to_ns)
     return c;
 }
 
+/* Returns the first call in a gap of a job that was submitted long after the
+ * last tick, if nothing had gone wrong by then; or NULL. */
+static const struct job_call *
+stalls_find_overtaker(const struct causes *causes,
+                      const struct service_gap *gap,
+                      const struct job_call *tick)
+{
+    const struct table *t = causes->table;
+    const struct jobs *j = t->jobs;
+    double tick_s = causes_time(t, tick->begin);
+    double longest_s = 2 * (double)j->promises.every_ns / 1e9 +
+                       causes->lease_s + CAUSES_AFTERMATH_S;
+
+    for (const struct job_call *c = tick + 1;
+         c < j->calls + j->call_count &&
+         service_time(t, c->begin) <= gap->to_ns;
+         c++)
+        if (c->job != TABLE_NONE && j->items[c->job].submitted <= c->begin &&
+            causes_time(t, j->items[c->job].submitted) - tick_s >= longest_s &&
+            causes_between(causes, tick_s - causes->lease_s,
+                           causes_time(t, c->begin))
+                    .name == NULL)
+            return c;
+    return NULL;
+}
+
+/* Schedulers may skip ticks. Without a recovery time, only the jobs that
+ * overtake the missing tick show that the schedule has stopped. */
+void
+stalls_check_overtaken(struct checker_run *run, const struct causes *causes,
+                       enum anomaly stopped)
+{
+    const struct service_timeline *s = run->service;
+    const struct table *t = run->table;
+
+    for (size_t g = 0; s != NULL && g <= s->schedule.count; g++) {
+        const struct service_gap *gap =
+            g < s->schedule.count ? &s->schedule.items[g] : &s->last_schedule;
+        const struct job_call *tick, *c;
+
+        if (!gap->worked)
+            continue;
+        tick = stalls_last_tick(t, gap->ended ? gap->to_ns : SERVICE_TIME_MAX);
+        if ((c = stalls_find_overtaker(causes, gap, tick)) == NULL)
+            continue;
+        checker_rule(run, stopped);
+        checker_violation_at(
+            run, c->begin, TABLE_NONE,
+            "the schedule stopped: no tick came for %.0f s after %s by %s, "
+            "although jobs ran and nothing had gone wrong",
+            causes_time(t, c->begin) - causes_time(t, tick->begin),
+            jobs_name(t->jobs, tick->job).s, describe_call(t, tick).s);
+        witness_call(run, tick);
+        witness_call(run, c);
+        return;
+    }
+}
+
 void
 stalls_check_schedule(struct checker_run *run, enum anomaly stopped)
 {

@@ -472,20 +472,19 @@ test_a_row_allows_consequences_of_its_violation(void)
     CHECK(strstr(err.text, "'may'") != NULL);
 }
 
-static void
-test_a_failover_ends_with_a_write_of_the_paused_shard(void)
+struct timed_event {
+    int64_t ms;
+    enum event_kind kind;
+    uint32_t process;
+    const char *fields;
+};
+
+#define WRITE "{\"mutation\":true}"
+
+static int64_t
+failover_ms(const char *name, const struct timed_event *events, size_t count)
 {
-    static const struct {
-        enum event_kind kind;
-        const char *fields;
-    } events[] = {
-        {EVENT_FAULT, "{\"stage\":\"injected\",\"shard\":\"west\"}"},
-        {EVENT_INVOKE, "{\"mutation\":true}"},
-        {EVENT_OK, "{\"shard\":\"east\"}"},
-        {EVENT_INVOKE, "{\"mutation\":true}"},
-        {EVENT_OK, "{\"shard\":\"west\"}"},
-    };
-    CLEANUP_FREE char *path = xasprintf("%s/history.ordeal", dir);
+    CLEANUP_FREE char *path = xasprintf("%s/%s", dir, name);
     CLEANUP(arena_release) struct arena a = {0};
     json_auto_t *meta = json_object();
     struct calibration c = {0};
@@ -493,19 +492,59 @@ test_a_failover_ends_with_a_write_of_the_paused_shard(void)
     struct history_writer *w =
         history_writer_open(path, meta, clock_monotonic(), &err);
 
-    for (size_t i = 0; i < ARRAY_LEN(events); i++) {
-        json_auto_t *fields = json_loads(events[i].fields, 0, NULL);
-        struct event e = {.kind = events[i].kind,
-                          .time_ns = (int64_t)(i + 1) * NS_PER_S,
-                          .process = i == 0 ? HISTORY_PROCESS_NONE : 0,
-                          .function = i == 0 ? "pause" : "write"};
+    for (const struct timed_event *one = events; one < events + count; one++) {
+        json_auto_t *fields = json_loads(one->fields, 0, NULL);
+        struct event e = {.kind = one->kind,
+                          .time_ns = one->ms * NS_PER_MS,
+                          .process = one->process,
+                          .function = one->kind == EVENT_FAULT  ? "pause"
+                                      : one->kind == EVENT_NOTE ? "phase"
+                                                                : "write"};
 
         CHECK_OK(fields_from_json(&a, fields, &e.fields, &err), &err);
         CHECK_OK(history_append(w, &e, HISTORY_BUFFERED, &err), &err);
     }
     CHECK_OK(history_seal(w, &err), &err);
     CHECK(calibration_read_history(path, &c));
-    CHECK_INT(c.failover_ns, 4 * NS_PER_S);
+    return c.failover_ns / NS_PER_MS;
+}
+
+static void
+test_a_failover_ends_with_a_write_of_the_paused_shard(void)
+{
+    static const struct timed_event events[] = {
+        {1, EVENT_NOTE, HISTORY_PROCESS_NONE, "{\"name\":\"load\"}"},
+        {1000, EVENT_FAULT, HISTORY_PROCESS_NONE,
+         "{\"stage\":\"injected\",\"shard\":\"west\"}"},
+        {2000, EVENT_INVOKE, 0, WRITE},
+        {3000, EVENT_OK, 0, "{\"shard\":\"east\"}"},
+        {4000, EVENT_INVOKE, 0, WRITE},
+        {5000, EVENT_OK, 0, "{\"shard\":\"west\"}"},
+    };
+
+    CHECK_INT(failover_ms("shards", events, ARRAY_LEN(events)), 4000);
+}
+
+/* A write that was under way does not end it, but one that has waited does. */
+static void
+test_a_failover_ends_with_its_outage(void)
+{
+    static const struct timed_event events[] = {
+        {1, EVENT_NOTE, HISTORY_PROCESS_NONE, "{\"name\":\"load\"}"},
+        {960, EVENT_INVOKE, 0, WRITE},
+        {961, EVENT_OK, 0, "{}"},
+        {970, EVENT_INVOKE, 0, WRITE},
+        {971, EVENT_OK, 0, "{}"},
+        {980, EVENT_INVOKE, 0, WRITE},
+        {990, EVENT_INVOKE, 1, WRITE},
+        {1000, EVENT_FAULT, HISTORY_PROCESS_NONE, "{\"stage\":\"injected\"}"},
+        {1001, EVENT_OK, 0, "{}"},
+        {1002, EVENT_INVOKE, 0, WRITE},
+        {3000, EVENT_OK, 1, "{}"},
+        {4000, EVENT_OK, 0, "{}"},
+    };
+
+    CHECK_INT(failover_ms("outage", events, ARRAY_LEN(events)), 2000);
 }
 
 static void
@@ -596,6 +635,7 @@ main(void)
     RUN(test_a_missing_program_fails_no_gate);
     RUN(test_a_row_allows_consequences_of_its_violation);
     RUN(test_a_failover_ends_with_a_write_of_the_paused_shard);
+    RUN(test_a_failover_ends_with_its_outage);
     RUN(test_rows_are_paced_by_a_warm_restart);
     RUN(test_short_timeouts_do_not_lower_the_rate);
     fixture_begin(NULL);
