@@ -95,6 +95,29 @@ service_measure(const struct service_timeline *s,
     return stall;
 }
 
+/* Returns for how long the lane that contains this one did not serve in a span.
+ * A rare request can miss each moment in which that lane did. */
+static int64_t
+stalls_wider_ns(const struct service_timeline *s,
+                const struct service_lane *lane, struct service_gap span)
+{
+    const struct service_lane *wider =
+        &s->lanes[lane->kind == LANE_FUNCTION ? 0 : s->grid[lane->function][0]];
+    const struct service_gaps *gaps = &wider->gaps;
+    int64_t ns = 0;
+
+    for (size_t i = service_gaps_after(gaps, span.from_ns);
+         lane != wider && i < gaps->count &&
+         gaps->items[i].from_ns < span.to_ns;
+         i++) {
+        struct service_gap part = service_overlap(&gaps->items[i], &span);
+
+        if (service_is_significant(wider, part.requests))
+            ns += MAX(service_gap_ns(&part), 0);
+    }
+    return ns;
+}
+
 static void
 stalls_add(struct service_sum *sum, struct service_stall one, bool explained)
 {
@@ -125,8 +148,13 @@ service_add_up(const struct service_timeline *s,
         struct service_gap span = service_overlap(gap, period);
         struct service_stall one = {.proven_ns = service_gap_ns(&span)};
 
-        if (lane != NULL)
+        if (lane != NULL) {
             one = service_measure(s, lane, &span);
+            one.proven_ns -= stalls_wider_ns(
+                s, lane,
+                (struct service_gap){.from_ns = span.from_ns,
+                                     .to_ns = span.from_ns + one.proven_ns});
+        }
         stalls_add(
             &sum, one,
             period == last ||

@@ -136,7 +136,7 @@ def frequent_faults() -> None:
     case("but not those after other faults",
          hit(stalled(stop=62), "pause", last=45).fault(53, "kill"), "unknown")
     case("service between the faults", hit(run(
-        lambda at, *_: BROKEN if at >= 5 and (at - 5) % 8 < 7 else None, 70)), VALID)
+        lambda at, *_: BROKEN if 5 <= at < 60 and (at - 5) % 8 < 7.6 else None, 70)), VALID)
     case("stalls that add up to less than the recovery time", hit(stalled(stop=14)), VALID)
     case("a node that stops while faults hit only others",
          hit(stalled(10, node="n2"), last=45).fault(53, "kill", node="n2"), ON_NODE)

@@ -76,35 +76,59 @@ outages_search_gap(const struct service_timeline *s, struct outage one,
     }
 }
 
+static bool
+outages_was_hit(const struct service_timeline *s, uint8_t node, int64_t from_ns,
+                int64_t to_ns)
+{
+    const struct fault_timeline *all = &s->table->faults;
+
+    for (const struct fault_record *f = all->items; f < all->items + all->count;
+         f++)
+        if (f->begun.time_ns <= to_ns && f->recovered.time_ns >= from_ns &&
+            (f->node_count == 0 || (f->traits & FAULT_CHANGES_BUILD) ||
+             fault_record_hits(f, s->table->names[s->nodes[node]])))
+            return true;
+    return false;
+}
+
+/* Returns whether each other node served the function unless a fault hit it. Of
+ * two nodes, one may need the other. */
+static bool
+outages_others_served(const struct service_timeline *s, const struct outage *o)
+{
+    uint64_t nodes = s->functions[o->lane->function].shared;
+
+    for (uint8_t node = 1; node < SERVICE_SLOTS; node++) {
+        const struct service_gaps *gaps =
+            &s->lanes[s->grid[o->lane->function][node]].gaps;
+
+        if (node == o->lane->node || !(nodes >> node & 1))
+            continue;
+        for (size_t i = service_gaps_after(gaps, o->span.from_ns);
+             i < gaps->count && gaps->items[i].from_ns < o->span.to_ns; i++)
+            if (!outages_was_hit(s, node,
+                                 gaps->items[i].from_ns - SERVICE_SETTLE_NS,
+                                 gaps->items[i].to_ns))
+                return false;
+    }
+    return __builtin_popcountll(nodes) > 2;
+}
+
 /* Returns whether a node stopped serving without a cause, and no later fault
- * hit it or kept the other nodes from serving. It then had nothing to recover
- * from.
- */
+ * hit it or the service of the others. It then had nothing to recover from. */
 static bool
 outages_is_apart(const struct service_timeline *s, const struct outage *o)
 {
-    const struct service_gaps *others =
-        &s->lanes[s->grid[o->lane->function][0]].gaps;
-    const struct service_gap *calm = service_gap_at(&s->calm, o->gap->from_ns);
-    const struct fault_timeline *all = &s->table->faults;
-    size_t next = service_gaps_after(others, o->gap->from_ns);
+    const struct service_gap *calm = service_gap_at(&s->calm, o->span.from_ns);
 
-    if (o->lane->kind != LANE_NODE || calm == NULL ||
-        o->gap->from_ns - calm->from_ns < SERVICE_SETTLE_NS ||
-        (next < others->count && others->items[next].from_ns < o->span.to_ns))
+    if (calm == NULL || o->span.from_ns - calm->from_ns < SERVICE_SETTLE_NS ||
+        outages_was_hit(s, o->lane->node, o->span.from_ns, o->span.to_ns))
         return false;
-    for (const struct fault_record *f = all->items; f < all->items + all->count;
-         f++)
-        if (f->begun.time_ns >= o->gap->from_ns &&
-            f->begun.time_ns < o->span.to_ns &&
-            (f->node_count == 0 || (f->traits & FAULT_CHANGES_BUILD) ||
-             fault_record_hits(f, s->table->names[s->nodes[o->lane->node]])))
-            return false;
     while (++calm < s->calm.items + s->calm.count &&
            calm->from_ns < o->span.to_ns)
         if (calm->after == NULL)
             return false;
-    return true;
+    return outages_others_served(s, o);
 }
 
 static void
