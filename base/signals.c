@@ -3,8 +3,8 @@
 
 #include <signal.h>
 #include <stdint.h>
+#include <sys/param.h>
 
-#include "base/clock.h"
 #include "base/signals.h"
 
 /* timeout(1), a shell's 'kill %1' and a service manager signal the whole group:
@@ -14,6 +14,9 @@
 /* The rest of 10 s is for attempts in flight, and for collecting logs. */
 #define SIGNALS_GRACE_NS (7 * NS_PER_S)
 #define SIGNALS_COLLECT_NS (5 * NS_PER_S / 2)
+/* The logs of a healthy machine take longer, if it is emulated. */
+#define SIGNALS_COLLECT_MAX_NS (13 * NS_PER_S)
+#define SIGNALS_LOOK_NS (200 * NS_PER_MS)
 
 static volatile sig_atomic_t signals;
 static _Atomic int64_t signals_due_ns; /* 0: no wait has to end */
@@ -81,7 +84,35 @@ signals_expired(void)
 }
 
 bool
+signals_abandoned(void)
+{
+    return signals_late_by(SIGNALS_COLLECT_MAX_NS);
+}
+
+bool
 signals_hurry(void)
 {
     return signals > 1 || signals_overdue();
+}
+
+bool
+signals_poll(struct clock *c, int64_t deadline_ns, int64_t interval_ns,
+             bool (*ready)(void *ctx), void *ctx)
+{
+    while (!ready(ctx)) {
+        int64_t left_ns = deadline_ns - clock_now_ns(c);
+
+        if (left_ns <= 0 || !signals_sleep_ns(c, MIN(left_ns, interval_ns)))
+            return false;
+    }
+    return true;
+}
+
+bool
+signals_sleep_ns(struct clock *c, int64_t duration_ns)
+{
+    for (; duration_ns > 0 && !signals_overdue();
+         duration_ns -= SIGNALS_LOOK_NS)
+        clock_sleep_ns(c, MIN(duration_ns, SIGNALS_LOOK_NS));
+    return !signals_overdue();
 }

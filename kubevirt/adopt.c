@@ -17,6 +17,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "base/signals.h"
 #include "kubevirt/kubevirt.h"
 
 #define ADOPT_DIR "/usr/local/lib/ordeal"
@@ -215,6 +216,7 @@ adopt_node(struct kubevirt *k, unsigned node, struct error *err)
     int rc;
 
     adopt_remote(k, node, &remote);
+    remote.given_up = signals_abandoned;
     if (strcmp(remote.endpoint.user, "root") != 0)
         words[1] = k->key.public_line;
     rc = remote_open(&remote, clock_now_ns(k->provider->clock) + ADOPT_OPEN_NS,

@@ -17,18 +17,22 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/signals.h"
 #include "base/text/quote.h"
 #include "kubevirt/client.h"
 
 #define KUBE_IDLE_MAX 16
 #define KUBE_WAIT_NS (NS_PER_S / 2)
 #define KUBE_WAIT_MAX_NS (30 * NS_PER_S)
+/* What a request gets after an overdue signal. */
+#define KUBE_LATE_NS (5 * NS_PER_S)
 #define KUBE_READY_NS (5 * NS_PER_S)
 /* So long a server that starts may refuse what it will allow. */
 #define KUBE_DOUBT_NS (60 * NS_PER_S)
 
 struct kube {
     struct transport transport;
+    _Atomic bool interruptible;
     pthread_mutex_t lock; /* guards: */
     CURL *idle[KUBE_IDLE_MAX];
     unsigned idle_count;
@@ -85,6 +89,44 @@ struct transport *
 kube_transport(struct kube *k)
 {
     return &k->transport;
+}
+
+/* ---- signals ---- */
+
+void
+kube_set_interruptible(struct kube *k, bool interruptible)
+{
+    k->interruptible = interruptible;
+}
+
+bool
+kube_is_interrupted(struct kube *k)
+{
+    return k->interruptible && signals_overdue();
+}
+
+bool
+kube_sleep_ns(struct kube *k, int64_t duration_ns)
+{
+    if (k->interruptible)
+        return signals_sleep_ns(clock_monotonic(), duration_ns);
+    clock_sleep_ns(clock_monotonic(), duration_ns);
+    return true;
+}
+
+struct kube_request {
+    struct kube *kube;
+    int64_t sent_ns;
+};
+
+static int
+kube_on_progress(void *ctx, curl_off_t a, curl_off_t b, curl_off_t c,
+                 curl_off_t d)
+{
+    const struct kube_request *r = ctx;
+
+    return kube_is_interrupted(r->kube) &&
+           clock_now_ns(clock_monotonic()) >= r->sent_ns + KUBE_LATE_NS;
 }
 
 static CURL *
@@ -223,6 +265,7 @@ kube_exchange(struct kube *k, const struct kube_call *call, const char *body,
               bool refused, int64_t timeout_ns, struct kube_answer *a,
               struct error *err)
 {
+    struct kube_request request = {k, clock_now_ns(clock_monotonic())};
     CURL *easy = kube_take_handle(k);
     struct transfer x = {0};
     CURLcode code;
@@ -234,6 +277,9 @@ kube_exchange(struct kube *k, const struct kube_call *call, const char *body,
         TRANSFER_SET(easy, CURLOPT_HTTPHEADER, x.headers);
         TRANSFER_SET(easy, CURLOPT_WRITEFUNCTION, kube_on_body);
         TRANSFER_SET(easy, CURLOPT_WRITEDATA, a);
+        TRANSFER_SET(easy, CURLOPT_NOPROGRESS, 0L);
+        TRANSFER_SET(easy, CURLOPT_XFERINFOFUNCTION, kube_on_progress);
+        TRANSFER_SET(easy, CURLOPT_XFERINFODATA, &request);
         TRANSFER_SET(easy, CURLOPT_TIMEOUT_MS,
                      (long)(timeout_ns / NS_PER_MS) + 1);
         code = curl_easy_perform(easy);
@@ -358,8 +404,8 @@ kube_call_until(struct kube *k, const struct kube_call *call, const char *body,
             /* "RBAC: clusterrole ... not found": it has not read them yet. */
             settled =
                 strstr(err->text, "RBAC: ") == NULL && !kube_is_starting(k);
-            if (!settled)
-                clock_sleep_ns(clock, KUBE_WAIT_NS);
+            if (!settled && !kube_sleep_ns(k, KUBE_WAIT_NS))
+                return -1;
             if (clock_now_ns(clock) < deadline_ns)
                 continue;
         }
@@ -368,7 +414,8 @@ kube_call_until(struct kube *k, const struct kube_call *call, const char *body,
             return -1;
         log_debug("kubevirt", "%s: %s, again in %.1f s", call->path, err->text,
                   (double)wait_ns / NS_PER_S);
-        clock_sleep_ns(clock, wait_ns);
+        if (!kube_sleep_ns(k, wait_ns))
+            return -1;
     }
 }
 

@@ -56,6 +56,13 @@ struct kube *kube_open_config(struct kubeconfig *config, struct error *err);
 void kube_close(struct kube *k); /* NULL is fine */
 struct transport *kube_transport(struct kube *k);
 
+/* While it is interruptible, an overdue signal (base/signals.h) ends watches
+ * and retries, and a request gets only a few seconds. At first it is not. */
+void kube_set_interruptible(struct kube *k, bool interruptible);
+bool kube_is_interrupted(struct kube *k);
+/* Returns false, and early, if it is interrupted. */
+bool kube_sleep_ns(struct kube *k, int64_t duration_ns);
+
 struct kube_call {
     const char *method; /* NULL: "GET" */
     const char *path;   /* "/api/v1/namespaces?limit=5" */

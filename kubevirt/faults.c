@@ -16,6 +16,7 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
+#include "base/signals.h"
 #include "kubevirt/kubevirt.h"
 
 #define FAULTS_MOVE_NS (120 * NS_PER_S)
@@ -113,8 +114,8 @@ faults_blank(struct provider *p, unsigned node, struct error *err)
         return 0;
     if (kube_delete(k->kube, path, NULL, err) < 0)
         return -1;
-    if (!clock_poll(clock, clock_now_ns(clock) + FAULTS_MOVE_NS, FAULTS_POLL_NS,
-                    faults_claim_is_gone, &claim)) {
+    if (!signals_poll(clock, clock_now_ns(clock) + FAULTS_MOVE_NS,
+                      FAULTS_POLL_NS, faults_claim_is_gone, &claim)) {
         *err = claim.err;
         return -1;
     }
@@ -197,8 +198,8 @@ faults_wait_move(struct faults_move *m, struct error *err)
     struct clock *clock = clock_monotonic();
     int rc;
 
-    if (clock_poll(clock, clock_now_ns(clock) + FAULTS_MOVE_NS, FAULTS_POLL_NS,
-                   faults_has_moved, m)) {
+    if (signals_poll(clock, clock_now_ns(clock) + FAULTS_MOVE_NS,
+                     FAULTS_POLL_NS, faults_has_moved, m)) {
         rc = faults_end_move(m, err);
     } else {
         *err = m->err;

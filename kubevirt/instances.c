@@ -19,6 +19,7 @@
 
 #define INSTANCES_BUSY_NS (30 * NS_PER_S)
 #define INSTANCES_END_NS (120 * NS_PER_S)
+#define INSTANCES_GLANCE_NS (3 * NS_PER_S)
 #define INSTANCES_POLL_NS (NS_PER_S / 4)
 
 /* ---- requests ---- */
@@ -55,8 +56,9 @@ instances_ask(struct kubevirt *k, unsigned node, bool instance,
     int rc;
 
     while ((rc = instances_ask_once(k, &call, done, &busy, err)) < 0 && busy &&
-           clock_now_ns(clock) < deadline_ns)
-        clock_sleep_ns(clock, INSTANCES_POLL_NS);
+           clock_now_ns(clock) < deadline_ns &&
+           kube_sleep_ns(k->kube, INSTANCES_POLL_NS))
+        continue;
     json_decref(body);
     return rc < 0 ? error_wrap(err, "%s", action) : 0;
 }
@@ -315,10 +317,13 @@ instances_wait_until(struct kubevirt *k, unsigned node,
 {
     struct instances_look l = {.k = k, .node = node, .is_so = is_so};
     struct clock *clock = clock_monotonic();
+    int64_t deadline_ns = clock_now_ns(clock) + INSTANCES_END_NS;
 
-    if (clock_poll(clock, clock_now_ns(clock) + INSTANCES_END_NS,
-                   INSTANCES_POLL_NS, instances_is_so, &l))
-        return 0;
+    do {
+        if (instances_is_so(&l))
+            return 0;
+    } while (clock_now_ns(clock) < deadline_ns &&
+             kube_sleep_ns(k->kube, INSTANCES_POLL_NS));
     *err = l.err;
     return error_wrap(err, "not done in time");
 }
@@ -373,6 +378,12 @@ instances_look(struct provider *p, unsigned node, struct machine_view *ret,
     json_decref(instance);
     *ret = view;
     return 0;
+}
+
+static bool
+instances_machine_is_off(struct provider *p, unsigned node)
+{
+    return instances_is_off(p->state, node, INSTANCES_GLANCE_NS);
 }
 
 /* Its launcher's pod goes at once, and QEMU with it, without KubeVirt. */
@@ -462,6 +473,7 @@ instances_wake(struct provider *p, unsigned node, struct error *err)
 
 const struct machine_ops kubevirt_machine_ops = {
     .look = instances_look,
+    .is_off = instances_machine_is_off,
     .kill = instances_kill,
     .reset = instances_reset,
     .pause = instances_pause,

@@ -22,6 +22,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/signals.h"
 #include "harness/nodes/provider/cluster.h"
 #include "harness/nodes/provider/guest-files.h"
 #include "harness/nodes/provider/runtime-dir.h"
@@ -286,31 +287,18 @@ kubevirt_console_tail(struct kubevirt *k, unsigned node, char ret[static 161])
     ret[out] = '\0';
 }
 
-struct kubevirt_patience {
-    bool (*given_up)(void);
-};
-
-static bool
-kubevirt_is_given_up(void *ctx, struct error *err)
-{
-    const struct kubevirt_patience *p = ctx;
-
-    return p->given_up != NULL && p->given_up();
-}
-
 int
 kubevirt_wait_ssh(struct kubevirt *k, unsigned node, int64_t deadline_ns,
                   bool (*given_up)(void), struct error *err)
 {
-    struct kubevirt_patience patience = {given_up};
     char tail[161];
     struct error last = {0};
     struct remote remote;
     int rc;
 
     provider_remote(k->provider, node, &remote);
-    rc = remote_await(&remote, deadline_ns, kubevirt_is_given_up, &patience,
-                      &last);
+    remote.given_up = given_up;
+    rc = remote_await(&remote, deadline_ns, NULL, NULL, &last);
     remote_close(&remote);
     if (rc == 0)
         return 0;
@@ -498,6 +486,7 @@ kubevirt_destroy(struct provider *p, struct error *err)
     if (!k->created)
         return 0;
     follow_stop(k);
+    kube_set_interruptible(k->kube, false);
     for (unsigned i = 0; i < k->cluster->node_count; i++)
         carriers_retire(k->carriers, i);
     if (k->settings.cordon && cordon_open(k->kube, k->cluster->run_id, err) < 0)
@@ -541,6 +530,7 @@ kubevirt_create(struct provider *p, const struct cluster_spec *spec,
     snprintf(k->cluster->no_client_hosts, sizeof(k->cluster->no_client_hosts),
              "clients reach machines of KubeVirt as the driver does");
     k->created = true;
+    kube_set_interruptible(k->kube, true);
     if ((k->settings.machines != NULL ? captured_make(k, spec, err)
                                       : kubevirt_make(k, spec, err)) == 0 &&
         wire_check(k, err) == 0) {
@@ -576,8 +566,9 @@ kubevirt_power_on(struct provider *p, unsigned node, struct error *err)
         (k->settings.cordon &&
          cordon_open(k->kube, k->cluster->run_id, err) < 0))
         return -1;
-    return view.state != MACHINE_OFF ? 0
-                                     : kubevirt_boot(k, 1u << node, NULL, err);
+    return view.state != MACHINE_OFF
+               ? 0
+               : kubevirt_boot(k, 1u << node, signals_overdue, err);
 }
 
 static void

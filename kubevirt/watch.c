@@ -184,6 +184,13 @@ watch_on_body(char *data, size_t size, size_t count, void *ctx)
     return w->result == 0 && w->version != NULL && !w->line.truncated ? len : 0;
 }
 
+static bool
+watch_is_given_up(const struct watch *w)
+{
+    return kube_is_interrupted(w->kube) ||
+           (w->order->given_up != NULL && w->order->given_up(w->order->ctx));
+}
+
 static int
 watch_on_progress(void *ctx, curl_off_t a, curl_off_t b, curl_off_t c,
                   curl_off_t d)
@@ -191,7 +198,7 @@ watch_on_progress(void *ctx, curl_off_t a, curl_off_t b, curl_off_t c,
     const struct watch *w = ctx;
 
     return clock_now_ns(clock_monotonic()) >= w->order->deadline_ns ||
-           (w->order->given_up != NULL && w->order->given_up(w->order->ctx));
+           watch_is_given_up(w);
 }
 
 static int
@@ -264,7 +271,7 @@ watch_stream(struct watch *w, bool *refused)
 {
     struct clock *clock = clock_monotonic();
     struct transfer x = {0};
-    int64_t wait_ns, until_ns;
+    int64_t wait_ns, left_ns;
 
     buf_reset(&w->line);
     if (watch_set(w, *refused, &x) < 0)
@@ -274,10 +281,8 @@ watch_stream(struct watch *w, bool *refused)
     transfer_release(&x);
     if (wait_ns < 0 || w->result != 0)
         return wait_ns < 0 ? -1 : 0;
-    until_ns = clock_now_ns(clock) + wait_ns;
-    clock->sleep_until_ns(clock, until_ns < w->order->deadline_ns
-                                     ? until_ns
-                                     : w->order->deadline_ns);
+    left_ns = w->order->deadline_ns - clock_now_ns(clock);
+    kube_sleep_ns(w->kube, wait_ns < left_ns ? wait_ns : left_ns);
     return 0;
 }
 
@@ -291,7 +296,7 @@ watch_run(struct watch *w)
     while (w->result == 0) {
         if (clock_now_ns(clock_monotonic()) >= w->order->deadline_ns)
             return 0;
-        if (w->order->given_up != NULL && w->order->given_up(w->order->ctx))
+        if (watch_is_given_up(w))
             return error_set(w->err, ERROR_ENVIRONMENT, "given up");
         if ((w->version == NULL ? watch_list(w) : watch_stream(w, &refused)) <
             0)

@@ -90,6 +90,7 @@ banned() {
         filter -vE '^[^:]*:[0-9]*: \*|json_sprintf'
     sources | grep -vE '^(tests|replica|vm-images)/' | search -nE '\b(sleep|exit)\(' |
         filter -vE ':[0-9]+: *(\*|/\*)|_exit\('
+    sources | grep '^nemesis/' | search -n '\bclock_poll(' | sed 's,$, (use signals_poll),'
 }
 
 # The string "# TODO" is a directive of TAP.

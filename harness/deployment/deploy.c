@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/signals.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/order.h"
@@ -440,7 +441,7 @@ deploy_some(const struct cluster *cluster, const struct system *system,
     }
     deploy_each(jobs, cluster, system, remotes, nodes, work);
     for (unsigned i = 0; i < cluster->node_count; i++)
-        remotes[i].given_up = NULL; /* what follows clears up */
+        remotes[i].given_up = signals_abandoned; /* logs are still collected */
     for (unsigned i = 0; i < cluster->node_count; i++) {
         if (jobs[i].result < 0) {
             *err = jobs[i].err;
@@ -541,14 +542,13 @@ deploy_flush(const struct cluster *cluster, const struct system *system,
 
 void
 deploy_collect(const struct cluster *cluster, const struct system *system,
-               struct remote *remotes, const char *dir)
+               struct remote *remotes, node_set nodes, const char *dir)
 {
     struct deploy_job jobs[NODE_COUNT_MAX] = {0};
 
     for (unsigned i = 0; i < cluster->node_count; i++)
         jobs[i].dir = dir;
-    deploy_each(jobs, cluster, system, remotes,
-                node_set_all(cluster->node_count), deploy_collect_one);
+    deploy_each(jobs, cluster, system, remotes, nodes, deploy_collect_one);
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (jobs[i].result < 0)
             log_warning("collect", "%s: %s, continuing", cluster->nodes[i].name,

@@ -63,9 +63,9 @@ void deploy_retry_starts(const struct cluster *cluster,
                          const struct system *system, struct remote *remotes,
                          int64_t timeout_ns, bool (*given_up)(void));
 
-/* system->collect on every node into DIR/NODE/; failures become notes. */
+/* system->collect on these nodes into DIR/NODE/; failures become notes. */
 void deploy_collect(const struct cluster *cluster, const struct system *system,
-                    struct remote *remotes, const char *dir);
+                    struct remote *remotes, node_set nodes, const char *dir);
 
 /* Asks all nodes, and returns system_primaries(). */
 node_set deploy_primaries(const struct cluster *cluster,

@@ -193,12 +193,20 @@ int
 deployment_collect(struct deployment *d, const char *dir, struct error *err)
 {
     const struct cluster *c = &d->provider.cluster;
+    node_set running = 0;
 
     if (dir_make(dir, 0755, err) < 0)
         return -1;
     if (machine_can(&d->provider, MACHINE_MIGRATE))
         deployment_renew_remotes(d);
-    deploy_collect(c, d->spec.system, d->remotes, dir);
+    for (unsigned i = 0; i < c->node_count; i++) {
+        if (machine_is_off(&d->provider, i))
+            log_warning("collect", "%s: the VM is off, continuing",
+                        c->nodes[i].name);
+        else
+            running |= (node_set)1 << i;
+    }
+    deploy_collect(c, d->spec.system, d->remotes, running, dir);
     for (unsigned i = 0; i < c->node_count; i++) {
         CLEANUP_FREE char *own = xasprintf("%s/%s", dir, c->nodes[i].name);
         struct error one = {0};

@@ -498,6 +498,8 @@ logs_drain(struct logs_node *n)
     int64_t owed = -1;
 
     do {
+        if (owed < 0 && machine_is_off(n->all->provider, n->index))
+            break;
         if (logs_ask(n, "0"))
             owed = logs_owed(n, owed < 0);
         else

@@ -185,7 +185,8 @@ recover_nodes(struct recover_run *run)
         return;
     recover_faults(run, system, journal, &err);
     if (dir_make(nodes, 0755, &err) == 0) {
-        deploy_collect(&run->provider.cluster, system, run->remotes, nodes);
+        deploy_collect(&run->provider.cluster, system, run->remotes,
+                       node_set_all(run->provider.cluster.node_count), nodes);
         recover_evidence(run, nodes);
     }
     recover_close(run);

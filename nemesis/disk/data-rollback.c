@@ -16,6 +16,7 @@
 #include <signal.h>
 
 #include "base/params.h"
+#include "base/signals.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -118,9 +119,9 @@ backup_signal_node(void *ctx, unsigned node, struct error *err)
             return -1;
         }
         if (step->signo == SIGKILL &&
-            !clock_poll(w->clock,
-                        clock_now_ns(w->clock) + FAULT_HEAL_TIMEOUT_NS,
-                        BACKUP_POLL_NS, daemon_is_gone, d))
+            !signals_poll(w->clock,
+                          clock_now_ns(w->clock) + FAULT_HEAL_TIMEOUT_NS,
+                          BACKUP_POLL_NS, daemon_is_gone, d))
             return error_set(err, ERROR_TRANSIENT, "'%s' does not end",
                              d->label);
     }

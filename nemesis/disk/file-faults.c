@@ -24,6 +24,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/signals.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
@@ -340,7 +341,7 @@ file_inject_node(void *ctx, unsigned node, struct error *err)
     if (file_run(sn.remote, &file_mark_script, kept, err) < 0)
         return -1;
     if (s->kind == FILE_ROLLBACK)
-        clock_sleep_ns(f->world->clock, s->age_ns);
+        signals_sleep_ns(f->world->clock, s->age_ns);
     if (s->daemon == 0 &&
         (file_stop(f->world, node, err) < 0 ||
          file_run(sn.remote, &file_save_script, args, err) < 0))

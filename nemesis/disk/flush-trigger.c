@@ -22,6 +22,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/params.h"
+#include "base/signals.h"
 #include "harness/devices/platter/platter.h"
 #include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
@@ -66,8 +67,8 @@ flush_report(struct flush_watch *f, int64_t number)
     answer = trigger_fire(f->wait, f->node, "flush of the data disk",
                           (uint64_t)number);
     if (answer == TRIGGER_HOLD)
-        clock_poll(clock, clock_now_ns(clock) + TRIGGER_HOLD_MAX_NS,
-                   FLUSH_POLL_NS, flush_is_released, f);
+        signals_poll(clock, clock_now_ns(clock) + TRIGGER_HOLD_MAX_NS,
+                     FLUSH_POLL_NS, flush_is_released, f);
     return answer != TRIGGER_DONE;
 }
 

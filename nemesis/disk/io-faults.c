@@ -17,6 +17,7 @@
 
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/signals.h"
 #include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
@@ -213,9 +214,9 @@ io_kill(const struct fault_world *w, unsigned node, struct error *err)
         struct error ended = {0}; /* it may have stopped by itself */
 
         w->system->process->signal(&d->n, SIGKILL, &ended);
-        if (!clock_poll(w->clock,
-                        clock_now_ns(w->clock) + FAULT_EXEC_TIMEOUT_NS,
-                        IO_POLL_NS, daemon_is_gone, d))
+        if (!signals_poll(w->clock,
+                          clock_now_ns(w->clock) + FAULT_EXEC_TIMEOUT_NS,
+                          IO_POLL_NS, daemon_is_gone, d))
             return error_set(err, ERROR_ENVIRONMENT,
                              "node '%s': the daemon does not end", d->label);
     }

@@ -28,6 +28,7 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/program/wrote.h"
+#include "base/signals.h"
 #include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/registry.h"
 #include "systems/own.h"
@@ -220,8 +221,8 @@ early_close(struct early_ack *h)
     h->released = false;
     if (h->acknowledger >= 0 && trigger_fire(h->wait, (unsigned)h->acknowledger,
                                              cause, 0) == TRIGGER_HOLD)
-        clock_poll(clock, clock_now_ns(clock) + TRIGGER_HOLD_MAX_NS,
-                   EARLY_POLL_NS, early_is_released, h);
+        signals_poll(clock, clock_now_ns(clock) + TRIGGER_HOLD_MAX_NS,
+                     EARLY_POLL_NS, early_is_released, h);
     early_remove_rules(h, &h->hold);
 }
 
@@ -237,8 +238,8 @@ early_end_lead(struct early_ack *h)
 {
     struct clock *clock = clock_monotonic();
 
-    if (clock_poll(clock, clock_now_ns(clock) + EARLY_LEAD_NS, EARLY_POLL_NS,
-                   early_lead_is_over, h))
+    if (signals_poll(clock, clock_now_ns(clock) + EARLY_LEAD_NS, EARLY_POLL_NS,
+                     early_lead_is_over, h))
         clock_sleep_ns(clock, EARLY_ARRIVAL_NS);
     pthread_mutex_lock(&h->lock);
     early_remove_rules(h, &h->lead);

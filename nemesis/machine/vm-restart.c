@@ -18,6 +18,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
+#include "base/signals.h"
 #include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
@@ -95,8 +96,8 @@ reset_node(void *ctx, unsigned node, struct error *err)
         log_warning("nemesis", "after its reset, %s, continuing", late.text);
     else
         r->hangs[node] =
-            !clock_poll(w->clock, clock_now_ns(w->clock) + boot_timeout_ns(w),
-                        RESTART_POLL_NS, reset_supervisor_answers, &n);
+            !signals_poll(w->clock, clock_now_ns(w->clock) + boot_timeout_ns(w),
+                          RESTART_POLL_NS, reset_supervisor_answers, &n);
     return 0;
 }
 

@@ -27,6 +27,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/signals.h"
 #include "harness/devices/platter/platter.h"
 #include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
@@ -217,7 +218,7 @@ rollback_inject(struct fault *f, struct error *err)
     if (boot_remember(f, err) < 0 ||
         fanout(f->targets, rollback_save, f, err) < 0)
         return -1;
-    clock_sleep_ns(f->world->clock, r->age_ns);
+    signals_sleep_ns(f->world->clock, r->age_ns);
     return fanout(f->targets, rollback_restore, f, err);
 }
 

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/signals.h"
 #include "harness/nodes/provider/machine.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
@@ -104,7 +105,8 @@ boot_wait(const struct fault_world *w, unsigned node, const char *before,
     /* A look has no time for a machine that is slow to let anyone in. */
     if (remote_await(&w->remotes[node], deadline_ns, NULL, NULL, &look.err) ==
             0 &&
-        clock_poll(w->clock, deadline_ns, BOOT_POLL_NS, boot_is_another, &look))
+        signals_poll(w->clock, deadline_ns, BOOT_POLL_NS, boot_is_another,
+                     &look))
         return 0;
     return error_set(err, ERROR_ENVIRONMENT,
                      "node '%s': does not come back: %.200s",

@@ -15,6 +15,7 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
+#include "base/signals.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/view.h"
 #include "nemesis/node/daemon.h"
@@ -481,8 +482,8 @@ daemon_restart_node(void *ctx, unsigned i, struct error *err)
 
     earlier.returning &= n.system->role == NULL ? 0 : n.system->role->after;
     if (earlier.returning != 0 && !w->network_gone)
-        clock_poll(w->clock, clock_now_ns(w->clock) + DAEMON_ORDER_TIMEOUT_NS,
-                   DAEMON_POLL_NS, daemon_all_serve, &earlier);
+        signals_poll(w->clock, clock_now_ns(w->clock) + DAEMON_ORDER_TIMEOUT_NS,
+                     DAEMON_POLL_NS, daemon_all_serve, &earlier);
     return system_start_down(&n, err);
 }
 

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "base/params.h"
+#include "base/signals.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 
@@ -127,8 +128,8 @@ crash_inject(struct fault *f, struct error *err)
             return -1;
     if (c.within_ns == 0)
         return 0; /* what comes of it, the look before the heal says */
-    if (!clock_poll(w->clock, clock_now_ns(w->clock) + c.within_ns,
-                    CRASH_POLL_NS, crash_happened, &wait))
+    if (!signals_poll(w->clock, clock_now_ns(w->clock) + c.within_ns,
+                      CRASH_POLL_NS, crash_happened, &wait))
         return error_set(err, ERROR_ENVIRONMENT,
                          "point '%s' was not reached %u times in %lld s",
                          c.point, (unsigned)c.nth,

@@ -167,8 +167,8 @@ crashes_kill(struct crashes *c, struct error *err)
         d->n.system->process->signal(&d->n, SIGKILL, &(struct error){0});
     crashes_disarm(c);
     for (struct daemon *d = list; d < list + count; d++)
-        if (!clock_poll(clock, clock_now_ns(clock) + FAULT_EXEC_TIMEOUT_NS,
-                        CRASHES_GONE_POLL_NS, daemon_is_gone, d))
+        if (!signals_poll(clock, clock_now_ns(clock) + FAULT_EXEC_TIMEOUT_NS,
+                          CRASHES_GONE_POLL_NS, daemon_is_gone, d))
             return error_set(err, ERROR_ENVIRONMENT,
                              "node '%s': the daemon still runs after SIGKILL",
                              d->label);

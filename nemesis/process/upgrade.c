@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "base/params.h"
+#include "base/signals.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
@@ -121,9 +122,9 @@ upgrade_each(struct fault *f,
         return fanout(f->targets, act, f, err);
     for (node_set left = f->targets; left != 0; left &= left - 1) {
         if (left != f->targets) {
-            clock_poll(clock, clock_now_ns(clock) + FAULT_HEAL_TIMEOUT_NS,
-                       UPGRADE_POLL_NS, upgrade_all_serve, f);
-            clock_sleep_ns(clock, s->step_ns);
+            signals_poll(clock, clock_now_ns(clock) + FAULT_HEAL_TIMEOUT_NS,
+                         UPGRADE_POLL_NS, upgrade_all_serve, f);
+            signals_sleep_ns(clock, s->step_ns);
         }
         if (act(f, (unsigned)__builtin_ctz(left), err) < 0)
             result = -1;

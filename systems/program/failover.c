@@ -26,6 +26,7 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
+#include "base/signals.h"
 #include "systems/keeper.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
@@ -370,12 +371,14 @@ failover_promote(struct failover *f, struct error *err)
             return -1;
     if (failover_run(f, m->primary, "promote", err) < 0)
         return -1;
-    if (!clock_poll(clock, clock_now_ns(clock) + FAILOVER_PROMOTION_NS,
-                    FAILOVER_INTERVAL_NS, failover_is_promoted, f))
-        return error_set(
-            err, ERROR_CONFIG,
-            "the status of %s is not 'primary' after the command 'promote'",
-            f->site->cluster->nodes[m->primary].name);
+    if (!signals_poll(clock, clock_now_ns(clock) + FAILOVER_PROMOTION_NS,
+                      FAILOVER_INTERVAL_NS, failover_is_promoted, f))
+        return signals_overdue()
+                   ? error_set(err, ERROR_TRANSIENT, "interrupted")
+                   : error_set(err, ERROR_CONFIG,
+                               "the status of %s is not 'primary' after the "
+                               "command 'promote'",
+                               f->site->cluster->nodes[m->primary].name);
     m->promoting = false;
     f->primaries = NODE(m->primary);
     f->site->report(f->site, KEEPER_PROMOTE, m->primary, "");

@@ -5,6 +5,7 @@
  */
 #include "config.h"
 
+#include "base/signals.h"
 #include "harness/nodes/provider/cluster.h"
 #include "harness/nodes/provider/runtime-dir.h"
 #include "kubevirt/capture.h"
@@ -628,6 +629,31 @@ test_rights_are_named(void)
     CHECK_STR(complaints(), "0\n");
 }
 
+/* A wait that ignored the signal would end with the cluster's own reason, or
+ * with the answer that follows the 503s. A signal cannot be taken back. */
+static void
+test_a_signal_ends_all_waits_but_the_removal(void)
+{
+    struct made m;
+
+    open_it(&m, "default");
+    CHECK_OK(create(&m, "late", 1), &err);
+    CHECK(!machine_is_off(&m.provider, 0));
+    CHECK_OK(machine_kill(&m.provider, 0, &err), &err);
+    CHECK(machine_is_off(&m.provider, 0));
+    order("stuck ordeal-late-n1 ErrorUnschedulable no room");
+    signals_catch();
+    raise(SIGTERM);
+    CHECK(provider_power_on(&m.provider, 0, &err) < 0);
+    CHECK(strstr(err.text, "given up") != NULL);
+    order("fault 503 1 /stop");
+    CHECK(provider_power_off(&m.provider, 0, &err) < 0);
+    order("fault 503 3 DELETE");
+    CHECK_OK(provider_destroy(&m.provider, &err), &err);
+    CHECK(nothing_is_left("late"));
+    close_it(&m);
+}
+
 int
 main(void)
 {
@@ -654,6 +680,7 @@ main(void)
     RUN(test_machines_that_were_there);
     RUN(test_cloud_images);
     RUN(test_rights_are_named);
+    RUN(test_a_signal_ends_all_waits_but_the_removal);
     guests_end();
     return tap_done();
 }

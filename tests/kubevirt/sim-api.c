@@ -256,6 +256,9 @@ api_monitor(const struct request *r, struct guest *g)
                                    "agent is not connected");
         return api_refuse(r, 404, "NotFound", "kubevirt-sim does not play it");
     }
+    if (!pause && !unpause && guest_hold_boot(r->sim, g) &&
+        guest_ask(r->sim, g, "stop", NULL, NULL, &err) < 0)
+        return api_internal(r, err.text);
     if (guest_ask(r->sim, g,
                   pause     ? "stop"
                   : unpause ? "cont"

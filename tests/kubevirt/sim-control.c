@@ -423,6 +423,7 @@ control_instance(struct sim *s, const json_t *instance)
     if (g == NULL)
         g = control_new_guest(s, instance);
     if (strcmp(phase, "Running") == 0 && guest_runs(g)) {
+        guest_release_boot(s, g);
         control_plug(s, g, instance);
         control_tell_running(s, g, path, instance);
         return;

@@ -367,6 +367,8 @@ guest_start(struct sim *s, struct guest *g, const json_t *instance,
     g->cloud = s->cloud != NULL &&
                sim_at(instance, "spec.domain.firmware.kernelBoot") == NULL;
     words = guest_words(s, g, instance, incoming);
+    if (incoming == NULL && guest_hold_boot(s, g))
+        guest_option(words, NULL, "-S");
     status = dir_make(dir, 0700, err);
     json_array_foreach (sim_at(instance, "spec.domain.devices.disks"), i, disk)
         if (status == 0)
@@ -375,6 +377,30 @@ guest_start(struct sim *s, struct guest *g, const json_t *instance,
         status = guest_launch(g, dir, words, err);
     json_decref(words);
     return status;
+}
+
+bool
+guest_hold_boot(struct sim *s, struct guest *g)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/boot-seconds", s->dir);
+    CLEANUP_FREE char *mark = xasprintf("%s/boot-held", s->dir);
+    CLEANUP_FREE char *text = file_read(path, 32, NULL, &(struct error){0});
+
+    g->held_until_ns = text == NULL ? 0
+                                    : clock_now_ns(clock_monotonic()) +
+                                          strtol(text, NULL, 10) * NS_PER_S;
+    if (text != NULL)
+        file_write_atomic(mark, "", 0, 0600, &(struct error){0});
+    return text != NULL;
+}
+
+void
+guest_release_boot(struct sim *s, struct guest *g)
+{
+    if (g->held_until_ns != 0 &&
+        clock_now_ns(clock_monotonic()) >= g->held_until_ns &&
+        guest_ask(s, g, "cont", NULL, NULL, &(struct error){0}) == 0)
+        g->held_until_ns = 0;
 }
 
 bool

@@ -33,7 +33,8 @@ struct guest {
     struct in_addr address;  /* of its pod */
     pid_t pid;               /* 0: it does not run */
     unsigned number;         /* of its pod */
-    int64_t linger_ns; /* its deleted instance keeps its phase until then */
+    int64_t linger_ns;     /* its deleted instance keeps its phase until then */
+    int64_t held_until_ns; /* its slow boot begins then; 0: it has begun */
     bool paused, unplugged;
     bool cloud;                    /* it runs $CLOUD_IMAGE */
     bool migratable;               /* no disk of it is bound to one host */
@@ -79,7 +80,12 @@ struct guest *sim_guest_named(struct sim *s, const char *space,
  * state of a migrated machine comes in. */
 int guest_start(struct sim *s, struct guest *g, const json_t *instance,
                 const char *incoming, struct error *err);
-bool guest_runs(struct guest *g); /* reaps it */
+/* While the cluster's directory has the file 'boot-seconds', each start and
+ * reset keeps the CPUs stopped for so long. Returns whether this one does,
+ * and then makes the file 'boot-held'. */
+bool guest_hold_boot(struct sim *s, struct guest *g);
+void guest_release_boot(struct sim *s, struct guest *g); /* if that is due */
+bool guest_runs(struct guest *g);                        /* reaps it */
 void guest_kill(struct guest *g);
 /* And forgets its disks, but those of claims. */
 void guest_remove(struct sim *s, struct guest *g);

@@ -111,6 +111,16 @@ libvirt_machine_look(struct provider *p, unsigned node,
 
 /* ---- power ---- */
 
+static bool
+libvirt_machine_is_off(struct provider *p, unsigned node)
+{
+    int pid;
+    CLEANUP_CLOSE int fd = orphans_open_machine(
+        libvirt_machine_of(p, node)->name, &pid, &(struct error){0});
+
+    return fd == ORPHAN_NONE;
+}
+
 static int
 libvirt_machine_kill(struct provider *p, unsigned node, struct error *err)
 {
@@ -346,6 +356,7 @@ libvirt_machine_disk(struct provider *p, unsigned node)
 
 const struct machine_ops libvirt_machine_ops = {
     .look = libvirt_machine_look,
+    .is_off = libvirt_machine_is_off,
     .kill = libvirt_machine_kill,
     .reset = libvirt_machine_reset,
     .pause = libvirt_machine_pause,

@@ -438,6 +438,7 @@ libvirt_wait_ssh(struct libvirt_boot *b, int64_t deadline_ns, struct error *err)
     int rc;
 
     provider_remote(b->l->provider, b->index, &remote);
+    remote.given_up = b->given_up;
     rc = remote_await(&remote, deadline_ns, libvirt_boot_given_up, b, &last);
     remote_close(&remote);
     if (rc == 0)

@@ -89,6 +89,14 @@ machine_look(struct provider *p, unsigned node, struct machine_view *ret,
                           "look", err);
 }
 
+bool
+machine_is_off(struct provider *p, unsigned node)
+{
+    const struct machine_ops *ops = p->ops->machine;
+
+    return ops != NULL && ops->is_off != NULL && ops->is_off(p, node);
+}
+
 int
 machine_kill(struct provider *p, unsigned node, struct error *err)
 {

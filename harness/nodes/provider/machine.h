@@ -71,6 +71,7 @@ struct machine_view {
 struct machine_ops {
     int (*look)(struct provider *p, unsigned node, struct machine_view *ret,
                 struct error *err);
+    bool (*is_off)(struct provider *p, unsigned node);
     int (*kill)(struct provider *p, unsigned node, struct error *err);
     int (*reset)(struct provider *p, unsigned node, struct error *err);
     int (*pause)(struct provider *p, unsigned node, struct error *err);
@@ -114,6 +115,10 @@ bool machine_can(struct provider *p, enum machine_act act);
 /* Never waits for a disk.  Off is no error. */
 int machine_look(struct provider *p, unsigned node, struct machine_view *ret,
                  struct error *err);
+
+/* Returns within seconds whether it is certainly off, so that nothing need wait
+ * for it. Any provider may be asked. */
+bool machine_is_off(struct provider *p, unsigned node);
 
 /*
  * SIGKILL of the machine's process, waiting for its end; provider_power_off()

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/signals.h"
 #include "harness/nodes/provider/cluster.h"
 
 int
@@ -57,6 +58,7 @@ provider_remote(struct provider *p, unsigned node, struct remote *ret)
     endpoint.dialer = p->cluster.dialer;
     endpoint.index = node;
     remote_init(ret, p->ops->remote, &endpoint, p->clock);
+    ret->given_up = signals_abandoned;
 }
 
 int

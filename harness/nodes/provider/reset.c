@@ -55,7 +55,7 @@ reset_is_over(void *ctx)
 
     exec_result_init(&result);
     provider_remote(w->provider, w->node, &remote);
-    remote.given_up = w->cancelled;
+    remote.given_up = w->cancelled ?: remote.given_up;
     w->done =
         remote_await(&remote, clock_now_ns(remote.clock) + 3 * RESET_PROBE_NS,
                      NULL, NULL, &ignored) == 0 &&
@@ -78,7 +78,7 @@ provider_reset_by_reboot(struct provider *p, bool (*cancelled)(void),
         int result;
 
         provider_remote(p, i, &remote);
-        remote.given_up = cancelled;
+        remote.given_up = cancelled ?: remote.given_up;
         result = remote_run(&remote, argv, err);
         remote_close(&remote);
         if (result < 0)

@@ -77,6 +77,7 @@ remote_await(struct remote *r, int64_t deadline_ns,
             return 0;
         if (last.kind != ERROR_TRANSIENT ||
             clock_now_ns(r->clock) >= deadline_ns ||
+            (r->given_up != NULL && r->given_up()) ||
             (given_up != NULL && given_up(ctx, &last))) {
             *err = last;
             return -1;

@@ -369,7 +369,7 @@ ssh_connect(struct ssh *s, const struct endpoint *e, int64_t deadline_ns,
                   last.text);
         now = clock_now_ns(s->clock);
         if (last.kind != ERROR_TRANSIENT ||
-            now + SSH_RETRY_PAUSE_NS >= deadline_ns) {
+            ssh_is_over(s, deadline_ns - SSH_RETRY_PAUSE_NS)) {
             *err = last;
             return attempts == 1
                        ? -1

@@ -22,7 +22,7 @@ struct gate {
     struct tracker tracker;
     int64_t opened_ns; /* wall clock */
     struct gate_live live;
-    bool told_of_signal, checked_system;
+    bool told_of_signal, reported_early, checked_system;
     bool only_reevaluates; /* it had finished, and no row needs a run */
 };
 
@@ -42,6 +42,10 @@ void gate_import(struct gate *g);
 
 /* Brings the state up to date with ledger and clock, and writes gate.json. */
 void gate_save(struct gate *g);
+
+/* Writes the reports of an interrupted gate, as no pass, while its nodes are
+ * still being removed. That may outlast the sender's grace period. */
+void gate_report_early(struct gate *g);
 
 /* Saves and reports a gate that cannot run its rows, as infra. */
 void gate_give_up(struct gate *g, const struct error *why);

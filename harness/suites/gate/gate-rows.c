@@ -207,6 +207,11 @@ gate_tick(void *ctx)
             "gate",
             "interrupted: ending the runs in progress; continue with --resume");
     }
+    if (signals_came() && !g->reported_early && pool_busy(&g->pool) > 0 &&
+        gate_state_count(g->state, ROW_RUNNING) == 0) {
+        g->reported_early = true;
+        gate_report_early(g);
+    }
     gate_live_draw(&g->live, &g->pool, counts);
 }
 

@@ -115,6 +115,19 @@ gate_note_end(struct gate_state *state)
 }
 
 void
+gate_report_early(struct gate *g)
+{
+    struct error err = {0};
+
+    g->state->outcome = gate_outcome_of(
+        run_status_worst(gate_update(g, TRACK_TRIALS), STATUS_INSUFFICIENT));
+    gate_note_end(g->state);
+    if (gate_write_reports(g, &err) < 0)
+        log_warning("gate", "%s, continuing", err.text);
+    g->state->outcome.ended = false;
+}
+
+void
 gate_give_up(struct gate *g, const struct error *why)
 {
     struct error err = {0};

@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/rng.h"
+#include "base/signals.h"
 #include "harness/nodes/provider/cluster.h"
 #include "harness/nodes/provider/guest-files.h"
 #include "harness/nodes/provider/ssh/provider.h"
@@ -200,7 +201,7 @@ ssh_create(struct provider *p, const struct cluster_spec *spec,
     s->packages = spec->packages;
     s->way.hosts.given_up = spec->given_up;
     result = ssh_make(s, spec, err);
-    s->way.hosts.given_up = NULL;
+    s->way.hosts.given_up = signals_abandoned;
     /* The caller forgets the cluster of a failed create. */
     if (result < 0 && ssh_destroy(p, &left) < 0)
         s->left = left;

@@ -252,7 +252,8 @@ ssh_host_command(struct arena *a, const struct ssh_hosts *h, unsigned node,
 bool
 ssh_host_answers(const struct ssh_hosts *h, unsigned node, int64_t timeout_ns)
 {
-    const struct process_options o = {.output_max = SSH_TEXT_MAX};
+    const struct process_options o = {.output_max = SSH_TEXT_MAX,
+                                      .given_up = h->given_up};
     CLEANUP(process_result_release) struct process_result result;
     CLEANUP(arena_release) struct arena a = {0};
     const struct buf nothing = {0};

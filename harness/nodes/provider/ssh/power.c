@@ -25,6 +25,17 @@ ssh_off_path(const struct ssh *s, unsigned node)
                      s->provider->cluster.nodes[node].endpoint.directory);
 }
 
+/* After that, the silence of a host means nothing. */
+static int
+ssh_check_given_up(const struct ssh *s, struct error *err)
+{
+    bool (*given_up)(void) = s->way.hosts.given_up;
+
+    return given_up != NULL && given_up()
+               ? error_set(err, ERROR_TRANSIENT, "interrupted")
+               : 0;
+}
+
 static int
 ssh_switch(const struct ssh *s, unsigned node, const char *key,
            struct error *err)
@@ -39,6 +50,8 @@ ssh_switch(const struct ssh *s, unsigned node, const char *key,
 
     if (settings->power_off == NULL)
         return error_set(err, ERROR_CONFIG, "$ORDEAL_SSH has no '%s'", key);
+    if (ssh_check_given_up(s, err) < 0)
+        return -1;
     return process_must(argv, SSH_POWER_NS, err) < 0
                ? error_wrap(err, "%s", key)
                : 0;
@@ -63,7 +76,7 @@ ssh_power_off(struct provider *p, unsigned node, struct error *err)
         clock_sleep_ns(p->clock, SSH_POWER_POLL_NS);
     }
     ssh_link_disconnect(s->way.links[node]);
-    return 0;
+    return ssh_check_given_up(s, err);
 }
 
 int
@@ -79,6 +92,8 @@ ssh_switch_on(struct ssh *s, unsigned node, struct error *err)
         ssh_switch(s, node, "power_on", err) < 0)
         return -1;
     while (!ssh_host_answers(&s->way.hosts, node, SSH_LOGIN_NS)) {
+        if (ssh_check_given_up(s, err) < 0)
+            return -1;
         if (clock_now_ns(clock) >= deadline_ns)
             return error_set(err, ERROR_ENVIRONMENT,
                              "the host does not answer after 'power_on'");
@@ -108,7 +123,7 @@ ssh_look(struct provider *p, unsigned node, struct machine_view *ret,
     *ret = (struct machine_view){.state = on ? MACHINE_RUNNING : MACHINE_OFF};
     snprintf(ret->status, sizeof(ret->status), "%s",
              on ? "answers SSH" : "does not answer SSH");
-    return 0;
+    return on ? 0 : ssh_check_given_up(p->state, err);
 }
 
 /* ---- the standstill at a violation ---- */

@@ -266,6 +266,7 @@ ssh_destroy(struct provider *p, struct error *err)
     }
     if (!s->installed)
         return 0;
+    s->way.hosts.given_up = NULL; /* no signal ends a removal */
     for (unsigned i = 0; i < p->cluster.node_count; i++)
         ssh_link_disconnect(s->way.links[i]);
     if (ssh_each(s, p->cluster.node_count, ssh_remove_node, err) < 0)
