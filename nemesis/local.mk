@@ -37,6 +37,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/nemesis-record.c %D%/nemesis-recover.c \
 	%D%/nemesis-due.c %D%/nemesis-end.c %D%/nemesis-steps.c \
 	%D%/nemesis-triggers.c %D%/nemesis-walk.c \
+	%D%/background.c %D%/background.h \
 	%D%/fault/controls.c \
 	%D%/fault/scope.c %D%/fault/scope.h \
 	%D%/fault/source.h %D%/fault/sources.c \

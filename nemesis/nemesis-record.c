@@ -96,21 +96,22 @@ nemesis_was_injected(const struct nemesis *n, const struct plan_entry *e)
 }
 
 int
-nemesis_check_required(const struct nemesis *n, struct error *err)
+nemesis_check_required(const struct nemesis *n, bool all, struct error *err)
 {
     const struct plan *plan = n->options.plan;
 
     for (size_t i = 0; i < plan->entry_count; i++) {
         const struct plan_entry *e = &plan->entries[i];
 
-        if (e->required && n->outcomes[i].why_not != NULL &&
-            !nemesis_was_injected(n, e))
+        if ((all ? e->required : e->essential) &&
+            n->outcomes[i].why_not != NULL && !nemesis_was_injected(n, e))
             return error_set(err, ERROR_ENVIRONMENT,
                              "fault %" PRIu64
-                             " (%s) was never injected: %.200s; "
-                             "mark it 'optional: true' if the run may pass "
-                             "without it",
-                             e->id, e->ops->name, n->outcomes[i].why_not);
+                             " (%s) was never injected: %.200s%s",
+                             e->id, e->ops->name, n->outcomes[i].why_not,
+                             e->essential ? ""
+                                          : "; mark it 'optional: true' if the "
+                                            "run may pass without it");
     }
     return 0;
 }

@@ -122,6 +122,7 @@ step_init_fault(struct nemesis *n, struct nemesis_active *a, node_set targets)
     a->fault.seed = rng_u64(&rng);
     a->fault.instance = step_free_instance(n, e->ops);
     a->fault.no_timer = planned && fault_nodes_end_with_driver(&n->world);
+    a->fault.only_chance = e->essential && e->on == NULL;
     a->fault.quick =
         planned && (plan->concurrent_max > 1 || n->chain_count > 0 ||
                     e->duration_ns < STEP_THOROUGH_NS);

@@ -11,7 +11,8 @@
  * An episode brings nodes into a rare state, and names their points meanwhile.
  * It starts when the cluster is steady. A crash hides the operations after it,
  * so the episode is repeated until it reaches no new point. Then the next one
- * has its turn, and the window ends after the last.
+ * has its turn, and the window ends after the last. A run that begins with an
+ * action lasts until its background work is over, or has met a crash.
  *
  * Maintenance commits with a rename, which hundreds of other points may
  * precede. So an episode with "renames_first" crashes at nothing else until a
@@ -36,6 +37,7 @@
 #include "base/log.h"
 #include "base/rng.h"
 #include "harness/devices/datafs/board.h"
+#include "nemesis/background.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
 
@@ -74,6 +76,7 @@ struct nemesis_walk {
     unsigned crashes;
     bool entered, injected, rehearses;
     unsigned renamed; /* the turns before this one have had their renames */
+    struct background background;
 
     const struct nemesis_trigger *aftermath; /* or NULL */
     bool interrupted; /* an episode has had a crash since the last aftermath */
@@ -168,6 +171,7 @@ nemesis_walk_release(struct nemesis *n)
     json_decref(n->walk->episodes);
     json_decref(n->walk->skipped);
     json_decref(n->walk->covered);
+    background_release(&n->walk->background);
     free(n->walk);
 }
 
@@ -449,6 +453,10 @@ walk_enter(struct nemesis *n, const struct nemesis_active *a)
                     ? ~w->spared
                     : targets;
     walk_reset_contexts(n);
+    if (a->entry->ops->needs & FAULT_NEEDS_ACTIONS)
+        background_begin(&w->background,
+                         json_get_text(a->entry->params, "name"),
+                         nemesis_now_ns(n));
 }
 
 void
@@ -574,6 +582,19 @@ walk_unsteady(struct nemesis *n, const struct target_view *view)
     return nodes & layout_targets(&n->world.system->layout, count);
 }
 
+/* The final reads follow the last run, and must see all that it has done. */
+static bool
+walk_awaits_background(struct nemesis *n, int64_t now_ns)
+{
+    struct nemesis_walk *w = n->walk;
+    const struct nemesis_trigger *last = &n->triggers[n->trigger_count - 1];
+
+    if (!w->injected || w->crashes > 0)
+        w->background.action = NULL;
+    return !background_is_over(&w->background, n->world.cluster,
+                               last->fired == last->entry_count, now_ns);
+}
+
 /* With 'lock' held. Returns the episode to start now, or NULL. */
 static const char *
 walk_look(struct nemesis *n, const struct target_view *view, int64_t now_ns)
@@ -596,8 +617,9 @@ walk_look(struct nemesis *n, const struct target_view *view, int64_t now_ns)
     if (unsteady != 0 || n->acknowledged == w->acknowledged ||
         w->steady_ns == 0)
         w->steady_ns = now_ns;
-    if (now_ns - w->steady_ns < WALK_SETTLE_NS &&
-        now_ns - w->calm_ns < WALK_PATIENCE_NS)
+    if (walk_awaits_background(n, now_ns) ||
+        (now_ns - w->steady_ns < WALK_SETTLE_NS &&
+         now_ns - w->calm_ns < WALK_PATIENCE_NS))
         return NULL;
     if ((unsteady & view->silent) != 0) {
         if (now_ns - w->calm_ns >= recovery_ns)

@@ -141,8 +141,10 @@ int nemesis_heal_all(struct nemesis *n, int64_t deadline_ns, struct error *err);
 int nemesis_heal_majority(struct nemesis *n, int64_t deadline_ns, node_set *ret,
                           struct error *err);
 
-/* After nemesis_stop(): -1 names a required fault that was never injected. */
-int nemesis_check_required(const struct nemesis *n, struct error *err);
+/* After nemesis_stop(): -1 names an essential fault that was never injected;
+ * with 'all', any required one. */
+int nemesis_check_required(const struct nemesis *n, bool all,
+                           struct error *err);
 /* The same for the first fault whose inject failed, required or not. */
 int nemesis_check_injected(const struct nemesis *n, struct error *err);
 

@@ -662,20 +662,20 @@ trial_await_recovery(struct trial *t)
                             signals_hurry);
 }
 
-/* A scenario's own minimum of faults replaces the requirement of each. A mix
- * may lose some of its faults, but not all. */
+/* A scenario's own minimum of faults replaces the requirement of each, except
+ * for essential ones. A mix may lose some of its faults, but not all. */
 static void
 trial_check_required(struct trial *t)
 {
     size_t remark = t->verdict.remark_count;
+    bool each = t->spec.scenario->evidence.faults == 0;
     struct nemesis_summary faults;
     struct error err = {0};
 
     nemesis_summary(t->nemesis, &faults);
-    if (t->spec.scenario->evidence.faults == 0 && !t->verdict.cut_short &&
-        !signals_came() &&
-        (nemesis_check_required(t->nemesis, &err) < 0 ||
-         (faults.injected == 0 &&
+    if (!t->verdict.cut_short && !signals_came() &&
+        (nemesis_check_required(t->nemesis, each, &err) < 0 ||
+         (each && faults.injected == 0 &&
           nemesis_check_injected(t->nemesis, &err) < 0)))
         trial_mark_insufficient(t, CAUSE_FAULT, "%s", err.text);
     else if (nemesis_check_injected(t->nemesis, &err) < 0)

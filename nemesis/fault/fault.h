@@ -97,6 +97,7 @@ struct fault {
     /* It may be short, or overlap others: proofs read counters and the process
      * table instead of probing for seconds. */
     bool quick;
+    bool only_chance; /* the run cannot pass if this inject fails */
     /* When the schedule needs the current proof to be over.  Another thread may
      * move it forward. */
     _Atomic int64_t due_ns;

@@ -131,6 +131,8 @@ schedule_read_entry(const struct planner *p, const json_t *entry,
         fault_check_params(fault->ops, fault->params, err) < 0)
         return -1;
     fault->required &= entry_kind(entry) != TRACK_MIX;
+    fault->essential =
+        fault->required && json_object_get(entry, "optional") != NULL;
     return plan_check_fit(&p->plan, fault, err);
 }
 

@@ -66,9 +66,10 @@ struct plan_entry {
     json_t *params;          /* an object */
     json_t *on, *until;      /* from trigger_read(); NULL: none */
     char label[PLAN_LABEL_MAX];
-    bool to_end;   /* it stays after the window, until the heal phase */
-    bool required; /* it, or another entry of its trigger, must be injected */
-    bool has_wait; /* else it waits for its targets as nemesis.h says */
+    bool to_end;    /* it stays after the window, until the heal phase */
+    bool required;  /* it, or another entry of its trigger, must be injected */
+    bool essential; /* also with 'evidence': it says "optional: false" itself */
+    bool has_wait;  /* else it waits for its targets as nemesis.h says */
     int64_t wait_ns;
     /* Entries of one trigger have one number, from 1, and count its events
      * together: each event that counts sets off the next of them. */

@@ -12,6 +12,10 @@
 #include "nemesis/node/fanout.h"
 #include "systems/knobs.h"
 
+/* A system may refuse an action while it does the same work on its own. */
+#define ACTION_PATIENCE_NS (2 * NS_PER_S)
+#define ACTION_RETRY_NS (300 * NS_PER_MS)
+
 struct action_fault {
     const char *name; /* of the params */
     bool done;
@@ -45,6 +49,7 @@ action_run(void *ctx, unsigned node, struct error *err)
         f->world->system, f->world->cluster, node, f->world->remotes);
     json_auto_t *actions = system_actions(n.system);
     bool (*given_up)(void) = n.remote->given_up;
+    int64_t until_ns = clock_now_ns(f->world->clock) + ACTION_PATIENCE_NS;
     int result;
 
     if (json_object_get(actions, a->name) == NULL)
@@ -52,7 +57,11 @@ action_run(void *ctx, unsigned node, struct error *err)
                          n.system->name, a->name);
     /* After a signal, the time that is left belongs to the heals of others. */
     n.remote->given_up = signals_came;
-    result = n.system->act(&n, a->name, err);
+    while ((result = n.system->act(&n, a->name, err)) < 0 && f->only_chance &&
+           clock_now_ns(f->world->clock) < until_ns && !signals_came()) {
+        *err = (struct error){0};
+        clock_sleep_ns(f->world->clock, ACTION_RETRY_NS);
+    }
     n.remote->given_up = given_up;
     return result < 0 ? error_wrap(err, "%s", a->name) : 0;
 }

@@ -46,13 +46,23 @@ assert max(asked) > max(asked[:-100]) > 24, asked[-100:]' "$ordeal" "$work/runs/
 segments)
     ends 4 ./small-fill.yaml --knob quota=40
     check 'it blames the refusals' grep 'wrote only 16 objects' "$work/runs/latest/summary.md"
-    ends 4 ./segments --nemesis full-store --knob bug=failing-actions
     ends 0 ./segments --nemesis full-store
     check 'all episodes finished' json_is "$work/runs/latest/crash-points.json" \
         "set(j['episodes'].values()) == {'finished'}"
     ends 1 ./segments --nemesis full-store --knob bug=dropped-update
     found linearizable
     ends 1 ./segments --nemesis full-store --knob bug=half-generation
+    found lost
+    ;;
+actions)
+    for trial in full-store idle-restart aftermath knob-values; do
+        ends 4 ./segments --nemesis $trial --knob bug=failing-actions
+        check 'it names the action' grep '(action) was never injected' "$work/runs/latest/summary.md"
+    done
+    ends 0 ./segments --nemesis full-store --knob delay_s=1.5
+    ends 1 ./segments --nemesis full-store --knob delay_s=1.5 --knob bug=dropped-update
+    found linearizable
+    ends 1 ./segments --nemesis full-store --knob delay_s=1.5 --knob bug=half-generation
     found lost
     ;;
 *) bail_out "no system '$1'" ;;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
@@ -161,6 +162,23 @@ board_set_context(const char *dir, const char *preceding)
     snprintf(b->preceding, sizeof(b->preceding), "%s", preceding);
     b->context++;
     board_unlock(b);
+}
+
+int64_t
+board_last_use_ns(const char *dir, int64_t since_ns)
+{
+    struct error none = {0};
+    CLEANUP(board_close_p) struct board *b = board_open(dir, &none);
+    int64_t last_ns = 0;
+
+    if (b == NULL)
+        return 0;
+    board_lock(b);
+    for (unsigned i = 0; i < b->class_count; i++)
+        if (b->classes[i].first_ns >= since_ns)
+            last_ns = MAX(last_ns, b->classes[i].last_ns);
+    board_unlock(b);
+    return last_ns;
 }
 
 void

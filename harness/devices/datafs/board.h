@@ -164,6 +164,9 @@ void board_note_serving(const char *dir);
 void board_note_operator(const char *dir, bool begins);
 bool board_is_starting(const char *dir);
 void board_set_context(const char *dir, const char *preceding);
+/* Returns the time of the last call in any class that is new since then, or 0.
+ */
+int64_t board_last_use_ns(const char *dir, int64_t since_ns);
 
 /* Returns the rule's slot, or -1. */
 int board_add_rule(struct board *b, const struct board_rule *rule,

@@ -13,6 +13,7 @@
 /* The return of an absent node takes at most so many failover times. */
 #define EPISODIC_RETURN_STEPS 12
 #define EPISODIC_ROUND_MS 2000
+#define EPISODIC_ACTION_RUNS 3 /* at least; a system may refuse some */
 #define EPISODIC_RATE_MIN 16.0 /* a slower system does not reach the length */
 
 /* A thorough trial waits for its operations, even at half of the throughput. */
@@ -61,6 +62,25 @@ episodic_why_not(const struct directed_context *c)
                                   : "it needs local nodes with FUSE";
 }
 
+/* A pass needs the episode's action to succeed once. */
+static void
+episodic_require_action(json_t *scenario)
+{
+    json_t *entry;
+    size_t i;
+
+    json_array_foreach (sketch_faults(scenario), i, entry) {
+        json_t *on = json_object_get(entry, "on");
+
+        if (!json_get_is(entry, "fault", "action"))
+            continue;
+        json_object_set_new(entry, "optional", json_false());
+        if (json_object_get(on, "episode") != NULL)
+            json_object_set_new(on, "repeats",
+                                json_integer(EPISODIC_ACTION_RUNS));
+    }
+}
+
 static bool
 episodic_plan(struct directed_plan *p)
 {
@@ -80,6 +100,7 @@ episodic_plan(struct directed_plan *p)
      */
     episode_plan(e, k, &spec, !e->maintains || e->length > 0, p->scenario,
                  p->rng);
+    episodic_require_action(p->scenario);
     if (e->maintains) {
         sketch_set_window(p->scenario,
                           episode_short_window_ms(e, k->calibration) +

@@ -30,6 +30,8 @@
 /* An action usually takes as long as so many restarts, and may take twice that.
  */
 #define FULL_ACTION_RESTARTS 8
+/* The window has so much more for an action that returns before it is done. */
+#define FULL_BACKGROUND_MS 4000
 
 /* Returns the kinds that are actions. */
 static struct strings
@@ -188,7 +190,8 @@ full_set_times(struct directed_plan *p, size_t action_count)
                            json_pack("{s:I, s:I}", "fill",
                                      (json_int_t)full_object_count(c),
                                      "fill_ms", (json_int_t)fill_ms));
-    directed_wait(p, 2 * work_ns / NS_PER_MS + fill_ms);
+    directed_wait(p, 2 * work_ns / NS_PER_MS + fill_ms +
+                         (int64_t)action_count * FULL_BACKGROUND_MS);
     p->cost_ns =
         work_ns + (1 + sketch_node_count(p->scenario)) * fill_ms * NS_PER_MS;
 }

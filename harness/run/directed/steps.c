@@ -47,7 +47,8 @@ directed_append(struct directed_plan *p, const char *kind, json_t *keys)
     }
     json_object_set_new(p->scenario, "await_restarts", json_true());
     strings_add(&p->kinds, kind);
-    /* A system may refuse an action, and a change of load has no proof. */
+    /* No other fault stands in for an action, and a change of load has no
+     * proof. */
     p->proofs += strings_have(&k->enabled, kind) &&
                  !string_is(kinds_get(k, kind)->class, KINDS_ACTION_CLASS);
     return true;
@@ -76,7 +77,7 @@ directed_append_action(struct directed_plan *p)
             rng_below(p->rng, ++count) == 0)
             chosen = name;
     if (chosen != NULL)
-        directed_append(p, chosen, json_object());
+        directed_append(p, chosen, json_pack("{s:b}", "optional", false));
 }
 
 int64_t

@@ -22,7 +22,7 @@ void directed_wait(struct directed_plan *p, int64_t ms);
 bool directed_append(struct directed_plan *p, const char *kind, json_t *keys);
 /* Appends a crash of all nodes, by the strongest kind. */
 bool directed_append_blackout(struct directed_plan *p);
-/* Appends one of the system's actions, if it has any. */
+/* Appends one of the system's actions, if it has any. A pass needs it. */
 void directed_append_action(struct directed_plan *p);
 
 /* Returns the window for so many periods of faults. */

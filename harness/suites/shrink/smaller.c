@@ -198,7 +198,8 @@ smaller_select(const struct plan *plan, const struct search_case *c)
         e = smaller_append(&left, &plan->entries[i]);
         if (c->loose)
             smaller_loosen(e->on);
-        e->required = false; /* it may need a fault that was left out */
+        /* It may need a fault that was left out. */
+        e->required = e->essential = false;
         e->to_end &= e->duration_ns == c->ms[i] * NS_PER_MS;
         e->duration_ns = c->ms[i] * NS_PER_MS;
         e->at_ns = MAX(e->at_ns - lead_ns, 0);

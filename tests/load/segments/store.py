@@ -14,6 +14,8 @@ class Store:
         os.chdir(directory)
         self.bug, self.lock = settings["bug"], threading.Lock()
         self.quota = int(settings["quota"])
+        self.delay_s = float(settings["delay_s"])
+        self.timer: threading.Timer | None = None
         self.index: dict[str, str] = {}
         self.rebuilt: dict[str, str] | None = None
         marks = Path().glob("*.seg" if self.bug == "half-generation" else "*.done")
@@ -70,4 +72,9 @@ class Store:
 
     def act(self, name: str) -> None:
         assert self.bug != "failing-actions"
-        {"reindex": self.reindex, "compact": self.compact}[name]()
+        work = {"reindex": self.reindex, "compact": self.compact}[name]
+        if self.delay_s == 0:
+            work()
+        elif self.timer is None or not self.timer.is_alive():
+            self.timer = threading.Timer(self.delay_s, work)
+            self.timer.start()

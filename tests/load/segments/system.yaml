@@ -8,8 +8,8 @@ recovery_s: 15
 packages: [python3]
 ports: [8000]
 files: {/data/opt/server.py: ../../focus/store/server.py, /data/opt/store.py: store.py}
-knobs: {bug: [none], quota: [1000000]}
-start: exec /usr/bin/python3 -BS /data/opt/server.py {client_port} {data} bug={bug} quota={quota}
+knobs: {bug: [none], quota: [1000000, 2000000], delay_s: [0]}
+start: exec /usr/bin/python3 -BS /data/opt/server.py {client_port} {data} bug={bug} quota={quota} delay_s={delay_s}
 actions:
   compact: busybox wget -qO- http://127.0.0.1:{client_port}/act/compact
   reindex: busybox wget -qO- http://127.0.0.1:{client_port}/act/reindex

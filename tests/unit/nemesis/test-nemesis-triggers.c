@@ -310,7 +310,7 @@ test_a_required_fault_must_be_injected_once(void)
 
         run(&f, text);
         CHECK(summary(&f).skipped > 0);
-        CHECK_INT(nemesis_check_required(f.nemesis, &f.err),
+        CHECK_INT(nemesis_check_required(f.nemesis, true, &f.err),
                   cases[i].says == NULL ? 0 : -1);
         CHECK(cases[i].says == NULL || strstr(f.err.text, cases[i].says));
         fixture_teardown(&f);
