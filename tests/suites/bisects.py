@@ -81,6 +81,18 @@ def test_a_bundle_from_another_host_tests_this_checkout(w: World) -> None:
     assert all("7" in t["options"] and "--plan" in t["options"] for t in w.trials()[1:])
 
 
+def test_a_secret_in_a_subject_is_masked(w: World) -> None:
+    secret = "Zq81-not-for-logs"
+    w.append("kv/.env", f"KEY={secret}\n")
+    w.append("kv/system.yaml", f"env: {{KEY: {{secret: KEY, file: {w.home}/kv/.env}}}}\n")
+    history(w, "ok")
+    commit(w, secret, "BUG")
+    for words in BISECT, BISECT.replace("json", "text"):
+        done = w.run(words, PASSED)
+        assert "Commit ***" in done.out and secret not in done.out + done.err
+    assert subprocess.run(["grep", "-r", secret, w.home / "runs"]).returncode == 1
+
+
 def test_commits_that_cannot_be_tested_leave_a_range(w: World) -> None:
     ids = history(w, "ok ok CRASH NOTHING ok,TYPO BUG BUG")
     found = w.run(BISECT + " --good c0", UNKNOWN).json

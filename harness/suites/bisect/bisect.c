@@ -24,6 +24,7 @@
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/ledger/fix-check.h"
 #include "harness/suites/shrink/report.h"
+#include "harness/suites/shrink/settings.h"
 
 /* So many runs miss a bug that shows in 5 % of runs less than once in 100. */
 #define BISECT_PATIENCE_RUNS 100u
@@ -183,8 +184,11 @@ bisect_open(struct bisect *b, struct error *err)
     const struct bisect_options *o = b->options;
     CLEANUP_FREE char *dir = bisect_load_state(b, err);
 
-    if (dir == NULL ||
-        failure_rate_from_json(
+    if (dir == NULL)
+        return -1;
+    /* Loading the system makes its secrets known, which subjects may hold. */
+    system_free(settings_system(b->state.scenario));
+    if (failure_rate_from_json(
             json_object_get(b->state.scenario, FAILURE_RATE_KEY), &b->rate,
             err) < 0 ||
         repository_load_history(&b->state, &b->history, err) < 0 ||

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/text/redact.h"
 #include "harness/suites/bisect/repository.h"
 #include "harness/suites/ledger/git.h"
 
@@ -60,9 +61,12 @@ repository_load_history(const struct bisect_state *s, struct bisect_history *h,
                     "--end-of-options", s->bad, "--"),
                 NULL);
 
-    for (size_t i = 0; i + 2 < lines.count; i += 3)
-        string_set(&DICT_PUT(h->commits, lines.items[i])->subject,
-                   lines.items[i + 2]);
+    for (size_t i = 0; i + 2 < lines.count; i += 3) {
+        char *subject = lines.items[i + 2];
+
+        redact_value(subject, strlen(subject));
+        string_set(&DICT_PUT(h->commits, lines.items[i])->subject, subject);
+    }
     for (size_t i = 0; i < h->commits.count; i++)
         for (char *rest = lines.items[3 * i + 1]; rest != NULL;) {
             struct bisect_commit *parent =
