@@ -49,6 +49,8 @@ run 'a whole list that stops growing is a violation' 1 lost pages 's|read: {|&ne
 run 'so is a loss in a list that grows' 1 lost loses
 run 'and a first page that shrinks' 1 'stale_read' shrinking-page
 run 'and a duplicate on a first page' 1 duplicate page-with-duplicate
+run 'one 202 withholds a loss, and does not pass' 2 "declare 'poll'" one-202
+run 'declared as a success, it is that loss' 1 lost one-202 's|add: {|&ok: [200, 202], |'
 run 'a sign of more pages withholds a loss' 2 "declare 'next'" signed-pages
 
 options='--nemesis kill:duration=100ms --nemesis-interval 4s --time 10s'

@@ -33,6 +33,8 @@ def add(path: str, value: int) -> tuple[int, Any]:
         return 202, {"job": "/jobs/running"}
     if sometimes("busy") or (RESTARTED and sometimes("busy-after-restart")):
         return 200, {"ok": False}
+    if HABIT == "one-202" and next(counts[HABIT]) == 20:
+        return 202, {}
     if not sometimes("loses"):
         print(path, value, file=journal)
         lists[path].append(value)
