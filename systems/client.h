@@ -37,6 +37,7 @@ struct attempt_result {
     bool duplicate;  /* the system says that it has seen this key before */
     bool misread;    /* the response does not fit the declared request */
     bool transient;  /* of a misread: an outage can cause it */
+    bool vanished;   /* the workload's table or queue no longer exists */
     int http_status; /* of the last response; 0: none */
     struct fields fields;
     struct position position;

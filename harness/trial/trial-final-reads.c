@@ -206,8 +206,8 @@ reads_run(struct reads *r, struct error *err)
     return result;
 }
 
-static void
-reads_note_unread(struct trial *t, const char *text, int64_t began_ns,
+void
+trial_note_unread(struct trial *t, const char *text, int64_t began_ns,
                   bool refused)
 {
     struct note note = {.name = "unread"};
@@ -254,7 +254,7 @@ reads_sweep(struct reads *r, struct error *err)
                            "any node",
                            atomic_load(&r->unread), r->count)
                : xasprintf("%s stopped serving reads", names);
-    reads_note_unread(t, text, began_ns, refused);
+    trial_note_unread(t, text, began_ns, refused);
     return 0;
 }
 
@@ -276,7 +276,7 @@ reads_first_sweep(struct trial *t, struct error *err)
     node_set all = trial_client_nodes(t);
 
     if (t->ending.healed_ns != 0 && !t->verdict.serves)
-        reads_note_unread(t, "no node serves", t->ending.healed_ns, false);
+        trial_note_unread(t, "no node serves", t->ending.healed_ns, false);
     if (!t->verdict.serves)
         return 0;
     reads_init(&r, t, all);

@@ -91,6 +91,10 @@ int trial_plan_quorum(struct trial *t, struct error *err);
 int trial_read_objects(struct trial *t, node_set nodes, int64_t patience_ns,
                        struct error *err);
 
+/* Notes what final reads lack. 'refused': for the whole recovery time. */
+void trial_note_unread(struct trial *t, const char *text, int64_t began_ns,
+                       bool refused);
+
 /* Waits for replicas that are behind, and notes one that does not move. */
 int trial_await_catch_up(struct trial *t, struct error *err);
 

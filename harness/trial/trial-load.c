@@ -24,6 +24,7 @@
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-responses.h"
 #include "nemesis/node/fanout.h"
+#include "systems/program/session.h"
 #include "workloads/fill.h"
 
 #define TRIAL_SETUP_TIMEOUT_NS (30 * NS_PER_S)
@@ -504,6 +505,8 @@ trial_phase_load(struct trial *t, struct error *err)
     char shown[NEMESIS_CURRENT_MAX] = "";
     int64_t planned_ns, deadline;
 
+    if (session_begin_load(trial_system(t), trial_cluster(t), err) < 0)
+        return -1;
     trial_network_poll(t);
     if (t->nemesis != NULL)
         nemesis_open_window(t->nemesis);

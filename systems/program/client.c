@@ -536,12 +536,13 @@ static const char *
 program_take_answer(const struct program_client *pc, const json_t *json,
                     struct arena *a, struct attempt_result *ret)
 {
-    enum { SHIPPED_ONLY = 6 }; /* the first keys are not for users' programs */
+    enum { SHIPPED_ONLY = 7 }; /* the first keys are not for users' programs */
     static const char *const known[] = {
-        "http_status", "misread",  "secrets",   "captures",  "snapshot",
-        "transient",   "id",       "outcome",   "result",    "error",
-        "again",       "redirect", "position",  "term",      "request",
-        "served_by",   "shard",    "violation", "duplicate", NULL};
+        "http_status", "misread",   "secrets",  "captures",  "snapshot",
+        "transient",   "vanished",  "id",       "outcome",   "result",
+        "error",       "again",     "redirect", "position",  "term",
+        "request",     "served_by", "shard",    "violation", "duplicate",
+        NULL};
     const json_t *result = json_object_get(json, "result");
     const json_t *again = json_object_get(json, "again");
     const char *error = json_get_string(json, "error");
@@ -569,6 +570,7 @@ program_take_answer(const struct program_client *pc, const json_t *json,
         return "its 'position' must be a number, or [term, number]";
     ret->term = (uint64_t)json_get_int(json, "term");
     ret->redirect = program_find_node(pc, json_get_string(json, "redirect"));
+    ret->vanished = json_get_bool(json, "vanished");
     ret->forbidden = json_get_bool(json, "violation");
     if (json_object_get(json, "violation") != NULL &&
         (!json_is_boolean(json_object_get(json, "violation")) ||

@@ -15,6 +15,7 @@
 /* A bundle gets no file of the clients whose name begins with a dot. */
 #define SESSION_DIR SYSTEM_CLIENTS_DIR "/.session"
 #define SESSION_ISSUED "issued"
+#define SESSION_LOAD_BEGAN "load-began"
 
 char *
 session_directory(const struct cluster *c)
@@ -81,6 +82,16 @@ session_hide_saved(const struct cluster *c)
     session_hide_each(secrets);
 }
 
+int
+session_begin_load(const struct system *s, const struct cluster *c,
+                   struct error *err)
+{
+    json_auto_t *files = json_pack("{s:b}", SESSION_LOAD_BEGAN, true);
+
+    return protocol_name(s->params) == NULL ? 0
+                                            : session_restore(c, files, err);
+}
+
 json_t *
 session_load_captures(const struct system *s, const char *bundle,
                       int64_t until_ns)
@@ -91,7 +102,7 @@ session_load_captures(const struct system *s, const char *bundle,
     struct history_reader *r;
     struct event e;
 
-    if (json_get_path(s->params, PROTOCOL_KEY, "setup") == NULL ||
+    if (protocol_name(s->params) == NULL ||
         (r = history_reader_open(path, &ignored)) == NULL)
         return all;
     while (history_next(r, &e, &ignored) > 0 && e.time_ns <= until_ns) {
@@ -99,6 +110,9 @@ session_load_captures(const struct system *s, const char *bundle,
 
         if (fields_string(&e.fields, EXCHANGE_CAPTURES, &text))
             json_object_update_new(all, json_loads(text, 0, NULL));
+        if (e.kind == EVENT_NOTE && strcmp(e.function, "phase") == 0 &&
+            strcmp(fields_text(&e.fields, "name"), "load") == 0)
+            json_object_set_new(all, SESSION_LOAD_BEGAN, json_true());
     }
     history_reader_free(r);
     return all;

@@ -10,9 +10,9 @@ import time
 from typing import Any
 
 import amqp
-from amqp.exceptions import AMQPError, MessageNacked
+from amqp.exceptions import AMQPError, MessageNacked, NotFound
 
-from attempt import Client, Failed, Indeterminate, Message
+from attempt import Client, Failed, Indeterminate, Message, Missing
 
 HEARTBEAT_S = 5
 # A queue is empty when nothing came for so long: the server gives a lost connection up after two
@@ -55,7 +55,7 @@ class Node:
 
     def failure(self, error: Exception) -> Failed:
         self.close()
-        return Failed(type(error).__name__)
+        return (Missing if isinstance(error, NotFound) else Failed)(type(error).__name__)
 
     def lives(self) -> bool:
         """Reads what the server said meanwhile, its goodbye among it."""
@@ -76,7 +76,7 @@ class Node:
         try:
             if queue not in self.queues:
                 self.ask("queue_declare", queue, durable=True, auto_delete=False,
-                         passive=not self.objects.is_new(queue), arguments=self.arguments)
+                         passive=not self.objects.may_create(queue), arguments=self.arguments)
                 self.queues.add(queue)
                 self.objects.add(queue)
         except (OSError, AMQPError) as error:

@@ -18,6 +18,7 @@ Message = dict[str, Any]
 HANG_UP_SEND_MS = 900
 # The filler of a padded value (systems/program/padding.h), which no history needs.
 FILLER = r"(:\d+:)[a-pA-P]+"
+LOAD_BEGAN = "load-began"  # a file of systems/program/session.c
 
 
 class BadOption(Exception):
@@ -47,6 +48,10 @@ class Failed(Exception):
     def __init__(self, error: str, again: bool = True, misread: bool = False) -> None:
         super().__init__(error)
         self.again, self.misread = again, misread
+
+
+class Missing(Failed):
+    """The server says that the workload's table or queue does not exist."""
 
 
 class Indeterminate(Exception):
@@ -150,14 +155,22 @@ class Tls:
 
 
 class Objects:
-    """The tables, queues and other objects that have existed during the load. No client creates
-    one of them again, because that would hide its loss. Each has a file in the directory that
-    the run's clients share. A client asks is_new() before its request, since another one may
-    create the object meanwhile."""
+    """The tables, queues and other objects of a run. They are created before the load, and each
+    only once: to create one again would hide its loss. Each that has existed has a file in the
+    directory that the run's clients share. A client asks may_create() before its request, since
+    another one may create the object meanwhile."""
 
-    def __init__(self, directory: str | None) -> None:
-        self.directory = directory
+    def __init__(self, greeting: Message) -> None:
+        self.directory = greeting.get("session")
+        self.restarted = LOAD_BEGAN in greeting.get("prepared", ())  # on saved disks
         self.used: set[str] = set()
+
+    def load_began(self) -> bool:
+        return self.restarted or bool(
+            self.directory and os.path.exists(f"{self.directory}/{LOAD_BEGAN}"))
+
+    def may_create(self, name: str) -> bool:
+        return self.is_new(name) and not self.load_began()
 
     def path(self, name: str) -> str:
         return f"{self.directory}/object-{name.replace('/', '-')}"
@@ -183,7 +196,7 @@ class Client:
         self.options = options
         self.tls = Tls(options["tls"]) if options.get("tls", False) is not False else None
         self.links = Links()
-        self.objects = Objects(greeting.get("session"))
+        self.objects = Objects(greeting)
         self.request: Message = {}
         self.deadline = 0.0
         self.hang_up_s: float | None = None
@@ -238,6 +251,8 @@ class Client:
             response = {"outcome": "fail", "error": str(error)}
             if not error.again:
                 response["again"] = False
+            if isinstance(error, Missing) and self.objects.load_began():
+                response["vanished"] = True
             if error.misread:
                 response |= {"misread": True,
                              "transient": isinstance(error.__cause__, TransientMisread)}

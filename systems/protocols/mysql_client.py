@@ -8,7 +8,7 @@ from typing import Any
 import pymysql
 import pymysql.constants.CLIENT
 
-from attempt import Failed, Indeterminate, Message, is_idle
+from attempt import Failed, Indeterminate, Message, Missing, is_idle
 from sql import SqlClient
 
 # At COMMIT only ER_LOCK_DEADLOCK, which is also Galera's failed certification, says that the
@@ -103,7 +103,7 @@ class Protocol(SqlClient):
         return {"role": "backup" if self.is_backup(True) else "primary"}
 
     def open_session(self) -> None:
-        may_create = self.objects.is_new("database")
+        may_create = self.objects.may_create("database")
         try:
             self.connection.select_db(self.options["database"])
         except pymysql.MySQLError as error:
@@ -150,6 +150,8 @@ class Protocol(SqlClient):
             text = f": {error.args[1]}" if code_of(error) and len(error.args) > 1 else ""
             definite = not committing or code_of(error) in DEFINITE
             name = f"error_{code_of(error)}{text}"
+            if code_of(error) in (NO_DATABASE, NO_TABLE) and not committing:
+                raise Missing(name) from error
             raise (Failed if definite else Indeterminate)(name) from error
         finally:
             if node not in self.connections and self.connection and self.connection.open:

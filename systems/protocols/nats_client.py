@@ -193,7 +193,7 @@ class Protocol(Client):
         """The stream's leader responds, and says who it is."""
         stream = self.api("INFO", None)
         if (code_of(stream) == NO_STREAM and self.options["create"]
-                and self.objects.is_new("stream")):
+                and self.objects.may_create("stream")):
             stream = self.api("CREATE", {"name": self.stream, "subjects": [f"{self.stream}.>"],
                                          "storage": "file", "num_replicas": self.replicas})
         leader = stream.get("cluster", {"leader": self.server.name}).get("leader")

@@ -9,7 +9,7 @@ from typing import Any
 import psycopg2
 import psycopg2.extensions
 
-from attempt import Failed, Indeterminate, Message
+from attempt import Failed, Indeterminate, Message, Missing
 from sql import SqlClient
 
 # At COMMIT these say that the transaction was rolled back (CommitTransaction in xact.c):
@@ -163,6 +163,8 @@ class Protocol(SqlClient):
         except psycopg2.Error as error:
             if error.pgcode is None or self.connection.closed:
                 self.connections.pop(self.request["node"], None)
+            if error.pgcode == UNDEFINED_TABLE and not committing:
+                raise Missing(error_name(error)) from error
             definite = not committing or is_rollback(error)
             raise (Failed if definite else Indeterminate)(error_name(error)) from error
         if self.connection.notices:  # its wait for the standby was cancelled

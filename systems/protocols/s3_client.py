@@ -57,8 +57,8 @@ class Protocol(WebClient):
         return self.send(method, path, body, headers)
 
     def call(self, method: str, path: str, body: bytes | None = None, **headers: str) -> Response:
-        """The status creates the bucket before the load; without one, the first operation does."""
-        may_create = self.objects.is_new("bucket")
+        """The status creates the bucket before the load; without one, the first read does."""
+        may_create = self.objects.may_create("bucket")
         try:
             response = self.signed(method, path, body, headers)
             if (may_create and response.status == 404

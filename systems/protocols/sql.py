@@ -51,7 +51,7 @@ class SqlClient(Client):
         """Selects the request's table, and returns whether it may be created."""
         if self.request.get("padded"):
             self.table = self.options["prefix"] + "texts"
-        return self.objects.is_new(self.table)
+        return self.objects.may_create(self.table)
 
     def create_table(self) -> None:
         self.ask(self.schema())

@@ -9,6 +9,7 @@ zxid than its followers do for the same state.
 
 import re
 import threading
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -20,6 +21,8 @@ from attempt import Client, Failed, Indeterminate, Message, error_name
 from versions import Conflict, Versions
 
 SESSION_S = 4.0
+ROOTS = {"register": "/registers", "set": "/sets", "append": "/lists", "lock": "/locks",
+         "unique_ids": "/ids"}
 ERRORS = (KazooException, KazooTimeoutError)
 
 
@@ -96,27 +99,35 @@ class Protocol(Client):
         except ERRORS as error:
             raise Failed(type(error).__name__) from error
 
-    def create(self, path: str, value: bytes = b"", **options: Any) -> Any:
-        try:
-            return self.change("create", path, value, **options)
-        except NoNodeError:
-            self.provide(path.rsplit("/", 1)[0])
-            return self.change("create", path, value, **options)
-
     def provide(self, path: str) -> None:
-        try:
-            if self.objects.is_new(path):
-                self.create(path)
-        except NodeExistsError:
-            pass
+        """Creates a znode that has never existed. Keys arise during the load, so theirs do too."""
+        if self.objects.is_new(path):
+            with suppress(NodeExistsError):
+                self.ask("create", path)
         self.objects.add(path)
+
+    def provide_root(self) -> None:
+        root = ROOTS[self.capability]
+        try:
+            if self.objects.may_create(root):
+                self.provide(root)
+        except ERRORS as error:
+            close(self.sessions.pop(self.request["node"]))
+            raise Failed(type(error).__name__) from error
+
+    def create_child(self, parent: str, name: object, **options: Any) -> Any:
+        try:
+            return self.change("create", f"{parent}/{name}", **options)
+        except NoNodeError:
+            self.provide(parent)
+            return self.change("create", f"{parent}/{name}", **options)
 
     def write(self, path: str, value: bytes) -> None:
         try:
             self.change("set", path, value)
         except NoNodeError:
             try:
-                self.create(path, value)
+                self.change("create", path, value)
             except NodeExistsError:
                 self.change("set", path, value)
 
@@ -149,17 +160,12 @@ class Protocol(Client):
         path = f"/sets/{args['key']}"
         if function == "read":
             return {"value": [int(name) for name in self.look("get_children", path) or []]}
-        self.create(f"{path}/{args['value']}")
+        self.create_child(path, args["value"])
         return {}
 
     def unique_ids(self, function: str, args: Message) -> Message:
         """Only 'create2' returns a new znode's zxid, and ClickHouse Keeper may lack it."""
-        try:
-            state = self.change("set", "/ids", b"")
-        except NoNodeError:
-            self.provide("/ids")
-            state = self.change("set", "/ids", b"")
-        return {"value": state.mzxid}
+        return {"value": self.change("set", "/ids", b"").mzxid}
 
     def append(self, function: str, args: Message) -> Message:
         """Reads, then writes if nothing that was read has changed. One read needs no such check."""
@@ -204,7 +210,7 @@ class Protocol(Client):
             except NoNodeError as error:
                 raise Failed("not_held") from error
             return {}
-        own = self.create(path + "/n", ephemeral=True, sequence=True)
+        own = self.create_child(path, "n", ephemeral=True, sequence=True)
         while before := [name for name in self.ask("get_children", path)
                          if name < own.rsplit("/", 1)[1]]:
             ended = threading.Event()
@@ -233,6 +239,7 @@ class Protocol(Client):
         if node in self.sessions and not self.sessions[node].connected:
             close(self.sessions.pop(node))
         self.session = self.sessions[node] = self.sessions.get(node) or self.connect()
+        self.provide_root()
         try:
             result = dict(getattr(self, self.capability)(function, args))
         except ERRORS as error:

@@ -301,7 +301,8 @@ def zookeeper() -> None:
                outcome(client, function, lock=1, token="t"), wanted)
     for capability, function in ("register", "write"), ("unique_ids", "generate"):
         session, client = mock.Mock(last_zxid=1), start(module, capability)
-        session.set_async.return_value.get.side_effect = [errors["NoNodeError"], mock.Mock()]
+        if function == "write":
+            session.set_async.return_value.get.side_effect = errors["NoNodeError"]
         session.create_async = lambda *_, include_data=False: mock.Mock(
             **{"get.side_effect": Error if include_data else None})
         client.connect = mock.Mock(return_value=session)
@@ -310,7 +311,8 @@ def zookeeper() -> None:
 
 def amqp() -> None:
     nack = kind("MessageNacked", Exception)
-    module = load("amqp", "amqp amqp.exceptions", AMQPError=Error, MessageNacked=nack)
+    module = load("amqp", "amqp amqp.exceptions", AMQPError=Error, MessageNacked=nack,
+                  NotFound=kind("NotFound"))
     connection = module.amqp.Connection.return_value
     connection.drain_events.side_effect = socket.timeout
     for function, method, error, wanted in (
@@ -393,6 +395,18 @@ def unused_objects(directory: str) -> None:
         expect(f"{name}: nor is one without a write", create_if_missing(name, second, True), False)
 
 
+def late_objects(directory: str) -> None:
+    """No client has seen the object when the load begins, or on a restart from saved disks."""
+    os.mkdir(session := f"{directory}/late")
+    open(f"{session}/load-began", "w").close()
+    for name in "postgres", "mysql", "s3", "nats", "zookeeper", "amqp":
+        for more in {"session": session}, {"prepared": {"load-began": True}}:
+            client = load(name).Protocol({"capability": "register", "nodes": [NODE], **more},
+                                         OPTIONS | {"create": True})
+            expect(f"{name}: nothing is created after the load began ({min(more)})",
+                   create_if_missing(name, client, True), False)
+
+
 class Mongod(socketserver.StreamRequestHandler):
     """It responds to each OP_QUERY and OP_MSG as a standalone server does to 'ismaster'."""
 
@@ -447,6 +461,7 @@ for table in (postgres, mysql, redis, etcd, mongodb, s3, s3_conditions, nats_dea
 with host.work_directory() as temporary:
     vanished_objects(temporary)
     unused_objects(temporary)
+    late_objects(temporary)
     mongodb_tls(temporary)
 print(f"1..{len(points)}")
 sys.exit(not all(points))

@@ -6,7 +6,7 @@
  *
  * Failure modes: what fails for a reason of ours is an error. A failure that
  * the host may explain, and a read without an answer, leave the state
- * undecided.
+ * undecided, unless its table or queue has vanished.
  */
 #include "config.h"
 
@@ -31,6 +31,7 @@
 #define CLUSTER_COPY_TIMEOUT_NS (120 * NS_PER_S)
 #define CLUSTER_READ_TIMEOUT_NS (2 * NS_PER_S)
 #define CLUSTER_READ_PATIENCE_NS (15 * NS_PER_S)
+#define CLUSTER_READ_PAUSE_NS (500 * NS_PER_MS)
 
 /* In their order. */
 static const char *const restart_stages[] = {"journalled", "injected",
@@ -196,22 +197,58 @@ restart_carry_over(struct restart *r, struct error *err)
 
 /* ---- the reads ---- */
 
+/* Repeats a failed read at each node, while one says that its table or queue
+ * has vanished. After the recovery time, that object is lost. */
+static int
+restart_await_object(struct restart *r, const struct workload_step *step,
+                     int64_t began_ns, struct load_answer *answer,
+                     struct error *err)
+{
+    struct trial *t = r->trial;
+    node_set nodes = trial_client_nodes(t);
+
+    for (;;) {
+        bool vanished = false;
+
+        for (unsigned i = 0; i < node_set_count(nodes); i++) {
+            const struct load_request once = {.step = step,
+                                              .node = node_set_at(nodes, i)};
+
+            if (load_send(t->load, &once, answer, err) < 0)
+                return -1;
+            if (answer->result.kind == EVENT_OK)
+                return 0;
+            vanished |= answer->result.vanished;
+        }
+        if (!vanished || signals_came())
+            return 0;
+        if (clock_now_ns(clock_monotonic()) - began_ns >= trial_recovery_ns(t))
+            break;
+        clock_sleep_ns(clock_monotonic(), CLUSTER_READ_PAUSE_NS);
+    }
+    trial_note_unread(t, "a table or a queue was missing", began_ns, true);
+    return 0;
+}
+
 /* The state's node is asked too, since it may lack what the others have. */
 static int
 restart_read(struct restart *r, const struct workload_step *step,
              struct error *err)
 {
-    const struct load_request request = {
-        .step = step,
-        .node = r->answerer,
-        .until_ns = clock_now_ns(clock_monotonic()) + CLUSTER_READ_PATIENCE_NS,
-        .persistent = true};
+    int64_t began_ns = clock_now_ns(clock_monotonic());
+    const struct load_request request = {.step = step,
+                                         .node = r->answerer,
+                                         .until_ns = began_ns +
+                                                     CLUSTER_READ_PATIENCE_NS,
+                                         .persistent = true};
     enum event_kind kind = EVENT_OK;
     struct load_answer answer;
 
     if (r->unread || signals_came())
         return 0;
-    if (load_send(r->trial->load, &request, &answer, err) < 0)
+    if (load_send(r->trial->load, &request, &answer, err) < 0 ||
+        (answer.result.kind != EVENT_OK &&
+         restart_await_object(r, step, began_ns, &answer, err) < 0))
         return -1;
     r->answerer = answer.node;
     r->unread = answer.result.kind != EVENT_OK;
