@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 EXTRA_DIST += \
+	%D%/checkout/server.py %D%/checkout/system.yaml \
 	%D%/lists/server.py %D%/lists/system.yaml \
 	%D%/servers/etcd/system.yaml \
 	%D%/servers/radicale/system.yaml \
