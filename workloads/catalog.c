@@ -86,6 +86,7 @@ catalog_stock_new(const struct workload_ops *stock, const struct own_spec *spec,
     json_auto_t *all = requests != NULL && stock->infer_params != NULL
                            ? stock->infer_params(requests)
                            : json_object();
+    struct workload *w;
 
     json_object_update_recursive(all, declared);
     json_object_update_recursive(all, (json_t *)spec->params);
@@ -97,7 +98,11 @@ catalog_stock_new(const struct workload_ops *stock, const struct own_spec *spec,
             s->name, (long long)s->value_bytes_max);
         return NULL;
     }
-    return stock->new_(all, spec->seed, spec->client_count, err);
+    w = stock->new_(all, spec->seed, spec->client_count, err);
+    if (w != NULL)
+        w->keys_stated = json_object_get(declared, "keys") != NULL ||
+                         json_object_get(spec->params, "keys") != NULL;
+    return w;
 }
 
 void

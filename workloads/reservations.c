@@ -102,6 +102,15 @@ static const char *const reservations_actions[] = {"reserve", "confirm",
                                                    "release", "read"};
 static const int reservations_weights[] = {30, 20, 20, 30};
 
+static void
+reservations_limit(struct workload *base, int64_t count)
+{
+    struct reservations_workload *w = (struct reservations_workload *)base;
+
+    base->resources = w->plain.keys = count;
+    w->supply = (struct supply){.total = count, .stock = w->stock};
+}
+
 static struct workload *
 reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
                  struct error *err)
@@ -126,7 +135,7 @@ reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
         free(w);
         return NULL;
     }
-    w->supply = (struct supply){.total = w->plain.keys, .stock = w->stock};
+    reservations_limit(&w->plain.base, w->plain.keys);
     return &w->plain.base;
 }
 
@@ -652,6 +661,7 @@ const struct workload_ops workload_reservations_ops = {
     .yields_name = true,
     .infer_params = reservations_infer_params,
     .new_ = reservations_new,
+    .limit_resources = reservations_limit,
     .setup = plain_no_setup,
     .next = reservations_next,
     .done = reservations_done,

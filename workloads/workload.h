@@ -94,6 +94,8 @@ struct workload_ops {
     json_t *(*infer_params)(const json_t *requests);
     struct workload *(*new_)(const json_t *params, uint64_t seed,
                              unsigned client_count, struct error *err);
+    /* Lowers 'resources', before 'setup'. NULL: the workload has none. */
+    void (*limit_resources)(struct workload *w, int64_t count);
     /* Operations that must be recorded before clients start; false: done. */
     bool (*setup)(struct workload *w, struct arena *a,
                   struct workload_step *ret);
@@ -163,6 +165,8 @@ struct workload {
     /* Set by workload_new(), for workload_omits(). */
     const json_t *system_params;
     int64_t value_bytes; /* of its largest values; 0: they are not padded */
+    int64_t resources;   /* the values of the argument "resource", from 0 */
+    bool keys_stated;    /* their number is no default */
     bool one_key;        /* all operations use the same object */
     /* The runner may discard steps of 'next', to find one of a certain kind. */
     bool stateless;

@@ -4,13 +4,17 @@
  * that a service is ready: it may warm up, or be a proxy without its backend.
  *
  * The reads of that wait are not recorded. They come before the state that the
- * models expect, and an indeterminate drain would excuse any lost message.
+ * models expect, and an indeterminate drain would excuse any lost message. Nor
+ * are the HTTP setup requests that count the resources.
  */
 #include "config.h"
 
+#include <inttypes.h>
 #include <sys/param.h>
 
+#include "base/log.h"
 #include "harness/load/load-internal.h"
+#include "systems/program/requests.h"
 
 /* Of one step, beside those that the system was not ready for. */
 #define SETUP_TRIES_MAX 3
@@ -95,6 +99,61 @@ setup_await_read(struct load_client *c, bool drains_only, int64_t deadline_ns)
     while (setup_read_is_early(&r) && setup_pause(c, round++, deadline_ns));
 }
 
+/* Sends the HTTP setup requests of a resource, until they are answered. */
+static struct attempt_result
+setup_try_resource(struct load_client *c, int64_t resource, int64_t deadline_ns,
+                   struct arena *a)
+{
+    struct load *l = c->load;
+    struct operation op = {.function = REQUESTS_SETUP};
+    struct attempt_result r;
+    unsigned round = 0;
+
+    fields_set_int(a, &op.args, "resource", resource);
+    do
+        c->client->ops->invoke(c->client, &op, node_set_at(l->nodes, round),
+                               LOAD_SETUP_ATTEMPT_NS, a, &r);
+    while (setup_is_early(&r) && setup_pause(c, round++, deadline_ns));
+    return r;
+}
+
+/* Where setup requests look up the ids of resources, the system may have fewer
+ * than the workload assumes. Bisects for the first that is rejected. Any other
+ * trouble is left to the sequential exchange. */
+static void
+setup_count_resources(struct load_client *c, int64_t deadline_ns)
+{
+    struct load *l = c->load;
+    struct workload *w = l->o.workload;
+    CLEANUP(arena_release) struct arena a = {0};
+    int64_t found = 0, missing = w->resources;
+    const char *why = NULL;
+
+    if (w->resources < 2 ||
+        !requests_set_up_each(l->o.system->params, "resource") ||
+        setup_try_resource(c, 0, deadline_ns, &a).kind != EVENT_OK)
+        return;
+    for (int64_t at = missing - 1; at > found; at = (found + missing) / 2) {
+        struct attempt_result r = setup_try_resource(c, at, deadline_ns, &a);
+
+        if (r.kind == EVENT_OK) {
+            found = at;
+        } else if (r.misread) {
+            missing = at;
+            why = r.error;
+        } else {
+            return;
+        }
+    }
+    if (why == NULL)
+        return;
+    log_message(w->keys_stated ? LOG_WARNING : LOG_INFO, "load",
+                "'keys' is %" PRId64 " instead of %" PRId64
+                ", because resource %" PRId64 " does not exist: %s",
+                missing, w->resources, missing, why);
+    w->ops->limit_resources(w, missing);
+}
+
 /* A workload without reads waits with the first steps of its first client. */
 static int
 setup_await_step(struct load *l, int64_t deadline_ns, struct error *err)
@@ -168,6 +227,7 @@ load_setup(struct load *l, int64_t deadline_ns, struct error *err)
     struct workload_step step;
 
     load_prepare_clients(l);
+    setup_count_resources(c, (load_now(l) + deadline_ns) / 2);
     for (; w->ops->setup(w, &c->arena, &step); arena_reset(&c->arena))
         if (setup_deliver(c, &step, deadline_ns, err) < 0)
             return -1;

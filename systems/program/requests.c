@@ -81,6 +81,17 @@ requests_effect(const json_t *declared)
     return step;
 }
 
+bool
+requests_set_up_each(const json_t *params, const char *argument)
+{
+    const json_t *setup = json_get_path(params, PROTOCOL_KEY, "setup");
+    bool found = json_get_is(setup, "each", argument);
+
+    for (size_t i = 0; i < json_array_size(setup); i++)
+        found |= json_get_is(json_array_get(setup, i), "each", argument);
+    return found;
+}
+
 /* The retry of a write by version would read what it wrote itself. */
 static bool
 requests_can_retry(const json_t *params, const json_t *requests,

@@ -340,11 +340,14 @@ class Protocol(Wire):
         request = self.requests.get(function)
         if function == "status":
             request = self.statuses.get(self.request.get("role", "")) or self.statuses.get("all")
-        if request is None:
-            raise Failed("not_declared", again=False)
         values = {key: self.request[key] for key in ("node", "operation") if key in self.request}
         values |= {"client": self.number, **args}
         self.accepted = self.doubt = self.session.own = None
+        if request is None and function == "setup":  # systems/program/requests.h
+            self.session.try_setup(values)
+            return {}
+        if request is None:
+            raise Failed("not_declared", again=False)
         try:
             if function != "status":
                 values = self.session.prepare(values)

@@ -302,6 +302,14 @@ class Session:
             values = self.prepared[name]["values"] | values
         return values
 
+    def try_setup(self, values: Message) -> None:
+        """This attempt is not recorded, so a later one must report the captures."""
+        before = dict(self.prepared)
+        try:
+            self.prepare(values)
+        finally:
+            self.prepared = before
+
     def is_constant(self, index: int, name: str) -> bool:
         """Returns whether a setup request has run several times, and always captured the same."""
         captured = []

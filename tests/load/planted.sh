@@ -43,6 +43,15 @@ assert max(asked) > max(asked[:-100]) > 24, asked[-100:]' "$ordeal" "$work/runs/
     ends 1 ./tickets/for-good.yaml --time 5s --knob bug=undercount
     found 'wrong usage'
     ;;
+looked-up)
+    ends 0 ./tickets/looked-up.yaml --time 5s --nemesis none
+    check 'no client asks for a resource that does not exist' sh -c \
+        '"$1" history cat "$2" >"$3" && ! grep "setup: " "$3"' sh "$ordeal" "$work/runs/latest" "$work/events"
+    printf 'name: ./tickets/looked-up.yaml\nworkloads: {reservations: {params: {stock: 2, keys: 50}}}\n' \
+        >"$work/too-many.yaml"
+    ends 0 "$work/too-many.yaml" --time 2s --nemesis none
+    check 'a warning names the cause' grep "warning.*'keys' is 20 instead of 50.*no /value" "$work/err"
+    ;;
 segments)
     ends 4 ./small-fill.yaml --knob quota=40
     check 'it blames the refusals' grep 'wrote only 16 objects' "$work/runs/latest/summary.md"

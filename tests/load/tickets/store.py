@@ -11,6 +11,9 @@ class Store:
         self.sold: Counter[str] = Counter()
         self.holders: set[str] = set()
 
+    def find(self, number: str) -> str | None:
+        return f"event-{number}" if int(number) < 20 else None
+
     def reserve(self, event: str, holder: str) -> bool:
         sold = self.sold[event]
         time.sleep(0.001)
