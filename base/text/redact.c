@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <stdatomic.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -141,10 +142,72 @@ redact_is_kept(const char *text, size_t len, size_t at, size_t match)
     return false;
 }
 
+/* Returns the length of the escape of one byte with which the text begins, or
+ * 0. Encoders of JSON, HTML and URLs differ in what they escape. */
+static size_t
+redact_unescape(const char *text, size_t len, char *ret)
+{
+    static const struct {
+        const char *prefix;
+        int base; /* of the digits after it; or 0, and then it stands for: */
+        char byte;
+    } escapes[] = {
+        {"%", 16, 0},    {"\\u00", 16, 0},  {"\\\\u00", 16, 0}, {"\\/", 0, '/'},
+        {"&#x", 16, 0},  {"&#", 10, 0},     {"&amp", 0, '&'},   {"&lt", 0, '<'},
+        {"&gt", 0, '>'}, {"&quot", 0, '"'}, {"&apos", 0, '\''},
+    };
+
+    if (*text != '%' && *text != '\\' && *text != '&')
+        return 0;
+    for (size_t i = 0; i < ARRAY_LEN(escapes); i++) {
+        size_t at = strlen(escapes[i].prefix), count = 0;
+        bool closed = *text == '&';
+        char digits[4] = "", *end;
+        long byte = escapes[i].byte;
+
+        if (at > len || memcmp(text, escapes[i].prefix, at) != 0)
+            continue;
+        while (byte == 0 && count < 2u + closed && at < len &&
+               isxdigit((unsigned char)text[at]))
+            digits[count++] = text[at++];
+        if (byte == 0) {
+            byte = strtol(digits, &end, escapes[i].base);
+            if (count < 2 || *end != '\0')
+                continue;
+        }
+        /* Beyond ASCII, only a URL escapes single bytes. */
+        if ((byte >= 0x80 && *text != '%') ||
+            (closed && (at == len || text[at++] != ';')))
+            continue;
+        *ret = (char)byte;
+        return at;
+    }
+    return 0;
+}
+
+/* Returns the length of the text that is a window once it is unescaped, or 0.
+ */
+static size_t
+redact_match_unescaped(const char *text, size_t len)
+{
+    char bytes[REDACT_WINDOW];
+    size_t ends[REDACT_WINDOW], count = 0;
+    const struct redact_window *w;
+
+    for (size_t at = 0; at < len && count < REDACT_WINDOW; ends[count++] = at) {
+        bytes[count] = text[at];
+        at += redact_unescape(text + at, len - at, &bytes[count]) ?: 1;
+    }
+    w = redact_match(bytes, count);
+    return w == NULL ? 0 : ends[w->len - 1];
+}
+
 bool
 redact(char *text, size_t len)
 {
     size_t until = 0; /* bytes are overwritten late, as windows overlap */
+    size_t escape = 0;
+    char byte;
 
     if (!redact_has_secrets())
         return false;
@@ -153,6 +216,17 @@ redact(char *text, size_t len)
 
         if (w != NULL && !redact_is_kept(text, len, i, w->len))
             until = MAX(until, i + w->len);
+        if (escape <= i)
+            for (escape = i;
+                 escape < len &&
+                 redact_unescape(text + escape, len - escape, &byte) == 0;)
+                escape++;
+        if (escape < MIN(len, i + REDACT_WINDOW)) {
+            size_t size = redact_match_unescaped(text + i, len - i);
+
+            if (size > escape - i)
+                until = MAX(until, i + size);
+        }
         if (i < until)
             text[i] = '*';
     }

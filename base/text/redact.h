@@ -2,7 +2,8 @@
 /*
  * The secrets that this process knows, and their removal from text. A secret is
  * recognized whole, or by any 16 consecutive bytes of it, so that a message
- * that cuts it off does not leak the rest.
+ * that cuts it off does not leak the rest. Any of its bytes may be escaped as
+ * in a URL, HTML or JSON.
  *
  * Threads: any.
  */

@@ -181,16 +181,6 @@ environment_hide_quoted(const json_t *secret, size_t flags, bool lower,
     environment_hide_escaped(json_string_value(inner), "\\'", true);
 }
 
-/* A connection string has it percent-encoded. */
-static void
-environment_hide_encoded(const char *secret)
-{
-    CLEANUP(buf_release) struct buf text = {.max = 3 * strlen(secret) + 1};
-
-    text_url(&text, secret, "");
-    redact_add_form(buf_text(&text), text.len);
-}
-
 void
 environment_hide_one(const json_t *secret)
 {
@@ -198,7 +188,6 @@ environment_hide_one(const json_t *secret)
     environment_hide_quoted(secret, 0, false, true);
     environment_hide_quoted(secret, JSON_ENSURE_ASCII, false, true);
     environment_hide_quoted(secret, JSON_ENSURE_ASCII, true, true);
-    environment_hide_encoded(json_string_value(secret));
     for (int form = 0; form < 4; form++)
         environment_hide_escaped(json_string_value(secret),
                                  form & 1 ? "\\'" : "\\", form & 2);

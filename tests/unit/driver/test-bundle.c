@@ -839,6 +839,31 @@ test_parts_of_secrets_are_redacted(void)
     CHECK(!redact(text, strlen(text)));
 }
 
+static void
+test_escaped_secrets_are_redacted(void)
+{
+    static const char secret[] = "p&w<'/+=\"d";
+    static const char *const forms[] = {
+        "p\\u0026w\\u003c'/+=\"d",
+        "p\\\\u0026w\\\\u003C\\\\u0027/\\\\u002B=\"d",
+        "p&w<'\\/+=\"d",
+        "p&amp;w&lt;&#39;/+=&quot;d",
+        "p&amp;w&lt;&#x27;&#x2F;&#43;=&#034;d",
+        "p%26w%3c%27/%2B%3D%22d",
+    };
+    char other[] = "p&amp;w&lt;&#39;/+=&quot;e %2 &#x; \\u00";
+
+    redact_add(secret, strlen(secret));
+    for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
+        CLEANUP_FREE char *text = xasprintf("%%20%s&amp;", forms[i]);
+
+        CHECK(redact(text, strlen(text)));
+        CHECK(strspn(text + 3, "*") == strlen(forms[i]));
+        CHECK_STR(text + 3 + strlen(forms[i]), "&amp;");
+    }
+    CHECK(!redact(other, strlen(other)));
+}
+
 /* Whatever the bytes are, no control character is left. */
 static void
 test_escape_sequences_are_stripped(void)
@@ -1025,6 +1050,7 @@ main(void)
     RUN(test_secrets_never_enter);
     RUN(test_copies_of_disks_are_searched);
     RUN(test_parts_of_secrets_are_redacted);
+    RUN(test_escaped_secrets_are_redacted);
     RUN(test_escape_sequences_are_stripped);
     RUN(test_repro);
     RUN(test_threads_set_status);
