@@ -45,6 +45,10 @@ parameters_is_about_attempt(const char *path)
         " host",        " node ",        " pid ",
         " request id ", " delivery id ", " delivery count ",
         " correlation "};
+    /* These tokens say what pays. */
+    static const char *const means[] = {" card token ",    " payment token ",
+                                        " method token ",  " source token ",
+                                        " account token ", " bank token "};
     char words[2 * PARAMETERS_PATH_SIZE + 2] = " ";
     size_t len = 1;
 
@@ -54,6 +58,9 @@ parameters_is_about_attempt(const char *path)
         if (c[1] == '\0' || (islower(*c) && isupper(c[1])))
             words[len++] = ' ';
     }
+    for (size_t i = 0; i < ARRAY_LEN(means); i++)
+        if (strstr(words, means[i]) != NULL)
+            return false;
     for (size_t i = 0; i < ARRAY_LEN(phrases); i++)
         if (strstr(words, phrases[i]) != NULL)
             return true;

@@ -26,6 +26,7 @@ class Case(NamedTuple):
 
 CASES = {
     "changed-body": Case("changed_body", "violation", "but changes /amount"),
+    "changed-card": Case("changed_card", "violation", "but changes /cardToken"),
     "not-compared": Case("changed_body", "passed", "", {"compare": []}),
     "respelled-body": Case("respelled_body", "passed", "changes /attempt"),
     "all-compared": Case("respelled_body", "violation", "changes /attempt", {"compare": ["body"]}),

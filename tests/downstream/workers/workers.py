@@ -29,6 +29,11 @@ def changed_body(job: int) -> bool:
     return call("/charges", {"job": job, "amount": next(serial)}, f"order-{job}")[0] == 200
 
 
+def changed_card(job: int) -> bool:
+    body = {"job": job, "cardToken": f"tok_{next(serial)}"}
+    return call("/charges", body, f"order-{job}")[0] == 200
+
+
 def respelled_body(job: int) -> bool:
     """A retry has another encoding, another order of keys, and the number of its attempt."""
     again = job in tried
