@@ -13,7 +13,8 @@
  * is sold out, so that they race for its last unit.
  *
  * Without a release, clients race for one fresh resource after another
- * (supply.h), and ask again for those that are taken.
+ * (supply.h), and ask again for those that are taken. The audit then asks only
+ * for the spare.
  *
  * The audit must hold all units of a resource at once. It cannot wait long for
  * a refused unit, because its own would expire and be granted again. So it
@@ -263,6 +264,8 @@ reservations_reserve_for_good(struct reservations_workload *w, unsigned client,
     bool fresh = supply_advance(&w->supply, &w->plain.base) &&
                  (aimed || !w->supply.failed);
 
+    if (supply_is_spare(&w->supply, any))
+        any++;
     reservations_reserve(w, client, fresh ? w->supply.newest : any, a, ret);
     ret->races = fresh;
 }
@@ -421,8 +424,11 @@ reservations_audit(struct workload *base, struct workload_audit *audit,
 {
     struct reservations_workload *w = (struct reservations_workload *)base;
 
-    if (!reservations_sends(w, ACTION_RELEASE))
-        return false;
+    if (!reservations_sends(w, ACTION_RELEASE)) {
+        if (w->supply.spare == SPARE_FREE)
+            reservations_reserve(w, audit->client, SUPPLY_SPARE, a, ret);
+        return w->supply.spare == SPARE_FREE;
+    }
     w->auditing = true;
     if (w->exhausted) {
         w->exhausted = false;

@@ -9,6 +9,12 @@
 #define SUPPLY_SLOWDOWN 4
 #define SUPPLY_SAVED_SHARE 16
 
+bool
+supply_is_spare(const struct supply *s, int64_t resource)
+{
+    return resource == SUPPLY_SPARE && s->total > SUPPLY_SPARE + 1;
+}
+
 static bool
 supply_is_due(const struct supply *s, const struct workload *w)
 {
@@ -27,9 +33,12 @@ bool
 supply_advance(struct supply *s, const struct workload *w)
 {
     s->steps++;
-    if (s->grants >= s->stock && supply_is_due(s, w))
-        *s = (struct supply){
-            .total = s->total, .stock = s->stock, .newest = s->newest + 1};
+    if (s->grants >= s->stock && supply_is_due(s, w)) {
+        s->newest += 1 + supply_is_spare(s, s->newest + 1);
+        s->grants = 0;
+        s->failed = false;
+        s->steps = 0;
+    }
     return s->grants < s->stock;
 }
 
@@ -37,6 +46,12 @@ void
 supply_record(struct supply *s, int64_t resource,
               const struct attempt_result *r)
 {
+    if (resource == SUPPLY_SPARE &&
+        (plain_accepted(r) || r->kind == EVENT_UNKNOWN))
+        s->spare = SPARE_TAKEN;
+    if (resource > SUPPLY_SPARE && plain_accepted(r) &&
+        s->spare == SPARE_UNPROVEN)
+        s->spare = SPARE_FREE;
     if (resource != s->newest)
         return;
     s->failed |= r->kind == EVENT_FAIL;

@@ -42,6 +42,8 @@ assert max(asked) > max(asked[:-100]) > 24, asked[-100:]' "$ordeal" "$work/runs/
     found double_allocation
     ends 1 ./tickets/for-good.yaml --time 5s --knob bug=undercount
     found 'wrong usage'
+    ends 1 ./tickets/for-good.yaml --time 5s --knob bug=closes
+    found 'resource 2 was refused'
     ;;
 looked-up)
     ends 0 ./tickets/looked-up.yaml --time 5s --nemesis none

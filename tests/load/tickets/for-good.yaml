@@ -4,6 +4,7 @@ description: the same stock without a release
 nodes: 1
 failover: false
 tolerates: [pause]
+recovery_s: 10
 packages: [python3]
 ports: [8000]
 files: {/data/opt/server.py: ../../focus/store/server.py, /data/opt/store.py: store.py}

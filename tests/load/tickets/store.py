@@ -15,6 +15,8 @@ class Store:
         return f"event-{number}" if int(number) < 20 else None
 
     def reserve(self, event: str, holder: str) -> bool:
+        if self.bug == "closes" and len(self.holders) >= 12:
+            return False
         sold = self.sold[event]
         time.sleep(0.001)
         with self.lock:
