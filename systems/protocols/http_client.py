@@ -45,7 +45,8 @@ def read_place(response: Response, place: str, what: str = "",
     try:
         return convert(found)
     except (ValueError, TypeError, OverflowError) as error:
-        raise Misread(f"{place} is not {what}: {one_line(text_of(found))}") from error
+        said = one_line(text_of(found)) or "it is empty"
+        raise Misread(f"{place} is not {what}: {said}") from error
 
 
 def decode(declared: Message, value: Any) -> Any:
@@ -186,6 +187,11 @@ class Protocol(Wire):
             return self.accepted if self.accepted and find(response, place) is NOTHING else response
 
         if "value" in declared:
+            if (self.stock.get(function, {}).get("reads") and response.body.strip() == b"{}"
+                    and find(response, declared["value"]) is NOTHING
+                    and not request.allows_missing("absent")):
+                raise Misread(f"no {declared['value']} in the response: {{}} (if that means a "
+                              "missing key, declare 'absent: [missing]')")
             result["value"] = read_place(source(declared["value"]), declared["value"], what,
                                          lambda value: typed(decode(declared, value)),
                                          request.allows_missing("absent"))

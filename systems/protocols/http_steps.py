@@ -11,8 +11,8 @@ may send it, so a system that is retried has its preparations in the clients' sh
 import fcntl
 import json
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from functools import partial
 
 from attempt import Failed, Indeterminate, Message, Misread
@@ -78,15 +78,20 @@ class Steps:
                 time.sleep(RIVALS_POLL_S)
             return made
 
+    @contextmanager
+    def not_rejected(self) -> Iterator[None]:
+        """An undeclared rejection keeps the effect from being checked, so it needs a cause."""
+        try:
+            yield
+        except Indeterminate as error:
+            if is_rejection(self.wire.facts.get("http_status", 0)):
+                raise Misread(str(error)) from error
+            raise
+
     def prepare(self, request: Request, values: Message, send: Send) -> Message:
-        with before_the_write():
-            try:
-                return self.prepare_with_rivals(partial(
-                    self.prepare_once, partial(self.send_before, request, values, send)))
-            except Indeterminate as error:
-                if is_rejection(self.wire.facts.get("http_status", 0)):
-                    raise Misread(str(error)) from error
-                raise
+        with before_the_write(), self.not_rejected():
+            return self.prepare_with_rivals(partial(
+                self.prepare_once, partial(self.send_before, request, values, send)))
 
     def run(self, request: Request, values: Message, send: Send) -> Message:
         self.session.begin_own([])
@@ -102,7 +107,8 @@ class Steps:
         try:
             for step in request.after:
                 result, values = result | part, values | (captured or {})
-                part, captured = send(step, values)
+                with self.not_rejected():
+                    part, captured = send(step, values)
         except Failed as error:
             raise Indeterminate(str(error)) from error
         return result | part

@@ -241,6 +241,8 @@ def undeclared() -> None:
     for more in {"has_more": False, "cursor": "x"}, {"total": 100}, {"next": None}, {"next": 2}:
         expect(f"the last page: {more}", lister().ask("read", {"v": [1], **more}), value=[1],
                misread=None)
+    reads = {"read": SET["read"] | {"reads": True}}
+    expect("an empty map", lister(functions=reads).ask("read", {}), "'absent: [missing]'")
     expect("next: false", lister(next=False).ask("read", {"v": [1], "more": 1}), misread=None)
     got = add({"t": 5.0, "u": 0.5}, {"functions": {"add": {}}}, result={"t": "/t", "u": "/u"})
     expect("floats", {"text": json.dumps(got["result"])}, text='{"t": 5, "u": "0.5"}')

@@ -228,7 +228,8 @@ def steps(directory: str) -> None:
             ("a lost effect", {"pay": None}, 2, {"outcome": "unknown"}),
             ("a failed effect", {"pay": (429, {})}, 2, {"outcome": "fail"}),
             ("a refused effect", {"pay": (402, {})}, 2, {"result": {"code": "refused"}}),
-            ("a 429 after it", {"orders": (429, {})}, 3, {"outcome": "unknown"}),
+            ("a 429 after it", {"orders": (429, {})}, 3, {"outcome": "unknown", "misread": None}),
+            ("a 404 after it", {"orders": (404, {})}, 3, {"outcome": "unknown", "misread": True}),
             ("a lost result", {"orders": None}, 3, {"outcome": "unknown"})):
         expect(name, {**ask(shop(**replies)), "count": len(seen)}, count=count, **wanted)
     one, other = (client(CHECKOUT, {"session": directory, "retried": True}) for _ in range(2))
