@@ -47,9 +47,11 @@ tokens_apply(const struct table *t)
     if (!t->promises.run || tokens_are(t, "handles"))
         return false;
     for (uint32_t op = 0; op < t->operations.count; op++) {
-        if (tokens_of(t, op) == TOKEN_OPAQUE)
+        __int128 token = tokens_of(t, op);
+
+        if (token == TOKEN_OPAQUE)
             return tokens_are(t, "fencing");
-        any |= tokens_of(t, op) != TOKEN_NONE;
+        any |= token != TOKEN_NONE;
     }
     return any &&
            (!t->promises.reservations || tokens_survey(t) == TOKENS_HANDLES);

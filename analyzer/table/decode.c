@@ -529,7 +529,8 @@ decode_answer(struct table *t, const struct event *e, enum function f,
     ret->lease = TABLE_NONE;
     ret->applied = ret->index = NUMBER_NONE;
     ret->state = STATE_OTHER;
-    ret->wrote = response_wrote(function_name(f), &e->fields);
+    ret->wrote = t->operations.mutation[ret->operation] &&
+                 response_wrote(function_name(f), &e->fields);
     if (e->position.known) {
         ret->term = table_narrow(t, (int64_t)e->position.term);
         ret->index = table_narrow(t, (int64_t)e->position.index);

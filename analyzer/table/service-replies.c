@@ -100,7 +100,7 @@ replies_add_node(struct replies *r, uint16_t node)
 }
 
 /* 'number' tells the functions apart. */
-static void
+static inline void
 replies_add(struct replies *r, uint32_t attempt, uint16_t number,
             const char *name, bool writes)
 {

@@ -28,7 +28,7 @@ struct streak {
 
 struct sweep {
     struct service_timeline *s;
-    int64_t now_ns;
+    int64_t now_ns, least_ns;
     int64_t silence_ns[LANE_KINDS];
     struct streak streaks[2];
 };
@@ -179,22 +179,22 @@ service_add_lane(struct service_timeline *s, struct service_lane lane)
     return s->lane_count++;
 }
 
-static struct service_lane *
-service_lane_of(struct service_timeline *s, uint8_t function, uint8_t node)
+static void
+service_add_lanes(struct service_timeline *s, uint8_t function, uint8_t node)
 {
-    uint32_t *number = &s->grid[function][node];
-
-    if (*number == 0)
-        *number = service_add_lane(
-            s, (struct service_lane){.kind = node ? LANE_NODE : LANE_FUNCTION,
-                                     .function = function,
-                                     .node = node});
-    return &s->lanes[*number];
+    if (s->grid[function][0] == 0)
+        s->grid[function][0] =
+            service_add_lane(s, (struct service_lane){.kind = LANE_FUNCTION,
+                                                      .function = function});
+    if (node != 0)
+        s->grid[function][node] = service_add_lane(
+            s, (struct service_lane){
+                   .kind = LANE_NODE, .function = function, .node = node});
 }
 
 /* Returns the key of an operation, or TABLE_NONE. Only a number or an id is
  * one: decode-registers.c marks all else. */
-static uint32_t
+static inline uint32_t
 service_key_of(const struct table *t, uint32_t op)
 {
     struct span span = t->operations.resources[op];
@@ -204,80 +204,132 @@ service_key_of(const struct table *t, uint32_t op)
                : t->lists[span.first];
 }
 
-/* A lane for each key would cost more than all the rest. */
+static bool
+service_was_sent_in_calm(const struct service_timeline *s, uint32_t op)
+{
+    const struct table *t = s->table;
+
+    for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
+         at = attempt_next(t, at))
+        if (service_gap_at(&s->calm, service_time(t, t->attempts.invoke[at])) !=
+            NULL)
+            return true;
+    return false;
+}
+
+/* A lane for each key would cost more than all the rest. A stall needs a
+ * failure in a calm period. */
 static void
 service_add_key_lanes(struct service_timeline *s)
 {
     const struct table *t = s->table;
-    CLEANUP(map_release) struct map lanes = {0};
-    CLEANUP_FREE bool *failed = xcalloc(t->id_count + 1ul, sizeof(*failed));
+    /* By key: its newest lane; TABLE_NONE before the first; 0: it gets none. */
+    CLEANUP_FREE uint32_t *newest = xcalloc(t->id_count + 1ul, sizeof(*newest));
 
     for (uint32_t op = 0; op < t->operations.count; op++) {
         uint32_t key;
 
         if (t->operations.outcome[op] == OUTCOME_OK ||
-            (key = service_key_of(t, op)) == TABLE_NONE)
+            (key = service_key_of(t, op)) == TABLE_NONE || newest[key] != 0 ||
+            !service_was_sent_in_calm(s, op))
             continue;
-        failed[key] = true;
+        newest[key] = TABLE_NONE;
         if (s->key_lanes == NULL)
             s->key_lanes = xcalloc(t->attempts.count, sizeof(*s->key_lanes));
     }
     for (uint32_t op = 0; s->key_lanes != NULL && op < t->operations.count;
          op++) {
-        uint32_t key = service_key_of(t, op), at = attempt_first(t, op), *lane;
+        uint32_t key = service_key_of(t, op), at = attempt_first(t, op), lane;
         uint8_t function = s->requests[at].function;
 
-        if (key == TABLE_NONE || !failed[key] || function == 0)
+        if (key == TABLE_NONE || newest[key] == 0 || function == 0)
             continue;
-        lane = map_put(&lanes, (struct id128){function, key});
-        if (*lane == MAP_NONE)
-            *lane = service_add_lane(
-                s, (struct service_lane){
-                       .kind = LANE_KEY, .function = function, .key = key});
+        lane = newest[key];
+        while (lane != TABLE_NONE && s->lanes[lane].function != function)
+            lane = s->lanes[lane].sibling;
+        if (lane == TABLE_NONE)
+            lane = newest[key] = service_add_lane(
+                s, (struct service_lane){.kind = LANE_KEY,
+                                         .function = function,
+                                         .key = key,
+                                         .sibling = newest[key]});
         for (; at != TABLE_NONE; at = attempt_next(t, at))
-            s->key_lanes[at] = *lane;
+            s->key_lanes[at] = lane;
     }
 }
 
 /* ---- the sweep ---- */
 
 static void
+sweep_keep_gap(struct service_lane *lane, int64_t to_ns, bool ended)
+{
+    lane->gap.to_ns = to_ns;
+    lane->gap.ended = ended;
+    service_gaps_add(&lane->gaps, lane->gap);
+}
+
+static inline void
 sweep_close_gap(const struct sweep *w, struct service_lane *lane, int64_t to_ns,
                 bool ended)
 {
-    if (lane->gap.requests > 0 && to_ns - lane->gap.from_ns >= w->s->least_ns) {
-        lane->gap.to_ns = to_ns;
-        lane->gap.ended = ended;
-        service_gaps_add(&lane->gaps, lane->gap);
-    }
+    if (to_ns - lane->gap.from_ns >= w->least_ns && lane->gap.requests > 0)
+        sweep_keep_gap(lane, to_ns, ended);
     lane->gap.requests = 0;
 }
 
-/* 'r' is NULL for an invocation. */
-static inline void
-sweep_lane(const struct sweep *w, struct service_lane *lane,
-           const struct service_request *r)
+static inline __attribute__((always_inline)) void
+sweep_send(const struct sweep *w, struct service_lane *lane, int64_t now_ns)
 {
-    if (r == NULL) {
-        if (lane->open++ == 0 &&
-            w->now_ns - lane->last_ns > w->silence_ns[lane->kind])
-            sweep_close_gap(w, lane, lane->last_ns, false);
-        if (lane->gap.requests++ == 0) {
-            lane->gap.from_ns = w->now_ns;
-            lane->gap.worked = lane->served > 0;
-        }
-        return;
+    bool idle = lane->open++ == 0;
+
+    if (lane->gap.requests > 0 && idle &&
+        now_ns - lane->last_ns > w->silence_ns[lane->kind])
+        sweep_close_gap(w, lane, lane->last_ns, false);
+    if (lane->gap.requests++ == 0) {
+        lane->gap.from_ns = now_ns;
+        lane->gap.worked = lane->served > 0;
     }
+}
+
+static inline __attribute__((always_inline)) void
+sweep_fail(const struct sweep *w, struct service_lane *lane, int64_t now_ns)
+{
+    (void)w;
     lane->open--;
-    lane->last_ns = w->now_ns;
-    if (r->reply > REPLY_DECLINED) {
-        lane->breaks += !lane->failing;
-        lane->failing = true;
-        return;
-    }
-    sweep_close_gap(w, lane, w->now_ns, true);
+    lane->last_ns = now_ns;
+    lane->breaks += !lane->failing;
+    lane->failing = true;
+}
+
+static inline __attribute__((always_inline)) void
+sweep_serve(const struct sweep *w, struct service_lane *lane, int64_t now_ns)
+{
+    lane->open--;
+    lane->last_ns = now_ns;
+    sweep_close_gap(w, lane, now_ns, true);
     lane->served++;
     lane->failing = false;
+}
+
+/* Applies a step to each lane of an attempt. */
+static inline __attribute__((always_inline)) void
+sweep_lanes(const struct sweep *w, struct service_request r, uint32_t attempt,
+            int64_t now_ns,
+            void (*step)(const struct sweep *w, struct service_lane *lane,
+                         int64_t now_ns))
+{
+    const struct service_timeline *s = w->s;
+    struct service_lane *lanes = s->lanes;
+
+    if (r.writes || s->only_reads)
+        step(w, lanes, now_ns);
+    if (r.function == 0)
+        return;
+    step(w, &lanes[s->grid[r.function][0]], now_ns);
+    if (r.node != 0)
+        step(w, &lanes[s->grid[r.function][r.node]], now_ns);
+    if (s->key_lanes != NULL && s->key_lanes[attempt] != 0)
+        step(w, &lanes[s->key_lanes[attempt]], now_ns);
 }
 
 static void
@@ -304,24 +356,25 @@ static void
 sweep_event(struct sweep *w, uint32_t event, uint32_t attempt)
 {
     struct service_timeline *s = w->s;
-    const struct service_request *r = &s->requests[attempt];
-    const struct service_request *reply =
-        s->table->attempts.invoke[attempt] == event ? NULL : r;
+    struct service_request r = s->requests[attempt];
+    int64_t now_ns;
 
-    if (r->reply == REPLY_VOID || r->reply == REPLY_LIMITED)
+    if (r.reply == REPLY_VOID || r.reply == REPLY_LIMITED)
         return;
-    w->now_ns = MAX(w->now_ns, service_time(s->table, event));
-    if (r->writes || s->only_reads)
-        sweep_lane(w, s->lanes, reply);
-    if (r->function == 0)
+    now_ns = service_time(s->table, event);
+    w->now_ns = now_ns = MAX(w->now_ns, now_ns);
+    if (s->table->attempts.invoke[attempt] == event) {
+        if (s->grid[r.function][r.node] == 0 && r.function != 0)
+            service_add_lanes(s, r.function, r.node);
+        sweep_lanes(w, r, attempt, now_ns, sweep_send);
         return;
-    sweep_lane(w, service_lane_of(s, r->function, 0), reply);
-    if (r->node != 0)
-        sweep_lane(w, service_lane_of(s, r->function, r->node), reply);
-    if (s->key_lanes != NULL && s->key_lanes[attempt] != 0)
-        sweep_lane(w, &s->lanes[s->key_lanes[attempt]], reply);
-    if (reply != NULL)
-        sweep_streak(w, r);
+    }
+    if (r.reply > REPLY_DECLINED)
+        sweep_lanes(w, r, attempt, now_ns, sweep_fail);
+    else
+        sweep_lanes(w, r, attempt, now_ns, sweep_serve);
+    if (r.function != 0)
+        sweep_streak(w, &r);
 }
 
 /* A part of the load has its requests less often than the whole. */
@@ -330,7 +383,7 @@ service_sweep(struct service_timeline *s, uint32_t end_event)
 {
     const struct attempts *a = &s->table->attempts;
     CLEANUP_FREE uint32_t *after = outline_attempts_by_event(s->table);
-    struct sweep w = {.s = s, .now_ns = s->from_ns};
+    struct sweep w = {.s = s, .now_ns = s->from_ns, .least_ns = s->least_ns};
 
     w.silence_ns[LANE_WRITES] = MAX(SERVICE_SILENCE_NS, 2 * s->least_ns);
     for (enum lane_kind kind = LANE_FUNCTION; kind < LANE_KINDS; kind++)
@@ -361,11 +414,11 @@ service_timeline_of_shard(const struct table *t, const char *shard)
     if (end_event != 0) {
         service_add_lane(s, (struct service_lane){.kind = LANE_WRITES});
         service_find_pace(s);
+        service_find_calm(s);
         if (s->recovery_ns > 0)
             service_add_key_lanes(s);
         if (s->first < s->end)
             service_sweep(s, end_event);
-        service_find_calm(s);
     }
     if (t->jobs != NULL)
         service_find_job_gaps(s);

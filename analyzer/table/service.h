@@ -88,6 +88,7 @@ struct service_lane {
     uint32_t served;
     uint32_t breaks; /* times that a failure came first or after a success */
     /* While building. */
+    uint32_t sibling; /* the key's lane of another function, or TABLE_NONE */
     struct service_gap gap;
     uint32_t open;
     int64_t last_ns;
@@ -107,7 +108,7 @@ struct service_timeline {
     struct service_lane *lanes;    /* the first has all writes */
     uint32_t lane_count, lane_cap;
     /* Numbers of lanes, or 0: by function and node, and by attempt. Only keys
-     * with a failure have lanes, so 'key_lanes' may be NULL. */
+     * with a failure outside faults have lanes, so 'key_lanes' may be NULL. */
     uint32_t grid[SERVICE_SLOTS][SERVICE_SLOTS], *key_lanes;
     struct service_gaps outages; /* the gaps of the first lane */
 
