@@ -98,8 +98,11 @@ deployment_create(struct deployment *d, struct error *err)
     d->harm_path = provider_node_program(s->provider, "ordeal-harm");
     d->workers = protocol_workers(s->system->params);
     if (deployment_fetch_images(s, params, err) < 0 ||
-        runtime_dir_create(s->id, d->runtime_dir, err) < 0 ||
-        (s->name != NULL && clusters_claim(d->runtime_dir, s->name, err) < 0) ||
+        runtime_dir_create(s->id, d->runtime_dir, err) < 0)
+        return -1;
+    if (s->placed != NULL)
+        s->placed(s->placed_ctx);
+    if ((s->name != NULL && clusters_claim(d->runtime_dir, s->name, err) < 0) ||
         provider_open(&d->provider, s->provider, clock_monotonic(), params,
                       err) < 0)
         return -1;

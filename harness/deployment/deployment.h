@@ -27,6 +27,9 @@ struct deployment_spec {
     bool clocks;             /* faults may change the nodes' wall clocks */
     bool no_client;          /* the client program will not run */
     bool (*cancelled)(void); /* true ends a wait with an error; may be NULL */
+    /* Called once a new runtime directory exists, before its nodes; or NULL. */
+    void (*placed)(void *ctx);
+    void *placed_ctx;
 };
 
 struct deployment {

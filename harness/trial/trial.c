@@ -359,11 +359,31 @@ trial_record_disks(struct trial *t, struct error *err)
     return 0;
 }
 
+/* VMs take minutes to boot. Meanwhile, only the lock of the runtime directory
+ * shows a 'recover' in another PID namespace that this driver is alive. */
+static void
+trial_publish_runtime_dir(void *trial)
+{
+    trial_write_status(trial, "running");
+}
+
+static int
+trial_provision(struct trial *t, struct error *err)
+{
+    struct deployment_spec *spec = &t->deployment->spec;
+    int rc;
+
+    spec->placed = trial_publish_runtime_dir;
+    spec->placed_ctx = t;
+    rc = deployment_provision(t->deployment, err);
+    spec->placed = NULL;
+    return rc;
+}
+
 static int
 trial_phase_provision(struct trial *t, struct error *err)
 {
-    if (trial_record_disks(t, err) < 0 ||
-        deployment_provision(t->deployment, err) < 0 ||
+    if (trial_record_disks(t, err) < 0 || trial_provision(t, err) < 0 ||
         trial_disks_open(t, err) < 0 ||
         (t->records.history == NULL && trial_open_scratch(t, NULL, err) < 0))
         return -1;
