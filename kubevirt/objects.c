@@ -204,6 +204,9 @@ object_machine(const struct object_run *r, const char *name, unsigned index,
     json_object_set_new(
         spec, "evictionStrategy",
         json_string(s->disk == DISK_SHARED ? "LiveMigrateIfPossible" : "None"));
+    json_object_set(spec, "nodeSelector", s->node_selector);
+    json_object_set(spec, "tolerations", s->tolerations);
+    json_object_update_missing(labels, s->labels);
     json_object_set(metadata, "labels", labels);
     spec = json_pack("{s:s, s:{s:{s:o}, s:o}}", "runStrategy", "Manual",
                      "template", "metadata", "labels", labels, "spec", spec);

@@ -7,6 +7,7 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/yaml.h"
+#include "kubevirt/objects.h"
 #include "kubevirt/settings.h"
 
 static int
@@ -103,13 +104,65 @@ settings_read_machines(struct settings *s, const json_t *params,
 }
 
 static int
+settings_read_labels(const json_t *params, const char *key, json_t **ret,
+                     struct error *err)
+{
+    json_t *labels = json_object_get(params, key), *value;
+    const char *name;
+
+    if (labels != NULL && !json_is_object(labels))
+        return error_key(err, key, "%s: a map of labels, as in {pool: kvm}",
+                         key);
+    json_object_foreach (labels, name, value)
+        if (!json_is_string(value))
+            return error_key(err, key, "%s: %s: put the value in quotes", key,
+                             name);
+    *ret = json_incref(labels);
+    return 0;
+}
+
+/* The API server checks the names and values. */
+static int
+settings_read_placement(struct settings *s, const json_t *params,
+                        struct error *err)
+{
+    static const char *const keys[] = {"key",    "operator",          "value",
+                                       "effect", "tolerationSeconds", NULL};
+    json_t *all = json_object_get(params, "tolerations"), *one;
+    bool maps = all == NULL || json_is_array(all);
+    size_t i;
+
+    json_array_foreach (all, i, one) {
+        maps &= json_is_object(one);
+        if (maps && params_check_keys(one, keys, err) < 0)
+            return error_wrap_key(err, "tolerations");
+    }
+    if (!maps)
+        return error_key(err, "tolerations",
+                         "tolerations: a list as in a pod, such as "
+                         "[{key: kvm, operator: Exists}]");
+    s->tolerations = json_incref(all);
+    if (json_get_path(params, "labels", LABEL_RUN) != NULL ||
+        json_get_path(params, "labels", LABEL_NODE) != NULL)
+        return error_key(err, "labels",
+                         "labels: Ordeal sets " LABEL_RUN " and " LABEL_NODE);
+    return settings_read_labels(params, "labels", &s->labels, err) < 0
+               ? -1
+               : settings_read_labels(params, "node_selector",
+                                      &s->node_selector, err);
+}
+
+static int
 settings_fill(struct settings *s, const json_t *params, struct error *err)
 {
     static const char *const keys[] = {
-        NODE_SIZE_KEYS, "kubeconfig",    "context",   "namespace", "image",
-        "disk",         "storage_class", "transport", "command",   "service",
-        "cloud_image",  "root_disk_mib", "cordon",    "machines",  "user",
-        "key",          "volume_mode",   NULL};
+        NODE_SIZE_KEYS,  "kubeconfig",  "context",
+        "namespace",     "image",       "disk",
+        "storage_class", "transport",   "command",
+        "service",       "cloud_image", "root_disk_mib",
+        "cordon",        "machines",    "user",
+        "key",           "volume_mode", "labels",
+        "node_selector", "tolerations", NULL};
     static const char *const ways[] = {"portforward", "direct", "command",
                                        "service", NULL};
     static const char *const services[] = {"NodePort", "LoadBalancer", NULL};
@@ -140,45 +193,40 @@ settings_fill(struct settings *s, const json_t *params, struct error *err)
     s->disk = disk;
     s->way = way;
     return settings_read_cloud(s, params, err) < 0 ||
+                   settings_read_placement(s, params, err) < 0 ||
                    settings_read_machines(s, params, err) < 0
                ? -1
                : settings_read_command(s, params, err);
 }
 
-/* The scenario's keys win over those of the file. */
-static json_t *
-settings_merge(const json_t *params, const char *file, struct error *err)
+json_t *
+settings_merge(const json_t *params, struct error *err)
 {
-    json_t *all = yaml_load_file(file, err);
+    const char *file = getenv("ORDEAL_KUBEVIRT") ?: "";
+    json_auto_t *all =
+        file[0] == '\0' ? json_object() : yaml_load_file(file, err);
 
-    if (all == NULL)
-        return NULL;
-    if (!json_is_object(all)) {
-        json_decref(all);
-        error_set(err, ERROR_CONFIG, "%s: not a map", file);
-        return NULL;
+    if (json_is_object(all)) {
+        json_object_update(all, (json_t *)params);
+        return TAKE(all);
     }
-    json_object_update(all, (json_t *)params);
-    return all;
+    if (all != NULL)
+        error_set(err, ERROR_CONFIG, "%s: not a map", file);
+    error_wrap(err, "ORDEAL_KUBEVIRT");
+    return NULL;
 }
 
 int
 settings_read(struct settings *ret, const json_t *params, struct error *err)
 {
-    const char *file = getenv("ORDEAL_KUBEVIRT");
+    json_auto_t *merged = settings_merge(params, err);
     struct settings s = {0};
-    json_t *merged = NULL;
     int rc;
 
-    if (file != NULL && file[0] != '\0') {
-        merged = settings_merge(params, file, err);
-        if (merged == NULL)
-            return error_wrap(err, "ORDEAL_KUBEVIRT");
-        params = merged;
-    }
+    if (merged == NULL)
+        return -1;
     s.architecture = architecture_of_guests(err);
-    rc = s.architecture == NULL ? -1 : settings_fill(&s, params, err);
-    json_decref(merged);
+    rc = s.architecture == NULL ? -1 : settings_fill(&s, merged, err);
     if (rc < 0)
         settings_release(&s);
     else
@@ -199,5 +247,8 @@ settings_release(struct settings *s)
     json_decref(s->command);
     json_decref(s->cloud);
     json_decref(s->machines);
+    json_decref(s->labels);
+    json_decref(s->node_selector);
+    json_decref(s->tolerations);
     *s = (struct settings){0};
 }

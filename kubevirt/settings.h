@@ -40,6 +40,7 @@ struct settings {
      * there.  NULL: each run makes its own. */
     json_t *machines;
     char *user, *key;
+    json_t *labels, *node_selector, *tolerations; /* of VMs; NULL: none */
 };
 
 /* Whether guests have an init of their own (adopt.c). */
@@ -48,6 +49,10 @@ settings_foreign(const struct settings *s)
 {
     return s->cloud != NULL || s->machines != NULL;
 }
+
+/* Returns the keys of the file with those of 'params' (may be NULL), unchecked:
+ * a new object. */
+json_t *settings_merge(const json_t *params, struct error *err);
 
 int settings_read(struct settings *ret, const json_t *params,
                   struct error *err);

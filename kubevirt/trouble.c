@@ -18,9 +18,10 @@
 #define TROUBLE_CHECKS_SLOW 7
 
 struct symptoms {
-    struct buf text;    /* the status, and the newest warning */
+    struct buf text;    /* the status, and the best warning */
     unsigned checks;    /* after which it is final; 0: there is no problem */
     bool unschedulable; /* the status */
+    const char *image;  /* that cannot be pulled, or NULL */
     bool provisioning;  /* a volume or a host is on its way */
 };
 
@@ -37,18 +38,53 @@ trouble_get(struct kubevirt *k, enum object_kind kind, const char *name,
 }
 
 static void
-trouble_read_status(const char *status, struct symptoms *s)
+trouble_read_status(const json_t *machine, struct symptoms *s)
 {
     static const char *const problems[] = {
         "ErrImagePull",    "ImagePullBackOff", "ErrorPvcNotFound",
         "DataVolumeError", "CrashLoopBackOff", "ErrorDataVolumeNotFound"};
+    const char *status = object_text(machine, "status/printableStatus");
+    const json_t *root = json_array_find(
+        json_get_path(machine, "spec", "template", "spec", "volumes"), "name",
+        "root");
+    const char *image = object_text(root, "containerDisk/image");
 
     buf_puts(&s->text, status);
+    if (strstr(status, "ImagePull") != NULL && image[0] != '\0') {
+        buf_printf(&s->text, " of '%s'", image);
+        s->image = image;
+    }
     s->unschedulable = strcmp(status, "ErrorUnschedulable") == 0;
     s->checks = s->unschedulable ? TROUBLE_CHECKS_SLOW : 0;
     for (size_t i = 0; i < ARRAY_LEN(problems); i++)
         if (strcmp(status, problems[i]) == 0)
             s->checks = TROUBLE_CHECKS;
+}
+
+/* The warning that names the image has the cause of a failed pull. Later ones
+ * only repeat the status. */
+static bool
+trouble_says_more(const json_t *event, const json_t *than, const char *image)
+{
+    bool names = image != NULL && strstr(object_text(event, "message"), image),
+         named = image != NULL && strstr(object_text(than, "message"), image);
+
+    return names != named ? names
+                          : strcmp(object_text(event, "lastTimestamp"),
+                                   object_text(than, "lastTimestamp")) >= 0;
+}
+
+/* A container runtime names the image in each layer of its error. The cause
+ * follows the last. */
+static const char *
+trouble_find_cause(const char *message, const char *image)
+{
+    const char *rest = message;
+
+    for (const char *at; image != NULL && (at = strstr(rest, image)) != NULL;)
+        rest = at + strlen(image);
+    rest += strspn(rest, "\": ");
+    return rest[0] == '\0' ? message : rest;
 }
 
 /* Reads the events of the machine, its instance, its pod and its claims. */
@@ -69,12 +105,12 @@ trouble_read_events(struct kubevirt *k, const char *name, struct symptoms *s)
         s->provisioning |= strcmp(reason, "TriggeredScaleUp") == 0 ||
                            strcmp(reason, "Nominated") == 0;
         if (strcmp(object_text(event, "type"), "Warning") == 0 &&
-            (last == NULL || strcmp(object_text(event, "lastTimestamp"),
-                                    object_text(last, "lastTimestamp")) >= 0))
+            trouble_says_more(event, last, s->image))
             last = event;
     }
     if (last != NULL)
-        buf_printf(&s->text, ": %s", object_text(last, "message"));
+        buf_printf(&s->text, ": %s",
+                   trouble_find_cause(object_text(last, "message"), s->image));
 }
 
 /* Returns whether a quota, a LimitRange or an admission policy refuses the
@@ -126,7 +162,7 @@ trouble_check(struct kubevirt *k, unsigned node, int64_t deadline_ns,
     if (machine == NULL)
         return -1;
     if (!trouble_read_refusal(machine, &s)) {
-        trouble_read_status(object_text(machine, "status/printableStatus"), &s);
+        trouble_read_status(machine, &s);
         if (s.unschedulable || late)
             trouble_read_claims(k, name, &s);
         trouble_read_events(k, name, &s);

@@ -352,7 +352,7 @@ test_a_machine_that_cannot_start(void)
     expect_refusal("four", "FailedCreate", "exceeded quota: team");
     if (getenv("ORDEAL_NIGHTLY") == NULL)
         return;
-    expect_refusal("image", "ErrImagePull", "manifest unknown");
+    expect_refusal("volume", "ErrorPvcNotFound", "no such claim");
     expect_refusal("full", "ErrorUnschedulable", "0/3 nodes are available");
 }
 

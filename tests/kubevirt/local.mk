@@ -16,7 +16,7 @@ EXTRA_DIST += %D%/with-cluster.sh %D%/try-machine %D%/operate %D%/survive \
 check_PROGRAMS += kubevirt-sim
 kubevirt_sim_SOURCES = %D%/kubevirt-sim.c %D%/sim.h %D%/sim-api.c \
 	%D%/sim-control.c %D%/sim-guest.c %D%/sim-move.c %D%/sim-policy.c \
-	%D%/sim-service.c %D%/sim-tunnel.c
+	%D%/sim-refuse.c %D%/sim-service.c %D%/sim-tunnel.c
 kubevirt_sim_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(CURL_CFLAGS) \
 	$(CRYPTO_CFLAGS)
 kubevirt_sim_LDADD = $(ORDEAL_PROVIDER_LIBS) -lssl

@@ -14,6 +14,7 @@
 #include <time.h>
 
 #include "base/arena.h"
+#include "base/json-get.h"
 #include "tests/kubevirt/sim.h"
 
 #define CONTROL_FINALIZER "kubevirt.io/foregroundDeleteVirtualMachine"
@@ -168,6 +169,8 @@ control_word(const json_t *instance)
             return "Paused";
         else if (strcmp(sim_text(c, "type"), "PodScheduled") == 0)
             return "ErrorUnschedulable";
+        else if (strcmp(sim_text(c, "reason"), "ImagePullBackOff") == 0)
+            return "ImagePullBackOff";
     return strcmp(phase, "Running") == 0 ? "Running" : "Starting";
 }
 
@@ -185,6 +188,9 @@ control_tell_machine(struct sim *s, const json_t *machine,
                   "ready", runs, "printableStatus", word, "conditions",
                   control_condition("Ready", runs));
 
+    json_array_append(json_object_get(status, "conditions"),
+                      json_array_find(sim_at(instance, "status.conditions"),
+                                      "type", "Synchronized"));
     if (json_array_size(asked) > 0 ||
         sim_at(machine, "status.stateChangeRequests") != NULL)
         json_object_set(status, "stateChangeRequests", asked);
@@ -287,7 +293,7 @@ control_make_pod(struct sim *s, struct guest *g, const json_t *instance)
         json_sprintf("node%u", g->host), "terminationGracePeriodSeconds", 30,
         "containers", "name", "compute", "image",
         "registry.example/virt-launcher");
-    if (sim_create(s, path, pod, NULL) < 0) {
+    if (refuse_create_pod(s, path, pod, instance) < 0) {
         g->pod[0] = '\0';
         return;
     }
@@ -434,6 +440,8 @@ control_instance(struct sim *s, const json_t *instance)
                                control_condition("PodScheduled", false)));
         return;
     }
+    if (strcmp(phase, "Scheduling") == 0 && refuse_image(s, g, instance))
+        return;
     if (strcmp(phase, "Pending") == 0) {
         if (g->pod[0] == '\0')
             control_make_pod(s, g, instance);

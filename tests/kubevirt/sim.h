@@ -8,6 +8,7 @@
  *   sim-api.c      virt-api: the subresources, behind the API server
  *   sim-tunnel.c   a port of a guest through a WebSocket
  *   sim-move.c     migrations: a second QEMU, in another pod
+ *   sim-refuse.c   pods that a quota refuses, and images that are missing
  *   sim-service.c  node ports
  *   sim-policy.c   a network plugin that does what NetworkPolicies say
  *
@@ -102,6 +103,14 @@ void control_round(struct sim *s);
 json_t *control_list(struct sim *s, const char *path);
 /* Its pod's object, and an address for it; 'g->pod' is "" where that failed. */
 void control_make_pod(struct sim *s, struct guest *g, const json_t *instance);
+
+/* Takes 'pod', and creates it with a launcher's resources. A refusal becomes a
+ * condition of the instance. */
+int refuse_create_pod(struct sim *s, const char *path, json_t *pod,
+                      const json_t *instance);
+/* Returns whether its image is missing, which it reports as a kubelet does. If
+ * the cluster's directory has a file "images", only its lines exist. */
+bool refuse_image(struct sim *s, const struct guest *g, const json_t *instance);
 
 /* The next step of a migration. */
 void move_step(struct sim *s, const json_t *migration, const json_t *instances);

@@ -71,6 +71,12 @@ test_settings_that_are_wrong_are_named(void)
                  {"{\"transport\": \"ssh\"}", "transport"},
                  {"{\"transport\": \"command\"}", "command: a list of words"},
                  {"{\"command\": [\"nc\"]}", "command: a list of words"},
+                 {"{\"labels\": [\"a\"]}", "labels: a map"},
+                 {"{\"labels\": {\"ordeal.run\": \"x\"}}", "Ordeal sets"},
+                 {"{\"node_selector\": {\"kvm\": true}}", "kvm: put the"},
+                 {"{\"tolerations\": {}}", "tolerations: a list"},
+                 {"{\"tolerations\": [\"kvm\"]}", "tolerations: a list"},
+                 {"{\"tolerations\": [{\"efect\": 1}]}", "'efect'"},
                  {"{\"disk\": 5}", "disk"}};
     struct settings s;
 
