@@ -290,6 +290,7 @@ ordeal_SOURCES = \
 	%D%/cli/help.c %D%/cli/help.h \
 	%D%/cli/main.c \
 	%D%/cli/import.c %D%/cli/import.h \
+	%D%/cli/kubevirt/jobs.c %D%/cli/kubevirt/jobs.h \
 	%D%/cli/target-options.c %D%/cli/target-options.h
 ordeal_CPPFLAGS = $(libordeal_driver_a_CPPFLAGS)
 ordeal_LDADD = libordeal-driver.a $(ORDEAL_SERVE_LIBS) $(ORDEAL_NEMESIS_LIBS) \
@@ -306,7 +307,7 @@ dist_replay_DATA = \
 	%D%/replay/bundles.py %D%/replay/cache.py %D%/replay/common.py \
 	%D%/replay/equip.py %D%/replay/jobs.py %D%/replay/layers.py \
 	%D%/replay/look.py %D%/replay/machine.py %D%/replay/main.py \
-	%D%/replay/moments.py %D%/replay/needs.py \
+	%D%/replay/moments.py %D%/replay/needs.py %D%/replay/pack.py \
 	%D%/replay/probe.py %D%/replay/replay.py %D%/replay/run.py \
 	%D%/replay/shared.py
 replayguestdir = $(replaydir)/guest

@@ -38,8 +38,9 @@ container_push(const struct container_push *p, char **ret, struct error *err)
                         "architecture", a->name);
     pushed = python_call("kubevirt/push.py", request, container_log, err);
     if (pushed == NULL ||
-        file_write_atomic(path, json_string_value(pushed),
-                          json_string_length(pushed), 0644, err) < 0)
+        (!p->forget &&
+         file_write_atomic(path, json_string_value(pushed),
+                           json_string_length(pushed), 0644, err) < 0))
         return -1;
     *ret = xstrdup(json_string_value(pushed));
     return 0;

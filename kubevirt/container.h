@@ -15,6 +15,7 @@ struct container_push {
     const char *dir;       /* of the guest image */
     const char *reference; /* "registry.example:5000/lab/ordeal[:TAG]" */
     bool plain_http;       /* also where the registry is not this host */
+    bool forget;           /* container_reference() will not name it */
 };
 
 /*

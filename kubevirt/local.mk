@@ -37,10 +37,9 @@ libordeal_kubevirt_a_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
 
 pushdir = $(pkgdatadir)/kubevirt
 dist_push_DATA = %D%/push.py %D%/registry.py %D%/registry_login.py \
-	%D%/skopeo.py
+	%D%/skopeo.py %D%/driver_image.py %D%/fetch.py %D%/job.sh %D%/jobs.py \
+	%D%/pods.py
 
 manifestsdir = $(pkgdatadir)/kubevirt
 dist_manifests_DATA = %D%/manifests/Containerfile %D%/manifests/account.yaml \
-	%D%/manifests/migrate.yaml %D%/manifests/nightly.yaml \
-	%D%/manifests/release.yaml \
-	%D%/manifests/role.yaml
+	%D%/manifests/migrate.yaml %D%/manifests/role.yaml

@@ -4,6 +4,7 @@
 The same files give the same digests, so a second push sends only the manifest.
 """
 
+import contextlib
 import gzip
 import hashlib
 import io
@@ -12,6 +13,7 @@ import os
 import shutil
 import tarfile
 import tempfile
+from collections.abc import Iterator
 from typing import IO, Any
 
 import skopeo
@@ -38,8 +40,12 @@ def entry(name: str, kind: bytes, mode: int, size: int = 0) -> tarfile.TarInfo:
     return info
 
 
+def compressing(layer: IO[bytes]) -> gzip.GzipFile:
+    return gzip.GzipFile("", "wb", compresslevel=6, fileobj=layer, mtime=0)
+
+
 def pack(directory: str, layer: IO[bytes]) -> None:
-    with (gzip.GzipFile("", "wb", compresslevel=6, fileobj=layer, mtime=0) as packed,
+    with (compressing(layer) as packed,
           tarfile.TarFile(fileobj=packed, mode="w", format=tarfile.USTAR_FORMAT) as tar):
         for folder, names in CONTENT.items():
             tar.addfile(entry(folder, tarfile.DIRTYPE, 0o755))
@@ -65,32 +71,57 @@ def upload(registry: Registry, manifest: bytes, blobs: dict[str, IO[bytes]]) -> 
     return digest_of(io.BytesIO(manifest))
 
 
-def push(request: dict[str, Any]) -> str:
-    directory = request["directory"]
-    registry = Registry(request["reference"], os.path.basename(directory), request["plain_http"])
-    # skopeo speaks plain HTTP only if it may also accept any certificate.
-    by_skopeo = registry.detect_tls() and shutil.which("skopeo")
-    if not by_skopeo:
-        registry.check()
-    ask("info", text=f"packing '{directory}'")
+@contextlib.contextmanager
+def file_errors() -> Iterator[None]:
     try:
-        with tempfile.TemporaryFile() as layer, tempfile.TemporaryFile() as config:
-            pack(directory, layer)
-            ask("info", text=f"sending {layer.tell() >> 20} MiB{' by skopeo' if by_skopeo else ''}")
-            layer.seek(0)
-            unpacked = digest_of(gzip.GzipFile(mode="rb", fileobj=layer))
-            config.write(encode({"architecture": request["architecture"], "os": "linux",
-                                 "rootfs": {"type": "layers", "diff_ids": [unpacked]}}))
-            of_layer = descriptor("layer.v1.tar+gzip", layer)
-            of_config = descriptor("config.v1+json", config)
-            manifest = encode({"schemaVersion": 2, "mediaType": MEDIA_TYPE + "manifest.v1+json",
-                               "config": of_config, "layers": [of_layer]})
-            digest = (skopeo.copy if by_skopeo else upload)(
-                registry, manifest, {of_layer["digest"]: layer, of_config["digest"]: config})
+        yield
     except OSError as error:
         what = f"'{error.filename}'" if error.filename else "a temporary file for the image"
         raise Failure(f"{what}: {error.strerror or error}") from None
+
+
+def uses_skopeo(registry: Registry) -> bool:
+    """skopeo speaks plain HTTP only if it may also accept any certificate."""
+    return registry.api.startswith("https:") and shutil.which("skopeo") is not None
+
+
+def connect(request: dict[str, Any], default_tag: str) -> Registry:
+    registry = Registry(request["reference"], default_tag, request["plain_http"])
+    registry.detect_tls()
+    if not uses_skopeo(registry):
+        registry.check()
+    return registry
+
+
+def publish(registry: Registry, layers: list[IO[bytes]], config: dict[str, Any]) -> str:
+    """Returns the image's name with its digest. Without a tag, the digest makes one."""
+    of_layers = [descriptor("layer.v1.tar+gzip", layer) for layer in layers]
+    ask("info", text=f"sending {sum(one['size'] for one in of_layers) >> 20} MiB"
+                     f"{' by skopeo' if uses_skopeo(registry) else ''}")
+    blobs, unpacked = {}, []
+    for one, layer in zip(of_layers, layers):
+        blobs[one["digest"]] = layer
+        layer.seek(0)
+        unpacked.append(digest_of(gzip.GzipFile(mode="rb", fileobj=layer)))
+    with tempfile.TemporaryFile() as file:
+        file.write(encode({**config, "os": "linux",
+                           "rootfs": {"type": "layers", "diff_ids": unpacked}}))
+        of_config = descriptor("config.v1+json", file)
+        manifest = encode({"schemaVersion": 2, "mediaType": MEDIA_TYPE + "manifest.v1+json",
+                           "config": of_config, "layers": of_layers})
+        registry.tag = registry.tag or hashlib.sha256(manifest).hexdigest()[:32]
+        digest = (skopeo.copy if uses_skopeo(registry) else upload)(
+            registry, manifest, blobs | {of_config["digest"]: file})
     return f"{registry.host}/{registry.name}@{digest}"
+
+
+def push(request: dict[str, Any]) -> str:
+    directory = request["directory"]
+    registry = connect(request, os.path.basename(directory))
+    ask("info", text=f"packing '{directory}'")
+    with file_errors(), tempfile.TemporaryFile() as layer:
+        pack(directory, layer)
+        return publish(registry, [layer], {"architecture": request["architecture"]})
 
 
 if __name__ == "__main__":

@@ -92,10 +92,8 @@ def for_run(places: Json, found: needs.Needs, nodes: Json,
     qemu = machine.find_qemu()
     with progress.activity("hashing Ordeal's files"):
         listing, sources = layers.of_ordeal(places)
-    programs = [path for name, path in sources.items()
-                if listing[name]["mode"] & 0o100 or ".so" in os.path.basename(path)]
     with progress.activity("finding the packages that Ordeal needs"):
-        own = needs.packages_of_ordeal(programs, cache.key(listing))
+        own = needs.packages_of_ordeal(layers.programs(listing, sources), cache.key(listing))
     packages = sorted(found.packages | set(own))
     # The guest unpacks the files, and the driver copies a program or an image once more.
     memory_mib = (BASE_MEMORY_MIB + nodes["count"] * (nodes["memory_mib"] + nodes["data_disk_mib"])

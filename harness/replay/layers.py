@@ -8,7 +8,7 @@ import io
 import os
 import stat
 import tarfile
-from typing import BinaryIO, Iterator, Optional
+from typing import BinaryIO, Iterator, Optional, Sequence
 
 import cache
 from common import Failure, Json, sha256_of_file
@@ -18,6 +18,7 @@ Listing = dict[str, Json]
 EPOCH = 1700000000  # that of the root image
 ALIGNMENT = 2 << 20  # of persistent memory
 GUEST_FILES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "guest")
+DATA = ("base", "scenarios", "systems", "workloads")
 NOT_NEEDED = ("ordeal-light", "ordeal-platter.so", "ordeal-init", "ordeal-guest", "ordeal-host")
 
 
@@ -115,19 +116,20 @@ def _files_below(top: str) -> Iterator[str]:
                     if not name.endswith((".c", ".h", ".mk")) and not name.startswith("."))
 
 
-def _programs_in(folder: str) -> list[str]:
+def _programs_in(folder: str, not_needed: Sequence[str]) -> list[str]:
     return [entry.path for entry in os.scandir(folder)
-            if entry.name.startswith("ordeal") and entry.name not in NOT_NEEDED
+            if entry.name.startswith("ordeal") and entry.name not in not_needed
             and entry.is_file() and (entry.stat().st_mode & 0o100 or entry.name.endswith(".so"))]
 
 
-def of_ordeal(places: Json) -> tuple[Listing, dict[str, str]]:
+def of_ordeal(places: Json, parts: Sequence[str] = DATA,
+              not_needed: Sequence[str] = NOT_NEEDED) -> tuple[Listing, dict[str, str]]:
     """Returns listing and sources. A build tree or installation keeps its shape, below /ordeal."""
     program, agent, data = places["program"], places["agent"], os.path.normpath(places["data"])
     folder = os.path.dirname(program)
-    files = {program, *_programs_in(folder), *_programs_in(os.path.dirname(agent))}
-    tables = [path for part in ("base", "scenarios", "systems", "workloads")
-              for path in _files_below(os.path.join(data, part))]
+    files = {program, *_programs_in(folder, not_needed),
+             *_programs_in(os.path.dirname(agent), not_needed)}
+    tables = [path for part in parts for path in _files_below(os.path.join(data, part))]
     listing: Listing = {}
     if os.path.exists(os.path.join(folder, "config.status")):
         sources = {"/ordeal/build" + path.removeprefix(folder): path for path in files}
@@ -136,7 +138,7 @@ def of_ordeal(places: Json) -> tuple[Listing, dict[str, str]]:
         listing["/ordeal/build/source-dir"] = {"text": "/ordeal/source"}
     else:
         files |= {*tables, *(path for path in _files_below(places["libraries"])
-                             if os.path.basename(path) not in NOT_NEEDED)}
+                             if os.path.basename(path) not in not_needed)}
         prefix = os.path.commonpath(list(files))
         sources = {"/ordeal/prefix/" + os.path.relpath(path, prefix): path for path in files}
     sources["/ordeal/guest.sh"] = os.path.join(GUEST_FILES, "guest.sh")
@@ -146,3 +148,9 @@ def of_ordeal(places: Json) -> tuple[Listing, dict[str, str]]:
             listing["/ordeal/bin/" + ("ordeal" if path == program else os.path.basename(path))] = {
                 "link": name}
     return listing, sources
+
+
+def programs(listing: Listing, sources: dict[str, str]) -> list[str]:
+    """Returns the host's paths of the programs and libraries in Ordeal's layer."""
+    return [path for name, path in sources.items()
+            if listing[name]["mode"] & 0o100 or ".so" in os.path.basename(path)]

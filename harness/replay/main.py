@@ -15,6 +15,7 @@ sys.path[:0] = HERE, os.path.join(HERE, "..", "..", "base", "program")
 import caller  # noqa: E402
 import look  # noqa: E402
 import machine  # noqa: E402
+import pack  # noqa: E402
 import probe  # noqa: E402
 import replay  # noqa: E402
 import run  # noqa: E402
@@ -29,6 +30,8 @@ def dispatch(request: Json, progress: Progress) -> Json:
     if verb == "run":
         run.run(request, progress)
         return {}
+    if verb == "pack":
+        return pack.pack(request)
     if verb == "doctor":
         return {"rows": probe.doctor(request, progress)}
     if verb == "files":

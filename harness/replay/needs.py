@@ -28,6 +28,7 @@ ALWAYS_THERE = re.compile("bash|busybox.*|coreutils|dash|debianutils|diffutils|f
 BYTES_MAX = 4 << 30
 TEXT_BYTES_MAX = 1 << 20  # of scripts and certificates that are read
 FILES_MAX = 200_000
+SECRET_BYTES_MIN = 8  # as for masking
 CONTAINERS = "/root/.cache/ordeal/containers"
 # Ordeal's own output may be in the system's directory.
 OUTPUTS = (".*", "__pycache__", "runs", "issue-*", "at-[0-9]*s")
@@ -80,6 +81,15 @@ def secret_references(tree: object) -> Iterator[Json]:
     elif isinstance(tree, (dict, list)):
         for inner in tree.values() if isinstance(tree, dict) else tree:
             yield from secret_references(inner)
+
+
+def secret_variables(params: Json) -> list[str]:
+    return sorted({reference["secret"] for reference in secret_references(params)} & {*os.environ})
+
+
+def secret_values(variables: list[str]) -> list[bytes]:
+    return [os.environb[name.encode()] for name in variables
+            if len(os.environ[name]) >= SECRET_BYTES_MIN]
 
 
 def _is_bug_report(path: str) -> bool:

@@ -18,8 +18,6 @@ import shared
 from common import Json, Progress, sha256
 from machine import Machine
 
-SECRET_BYTES_MIN = 8  # as for masking
-
 
 def _job(request: Json, found: needs.Needs, secrets: list[str]) -> Json:
     pairs = list(zip(request["options"][::2], request["options"][1::2]))
@@ -72,11 +70,9 @@ def _finish(machine: Machine, job: Json, supervisor: str, progress: Progress) ->
 
 def run(request: Json, progress: Progress) -> None:
     supervisor = _supervisor()
-    secrets = sorted({reference["secret"]
-                      for reference in needs.secret_references(request["params"])} & {*os.environ})
+    secrets = needs.secret_variables(request["params"])
     found = needs.Needs({os.path.realpath(request["output"]), os.path.realpath(cache.top())},
-                        [os.environb[name.encode()] for name in secrets
-                         if len(os.environ[name]) >= SECRET_BYTES_MIN])
+                        needs.secret_values(secrets))
     with progress.activity("finding the system's packages and files"):
         found.add_system(request)
     hardware, recipe = equip.for_run(request["places"], found, request["nodes"], progress)

@@ -92,33 +92,50 @@ run_guest_needs(json_t *params)
     return needs;
 }
 
+json_t *
+guest_describe_system(const struct scenario *s, const struct system *system,
+                      struct error *err)
+{
+    json_auto_t *needs = run_guest_needs(s->system_params);
+    json_auto_t *images = json_array(), *packages = json_array();
+
+    if (run_guest_images(json_object_get(needs, "images"),
+                         json_get_string(s->system_params, "directory"), images,
+                         err) < 0)
+        return NULL;
+    for (const char *const *p = system->packages; p != NULL && *p; p++)
+        json_array_append_new(packages, json_string(*p));
+    return json_pack("{s:O, s:O, s:O, s:O}", "params", s->system_params,
+                     "packages", packages, "needs", needs, "images", images);
+}
+
 static json_t *
-run_guest_request(const struct run *r, json_t *needs, json_t *images)
+run_guest_request(const struct run *r, json_t *system)
 {
     const struct scenario *s = r->scenario;
-    json_auto_t *trial = trial_describe(r->trial), *packages = json_array();
+    json_auto_t *trial = trial_describe(r->trial);
     json_auto_t *params = json_copy(s->provider_params);
     CLEANUP_FREE char *text = trial_scenario_text(&r->spec);
     struct error checked_before = {0};
     struct node_size size = {0};
+    json_t *request;
 
     provider_enlarge_nodes(params, &r->system->size);
     provider_node_size(params, &size, &checked_before);
-    for (const char *const *p = r->system->packages; p != NULL && *p; p++)
-        json_array_append_new(packages, json_string(*p));
-    return json_pack(
-        "{s:s, s:s, s:b, s:b, s:b, s:o, s:O, s:s, s:O?, s:s?, s:s?, s:O, s:O, "
-        "s:O, s:O, s:{s:I, s:i, s:i, s:i, s:b}}",
-        "bundle", bundle_dir(r->trial->records.bundle), "output",
-        r->options->output, "quiet", r->spec.quiet, "record_disks",
-        r->spec.record_disks, "stop", r->spec.stop, "seed",
-        json_sprintf("%" PRIu64, r->spec.seed), "options",
-        json_object_get(trial, "options"), "scenario", text, "plan", r->plan,
-        "checker", s->checker, "description", s->system_path, "params",
-        s->system_params, "packages", packages, "needs", needs, "images",
-        images, "nodes", "count", (json_int_t)s->node_count, "memory_mib",
-        size.memory_mib, "data_disk_mib", size.data_disk_mib, "vcpus",
-        size.vcpus, "rate_is_limited", s->rate > 0);
+    request =
+        json_pack("{s:s, s:s, s:b, s:b, s:b, s:o, s:O, s:s, s:O?, s:s?, s:s?, "
+                  "s:{s:I, s:i, s:i, s:i, s:b}}",
+                  "bundle", bundle_dir(r->trial->records.bundle), "output",
+                  r->options->output, "quiet", r->spec.quiet, "record_disks",
+                  r->spec.record_disks, "stop", r->spec.stop, "seed",
+                  json_sprintf("%" PRIu64, r->spec.seed), "options",
+                  json_object_get(trial, "options"), "scenario", text, "plan",
+                  r->plan, "checker", s->checker, "description", s->system_path,
+                  "nodes", "count", (json_int_t)s->node_count, "memory_mib",
+                  size.memory_mib, "data_disk_mib", size.data_disk_mib, "vcpus",
+                  size.vcpus, "rate_is_limited", s->rate > 0);
+    json_object_update(request, system);
+    return request;
 }
 
 static void
@@ -167,14 +184,11 @@ run_open_guest(struct run *r, struct error *err)
 int
 run_in_guest(struct run *r, struct error *err)
 {
-    json_t *params = r->scenario->system_params;
-    json_auto_t *images = json_array(), *answer = NULL;
-    json_auto_t *needs = run_guest_needs(params);
+    json_auto_t *system = guest_describe_system(r->scenario, r->system, err);
+    json_auto_t *answer =
+        system == NULL ? NULL
+                       : guest_call("run", run_guest_request(r, system), err);
 
-    if (run_guest_images(json_object_get(needs, "images"),
-                         json_get_string(params, "directory"), images,
-                         err) == 0)
-        answer = guest_call("run", run_guest_request(r, needs, images), err);
     if (answer == NULL) {
         bundle_discard(r->trial->records.bundle);
         return -1;

@@ -90,7 +90,7 @@ class Operator:
         self.kubectl("create", "namespace", SPACE)
         self.appoint("alice")
         manifests = SOURCE / "kubevirt/manifests"
-        files = [f"--filename={manifests}/{name}.yaml" for name in ("role", "account", "nightly")]
+        files = [f"--filename={manifests}/{name}.yaml" for name in ("role", "account")]
         said = self.kubectl("apply", "--as=alice", *files)
         said += self.kubectl("apply", "--as=alice", f"--filename={manifests}/migrate.yaml")
         said += self.kubectl("apply", f"--filename={manifests}/migrate.yaml")

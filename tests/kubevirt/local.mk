@@ -3,6 +3,7 @@
 # 'cluster' is a real one, where kubevirt-sim can play KubeVirt; it answers the
 # same exchanges.
 EXTRA_DIST += %D%/with-cluster.sh %D%/try-machine %D%/operate %D%/survive \
+	%D%/try-jobs %D%/kubelet.py \
 	%D%/try-registry %D%/account.py %D%/tap.py %D%/fake %D%/kinds.py \
 	%D%/store.py %D%/machines.py %D%/tunnel.py %D%/cloud-image %D%/cluster \
 	%D%/launcher %D%/client.py %D%/keys.py %D%/replay %D%/exchanges.jsonl \

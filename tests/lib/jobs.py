@@ -122,8 +122,7 @@ class Runner:
     def systemd_nightly(self, _tag: str) -> int:
         return self.start_unit("ordeal-nightly")
 
-    def kubevirt(self, _tag: str) -> int:
+    def kubevirt(self, tag: str) -> int:
         """The script of both jobs, on local nodes."""
-        script = load("kubevirt/manifests/nightly.yaml")[0]["data"]["gate.sh"]
-        return self.sh('mkdir -p runs; sh -c "$SCRIPT" gate.sh "$SUITE"',
-                       SCRIPT=script.replace("--provider kubevirt", "--provider local"))
+        return self.sh('sh "$SCRIPT" "$SUITE" ./kv 40m 1', SCRIPT=str(SOURCE / "kubevirt/job.sh"),
+                       JOB_UID=tag, ORDEAL_PROVIDER="local", ORDEAL_OUTPUT="runs")

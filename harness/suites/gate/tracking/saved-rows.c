@@ -19,15 +19,21 @@ suite_retests(const char *id, bool release)
     return release || strstr(id, "nightly") != NULL;
 }
 
+char *
+saved_rows_directory(const char *system)
+{
+    CLEANUP_FREE char *known = known_path(system);
+
+    return xasprintf("%.*s" SAVED_ROWS_DIR,
+                     (int)(strlen(known) - strlen(KNOWN_FILE)), known);
+}
+
 int
 saved_rows_add(json_t *suite, const char *system, struct error *err)
 {
     bool repeats = suite_retests(json_get_text(suite, "id"),
                                  json_get_bool(suite, "release"));
-    CLEANUP_FREE char *known = known_path(system);
-    CLEANUP_FREE char *dir =
-        xasprintf("%.*s" SAVED_ROWS_DIR,
-                  (int)(strlen(known) - strlen(KNOWN_FILE)), known);
+    CLEANUP_FREE char *dir = saved_rows_directory(system);
     CLEANUP(globfree) glob_t found;
     size_t count = 0;
 

@@ -18,6 +18,9 @@
 /* Returns whether the suite with this id retests findings. */
 bool suite_retests(const char *id, bool release);
 
+/* Returns where they are. The caller frees. */
+char *saved_rows_directory(const char *system);
+
 /* Puts them before the suite's rows. CONFIG: a file is not YAML. */
 int saved_rows_add(json_t *suite, const char *system, struct error *err);
 

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a driver needs to test a system away from this host, for a container image.
+
+That is what the guest of a deterministic run gets: Debian packages, Ordeal's own layer, and the
+system's files at their paths. Secrets stay out of the layers.
+"""
+import os
+
+import cache
+import layers
+import needs
+from common import Failure, Json
+
+PACKAGES = ("ca-certificates", "curl")  # for a webhook
+DATA = (*layers.DATA, "harness", "kubevirt")
+NOT_NEEDED = ("ordeal-light", "ordeal-platter.so", "ordeal-sim")
+
+
+def _store(listing: layers.Listing, sources: dict[str, str]) -> str:
+    layers.build(listing, sources).close()
+    return cache.path_of(cache.key(listing), "layer")
+
+
+def _is_program(path: str) -> bool:
+    with open(path, "rb") as file:
+        return file.read(4) == b"\x7fELF"
+
+
+def pack(request: Json) -> Json:
+    left_out = [request["output"], cache.top(), request["kubeconfig"] or "",
+                *os.environ.get("KUBECONFIG", "").split(":")]
+    secrets = needs.secret_variables(request["params"])
+    found = needs.Needs({os.path.realpath(path) for path in left_out if path},
+                        needs.secret_values(secrets))
+    for path in request["beside"]:
+        found.add(os.path.abspath(path), read=False)
+    found.add_system(request)
+    base = request["params"].get("directory") or os.getcwd()
+    for reference in needs.secret_references(request["params"]):
+        if "file" in reference:
+            found.add(os.path.join(base, reference["file"]), read=False)
+    # A compiled program may embed a test's key, or a password that is a common word.
+    for path in list(filter(_is_program, found.private)):
+        found.private.remove(path)
+        found.listing[path] = layers.file_entry(path)
+    found.listing.setdefault(os.getcwd(), {"directory": True})
+
+    places = request["places"]
+    listing, sources = layers.of_ordeal(places, DATA, NOT_NEEDED)
+    own = needs.packages_of_ordeal(layers.programs(listing, sources), cache.key(listing))
+    if not own:
+        raise Failure("no Debian package of this host has Ordeal's libraries; run this command on "
+                      "Debian, where a container is enough")
+    script = os.path.normpath(os.path.join(places["data"], "kubevirt/job.sh"))
+    environment = found.environment
+    environment.setdefault("PATH", []).extend(["/ordeal/bin", "/usr/sbin", "/usr/bin"])
+    return {"packages": sorted({*PACKAGES, *own, *found.packages}),
+            "layers": [_store(listing, sources), _store(found.listing, {})],
+            "script": next(name for name, path in sources.items() if path == script),
+            "directory": os.getcwd(),
+            "tops": sorted({"/" + path.split("/")[1] for path in found.listing}),
+            "environment": {name: ":".join(folders) for name, folders in environment.items()},
+            "secrets": secrets,
+            "private_files": sorted(found.private)}

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The container image of a job: a Debian root, Ordeal, and the system (harness/replay/pack.py).
+
+The root is that of a guest image with the driver's packages. Its layer stays in that image's
+directory, so a new build of the system packs and sends only its own files.
+"""
+
+import contextlib
+import fcntl
+import os
+import shutil
+import subprocess
+import tarfile
+import tempfile
+from typing import IO, Any
+
+import push
+from caller import Failure, ask
+
+EPOCH = 1700000000  # that of the guest image
+GUEST_ONLY = ("lost+found", "usr/lib/modules")
+
+
+def as_root(info: tarfile.TarInfo) -> tarfile.TarInfo | None:
+    if info.name in GUEST_ONLY:
+        return None
+    info.uid, info.gid, info.uname, info.gname, info.mtime = 0, 0, "", "", EPOCH
+    return info
+
+
+def write_root(image: str, tree: str, layer: IO[bytes]) -> None:
+    """debugfs exits with 0 whatever happens. Only root could set the owners."""
+    program = shutil.which("debugfs", path=os.environ.get("PATH", "") + ":/usr/sbin:/sbin")
+    if program is None:
+        raise Failure("'debugfs' is missing: install the Debian package e2fsprogs")
+    done = subprocess.run([program, "-R", "rdump / .", os.path.abspath(image)], cwd=tree,
+                          env={"LC_ALL": "C"}, capture_output=True, errors="replace", check=False)
+    errors = [line for line in done.stderr.splitlines()[1:] if "changing ownership" not in line]
+    if errors or done.returncode != 0:
+        raise Failure(f"'{image}' cannot be unpacked: {(errors or ['debugfs failed'])[0]}")
+    with (push.compressing(layer) as packed,
+          tarfile.TarFile(fileobj=packed, mode="w", format=tarfile.GNU_FORMAT) as tar):
+        for name in sorted(os.listdir(tree)):
+            tar.add(f"{tree}/{name}", name, filter=as_root)
+
+
+def root_layer(directory: str) -> str:
+    """Returns its path. The next call removes what a killed one left."""
+    path, work = f"{directory}/root.tar.gz", f"{directory}/.layer"
+    with open(f"{directory}/manifest.json", "rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        shutil.rmtree(work, ignore_errors=True)
+        if os.path.exists(path):
+            return path
+        ask("info", text=f"packing '{directory}'")
+        os.makedirs(f"{work}/tree")
+        try:
+            with open(f"{work}/layer", "wb") as layer:
+                write_root(f"{directory}/root.img", f"{work}/tree", layer)
+                layer.flush()
+                os.fsync(layer.fileno())
+            os.rename(f"{work}/layer", path)
+        finally:
+            shutil.rmtree(work, ignore_errors=True)
+    return path
+
+
+def compress(path: str, layer: IO[bytes]) -> None:
+    with open(path, "rb") as tar, push.compressing(layer) as packed:
+        shutil.copyfileobj(tar, packed)
+
+
+def publish(request: dict[str, Any]) -> str:
+    """Returns the image's name with its digest."""
+    packed = request["packed"]
+    registry = push.connect(request, "")
+    environment = {"HOME": "/root", "LANG": "C.UTF-8", **packed["environment"]}
+    if request["commit"]:
+        environment["ORDEAL_COMMIT"] = request["commit"]
+    config = {"Env": [f"{name}={value}" for name, value in environment.items()],
+              "WorkingDir": packed["directory"], "Entrypoint": ["ordeal"]}
+    with push.file_errors(), contextlib.ExitStack() as stack:
+        layers: list[IO[bytes]] = [stack.enter_context(open(root_layer(request["root"]), "rb"))]
+        for path in packed["layers"]:
+            layers.append(stack.enter_context(tempfile.TemporaryFile()))
+            compress(path, layers[-1])
+        name = push.publish(registry, layers,
+                            {"architecture": request["architecture"], "config": config})
+    return name
