@@ -28,6 +28,7 @@ struct calm {
     unsigned ignored; /* traits of faults */
     int64_t load_ns, since_ns;
     const char *after; /* the class of the last fault, until a note */
+    bool at_work;      /* the current remark is a fault at a held call */
     unsigned active;
     struct harm harms[CALM_HARMS_MAX];
     unsigned harm_count;
@@ -41,7 +42,8 @@ calm_interrupt(struct calm *c, int64_t from_ns, int64_t to_ns)
         service_gaps_add(c->periods,
                          (struct service_gap){.from_ns = c->since_ns,
                                               .to_ns = from_ns,
-                                              .after = c->after});
+                                              .after = c->after,
+                                              .at_work = c->at_work});
     c->since_ns = MAX(c->since_ns, to_ns);
     c->after = NULL;
 }
@@ -150,6 +152,7 @@ calm_find(const struct service_timeline *s, unsigned ignored,
     for (uint32_t i = 0; i < t->remark_count; i++) {
         const struct remark *r = &t->remarks[i];
 
+        c.at_work = r->fault && fields_flag(&r->fields, FAULT_AT_HELD_CALL);
         if (r->fault)
             calm_add_fault_step(&c, r, service_clamp(r->time_ns));
         else

@@ -157,7 +157,7 @@ service_add_up(const struct service_timeline *s,
         }
         stalls_add(
             &sum, one,
-            period == last ||
+            period == last || period->at_work ||
                 (last != NULL && string_is(period->after, last->after) &&
                  span.to_ns - period->from_ns <= gap->to_ns - last->from_ns));
         sum.starved_ns += service_starved_ns(s, span.from_ns, span.to_ns);

@@ -70,6 +70,8 @@ struct service_gap {
     bool ended;        /* by a response or a call, not by silence */
     /* Of a calm period: the class of the fault before it, or NULL. */
     const char *after;
+    /* Of a calm period: a fault ended it at a file operation of the system. */
+    bool at_work;
 };
 
 /* In the order of time, without overlaps. */
@@ -204,7 +206,8 @@ struct service_sum {
     struct service_stall all;
     uint32_t stalls;
     /* Without the stalls that the gap's own end explains: it came by itself, at
-     * least as long after a fault of the same class. */
+     * least as long after a fault of the same class. Also without those in
+     * which the system was at work, as in a recovery that is crashed again. */
     int64_t unexplained_ns;
     int64_t starved_ns;
 };

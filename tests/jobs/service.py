@@ -115,9 +115,10 @@ def honest_systems() -> None:
 
 
 def frequent_faults() -> None:
-    def hit(story: Story, name: str = "kill", node: str = "n3", last: int = 53) -> Story:
+    def hit(story: Story, name: str = "kill", node: str = "n3", last: int = 53,
+            **fields: object) -> Story:
         for at in range(5, last + 1, 8):
-            story.fault(at, name, node=node)
+            story.fault(at, name, node=node, **fields)
         return story
 
     def stalled(start: float = 5, stop: float = 54, **only: object) -> Story:
@@ -132,6 +133,8 @@ def frequent_faults() -> None:
     point("or the starved host", entry(hit(stalled()).note(
         54, "host", span_ms=45000, starved="load").analyze(), "availability").get("infra"), True)
     case("a stall until the end of the load", hit(stalled(stop=70), last=69), "unknown")
+    case("crashes at the file operations of each recovery", hit(stalled(), at_held_call=True),
+         VALID)
     case("a slow recovery explains the stalls before it", hit(stalled(stop=62)), VALID)
     case("but not those after other faults",
          hit(stalled(stop=62), "pause", last=45).fault(53, "kill"), "unknown")

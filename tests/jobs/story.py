@@ -79,8 +79,9 @@ class Story:
     def job(self, at: float, job: object, **call: Any) -> "Story":
         return self.submit(at, job).call(at + 0.01, job, **call)
 
-    def fault(self, at: float, name: str, took: float = 1, node: str = WORKERS[0]) -> "Story":
-        same = {"id": len(self.events), "nodes": [node], "result": "confirmed"}
+    def fault(self, at: float, name: str, took: float = 1, node: str = WORKERS[0],
+              **fields: Any) -> "Story":
+        same = {"id": len(self.events), "nodes": [node], "result": "confirmed"} | fields
         for stage in "journalled", "injected", "proved":
             self.add(at, "fault", name, same | {"stage": stage})
         for stage in "proved_before_heal", "healed", "proved_healed":
