@@ -269,6 +269,17 @@ EXTRA_DIST += %D%/bench-replay
 bench-replay: all
 	ORDEAL_BUILDDIR=. $(srcdir)/%D%/bench-replay $(REPLAYS)
 
+# 'make bench-gate-time [BENCH_GATE="smoke --provider kubevirt"]': where the time of a gate of the
+# example goes, on three machines; ten minutes.
+BENCH_GATE = nightly --provider libvirt --nemesis power --budget 8m --seed 1
+.PHONY: bench-gate-time
+bench-gate-time: all
+	rm -rf gate-time && mkdir gate-time
+	cd gate-time && ../ordeal$(EXEEXT) system new kv >/dev/null
+	-cd gate-time && ../ordeal$(EXEEXT) gate ./kv $(BENCH_GATE) --output runs
+	$(srcdir)/%D%/bench-gate-time gate-time/runs/gates/*
+EXTRA_DIST += %D%/bench-gate-time
+
 # The CPU time of a check with the timeline of service.
 EXTRA_DIST += %D%/bench-service
 
