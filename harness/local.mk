@@ -78,6 +78,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/screen.c \
 	%D%/suites/gate/state-file.c \
 	%D%/suites/gate/state.c %D%/suites/gate/state.h \
+	%D%/suites/gate/reboots.c %D%/suites/gate/reboots.h \
 	%D%/suites/gate/roles.c %D%/suites/gate/roles.h \
 	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
 	%D%/suites/gate/summary.c \

@@ -216,8 +216,9 @@ evidence_facts(struct provider *p)
     if (k->kube != NULL &&
         kube_call(k->kube, &call, &kubernetes, NULL, &ignored) == 0)
         kube_call(k->kube, &virt_api, &kubevirt, NULL, &ignored);
-    return json_pack("{s:s, s:s, s:s}", "kubernetes",
+    return json_pack("{s:s, s:s, s:s, s:I}", "kubernetes",
                      object_text(kubernetes, "gitVersion"), "kubevirt",
                      object_text(kubevirt, "gitVersion"), "namespace",
-                     k->space == NULL ? "" : k->space);
+                     k->space == NULL ? "" : k->space, MACHINE_BOOT_FACT,
+                     (json_int_t)(k->boot_ns / NS_PER_MS));
 }

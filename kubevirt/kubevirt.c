@@ -368,6 +368,7 @@ kubevirt_make(struct kubevirt *k, const struct cluster_spec *spec,
     CLEANUP_FREE char *image = NULL;
     struct object_run r = {
         .id = k->cluster->run_id, .space = k->space, .anchor_uid = ""};
+    int64_t start_ns;
 
     if (k->settings.image != NULL)
         image = xstrdup(k->settings.image);
@@ -389,7 +390,11 @@ kubevirt_make(struct kubevirt *k, const struct cluster_spec *spec,
     for (unsigned i = 0; i < spec->node_count; i++)
         if (kubevirt_make_node(k, &r, spec, image, i, err) < 0)
             return -1;
-    return kubevirt_boot(k, (1u << spec->node_count) - 1, spec->given_up, err);
+    start_ns = clock_now_ns(k->provider->clock);
+    if (kubevirt_boot(k, (1u << spec->node_count) - 1, spec->given_up, err) < 0)
+        return -1;
+    k->boot_ns = clock_now_ns(k->provider->clock) - start_ns;
+    return 0;
 }
 
 /* ---- ending ---- */

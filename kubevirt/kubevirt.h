@@ -60,6 +60,7 @@ struct kubevirt {
     struct relay *relay;
     char *space;
     char *anchor_uid; /* of the object that owns all others of the run */
+    int64_t boot_ns;  /* of all machines together, in create */
     bool created;
     bool away; /* the API server, during the last collection */
     struct ssh_key key;

@@ -39,11 +39,10 @@ pace_is_restart(const struct nemesis_active *a)
            (a->entry->ops->hides & FAULT_HOLDS_DAEMON) != 0;
 }
 
-/* A migration takes as long as a boot, and counts as one. */
 static bool
 pace_reboots_machine(const struct nemesis_active *a)
 {
-    return (a->entry->ops->reboots || a->entry->ops == &fault_vm_migrate_ops) &&
+    return boot_is_needed_by(a->entry->ops) &&
            (a->entry->ops->nodes & NODE_MACHINE) != 0;
 }
 

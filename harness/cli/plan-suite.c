@@ -81,7 +81,7 @@ plan_print_text(const struct gate_state *state, const char *basis,
                 int64_t total_ns, unsigned lanes)
 {
     CLEANUP(buf_release) struct buf gaps = {.max = GATE_REPORT_BYTES_MAX};
-    int64_t blocked_ns = 0, overhead_ns = budget_overhead_ns(state);
+    int64_t blocked_ns = 0;
 
     printf("%-40s %-8s %-9s %7s  %s\n", "SCENARIO", "SYSTEM", "PROVIDER",
            "WINDOW", "STATE");
@@ -96,7 +96,7 @@ plan_print_text(const struct gate_state *state, const char *basis,
            lanes == 1 ? "lane" : "lanes");
     FOR_EACH (row, state->rows)
         if (row->state == ROW_BLOCKED)
-            blocked_ns += (row->window_ns + overhead_ns) / lanes;
+            blocked_ns += budget_row_ns(state, row) / lanes;
     if (blocked_ns > 0)
         printf("Those that cannot run here would add about %lld min.\n",
                (long long)(blocked_ns / NS_PER_S + 59) / 60);
@@ -226,24 +226,24 @@ plan_measure(const struct subject *s, struct calibration *ret,
 
 /* Returns the suite; *ret_basis says what its times rest on. */
 static json_t *
-plan_derive(const struct plan_suite *o, struct calibration *c, char **ret_basis,
+plan_derive(const struct plan_suite *o, struct subjects *all, char **ret_basis,
             struct error *err)
 {
-    CLEANUP(subjects_release) struct subjects all = {0};
     CLEANUP_FREE char *figures = NULL;
+    struct calibration c;
 
-    if (subjects_open(&all, &o->matrix.target, err) < 0)
+    if (subjects_open(all, &o->matrix.target, err) < 0)
         return NULL;
-    for (size_t i = 0; o->measure && i < all.count; i++)
-        if (plan_measure(&all.items[i], &all.calibrations[i], err) < 0)
+    for (size_t i = 0; o->measure && i < all->count; i++)
+        if (plan_measure(&all->items[i], &all->calibrations[i], err) < 0)
             return NULL;
-    *c = subjects_calibration(&all);
-    figures = calibration_text(c);
-    *ret_basis = c->measured ? xasprintf("Measured: %s.", figures)
-                             : xasprintf("Assumed: %s; 'ordeal plan --measure' "
-                                         "measures them, as a gate does.",
-                                         figures);
-    return subjects_derive_for(&all, o->matrix.suite, NULL, err);
+    c = subjects_calibration(all);
+    figures = calibration_text(&c);
+    *ret_basis = c.measured ? xasprintf("Measured: %s.", figures)
+                            : xasprintf("Assumed: %s; 'ordeal plan --measure' "
+                                        "measures them, as a gate does.",
+                                        figures);
+    return subjects_derive_for(all, o->matrix.suite, NULL, err);
 }
 
 int
@@ -254,7 +254,7 @@ plan_suite(const struct plan_suite *o, struct error *err)
     json_auto_t *derived = NULL;
     CLEANUP(gate_state_free_p) struct gate_state *state = NULL;
     CLEANUP_FREE char *basis = NULL;
-    struct calibration c = {0};
+    CLEANUP(subjects_release) struct subjects all = {0};
     unsigned lanes = 1;
     int64_t total_ns;
 
@@ -262,12 +262,12 @@ plan_suite(const struct plan_suite *o, struct error *err)
         return -1;
     lanes = lanes == LANES_AUTO ? 1 : lanes; /* only a gate can measure it */
     if (derive_applies(options.suite, &options.target) &&
-        (options.derived = derived = plan_derive(o, &c, &basis, err)) == NULL)
+        (options.derived = derived = plan_derive(o, &all, &basis, err)) == NULL)
         return -1;
     if (matrix_load(&options, &m, err) < 0)
         return -1;
     state = gate_state_new(&m, 0, 0);
-    state->plan.calibration = c;
+    budget_calibrate(state, &all);
     total_ns = budget_simulate(state, o->budget_ns, lanes);
     plan_warn_of_classes(&m, state);
     if (o->split_ns > 0)

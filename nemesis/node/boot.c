@@ -14,11 +14,18 @@
 #include "base/arena.h"
 #include "base/signals.h"
 #include "harness/nodes/provider/machine.h"
+#include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
 
 #define BOOT_POLL_NS (200 * NS_PER_MS)
+
+bool
+boot_is_needed_by(const struct fault_ops *ops)
+{
+    return ops->reboots || ops == &fault_vm_migrate_ops;
+}
 
 int
 boot_id(const struct fault_world *w, unsigned node,

@@ -24,6 +24,10 @@ struct boot_fault {
     char before[NODE_COUNT_MAX][BOOT_ID_SIZE]; /* boot ids; "": not known */
 };
 
+/* Whether a machine has to boot for the fault. A migration takes as long, and
+ * counts as a boot. */
+bool boot_is_needed_by(const struct fault_ops *ops);
+
 /* Notes boot and daemon of each target; a daemon need not run. */
 int boot_remember(struct fault *f, struct error *err);
 

@@ -86,6 +86,7 @@ struct libvirt {
     struct libvirt_node nodes[NODE_COUNT_MAX];
     struct fabric_switch *fabric;
     struct client_hosts *clients;
+    int64_t boot_ns; /* of all nodes together, in create */
 };
 
 /* ---- open ---- */
@@ -509,6 +510,7 @@ libvirt_boot_all(struct libvirt *l, struct clock *clock, bool (*given_up)(void),
 {
     struct libvirt_boot boots[NODE_COUNT_MAX] = {0};
     unsigned count = l->cluster->node_count, started = 0;
+    int64_t start_ns = clock_now_ns(clock);
     int rc = 0;
 
     for (; started < count; started++) {
@@ -530,6 +532,7 @@ libvirt_boot_all(struct libvirt *l, struct clock *clock, bool (*given_up)(void),
             rc = -1;
         }
     }
+    l->boot_ns = clock_now_ns(clock) - start_ns;
     return rc;
 }
 
@@ -780,8 +783,9 @@ libvirt_facts(struct provider *p)
     bool kvm =
         provider_probe_accelerator(reason, sizeof(reason)) == ACCELERATOR_KVM;
 
-    return json_pack("{s:s, s:s}", "accelerator", kvm ? "kvm" : "tcg", "image",
-                     image[0] == '/' ? image + 1 : image);
+    return json_pack("{s:s, s:s, s:I}", "accelerator", kvm ? "kvm" : "tcg",
+                     "image", image[0] == '/' ? image + 1 : image,
+                     MACHINE_BOOT_FACT, (json_int_t)(l->boot_ns / NS_PER_MS));
 }
 
 static struct fabric_switch *

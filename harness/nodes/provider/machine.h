@@ -31,6 +31,10 @@
 
 struct platter; /* harness/devices/platter/platter.h */
 
+/* In provider_facts(): the milliseconds from the first start of the machines
+ * until all answered. 0 or absent: they ran already. */
+#define MACHINE_BOOT_FACT "boot_ms"
+
 enum machine_act {
     MACHINE_LOOK,
     MACHINE_KILL,

@@ -61,6 +61,8 @@ calibration_assumed(const struct subject *s)
                             .overhead_ns = (machines ? 30 : 4) * NS_PER_S,
                             .throughput = 400};
 
+    if (machines && s->provider->host_count == NULL)
+        c.boot_ns = 10 * NS_PER_S;
     if (subject_node_count(s) > 1)
         c.failover_ns = CALIBRATION_SCALE_UNSURE_NS;
     calibration_set_scale(s, &c);

@@ -17,6 +17,7 @@ struct calibration {
     int64_t start_ns;    /* from nodes without a system to the first reads */
     int64_t restart_ns;  /* of all nodes on their data; 0: not measured */
     int64_t overhead_ns; /* what a run takes beside its window, new nodes too */
+    int64_t boot_ns;     /* of its machines; 0: none, or not known */
     /* From the pause to the next acknowledged write. 0: there is one node, or
      * no write succeeded within a minute. */
     int64_t failover_ns;

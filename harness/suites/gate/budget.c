@@ -2,30 +2,15 @@
 #include "config.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "harness/suites/gate/budget.h"
+#include "harness/suites/gate/reboots.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/jobs/lanes-auto.h"
 
 #define BUDGET_OVERHEAD_NS (10 * NS_PER_S) /* before anything is known */
-
-int64_t
-budget_overhead_ns(const struct gate_state *state)
-{
-    int64_t sum_ns = state->plan.calibration.overhead_ns;
-    int64_t count = sum_ns > 0;
-
-    FOR_EACH (row, state->rows) {
-        int64_t ns = gate_row_attempt(row)->seconds * NS_PER_S - row->window_ns;
-
-        if (row->state == ROW_DONE && ns >= 0) {
-            sum_ns += ns + NS_PER_S; /* "seconds" is rounded down */
-            count++;
-        }
-    }
-    return count == 0 ? BUDGET_OVERHEAD_NS : sum_ns / count;
-}
 
 static int64_t
 budget_min_ns(const struct gate_row *row)
@@ -36,20 +21,97 @@ budget_min_ns(const struct gate_row *row)
     return min_ns > 0 && min_ns < window_ns ? min_ns : window_ns;
 }
 
+static void
+budget_calibrate_row(struct gate_row *row, const struct subject *s,
+                     const struct calibration *c)
+{
+    int64_t min_ns = budget_min_ns(row);
+    int64_t spare_s = (row->window_ns - min_ns) / NS_PER_S;
+    int64_t full_ns =
+        reboots_delay_ns(s, row->definition, row->window_ns, c->boot_ns);
+
+    row->setup_ns = c->overhead_ns;
+    row->boots_ns = reboots_delay_ns(s, row->definition, min_ns, c->boot_ns);
+    row->boots_per_s_ns =
+        spare_s == 0 ? 0 : MAX(full_ns - row->boots_ns, 0) / spare_s;
+}
+
+void
+budget_calibrate(struct gate_state *state, const struct subjects *all)
+{
+    state->plan.calibration = subjects_calibration(all);
+    FOR_EACH (row, state->rows)
+        for (size_t i = 0; i < all->count; i++)
+            if ((all->items[i].provider->traits & NODE_MACHINE) != 0 &&
+                string_is(row->provider, all->items[i].provider->name))
+                budget_calibrate_row(row, &all->items[i],
+                                     &all->calibrations[i]);
+}
+
+/* Returns the window with the boots that extend it. */
+static int64_t
+budget_extended_ns(const struct gate_row *row, int64_t window_ns)
+{
+    return window_ns + row->boots_ns +
+           (window_ns - budget_min_ns(row)) / NS_PER_S * row->boots_per_s_ns;
+}
+
+/* Counts the runs on the provider of 'like', or with NULL on any. */
+static int64_t
+budget_setup_ns(const struct gate_state *state, const struct gate_row *like)
+{
+    int64_t sum_ns = like != NULL && like->setup_ns > 0
+                         ? like->setup_ns
+                         : state->plan.calibration.overhead_ns;
+    int64_t count = sum_ns > 0;
+
+    FOR_EACH (row, state->rows) {
+        int64_t ns = gate_row_attempt(row)->seconds * NS_PER_S -
+                     budget_extended_ns(row, row->window_ns);
+
+        if (row->state == ROW_DONE && ns >= 0 &&
+            (like == NULL || string_is(row->provider, like->provider))) {
+            sum_ns += ns + NS_PER_S; /* "seconds" is rounded down */
+            count++;
+        }
+    }
+    return count == 0 ? BUDGET_OVERHEAD_NS : sum_ns / count;
+}
+
+int64_t
+budget_overhead_ns(const struct gate_state *state)
+{
+    return budget_setup_ns(state, NULL);
+}
+
+int64_t
+budget_row_ns(const struct gate_state *state, const struct gate_row *row)
+{
+    return budget_extended_ns(row, row->window_ns) +
+           budget_setup_ns(state, row);
+}
+
 /* The share of what lies between the least and the full windows that fits. */
 static double
-budget_share(const struct gate_state *state, const struct budget_time *t,
-             int64_t overhead_ns)
+budget_share(const struct gate_state *state, const struct budget_time *t)
 {
     double free_ns = (double)t->left_ns * t->lanes - (double)t->booked_ns;
     double wanted_ns = 0;
+    const char *provider = NULL;
+    int64_t setup_ns = 0;
 
     FOR_EACH (row, state->rows) {
+        int64_t least_ns = budget_extended_ns(row, budget_min_ns(row));
+
         if (row->state != ROW_WAITING)
             continue;
+        if (provider == NULL || !string_is(row->provider, provider))
+            setup_ns = budget_setup_ns(state, row);
+        provider = row->provider;
         /* A second in reserve keeps the last row from being left out. */
-        free_ns -= (double)(budget_min_ns(row) + overhead_ns + NS_PER_S);
-        wanted_ns += (double)(row->window_ns - budget_min_ns(row));
+        free_ns -= (double)(least_ns + setup_ns + NS_PER_S);
+        wanted_ns +=
+            (double)(budget_extended_ns(row, row->window_ns) - least_ns);
     }
     /* Lanes do not end at the same moment. */
     if (t->lanes > 1)
@@ -77,13 +139,15 @@ bool
 budget_fit(const struct gate_state *state, struct gate_row *row,
            const struct budget_time *t)
 {
-    int64_t overhead_ns = budget_overhead_ns(state);
-    int64_t full_ns = row->window_ns;
-    int64_t min_ns = budget_min_ns(row), most_ns = t->left_ns - overhead_ns;
-    int64_t window_ns = min_ns + (int64_t)(budget_share(state, t, overhead_ns) *
-                                           (double)(full_ns - min_ns));
+    int64_t full_ns = row->window_ns, min_ns = budget_min_ns(row);
+    int64_t spare_ns = t->left_ns - budget_setup_ns(state, row) -
+                       budget_extended_ns(row, min_ns);
+    double stretch = 1 + (double)row->boots_per_s_ns / (double)NS_PER_S;
+    int64_t most_ns = min_ns + (int64_t)((double)spare_ns / stretch);
+    int64_t window_ns =
+        min_ns + (int64_t)(budget_share(state, t) * (double)(full_ns - min_ns));
 
-    if (most_ns < min_ns || budget_lacks_canary(state, row)) {
+    if (spare_ns < 0 || budget_lacks_canary(state, row)) {
         gate_row_skip(row, SKIP_LEFT_OUT, "the budget has no time for it");
         return false;
     }
@@ -113,7 +177,7 @@ budget_simulate(struct gate_state *state, int64_t budget_ns, unsigned lanes)
         t.left_ns = budget_ns - *free_ns;
         if (budget_ns > 0 && !budget_fit(state, row, &t))
             continue;
-        *free_ns += row->window_ns + budget_overhead_ns(state);
+        *free_ns += budget_row_ns(state, row);
         last_ns = *free_ns > last_ns ? *free_ns : last_ns;
         row->state = ROW_RUNNING;
     }

@@ -3,13 +3,15 @@
  * Fits the rows of a gate (harness/suites/gate/state.h) into a time. Each
  * window is decided when its row starts, so the fit follows the lanes that the
  * host carries. All windows shrink alike, down to each row's "min_window_ns"; a
- * row that does not fit then is skipped.
+ * row that does not fit then is skipped. A row takes its window, the boots that
+ * extend it, and the set-up of a run on its provider.
  *
  * Threads: one.
  */
 #ifndef ORDEAL_HARNESS_GATE_BUDGET_H
 #define ORDEAL_HARNESS_GATE_BUDGET_H
 
+#include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/gate/state.h"
 
 struct budget_time {
@@ -18,8 +20,17 @@ struct budget_time {
     unsigned lanes;
 };
 
-/* What a run takes beside its window: of the runs so far, else calibrated. */
+/* Gives a new state of a derived suite its calibration, and each row on
+ * machines its own times. */
+void budget_calibrate(struct gate_state *state, const struct subjects *all);
+
+/* What a run takes beside its window and its boots: of the runs so far, else
+ * calibrated. */
 int64_t budget_overhead_ns(const struct gate_state *state);
+
+/* Returns how long a run of the row takes with its current window. */
+int64_t budget_row_ns(const struct gate_state *state,
+                      const struct gate_row *row);
 
 /* Sets the window of a waiting row, or skips the row and returns false. */
 bool budget_fit(const struct gate_state *state, struct gate_row *row,

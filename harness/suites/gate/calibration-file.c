@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include "base/json-get.h"
+#include "harness/nodes/provider/machine.h"
 #include "harness/suites/gate/calibration.h"
 #include "harness/trial/trial-restart.h"
 
@@ -10,11 +11,12 @@ json_t *
 calibration_to_json(const struct calibration *c)
 {
     return json_pack(
-        "{s:b, s:b, s:I, s:I, s:I, s:I, s:I, s:f}", "measured", c->measured,
-        "stalled", c->stalled, "start_ns", (json_int_t)c->start_ns,
+        "{s:b, s:b, s:I, s:I, s:I, s:I, s:I, s:I, s:f}", "measured",
+        c->measured, "stalled", c->stalled, "start_ns", (json_int_t)c->start_ns,
         "restart_ns", (json_int_t)c->restart_ns, "overhead_ns",
-        (json_int_t)c->overhead_ns, "failover_ns", (json_int_t)c->failover_ns,
-        "scale_ns", (json_int_t)c->scale_ns, "throughput", c->throughput);
+        (json_int_t)c->overhead_ns, "boot_ns", (json_int_t)c->boot_ns,
+        "failover_ns", (json_int_t)c->failover_ns, "scale_ns",
+        (json_int_t)c->scale_ns, "throughput", c->throughput);
 }
 
 struct calibration
@@ -26,6 +28,7 @@ calibration_from_json(const json_t *json)
         .start_ns = json_get_int(json, "start_ns"),
         .restart_ns = json_get_int(json, "restart_ns"),
         .overhead_ns = json_get_int(json, "overhead_ns"),
+        .boot_ns = json_get_int(json, "boot_ns"),
         .failover_ns = json_get_int(json, "failover_ns"),
         .scale_ns = json_get_int(json, "scale_ns"),
         .throughput = json_get_number(json, "throughput")};
@@ -38,6 +41,9 @@ calibration_read_phases(const json_t *manifest, struct calibration *c)
     size_t i;
 
     c->overhead_ns = NS_PER_S; /* the process, and the end of its nodes */
+    c->boot_ns =
+        json_get_int(json_object_get(manifest, "host"), MACHINE_BOOT_FACT) *
+        NS_PER_MS;
     json_array_foreach (json_object_get(manifest, "phases"), i, phase) {
         int64_t ns = json_get_int(phase, "duration_ns");
 

@@ -282,15 +282,18 @@ calibration_measure(const struct subject *s, struct pool *pool,
 char *
 calibration_text(const struct calibration *c)
 {
-    char failover[32] = "no failover", restart[32] = "";
+    char failover[32] = "no failover", restart[32] = "", boot[32] = "";
 
+    if (c->boot_ns > 0)
+        snprintf(boot, sizeof(boot), "boot %.1f s, ",
+                 (double)c->boot_ns / (double)NS_PER_S);
     if (c->restart_ns > 0)
         snprintf(restart, sizeof(restart), "restart %.1f s, ",
                  (double)c->restart_ns / (double)NS_PER_S);
     if (c->failover_ns > 0)
         snprintf(failover, sizeof(failover), "failover %.1f s",
                  (double)c->failover_ns / (double)NS_PER_S);
-    return xasprintf("start %.1f s, %s%s, %.0f operations/s",
+    return xasprintf("%sstart %.1f s, %s%s, %.0f operations/s", boot,
                      (double)c->start_ns / (double)NS_PER_S, restart, failover,
                      c->throughput);
 }

@@ -32,7 +32,7 @@ const struct ledger_trial *calibration_violation(const struct ledger *l);
  * or cannot begin. */
 bool calibration_read_history(const char *path, struct calibration *c);
 
-/* Sets the times of the start, the restart and of the overhead. */
+/* Sets the times of the boot, the start, the restart and of the overhead. */
 void calibration_read_phases(const json_t *manifest, struct calibration *c);
 
 json_t *calibration_to_json(const struct calibration *c); /* new reference */

@@ -2,6 +2,9 @@
 /*
  * A row takes the faults of its class in turn, one each period. A fault lasts
  * longer than a failover, and the rest of the period is for the recovery.
+ *
+ * On machines, boots and the set-up around a row test nothing. So the rows of
+ * classes get load in proportion to both.
  */
 #include "config.h"
 
@@ -15,6 +18,7 @@
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/matrix.h"
+#include "harness/suites/gate/reboots.h"
 #include "harness/suites/gate/roles.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
@@ -30,6 +34,9 @@
 #define DERIVE_COMBINED_FAULTS_MIN 4
 #define DERIVE_FAULTS_MIN 2
 #define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
+/* Of the load to a boot or a set-up, in a suite with a 'window'. The others
+ * serve as long as they boot. */
+#define DERIVE_SERVICE_RATIO 2
 
 struct derive {
     const struct subject *subject;
@@ -38,6 +45,8 @@ struct derive {
     int64_t window_ns;          /* the least of the suite */
     int64_t walk_ns;            /* the window of its crash walk; 0: none */
     int64_t hold_ns, period_ns; /* of a fault */
+    int64_t service_ns;         /* that a row owes for each boot */
+    int64_t class_row_count;    /* so far; these last window_ns at least */
     bool roles_reached;
     bool everything; /* also the rows that the suite leaves out */
     const struct kinds *kinds;
@@ -120,33 +129,44 @@ derive_add(struct derive *d, const char *family, const char *name,
 }
 
 static int64_t
-derive_window(const struct derive *d, int64_t fault_count)
+derive_window(int64_t period_ns, int64_t fault_count)
 {
-    return derive_whole_seconds(DERIVE_QUIET_NS + fault_count * d->period_ns +
+    return derive_whole_seconds(DERIVE_QUIET_NS + fault_count * period_ns +
                                 PLAN_HEAL_RESERVE_NS);
 }
 
-/* Takes 'schedule', of which a round has 'count' faults. Returns the row's
- * minimum of evidence. */
+/* Takes 'schedule'. Returns the row's minimum of evidence. */
 static json_t *
 derive_add_faults(struct derive *d, const char *family, const char *class,
-                  json_t *schedule, size_t count, int64_t count_min)
+                  json_t *schedule, const struct reboots_pace *pace,
+                  int64_t count_min)
 {
+    int64_t rounds = json_get_int(d->spec, "rounds");
+    /* A longer period brings fewer rounds, and so no longer a row. */
+    int64_t wanted =
+        MAX(MIN(rounds, 1) * pace->round_count,
+            rounds * pace->round_count * (pace->period_ns - pace->service_ns) /
+                pace->period_ns);
     int64_t planned =
-        MAX(MAX(count_min, json_get_int(d->spec, "rounds") * (int64_t)count),
-            d->window_ns / d->period_ns);
-    int64_t window_ns = MAX(derive_window(d, planned), d->window_ns);
+        MAX(MAX(count_min, wanted), d->window_ns / pace->period_ns);
+    int64_t window_ns =
+        MAX(derive_window(pace->period_ns, planned), d->window_ns);
     json_t *row = derive_add(d, family, class, window_ns, planned);
     json_t *evidence = json_get_path(row, "scenario", "evidence");
 
+    /* A budget had better keep one reboot than lose the row. */
+    if (pace->service_ns > 0 && count_min == DERIVE_FAULTS_MIN)
+        count_min = 1;
+    d->class_row_count++;
     json_object_set_new(schedule, "start_after",
-                        derive_duration(DERIVE_QUIET_NS));
+                        derive_duration(DERIVE_QUIET_NS + pace->service_ns));
     json_object_set_new(json_object_get(row, "scenario"), "nemesis", schedule);
     json_object_set_new(json_object_get(row, "scenario"), "await_restarts",
                         json_true());
     json_object_set_new(row, "class", json_string(class));
-    json_object_set_new(row, "min_window",
-                        derive_duration(derive_window(d, count_min)));
+    json_object_set_new(
+        row, "min_window",
+        derive_duration(derive_window(pace->period_ns, count_min)));
     json_object_set_new(
         evidence, "window_operations",
         json_integer(subject_window_operations(d->subject, family, window_ns)));
@@ -167,6 +187,13 @@ derive_entry(const struct derive *d, const json_t *entry)
                                             derive_duration(d->hold_ns * 4 / 3))
                                 : derive_duration(d->hold_ns));
     return copy;
+}
+
+static struct reboots_pace
+derive_pace(const struct derive *d, json_t *faults)
+{
+    return reboots_space(faults, d->period_ns, d->calibration->boot_ns,
+                         d->service_ns);
 }
 
 static json_t *
@@ -425,6 +452,7 @@ derive_class(struct derive *d, const char *family, const char *name)
     const json_t *class = json_object_get(d->subject->classes, name);
     json_auto_t *faults = json_array();
     json_t *entry, *schedule, *evidence;
+    struct reboots_pace pace;
     size_t i, count_min;
 
     if (subject_untested(d->subject, family, name) != NULL)
@@ -443,12 +471,13 @@ derive_class(struct derive *d, const char *family, const char *name)
     if (!json_get_bool(class, "minority") && count_min == DERIVE_FAULTS_MIN)
         count_min = derive_spread(d, name, faults);
     count_min += derive_start(d, class, faults);
-    schedule = derive_track(faults, d->period_ns);
+    pace = derive_pace(d, faults);
+    schedule = derive_track(faults, pace.period_ns);
     if (!json_get_bool(class, "minority") || subject_node_count(d->subject) < 3)
         json_object_set_new(schedule, "budget",
                             json_pack("{s:s}", "nodes_down", "all"));
-    evidence = derive_add_faults(d, family, name, schedule,
-                                 json_array_size(faults), (int64_t)count_min);
+    evidence =
+        derive_add_faults(d, family, name, schedule, &pace, (int64_t)count_min);
     if (derive_aims(json_object_get(class, "faults"), "primary"))
         json_object_set_new(evidence, "primary_hits", json_integer(1));
 }
@@ -484,6 +513,7 @@ derive_combined(struct derive *d, const char *family)
 {
     json_auto_t *front = json_array(), *back = json_array();
     json_auto_t *kinds = json_object(), *names = json_array();
+    struct reboots_pace pace;
     const char *name;
     json_t *unused, *second;
 
@@ -493,14 +523,16 @@ derive_combined(struct derive *d, const char *family)
         return false;
     json_object_foreach (kinds, name, unused)
         json_array_append_new(names, json_string(name));
-    second = derive_track(back, d->period_ns * 9 / 8);
+    pace = derive_pace(d, front);
+    /* Faults that are a boot apart would soon drift out of their overlap. */
+    second = derive_track(back, pace.period_ns + d->period_ns / 8);
     json_object_set_new(second, "start_after", derive_duration(d->hold_ns / 2));
     derive_add_faults(d, family, CLASS_COMBINED,
                       json_pack("{s:i, s:{s:s}, s:[O], s:[o, o]}",
                                 "max_concurrent", 2, "budget", "nodes_down",
                                 "all", "share_nodes", names, "tracks",
-                                derive_track(front, d->period_ns), second),
-                      json_array_size(front), DERIVE_COMBINED_FAULTS_MIN);
+                                derive_track(front, pace.period_ns), second),
+                      &pace, DERIVE_COMBINED_FAULTS_MIN);
     return true;
 }
 
@@ -571,7 +603,8 @@ derive_canary(struct derive *d, const char *family)
     json_t *row =
         tamper != NULL
             ? derive_add(d, family, "canary", DERIVE_CALM_WINDOW_NS, 0)
-            : derive_add(d, family, "canary", derive_window(d, 2), 1);
+            : derive_add(d, family, "canary", derive_window(d->period_ns, 2),
+                         1);
     json_t *scenario = json_object_get(row, "scenario");
 
     json_object_set_new(
@@ -643,6 +676,23 @@ derive_rows(struct derive *d)
     derive_further_trials(d, true);
 }
 
+/* Returns the window with which the rows of classes make up for the set-up of
+ * all rows. A calibration's overhead may include downloads that no row repeats.
+ */
+static int64_t
+derive_window_for_setup(struct derive draft)
+{
+    const struct calibration *c = draft.calibration;
+    int64_t setup_ns = MIN(c->overhead_ns, 2 * c->boot_ns + c->start_ns);
+    json_auto_t *runs = json_array();
+
+    draft.runs = runs;
+    derive_rows(&draft);
+    return derive_whole_seconds(DERIVE_SERVICE_RATIO * setup_ns *
+                                (int64_t)json_array_size(runs) /
+                                MAX(draft.class_row_count, 1));
+}
+
 json_t *
 derive_suite(const char *suite, const struct subject *s,
              const struct calibration *c, bool everything, struct error *err)
@@ -664,6 +714,9 @@ derive_suite(const char *suite, const struct subject *s,
         return NULL;
     d.period_ns = calibration_period_ns(
         c, d.hold_ns * (json_get_bool(d.spec, "vary") ? 4 : 3) / 3);
+    d.service_ns = (d.window_ns > 0 ? DERIVE_SERVICE_RATIO : 1) * c->boot_ns;
+    if (d.window_ns > 0 && c->boot_ns > 0)
+        d.window_ns = MAX(d.window_ns, derive_window_for_setup(d));
     d.runs = json_array();
     derive_rows(&d);
     derive_note_timeouts(&d);

@@ -90,7 +90,7 @@ gate_derive_state(struct gate *g, const struct gate_options *o,
 
     if (suite == NULL || gate_make_state(g, o, suite, err) < 0)
         return -1;
-    g->state->plan.calibration = subjects_calibration(all);
+    budget_calibrate(g->state, all);
     return 0;
 }
 

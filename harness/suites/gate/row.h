@@ -55,6 +55,9 @@ struct gate_row {
     char *bug, *class, *canary, *subject, *source; /* or NULL */
     json_t *definition, *must, *may;               /* or NULL */
     int64_t window_ns, min_window_ns, tries;
+    /* On machines (budget.h): the calibrated set-up, and the wait for boots
+     * with the shortest window and for each second more. */
+    int64_t setup_ns, boots_ns, boots_per_s_ns;
     bool faults, blocking, shortened;
     bool doubled;      /* its window, for want of evidence */
     bool no_retry;     /* the budget has no time for one */

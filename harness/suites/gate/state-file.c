@@ -145,7 +145,9 @@ static const struct schema row_schema = SCHEMA(
     MEMBER_WORD(skipped, row_skip_names), MEMBER_SPARSE(doubled),
     MEMBER_SPARSE(no_retry), MEMBER_SPARSE(calibration), MEMBER_SPARSE(tries),
     MEMBER_SPARSE(other_build), CUSTOM("status", outcome, outcome),
-    MEMBER_SPARSE(known), MEMBER_SPARSE(decisive_attempt));
+    MEMBER_SPARSE(known), MEMBER_SPARSE(decisive_attempt),
+    MEMBER_SPARSE(setup_ns), MEMBER_SPARSE(boots_ns),
+    MEMBER_SPARSE(boots_per_s_ns));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct gate_pending
