@@ -167,6 +167,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/run/progress.c %D%/run/progress.h \
 	%D%/run/recover.c \
 	%D%/run/run-internal.h \
+	%D%/run/order.c %D%/run/order.h \
 	%D%/run/run-plan.c \
 	%D%/run/run-session.c \
 	%D%/run/run-shell.c %D%/run/run-shell.h \

@@ -29,6 +29,9 @@ faults_allow(struct provider *p, enum machine_act act)
 {
     const struct kubevirt *k = p->state;
 
+    /* Only Ordeal's own guest has a read-only root. */
+    if (act == MACHINE_WIPE)
+        return !settings_foreign(&k->settings);
     /* What others made is not changed in the cluster, and its pods stay. */
     if (k->settings.machines != NULL)
         return act == MACHINE_LOOK || act == MACHINE_RESET ||

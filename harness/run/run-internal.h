@@ -28,6 +28,10 @@ int run_prepare(struct run *r, struct error *err);
 /* Checks that this host can run the trial. */
 int run_check_host(const struct run *r, struct error *err);
 
+/* run.c: returns everything that its new nodes are made from. An order
+ * (order.h) also needs its own number of hosts for clients. New reference. */
+json_t *run_describe_nodes(const struct run *r, bool ordered);
+
 /* run-guest.c: on the provider "deterministic" these replace
  * trial_open_bundle() and the trial's phases. */
 int run_open_guest(struct run *r, struct error *err);

@@ -218,7 +218,8 @@ run_check_host(const struct run *r, struct error *err)
                          "no '%s': the reference replica runs on nodes of this "
                          "host's architecture only",
                          replica);
-    if (readiness_quick(spec->provider, spec->params, err) == 0)
+    if (r->deployment.has_nodes ||
+        readiness_quick(spec->provider, spec->params, err) == 0)
         return run_check_rights(r, err);
     if (r->options->target.provider == NULL &&
         plan_check_provider(&r->trial->plan, provider_find(TARGET_LOCAL),

@@ -2,13 +2,17 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/signals.h"
+#include "harness/nodes/provider/machine.h"
 #include "harness/run/default-seed.h"
+#include "harness/run/order.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/run/session/playback.h"
@@ -197,21 +201,24 @@ run_scenario(const struct run_options *options, struct run_result *ret,
     return result;
 }
 
-/* Everything that new nodes are made from. */
-static json_t *
-run_describe_nodes(const struct scenario *s)
+json_t *
+run_describe_nodes(const struct run *r, bool ordered)
 {
+    const struct scenario *s = r->scenario;
+    unsigned hosts =
+        MIN(r->deployment.spec.client_count, CLIENT_HOST_COUNT_MAX);
     json_t *system = json_copy(s->system_params);
 
     json_object_del(system, KNOBS_KEY);
     json_object_del(system, "arguments");
-    return json_pack("[s, O, s, o, I]", s->provider, s->provider_params,
-                     s->system, system, (json_int_t)s->node_count);
+    return json_pack("[s, O, s, o, I, i]", s->provider, s->provider_params,
+                     s->system, system, (json_int_t)s->node_count,
+                     ordered ? (int)hosts : 0);
 }
 
 /* 'nodes' describes those that the deployment has. */
 static int
-run_queued(struct run *r, json_t **nodes, struct run_result *ret,
+run_queued(struct run *r, json_t **nodes, bool ordered, struct run_result *ret,
            struct error *err)
 {
     bool clocks = r->deployment.spec.clocks;
@@ -223,10 +230,13 @@ run_queued(struct run *r, json_t **nodes, struct run_result *ret,
     r->in_guest = provider_needs_guest(r->deployment.spec.provider);
     if (r->in_guest)
         return run_trials(r, ret, err);
-    if (run_open_trial(r, old == NULL, err) < 0)
+    *nodes = run_describe_nodes(r, ordered);
+    if (ordered && !(json_equal(old, *nodes) && r->deployment.has_nodes &&
+                     machine_can(&r->deployment.provider, MACHINE_WIPE)))
+        deployment_close(&r->deployment);
+    if (run_open_trial(r, old == NULL || ordered, err) < 0)
         return -1;
     r->trial->spec.frozen = run_frozen;
-    *nodes = run_describe_nodes(r->scenario);
     /* A machine always has a clock of its own. */
     clocks |= (r->deployment.spec.provider->traits & NODE_KERNEL) != 0;
     if (!json_equal(old, *nodes) || r->spec.record_disks ||
@@ -236,6 +246,18 @@ run_queued(struct run *r, json_t **nodes, struct run_result *ret,
         r->deployment.spec.clocks = clocks;
     run_phases(r);
     *ret = run_conclude(r);
+    return 0;
+}
+
+static int
+run_redirect(const json_t *order, struct error *err)
+{
+    CLEANUP_CLOSE int out = run_order_open(order, "out");
+    CLEANUP_CLOSE int log = out < 0 ? -1 : run_order_open(order, "log");
+
+    fflush(NULL);
+    if (log < 0 || dup2(out, STDOUT_FILENO) < 0 || dup2(log, STDERR_FILENO) < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "the run's log");
     return 0;
 }
 
@@ -253,9 +275,15 @@ run_queue(const struct run_options *options, FILE *queue,
 
     signals_catch();
     while (result == 0 && !signals_came() && getline(&line, &size, queue) > 0) {
+        json_auto_t *order = NULL;
+
         line[strcspn(line, "\r\n")] = '\0';
-        each.scenario = line;
-        if (line[0] != '\0' && (result = run_queued(&r, &nodes, ret, err)) == 0)
+        each = *options;
+        order = run_order_apply(line, &each);
+        if (order != NULL)
+            result = run_redirect(order, err);
+        if (result == 0 && line[0] != '\0' &&
+            (result = run_queued(&r, &nodes, order != NULL, ret, err)) == 0)
             ret->status = worst = run_status_worst(worst, ret->status);
         trial_free(TAKE(r.trial));
     }

@@ -17,13 +17,16 @@ start_kubevirt
 cd "$work" || exit 99
 echo 'image: registry.example/ordeal:1' >kubevirt.yaml
 export ORDEAL_KUBEVIRT="$work/kubevirt.yaml"
-make_server kv power
+make_server kv 'crash, power'
 
 listed() {
     cluster/kubectl get "$1" -A -o name --cache-dir cache
 }
 has() {
     grep -qs "$1" "$phase/current/$2"
+}
+has_begun() {
+    ls "$phase/$1"/*/status.json >/dev/null 2>&1
 }
 runs() {
     cluster/kubectl get virtualmachineinstances -A -o json --cache-dir cache | grep -q '"Running"'
@@ -37,23 +40,25 @@ await() {
 slow_boots() {
     echo 3600 >cluster/boot-seconds
 }
-# start_gate WINDOW FAULT DURATION
-start_gate() {
-    cat >rows.yaml <<END
-id: rows
-provider: kubevirt
-runs:
+# row ID WINDOW FAULT DURATION
+row() {
+    cat >>rows.yaml <<END
   - class: power
     scenario:
-      id: power
-      window: $1
+      id: $1
+      window: $2
       await_restarts: true
       workload: {name: register, clients: 2, rate: 10}
+      evidence: {operations: 5, faults: 1}
       nemesis:
         start_after: 0s
         budget: {nodes_down: all}
-        faults: [{fault: $2, target: all, at: 3s, duration: $3}]
+        faults: [{fault: $3, target: all, at: 3s, duration: $4}]
 END
+}
+# start_gate WINDOW FAULT DURATION: of its last row.
+start_gate() {
+    row power "$@"
     "$ordeal" gate ./rows.yaml --system ./kv --output "$phase" >"$phase.out" 2>&1 &
     gate=$!
 }
@@ -93,10 +98,22 @@ end() {
     start_gate 10s vm-kill 1s
     await has '"sweep"\|"progress"\|"resolve"\|"sweep2"\|"collect"' status.json
 }
+# The third row on one machine is interrupted in its reset.
+reuse() {
+    row first 8s vm-kill 1s
+    row second 8s kill 1s
+    start_gate 1h vm-kill 1s
+    await has_begun power
+    await has '"reset"' status.json
+    check 'a row passes on the machine of a power row' json_is reuse/second/*/manifest.json \
+        "j['status'] == 'passed' and j['phases'][0]['phase'] == 'reset'"
+    check 'and has its own log' grep second/ reuse/gates/*/row-002-1.out
+}
 
-[ $# -gt 0 ] || set -- provision deploy off boot reset end
+[ $# -gt 0 ] || set -- provision deploy off boot reset end reuse
 for phase; do
     rm -f cluster/boot-seconds cluster/boot-held
+    printf '%s\n' 'id: rows' 'provider: kubevirt' 'runs:' >rows.yaml
     "$phase"
     check "$phase: the gate runs" kill "$gate"
     began=$(date +%s)

@@ -17,8 +17,10 @@
 #include <sys/wait.h>
 
 #include "artifacts/bundle.h"
+#include "base/json-get.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
+#include "harness/run/order.h"
 #include "harness/suites/crash-states/state-sweep.h"
 #include "harness/suites/jobs/lanes-auto.h"
 #include "tests/suites/sim-trial.h"
@@ -42,6 +44,9 @@ struct sim_process {
     bool has_queue; /* 'input' may name further scenarios */
     bool sweeps, saves;
     struct sim_trial *trial;
+    json_t *order; /* the last one; the options borrow from it */
+    struct sim_machines machines;
+    int64_t exit_ns; /* it removes its machines until then */
 };
 
 static struct sim_process sim_processes[LANES_MAX];
@@ -104,7 +109,7 @@ sim_start_trial(struct sim_process *p)
     CLEANUP_CLOSE int log = -1;
     struct error err = {0};
 
-    p->trial = sim_trial_start(&p->options, p->output, &err);
+    p->trial = sim_trial_start(&p->options, p->output, &p->machines, &err);
     p->options.scenario = NULL;
     if (p->trial != NULL)
         return;
@@ -145,6 +150,19 @@ sim_start_sweep(struct sim_process *p)
     sim_trial_fail(p->trial, world.state_bug);
 }
 
+static void
+sim_take_line(struct sim_process *p, const char *line)
+{
+    json_decref(p->order);
+    p->order = run_order_apply(line, &p->options);
+    p->machines.ordered = p->order != NULL;
+    if (p->order == NULL)
+        return;
+    close(p->output);
+    p->output = run_order_open(p->order, "out");
+    p->log = arena_printf(&p->arena, "%s.log", json_get_text(p->order, "stem"));
+}
+
 /* A pool sends the next line only after the last trial has ended. */
 static void
 sim_step_run(struct sim_process *p)
@@ -160,12 +178,15 @@ sim_step_run(struct sim_process *p)
 
         p->has_queue = len > 0 || (len < 0 && errno == EAGAIN);
         if (len > 0)
-            p->options.scenario =
-                arena_strndup(&p->arena, line, (size_t)len - 1);
+            sim_take_line(p, arena_strndup(&p->arena, line, (size_t)len - 1));
     }
     if (p->options.scenario != NULL)
         (p->sweeps ? sim_start_sweep : sim_start_trial)(p);
-    p->ended = p->trial == NULL && !p->has_queue;
+    if (p->trial != NULL || p->has_queue)
+        return;
+    if (p->exit_ns == 0)
+        p->exit_ns = world.state->now_ns + sim_machines_remove(&p->machines);
+    p->ended = world.state->now_ns >= p->exit_ns;
 }
 
 /* ---- commands ---- */
@@ -316,6 +337,7 @@ sim_reap(struct runner *r, pid_t pid, int *ret_wait_status)
     *ret_wait_status = p->wait_status;
     close(p->input);
     close(p->output);
+    json_decref(p->order);
     arena_release(&p->arena);
     *p = (struct sim_process){0};
     return true;

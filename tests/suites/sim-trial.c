@@ -20,9 +20,12 @@
 #include "base/faults/fault-traits.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "harness/nodes/provider/machine.h"
 #include "harness/run/run-internal.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/trial/trial-internal.h"
+#include "harness/trial/trial-restart.h"
+#include "nemesis/node/boot.h"
 #include "systems/knobs.h"
 #include "tests/suites/sim-trial.h"
 #include "tests/suites/world.h"
@@ -32,8 +35,17 @@
 #define SIM_LATENCY_NS (2 * NS_PER_MS)
 /* From a trigger to its fault, and from a fault to its finding. */
 #define SIM_REACTION_NS (200 * NS_PER_MS)
+/* With 'await_restarts', from the end of a boot to the next fault. */
+#define SIM_SERVE_NS (2 * NS_PER_S)
 
-enum sim_step { SIM_LOAD, SIM_OPERATION, SIM_INJECT, SIM_HEAL, SIM_FINDING };
+enum sim_step {
+    SIM_LOAD,
+    SIM_OPERATION,
+    SIM_INJECT,
+    SIM_HEAL,
+    SIM_BOOTED,
+    SIM_FINDING
+};
 
 struct sim_moment {
     int64_t at_ns;
@@ -51,6 +63,9 @@ struct sim_trial {
     struct sim_moment *moments;
     size_t count, cap, next;
     int64_t zero_ns, load_end_ns;
+    /* On machines; the provision precedes zero. */
+    int64_t boot_ns, provision_ns, postponed_ns, booted_ns;
+    bool has_new_machines;
     bool interrupted, loses_node, driver_dies, excused;
     char *build; /* the text of the world's program */
     json_t *findings;
@@ -60,6 +75,48 @@ struct sim_trial {
 };
 
 static unsigned sim_running_count;
+
+/* ---- machines ---- */
+
+/* Beside its boot, a set-up has four equal parts: making the machines, the
+ * first start of the system, collecting, and the removal. */
+static int64_t
+sim_setup_part_ns(void)
+{
+    return (world.setup_ms - world.boot_ms) * NS_PER_MS / 4;
+}
+
+static int64_t
+sim_slow_phase_ns(const struct sim_trial *t)
+{
+    return t->boot_ns == 0 ? 0 : sim_setup_part_ns();
+}
+
+int64_t
+sim_machines_remove(struct sim_machines *m)
+{
+    if (m->made_from == NULL)
+        return 0;
+    json_decref(TAKE(m->made_from));
+    return sim_setup_part_ns();
+}
+
+/* A reset takes a boot. */
+static void
+sim_provision(struct sim_trial *t, struct sim_machines *m)
+{
+    json_auto_t *wanted = run_describe_nodes(&t->run, m->ordered);
+
+    if (world.boot_ms == 0 ||
+        (t->run.deployment.spec.provider->traits & NODE_MACHINE) == 0)
+        return;
+    t->provision_ns = t->boot_ns = world.boot_ms * NS_PER_MS;
+    t->has_new_machines = !json_equal(wanted, m->made_from);
+    if (!t->has_new_machines)
+        return;
+    t->provision_ns += sim_machines_remove(m) + sim_setup_part_ns();
+    m->made_from = TAKE(wanted);
+}
 
 /* ---- drawing ---- */
 
@@ -93,6 +150,21 @@ sim_can_fire(const struct plan_entry *e)
     return !e->ops->control;
 }
 
+/* Returns when the fault comes, which is due at 'ns' of the plan. */
+static int64_t
+sim_await_boot(struct sim_trial *t, const struct plan_entry *e, int64_t ns)
+{
+    if (t->booted_ns > 0 && t->run.scenario->await_restarts)
+        t->postponed_ns =
+            MAX(t->postponed_ns, t->booted_ns + SIM_SERVE_NS - ns);
+    ns += t->postponed_ns;
+    if (t->boot_ns > 0 && boot_is_needed_by(e->ops)) {
+        t->booted_ns = ns + e->duration_ns + t->boot_ns;
+        sim_add(t, (struct sim_moment){t->booted_ns, SIM_BOOTED, .fault = e});
+    }
+    return ns;
+}
+
 /* Faults with a trigger come one after the other. */
 static void
 sim_draw_faults(struct sim_trial *t)
@@ -112,7 +184,7 @@ sim_draw_faults(struct sim_trial *t)
         if (!sim_can_fire(e) || (e->on != NULL && ns > e->until_ns))
             continue;
         free_ns = e->on == NULL ? free_ns : ns + MIN(e->duration_ns, NS_PER_S);
-        ns += SIM_DEPLOY_NS;
+        ns = sim_await_boot(t, e, ns + SIM_DEPLOY_NS);
         sim_add(t, (struct sim_moment){ns, SIM_INJECT, .fault = e});
         sim_add(t,
                 (struct sim_moment){ns + e->duration_ns, SIM_HEAL, .fault = e});
@@ -301,6 +373,7 @@ sim_draw(struct sim_trial *t)
         window_ns = MIN(episodes_ns, window_ns);
     if (json_object_size(t->episodes) == 0)
         sim_draw_faults(t);
+    window_ns = MAX(window_ns + t->postponed_ns, t->booted_ns - SIM_DEPLOY_NS);
     for (size_t i = 0; i < world.bug_count; i++)
         sim_draw_bug(t, &world.bugs[i]);
     if (sim_is_canary(t))
@@ -382,6 +455,9 @@ sim_record(struct sim_trial *t, const struct sim_moment *m)
         sim_record_stage(t, m, "proved_before_heal");
         sim_record_stage(t, m, "healed");
         break;
+    case SIM_BOOTED:
+        sim_record_stage(t, m, "proved_healed");
+        break;
     case SIM_FINDING:
         if (world.starved_above > 0 &&
             sim_running_count > world.starved_above) {
@@ -408,7 +484,7 @@ sim_trial_advance(struct sim_trial *t)
     while (t->next < t->count &&
            t->moments[t->next].at_ns <= MIN(now_ns, t->load_end_ns))
         sim_record(t, &t->moments[t->next++]);
-    return now_ns >= t->load_end_ns + SIM_COLLECT_NS;
+    return now_ns >= t->load_end_ns + SIM_COLLECT_NS + sim_slow_phase_ns(t);
 }
 
 void
@@ -501,7 +577,7 @@ sim_list_workloads(struct sim_trial *t)
 
 struct sim_trial *
 sim_trial_start(const struct run_options *options, int output,
-                struct error *err)
+                struct sim_machines *machines, struct error *err)
 {
     struct sim_trial *t = xcalloc(1, sizeof(*t));
     struct run *r = &t->run;
@@ -518,7 +594,8 @@ sim_trial_start(const struct run_options *options, int output,
         return NULL;
     }
     t->output = output;
-    t->zero_ns = world.state->now_ns;
+    sim_provision(t, machines);
+    t->zero_ns = world.state->now_ns + t->provision_ns + sim_slow_phase_ns(t);
     t->findings = json_array();
     t->build = file_read(world.program, 4096, NULL, &(struct error){0});
     t->episodes = json_object();
@@ -713,6 +790,28 @@ sim_service(const struct sim_trial *t)
     return json;
 }
 
+static void
+sim_describe_machines(const struct sim_trial *t, json_t *manifest)
+{
+    json_t *phases = json_object_get(manifest, "phases");
+
+    if (t->boot_ns == 0)
+        return;
+    json_object_set_new(
+        manifest, "host",
+        json_pack("{s:I}", MACHINE_BOOT_FACT, (json_int_t)world.boot_ms));
+    json_array_insert_new(phases, 0,
+                          sim_phase("verify", 0, sim_slow_phase_ns(t)));
+    json_array_insert_new(phases, 0,
+                          sim_phase(t->has_new_machines ? "provision" : "reset",
+                                    0, t->provision_ns));
+    json_array_append_new(
+        phases, sim_phase("seal", t->load_end_ns, sim_slow_phase_ns(t)));
+    if (string_is(t->run.scenario->id, TRIAL_CALIBRATION))
+        json_array_append_new(phases, sim_phase(TRIAL_PHASE_RESTART,
+                                                t->load_end_ns, SIM_DEPLOY_NS));
+}
+
 static json_t *
 sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
 {
@@ -758,6 +857,7 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
             "[o, o, o]", sim_phase("deploy", 0, SIM_DEPLOY_NS),
             sim_phase("load", SIM_DEPLOY_NS, t->load_end_ns - SIM_DEPLOY_NS),
             sim_phase("collect", t->load_end_ns, SIM_COLLECT_NS)));
+    sim_describe_machines(t, manifest);
     json_object_set_new(
         manifest, "evidence",
         json_pack("[{s:s, s:I, s:b}]", "name", "operations", "value",

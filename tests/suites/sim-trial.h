@@ -16,8 +16,18 @@
 
 struct sim_trial;
 
+/* The machines that a process has. */
+struct sim_machines {
+    json_t *made_from; /* NULL: it has none */
+    bool ordered;      /* its trials come as orders */
+};
+
+/* Removes them, and returns how long that takes. */
+int64_t sim_machines_remove(struct sim_machines *m);
+
 /* 'output' gets the lines of 'ordeal run --format json'. */
 struct sim_trial *sim_trial_start(const struct run_options *options, int output,
+                                  struct sim_machines *machines,
                                   struct error *err);
 /* Records all that has happened by now. Returns whether the trial is over. */
 bool sim_trial_advance(struct sim_trial *t);

@@ -23,29 +23,32 @@ world_number(const json_t *object, const char *key, double otherwise)
                                                 : json_get_number(object, key);
 }
 
+static const char *const world_keys[] = {"seed",
+                                         "lanes",
+                                         "bugs",
+                                         "program",
+                                         "failover_ms",
+                                         "failover_from_ms",
+                                         "names_primary",
+                                         "lost_node",
+                                         "starved_above",
+                                         "starved_outages",
+                                         "dead_driver",
+                                         "mishap",
+                                         "after",
+                                         "at_risk",
+                                         "state_bug",
+                                         "episode_ms",
+                                         "boot_ms",
+                                         "setup_ms",
+                                         "failing_sizes",
+                                         "broken_workload",
+                                         "harmless_faults",
+                                         NULL};
+
 static int
 world_read(const json_t *file, struct error *err)
 {
-    static const char *const keys[] = {"seed",
-                                       "lanes",
-                                       "bugs",
-                                       "program",
-                                       "failover_ms",
-                                       "failover_from_ms",
-                                       "names_primary",
-                                       "lost_node",
-                                       "starved_above",
-                                       "starved_outages",
-                                       "dead_driver",
-                                       "mishap",
-                                       "after",
-                                       "at_risk",
-                                       "state_bug",
-                                       "episode_ms",
-                                       "failing_sizes",
-                                       "broken_workload",
-                                       "harmless_faults",
-                                       NULL};
     static const char *const bug_keys[] = {
         "signature", "needs",   "scenario", "probability",
         "each_time", "without", "lasts_ms", "workload",
@@ -81,6 +84,9 @@ world_read(const json_t *file, struct error *err)
     world.names_primary =
         !json_is_false(json_object_get(file, "names_primary"));
     world.episode_ms = json_get_int(file, "episode_ms");
+    world.boot_ms = json_get_int(file, "boot_ms");
+    world.setup_ms =
+        (int64_t)world_number(file, "setup_ms", (double)world.boot_ms);
     world.failing_sizes = json_object_get(file, "failing_sizes");
     world.harmless_faults = json_object_get(file, "harmless_faults");
     world.at_risk = json_object_get(file, "at_risk");
@@ -91,7 +97,7 @@ world_read(const json_t *file, struct error *err)
     world.lost_node = json_get_number(file, "lost_node");
     world.dead_driver = json_get_number(file, "dead_driver");
     world.mishap_after = (uint64_t)json_get_int(file, "after");
-    if (params_check_keys(file, keys, err) < 0)
+    if (params_check_keys(file, world_keys, err) < 0)
         return -1;
     return params_word("mishap", json_get_string(file, "mishap"), mishaps,
                        &world.mishap, err);

@@ -55,7 +55,8 @@ extern struct world {
     size_t bug_count;
     const char *program; /* the file that a rebuild changes */
     uint64_t failover_ms, failover_from_ms;
-    int64_t episode_ms; /* 0: no episode begins */
+    int64_t boot_ms, setup_ms; /* of machines; the set-up includes a boot */
+    int64_t episode_ms;        /* 0: no episode begins */
     const json_t *failing_sizes, *harmless_faults;
     const char *broken_workload; /* its trials lose a node; or NULL */
     bool names_primary;

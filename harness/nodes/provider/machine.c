@@ -69,6 +69,8 @@ machine_can(struct provider *p, enum machine_act act)
         return ops->plug != NULL;
     case MACHINE_WALL:
         return ops->wall != NULL;
+    case MACHINE_WIPE:
+        return p->ops->host_count == NULL;
     }
     return false;
 }

@@ -55,6 +55,7 @@ enum machine_act {
     MACHINE_EVICT,
     MACHINE_UNPLUG, /* and plug */
     MACHINE_WALL,
+    MACHINE_WIPE, /* provider_reset() leaves nothing that a system wrote */
 };
 
 enum machine_state { MACHINE_OFF, MACHINE_RUNNING, MACHINE_PAUSED };

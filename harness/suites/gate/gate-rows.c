@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/buf.h"
+#include "base/faults/fault-traits.h"
 #include "base/log.h"
 #include "base/signals.h"
 #include "harness/suites/gate/budget.h"
@@ -25,12 +26,17 @@ gate_announce_duration(struct gate *g)
     CLEANUP(buf_release) struct buf text = {.max = ERROR_TEXT_MAX};
     int64_t count = gate_state_count(g->state, ROW_WAITING), sum_ns = 0;
     int64_t left_s = pool_left_ns(&g->pool) / NS_PER_S;
+    int64_t whole_ns = 0;
     unsigned lanes = g->pool.lanes_wanted;
 
     if (count == 0 || g->pool.stopping)
         return;
-    FOR_EACH (row, g->state->rows)
-        sum_ns += row->state == ROW_WAITING ? row->window_ns : 0;
+    FOR_EACH (row, g->state->rows) {
+        if (row->state != ROW_WAITING)
+            continue;
+        sum_ns += row->window_ns;
+        whole_ns += budget_row_ns(g->state, row);
+    }
     if (g->state->build_change != NULL)
         gate_live_say(&g->live, xasprintf("the system has changed: %s\n",
                                           g->state->build_change));
@@ -39,9 +45,13 @@ gate_announce_duration(struct gate *g)
         buf_puts(&text, "as many lanes as this host carries; in one lane");
     else
         buf_printf(&text, "%u %s;", lanes, lanes == 1 ? "lane" : "lanes");
-    sum_ns /= lanes == LANES_AUTO ? 1 : lanes;
+    lanes = lanes == LANES_AUTO ? 1 : lanes;
+    sum_ns /= lanes;
     buf_printf(&text, " their windows alone take %" PRId64 " min %" PRId64 " s",
                sum_ns / NS_PER_S / 60, sum_ns / NS_PER_S % 60);
+    if (g->state->plan.calibration.boot_ns > 0)
+        buf_printf(&text, ", about %" PRId64 " min with boots and set-up",
+                   (int64_t)(whole_ns / lanes / NS_PER_S + 59) / 60);
     if (left_s > 0)
         buf_printf(&text, "; the budget has %" PRId64 " min %" PRId64 " s left",
                    left_s / 60, left_s % 60);
@@ -83,8 +93,7 @@ gate_next_row(struct gate *g)
     struct budget_time t = {.lanes = g->pool.allowed,
                             .left_ns = pool_left_ns(&g->pool)};
     struct gate_row *row = gate_state_next(g->state);
-    int64_t overhead_ns = budget_overhead_ns(g->state),
-            now_ns = pool_now_ns(&g->pool);
+    int64_t now_ns = pool_now_ns(&g->pool);
 
     if (g->pool.budget_ns == 0)
         return row;
@@ -92,7 +101,7 @@ gate_next_row(struct gate *g)
          l++)
         if (l->trial != NULL)
             t.booked_ns += MAX(
-                l->started_ns + l->trial->window_ns + overhead_ns - now_ns, 0);
+                l->started_ns + budget_row_ns(g->state, l->ctx) - now_ns, 0);
     while (row != NULL && !budget_fit(g->state, row, &t))
         row = gate_state_next(g->state);
     return row;
@@ -138,6 +147,7 @@ gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
         .bug = row->bug,
         .window_ns = row->window_ns,
         .target = gate_row_target(g->state, row, g->options->target.uri),
+        .further_trials = pool_further_trials(provider_find(row->provider)),
         .ctx = row};
 }
 
@@ -179,12 +189,29 @@ gate_start(void *ctx)
     return true;
 }
 
+/* The machines may be why a trial has no verdict. And a reset only deletes
+ * files, which does not mend a file system that a fault has damaged. */
+static bool
+gate_trusts_machines(const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->fault_count; i++)
+        if (fault_has(t->faults[i].kind,
+                      FAULT_MAY_LOSE_FILES | FAULT_MAY_FAIL_WRITES) &&
+            !fault_has(t->faults[i].kind, FAULT_CUTS_POWER))
+            return false;
+    return t->status == STATUS_PASSED || t->status == STATUS_VIOLATION;
+}
+
 static void
 gate_finished(void *ctx, const struct lane *l, const json_t *manifest)
 {
+    struct gate *g = ctx;
+
     (void)manifest;
-    gate_save(ctx);
-    gate_announce_end(ctx, l->ctx, gate_row_attempt_of(l->ctx, l->trial));
+    if (!gate_trusts_machines(l->trial))
+        pool_retire(&g->pool, l);
+    gate_save(g);
+    gate_announce_end(g, l->ctx, gate_row_attempt_of(l->ctx, l->trial));
 }
 
 static void

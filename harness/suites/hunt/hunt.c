@@ -14,10 +14,6 @@
 #include "harness/suites/pin/pin.h"
 
 #define HUNT_REPORT_NS (10 * NS_PER_S)
-/* A lane reuses its virtual machines for so many trials, since booting is slow.
- * Then a new process takes over: each can open libvirt's driver only about
- * twenty times. Local nodes start fast, and are never reused. */
-#define HUNT_MACHINE_TRIALS 16
 
 /* ---- the search ---- */
 
@@ -43,8 +39,6 @@ hunt_has_searched(const struct hunt *h)
 static bool
 hunt_start_trial(struct hunt *h, struct draft *draft)
 {
-    bool reuse = (h->subject.provider->traits & NODE_MACHINE) != 0 &&
-                 !hunt_has_one_cluster(h);
     json_int_t operations = subject_window_operations(
         &h->subject, draft->family, draft_window_ms(draft) * NS_PER_MS);
     const struct job job = {
@@ -55,7 +49,7 @@ hunt_start_trial(struct hunt *h, struct draft *draft)
         .output = h->pool.dir,
         .bug = h->state.options.swarm.bug,
         .target = {.provider = h->state.provider, .uri = h->state.options.uri},
-        .further_trials = reuse ? HUNT_MACHINE_TRIALS - 1 : 0,
+        .further_trials = pool_further_trials(h->subject.provider),
         .record_disks = h->records_disks,
         .ctx = draft};
 

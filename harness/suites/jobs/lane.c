@@ -102,6 +102,25 @@ lane_fork(struct lane *l, int (*body)(void *ctx, int lines), void *ctx,
     return error_errno(err, ERROR_ENVIRONMENT, code, "starting a run");
 }
 
+int
+lane_move(struct lane *l, const char *stem, struct error *err)
+{
+    const int flags = O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC;
+    CLEANUP_FREE char *out_path = xasprintf("%s.out", stem);
+    CLEANUP_FREE char *log_path = xasprintf("%s.log", stem);
+    CLEANUP_CLOSE int log = open(log_path, flags, 0644);
+    int output = log < 0 ? -1 : open(out_path, flags, 0644);
+
+    if (output < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "starting %s", stem);
+    close(l->output);
+    free(l->stem);
+    l->output = output;
+    l->offset = 0;
+    l->stem = xstrdup(stem);
+    return 0;
+}
+
 /* A process that is gone shows when it is reaped. */
 void
 lane_send(struct lane *l, const char *line, bool last)

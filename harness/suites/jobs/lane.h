@@ -51,6 +51,9 @@ int lane_spawn(struct lane *l, struct runner *r, json_t *words,
 int lane_fork(struct lane *l, int (*body)(void *ctx, int lines), void *ctx,
               struct error *err);
 
+/* Makes the files of another stem, which its process is about to use. */
+int lane_move(struct lane *l, const char *stem, struct error *err);
+
 /* Sends a line; 'last' closes the input after it. NULL only closes it. */
 void lane_send(struct lane *l, const char *line, bool last);
 

@@ -14,11 +14,16 @@
 #include "base/rng.h"
 #include "base/signals.h"
 #include "base/text/redact.h"
+#include "harness/nodes/provider/provider.h"
+#include "harness/run/order.h"
 #include "harness/suites/jobs/settle.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "systems/knobs.h"
 
 #define POOL_ID_SIZE 17
+/* Then a new process takes over: each can open libvirt's driver only about
+ * twenty times. */
+#define POOL_MACHINE_TRIALS 16
 
 #define POOL_EACH_LANE(p, l)                                                   \
     for (__auto_type l = &(p)->lanes[0]; l < (p)->lanes + LANES_MAX; l++)
@@ -122,6 +127,19 @@ pool_interrupt(struct pool *p, int signo)
     }
 }
 
+/* It is busy until its nodes are gone, so that no others start beside them. */
+void
+pool_retire(struct pool *p, const struct lane *l)
+{
+    struct lane *own = &p->lanes[l - p->lanes];
+
+    if (own->trials_left == 0)
+        return;
+    lane_send(own, NULL, true);
+    own->trials_left = 0;
+    own->weight = 1;
+}
+
 void
 pool_stop(struct pool *p)
 {
@@ -151,6 +169,15 @@ void
 pool_record(struct pool *p, const struct ledger_trial *t)
 {
     pool_append(p, *t, NULL);
+}
+
+unsigned
+pool_further_trials(const struct provider_ops *provider)
+{
+    return provider != NULL && (provider->traits & NODE_MACHINE) != 0 &&
+                   provider->host_count == NULL
+               ? POOL_MACHINE_TRIALS - 1
+               : 0;
 }
 
 /* Returns a process that waits for a trial, if that is wanted; else a free
@@ -207,6 +234,20 @@ pool_words(const struct job *job)
     return words;
 }
 
+/* Returns the job as an order, or NULL if it needs none or cannot be one. */
+static char *
+pool_order(const struct job *job, const char *stem, const char *scenario)
+{
+    if (job->further_trials == 0 || job->stem == NULL)
+        return NULL;
+    return run_order_line(&(struct run_order){.scenario = scenario,
+                                              .stem = stem,
+                                              .seed = job->seed,
+                                              .bug = job->bug,
+                                              .provider = job->target.provider,
+                                              .window_ns = job->window_ns});
+}
+
 /* Writes the scenario, and starts the process unless the lane has one. */
 static int
 pool_prepare(struct pool *p, struct lane *l, const struct job *job,
@@ -219,13 +260,12 @@ pool_prepare(struct pool *p, struct lane *l, const struct job *job,
         file_write_atomic(scenario, text, strlen(text), 0644, err) < 0)
         return -1;
     if (l->pid != 0)
-        return 0;
+        return job->stem == NULL ? 0 : lane_move(l, stem, err);
     if (job->body != NULL ? lane_fork(l, job->body, job->ctx, err) < 0
                           : lane_spawn(l, p->runner, pool_words(job), stem,
                                        job->tied, err) < 0)
         return -1;
     l->keep_files = job->stem != NULL;
-    l->trials_left = 1 + job->further_trials;
     return 0;
 }
 
@@ -233,6 +273,7 @@ struct lane *
 pool_start(struct pool *p, const struct job *job)
 {
     struct lane *l = pool_find_lane(p, job->further_trials > 0);
+    bool is_new = l->pid == 0;
     CLEANUP_FREE char *name = job->stem != NULL
                                   ? xstrdup(job->stem)
                                   : xasprintf("lane-%td", l - p->lanes + 1);
@@ -243,6 +284,7 @@ pool_start(struct pool *p, const struct job *job)
                                       : xasprintf("%s.yaml", stem);
     CLEANUP_FREE char *output =
         job->output == NULL ? NULL : realpath(job->output, NULL);
+    CLEANUP_FREE char *order = pool_order(job, stem, scenario);
     struct error err = {0};
 
     redact_keep(output == NULL ? "" : output);
@@ -270,10 +312,13 @@ pool_start(struct pool *p, const struct job *job)
     l->started_ns = pool_now_ns(p);
     l->ctx = job->ctx;
     l->weight = 1;
-    l->trials_left--;
+    if (!is_new)
+        l->trials_left--;
+    else if (job->stem == NULL || order != NULL)
+        l->trials_left = job->further_trials;
     /* A trial that the ledger does not name must not run. */
     l->signalled = p->failure.kind != ERROR_NONE;
-    lane_send(l, l->signalled ? NULL : scenario,
+    lane_send(l, l->signalled ? NULL : order ?: scenario,
               l->signalled || l->trials_left == 0);
     return l;
 }
@@ -383,10 +428,8 @@ pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
         pool_stop(p);
     POOL_EACH_LANE (p, l) {
         alive |= l->pid != 0;
-        if (l->trials_left == 0 || l->trial != NULL)
-            continue;
-        lane_send(l, NULL, true);
-        l->trials_left = 0;
+        if (l->trial == NULL)
+            pool_retire(p, l);
     }
     return alive;
 }

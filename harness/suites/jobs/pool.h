@@ -23,6 +23,8 @@
 #include "harness/suites/jobs/lane.h"
 #include "harness/suites/jobs/lanes-auto.h"
 
+struct provider_ops;
+
 struct pool {
     struct runner *runner;
     char *dir; /* NULL: the ledger stays in memory */
@@ -37,6 +39,10 @@ struct pool {
     bool stopping;
     struct error failure;
 };
+
+/* Returns a job's 'further_trials'. Local nodes start fast, and given hosts do
+ * not boot, so neither are reused. */
+unsigned pool_further_trials(const struct provider_ops *provider);
 
 /* One trial. Texts may be NULL, and are not needed after pool_start(). With
  * PURPOSE_STATES it is 'ordeal crash-states', and its scenario a recording. */
@@ -58,7 +64,8 @@ struct job {
     bool stop;             /* on a violation */
     bool record_disks;
     bool tied; /* it does not outlive a pool that is killed */
-    /* Later jobs with the same options may reuse its process and its nodes. */
+    /* Later jobs with the same options may reuse its process and its nodes. If
+     * they have a stem, they may differ as orders do (harness/run/order.h). */
     unsigned further_trials;
     /* Instead of 'ordeal run': lane_fork(). It prints the same lines of JSON.
      */
@@ -115,6 +122,8 @@ void pool_interrupt(struct pool *p, int signo);
 void pool_stop(struct pool *p);
 /* Sends a signal to one lane, without marking it as 'signalled'. */
 void pool_signal(struct pool *p, const struct lane *l, int signo);
+/* Its process takes no further trial, and removes its nodes. */
+void pool_retire(struct pool *p, const struct lane *l);
 /* Keeps the first failure, which stops the pool. */
 void pool_fail(struct pool *p, const struct error *err);
 

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+
+#include "base/arena.h"
+#include "base/json-get.h"
+#include "harness/run/order.h"
+
+char *
+run_order_line(const struct run_order *o)
+{
+    json_auto_t *json =
+        json_pack("{s:s, s:s, s:s*, s:s*, s:s*, s:I}", "scenario", o->scenario,
+                  "stem", o->stem, "seed", o->seed, "bug", o->bug, "provider",
+                  o->provider, "window_ns", (json_int_t)o->window_ns);
+
+    return json_dumps(json, JSON_COMPACT);
+}
+
+json_t *
+run_order_apply(const char *line, struct run_options *o)
+{
+    json_auto_t *order = json_loads(line, 0, NULL);
+
+    o->scenario = line;
+    if (json_get_string(order, "scenario") == NULL ||
+        json_get_string(order, "stem") == NULL)
+        return NULL;
+    o->scenario = json_get_string(order, "scenario");
+    o->seed_given = json_get_string(order, "seed") != NULL;
+    o->seed = strtoull(json_get_text(order, "seed"), NULL, 10);
+    o->bug = json_get_string(order, "bug");
+    o->target.provider =
+        json_get_string(order, "provider") ?: o->target.provider;
+    o->window_ns = json_get_int(order, "window_ns");
+    return TAKE(order);
+}
+
+int
+run_order_open(const json_t *order, const char *ending)
+{
+    CLEANUP_FREE char *path =
+        xasprintf("%s.%s", json_get_text(order, "stem"), ending);
+
+    return open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+}

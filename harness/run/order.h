@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * An order is a line for 'ordeal run -' that stands for a process of its own:
+ * it has the options in which the rows of a gate differ, and the files for its
+ * output. Its trial gets the machines of the last one only if their reset
+ * leaves nothing of it. Any other line is the name of a scenario.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_RUN_ORDER_H
+#define ORDEAL_HARNESS_RUN_ORDER_H
+
+#include "harness/run/run.h"
+
+struct run_order {
+    const char *scenario;
+    const char *stem; /* the output goes to STEM.out and STEM.log */
+    const char *seed, *bug, *provider; /* or NULL */
+    int64_t window_ns;
+};
+
+/* Returns the line without its end, or NULL if a text is not UTF-8. To free. */
+char *run_order_line(const struct run_order *order);
+
+/* Applies any line to the options, which borrow from it and from the result.
+ * That is a new reference, or NULL if the line is no order. */
+json_t *run_order_apply(const char *line, struct run_options *options);
+
+/* Opens one of its files, "out" or "log", which exists. -1: see errno. */
+int run_order_open(const json_t *order, const char *ending);
+
+#endif
