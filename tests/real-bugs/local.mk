@@ -18,7 +18,14 @@ EXTRA_DIST += %D%/scripts/bullmq-half-open.js \
 	%D%/scripts/celery-half-open.py \
 	%D%/scripts/celery-lost-task.sh \
 	%D%/scripts/graphile-worker-exit.js \
+	%D%/scripts/kea-no-fsync.sh \
 	%D%/scripts/mongodb-empty-journal.sh \
+	%D%/scripts/parse-batch-retry.sh \
+	%D%/scripts/parse-lost-write.sh \
+	%D%/scripts/parse.sh \
+	%D%/scripts/prefect-double-release.sh \
 	%D%/scripts/redis-torn-multi.sh \
 	%D%/scripts/redis.sh \
-	%D%/scripts/valkey-unrepairable-aof.sh
+	%D%/scripts/valkey-unrepairable-aof.sh \
+	%D%/scripts/vendure-oversell.sh \
+	%D%/scripts/web.sh
