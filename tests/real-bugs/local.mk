@@ -23,6 +23,7 @@ EXTRA_DIST += %D%/scripts/bullmq-half-open.js \
 	%D%/scripts/parse-batch-retry.sh \
 	%D%/scripts/parse-lost-write.sh \
 	%D%/scripts/parse.sh \
+	%D%/scripts/pouchdb-create-crash.sh \
 	%D%/scripts/prefect-double-release.sh \
 	%D%/scripts/redis-torn-multi.sh \
 	%D%/scripts/redis.sh \
