@@ -271,7 +271,7 @@ bench-replay: all
 
 # 'make bench-gate-time [BENCH_GATE="smoke --provider kubevirt"]': where the time of a gate of the
 # example goes, on three machines; ten minutes.
-BENCH_GATE = nightly --provider libvirt --nemesis power --budget 8m --seed 1
+BENCH_GATE = nightly --provider libvirt --only '*-power' --budget 9m --seed 1
 .PHONY: bench-gate-time
 bench-gate-time: all
 	rm -rf gate-time && mkdir gate-time
