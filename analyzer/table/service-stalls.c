@@ -2,6 +2,7 @@
 /* Weighs the evidence that a lane did not serve. */
 #include "config.h"
 
+#include <fnmatch.h>
 #include <math.h>
 
 #include "analyzer/table/errors.h"
@@ -15,6 +16,8 @@
 #define STALLS_CHANCE_MAX 1e-9
 /* A request that has waited so long is not merely under way. */
 #define STALLS_WAIT_NS NS_PER_S
+/* The error of a request that the HTTP client has held back. */
+#define STALLS_NOT_SENT "http_[0-9][0-9][0-9]_not_sent*"
 
 bool
 service_failed(const struct service_timeline *s, uint32_t attempt)
@@ -59,7 +62,8 @@ stalls_asks_follower(const struct service_timeline *s,
 
 /*
  * A request that is sent and fails shows an outage up to its sending. One that
- * only waits may have lost its connection, so it takes a second one.
+ * only waits may have lost its connection, so it takes a second one. One that
+ * the client held back shows nothing.
  */
 struct service_stall
 service_measure(const struct service_timeline *s,
@@ -80,6 +84,7 @@ service_measure(const struct service_timeline *s,
                      waited_ns >= MAX(STALLS_WAIT_NS, s->least_ns);
 
         if (!service_lane_has(s, lane, at) ||
+            fnmatch(STALLS_NOT_SENT, t->names[a->error[at]], 0) == 0 ||
             !(waits || (ended_ns <= span->to_ns && service_failed(s, at) &&
                         !stalls_asks_follower(s, lane, at))))
             continue;

@@ -145,7 +145,8 @@ class Wire(WebClient):
         time.sleep(min(wait_s, left_s))
         if wait_s > left_s / 2:
             self.facts["http_status"] = pause.status
-            raise Failed(f"http_{pause.status}: not sent, because of Retry-After")
+            # The analyzer knows this prefix.
+            raise Failed(f"http_{pause.status}_not_sent: the node gave a Retry-After")
 
     def note_pause(self, node: str, response: Response) -> None:
         last = self.pauses.pop(node, None)

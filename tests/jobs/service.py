@@ -58,6 +58,11 @@ def stalls() -> None:
         return run(down(10, 30, reply, **only)).fault(29, "kill")
 
     case("an outage that a restart ends", revived(), NO_PROGRESS)
+    held = "fail", "http_503_not_sent", 0.002
+    for last, expected in (19, VALID), (22, NO_PROGRESS):
+        case(f"a Retry-After after requests that fail until {last} s", run(
+            lambda at, *_: None if not 10 <= at < 24 else
+            ("unknown", "http_503", 0.002) if at < last else held), expected)
     case("of one function", revived(function="read"), PARTIAL)
     case("of one key", revived(key=2), PARTIAL)
     case("of one node", revived(node="n2"), ON_NODE)
