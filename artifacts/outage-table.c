@@ -11,7 +11,7 @@
 
 #define OUTAGE_LEGEND                                                          \
     "Median and worst are of each fault's longest outage, up to the next "     \
-    "fault. If it left no majority, its time counts from the heal."
+    "fault. While a fault keeps a majority of the nodes down, no time counts."
 
 #define SCHEMA_OF struct outage_row
 const struct schema outage_row_schema = SCHEMA(
@@ -193,8 +193,8 @@ outage_table_html(struct buf *out, const struct outage_table *t,
 
         outage_put_row(out, row, &columns, url == NULL ? NULL : url->text);
     }
-    buf_puts(out,
-             "</tbody></table></div>\n<p class=\"dim note\">" OUTAGE_LEGEND);
+    buf_puts(out, "</tbody></table></div>\n<p class=\"dim note\">" OUTAGE_LEGEND
+                  " The dark bar is the median.");
     if (starved > 0)
         buf_printf(out, " *\u00a0The host was starved in %" PRId64 " outage%s.",
                    starved, starved == 1 ? "" : "s");
