@@ -79,6 +79,22 @@ junit_evidence(struct junit *j, const struct report_evidence *e)
                             .text = text});
 }
 
+/* A limit of the system fails a run without a result among the checkers. */
+static void
+junit_limits(struct junit *j, const struct run_report *r)
+{
+    for (const struct report_reason *one = r->reasons;
+         one < r->reasons + r->reason_count; one++)
+        if (one->status == STATUS_VIOLATION && one->cause == CAUSE_CHECKER &&
+            json_array_find(r->checkers, "checker", one->name) == NULL)
+            junit_add_in(j, "checkers",
+                         (struct junit_case){.name = one->name,
+                                             .result = JUNIT_FAILURE,
+                                             .type = "violation",
+                                             .message = one->text,
+                                             .text = one->text});
+}
+
 static void
 junit_run(struct junit *j, const struct run_report *r)
 {
@@ -131,6 +147,7 @@ junit_render(const struct run_report *r, struct buf *out)
     junit_run(&j, r);
     json_array_foreach ((json_t *)r->checkers, i, checker)
         junit_checker(&j, r, checker);
+    junit_limits(&j, r);
     for (i = 0; i < r->evidence_count; i++)
         junit_evidence(&j, &r->evidence[i]);
     junit_finish(&j, out);

@@ -56,6 +56,15 @@ struct report_reason {
     const char *name; /* NULL if the cause has none */
 };
 
+struct arena;
+
+/* Holds a trial against the limits in its system's keys. Returns the reason
+ * that they add to its verdict, or one with STATUS_PASSED. */
+typedef struct report_reason report_limit(const json_t *system,
+                                          const char *bundle,
+                                          const json_t *manifest,
+                                          struct arena *a);
+
 struct report_phase {
     const char *name; /* "provision" */
     int64_t start_ns; /* since the start of the run */

@@ -68,29 +68,6 @@ run_command_suspects(const struct run_options *o, const char *system,
     return list;
 }
 
-static struct run_limit
-run_command_limit(const json_t *system, const char *bundle,
-                  const json_t *manifest)
-{
-    CLEANUP(arena_release) struct arena a = {0};
-    struct ledger_trial t = {.purpose = PURPOSE_REPEAT, .bundle = bundle};
-    struct run_limit limit = {0};
-    const char *text = "";
-
-    if (manifest == NULL || json_object_get(system, OUTAGE_LIMIT) == NULL)
-        return limit;
-    ledger_trial_read(&t, manifest, &a);
-    for (size_t i = 0; i < t.reason_count; i++)
-        if (string_is(t.reasons[i].name, OUTAGE_LIMIT))
-            text = t.reasons[i].text;
-    for (size_t i = 0; i < t.finding_count; i++)
-        if (string_is(t.findings[i].checker, OUTAGE_LIMIT))
-            text = t.findings[i].text;
-    limit.status = text[0] == '\0' ? STATUS_PASSED : t.status;
-    snprintf(limit.text, sizeof(limit.text), "%s", text);
-    return limit;
-}
-
 /* The child of the reaping parent: all runs, the worst status wins. */
 static int
 run_command_child(void *arg)
@@ -101,7 +78,7 @@ run_command_child(void *arg)
     enum run_status worst = STATUS_PASSED;
     struct run_result result = {0};
 
-    c->options.limit = run_command_limit;
+    c->options.limit = outages_check_limit;
     for (int i = 0; i < c->scenario_count && !result.interrupted; i++) {
         const char *name = c->adhoc_id != NULL ? c->adhoc_id : c->scenarios[i];
         struct error err = {0};

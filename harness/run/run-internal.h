@@ -46,8 +46,7 @@ struct progress *run_start_progress(struct run *r);
 void run_print_events(const struct run *r, uint64_t around);
 
 /* run-verdict.c */
-void run_print_verdict(const struct run *r, const json_t *suspects,
-                       const struct run_limit *limit);
+void run_print_verdict(const struct run *r, const json_t *suspects);
 
 /* run-session.c: the phase of 'up' in which commands drive the trial. */
 int run_session(struct trial *t, struct error *err);

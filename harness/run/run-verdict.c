@@ -565,11 +565,9 @@ run_put_screen(const struct run *r, const json_t *suspects, size_t width,
 }
 
 void
-run_print_verdict(const struct run *r, const json_t *suspects,
-                  const struct run_limit *limit)
+run_print_verdict(const struct run *r, const json_t *suspects)
 {
-    enum run_status status =
-        run_status_worst(trial_worst(r->trial), limit->status);
+    enum run_status status = trial_worst(r->trial);
     bool strict = r->options->strict && json_array_size(suspects) > 0;
     size_t width = r->finish_columns ?: terminal_columns(STDOUT_FILENO);
     CLEANUP(buf_release) struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
@@ -591,8 +589,5 @@ run_print_verdict(const struct run *r, const json_t *suspects,
         run_put_lines(r, suspects, &out);
         terminal_print(stdout, buf_text(&out), RUN_INDENT);
     }
-    if (limit->text[0] != '\0')
-        terminal_printf(stdout, RUN_INDENT, "%s: %s\n",
-                        run_status_name(limit->status), limit->text);
     fflush(stdout);
 }

@@ -124,7 +124,6 @@ run_conclude(struct run *r)
     const struct trial *t = r->trial;
     struct run_result result = {0};
     json_auto_t *suspects = NULL;
-    struct run_limit limit = {0};
 
     result.status = trial_worst(t);
     result.interrupted = signals_came();
@@ -133,11 +132,7 @@ run_conclude(struct run *r)
                  bundle_dir(t->records.bundle));
         suspects = run_suspects(r);
         r->suspected |= json_array_size(suspects) > 0;
-        if (r->options->limit != NULL)
-            limit = r->options->limit(r->scenario->system_params, result.bundle,
-                                      t->verdict.manifest);
-        result.status = run_status_worst(result.status, limit.status);
-        run_print_verdict(r, suspects, &limit);
+        run_print_verdict(r, suspects);
     }
     result.suspected = r->suspected;
     return result;
@@ -191,6 +186,7 @@ run_scenario(const struct run_options *options, struct run_result *ret,
     signals_catch();
     result = run_prepare(&r, err);
     r.spec.frozen = run_frozen;
+    r.spec.limit = options->limit;
     r.in_guest = options->by_hand == NULL &&
                  provider_needs_guest(r.deployment.spec.provider);
     if (result == 0)

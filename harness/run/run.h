@@ -12,7 +12,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "artifacts/status.h"
+#include "artifacts/report.h"
 #include "harness/run/target.h"
 
 /*
@@ -34,12 +34,6 @@ struct run_result {
     char bundle[4096]; /* "" when none was made */
     bool suspected;    /* a trial has a suspect that is not known */
     bool interrupted;  /* by a signal: start no further run */
-};
-
-/* What a limit of the system adds to the verdict of a trial's bundle. */
-struct run_limit {
-    enum run_status status;
-    char text[512]; /* "": nothing */
 };
 
 /* What the command line says; 0 and NULL mean the scenario's own. */
@@ -73,8 +67,7 @@ struct run_options {
     json_t *(*suspects)(const struct run_options *o, const char *system,
                         const json_t *manifest);
     /* Holds a trial against its system's limits. NULL: the caller does. */
-    struct run_limit (*limit)(const json_t *system, const char *bundle,
-                              const json_t *manifest);
+    report_limit *limit;
     /* Get the bundle of each trial before its load, and its result. May be
      * NULL. */
     void (*started)(void *ctx, const char *bundle);

@@ -493,6 +493,22 @@ trial_claims(const struct trial *t, const struct run_report *report)
     return ret;
 }
 
+static void
+trial_weigh_limit(struct trial *t, struct run_report *report)
+{
+    struct trial_verdict *v = &t->verdict;
+    json_auto_t *manifest = NULL;
+
+    if (t->spec.limit == NULL || v->reason_count == TRIAL_REASONS_MAX)
+        return;
+    manifest = report_to_json(report);
+    v->reasons[v->reason_count] =
+        t->spec.limit(t->spec.scenario->system_params,
+                      bundle_dir(t->records.bundle), manifest, &v->arena);
+    v->reason_count += v->reasons[v->reason_count].status != STATUS_PASSED;
+    report->reason_count = v->reason_count;
+}
+
 int
 trial_phase_report(struct trial *t, struct error *err)
 {
@@ -551,6 +567,7 @@ trial_phase_report(struct trial *t, struct error *err)
                      TRIAL_REASONS_MAX - v->reason_count);
     trial_explain_slow_restarts(t);
     report.reason_count = v->reason_count;
+    trial_weigh_limit(t, &report);
     report.claims = claims = trial_claims(t, &report);
     v->manifest = report_to_json(&report);
     trial_write_status(t, "finished");

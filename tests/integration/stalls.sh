@@ -50,7 +50,13 @@ limited() {
     ORDEAL=$ordeal "$(find runs -name repro.sh | head -n 1)" >repro.out 2>repro.err
     echo $? >repro.status
 }
+calm() {
+    refuse_while 'seconds % 4 > 2'
+    set_key max_outage 1s
+    seeded run run ./kv --workload register --nemesis none --time 8s
+}
 
+start calm
 start stuck
 start slow
 start limited
@@ -60,6 +66,9 @@ check 'of progress' grep 'no write succeeded for' stuck/run.out
 check 'a slow recovery between them passes' exits slow/run 0
 check 'a gate enforces max_outage' exits limited/gate 1
 check 'and so does the repro.sh of its row' exits limited/repro 1
-check 'which names the limit' grep '^violation: no service for .*max_outage is 0.5 s' limited/repro.out
+check 'which names the limit' grep '^why .*no service for .*max_outage is 0.5 s' limited/repro.out
+check 'the limit holds without faults too' exits calm/run 1
+check "and the run's summary says so" grep '^# violation' calm/runs/latest/summary.md
+check 'as does its JUnit file' grep 'failure.*max_outage is 1 s' calm/runs/latest/junit.xml
 check 'nothing is left' nothing_left
 done_testing

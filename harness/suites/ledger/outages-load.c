@@ -12,6 +12,8 @@
 #include "base/text/quantity.h"
 #include "harness/suites/ledger/outages.h"
 
+#define OUTAGE_NO_CLASS "no fault"
+
 /* A search varies the system's timeouts, and an emulated machine is slow. A
  * planted bug or a finding of another checker explains an outage better. */
 static bool
@@ -90,20 +92,20 @@ outages_add_excuse(struct ledger_trial *t, const char *text, struct arena *a)
 }
 
 static void
-outages_add_finding(struct ledger_trial *t, const struct ledger_outage *o,
-                    const json_t *fault, int64_t limit_ns, struct arena *a)
+outages_add_finding(struct ledger_trial *t, const char *class, const char *text,
+                    int64_t time_ns, struct arena *a)
 {
     struct ledger_finding *grown =
         arena_alloc(a, (t->finding_count + 1) * sizeof(*grown));
 
     memcpy(grown, t->findings, t->finding_count * sizeof(*grown));
     grown[t->finding_count++] = (struct ledger_finding){
-        .signature = arena_printf(a, OUTAGE_LIMIT ": %s", o->class),
+        .signature = arena_printf(a, OUTAGE_LIMIT ": %s", class),
         .checker = OUTAGE_LIMIT,
         .anomaly = "slow failover",
         .setting = OUTAGE_LIMIT,
-        .text = outages_describe(o, fault, limit_ns, a),
-        .time_ns = json_get_int(fault, "injected_ns") + limit_ns};
+        .text = text,
+        .time_ns = time_ns};
     t->findings = grown;
     t->status = STATUS_VIOLATION;
 }
@@ -141,8 +143,35 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
         }
     }
     if (worst != NULL)
-        outages_add_finding(t, worst, blamed, limit_ns, a);
+        outages_add_finding(t, class,
+                            outages_describe(worst, blamed, limit_ns, a),
+                            json_get_int(blamed, "injected_ns") + limit_ns, a);
     return excused;
+}
+
+/* A limit for all classes also holds between faults. Returns as above. */
+static const char *
+outages_read_calm(struct ledger_trial *t, const struct result_service *s,
+                  int64_t limit_ns, struct arena *a)
+{
+    const char *text = NULL;
+
+    FOR_EACH (o, s->outages) {
+        if (limit_ns == 0 || o->faults.count > 0 ||
+            o->to_ns - o->from_ns <= limit_ns)
+            continue;
+        text = arena_printf(a,
+                            "no service for %.2f s from %.1f s on, without any "
+                            "fault; " OUTAGE_LIMIT " is %g s",
+                            (double)(o->to_ns - o->from_ns) / 1e9,
+                            (double)o->from_ns / 1e9, (double)limit_ns / 1e9);
+        if (!o->starved) {
+            outages_add_finding(t, OUTAGE_NO_CLASS, text, o->from_ns + limit_ns,
+                                a);
+            return NULL;
+        }
+    }
+    return text;
 }
 
 void
@@ -168,6 +197,30 @@ outages_read(struct ledger_trial *t, const struct workload_result *r,
             excused = outages_read_class(t, c, manifest,
                                          outages_limit_ns(limits, c->class), a)
                           ?: excused;
+    if (!json_is_object(limits))
+        excused =
+            outages_read_calm(t, r->service,
+                              outages_limit_ns(limits, OUTAGE_NO_CLASS), a)
+                ?: excused;
     if (excused != NULL && t->finding_count == 0)
         outages_add_excuse(t, excused, a);
+}
+
+struct report_reason
+outages_check_limit(const json_t *system, const char *bundle,
+                    const json_t *manifest, struct arena *a)
+{
+    struct ledger_trial t = {.purpose = PURPOSE_REPEAT, .bundle = bundle};
+
+    if (json_object_get(system, OUTAGE_LIMIT) == NULL)
+        return (struct report_reason){.status = STATUS_PASSED};
+    ledger_trial_read(&t, manifest, a);
+    for (size_t i = 0; i < t.finding_count; i++)
+        if (string_is(t.findings[i].checker, OUTAGE_LIMIT))
+            return (struct report_reason){STATUS_VIOLATION, t.findings[i].text,
+                                          CAUSE_CHECKER, OUTAGE_LIMIT};
+    for (size_t i = 0; i < t.reason_count; i++)
+        if (string_is(t.reasons[i].name, OUTAGE_LIMIT))
+            return t.reasons[i];
+    return (struct report_reason){.status = STATUS_PASSED};
 }

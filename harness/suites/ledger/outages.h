@@ -78,4 +78,7 @@ bool outages_show(const struct outage_table *t, const struct known_entry *e);
 void outages_read(struct ledger_trial *t, const struct workload_result *r,
                   const json_t *manifest, struct arena *a);
 
+/* The same for a single run, whose own bundle then has the verdict. */
+report_limit outages_check_limit;
+
 #endif

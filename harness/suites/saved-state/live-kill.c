@@ -57,5 +57,5 @@ live_kill_run(const struct recording *r, const char *output, struct buf *report,
     /* An outage above the system's limit has that exit status too. */
     killed = bundle_manifest(latest);
     return result.status == run_status_exit(STATUS_VIOLATION) &&
-           json_get_is(killed, "status", run_status_name(STATUS_VIOLATION));
+           json_array_size(json_object_get(killed, "findings")) > 0;
 }
