@@ -87,10 +87,13 @@ static int
 wire_tell(struct kubevirt *k, unsigned node, int64_t deadline_ns,
           struct error *err)
 {
+    /* Only our files are flushed: a later power fault must still lose what the
+     * system has not flushed. */
     static const char *const argv[] = {
         "/bin/sh", "-c",
-        "cat >/data/boot.new && mv /data/boot.new /data/boot && "
-        ": >>" KUBEVIRT_CONSOLE_COPY " && sync && "
+        "cat >/data/boot.new && sync /data/boot.new && "
+        "mv /data/boot.new /data/boot && "
+        ": >>" KUBEVIRT_CONSOLE_COPY " && sync /data && "
         "exec /bin/sh /data/boot",
         NULL};
     CLEANUP(exec_result_release) struct exec_result result;

@@ -4,14 +4,12 @@
  * (docs/dev/GUEST.md).
  *
  * Happy path: the arguments go to init as they are, the reply is printed, its
- * status becomes ours.  After a stop the data disk is synced here, not in
- * init: a disk that hangs then holds this process, never pid 1.
+ * status becomes ours.
  *
  * Failure modes: exit 1 refused or failed, 2 usage, 3 init cannot be asked.
  */
 #include "config.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -24,15 +22,6 @@ static const char usage[] =
     "       svc signal NAME SIGNAL\n"
     "       svc branch NAME PROCESS [SIGNAL]\n"
     "       svc status [NAME]\n";
-
-static void
-sync_data(void)
-{
-    CLEANUP_CLOSE int fd = open("/data", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-    if (fd >= 0 && syncfs(fd) < 0)
-        perror("svc: sync of /data");
-}
 
 int
 main(int argc, char **argv)
@@ -50,8 +39,6 @@ main(int argc, char **argv)
     }
     status =
         svc_call(SVC_SOCKET, argc - 1, (const char *const *)(argv + 1), text);
-    if (status == SVC_OK && strcmp(argv[1], "stop") == 0)
-        sync_data();
     if (status == SVC_OK)
         fputs(text, stdout);
     else

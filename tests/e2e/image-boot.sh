@@ -73,6 +73,11 @@ check 'with that signal' status_has d exit_signal 9
 check 'start again' guest 'svc start d -- sleep 1000'
 check 'counted' status_has d starts 2
 check 'svc stop' guest 'svc stop d'
+check 'flushes no data' guest \
+    'expiry=/proc/sys/vm/dirty_expire_centisecs; usual=$(cat $expiry); echo 360000 >$expiry
+     sync; echo x >/data/dirty; svc stop d
+     blocks=$(cat /sys/fs/ext4/"$(basename "$(grep " /data " /proc/mounts | cut -d" " -f1)")"/delayed_allocation_blocks)
+     echo "$usual" >$expiry; rm /data/dirty; [ "$blocks" -gt 0 ]'
 check 'ended by SIGTERM' status_has d exit_signal 15
 check 'a daemon that ignores SIGTERM is told so' guest \
     'svc start i -- sh -c "trap : TERM; echo ready; while :; do sleep 1; done"

@@ -37,7 +37,7 @@ direct_open(int root, const char *path, uint64_t flags)
     return (int)syscall(SYS_openat2, root, path, &how, sizeof(how));
 }
 
-/* "svc stop" also syncs /data, which only a process in the node can do. */
+/* These verbs do not wait for a service to end. */
 static bool
 direct_is_svc(const char *const argv[])
 {
