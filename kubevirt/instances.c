@@ -337,6 +337,17 @@ instances_forget_address(struct kubevirt *k, unsigned node)
     pthread_mutex_unlock(&k->lock);
 }
 
+bool
+instances_has_no_pod(struct kubevirt *k, unsigned node)
+{
+    bool none;
+
+    pthread_mutex_lock(&k->lock);
+    none = k->created && k->nodes[node].address[0] == '\0';
+    pthread_mutex_unlock(&k->lock);
+    return none;
+}
+
 int
 instances_stop(struct kubevirt *k, unsigned node, struct error *err)
 {

@@ -23,12 +23,12 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/signals.h"
+#include "harness/devices/fabric/relay.h"
 #include "harness/nodes/provider/cluster.h"
 #include "harness/nodes/provider/guest-files.h"
 #include "harness/nodes/provider/runtime-dir.h"
 #include "kubevirt/container.h"
 #include "kubevirt/kubevirt.h"
-#include "kubevirt/relay.h"
 
 #define KUBEVIRT_START_NS (300 * NS_PER_S) /* images are pulled */
 #define KUBEVIRT_SSH_NS (300 * NS_PER_S)   /* guests may be emulated */
@@ -145,6 +145,7 @@ kubevirt_attach(struct provider *p, const json_t *saved, struct error *err)
         k->settings.name_space = xstrdup(k->space);
     kubevirt_name_nodes(k, k->cluster->node_count);
     p->cluster.dialer = &k->dialer;
+    p->cluster.relay = k->relay;
     if (k->space == NULL)
         error_set(err, ERROR_CONFIG, "damaged: no namespace");
     else if (kubevirt_connect(k, err) == 0)
@@ -532,8 +533,7 @@ kubevirt_create(struct provider *p, const struct cluster_spec *spec,
         return -1;
     kubevirt_name_nodes(k, spec->node_count);
     k->cluster->dialer = &k->dialer;
-    snprintf(k->cluster->no_client_hosts, sizeof(k->cluster->no_client_hosts),
-             "clients reach machines of KubeVirt as the driver does");
+    k->cluster->relay = k->relay;
     k->created = true;
     kube_set_interruptible(k->kube, true);
     if ((k->settings.machines != NULL ? captured_make(k, spec, err)
@@ -571,7 +571,8 @@ kubevirt_power_on(struct provider *p, unsigned node, struct error *err)
         (k->settings.cordon &&
          cordon_open(k->kube, k->cluster->run_id, err) < 0))
         return -1;
-    return view.state != MACHINE_OFF
+    /* A VM that somebody else has started has a pod that we do not know. */
+    return view.state != MACHINE_OFF && !instances_has_no_pod(k, node)
                ? 0
                : kubevirt_boot(k, 1u << node, signals_overdue, err);
 }
@@ -663,7 +664,8 @@ kubevirt_recover(const char *runtime_dir, struct error *err)
 const struct provider_ops provider_kubevirt_ops = {
     .name = "kubevirt",
     .description = "virtual machines of KubeVirt in a Kubernetes cluster",
-    .traits = NODE_MACHINE | NODE_KERNEL | NODE_OUTLIVES | NODE_CLOCK,
+    .traits =
+        NODE_MACHINE | NODE_KERNEL | NODE_OUTLIVES | NODE_CLOCK | NODE_RELAYED,
     .remote = &remote_ssh_ops,
     .checks = kubevirt_checks,
     .check_fault = access_check_fault,

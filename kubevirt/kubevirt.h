@@ -13,7 +13,6 @@
  *   wire.c       the cluster network between guests behind masquerade
  *   ways.c       ports of a machine: the dialer
  *   carriers.c   port forwards that carry many connections
- *   relay.c      ports of this host that lead there, for client programs
  *   adopt.c      what machines with an init of their own get
  *   captured.c   machines that were there before
  */
@@ -144,6 +143,8 @@ void instances_note_address(struct kubevirt *k, unsigned node,
 /* It had an address, which was another one. */
 bool instances_moved(struct kubevirt *k, unsigned node, const char *address);
 void instances_forget_address(struct kubevirt *k, unsigned node);
+/* Returns whether this process has ended its pod, and has seen no new one. */
+bool instances_has_no_pod(struct kubevirt *k, unsigned node);
 
 /*
  * A subresource of the machine, or of its instance; takes 'body'.  'done': what

@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libordeal-kube.a libordeal-kubevirt.a
 # A client for Kubernetes, and ports of machines through it.
 libordeal_kube_a_SOURCES = \
+	%D%/backoff.c %D%/backoff.h \
 	%D%/client.c %D%/client.h \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/kubeconfig.c %D%/kubeconfig.h \
@@ -30,7 +31,6 @@ libordeal_kubevirt_a_SOURCES = \
 	%D%/kubevirt.c %D%/kubevirt.h \
 	%D%/objects.c %D%/objects.h \
 	%D%/settings.c %D%/settings.h \
-	%D%/relay.c %D%/relay.h \
 	%D%/ways.c \
 	%D%/wire.c
 libordeal_kubevirt_a_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)

@@ -20,6 +20,7 @@
 #include "base/arena.h"
 #include "base/log.h"
 #include "base/rng.h"
+#include "kubevirt/backoff.h"
 #include "kubevirt/tunnel.h"
 #include "kubevirt/websocket.h"
 
@@ -28,7 +29,6 @@
 #define TUNNEL_FRAME_BYTES 10240u
 /* What may wait for a program that does not read: it is the machine's turn. */
 #define TUNNEL_WAITING_BYTES_MAX (4u << 20)
-#define TUNNEL_RETRY_NS (100 * NS_PER_MS)
 #define TUNNEL_REASON_NS (NS_PER_S / 2)
 /* For the last words of a program that is gone, to a server that is slow. */
 #define TUNNEL_LAST_MS 5000
@@ -48,11 +48,18 @@ struct tunnel {
     size_t in_at, out_at; /* how much of them is gone */
 };
 
+struct tunnel_path {
+    struct tunnel_path *next;
+    char *path;
+    struct backoff backoff;
+};
+
 struct tunnels {
     struct kube *kube;
     pthread_mutex_t lock; /* guards: */
     pthread_cond_t none;
     struct tunnel *first;
+    struct tunnel_path *paths;
 };
 
 /* ---- the connection ---- */
@@ -389,6 +396,13 @@ tunnels_free(struct tunnels *t)
     while (t->first != NULL)
         pthread_cond_wait(&t->none, &t->lock);
     pthread_mutex_unlock(&t->lock);
+    while (t->paths != NULL) {
+        CLEANUP_FREE struct tunnel_path *p = t->paths;
+
+        t->paths = p->next;
+        backoff_release(&p->backoff);
+        free(p->path);
+    }
     pthread_cond_destroy(&t->none);
     pthread_mutex_destroy(&t->lock);
     free(t);
@@ -498,38 +512,56 @@ tunnel_try(struct tunnels *owner, const char *path, bool *refused,
     return rc;
 }
 
+static struct backoff *
+tunnels_find_backoff(struct tunnels *t, const char *path)
+{
+    struct tunnel_path *p;
+
+    pthread_mutex_lock(&t->lock);
+    for (p = t->paths; p != NULL && strcmp(p->path, path) != 0; p = p->next)
+        ;
+    if (p == NULL) {
+        p = xcalloc(1, sizeof(*p));
+        p->next = t->paths;
+        p->path = xstrdup(path);
+        backoff_init(&p->backoff, clock_monotonic());
+        t->paths = p;
+    }
+    pthread_mutex_unlock(&t->lock);
+    return &p->backoff;
+}
+
 int
 tunnels_dial(struct tunnels *t, const char *path, int64_t timeout_ns,
              struct dial_answer *ret, struct error *err)
 {
+    struct backoff *backoff = tunnels_find_backoff(t, path);
     struct clock *clock = clock_monotonic();
-    int64_t deadline_ns = clock_now_ns(clock) + timeout_ns;
-    struct dial_answer answer = {.fd = -1};
+    int64_t start_ns = clock_now_ns(clock), deadline_ns = start_ns + timeout_ns;
+    struct dial_answer answer = {.outcome = DIAL_SILENT, .fd = -1};
     struct error last = {0};
     bool refused = false, settled = false;
 
-    for (;;) {
-        int rc = tunnel_try(t, path, &refused, deadline_ns, &answer, &last);
+    while (backoff_await(backoff, start_ns, deadline_ns, &answer) ==
+           BACKOFF_TRY) {
+        int64_t tried_ns = clock_now_ns(clock);
+        struct dial_answer tried = {.fd = -1};
+        int rc = tunnel_try(t, path, &refused, deadline_ns, &tried, &last);
 
-        if (rc < 0 && !settled) {
-            settled = !kube_is_starting(t->kube);
-            if (settled)
-                continue;
-            rc = 0;
-        }
-        if (rc < 0) {
+        if (rc < 0 && settled) {
             *err = last;
             return -1;
         }
+        if (rc < 0)
+            settled = !kube_is_starting(t->kube);
+        backoff_report(backoff, tried_ns, rc > 0 ? &tried : NULL);
         if (rc > 0) {
-            *ret = answer;
+            *ret = tried;
             return 0;
         }
-        if (clock_now_ns(clock) + TUNNEL_RETRY_NS >= deadline_ns)
-            break;
-        clock_sleep_ns(clock, TUNNEL_RETRY_NS);
     }
-    log_debug("kubevirt", "%s: %s", path, last.text);
-    *ret = (struct dial_answer){.outcome = DIAL_SILENT, .fd = -1};
+    if (last.kind != ERROR_NONE)
+        log_debug("kubevirt", "%s: %s", path, last.text);
+    *ret = answer;
     return 0;
 }

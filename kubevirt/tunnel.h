@@ -25,7 +25,8 @@ void tunnels_free(struct tunnels *t);        /* ends those that are open */
 
 /*
  * 'path': ".../virtualmachineinstances/n1/portforward/22/tcp".  As struct
- * dialer says; a server that is away is asked until the time is up.
+ * dialer says; a server that is away is asked until the time is up, at the
+ * pace of backoff.h.
  */
 int tunnels_dial(struct tunnels *t, const char *path, int64_t timeout_ns,
                  struct dial_answer *ret, struct error *err);

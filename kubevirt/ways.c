@@ -3,7 +3,8 @@
  * The ways to a port of a machine: the API server's tunnel, the address of its
  * pod, a service of the cluster, or a program that connects its standard input
  * and output to the port. Pods' addresses are asked for where another process
- * may have made new ones.
+ * may have made new ones. Clients and programs come through the relay, so they
+ * see none of these addresses.
  */
 #include "config.h"
 
@@ -11,18 +12,14 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/process.h"
+#include "harness/devices/fabric/relay.h"
 #include "kubevirt/kubevirt.h"
-#include "kubevirt/relay.h"
-
-/* SSH would ask virt-api ten times a second while a guest boots. */
-#define WAYS_SSH_RETRY_NS NS_PER_S
 
 static const struct dial_answer ways_silence = {
     .outcome = DIAL_SILENT, .trusted = true, .fd = -1};
@@ -155,38 +152,6 @@ ways_find_service(struct kubevirt *k, unsigned node, uint16_t port,
     return found && ret->sin_port != 0;
 }
 
-/* For programs that connect by themselves: an address, or else a relay. */
-bool
-ways_way(struct dialer *d, unsigned node, uint16_t port, int from,
-         struct dial_way *ret)
-{
-    struct kubevirt *k = (struct kubevirt *)d;
-    struct sockaddr_in to = {.sin_port = htons(port)};
-    char address[KUBEVIRT_ADDRESS_SIZE] = "";
-    struct error ignored;
-
-    if (from != DIAL_FROM_DRIVER)
-        return false;
-    if (k->settings.way == WAY_DIRECT) {
-        if (ways_find(k, node, address, &ignored) < 0 || address[0] == '\0')
-            return false;
-    } else if (k->settings.way == WAY_SERVICE) {
-        if (!ways_find_service(k, node, port, &to) &&
-            (ways_ask_service(k, node, &ignored) < 0 ||
-             !ways_find_service(k, node, port, &to)))
-            return false;
-        inet_ntop(AF_INET, &to.sin_addr, address, sizeof(address));
-    } else {
-        to.sin_port = htons(relay_port(k->relay, node, port));
-        if (to.sin_port == 0)
-            return false;
-        snprintf(address, sizeof(address), "127.0.0.1");
-    }
-    *ret = (struct dial_way){.port = ntohs(to.sin_port)};
-    snprintf(ret->address, sizeof(ret->address), "%s", address);
-    return true;
-}
-
 static int
 ways_service(struct kubevirt *k, unsigned node, uint16_t port,
              int64_t timeout_ns, struct dial_answer *ret, struct error *err)
@@ -310,15 +275,8 @@ ways_forward(struct kubevirt *k, unsigned node, uint16_t port,
     CLEANUP_FREE char *action = xasprintf("portforward/%u/tcp", port);
     CLEANUP_FREE char *path =
         object_action(true, k->space, k->nodes[node].name, action);
-    struct clock *clock = clock_monotonic();
-    int64_t retry_ns = clock_now_ns(clock) + MIN(timeout_ns, WAYS_SSH_RETRY_NS);
-    int rc = tunnels_dial(k->tunnels, path, timeout_ns, ret, err);
-    int64_t pause_ns = retry_ns - clock_now_ns(clock);
 
-    if (rc == 0 && port == SSH_PORT && ret->outcome != DIAL_CONNECTED &&
-        pause_ns > 0)
-        clock_sleep_ns(clock, pause_ns);
-    return rc;
+    return tunnels_dial(k->tunnels, path, timeout_ns, ret, err);
 }
 
 /* A carrier gets half of the time, which leaves enough for a new forward. */
@@ -345,6 +303,13 @@ ways_reuse_forward(struct kubevirt *k, unsigned node, uint16_t port,
 
 /* ---- all ---- */
 
+bool
+ways_way(struct dialer *d, unsigned node, uint16_t port, int from,
+         struct dial_way *ret)
+{
+    return relay_way(((struct kubevirt *)d)->relay, node, port, from, ret);
+}
+
 int
 ways_dial(struct dialer *d, unsigned node, uint16_t port, int from,
           int64_t timeout_ns, struct dial_answer *ret, struct error *err)
@@ -352,7 +317,11 @@ ways_dial(struct dialer *d, unsigned node, uint16_t port, int from,
     struct kubevirt *k = (struct kubevirt *)d;
 
     if (from != DIAL_FROM_DRIVER)
-        return error_set(err, ERROR_BUG, "there are no hosts of clients");
+        return relay_dial(k->relay, node, port, timeout_ns, ret, err);
+    if (port != SSH_PORT && instances_has_no_pod(k, node)) {
+        *ret = ways_silence;
+        return 0;
+    }
     /* A process that has attached waits for no VM to be started. */
     if (k->place != NULL && port == SSH_PORT &&
         instances_is_off(k, node, timeout_ns))

@@ -17,6 +17,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/net/net-messages.c \
 	%D%/net/net-params.c \
 	%D%/net/net-pings.c \
+	%D%/net/net-relay.c \
 	%D%/net/net-trigger.c \
 	%D%/node/fanout.c %D%/node/fanout.h \
 	%D%/fault/fault.c %D%/fault/fault.h \

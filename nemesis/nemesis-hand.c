@@ -87,7 +87,7 @@ hand_entry(struct nemesis *n, const char *fault, const char *target,
                          "%u faults are active; heal some first",
                          n->active_count);
     if (w->provider != NULL &&
-        fault_check_provider(e.ops, w->provider->ops, err) < 0) {
+        fault_check_provider(e.ops, params, w->provider->ops, err) < 0) {
         err->kind = ERROR_ENVIRONMENT;
         return error_wrap(err, "fault '%s' does not work on these nodes",
                           fault);

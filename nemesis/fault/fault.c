@@ -94,7 +94,7 @@ fault_available(const struct fault_ops *ops, const struct fault_world *w)
     struct error ignored;
 
     if (w->provider != NULL &&
-        fault_check_provider(ops, w->provider->ops, &ignored) < 0)
+        fault_check_provider(ops, NULL, w->provider->ops, &ignored) < 0)
         return false;
     return ops->available == NULL || ops->available(w);
 }
@@ -117,7 +117,7 @@ fault_may_overlap(const struct fault_ops *a, const struct fault_ops *b)
 }
 
 int
-fault_check_provider(const struct fault_ops *ops,
+fault_check_provider(const struct fault_ops *ops, const json_t *params,
                      const struct provider_ops *provider, struct error *err)
 {
     static const struct {
@@ -132,9 +132,18 @@ fault_check_provider(const struct fault_ops *ops,
         {NODE_FILES, "local nodes, whose file operations Ordeal serves"},
         {NODE_MOVES, "nodes whose addresses Ordeal can change"},
     };
+    unsigned needed = ops->nodes;
 
+    if (ops->spares_nodes != NULL && (provider->traits & NODE_RELAYED) != 0) {
+        if (params != NULL && !ops->spares_nodes(params))
+            return error_key(err, ops->name,
+                             "on provider '%s', fault '%s' works only between "
+                             "clients and nodes; set 'links: clients'",
+                             provider->name, ops->name);
+        needed &= ~(unsigned)NODE_SWITCHED;
+    }
     for (size_t i = 0; i < ARRAY_LEN(traits); i++) {
-        if ((ops->nodes & traits[i].trait) == 0)
+        if ((needed & traits[i].trait) == 0)
             continue;
         if ((provider->traits & traits[i].trait) == 0)
             return error_key(err, ops->name,

@@ -224,6 +224,9 @@ struct fault_ops {
     unsigned variant;
     /* Checks the values of the params and fills f->state. NULL: no values. */
     int (*setup)(struct fault *f, struct error *err);
+    /* Returns whether it hits only the links of clients. Then NODE_RELAYED will
+     * do for NODE_SWITCHED. NULL: it needs the switch in any case. */
+    bool (*spares_nodes)(const json_t *params);
     bool (*available)(const struct fault_world *w);
     /*
      * A JSON object {"fault":..., "nodes":[...], ...} from which undo() can
@@ -277,8 +280,8 @@ void fault_release(struct fault *f);
 bool fault_available(const struct fault_ops *ops, const struct fault_world *w);
 
 /* ERROR_CONFIG says what it needs that the provider's nodes are not.  Asks no
- * node: for plans. */
-int fault_check_provider(const struct fault_ops *ops,
+ * node: for plans. With 'params' NULL, some parameters must make it work. */
+int fault_check_provider(const struct fault_ops *ops, const json_t *params,
                          const struct provider_ops *provider,
                          struct error *err);
 

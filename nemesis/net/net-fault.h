@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the faults of the fabric share (nemesis/net/net-*.c only): one rule
- * on links of the switch, from its parameters to its proofs.
+ * on links of the switch or of the relay, from its parameters to its proofs.
  *
  * Stations are the nodes and the hosts of clients, as in nemesis/node/probe.h,
  * and number i is port i of the switch.
@@ -72,6 +72,22 @@ bool net_available(const struct fault_world *w);
 int net_heal(struct fault *f, struct error *err);
 bool net_drops(const struct fault *f, unsigned from, unsigned to);
 bool net_rule_present(const struct fault *f, const struct net_fault *n);
+
+/* ---- net-relay.c ---- */
+
+bool net_spares_nodes(const json_t *params); /* fault_ops.spares_nodes */
+/* Counts the relay's host of clients too. */
+unsigned net_link_end_count(const struct cluster *c);
+
+/* Puts n->rule on n->links, and sets n->id. */
+int net_rule_add(const struct fault *f, struct net_fault *n, struct error *err);
+void net_rule_remove(const struct fault *f, const struct net_fault *n);
+/* Returns false if the rule does not lie on that link. */
+bool net_rule_stats(const struct fault *f, unsigned from, unsigned to,
+                    struct link_rule_stats *ret);
+
+/* Dials as a client over the links that a net-drop cuts, or has cut. */
+int net_relay_probe(struct fault *f, enum proof *ret, struct error *err);
 
 /* ---- net-params.c ---- */
 

@@ -12,7 +12,8 @@
  * or pings that take longer, are missing, come twice or are overtaken.  Heal by
  * taking the rule off; see it gone, and the stations see none of it any more.
  *
- * A quick fault is proven by the rule's counters alone.
+ * A quick fault is proven by the rule's counters alone. So is one in the relay,
+ * which carries no pings; there a cut is also dialled.
  *
  * Failure modes: no traffic on a link of the rule is a mismatch, for then
  * nothing was harmed.  A node that cannot be asked makes the proof
@@ -50,9 +51,16 @@ net_setup(struct fault *f, struct error *err)
 bool
 net_available(const struct fault_world *w)
 {
-    return w->fabric != NULL &&
-           switch_port_count(w->fabric) >= probe_station_count(w->cluster) &&
-           w->system->peer_port != 0;
+    return w->cluster->relay != NULL ||
+           (w->fabric != NULL &&
+            switch_port_count(w->fabric) >= probe_station_count(w->cluster) &&
+            w->system->peer_port != 0);
+}
+
+static bool
+net_is_quick(const struct fault *f)
+{
+    return f->quick || f->world->cluster->relay != NULL;
 }
 
 /* ---- the rule is put on, and taken off ---- */
@@ -79,7 +87,7 @@ net_inject(struct fault *f, struct error *err)
     n->rule.seed = f->seed;
     if (net_is_slower(n) && !f->quick && net_measure_usual(f, err) < 0)
         return -1;
-    return switch_rule_add(f->world->fabric, &n->links, &n->rule, &n->id, err);
+    return net_rule_add(f, n, err);
 }
 
 int
@@ -89,8 +97,7 @@ net_heal(struct fault *f, struct error *err)
 
     (void)err;
     if (n->id != 0)
-        switch_rule_remove(f->world->fabric, n->id,
-                           n->waiting == 1 ? SWITCH_PURGE : SWITCH_CLEAR);
+        net_rule_remove(f, n);
     return 0;
 }
 
@@ -122,14 +129,13 @@ net_hits(const struct net_fault *n, const struct link_rule_stats *s)
 static void
 net_count_before(const struct fault *f, struct net_fault *n)
 {
-    unsigned count = probe_station_count(f->world->cluster);
+    unsigned count = net_link_end_count(f->world->cluster);
 
     memset(n->before, 0, sizeof(n->before));
     for (unsigned from = 0; from < count; from++)
         for (unsigned to = 0; to < count; to++)
             if (link_set_has(&n->links, from, to))
-                switch_rule_stats(f->world->fabric, n->id, from, to,
-                                  &n->before[from][to]);
+                net_rule_stats(f, from, to, &n->before[from][to]);
 }
 
 /*
@@ -140,7 +146,7 @@ net_count_before(const struct fault *f, struct net_fault *n)
 static enum proof
 net_judge_counters(struct fault *f, struct net_fault *n)
 {
-    unsigned count = probe_station_count(f->world->cluster);
+    unsigned count = net_link_end_count(f->world->cluster);
     bool each = n->kind == NET_DROP || net_is_slower(n);
     enum proof proof = PROOF_CONFIRMED;
     json_t *links = json_object();
@@ -155,12 +161,12 @@ net_judge_counters(struct fault *f, struct net_fault *n)
 
             if (!link_set_has(&n->links, from, to))
                 continue;
-            if (!switch_rule_stats(f->world->fabric, n->id, from, to, &now))
+            if (!net_rule_stats(f, from, to, &now))
                 proof = PROOF_MISMATCH; /* healed behind our back */
             matched = now.matched - old->matched;
             hit = net_hits(n, &now) - net_hits(n, old);
             hits += hit;
-            if (!f->quick &&
+            if (!net_is_quick(f) &&
                 (now.matched <= old->matched || (each && hit == 0)))
                 proof = PROOF_MISMATCH;
             probe_pair_name(f->world->cluster, from, to, name);
@@ -171,20 +177,21 @@ net_judge_counters(struct fault *f, struct net_fault *n)
     json_object_set_new(f->evidence, "frames_matched_hit", links);
     if (hits > 0)
         return proof;
-    return f->quick ? proof_merge(proof, PROOF_INCONCLUSIVE) : PROOF_MISMATCH;
+    return net_is_quick(f) ? proof_merge(proof, PROOF_INCONCLUSIVE)
+                           : PROOF_MISMATCH;
 }
 
 bool
 net_rule_present(const struct fault *f, const struct net_fault *n)
 {
-    unsigned count = probe_station_count(f->world->cluster);
+    unsigned count = net_link_end_count(f->world->cluster);
     struct link_rule_stats ignored;
 
     /* Each query is a round trip to the switch's thread. */
     for (unsigned from = 0; n->id != 0 && from < count; from++)
         for (unsigned to = 0; to < count; to++)
             if (link_set_has(&n->links, from, to) &&
-                switch_rule_stats(f->world->fabric, n->id, from, to, &ignored))
+                net_rule_stats(f, from, to, &ignored))
                 return true;
     return false;
 }
@@ -269,7 +276,8 @@ net_look_at_counters(struct fault *f, enum proof *ret, struct error *err)
     struct net_fault *n = f->state;
 
     *ret = net_judge_counters(f, n);
-    if (*ret == PROOF_INCONCLUSIVE && clock_now_ns(f->world->clock) < f->due_ns)
+    if (*ret == PROOF_INCONCLUSIVE && f->world->fabric != NULL &&
+        clock_now_ns(f->world->clock) < f->due_ns)
         probe_stir(f, &n->stirring);
     return 0;
 }
@@ -300,8 +308,17 @@ static int
 net_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
           struct error *err)
 {
-    if (f->quick)
-        return net_prove_quickly(f, phase, ret, err);
+    const struct net_fault *n = f->state;
+    enum proof dialled = PROOF_CONFIRMED;
+
+    if (net_is_quick(f)) {
+        if ((f->world->cluster->relay != NULL && n->kind == NET_DROP &&
+             net_relay_probe(f, &dialled, err) < 0) ||
+            net_prove_quickly(f, phase, ret, err) < 0)
+            return -1;
+        *ret = proof_merge(*ret, dialled);
+        return 0;
+    }
     if (phase == FAULT_EFFECT)
         return net_prove_effect(f, ret, err);
     return fault_prove_until(f, FAULT_HEAL_TIMEOUT_NS, NET_POLL_NS,
@@ -324,6 +341,7 @@ const struct fault_ops fault_net_drop_ops = {
     .takes_nodes_down = true,
     .keys = NET_KEYS("shape", "traffic"),
     .variant = NET_DROP,
+    .spares_nodes = net_spares_nodes,
     NET_OPS,
 };
 
@@ -343,6 +361,7 @@ const struct fault_ops fault_net_loss_ops = {
 
     .keys = NET_KEYS("loss", "burst"),
     .variant = NET_LOSS,
+    .spares_nodes = net_spares_nodes,
     NET_OPS,
 };
 

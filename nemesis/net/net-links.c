@@ -30,7 +30,7 @@ static void
 net_add_targets(const struct fault *f, struct net_fault *n)
 {
     unsigned nodes = f->world->cluster->node_count;
-    unsigned count = probe_station_count(f->world->cluster);
+    unsigned count = net_link_end_count(f->world->cluster);
 
     for (unsigned target = 0; target < nodes; target++)
         for (unsigned peer = 0; peer < count; peer++) {
@@ -100,7 +100,7 @@ net_add_shape(const struct fault *f, struct net_fault *n, struct error *err)
     const struct cluster *c = f->world->cluster;
     struct shape_input in = {
         .seed = f->seed,
-        .client_count = probe_station_count(c) - c->node_count,
+        .client_count = net_link_end_count(c) - c->node_count,
         .with_clients = n->links_of != NET_LINKS_NODES,
         .direction = n->direction == NET_IN    ? SHAPE_IN
                      : n->direction == NET_OUT ? SHAPE_OUT
@@ -109,8 +109,8 @@ net_add_shape(const struct fault *f, struct net_fault *n, struct error *err)
 
     if (net_draw_shape(f, shape, in, &all, err) < 0)
         return -1;
-    for (unsigned from = 0; from < probe_station_count(c); from++)
-        for (unsigned to = 0; to < probe_station_count(c); to++)
+    for (unsigned from = 0; from < net_link_end_count(c); from++)
+        for (unsigned to = 0; to < net_link_end_count(c); to++)
             if (link_set_has(&all, from, to) && net_is_link(f, n, from, to))
                 link_set_add(&n->links, from, to);
     return 0;

@@ -4,9 +4,9 @@
  * that act on the system's own messages and connections.
  *
  * A probe would use up a counted drop, and has no part in the connections that
- * are hit. So the effect is proven by the rule's counters, and a reset by the
- * kernels' answers to it. A rule that met no traffic is inconclusive. The rule
- * ends with the driver, so there is nothing to undo.
+ * are hit. So the effect is proven by the rule's counters, and a reset on the
+ * switch by the kernels' answers to it. A rule that met no traffic is
+ * inconclusive. The rule ends with the driver, so there is nothing to undo.
  */
 #include "config.h"
 
@@ -91,6 +91,12 @@ messages_setup_response(struct fault *f, struct error *err)
     return net_read_links(f, n, err);
 }
 
+static bool
+messages_response_spares_nodes(const json_t *params)
+{
+    return json_object_get(params, "links") == NULL || net_spares_nodes(params);
+}
+
 static int
 messages_inject(struct fault *f, struct error *err)
 {
@@ -101,14 +107,14 @@ messages_inject(struct fault *f, struct error *err)
     n->rule.seed = f->seed;
     if (n->rule.opened_before_ns != 0)
         n->rule.opened_before_ns = clock_now_ns(clock_monotonic());
-    return switch_rule_add(f->world->fabric, &n->links, &n->rule, &n->id, err);
+    return net_rule_add(f, n, err);
 }
 
 static int
 messages_check_effect(struct fault *f, enum proof *ret, struct error *err)
 {
     const struct net_fault *n = f->state;
-    unsigned count = probe_station_count(f->world->cluster);
+    unsigned count = net_link_end_count(f->world->cluster);
     uint64_t hits = 0, reset = 0, reset_ends = 0;
     json_t *links = json_object();
     bool present = true;
@@ -120,7 +126,7 @@ messages_check_effect(struct fault *f, enum proof *ret, struct error *err)
 
             if (!link_set_has(&n->links, from, to))
                 continue;
-            present &= switch_rule_stats(f->world->fabric, n->id, from, to, &s);
+            present &= net_rule_stats(f, from, to, &s);
             hits += s.hit;
             reset += s.reset;
             reset_ends += s.reset_ends;
@@ -173,6 +179,7 @@ const struct fault_ops fault_net_reset_ops = {
     .description = "the switch resets the open TCP connections",
     .keys = FAULT_KEYS("links", "peers"),
     .setup = messages_setup_reset,
+    .spares_nodes = net_spares_nodes,
     MESSAGES_OPS,
 };
 
@@ -189,5 +196,6 @@ const struct fault_ops fault_net_drop_response_ops = {
     .description = "the switch drops the response to a request that arrived",
     .keys = FAULT_KEYS("links", "peers", "count", "loss", "then"),
     .setup = messages_setup_response,
+    .spares_nodes = messages_response_spares_nodes,
     MESSAGES_OPS,
 };

@@ -188,9 +188,14 @@ net_read_links(const struct fault *f, struct net_fault *n, struct error *err)
         target_peers(f->params, &n->peers, err) < 0)
         return -1;
     if (n->links_of != NET_LINKS_NODES && f->world != NULL &&
-        f->world->cluster->client_host_count == 0 && !f->world->network_gone)
+        cluster_client_host(f->world->cluster, 0) == DIAL_FROM_DRIVER &&
+        !f->world->network_gone)
         return error_set(err, ERROR_ENVIRONMENT,
                          "links: clients have no hosts in this network");
+    if (n->links_of != NET_LINKS_CLIENTS && f->world != NULL &&
+        f->world->cluster->relay != NULL)
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "links: only those of clients pass through Ordeal");
     return 0;
 }
 

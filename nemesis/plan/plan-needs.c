@@ -405,7 +405,8 @@ plan_check_provider(const struct plan *p, const struct provider_ops *provider,
                     struct error *err)
 {
     for (size_t i = 0; i < p->entry_count; i++)
-        if (fault_check_provider(p->entries[i].ops, provider, err) < 0 ||
+        if (fault_check_provider(p->entries[i].ops, p->entries[i].params,
+                                 provider, err) < 0 ||
             plan_check_clock(&p->entries[i], provider, err) < 0 ||
             plan_check_triggers(&p->entries[i], NULL, provider, err) < 0)
             return -1;

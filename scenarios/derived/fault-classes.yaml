@@ -7,10 +7,12 @@
 # durability. Combined rows overlap the classes with 'background' and those
 # without it; a class with 'alone' never overlaps another. A single node need
 # not survive a class with 'between_nodes'. A class has the entries under
-# 'if_declared' only if the system's 'tolerates' names it. A sparse suite aims
-# only the classes with 'each_role' at each role, and begins a row with the entries
-# under 'sparse_start', for faults whose turn would not come. The row of a class with
-# 'minority' never takes more nodes down. base/faults/fault-traits.c has each fault's class.
+# 'if_declared' only if the system's 'tolerates' names it, and those under
+# 'if_relayed' only where clients come through the relay, and no switch joins the
+# nodes. A sparse suite aims only the classes with 'each_role' at each role, and
+# begins a row with the entries under 'sparse_start', for faults whose turn would not
+# come. The row of a class with 'minority' never takes more nodes down.
+# base/faults/fault-traits.c has each fault's class.
 crash:
   each_role: true
   sparse_start:
@@ -73,6 +75,11 @@ network:
     - {fault: net-reorder, target: one, reorder: 0.3, min_nodes: 2}
     - {fault: net-duplicate, target: one, duplicate: 0.3, min_nodes: 2}
     - {fault: netem, target: one, delay: 200ms, jitter: 150ms, min_nodes: 2}
+  if_relayed:
+    - {fault: net-drop, target: one, links: clients}
+    - {fault: net-reset, target: all, links: clients, duration: 1s}
+    - {fault: netem, target: one, loss: 0.3, min_nodes: 2}
+    - {fault: net-loss, target: all, links: clients, loss: 0.3}
 disk:
   hint: local nodes delay file operations instead, if 'tolerates' names the class
   background: true

@@ -56,7 +56,7 @@ kinds:
   # A partition that heals delivers late messages too.
   hold: {class: partition, weight: 5, min_nodes: 2, targets: [primary], entry: {fault: net-hold, direction: [both, in, out, out], connections: [all, open], frames: [all, data]}}
   client-cut: {weight: 2, except: [lock], targets: [primary, one], entry: {fault: net-drop, links: clients}}
-  reset: {weight: 2, min_nodes: 2, entry: [{fault: net-reset}, {fault: net-drop-next, count: [1, 3]}]}
+  reset: {weight: 2, min_nodes: 2, entry: [{fault: net-reset}, {fault: net-drop-next, count: [1, 3]}], fallback: {fault: net-reset, links: clients}}
   lost-response: {weight: 2, entry: {fault: net-drop-response, loss: [0.1, 0.4], then: [reset, silence]}}
   slow-disk:
     weight: 2

@@ -2,7 +2,7 @@
 # Tests on virtual machines.
 EXTRA_DIST += %D%/bug-matrix %D%/charges.py %D%/disk-error-once.yaml \
 	%D%/twelve-faults.yaml tests/lib/bare-root.sh tests/lib/fault-rows.sh \
-	tests/lib/guest.sh tests/lib/power-gate.sh tests/lib/tap.sh
+	tests/lib/guest.sh tests/lib/lost-response.sh tests/lib/power-gate.sh tests/lib/tap.sh
 
 check_PROGRAMS += registers
 registers_SOURCES = %D%/registers.c

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * registers PORT FILE [fsync]: the example's server for one node. An emulated
- * machine starts it much faster than Python.
+ * registers PORT FILE [fsync]: the example's server for one node, which can
+ * also add. An emulated machine starts it much faster than Python.
  */
 #include "config.h"
 
@@ -42,7 +42,7 @@ field(const char *request, const char *label)
 static void
 serve(int client, const char *request)
 {
-    const struct slot wanted = field(request, "\"value\":");
+    struct slot wanted = field(request, "\"value\":");
     const struct slot expected = field(request, "\"expected\":");
     off_t at = field(request, "\"key\":").value * (off_t)sizeof(wanted);
     struct slot found = {0};
@@ -50,6 +50,8 @@ serve(int client, const char *request)
 
     if (pread(file, &found, sizeof(found), at) < 0)
         err(1, "read");
+    if (strstr(request, "\"add\"") != NULL)
+        wanted.value += found.value;
     if (found.written)
         snprintf(value, sizeof(value), "%lld", found.value);
     if (strstr(request, "\"read\"") != NULL)

@@ -5,6 +5,7 @@
 EXTRA_DIST += %D%/with-cluster.sh %D%/try-machine %D%/operate %D%/survive \
 	%D%/try-jobs %D%/kubelet.py \
 	%D%/try-registry %D%/account.py %D%/tap.py %D%/fake %D%/kinds.py \
+	%D%/podnet.py %D%/own-network \
 	%D%/store.py %D%/machines.py %D%/tunnel.py %D%/cloud-image %D%/cluster \
 	%D%/launcher %D%/client.py %D%/keys.py %D%/replay %D%/exchanges.jsonl \
 	%D%/as-recorded %D%/recordings/README.md %D%/recordings/replies.jsonl \

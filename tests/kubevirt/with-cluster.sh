@@ -29,3 +29,24 @@ start_kubevirt() {
     start_cluster "$ORDEAL_BUILDDIR/kubevirt-sim" \
         "$ORDEAL_SRCDIR/tests/kubevirt/launcher" "$("$ordeal" image path)"
 }
+
+# start_kubevirt_around SCRIPT ARG...: the same, but the test starts again in a
+# network of its own, from which it reaches the pods at their addresses.
+start_kubevirt_around() {
+    if [ -z "${ORDEAL_OWN_NETWORK-}" ]; then
+        need_vm
+        need xorriso openssl namespaces
+        "$ORDEAL_SRCDIR/tests/kubevirt/cluster" --dir "$work/cluster" --fetch || {
+            [ $? != 77 ] || need micromamba
+            exit 99
+        }
+        "$ORDEAL_SRCDIR/tests/kubevirt/own-network" "$@"
+        exit
+    fi
+    start_kubevirt
+    wire=$(lsns -n -t net -o NS,PID | sed -n "s/^$(cat "$work/cluster/wire.ready") *//p")
+    ip link add driver type veth peer name driver netns "$wire" &&
+        nsenter -t "$wire" -n --preserve-credentials ip link set driver master br0 up &&
+        ip address add 10.244.0.2/16 dev driver && ip link set driver up && return
+    bail_out 'no link to the pods'
+}

@@ -6,6 +6,12 @@ write_schema_SOURCES = %D%/write-schema.c
 write_schema_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 write_schema_LDADD = $(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS)
 
+noinst_PROGRAMS += provider-faults
+provider_faults_SOURCES = %D%/provider-faults.c
+provider_faults_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
+provider_faults_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_PROVIDER_LIBS) \
+	$(ORDEAL_ANALYZER_LIBS)
+
 .PHONY: schema
 schema: all
 	./write-schema >system.json.new && mv system.json.new $(srcdir)/docs/schemas/system.json

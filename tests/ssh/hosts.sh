@@ -4,12 +4,13 @@
 # servers live in a user namespace whose network has no way out.  Its user has
 # all capabilities there but is not root, because sshd cannot run as root with a
 # single uid; so 'sudo' is a script, and tests/ssh/machines.sh covers root.
+# With the argument 'network', it runs only the gates' network row.
 if [ "${1-}" != inside ]; then
     # shellcheck source=tests/lib/tap.sh
     . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
     need namespaces ssh sshd busybox nft tc python3 vxlan linux:5.12
     unshare --map-user=1000 --map-group=1000 --keep-caps -mnpf --mount-proc \
-        --kill-child "$0" inside
+        --kill-child "$0" inside "$@"
     exit
 fi
 # shellcheck source=tests/lib/tap.sh
@@ -132,6 +133,16 @@ state >before
 check "the hosts have their owner's rule, file and process" \
     test "$(grep -c 'dport 23\|disk/file\|^sleep' before)" = 5
 
+if [ "${2-}" = network ]; then
+    # shellcheck source=tests/lib/power-gate.sh
+    . "$ORDEAL_SRCDIR/tests/lib/power-gate.sh"
+    # shellcheck source=tests/lib/lost-response.sh
+    . "$ORDEAL_SRCDIR/tests/lib/lost-response.sh"
+    settings
+    check_retry_twins ssh
+    done_testing
+fi
+
 # ---- refusals ----
 
 scenario() {
@@ -166,6 +177,7 @@ check "the host's file system is not filled" refused disk-fill 'data: image'
 check 'or frozen' refused fs-freeze 'data: image'
 check 'power faults need the commands' refused vm-stop "set 'power_off'"
 check 'faults of a hypervisor are refused' refused vm-pause 'hypervisor'
+check 'and resets between nodes' refused net-reset "set 'links: clients'"
 check 'and no host was asked for any of this' not grep Accepted h1/log h2/log h3/log
 
 grep -v 192.0.2.12 known_hosts >fewer_hosts
@@ -195,6 +207,14 @@ check 'the console has the kill' grep -q 'signal 9' runs/latest/nodes/n1/console
     runs/latest/nodes/n2/console.log runs/latest/nodes/n3/console.log
 check 'the bundle names no host' not grep -r '192\.0\.2\.' runs/latest/
 check 'the hosts are as before' as_before
+scenario clients \
+    '{fault: net-reset, target: all, links: clients, on: {event: ok, nth: 10}, until: {event: ok, nth: 10}}' \
+    '{fault: net-drop-response, target: all, on: {fault: net-reset, step: proved_healed}, until: {event: ok, nth: 10}}' \
+    '{fault: net-drop, target: all, links: clients, on: {fault: net-drop-response, step: proved_healed}, duration: 500ms}' \
+    '{fault: end-window, on: {fault: net-drop, step: proved_healed}}'
+echo '  budget: {nodes_down: all}' >>clients.yaml
+check_status 'a run with faults on the links of clients passes' 0 "$ordeal" run clients.yaml --time 2m
+check 'they are proven' faults_confirmed 'net-reset net-drop-response net-drop'
 check 'the nodes reach the downstream service' "$ORDEAL_SRCDIR/tests/downstream/service.py" ssh
 check 'and its relays end with the run' as_before
 

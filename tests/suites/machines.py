@@ -75,6 +75,20 @@ def test_a_power_switch_finds_lost_writes(w: World) -> None:
     w.run(hunt, VIOLATION)
 
 
+def test_the_relay_has_the_faults_of_clients(w: World) -> None:
+    tolerate(w, "crash, network")
+    w.write("ssh.yaml", HOSTS)
+    for provider in "ssh", "kubevirt":
+        w.keys["bugs"] = []
+        plans = json.dumps(planned_rows(w, f"./kv nightly --provider {provider}"))
+        assert {*re.findall(r'"fault": "(net-[a-z-]+)"', plans)} \
+            == {"net-drop", "net-drop-response", "net-loss", "net-reset"}
+        w.keys["bugs"] = [bug(LOST, "net-drop-response")]
+        w.run(f"gate ./kv smoke --provider {provider}", VIOLATION)
+        w.run(f"hunt ./kv --provider {provider} --time 2m --no-shrink --nemesis lost-response",
+              VIOLATION)
+
+
 def test_the_release_gate_of_the_replica_has_its_nightly(w: World) -> None:
     w.write("ssh.yaml", SWITCHED)
     for provider, power in ("libvirt", "power-cut"), ("ssh", "kill"), ("kubevirt", "kill"):

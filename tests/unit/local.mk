@@ -408,9 +408,9 @@ test_kube_client_SOURCES = %D%/provider/test-kube-client.c tests/lib/scripted-ht
 test_kube_client_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
 test_kube_client_LDADD = $(ORDEAL_KUBE_LIBS)
 
-UNIT_TESTS += test-kube-relay
-test_kube_relay_SOURCES = %D%/provider/test-kube-relay.c
-test_kube_relay_LDADD = $(ORDEAL_PROVIDER_LIBS)
+UNIT_TESTS += test-relay
+test_relay_SOURCES = %D%/provider/test-relay.c
+test_relay_LDADD = $(ORDEAL_FABRIC_LIBS)
 
 UNIT_TESTS += test-kubevirt
 test_kubevirt_SOURCES = %D%/provider/test-kubevirt.c tests/lib/scripted-http.h

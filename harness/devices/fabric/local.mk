@@ -11,6 +11,7 @@ libordeal_fabric_a_SOURCES = \
 	%D%/pcap.c %D%/pcap.h \
 	%D%/port.c %D%/port.h \
 	%D%/queue.c %D%/queue.h \
+	%D%/relay.c %D%/relay.h %D%/relay-internal.h %D%/relay-stream.c \
 	%D%/ring.c %D%/ring.h \
 	%D%/shape.c %D%/shape.h \
 	%D%/switch.c %D%/switch.h

@@ -78,6 +78,9 @@ struct cluster {
     unsigned client_host_count;
     char client_addresses[CLIENT_HOST_COUNT_MAX][64]; /* "10.77.0.101" */
     char no_client_hosts[256];
+    /* Of NODE_RELAYED, else NULL. It stands for one host of all clients, which
+     * has no address and is not counted above. */
+    struct relay *relay;
     unsigned spare_addresses_used;
     _Atomic unsigned address_changes; /* rises after nodes have moved */
 };
@@ -86,8 +89,9 @@ struct cluster {
 static inline int
 cluster_client_host(const struct cluster *c, uint64_t client)
 {
-    return c->client_host_count == 0 ? DIAL_FROM_DRIVER
-                                     : (int)(client % c->client_host_count);
+    if (c->client_host_count == 0)
+        return c->relay == NULL ? DIAL_FROM_DRIVER : 0;
+    return (int)(client % c->client_host_count);
 }
 
 /* Stations of the cluster network: the nodes, and behind them the hosts of
@@ -152,6 +156,7 @@ enum node_trait {
     NODE_CLOCK = 1 << 5,    /* a wall clock of its own: cluster_spec.clocks */
     NODE_FILES = 1 << 6,    /* its file operations pass through ordeal-datafs */
     NODE_MOVES = 1 << 7,    /* to another address: .apply_addresses */
+    NODE_RELAYED = 1 << 8,  /* clients reach it through fabric/relay.h */
 };
 
 struct provider_ops {

@@ -84,7 +84,7 @@ playback_check_fault(const struct scenario *s, const struct system *system,
                            err) < 0 ||
         fault_check_params(e.ops, e.params, err) < 0 ||
         plan_check_service(&e, system, err) < 0 ||
-        fault_check_provider(e.ops, provider, err) < 0)
+        fault_check_provider(e.ops, e.params, provider, err) < 0)
         return -1;
     return plan_check_clock(&e, provider, err);
 }

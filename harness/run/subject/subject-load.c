@@ -137,18 +137,24 @@ subject_shares_disks(const struct subject *s)
     return shares;
 }
 
-/* A paused machine's clocks may stop, which breaks a correct lease. */
+/* A paused machine's clocks may stop, which breaks a correct lease. What the
+ * relay drops or loses comes late, as the responses of a paused node do. */
 bool
 subject_may_choose(const struct subject *s, const char *family,
                    const char *fault)
 {
+    const struct fault_ops *ops = fault_find(fault);
+
     if (fault_has(fault, FAULT_MAY_MOVE_CLOCKS) &&
         (!system_tolerates(s->system, "clock") ||
          (family != NULL &&
           json_get_path(s->families, family, "exempt", "clock") != NULL)))
         return false;
-    return fault_find(fault) != &fault_vm_migrate_ops ||
-           subject_shares_disks(s);
+    if ((s->provider->traits & NODE_RELAYED) != 0 && family != NULL &&
+        (ops == &fault_net_drop_ops || ops == &fault_net_loss_ops) &&
+        json_get_path(s->families, family, "exempt", "pause") != NULL)
+        return false;
+    return ops != &fault_vm_migrate_ops || subject_shares_disks(s);
 }
 
 int
@@ -277,6 +283,9 @@ subject_find_faults(struct subject *s, struct error *err)
         if (subject_declares(s, name))
             json_array_extend(json_object_get(class, "faults"),
                               json_object_get(class, "if_declared"));
+        if ((s->provider->traits & NODE_RELAYED) != 0)
+            json_array_extend(json_object_get(class, "faults"),
+                              json_object_get(class, "if_relayed"));
         subject_filter_class(s, name, class);
     }
     return 0;

@@ -718,7 +718,8 @@ test_nodes_of_this_machine_are_not_for_clocks(void)
     CHECK(!fault_available(fault_find("disk-fill"), &fake->world));
     CHECK(!fault_available(fault_find("memory-pressure"), &fake->world));
     CHECK(fault_available(fault_find("file-flip"), &fake->world));
-    CHECK(fault_check_provider(fault_find("clock-bump"), &processes, &err) < 0);
+    CHECK(fault_check_provider(fault_find("clock-bump"), NULL, &processes,
+                               &err) < 0);
     CHECK_INT(err.kind, ERROR_CONFIG);
     CHECK_STR(err.text, "fault 'clock-bump' needs nodes with a "
                         "clock of their own, which provider 'processes' does "

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/params.h"
 #include "base/process.h"
+#include "harness/devices/fabric/relay.h"
 #include "harness/nodes/provider/runtime-dir.h"
 #include "harness/nodes/provider/ssh/provider.h"
 
@@ -112,9 +113,13 @@ static int
 ssh_dial(struct dialer *d, unsigned node, uint16_t port, int from,
          int64_t timeout_ns, struct dial_answer *ret, struct error *err)
 {
-    int fd = ssh_link_open(ssh_link_for_dial((struct ssh *)d, node), port, err);
+    struct ssh *s = (struct ssh *)d;
     char answer = 0;
+    int fd;
 
+    if (from != DIAL_FROM_DRIVER)
+        return relay_dial(s->relay, node, port, timeout_ns, ret, err);
+    fd = ssh_link_open(ssh_link_for_dial(s, node), port, err);
     if (fd < 0)
         return -1;
     if (ssh_link_wait(fd, POLLIN, clock_now_ns(clock_monotonic()) + timeout_ns,
@@ -133,11 +138,10 @@ static bool
 ssh_way(struct dialer *d, unsigned node, uint16_t port, int from,
         struct dial_way *ret)
 {
-    *ret =
-        (struct dial_way){.address = "127.0.0.1",
-                          .port = ssh_link_forward(
-                              ssh_link_for_dial((struct ssh *)d, node), port)};
-    return ret->port != 0;
+    struct ssh *s = (struct ssh *)d;
+
+    ssh_link_for_dial(s, node); /* a login must not use up a program's time */
+    return relay_way(s->relay, node, port, from, ret);
 }
 
 /* The ports of the driver, which outlasts a process that asks for them. */
@@ -164,6 +168,7 @@ ssh_new(struct provider *p, const struct ssh_settings *settings)
     s->way.hosts.settings = *settings;
     s->way.hosts.cluster = &p->cluster;
     s->provider = p;
+    s->relay = relay_new(&s->way.dialer);
     p->state = s;
     return s;
 }
@@ -194,6 +199,7 @@ ssh_make_links(struct ssh *s, struct error *err)
     struct cluster *c = &s->provider->cluster;
 
     c->dialer = &s->way.dialer;
+    c->relay = s->relay;
     for (unsigned i = 0; i < c->node_count; i++) {
         s->way.links[i] = ssh_link_new(&s->way.hosts, i, err);
         if (s->way.links[i] == NULL)
@@ -207,6 +213,7 @@ ssh_close(struct provider *p)
 {
     struct ssh *s = TAKE(p->state);
 
+    relay_free(s->relay);
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
         ssh_link_free(s->way.links[i]);
     ssh_settings_release(&s->way.hosts.settings);
@@ -403,7 +410,8 @@ static const struct provider_check ssh_checks[] = {
 const struct provider_ops provider_ssh_ops = {
     .name = "ssh",
     .description = "your own machines, reached with OpenSSH",
-    .traits = NODE_MACHINE | NODE_KERNEL | NODE_OUTLIVES | NODE_CLOCK,
+    .traits =
+        NODE_MACHINE | NODE_KERNEL | NODE_OUTLIVES | NODE_CLOCK | NODE_RELAYED,
     .permit_fault = ssh_settings_permit,
     .check_fault = ssh_check_fault,
     .host_count = ssh_host_count,

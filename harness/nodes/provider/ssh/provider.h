@@ -11,6 +11,7 @@
 struct ssh {
     struct ssh_dialer way; /* first: the cluster's dialer */
     struct provider *provider;
+    struct relay *relay;
     const char *const *packages; /* during create */
     json_t *ports;               /* for each node {PORT: that of 127.0.0.1} */
     bool installed;              /* destroy has work */
