@@ -37,6 +37,8 @@ partition:
     - {fault: partition, target: all, shape: majorities-ring, min_nodes: 4}
     - {fault: vm-link-down, target: one, min_nodes: 2}
     - {fault: vm-unplug, target: one, min_nodes: 2}
+  if_relayed:
+    - {fault: net-drop, target: one, links: clients}
 pause:
   each_role: true
   faults:
@@ -76,7 +78,6 @@ network:
     - {fault: net-duplicate, target: one, duplicate: 0.3, min_nodes: 2}
     - {fault: netem, target: one, delay: 200ms, jitter: 150ms, min_nodes: 2}
   if_relayed:
-    - {fault: net-drop, target: one, links: clients}
     - {fault: net-reset, target: all, links: clients, duration: 1s}
     - {fault: netem, target: one, loss: 0.3, min_nodes: 2}
     - {fault: net-loss, target: all, links: clients, loss: 0.3}

@@ -76,7 +76,7 @@ def test_a_power_switch_finds_lost_writes(w: World) -> None:
 
 
 def test_the_relay_has_the_faults_of_clients(w: World) -> None:
-    tolerate(w, "crash, network")
+    tolerate(w, "crash, partition, network")
     w.write("ssh.yaml", HOSTS)
     for provider in "ssh", "kubevirt":
         w.keys["bugs"] = []
