@@ -83,8 +83,9 @@ junit_evidence(struct junit *j, const struct report_evidence *e)
 static void
 junit_limits(struct junit *j, const struct run_report *r)
 {
-    for (const struct report_reason *one = r->reasons;
-         one < r->reasons + r->reason_count; one++)
+    for (size_t i = 0; i < r->reason_count; i++) {
+        const struct report_reason *one = &r->reasons[i];
+
         if (one->status == STATUS_VIOLATION && one->cause == CAUSE_CHECKER &&
             json_array_find(r->checkers, "checker", one->name) == NULL)
             junit_add_in(j, "checkers",
@@ -93,6 +94,7 @@ junit_limits(struct junit *j, const struct run_report *r)
                                              .type = "violation",
                                              .message = one->text,
                                              .text = one->text});
+    }
 }
 
 static void

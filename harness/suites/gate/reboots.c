@@ -69,8 +69,8 @@ reboots_delay_ns(const struct subject *s, const json_t *scenario,
                        window_ns, (unsigned)s->target.node_count, &p,
                        &(struct error){0}) < 0)
         return 0;
-    for (const struct plan_entry *e = p.entries; e < p.entries + p.entry_count;
-         e++) {
+    for (size_t i = 0; i < p.entry_count; i++) {
+        const struct plan_entry *e = &p.entries[i];
         int64_t next_ns = awaits ? reboots_next_ns(&p, e) : window_ns;
         int64_t gap_ns =
             e->on != NULL ? 0 : MAX(next_ns - e->at_ns - e->duration_ns, 0);
