@@ -191,7 +191,7 @@ static size_t
 redact_match_unescaped(const char *text, size_t len)
 {
     char bytes[REDACT_WINDOW];
-    size_t ends[REDACT_WINDOW], count = 0;
+    size_t ends[REDACT_WINDOW] = {0}, count = 0;
     const struct redact_window *w;
 
     for (size_t at = 0; at < len && count < REDACT_WINDOW; ends[count++] = at) {

@@ -192,16 +192,19 @@ outages_read(struct ledger_trial *t, const struct workload_result *r,
     FOR_EACH (c, r->service->classes)
         count += c->times.count;
     t->outages = arena_alloc(a, (count + 1) * sizeof(*t->outages));
-    FOR_EACH (c, r->service->classes)
-        if (c->class != NULL)
-            excused = outages_read_class(t, c, manifest,
-                                         outages_limit_ns(limits, c->class), a)
-                          ?: excused;
     if (!json_is_object(limits))
-        excused =
-            outages_read_calm(t, r->service,
-                              outages_limit_ns(limits, OUTAGE_NO_CLASS), a)
-                ?: excused;
+        excused = outages_read_calm(
+            t, r->service, outages_limit_ns(limits, OUTAGE_NO_CLASS), a);
+    FOR_EACH (c, r->service->classes) {
+        const char *text;
+
+        if (c->class == NULL)
+            continue;
+        text = outages_read_class(t, c, manifest,
+                                  outages_limit_ns(limits, c->class), a);
+        if (text != NULL)
+            excused = text;
+    }
     if (excused != NULL && t->finding_count == 0)
         outages_add_excuse(t, excused, a);
 }
