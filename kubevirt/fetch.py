@@ -51,11 +51,35 @@ class Kubectl:
         return Failure(f"kubectl {verb}: {said.decode(errors='replace').strip()[-400:]}")
 
 
+def suite_of(job: Json) -> str | None:
+    suite: str | None = job["spec"]["template"]["metadata"].get("labels", {}).get(pods.LABEL)
+    return suite
+
+
+def warn_of_failures(jobs: list[Json]) -> None:
+    """A Job that fails before its gate has begun leaves no report, and events expire."""
+    by_age = sorted(jobs, key=lambda job: job["metadata"]["creationTimestamp"])
+    for job in {suite_of(job): job for job in by_age}.values():
+        name = job["metadata"]["name"]
+        for one in job.get("status", {}).get("conditions", []):
+            if (one["type"], one["status"]) == ("Failed", "True"):
+                ask("warning", text=f"{name} failed at {one['lastTransitionTime']} "
+                                    f"({one.get('reason')}); see 'kubectl logs job/{name}'")
+
+
 def warn_of_jobs(kubectl: Kubectl) -> None:
     """A Job whose pod is refused, or cannot start, looks like one that runs."""
-    events = kubectl.get("events", "--field-selector=type=Warning")["items"]
-    said = {event.get("message", ""): event["involvedObject"]["name"] for event in events
-            if event["involvedObject"].get("name", "").startswith((pods.NIGHTLY, pods.RELEASE))}
+    if kubectl.get("cronjob", pods.NIGHTLY, "--ignore-not-found").get("spec", {}).get("suspend"):
+        ask("warning", text=f"the CronJob {pods.NIGHTLY} is suspended")
+    jobs = list(filter(suite_of, kubectl.get("jobs")["items"]))
+    warn_of_failures(jobs)
+    active = tuple(job["metadata"]["name"] for job in jobs if not {"Complete", "Failed"} & {
+        one["type"] for one in job.get("status", {}).get("conditions", [])})
+    said = {}
+    for event in kubectl.get("events", "--field-selector=type=Warning")["items"]:
+        name = event["involvedObject"].get("name", "")
+        if name.startswith(active) or (name, event.get("reason")) == (pods.NIGHTLY, "FailedCreate"):
+            said[event.get("message", "")] = name
     for name in sorted(set(said.values())):
         # The longest has the cause; others only repeat a status.
         ask("warning", text=f"{name}: {max((m for m in said if said[m] == name), key=len)}")

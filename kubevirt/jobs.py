@@ -134,10 +134,12 @@ def rights(namespace: str) -> Iterator[str]:
 def manifests(request: Json, image: str) -> str:
     namespace = request["settings"]["namespace"]
     annotations = {pods.IMAGE: image, pods.ARCHITECTURE: request["architecture"]}
-    claim = {"kind": "PersistentVolumeClaim",
-             "metadata": {"name": pods.CLAIM, "annotations": annotations},
-             "spec": {"accessModes": ["ReadWriteOnce"],
-                      "resources": {"requests": {"storage": "10Gi"}}}}
+    claim: Json = {"kind": "PersistentVolumeClaim",
+                   "metadata": {"name": pods.CLAIM, "annotations": annotations},
+                   "spec": {"accessModes": ["ReadWriteOnce"],
+                            "resources": {"requests": {"storage": "10Gi"}}}}
+    if "storage_class" in request["settings"]:
+        claim["spec"]["storageClassName"] = request["settings"]["storage_class"]
     objects: list[Json] = [{"apiVersion": "v1", **claim},
                            {"apiVersion": "batch/v1", **job(request, image)}]
     for one in objects:
@@ -153,8 +155,10 @@ def advise_on_secrets(packed: Json, namespace: str) -> None:
     words += [shlex.quote(f"--from-file={secret_key(path)}={path}")
               for path in packed["private_files"]]
     if words:
-        ask("warning", text="the image has no secrets. Run this in bash, now and when they change:")
-        ask("warning", text=f"kubectl -n {namespace} create secret generic {SECRET} "
+        ask("warning", text="declared secrets and private keys stay out of the image. Run this in "
+                            "bash, now and when they change:")
+        are_set = "".join(f': "${{{name}:?}}" && ' for name in packed["without_file"])
+        ask("warning", text=f"{are_set}kubectl -n {namespace} create secret generic {SECRET} "
                             f"{' '.join(words)} --dry-run=client -o yaml"
                             " | kubectl apply --server-side -f -")
 

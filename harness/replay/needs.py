@@ -6,6 +6,7 @@ seen from there: programs in commands, shared libraries, and imports of Python. 
 a Debian package comes as that package. Everything else comes as a file, at its own path.
 """
 import ast
+import base64
 import fnmatch
 import json
 import mmap
@@ -14,6 +15,7 @@ import re
 import shutil
 import stat
 from typing import Iterator
+from urllib.parse import quote
 
 import cache
 import layers
@@ -29,6 +31,10 @@ BYTES_MAX = 4 << 30
 TEXT_BYTES_MAX = 1 << 20  # of scripts and certificates that are read
 FILES_MAX = 200_000
 SECRET_BYTES_MIN = 8  # as for masking
+# PKCS #1, #8 and #12 and SEC 1 are a sequence that begins with a small version.
+DER_KEY = re.compile(rb"(?s)\x30(?:[\x00-\x80]|\x81.|\x82..)\x02\x01[\x00\x01\x03][\x02\x04\x30]")
+KEY_STORES = (".jks", ".keystore")
+KUBECONFIG_KEY = b"client-key-data: LS0tLS1CRUdJTi"
 CONTAINERS = "/root/.cache/ordeal/containers"
 # Ordeal's own output may be in the system's directory.
 OUTPUTS = (".*", "__pycache__", "runs", "issue-*", "at-[0-9]*s")
@@ -88,8 +94,18 @@ def secret_variables(params: Json) -> list[str]:
 
 
 def secret_values(variables: list[str]) -> list[bytes]:
-    return [os.environb[name.encode()] for name in variables
-            if len(os.environ[name]) >= SECRET_BYTES_MIN]
+    """Also returns each as configuration files have it: in JSON, in a URL, and in base64."""
+    forms: set[bytes] = set()
+    for name in variables:
+        if len(value := os.environb[name.encode()]) >= SECRET_BYTES_MIN:
+            forms |= {value, json.dumps(os.environ[name])[1:-1].encode(),
+                      quote(value, safe="").encode(), base64.b64encode(value).rstrip(b"=")}
+    return sorted(forms)
+
+
+def _has_private_key(path: str, data: mmap.mmap) -> bool:
+    return bool(path.endswith(KEY_STORES) or DER_KEY.match(data) or PRIVATE_KEY.search(data)
+                or data.find(KUBECONFIG_KEY) >= 0 and data[:4] != b"\x7fELF")
 
 
 def _is_bug_report(path: str) -> bool:
@@ -156,7 +172,7 @@ class Needs:
                           "move system.yaml and the client into a directory of their own")
         with open(path, "rb") as stream:
             data = mmap.mmap(stream.fileno(), 0, prot=mmap.PROT_READ) if size > 0 else None
-        if data is not None and (path in self.secret_files or PRIVATE_KEY.search(data)
+        if data is not None and (path in self.secret_files or _has_private_key(path, data)
                                  or any(data.find(secret) >= 0 for secret in self.secrets)):
             self.private.add(path)
         else:
