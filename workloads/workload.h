@@ -166,7 +166,7 @@ struct workload {
     const json_t *system_params;
     int64_t value_bytes; /* of its largest values; 0: they are not padded */
     int64_t resources;   /* the values of the argument "resource", from 0 */
-    bool keys_stated;    /* their number is no default */
+    bool keys_stated;    /* the user has set "keys" */
     bool one_key;        /* all operations use the same object */
     /* The runner may discard steps of 'next', to find one of a certain kind. */
     bool stateless;

@@ -70,7 +70,7 @@ struct service_gap {
     bool ended;        /* by a response or a call, not by silence */
     /* Of a calm period: the class of the fault before it, or NULL. */
     const char *after;
-    /* Of a calm period: a fault ended it at a file operation of the system. */
+    /* This calm period ends with a fault at a held file operation. */
     bool at_work;
 };
 

@@ -23,7 +23,7 @@ struct run_order {
 char *run_order_line(const struct run_order *order);
 
 /* Applies any line to the options, which borrow from it and from the result.
- * That is a new reference, or NULL if the line is no order. */
+ * Returns a new reference, or NULL if the line is not an order. */
 json_t *run_order_apply(const char *line, struct run_options *options);
 
 /* Opens one of its files, "out" or "log", which exists. -1: see errno. */

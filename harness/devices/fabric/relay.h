@@ -39,8 +39,8 @@ bool relay_way(struct relay *r, unsigned node, uint16_t port, int from,
 int relay_dial(struct relay *r, unsigned node, uint16_t port,
                int64_t timeout_ns, struct dial_answer *ret, struct error *err);
 
-/* These work like the switch's (switch.h). Of the two stations of a
- * link, the higher stands for the clients. */
+/* These functions work like those of switch.h. A link's higher station stands
+ * for the clients. */
 int relay_rule_add(struct relay *r, const struct link_set *links,
                    const struct link_rule *rule, unsigned *ret_id,
                    struct error *err);

@@ -34,8 +34,8 @@
 #define DERIVE_COMBINED_FAULTS_MIN 4
 #define DERIVE_FAULTS_MIN 2
 #define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
-/* Of the load to a boot or a set-up, in a suite with a 'window'. The others
- * serve as long as they boot. */
+/* The ratio of load time to boot or set-up time, in a suite with a 'window'.
+ * Other suites serve for as long as they boot. */
 #define DERIVE_SERVICE_RATIO 2
 
 struct derive {
