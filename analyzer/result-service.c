@@ -13,9 +13,9 @@ static const struct schema outage_fault_schema =
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct result_outage
-const struct schema result_outage_schema =
-    SCHEMA(MEMBER(from_ns), MEMBER(to_ns), MEMBER(starved),
-           MEMBER_LIST(faults, outage_fault_schema));
+const struct schema result_outage_schema = SCHEMA(
+    MEMBER(from_ns), MEMBER(to_ns), MEMBER(starved),
+    MEMBER_SPARSE(rate_limited), MEMBER_LIST(faults, outage_fault_schema));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct downtime
@@ -127,6 +127,8 @@ result_outage_put(struct buf *out, const struct result_outage *o)
     }
     if (o->faults.count == 0)
         buf_puts(out, ", under no fault");
+    if (o->rate_limited)
+        buf_puts(out, ", rate limited");
     if (o->starved)
         buf_puts(out, ", on a starved host");
 }

@@ -24,6 +24,7 @@ struct outage_fault {
 struct result_outage {
     int64_t from_ns, to_ns;
     bool starved;                        /* the host can explain its length */
+    bool rate_limited;                   /* most of its requests were */
     LIST_OF(struct outage_fault) faults; /* none: it has no cause */
 };
 

@@ -43,9 +43,10 @@ replies_interpret(const struct table *t, uint32_t attempt, bool refusable,
         return REPLY_VOID;
     if (strcmp(error, "client_silent") == 0)
         return REPLY_TIMED_OUT;
-    if (fnmatch("client_*", error, 0) == 0 || text_has_phrase(error, limits) ||
-        text_names_space(error))
+    if (fnmatch("client_*", error, 0) == 0 || text_names_space(error))
         return REPLY_LIMITED;
+    if (text_has_phrase(error, limits))
+        return REPLY_THROTTLED;
     if (text_has_phrase(error, redirects))
         return REPLY_REDIRECTED;
     if (refusal && (refusable || (writes && declared)) &&

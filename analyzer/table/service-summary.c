@@ -236,6 +236,7 @@ summary_add_outage(const struct service_timeline *s,
     o->from_ns = g->from_ns;
     o->to_ns = g->to_ns;
     o->starved = summary_is_starved(s, g);
+    o->rate_limited = g->throttled > g->requests / 2;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct fault_record *f = &all->items[i];
 
@@ -305,7 +306,7 @@ summary_excuses(const struct service_timeline *s, uint32_t attempt,
     int64_t sent_ns = service_time(t, t->attempts.invoke[attempt]);
     int64_t ended_ns = service_time(t, t->attempts.complete[attempt]);
 
-    if (r->reply == REPLY_LIMITED)
+    if (r->reply == REPLY_LIMITED || r->reply == REPLY_THROTTLED)
         return false;
     if (!service_failed(s, attempt) || ended_ns > calm->to_ns ||
         r->reply == REPLY_REDIRECTED ||

@@ -31,6 +31,7 @@ struct sweep {
     int64_t now_ns, least_ns;
     int64_t silence_ns[LANE_KINDS];
     struct streak streaks[2];
+    struct service_lane outages;
 };
 
 void
@@ -88,7 +89,7 @@ service_resumed_ns(const struct service_timeline *s, int64_t from_ns)
 
         if (!s->requests[at].writes && !s->only_reads)
             continue;
-        gap = service_gap_at(&s->outages, service_time(t, a->invoke[at]));
+        gap = service_gap_at(&s->lanes[0].gaps, service_time(t, a->invoke[at]));
         if (gap != NULL && gap->ended)
             return MIN(resumed_ns, gap->to_ns);
         if (s->requests[at].reply <= REPLY_DECLINED)
@@ -352,18 +353,46 @@ sweep_streak(struct sweep *w, const struct service_request *r)
         f->shared |= f->streak;
 }
 
+static inline void
+sweep_outages(struct sweep *w, enum service_reply reply, bool sends)
+{
+    struct service_gap *gap = &w->outages.gap;
+
+    if (sends) {
+        sweep_send(w, &w->outages, w->now_ns);
+        gap->throttled = (gap->requests > 1 ? gap->throttled : 0) +
+                         (reply == REPLY_THROTTLED);
+    } else if (reply > REPLY_DECLINED) {
+        sweep_fail(w, &w->outages, w->now_ns);
+    } else {
+        sweep_serve(w, &w->outages, w->now_ns);
+    }
+}
+
+static void
+sweep_finish(const struct sweep *w, struct service_lane *lane)
+{
+    sweep_close_gap(w, lane, lane->open > 0 ? w->s->to_ns : lane->last_ns,
+                    false);
+}
+
 static void
 sweep_event(struct sweep *w, uint32_t event, uint32_t attempt)
 {
     struct service_timeline *s = w->s;
     struct service_request r = s->requests[attempt];
+    bool sends = s->table->attempts.invoke[attempt] == event;
     int64_t now_ns;
 
     if (r.reply == REPLY_VOID || r.reply == REPLY_LIMITED)
         return;
     now_ns = service_time(s->table, event);
     w->now_ns = now_ns = MAX(w->now_ns, now_ns);
-    if (s->table->attempts.invoke[attempt] == event) {
+    if (r.writes || s->only_reads)
+        sweep_outages(w, r.reply, sends);
+    if (r.reply == REPLY_THROTTLED)
+        return;
+    if (sends) {
         if (s->grid[r.function][r.node] == 0 && r.function != 0)
             service_add_lanes(s, r.function, r.node);
         sweep_lanes(w, r, attempt, now_ns, sweep_send);
@@ -392,8 +421,9 @@ service_sweep(struct service_timeline *s, uint32_t end_event)
         if (after[event] > s->first)
             sweep_event(&w, event, after[event] - 1);
     for (struct service_lane *l = s->lanes; l < s->lanes + s->lane_count; l++)
-        sweep_close_gap(&w, l, l->open > 0 ? s->to_ns : l->last_ns, false);
-    s->outages = s->lanes[0].gaps;
+        sweep_finish(&w, l);
+    sweep_finish(&w, &w.outages);
+    s->outages = w.outages.gaps;
 }
 
 /* ---- life ---- */
@@ -439,6 +469,7 @@ service_timeline_free(struct service_timeline *s)
     for (uint32_t i = 0; i < s->lane_count; i++)
         free(s->lanes[i].gaps.items);
     free(s->lanes);
+    free(s->outages.items);
     free(s->key_lanes);
     free(s->requests);
     free(s->calm.items);

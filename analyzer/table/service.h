@@ -39,9 +39,10 @@
 enum service_reply {
     REPLY_SERVED,
     REPLY_DECLINED, /* by design, as a lock that is held */
-    /* These two neither begin a gap nor end one. */
-    REPLY_VOID,    /* a conflict, or an error that Ordeal has provoked */
-    REPLY_LIMITED, /* a rate limit, a quota, or a broken client program */
+    /* These three neither begin a gap of a lane nor end one. */
+    REPLY_VOID,      /* a conflict, or an error that Ordeal has provoked */
+    REPLY_LIMITED,   /* a quota, or a broken client program */
+    REPLY_THROTTLED, /* a rate limit */
     /* These and the open attempts are unserved. */
     REPLY_REDIRECTED,
     REPLY_TIMED_OUT,
@@ -65,9 +66,10 @@ struct service_function {
 
 struct service_gap {
     int64_t from_ns, to_ns;
-    uint32_t requests; /* that were sent in it */
-    bool worked;       /* the lane had served before */
-    bool ended;        /* by a response or a call, not by silence */
+    uint32_t requests;  /* that were sent in it */
+    uint32_t throttled; /* of these; only in an outage */
+    bool worked;        /* the lane had served before */
+    bool ended;         /* by a response or a call, not by silence */
     /* Of a calm period: the class of the fault before it, or NULL. */
     const char *after;
     /* This calm period ends with a fault at a held file operation. */
@@ -112,7 +114,9 @@ struct service_timeline {
     /* Numbers of lanes, or 0: by function and node, and by attempt. Only keys
      * with a failure outside faults have lanes, so 'key_lanes' may be NULL. */
     uint32_t grid[SERVICE_SLOTS][SERVICE_SLOTS], *key_lanes;
-    struct service_gaps outages; /* the gaps of the first lane */
+    /* The gaps of the first lane, if throttled requests count as failed. A rate
+     * limit is no stall, but its clients are without service. */
+    struct service_gaps outages;
 
     /* Nothing recorded harms the system; or nothing but the downstream
      * service's faults, which show in the calls that they hit. */

@@ -99,6 +99,7 @@ service_name_cause(const struct page *p, const struct result_outage *o)
             buf_puts(&words, " (primary)");
     }
     buf_puts(&words, o->faults.count == 0 ? "no fault" : "");
+    buf_puts(&words, o->rate_limited ? ", rate limited" : "");
     return buf_take(&words);
 }
 

@@ -251,6 +251,17 @@ def figures() -> None:
     failed = run(lambda *_: None).fault(5, "action")
     failed.events[-5]["fields"]["error"] = "exit status 7"
     point("a fault that was not injected has no class", classes(failed), [])
+    for error, expected in ("http_429", [(12, True)]), ("http_500", [(12, False)]), (
+            "client_ended", []):
+        outages = run(down(5, 17, ("fail", error, 0.002))).analyze()["service"]["outages"]
+        point(f"the outages of 12 s of {error}", [
+            (round((one["to_ns"] - one["from_ns"]) / 1e9), one.get("rate_limited", False))
+            for one in outages], expected)
+    point("load shedding after a fault counts for its class",
+          classes(run(down(5, 17, ("fail", "http_429", 0.002))).fault(5, "kill")),
+          [("crash", 1, 1, 12, 12, False)])
+    point("a token bucket causes no outage", run(lambda at, *_: None if round(at * 20) % 2 else (
+        "fail", "http_429", 0.002)).analyze()["service"]["outage_count"], 0)
     point("idle clients are no outage",
           run(lambda *_: None, idle=range(5, 30)).analyze()["service"]["outage_count"], 0)
     busy = run(lambda at, *_: ("fail", "http_503", 0.002) if round(at * 20) % 20 < 13 else None)
