@@ -23,6 +23,7 @@
 #include "harness/run/slips.h"
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/steps.h"
+#include "nemesis/plan/plan-machines.h"
 #include "nemesis/plan/schedule.h"
 
 struct plan_options {
@@ -85,6 +86,9 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
         result = plan_check_system(&plan, system, err);
     if (result == 0)
         result = plan_check_provider(&plan, provider_find(s->provider), err);
+    if (result == 0)
+        result = plan_check_machines(&plan, system, provider_find(s->provider),
+                                     s->provider_params, err);
     if (result < 0) {
         error_wrap_key(err, "nemesis");
         scenario_locate_error(s, err);

@@ -18,6 +18,7 @@
 #include "harness/scenario/failure.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/scenario/steps.h"
+#include "nemesis/plan/plan-machines.h"
 #include "systems/own.h"
 
 /* A plan given back brings its own window, nodes and seed. */
@@ -204,6 +205,19 @@ run_check_rights(const struct run *r, struct error *err)
     return result;
 }
 
+/* Has the status of the same refusal after the boot (nemesis.c). */
+static int
+run_check_machines(const struct run *r, struct error *err)
+{
+    if (r->deployment.has_nodes ||
+        plan_check_machines(&r->trial->plan, r->system,
+                            r->deployment.spec.provider,
+                            r->scenario->provider_params, err) == 0)
+        return 0;
+    err->kind = ERROR_ENVIRONMENT;
+    return -1;
+}
+
 int
 run_check_host(const struct run *r, struct error *err)
 {
@@ -220,7 +234,7 @@ run_check_host(const struct run *r, struct error *err)
                          replica);
     if (r->deployment.has_nodes ||
         readiness_quick(spec->provider, spec->params, err) == 0)
-        return run_check_rights(r, err);
+        return run_check_rights(r, err) < 0 ? -1 : run_check_machines(r, err);
     if (r->options->target.provider == NULL &&
         plan_check_provider(&r->trial->plan, provider_find(TARGET_LOCAL),
                             &why) == 0 &&

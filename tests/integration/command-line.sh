@@ -90,6 +90,8 @@ check 'a fault takes parameters' plans "f[0]['target'] == 'n2' and f[0]['params'
 check 'a fault that needs machines gets them' plans "f[0]['fault'] == 'vm-reset'" etcd --nemesis vm-reset
 check 'unless the provider is given' prints 64 'needs virtual machines' \
     plan etcd --nemesis vm-reset --provider local
+check 'machines that lack a fault are refused' prints 64 "cannot inject 'vm-nmi'" \
+    plan etcd --nemesis vm-nmi --provider kubevirt
 for fault in $("$ordeal" list faults --system etcd | grep -v -e 'VMs only' -e 'a control' | cut -d' ' -f1); do
     "$ordeal" plan etcd --nemesis "$fault" >/dev/null 2>&1 || echo "$fault"
 done >need-parameters
