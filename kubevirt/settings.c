@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <regex.h>
 #include <string.h>
 
 #include "base/arena.h"
@@ -103,6 +104,26 @@ settings_read_machines(struct settings *s, const json_t *params,
     return 0;
 }
 
+/* A job would learn of these slips from the API server, but only at night. */
+static bool
+settings_is_label(const char *name, const char *value)
+{
+#define LABEL_WORD "[[:alnum:]]([[:alnum:]_.-]{0,61}[[:alnum:]])?"
+    CLEANUP_FREE char *label = xasprintf("%s=%s", name, value);
+    regex_t syntax;
+    bool fits;
+
+    if (regcomp(&syntax,
+                "^([a-z0-9]([a-z0-9.-]*[a-z0-9])?/)?" LABEL_WORD "=(" LABEL_WORD
+                ")?$",
+                REG_EXTENDED | REG_NOSUB) != 0)
+        return true;
+    fits = regexec(&syntax, label, 0, NULL, 0) == 0;
+    regfree(&syntax);
+    return fits;
+#undef LABEL_WORD
+}
+
 static int
 settings_read_labels(const json_t *params, const char *key, json_t **ret,
                      struct error *err)
@@ -113,28 +134,58 @@ settings_read_labels(const json_t *params, const char *key, json_t **ret,
     if (labels != NULL && !json_is_object(labels))
         return error_key(err, key, "%s: a map of labels, as in {pool: kvm}",
                          key);
-    json_object_foreach (labels, name, value)
+    json_object_foreach (labels, name, value) {
         if (!json_is_string(value))
             return error_key(err, key, "%s: %s: put the value in quotes", key,
                              name);
+        if (!settings_is_label(name, json_string_value(value)))
+            return error_key(err, key,
+                             "%s: %s: a label's name and value have at most 63 "
+                             "letters, digits, '-', '_' and '.', and begin and "
+                             "end with a letter or digit",
+                             key, name);
+    }
     *ret = json_incref(labels);
     return 0;
 }
 
-/* The API server checks the names and values. */
+static int
+settings_check_toleration(const json_t *one, struct error *err)
+{
+    static const char *const keys[] = {"key",    "operator",          "value",
+                                       "effect", "tolerationSeconds", NULL};
+    static const char *const operators[] = {"Equal", "Exists", "Lt", "Gt",
+                                            NULL};
+    static const char *const effects[] = {"NoSchedule", "PreferNoSchedule",
+                                          "NoExecute", NULL};
+    const char *key = "", *value = "";
+    unsigned test = 0, effect = 0;
+
+    if (params_check_keys(one, keys, err) < 0 ||
+        params_string(one, "key", &key, err) < 0 ||
+        params_string(one, "value", &value, err) < 0 ||
+        params_choice(one, "operator", operators, &test, err) < 0 ||
+        (json_get_text(one, "effect")[0] != '\0' &&
+         params_choice(one, "effect", effects, &effect, err) < 0))
+        return -1;
+    if (test == 1 ? value[0] != '\0' : key[0] == '\0')
+        return error_set(err, ERROR_CONFIG,
+                         "'operator: Exists' takes no 'value', and the others "
+                         "need a 'key'");
+    return 0;
+}
+
 static int
 settings_read_placement(struct settings *s, const json_t *params,
                         struct error *err)
 {
-    static const char *const keys[] = {"key",    "operator",          "value",
-                                       "effect", "tolerationSeconds", NULL};
     json_t *all = json_object_get(params, "tolerations"), *one;
     bool maps = all == NULL || json_is_array(all);
     size_t i;
 
     json_array_foreach (all, i, one) {
         maps &= json_is_object(one);
-        if (maps && params_check_keys(one, keys, err) < 0)
+        if (maps && settings_check_toleration(one, err) < 0)
             return error_wrap_key(err, "tolerations");
     }
     if (!maps)

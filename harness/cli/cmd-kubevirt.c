@@ -78,7 +78,7 @@ kubevirt_jobs(const struct command *self, struct jobs_options *o, char **words,
                                  "first, with 'ordeal system import'");
     if (o->lanes < 1 || o->lanes > LANES_MAX)
         return usage_error(self, "--lanes: from 1 to %d", LANES_MAX);
-    if (o->budget_ns != 0 && o->budget_ns < NS_PER_S)
+    if (o->budget_ns >= 0 && o->budget_ns < NS_PER_S)
         return usage_error(self, "--budget: at least 1s");
     o->system = target_system_path(words[0]);
     o->reference = words[1];
@@ -94,7 +94,7 @@ kubevirt_find_stray(const char *verb, const struct capture *c,
         const char *verb, *option;
         bool given;
     } all[] = {{"jobs", "--release", o->release},
-               {"jobs", "--budget", o->budget_ns != 0},
+               {"jobs", "--budget", o->budget_ns >= 0},
                {"jobs", "--lanes", o->lanes != 1},
                {"jobs", "--plain-http", o->plain_http},
                {"fetch", "--output", o->output != NULL},
@@ -112,7 +112,7 @@ static int
 kubevirt_main(const struct command *self, int argc, char **argv)
 {
     struct capture c = {.user = "root"};
-    struct jobs_options o = {.lanes = 1};
+    struct jobs_options o = {.lanes = 1, .budget_ns = -1};
     const struct option_spec specs[] = {
         {"namespace", 'n', OPTION_STRING, &c.name_space, "NAME",
          "of the jobs or the VMs (default: the context's)"},

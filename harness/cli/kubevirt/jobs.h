@@ -18,7 +18,7 @@ struct jobs_options {
     const char *name_space, *context; /* NULL: those of the settings */
     const char *system, *reference;
     bool release, plain_http;
-    int64_t budget_ns; /* 0: the suite's default */
+    int64_t budget_ns; /* negative: the suite's default */
     uint64_t lanes;
     const char *output;
 };

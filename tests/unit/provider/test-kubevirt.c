@@ -77,6 +77,11 @@ test_settings_that_are_wrong_are_named(void)
                  {"{\"tolerations\": {}}", "tolerations: a list"},
                  {"{\"tolerations\": [\"kvm\"]}", "tolerations: a list"},
                  {"{\"tolerations\": [{\"efect\": 1}]}", "'efect'"},
+                 {"{\"tolerations\": [{\"effect\": \"No\"}]}", "NoSchedule"},
+                 {"{\"tolerations\": [{\"operator\": \"In\"}]}", "Exists"},
+                 {"{\"tolerations\": [{\"value\": \"a\"}]}", "need a 'key'"},
+                 {"{\"labels\": {\"team\": \"a b\"}}", "team: a label's"},
+                 {"{\"labels\": {\"a/b/c\": \"\"}}", "a/b/c: a label's"},
                  {"{\"disk\": 5}", "disk"}};
     struct settings s;
 
@@ -86,6 +91,10 @@ test_settings_that_are_wrong_are_named(void)
         if (strstr(err.text, cases[i].says) == NULL)
             CHECK_STR(err.text, cases[i].says);
     }
+    CHECK(read_settings(&s, "{\"node_selector\": {\"k8s.io/Kvm_1\": \"\"}, "
+                            "\"tolerations\": [{\"operator\": \"Exists\", "
+                            "\"effect\": \"\"}]}") == 0);
+    settings_release(&s);
 }
 
 /* ---- quotas ---- */
