@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # A whole run on virtual machines: the replica, or by night
-# etcd, passes under power cuts.
+# etcd, passes under power cuts. The replica also loses a machine.
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 need_vm
@@ -20,9 +20,11 @@ runs:
         start_after: 0s
         budget: {nodes_down: all}
         faults:
-          - {fault: power-cut, target: all, policy: tear, flush_latency: 20ms, duration: 1s, on: {event: ok, nth: 300}}
+          - {fault: vm-kill, target: n1, duration: 1s, on: {event: ok, nth: 100}}
+          - {fault: power-cut, target: all, policy: tear, flush_latency: 20ms, duration: 1s,
+             on: [{fault: vm-kill, step: proved_healed}, {event: ok, nth: 200}]}
           - {fault: end-window, on: [{fault: power-cut, step: proved_healed}, {event: ok, nth: 300}]}
-      evidence: {faults: 1, unknown_attempts: 1}
+      evidence: {faults: 2, unknown_attempts: 1}
 END
 [ -z "${ORDEAL_NIGHTLY-}" ] || suite=machines only='register-*'
 check_status 'the gate of the suite passes' 0 "$ordeal" gate "$suite" --only "$only"

@@ -6,7 +6,7 @@ set -u
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 cd "$work" || exit 99
 
-# survives SYSTEM WORKLOAD FAULT PROVIDER: operations pace the run, so a slow host only slows it.
+# survives SYSTEM WORKLOAD FAULT: operations pace the run, so a slow host only slows it.
 survives() {
     cat >fault.yaml <<END
 id: fault
@@ -20,7 +20,7 @@ nemesis:
     - {fault: end-window, on: [{fault: $3, step: proved_healed}, {event: ok, nth: 60}]}
 evidence: {operations: 100, faults: 1}
 END
-    check_status "$1 survives $3" 0 "$ordeal" run fault.yaml --provider "$4"
+    check_status "$1 survives $3" 0 "$ordeal" run fault.yaml --provider local
     check 'which is proven' json_is runs/latest/manifest.json \
         "any(f['fault'] == '$3' and f['effect'] == f['heal'] == 'confirmed' for f in j['faults'])"
 }
@@ -35,7 +35,7 @@ case_tutorial() {
 
 case_etcd() {
     need local-nodes etcd
-    survives etcd register kill local
+    survives etcd register kill
 }
 
 case_compose() {
@@ -56,14 +56,9 @@ case_tarball() {
     check 'it names its build' grep -F "$("$ordeal" --version)" offered/README
     ordeal=$work/offered/bin/ordeal
     check 'it has the example' "$ordeal" system new kv
-    survives ./kv register kill local
+    survives ./kv register kill
     check_status 'a planted bug is found' 1 \
         "$ordeal" run demo --provider local --bug double-allocation --stop-on-violation
-}
-
-case_machine_fault() {
-    need_vm
-    survives replica reservation_contention vm-kill "${ORDEAL_PROVIDER:-libvirt}"
 }
 
 "case_$1"
