@@ -175,4 +175,7 @@ for name in PROMISES:
     check_correct(name)
 for name in BUGS:
     check_bug(name)
+point("a claim race with late acknowledgements is no rejected response", entry(
+    Queue(1005, "at_least_once", "claim-race").run().analyze(), "duplicate_effect")["verdict"],
+    "invalid")
 plan()

@@ -19,9 +19,10 @@ struct series {
     const struct job_call *first, *second, *last;
 };
 
-/* Returns the longest series of each job. The caller frees. */
+/* Returns the longest series of each job. The caller frees. 'ret_race' gets the
+ * first event at which a second effect did not wait for any response. */
 static struct series *
-responses_list(const struct jobs *j)
+responses_list(const struct jobs *j, uint32_t *ret_race)
 {
     CLEANUP_FREE struct series *steps =
         xcalloc(j->task_count + 1ul, sizeof(*steps));
@@ -34,8 +35,11 @@ responses_list(const struct jobs *j)
         if (c->job == TABLE_NONE || job_call_failed(c) || job_call_is_slow(c))
             continue;
         s = &steps[c->task];
-        if (s->count > 0 && c->begin < s->last->end)
+        if (s->count > 0 && c->begin < s->last->end) {
+            if (c->result == DOWNSTREAM_EFFECT)
+                *ret_race = MIN(*ret_race, c->begin);
             continue;
+        }
         s->last = c;
         if (++s->count == 1)
             s->first = c;
@@ -51,7 +55,8 @@ struct job_responses
 responses_measure(const struct table *t)
 {
     const struct jobs *j = t->jobs;
-    CLEANUP_FREE struct series *all = responses_list(j);
+    uint32_t race = TABLE_NONE;
+    CLEANUP_FREE struct series *all = responses_list(j, &race);
     uint32_t calm = t->faults.count > 0 ? t->faults.items[0].begun.event
                                         : t->event_count - 1;
     struct job_responses ret = {.calls = jobs_count_calls(j)};
@@ -78,7 +83,7 @@ responses_measure(const struct table *t)
             s->count >= RESPONSES_CALLS_MIN || j->items[i].state == JOB_FAILED;
     }
     ret.rejected = persistent >= RESPONSES_JOBS_MIN && done == 0 &&
-                   silence_s <= RESPONSES_PATIENCE * wait_s;
+                   race > calm && silence_s <= RESPONSES_PATIENCE * wait_s;
     return ret;
 }
 
