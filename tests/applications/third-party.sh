@@ -34,9 +34,9 @@ parse-bug)
         'duplicate_execution|linearizable' ./parse/batch.yaml
     ;;
 parse-safe) passes ./parse/no-crashes.yaml ;;
-prefect-bug)
+prefect-bug) # A power cut can also lose a lease's file, which leaks its slot.
     check_rate 'a double release frees two slots' 70 \
-        run_shows '^found .* without any fault' "$pool" ./prefect
+        run_shows '^found .* without any fault' "$pool|pool_leak" ./prefect
     ;;
 vendure-bug)
     check_rate 'two customers buy the last item' 70 \
