@@ -38,7 +38,7 @@ until grep -qs '"row":3' one/runs/gates/*/ledger.jsonl || ! kill -0 $! 2>/dev/nu
 kill -9 $!
 wait $! 2>/dev/null
 check_status 'the other part passes' 0 gate two 2/2
-check 'but counts for no release' grep 'counts for no release' out
+check 'but leaves the verdict to the merge' grep "only a part: 'ordeal merge' has the verdict" out
 check_status 'a killed part is no pass' 4 "$ordeal" merge one two --output merged
 check 'and is named' grep '^parts  *part 1/2 is unfinished: .*/one/runs/gates/' out
 cp -r one moved
