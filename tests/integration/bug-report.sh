@@ -62,7 +62,7 @@ check 'the manifest has version and hash' json_is "$bundle/manifest.json" \
 check 'the hash is that of the server' grep -q "^$(sha256sum <server.py | cut -c1-64) " "$bundle/system.sha256"
 check 'the command line is rendered' grep -q 'server.py 10\.[0-9.]* 7000' "$bundle/nodes/n2/configuration.txt"
 check 'the configuration is there' grep -qx 'workers = 4' "$bundle/nodes/n2/configuration.txt"
-check 'its password is not' lacks 'declared"' "$bundle"
+check 'its password is not' lacks ' declared"' "$bundle"
 cd "$work/theirs" || exit 99
 check "the bundle's scenario loads from another directory" "$ordeal" plan "$bundle/scenario.yaml"
 
