@@ -80,6 +80,9 @@ service_resumed_ns(const struct service_timeline *s, int64_t from_ns)
 {
     const struct table *t = s->table;
     const struct attempts *a = &t->attempts;
+    /* A history without a load has no lanes. */
+    const struct service_gaps *gaps =
+        s->lane_count > 0 ? &s->lanes[0].gaps : &s->outages;
     int64_t resumed_ns = SERVICE_TIME_MAX;
 
     for (uint32_t at =
@@ -89,7 +92,7 @@ service_resumed_ns(const struct service_timeline *s, int64_t from_ns)
 
         if (!s->requests[at].writes && !s->only_reads)
             continue;
-        gap = service_gap_at(&s->lanes[0].gaps, service_time(t, a->invoke[at]));
+        gap = service_gap_at(gaps, service_time(t, a->invoke[at]));
         if (gap != NULL && gap->ended)
             return MIN(resumed_ns, gap->to_ns);
         if (s->requests[at].reply <= REPLY_DECLINED)
