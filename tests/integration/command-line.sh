@@ -104,7 +104,8 @@ variant alone 'nodes: 1'
 check 'one node is not partitioned' plans "j['nodes'] == 1 and f and
     'partition' not in {e['fault'] for e in f}" ./alone
 variant cache 'tolerates: [partition, pause, clock]'
-check 'only faults that the system tolerates' plans "{e['fault'] for e in f} == {'partition', 'pause'}" ./cache
+check 'only faults that the system tolerates' plans \
+    "{e['fault'] for e in f} == {'partition', 'pause', 'load'}" ./cache
 variant misspelt 'tolerates: [partition, crashes]'
 check_status "a misspelt class in 'tolerates'" 64 "$ordeal" plan ./misspelt --nemesis kill
 check 'is named, with its line' grep "system.yaml:[0-9]*: tolerates: no fault class 'crashes'" "$work/err"
