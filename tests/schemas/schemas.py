@@ -120,7 +120,10 @@ def outputs(work: str) -> None:
     output("fault facts")
     output("fault heal", "1")
     output("ask", "get_resource", "resource=1")
+    output("ask", "create_resource", "resource=99")
     ordeal("finish")
+    point("a run by hand with a write after a heal has its page",
+          [] if os.path.exists(latest + "/report.html") else ["no report.html"])
     output("history cat", latest)
     output("watch", os.path.realpath(latest))
     if skip := host.skip("fuse"):
