@@ -114,8 +114,8 @@ struct service_timeline {
     /* Numbers of lanes, or 0: by function and node, and by attempt. Only keys
      * with a failure outside faults have lanes, so 'key_lanes' may be NULL. */
     uint32_t grid[SERVICE_SLOTS][SERVICE_SLOTS], *key_lanes;
-    /* The gaps of the first lane, if throttled requests count as failed. A rate
-     * limit is no stall, but its clients are without service. */
+    /* The gaps of the first lane, if throttled requests count as failed. Rate
+     * limiting is not a stall, but it is an outage for the clients. */
     struct service_gaps outages;
 
     /* Nothing recorded harms the system; or nothing but the downstream
