@@ -25,6 +25,7 @@ EXTRA_DIST += %D%/scripts/bullmq-half-open.js \
 	%D%/scripts/parse.sh \
 	%D%/scripts/pouchdb-create-crash.sh \
 	%D%/scripts/prefect-double-release.sh \
+	%D%/scripts/prefect-leaked-slot.sh \
 	%D%/scripts/redis-torn-multi.sh \
 	%D%/scripts/redis.sh \
 	%D%/scripts/valkey-unrepairable-aof.sh \
