@@ -60,6 +60,20 @@ check 'a resumed run repeats a failure' ends 1 'exit status 3' 'echo ok; echo 1.
 check 'a signal fails' ends 1 'signal 9' 'kill -9 $$'
 check 'the costs are those of the last pass' ends 0 '^   1   5 *[0-9.]* *2 .* a:tests/t.sh$' '' --costs
 check 'and are summed up' grep '^1 of 2 rows are measured: they are booked at 1.7 core-minutes' "$output"
+# Without a wait by its parent, the kernel drops a process's time, as at the end of a PID namespace.
+unwaited='python3 -c "
+import os, signal, time
+signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+if os.fork() == 0:
+    while time.process_time() < 3:
+        pass
+else:
+    try:
+        os.wait()
+    except ChildProcessError:
+        pass
+"'
+check 'the CPU time of a killed node counts' ends 0 '^PASS .* s wall  *[1-3]\.. s CPU' "$holds; $unwaited"
 check 'an early exit fails' ends 1 'planned none' "$holds; exit 0"
 check 'a test without points fails' ends 1 'no points' ''
 check 'a failure that is marked TODO fails' ends 1 '1 failed' \

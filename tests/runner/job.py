@@ -12,7 +12,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 import points
-from supervisor import Supervisor
+from supervisor import CpuMeter, Supervisor
 from table import Row
 
 # A nested case is a small cluster that mostly waits.
@@ -113,14 +113,14 @@ class Job:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(f":global-test-result: {result}\n")
 
-    def execute(self, directory: str, log: Path) -> points.Points:
+    def execute(self, directory: str, log: Path, cpu: CpuMeter) -> points.Points:
         row, environment = self.row, self.environment(directory)
         program = (self.source if row.is_script else self.build) / row.test
         with log.open("ab", buffering=0) as file:
             file.write(f"# {row.name}, ORDEAL_SEED={self.seed}, in {directory}\n".encode())
             try:
                 supervisor = Supervisor([str(program), *row.arguments], environment, file,
-                                        self.background)
+                                        self.background, cpu)
             except OSError as error:
                 return points.Points(failed=[f"cannot start: {error}"])
             if problem := supervisor.finish(row.timeout_s, min(GRACE_S, row.timeout_s)):
@@ -152,12 +152,10 @@ class Job:
         self.record_for_claims("FAIL")
         self.write_record()
         os.mkdir(directory + SEEDS_SUFFIX)
-        begun = time.monotonic()
-        found = self.execute(directory, log)
+        begun, cpu = time.monotonic(), CpuMeter()
+        found = self.execute(directory, log, cpu)
         shutil.rmtree(directory + SEEDS_SUFFIX, ignore_errors=True)
-        times = os.times()
-        result = Result(found, time.monotonic() - begun,
-                        times.children_user + times.children_system)
+        result = Result(found, time.monotonic() - begun, cpu.total_s)
         if found.failed:
             result.details = "\n".join([
                 *excerpt(log), f"log: {log}", f"directory: {directory}", *self.advise()])

@@ -13,22 +13,30 @@ import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import BinaryIO
+from typing import BinaryIO, NamedTuple
 
 PR_SET_PDEATHSIG = 1
 PR_SET_CHILD_SUBREAPER = 36
 POLL_S = 0.05
+CPU_SAMPLE_S = 1
 STOP_SIGNALS = (signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
 
 
-def descendants() -> dict[int, str]:
-    """Returns the pid and name of each process below this one."""
-    children: dict[int, dict[int, str]] = {}
+class Process(NamedTuple):
+    name: str
+    cpu_s: float  # with that of the children that it has waited for
+
+
+def descendants() -> dict[int, Process]:
+    """Returns each process below this one, by its pid."""
+    children: dict[int, dict[int, Process]] = {}
     for pid in filter(str.isdigit, os.listdir("/proc")):
         with contextlib.suppress(OSError):
             head, _, tail = Path("/proc", pid, "stat").read_text(errors="replace").rpartition(")")
-            children.setdefault(int(tail.split()[1]), {})[int(pid)] = head.partition("(")[2]
-    found: dict[int, str] = {}
+            fields = tail.split()
+            children.setdefault(int(fields[1]), {})[int(pid)] = Process(
+                head.partition("(")[2], sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK"))
+    found: dict[int, Process] = {}
     parents = [os.getpid()]
     while parents:
         below = children.pop(parents.pop(), {})
@@ -55,12 +63,30 @@ def lower_priority() -> None:
                 time.sleep(0.1)
 
 
+class CpuMeter:
+    """Sums the CPU time of all descendants.
+
+    The kernel forgets the time of processes that die with their PID namespace, as a node's do.
+    So this takes samples of the sum that it knows, and adds up the rises.
+    """
+
+    def __init__(self) -> None:
+        self.total_s = self.known_s = self.sampled_at = 0.0
+
+    def sample(self) -> None:
+        times = os.times()
+        known_s = (times.children_user + times.children_system
+                   + sum(process.cpu_s for process in descendants().values()))
+        self.total_s += max(known_s - self.known_s, 0)
+        self.known_s, self.sampled_at = known_s, time.monotonic()
+
+
 class Supervisor:
     """Takes over the signals and the children of the calling process."""
 
     def __init__(self, command: list[str], environment: dict[str, str], log: BinaryIO,
-                 background: bool) -> None:
-        self.log = log
+                 background: bool, cpu: CpuMeter) -> None:
+        self.log, self.cpu = log, cpu
         self.stdout, self.stderr = bytearray(), bytearray()
         self.interrupted = False
         self.childless = False
@@ -98,6 +124,8 @@ class Supervisor:
         while not condition() and time.monotonic() < deadline:
             self.copy_output(POLL_S)
             self.reap()
+            if time.monotonic() >= self.cpu.sampled_at + CPU_SAMPLE_S:
+                self.cpu.sample()
         return condition()
 
     def end_processes(self, grace_s: float) -> None:
@@ -121,7 +149,8 @@ class Supervisor:
         elif not self.wait_until(lambda: self.childless, grace_s):
             problem = "left processes running"
         if problem:
-            problem += ": " + ", ".join(sorted(set(descendants().values())))
+            problem += ": " + ", ".join(sorted({one.name for one in descendants().values()}))
             self.end_processes(grace_s)
         self.copy_output(0)
+        self.cpu.sample()
         return problem
