@@ -20,6 +20,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "harness/deployment/control.h"
+#include "harness/nodes/provider/runtime-dir.h"
 
 #define CONTROL_REQUEST_BYTES_MAX 65536
 #define CONTROL_ANSWER_BYTES_MAX (4u << 20)
@@ -181,10 +182,13 @@ control_ask(const char *dir, const json_t *request, int *ret_fd,
         return NULL;
     if (fd < 0 ||
         connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0) {
-        error_errno(err, ERROR_ENVIRONMENT, errno,
-                    "%s (the process that held this cluster is gone: 'ordeal "
-                    "recover' ends what it left)",
-                    address.sun_path);
+        int why = errno, pid;
+
+        error_errno(err, ERROR_ENVIRONMENT, why, "%s (%s)", address.sun_path,
+                    runtime_dir_owner(dir, &pid)
+                        ? "the cluster is still starting, or already ending"
+                        : "the process that held this cluster is gone: 'ordeal "
+                          "recover' ends what it left");
         return NULL;
     }
     if (!control_write(fd, json_incref((json_t *)request)) ||

@@ -84,14 +84,12 @@ session_stepped(void *ctx, const char *stage)
         raise(SIGKILL);
 }
 
-static int
-session_open(struct session *s, struct error *err)
+static void
+session_open(struct session *s)
 {
     manual_open(&s->manual, s->t,
                 (struct nemesis_options){.stepped = session_stepped, .ctx = s});
     recorder_init(&s->recorder, &s->manual.aliases);
-    s->control = control_open(s->t->deployment->runtime_dir, err);
-    return s->control == NULL ? -1 : 0;
 }
 
 static void
@@ -770,7 +768,9 @@ run_session(struct trial *t, struct error *err)
     int result;
 
     t->progress.in_runtime_dir = true;
-    if (session_open(&s, err) < 0 ||
+    session_open(&s);
+    s.control = control_open(t->deployment->runtime_dir, err);
+    if (s.control == NULL ||
         session_publish(&s, CLUSTER_OUTPUT, output_chosen(), err) < 0 ||
         s.run->options->by_hand->ready(t->deployment->runtime_dir, err) < 0) {
         control_close(s.control);
@@ -793,13 +793,15 @@ run_session(struct trial *t, struct error *err)
     return result;
 }
 
-/* So that commands can name it: by its scenario, or by its bundle. */
+/* Names the cluster after its scenario or its bundle. It listens first, so that
+ * a command that finds the name is answered. */
 static const char *
-session_claim_name(struct trial *t, struct error *err)
+session_claim_name(struct session *s, struct trial *t, struct error *err)
 {
     const char *names[] = {t->spec.scenario->id, bundle_id(t->records.bundle)};
 
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+    s->control = control_open(t->deployment->runtime_dir, err);
+    for (size_t i = 0; s->control != NULL && i < ARRAY_LEN(names); i++)
         if (clusters_claim(t->deployment->runtime_dir, names[i], err) == 0)
             return names[i];
     return NULL;
@@ -812,12 +814,11 @@ run_wait_frozen(struct run *run)
     struct session s = {.run = run, .t = t, .waiting = true};
     struct run_shell shell = {0};
     struct error err = {0};
-    const char *name = session_claim_name(t, &err);
+    const char *name = session_claim_name(&s, t, &err);
 
-    s.control =
-        name == NULL ? NULL : control_open(t->deployment->runtime_dir, &err);
-    if (s.control == NULL) {
+    if (name == NULL) {
         log_warning("run", "%s, continuing", err.text);
+        control_close(s.control);
         return;
     }
     run->shell_open = true;
@@ -864,14 +865,14 @@ run_keep(struct run *run)
 {
     CLEANUP(session_release) struct session s = {.run = run, .judged = true};
     struct error err = {0};
-    const char *claimed = session_claim_name(run->trial, &err);
+    const char *claimed = session_claim_name(&s, run->trial, &err);
     CLEANUP_FREE char *name = claimed == NULL ? NULL : xstrdup(claimed);
 
-    if (name != NULL && session_follow_trial(run, &err) == 0)
-        s.t = run->trial;
-    if (s.t == NULL || session_open(&s, &err) < 0) {
+    if (name == NULL || session_follow_trial(run, &err) < 0) {
         log_warning("run", "the cluster cannot be kept: %s", err.text);
     } else {
+        s.t = run->trial;
+        session_open(&s);
         fprintf(stderr,
                 "the cluster is kept as '%s': 'ordeal status', 'ordeal ssh "
                 "n1', 'ordeal fault list'; Ctrl-C or 'ordeal down' ends it\n",

@@ -10,6 +10,12 @@ bundle=$ORDEAL_OUTPUT/latest
 need_local_nodes
 check 'a cluster comes up' "$ordeal" up --name a
 
+socket=$(echo "$work"/ordeal-*/*/control.sock)
+mv "$socket" "$work/socket"
+check_status 'one that does not listen yet' 3 "$ordeal" load
+check 'is not said to be gone' grep 'still starting' "$work/err"
+mv "$work/socket" "$socket"
+
 # ---- names ----
 
 check_status 'a name is taken once' 64 "$ordeal" up --name a
@@ -111,7 +117,9 @@ i=0
 until "$ordeal" status --cluster register-control >/dev/null 2>&1 || [ $((i += 1)) -gt 120 ]; do
     sleep 0.5
 done
-check 'a kept cluster can be broken' "$ordeal" fault inject kill --target n2
+check 'a kept cluster listens before it has a name' \
+    [ -z "$(find "$work"/ordeal-*/*/control.sock -newer "$work"/ordeal-*/*/name 2>&1)" ]
+check 'it can be broken' "$ordeal" fault inject kill --target n2
 check_status 'it has its verdict' 64 "$ordeal" load
 check 'it ends like others' "$ordeal" down
 wait
