@@ -33,7 +33,7 @@ largest() {
         "$ordeal" run ./store --nemesis large-values --workload register --knob "$2" --output "$work/runs"
 }
 largest 1 bug=limit-937500
-found corrupt
+found 'truncated to 937500 of'
 largest 0 request_bytes_max=10000
 ends 0 stale-cache gap=1000000
 ends 1 stale-cache gap=300
