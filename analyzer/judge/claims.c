@@ -294,8 +294,8 @@ claims_explain_survivors(struct opportunities *o)
         "%s survived each crash, and may hold the data", buf_text(&names));
 }
 
-/* Only a run with power cuts promises durability. A system may keep its data in
- * memory, and the kill of a single node may be meant to test something else. */
+/* Only a power cut of all nodes promises durability. A system may keep its data
+ * in memory, and other crashes may be meant to test something else. */
 static void
 claims_explain_durability(struct opportunities *o)
 {
@@ -303,7 +303,7 @@ claims_explain_durability(struct opportunities *o)
     const char *escaped = buf_text(&o->risks.escaped);
 
     n->listed &= o->table != NULL && o->table->promises.run;
-    n->promised &= o->risks.any_total && o->risks.power_names != 0;
+    n->promised &= o->risks.any_total_cut;
     if (escaped[0] != '\0')
         opportunities_list(o, PROPERTY_DURABILITY, true);
     if (escaped[0] == '\0' && !o->risks.any_total &&

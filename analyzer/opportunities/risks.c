@@ -263,6 +263,7 @@ risks_init(struct risks *r, const struct table *t)
             continue;
         f.name = risks_intern_name(r, f.fault->name);
         r->power_names |= f.cuts_power ? f.name : 0;
+        r->any_total_cut |= f.total && f.cuts_power;
         f.recovered = risks_find_recovery(t, f.healed);
         f.reach = reach = MAX(reach, f.recovered);
         r->items[r->count++] = f;

@@ -53,6 +53,7 @@ struct risks {
     uint64_t power_names;
     uint64_t restart_names; /* of the faults that restart a daemon */
     bool any_total;
+    bool any_total_cut; /* one of those was a power cut */
     /* The helpers and services that outlived a crash of everything else. */
     struct strings survivors;
     struct buf escaped; /* names files that a power cut missed */

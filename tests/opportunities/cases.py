@@ -168,6 +168,8 @@ def durability() -> Iterator[Point]:
             ("no files", Script().write(1).cut(covered_files=0), "!power cuts did not reach any"),
             ("another server", Script().inject("kill").write(1).heal(), "writes were ack"),
             ("a kill promises nothing", Script().inject("kill").heal().write(1), "no write of"),
+            ("nor beside a cut of one node",
+             pair().cut().inject("kill").inject("kill", "n2").heal().write(1), "no write of"),
             ("a lost write", Script().write(1).write(2).cut().note("phase", name="sweep"),
              "violated")):
         yield f"durability: {name}", script.read(1).claim("durability"), expected
