@@ -47,6 +47,6 @@ if prepared node-idempotency npm package:redis-tools; then
     check 'node-idempotency executes them once' ends 0 duplicate_execution valid \
         ./node-idempotency --workload counter --nemesis none --time 5s --clients 3 --rate 30
     check '... and leaves a key in progress after a kill' \
-        ends 2 unresolved_ambiguity unknown ./stuck-key.yaml
+        ends 1 availability invalid ./stuck-key.yaml
 fi
 done_testing

@@ -2,7 +2,7 @@
 id: stuck-key
 description: >-
   The servers die after they have asked Redis to mark a key as in progress. Every retry then gets
-  409, so the run ends as 'unknown' (docs/FOUND.md).
+  409, so the key is stuck (docs/FOUND.md).
 system: ./node-idempotency
 workload: {name: unique_ids, clients: 2, rate: 20, give_up_ms: 3000}
 nemesis:
