@@ -65,7 +65,7 @@ unwaited='python3 -c "
 import os, signal, time
 signal.signal(signal.SIGCHLD, signal.SIG_IGN)
 if os.fork() == 0:
-    while time.process_time() < 3:
+    while time.process_time() < 4:
         pass
 else:
     try:
@@ -73,7 +73,7 @@ else:
     except ChildProcessError:
         pass
 "'
-check 'the CPU time of a killed node counts' ends 0 '^PASS .* s wall  *[1-3]\.. s CPU' "$holds; $unwaited"
+check 'the CPU time of a killed node counts' ends 0 '^PASS .* s wall  *[1-4]\.. s CPU' "$holds; $unwaited"
 check 'an early exit fails' ends 1 'planned none' "$holds; exit 0"
 check 'a test without points fails' ends 1 'no points' ''
 check 'a failure that is marked TODO fails' ends 1 '1 failed' \

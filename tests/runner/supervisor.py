@@ -18,7 +18,7 @@ from typing import BinaryIO, NamedTuple
 PR_SET_PDEATHSIG = 1
 PR_SET_CHILD_SUBREAPER = 36
 POLL_S = 0.05
-CPU_SAMPLE_S = 1
+CPU_SAMPLE_S = 2
 STOP_SIGNALS = (signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
 
 
@@ -31,8 +31,8 @@ def descendants() -> dict[int, Process]:
     """Returns each process below this one, by its pid."""
     children: dict[int, dict[int, Process]] = {}
     for pid in filter(str.isdigit, os.listdir("/proc")):
-        with contextlib.suppress(OSError):
-            head, _, tail = Path("/proc", pid, "stat").read_text(errors="replace").rpartition(")")
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/stat", "rb", buffering=0) as file:
+            head, _, tail = file.read().decode(errors="replace").rpartition(")")
             fields = tail.split()
             children.setdefault(int(fields[1]), {})[int(pid)] = Process(
                 head.partition("(")[2], sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK"))
