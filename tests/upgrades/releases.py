@@ -63,10 +63,14 @@ def migration(bug: bool) -> Edits:
 
 
 def fsync(bug: bool) -> Edits:
-    """The bug flushes the rewritten log only with the first new command."""
+    """The bug flushes the migrated log only with the first new command.
+
+    That log has a new name, because ext4 flushes a file that is renamed over another.
+    """
     flush = "os.fsync(self.file.fileno())"
-    return data(False) + [
-        ("storage.py", "class Log:", f"class Log:\n    lazy = {bug}"),
+    return migrate(f"self.source, self.lazy = old, {bug}") + [
+        ("storage.py", "class Log:", "class Log:\n    source, lazy = None, False"),
+        ("storage.py", 'open(self.path, "rb")', 'open(self.source or self.path, "rb")'),
         ("storage.py", flush, "self.lazy or " + flush),
         ("storage.py", 'self.write({"after"',
          'self.lazy &= not any(e["command"] for e in entries); '
