@@ -14,7 +14,8 @@ for name in etcd nats postgres redis; do
     sed 's/not-a-secret/{secret: TEST_PASSWORD}/' "new-$name/system.yaml" >$name.yaml
 done
 printf 'name: mongodb\nbinary: ./mongodb\n' >mongodb.yaml
-printf 'name: zookeeper\n' >zookeeper.yaml
+# A follower of ZooKeeper 3.8 that catches up can lose a thread (ZOOKEEPER-4409, in docs/FOUND.md).
+printf 'name: zookeeper\nignore: [SendAckRequestProcessor, learner.sock. is null]\n' >zookeeper.yaml
 printf 'name: rabbitmq\nnodes: 1\n' >rabbitmq.yaml
 export TEST_PASSWORD=correct-horse-7 ORDEAL_PROVIDER=local
 wanted=" $* " pace=7
@@ -44,7 +45,7 @@ server() {
         check "$name: the canary of $workload is detected" detected "./$name.yaml" "$workload"
     done
     check "$name: no bundle has the password" sh -c "! grep -rlF '$TEST_PASSWORD' runs"
-    rm -rf runs
+    mv runs "runs-$name"
 }
 
 # Each name belongs in a row of tests/table.
