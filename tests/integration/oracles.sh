@@ -30,7 +30,7 @@ client: python3 -S client.py $2
 capabilities: [set, append]
 ports: [7000]
 status: true
-recovery_s: 1
+recovery_s: ${recovery_s:-1}
 start: exec sleep 1000
 ${4:-}
 END
@@ -110,8 +110,11 @@ check 'nothing is left' nothing_left
 [ -n "${ORDEAL_NIGHTLY:-}" ] || done_testing
 
 store weak hole 'name: set' 'isolation: snapshot-isolation'
-# Some read must show an element before the defect begins.
+# Some read must show an element before the defect begins, and the window must be too short
+# for a stall.
+recovery_s=4
 store unreadable unreadable 'name: set, weights: {add: 50, read: 50}'
+unset recovery_s
 store full full 'name: set'
 # The skeleton keeps its only key on n1.
 "$ordeal" system new sharded >/dev/null
