@@ -43,6 +43,8 @@ UNDECLARED = {
 
 def describe(style: str, bug: bool) -> str:
     keys = {key: value for key, value in STYLES[style].items() if key != "finds"}
+    if bug and style == "couchdb":  # it logs each new cookie, so no response may be abandoned
+        keys["workloads"] = {"register": {"params": {"impatient_percent": 0}}}
     return json.dumps({
         **keys, "name": style, "nodes": 1, "ports": [8080], "recovery_s": 10,
         "files": {"/data/opt/server.py": str(HERE / "server.py")},
