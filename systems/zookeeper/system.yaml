@@ -25,6 +25,8 @@ install:
   - each: '{address}'
 start: exec sh /data/opt/start-zookeeper start {data}
 # Else a power cut may take the first snapshot, without which no log is read.
-setup: until echo srvr | busybox nc 127.0.0.1 2181 | grep -q Mode; do sleep 0.5; done; sync
+setup: until echo srvr | timeout 4 busybox nc 127.0.0.1 2181 | grep -q Mode; do sleep 0.5; done; sync
 status: true
+# ZOOKEEPER-5051: a standalone server logs this if Ordeal asks for its status as it starts.
+ignore: [ZKDatabase.removeCnxn]
 promises: [positions]

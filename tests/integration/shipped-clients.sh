@@ -75,6 +75,8 @@ need package:libzookeeper-java package:libslf4j-java package:openjdk-17-jre-head
 for workload in register append set lock unique_ids; do
     check "ZooKeeper: $workload has positions" has_positions zookeeper "$workload"
 done
+check 'a standalone server passes, although its status is asked for during its starts' \
+    "$ordeal" run zookeeper --nodes 1 --nemesis kill:duration=1s --time 21s --nemesis-interval 7s
 reads_stale() {
     is_documented zookeeper "$ORDEAL_SRCDIR/scenarios/zookeeper-deposed-leader.yaml" 60s \
         '- {signature: "*SendAckRequestProcessor*", link: "https://github.com/apache/zookeeper/pull/2163"}' &&
