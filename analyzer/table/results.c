@@ -138,6 +138,9 @@ results_differ(const struct table *t, const struct result *a,
 {
     if (a->same_keys == b->same_keys)
         return a->same != b->same;
+    /* A replay may leave out a field, but turns no success into a refusal. */
+    if (b->refused && !a->refused)
+        return true;
     for (uint32_t i = 0; i < a->fields.count; i += 2)
         for (uint32_t j = 0; j < b->fields.count; j += 2) {
             const uint32_t *x = &t->lists[a->fields.first + i];
@@ -169,6 +172,8 @@ results_add(struct table *t, const struct event *e, uint32_t op)
         r.same_keys += bytes_hash(key, strlen(key), 0);
     if (t->promises.imported && results_are_opaque(t))
         r.fields = results_digest_fields(t, same);
+    r.refused = !results_are_opaque(t) &&
+                strcmp(json_get_string(same, "code") ?: "ok", "ok") != 0;
     r.same = remembers_hash(same);
     r.same_news = results_news(t, same, arguments);
     r.all = remembers_hash(all);

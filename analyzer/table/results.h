@@ -17,6 +17,7 @@ struct result {
     uint64_t all, all_news;
     struct span fields; /* of an import: hashes of names and values, in turn */
     const char *text;   /* shortened JSON */
+    bool refused;       /* by a code that the model reads */
 };
 
 static inline bool
@@ -40,7 +41,7 @@ void results_add(struct table *t, const struct event *e, uint32_t op);
 /* Returns NULL for an answer without a digest. */
 const struct result *results_find(const struct table *t, uint32_t answer);
 
-/* Returns whether two results cannot come from one execution. */
+/* Returns whether a result and a later one cannot come from one execution. */
 bool results_differ(const struct table *t, const struct result *a,
                     const struct result *b);
 

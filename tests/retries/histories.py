@@ -102,6 +102,21 @@ def untested(result: Any) -> Any:
     return found["findings"] or found["checkers"][0]["untested"]
 
 
+def retried_cas(first: Any, second: Any) -> list[str]:
+    """Returns the signatures if the two attempts of one compare-and-set get these results."""
+    meta = {"system": "s", "scenario": "s", "model": "cas-register", "remembers": True}
+    lines: list[Any] = [{"ordeal-history": 1, "meta": meta}]
+    write = {"key": 0, "value": 1}
+    cas = {"key": 0, "expected": 1 if first["code"] == "ok" else 3, "value": 2}
+    for number, function, attempt, args, result in (
+            (1, "write", 1, write, {}), (2, "cas", 1, cas, first), (2, "cas", 2, cas, second)):
+        same = {"time": len(lines), "process": 0, "op": f"{number:032x}", "attempt": attempt,
+                "f": function}
+        lines += [{**same, "type": "invoke", "fields": {**args, "mutation": True}},
+                  {**same, "type": "ok", "fields": {"key": 0, **result}}]
+    return signatures("".join(json.dumps(line) + "\n" for line in lines))
+
+
 EFFECTS = {"": [], "twice": ["duplicate_execution: effect applied twice"], "unrelated": [],
            "missing": ["duplicate_execution: duplicate without effect"]}
 CASES = [*((model, bug, {}, expected) for model in list(FUNCTIONS)[:3]
@@ -129,4 +144,11 @@ for point, (name, result) in enumerate(RESULTS.items(), len(CASES) + 1):
 point += 1
 unused = check(World("counter", "", SEED).history({"reuse": "refused"}))["checkers"][0]["untested"]
 print(f"{'ok' if unused == ['reused keys'] else 'not ok'} {point} - 'reuse' needs a reused key")
+for first, second, expected in (
+        ({"code": "ok"}, {"code": "value_mismatch", "value": 2}, ["duplicate_execution"]),
+        ({"code": "value_mismatch", "value": 1}, {"code": "value_mismatch"}, []),
+        ({"code": "value_mismatch", "value": 1}, {}, [])):
+    point += 1
+    found = retried_cas(first, second)
+    print(f"{'ok' if found == expected else 'not ok'} {point} - {first}, then {second}: {found}")
 print(f"1..{point}")
