@@ -6,12 +6,19 @@ The exit status is that of the command.
 """
 from __future__ import annotations
 
+import contextlib
 import fcntl
 import os
 import pty
 import struct
 import sys
 import termios
+
+
+def copy_output(terminal: int) -> None:
+    with contextlib.suppress(OSError):  # the last writer has gone
+        while data := os.read(terminal, 65536):
+            sys.stdout.buffer.write(data)
 
 
 def main() -> int:
@@ -23,16 +30,12 @@ def main() -> int:
                     struct.pack("HHHH", rows, columns, 0, 0))
         os.environ["TERM"] = "vt100"
         os.execvp(sys.argv[3], sys.argv[3:])
-    while True:
-        try:
-            data = os.read(terminal, 65536)
-        except OSError:  # the last writer has gone
-            data = b""
-        if not data:
-            break
-        sys.stdout.buffer.write(data)
+    copy_output(terminal)
+    status = os.waitpid(pid, 0)[1]
+    # A read can find no data, and then see the end of a command that wrote more in between.
+    copy_output(terminal)
     sys.stdout.flush()
-    return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+    return os.waitstatus_to_exitcode(status)
 
 
 if __name__ == "__main__":
