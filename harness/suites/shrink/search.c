@@ -32,7 +32,10 @@
 #define SEARCH_IDLE_MS 1000u
 /* Faults are repeated until a run should fail this often. */
 #define SEARCH_GOAL 0.9
-#define SEARCH_REPEATS_MAX 6
+#define SEARCH_REPEATS_MAX 18u
+#define SEARCH_REPEATS_MAX_FORMAT_5 6u
+/* The result was chosen for failing, so its odds count so many passes more. */
+#define SEARCH_LUCK 3.0
 #define SEARCH_RECUR_RUNS 8u
 #define SEARCH_RECURS 0.8   /* a result that fails less often is weak */
 #define SEARCH_CLEARLY 0.25 /* more of its runs must fail for a larger case */
@@ -67,7 +70,7 @@ struct search {
     size_t step;                 /* within the stage */
     struct search_fault *faults; /* or NULL */
     unsigned repeats_max;
-    bool tight, minimal, hurried, no_margins;
+    bool tight, minimal, hurried, no_margins, few_repeats;
     bool strengthens;
     bool hasty; /* SEARCH_BASE gives up early, for stronger cases are untried */
     unsigned allowed; /* enum strength */
@@ -115,7 +118,7 @@ search_times(const struct search_case *c)
 void
 search_multiply_repeats(struct search_case *c, unsigned factor)
 {
-    c->repeats = MIN(MAX(c->repeats, 1) * factor, SEARCH_REPEATS_MAX * 3u);
+    c->repeats = MIN(MAX(c->repeats, 1) * factor, SEARCH_REPEATS_MAX);
 }
 
 bool
@@ -202,6 +205,13 @@ void
 search_omit_margins(struct search *s)
 {
     s->no_margins = true;
+}
+
+void
+search_limit_repeats(struct search *s)
+{
+    s->few_repeats = true;
+    s->repeats_max = MIN(s->repeats_max, SEARCH_REPEATS_MAX_FORMAT_5);
 }
 
 void
@@ -1018,18 +1028,18 @@ unsigned
 search_repeats(const struct search *s)
 {
     size_t best = search_favourite(s);
+    double luck = s->few_repeats ? 1 : SEARCH_LUCK;
     struct odds o = {0};
 
     if (s->repeats_max > 1 && best != SEARCH_CASE_NONE &&
         search_faults_left(s, best) > 0)
         o = s->cases[best].odds;
-    /* It was chosen for failing, so its odds count one pass more. */
     if (o.hits == 0 || (o.hits >= SEARCH_GOAL * o.runs &&
                         (!s->strengthens || o.runs >= SEARCH_RECUR_RUNS)))
         return 1;
     return (unsigned)fmin(
         s->repeats_max,
-        ceil(log(1 - SEARCH_GOAL) / log(1 - o.hits / (o.runs + 1.0))));
+        ceil(log(1 - SEARCH_GOAL) / log(1 - o.hits / (o.runs + luck))));
 }
 
 enum search_stage

@@ -138,6 +138,9 @@ void search_describe(struct search *s, const struct search_fault *faults,
 /* Call it first, or never: shrinks of formats 1 and 2 have neither
  * SEARCH_MARGIN nor SEARCH_RECUR. */
 void search_omit_margins(struct search *s);
+/* Call it after search_describe(), or never: shrinks before format 6 repeat
+ * their result less often. */
+void search_limit_repeats(struct search *s);
 /* Call it after search_describe(), or never: shrinks before format 4 do not
  * strengthen. 'allowed' has bits of enum strength. */
 void search_allow_strengths(struct search *s, unsigned allowed);

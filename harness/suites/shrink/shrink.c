@@ -41,9 +41,10 @@
 /* Runs that the result is confirmed with in haste. */
 #define SHRINK_RESERVE_RUNS 5u
 /* Their repeats may take this share of the budget. A result that has passed in
- * a third of its runs needs repeats more than it needs fewer faults. */
+ * a third of its runs, or would with one more pass, needs repeats more than it
+ * needs fewer faults. */
 #define SHRINK_RESERVE_PERCENT 25
-#define SHRINK_RESERVE_WEAK_PERCENT 40
+#define SHRINK_RESERVE_WEAK_PERCENT 55
 /* One run of a stronger case may take this part of the budget. */
 #define SHRINK_STRONGER_SHARE 5
 /* A check during the run costs CPU time, which pays only in a longer window. */
@@ -467,9 +468,10 @@ shrink_hurry_if_due(struct shrink *s, int64_t rounds)
         2 * (s->overhead_ns[false] ?: overhead_ns) + rounds * NS_PER_S;
     int64_t left_ns = pool_left_ns(&s->pool) - rounds * overhead_ns;
     struct odds o = search_case(s->search, search_favourite(s->search))->odds;
-    int64_t reserve_ns = s->pool.budget_ns / 100 *
-                         (3 * o.hits <= 2 * o.runs ? SHRINK_RESERVE_WEAK_PERCENT
-                                                   : SHRINK_RESERVE_PERCENT);
+    bool weak = 3 * o.hits <= 2 * (o.runs + 1);
+    int64_t reserve_ns =
+        s->pool.budget_ns / 100 *
+        (weak ? SHRINK_RESERVE_WEAK_PERCENT : SHRINK_RESERVE_PERCENT);
     int64_t once_ns;
 
     if (s->favourite != search_favourite(s->search)) {

@@ -173,6 +173,8 @@ shrink_state_search(const struct shrink_state *s, struct error *err)
         search_simplify(search, (unsigned)s->settings.all.count);
     if (s->format > 1)
         state_describe_faults(search, s);
+    if (s->format < 6)
+        search_limit_repeats(search);
     if (s->format > 3)
         search_allow_strengths(search, strengths_mask(s->strengths));
     for (size_t i = 0; i < s->answer_count; i++) {

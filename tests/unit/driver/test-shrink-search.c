@@ -447,6 +447,33 @@ test_kinds_and_repeats(void)
     CHECK(repeated >= 12);
 }
 
+/* Returns how often the result repeats a fault that failed in 2 of 7 runs. */
+static unsigned
+repeats_of_race(bool format_5)
+{
+    uint32_t ms = 1000;
+    struct search *s = search_of(&ms, 1, 3, 1);
+    unsigned repeats;
+
+    search_describe(s, &(struct search_fault){.healed_ms = ms}, true, true);
+    if (format_5)
+        search_limit_repeats(s);
+    for (unsigned i = 0; i < 7; i++)
+        search_result(s, 0, i % 4 == 0);
+    while (search_favourite(s) == SEARCH_CASE_NONE)
+        search_result(s, search_next(s), false);
+    repeats = search_repeats(s);
+    search_free(s);
+    return repeats;
+}
+
+static void
+test_narrow_race(void)
+{
+    CHECK_INT(repeats_of_race(false), 11);
+    CHECK_INT(repeats_of_race(true), 6);
+}
+
 /* The last fault is enough, and comes early in a run of its own. */
 static void
 test_last_faults_first(void)
@@ -599,6 +626,7 @@ main(void)
     RUN(test_late_failure);
     RUN(test_long_plan);
     RUN(test_kinds_and_repeats);
+    RUN(test_narrow_race);
     RUN(test_last_faults_first);
     RUN(test_goes_on);
     RUN(test_runs_of_an_undecided_setting_are_reported);
