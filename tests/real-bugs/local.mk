@@ -28,6 +28,7 @@ EXTRA_DIST += %D%/scripts/bullmq-half-open.js \
 	%D%/scripts/prefect-leaked-slot.sh \
 	%D%/scripts/redis-torn-multi.sh \
 	%D%/scripts/redis.sh \
+	%D%/scripts/unsynced-write.sh \
 	%D%/scripts/valkey-unrepairable-aof.sh \
 	%D%/scripts/vendure-oversell.sh \
 	%D%/scripts/web.sh
