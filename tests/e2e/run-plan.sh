@@ -38,9 +38,13 @@ for line in open(sys.argv[1] + "/faults.jsonl"):
     elif s["stage"] == "journalled":
         life["ms"] = (s["time_ns"] - start) // 1000000
         life["free_ms"] = (before - start) // 1000000
+        life["taken"] = sorted({node for one in lives.values() for node in one.get("nodes", [])
+                                if one.get("ended_ns", s["time_ns"]) > s["time_ns"] - 10**9})
         life["nodes"], life["primary"] = s["nodes"], s["primary"]
     elif s["stage"] in ("proved", "proved_before_heal", "proved_healed"):
         life[s["stage"]] = s["result"]
+        if s["stage"] == "proved_healed":
+            life["ended_ns"] = s["time_ns"]
     elif s["stage"] == "skipped":
         life["error"] = s["error"]
     before = s["time_ns"]
@@ -93,7 +97,8 @@ second=$work/second/latest
 of_run "$second"
 check 'both bundles have the same plan' cmp "$first/plan.json" "$second/plan.json"
 
-# A target by role is the same role; all others are the same nodes.
+# A target by role is the same role; all others are the same nodes. But 'one' skips the nodes
+# that other faults have taken, which may depend on an election.
 same() {
     lives "$first" >"$work/lives.1" && lives "$second" >"$work/lives.2" || return 1
     python3 - "$work/lives.1" "$work/lives.2" <<'END_PYTHON'
@@ -103,7 +108,8 @@ a, b = ([line.split(" ", 1) for line in open(p)] for p in sys.argv[1:3])
 bad = len(a) != len(b)
 for (number, x), (other, y) in zip(a, b):
     x, y = json.loads(x), json.loads(y)
-    role = x["what"][1] in ("primary", "event")
+    role = x["what"][1] in ("primary", "event") or (
+        x["what"][1] == "one" and x.get("taken") != y.get("taken"))
     if (number != other or x["what"] != y["what"] or
             x.get("cause") != y.get("cause") or
             (not role and x.get("nodes") != y.get("nodes")) or
