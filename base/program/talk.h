@@ -30,6 +30,8 @@
 #define TALK_LINE_BYTES_MAX (1u << 20)
 /* Of all that a program, and those started after it, say on standard error. */
 #define TALK_LOG_BYTES_MAX (64u << 10)
+/* The error of an attempt that met a limit of Ordeal's client begins so. */
+#define TALK_OVER_LIMIT "over_limit: "
 
 enum talk_outcome {
     TALK_ANSWERED,

@@ -24,6 +24,7 @@
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-responses.h"
 #include "nemesis/node/fanout.h"
+#include "systems/program/program.h"
 #include "systems/program/session.h"
 #include "workloads/fill.h"
 
@@ -587,6 +588,8 @@ trial_note_missing(struct trial *t, struct note *note, const char *missing)
         }
     }
     note_text(note, "missing", missing);
+    if (program_status_is_over_limit(c))
+        note_bool(note, "over_limit", true);
 }
 
 /* A node that a failed command keeps fenced says nothing about the system. */

@@ -187,6 +187,9 @@ int program_ask_status(const struct system *s, const struct cluster *c,
 void program_last_shard(const struct cluster *c, unsigned node,
                         char ret[static SYSTEM_SHARD_SIZE]);
 
+/* Returns whether some node's last status met a limit of Ordeal's client. */
+bool program_status_is_over_limit(const struct cluster *c);
+
 /* Ends the programs that answered; the next question starts a new one. */
 void program_end_status(const struct cluster *c);
 

@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/program/talk.h"
 #include "harness/nodes/provider/cluster.h"
 #include "systems/program/program.h"
 
@@ -33,7 +34,8 @@ struct status_program {
 
 struct status_programs {
     struct status_program of[NODE_COUNT_MAX];
-    atomic_bool singly; /* they answer one question each */
+    atomic_bool singly;                     /* they answer one question each */
+    atomic_bool over_limit[NODE_COUNT_MAX]; /* the last response */
     /* Not under a program's lock, which a query to a silent node holds. */
     pthread_mutex_t shards_lock;
     char shards[NODE_COUNT_MAX][SYSTEM_SHARD_SIZE];
@@ -164,10 +166,25 @@ program_ask_status(const struct system *s, const struct cluster *c,
         rc = status_ask_again(all, p, &q, err);
     if (rc == 0 && fields_text(&ret->fields, "shard")[0] != '\0')
         status_keep_shard(all, node, fields_text(&ret->fields, "shard"));
+    atomic_store(
+        &all->over_limit[node],
+        rc == 0 && ret->kind != EVENT_OK &&
+            strncmp(ret->error, TALK_OVER_LIMIT, strlen(TALK_OVER_LIMIT)) == 0);
     if (rc < 0 || atomic_load(&all->singly) || !program_client_runs(p->client))
         status_end(p);
     pthread_mutex_unlock(&p->lock);
     return rc;
+}
+
+bool
+program_status_is_over_limit(const struct cluster *c)
+{
+    struct status_programs *all = cluster_keep(c, status_make, status_end_all);
+
+    for (unsigned i = 0; all != NULL && i < c->node_count; i++)
+        if (atomic_load(&all->over_limit[i]))
+            return true;
+    return false;
 }
 
 void
@@ -181,6 +198,7 @@ program_end_status(const struct cluster *c)
         pthread_mutex_lock(&all->of[i].lock);
         status_end(&all->of[i]);
         status_keep_shard(all, i, "");
+        atomic_store(&all->over_limit[i], false);
         pthread_mutex_unlock(&all->of[i].lock);
     }
     atomic_store(&all->singly, false);

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """obstacles.py [SEEDS]: Ordeal's own limit or answer is never the system's violation, and hides
 none. Each seed gives a correct system that one obstacle harms, and variants of its history."""
+import copy
 import os
 import random
 import sys
@@ -127,9 +128,17 @@ def check_rules() -> None:
     point("a change that the service overlooked", outcome_of(overlooked), "valid")
     point("has a note", "/amount" in entry(overlooked, "changed_retry").get("note", ""), True)
     point("a result's number with a prefix", outcome_of(charged("submit.value").analyze()), "valid")
+    stuck = Story(promise="exactly_once").submit(1, 1).submit(1, 2).submit(1.5, 3)
+    for job, worker in zip((1, 2), WORKERS):
+        stuck.call(1.1, job, worker)
+        stuck.call(1.6, job, worker, result="replayed").call(2.1, job, worker, result="replayed")
+    point("workers that reject a response take no other job",
+          entry(stuck.wait().analyze(), "lost_job").get("infra"), True)
     twice = Story().job(1, 1).call(2, 1).job(1, 2).call(2, 2)
     point("each job runs just twice", outcome_of(twice.analyze()), "duplicate_effect")
     point("or more often", outcome_of(twice.call(3, 1).call(3, 2).analyze()), "unknown")
+    point("and is done after a kill", outcome_of(
+        copy.deepcopy(twice).fault(4, "kill").read(6, 1, "done").analyze()), "unknown")
     point("but is done", outcome_of(twice.read(4, 1, "done").analyze()), "duplicate_effect")
 
 

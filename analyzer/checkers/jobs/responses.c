@@ -51,6 +51,32 @@ responses_list(const struct jobs *j, uint32_t *ret_race)
     return jobs;
 }
 
+static bool
+responses_span_fault(const struct table *t, uint32_t from, uint32_t to)
+{
+    for (uint32_t i = 0; i < t->faults.count; i++)
+        if (t->faults.items[i].begun.event > from)
+            return t->faults.items[i].begun.event < to;
+    return false;
+}
+
+/* Returns whether a read shows that some worker accepts a response. After a
+ * fault, a lookup may finish a job instead. */
+static bool
+responses_finish_a_job(const struct table *t, const struct series *all)
+{
+    for (uint32_t at = 0; t->jobs->has_reads && at < t->attempts.count; at++) {
+        const struct job_request *r = &t->jobs->requests[at];
+
+        if (r->reads && r->state == JOB_DONE && r->job != TABLE_NONE &&
+            all[r->job].count > 0 &&
+            !responses_span_fault(t, all[r->job].first->begin,
+                                  t->attempts.complete[at]))
+            return true;
+    }
+    return false;
+}
+
 struct job_responses
 responses_measure(const struct table *t)
 {
@@ -61,13 +87,12 @@ responses_measure(const struct table *t)
                                         : t->event_count - 1;
     struct job_responses ret = {.calls = jobs_count_calls(j)};
     double wait_s = 0, silence_s = 0;
-    uint32_t persistent = 0, done = 0;
+    uint32_t persistent = 0;
 
     for (uint32_t i = 0; i < j->count; i++) {
         const struct series *s = &all[i];
 
         ret.accepted += j->items[i].accepted != TABLE_NONE;
-        done += j->items[i].state == JOB_DONE;
         if (s->count == 0 || s->first->end > calm)
             continue;
         if (s->count == 1 || s->second->begin > calm) {
@@ -82,8 +107,9 @@ responses_measure(const struct table *t)
         persistent +=
             s->count >= RESPONSES_CALLS_MIN || j->items[i].state == JOB_FAILED;
     }
-    ret.rejected = persistent >= RESPONSES_JOBS_MIN && done == 0 &&
-                   race > calm && silence_s <= RESPONSES_PATIENCE * wait_s;
+    ret.rejected = persistent >= RESPONSES_JOBS_MIN && race > calm &&
+                   silence_s <= RESPONSES_PATIENCE * wait_s &&
+                   !responses_finish_a_job(t, all);
     return ret;
 }
 

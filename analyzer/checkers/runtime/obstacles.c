@@ -11,7 +11,7 @@
  *   a response above a client's limit          a wait in vain
  *   a call above the downstream's limits       a crash, a wait, no effect
  *   a lookup whose answer was a guess          a crash, no or a second effect
- *   a response that no worker accepts          a second effect
+ *   a response that no worker accepts          no or a second effect
  *
  * None explains a wrong value, or two workers in one job.
  */
@@ -23,11 +23,10 @@
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/job-backlog.h"
 #include "analyzer/table/jobs.h"
+#include "base/program/talk.h"
 #include "base/text/phrases.h"
 #include "base/text/quote.h"
 
-/* The error of an attempt that met a limit of Ordeal's client begins so. */
-#define OBSTACLE_ERROR "over_limit: "
 /* A crash follows its obstacle within this time, or is recorded before it. */
 #define OBSTACLE_CRASH_S 4.0
 #define OBSTACLE_LATE_S 3.0
@@ -75,6 +74,8 @@ obstacle_describe(const struct table *t, const struct remark *r,
     else if (remark_is_note(r, "dial_failed"))
         buf_printf(why, "Ordeal itself failed (%s)",
                    fields_text(&r->fields, "text"));
+    else if (remark_is_note(r, "ready"))
+        buf_puts(why, "Ordeal's client reached its limit in a node's status");
     else if (fields_string(&r->fields, "limit", &text))
         buf_printf(why, "%s reached a limit of the host (%s)", node, text);
     else
@@ -222,6 +223,11 @@ obstacle_explains(const struct table *t, const struct remark *r,
 {
     if (remark_is_note(r, "dial_failed"))
         return c->waited;
+    /* It ends the wait for recovery, and explains no daemon that is gone. */
+    if (remark_is_note(r, "ready"))
+        return c->waited && r->time_ns == c->to_ns &&
+               fields_flag(&r->fields, "over_limit") &&
+               fields_get(&r->fields, "nodes") == NULL;
     /* Its harm lasts: a daemon that cannot save a snapshot never catches up. */
     if (remark_is_note(r, "unsupported"))
         return c->waited && r->time_ns <= c->to_ns && t->attempts.count > 0 &&
@@ -259,22 +265,23 @@ obstacles_find_attempt(const struct table *t, const struct charge *c,
         const char *error = t->names[a->error[i]];
 
         if (a->error[i] == 0 || a->complete[i] == TABLE_NONE ||
-            strncmp(error, OBSTACLE_ERROR, strlen(OBSTACLE_ERROR)) != 0 ||
+            strncmp(error, TALK_OVER_LIMIT, strlen(TALK_OVER_LIMIT)) != 0 ||
             table_time(t, a->complete[i]) < c->from_ns ||
             table_time(t, a->invoke[i]) > c->to_ns)
             continue;
         buf_printf(why, "Ordeal's client reached its limit (%s)",
-                   error + strlen(OBSTACLE_ERROR));
+                   error + strlen(TALK_OVER_LIMIT));
         return true;
     }
     return false;
 }
 
+/* A worker that retries one job for ever takes no other. */
 static bool
 obstacles_find_response(const struct table *t, const struct charge *c,
                         struct buf *why)
 {
-    if (!c->repeated || !responses_measure(t).rejected)
+    if (!(c->repeated || c->missing) || !responses_measure(t).rejected)
         return false;
     buf_puts(why, JOB_RESPONSES_REJECTED);
     return true;
