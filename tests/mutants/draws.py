@@ -46,9 +46,13 @@ class Draw:
     def __contains__(self, word: str) -> bool:
         return word in self.words
 
+    @property
+    def has_obstacle(self) -> bool:
+        return any(FEATURES[one].get("obstacle") for one in self.features)
+
     def is_possible(self) -> bool:
         return ("jobs" in self) == ("outbox" in self) and all(
-            allows(item, set(self.words))
+            allows(item, {*self.words, self.bug})
             for item in (BUGS.get(self.bug, {}), *(FEATURES[one] for one in self.features)))
 
     def keeping(self, wanted: set[str]) -> "Draw":
@@ -56,7 +60,8 @@ class Draw:
         bug, kept = BUGS.get(self.bug, {}), replace(self, features=())
         for name, feature in FEATURES.items():
             if (name in wanted or name in bug.get("requires", [])) and (
-                    name not in bug.get("excludes", []) and allows(feature, set(kept.words))):
+                    name not in bug.get("excludes", [])
+                    and allows(feature, {*kept.words, self.bug})):
                 kept = replace(kept, features=(*kept.features, name))
         return kept
 

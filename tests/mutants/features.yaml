@@ -163,6 +163,7 @@ features:
   job-batches: {percent: 30, requires: [outbox]}
   delayed-jobs: {percent: 30, requires: [outbox]}
   no-job-states: {percent: 30, requires: [outbox], requests: {jobs: {state: null}}}
+  lookups: {percent: 50, requires: [outbox, none], system: {downstream: {lookups: ['/charge/{job}', '/receipt/{job}']}}}
   group-commit: {percent: 20}
   access-log: {percent: 20}
   log-rotation: {percent: 20}
@@ -245,6 +246,7 @@ features:
       counter:
         add: {json: null, form: {key: '{wallet}', value: '{value}'}}
         read: {json: null, query: {key: '{wallet}'}}
+  ids-in-cookies: {percent: 80, requires: [token-login, unique_ids]}
   ids-with-slashes:
     percent: 50
     requires: [api-style, reservations]
@@ -287,6 +289,12 @@ features:
     requires: [api-style, register]
     excludes: [remembers, polling, numbers-as-text, numbers-as-floats]
     requests: {register: {read: {version: /value}, write: {json: {expected: '{version}'}, mismatch: [409]}}}
+
+  # Correct services that meet a limit or an answer of Ordeal
+  undeclared-lookups: {percent: 40, requires: &in-the-way [run, outbox, none], excludes: [lookups], obstacle: true}
+  strict-sdk: {percent: 30, requires: *in-the-way, excludes: [at-most-once], obstacle: true}
+  large-calls: {percent: 30, requires: *in-the-way, excludes: [at-most-once], obstacle: true}
+  large-responses: {percent: 5, requires: [run, none], obstacle: true}
 
   # Ordeal also tests a copy whose workloads and roles have other names and the reverse order.
   twin: {percent: 15}

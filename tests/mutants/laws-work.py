@@ -23,12 +23,20 @@ sys.path.insert(0, str(HERE.parent / "lib"))
 import host  # noqa: E402
 
 ORDEAL = Path(os.environ.get("ORDEAL_BUILDDIR", "build"), "ordeal")
-CORRECT, BROKEN, LEASE, *_ = SAMPLE = [*map(draws.parse, (
+CORRECT, BROKEN, LEASE, OBSTRUCTED, *_ = SAMPLE = [*map(draws.parse, (
     "run,1,shards,set,lease,status,remembers,group-commit,log-rotation",
     "run,2,single,unique_ids,remembers,keys-ignored",
     "run,5,single,lease,short-ttl,stored-deadlines",
+    "run,6,outbox,jobs,strict-sdk",
     "run,3,worker,counter,lag,warm-up",
     "run,4,proxy,set,data-in-helper,access-log,memory-only"))]
+# Each of the first meets an obstacle, and the others must pass.
+OBSTACLES = [*map(draws.parse, (
+    "run,1,outbox,jobs,undeclared-lookups", "run,1,outbox,jobs,large-calls",
+    "run,1,outbox,jobs,exactly-once,strict-sdk", "run,1,outbox,jobs,strict-sdk,large-calls",
+    "run,1,single,set,large-responses", "run,1,proxy,set,status,large-responses"))]
+NO_OBSTACLES = [*map(draws.parse, (
+    "run,1,outbox,jobs,lookups", "run,1,single,unique_ids,api-style,token-login,ids-in-cookies"))]
 SHORT = ("--time", "6s", "--nemesis", "kill:target=all", "--nemesis-interval", "2s", "--rate", "30")
 numbers = itertools.count(1)
 
@@ -63,13 +71,19 @@ def check_sample(runner: rounds.Runner, sample: list[draws.Draw]) -> None:
         check(str(draw), results[draw].failures if draw in results else "a starved host", [])
 
 
+def check_obstacles(runner: rounds.Runner) -> None:
+    check_sample(runner, OBSTACLES + NO_OBSTACLES)
+    check("the obstacles were met", [one for one in OBSTACLES + NO_OBSTACLES if observe(
+        Description(one), runner.directory(one)).was_obstructed], OBSTACLES)
+
+
 def check_lease(directory: Path) -> None:
     params = yaml.safe_load((directory / "runs/latest/scenario.yaml").read_text())["workload"]
     check("a default run has the system's TTL, and late holders",
           (params["ttl_ms"], params["late_percent"] > 0), (1200, True))
 
 
-def check_falsified(correct: Observation, broken: Observation) -> None:
+def check_falsified(correct: Observation, broken: Observation, obstructed: Observation) -> None:
     def falsify(name: str, law: int, original: Observation,
                 change: Callable[[Observation], object]) -> None:
         change(seen := copy.deepcopy(original))
@@ -89,12 +103,20 @@ def check_falsified(correct: Observation, broken: Observation) -> None:
         seen.trials[0].acts[0]["time_ns"] = 0
         seen.report["diagnosis"].update(blame="likely", fault=seen.report["faults"][-1])
 
+    def accuse(seen: Observation) -> None:
+        seen.report.update(status="violation", findings=broken.report["findings"])
+
+    def lose_a_job(seen: Observation) -> None:
+        seen.trials[0].truth.append({"event": "abandoned"})
+
     check("the truth confirms the violation", broken.caught, True)
     falsify("a violation without a bug", 1, broken, lambda seen: seen.trials[0].truth.clear())
     falsify("a false claim", 2, broken, claim_all)
     falsify("an innocent operation", 3, broken, accuse_another)
     falsify("an innocent fault", 3, broken, blame_a_later_fault)
     falsify("faults that never occurred", 4, correct, lambda seen: seen.trials[0].faults.clear())
+    falsify("a violation after an obstacle", 9, obstructed, accuse)
+    falsify("a pass despite its harm", 9, correct, lose_a_job)
     calm = Observation(Description(draws.parse("run,1,outbox,jobs,job-dropped")),
                        {"status": "passed"}, [replace(broken.trials[0], faults=[])])
     check("law 7 notices a pass", len([*laws.visible_bugs_never_pass(calm)]), 1)
@@ -111,6 +133,8 @@ def main(mode: str = "", count: str = "0") -> None:
         runner = rounds.Runner(ORDEAL, Path(work), host.CASES)
         if mode == "pairs":
             check_sample(runner, [*draws.pairs()])
+        elif mode == "obstacles":
+            check_obstacles(replace(runner, keep=True))
         elif mode:
             first = int(os.environ["ORDEAL_SEED"])
             check_sample(runner, [draws.from_seed(mode, first + i) for i in range(int(count))])
@@ -119,7 +143,7 @@ def main(mode: str = "", count: str = "0") -> None:
             check_sample(replace(runner, keep=True, run_options=SHORT), SAMPLE)
             check_lease(runner.directory(LEASE))
             check_falsified(*(observe(Description(one), runner.directory(one))
-                              for one in (CORRECT, BROKEN)))
+                              for one in (CORRECT, BROKEN, OBSTRUCTED)))
     print(f"1..{next(numbers) - 1}")
 
 

@@ -16,7 +16,8 @@ from triggers import CRASHES, MOMENTS, TRIGGERS, Trigger, total_crashes
 
 NAMES = {1: "correct services pass", 2: "bugs are caught or untested", 3: "accusations are true",
          4: "coverage is true", 5: "names and order do not matter",
-         7: "visible bugs never pass", 8: "features can hold"}
+         7: "visible bugs never pass", 8: "features can hold",
+         9: "obstacles are no violations"}
 CALM_NS = 6 * 10**9  # an effect shows within this time, and an aftermath ends within twice that
 Contradictions = Iterator[tuple[str, str]]
 
@@ -40,7 +41,7 @@ def is_catchable(draw: Draw) -> bool:
 
 def was_starved(seen: Observation) -> bool:
     """Returns whether the host explains that there is no verdict. It never excuses a verdict."""
-    return seen.status in ("infra", "dirty", "insufficient") and any(
+    return not seen.was_obstructed and seen.status in ("infra", "dirty", "insufficient") and any(
         (trial.starved and seen.status != "infra")
         or any(one.get("infra") for one in trial.manifest.get("checkers", []))
         for trial in seen.trials if trial.is_row and trial.manifest["status"] == seen.status)
@@ -67,6 +68,8 @@ def why_red(seen: Observation) -> tuple[str, str]:
 
 def correct_services_pass(seen: Observation) -> Contradictions:
     """A service is correct as long as its bug has not acted."""
+    if seen.was_obstructed:
+        return
     for trial in seen.trials:
         if trial.manifest["status"] == "violation" and not trial.acts:
             signature, text = first_reason(trial.manifest)
@@ -208,7 +211,7 @@ def names_do_not_matter(seen: Observation, twin: Observation) -> Contradictions:
     """A run samples its faults, so it may miss a trigger that its twin meets. A bug that acts by
     chance may differ in a gate, too."""
     draw = seen.service.draw
-    certain = draw.bug == NO_BUG or (is_catchable(draw) and (
+    certain = (draw.bug == NO_BUG and not draw.has_obstacle) or (is_catchable(draw) and (
         draw.mode == "gate" or (seen.acted and twin.acted and not trigger_of(draw).causes)))
     if certain and seen.status != twin.status:
         yield " or ".join(sorted((seen.status, twin.status))), f"the twin is {twin.status}"
@@ -238,10 +241,20 @@ def features_can_hold(seen: Observation) -> Contradictions:
                    item.get("reason") or f"not tested for {item.get('untested_for')}")
 
 
+def obstacles_are_no_violations(seen: Observation) -> Contradictions:
+    """A pass is wrong too if the obstacle has cost a job its effect."""
+    if seen.was_obstructed and seen.status == "violation":
+        signature, text = first_reason(seen.report)
+        yield f"violation: {signature}", text
+    elif seen.status == "passed" and seen.has_event("abandoned"):
+        yield "passed", "a job never took effect"
+
+
 def check(seen: Observation, twin: Observation | None = None) -> list[Failure]:
     """Returns one failure of each kind."""
     each = {1: correct_services_pass, 2: bugs_are_caught_or_untested, 3: accusations_are_true,
-            4: coverage_is_true, 7: visible_bugs_never_pass, 8: features_can_hold}
+            4: coverage_is_true, 7: visible_bugs_never_pass, 8: features_can_hold,
+            9: obstacles_are_no_violations}
     failures = [Failure(number, *found) for number, law in each.items()
                 for one in (twin, seen) if one for found in law(one)]
     if twin:

@@ -64,6 +64,13 @@ class Observation:
     def acted(self) -> bool:
         return any(trial.acts for trial in self.trials)
 
+    def has_event(self, event: str) -> bool:
+        return any(one["event"] == event for trial in self.trials for one in trial.truth)
+
+    @property
+    def was_obstructed(self) -> bool:
+        return self.has_event("obstructed")
+
     @property
     def caught(self) -> bool:
         return self.status == "violation" and any(

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import json
 import os
+import socket
 from time import monotonic
 
 import network
-from switches import FirstStart, bug, oddity
+from switches import FirstStart, bug, log_truth, oddity
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -22,6 +23,7 @@ DELAY_S = 1.5 * oddity("delayed-jobs")
 POLL_S = 0.1
 STALL_AFTER_S = 1
 BATCH = 4 if oddity("job-batches") else 1  # a batch fails as a whole
+LARGE_BYTES, TOO_LARGE = 33 << 20, 413
 STEPS = ("charge", "receipt")[:1 + oddity("two-steps")]
 
 
@@ -69,18 +71,72 @@ class Outbox:
                 self.data[f"state/{one['job']}"] = "done"
 
 
-def post(step: str, job: Json, then: Callable[[int], None]) -> None:
+def provider() -> tuple[str, int]:
+    address, port = os.environ["DOWNSTREAM"].split()
+    return address, int(port)
+
+
+def upload(request: str, then: Callable[[int], None]) -> None:
+    """As send(), with a thread for a body that a connection cannot buffer."""
+    from concurrent.futures import ThreadPoolExecutor  # too slow for each start
+
+    def transfer() -> int:
+        with socket.create_connection(provider()) as link:
+            link.sendall(request.encode())
+            return int(link.recv(12)[9:] or 0)
+
+    def wait() -> None:
+        if not status.done():
+            return network.later(POLL_S, wait)
+        then(0 if status.exception() else status.result())
+
+    status = ThreadPoolExecutor(1).submit(transfer)
+    wait()
+
+
+def send(request: str, then: Callable[[int], None]) -> None:
     """Passes on the status of the response, or 0."""
+    link = network.connect(*provider(),
+                           lambda one: one.close() if b"\r\n\r\n" in one.input else None)
+    link.on_close = lambda: then(int(link.input[9:12] or 0))
+    link.write(request.encode())
+
+
+def post(step: str, job: Json, then: Callable[[int], None]) -> None:
+    def check(status: int) -> None:
+        if status == 200 and oddity("strict-sdk"):  # it wants a checksum that no response has
+            log_truth("obstructed")
+            return network.later(POLL_S, lambda: post(step, job, then))
+        if status == TOO_LARGE:  # no retry can succeed
+            log_truth("obstructed")
+            log_truth("abandoned")
+            status = 200
+        then(status)
+
     key = f"Idempotency-Key: {job['job']}" if oddity("exactly-once") else "Accept: */*"
     if job["attempt"] > 1 and bug("key-per-attempt"):
         key += f"-{job['attempt']}"
     body = json.dumps({"job": job["job"], "lane": job["lane"]})
-    address, port = os.environ["DOWNSTREAM"].split()
-    link = network.connect(address, int(port),
-                           lambda one: one.close() if b"\r\n\r\n" in one.input else None)
-    link.on_close = lambda: then(int(link.input[9:12] or 0))
-    link.write(f"POST /{step} HTTP/1.1\r\nHost: payments\r\n{key}\r\nContent-Length: {len(body)}"
-               f"\r\nContent-Type: application/json\r\n\r\n{body}".encode())
+    if is_large := oddity("large-calls") and job["job"] % 4000 == 0:
+        body = body.ljust(LARGE_BYTES)
+    request = (f"POST /{step} HTTP/1.1\r\nHost: payments\r\n{key}\r\nContent-Length: {len(body)}"
+               f"\r\nContent-Type: application/json\r\n\r\n{body}")
+    (upload if is_large else send)(request, check)
+
+
+def perform(step: str, job: Json, then: Callable[[int], None]) -> None:
+    """With lookups, a redelivered job skips the steps that have taken effect."""
+    def decide(status: int) -> None:
+        if status == 404:
+            return post(step, job, then)
+        if oddity("undeclared-lookups"):
+            log_truth("obstructed")
+        then(status)
+
+    if job["attempt"] > 1 and (oddity("lookups") or oddity("undeclared-lookups")):
+        send(f"GET /{step}/{job['job']} HTTP/1.1\r\nHost: payments\r\n\r\n", decide)
+    else:
+        post(step, job, then)
 
 
 class Caller:
@@ -112,6 +168,6 @@ class Caller:
         if status != 200 and not (status in (429, 503) and bug("error-acknowledged")):
             self.poll()
         elif calls:
-            post(*calls[0], lambda answer: self.work(batch, calls[1:], answer))
+            perform(*calls[0], lambda answer: self.work(batch, calls[1:], answer))
         else:
             self.ask("jobs_acknowledge", self.poll, batch=batch)

@@ -94,6 +94,8 @@ class Styles:
                 "reservations_reserve", "reservations_read"):
             self.backend(request.command(), lambda status, value: reply(
                 status, value and FIRST_RESERVATION + request.args.get("holder", value)))
+        elif oddity("ids-in-cookies") and request.function == "unique_ids_generate":
+            self.open_cart(request, reply)
         elif request.rest and not request.rest.startswith("holds/"):
             reply(404, None)
         else:
@@ -120,6 +122,16 @@ class Styles:
         self.backend(request.command(), lambda status, _: self.jobs.update({job: status}))
         request.extra_headers.append(f"Location: /operations/{job}")
         reply(202, None)
+
+    def open_cart(self, request: Request, reply: Reply) -> None:
+        """Ordeal masks such an id, since it is a credential too."""
+        def name(status: int, number: Any) -> None:
+            if status != 200:
+                return reply(status, number)
+            request.extra_headers.append(f"Set-Cookie: cart=cart-{number:020}; HttpOnly")
+            reply(status, f"cart-{number:020}")
+
+        self.backend(request.command(), name)
 
     def read_after(self, request: Request, reply: Reply) -> None:
         after, size = request.args.pop("after", -1), PAGE_SIZES[request.function]

@@ -10,7 +10,7 @@ import network
 from machine import Machine
 from network import Connection
 from styles import Request, Styles
-from switches import oddity
+from switches import log_truth, oddity
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 
 CLIENT_PORT = 8080
 THROTTLED, UNAVAILABLE = 429, 503
+LARGE_AFTER = 60  # responses
 WARM_UP_S = 2 * oddity("warm-up") + 3.5 * oddity("slow-recovery")
 
 
@@ -47,6 +48,7 @@ class Web:
         self.backend, self.styles = backend, Styles(self.serve)
         self.serves_from = monotonic() + WARM_UP_S
         self.access_log = open_access_log()
+        self.responses = 0
         network.listen(CLIENT_PORT, self.parse_request)
 
     def drain(self) -> None:
@@ -98,6 +100,10 @@ class Web:
             head.append("Content-Encoding: gzip")
         if status == UNAVAILABLE and self.backend.leader():
             head.append(f"Location: http://{self.backend.leader()}:{CLIENT_PORT}/")
+        self.responses += 1
+        if oddity("large-responses") and self.responses > LARGE_AFTER:
+            log_truth("obstructed")
+            head += [f"X-Trace-{number}: 1" for number in range(120)]
         if oddity("no-keep-alive"):
             head.append("Connection: close")
         if oddity("alarming-log") and status != 200:
