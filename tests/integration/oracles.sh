@@ -20,7 +20,7 @@ run_case() {
     echo $? >"$1/status"
 }
 
-# store NAME DEFECTS WORKLOAD [KEY]: starts a run of oracles-client.py.
+# store NAME DEFECTS WORKLOAD [KEY [RECOVERY_S]]: starts a run of oracles-client.py.
 store() {
     mkdir "$1"
     cp "$ORDEAL_SRCDIR/tests/integration/oracles-client.py" "$1/client.py"
@@ -30,7 +30,7 @@ client: python3 -S client.py $2
 capabilities: [set, append]
 ports: [7000]
 status: true
-recovery_s: ${recovery_s:-1}
+recovery_s: ${5:-1}
 start: exec sleep 1000
 ${4:-}
 END
@@ -112,9 +112,7 @@ check 'nothing is left' nothing_left
 store weak hole 'name: set' 'isolation: snapshot-isolation'
 # Some read must show an element before the defect begins, and the window must be too short
 # for a stall.
-recovery_s=4
-store unreadable unreadable 'name: set, weights: {add: 50, read: 50}'
-unset recovery_s
+store unreadable unreadable 'name: set, weights: {add: 50, read: 50}' '' 4
 store full full 'name: set'
 # The skeleton keeps its only key on n1.
 "$ordeal" system new sharded >/dev/null
