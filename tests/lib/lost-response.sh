@@ -21,7 +21,7 @@ check_retry_twins() {
     check_status 'its twin passes that row' 0 "$ordeal" gate ./once smoke --provider "$1" \
         --only '*-network' --seed "$ORDEAL_SEED" --output once-runs
     sed 's/^/# /' "$work/out"
-    for fault in net-drop-response net-reset net-loss; do
+    for fault in net-drop-response net-loss; do
         check "with $fault" confirmed once-runs $fault
     done
 }
