@@ -105,4 +105,11 @@ check 'with its name' grep -q "$ORDEAL_BUILDDIR has another build" "$work/err"
 check_status 'the stripped one takes the tree' 4 \
     "$stripped" gate ci --tests "$ORDEAL_BUILDDIR" \
     --output "$work/tree-runs"
+
+# As after an upgrade of the package during a gate.
+exec 3<"$stripped"
+rm "$stripped"
+check_status 'a gate whose program is gone is infra' 3 \
+    /proc/self/fd/3 gate ci --provider local --output "$work/gone-runs"
+check 'and names the program' grep -qF "$stripped (deleted)" "$work/err"
 done_testing

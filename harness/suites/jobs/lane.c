@@ -29,10 +29,9 @@ lane_add_option(json_t *words, const char *name, const char *value)
     json_array_append_new(words, json_string_nocheck(value));
 }
 
-/* Returns 0 or an errno. */
 static int
 lane_launch(struct lane *l, struct runner *r, const json_t *words, int input,
-            bool tied)
+            bool tied, struct error *err)
 {
     CLEANUP_FREE char *program = self_program();
     CLEANUP_FREE char *log = xasprintf("%s.log", l->stem);
@@ -52,7 +51,9 @@ lane_launch(struct lane *l, struct runner *r, const json_t *words, int input,
     code = r->start(r, &command, &process);
     l->pid = process.pid;
     l->start_ticks = process.start_ticks;
-    return code;
+    return code == 0 ? 0
+                     : error_errno(err, ERROR_ENVIRONMENT, code,
+                                   "running %s for %s", program, l->stem);
 }
 
 int
@@ -61,19 +62,19 @@ lane_spawn(struct lane *l, struct runner *r, json_t *words, const char *stem,
 {
     json_auto_t *taken = words;
     CLEANUP_FREE char *out = xasprintf("%s.out", stem);
-    int pair[2], code;
+    int pair[2], rc;
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "socketpair");
     *l = (struct lane){.input = pair[0], .stem = xstrdup(stem)};
     l->output = open(out, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    code = l->output < 0 ? errno : lane_launch(l, r, taken, pair[1], tied);
+    rc = l->output < 0
+             ? error_errno(err, ERROR_ENVIRONMENT, errno, "starting %s", stem)
+             : lane_launch(l, r, taken, pair[1], tied, err);
     close(pair[1]);
-    if (code != 0) {
+    if (rc < 0)
         lane_release(l);
-        return error_errno(err, ERROR_ENVIRONMENT, code, "starting %s", stem);
-    }
-    return 0;
+    return rc;
 }
 
 int
