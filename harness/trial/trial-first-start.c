@@ -15,7 +15,6 @@
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
-#include "systems/program/program.h"
 
 #define FIRST_START_POLL_NS (20 * NS_PER_MS)
 
@@ -40,9 +39,7 @@ first_start_give_up(struct trial *t, int64_t waited_ns, const char *why)
 {
     struct note note = {.name = "ready"};
 
-    note_text(&note, "missing", why);
-    if (program_status_is_over_limit(trial_cluster(t)))
-        note_bool(&note, "over_limit", true);
+    trial_note_unready(t, &note, why);
     note_int(&note, "waited_ns", waited_ns);
     note_bool(&note, "serves", false);
     note_record(&note, t->records.history);

@@ -4,6 +4,7 @@
 #define ORDEAL_HARNESS_TRIAL_TRIAL_INTERNAL_H
 
 #include "analyzer/analyzer.h"
+#include "harness/deployment/note.h"
 #include "harness/trial/trial.h"
 
 void trial_close_records(struct trial_records *records);
@@ -69,6 +70,8 @@ void trial_primaries_stop(struct trial *t);
 
 /* Returns how long the system may take to serve again after the last heal. */
 int64_t trial_recovery_ns(const struct trial *t);
+/* Adds to a note 'ready' why the wait for recovery failed. */
+void trial_note_unready(struct trial *t, struct note *note, const char *why);
 
 /* Returns the names of the nodes, with commas. The caller frees. */
 char *trial_node_names(const struct trial *t, node_set nodes);

@@ -569,6 +569,14 @@ trial_recovery_ns(const struct trial *t)
         t, ns > 0 ? ns : keys_whole(NULL, AT_TOP, "recovery_s") * NS_PER_S);
 }
 
+void
+trial_note_unready(struct trial *t, struct note *note, const char *why)
+{
+    note_text(note, "missing", why);
+    if (program_status_is_over_limit(trial_cluster(t)))
+        note_bool(note, "over_limit", true);
+}
+
 /* Adds to 'missing' the first node whose daemon is not running. */
 static void
 trial_note_missing(struct trial *t, struct note *note, const char *missing)
@@ -587,9 +595,7 @@ trial_note_missing(struct trial *t, struct note *note, const char *missing)
             break;
         }
     }
-    note_text(note, "missing", missing);
-    if (program_status_is_over_limit(c))
-        note_bool(note, "over_limit", true);
+    trial_note_unready(t, note, missing);
 }
 
 /* A node that a failed command keeps fenced says nothing about the system. */
