@@ -38,7 +38,8 @@ def bug(signature: str, *needs: str, probability: float = 1) -> Json:
 
 def scenario(name: str, *faults: str, window_s: int = 0) -> Json:
     """Its faults hit the primary, two seconds apart."""
-    entries = [{"fault": fault, "target": "primary", "at": f"{1 + 2 * i}s", "duration": "1s"}
+    entries = [{"fault": fault, "target": "primary", "at": f"{1 + 2 * i}s", "duration": "1s",
+                **({"delay": "100ms"} if fault == "net-delay" else {})}
                for i, fault in enumerate(faults)]
     return {"id": name, "system": "./kv", "provider": "local",
             "window": f"{window_s or 4 + 2 * len(faults)}s", "workload": {"name": "register"},
