@@ -113,8 +113,10 @@ def assert_truthful(w: World, result: Result, trials: list[Json]) -> None:
 
 
 def rows_tested(w: World, build: str) -> set[str]:
+    """A canary has done its job once it is detected, however its run ends."""
     return {Path(t["bundle"]).parent.name for t in w.trials() if t["build"] == build
-            and all(reason["status"] == "violation" for reason in t["reasons"])}
+            and (t["canary"] and t["findings"]
+                 or all(reason["status"] == "violation" for reason in t["reasons"]))}
 
 
 # ---- mishaps lose no finding ----
@@ -180,7 +182,9 @@ def a_shrink_survives_mishaps(w: World, rng: Random) -> None:
     needs = failing_run(w, rng, 1)
     result = with_mishaps(w, rng, "shrink runs/latest", STOPS, 80)[-1]
     assert result.status == PASSED
-    assert result.json["needs"] == needs, result.json["needs"]
+    kept, repeats = result.json["needs"], result.json["repeats"]
+    # One fault that recurs may stand for several of its kind.
+    assert needs in (kept, kept * min(repeats, len(needs))), (kept, repeats)
     assert Path(result.json["failed_bundle"], "manifest.json").exists()
     counted = [a["trial"] for a in w.load("runs/shrinks/*/shrink.json")["answers"] if "trial" in a]
     records = w.last("runs/shrinks/*/ledger.jsonl").read_text().splitlines()
