@@ -32,8 +32,8 @@ faults=$(json "$work/list.json" \
     '" ".join(f["fault"] for f in j if f["available"])')
 missing=$(json "$work/list.json" \
     '" ".join(f["fault"] for f in j if not f["available"])')
-check "the others need members, versions, KubeVirt or local nodes ($missing)" [ "$missing" = \
-    'member-replace upgrade release-upgrade release-rollback action vm-replace vm-migrate vm-evict vm-unplug vm-partition io-error io-delay downstream-slow downstream-error downstream-drop-response' ]
+check "the others need a system.yaml, KubeVirt or local nodes ($missing)" [ "$missing" = \
+    'member-replace upgrade release-upgrade release-rollback action address-change vm-replace vm-migrate vm-evict vm-unplug vm-partition io-error io-delay downstream-slow downstream-error downstream-drop-response' ]
 faults=${only:-$faults}
 for fault in $faults; do
     [ -z "$deaths_only" ] || break
