@@ -280,7 +280,10 @@ disk_mend(struct fault *f, unsigned node, struct error *err)
     if (!probe.finished)
         return error_set(err, ERROR_TRANSIENT, "node '%s': a write still waits",
                          w->cluster->nodes[node].name);
-    if (!disk_probe_is_good(f, node, &probe)) {
+    /* Without room, the probe fails before it meets what failed writes have
+     * left: a file system that turns read-only at its next change. */
+    if (!disk_probe_is_good(f, node, &probe) ||
+        (probe.status != 0 && (f->ops->may_exit & FAULT_EXIT_WRITE_FAILED))) {
         f->restarted[node] = true;
         if (disk_mount_anew(w, node, err) < 0)
             return -1;
