@@ -227,6 +227,7 @@ static void
 hunt_setting_facts(const json_t *hunt, json_t *facts, struct buf *text)
 {
     const json_t *lanes = json_object_get(hunt, "lanes");
+    const json_t *states = json_object_get(hunt, "crash_states");
     const char *name, *value;
     json_t *runs, *values;
     size_t i;
@@ -253,6 +254,10 @@ hunt_setting_facts(const json_t *hunt, json_t *facts, struct buf *text)
     json_object_foreach (json_object_get(hunt, "focused"), name, runs)
         if (json_integer_value(runs) == 0)
             buf_printf(text, "%s%s", text->len == 0 ? "" : "; ", name);
+    hunt_fact(facts, "untried", text);
+    if (json_get_bool(states, "enabled") &&
+        json_get_int(json_object_get(states, "tally"), "tried") == 0)
+        buf_puts(text, "crash states");
     hunt_fact(facts, "untried", text);
     pair_report_sizes(hunt, text);
     hunt_fact(facts, "nodes", text);

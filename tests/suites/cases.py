@@ -330,6 +330,20 @@ def one_lane_sweeps_an_episode_before_it_searches_on(w: World) -> None:
 
 
 @case
+def a_short_hunt_sweeps_each_episode_or_says_that_it_tried_no_state(w: World) -> None:
+    swept = set()
+    for seconds in range(20, 100, 4):
+        out = w.run(f"hunt ./kv --nemesis crash --time {seconds}s --fresh", lanes=1).out
+        states = w.load("runs/hunts/*/hunt.json")["crash_states"]
+        tried = states["tally"]["tried"] > 0
+        assert tried or not states["episodes"], f"{seconds} s: {states}"
+        assert tried != bool(re.search("(?m)^untried +crash states$", out)), out
+        swept.add(tried)
+    assert swept == {False, True}
+    assert "crash states" not in w.run("hunt ./kv --nemesis pause --time 20s").out
+
+
+@case
 def a_seed_repeats_a_hunt_exactly(w: World) -> None:
     ledgers = []
     for _ in range(2):
@@ -550,7 +564,8 @@ def many_findings_fit_one_screen(w: World) -> None:
         assert_has(screen, r"(?s)long signature.*stale read +FOUND.*report\.html$.*^violation")
 
 
-RECORD_DISKS = [one_lane_sweeps_an_episode_before_it_searches_on]
+RECORD_DISKS = [one_lane_sweeps_an_episode_before_it_searches_on,
+                a_short_hunt_sweeps_each_episode_or_says_that_it_tried_no_state]
 
 
 def main() -> int:

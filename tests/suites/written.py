@@ -42,7 +42,9 @@ def hunts(w: World, rng: Random) -> None:
 
 
 def sweeps(w: World, rng: Random) -> None:
-    w.run("hunt ./kv --nemesis crash,pause --time 4m --max-findings 1", VIOLATION, state_bug=STALE)
+    """Sweeps wait for half of the time, and then for a trial of up to 40 failovers."""
+    w.run(f"hunt ./kv --nemesis crash,pause --time {4 + w.keys['failover_ms'] // 1000}m "
+          "--max-findings 1", VIOLATION, state_bug=STALE)
     assert_accepted(w, "runs/hunts/*/finding-1/**/scenario.yaml")
 
 

@@ -293,6 +293,7 @@ hunt_open(struct hunt *h, struct error *err)
     hunt_mark_running(h);
     catalogue_attach(&h->catalogue, &h->swarm);
     h->records_disks = h->swarm.can_walk;
+    h->state.crash_states.enabled |= hunt_sweeps_states(h);
     schema_load_file(&state_sweep_schema, h->pool.dir, STATE_SWEEP_FILE,
                      &h->sweeps.memory);
     pairs_attach(&h->swarm, &h->state.pairs, &h->state.sizes,

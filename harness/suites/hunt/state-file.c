@@ -181,7 +181,7 @@ static const struct schema recording_schema =
 static const struct schema crash_states_schema =
     SCHEMA(MEMBER_STRUCT(tally, crash_tally_schema), MEMBER_AS("rounds", round),
            MEMBER(episodes), MEMBER_LIST(recordings, recording_schema),
-           MEMBER(skipped), MEMBER(problem));
+           MEMBER(skipped), MEMBER(problem), MEMBER_SPARSE(enabled));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct hunt_lanes

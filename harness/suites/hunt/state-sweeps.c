@@ -31,8 +31,8 @@
 /* Episodes count operations, and need some in flight when a fault begins. */
 #define SWEEPS_RATE_MIN 50
 #define SWEEPS_PER_RECORDING_MAX 8
-/* Less novel states, and the recordings of other trials, wait until every
- * episode of the round has begun. */
+/* Less novel states, and the recordings of other trials, wait until no further
+ * episode of the round can begin. */
 #define SWEEPS_EARLY_NOVELTY 2
 /* So many recordings in a row that cannot be swept end the sweeps. */
 #define SWEEPS_SKIP_STREAK_MAX 4
@@ -121,7 +121,22 @@ sweeps_have_lane(const struct hunt *h, bool ignore_debt)
                                                          : ceil(lanes));
 }
 
+/* Returns the time for sweeps. The last state may need the whole cluster. */
+static int64_t
+sweeps_left_ns(const struct hunt *h, int64_t left_ns)
+{
+    return left_ns - 2 * h->swarm.calibration.overhead_ns;
+}
+
 /* ---- episodes ---- */
+
+/* Returns the longest window that leaves as much time for its sweep. */
+static int64_t
+sweeps_episode_max_ms(const struct hunt *h, int64_t left_ns)
+{
+    return sweeps_left_ns(h, left_ns - h->swarm.calibration.overhead_ns) / 2 /
+           NS_PER_MS;
+}
 
 /* Notes the next episode as begun. Only those with 'each_knob' come again for
  * the knobs after the first. */
@@ -163,7 +178,7 @@ sweeps_end_round_if_done(struct hunt *h)
 struct draft *
 hunt_next_episode(struct hunt *h, int64_t left_ns)
 {
-    int64_t left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS;
+    int64_t max_ms = sweeps_episode_max_ms(h, left_ns);
     struct hunt_crash_states *s = &h->state.crash_states;
     CLEANUP(episodes_release) struct episodes all = {0};
     CLEANUP_DRAFT struct draft *draft = NULL;
@@ -172,7 +187,7 @@ hunt_next_episode(struct hunt *h, int64_t left_ns)
     size_t knob = 0;
     json_t *rate;
 
-    if (!sweeps_have_lane(h, false) || left_ms < HUNT_EPISODE_MIN_MS)
+    if (!sweeps_have_lane(h, false) || max_ms < HUNT_EPISODE_MIN_MS)
         return NULL;
     sweeps_end_round_if_done(h);
     draft = swarm_draw_walk(&h->swarm, s->round > 1, &h->rng);
@@ -190,10 +205,8 @@ hunt_next_episode(struct hunt *h, int64_t left_ns)
         return NULL;
     if (s->round == 0 && episode->each_knob)
         swarm_shrink_one_knob(&h->swarm, draft, knob);
-    /* A recording is of no use without time for its sweep. */
-    left_ms = MAX(left_ms / 2, HUNT_EPISODE_MIN_MS);
     hunt_plan_episode(h, draft, &spec, episode,
-                      s->round == 0 && !episode->each_knob, left_ms);
+                      s->round == 0 && !episode->each_knob, max_ms);
     rate = json_object_get(draft_workload(draft), "rate");
     if (json_integer_value(rate) > 0)
         json_object_set_new(
@@ -240,10 +253,11 @@ sweeps_start(struct hunt *h, struct hunt_recording *r, int64_t novelty_min,
 bool
 hunt_start_sweep(struct hunt *h)
 {
-    /* Its last state may need the whole cluster. */
-    int64_t left_ns =
-        pool_left_ns(&h->pool) - 2 * h->swarm.calibration.overhead_ns;
-    int64_t novelty_min = h->sweeps.all_begun ? 1 : SWEEPS_EARLY_NOVELTY;
+    int64_t left_ns = sweeps_left_ns(h, pool_left_ns(&h->pool));
+    bool all_begun =
+        h->sweeps.all_begun ||
+        sweeps_episode_max_ms(h, pool_left_ns(&h->pool)) < HUNT_EPISODE_MIN_MS;
+    int64_t novelty_min = all_begun ? 1 : SWEEPS_EARLY_NOVELTY;
     int64_t trial_ns =
         MAX(SWEEPS_TRIAL_NS,
             SWEEPS_TRIAL_OVERHEADS * h->swarm.calibration.overhead_ns);
@@ -255,7 +269,7 @@ hunt_start_sweep(struct hunt *h)
             MAX(1, floor(sweeps_share(h) * h->pool.allowed / 2)))
         return false;
     FOR_EACH (r, h->state.crash_states.recordings)
-        if (r->trial == NULL && (r->of_episode || h->sweeps.all_begun) &&
+        if (r->trial == NULL && (r->of_episode || all_begun) &&
             r->novelty >= (best == NULL ? novelty_min : best->novelty + 1))
             best = r;
     /* An episode is wasted if the hunt ends before its first sweep. So the debt

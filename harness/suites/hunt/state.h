@@ -102,6 +102,7 @@ struct hunt_recording {
 };
 
 struct hunt_crash_states {
+    bool enabled; /* the hunt could sweep, given the time */
     struct crash_tally tally;
     int64_t round;           /* from 0 */
     struct strings episodes; /* that this round has begun */

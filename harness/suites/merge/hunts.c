@@ -37,6 +37,7 @@ merge_add_sums(struct hunt_state *all, const struct merge_part *p,
     all->no_fault_tested |= own->no_fault_tested;
     all->all_workloads |= own->all_workloads;
     crash_tally_join(&all->crash_states.tally, &own->crash_states.tally);
+    all->crash_states.enabled |= own->crash_states.enabled;
     all->crash_states.skipped += own->crash_states.skipped;
     if (own->crash_states.problem != NULL)
         string_set(&all->crash_states.problem, own->crash_states.problem);
