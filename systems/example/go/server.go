@@ -42,8 +42,9 @@ func open(path string) *registers {
 	must(err)
 	bytes, err := io.ReadAll(file)
 	must(err)
-	text := string(bytes)
-	text = text[:strings.LastIndex(text, "\n")+1] // a torn record was never acknowledged
+	// A torn record has zeros or lacks its end. It was never acknowledged.
+	text, _, _ := strings.Cut(string(bytes), "\x00")
+	text = text[:strings.LastIndex(text, "\n")+1]
 	must(file.Truncate(int64(len(text))))
 	must(file.Sync())
 	directory, err := os.Open(filepath.Dir(path))

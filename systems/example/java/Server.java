@@ -41,8 +41,9 @@ public final class Server {
         this.port = port;
         this.nodes = nodes;
         log = new RandomAccessFile(path.toFile(), "rw");
-        String text = Files.readString(path, US_ASCII);
-        text = text.substring(0, text.lastIndexOf('\n') + 1); // a torn record was not acknowledged
+        // A torn record has zeros or lacks its end. It was never acknowledged.
+        String text = Files.readString(path, US_ASCII).split("\0", 2)[0];
+        text = text.substring(0, text.lastIndexOf('\n') + 1);
         log.setLength(text.length());
         log.seek(text.length());
         log.getFD().sync();

@@ -28,7 +28,8 @@ impl Registers {
         let mut log = OpenOptions::new().read(true).append(true).create(true).open(path)?;
         let mut text = String::new();
         log.read_to_string(&mut text)?;
-        // A torn record was never acknowledged.
+        // A torn record has zeros or lacks its end. It was never acknowledged.
+        text.truncate(text.find('\0').unwrap_or(text.len()));
         text.truncate(text.rfind('\n').map_or(0, |end| end + 1));
         log.set_len(text.len() as u64)?;
         log.sync_all()?;
