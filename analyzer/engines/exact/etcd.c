@@ -5,7 +5,8 @@
  *
  *   - a revision falls in real time, or two writes have the same;
  *   - a response shows a key that disagrees with the last write or read of it,
- *     and no revision in between can have changed it.
+ *     and no revision in between can have changed it;
+ *   - a response shows a key whose lease has been revoked.
  *
  * It never says VALID: the general searches do.
  */
@@ -30,6 +31,7 @@ struct fact {
     uint32_t call, at;
     uint32_t key, modified; /* 0: the key is absent */
     uint32_t value;         /* ABSENT: it was not shown */
+    uint32_t lease;         /* 0: none, or the put had no response */
 };
 
 struct screen {
@@ -39,6 +41,7 @@ struct screen {
     uint32_t count;
     struct map writers; /* the acknowledged transaction of each revision */
     struct map keys;    /* to places in 'facts' */
+    struct map revoked; /* the last acknowledged revocation of each lease */
     struct fact *facts;
     uint32_t unexplained; /* the last revision without such a transaction */
 };
@@ -114,6 +117,14 @@ screen_observe(struct screen *s, struct fact now)
     const struct fact *was = place == MAP_NONE ? NULL : &s->facts[place];
 
     if (was != NULL && now.modified == was->modified) {
+        uint32_t revocation = map_get(&s->revoked, map_key(was->lease));
+
+        if (was->lease != 0 && revocation != MAP_NONE &&
+            s->c->result[revocation] > now.modified) {
+            return screen_fail(s, revocation, now.call, now.modified,
+                               now.modified, "a key outlived its lease");
+        }
+        now.lease = was->lease;
         if (now.value == VALUE_ABSENT) {
             return true;
         }
@@ -140,7 +151,7 @@ screen_get(struct screen *s, const struct response *r, const struct etcd_op *op,
            const struct etcd_result *result)
 {
     const struct etcd_kv *kvs = (const struct etcd_kv *)(result + 1);
-    struct fact f = {r->call, r->revision, op->key, 0, VALUE_ABSENT};
+    struct fact f = {r->call, r->revision, op->key, 0, VALUE_ABSENT, 0};
     bool good = true;
 
     if (op->end == VALUE_NIL && result->kv_count == 0) {
@@ -164,7 +175,7 @@ screen_get(struct screen *s, const struct response *r, const struct etcd_op *op,
     for (uint32_t k = 0; good && k < result->kv_count; k++) {
         good = screen_observe(
             s, (struct fact){r->call, r->revision, kvs[k].key, kvs[k].revision,
-                             op->keys_only ? VALUE_ABSENT : kvs[k].value});
+                             op->keys_only ? VALUE_ABSENT : kvs[k].value, 0});
     }
     return good;
 }
@@ -181,20 +192,21 @@ screen_txn(struct screen *s, const struct response *r)
                screen_observe(s, (struct fact){r->call, r->revision - !r->reads,
                                                t.compares[i].key,
                                                t.compares[i].revision,
-                                               VALUE_ABSENT});
+                                               VALUE_ABSENT, 0});
     }
     if (!r->reads) {
         *map_put(&s->writers, map_key(r->revision)) = r->call;
     }
     for (uint32_t i = 0; good && i < t.op_count[branch]; i++) {
         const struct etcd_op *op = &t.ops[branch][i];
-        struct fact f = {r->call, r->revision, op->key, 0, VALUE_ABSENT};
+        struct fact f = {r->call, r->revision, op->key, 0, VALUE_ABSENT, 0};
         const struct etcd_result *result =
             i < t.result_count ? etcd_next_result(&t.results) : NULL;
 
         if (op->type == ETCD_PUT) {
             f.modified = r->revision;
             f.value = op->value;
+            f.lease = op->lease;
         }
         if (op->type != ETCD_GET) {
             screen_note(s, &f);
@@ -223,6 +235,9 @@ screen_contents(struct screen *s, struct budget *b)
             s->unexplained = r->revision - !r->reads;
         }
         revision = r->revision;
+        if (c->function[r->call] == ETCD_REVOKE) {
+            *map_put(&s->revoked, map_key(c->a[r->call])) = r->call;
+        }
         if ((c->function[r->call] == ETCD_TXN ||
              (c->function[r->call] == ETCD_RANGE &&
               (c->a[r->call] == 0 || c->a[r->call] == revision))) &&
@@ -255,6 +270,7 @@ screen_decide(const struct problem *p, struct budget *b, struct decision *ret)
     }
     map_release(&s.writers);
     map_release(&s.keys);
+    map_release(&s.revoked);
     free(s.facts);
     free(s.responses);
 }
