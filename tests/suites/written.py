@@ -36,7 +36,8 @@ def assert_accepted(w: World, *patterns: str) -> None:
 
 
 def hunts(w: World, rng: Random) -> None:
-    w.run("hunt ./kv --time 5m --max-findings 1", VIOLATION,
+    """One lane needs over five minutes to try each fault. The finding ends the hunt."""
+    w.run("hunt ./kv --time 1h --max-findings 1", VIOLATION,
           bugs=[bug(STALE, rng.choice(FAULTS[:2]), probability=rng.choice([0.6, 1]))])
     assert_accepted(w, "runs/hunts/*/finding-1/scenario.yaml")
 
