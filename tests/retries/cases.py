@@ -28,6 +28,8 @@ ORDEAL = os.path.join(os.environ["ORDEAL_BUILDDIR"], "ordeal")
 SEED = int(os.environ.get("ORDEAL_SEED", 1))
 TWICE, MISSING = "duplicate execution", "duplicate without effect"
 HELD, UNTESTED = "valid", "not_applicable"
+# If a fault comes before the next read, a missing effect shows only as a lost write.
+MISSES = {TWICE: [HELD], MISSING: [HELD, "counter too low"], HELD: []}
 DEFAULTS_RATE = 0.95  # of detections by a run without forced faults
 FOREVER = {"for": "forever"}
 END = {"fault": "end-window", "on": {"event": "ok", "nth": 300}}
@@ -172,7 +174,7 @@ def main(group: str = "quick", pattern: str = "") -> int:
             found = [future.result() for future in futures]
             right = found.count(case.expected)
             # Only a miss is left to chance, and only without forced faults.
-            missed = found.count(HELD) if case.expected != HELD and group == "defaults" else 0
+            missed = sum(map(found.count, MISSES[case.expected])) if group == "defaults" else 0
             good = right + missed == len(seeds) and right >= least
             failed |= not good
             print(f"{'ok' if good else 'not ok'} {number} - {case}: {right} of {len(seeds)}",
