@@ -78,11 +78,13 @@ effects_retry_explains_lack(const struct effects *e, uint32_t write,
 
     if (sent == TABLE_NONE)
         return false;
-    for (const struct fault_record *f = all->items; f < all->items + all->count;
-         f++)
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct fault_record *f = &all->items[i];
+
         if ((f->traits & harmless) == 0 && f->injected.event > sent &&
             f->injected.event < effects_end(e, read))
             return false;
+    }
     return true;
 }
 

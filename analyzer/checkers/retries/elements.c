@@ -217,8 +217,8 @@ elements_judge(const struct elements *all, enum anomaly rule)
     const struct effects *e = all->e;
     bool twice = rule == FOUND_EFFECT_TWICE;
 
-    for (const struct element *x = all->items; x < all->items + all->count;
-         x++) {
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct element *x = &all->items[i];
         uint32_t read = elements_symptom(all, x, rule);
 
         if (read != TABLE_NONE &&
@@ -229,8 +229,8 @@ elements_judge(const struct elements *all, enum anomaly rule)
                                              effects_end(e, x->put)))))
             return;
     }
-    for (const struct element *x = all->items; x < all->items + all->count;
-         x++) {
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct element *x = &all->items[i];
         uint32_t read = elements_symptom(all, x, rule);
         char value[64], key[64];
 
@@ -248,8 +248,8 @@ elements_judge(const struct elements *all, enum anomaly rule)
 static void
 elements_mark_observed(const struct elements *all)
 {
-    for (const struct element *x = all->items; x < all->items + all->count;
-         x++) {
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct element *x = &all->items[i];
         struct sendings s = effects_sendings(all->e, x->put, TABLE_NONE);
         uint32_t read = elements_whole_read(all, x->key, TABLE_NONE);
 

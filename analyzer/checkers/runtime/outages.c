@@ -82,12 +82,14 @@ outages_was_hit(const struct service_timeline *s, uint8_t node, int64_t from_ns,
 {
     const struct fault_timeline *all = &s->table->faults;
 
-    for (const struct fault_record *f = all->items; f < all->items + all->count;
-         f++)
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct fault_record *f = &all->items[i];
+
         if (f->begun.time_ns <= to_ns && f->recovered.time_ns >= from_ns &&
             (f->node_count == 0 || (f->traits & FAULT_CHANGES_BUILD) ||
              fault_record_hits(f, s->table->names[s->nodes[node]])))
             return true;
+    }
     return false;
 }
 
