@@ -4,6 +4,7 @@
  * requests without a response did:
  *
  *   - a revision falls in real time, or two writes have the same;
+ *   - a response shows a key with a revision above its own;
  *   - a response shows a key that disagrees with the last write or read of it,
  *     and no revision in between can have changed it;
  *   - a response shows a key whose lease has been revoked.
@@ -116,6 +117,10 @@ screen_observe(struct screen *s, struct fact now)
     uint32_t place = map_get(&s->keys, map_key(now.key));
     const struct fact *was = place == MAP_NONE ? NULL : &s->facts[place];
 
+    if (now.modified > now.at) {
+        return screen_fail(s, now.call, now.call, 1, 0,
+                           "a key is newer than the store's revision");
+    }
     if (was != NULL && now.modified == was->modified) {
         uint32_t revocation = map_get(&s->revoked, map_key(was->lease));
 
