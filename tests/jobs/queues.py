@@ -45,7 +45,9 @@ class Queue:
         self.lazy_ack = rng.choice((0, 0, 0.4))
         self.serial = bug == "lanes-ignored" or (promise != "at_most_once" and rng.random() < 0.4)
         self.story = Story(promise=promise, lease=f"{self.lease * rng.choice((1, 2))}s",
-                           steps=self.steps, **({"lane": "/lane"} if self.serial else {}))
+                           steps=self.steps, **({"lane": "/lane"} if self.serial else {}),
+                           **({"dead_letters": False} if bug == "early-ack" else {}))
+        self.overlapped = False  # two effects of one step, before any fault
         self.now = 0.0
         self.jobs: dict[int, Job] = {}
         self.owed: set[tuple[int, int]] = set()
@@ -103,6 +105,7 @@ class Queue:
             wrong = (self.busy_until.get(job.lane, 0) > self.now if self.bug == "lanes-ignored"
                      else bool(first))
             self.acted |= wrong and (self.promise != "at_least_once" or self.now < CALM_S)
+            self.overlapped |= self.now < min(first or 0, CALM_S)
         self.busy_until[job.lane] = self.now + took
         self.story.call(self.now, job.number, node, took, end, "downstream-slow" in hit,
                         step=step, lane=job.lane, result=result)
@@ -162,13 +165,18 @@ def check_correct(promise: str) -> None:
     point(f"with {legal} legal repeats and losses", legal > 0, promise != "exactly_once")
 
 
+def is_found(queue: Queue) -> bool:
+    """A claim race whose calls never overlap can look like retries of a rejected response."""
+    outcome = outcome_of(queue.story.analyze())
+    return BUGS[queue.bug][1] in outcome or (
+        queue.bug == "claim-race" and not queue.overlapped and outcome == "unknown")
+
+
 def check_bug(bug: str) -> None:
-    promise, signature = BUGS[bug]
-    queues = ((seed, Queue(seed, promise, bug)) for seed in itertools.count(1000 * SEED))
-    broken = ((seed, queue.story) for seed, queue in queues if queue.run() and queue.acted)
+    queues = ((seed, Queue(seed, BUGS[bug][0], bug)) for seed in itertools.count(1000 * SEED))
+    broken = ((seed, queue) for seed, queue in queues if queue.run() and queue.acted)
     point(f"{bug} is found in {ROUNDS} queues", [
-        seed for seed, story in itertools.islice(broken, ROUNDS)
-        if signature not in outcome_of(story.analyze())], [])
+        seed for seed, queue in itertools.islice(broken, ROUNDS) if not is_found(queue)], [])
 
 
 for name in PROMISES:
