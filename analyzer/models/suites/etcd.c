@@ -364,10 +364,23 @@ etcd_pure(const struct calls *c, uint32_t call)
     return true;
 }
 
+/* Counts the indeterminate writes that may precede a call. */
+static uint32_t
+etcd_count_indeterminate(const struct calls *c, uint32_t call)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < c->count; i++) {
+        count += c->function[i] == ETCD_TXN && c->result[i] == VALUE_ABSENT &&
+                 c->invoke[i] < c->complete[call] && !etcd_pure(c, i);
+    }
+    return count;
+}
+
 static void
 etcd_prepare(struct calls *c)
 {
-    uint32_t lowest = VALUE_ABSENT, highest = 0;
+    uint32_t lowest = VALUE_ABSENT, highest = 0, first = 0;
     CLEANUP_FREE uint32_t *common = NULL;
 
     c->remark =
@@ -380,12 +393,14 @@ etcd_prepare(struct calls *c)
             revision = c->a[i];
         } else if (revision != 0 && revision < lowest) {
             lowest = revision;
+            first = i;
         }
         if (revision != VALUE_ABSENT && revision > highest) {
             highest = revision;
         }
     }
-    if (lowest != VALUE_ABSENT && lowest > 2) {
+    if (lowest != VALUE_ABSENT &&
+        lowest > 2 + etcd_count_indeterminate(c, first)) {
         unjudged_doubt(&c->unjudged, DOUBT_HISTORY, c->line[0],
                        "the first revision is %u, but the model begins with an "
                        "empty store; give the directory of the whole report",
