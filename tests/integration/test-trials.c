@@ -17,6 +17,7 @@
 #include "base/json-get.h"
 #include "harness/nodes/provider/supervise.h"
 #include "harness/trial/trial.h"
+#include "kubevirt/kubevirt.h"
 #include "tests/lib/host.h"
 
 #define WARM_TRIALS 2 /* libraries allocate their caches in these */
@@ -110,6 +111,19 @@ heap_bytes(void)
     return m.uordblks + m.hblkhd;
 }
 
+/* KubeVirt's pools of connections are bounded, and fill at their own pace. */
+static void
+drain_pools(void)
+{
+    struct kubevirt *k = f.deployment.provider.state;
+
+    if (strcmp(f.provider, "kubevirt") != 0)
+        return;
+    for (unsigned i = 0; i < f.deployment.spec.node_count; i++)
+        carriers_retire(k->carriers, i);
+    clock_sleep_ns(clock_monotonic(), NS_PER_S); /* their tunnels close */
+}
+
 /* A KubeVirt tunnel frees itself in its own thread, after its socket closes. */
 static bool
 has_settled(void *ctx)
@@ -161,6 +175,7 @@ run_all(void *arg)
                                  .client_count = 4};
     for (f.number = 0; f.number < f.count; f.number++) {
         RUN(test_trial);
+        drain_pools();
         printf("# heap: %zu bytes, %u descriptors\n", heap_bytes(),
                entries("/proc/self/fd"));
         if (f.number + 1 != WARM_TRIALS)
