@@ -63,8 +63,10 @@ def points(runner: Runner) -> Iterator[tuple[str, bool]]:
     runner.must(r"""sed -i 's/^import sys/&\nsys.argv[3] += ".v2"/' kv/server.py""")
     status, gate, page = release(runner, "v3", "Rename the log")
     yield "a bad candidate is refused", status == 1 and "Do not release" in page
-    yield "by its upgrades alone", {row.get("class") for row in gate["rows"]
-                                    if row.get("status") != "passed"} == {"upgrade"}
+    failed = {row["scenario"].removeprefix("retest-") for row in gate["rows"]
+              if row.get("status") != "passed"}
+    upgrades = {row["scenario"] for row in gate["rows"] if row.get("class") == "upgrade"}
+    yield "by its upgrades alone", bool(failed) and failed <= upgrades
     yield "the page names the change", "Rename the log" in page and "Release 2" in page
 
 
