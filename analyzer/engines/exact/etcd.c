@@ -213,7 +213,9 @@ screen_txn(struct screen *s, const struct response *r)
             f.value = op->value;
             f.lease = op->lease;
         }
-        if (op->type != ETCD_GET) {
+        if (op->type == ETCD_DELETE && r->reads) { /* it found no key */
+            good = screen_observe(s, f);
+        } else if (op->type != ETCD_GET) {
             screen_note(s, &f);
         } else if (r->reads && result != NULL) {
             good = screen_get(s, r, op, result);
