@@ -145,14 +145,15 @@ episodes:
     steps: [{fault: member-replace, duration: 1T, on: {episode: $episode, crash: others}}]
   # As long-absence, but a living process with its open clients gets the state transfer. A crash
   # would end that process, so a hunt runs these apart from its walk. 'absence' is their kind.
+  # The heavy load ends before the node returns: a second snapshot would repair what the first did.
   long-partition:
     opt_in: true
     absence: isolate
     min_nodes: 3
     lengths: [500, 8000]
     steps:
-      - {fault: net-drop, label: $a, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode}}
-      - {fault: load, rate: max, duration: $patience, until: {fault: $a, step: healed}, on: {fault: $a}}
+      - {fault: net-drop, label: $a, duration: $patience, until: {fault: $b, step: healed, after: 1T}, on: {episode: $episode}}
+      - {fault: load, label: $b, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {fault: $a}}
       - {fault: load, rate: usual, duration: 3T, on: {fault: $a, step: proved_healed}}
   long-pause:
     opt_in: true
@@ -160,6 +161,6 @@ episodes:
     min_nodes: 3
     lengths: [500, 8000]
     steps:
-      - {fault: pause, label: $a, duration: $patience, until: {event: ok, nth: $length}, on: {episode: $episode}}
-      - {fault: load, rate: max, duration: $patience, until: {fault: $a, step: healed}, on: {fault: $a}}
+      - {fault: pause, label: $a, duration: $patience, until: {fault: $b, step: healed, after: 1T}, on: {episode: $episode}}
+      - {fault: load, label: $b, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {fault: $a}}
       - {fault: load, rate: usual, duration: 3T, on: {fault: $a, step: proved_healed}}

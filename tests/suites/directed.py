@@ -97,6 +97,16 @@ def test_a_run_takes_each_listed_name(w: World) -> None:
     assert "its own faults" in w.run("plan ./kv --nemesis kill,large-values", USAGE).err
 
 
+def test_an_absent_node_returns_after_the_heavy_load(w: World) -> None:
+    describe(w, RICH)
+    w.run("gate ./kv nightly --only '*-long-pa*'", PASSED, lanes=8)
+    plans = [one["nemesis"]["faults"] for source, one in started(w) if source == "long-absence"]
+    assert {faults[0]["fault"] for faults in plans} == {"net-drop", "pause"}, plans
+    for absence, heavy, *_ in plans:
+        assert heavy["rate"] == "max" and heavy["until"]["event"] == "ok", heavy
+        assert absence["until"]["fault"] == heavy["label"] and absence["until"]["after"], absence
+
+
 def test_a_variant_that_is_ruled_out_is_named(w: World) -> None:
     describe(w, SYSTEMS["locks"])
     assert "'tolerates'" in w.run("plan ./kv --nemesis early-ack-power", USAGE).err
