@@ -7,7 +7,8 @@
  * kept across faults. With a TTL, a few are abandoned: their client confirms or
  * releases only after another has got the resource, like one that was paused.
  * The new holder waits for that release, and for a reserve that shows whether
- * it has freed the resource.
+ * it has freed the resource. Without such a TTL, a few clients release again
+ * at that moment.
  *
  * With a stock, clients keep what they get of the contested resource until it
  * is sold out, so that they race for its last unit.
@@ -27,6 +28,7 @@
 #include <sys/param.h>
 
 #include "base/array.h"
+#include "base/hash.h"
 #include "base/json-get.h"
 #include "base/map.h"
 #include "systems/program/requests.h"
@@ -66,6 +68,7 @@ struct holding {
     enum holding_state state;
     uint64_t kept_until; /* a step */
     bool confirm_sent;
+    bool released;        /* and is to be released again */
     bool overtaken;       /* another holder has got its resource */
     struct id128 release; /* the last one that was generated */
 };
@@ -80,7 +83,9 @@ struct reservations_workload {
     struct holding *holdings;
     size_t count, cap;
     uint64_t steps;
-    bool bare; /* grants have no id or token, so a release needs none */
+    bool bare;         /* grants have no id or token, so a release needs none */
+    struct map grants; /* the holder of each id and token, by their hash */
+    bool reuses_ids;   /* so a second release may name another's reservation */
     int64_t contested, changed; /* the resources to race for, and to read */
     bool sold_out; /* the contested resource, at its last reserve */
     /* How many indeterminate operations may keep each resource taken. */
@@ -488,6 +493,41 @@ reservations_draw_idle(struct reservations_workload *w, struct holding *h,
 }
 
 static void
+reservations_forget(struct reservations_workload *w, struct holding *h)
+{
+    json_decref(h->grant);
+    w->count--;
+    memmove(h, h + 1, (size_t)(w->holdings + w->count - h) * sizeof(*h));
+}
+
+static bool
+reservations_releases_again(const struct reservations_workload *w)
+{
+    return w->fenced && w->stock == 1 && !reservations_awaits_ttl(w) &&
+           !w->reuses_ids && reservations_sends(w, ACTION_RELEASE);
+}
+
+/* Ends the second releases once two holders have got the same id. */
+static void
+reservations_track_id(struct reservations_workload *w, const struct holding *h)
+{
+    const json_t *id = json_object_get(h->grant, "value")
+                           ?: json_object_get(h->grant, "token");
+    CLEANUP_FREE char *text = NULL;
+    uint32_t *holder;
+
+    if (id == NULL || !reservations_releases_again(w))
+        return;
+    text = json_dumps(id, JSON_ENCODE_ANY);
+    holder = map_put(&w->grants, map_key(bytes_hash(text, strlen(text), 0)));
+    w->reuses_ids = *holder != MAP_NONE && *holder != (uint32_t)h->holder;
+    *holder = (uint32_t)h->holder;
+    for (size_t i = w->count; w->reuses_ids && i-- > 0;)
+        if (w->holdings[i].released)
+            reservations_forget(w, &w->holdings[i]);
+}
+
+static void
 reservations_record_grant(struct reservations_workload *w, struct holding *h,
                           const struct fields *result)
 {
@@ -516,21 +556,13 @@ reservations_record_grant(struct reservations_workload *w, struct holding *h,
         reservations_draw_idle(w, h, HOLDING_ABANDONED);
 }
 
-static void
-reservations_forget(struct reservations_workload *w, struct holding *h)
-{
-    json_decref(h->grant);
-    w->count--;
-    memmove(h, h + 1, (size_t)(w->holdings + w->count - h) * sizeof(*h));
-}
-
 /* The grant of another unit does not show that an abandoned one has expired,
  * and its late release would hide that it has not. So some are never released.
  */
 static void
 reservations_draw_forgotten(struct reservations_workload *w, struct holding *h)
 {
-    if (w->stock > 1 && !w->auditing && reservations_awaits_ttl(w) &&
+    if (!w->auditing && reservations_awaits_ttl(w) &&
         h->state == HOLDING_ACTIVE &&
         rng_below(&w->plain.clients[h->client].rng, RESERVATIONS_IDLE_SHARE) ==
             0)
@@ -557,13 +589,22 @@ static void
 reservations_record_release(struct reservations_workload *w, struct holding *h,
                             const struct attempt_result *r)
 {
-    if (r->kind == EVENT_FAIL ? r->again
-                              : r->kind == EVENT_UNKNOWN && w->fenced)
+    bool first = !h->released;
+
+    if (first &&
+        (r->kind == EVENT_FAIL ? r->again
+                               : r->kind == EVENT_UNKNOWN && w->fenced))
         return;
     if (h->overtaken && plain_accepted(r))
         w->retests[h->resource] = RETEST_DUE;
-    w->doubts[h->resource] += r->kind != EVENT_OK && h->grant != NULL;
-    reservations_forget(w, h);
+    w->doubts[h->resource] += first && r->kind != EVENT_OK && h->grant != NULL;
+    if (first && !h->overtaken && h->grant != NULL && plain_accepted(r) &&
+        reservations_releases_again(w)) {
+        reservations_draw_idle(w, h, HOLDING_ABANDONED);
+        h->released = h->state == HOLDING_ABANDONED;
+    }
+    if (!first || !h->released)
+        reservations_forget(w, h);
 }
 
 static void
@@ -636,7 +677,10 @@ reservations_done(struct workload *base, unsigned client,
         }
         if (accepted) {
             reservations_record_grant(w, h, &r->fields);
-            reservations_draw_forgotten(w, h);
+            if (w->stock == 1)
+                reservations_track_id(w, h);
+            else
+                reservations_draw_forgotten(w, h);
         }
     }
     reservations_forget_permanent(w);
@@ -651,6 +695,7 @@ reservations_free(struct workload *base)
         json_decref(w->holdings[i].grant);
     free(w->holdings);
     map_release(&w->open);
+    map_release(&w->grants);
     free(w);
 }
 

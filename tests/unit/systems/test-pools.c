@@ -57,11 +57,12 @@ enum trait {
     TRAITS_END = 64,
     SHORT_TTL = 64,
     INSTANT_TTL = 128,
-    HEALS = 256,      /* a fault ends early in the run */
-    STOCKED = 512,    /* a resource has STOCK rows */
-    SHOWS_IDS = 1024, /* reads return a reservation's id */
-    COUNTS = 2048,    /* it implements "usage" */
-    FOR_GOOD = 4096,  /* it has no "release" */
+    HEALS = 256,       /* a fault ends early in the run */
+    STOCKED = 512,     /* a resource has STOCK rows */
+    SHOWS_IDS = 1024,  /* reads return a reservation's id */
+    COUNTS = 2048,     /* it implements "usage" */
+    FOR_GOOD = 4096,   /* it has no "release" */
+    REUSES_IDS = 8192, /* a reservation's id is that of its row */
 };
 
 struct message {
@@ -216,6 +217,8 @@ serve_reservations(struct world *w, const struct operation *op,
         fields_set_int(&w->arena, ret, "token", w->token);
         if (ids)
             fields_set_int(&w->arena, ret, "value", holder + 1);
+        if (w->traits & REUSES_IDS)
+            fields_set_int(&w->arena, ret, "value", row - w->rows);
     } else if (strcmp(op->function, "confirm") == 0) {
         if (row->holder != holder)
             return w->bug == CONFIRMS_STALE && current == 0;
@@ -511,6 +514,8 @@ test_planted_bugs_are_found_by_name(void)
         {EXPIRES, NEVER_EXPIRES, "pool leak"},
         {STOCKED | EXPIRES, NEVER_EXPIRES, "pool leak"},
         {EXPIRES, RELEASES_OTHERS, "double allocation"},
+        {REMEMBERS, RELEASES_OTHERS, "double allocation"},
+        {REMEMBERS | SHOWS_IDS, RELEASES_OTHERS, "double allocation"},
         {EXPIRES, CONFIRMS_STALE, "stale fencing token accepted"},
         {LOSSY, REPEATS_TOKENS, "nonmonotonic fencing token"},
         {0, FORGETS, "lost reservation"},
@@ -544,6 +549,18 @@ test_planted_bugs_are_found_by_name(void)
                             ? 1
                             : 7));
         CHECK(found == 10 || cases[i].bug != RELEASES_OTHERS);
+    }
+}
+
+/* Its "release" names only an id, which the next holder has too. */
+static void
+test_a_reused_id_is_released_only_once(void)
+{
+    for (unsigned k = 0; k < 10; k++) {
+        json_auto_t *result = simulate(REMEMBERS | REUSES_IDS, RELEASES_OTHERS,
+                                       test_case_seed(k));
+
+        CHECK_STR(json_get_text(result, "verdict"), "valid");
     }
 }
 
@@ -582,6 +599,7 @@ main(void)
 {
     RUN(test_honest_services_pass_without_a_stalled_audit);
     RUN(test_planted_bugs_are_found_by_name);
+    RUN(test_a_reused_id_is_released_only_once);
     RUN(test_results_say_what_was_tested_and_what_to_set);
     return tap_done();
 }
