@@ -149,6 +149,8 @@ hunt_report_html(const json_t *hunt, struct buf *out)
 
     html_begin(out, title);
     html_put(out, "<h1>", title, "</h1>\n");
+    html_put(out, "<p class=\"dim\">Ordeal ", json_get_text(hunt, "version"),
+             "</p>\n");
     hunt_report_body(hunt,
                      &(struct hunt_location){json_get_text(hunt, "directory"),
                                              "", "/" PAGE_FILE},

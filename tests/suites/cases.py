@@ -199,6 +199,24 @@ def a_row_that_missed_its_trigger_runs_once_more(w: World) -> None:
 
 
 @case
+def a_row_stays_passed_if_the_budget_has_no_time_to_repeat_it(w: World) -> None:
+    tolerate_power_cuts(w)
+    needs = {"scenario": "*early-ack*", "window_s": 999}
+    at_risk(w, durability={"triggers": {"held-fsync": needs}})
+    for seconds in range(80, 200, 20):
+        gate = w.run(f"gate ./kv --budget {seconds}s --format json", PASSED, lanes=1).json
+        assert gate["state"] == "finished", [(r["scenario"], r["state"]) for r in gate["rows"]]
+
+
+@case
+def reports_name_the_version_of_ordeal(w: World) -> None:
+    version = w.run("gate ./kv --format json", PASSED).json["ordeal"]
+    w.run("hunt ./kv --time 1m", PASSED)
+    for report in "gates/*/report.html", "gates/*/summary.md", "hunts/*/report.html":
+        assert f"Ordeal {version}" in w.last(f"runs/{report}").read_text(), report
+
+
+@case
 def a_row_goes_on_until_it_has_its_evidence(w: World) -> None:
     tolerate_power_cuts(w)
     at_risk(w, durability={"all": True})

@@ -102,8 +102,12 @@ gate_next_row(struct gate *g)
         if (l->trial != NULL)
             t.booked_ns += MAX(
                 l->started_ns + budget_row_ns(g->state, l->ctx) - now_ns, 0);
-    while (row != NULL && !budget_fit(g->state, row, &t))
+    while (row != NULL && !budget_fit(g->state, row, &t)) {
+        /* Once the last row is left out, the verdict may reopen others. */
+        if (gate_state_next(g->state) == NULL)
+            gate_save(g);
         row = gate_state_next(g->state);
+    }
     return row;
 }
 

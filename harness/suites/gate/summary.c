@@ -132,7 +132,9 @@ gate_summary(struct buf *out, const struct gate_state *state, const char *dir)
                state->plan.suite);
     text_markdown(out, buf_text(&untested));
     buf_puts(out, "\n\n");
-    buf_printf(out, "Seed %s, from %s to %s.%s\n", gate_state_seed(state),
+    buf_puts(out, "Ordeal ");
+    text_markdown(out, state->ordeal);
+    buf_printf(out, ", seed %s, from %s to %s.%s\n", gate_state_seed(state),
                state->started_at, state->ended_at,
                state->plan.scope.release ? "" : " Counts for no release.");
     if (state->plan.only != NULL) {

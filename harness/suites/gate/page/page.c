@@ -127,7 +127,8 @@ page_put_counts(const struct gate_page *p, const json_t *saved)
     html_put(p->out, "<p class=\"dim\">Began ", state->started_at, "");
     buf_printf(p->out, ", ran for %" PRId64 " min",
                (int64_t)(state->spent_ns / NS_PER_S + 59) / 60);
-    html_put(p->out, ", seed ", gate_state_seed(state), "</p>\n");
+    html_put(p->out, ", seed ", gate_state_seed(state), "");
+    html_put(p->out, ", Ordeal ", state->ordeal, "</p>\n");
 }
 
 /* ---- the details ---- */
