@@ -16,7 +16,8 @@
 #include "harness/load/load-internal.h"
 #include "systems/program/requests.h"
 
-/* Of one step, beside those that the system was not ready for. */
+/* Of one step, beside those that the system was not ready for. It counts for
+ * each node, since all but one may refuse. */
 #define SETUP_TRIES_MAX 3
 
 /* Before the first fault a slow answer is not a failure, and an indeterminate
@@ -182,7 +183,8 @@ setup_deliver(struct load_client *c, struct workload_step *step,
 {
     struct load *l = c->load;
     struct workload *w = l->o.workload;
-    unsigned left = w->own == NULL ? SETUP_TRIES_MAX : 1;
+    unsigned left =
+        w->own == NULL ? SETUP_TRIES_MAX * node_set_count(l->nodes) : 1;
 
     for (unsigned round = 0;; round++) {
         struct delivery p = {

@@ -674,6 +674,26 @@ test_setup_says_what_is_missing(void)
     teardown(&f);
 }
 
+/* Each node refuses twice, for good and without a hint. */
+static enum fake_fate
+fate_refused_at_first(const struct operation *op, unsigned node,
+                      uint64_t request)
+{
+    return request <= 6 ? FAKE_CONFLICT : FAKE_ANSWER;
+}
+
+static void
+test_setup_has_tries_for_each_node(void)
+{
+    struct error err = {0};
+    struct fixture f;
+
+    setup(&f, 2, 0, NULL);
+    fake.fate = fate_refused_at_first;
+    CHECK_OK(load_setup(f.load, in_ms(90000), &err), &err);
+    teardown(&f);
+}
+
 static enum fake_fate
 fate_needs_20_s(const struct operation *op, unsigned node, uint64_t request)
 {
@@ -1046,6 +1066,7 @@ main(void)
     RUN(test_cancel_ends_the_window);
     RUN(test_locks_are_given_back_after_the_window);
     RUN(test_setup_says_what_is_missing);
+    RUN(test_setup_has_tries_for_each_node);
     RUN(test_a_longer_setup_waits_longer_for_its_only_attempt);
     RUN(test_a_history_that_cannot_be_written_stops_all);
     RUN(test_a_burst_ignores_the_rate_and_uses_two_keys);
