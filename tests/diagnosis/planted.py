@@ -77,7 +77,8 @@ BUGS = {
     # Until another client reserves the missing resource, only reads show the bug.
     "partial-bundle": Bug("lease_safety", ["double allocation", "atomicity violation",
                                            "lost write", "non-linearizable response"], rate=0.5),
-    "reuse-before-reclaim": Bug("lease_safety", ["early reuse"]),
+    # With few operations, nobody may reserve a revoked resource before its reclaim.
+    "reuse-before-reclaim": Bug("lease_safety", ["early reuse"], options={"rate": 300}),
     "overspend": Bug("quota", ["quota overspend"]),
     "overcommit": Bug("pool_holds", ["pool overcommit"], options={"rate": 300}),
     # With more clients, a later response can overtake that of the CAS and become the witness.
