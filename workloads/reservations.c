@@ -8,7 +8,7 @@
  * releases only after another has got the resource, like one that was paused.
  * The new holder waits for that release, and for a reserve that shows whether
  * it has freed the resource. Without such a TTL, a few clients release again
- * at that moment.
+ * once the resource is sold out to others.
  *
  * With a stock, clients keep what they get of the contested resource until it
  * is sold out, so that they race for its last unit.
@@ -84,8 +84,8 @@ struct reservations_workload {
     size_t count, cap;
     uint64_t steps;
     bool bare;         /* grants have no id or token, so a release needs none */
-    struct map grants; /* the holder of each id and token, by their hash */
-    bool reuses_ids;   /* so a second release may name another's reservation */
+    struct map grants; /* the holder of each id, or else token, by its hash */
+    bool reuses_ids;   /* so a duplicate release may name another's grant */
     int64_t contested, changed; /* the resources to race for, and to read */
     bool sold_out; /* the contested resource, at its last reserve */
     /* How many indeterminate operations may keep each resource taken. */
@@ -180,6 +180,17 @@ reservations_in_play(const struct reservations_workload *w)
 {
     return reservations_sends(w, ACTION_RELEASE) ? w->plain.keys
                                                  : w->supply.newest + 1;
+}
+
+/* Returns how many units of the resource clients may hold. */
+static int64_t
+reservations_count_held(const struct reservations_workload *w, int64_t resource)
+{
+    int64_t held = 0;
+
+    for (size_t i = 0; i < w->count; i++)
+        held += w->holdings[i].resource == resource && !w->holdings[i].released;
+    return held;
 }
 
 /* Returns whether a run waits for reservations to expire. */
@@ -314,9 +325,10 @@ reservations_race_for_unit(struct reservations_workload *w, unsigned client,
 
     for (size_t i = 0; i < w->count; i++) {
         struct holding *h = &w->holdings[i];
+        bool due = h->released ? h->overtaken
+                               : h->resource != resource || ++held >= w->stock;
 
-        if ((h->resource != resource || ++held >= w->stock) &&
-            h->client == client) {
+        if (due && h->client == client) {
             reservations_follow_up(w, h, ACTION_RELEASE, a, ret);
             return;
         }
@@ -481,11 +493,12 @@ reservations_draw_idle(struct reservations_workload *w, struct holding *h,
                        enum holding_state state)
 {
     struct rng *rng = &w->plain.clients[h->client].rng;
-    int64_t others = 0;
+    int64_t others = 0, most = w->plain.keys / RESERVATIONS_IDLE_SHARE;
 
     for (size_t i = 0; i < w->count; i++)
         others += w->holdings[i].state == state;
-    if (w->auditing || others >= w->plain.keys / RESERVATIONS_IDLE_SHARE ||
+    /* A released one blocks no resource, so even a small pool can have one. */
+    if (w->auditing || others >= MAX(most, h->released) ||
         rng_below(rng, RESERVATIONS_IDLE_SHARE) != 0)
         return;
     h->state = state;
@@ -503,16 +516,18 @@ reservations_forget(struct reservations_workload *w, struct holding *h)
 static bool
 reservations_releases_again(const struct reservations_workload *w)
 {
-    return w->fenced && w->stock == 1 && !reservations_awaits_ttl(w) &&
-           !w->reuses_ids && reservations_sends(w, ACTION_RELEASE);
+    return w->fenced && !reservations_awaits_ttl(w) && !w->reuses_ids &&
+           reservations_sends(w, ACTION_RELEASE);
 }
 
-/* Ends the second releases once two holders have got the same id. */
+/* Ends the duplicate releases once two holders have got the same id. */
 static void
-reservations_track_id(struct reservations_workload *w, const struct holding *h)
+reservations_track_id(struct reservations_workload *w, uint32_t granted_to,
+                      const struct fields *result)
 {
-    const json_t *id = json_object_get(h->grant, "value")
-                           ?: json_object_get(h->grant, "token");
+    json_auto_t *grant = fields_to_json(result);
+    const json_t *id =
+        json_object_get(grant, "value") ?: json_object_get(grant, "token");
     CLEANUP_FREE char *text = NULL;
     uint32_t *holder;
 
@@ -520,8 +535,8 @@ reservations_track_id(struct reservations_workload *w, const struct holding *h)
         return;
     text = json_dumps(id, JSON_ENCODE_ANY);
     holder = map_put(&w->grants, map_key(bytes_hash(text, strlen(text), 0)));
-    w->reuses_ids = *holder != MAP_NONE && *holder != (uint32_t)h->holder;
-    *holder = (uint32_t)h->holder;
+    w->reuses_ids = *holder != MAP_NONE && *holder != granted_to;
+    *holder = granted_to;
     for (size_t i = w->count; w->reuses_ids && i-- > 0;)
         if (w->holdings[i].released)
             reservations_forget(w, &w->holdings[i]);
@@ -531,17 +546,19 @@ static void
 reservations_record_grant(struct reservations_workload *w, struct holding *h,
                           const struct fields *result)
 {
+    bool sold_out = reservations_count_held(w, h->resource) >= w->stock;
+
     json_decref(h->grant);
     h->grant = fields_to_json(result);
     w->bare = fields_get(result, "value") == NULL &&
               fields_get(result, "token") == NULL;
     h->release = (struct id128){0, 0};
     for (struct holding *o = w->holdings; o < w->holdings + w->count; o++) {
-        if (o->resource != h->resource)
+        if (o->resource != h->resource || (o->released && !sold_out))
             continue;
         if (w->stock == 1 || o->state == HOLDING_ABANDONED)
             o->state = HOLDING_ACTIVE;
-        o->overtaken = o != h && w->stock == 1 && w->fenced &&
+        o->overtaken = o != h && (w->stock == 1 || o->released) && w->fenced &&
                        reservations_sends(w, ACTION_RELEASE);
     }
     if (w->auditing && h->resource == w->audited &&
@@ -600,6 +617,7 @@ reservations_record_release(struct reservations_workload *w, struct holding *h,
     w->doubts[h->resource] += first && r->kind != EVENT_OK && h->grant != NULL;
     if (first && !h->overtaken && h->grant != NULL && plain_accepted(r) &&
         reservations_releases_again(w)) {
+        h->released = true;
         reservations_draw_idle(w, h, HOLDING_ABANDONED);
         h->released = h->state == HOLDING_ABANDONED;
     }
@@ -625,11 +643,9 @@ static void
 reservations_move_contest(struct reservations_workload *w, unsigned client,
                           bool accepted)
 {
-    int64_t held = 0, before = w->contested;
+    int64_t before = w->contested;
 
-    for (size_t i = 0; i < w->count; i++)
-        held += w->holdings[i].resource == w->contested;
-    w->sold_out = !accepted || held >= w->stock;
+    w->sold_out = !accepted || reservations_count_held(w, before) >= w->stock;
     if (w->sold_out || w->stock == 1)
         w->contested = plain_key(&w->plain, client);
     w->sold_out &= w->contested == before;
@@ -677,10 +693,9 @@ reservations_done(struct workload *base, unsigned client,
         }
         if (accepted) {
             reservations_record_grant(w, h, &r->fields);
-            if (w->stock == 1)
-                reservations_track_id(w, h);
-            else
+            if (w->stock > 1)
                 reservations_draw_forgotten(w, h);
+            reservations_track_id(w, (uint32_t)holder, &r->fields);
         }
     }
     reservations_forget_permanent(w);

@@ -164,8 +164,30 @@ grants_find_defended(const struct reservations *r, uint32_t op)
                                                              : NULL;
 }
 
-/* A service may protect only confirmed reservations, or only the others.
- * Returns the names of the kinds that no other holder asked for. */
+/* Returns whether the operation is a release of a reservation that had ended,
+ * while another holder had the resource. */
+static bool
+grants_is_stale_release(const struct reservations *r, uint32_t op)
+{
+    const struct table *t = r->table;
+    const struct operations *o = &t->operations;
+    const struct reservation *own;
+    const struct tenure *last;
+
+    if (o->function[op] != FUNCTION_RELEASE || o->outcome[op] != OUTCOME_OK)
+        return false;
+    last = reservations_before(r, operation_resource(t, op), o->invoke[op]);
+    if (last == NULL || last->longest->until <= o->end[op] ||
+        last->longest->of->holder == o->holder[op])
+        return false;
+    own = reservations_find(r, operation_resource(t, op), o->holder[op],
+                            o->invoke[op]);
+    return own == NULL || operation_stock(t, own->reserve) == 1 ||
+           MIN(own->gone, own->expiry) < o->invoke[op];
+}
+
+/* A service may protect only confirmed reservations, or only the others, and
+ * its release may ignore the holder. Returns which of these went untested. */
 static struct strings *
 grants_list_untested(struct checker_run *run, const struct reservations *r)
 {
@@ -173,12 +195,15 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
                                         "confirmed reservations"};
     const struct operations *o = &run->table->operations;
     bool exists[2] = {true, false}, tested[2] = {false, false};
+    bool releases = false, stale_release = false;
     struct strings *untested = xcalloc(1, sizeof(*untested));
 
     for (uint32_t op = 0; op < o->count; op++) {
         const struct tenure *a = grants_find_defended(r, op);
 
         exists[1] |= o->function[op] == FUNCTION_CONFIRM;
+        releases |= o->function[op] == FUNCTION_RELEASE;
+        stale_release = stale_release || grants_is_stale_release(r, op);
         if (a != NULL)
             tested[a->of->confirm != TABLE_NONE &&
                    o->invoke[a->of->confirm] < o->end[op]] = true;
@@ -193,6 +218,8 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         if (exists[i] && !tested[i])
             strings_append(untested, kinds[i]);
+    if (releases && !stale_release && run->table->promises.run)
+        strings_append(untested, "stale releases");
     return untested;
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
+#include "analyzer/properties.h"
 #include "base/json-get.h"
 #include "base/map.h"
 #include "tests/lib/saved-result.h"
@@ -516,6 +517,7 @@ test_planted_bugs_are_found_by_name(void)
         {EXPIRES, RELEASES_OTHERS, "double allocation"},
         {REMEMBERS, RELEASES_OTHERS, "double allocation"},
         {REMEMBERS | SHOWS_IDS, RELEASES_OTHERS, "double allocation"},
+        {REMEMBERS | STOCKED, RELEASES_OTHERS, "double allocation"},
         {EXPIRES, CONFIRMS_STALE, "stale fencing token accepted"},
         {LOSSY, REPEATS_TOKENS, "nonmonotonic fencing token"},
         {0, FORGETS, "lost reservation"},
@@ -552,15 +554,28 @@ test_planted_bugs_are_found_by_name(void)
     }
 }
 
+static bool
+lacks_stale_releases(const json_t *result)
+{
+    return property_is_untested_for(
+        json_array_find(json_object_get(result, "properties"), "property",
+                        "double_allocation"),
+        "stale releases");
+}
+
 /* Its "release" names only an id, which the next holder has too. */
 static void
 test_a_reused_id_is_released_only_once(void)
 {
     for (unsigned k = 0; k < 10; k++) {
-        json_auto_t *result = simulate(REMEMBERS | REUSES_IDS, RELEASES_OTHERS,
-                                       test_case_seed(k));
+        unsigned traits = REMEMBERS | (k % 2 == 0 ? 0 : STOCKED);
+        json_auto_t *reused =
+            simulate(traits | REUSES_IDS, RELEASES_OTHERS, test_case_seed(k));
+        json_auto_t *unique = simulate(traits, HONEST, test_case_seed(k));
 
-        CHECK_STR(json_get_text(result, "verdict"), "valid");
+        CHECK_STR(json_get_text(reused, "verdict"), "valid");
+        CHECK(lacks_stale_releases(reused));
+        CHECK(!lacks_stale_releases(unique));
     }
 }
 
