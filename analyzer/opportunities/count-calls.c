@@ -96,6 +96,8 @@ count_registers(struct scan *s)
         return;
     count_list(s, PROPERTY_COMPARE_AND_SET,
                !locked && opportunities_have_rivals(s->out));
+    if (!locked && !s->refused_missing_key && t != NULL && t->promises.run)
+        s->out->of[PROPERTY_COMPARE_AND_SET].untested_for = "missing keys";
     if (!swapped) {
         opportunities_discard(s->out, PROPERTY_COMPARE_AND_SET);
         opportunities_explain(s->out, PROPERTY_COMPARE_AND_SET,

@@ -196,6 +196,19 @@ versions_server_refused(const struct scan *s, uint32_t call)
            !t->answers[at].client_compared;
 }
 
+/* Returns whether the key whose newest version is 'at' was never written, or
+ * deleted before the call began. */
+static bool
+versions_is_missing(const struct versions *all, uint32_t at, uint32_t call)
+{
+    const struct calls *c = all->scan->calls;
+
+    if (at == SCAN_NONE)
+        return c->initial == VALUE_ABSENT || c->initial == VALUE_NIL;
+    return all->items[at].value == VALUE_NIL &&
+           c->complete[all->items[at].call] < c->invoke[call];
+}
+
 /* The refusal was necessary if a write had replaced the expected value, or if
  * another compare-and-set won the race for it. */
 static void
@@ -206,6 +219,8 @@ versions_refuse(struct versions *all, uint32_t at, uint32_t call,
 
     if (!versions_server_refused(all->scan, call))
         return;
+    all->scan->refused_missing_key |=
+        a->value != VALUE_NIL && versions_is_missing(all, at, call);
     for (; at != SCAN_NONE && c->b[call] != a->value;
          at = all->items[at].next) {
         uint32_t rival = all->items[at].call;

@@ -26,8 +26,9 @@ struct scan {
     uint32_t end;        /* only the calls before it count */
     const bool *refused; /* by call: it changed nothing; or NULL */
     bool untimed;
-    bool fresh;         /* a stale read would be a violation */
-    uint32_t last_read; /* that was counted as such */
+    bool fresh;               /* a stale read would be a violation */
+    uint32_t last_read;       /* that was counted as such */
+    bool refused_missing_key; /* a compare-and-set */
 };
 
 /* Hashes a value of a key. Scans use cells so that a collision can only lower

@@ -203,6 +203,12 @@ def others() -> Iterator[Point]:
     yield ("a stale read hides losses, but no broken CAS",
            [stale.claim(p) for p in ("stale_read", "lost_write", "compare_and_set")],
            ["violated", "unknown", {"none": 1}])
+    for name, script, tested in (
+            ("a key that exists", Script().write(1), False),
+            ("a deleted key", Script().write(1).call("delete", {"key": 0}), True),
+            ("a key that was never written", Script(), True)):
+        text = script.cas(9, 8).write(2).cas(2, 3, "ok").cas(2, 4).check()
+        yield f"a CAS of {name}", "not tested for missing keys" not in text, tested
     broken = Script().write(1)
     for _ in range(50):
         broken.call("read", {"key": 0}, "fail")
