@@ -67,7 +67,8 @@ static const struct property_info property_table[PROPERTY_OWN] = {
     [PROPERTY_MUTUAL_EXCLUSION] =
         {.id = "mutual_exclusion",
          .text = "mutual exclusion",
-         .reason = "no client asked for a lock while another one held it",
+         .reason = "no client asked for a held lock, or a fault may have "
+                   "stopped each such request",
          .remedy = "use more clients or fewer locks, or hold them longer",
          .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR | PROPERTY_NEEDS_CHANGE |
                   PROPERTY_WHOLE_MODEL},
