@@ -12,8 +12,8 @@
     {"workload", 0, OPTION_STRING, &(a)->workload, "NAME",                     \
      "what clients do (default: the system's first capability)"},              \
     {"nemesis", 0, OPTION_STRING, &(a)->nemesis, "NAME,...",                   \
-     "faults, classes and nemeses, one trial, 'all' or 'none' (default: "      \
-     "kill,partition,pause,power-cut)"},                                       \
+     "faults, classes and nemeses, one directed trial, 'all' or 'none' "       \
+     "(default: kill,partition,pause,power-cut)"},                             \
     {"nemesis-interval", 0, OPTION_DURATION, &(a)->interval_ns, "DURATION",    \
      "from one of these faults to the next (default: 8s, more for slow "       \
      "systems)"}

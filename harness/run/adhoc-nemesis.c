@@ -195,8 +195,8 @@ adhoc_add_class(struct adhoc_schedule *s, const char *word, struct error *err)
                                word, s->provider->name);
     if (directed_find(word) != NULL)
         return error_set(err, ERROR_CONFIG,
-                         "the trial '%s' brings its own faults; name no other, "
-                         "and no parameters",
+                         "the directed trial '%s' brings its own faults; name "
+                         "no other, and no parameters",
                          word);
     FOR_EACH (trial, directed_table)
         suggest_consider(&close, trial->name);

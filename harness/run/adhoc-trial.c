@@ -191,9 +191,10 @@ adhoc_trial(const struct adhoc *a, const struct target *t, json_t *untested,
             continue;
         if (why == NULL && (*ret = adhoc_trial_choose(&d, a, untested)) != NULL)
             return 0;
-        return error_set(err, ERROR_CONFIG,
-                         "--nemesis: the trial '%s' does not apply: %s",
-                         a->nemesis, why ?: DIRECTED_IMPOSSIBLE);
+        return error_set(
+            err, ERROR_CONFIG,
+            "--nemesis: the directed trial '%s' does not apply: %s", a->nemesis,
+            why ?: DIRECTED_IMPOSSIBLE);
     }
     return 0;
 }
