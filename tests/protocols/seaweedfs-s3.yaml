@@ -10,6 +10,6 @@ ports: [8333]
 start:
   - exec weed server -ip={address} -ip.bind=0.0.0.0 -dir={data} -s3 -master.telemetry=false
   - -master.volumeSizeLimitMB=16 -volume.max=50 -master.electionTimeout=1s
-setup: >- # its first volume takes a while
-  until busybox wget -qO- 'http://{address}:9333/dir/assign?collection=ordeal' | grep -q fid; do sleep 1; done
+setup: >- # a first volume can come at once; writes still hang for 15 s, as does a second volume
+  until busybox wget -qO- 'http://{address}:9333/vol/grow?collection=ordeal&count=2' | grep -q '"count":2'; do sleep 1; done
 recovery_s: 90
