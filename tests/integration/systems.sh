@@ -10,16 +10,15 @@ need_local_nodes
 # needs_of FILE: a system's packages, its client's, and a server that Debian lacks.
 needs_of() {
     sed -nE -e 's/^packages: \[([^]]*)\].*/\1/p' -e 's/^(protocol: (\{name: )?|  name: )//; T' \
-        -e 's/^postgres.*/python3-psycopg2/p; s/^(mysql|mongo).*/python3-py\1/p' \
+        -e 's/^postgres.*/python3-psycopg2/p; s/^mysql.*/python3-pymysql/p' \
         -e 's/^(amqp|redis).*/python3-\1/p; s/^zookeeper.*/python3-kazoo/p' "$1" |
         tr -d , | sed 's/[^ ][^ ]*/package:&/g'
-    sed -n 's/.*there is no \([a-z]*\), and Debian has none.*/\1/p' "$1"
 }
 
 for file in "$ORDEAL_SRCDIR"/systems/*/system.yaml; do
     dir=${file%/*}
     # These have another one's programs, or their own test in the nightly.
-    if grep -qE '^[^#]*: \.\./|^roles:|^name: (consul|minio|ovsdb)$' "$file"; then
+    if grep -qE '^[^#]*: \.\./|^roles:|^name: (consul|minio|mongodb|ovsdb)$' "$file"; then
         check "${dir##*/} has a plan" "$ordeal" plan "${dir##*/}" --nemesis none
         continue
     fi
