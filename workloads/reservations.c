@@ -5,10 +5,10 @@
  *
  * Most reservations are soon confirmed or released. A few confirmed ones are
  * kept across faults. With a TTL, a few are abandoned: their client confirms or
- * releases only after another has got the resource, like one that was paused.
- * The new holder waits for that release, and for a reserve that shows whether
- * it has freed the resource. Without such a TTL, a few clients release again
- * once the resource is sold out to others.
+ * releases only once the resource is sold out to others, like one that was
+ * paused. These wait for that release, and for a reserve that shows whether it
+ * has freed a unit. Without such a TTL, a few clients release again at that
+ * moment.
  *
  * With a stock, clients keep what they get of the contested resource until it
  * is sold out, so that they race for its last unit.
@@ -37,7 +37,7 @@
 
 /* A client with so many reservations to finish makes no new one. */
 #define RESERVATIONS_ACTIVE_MAX 2
-/* At most one resource in so many is kept, and as many are abandoned. */
+/* At most one resource in so many is kept, and one unit abandoned. */
 #define RESERVATIONS_IDLE_SHARE 6
 /* Steps of all clients; 20 s at the default rate, which outlasts a fault. */
 #define RESERVATIONS_KEPT_STEPS 800
@@ -68,8 +68,9 @@ struct holding {
     enum holding_state state;
     uint64_t kept_until; /* a step */
     bool confirm_sent;
+    bool in_doubt;        /* a release was indeterminate */
     bool released;        /* and is to be released again */
-    bool overtaken;       /* another holder has got its resource */
+    bool overtaken;       /* its resource is sold out to others */
     struct id128 release; /* the last one that was generated */
 };
 
@@ -84,7 +85,7 @@ struct reservations_workload {
     size_t count, cap;
     uint64_t steps;
     bool bare;         /* grants have no id or token, so a release needs none */
-    struct map grants; /* the holder of each id, or else token, by its hash */
+    struct map grants; /* the holder of each id or token, by its hash */
     bool reuses_ids;   /* so a duplicate release may name another's grant */
     int64_t contested, changed; /* the resources to race for, and to read */
     bool sold_out; /* the contested resource, at its last reserve */
@@ -182,14 +183,15 @@ reservations_in_play(const struct reservations_workload *w)
                                                  : w->supply.newest + 1;
 }
 
-/* Returns how many units of the resource clients may hold. */
+/* Returns how many units of the resource clients believe they hold. */
 static int64_t
 reservations_count_held(const struct reservations_workload *w, int64_t resource)
 {
     int64_t held = 0;
 
-    for (size_t i = 0; i < w->count; i++)
-        held += w->holdings[i].resource == resource && !w->holdings[i].released;
+    for (const struct holding *h = w->holdings; h < w->holdings + w->count; h++)
+        held += h->resource == resource && !h->overtaken &&
+                h->state != HOLDING_ABANDONED;
     return held;
 }
 
@@ -199,6 +201,16 @@ reservations_awaits_ttl(const struct reservations_workload *w)
 {
     return w->fenced && w->ttl_ms > 0 &&
            w->ttl_ms <= RESERVATIONS_AWAITED_TTL_MS;
+}
+
+/* Repeating an indeterminate release could free the next holder of a reused id.
+ * So it waits for the audit, or until there were more ids than units. */
+static bool
+reservations_defers(const struct reservations_workload *w,
+                    const struct holding *h)
+{
+    return h->in_doubt && !w->auditing && w->grants.count > 0 &&
+           (w->reuses_ids || w->grants.count <= w->plain.keys * w->stock);
 }
 
 /* ---- steps ---- */
@@ -307,9 +319,9 @@ reservations_awaits_retest(const struct reservations_workload *w,
 {
     bool awaits = w->retests[h->resource] != RETEST_NONE;
 
-    for (size_t i = 0; i < w->count; i++)
-        awaits |=
-            w->holdings[i].overtaken && w->holdings[i].resource == h->resource;
+    for (const struct holding *o = w->holdings; o < w->holdings + w->count; o++)
+        awaits |= o->overtaken && o->resource == h->resource &&
+                  !reservations_defers(w, o);
     return awaits && !h->overtaken;
 }
 
@@ -325,10 +337,11 @@ reservations_race_for_unit(struct reservations_workload *w, unsigned client,
 
     for (size_t i = 0; i < w->count; i++) {
         struct holding *h = &w->holdings[i];
-        bool due = h->released ? h->overtaken
-                               : h->resource != resource || ++held >= w->stock;
 
-        if (due && h->client == client) {
+        if (reservations_defers(w, h) || (h->released && !h->overtaken))
+            continue;
+        if ((h->overtaken || h->resource != resource || ++held >= w->stock) &&
+            h->client == client) {
             reservations_follow_up(w, h, ACTION_RELEASE, a, ret);
             return;
         }
@@ -364,7 +377,8 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
             action != ACTION_CONFIRM)
             continue;
         if (h->client == client && h->state == HOLDING_ACTIVE &&
-            !reservations_awaits_retest(w, h) && active++ == 0)
+            !reservations_defers(w, h) && !reservations_awaits_retest(w, h) &&
+            active++ == 0)
             oldest = h;
     }
     if (reservations_reads_usage(w, client, action)) {
@@ -493,7 +507,8 @@ reservations_draw_idle(struct reservations_workload *w, struct holding *h,
                        enum holding_state state)
 {
     struct rng *rng = &w->plain.clients[h->client].rng;
-    int64_t others = 0, most = w->plain.keys / RESERVATIONS_IDLE_SHARE;
+    int64_t units = w->plain.keys * (state == HOLDING_KEPT ? 1 : w->stock);
+    int64_t others = 0, most = units / RESERVATIONS_IDLE_SHARE;
 
     for (size_t i = 0; i < w->count; i++)
         others += w->holdings[i].state == state;
@@ -520,23 +535,24 @@ reservations_releases_again(const struct reservations_workload *w)
            reservations_sends(w, ACTION_RELEASE);
 }
 
-/* Ends the duplicate releases once two holders have got the same id. */
+/* Ends the duplicate releases once two holders have got the same id. Without
+ * ids, tokens count; each resource may have its own. */
 static void
-reservations_track_id(struct reservations_workload *w, uint32_t granted_to,
-                      const struct fields *result)
+reservations_track_id(struct reservations_workload *w, const struct holding *h)
 {
-    json_auto_t *grant = fields_to_json(result);
-    const json_t *id =
-        json_object_get(grant, "value") ?: json_object_get(grant, "token");
+    const json_t *own = json_object_get(h->grant, "value");
+    const json_t *id = own ?: json_object_get(h->grant, "token");
+    uint64_t scope = own != NULL ? 0 : (uint64_t)h->resource;
     CLEANUP_FREE char *text = NULL;
     uint32_t *holder;
 
     if (id == NULL || !reservations_releases_again(w))
         return;
     text = json_dumps(id, JSON_ENCODE_ANY);
-    holder = map_put(&w->grants, map_key(bytes_hash(text, strlen(text), 0)));
-    w->reuses_ids = *holder != MAP_NONE && *holder != granted_to;
-    *holder = granted_to;
+    holder = map_put(&w->grants,
+                     (struct id128){scope, bytes_hash(text, strlen(text), 0)});
+    w->reuses_ids = *holder != MAP_NONE && *holder != (uint32_t)h->holder;
+    *holder = (uint32_t)h->holder;
     for (size_t i = w->count; w->reuses_ids && i-- > 0;)
         if (w->holdings[i].released)
             reservations_forget(w, &w->holdings[i]);
@@ -546,20 +562,21 @@ static void
 reservations_record_grant(struct reservations_workload *w, struct holding *h,
                           const struct fields *result)
 {
-    bool sold_out = reservations_count_held(w, h->resource) >= w->stock;
+    bool sold_out;
 
     json_decref(h->grant);
     h->grant = fields_to_json(result);
     w->bare = fields_get(result, "value") == NULL &&
               fields_get(result, "token") == NULL;
     h->release = (struct id128){0, 0};
+    h->overtaken = false;
+    sold_out = reservations_count_held(w, h->resource) >= w->stock;
     for (struct holding *o = w->holdings; o < w->holdings + w->count; o++) {
-        if (o->resource != h->resource || (o->released && !sold_out))
+        if (!sold_out || o == h || o->resource != h->resource ||
+            (w->stock > 1 && o->state != HOLDING_ABANDONED))
             continue;
-        if (w->stock == 1 || o->state == HOLDING_ABANDONED)
-            o->state = HOLDING_ACTIVE;
-        o->overtaken = o != h && (w->stock == 1 || o->released) && w->fenced &&
-                       reservations_sends(w, ACTION_RELEASE);
+        o->state = HOLDING_ACTIVE;
+        o->overtaken = w->fenced && reservations_sends(w, ACTION_RELEASE);
     }
     if (w->auditing && h->resource == w->audited &&
         ++w->audited_units == w->stock) {
@@ -571,19 +588,6 @@ reservations_record_grant(struct reservations_workload *w, struct holding *h,
         reservations_draw_idle(w, h, HOLDING_KEPT);
     else if (reservations_awaits_ttl(w))
         reservations_draw_idle(w, h, HOLDING_ABANDONED);
-}
-
-/* The grant of another unit does not show that an abandoned one has expired,
- * and its late release would hide that it has not. So some are never released.
- */
-static void
-reservations_draw_forgotten(struct reservations_workload *w, struct holding *h)
-{
-    if (!w->auditing && reservations_awaits_ttl(w) &&
-        h->state == HOLDING_ACTIVE &&
-        rng_below(&w->plain.clients[h->client].rng, RESERVATIONS_IDLE_SHARE) ==
-            0)
-        reservations_forget(w, h);
 }
 
 /* Forgets the reservations that will get no further request. */
@@ -608,11 +612,12 @@ reservations_record_release(struct reservations_workload *w, struct holding *h,
 {
     bool first = !h->released;
 
+    h->in_doubt |= r->kind == EVENT_UNKNOWN;
     if (first &&
         (r->kind == EVENT_FAIL ? r->again
                                : r->kind == EVENT_UNKNOWN && w->fenced))
         return;
-    if (h->overtaken && plain_accepted(r))
+    if (h->overtaken && !w->reuses_ids && plain_accepted(r))
         w->retests[h->resource] = RETEST_DUE;
     w->doubts[h->resource] += first && r->kind != EVENT_OK && h->grant != NULL;
     if (first && !h->overtaken && h->grant != NULL && plain_accepted(r) &&
@@ -693,9 +698,7 @@ reservations_done(struct workload *base, unsigned client,
         }
         if (accepted) {
             reservations_record_grant(w, h, &r->fields);
-            if (w->stock > 1)
-                reservations_draw_forgotten(w, h);
-            reservations_track_id(w, (uint32_t)holder, &r->fields);
+            reservations_track_id(w, h);
         }
     }
     reservations_forget_permanent(w);

@@ -356,6 +356,30 @@ def locks() -> Iterator[Point]:
                "late holders" in taken.check("--format=json"), function != "renew")
 
 
+def stale_releases() -> Iterator[Point]:
+    def args(holder: int) -> Json:
+        return {"resource": 0, "holder": holder, "stock": 2}
+
+    def released(others: int) -> Script:
+        """Holder 1 releases again, after so many others have got a unit."""
+        script = Script("reservations").call("reserve", args(1)).call("release", args(1))
+        for holder in range(others):
+            script.call("reserve", args(10 + holder))
+        return script.call("release", args(1))
+
+    for name, script, tested in (
+            ("and a refusal", released(2), True),
+            ("with a unit to spare", released(1).call("reserve", args(2)), False),
+            ("whose victim may be gone",
+             released(2).call("release", args(10)).call("reserve", args(2)), False)):
+        text = script.call("reserve", args(3), code="refused").check()
+        yield (f"a stale release {name}",
+               ("no double allocation (1" in text, "stale releases" not in text), (True, tested))
+    oversold = released(2).call("reserve", args(3))
+    result = json.loads(oversold.check("--format=json"))
+    yield "the witness has the stale release", {8, 9} <= set(result["findings"][0]["events"]), True
+
+
 def fencing() -> Iterator[Point]:
     write = {"client": 1, "lock": 0, "token": 1, "key": 0, "expected": None, "value": 1}
 
@@ -378,7 +402,7 @@ def fencing() -> Iterator[Point]:
 
 def main() -> None:
     points = [*falsified(), *falsified_responses(), *durability(), *stale_reads(), *others(),
-              *pools(), *locks(), *fencing(), *long_imports(),
+              *pools(), *locks(), *stale_releases(), *fencing(), *long_imports(),
               *unmet_faults(), *unchecked(), *starved_audits()]
     for number, (name, result, expected) in enumerate(points, 1):
         good = str(result).startswith(expected) if isinstance(expected, str) else result == expected

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "analyzer/checkers/pools/reservations.h"
+#include "base/compare.h"
 #include "base/json-get.h"
 
 enum { LOST_RESERVATION, TOKEN_NOT_GROWING };
@@ -24,61 +25,82 @@ grants_add_witness(struct checker_run *run, const struct tenure *a,
     witness_event(run, b->from);
 }
 
-/* A service that frees a resource without checking its holder has accepted a
- * third holder's release between the two grants. */
-static void
-grants_add_stray_release(struct checker_run *run, const struct tenure *a,
-                         const struct tenure *b)
+/* Returns whether the release came after an earlier one, after the TTL, or
+ * after the grant of the only unit to the holder of 'a'. */
+static bool
+grants_may_be_stale(const struct reservations *r, uint32_t release,
+                    const struct tenure *a)
+{
+    const struct operations *o = &r->table->operations;
+    const struct reservation *own = reservations_find(
+        r, a->of->resource, o->holder[release], o->invoke[release]);
+
+    if (operation_stock(r->table, a->of->reserve) == 1)
+        return o->holder[release] != a->of->holder;
+    return own == NULL ||
+           MIN(own->release_sent, own->expiry) < o->invoke[release];
+}
+
+/* A service that frees a unit without checking its holder has accepted a stale
+ * release between the two grants. Adds the last one, and returns whether there
+ * is any. */
+static bool
+grants_add_stale_release(struct checker_run *run, const struct reservations *r,
+                         const struct tenure *a, const struct tenure *b)
 {
     const struct table *t = run->table;
     const struct operations *o = &t->operations;
 
-    for (uint32_t op = 0; op < o->count && o->invoke[op] < b->from; op++) {
+    for (uint32_t op = LOWER_BOUND(o->count, i, o->invoke[i] < b->from);
+         op-- > 0 && o->invoke[op] > o->invoke[a->op];) {
         const struct answer *accepted = o->function[op] == FUNCTION_RELEASE
                                             ? operation_accepted(t, op)
                                             : NULL;
 
         if (accepted != NULL && accepted->event > a->from &&
-            accepted->event < b->from && o->holder[op] != a->of->holder &&
-            operation_resource(t, op) == a->of->resource) {
+            operation_resource(t, op) == a->of->resource &&
+            grants_may_be_stale(r, op, a)) {
             witness_event(run, o->invoke[op]);
             witness_event(run, accepted->event);
-            return;
+            return true;
         }
     }
+    return false;
 }
 
-static void
-grants_report_overlap(struct checker_run *run, const struct tenure *b)
+/* Both reports return whether their witness has a stale release. */
+static bool
+grants_report_overlap(struct checker_run *run, const struct reservations *r,
+                      const struct tenure *b)
 {
     const struct table *t = run->table;
     const struct tenure *a = b->conflict;
 
     checker_rule(run, FOUND_DOUBLE_ALLOCATION);
-    if (checker_violation_at(
+    if (!checker_violation_at(
             run, b->from, TABLE_NONE,
             "resource %s was granted to holder %s by %s, and to holder %s by "
-            "%s; no release%s can lie in between",
+            "%s; no release%s of the first can lie in between",
             describe_id(t, b->of->resource).s, describe_id(t, a->of->holder).s,
             describe_operation(t, a->op).s, describe_id(t, b->of->holder).s,
             describe_operation(t, b->op).s,
-            reservation_ttl_ns(t, a->of) > 0 ? " or expiry" : "")) {
-        grants_add_witness(run, a, b);
-        grants_add_stray_release(run, a, b);
-    }
+            reservation_ttl_ns(t, a->of) > 0 ? " or expiry" : ""))
+        return false;
+    grants_add_witness(run, a, b);
+    return grants_add_stale_release(run, r, a, b);
 }
 
-static void
+static bool
 grants_report_oversold(struct checker_run *run, const struct reservations *r,
                        const struct tenure *b)
 {
     const struct table *t = run->table;
-    struct map others = {0};
+    CLEANUP(map_release) struct map others = {0};
 
     reservations_count_holders(r, b->of->resource, b->of->holder,
                                MIN(b->from, b->until), b->from, &others);
     checker_rule(run, FOUND_DOUBLE_ALLOCATION);
-    if (checker_violation_at(
+    if (!checker_violation_at(
             run, b->from, TABLE_NONE,
             "resource %s has a stock of %llu, but it was granted to holder %s "
             "by %s while %u others held it",
@@ -86,10 +108,11 @@ grants_report_oversold(struct checker_run *run, const struct reservations *r,
             (unsigned long long)operation_stock(t, b->of->reserve),
             describe_id(t, b->of->holder).s, describe_operation(t, b->op).s,
             others.count))
-        for (uint32_t i = 0; i < others.count; i++)
-            grants_add_witness(
-                run, &r->tenures[map_get(&others, others.keys[i])], b);
-    map_release(&others);
+        return false;
+    for (uint32_t i = 0; i < others.count; i++)
+        grants_add_witness(run, &r->tenures[map_get(&others, others.keys[i])],
+                           b);
+    return grants_add_stale_release(run, r, b->conflict, b);
 }
 
 static void
@@ -164,26 +187,49 @@ grants_find_defended(const struct reservations *r, uint32_t op)
                                                              : NULL;
 }
 
-/* Returns whether the operation is a release of a reservation that had ended,
- * while another holder had the resource. */
+/* Returns whether others certainly held each unit of the release's resource
+ * from its invocation until after the event. */
 static bool
-grants_is_stale_release(const struct reservations *r, uint32_t op)
+grants_is_sold_out(const struct reservations *r, uint32_t release,
+                   uint32_t event)
+{
+    const struct table *t = r->table;
+    uint32_t resource = operation_resource(t, release);
+    uint32_t from = t->operations.invoke[release];
+    const struct tenure *last = reservations_before(r, resource, from);
+
+    return last != NULL &&
+           reservations_count_holders(
+               r, resource, t->operations.holder[release], from, event, NULL) >=
+               operation_stock(t, last->of->reserve);
+}
+
+/* Returns whether releases were sent, but no refused reserve shows that a stale
+ * one left the other holders alone. */
+static bool
+grants_lack_stale_release(const struct reservations *r)
 {
     const struct table *t = r->table;
     const struct operations *o = &t->operations;
-    const struct reservation *own;
-    const struct tenure *last;
+    CLEANUP(map_release) struct map stale = {0}; /* the last of each resource */
+    bool releases = false;
 
-    if (o->function[op] != FUNCTION_RELEASE || o->outcome[op] != OUTCOME_OK)
-        return false;
-    last = reservations_before(r, operation_resource(t, op), o->invoke[op]);
-    if (last == NULL || last->longest->until <= o->end[op] ||
-        last->longest->of->holder == o->holder[op])
-        return false;
-    own = reservations_find(r, operation_resource(t, op), o->holder[op],
-                            o->invoke[op]);
-    return own == NULL || operation_stock(t, own->reserve) == 1 ||
-           MIN(own->gone, own->expiry) < o->invoke[op];
+    for (uint32_t op = 0; op < o->count; op++) {
+        if (o->function[op] == FUNCTION_RELEASE) {
+            releases = true;
+            if (o->outcome[op] == OUTCOME_OK &&
+                grants_is_sold_out(r, op, o->end[op]))
+                *map_put(&stale, map_key(operation_resource(t, op))) = op;
+        } else if (grants_find_defended(r, op) != NULL) {
+            uint32_t release =
+                map_get(&stale, map_key(operation_resource(t, op)));
+
+            if (release != MAP_NONE && o->end[release] < o->invoke[op] &&
+                grants_is_sold_out(r, release, o->end[op]))
+                return false;
+        }
+    }
+    return releases;
 }
 
 /* A service may protect only confirmed reservations, or only the others, and
@@ -195,15 +241,12 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
                                         "confirmed reservations"};
     const struct operations *o = &run->table->operations;
     bool exists[2] = {true, false}, tested[2] = {false, false};
-    bool releases = false, stale_release = false;
     struct strings *untested = xcalloc(1, sizeof(*untested));
 
     for (uint32_t op = 0; op < o->count; op++) {
         const struct tenure *a = grants_find_defended(r, op);
 
         exists[1] |= o->function[op] == FUNCTION_CONFIRM;
-        releases |= o->function[op] == FUNCTION_RELEASE;
-        stale_release = stale_release || grants_is_stale_release(r, op);
         if (a != NULL)
             tested[a->of->confirm != TABLE_NONE &&
                    o->invoke[a->of->confirm] < o->end[op]] = true;
@@ -218,7 +261,7 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         if (exists[i] && !tested[i])
             strings_append(untested, kinds[i]);
-    if (releases && !stale_release && run->table->promises.run)
+    if (run->table->promises.run && grants_lack_stale_release(r))
         strings_append(untested, "stale releases");
     return untested;
 }
@@ -331,13 +374,14 @@ grants_check(struct checker_run *run)
         const struct tenure *one = &r.tenures[i];
 
         if (one->conflict != NULL) {
-            if (operation_stock(run->table, one->of->reserve) > 1)
-                grants_report_oversold(run, &r, one);
-            else
-                grants_report_overlap(run, one);
+            bool stale = operation_stock(run->table, one->of->reserve) > 1
+                             ? grants_report_oversold(run, &r, one)
+                             : grants_report_overlap(run, &r, one);
+
             overlaps = true;
-            ttl_explains &= reservation_may_be_shorter(
-                run->table, one->conflict->op, one->from);
+            ttl_explains &=
+                !stale && reservation_may_be_shorter(
+                              run->table, one->conflict->op, one->from);
         }
         if (one->of->contested)
             continue;

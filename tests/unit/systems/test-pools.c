@@ -518,6 +518,7 @@ test_planted_bugs_are_found_by_name(void)
         {REMEMBERS, RELEASES_OTHERS, "double allocation"},
         {REMEMBERS | SHOWS_IDS, RELEASES_OTHERS, "double allocation"},
         {REMEMBERS | STOCKED, RELEASES_OTHERS, "double allocation"},
+        {EXPIRES | STOCKED, RELEASES_OTHERS, "double allocation"},
         {EXPIRES, CONFIRMS_STALE, "stale fencing token accepted"},
         {LOSSY, REPEATS_TOKENS, "nonmonotonic fencing token"},
         {0, FORGETS, "lost reservation"},
@@ -567,15 +568,17 @@ lacks_stale_releases(const json_t *result)
 static void
 test_a_reused_id_is_released_only_once(void)
 {
-    for (unsigned k = 0; k < 10; k++) {
-        unsigned traits = REMEMBERS | (k % 2 == 0 ? 0 : STOCKED);
+    for (unsigned k = 0; k < test_trials(20); k++) {
+        unsigned traits =
+            (k % 2 == 0 ? 0 : STOCKED) | (k % 4 < 2 ? REMEMBERS : LOSSY);
         json_auto_t *reused =
             simulate(traits | REUSES_IDS, RELEASES_OTHERS, test_case_seed(k));
         json_auto_t *unique = simulate(traits, HONEST, test_case_seed(k));
 
         CHECK_STR(json_get_text(reused, "verdict"), "valid");
         CHECK(lacks_stale_releases(reused));
-        CHECK(!lacks_stale_releases(unique));
+        /* After timeouts, a resource may never be certainly sold out. */
+        CHECK((traits & LOSSY) || !lacks_stale_releases(unique));
     }
 }
 
