@@ -74,12 +74,20 @@ kube_open_again(const json_t *remembered, struct error *err)
 }
 
 void
+kube_close_idle(struct kube *k)
+{
+    pthread_mutex_lock(&k->lock);
+    while (k->idle_count > 0)
+        curl_easy_cleanup(k->idle[--k->idle_count]);
+    pthread_mutex_unlock(&k->lock);
+}
+
+void
 kube_close(struct kube *k)
 {
     if (k == NULL)
         return;
-    while (k->idle_count > 0)
-        curl_easy_cleanup(k->idle[--k->idle_count]);
+    kube_close_idle(k);
     pthread_mutex_destroy(&k->lock);
     transport_release(&k->transport);
     free(k);

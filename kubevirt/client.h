@@ -54,6 +54,8 @@ struct kube *kube_open_again(const json_t *remembered, struct error *err);
 /* Takes the strings of 'config', also when it fails. */
 struct kube *kube_open_config(struct kubeconfig *config, struct error *err);
 void kube_close(struct kube *k); /* NULL is fine */
+/* Closes the connections that are kept for later calls. */
+void kube_close_idle(struct kube *k);
 struct transport *kube_transport(struct kube *k);
 
 /* While it is interruptible, an overdue signal (base/signals.h) ends watches

@@ -121,6 +121,7 @@ drain_pools(void)
         return;
     for (unsigned i = 0; i < f.deployment.spec.node_count; i++)
         carriers_retire(k->carriers, i);
+    kube_close_idle(k->kube);
     clock_sleep_ns(clock_monotonic(), NS_PER_S); /* their tunnels close */
 }
 
