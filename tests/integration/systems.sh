@@ -7,7 +7,7 @@ set -u
 work=${work:?}
 need_local_nodes
 
-# needs_of FILE: a system's packages, its client's, and a server that Debian lacks.
+# needs_of FILE: a system's packages, and its client's.
 needs_of() {
     sed -nE -e 's/^packages: \[([^]]*)\].*/\1/p' -e 's/^(protocol: (\{name: )?|  name: )//; T' \
         -e 's/^postgres.*/python3-psycopg2/p; s/^mysql.*/python3-pymysql/p' \

@@ -357,8 +357,10 @@ def locks() -> Iterator[Point]:
 
 
 def stale_releases() -> Iterator[Point]:
+    stock = 9  # more holders than a witness has room for
+
     def args(holder: int) -> Json:
-        return {"resource": 0, "holder": holder, "stock": 2}
+        return {"resource": 0, "holder": holder, "stock": stock}
 
     def released(others: int) -> Script:
         """Holder 1 releases again, after so many others have got a unit."""
@@ -368,16 +370,16 @@ def stale_releases() -> Iterator[Point]:
         return script.call("release", args(1))
 
     for name, script, tested in (
-            ("and a refusal", released(2), True),
-            ("with a unit to spare", released(1).call("reserve", args(2)), False),
+            ("and a refusal", released(stock), True),
+            ("with a unit to spare", released(stock - 1).call("reserve", args(2)), False),
             ("whose victim may be gone",
-             released(2).call("release", args(10)).call("reserve", args(2)), False)):
+             released(stock).call("release", args(10)).call("reserve", args(2)), False)):
         text = script.call("reserve", args(3), code="refused").check()
         yield (f"a stale release {name}",
                ("no double allocation (1" in text, "stale releases" not in text), (True, tested))
-    oversold = released(2).call("reserve", args(3))
-    result = json.loads(oversold.check("--format=json"))
-    yield "the witness has the stale release", {8, 9} <= set(result["findings"][0]["events"]), True
+    oversold = released(stock).call("reserve", args(3))
+    witness = json.loads(oversold.check("--format=json"))["findings"][0]["events"]
+    yield "the witness has the stale release", len(oversold.events) - 4 in witness, True
 
 
 def fencing() -> Iterator[Point]:

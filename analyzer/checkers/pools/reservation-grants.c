@@ -68,10 +68,11 @@ grants_add_stale_release(struct checker_run *run, const struct reservations *r,
     return false;
 }
 
-/* Both reports return whether their witness has a stale release. */
-static bool
+/* If a report becomes the witness, *stale says whether it has such a release.
+ */
+static void
 grants_report_overlap(struct checker_run *run, const struct reservations *r,
-                      const struct tenure *b)
+                      const struct tenure *b, bool *stale)
 {
     const struct table *t = run->table;
     const struct tenure *a = b->conflict;
@@ -85,14 +86,14 @@ grants_report_overlap(struct checker_run *run, const struct reservations *r,
             describe_operation(t, a->op).s, describe_id(t, b->of->holder).s,
             describe_operation(t, b->op).s,
             reservation_ttl_ns(t, a->of) > 0 ? " or expiry" : ""))
-        return false;
+        return;
+    *stale = grants_add_stale_release(run, r, a, b);
     grants_add_witness(run, a, b);
-    return grants_add_stale_release(run, r, a, b);
 }
 
-static bool
+static void
 grants_report_oversold(struct checker_run *run, const struct reservations *r,
-                       const struct tenure *b)
+                       const struct tenure *b, bool *stale)
 {
     const struct table *t = run->table;
     CLEANUP(map_release) struct map others = {0};
@@ -108,11 +109,12 @@ grants_report_oversold(struct checker_run *run, const struct reservations *r,
             (unsigned long long)operation_stock(t, b->of->reserve),
             describe_id(t, b->of->holder).s, describe_operation(t, b->op).s,
             others.count))
-        return false;
+        return;
+    /* The holders of a large stock fill the witness. */
+    *stale = grants_add_stale_release(run, r, b->conflict, b);
     for (uint32_t i = 0; i < others.count; i++)
         grants_add_witness(run, &r->tenures[map_get(&others, others.keys[i])],
                            b);
-    return grants_add_stale_release(run, r, b->conflict, b);
 }
 
 static void
@@ -367,21 +369,21 @@ grants_check(struct checker_run *run)
     CLEANUP(reservations_release) struct reservations r;
     struct finding *f = &run->finding;
     const char *excuse = reservations_unknown_excuse(run->table);
-    bool overlaps = false, ttl_explains = true;
+    bool overlaps = false, ttl_explains = true, has_ttl = false, stale = false;
 
     reservations_init(&r, run->table);
     for (uint32_t i = 0; i < r.tenure_count && !checker_expired(run); i++) {
         const struct tenure *one = &r.tenures[i];
 
         if (one->conflict != NULL) {
-            bool stale = operation_stock(run->table, one->of->reserve) > 1
-                             ? grants_report_oversold(run, &r, one)
-                             : grants_report_overlap(run, &r, one);
-
+            if (operation_stock(run->table, one->of->reserve) > 1)
+                grants_report_oversold(run, &r, one, &stale);
+            else
+                grants_report_overlap(run, &r, one, &stale);
             overlaps = true;
-            ttl_explains &=
-                !stale && reservation_may_be_shorter(
-                              run->table, one->conflict->op, one->from);
+            has_ttl |= reservation_ttl_ns(run->table, one->of) > 0;
+            ttl_explains &= reservation_may_be_shorter(
+                run->table, one->conflict->op, one->from);
         }
         if (one->of->contested)
             continue;
@@ -397,7 +399,7 @@ grants_check(struct checker_run *run)
     grants_count(run->opportunities, &r);
     f->anomaly = f->rules[f->first_rule].anomaly;
     f->entry.untested = grants_list_untested(run, &r);
-    if (overlaps && ttl_explains)
+    if (overlaps && ttl_explains && !(has_ttl && stale))
         string_set(&f->entry.setting, "ttl_ms");
 }
 
