@@ -157,6 +157,15 @@ late_read_key(struct load_client *c, const struct operation *op, unsigned node)
         load_retire_in_doubt(&p);
 }
 
+void
+late_read_back(const struct delivery *p)
+{
+    struct load *l = p->by->load;
+
+    if (p->doubt && provoke_applies(l, p->op) && !load_over(l))
+        late_read_key(p->by, p->op, p->node);
+}
+
 /* The first read sees a lost write before the retry can repair it. The second
  * sees a second execution before another write hides it. */
 static enum repeat_outcome

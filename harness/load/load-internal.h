@@ -375,6 +375,9 @@ enum repeat_outcome provoke_repeat(struct load_client *c,
 void kept_store(struct kept *k, const struct delivery *p);
 /* Offers an acknowledged write to be kept. */
 void late_keep(const struct delivery *p);
+/* Reads the key of a write that only a retry got acknowledged. If its effect is
+ * missing, a read after the next fault would show only a lost write. */
+void late_read_back(const struct delivery *p);
 /* Sends what is due. Returns true if the client must begin no operation yet. */
 bool late_step(struct load_client *c);
 /* Sends all kept mutations to each node, while no client thread runs. Returns
