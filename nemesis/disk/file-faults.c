@@ -170,13 +170,14 @@ static const struct guest_script file_list_script = {
     "exit 0\n"};
 
 /* $1 the data directory, $2 an older copy of it, then patterns: what changed.
- */
+ * cmp exits with 2 for a file that has just vanished. */
 static const struct guest_script file_changed_script = {
     "ordeal-file-changed",
     "cd \"$1\" || exit 1\nold=$2\nshift 2\n"
     "for p; do for f in $p; do\n"
-    "[ ! -s \"$f\" ] || [ ! -s \"$old/$f\" ] || cmp -s \"$f\" \"$old/$f\" ||\n"
-    "echo \"$f\"\ndone; done\nexit 0\n"};
+    "cmp -s \"$f\" \"$old/$f\"\n"
+    "[ $? != 1 ] || [ ! -s \"$f\" ] || [ ! -s \"$old/$f\" ] || echo \"$f\"\n"
+    "done; done\nexit 0\n"};
 
 /* Adds what names the system's durable files, and the end, to the arguments. */
 static void
