@@ -35,6 +35,7 @@
 #define FILE_NAME_MAX 128
 #define FILE_PATH_MAX 256
 #define FILE_SHA_SIZE 65
+#define FILE_CHOICES_MAX 5
 #define FILE_LIST_MAX 64
 #define FILE_POLL_NS (200 * NS_PER_MS)
 /* An orderly end, with all its syncs, on a slow guest. */
@@ -309,6 +310,37 @@ file_harm(struct fault *f, unsigned node, struct rng *rng, struct error *err)
     return 0;
 }
 
+/* A running daemon may delete the chosen file at any moment. */
+static int
+file_harm_lasting(struct fault *f, unsigned node, struct rng *rng,
+                  struct error *err)
+{
+    struct file_node *n = &((struct file_fault *)f->state)->nodes[node];
+
+    for (unsigned i = 0; i < FILE_CHOICES_MAX; i++) {
+        struct error failure = {0};
+        int r;
+
+        if (file_choose(f, node, rng, err) < 0 ||
+            file_sha(f, node, n->before, err) < 0)
+            return -1;
+        if (n->before[0] == '\0')
+            continue;
+        r = file_harm(f, node, rng, &failure);
+        if (file_sha(f, node, n->harmed, err) < 0)
+            return -1;
+        if (n->harmed[0] == '\0')
+            continue;
+        if (r < 0)
+            *err = failure;
+        return r;
+    }
+    return error_set(err, ERROR_ENVIRONMENT,
+                     "node '%s': the daemon deletes its files too soon; set "
+                     "'file' to one that lasts",
+                     f->world->cluster->nodes[node].name);
+}
+
 static int
 file_stop(const struct fault_world *w, unsigned node, struct error *err)
 {
@@ -326,7 +358,6 @@ file_inject_node(void *ctx, unsigned node, struct error *err)
 {
     struct fault *f = ctx;
     struct file_fault *s = f->state;
-    struct file_node *n = &s->nodes[node];
     struct system_node sn = world_node(f->world, node);
     char mark[FILE_PATH_MAX];
     const char *kept[FILE_LIST_MAX] = {mark, f->world->system->data->dir};
@@ -347,10 +378,7 @@ file_inject_node(void *ctx, unsigned node, struct error *err)
         (file_stop(f->world, node, err) < 0 ||
          file_run(sn.remote, &file_save_script, args, err) < 0))
         return -1;
-    if (file_choose(f, node, &rng, err) < 0 ||
-        file_sha(f, node, n->before, err) < 0 ||
-        file_harm(f, node, &rng, err) < 0 ||
-        file_sha(f, node, n->harmed, err) < 0)
+    if (file_harm_lasting(f, node, &rng, err) < 0)
         return -1;
     /* What becomes of it is the system's answer, not ours to demand. */
     return s->daemon == 0 ? system_start(&sn, err) : 0;

@@ -239,7 +239,9 @@ fake_file_exec(struct fake_node *n, const char *const argv[],
 {
     const char *script = strcmp(argv[0], "busybox") == 0 ? argv[4] : "";
 
-    if (strcmp(argv[0], "sha256sum") == 0) {
+    if (strcmp(argv[0], "sha256sum") == 0 && n->file_gone) {
+        ret->status = 1;
+    } else if (strcmp(argv[0], "sha256sum") == 0) {
         for (int i = 0; i < 64; i++)
             buf_puts(&ret->out, n->file_harmed  ? "b"
                                 : n->file_wiped ? "c"
@@ -251,6 +253,7 @@ fake_file_exec(struct fake_node *n, const char *const argv[],
         n->file_marked = n->file_saved = false;
     } else if (strcmp(script, "ordeal-file-list") == 0 ||
                strcmp(script, "ordeal-file-changed") == 0) {
+        n->file_gone = false;
         buf_puts(&ret->out, "log/1.log\nmeta\n");
     } else if (strcmp(script, "ordeal-file-mark") == 0) {
         n->file_marked = true;
@@ -270,6 +273,12 @@ fake_file_harm(struct fake *f, struct fake_node *n, struct exec_result *ret)
 {
     if (f->before_harm != NULL)
         f->before_harm(f->ctx);
+    if (n->file_deletions > 0) {
+        n->file_deletions--;
+        n->file_gone = true;
+        ret->status = 1;
+        return;
+    }
     n->file_harmed = true;
     buf_puts(&ret->out, "{}\n");
 }

@@ -64,6 +64,8 @@ struct fake_node {
     bool netem;
     /* One durable file: harmed, and copies of it. */
     bool file_harmed, file_marked, file_saved, file_wiped;
+    unsigned file_deletions; /* so many chosen files vanish before the harm */
+    bool file_gone;
     bool lost_disk; /* writes fail, and no daemon stays up */
     /* No member; was one, and still has its data. */
     bool removed, outdated;

@@ -729,6 +729,26 @@ test_nodes_of_this_machine_are_not_for_clocks(void)
 
 /* An honest daemon refuses; after the heal it has all its peers know. */
 static void
+test_a_file_that_vanishes_is_replaced_by_another(void)
+{
+    struct fixture f;
+
+    setup(&f, "file-flip", "{\"daemon\":\"running\"}", 1);
+    f.fake->nodes[0].file_deletions = 2;
+    inject(&f);
+    check_proof(&f, FAULT_EFFECT, PROOF_CONFIRMED);
+    matrix_heal(&f);
+    teardown(&f);
+
+    setup(&f, "file-flip", "{\"daemon\":\"running\"}", 1);
+    f.fake->nodes[0].file_deletions = 1000;
+    fixture_journal(&f);
+    CHECK_INT(fault_inject(&f.fault, &f.err), -1);
+    CHECK(strstr(f.err.text, "set 'file'") != NULL);
+    teardown(&f);
+}
+
+static void
 test_file_harm_keeps_the_daemon_down_until_healed(void)
 {
     struct fixture f;
@@ -1157,6 +1177,7 @@ main(void)
     RUN(test_the_program_is_put_there_again);
     RUN(test_silence_is_no_refusal);
     RUN(test_nodes_of_this_machine_are_not_for_clocks);
+    RUN(test_a_file_that_vanishes_is_replaced_by_another);
     RUN(test_file_harm_keeps_the_daemon_down_until_healed);
     RUN(test_isolate_cuts_each_target_from_all);
     RUN(test_halves_keep_each_side_whole);
