@@ -380,6 +380,14 @@ def stale_releases() -> Iterator[Point]:
     oversold = released(stock).call("reserve", args(3))
     witness = json.loads(oversold.check("--format=json"))["findings"][0]["events"]
     yield "the witness has the stale release", len(oversold.events) - 4 in witness, True
+    for name, stale, hint in ("with", True, None), ("without", False, "ttl_ms"):
+        first, second, third = ({"resource": 0, "holder": h, "ttl_ms": 9000} for h in (1, 2, 3))
+        script = Script("reservations").call("reserve", first).call("release", first)
+        script.call("reserve", second).wait(3)
+        if stale:
+            script.call("release", first)
+        found = json.loads(script.call("reserve", third).check("--format=json"))["findings"][0]
+        yield f"the hint for an overlap {name} a stale release", found.get("setting"), hint
 
 
 def fencing() -> Iterator[Point]:
