@@ -501,10 +501,11 @@ reservations_audit(struct workload *base, struct workload_audit *audit,
 
 /* ---- results ---- */
 
-/* Draws whether the reservation becomes kept or abandoned. */
-static void
+/* Draws whether the reservation becomes kept or abandoned. Even a small pool
+ * has room for 'least' of them. */
+static bool
 reservations_draw_idle(struct reservations_workload *w, struct holding *h,
-                       enum holding_state state)
+                       enum holding_state state, int64_t least)
 {
     struct rng *rng = &w->plain.clients[h->client].rng;
     int64_t units = w->plain.keys * (state == HOLDING_KEPT ? 1 : w->stock);
@@ -512,12 +513,12 @@ reservations_draw_idle(struct reservations_workload *w, struct holding *h,
 
     for (size_t i = 0; i < w->count; i++)
         others += w->holdings[i].state == state;
-    /* A released one blocks no resource, so even a small pool can have one. */
-    if (w->auditing || others >= MAX(most, h->released) ||
+    if (w->auditing || others >= MAX(most, least) ||
         rng_below(rng, RESERVATIONS_IDLE_SHARE) != 0)
-        return;
+        return false;
     h->state = state;
     h->kept_until = w->steps + rng_below(rng, RESERVATIONS_KEPT_STEPS);
+    return true;
 }
 
 static void
@@ -585,9 +586,9 @@ reservations_record_grant(struct reservations_workload *w, struct holding *h,
         w->audited_units = 0;
     }
     if (w->ttl_ms == 0)
-        reservations_draw_idle(w, h, HOLDING_KEPT);
+        reservations_draw_idle(w, h, HOLDING_KEPT, 0);
     else if (reservations_awaits_ttl(w))
-        reservations_draw_idle(w, h, HOLDING_ABANDONED);
+        reservations_draw_idle(w, h, HOLDING_ABANDONED, 0);
 }
 
 /* Forgets the reservations that will get no further request. */
@@ -621,11 +622,8 @@ reservations_record_release(struct reservations_workload *w, struct holding *h,
         w->retests[h->resource] = RETEST_DUE;
     w->doubts[h->resource] += first && r->kind != EVENT_OK && h->grant != NULL;
     if (first && !h->overtaken && h->grant != NULL && plain_accepted(r) &&
-        reservations_releases_again(w)) {
-        h->released = true;
-        reservations_draw_idle(w, h, HOLDING_ABANDONED);
-        h->released = h->state == HOLDING_ABANDONED;
-    }
+        reservations_releases_again(w)) /* it blocks no resource */
+        h->released = reservations_draw_idle(w, h, HOLDING_ABANDONED, 1);
     if (!first || !h->released)
         reservations_forget(w, h);
 }
@@ -679,7 +677,7 @@ reservations_done(struct workload *base, unsigned client,
     } else if (strcmp(op->function, "confirm") == 0) {
         reservations_track_doubt(w, op->id, resource, open && w->ttl_ms > 0);
         if (h != NULL && accepted)
-            reservations_draw_idle(w, h, HOLDING_KEPT);
+            reservations_draw_idle(w, h, HOLDING_KEPT, 0);
     } else {
         reservations_track_doubt(
             w, op->id, resource,
