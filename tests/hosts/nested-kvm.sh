@@ -53,8 +53,9 @@ run_host() {
         cc -O2 -shared -fPIC -o "$boot/slow-clock.so" "$here/slow-clock.c" &&
         mv "$boot" "$root/host" &&
         enter "$root" root env -C /host LD_PRELOAD=/host/slow-clock.so qemu-system-x86_64 \
-            -accel tcg,tb-size=1024 -machine q35 -cpu max -m 4G -nodefaults -display none \
-            -no-reboot -serial file:console -serial file:steps -kernel vmlinuz -initrd initrd.img \
+            -accel tcg,tb-size=1024 -machine q35 -cpu max -smp 1,maxcpus=2 -m 4G \
+            -nodefaults -display none -no-reboot -serial file:console -serial file:steps \
+            -kernel vmlinuz -initrd initrd.img \
             -drive file=root.img,format=raw,if=virtio,cache=unsafe \
             -append 'console=ttyS0 panic=-1 no_timer_check cryptomgr.notests mitigations=off
                 norandmaps rdinit=/busybox -- sh /init'

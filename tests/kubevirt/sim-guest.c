@@ -298,7 +298,9 @@ guest_words(struct sim *s, const struct guest *g, const json_t *instance,
     guest_option(words, "-machine", "q35");
     guest_option(words, "-accel", "%s", s->accelerator);
     guest_option(words, "-cpu", "max");
-    guest_option(words, "-smp", "%d", cores > 0 ? (int)cores : 1);
+    /* As under libvirt: a spare CPU slot keeps TCG's memory barriers. */
+    guest_option(words, "-smp", "%d%s", cores > 1 ? (int)cores : 1,
+                 cores > 1 ? "" : ",maxcpus=2");
     guest_option(words, "-m", "%dM",
                  (int)(guest_size(sim_text(domain, "memory.guest")) >> 20));
     guest_option(words, "-kernel", "%s/vmlinuz",

@@ -49,7 +49,7 @@ known_hosts() {
 
 # guest_qemu PORT: the virtual machine, as a provider would make it.
 guest_qemu() {
-    exec $machine_qemu -nodefaults -no-user-config -no-reboot \
+    exec $machine_qemu -nodefaults -no-user-config -no-reboot -smp 1,maxcpus=2 \
         -machine $machine,accel=tcg -cpu $cpu -m "${memory_mib:-192}" -display none \
         -serial "file:$work/console" \
         -kernel "$image/vmlinuz" -initrd "$image/initrd" -append "$cmdline" \

@@ -10,6 +10,8 @@
  */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "base/buf.h"
 #include "harness/nodes/provider/domain-xml.h"
 #include "harness/nodes/provider/guest-files.h"
@@ -20,6 +22,9 @@
 #define DOMAIN_TCG_CACHE "<tcg><tb-cache unit='MiB'>128</tb-cache></tcg>"
 /* With ASLR, QEMU translates a program and its libraries at each start. */
 #define DOMAIN_TCG_ARGS " norandmaps"
+/* If a machine has room for only one CPU, TCG drops its memory barriers. Virtio
+ * then loses a notification now and then, and that queue hangs for good. */
+#define DOMAIN_TCG_CPU_SLOTS_MIN 2u
 
 static void
 xml_put(struct buf *out, const char *text)
@@ -72,9 +77,12 @@ domain_put_machine(struct buf *out, const struct domain_spec *s)
 
     xml_element(out, "name", NULL, s->name);
     buf_printf(out,
-               "<memory unit='MiB'>%u</memory>\n<vcpu>%u</vcpu>\n<os>\n"
+               "<memory unit='MiB'>%u</memory>\n"
+               "<vcpu current='%u'>%u</vcpu>\n<os>\n"
                "<type arch='%s' machine='%s'>hvm</type>\n",
-               s->memory_mib, s->vcpus, a->machine, a->board);
+               s->memory_mib, s->vcpus,
+               kvm ? s->vcpus : MAX(s->vcpus, DOMAIN_TCG_CPU_SLOTS_MIN),
+               a->machine, a->board);
     buf_init(&path, 4096);
     buf_printf(&path, "%s/vmlinuz", s->image_dir);
     xml_element(out, "kernel", NULL, path.data);

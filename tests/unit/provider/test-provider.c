@@ -544,10 +544,16 @@ test_domain_description_is_escaped(void)
     CHECK(strstr(xml, "error_policy='report'"));
     CHECK(strstr(xml, "<source file='/d'/>"));
     CHECK(strstr(xml, " norandmaps "));
+    CHECK(strstr(xml, "<vcpu current='2'>2</vcpu>"));
+    free(xml);
+    s.vcpus = 1;
+    xml = domain_xml(&s);
+    CHECK(strstr(xml, "<vcpu current='1'>2</vcpu>"));
     free(xml);
     s.accelerator = ACCELERATOR_KVM;
     xml = domain_xml(&s);
     CHECK(strstr(xml, "norandmaps") == NULL);
+    CHECK(strstr(xml, "<vcpu current='1'>1</vcpu>"));
 }
 
 static void
