@@ -189,9 +189,12 @@ reservations_count_held(const struct reservations_workload *w, int64_t resource)
 {
     int64_t held = 0;
 
-    for (const struct holding *h = w->holdings; h < w->holdings + w->count; h++)
+    for (size_t i = 0; i < w->count; i++) {
+        const struct holding *h = &w->holdings[i];
+
         held += h->resource == resource && !h->overtaken &&
                 h->state != HOLDING_ABANDONED;
+    }
     return held;
 }
 
