@@ -106,8 +106,8 @@ settings() {
 state() {
     for h in h1 h2 h3; do
         on $h sh -c 'nft -s list ruleset; tc qdisc; ip -br link; ss -Hlnu
-            wc -l </proc/mounts; find "$0"
-            ps -eo stat=,comm= | sed -n "s/^[^Z][^ ]* *//p"' "$work/disk"
+            wc -l </proc/mounts; find "$0"' "$work/disk"
+        on $h ps -eo stat=,comm= | sed -n 's/^[^Z][^ ]* *//p'
     done
 }
 # The last login may take a moment to end.
