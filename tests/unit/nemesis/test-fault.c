@@ -727,7 +727,6 @@ test_nodes_of_this_machine_are_not_for_clocks(void)
     fake_free(fake);
 }
 
-/* An honest daemon refuses; after the heal it has all its peers know. */
 static void
 test_a_file_that_vanishes_is_replaced_by_another(void)
 {
@@ -748,6 +747,7 @@ test_a_file_that_vanishes_is_replaced_by_another(void)
     teardown(&f);
 }
 
+/* An honest daemon refuses; after the heal it has all its peers know. */
 static void
 test_file_harm_keeps_the_daemon_down_until_healed(void)
 {
