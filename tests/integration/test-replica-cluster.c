@@ -238,8 +238,7 @@ test_refusals(void)
                   "{\"command\":\"revoke\",\"operation\":1,\"client\":1,"
                   "\"lease\":1}",
                   421, "not_primary");
-    CHECK(cluster_digests_agree(&cluster,
-                                (unsigned)cluster_primary(&cluster, 5000)));
+    CHECK(cluster_caught_up(&cluster));
     cluster_release(&cluster);
 }
 
@@ -365,8 +364,7 @@ test_impatient_clients(void)
         if (i != primary)
             cluster_resume(&cluster, i);
     create(2, 8);
-    CHECK(cluster_digests_agree(&cluster,
-                                (unsigned)cluster_primary(&cluster, 5000)));
+    CHECK(cluster_caught_up(&cluster));
     cluster_release(&cluster);
 }
 
@@ -532,8 +530,7 @@ test_damage_between_replicas_under_load(void)
            " commands meanwhile\n",
            corrupted, noticed, acknowledged);
     CHECK(corrupted > 10 && noticed > 10);
-    CHECK(cluster_digests_agree(&cluster,
-                                (unsigned)cluster_primary(&cluster, 5000)));
+    CHECK(cluster_caught_up(&cluster));
     cluster_release(&cluster);
 }
 
@@ -559,8 +556,7 @@ test_graceful_end_under_load(void)
         pthread_join(loads[i].thread, NULL);
         CHECK(loads[i].acknowledged > 0);
     }
-    CHECK(cluster_digests_agree(&cluster,
-                                (unsigned)cluster_primary(&cluster, 5000)));
+    CHECK(cluster_caught_up(&cluster));
     cluster_release(&cluster);
 }
 
@@ -574,6 +570,7 @@ test_restart_of_all(void)
     CLUSTER_UP(&cluster);
     create(1, 7);
     CHECK_STR(reserve(2, 7, 3, 5, &first), "ok");
+    CHECK(cluster_caught_up(&cluster));
     for (unsigned i = 0; i < CLUSTER_NODES; i++)
         cluster_kill(&cluster, i);
     primary = CLUSTER_UP(&cluster);
@@ -600,6 +597,7 @@ test_rejoin_by_snapshot(void)
     primary = CLUSTER_UP(&cluster);
     late = (primary + 1) % CLUSTER_NODES;
     create(1, 1);
+    CHECK(cluster_caught_up(&cluster));
     cluster_kill(&cluster, late);
     for (unsigned i = 0; i < 300; i++)
         create(100 + i, 100 + i);
@@ -703,8 +701,7 @@ test_read_at_a_primary_that_slept(void)
     printf("# the old primary told: %s\n", told);
     CHECK(strcmp(told, "reserved") != 0);
     CHECK(cluster_wait_status(&cluster, old, "role", "backup", 10000));
-    CHECK(cluster_digests_agree(&cluster,
-                                (unsigned)cluster_primary(&cluster, 5000)));
+    CHECK(cluster_caught_up(&cluster));
     cluster_release(&cluster);
 }
 
@@ -729,8 +726,7 @@ read_at_isolated_primary(const char *const *arguments)
     snprintf(told, sizeof(told), "%s", read_late(old, 7, NULL));
     cluster_heal(&cluster);
     CHECK(cluster_wait_status(&cluster, old, "role", "backup", 10000));
-    CHECK(cluster_digests_agree(&cluster,
-                                (unsigned)cluster_primary(&cluster, 5000)));
+    CHECK(cluster_caught_up(&cluster));
     cluster_release(&cluster);
     return told;
 }
@@ -770,8 +766,7 @@ test_write_at_an_isolated_primary(void)
     create(3, 8);
     cluster_heal(&cluster);
     CHECK(cluster_wait_status(&cluster, old, "role", "backup", 10000));
-    CHECK(cluster_digests_agree(&cluster,
-                                (unsigned)cluster_primary(&cluster, 5000)));
+    CHECK(cluster_caught_up(&cluster));
     cluster_release(&cluster);
 }
 
@@ -864,6 +859,7 @@ test_failed_write_ends_the_process(void)
     cluster_init(&cluster, NULL);
     primary = CLUSTER_UP(&cluster);
     full = (primary + 1) % CLUSTER_NODES;
+    CHECK(cluster_caught_up(&cluster));
     cluster_kill(&cluster, full);
     cluster.file_bytes_max = 12000;
     cluster_start(&cluster, full);
@@ -899,6 +895,7 @@ test_exit_codes(void)
     twin.pids[0] = 0;
     cluster_start(&twin, 0);
     CHECK_INT(cluster_wait(&twin, 0), 64);
+    CHECK(cluster_caught_up(&cluster));
     for (unsigned i = 0; i < CLUSTER_NODES; i++)
         cluster_signal(&cluster, i, SIGTERM);
     for (unsigned i = 0; i < CLUSTER_NODES; i++)
@@ -945,6 +942,7 @@ test_bug_forget_operations(void)
     CHECK_STR(reserve(2, 7, 3, 5, &first), "ok");
     CHECK_STR(on_lease(3, "release", cluster_integer(first, "index"), 3, 1),
               "ok");
+    CHECK(cluster_caught_up(&cluster));
     for (unsigned i = 0; i < CLUSTER_NODES; i++)
         cluster_kill(&cluster, i);
     CLUSTER_UP(&cluster);
@@ -973,6 +971,7 @@ test_bug_forget_operations_diverges(void)
     CHECK_STR(on_lease(3, "release", cluster_integer(first, "index"), 3, 1),
               "ok");
     json_decref(first);
+    CHECK(cluster_caught_up(&cluster));
     cluster_kill(&cluster, forgot);
     cluster_start(&cluster, forgot);
     CHECK(cluster_wait_status(&cluster, forgot, "role", "backup", 10000));
@@ -1055,8 +1054,7 @@ test_bug_ack_before_commit(void)
     create(3, 8);
     cluster_heal(&cluster);
     CHECK(cluster_wait_status(&cluster, old, "role", "backup", 10000));
-    CHECK(cluster_digests_agree(&cluster,
-                                (unsigned)cluster_primary(&cluster, 5000)));
+    CHECK(cluster_caught_up(&cluster));
     CHECK_STR(resource_state(old, 7, "any"), "available");
     cluster_release(&cluster);
 }

@@ -383,6 +383,7 @@ test_bug_snapshot_drops_operations(void)
     first = reserve(2, 7);
     json_decref(cluster_tick(&cluster, 5));
     fill(150, 5);
+    CHECK(cluster_caught_up(&cluster));
     for (unsigned i = 0; i < CLUSTER_NODES; i++)
         cluster_kill(&cluster, i);
     CLUSTER_UP(&cluster);

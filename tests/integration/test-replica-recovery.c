@@ -45,6 +45,17 @@ write_blocks(unsigned count)
     }
 }
 
+/* Each node has a snapshot and a log after it, also one that lagged and
+ * installed the primary's snapshot. */
+static void
+write_snapshot_and_log(void)
+{
+    write_blocks(100);
+    CHECK(cluster_caught_up(&cluster));
+    write_blocks(5);
+    CHECK(cluster_caught_up(&cluster));
+}
+
 /* A new primary may have had to fetch something since. */
 static bool
 started(unsigned node, const char *start)
@@ -75,6 +86,7 @@ test_fresh_and_log(void)
     primary = CLUSTER_UP(&cluster);
     CHECK(came_back(primary, "fresh", "fresh"));
     write_blocks(10);
+    CHECK(cluster_caught_up(&cluster));
     kill_all();
     primary = CLUSTER_UP(&cluster);
     CHECK(started(primary, "log"));
@@ -90,7 +102,7 @@ test_snapshot_and_log(void)
 
     setup(snapshots);
     CLUSTER_UP(&cluster);
-    write_blocks(150);
+    write_snapshot_and_log();
     kill_all();
     primary = CLUSTER_UP(&cluster);
     CHECK(started(primary, "snapshot_and_log"));
@@ -109,6 +121,7 @@ test_snapshot_alone(void)
     primary = CLUSTER_UP(&cluster);
     late = (primary + 1) % CLUSTER_NODES;
     write_blocks(5);
+    CHECK(cluster_caught_up(&cluster));
     cluster_kill(&cluster, late);
     write_blocks(200);
     cluster.crash_at[late] = "install-end";
@@ -132,6 +145,7 @@ test_interrupted_installation(void)
     primary = CLUSTER_UP(&cluster);
     late = (primary + 1) % CLUSTER_NODES;
     write_blocks(5);
+    CHECK(cluster_caught_up(&cluster));
     cluster_kill(&cluster, late);
     write_blocks(200);
     cluster.crash_at[late] = "install";
@@ -155,6 +169,7 @@ test_suffix(void)
     primary = CLUSTER_UP(&cluster);
     late = (primary + 1) % CLUSTER_NODES;
     write_blocks(5);
+    CHECK(cluster_caught_up(&cluster));
     cluster_kill(&cluster, late);
     write_blocks(50);
     cluster_start(&cluster, late);
@@ -231,9 +246,7 @@ test_divergent_suffix_discarded(void)
     write_blocks(5);
     cluster_heal(&cluster);
     CHECK(came_back(old, "fresh", "divergent_suffix_discarded"));
-    primary = cluster_primary(&cluster, 5000);
-    CHECK(primary >= 0);
-    CHECK(cluster_digests_agree(&cluster, (unsigned)primary));
+    CHECK(cluster_caught_up(&cluster));
     cluster_release(&cluster);
 }
 
@@ -247,8 +260,7 @@ check_refused(const char *file, int64_t at, bool cut, int code,
     setup(snapshots);
     primary = CLUSTER_UP(&cluster);
     node = (primary + 1) % CLUSTER_NODES;
-    write_blocks(100);
-    CHECK(cluster_digests_agree(&cluster, primary));
+    write_snapshot_and_log();
     cluster_kill(&cluster, node);
     CHECK(cluster_damage(cluster_path(&cluster, node, file), at, cut));
     cluster_start(&cluster, node);

@@ -587,15 +587,35 @@ cluster_metric(struct replica_cluster *c, unsigned node, const char *name)
     return at == NULL ? -1 : strtoll(at + strlen(line), NULL, 10);
 }
 
+static int64_t
+applied_index(struct replica_cluster *c, unsigned node)
+{
+    return strtoll(cluster_status_field(c, node, "applied"), NULL, 10);
+}
+
+/* A view change adds entries, so a node may pass the index. */
+static bool
+wait_applied(struct replica_cluster *c, unsigned node, int64_t index)
+{
+    int64_t deadline_ms = cluster_now_ms() + 10000;
+
+    while (applied_index(c, node) < index) {
+        if (cluster_now_ms() > deadline_ms) {
+            printf("# n%u has not applied %" PRId64 "\n", node + 1, index);
+            return false;
+        }
+        cluster_sleep_ms(20);
+    }
+    return true;
+}
+
 bool
 cluster_digests_agree(struct replica_cluster *c, unsigned primary)
 {
-    char applied[64], path[96];
-    char first[40] = "";
+    int64_t applied = applied_index(c, primary);
+    char path[96], first[40] = "";
 
-    snprintf(applied, sizeof(applied), "%s",
-             cluster_status_field(c, primary, "applied"));
-    snprintf(path, sizeof(path), "/v1/digest?index=%s", applied);
+    snprintf(path, sizeof(path), "/v1/digest?index=%" PRId64, applied);
     for (unsigned i = 0; i < CLUSTER_NODES; i++) {
         char both[40];
         int status;
@@ -603,20 +623,28 @@ cluster_digests_agree(struct replica_cluster *c, unsigned primary)
 
         if (c->pids[i] == 0)
             continue;
-        if (!cluster_wait_status(c, i, "applied", applied, 10000))
+        if (!wait_applied(c, i, applied))
             return false;
         json = cluster_call(c, i, "GET", path, "", &status);
         snprintf(both, sizeof(both), "%s %s", cluster_text(json, "digest"),
                  cluster_text(json, "chain"));
         json_decref(json);
         if (status != 200 || (first[0] != '\0' && strcmp(first, both) != 0)) {
-            printf("# n%u at %s: '%s', before: '%s'\n", i + 1, applied, both,
-                   first);
+            printf("# n%u at %" PRId64 ": '%s', before: '%s'\n", i + 1, applied,
+                   both, first);
             return false;
         }
         memcpy(first, both, sizeof(first));
     }
     return true;
+}
+
+bool
+cluster_caught_up(struct replica_cluster *c)
+{
+    int primary = cluster_primary(c, 5000);
+
+    return primary >= 0 && cluster_digests_agree(c, (unsigned)primary);
 }
 
 bool

@@ -159,6 +159,12 @@ int64_t cluster_metric(struct replica_cluster *c, unsigned node,
 /* All running nodes have applied what the primary has, and agree on it. */
 bool cluster_digests_agree(struct replica_cluster *c, unsigned primary);
 
+/*
+ * The same for whichever node is the primary.  A commit needs only a quorum, so
+ * a test that relies on a node's log waits for this before it kills the node.
+ */
+bool cluster_caught_up(struct replica_cluster *c);
+
 /* Flips a bit of a file, or cuts it; 'at' from the end when negative. */
 bool cluster_damage(const char *path, int64_t at, bool cut);
 
