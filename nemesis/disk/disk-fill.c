@@ -151,10 +151,14 @@ fill_look_free_node(struct fault *f, unsigned node, enum proof *ret,
     struct system_status status = {.role = ROLE_UNKNOWN};
     struct process_id process = {0};
     struct error ignored = {0};
-    bool written = false, acts = true, serves;
+    /* Under such a fault, the probe may block or fail with EROFS. */
+    bool written = others_hide(f, FAULT_HIDES_DISK) >> node & 1;
+    bool acts = true, serves;
 
+    json_object_set_new(f->evidence, f->world->cluster->nodes[node].name,
+                        json_object());
     if (held_acts(f, node, &acts, err) < 0 ||
-        fill_probe(f, node, &written, err) < 0 ||
+        (!written && fill_probe(f, node, &written, err) < 0) ||
         f->world->system->process->look(&n, &process, err) < 0)
         return -1;
     if (system_ask(f->world->system, f->world->cluster, node,
@@ -163,7 +167,6 @@ fill_look_free_node(struct fault *f, unsigned node, enum proof *ret,
     json_object_set_new(
         json_object_get(f->evidence, f->world->cluster->nodes[node].name),
         "answers", json_boolean(status.role != ROLE_UNKNOWN));
-    written |= others_hide(f, FAULT_HIDES_DISK) >> node & 1;
     serves = (process.pid != 0 && status.role != ROLE_UNKNOWN) ||
              (others_hide(f, FAULT_HIDES_SERVICE) >> node & 1);
     *ret = !acts && written && serves ? PROOF_CONFIRMED : PROOF_MISMATCH;

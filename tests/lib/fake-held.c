@@ -176,6 +176,10 @@ fake_probe_space(struct fake_node *n, const char *bytes,
     int64_t kib = strtoll(bytes, NULL, 10) / 1024;
     bool full = fill != NULL && fill->args[0] < kib;
 
+    if (n->read_only) {
+        ret->status = 1;
+        return;
+    }
     buf_printf(&ret->out,
                "{\"written\":%s,\"written_kib\":%" PRId64
                ",\"error\":\"%s\"}\n",

@@ -87,6 +87,28 @@ test_a_heal_does_not_wait_for_daemons_that_another_fault_holds(void)
     fake_free(fake);
 }
 
+static void
+test_disk_fill_heals_while_another_fault_keeps_the_disk_read_only(void)
+{
+    static const struct pair_fault
+        command = {"command",
+                   "{\"act\":\"do\",\"proof\":\"done\",\"heal\":\"undo\"}"},
+        fill = {"disk-fill", "{}"};
+    struct others others = {.count = 0};
+    struct fake *fake = fake_new(3);
+    struct pair a, b;
+
+    fake->world.others = &others;
+    pair_begin(&a, &command, &fake->world, 1);
+    pair_begin(&b, &fill, &fake->world, 1);
+    CHECK_OK(fault_heal(&b.f, &b.err), &b.err);
+    fake->nodes[0].read_only = true;
+    pair_expect(&b, &a, FAULT_HEALED, false, PROOF_CONFIRMED);
+    pair_end(&b);
+    pair_end(&a);
+    fake_free(fake);
+}
+
 /* All that the fakes can play and that does harm are in the table. */
 static void
 test_every_fault_is_paired(void)
@@ -111,6 +133,7 @@ main(void)
 {
     RUN(test_neither_of_two_proves_or_ends_the_other);
     RUN(test_a_heal_does_not_wait_for_daemons_that_another_fault_holds);
+    RUN(test_disk_fill_heals_while_another_fault_keeps_the_disk_read_only);
     RUN(test_every_fault_is_paired);
     return tap_done();
 }
