@@ -246,6 +246,16 @@ run_needs_model(const struct table *t, const struct analyzer_options *options)
     return names == NULL;
 }
 
+/* Checkers read effects from the model's calls, also if it is not asked. */
+static bool
+run_checkers_need_calls(const struct table *t)
+{
+    const struct promises *p = &t->promises;
+
+    return !p->no_model &&
+           (p->modeled || (p->registers && (p->run || p->imported)));
+}
+
 /* Whether an option is about the judgement by a model. */
 static bool
 run_asks_model(const struct analyzer_options *o)
@@ -397,8 +407,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
         return -1;
     asked = run_asks_model(options);
     by_model = l.table != NULL && (asked || run_needs_model(l.table, options));
-    if (by_model || (l.table != NULL && l.table->promises.modeled &&
-                     !l.table->promises.no_model)) {
+    if (by_model || (l.table != NULL && run_checkers_need_calls(l.table))) {
         struct analyzer_options own = run_model_options(l.table, options);
 
         l.calls = judge_calls_new(&own);

@@ -117,6 +117,27 @@ def retried_cas(first: Any, second: Any) -> list[str]:
     return signatures("".join(json.dumps(line) + "\n" for line in lines))
 
 
+def register_steps(steps: str) -> list[str]:
+    """Returns the signatures of sequential steps: w5 writes 5, d deletes, r5 reads 5, r reads nil,
+    and a number retries the step with that index."""
+    meta = {"system": "s", "scenario": "s", "model": "cas-register", "remembers": True,
+            "stale_reads": False}
+    lines: list[Any] = [{"ordeal-history": 1, "meta": meta}]
+    words = steps.split()
+    for index, word in enumerate(words):
+        first = int(word) if word.isdigit() else index
+        letter, value = words[first][0], int(words[first][1:] or 0) or None
+        same = {"time": len(lines), "process": 0,
+                "f": {"w": "write", "d": "delete", "r": "read"}[letter]}
+        if letter != "r":
+            same |= {"op": f"{first + 1:032x}", "attempt": 1 if first == index else 2}
+        args = {"key": 0, "mutation": letter != "r"} | ({"value": value} if letter == "w" else {})
+        lines += [{**same, "type": "invoke", "fields": args},
+                  {**same, "type": "ok", "fields": {"value": value} if letter == "r" else {}}]
+    lines.append({"ordeal-history-seal": {"events": len(lines) - 1}})
+    return signatures("".join(json.dumps(line) + "\n" for line in lines))
+
+
 EFFECTS = {"": [], "twice": ["duplicate_execution: effect applied twice"], "unrelated": [],
            "missing": ["duplicate_execution: duplicate without effect"]}
 CASES = [*((model, bug, {}, expected) for model in list(FUNCTIONS)[:3]
@@ -151,4 +172,17 @@ for first, second, expected in (
     point += 1
     found = retried_cas(first, second)
     print(f"{'ok' if found == expected else 'not ok'} {point} - {first}, then {second}: {found}")
+for name, steps, bug in (
+        ("a write came back", "w1 w2 0 r1", "twice"),
+        ("a delete came back", "w1 d w2 r2 1 r", "twice"),
+        ("the older of two deletes came back", "d w1 d w2 0 r", "twice"),
+        ("a value that was written twice came back", "w1 w1 w2 0 r1", "twice"),
+        ("a deduplicated delete", "w1 d w2 1 r2", ""),
+        ("a later delete explains nil", "w1 d w2 d 1 r", ""),
+        ("the write was lost before the retry", "w1 d w2 r 1 r", ""),
+        ("a missing key that no delete explains", "w1 w2 r 0 r1", ""),
+        ("the retry came before the write", "w1 d 1 w2 r", "")):
+    point += 1
+    found = register_steps(steps)
+    print(f"{'ok' if found == EFFECTS[bug] else 'not ok'} {point} - {name}: {found}")
 print(f"1..{point}")
