@@ -87,7 +87,7 @@ load_run_step(struct load_client *c, const struct workload_step *step)
     }
     if (ending == ENDING_RECORDED && l->o.system->promises.remembers)
         load_send_duplicates(&p, step->duplicates);
-    if (ending == ENDING_RECORDED && step->op.mutation)
+    if (p.read_due || (ending == ENDING_RECORDED && step->op.mutation))
         late_read_back(&p);
 }
 

@@ -2,6 +2,9 @@
 /* One operation: its attempts, until it has an ending. */
 #include "config.h"
 
+#include <string.h>
+
+#include "base/hash.h"
 #include "harness/load/load-internal.h"
 
 /* Refused for its contents, which no attempt, earlier or later, can change. */
@@ -41,13 +44,29 @@ load_may_retry(const struct delivery *p)
 /* A retry that succeeds would hide that a failed write took effect. So one of
  * this many writes stays failed, where reads of its key can show that. */
 #define LOAD_UNRETRIED_SHARE 8
+/* So do the first few with each function and error, which may be rare. Their
+ * client reads the key at once, before another write hides the effect. */
+#define LOAD_UNRETRIED_FIRST 3
 
 static bool
-load_stays_failed(const struct delivery *p)
+load_is_among_first_failures(const struct delivery *p)
 {
-    return p->windowed && !p->doubt && p->result.redirect < 0 &&
-           p->by->load->o.workload->ops->key_read != NULL &&
-           p->op->id.hi % LOAD_UNRETRIED_SHARE == 0;
+    struct load *l = p->by->load;
+    const char *function = p->op->function, *error = p->result.error ?: "";
+    uint64_t hash = bytes_hash(error, strlen(error),
+                               bytes_hash(function, strlen(function), 0));
+
+    return l->failures[hash % ARRAY_LEN(l->failures)]++ < LOAD_UNRETRIED_FIRST;
+}
+
+static bool
+load_stays_failed(struct delivery *p)
+{
+    if (!p->windowed || p->doubt || p->result.redirect >= 0 ||
+        p->by->load->o.workload->ops->key_read == NULL)
+        return false;
+    p->read_due = load_is_among_first_failures(p);
+    return p->read_due || p->op->id.hi % LOAD_UNRETRIED_SHARE == 0;
 }
 
 /*

@@ -162,7 +162,11 @@ late_read_back(const struct delivery *p)
 {
     struct load *l = p->by->load;
 
-    if (p->doubt && provoke_applies(l, p->op) && !load_over(l))
+    if (load_over(l))
+        return;
+    if (p->read_due)
+        late_read_key(p->by, p->op, load_first_node(p->by, ROUTE_PRIMARY));
+    else if (p->doubt && provoke_applies(l, p->op))
         late_read_key(p->by, p->op, p->node);
 }
 

@@ -147,6 +147,7 @@ struct load {
     _Atomic unsigned waiting;   /* clients, in late_step() */
     _Atomic int64_t hung_up_ns, stalled_ns;
     struct repeat_counts repeats[251]; /* by the hash of a function */
+    _Atomic unsigned failures[251]; /* by the hash of a function and an error */
 
     pthread_mutex_t workload_lock; /* next, done */
     pthread_mutex_t lock;          /* what follows, and the term's note */
@@ -197,6 +198,7 @@ struct delivery {
     bool bursts;  /* it belongs to a round of a burst */
     bool races, hangs_up;
     bool repeat_due; /* it is sent again after its acknowledgement */
+    bool read_due;   /* it failed, and its key is read at once */
     /* Its key is reused, and this first result is expected; or NULL. */
     const struct fields *replays;
     struct attempt_result result;
@@ -376,7 +378,8 @@ void kept_store(struct kept *k, const struct delivery *p);
 /* Offers an acknowledged write to be kept. */
 void late_keep(const struct delivery *p);
 /* Reads the key of a write that only a retry got acknowledged. If its effect is
- * missing, a read after the next fault would show only a lost write. */
+ * missing, a read after the next fault would show only a lost write. Also reads
+ * that of a failed write with 'read_due'. */
 void late_read_back(const struct delivery *p);
 /* Sends what is due. Returns true if the client must begin no operation yet. */
 bool late_step(struct load_client *c);

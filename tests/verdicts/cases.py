@@ -179,6 +179,8 @@ CASES = {
                           "availability: partial-outage", blames("one_of", "pause")),
     "bad_false_failure": Case(system("set", "bug-false-failure=5", (503,)),
                               scenario("set", 6, clients=1), "set-full: failed write visible"),
+    "bad_one_false_failure": Case(system("set", "bug-false-failure-at=50", (503,)),
+                                  scenario("set", 6, clients=1), "set-full: failed write visible"),
     "ok_pool_exhausted": Case(NEVER_FREED, scenario("slots", 6)),
     "ok_pool_filled_by_hand": Case(system("slots", "slots=3", (409,), recovery_s=4),
                                    {"workload": "slots", "steps": [{"ask": "allocate"}] * 3}),

@@ -153,8 +153,10 @@ def mutate(path: str, args: Json, key: str) -> Response:
     if key and key in executed:
         acted(f"executed again {path} {key}")
     executed.add(key)
-    denied = time.monotonic() - BORN < option("bug-false-failure") and (
-        args["value"] not in state.get(object_of("set", args), []))
+    number = next(mutations)
+    denied = (number == option("bug-false-failure-at", -1) or
+              time.monotonic() - BORN < option("bug-false-failure") and
+              args["value"] not in state.get(object_of("set", args), []))
     apart = ON.get("bug-key-after", "-") in path
     log("do", path, args, now, key, apart)
     if "lag" in ON and path.endswith(("/add", "/enqueue")):
@@ -171,7 +173,7 @@ def mutate(path: str, args: Json, key: str) -> Response:
     if denied:
         acted("reported a failure")
         return 503, {"error": "try again"}
-    return (504, {}) if next(mutations) == option("timeout-at") else response
+    return (504, {}) if number == option("timeout-at") else response
 
 
 def work() -> None:
