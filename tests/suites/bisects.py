@@ -16,15 +16,10 @@ import host  # noqa: E402
 host.need("git", "package:python3-jsonschema")
 import jsonschema  # noqa: E402
 from simulated import (HERE, INFRA, INSUFFICIENT, KILLED, PASSED, UNKNOWN, USAGE,  # noqa: E402
-                       VIOLATION, World, bug, run_tests, scenario)
+                       VIOLATION, World, bug, git, run_tests, scenario)
 
 STALE = "linearizable: stale read"
 BISECT = "bisect ./row.yaml --build 'sh build' --format json"
-
-
-def git(w: World, *words: str) -> str:
-    return subprocess.run(["git", "-c", "user.name=x", "-c", "user.email=x@example.org", *words],
-                          cwd=w.home, check=True, text=True, capture_output=True).stdout.strip()
 
 
 def commit(w: World, tag: str, code: str, file: str = "main.src") -> str:

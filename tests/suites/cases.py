@@ -8,7 +8,8 @@ from typing import Callable
 
 sys.dont_write_bytecode = True
 from simulated import (HERE, INFRA, INSUFFICIENT, KILLED, PASSED, ROWS, UNKNOWN,  # noqa: E402
-                       USAGE, VIOLATION, Json, Result, World, attempt, bug, print_point, scenario)
+                       USAGE, VIOLATION, Json, Result, World, attempt, bug, git, print_point,
+                       scenario)
 sys.path.insert(0, str(HERE / "../lib"))
 import host  # noqa: E402
 
@@ -214,6 +215,17 @@ def reports_name_the_version_of_ordeal(w: World) -> None:
     w.run("hunt ./kv --time 1m", PASSED)
     for report in "gates/*/report.html", "gates/*/summary.md", "hunts/*/report.html":
         assert f"Ordeal {version}" in w.last(f"runs/{report}").read_text(), report
+
+
+@case
+def the_summary_names_the_commit_under_test(w: World) -> None:
+    git(w, "init")
+    git(w, "add", "kv/system.yaml")
+    git(w, "commit", "-m", "Add <b>kv")
+    w.append("kv/system.yaml", "# changed\n")
+    w.run("gate ./kv", PASSED)
+    assert (f"Commit {git(w, 'rev-parse', 'HEAD')} Add &lt;b>kv **(with uncommitted changes)**"
+            in w.last("runs/gates/*/summary.md").read_text())
 
 
 @case

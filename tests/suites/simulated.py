@@ -131,6 +131,11 @@ def attempt(test: Callable[[World], None], seed: int) -> list[str]:
     return []
 
 
+def git(w: World, *words: str) -> str:
+    return subprocess.run(["git", "-c", "user.name=x", "-c", "user.email=x@example.org", *words],
+                          cwd=w.home, check=True, text=True, capture_output=True).stdout.strip()
+
+
 def print_point(number: int, test: Callable[..., None], problems: list[str]) -> None:
     print(f"{'not ok' if problems else 'ok'} {number} - {test.__name__}",
           *(f"#   {line}" for line in problems), sep="\n", flush=True)

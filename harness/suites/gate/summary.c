@@ -121,6 +121,18 @@ summary_hunt(struct buf *out, const struct gate_hunt *hunt)
     buf_puts(out, "\n");
 }
 
+static void
+gate_summary_commit(struct buf *out, const struct gate_commit *commit)
+{
+    buf_puts(out, "\nCommit ");
+    text_markdown(out, commit->id ?: "unknown");
+    if (commit->subject != NULL) {
+        buf_puts(out, " ");
+        text_markdown(out, commit->subject);
+    }
+    buf_puts(out, commit->dirty ? " **(with uncommitted changes)**\n" : "\n");
+}
+
 void
 gate_summary(struct buf *out, const struct gate_state *state, const char *dir)
 {
@@ -137,6 +149,7 @@ gate_summary(struct buf *out, const struct gate_state *state, const char *dir)
     buf_printf(out, ", seed %s, from %s to %s.%s\n", gate_state_seed(state),
                state->started_at, state->ended_at,
                state->plan.scope.release ? "" : " Counts for no release.");
+    gate_summary_commit(out, &state->plan.commit);
     if (state->plan.only != NULL) {
         buf_puts(out, "\nOnly the rows that match: ");
         text_markdown(out, state->plan.only);
