@@ -889,12 +889,20 @@ failed_note_attempt(struct calls *c, const struct record *invoke,
 }
 
 uint32_t
-calls_failed(const struct calls *c, uint32_t key, uint32_t value)
+calls_failed_since(const struct calls *c, uint32_t key, uint32_t value,
+                   uint32_t line)
 {
     for (uint32_t i = 0; i < c->failed_count; i++)
-        if (c->failed[i].key == key && c->failed[i].value == value)
+        if (c->failed[i].key == key && c->failed[i].value == value &&
+            c->failed[i].line >= line)
             return c->failed[i].line;
     return 0;
+}
+
+uint32_t
+calls_failed(const struct calls *c, uint32_t key, uint32_t value)
+{
+    return calls_failed_since(c, key, value, 0);
 }
 
 #define CALL_EMPTY                                                             \

@@ -188,6 +188,8 @@ struct calls *calls_read(const struct calls_options *options, const char *path,
 /* The line of a call that would have put 'value' there, and failed; 0: none is
  * known. */
 uint32_t calls_failed(const struct calls *c, uint32_t key, uint32_t value);
+uint32_t calls_failed_since(const struct calls *c, uint32_t key, uint32_t value,
+                            uint32_t line);
 
 /* Returns the number that reports give the call's client. A client of a run
  * keeps it when it continues as a new process. */

@@ -266,6 +266,12 @@ register_headline(struct story *s)
         register_before(s, s->other);
         buf_printf(&s->out, ", and nothing wrote %s in between",
                    story_value(s, seen));
+        failed =
+            calls_failed_since(c, c->key[s->last], seen, c->line[s->other]);
+        if (failed != 0 && failed < c->end_line[s->last])
+            buf_printf(&s->out, ", unless a failed %s took effect (%s %u)",
+                       seen == VALUE_NIL ? "delete" : "write", calls_unit(c),
+                       failed);
     } else {
         story_unordered(s);
     }

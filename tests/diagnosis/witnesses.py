@@ -166,6 +166,15 @@ def test_each_anomaly_of_a_run_has_its_first_example() -> None:
         assert found == first, (seed, found, first)
 
 
+def test_a_stale_read_names_the_failed_delete_that_can_explain_it() -> None:
+    delete: tuple[str, Json, Json] = ("delete", {"mutation": True}, {"type": "fail"})
+    read: tuple[str, Json, Json] = ("read", {}, {"fields": {"value": None}})
+    for calls, named in (((write(1, 1), delete, read), True), ((delete, write(1, 1), read), False),
+                         ((write(1, 1), read, delete), False)):
+        text = witness(check(run_history(*calls)), "linearizable")["text"]
+        assert ("unless a failed delete took effect" in text) == named, text
+
+
 def test_a_binary_history_has_events_and_no_lines() -> None:
     history = run_history(write(2, 1), ("write", {"value": 1, "mutation": True}, {"type": "fail"}),
                           ("read", {}, {"fields": {"value": 1}}))
