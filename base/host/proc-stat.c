@@ -11,7 +11,8 @@
 #include "base/cleanup.h"
 #include "base/host/proc-stat.h"
 
-#define STAT_BYTES_MAX 2048 /* a name, and 50 numbers of 20 digits */
+#define STAT_BYTES_MAX 2048    /* a name, and 50 numbers of 20 digits */
+#define STATUS_BYTES_MAX 16384 /* the signals follow a list of groups */
 
 /* The flags of linux/sched.h. */
 #define STAT_PF_EXITING 0x4
@@ -125,11 +126,33 @@ process_is_alive(pid_t pid, uint64_t start_ticks)
     return process_start_ticks(pid, &now) && now == start_ticks;
 }
 
+/* 'killed' is false between a thread's receipt of SIGKILL and its PF_SIGNALED.
+ * In the set that the threads share, the signal stays pending until the end. */
+static bool
+process_has_shared_sigkill(pid_t pid)
+{
+    static const char label[] = "\nShdPnd:";
+    char path[32], text[STATUS_BYTES_MAX];
+    CLEANUP_CLOSE int fd = -1;
+    const char *at;
+    ssize_t size;
+
+    snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    size = fd < 0 ? -1 : read(fd, text, sizeof(text) - 1);
+    if (size < 0)
+        return false;
+    text[size] = '\0';
+    at = strstr(text, label);
+    return at != NULL &&
+           (strtoull(at + strlen(label), NULL, 16) >> (SIGKILL - 1) & 1) != 0;
+}
+
 bool
 process_is_dying(pid_t pid)
 {
     struct proc_stat s;
 
     return proc_stat_read(pid, &s) && !proc_stat_has_ended(&s) &&
-           (s.exiting || s.killed);
+           (s.exiting || s.killed || process_has_shared_sigkill(pid));
 }

@@ -156,6 +156,25 @@ test_a_cut_stat_line_is_refused(void)
     CHECK(s.cpu_ticks == 29 && s.thread_count == 2 && s.start_ticks == 9);
 }
 
+static void
+test_a_killed_process_is_dying_until_it_has_ended(void)
+{
+    for (int i = 0; i < 1000; i++) {
+        pid_t pid = fork();
+        uint64_t ticks;
+
+        CHECK(pid >= 0);
+        if (pid == 0)
+            _exit(raise(SIGSTOP));
+        CHECK(waitpid(pid, NULL, WUNTRACED) == pid && !process_is_dying(pid));
+        CHECK(kill(pid, SIGKILL) == 0);
+        while (process_is_dying(pid))
+            continue;
+        CHECK(!process_start_ticks(pid, &ticks));
+        CHECK(waitpid(pid, NULL, 0) == pid);
+    }
+}
+
 /* Else what a killed driver left is its own for as long as nobody reaps it. */
 static void
 test_a_process_that_nobody_reaped_is_none(void)
@@ -873,6 +892,7 @@ main(void)
     RUN(test_start_ticks_name_a_process);
     RUN(test_a_name_cannot_forge_fields);
     RUN(test_a_cut_stat_line_is_refused);
+    RUN(test_a_killed_process_is_dying_until_it_has_ended);
     RUN(test_a_process_that_nobody_reaped_is_none);
     RUN(test_runtime_dir_is_private_and_short);
     RUN(test_runtime_dir_follows_tmpdir_when_it_can);
