@@ -503,7 +503,7 @@ operation_make(struct table *t, const struct event *e,
     uint32_t op = operations_add(o);
 
     o->function[op] = (uint8_t)in->function;
-    if (t->promises.own)
+    if (t->promises.own || !id128_is_zero(e->operation))
         o->name[op] = table_name(t, e->function);
     o->outcome[op] = OUTCOME_UNKNOWN;
     o->mutation[op] = invocation_mutates(e, in->function);

@@ -204,7 +204,7 @@ struct expired {
  * no memory (column.h), 4 each for its client and for others with its id. */
 #define OPERATION_COLUMNS(X)                                                   \
     X(uint8_t, function)                                                       \
-    X(uint16_t, name) /* operation_name() */                                   \
+    X(uint16_t, name) /* as sent, if it has an id or is a user's own */        \
     X(uint8_t, outcome)                                                        \
     X(bool, mutation) /* as its client says */                                 \
     X(uint8_t, claim)                                                          \

@@ -16,6 +16,8 @@
  */
 #include "config.h"
 
+#include <string.h>
+
 #include "base/faults/fault-traits.h"
 #include "harness/load/load-internal.h"
 
@@ -23,6 +25,7 @@
 #define LATE_RECENT_WRITERS_MIN 2
 #define LATE_OLD_WRITERS_MIN 5
 #define LATE_CLIENTS_MAX 16 /* that keep an old mutation */
+#define LATE_FIRSTS_MAX 3   /* of each function in the sample */
 
 #define LATE_POLL_NS (50 * NS_PER_MS)
 #define LATE_BACKOFF_NS (200 * NS_PER_MS)
@@ -107,11 +110,22 @@ late_is_wanted(const struct load_client *c, enum kept_kind kind)
             k->pending != 0 || k->epoch != late_epoch(c->load));
 }
 
+static bool
+late_lacks_function(const struct late_sample *s, const char *function)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < s->first_count; i++)
+        count += strcmp(s->firsts[i].op.function, function) == 0;
+    return count < LATE_FIRSTS_MAX && s->first_count < ARRAY_LEN(s->firsts);
+}
+
 static void
 late_offer_sample(const struct delivery *p)
 {
     struct load *l = p->by->load;
     struct late_sample *s = &l->sample;
+    struct late_sampled *slot = NULL;
 
     pthread_mutex_lock(&l->lock);
     if (s->count == LATE_SAMPLE_MAX) {
@@ -120,9 +134,13 @@ late_offer_sample(const struct delivery *p)
         for (unsigned i = 1; i < s->count; i++)
             s->items[i] = s->items[2 * i];
     }
-    if (s->offered++ % (UINT64_C(1) << s->halvings) == 0)
-        s->items[s->count++] = (struct late_sampled){
-            load_copy_operation(&s->arena, p->op), p->mark, p->by};
+    if (late_lacks_function(s, p->op->function))
+        slot = &s->firsts[s->first_count++];
+    else if (s->offered++ % (UINT64_C(1) << s->halvings) == 0)
+        slot = &s->items[s->count++];
+    if (slot != NULL)
+        *slot = (struct late_sampled){load_copy_operation(&s->arena, p->op),
+                                      p->mark, p->by};
     pthread_mutex_unlock(&l->lock);
 }
 
@@ -307,12 +325,15 @@ late_await_answer(struct load_client *c, const struct kept *k,
 static enum repeat_outcome
 late_repeat_sample(struct load *l, int64_t deadline_ns)
 {
+    const struct late_sample *all = &l->sample;
     enum repeat_outcome outcome = REPEAT_ANSWERED;
 
-    for (unsigned i = 0; i < l->sample.count && outcome == REPEAT_ANSWERED &&
-                         late_has_time(l, deadline_ns);
+    for (unsigned i = 0;
+         i < all->count + all->first_count && outcome == REPEAT_ANSWERED &&
+         late_has_time(l, deadline_ns);
          i++) {
-        const struct late_sampled *s = &l->sample.items[i];
+        const struct late_sampled *s =
+            i < all->count ? &all->items[i] : &all->firsts[i - all->count];
         const struct kept k = {.op = s->op, .mark = s->mark};
 
         if (window_holds(s->by, &s->mark))

@@ -50,14 +50,15 @@ struct kept {
 
 #define LATE_SAMPLE_MAX 24
 
-/* Each 2^n-th acknowledged mutation. A full sample drops every other one. */
+/* 'items' has each 2^n-th acknowledged mutation, and drops every other one when
+ * it is full. It can miss a rare function, so 'firsts' has some of each. */
 struct late_sample {
     struct late_sampled {
         struct operation op;
         struct window_mark mark;
         struct load_client *by;
-    } items[LATE_SAMPLE_MAX];
-    unsigned count, halvings;
+    } items[LATE_SAMPLE_MAX], firsts[LATE_SAMPLE_MAX];
+    unsigned count, first_count, halvings;
     uint64_t offered;
     struct arena arena;
 };

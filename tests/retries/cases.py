@@ -52,7 +52,7 @@ class Case:
     faults: list[Any] = dataclasses.field(default_factory=list)
     nodes: int = 1
     program: bool = False
-    load: dict[str, int] = dataclasses.field(default_factory=dict)
+    load: dict[str, Any] = dataclasses.field(default_factory=dict)
     result: dict[str, Any] = dataclasses.field(default_factory=lambda: {"value": "/value"})
 
     def __str__(self) -> str:
@@ -62,6 +62,7 @@ class Case:
 
 
 FIELDS = {"result": {"number": "/value", "time": "/time"}}
+RARE_DELETES = {"weights": {"read": 40, "write": 58, "delete": 2}, "duplicate_percent": 1}
 STOCK = "register kv set counter queue log append bank unique_ids slots".split()
 GROUPS = {
     "quick": [
@@ -77,6 +78,7 @@ GROUPS = {
         *(Case("no-deduplication", TWICE, name, program=True) for name in STOCK),
         *(Case("timestamp", UNTESTED if name == "set" else HELD, name, FOREVER, RESTART,
                program=True) for name in STOCK),
+        Case("forgets-deletes", TWICE, "register", FOREVER, program=True, load=RARE_DELETES),
         Case("key-before", MISSING, "set", faults=BETWEEN, program=True),
         Case("key-after", TWICE, faults=BETWEEN),
         Case("keys-per-node", TWICE, "orders", nodes=2),
@@ -128,7 +130,8 @@ def describe_system(case: Case) -> dict[str, Any]:
             "order": {"args": {"item": {"unique": True, "prefix": "item-"}}}}}}
     if case.program:
         return system | {"client": f"{sys.executable} -S {HERE}/client.py",
-                         "capabilities": [case.workload]}
+                         "capabilities": [case.workload],
+                         "deletes": "delete" in case.load.get("weights", {})}
     return system | {"protocol": {"name": "http", "in_progress": [409], "reused": [422],
                                   "duplicate": [208],
                                   "requests": {case.workload: requests[case.workload]}}}

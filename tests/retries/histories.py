@@ -117,8 +117,8 @@ def retried_cas(first: Any, second: Any) -> list[str]:
     return signatures("".join(json.dumps(line) + "\n" for line in lines))
 
 
-def register_steps(steps: str) -> list[str]:
-    """Returns the signatures of sequential steps: w5 writes 5, d deletes, r5 reads 5, r reads nil,
+def register_steps(steps: str) -> str:
+    """Returns the history of sequential steps: w5 writes 5, d deletes, r5 reads 5, r reads nil,
     and a number retries the step with that index."""
     meta = {"system": "s", "scenario": "s", "model": "cas-register", "remembers": True,
             "stale_reads": False}
@@ -135,7 +135,7 @@ def register_steps(steps: str) -> list[str]:
         lines += [{**same, "type": "invoke", "fields": args},
                   {**same, "type": "ok", "fields": {"value": value} if letter == "r" else {}}]
     lines.append({"ordeal-history-seal": {"events": len(lines) - 1}})
-    return signatures("".join(json.dumps(line) + "\n" for line in lines))
+    return "".join(json.dumps(line) + "\n" for line in lines)
 
 
 EFFECTS = {"": [], "twice": ["duplicate_execution: effect applied twice"], "unrelated": [],
@@ -183,6 +183,11 @@ for name, steps, bug in (
         ("a missing key that no delete explains", "w1 w2 r 0 r1", ""),
         ("the retry came before the write", "w1 d 1 w2 r", "")):
     point += 1
-    found = register_steps(steps)
+    found = signatures(register_steps(steps))
     print(f"{'ok' if found == EFFECTS[bug] else 'not ok'} {point} - {name}: {found}")
+for steps, functions in (("w1 w2 0 r2 d", ["delete"]), ("w1 d w2 1 r2", ["write"]),
+                         ("w1 d w2 0 1 r2", [])):
+    point += 1
+    found = check(register_steps(steps))["checkers"][0]["untested"]
+    print(f"{'ok' if found == functions else 'not ok'} {point} - untested after {steps}: {found}")
 print(f"1..{point}")

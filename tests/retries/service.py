@@ -40,6 +40,9 @@ def apply(path: str, args: Message) -> Message:
         case [_, "write" | "put" | "cas"]:
             state[key] = value
             return {"code": "ok"}
+        case [_, "delete"]:
+            state.pop(key, None)
+            return {"code": "ok"}
         case ["counter", "add"] | ["kv", "append"]:
             state[key] = state[key] + value if key in state else value
         case [_, "add" | "enqueue"]:
@@ -124,6 +127,8 @@ def mutate(path: str, args: Message, key: str, client: str) -> Response:
     entry = {"key": key, "args": args, "at": time.time(),
              "slot": client if "last-request" in ON else key}
     with lock:
+        if "forgets-deletes" in ON and path.endswith("/delete"):
+            return 200, commit(effect)
         if key in running and "in-progress" in ON:
             return 409, {}
         if known := lookup(entry):

@@ -18,8 +18,10 @@
 /* So many equal arguments with equal results are no coincidence. */
 #define ARGUMENT_AGREEMENTS_MIN 3
 
+/* Of a function as clients send it: a server may deduplicate 'put' and not
+ * 'delete', though both are a 'write' to the model. */
 struct function_facts {
-    const char *name;
+    const char *name, *model_name;
     uint64_t first_news;
     bool varies;
     /* Pairs of operations that are equal in an argument, by their results. */
@@ -45,10 +47,7 @@ struct retried {
 static struct function_facts *
 facts_of(const struct retried *o, uint32_t op)
 {
-    const struct table *t = o->table;
-
-    return &o->functions[t->promises.own ? t->operations.name[op]
-                                         : t->operations.function[op]];
+    return &o->functions[o->table->operations.name[op]];
 }
 
 /* Where no field must repeat, all of them count as long as they do repeat. */
@@ -151,7 +150,8 @@ count_operation(struct retried *o, uint32_t op, bool observed)
     bool reuses = operation_same_id(t, op) != TABLE_NONE, twice, shows;
     struct visibility visible = {.in_effects = observed && !o->overwrites};
 
-    f->name = operation_name(t, op);
+    f->name = t->names[t->operations.name[op]];
+    f->model_name = operation_name(t, op);
     f->acknowledged += !id128_is_zero(t->operations.id[op]) &&
                        t->operations.outcome[op] == OUTCOME_OK;
     if (!reuses && attempt_first(t, op) == t->operations.attempt_last[op])
@@ -201,7 +201,7 @@ list_triggers(const struct retried *o)
         if (f->acknowledged > 0 && results_are_kept(t) &&
             remembers_function(&t->remembers,
                                json_get_text(t->meta, "workload"), f->name))
-            moments_list(o->out, f->name);
+            moments_list(o->out, f->model_name);
 }
 
 static bool
@@ -269,7 +269,7 @@ void
 opportunities_count(struct checker_run *run, const bool *observed)
 {
     const struct table *t = run->table;
-    uint32_t count = t->name_count + FUNCTION_COUNT;
+    uint32_t count = t->name_count;
     CLEANUP_FREE struct function_facts *functions =
         xcalloc(count, sizeof(*functions));
     struct retried o = {.table = t,
