@@ -245,6 +245,11 @@ nemesis_hand_heal(struct nemesis *n, uint64_t id, struct error *err)
     a->forced = true;
     hand_run_steps(n, a);
     ret = hand_answer(n, a, a->gone ? PROOF_CONFIRMED : PROOF_MISMATCH);
+    /* If the heal itself failed, the evidence is still that of the effect. */
+    if (!a->gone && a->unhealed[0] != '\0' &&
+        !json_get_is(a->fault.evidence, "error", a->unhealed))
+        json_object_set_new(ret, "evidence",
+                            json_pack("{s:s}", "error", a->unhealed));
     json_object_set_new(ret, "effect", json_string(proof_name(a->effect)));
     json_object_set_new(ret, "proven_ms",
                         json_integer(a->proven_ns / NS_PER_MS));

@@ -294,7 +294,7 @@ request_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 const struct fault_ops fault_disk_error_ops = {
     .name = "disk-error",
     .description = "requests to the data disk fail",
-    .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_DISK,
+    .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_DISK | FAULT_HOLDS_FILL,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_WRITE_FAILED,
@@ -306,7 +306,7 @@ const struct fault_ops fault_disk_error_ops = {
 const struct fault_ops fault_disk_full_ops = {
     .name = "disk-full",
     .description = "the data disk has no space left for writes",
-    .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_DISK,
+    .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_DISK | FAULT_HOLDS_FILL,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_WRITE_FAILED,

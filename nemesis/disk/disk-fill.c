@@ -19,6 +19,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/params.h"
+#include "nemesis/disk/disk.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
@@ -26,6 +27,7 @@
 #include "nemesis/node/held.h"
 
 #define FILL_PATH_MAX 256
+#define FILL_FILE_MAX (FILL_PATH_MAX + 16)
 #define FILL_POLL_NS (200 * NS_PER_MS)
 #define FILL_EFFECT_TIMEOUT_NS (10 * NS_PER_S)
 /* What does not fit: more than a file system's rounding leaves. */
@@ -60,15 +62,35 @@ fill_dir(const struct fault_world *w, char ret[static FILL_PATH_MAX])
     snprintf(ret, FILL_PATH_MAX, "%.*s", (int)(slash - dir), dir);
 }
 
+static void
+fill_path(const struct fault_world *w, char ret[static FILL_FILE_MAX])
+{
+    char dir[FILL_PATH_MAX];
+
+    fill_dir(w, dir);
+    snprintf(ret, FILL_FILE_MAX, "%s/.ordeal-fill", dir);
+}
+
+int
+disk_fill_remove(const struct fault_world *w, unsigned node, struct error *err)
+{
+    char path[FILL_FILE_MAX];
+    const char *const argv[] = {"rm", "-f", path, NULL};
+
+    if (!fill_available(w))
+        return 0;
+    fill_path(w, path);
+    return remote_run(&w->remotes[node], argv, err);
+}
+
 static int
 fill_inject_node(void *ctx, unsigned node, struct error *err)
 {
     struct fault *f = ctx;
-    char dir[FILL_PATH_MAX], path[FILL_PATH_MAX + 16], reserve[24];
+    char path[FILL_FILE_MAX], reserve[24];
     const char *const args[] = {path, reserve, NULL};
 
-    fill_dir(f->world, dir);
-    snprintf(path, sizeof(path), "%s/.ordeal-fill", dir);
+    fill_path(f->world, path);
     snprintf(reserve, sizeof(reserve), "%.0f",
              ((struct fill *)f->state)->reserve_kib);
     return held_start(f, node, "fill", args, err);
@@ -80,10 +102,22 @@ fill_inject(struct fault *f, struct error *err)
     return fanout(f->targets, fill_inject_node, f, err);
 }
 
+/* After a reboot, no holder knows of the file. */
+static int
+fill_heal_node(void *ctx, unsigned node, struct error *err)
+{
+    struct fault *f = ctx;
+
+    if (held_stop(f, (node_set)1 << node, err) == 0 &&
+        disk_fill_remove(f->world, node, err) == 0)
+        return 0;
+    return others_hide(f, FAULT_HOLDS_FILL) >> node & 1 ? 0 : -1;
+}
+
 static int
 fill_heal(struct fault *f, struct error *err)
 {
-    if (held_stop(f, f->targets, err) < 0)
+    if (fanout(f->targets, fill_heal_node, f, err) < 0)
         return -1;
     return daemon_bring_back(f, f->targets, err);
 }
@@ -187,7 +221,7 @@ fill_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 const struct fault_ops fault_disk_fill_ops = {
     .name = "disk-fill",
     .description = "the data file system is full",
-    .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_ROOM,
+    .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_ROOM | FAULT_HOLDS_FILL,
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA,
     .takes_nodes_down = true,
     .on_data_disk = true,

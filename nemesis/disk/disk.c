@@ -288,6 +288,9 @@ disk_mend(struct fault *f, unsigned node, struct error *err)
         if (disk_mount_anew(w, node, err) < 0)
             return -1;
     }
+    if (!(others_hide(f, FAULT_HOLDS_FILL) >> node & 1) &&
+        disk_fill_remove(w, node, err) < 0)
+        return -1;
     return daemon_bring_back(f, 1u << node, err);
 }
 

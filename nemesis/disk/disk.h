@@ -65,6 +65,10 @@ json_t *disk_probe_to_json(const struct disk_probe *p);
 
 int disk_heal(struct fault *f, struct error *err);
 
+/* Removes the file of a disk-fill, if there is one. */
+int disk_fill_remove(const struct fault_world *w, unsigned node,
+                     struct error *err);
+
 /*
  * Nothing of this fault is left on the disk; and where no other fault hides it,
  * a write with fsync works, and the daemon serves.

@@ -167,6 +167,9 @@ enum fault_hides {
     FAULT_HIDES_GUEST = 32,  /* anything: it can be asked nothing */
     /* And no heal but its own starts the daemon there. */
     FAULT_HOLDS_DAEMON = 64,
+    /* The file of a disk-fill stays until the last of these is healed: the
+     * disk-fill, and those that can turn the file system read-only. */
+    FAULT_HOLDS_FILL = 128,
 };
 
 /*

@@ -47,7 +47,7 @@ others_hide(const struct fault *f, unsigned what)
         return 0;
     if (what & (FAULT_HIDES_SERVICE | FAULT_HOLDS_DAEMON))
         nodes = interlock_fenced(f->world->cluster);
-    if (what != FAULT_HOLDS_DAEMON) /* which cannot be seen either */
+    if (what & ((1u << OTHERS_HIDES_BITS) - 1)) /* cannot be seen either */
         what |= FAULT_HIDES_GUEST;
     pthread_mutex_lock(&o->lock);
     for (const struct other *e = o->list; e < o->list + o->count; e++) {

@@ -559,6 +559,34 @@ test_the_harm_of_another_is_no_proof(void)
     teardown_disk();
 }
 
+static void
+test_the_last_heal_removes_a_fill_from_a_read_only_disk(void)
+{
+    static const struct pair_fault full = {"disk-full", "{\"nth\":1000000}"},
+                                   fill = {"disk-fill", "{}"};
+
+    for (int fill_first = 0; fill_first <= 1; fill_first++) {
+        struct fake_node *n;
+        struct pair both[2];
+
+        setup_disk();
+        n = &f.fake->nodes[0];
+        pair_begin(&both[0], fill_first ? &fill : &full, &f.fake->world, 1);
+        pair_begin(&both[1], fill_first ? &full : &fill, &f.fake->world, 1);
+        for (int i = 0; i < 2; i++) {
+            CHECK(n->fill_file);
+            n->read_only = fill_first && i == 0;
+            CHECK_OK(fault_heal(&both[i].f, &both[i].err), &both[i].err);
+            pair_expect(&both[i], &both[!i], FAULT_HEALED, false,
+                        PROOF_CONFIRMED);
+        }
+        CHECK(!n->fill_file);
+        pair_end(&both[0]);
+        pair_end(&both[1]);
+        teardown_disk();
+    }
+}
+
 int
 main(void)
 {
@@ -573,5 +601,6 @@ main(void)
     RUN(test_a_bit_that_was_overwritten_is_a_mismatch);
     RUN(test_neither_of_two_proves_or_ends_the_other);
     RUN(test_the_harm_of_another_is_no_proof);
+    RUN(test_the_last_heal_removes_a_fill_from_a_read_only_disk);
     return tap_done();
 }

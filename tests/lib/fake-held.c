@@ -299,6 +299,7 @@ fake_held_exec(struct fake *f, struct fake_node *n, const char *const argv[],
         ret->status = 127;
     } else if (strcmp(argv[1], "start") == 0) {
         fake_held_start(f, n, argv, ret);
+        n->fill_file |= fake_held_kind(n, "fill") != NULL;
     } else if (strcmp(argv[1], "renew") == 0) {
         f->renewal_count++;
         if (h != NULL && h->acting)

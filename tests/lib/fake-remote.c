@@ -431,6 +431,8 @@ fake_exec(struct remote *r, const char *const argv[],
         ret->status = 0;
     else if (strcmp(argv[0], "rm") == 0 && strcmp(argv[2], fake_data.dir) == 0)
         n->outdated = false;
+    else if (strcmp(argv[0], "rm") == 0 && strstr(argv[2], "/.ordeal-fill"))
+        ret->status = n->fill_file = n->fill_file && n->read_only;
     else if (argc == 5 && strcmp(argv[3], "mark") == 0)
         ret->status = 0;
     else if (argc == 5 && strstr(argv[4], "previous-release") != NULL)

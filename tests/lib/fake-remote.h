@@ -66,7 +66,8 @@ struct fake_node {
     bool file_harmed, file_marked, file_saved, file_wiped;
     unsigned file_deletions; /* so many chosen files vanish before the harm */
     bool file_gone;
-    bool read_only; /* no file can be created */
+    bool read_only; /* no file can be created or removed */
+    bool fill_file; /* of disk-fill */
     bool lost_disk; /* writes fail, and no daemon stays up */
     /* No member; was one, and still has its data. */
     bool removed, outdated;

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/json-get.h"
 #include "tests/lib/nemesis-fixture.h"
 
 struct hand_fixture {
@@ -101,6 +102,25 @@ test_inject_and_heal_are_proven_and_recorded(void)
     facts = nemesis_hand_facts(h.f.nemesis);
     CHECK_INT(json_array_size(facts), 0);
     json_decref(facts);
+    fixture_teardown(&h.f);
+}
+
+static void
+test_a_heal_that_fails_gives_its_own_error(void)
+{
+    struct hand_fixture h;
+    json_t *answer;
+
+    setup(&h);
+    check_result(inject(&h, "disk-fill", "n1", "{}"), "confirmed");
+    h.f.fake->nodes[0].read_only = true;
+    answer = nemesis_hand_heal(h.f.nemesis, 1, &h.f.err);
+    CHECK(strstr(json_get_text(json_object_get(answer, "evidence"), "error"),
+                 "disk-fill: heal") != NULL);
+    check_result(answer, "mismatch");
+    h.f.fake->nodes[0].read_only = false;
+    check_result(nemesis_hand_heal(h.f.nemesis, 1, &h.f.err), "confirmed");
+    CHECK(!h.f.fake->nodes[0].fill_file);
     fixture_teardown(&h.f);
 }
 
@@ -210,6 +230,7 @@ int
 main(void)
 {
     RUN(test_inject_and_heal_are_proven_and_recorded);
+    RUN(test_a_heal_that_fails_gives_its_own_error);
     RUN(test_each_fault_by_hand);
     RUN(test_what_cannot_be_is_refused);
     RUN(test_parameters_are_told);
