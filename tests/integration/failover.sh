@@ -110,7 +110,7 @@ misspelt() {
     seeded gate gate ./kv ci --lanes 1
 }
 wiped() {
-    faults '{fault: file-truncate, label: last, target: primary, at: 1s, duration: 100ms}'
+    faults '{fault: file-truncate, label: last, target: primary, at: 1s, duration: 1s}'
 }
 # Only 'rejoin' removes a log, so the trigger must not fire.
 copies() {

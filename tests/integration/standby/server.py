@@ -19,7 +19,7 @@ BUG = sys.argv[2]
 changed = threading.Condition()
 entries: list[list[int]] = []
 values: dict[int, int] = {}
-replicated = 0
+replicated = -1  # until a standby has pulled
 primary = not os.path.exists("upstream")
 log = open("log", "ab+", buffering=0)
 
@@ -82,6 +82,8 @@ def serve(request: dict) -> dict:
         return {"outcome": "ok", "result": {"role": role, "commit": len(entries)}}
     if not primary:
         return {"outcome": "fail", "error": "not_primary"}
+    if function == "pull" and request["have"] > len(entries):
+        return {"outcome": "fail", "error": "log_lost"}
     if function == "pull":
         replicated = max(replicated, request["have"])
         changed.notify_all()
