@@ -29,6 +29,11 @@
 #define CUT_FIELDS 6
 /* How far a replay looks for a record: logs of two runs differ a little. */
 #define CUT_REPLAY_AHEAD 64
+/* The superblock of ext4 on the medium, and the magic number in it. */
+#define CUT_SUPER_START 1024
+#define CUT_SUPER_END 2048
+#define CUT_SUPER_MAGIC_AT (CUT_SUPER_START + 0x38)
+#define CUT_SUPER_MAGIC "\x53\xef"
 
 enum cut_fate { CUT_FATE_LOST, CUT_FATE_KEPT, CUT_FATE_TORN };
 
@@ -224,8 +229,26 @@ cut_replay_fate(struct cut *c, const struct store_record *r, uint32_t crc,
 
 /* ---- deciding ---- */
 
+/*
+ * ext4 verifies the checksum of its superblock before it replays its journal.
+ * A torn one leaves a disk that never mounts, whatever the system under test
+ * did, so its last unit shares the fate of its first.
+ */
+static void
+cut_spare_superblock(struct cut *c, const struct store_record *r)
+{
+    uint64_t unit = c->spec->unit_bytes, first = r->offset / unit;
+
+    if (r->kind == STORE_WRITE && r->offset <= CUT_SUPER_START &&
+        r->offset + r->length >= CUT_SUPER_END &&
+        memcmp(r->data + (CUT_SUPER_MAGIC_AT - r->offset), CUT_SUPER_MAGIC,
+               strlen(CUT_SUPER_MAGIC)) == 0)
+        c->units[(CUT_SUPER_END - 1) / unit - first] =
+            c->units[CUT_SUPER_START / unit - first];
+}
+
 static enum cut_fate
-cut_tail_fate(struct cut *c, unsigned count)
+cut_tail_fate(struct cut *c, const struct store_record *r, unsigned count)
 {
     uint64_t whole;
 
@@ -234,6 +257,7 @@ cut_tail_fate(struct cut *c, unsigned count)
     whole = rng_below(&c->rng, count);
     for (unsigned i = 0; i < count; i++)
         c->units[i] = i < whole;
+    cut_spare_superblock(c, r);
     return cut_fate_of_units(c, count);
 }
 
@@ -255,12 +279,13 @@ cut_decide(struct cut *c, const struct store_record *r, uint32_t crc)
     case CUT_PREFIX:
         return c->index < c->prefix ? CUT_FATE_KEPT : CUT_FATE_LOST;
     case CUT_TORN_TAIL:
-        return cut_tail_fate(c, count);
+        return cut_tail_fate(c, r, count);
     case CUT_SUBSET:
         return cut_chance(c) ? CUT_FATE_KEPT : CUT_FATE_LOST;
     case CUT_TEAR:
         for (unsigned i = 0; i < count; i++)
             c->units[i] = cut_chance(c);
+        cut_spare_superblock(c, r);
         return cut_fate_of_units(c, count);
     case CUT_REPLAY:
         return cut_replay_fate(c, r, crc, count);

@@ -251,6 +251,43 @@ test_torn_tail_is_a_prefix(void)
     CHECK(torn > 10);
 }
 
+/* Returns how many of 200 cuts split sectors 2 and 3 of a write. */
+static unsigned
+count_split(enum cut_policy policy, unsigned first, unsigned count, bool ext4)
+{
+    char data[8 * SECTOR];
+    unsigned split = 0, kept = 0;
+
+    memset(data, 'a', sizeof(data));
+    if (ext4)
+        memcpy(data + 2 * SECTOR + 0x38, "\x53\xef", 2);
+    for (uint64_t seed = 0; seed < 200; seed++) {
+        setup(STORE_BOUND_BYTES);
+        CHECK_INT(store_write(&f.s, STORE_WRITE, data + first * SECTOR,
+                              count * SECTOR, first * SECTOR, false),
+                  0);
+        cut(policy, seed);
+        split += (get(2) == 0) != (get(3) == 0);
+        kept += get(2) != 0;
+        teardown();
+    }
+    CHECK(kept > 0 && kept < 200);
+    return split;
+}
+
+/* With blocks of 1 KiB it is a write of its own, else a part of block 0. */
+static void
+test_ext4_superblock_is_never_torn(void)
+{
+    static const enum cut_policy policies[] = {CUT_TEAR, CUT_TORN_TAIL};
+
+    for (size_t i = 0; i < ARRAY_LEN(policies); i++) {
+        CHECK_INT(count_split(policies[i], 2, 2, true), 0);
+        CHECK_INT(count_split(policies[i], 0, 8, true), 0);
+        CHECK(count_split(policies[i], 0, 8, false) > 0);
+    }
+}
+
 static void
 image(char ret[static SECTORS])
 {
@@ -451,6 +488,7 @@ main(void)
     RUN(test_cut_drops_keeps_and_counts);
     RUN(test_cut_tears_at_units);
     RUN(test_torn_tail_is_a_prefix);
+    RUN(test_ext4_superblock_is_never_torn);
     RUN(test_seed_decides_and_decisions_replay);
     RUN(test_a_broken_list_changes_nothing);
     RUN(test_a_lying_flush_loses_what_it_confirmed);
