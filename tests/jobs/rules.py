@@ -207,7 +207,13 @@ def overlaps() -> None:
     case("after a pause", shared().fault(0.5, "pause"), VALID)
     case("for a concurrent retry", shared().having(**REMEMBERS).submit(1, 7, operation=1), VALID)
     case("but not for a later one", shared().having(**REMEMBERS).submit(9, 7, operation=1), SHARED)
+    for name, took, expected in ("before", 0.05, SHARED), ("after", 0.005, VALID):
+        case(f"a third worker {name} the 409 of a retry's worker",
+             Story().having(**REMEMBERS).submit(1, 7, operation=1).submit(1, 7, operation=1).call(
+                 1.01, 7).call(1.02, 7, took=took, result="in_progress").call(
+                 1.03, 7, result="in_progress").call(1.04, 7, result="in_progress"), expected)
     case("two jobs in a lane", lanes(), CROWDED)
+    case("before the first is refused", lanes(result="refused"), CROWDED)
     queued = Story(lane="/lane", prefetch=False).submit(1, 7).submit(1, 8).call(
         30, 7, lane=1).call(30, 8, lane=1)
     case("that have waited in the queue", queued, CROWDED)

@@ -460,11 +460,15 @@ struct cause
 causes_of_own_call(const struct causes *c, const struct job_record *job,
                    uint32_t event)
 {
-    const struct job_call *calls = c->table->jobs->calls;
+    const struct job_call *call;
 
-    if (job->troubled == TABLE_NONE || calls[job->troubled].begin >= event)
+    if (job->troubled == TABLE_NONE)
         return NO_CAUSE;
-    return causes_period_of_call(c->table, &calls[job->troubled]).cause;
+    call = &c->table->jobs->calls[job->troubled];
+    /* A worker learns of a failure only when its call ends. */
+    if ((job_call_is_slow(call) ? call->begin : call->end) >= event)
+        return NO_CAUSE;
+    return causes_period_of_call(c->table, call).cause;
 }
 
 /* Returns a fault of this period that touched the call's job before the event.
