@@ -244,6 +244,17 @@ def exclusive_workers() -> None:
             outcome_of(keyed(request_s, **keys).analyze())
             for keys in ({}, {"exclusive": True}, {"exclusive": False})], [unsaid, SHARED, VALID])
 
+    def retried(second: int = 1, job: int = 7, **downstream: Any) -> Story:
+        return Story(**downstream).having(**REMEMBERS).submit(1, 7, operation=1).submit(
+            1, 7, operation=second).call(1.01, job).call(1.02, job, "n4", result="in_progress")
+
+    case("a retried submission is one job", retried(exclusive=True), SHARED)
+    case("so is one that no submission names", retried(job=8, exclusive=True), SHARED)
+    case("two submissions are two", retried(2, exclusive=True), VALID)
+    point("without 'exclusive', the overlap of a retry is listed as excused", [
+        [one["cause"] for one in entry(retried(second).analyze(), "job_overlap").get("excuses", [])]
+        for second in (1, 2)], [["retried submission"], []])
+
 
 def dead_letters() -> None:
     def failed(count: int, fault: str, at: float = 3, **downstream: Any) -> Story:

@@ -51,7 +51,8 @@ open_calls_add(struct open_calls *open, const struct jobs *j, uint32_t list,
     return open->next[call];
 }
 
-/* A server may pass each earlier retry of a submission on, with its key. */
+/* Unless it promises 'exclusive', a server may pass each earlier retry of a
+ * submission on, with its key. */
 static uint32_t
 overlaps_allowed(const struct table *t, const struct job_call *c)
 {
@@ -59,6 +60,8 @@ overlaps_allowed(const struct table *t, const struct job_call *c)
     const struct attempts *a = &t->attempts;
     uint32_t allowed = job->attempts;
 
+    if (t->jobs->promises.exclusive == DOWNSTREAM_DECLARED)
+        return MAX(job->copies, 1);
     if (job->operation == TABLE_NONE)
         return t->promises.remembers ? UINT32_MAX : 1;
     for (uint32_t at = attempt_first(t, job->operation); at != TABLE_NONE;
@@ -66,6 +69,19 @@ overlaps_allowed(const struct table *t, const struct job_call *c)
         allowed -= a->invoke[at] > c->begin && a->outcome[at] != OUTCOME_FAIL &&
                    !t->jobs->requests[at].refused;
     return MAX(allowed, 1);
+}
+
+/* Excuses an overlap that 'exclusive' would forbid. */
+static void
+overlaps_excuse_unsaid(struct overlaps *o, const struct job_call *c,
+                       const char *name)
+{
+    uint32_t event = MIN(o->jobs->items[c->job].submitted, c->begin);
+
+    accounts_excuse(&o->accounts, c->job,
+                    (struct cause){.name = name, .event = event});
+    o->run->opportunities->of[o->run->property].excused_remedy =
+        "set 'exclusive' in 'downstream'";
 }
 
 /* Two calls with one idempotency key have one effect, so only 'exclusive' can
@@ -79,11 +95,7 @@ overlaps_check_same_key(struct overlaps *o, const struct job_call *c,
     const struct job_record *job = &o->jobs->items[c->job];
 
     if (job->submitted < c->begin && MIN(c->end, other->end) < job->accepted) {
-        accounts_excuse(&o->accounts, c->job,
-                        (struct cause){.name = "call within the request",
-                                       .event = job->submitted});
-        o->run->opportunities->of[o->run->property].excused_remedy =
-            "set 'exclusive' in 'downstream'";
+        overlaps_excuse_unsaid(o, c, "call within the request");
         return;
     }
     checker_unknown(o->run,
@@ -125,6 +137,8 @@ overlaps_check_step(struct overlaps *o, uint32_t call)
     for (uint32_t link = open_calls_add(&o->steps, o->jobs, c->task, call);
          link != 0; link = o->steps.next[link - 1], inside++)
         other = &o->jobs->calls[link - 1];
+    if (inside > MAX(o->jobs->items[c->job].copies, 1) && inside <= allowed)
+        overlaps_excuse_unsaid(o, c, "retried submission");
     if (inside < allowed)
         return;
     cause = causes_of_repeat(&o->causes, other, other, c->begin);
