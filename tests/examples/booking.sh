@@ -43,6 +43,6 @@ check 'the three checks applied' json_is runs/latest/manifest.json \
 check 'under proven faults' json_is runs/latest/manifest.json 'any(f["effect"] == "confirmed" for f in j["faults"])'
 finds late-key 'duplicate execution' --nemesis $faults
 finds check-then-insert 'double allocation' --nemesis $faults
-finds standby-reads 'stale read' --nemesis partition:target=n2
+finds standby-reads 'stale read' --nemesis partition:target=n2:peers=n1
 check 'nothing is left' nothing_left
 done_testing
