@@ -62,6 +62,8 @@ static const struct command cli_command = {
         "file, the directory of a "
         "run, a whole store of runs, or a tar or zip\n"
         "archive of these; gzip and zstd are unpacked, '-' is standard input.\n"
+        "Without an operand it reads standard input, or on a terminal the "
+        "latest bundle.\n"
         "A model checks every history; those of the allocator go through "
         "domain\n"
         "checkers as well.\n"
@@ -533,6 +535,39 @@ cli_catch_signals(struct cli *cli)
     sigaction(SIGINT, &action, NULL);
 }
 
+/* A script whose variable or pipe is empty must not get the verdict of another
+ * history. Returns the number of operands, or 0 after a message. */
+static int
+cli_choose_operands(struct cli *cli, char **argv, int count)
+{
+    static char standard_input[] = "-";
+    struct error err = {0};
+    struct stat st;
+
+    for (int i = 0; i < count; i++)
+        if (argv[i][0] == '\0') {
+            usage_error(&cli_command, "operand %d is empty", i + 1);
+            return 0;
+        }
+    if (count > 0 || isatty(STDIN_FILENO)) {
+        if ((count = output_latest(NULL, argv, count)) == 0)
+            usage_error(&cli_command, "which history?");
+        return count;
+    }
+    read_limit_start(&cli->limit);
+    if (sources_spool("/dev/stdin", &cli->limit, &err) < 0) {
+        cli_fail(cli, &(struct source){.name = "-", .path = "-"}, &err);
+        return 0;
+    }
+    if (fstat(STDIN_FILENO, &st) < 0 || st.st_size == 0) {
+        usage_error(&cli_command, "which history? Standard input is empty; "
+                                  "name a file, 'latest' or a --cluster");
+        return 0;
+    }
+    argv[0] = standard_input;
+    return 1;
+}
+
 int
 analyzer_cli(int argc, char **argv)
 {
@@ -548,8 +583,8 @@ analyzer_cli(int argc, char **argv)
         cli_list_registry(&cli);
     if (cli.list || cli.list_models || cli.list_formats)
         return 0;
-    if ((count = output_latest(NULL, argv, count)) == 0)
-        return usage_error(&cli_command, "which history?");
+    if ((count = cli_choose_operands(&cli, argv, count)) == 0)
+        return cli.status ?: CLI_EXIT_USAGE;
     cli_catch_signals(&cli);
     for (int i = 0; i < count; i++)
         cli_check(&cli, argv[i]);

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "analyzer/result.h"
@@ -247,7 +248,9 @@ ask_session_is_newest(void)
 bool
 command_checks_cluster(int argc, char **argv)
 {
-    bool plain = true;
+    struct stat st;
+    /* A pipe or a file on standard input is the history to check. */
+    bool plain = fstat(STDIN_FILENO, &st) < 0 || S_ISCHR(st.st_mode);
 
     for (int i = 1; i < argc; i++) {
         if (strstr(argv[i], "--cluster") == argv[i])

@@ -113,7 +113,15 @@ check 'without a run there is no default' prints 64 'which history' check
 mkdir runs
 cp -r --no-preserve=mode "$ORDEAL_SRCDIR/tests/released/9d9eafcd/bundle-violation" runs/one
 ln -s one runs/latest
-check 'check' prints 1 '^using the latest bundle: .*/runs/one$' check
+check 'check' prints 1 '^using the latest bundle: .*/runs/one$' check latest
+python3 "$ORDEAL_SRCDIR/tests/lib/in_terminal.py" 200 24 "$ordeal" check >out
+check 'it is the default on a terminal' grep '^using the latest bundle: .*/runs/one' out
+check 'and not in a script' prints 64 'which history' check
+check 'nor for an empty operand' prints 64 'operand 1 is empty' check ''
+check_status 'nor for an empty pipe' 64 sh -c ': | "$0" check' "$ordeal"
+printf '{"process":0,"type":"%s","f":"%s","value":1}\n' invoke write ok write invoke read ok read >valid.jsonl
+check_status 'a pipe is the history' 0 sh -c 'cat valid.jsonl | "$0" check' "$ordeal"
+check_status 'and so is a redirected file' 0 sh -c '"$0" check <valid.jsonl' "$ordeal"
 check 'report' prints 0 '^runs/latest/report.html$' report
 check 'report last' prints 0 '^runs/latest/report.html$' report last
 check 'history' prints 0 '^events ' history stat
