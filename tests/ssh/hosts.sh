@@ -155,7 +155,7 @@ scenario() {
 refused() {
     scenario refused "{fault: $1, at: 1s}"
     "$ordeal" run refused.yaml --time 10s >out 2>err
-    [ $? = 64 ] && says "$2"
+    [ $? = "${3:-64}" ] && says "$2"
 }
 invalid() {
     "$ordeal" doctor --provider ssh --quick >out 2>err
@@ -171,13 +171,17 @@ hosts='' settings 'power_off: "true"'
 check 'power needs both commands' invalid 'must be set together'
 settings 'deny: [pause]'
 check 'the owner can deny a fault' refused pause "under 'deny'"
-check 'clock faults need permission' refused clock-bump 'allow: [clock]'
-check 'pressure needs permission' refused memory-pressure 'allow: [pressure]'
+check 'clock faults need permission' refused clock-bump "add 'clock' to 'allow'" 3
+check 'pressure needs permission' refused memory-pressure "add 'pressure' to 'allow'" 3
 check "the host's file system is not filled" refused disk-fill 'data: image'
 check 'or frozen' refused fs-freeze 'data: image'
 check 'power faults need the commands' refused vm-stop "set 'power_off'"
 check 'faults of a hypervisor are refused' refused vm-pause 'hypervisor'
 check 'and resets between nodes' refused net-reset "set 'links: clients'"
+settings "power_off: touch $work/off" 'power_on: "true"'
+check 'a power switch needs permission too' refused vm-kill "add 'power' to 'allow'" 3
+check 'and is not used without it' not test -e off
+settings
 check 'and no host was asked for any of this' not grep Accepted h1/log h2/log h3/log
 
 grep -v 192.0.2.12 known_hosts >fewer_hosts
@@ -263,7 +267,7 @@ check 'finds a primary' says primary
 settings 'allow: [pressure]'
 check_status 'an edit of the settings does not reach a cluster that is up' 3 \
     "$ordeal" fault inject cpu-pressure
-check 'and the refusal has its reason' says 'allow: [pressure]'
+check 'and the refusal has its reason' says "add 'pressure' to 'allow'"
 settings
 check 'a session is killed' on h1 sh -c \
     'kill $(ps -eo pid=,args= | awk "/ordeal-host [l]ink/ { print \$1 }")'
@@ -279,7 +283,8 @@ check_status 'a planted bug stops the run at its violation' 1 "$ordeal" run \
     reservation_contention-control --window 10m --bug double-allocation --stop-on-violation
 check 'and the hosts are as before' as_before
 
-settings "power_off: $switch off $work \$ORDEAL_HOST" "power_on: $switch on $work \$ORDEAL_HOST"
+settings "power_off: $switch off $work \$ORDEAL_HOST" "power_on: $switch on $work \$ORDEAL_HOST" \
+    'allow: [power]'
 scenario power '{fault: vm-stop, target: n2, at: 1s, duration: 2s}'
 check_status 'a power cycle passes' 0 "$ordeal" run power.yaml --time 20s
 check 'and is proven' faults_confirmed vm-stop

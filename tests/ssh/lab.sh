@@ -26,7 +26,7 @@ ssh_config: ssh_config
 known_hosts: known_hosts
 directory: /data
 data_disk_mib: 48
-allow: [clock, pressure]
+allow: [clock, pressure, power]
 power_off: $ordeal fault inject power-cut --cluster lab --target \$ORDEAL_HOST
 power_on: $ordeal fault heal power-cut --cluster lab
 hosts:

@@ -332,7 +332,8 @@ def a_passing_gate_drops_no_declared_class(w: World, rng: Random) -> None:
     system = w.last("kv/system.yaml")
     system.write_text(system.read_text().replace("crash, pause, partition", ", ".join(classes)))
     w.write("ssh.yaml", {"hosts": ["a.invalid", "b.invalid", "c.invalid"]} | rng.choice(
-        [{"data": "directory"}, {"allow": ["clock"], "power_off": "true", "power_on": "true"}]))
+        [{"allow": ["clock"], "data": "directory"},
+         {"allow": ["clock", "power"], "power_off": "true", "power_on": "true"}]))
     for provider in "local", "libvirt", "ssh", "kubevirt":
         words = f"gate ./kv --provider {provider}"
         gate = w.run(f"{words} {JSON}", PASSED, INSUFFICIENT)

@@ -10,7 +10,8 @@ sys.dont_write_bytecode = True
 from simulated import INSUFFICIENT, PASSED, VIOLATION, Json, World, bug, run_tests  # noqa: E402
 
 HOSTS = {"hosts": ["a.invalid", "b.invalid", "c.invalid"]}
-SWITCHED = HOSTS | {"power_off": "true", "power_on": "true", "allow": ["clock"]}
+SWITCH = {"power_off": "true", "power_on": "true"}
+SWITCHED = HOSTS | SWITCH | {"allow": ["clock", "power"]}
 LOST = "linearizable: lost write"
 
 
@@ -34,7 +35,7 @@ def test_classes_take_the_faults_that_the_settings_permit(w: World) -> None:
     for provider, settings, expected in [
             ("local", {}, ""),
             ("libvirt", {}, "kill link-down pause reset"),
-            ("ssh", HOSTS, ""),
+            ("ssh", HOSTS | {"allow": ["clock"]}, ""),
             ("ssh", SWITCHED, "kill"),
             ("kubevirt", {}, "evict kill pause reset unplug"),
             ("kubevirt", {"disk": "scratch"}, "pause reset unplug"),
@@ -73,6 +74,21 @@ def test_a_power_switch_finds_lost_writes(w: World) -> None:
     w.write("ssh.yaml", SWITCHED)
     w.run("gate ./kv --provider ssh", VIOLATION)
     w.run(hunt, VIOLATION)
+
+
+def test_faults_of_a_whole_host_need_permission(w: World) -> None:
+    """The planted bugs show if such a fault is injected. The system declares no class."""
+    system = w.last("kv/system.yaml")
+    system.write_text(re.sub("tolerates: .*", "", system.read_text()))
+    for missing, fault, other in ("power", "vm-kill", "clock"), ("clock", "clock-bump", "power"):
+        w.keys["bugs"] = [bug(LOST, fault)]
+        w.write("ssh.yaml", HOSTS | SWITCH | {"allow": [other]})
+        advice = f"add '{missing}' to 'allow'"
+        assert advice in w.run("gate ./kv ci --provider ssh", INSUFFICIENT).out
+        assert advice in w.run("hunt ./kv --provider ssh --time 2m", INSUFFICIENT).out
+        w.run(f"gate ./kv ci --provider ssh --nemesis crash,{other}", PASSED)
+        w.write("ssh.yaml", SWITCHED)
+        w.run(f"gate ./kv ci --provider ssh --output {missing}", VIOLATION)
 
 
 def test_the_relay_has_the_faults_of_clients(w: World) -> None:

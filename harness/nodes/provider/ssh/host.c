@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/json-get.h"
 #include "base/process.h"
 #include "base/text/quote.h"
 #include "harness/nodes/provider/ssh/host.h"
@@ -407,8 +408,8 @@ ssh_host_install(const struct ssh_hosts *h, unsigned node, struct error *err)
                       (int)getpid(), driver);
     ssh_set(&script, "owner", owner);
     buf_printf(&script, "both=%zu clock=%s\n%s%s%s", programs.len,
-               h->settings.allow_clock ? "yes" : "", ssh_install, ssh_wipe,
-               ssh_start);
+               json_array_has(h->settings.allow, "clock") ? "yes" : "",
+               ssh_install, ssh_wipe, ssh_start);
     return ssh_run(h, node, &script, &programs, NULL, err);
 }
 

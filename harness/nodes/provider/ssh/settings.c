@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/collections.h"
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/yaml.h"
@@ -75,22 +77,38 @@ ssh_parse_hosts(struct ssh_settings *s, const json_t *list, struct error *err)
     return 0;
 }
 
+/* The classes of faults that reach beyond a node's namespaces. */
+static const struct {
+    const char *class, *effect;
+} ssh_host_wide[] = {
+    {"clock", "changes the clock of the whole host"},
+    {"pressure", "starves all processes of the host"},
+    {"power", "switches the whole host off"},
+};
+
+/* Returns what the class does to a host, or NULL if it affects only a node. */
+static const char *
+ssh_host_effect(const char *class)
+{
+    for (size_t i = 0; i < ARRAY_LEN(ssh_host_wide); i++)
+        if (string_is(class, ssh_host_wide[i].class))
+            return ssh_host_wide[i].effect;
+    return NULL;
+}
+
 static int
 ssh_parse_allow(struct ssh_settings *s, const json_t *list, struct error *err)
 {
     bool valid = list == NULL || json_is_array(list);
 
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        bool clock = json_string_is(json_array_get(list, i), "clock");
-        bool pressure = json_string_is(json_array_get(list, i), "pressure");
-
-        s->allow_clock |= clock;
-        s->allow_pressure |= pressure;
-        valid &= clock || pressure;
-    }
+    for (size_t i = 0; i < json_array_size(list); i++)
+        valid &=
+            ssh_host_effect(json_string_value(json_array_get(list, i))) != NULL;
+    s->allow = list;
     return valid ? 0
                  : error_set(err, ERROR_CONFIG,
-                             "'allow' must be a list of clock and pressure");
+                             "'allow' must be a list of clock, pressure and "
+                             "power");
 }
 
 static int
@@ -242,12 +260,6 @@ ssh_refusal(const struct ssh_settings *s, const char *fault, unsigned traits)
     if ((traits & NODE_MACHINE) != 0)
         return "needs control of a machine's hypervisor, disk or cable, which "
                "provider 'ssh' does not have";
-    if ((traits & NODE_CLOCK) != 0 && !s->allow_clock)
-        return "changes the clock of the whole host; permit that with "
-               "'allow: [clock]' in $ORDEAL_SSH";
-    if (strstr(fault, "-pressure") != NULL && !s->allow_pressure)
-        return "starves all processes of the host; permit that with "
-               "'allow: [pressure]' in $ORDEAL_SSH";
     if ((strcmp(fault, "disk-fill") == 0 || strcmp(fault, "fs-freeze") == 0) &&
         !s->data_image)
         return "would hit a file system of the host; it needs 'data: image' in "
@@ -259,12 +271,18 @@ int
 ssh_settings_permit(const char *fault, unsigned traits, struct error *err)
 {
     CLEANUP(ssh_settings_release) struct ssh_settings s = {0};
-    const char *refusal;
+    const char *class = fault_class(fault), *refusal;
 
     if (ssh_settings_load(&s, err) < 0)
         return error_wrap(err, "provider 'ssh'");
     refusal = ssh_refusal(&s, fault, traits);
-    return refusal == NULL
-               ? 0
-               : error_set(err, ERROR_CONFIG, "fault '%s' %s", fault, refusal);
+    if (refusal != NULL)
+        return error_set(err, ERROR_CONFIG, "fault '%s' %s", fault, refusal);
+    /* The hosts could have the fault, so a gate must not drop its class. */
+    if (ssh_host_effect(class) != NULL && !json_array_has(s.allow, class))
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "fault '%s' %s; to permit that, add '%s' to 'allow' "
+                         "in $ORDEAL_SSH",
+                         fault, ssh_host_effect(class), class);
+    return 0;
 }

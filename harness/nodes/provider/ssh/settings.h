@@ -22,10 +22,11 @@ struct ssh_settings {
     const char *ssh_config, *known_hosts; /* NULL: OpenSSH's defaults */
     const char *directory;
     const char *power_off, *power_on; /* both or neither */
+    const json_t *allow;              /* classes of faults; may be NULL */
     const json_t *deny;               /* names of faults; may be NULL */
     unsigned udp_port, disk_mib;
     int64_t lease_ns;
-    bool data_image, allow_clock, allow_pressure;
+    bool data_image;
 };
 
 int ssh_settings_load(struct ssh_settings *ret, struct error *err);
