@@ -67,9 +67,8 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/own/feed.c \
 	%D%/own/own.c %D%/own/own.h \
 	%D%/own/program.c
-libordeal_analyzer_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
-	$(NETTLE_CFLAGS) $(ARCHIVE_CFLAGS)
-ORDEAL_ANALYZER_LIBS = libordeal-analyzer.a $(ORDEAL_BASE_LIBS) -lm
+libordeal_analyzer_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(ARCHIVE_CFLAGS)
+ORDEAL_ANALYZER_LIBS = libordeal-analyzer.a $(ORDEAL_BASE_LIBS) $(ARCHIVE_LIBS) -lm
 include analyzer/table/local.mk
 include analyzer/checkers/local.mk
 include analyzer/formats/local.mk

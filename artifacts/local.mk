@@ -51,7 +51,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/unmet.c %D%/unmet.h \
 	%D%/watch.c %D%/watch.h
 libordeal_artifacts_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
-	$(NETTLE_CFLAGS)
+	$(CRYPTO_CFLAGS)
 ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a $(ORDEAL_ANALYZER_LIBS)
 
 # What the report's page brings along, as strings.

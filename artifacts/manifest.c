@@ -12,8 +12,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <nettle/base16.h>
-#include <nettle/sha2.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -23,6 +21,7 @@
 #include "artifacts/state-record.h"
 #include "base/arena.h"
 #include "base/array.h"
+#include "base/digester.h"
 
 #define MANIFEST_DEPTH_MAX 16
 #define MANIFEST_READ_BYTES (128u << 10)
@@ -107,12 +106,12 @@ manifest_compare(const void *a, const void *b)
 
 struct manifest_file {
     uint64_t size;
-    char sha256[65];
+    struct digest sha256;
     bool secret;
 };
 
 static int
-manifest_read(struct manifest_scan *s, int fd, struct sha256_ctx *md,
+manifest_read(struct manifest_scan *s, int fd, struct digester *d,
               struct manifest_file *ret)
 {
     size_t kept = 0;
@@ -126,7 +125,7 @@ manifest_read(struct manifest_scan *s, int fd, struct sha256_ctx *md,
             continue;
         if (n <= 0)
             return n < 0 ? -1 : 0;
-        sha256_update(md, (size_t)n, fresh);
+        digester_add(d, fresh, (size_t)n);
         ret->size += (uint64_t)n;
         all = kept + (size_t)n;
         ret->secret = ret->secret || secrets_key(s->buffer, all);
@@ -141,19 +140,16 @@ manifest_hash(struct manifest_scan *s, const char *path,
 {
     CLEANUP_FREE char *full = xasprintf("%s/%s", s->dir, path);
     CLEANUP_CLOSE int fd = open(full, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    uint8_t digest[SHA256_DIGEST_SIZE];
-    struct sha256_ctx md;
+    CLEANUP(digester_free_p) struct digester *d = digester_new();
     int status;
 
     memset(ret, 0, sizeof(*ret));
     if (fd < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", full);
-    sha256_init(&md);
-    status = manifest_read(s, fd, &md, ret);
+    status = manifest_read(s, fd, d, ret);
     if (status < 0)
         error_errno(err, ERROR_ENVIRONMENT, errno, "%s: read", full);
-    sha256_digest(&md, sizeof(digest), digest);
-    base16_encode_update(ret->sha256, sizeof(digest), digest);
+    ret->sha256 = digester_finish(d);
     return status;
 }
 
@@ -183,7 +179,7 @@ manifest_add(struct manifest_scan *s, const char *path, json_t *withheld,
         return manifest_withhold(s, path, withheld, err);
     if (json_array_append_new(ret, json_pack("{s:s,s:I,s:s}", "path", path,
                                              "size", (json_int_t)file.size,
-                                             "sha256", file.sha256)) < 0)
+                                             "sha256", file.sha256.hex)) < 0)
         return error_set(err, ERROR_CONFIG, "%s: a file name is not UTF-8",
                          s->dir);
     return 0;

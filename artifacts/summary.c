@@ -20,6 +20,7 @@
 #include "base/clock.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
+#include "base/text/utf8.h"
 
 /* Longer lists of events are cut: the witness itself is in analysis.json. */
 #define SUMMARY_EVENTS_MAX 32
@@ -48,14 +49,9 @@ summary_row(struct buf *out, const char *name, const char *value)
 static void
 summary_reason(struct buf *out, const char *text)
 {
-    size_t len = strlen(text);
-    CLEANUP_FREE char *part = NULL;
+    size_t len = utf8_cut(text, strlen(text), SUMMARY_REASON_MAX);
+    CLEANUP_FREE char *part = xasprintf("%.*s", (int)len, text);
 
-    if (len > SUMMARY_REASON_MAX)
-        for (len = SUMMARY_REASON_MAX;
-             ((unsigned char)text[len] & 0xc0) == 0x80;)
-            len--;
-    part = xasprintf("%.*s", (int)len, text);
     text_markdown(out, part);
     buf_puts(out, text[len] == '\0' ? "" : " ...");
 }

@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
+#include "base/text/utf8.h"
 
 #define LOG_TAIL_BYTES (16u << 10)
 #define WITNESS_LINES_MAX 5
@@ -276,15 +277,7 @@ watch_look(const char *bundle, const json_t *before)
 static void
 put_line(struct buf *out, unsigned width, const char *text)
 {
-    unsigned columns = 0;
-    size_t len = 0;
-
-    for (; text[len] != '\0'; len++) {
-        columns += ((unsigned char)text[len] & 0xc0) != 0x80;
-        if (columns > width)
-            break;
-    }
-    buf_append(out, text, len);
+    buf_append(out, text, utf8_span(text, width));
     buf_puts(out, "\n");
 }
 

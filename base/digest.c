@@ -3,35 +3,72 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <nettle/base16.h>
-#include <nettle/sha2.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "base/digest.h"
+#include "base/digester.h"
 
 #define DIGEST_BLOCK_BYTES (32 << 10)
 
-static struct digest
-digest_finish(struct sha256_ctx *md)
+/* libcrypto fails only without memory, or if its configuration has no
+ * provider of SHA-256. */
+static void
+digest_require(bool done)
 {
-    uint8_t bytes[SHA256_DIGEST_SIZE];
-    struct digest d = {0};
+    if (done)
+        return;
+    fputs("ordeal: libcrypto cannot compute SHA-256; check openssl.cnf\n",
+          stderr);
+    ERR_print_errors_fp(stderr);
+    abort();
+}
 
-    sha256_digest(md, sizeof(bytes), bytes);
-    base16_encode_update(d.hex, sizeof(bytes), bytes);
-    return d;
+struct digester *
+digester_new(void)
+{
+    EVP_MD_CTX *md = EVP_MD_CTX_new();
+
+    digest_require(md != NULL && EVP_DigestInit_ex(md, EVP_sha256(), NULL));
+    return (struct digester *)md;
+}
+
+void
+digester_add(struct digester *d, const void *data, size_t len)
+{
+    digest_require(EVP_DigestUpdate((EVP_MD_CTX *)d, data, len));
+}
+
+struct digest
+digester_finish(struct digester *d)
+{
+    unsigned char bytes[DIGEST_HEX_LEN / 2];
+    struct digest ret = {0};
+
+    digest_require(EVP_DigestFinal_ex((EVP_MD_CTX *)d, bytes, NULL));
+    for (size_t i = 0; i < sizeof(bytes); i++)
+        snprintf(ret.hex + 2 * i, 3, "%02x", bytes[i]);
+    return ret;
+}
+
+void
+digester_free_p(struct digester **d)
+{
+    EVP_MD_CTX_free((EVP_MD_CTX *)*d);
 }
 
 struct digest
 digest_of(const void *data, size_t len)
 {
-    struct sha256_ctx md;
+    CLEANUP(digester_free_p) struct digester *d = digester_new();
 
-    sha256_init(&md);
-    sha256_update(&md, len, data);
-    return digest_finish(&md);
+    digester_add(d, data, len);
+    return digester_finish(d);
 }
 
 struct digest
@@ -49,17 +86,16 @@ struct digest
 digest_of_file(const char *path)
 {
     CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
-    uint8_t block[DIGEST_BLOCK_BYTES];
-    struct sha256_ctx md;
+    CLEANUP(digester_free_p) struct digester *d = digester_new();
+    char block[DIGEST_BLOCK_BYTES];
     ssize_t len = -1;
 
-    sha256_init(&md);
     while (fd >= 0 &&
            (len = TEMP_FAILURE_RETRY(read(fd, block, sizeof(block)))) > 0)
-        sha256_update(&md, (size_t)len, block);
+        digester_add(d, block, (size_t)len);
     if (len < 0)
         return (struct digest){0};
-    return digest_finish(&md);
+    return digester_finish(d);
 }
 
 struct digest

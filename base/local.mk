@@ -13,7 +13,7 @@ libordeal_base_a_SOURCES = \
 	%D%/crc32c.c %D%/crc32c.h \
 	%D%/diagnosis.c %D%/diagnosis.h \
 	%D%/dial.c %D%/dial.h \
-	%D%/digest.c %D%/digest.h \
+	%D%/digest.c %D%/digest.h %D%/digester.h \
 	%D%/error.c %D%/error.h \
 	%D%/faults/fault-timeline.c %D%/faults/fault-timeline.h \
 	%D%/faults/fault-traits.c %D%/faults/fault-traits.h \
@@ -63,15 +63,14 @@ libordeal_base_a_SOURCES = \
 	%D%/text/history-redact.c %D%/text/history-redact.h \
 	%D%/text/json-redact.c %D%/text/json-redact.h \
 	%D%/text/redact.c %D%/text/redact.h \
-	%D%/text/terminal.c %D%/text/terminal.h \
+	%D%/text/terminal.c %D%/text/terminal.h %D%/text/utf8.h \
 	%D%/tree.c %D%/tree.h \
 	%D%/value.c %D%/value.h \
 	%D%/value-text.c %D%/value-text.h
 libordeal_base_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(ZSTD_CFLAGS) \
 	$(CRYPTO_CFLAGS) -DORDEAL_BINDIR='"$(bindir)"' \
 	-DORDEAL_LIBEXECDIR='"$(pkglibexecdir)"' -DORDEAL_DATADIR='"$(pkgdatadir)"'
-ORDEAL_BASE_LIBS = libordeal-base.a $(JANSSON_LIBS) $(ZSTD_LIBS) $(NETTLE_LIBS) \
-	$(CRYPTO_LIBS)
+ORDEAL_BASE_LIBS = libordeal-base.a $(JANSSON_LIBS) $(ZSTD_LIBS) $(CRYPTO_LIBS)
 
 # Only the programs that read YAML link libyaml.
 noinst_LIBRARIES += libordeal-yaml.a

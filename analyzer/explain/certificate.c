@@ -10,8 +10,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <nettle/base16.h>
-#include <nettle/sha2.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -19,6 +17,7 @@
 #include "analyzer/calls/txn.h"
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/words.h"
+#include "base/digester.h"
 
 #define CERTIFICATE_VERSION 1
 /* Where the order has starts and commits. */
@@ -31,30 +30,26 @@
 
 /* Of the file's bytes as they are, packed or not. */
 static int
-file_digest(const char *path, char ret[2 * SHA256_DIGEST_SIZE + 1],
-            uint64_t *ret_bytes, struct error *err)
+file_digest(const char *path, struct digest *ret, uint64_t *ret_bytes,
+            struct error *err)
 {
     CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
     CLEANUP_FREE unsigned char *bytes = xcalloc(1, READ_BYTES);
-    uint8_t sum[SHA256_DIGEST_SIZE];
-    struct sha256_ctx md;
+    CLEANUP(digester_free_p) struct digester *d = digester_new();
     ssize_t n;
 
     if (fd < 0)
         return error_errno(err, ERROR_CONFIG, errno, "%s", path);
-    sha256_init(&md);
     *ret_bytes = 0;
     while ((n = read(fd, bytes, READ_BYTES)) != 0) {
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
             return error_errno(err, ERROR_CONFIG, errno, "%s", path);
-        sha256_update(&md, (size_t)n, bytes);
+        digester_add(d, bytes, (size_t)n);
         *ret_bytes += (uint64_t)n;
     }
-    sha256_digest(&md, sizeof(sum), sum);
-    base16_encode_update(ret, sizeof(sum), sum);
-    ret[BASE16_ENCODE_LENGTH(sizeof(sum))] = '\0';
+    *ret = digester_finish(d);
     return 0;
 }
 
@@ -204,15 +199,16 @@ int
 explain_certificate(const struct calls *c, const struct check_result *r,
                     const char *history, FILE *out, struct error *err)
 {
-    char sum[2 * SHA256_DIGEST_SIZE + 1], initial[512];
+    struct digest sum = {0};
+    char initial[512];
     uint64_t bytes = 0;
 
-    if (file_digest(history, sum, &bytes, err) < 0)
+    if (file_digest(history, &sum, &bytes, err) < 0)
         return error_wrap(err, "certificate");
     fprintf(out,
             "{\"ordeal-certificate\": %d,\n \"history\": {\"sha256\": \"%s\", "
             "\"bytes\": %" PRIu64 "},\n \"model\": ",
-            certificate_version(c, r), sum, bytes);
+            certificate_version(c, r), sum.hex, bytes);
     put_string(out, c->model->name);
     fprintf(out, ",\n \"semantics\": \"%s\"", c->strict ? "strict" : "knossos");
     /* Models that take none keep notes of their own there. */

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * libarchive parses the archives.  It is loaded for the first one, because it
- * and its libraries take longer to load than most histories take to check.
- * None of its filters is enabled, so it never starts a program.
+ * libarchive parses the archives. None of its filters is enabled, so it never
+ * starts a program.
  *
  * Failure modes: a wrong checksum or length, a tar archive without its end, and
  * an encrypted member are errors.
@@ -11,7 +10,6 @@
 
 #include <archive.h>
 #include <archive_entry.h>
-#include <dlfcn.h>
 #include <locale.h>
 #include <string.h>
 
@@ -20,35 +18,10 @@
 #include "base/cleanup.h"
 #include "base/log.h"
 
-#define LIBARCHIVE "libarchive.so.13"
 #define TAR_BLOCK ((size_t)512)
 #define COPY_BYTES ((size_t)64 << 10)
 
-#define LIBARCHIVE_FUNCTIONS(X)                                                \
-    X(read_new)                                                                \
-    X(read_support_format_tar)                                                 \
-    X(read_support_format_zip_seekable)                                        \
-    X(read_open)                                                               \
-    X(read_open_filename)                                                      \
-    X(read_next_header)                                                        \
-    X(read_header_position)                                                    \
-    X(read_data)                                                               \
-    X(read_free)                                                               \
-    X(filter_bytes)                                                            \
-    X(error_string)                                                            \
-    X(entry_pathname)                                                          \
-    X(entry_size)                                                              \
-    X(entry_filetype)                                                          \
-    X(entry_hardlink)                                                          \
-    X(entry_sparse_count)                                                      \
-    X(entry_is_encrypted)
-
-#define LIBARCHIVE_POINTER(name) __typeof__(archive_##name) *name;
-#define LIBARCHIVE_FIND(name)                                                  \
-    &&(m->name = (__typeof__(m->name))dlsym(library, "archive_" #name)) != NULL
-
 struct members {
-    LIBARCHIVE_FUNCTIONS(LIBARCHIVE_POINTER)
     struct archive *archive;
     struct archive_entry *entry;
     char *path;
@@ -123,31 +96,25 @@ members_read_tar(struct archive *archive, void *arg, const void **ret)
 static int
 members_begin(struct members *m, struct error *err)
 {
-    void *library = dlopen(LIBARCHIVE, RTLD_LAZY);
     int status;
 
-    if (!(library != NULL LIBARCHIVE_FUNCTIONS(LIBARCHIVE_FIND)))
-        return error_set(err, ERROR_ENVIRONMENT,
-                         "%s: reading an archive needs libarchive (%s); "
-                         "install libarchive13, or unpack the archive",
-                         m->path, dlerror());
-    m->archive = m->read_new();
+    m->archive = archive_read_new();
     if (m->archive == NULL)
         arena_out_of_memory(0);
     if (archive_kind(m->path) == ARCHIVE_ZIP) {
-        m->read_support_format_zip_seekable(m->archive);
-        status = m->read_open_filename(m->archive, m->path, COPY_BYTES);
+        archive_read_support_format_zip_seekable(m->archive);
+        status = archive_read_open_filename(m->archive, m->path, COPY_BYTES);
     } else {
         m->in = input_open(m->path, err);
         if (m->in == NULL)
             return -1;
         input_set_limit(m->in, m->limit);
-        m->read_support_format_tar(m->archive);
-        status = m->read_open(m->archive, m, NULL, members_read_tar, NULL);
+        archive_read_support_format_tar(m->archive);
+        status = archive_read_open(m->archive, m, NULL, members_read_tar, NULL);
     }
     return status == ARCHIVE_OK
                ? 0
-               : members_damaged(m, m->error_string(m->archive), err);
+               : members_damaged(m, archive_error_string(m->archive), err);
 }
 
 struct members *
@@ -167,7 +134,7 @@ members_close_p(struct members **m)
     if (*m == NULL)
         return;
     if ((*m)->archive != NULL)
-        (*m)->read_free((*m)->archive);
+        archive_read_free((*m)->archive);
     if ((*m)->utf8 != (locale_t)0)
         freelocale((*m)->utf8);
     input_close((*m)->in);
@@ -180,11 +147,11 @@ members_close_p(struct members **m)
 static bool
 members_is_skipped(const struct members *m)
 {
-    if (m->entry_filetype(m->entry) != AE_IFREG ||
-        m->entry_hardlink(m->entry) != NULL ||
-        m->entry_sparse_count(m->entry) > 0)
+    if (archive_entry_filetype(m->entry) != AE_IFREG ||
+        archive_entry_hardlink(m->entry) != NULL ||
+        archive_entry_sparse_count(m->entry) > 0)
         return true;
-    if (m->entry_pathname(m->entry) != NULL)
+    if (archive_entry_pathname(m->entry) != NULL)
         return false;
     log_warning("check", "%s: skipping a member whose name is not UTF-8",
                 m->path);
@@ -199,19 +166,19 @@ members_next(struct members *m, const char **ret_name, struct error *err)
     int status;
 
     do
-        status = m->read_next_header(m->archive, &m->entry);
+        status = archive_read_next_header(m->archive, &m->entry);
     while ((status == ARCHIVE_OK || status == ARCHIVE_WARN) &&
            members_is_skipped(m));
     if (status == ARCHIVE_OK || status == ARCHIVE_WARN)
-        *ret_name = m->entry_pathname(m->entry);
+        *ret_name = archive_entry_pathname(m->entry);
     uselocale(before);
     if (status == ARCHIVE_OK || status == ARCHIVE_WARN)
         return 1;
     if (status != ARCHIVE_EOF)
-        return members_damaged(m, m->error_string(m->archive), err);
+        return members_damaged(m, archive_error_string(m->archive), err);
     /* libarchive accepts a tar archive that is cut between two members. */
-    if (m->in != NULL &&
-        m->filter_bytes(m->archive, 0) == m->read_header_position(m->archive))
+    if (m->in != NULL && archive_filter_bytes(m->archive, 0) ==
+                             archive_read_header_position(m->archive))
         return members_damaged(m, "it ends too soon", err);
     return 0;
 }
@@ -219,7 +186,7 @@ members_next(struct members *m, const char **ret_name, struct error *err)
 uint64_t
 members_size(const struct members *m)
 {
-    return (uint64_t)m->entry_size(m->entry);
+    return (uint64_t)archive_entry_size(m->entry);
 }
 
 int
@@ -229,11 +196,11 @@ members_copy(struct members *m, int fd, uint64_t enough, struct error *err)
     uint64_t copied = 0;
     la_ssize_t n = 0;
 
-    if (m->entry_is_encrypted(m->entry))
+    if (archive_entry_is_encrypted(m->entry))
         return error_set(err, ERROR_CONFIG, "%s: '%s' is encrypted", m->path,
-                         m->entry_pathname(m->entry));
+                         archive_entry_pathname(m->entry));
     while (copied < enough &&
-           (n = m->read_data(m->archive, bytes, COPY_BYTES)) > 0) {
+           (n = archive_read_data(m->archive, bytes, COPY_BYTES)) > 0) {
         copied += (uint64_t)n;
         if (read_limit_write(m->limit, fd, bytes, (size_t)n, err) < 0 ||
             (copied >= LIMIT_POLL_BYTES &&
@@ -241,5 +208,6 @@ members_copy(struct members *m, int fd, uint64_t enough, struct error *err)
              read_limit_check(m->limit, err) < 0))
             return error_wrap(err, "%s", m->path);
     }
-    return n >= 0 ? 0 : members_damaged(m, m->error_string(m->archive), err);
+    return n >= 0 ? 0
+                  : members_damaged(m, archive_error_string(m->archive), err);
 }

@@ -17,8 +17,7 @@ enum archive_kind archive_kind(const char *path);
 
 struct members;
 
-/* Loads libarchive; ERROR_ENVIRONMENT if it is not installed.  'limit' is
- * borrowed, and may be NULL. */
+/* 'limit' is borrowed, and may be NULL. */
 struct members *members_open(const char *path, struct read_limit *limit,
                              struct error *err);
 void members_close_p(struct members **m); /* NULL is fine */

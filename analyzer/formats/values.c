@@ -15,6 +15,7 @@
 #include "analyzer/formats/values.h"
 #include "base/array.h"
 #include "base/compare.h"
+#include "base/text/utf8.h"
 
 enum value_kind {
     ENTRY_FALSE,
@@ -461,11 +462,8 @@ values_print(const struct values *v, uint32_t number, char *buf, size_t size)
     assert(size > 0);
     print_value(&p, v, number);
     if (p.cut && size > 4) {
-        size_t at = p.len < size - 4 ? p.len : size - 4;
+        size_t at = utf8_cut(buf, p.len, size - 4);
 
-        /* Not in the middle of a letter of several bytes. */
-        while (at > 0 && ((unsigned char)buf[at] & 0xc0) == 0x80)
-            at--;
         memcpy(buf + at, "...", 3);
         p.len = at + 3;
     }

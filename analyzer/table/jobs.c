@@ -10,6 +10,7 @@
 #include "base/compare.h"
 #include "base/hash.h"
 #include "base/text/quote.h"
+#include "base/text/utf8.h"
 
 #define JOBS_DIGITS_MAX 18 /* of a name that is its own key */
 #define JOBS_NAME_SHOWN 64
@@ -127,9 +128,7 @@ jobs_word(const struct job_names *names, uint32_t number)
     else
         text_plain(&plain, text, strnlen(text, JOBS_NAME_SHOWN + 8));
     text = buf_text(&plain);
-    len = MIN(plain.len, JOBS_NAME_SHOWN);
-    while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80)
-        len--;
+    len = utf8_cut(text, plain.len, JOBS_NAME_SHOWN);
     snprintf(ret.s, sizeof(ret.s), "%.*s%s", (int)len, text,
              len < plain.len ? "..." : "");
     return ret;

@@ -7,8 +7,8 @@
 #include "config.h"
 
 #include <inttypes.h>
-#include <nettle/base64.h>
-#include <nettle/sha2.h>
+#include <openssl/evp.h>
+#include <openssl/sha.h>
 #include <string.h>
 
 #include "analyzer/result-service.h"
@@ -92,14 +92,11 @@ put_row(struct page *p, const char *name, const char *value)
 static void
 put_policy(struct page *p, const char *script)
 {
-    uint8_t digest[SHA256_DIGEST_SIZE];
-    char text[BASE64_ENCODE_RAW_LENGTH(SHA256_DIGEST_SIZE) + 1] = "";
-    struct sha256_ctx md;
+    unsigned char digest[SHA256_DIGEST_LENGTH] = {0};
+    char text[2 * SHA256_DIGEST_LENGTH];
 
-    sha256_init(&md);
-    sha256_update(&md, strlen(script), (const uint8_t *)script);
-    sha256_digest(&md, sizeof(digest), digest);
-    base64_encode_raw(text, sizeof(digest), digest);
+    SHA256((const unsigned char *)script, strlen(script), digest);
+    EVP_EncodeBlock((unsigned char *)text, digest, sizeof(digest));
     buf_printf(p->out,
                "<meta http-equiv=\"Content-Security-Policy\" "
                "content=\"default-src 'none'; style-src 'unsafe-inline'; "

@@ -14,7 +14,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <openssl/sha.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -25,6 +24,7 @@
 #include "base/arena.h"
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/digest.h"
 #include "base/file.h"
 #include "base/log.h"
 
@@ -113,17 +113,13 @@ index_do(struct runs_index *x, const char *sql, const char *const *texts,
 static char *
 index_file(const char *dir)
 {
-    unsigned char digest[SHA256_DIGEST_LENGTH];
     CLEANUP_FREE char *cache = cache_path("runs");
     struct error ignored = {0};
-    char name[17];
 
     if (dir_make(cache, 0700, &ignored) < 0)
         return xstrdup(":memory:");
-    SHA256((const unsigned char *)dir, strlen(dir), digest);
-    for (unsigned i = 0; i < sizeof(name) / 2; i++)
-        snprintf(name + 2 * i, 3, "%02x", digest[i]);
-    return xasprintf("%s/%s-%d.sqlite", cache, name, INDEX_VERSION);
+    return xasprintf("%s/%.16s-%d.sqlite", cache,
+                     digest_of(dir, strlen(dir)).hex, INDEX_VERSION);
 }
 
 static int

@@ -12,6 +12,7 @@
 
 #include "base/crc32c.h"
 #include "base/history-format.h"
+#include "base/parse.h"
 
 static const char *const event_kind_names[EVENT_KIND_COUNT] = {
     [EVENT_INVOKE] = "invoke",   [EVENT_OK] = "ok",       [EVENT_FAIL] = "fail",
@@ -100,43 +101,9 @@ history_file_header_check(const unsigned char *bytes, uint32_t *ret_crc)
     return NULL;
 }
 
-/* Length of the sequence that 'lead' begins, 0 when it begins none. */
-static size_t
-text_sequence_bytes(unsigned char lead)
-{
-    if (lead >= 0xc2 && lead <= 0xdf)
-        return 2;
-    if (lead >= 0xe0 && lead <= 0xef)
-        return 3;
-    if (lead >= 0xf0 && lead <= 0xf4)
-        return 4;
-    return 0;
-}
-
 bool
 history_text_valid(const char *text, size_t len)
 {
-    const unsigned char *p = (const unsigned char *)text;
-    const unsigned char *end = p + len;
-
-    while (p < end) {
-        size_t n;
-
-        if (*p != 0 && *p < 0x80) {
-            p++;
-            continue;
-        }
-        n = text_sequence_bytes(*p);
-        if (n == 0 || (size_t)(end - p) < n)
-            return false;
-        for (size_t i = 1; i < n; i++)
-            if ((p[i] & 0xc0) != 0x80)
-                return false;
-        /* Overlong forms, surrogates and what lies above U+10FFFF. */
-        if ((p[0] == 0xe0 && p[1] < 0xa0) || (p[0] == 0xed && p[1] > 0x9f) ||
-            (p[0] == 0xf0 && p[1] < 0x90) || (p[0] == 0xf4 && p[1] > 0x8f))
-            return false;
-        p += n;
-    }
-    return true;
+    return len == 0 ||
+           (memchr(text, '\0', len) == NULL && utf8_valid(text, len));
 }

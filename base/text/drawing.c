@@ -5,31 +5,20 @@
 #include "base/cleanup.h"
 #include "base/text/drawing.h"
 #include "base/text/quote.h"
+#include "base/text/utf8.h"
 
 #define DRAWING_PADDING 6
 /* Fewer letters have none to spare for an ellipsis. */
 #define DRAWING_ELLIPSIS_MIN 10
-
-/* The bytes of so many letters of a text, or of all. */
-static size_t
-drawing_bytes(const char *text, size_t letters)
-{
-    size_t at = 0;
-
-    while (text[at] != '\0' &&
-           (((unsigned char)text[at] & 0xc0) == 0x80 || letters-- > 0))
-        at++;
-    return at;
-}
 
 void
 drawing_text(struct buf *out, double x, double y, const char *class,
              const char *text, size_t letters)
 {
     bool cut = letters >= DRAWING_ELLIPSIS_MIN &&
-               text[drawing_bytes(text, letters)] != '\0';
+               text[utf8_span(text, letters)] != '\0';
     CLEANUP_FREE char *part =
-        xasprintf("%.*s%s", (int)drawing_bytes(text, letters - cut), text,
+        xasprintf("%.*s%s", (int)utf8_span(text, letters - cut), text,
                   cut ? "\xe2\x80\xa6" : "");
 
     buf_printf(out, "<text class=\"%s\" x=\"%.1f\" y=\"%.1f\">", class, x, y);

@@ -9,6 +9,7 @@
 
 #include "base/arena.h"
 #include "base/text/quote.h"
+#include "base/text/utf8.h"
 
 #define TEXT_REPLACEMENT UINT32_C(0xfffd)
 #define TEXT_REPLACEMENT_BYTES "\xef\xbf\xbd"
@@ -29,7 +30,7 @@ text_next(const char *p, size_t *ret_len)
     if (lead >= 0x80 && (lead < 0xc2 || lead > 0xf4))
         return TEXT_REPLACEMENT;
     for (size_t i = 1; i < len; i++) {
-        if (((unsigned char)p[i] & 0xc0) != 0x80)
+        if (!utf8_continues(p[i]))
             return TEXT_REPLACEMENT; /* also at the terminating NUL */
         c = c << 6 | ((unsigned char)p[i] & 0x3fu);
     }

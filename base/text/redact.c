@@ -13,6 +13,7 @@
 #include "base/arena.h"
 #include "base/log.h"
 #include "base/text/redact.h"
+#include "base/text/utf8.h"
 
 #define REDACT_BUCKET_BITS 16
 #define REDACT_WINDOWS_MAX (1u << 20) /* 600 RSA keys, in 48 MiB */
@@ -244,7 +245,7 @@ redact_value(char *text, size_t len)
 
         size = c < 0xc0 ? 1 : c < 0xe0 ? 2 : c < 0xf0 ? 3 : 4;
         for (size_t k = 1; k < size; k++)
-            if (i + k == len || (text[i + k] & 0xc0) != 0x80)
+            if (i + k == len || !utf8_continues(text[i + k]))
                 size = 1;
         if (size == 1 && c >= 0x80)
             text[i] = '*';

@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "base/text/redact.h"
 #include "base/text/terminal.h"
+#include "base/text/utf8.h"
 
 #define TERMINAL_ESC 0x1b
 #define TERMINAL_BEL 0x07
@@ -182,7 +183,7 @@ terminal_wrap(FILE *to, const char *s, size_t width, size_t indent)
                   ? strlen(s)
                   : terminal_word_len(s, command ? strlen(s) : room / 2);
         for (size_t i = 0; i < len; i++)
-            size += s[i] == '\t' ? 8 : (s[i] & 0xc0) != 0x80;
+            size += s[i] == '\t' ? 8 : !utf8_continues(s[i]);
         if (at > 0 && at + gap + size > room && (at > hang || size <= room)) {
             fputs(newline, to);
             at = 0, gap = hang;

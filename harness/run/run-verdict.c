@@ -17,6 +17,7 @@
 #include "base/tally.h"
 #include "base/text/quote.h"
 #include "base/text/terminal.h"
+#include "base/text/utf8.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/run-internal.h"
 #include "harness/scenario/expectation.h"
@@ -121,10 +122,8 @@ run_put_exchange(const struct trial *t, size_t width, struct buf *out)
             left > RUN_EXCHANGE_LINES / 2)
             continue;
         shown++;
-        while ((line[len] & 0xc0) == 0x80) /* inside a character */
-            len--;
-        while ((*tail & 0xc0) == 0x80)
-            tail++;
+        len = utf8_cut(line, strlen(line), len);
+        tail += utf8_span(tail, 0);
         buf_printf(out, "%.*s%s%s\n", (int)len, line,
                    line[len] == '\0' ? "" : "...", tail);
         label = "";

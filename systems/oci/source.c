@@ -9,12 +9,12 @@
 #include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/arena.h"
+#include "base/digester.h"
 #include "base/file.h"
 #include "systems/oci/source.h"
 
@@ -39,20 +39,15 @@ source_range_release(struct source_range *r)
 /* ---- names and digests ---- */
 
 static void
-source_format_digest(const unsigned char *hash, char *ret)
+source_format_digest(struct digest digest, char *ret)
 {
-    ret = stpcpy(ret, OCI_DIGEST_PREFIX);
-    for (size_t i = 0; i < 32; i++)
-        snprintf(ret + 2 * i, 3, "%02x", hash[i]);
+    snprintf(ret, OCI_DIGEST_SIZE, OCI_DIGEST_PREFIX "%s", digest.hex);
 }
 
 void
 oci_digest(const void *data, size_t len, char ret[static OCI_DIGEST_SIZE])
 {
-    unsigned char hash[EVP_MAX_MD_SIZE] = {0};
-
-    EVP_Digest(data, len, hash, NULL, EVP_sha256(), NULL);
-    source_format_digest(hash, ret);
+    source_format_digest(digest_of(data, len), ret);
 }
 
 const char *
@@ -180,25 +175,17 @@ source_open_stream(struct source_range *r, struct error *err)
     return NULL;
 }
 
-static void
-source_free_hash(EVP_MD_CTX **hash)
-{
-    EVP_MD_CTX_free(*hash);
-}
-
 /* Returns a temporary file with the stream's contents. */
 static int
 source_save_stream(struct archive *a, const struct oci_work *w,
                    char ret_digest[static OCI_DIGEST_SIZE], struct error *err)
 {
-    CLEANUP(source_free_hash) EVP_MD_CTX *hash = EVP_MD_CTX_new();
+    CLEANUP(digester_free_p) struct digester *hash = digester_new();
     CLEANUP_FREE char *path = xasprintf("%s/tar.XXXXXX", w->scratch);
     CLEANUP_CLOSE int fd = mkostemp(path, O_CLOEXEC);
-    unsigned char sum[EVP_MAX_MD_SIZE] = {0};
 
     if (fd < 0 || unlink(path) < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
-    EVP_DigestInit_ex(hash, EVP_sha256(), NULL);
     while (archive_format(a) != ARCHIVE_FORMAT_EMPTY) {
         const void *data;
         la_int64_t offset;
@@ -216,10 +203,9 @@ source_save_stream(struct archive *a, const struct oci_work *w,
             return error_set(err, ERROR_ENVIRONMENT, "interrupted");
         if (file_write_all(fd, data, len) < 0)
             return error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
-        EVP_DigestUpdate(hash, data, len);
+        digester_add(hash, data, len);
     }
-    EVP_DigestFinal_ex(hash, sum, NULL);
-    source_format_digest(sum, ret_digest);
+    source_format_digest(digester_finish(hash), ret_digest);
     return fcntl(fd, F_DUPFD_CLOEXEC, 0);
 }
 

@@ -32,6 +32,7 @@
 #include "base/program/remembers.h"
 #include "base/program/talk.h"
 #include "base/text/redact.h"
+#include "base/text/utf8.h"
 #include "systems/functions.h"
 #include "systems/own.h"
 #include "systems/program/environment.h"
@@ -463,12 +464,9 @@ static char *
 program_shorten(struct arena *a, const char *text, size_t max)
 {
     char *copy = arena_strndup(a, text, strnlen(text, max + 2 * REDACT_WINDOW));
-    size_t len = strnlen(copy, max);
 
     redact_value(copy, strlen(copy));
-    while (len > 0 && (copy[len] & 0xc0) == 0x80)
-        len--;
-    copy[len] = '\0';
+    copy[utf8_cut(copy, strlen(copy), max)] = '\0';
     return copy;
 }
 

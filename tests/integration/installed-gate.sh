@@ -29,8 +29,8 @@ check 'and without symbols' install_into "$work/stripped" install-strip
 plain=$(find "$work/plain" -path '*/bin/ordeal' -type f)
 stripped=$(find "$work/stripped" -path '*/bin/ordeal' -type f)
 # Each would cost more to load than a small history to judge.
-check 'ordeal-check links neither libvirt, SSH, curl nor OpenSSL' sh -c \
-    'ldd "$1" >"$2" && ! grep -E "lib(virt|ssh|curl|crypto)" "$2"' sh \
+check 'ordeal-check links neither libvirt, SSH nor curl' sh -c \
+    'ldd "$1" >"$2" && ! grep -E "lib(virt|ssh|curl)" "$2"' sh \
     "$ORDEAL_BUILDDIR/ordeal-check" "$work/libraries"
 
 # dpkg-buildpackage stops at an installed file that no package has.

@@ -18,6 +18,7 @@
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "base/text/terminal.h"
+#include "base/text/utf8.h"
 #include "systems/oci/oci.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
@@ -189,7 +190,7 @@ command_tail(struct arena *a, const struct buf *output, size_t max)
 
     memcpy(text, buf_text(output) + output->len - len, len);
     len = terminal_strip(text, len);
-    for (; len > 0 && (text[0] & 0xc0) == 0x80; len--)
+    for (; len > 0 && utf8_continues(text[0]); len--)
         text++;
     while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == ' '))
         len--;
@@ -216,15 +217,12 @@ command_keep_earlier(struct arena *a, const struct talk *talk,
     while (end - at > COMMAND_OUTPUT_MAX && kept.len < COMMAND_EARLIER_MAX) {
         const char *newline = memchr(at, '\n', (size_t)(end - at));
         size_t len = (size_t)((newline == NULL ? end : newline) - at);
-        size_t most =
-            len < COMMAND_EARLIER_LINE_MAX ? len : COMMAND_EARLIER_LINE_MAX;
+        size_t most = utf8_cut(at, len, COMMAND_EARLIER_LINE_MAX);
         bool keep = memmem(at, most, "ERROR", 5) != NULL &&
                     memmem(at, most, ".py::", 5) != NULL;
 
         for (size_t i = 0; i < ARRAY_LEN(signs); i++)
             keep |= memmem(at, most, signs[i], strlen(signs[i])) != NULL;
-        while (most < len && most > 0 && (at[most] & 0xc0) == 0x80)
-            most--;
         if (keep)
             buf_printf(&kept, "%.*s\n", (int)most, at);
         at += len + (newline != NULL);

@@ -14,6 +14,7 @@
 #include "analyzer/table/errors.h"
 #include "base/compare.h"
 #include "base/json-get.h"
+#include "base/text/utf8.h"
 
 /* A system that was starved for this share of a wait did not get its time. */
 #define HOST_WAIT_SHARE 0.25
@@ -204,10 +205,8 @@ host_withdraw(struct checker_run *run, const char *why)
     struct finding *f = &run->finding;
     CLEANUP_FREE char *reason =
         xasprintf("%s, which can explain: %s", why, f->text);
-    size_t len = MIN(strlen(reason), sizeof(f->reason) - 1);
+    size_t len = utf8_cut(reason, strlen(reason), sizeof(f->reason) - 1);
 
-    while (((unsigned char)reason[len] & 0xc0) == 0x80) /* within a character */
-        len--;
     snprintf(f->reason, sizeof(f->reason), "%.*s", (int)len, reason);
     f->verdict = VERDICT_UNKNOWN;
     f->entry.infra = true;
