@@ -35,14 +35,16 @@ SERVERS = [
           isolation="serializable",
           caveat="CockroachDB does not promise real-time order across keys, so it is not checked. "
                  "Clock skew beyond --max-offset allows stale reads."),
-    Known("postgres", "yugabyte", 5433, replicated="--join|master_addr",
+    Known("postgres", "yugabyte", 5433, moved=rf"--ysql_port{PORT}",
+          replicated="--join|master_addr",
           options={"user": "yugabyte", "database": "yugabyte", "topology": "multi-primary"}),
     Known("postgres",
           r"(.*-)?(postgres|postgresql|postgis|pgvector|timescaledb|spilo|patroni|citus"
           r"|pg_auto_failover)([-_]?\d+|-repmgr|-ha|-patroni)*", 5432,
           r"\b(postgres|pg_ctl|patroni)\b", "PG_MAJOR|PGDATA",
           r"(?:\bPGPORT|POSTGRESQL_PORT_NUMBER|(?:\bpostgres\b.* |\A\n(?:-.* )?)(?:-p|--port)"
-          r"|-c ?port)[ =:'\"]*(\d+)",
+          r"|-c ?port|PATRONI_POSTGRESQL_LISTEN=\S*:|\npostgresql:(?:\n(?: .*)?)*?\n +listen: .*:"
+          r"|\nport *=)[ =:'\"]*(\d+)",
           "basebackup|primary_conninfo|standby.signal|REPLICATION_MODE|REPLICATE_FROM|patroni"
           "|REPMGR_|spilo|pg_autoctl|PRIMARY_HOST|MASTER_HOST", "patroni|repmgr|spilo|pg_autoctl",
           {"user": "PATRONI_SUPERUSER_USERNAME POSTGRES_USER POSTGRESQL_USERNAME POSTGRESQL_USER",
@@ -50,7 +52,7 @@ SERVERS = [
                        rf"POSTGRESQL_PASSWORD superuser:\s+(?:username.*\s+)?password:{VALUE}",
            "database": "POSTGRES_DB POSTGRESQL_DATABASE POSTGRES_USER"}, caveat=ASYNCHRONOUS,
           variables="PATRONI_(NAME|POSTGRESQL_.*)"),
-    Known("mysql", "tidb", 4000,
+    Known("mysql", "tidb", 4000, moved=rf"(?:(?<![\w-])(?-i:-P)|\nport){PORT}",
           options={"topology": "multi-primary", "isolation": "repeatable-read"},
           caveat="TiDB has no serializable level; repeatable-read is checked as read committed."),
     Known("mysql", "(community-|mysql-)server|mysql|mariadb(-galera)?|percona(-server|-xtradb.*)?",
@@ -111,7 +113,8 @@ SERVERS = [
                               rf"default_pass{VALUE}",
                   "vhost": "RABBITMQ_DEFAULT_VHOST RABBITMQ_VHOST"},
           caveat="Clients use quorum queues; classic queues promise less."),
-    Known("http", "consul", 8500, replicated="join",
+    Known("http", "consul", 8500, moved=rf"(?:-http-port|\bports\W+[^}}]*\bhttp){PORT}",
+          replicated="join",
           options={"status": {"path": "/v1/agent/self", "role": "/Stats/raft/state"},
                    "requests": {"register": {
                        "read": {"path": CONSUL_KEY + "?consistent", "value": "/0/Value",

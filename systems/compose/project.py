@@ -208,6 +208,7 @@ class Project:
         for fate, service, what in given["notes"]:
             self.note(fate, what, service)
         self.services = [Service(self, name, keys) for name, keys in self.keys["services"].items()]
+        self.depends = {one.name: one.depends for one in self.services}  # also of those left out
         self.left_out: list[str] = []
         self.new_files: dict[str, str] = {}  # path: text
 

@@ -326,8 +326,18 @@ def add_aliases(project: Project) -> None:
         for pair in sequence(extra) + [f"{key}={value}" for key, value in mapping(extra).items()]:
             host, _, address = re.sub("^([^=:]*):", r"\1=", text(pair)).partition("=")
             owner = next((one for one in project.services if address in one.addresses), None)
+            named = next((one for one, name in wanted if name == host), None)
+            loopback = re.fullmatch(r"127\..*|\[?::1\]?", address)
             if owner:
                 wanted.append((owner, host))
+            elif loopback and (named not in (None, service) or service.count > 1):
+                service.note(REFUSED if mentions(service.settings, host) else DROPPED,
+                             f"extra_hosts: '{host}' means the same node on all nodes, so it "
+                             "cannot mean localhost here")
+            elif named or loopback:
+                wanted.append((named or service, host))
+                service.note(CHANGED, f"extra_hosts: '{host}' resolves to the node of "
+                             f"{(named or service).name}, not to {address}")
             elif any(mentions(one.settings, host) for one in project.services):
                 service.note(REFUSED, f"extra_hosts: '{host}' is not a node; nodes reach only "
                              "one another")
@@ -390,7 +400,9 @@ def ancestors(service: Service) -> list[Service]:
 
 
 def add_order(service: Service) -> None:
-    for name, how in service.depends.items():
+    """Where it does not wait for a service, it still waits for what that one does."""
+    wanted, seen = list(service.depends.items()), {service.name, *service.depends}
+    for name, how in wanted:
         other = service.project.find(name)
         if other is None:
             if name not in service.project.left_out:
@@ -402,6 +414,10 @@ def add_order(service: Service) -> None:
             service.note(DROPPED, f"depends_on: '{name}' waits for this service")
         else:
             service.role.setdefault("after", []).append(other.role_name)
+            continue
+        indirect = service.project.depends.get(name, {})
+        wanted += [one for one in indirect.items() if one[0] not in seen]
+        seen.update(indirect)
 
 
 def let_jobs_form(project: Project) -> None:
@@ -414,6 +430,8 @@ def let_jobs_form(project: Project) -> None:
                 if server.role_name in between.role.get("after", []) and server.protocol and (
                         how != "service_healthy" and re.search(known.UNFORMED, server.settings)):
                     between.role["after"].remove(server.role_name)
+                    between.role["after"] += [name for name in server.role.get("after", [])
+                                              if name not in between.role["after"]]
                     between.note(DROPPED, f"depends_on: {job.name} waits for it, and may have to "
                                  "form the cluster first")
                     if server.role_name not in job.role["after"]:

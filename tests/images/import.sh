@@ -96,6 +96,34 @@ check 'a database never gets them' has said 'connect http://SERVICE:PORT'
 grep -v '^  downstream:' shop.yaml | imports undeclared
 check 'a template without its service is named' has said "downstream.url.*has no 'downstream'"
 
+imports chain <<'END'
+services:
+  web1: {image: 'web:1', ports: ['80'], depends_on: [db], extra_hosts: ['web1:127.0.0.1']}
+  web2: {image: 'web:1', ports: ['80'], depends_on: [web1], environment: {SEED: web1}}
+  web3: {image: 'web:1', ports: ['80'], depends_on: [web2]}
+  db: {image: 'postgres:16'}
+END
+check 'replicas keep their indirect waits' has flat 'web2:group:web(clients:true)?after:.db.*web3:group:web(clients:true)?after:.db'
+check "a service's own name in extra_hosts is its node" has said "^changed extra_hosts .web1.: 'web1' resolves"
+sed "s/SEED: web1}/&, extra_hosts: ['web1:127.0.0.1']/" chain/compose.yaml | imports loopback
+check "another's name cannot mean localhost" has said "^refused extra_hosts .web2.: .*cannot mean localhost"
+
+mkdir moved
+printf 'restapi:\n  listen: 0.0.0.0:8008\npostgresql:\n  data_dir: /d\n\n  listen: 0.0.0.0:5001\n' >moved/patroni.yml
+echo 'port = 5001' >moved/postgresql.conf
+while read -r keys; do
+    rm -f moved/system.yaml
+    echo "services: {db: {$keys}}" | imports moved
+    check "clients follow the port of $keys" has said '^clients  db:5001'
+done <<'END'
+image: patroni, environment: {PATRONI_RESTAPI_LISTEN: 'db:8008', PATRONI_POSTGRESQL_LISTEN: 'db:5001'}
+image: patroni, volumes: ['./patroni.yml:/etc/patroni.yml']
+image: postgres, volumes: ['./postgresql.conf:/etc/postgresql.conf']
+image: tidb, command: -P 5001
+image: yugabyte, command: yugabyted start --ysql_port=5001
+image: consul, command: agent -server -http-port=5001
+END
+
 for image in '' redis:; do
     echo "services: {db: {image: '$image\${NOT_SET}'}}" | imports unset
     check "the unset variable of an image '$image' is named" has said 'NOT_SET. becomes'
