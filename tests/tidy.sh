@@ -221,6 +221,13 @@ fault_names() {
         filter -vE '^[^:]*:[0-9]+: *(\*|/\*|\[AT_FAULT_[A-Z_]+\] = )'
 }
 
+# They ask analyzer/table/disturbances.h.  The evidence only lists faults and the host's samples.
+disturbances() {
+    sources | grep '^analyzer/' | grep -vE '^analyzer/(table/|cli/history-tool\.c|checkers/evidence\.c)' |
+        search -nE -e '\b(t|table)->(faults|remarks?|disturbances?)(_count)?\b|fault_timeline' \
+            -e '(FOR_EACH_NOTE |table_last_note)\(.*("(host|exit|no_space|unsupported|dial_failed)"|DOWNSTREAM_(LINK|OBSTACLE))'
+}
+
 # drawn HEADING ORDER
 drawn() {
     lines=$(sed -n "/^$1\$/,/^#/p" docs/dev/ARCHITECTURE.md | sed -n '/^```/,/^```/p' |
@@ -412,6 +419,7 @@ point 'no layer includes or imports one above it' layers
 point 'the analyzer is used through its public headers' public_headers
 point 'no code tests for the name of the replica' replica_name
 point 'the analyzer and the ledger name no fault' fault_names
+point 'no checker scans faults or notes' disturbances
 point 'the manual draws these layers' picture
 point 'no folder has more than 35 .c files' crowded
 point 'every source file is built' built

@@ -15,6 +15,7 @@
 
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/table/errors.h"
+#include "analyzer/table/notes.h"
 
 enum { STUCK_REPLICA, NO_READS, PARTIAL_OUTAGE, STUCK_KEY };
 
@@ -115,8 +116,7 @@ availability_check_reads(struct checker_run *run, const struct remark *note)
 {
     CLEANUP(buf_release) struct buf more = {.max = WITNESS_TEXT_MAX};
 
-    if (!remark_is_note(note, "unread") ||
-        !fields_flag(&note->fields, "refused") ||
+    if (!fields_flag(&note->fields, "refused") ||
         errors_blame_client(run->table, note))
         return;
     errors_describe(run->table, note, &more);
@@ -215,8 +215,8 @@ availability_check(struct checker_run *run)
             availability_check_keys(run,
                                     table_last_note(run->table, "unresolved"));
         }
-        for (uint32_t i = 0; i < run->table->remark_count; i++)
-            availability_check_reads(run, &run->table->remarks[i]);
+        FOR_EACH_NOTE (r, run->table, "unread")
+            availability_check_reads(run, r);
         outages_check(run, FOUND_OWN(PARTIAL_OUTAGE));
         if (run->finding.verdict == VERDICT_INVALID)
             string_set(&run->finding.entry.reason, run->finding.text);

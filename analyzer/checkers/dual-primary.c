@@ -13,6 +13,7 @@
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/order.h"
 #include "analyzer/checkers/shard.h"
+#include "analyzer/table/notes.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 
@@ -114,18 +115,19 @@ check_statuses(struct checker_run *run)
     const struct table *t = run->table;
     CLEANUP(map_release) struct map first = {0};
 
-    for (uint32_t i = 0; i < t->remark_count && !checker_expired(run); i++) {
-        const struct remark *r = &t->remarks[i], *other;
+    FOR_EACH_NOTE (r, t, "primary") {
+        const struct remark *other;
         uint32_t *at;
         int64_t term;
 
-        if (!remark_is_note(r, "primary") ||
-            !fields_int(&r->fields, "term", &term))
+        if (checker_expired(run))
+            break;
+        if (!fields_int(&r->fields, "term", &term))
             continue;
         at = map_put(&first, (struct id128){remark_shard(r), (uint64_t)term});
         if (*at == MAP_NONE)
-            *at = i;
-        other = &t->remarks[*at];
+            *at = r->event;
+        other = notes_at(t, *at);
         if (other->node != r->node &&
             checker_violation_at(
                 run, r->event, TABLE_NONE,
@@ -159,13 +161,11 @@ dual_primary_count(struct opportunities *o, enum property p)
     const struct table *t = o->table;
     json_auto_t *terms = json_object();
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_NOTE (r, t, "primary", "view") {
         CLEANUP_FREE char *shard = NULL;
         int64_t term;
 
-        if ((!remark_is_note(r, "primary") && !remark_is_note(r, "view")) ||
-            !fields_int(&r->fields, "term", &term))
+        if (!fields_int(&r->fields, "term", &term))
             continue;
         shard = xasprintf("%s/%s", fields_text(&r->fields, "group"),
                           fields_text(&r->fields, "shard"));

@@ -14,11 +14,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <sys/param.h>
+
 #include "analyzer/checkers/order.h"
 #include "analyzer/checkers/report.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/table/errors.h"
 #include "base/compare.h"
+#include "base/json-get.h"
 #include "base/tally.h"
 
 /* Times of the attempts of one outcome, each list sorted. */
@@ -253,7 +256,7 @@ static void
 evidence_terms(const struct table *t, json_t *ret)
 {
     struct map seen = {0};
-    CLEANUP_FREE bool *backup = xcalloc(t->name_count, sizeof(*backup));
+
     json_int_t views = 0, promotions = 0;
     uint64_t last = 0;
 
@@ -267,12 +270,12 @@ evidence_terms(const struct table *t, json_t *ret)
         last = answer_term(t, a);
         *map_put(&seen, (struct id128){0, last}) = 0;
     }
-    for (uint32_t i = 0; i < t->remark_count; i++) {
+    FOR_EACH_DISTURBANCE (d, t, REACH_FAILOVER)
+        promotions++;
+    FOR_EACH_NOTE (r, t, "view") {
         int64_t term;
 
-        promotions += remark_promotes(&t->remarks[i], backup);
-        if (!remark_is_note(&t->remarks[i], "view") ||
-            !fields_int(&t->remarks[i].fields, "term", &term))
+        if (!fields_int(&r->fields, "term", &term))
             continue;
         *map_put(&seen, (struct id128){0, (uint64_t)term}) = 0;
         views++;
@@ -393,19 +396,52 @@ evidence_window(const struct table *t)
     uint32_t from = TABLE_NONE, to = TABLE_NONE;
     json_int_t count = 0;
 
-    for (uint32_t i = 0; to == TABLE_NONE && i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-
-        if (!remark_is_note(r, "phase"))
-            continue;
+    FOR_EACH_NOTE (r, t, "phase")
         if (from != TABLE_NONE)
-            to = r->event;
+            to = MIN(to, r->event);
         else if (strcmp(fields_text(&r->fields, "name"), "load") == 0)
             from = r->event;
-    }
     for (uint32_t i = 0; from != TABLE_NONE && i < t->answer_count; i++)
         count += t->answers[i].event > from && t->answers[i].event < to;
     return from == TABLE_NONE ? -1 : count;
+}
+
+static void
+evidence_keep_least(json_t *summary, const char *key, const struct fields *f,
+                    const char *field)
+{
+    int64_t value;
+
+    if (fields_int(f, field, &value) &&
+        (json_object_get(summary, key) == NULL ||
+         value < json_get_int(summary, key)))
+        json_object_set_new(summary, key, json_integer(value));
+}
+
+static json_t *
+evidence_host(const struct table *t)
+{
+    json_t *summary = json_object();
+    double starved_s = 0, runnable = 0;
+
+    FOR_EACH_NOTE (r, t, "host") {
+        const struct fields *f = &r->fields;
+        const char *cause;
+
+        runnable =
+            MAX(runnable, (double)fields_number(f, "runnable_percent") / 100);
+        evidence_keep_least(summary, "memory_min_mib", f, "memory_mib");
+        evidence_keep_least(summary, "disk_min_mib", f, "disk_mib");
+        if (fields_flag(f, "full"))
+            json_object_set_new(summary, "full", json_true());
+        if (fields_string(f, "starved", &cause)) {
+            starved_s += (double)fields_number(f, "span_ms") / 1e3;
+            json_object_set_new(summary, "starved", json_string(cause));
+        }
+    }
+    json_object_set_new(summary, "starved_seconds", json_real(starved_s));
+    json_object_set_new(summary, "runnable_max", json_real(runnable));
+    return summary;
 }
 
 json_t *
@@ -441,6 +477,6 @@ evidence_new(const struct table *t)
     if (table_last_note(t, "exit") != NULL)
         json_object_set_new(ret, "unexplained_exits", deaths_describe(t));
     if (table_last_note(t, "host") != NULL)
-        json_object_set_new(ret, "host", host_summary(t));
+        json_object_set_new(ret, "host", evidence_host(t));
     return ret;
 }

@@ -10,6 +10,7 @@
 
 #include "analyzer/checkers/facts.h"
 #include "analyzer/checkers/order.h"
+#include "analyzer/table/notes.h"
 #include "base/array.h"
 #include "base/compare.h"
 
@@ -348,15 +349,16 @@ collect_sweeps(struct facts *f)
 {
     const struct table *t = f->table;
     bool sweeping = false;
+    size_t phases = 0;
 
-    f->sweep_events = xcalloc(2 * (t->remark_count + 1ul), sizeof(uint32_t));
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_NOTE (r, t, "phase")
+        phases++;
+    f->sweep_events = xcalloc(2 * (phases + 1), sizeof(uint32_t));
+    FOR_EACH_NOTE (r, t, "phase") {
         const char *name;
         bool sweep;
 
-        if (r->fault || strcmp(r->function, "phase") != 0 ||
-            !fields_string(&r->fields, "name", &name))
+        if (!fields_string(&r->fields, "name", &name))
             continue;
         sweep = strcmp(name, "sweep") == 0 || strcmp(name, "sweep2") == 0;
         if (sweeping)

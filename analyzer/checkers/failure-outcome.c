@@ -7,6 +7,7 @@
 #include "analyzer/analyzer.h"
 #include "analyzer/checkers/failure-outcome.h"
 #include "analyzer/checkers/report.h"
+#include "analyzer/table/notes.h"
 #include "base/json-get.h"
 #include "base/limits.h"
 
@@ -123,13 +124,10 @@ failure_read_nodes(const struct table *t,
 {
     unsigned count = 0;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_NOTE (r, t, "status") {
         const char *name = t->names[r->node];
         unsigned k = 0;
 
-        if (!remark_is_note(r, "status"))
-            continue;
         while (k < count && ret[k].name != name)
             k++;
         if (k == NODE_COUNT_MAX)
@@ -176,14 +174,8 @@ failure_outcome_check(struct checker_run *run)
 static void
 failure_outcome_count(struct opportunities *o, enum property p)
 {
-    const struct table *t = o->table;
-
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-
-        if (remark_is_note(r, "failure"))
-            opportunities_add(o, p, 0, r->event);
-    }
+    FOR_EACH_NOTE (r, o->table, "failure")
+        opportunities_add(o, p, 0, r->event);
 }
 
 const struct checker_ops checker_failure_outcome_ops = {

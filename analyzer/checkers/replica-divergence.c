@@ -9,6 +9,7 @@
 
 #include "analyzer/checkers/checker.h"
 #include "analyzer/checkers/shard.h"
+#include "analyzer/table/notes.h"
 
 static void
 compare(struct checker_run *run, const struct remark *a, const struct remark *b,
@@ -40,22 +41,24 @@ replica_divergence_check(struct checker_run *run)
     struct map first = {0};
     bool compared = false;
 
-    for (uint32_t i = 0; i < t->remark_count && !checker_expired(run); i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_NOTE (r, t, "digest") {
+        const struct remark *other;
         uint32_t *at;
         int64_t index;
 
-        if (r->fault || strcmp(r->function, "digest") != 0 ||
-            !fields_int(&r->fields, "index", &index) ||
+        if (checker_expired(run))
+            break;
+        if (!fields_int(&r->fields, "index", &index) ||
             fields_get(&r->fields, "digest") == NULL)
             continue;
         at = map_put(&first, (struct id128){remark_shard(r), (uint64_t)index});
         if (*at == MAP_NONE)
-            *at = i;
-        compared |= t->remarks[*at].node != r->node;
-        if (t->remarks[*at].node != r->node)
+            *at = r->event;
+        other = notes_at(t, *at);
+        compared |= other->node != r->node;
+        if (other->node != r->node)
             opportunities_add(run->opportunities, run->property, 0, r->event);
-        compare(run, &t->remarks[*at], r, index);
+        compare(run, other, r, index);
     }
     if (!compared)
         checker_not_applicable(run, "%s",

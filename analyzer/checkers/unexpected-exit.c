@@ -39,13 +39,9 @@ exits_refused(const struct table *t, const char *node)
 {
     const struct remark *services = table_last_note(t, "services");
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-
-        if (remark_is_note(r, "exit") && strcmp(t->names[r->node], node) == 0 &&
-            exits_listed(services, "refusals", r))
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT, .node = node)
+        if (exits_listed(services, "refusals", d->note))
             return true;
-    }
     return false;
 }
 
@@ -54,14 +50,11 @@ exits_fault_explains(const struct table *t, const struct remark *ended)
 {
     const struct value *status = fields_get(&ended->fields, "status");
 
-    for (uint32_t i = 0; i < t->faults.count; i++) {
-        const struct fault_record *f = &t->faults.items[i];
-
-        if (f->begun.event < ended->event &&
-            fields_list_has(&f->begun.fields, "may_exit", *status) &&
-            fault_record_hits(f, t->names[ended->node]))
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT_STATUS,
+                          .node = t->names[ended->node],
+                          .to = moment_of(t, ended->event))
+        if (fields_list_has(&d->fault->begun.fields, "may_exit", *status))
             return true;
-    }
     return false;
 }
 
@@ -88,8 +81,7 @@ static bool
 exits_unexpected(const struct table *t, const struct remark *services,
                  const struct remark *r)
 {
-    if (!remark_is_note(r, "exit") || exits_clean(services, r) ||
-        crash_is_provoked(t, r))
+    if (exits_clean(services, r) || crash_is_provoked(t, r))
         return false;
     /* If no client ever started, the system was set up wrong: that is infra. */
     return fields_get(&r->fields, "status") == NULL ||
@@ -117,10 +109,8 @@ exits_log(const struct table *t, const struct remark *ended)
     const struct remark *best = NULL;
     double nearest = INFINITY;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        double seconds =
-            remark_is_note(r, "log") ? exits_distance(r, ended) : INFINITY;
+    FOR_EACH_NOTE (r, t, "log") {
+        double seconds = exits_distance(r, ended);
 
         if (seconds < INFINITY && !fields_flag(&r->fields, "finding"))
             seconds += EXITS_LOG_DISTANCE_S;
@@ -137,12 +127,11 @@ exits_cover(const struct table *t, const struct remark *log)
 {
     const struct remark *services = table_last_note(t, "services");
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT) {
+        const struct remark *r = d->note;
 
         /* No fault explains a sanitizer's report. */
-        if (remark_is_note(r, "exit") && !exits_clean(services, r) &&
-            exits_distance(log, r) < INFINITY &&
+        if (!exits_clean(services, r) && exits_distance(log, r) < INFINITY &&
             (!crash_is_sanitizer(log) ||
              (exits_unexpected(t, services, r) && exits_log(t, r) == log)))
             return true;
@@ -179,13 +168,10 @@ exits_recurs(const struct table *t, const struct remark *ended)
 {
     const struct remark *last = NULL;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT, .node = t->names[ended->node]) {
+        const struct remark *r = d->note;
 
-        if (!remark_is_note(r, "exit") || r->node != ended->node ||
-            fields_get(&r->fields, "process") != NULL ||
-            strcmp(fields_text(&r->fields, "service"),
-                   fields_text(&ended->fields, "service")) != 0)
+        if (!crash_ends_service(r, ended))
             continue;
         if (last != NULL && (last == ended || r == ended) &&
             exits_alike(last, r) && !exits_served(t, last, r))
@@ -252,8 +238,8 @@ exits_host_explains(const struct table *t, int64_t to_ns, struct buf *why)
 {
     const struct remark *services = table_last_note(t, "services");
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT) {
+        const struct remark *r = d->note;
 
         if (r->time_ns <= to_ns && exits_unexpected(t, services, r) &&
             exits_excused(t, r, why)) {
@@ -268,15 +254,11 @@ bool
 exits_last_is_own(const struct table *t, const char *node)
 {
     CLEANUP(buf_release) struct buf why = {.max = REASON_TEXT_MAX};
+    const struct disturbance *d = DISTURBANCE_LAST(t, REACH_EXIT, .node = node);
 
-    for (uint32_t i = t->remark_count; i-- > 0;) {
-        const struct remark *r = &t->remarks[i];
-
-        if (remark_is_note(r, "exit") && strcmp(t->names[r->node], node) == 0)
-            return exits_unexpected(t, table_last_note(t, "services"), r) &&
-                   !exits_excused(t, r, &why);
-    }
-    return false;
+    return d != NULL &&
+           exits_unexpected(t, table_last_note(t, "services"), d->note) &&
+           !exits_excused(t, d->note, &why);
 }
 
 static void
@@ -351,10 +333,12 @@ unexpected_exit_check(struct checker_run *run)
     CLEANUP(buf_release) struct buf why = {.max = REASON_TEXT_MAX};
     const struct remark *excused = NULL;
 
-    for (uint32_t i = 0; i < t->remark_count && !checker_expired(run); i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT) {
+        const struct remark *r = d->note;
         CLEANUP(buf_release) struct buf own = {.max = REASON_TEXT_MAX};
 
+        if (checker_expired(run))
+            break;
         if (!exits_unexpected(t, services, r))
             continue;
         if (!exits_excused(t, r, &own)) {

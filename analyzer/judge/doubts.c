@@ -4,6 +4,8 @@
 #include "analyzer/checkers.h"
 #include "analyzer/checkers/report.h"
 #include "analyzer/judge/doubts.h"
+#include "analyzer/table/disturbances.h"
+#include "analyzer/table/notes.h"
 #include "base/buf.h"
 
 #define DOUBTS_TEXT_MAX 1024
@@ -28,13 +30,10 @@ doubts_data_was_replaced(const struct table *t)
 {
     size_t node_count = json_array_size(json_object_get(t->meta, "nodes"));
 
-    for (uint32_t i = 0; i < t->faults.count; i++) {
-        const struct fault_record *f = &t->faults.items[i];
-
-        if (f->traits == (FAULT_MAY_END_DAEMON | FAULT_MAY_LOSE_STATE) &&
-            f->node_count == node_count)
+    FOR_EACH_DISTURBANCE (d, t, REACH_FAULT)
+        if (d->traits == (FAULT_MAY_END_DAEMON | FAULT_MAY_LOSE_STATE) &&
+            d->fault->node_count == node_count)
             return true;
-    }
     return false;
 }
 
@@ -43,18 +42,13 @@ doubts_review(const struct table *t, struct workload_result *result)
 {
     CLEANUP(buf_release) struct buf reason = {.max = DOUBTS_TEXT_MAX};
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-
-        if (remark_is_note(r, "doubt"))
-            buf_printf(&reason, "%s '%s': %s",
-                       reason.len == 0
-                           ? "a violation is withheld, because these "
-                             "responses may not be successes:"
-                           : ";",
-                       fields_text(&r->fields, "function"),
-                       fields_text(&r->fields, "text"));
-    }
+    FOR_EACH_NOTE (r, t, "doubt")
+        buf_printf(&reason, "%s '%s': %s",
+                   reason.len == 0 ? "a violation is withheld, because these "
+                                     "responses may not be successes:"
+                                   : ";",
+                   fields_text(&r->fields, "function"),
+                   fields_text(&r->fields, "text"));
     if (reason.len == 0 || doubts_data_was_replaced(t))
         return false;
     FOR_EACH (entry, result->checkers)

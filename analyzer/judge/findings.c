@@ -24,6 +24,7 @@
 #include "analyzer/losses/losses.h"
 #include "analyzer/own/own.h"
 #include "analyzer/table/jobs.h"
+#include "analyzer/table/notes.h"
 #include "base/json-get.h"
 #include "base/map.h"
 
@@ -98,9 +99,12 @@ findings_locate(const struct table *t, struct result_finding *finding)
         if (answer != NULL && a->complete[i] > last)
             last = a->complete[i];
     }
-    for (uint32_t i = 0; i < t->remark_count; i++)
-        if (map_get(&events, map_key(t->remarks[i].event)) != MAP_NONE)
-            findings_add_node(t, t->remarks[i].node, nodes);
+    for (size_t k = 0; k < finding->events.count; k++) {
+        const struct remark *r = notes_at(t, finding->events.items[k]);
+
+        if (r != NULL)
+            findings_add_node(t, r->node, nodes);
+    }
     if (last >= 0)
         finding->time_ns = optional_int_of(findings_time_ns(t, last));
     map_release(&events);
@@ -260,21 +264,19 @@ findings_crash_setting(const struct findings *f,
                        const struct result_witness *crash)
 {
     const struct event_list *events = &crash->events;
-    int64_t last = events->count == 0 ? -1 : events->items[events->count - 1];
     const char *setting = checker_declaration(f->entry->checker)->setting;
+    const struct remark *last;
 
-    for (uint32_t i = 0; f->table != NULL && i < f->table->remark_count; i++) {
-        const struct remark *r = &f->table->remarks[i];
-
-        if (events->count > 0 && r->event == events->items[0] &&
-            crash_is_defect(r))
-            return NULL;
-        if (remark_is_note(r, "exit") && r->event == last &&
-            (fields_get(&r->fields, "status") != NULL ||
-             fields_number(&r->fields, "signal") == SIGABRT) &&
-            crash_failed_start(f->table, r) == NULL)
-            setting = "exits";
-    }
+    if (f->table == NULL || events->count == 0)
+        return setting;
+    if (crash_is_defect(notes_at(f->table, events->items[0])))
+        return NULL;
+    last = notes_at(f->table, events->items[events->count - 1]);
+    if (last != NULL && remark_is_note(last, "exit") &&
+        (fields_get(&last->fields, "status") != NULL ||
+         fields_number(&last->fields, "signal") == SIGABRT) &&
+        crash_failed_start(f->table, last) == NULL)
+        return "exits";
     return setting;
 }
 

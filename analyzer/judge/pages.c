@@ -6,6 +6,7 @@
 #include "analyzer/calls/access.h"
 #include "analyzer/checkers/report.h"
 #include "analyzer/judge/pages.h"
+#include "analyzer/table/disturbances.h"
 #include "base/json-get.h"
 
 /* An unusual page size needs so many additions to full sets as evidence. */
@@ -106,9 +107,7 @@ pages_find_size(const struct table *t, const struct calls *c)
     all.items = xcalloc(c->count, sizeof(*all.items));
     pages_measure(&all, c, size);
     if ((all.shrank && !json_get_bool(t->meta, "stale_reads")) ||
-        !pages_explain(&all, size,
-                       t->faults.count == 0 ? FAULT_NEVER
-                                            : t->faults.items[0].begun.event))
+        !pages_explain(&all, size, disturbances_first_fault(t).event))
         size = 0;
     free(all.items);
     map_release(&all.by_key);

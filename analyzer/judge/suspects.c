@@ -132,12 +132,11 @@ suspects_take_spared(struct suspects *s, const struct remark *r)
 static bool
 suspects_is_forbidden(const struct table *t, const char *template)
 {
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const char *text = fields_text(&t->remarks[i].fields, "text");
+    FOR_EACH_NOTE (r, t, "forbidden") {
+        const char *text = fields_text(&r->fields, "text");
         char masked[LOG_TEMPLATE_MAX];
 
-        if (remark_is_note(&t->remarks[i], "forbidden") &&
-            strcmp(log_template(text, strlen(text), masked), template) == 0)
+        if (strcmp(log_template(text, strlen(text), masked), template) == 0)
             return true;
     }
     return false;
@@ -294,23 +293,20 @@ suspects_conclude(struct suspects *s, struct workload_result *result)
 void
 suspects_add(struct workload_result *result, const struct table *t)
 {
-    struct suspects s = {
-        .table = t,
-        .first_fault_ns =
-            t->faults.count == 0 ? INT64_MAX : t->faults.items[0].begun.time_ns,
-        .last_fault = t->faults.last_event,
-        .result = result};
+    const struct disturbance *first = DISTURBANCE_FIRST(t, REACH_ONSET);
+    struct suspects s = {.table = t,
+                         .first_fault_ns = first == NULL
+                                               ? INT64_MAX
+                                               : first->fault->begun.time_ns,
+                         .last_fault = disturbances_last_fault_event(t),
+                         .result = result};
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-
-        if (remark_is_note(r, "suspect") || remark_is_note(r, "repeated"))
-            suspects_take_log(&s, r);
-        else if (remark_is_note(r, "exit"))
-            suspects_take_exit(&s, r);
-        else if (remark_is_note(r, "spared"))
-            suspects_take_spared(&s, r);
-    }
+    FOR_EACH_NOTE (r, t, "suspect", "repeated")
+        suspects_take_log(&s, r);
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT)
+        suspects_take_exit(&s, d->note);
+    FOR_EACH_NOTE (r, t, "spared")
+        suspects_take_spared(&s, r);
     suspects_take_errors(&s);
     findings_add_excused(result, t);
     suspects_conclude(&s, result);

@@ -2,7 +2,7 @@
 #include "config.h"
 
 #include "analyzer/losses/fault-spans.h"
-#include "analyzer/table/table.h"
+#include "analyzer/table/disturbances.h"
 
 enum destroys
 fault_destroys(unsigned traits)
@@ -22,14 +22,16 @@ fault_step_ns(const struct recall *r, const struct fault_step *s)
 struct fault_spans
 fault_spans_of(const struct recall *r, struct arena *arena)
 {
-    const struct fault_timeline *t = &r->table->faults;
-    struct fault_spans all = {
-        .items = arena_alloc(arena, (t->count + 1ul) * sizeof(*all.items))};
+    size_t count = 0;
+    struct fault_spans all = {0};
 
-    for (uint32_t i = 0; i < t->count; i++) {
-        const struct fault_record *f = &t->items[i];
+    FOR_EACH_DISTURBANCE (d, r->table, REACH_OLD_PRIMARY)
+        count++;
+    all.items = arena_alloc(arena, (count + 1) * sizeof(*all.items));
+    FOR_EACH_DISTURBANCE (d, r->table, REACH_OLD_PRIMARY) {
+        const struct fault_record *f = d->fault;
 
-        if (f->injected.event == FAULT_NEVER || f->traits & FAULT_DOES_NOTHING)
+        if (f->injected.event == FAULT_NEVER)
             continue;
         all.items[all.count++] =
             (struct fault_span){.begun_ns = fault_step_ns(r, &f->begun),

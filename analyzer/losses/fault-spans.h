@@ -5,9 +5,6 @@
 
 #include "analyzer/table/recall.h"
 
-/* A deposed primary can serve for this long after its fault was healed. */
-#define FAULT_SPAN_RECENT_NS (30 * NS_PER_S)
-
 enum destroys { DESTROYS_NOTHING, DESTROYS_MEMORY, DESTROYS_DISK };
 
 struct fault_span {

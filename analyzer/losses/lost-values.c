@@ -25,6 +25,7 @@
 
 #include "analyzer/formats/values.h"
 #include "analyzer/losses/run-calls.h"
+#include "analyzer/table/disturbances.h"
 #include "base/array.h"
 #include "base/compare.h"
 
@@ -176,7 +177,8 @@ values_may_be_loss(const struct loss_search *q,
     return !fault_spans_active(&q->faults, recall_node(q->recall, read),
                                write->start_ns, read->end_ns) &&
            fault_spans_active(&q->faults, recall_node(q->recall, write),
-                              write->start_ns - FAULT_SPAN_RECENT_NS,
+                              write->start_ns -
+                                  reach_rules[REACH_OLD_PRIMARY].after_ns,
                               read->end_ns);
 }
 

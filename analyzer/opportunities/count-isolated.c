@@ -8,6 +8,7 @@
 #include "config.h"
 
 #include "analyzer/opportunities/opportunities.h"
+#include "analyzer/table/disturbances.h"
 #include "base/compare.h"
 
 static bool
@@ -84,7 +85,8 @@ isolated_is_possible(const struct table *t)
     uint16_t first = 0;
 
     for (uint32_t op = 0;
-         op < ops->count && ops->invoke[op] < t->faults.last_event; op++) {
+         op < ops->count && ops->invoke[op] < disturbances_last_fault_event(t);
+         op++) {
         uint16_t node = t->attempts.node[attempt_first(t, op)];
 
         if (ops->mutation[op])

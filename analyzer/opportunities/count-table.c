@@ -5,6 +5,7 @@
 #include "analyzer/models/registry.h"
 #include "analyzer/opportunities/opportunities.h"
 #include "analyzer/table/jobs.h"
+#include "analyzer/table/notes.h"
 #include "base/json-get.h"
 
 void
@@ -61,12 +62,8 @@ static uint32_t
 count_find_refusal(const struct table *t)
 {
     const struct operations *ops = &t->operations;
-    uint32_t load = 0;
+    uint32_t load = notes_load_event(t);
 
-    for (uint32_t i = 0; i < t->remark_count && load == 0; i++)
-        if (remark_is_note(&t->remarks[i], "phase") &&
-            strcmp(fields_text(&t->remarks[i].fields, "name"), "load") == 0)
-            load = t->remarks[i].event;
     for (uint32_t i = 0; i < t->answer_count; i++) {
         const struct answer *a = &t->answers[i];
         uint32_t op = a->operation;

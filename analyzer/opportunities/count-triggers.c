@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "analyzer/opportunities/opportunities.h"
+#include "analyzer/table/notes.h"
 #include "base/compare.h"
 
 /* A kind of fault that hit one role is owed to all. */
@@ -49,12 +50,8 @@ count_list_writers(const struct table *t, enum bug_moment moment,
     const struct operations *ops = &t->operations;
     const char *listed = NULL;
     double fastest_ns = RISK_RECENT_NS;
-    uint32_t load = 0;
+    uint32_t load = notes_load_event(t);
 
-    for (uint32_t i = 0; i < t->remark_count && load == 0; i++)
-        if (remark_is_note(&t->remarks[i], "phase") &&
-            string_is(fields_text(&t->remarks[i].fields, "name"), "load"))
-            load = t->remarks[i].event;
     for (uint32_t op = 0; op < ops->count; op++) {
         if (ops->invoke[op] < load || !count_is_change(t, op))
             continue;
@@ -118,11 +115,8 @@ count_holds(const struct opportunities *o, enum bug_moment moment,
     const struct table *t = o->table;
     double fastest_ns = owed ? count_list_writers(t, moment, all) : 0;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *note = &t->remarks[i];
-
-        if (!remark_is_note(note, FAULT_HOLD_NOTE) ||
-            !string_is(fields_text(&note->fields, "call"), call))
+    FOR_EACH_NOTE (note, t, FAULT_HOLD_NOTE) {
+        if (!string_is(fields_text(&note->fields, "call"), call))
             continue;
         if (!owed)
             fastest_ns = count_list_writers(t, moment, all);

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "analyzer/opportunities/opportunities.h"
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/jobs.h"
 #include "base/faults/fault-traits.h"
 
@@ -19,12 +20,10 @@ opportunities_find_upgrade(struct opportunities *o)
 
     if (note == NULL || !fields_flag(&note->fields, "complete"))
         return;
-    for (uint32_t i = 0; i < t->faults.count; i++) {
-        const struct fault_record *f = &t->faults.items[i];
+    FOR_EACH_DISTURBANCE (d, t, REACH_INJECTION, .traits = FAULT_CHANGES_BUILD,
+                          .to = moment_of(t, note->event)) {
+        const struct fault_record *f = d->fault;
 
-        if (!(f->traits & FAULT_CHANGES_BUILD) ||
-            f->injected.event > note->event)
-            continue;
         o->upgrade_begun = o->upgrade_begun ?: f->begun.event;
         o->upgrade_done = MAX(o->upgrade_done, f->injected.event);
     }

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "analyzer/opportunities/risks.h"
+#include "analyzer/table/disturbances.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 
@@ -82,11 +83,13 @@ static uint32_t
 risks_collect(struct risks *r)
 {
     const struct table *t = r->table;
-    uint32_t count = 0;
+    uint32_t count = 0, most = 0;
 
-    r->items = xcalloc(t->faults.count + 1ul, sizeof(*r->items));
-    for (uint32_t i = 0; i < t->faults.count; i++) {
-        const struct fault_record *f = &t->faults.items[i];
+    FOR_EACH_DISTURBANCE (d, t, REACH_FAULT)
+        most++;
+    r->items = xcalloc(most + 1ul, sizeof(*r->items));
+    FOR_EACH_DISTURBANCE (d, t, REACH_FAULT) {
+        const struct fault_record *f = d->fault;
 
         if (!fault_record_is_proven(f) || f->traits & FAULT_DOES_NOTHING)
             continue;

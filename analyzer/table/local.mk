@@ -5,9 +5,11 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/decode-engines.c \
 	%D%/decode-registers.c \
 	%D%/decode.c \
+	%D%/disturbances.c %D%/disturbances.h %D%/reaches.c \
 	%D%/errors.c %D%/errors.h \
 	%D%/jobs.c %D%/jobs.h \
 	%D%/load.c %D%/load.h \
+	%D%/notes.c %D%/notes.h \
 	%D%/outline.c %D%/outline.h \
 	%D%/results.c %D%/results.h \
 	%D%/recall.c %D%/recall.h \

@@ -10,6 +10,7 @@
 
 #include <signal.h>
 
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/service.h"
 #include "base/program/downstream.h"
 
@@ -168,20 +169,13 @@ service_find_calm(struct service_timeline *s)
 
     calm_find(s, FAULT_DOES_NOTHING, &s->calm);
     calm_find(s, FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM, &s->calm_nodes);
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        int64_t to_ns = service_clamp(r->time_ns), span_ms;
-
-        if (!remark_is_note(r, "host") ||
-            fields_get(&r->fields, "starved") == NULL)
-            continue;
-        span_ms = MIN(service_clamp(fields_number(&r->fields, "span_ms")),
-                      to_ns / NS_PER_MS);
+    FOR_EACH_DISTURBANCE (d, t, REACH_STALL)
         service_gaps_add(
             &s->starved,
-            (struct service_gap){.from_ns = to_ns - span_ms * NS_PER_MS,
-                                 .to_ns = to_ns});
-    }
+            (struct service_gap){
+                .from_ns = (int64_t)fmin(fmax(d->at[STAGE_BEGUN].ns, 0),
+                                         (double)SERVICE_TIME_MAX),
+                .to_ns = service_clamp(d->note->time_ns)});
 }
 
 struct service_gap

@@ -6,13 +6,12 @@
  */
 #include "config.h"
 
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/jobs.h"
 #include "analyzer/table/service.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 
-/* A node that returns can still cause an election for so long. */
-#define SUMMARY_AFTERMATH_NS (5 * NS_PER_S)
 /* Impatient clients give up sooner than this, which says little. */
 #define SUMMARY_PATIENCE_NS (500 * NS_PER_MS)
 /* Starvation for this share of an outage can explain its length. */
@@ -52,7 +51,8 @@ static bool
 summary_can_explain(const struct fault_record *f, const struct service_gap *g)
 {
     return summary_begun_ns(f) < g->to_ns &&
-           g->from_ns - SUMMARY_AFTERMATH_NS < f->recovered.time_ns;
+           g->from_ns - reach_rules[REACH_ELECTION].after_ns <
+               f->recovered.time_ns;
 }
 
 static bool
@@ -291,7 +291,8 @@ summary_is_recovering(const struct service_timeline *s,
     return gap != NULL && calm->from_ns > s->from_ns &&
            gap->from_ns < calm->from_ns &&
            (s->recovery_ns == 0 ||
-            MIN(gap->to_ns, calm->to_ns) - calm->from_ns + SERVICE_SETTLE_NS <=
+            MIN(gap->to_ns, calm->to_ns) - calm->from_ns +
+                    reach_rules[REACH_CONNECTIONS].after_ns <=
                 s->recovery_ns);
 }
 
@@ -342,7 +343,7 @@ summary_add_requests(const struct service_timeline *s, struct result_service *r)
         uint32_t first, end = summary_first_attempt(s, calm.to_ns);
 
         if (calm.from_ns > s->from_ns)
-            calm.from_ns += SERVICE_SETTLE_NS;
+            calm.from_ns += reach_rules[REACH_CONNECTIONS].after_ns;
         for (first = summary_first_attempt(s, calm.from_ns); at < end; at++) {
             const struct service_request *one = &s->requests[at];
             uint16_t error = t->attempts.error[at];

@@ -33,8 +33,6 @@
 #define SERVICE_TIME_MAX (INT64_C(1) << 61)
 /* Further functions and nodes share the slot 0, which has no lanes. */
 #define SERVICE_SLOTS 64
-/* Connections that a fault has broken fail once more within this time. */
-#define SERVICE_SETTLE_NS (2 * NS_PER_S)
 
 enum service_reply {
     REPLY_SERVED,

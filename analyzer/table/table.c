@@ -16,6 +16,7 @@
 
 #include "analyzer/calls/column.h"
 #include "analyzer/formats/values.h"
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/jobs.h"
 #include "analyzer/table/results.h"
 #include "analyzer/table/table.h"
@@ -325,6 +326,7 @@ table_free(struct table *t)
     COLUMN_FREE(t->names, t->name_cap);
     COLUMN_FREE(t->remarks, t->remark_cap);
     fault_timeline_release(&t->faults);
+    free(t->disturbances);
     jobs_free(t->jobs);
     free(t->results);
     free(t->lines);
@@ -849,6 +851,7 @@ table_finish(struct table *t, bool sealed, uint64_t dropped_bytes,
 {
     for (uint32_t op = 0; op < t->operations.count; op++)
         t->operations.outcome[op] = (uint8_t)settle(t, op);
+    disturbances_build(t);
     if (t->jobs != NULL)
         jobs_finish(t);
     t->sealed = sealed;

@@ -359,6 +359,8 @@ struct table {
     struct remark *remarks;
     uint32_t remark_count, remark_cap;
     struct fault_timeline faults;
+    struct disturbance *disturbances; /* disturbances.h */
+    uint32_t disturbance_count, disturbance_cap;
     struct jobs *jobs; /* NULL without a downstream service */
 
     /* Of an imported history, or NULL: the line of each event, and the values

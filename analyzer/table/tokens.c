@@ -4,6 +4,7 @@
 #include <math.h>
 #include <sys/param.h>
 
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/tokens.h"
 #include "base/cleanup.h"
 #include "base/compare.h"
@@ -103,12 +104,9 @@ survey_follow(const struct table *t, struct map *last, uint64_t key,
 static bool
 survey_is_calm(const struct table *t, uint32_t earlier, uint32_t later)
 {
-    const struct fault_timeline *all = &t->faults;
-    size_t at = LOWER_BOUND(
-        all->count, i, all->items[i].begun.event < t->answers[earlier].event);
-
-    return at == all->count ||
-           all->items[at].begun.event > t->answers[later].event;
+    return DISTURBANCE_FIRST(
+               t, REACH_ONSET, .from = moment_of(t, t->answers[earlier].event),
+               .to = moment_of(t, t->answers[later].event)) == NULL;
 }
 
 static void

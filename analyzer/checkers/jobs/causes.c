@@ -10,12 +10,10 @@
 #include "base/compare.h"
 #include "base/json-get.h"
 
-/* A failover or a broken link is noticed, and a batch of acknowledgements is
- * sent, within this time. */
-#define NOTICE_S 5.0
-/* An exit is noticed within this time. No lease is shorter, unless the system
- * says so. */
-#define MOMENT_S 1.0
+/* A batch of acknowledgements is sent within this time. */
+#define BATCH_S 5.0
+/* No lease is shorter, unless the system says so. */
+#define LEASE_LEAST_S 1.0
 
 #define NO_CAUSE ((struct cause){0})
 
@@ -83,7 +81,7 @@ periods_meet(const struct periods *p, double from_s, double to_s)
 static double
 causes_shortest_lease_s(const struct causes *c)
 {
-    return MIN(MOMENT_S, c->lease_s / 2);
+    return MIN(LEASE_LEAST_S, c->lease_s / 2);
 }
 
 /* Returns when calls would have resumed after the event if no job had been
@@ -192,111 +190,99 @@ causes_add_targets(struct causes *c, const struct fault_record *f,
         causes_add_shared(c, p);
 }
 
-static void
-causes_add_fault(struct causes *c, const struct fault_record *f)
+/* Returns its period without the margin after it. What was never healed lasts
+ * to the history's end. */
+static struct period
+causes_period_of(const struct table *t, const struct disturbance *d,
+                 enum reach reach, uint32_t *ret_end)
 {
-    const struct table *t = c->table;
-    uint32_t end = MIN(f->recovered.event, t->event_count - 1);
-    struct period p = {.from_s = causes_time(t, f->begun.event),
-                       .cause = {.name = f->name, .event = f->begun.event}};
+    uint32_t end = d->at[STAGE_RECOVERED].event;
 
-    if (f->traits & (FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM))
-        return;
-    if (f->recovered.event == FAULT_NEVER)
-        end = MIN(f->healed.event, end);
-    p.to_s = causes_time(t, end);
+    *ret_end = MIN(end == TABLE_NONE ? d->at[STAGE_HEALED].event : end,
+                   t->event_count - 1);
+    return (struct period){
+        disturbance_from_ns(d, reach) / 1e9,
+        causes_time(t, *ret_end),
+        {.name = d->name, .event = d->at[STAGE_BEGUN].event}};
+}
+
+static void
+causes_add_fault(struct causes *c, const struct disturbance *d)
+{
+    uint32_t end;
+    struct period p = causes_period_of(c->table, d, REACH_JOB_FAULT, &end);
+
     c->last_s = MAX(c->last_s, p.to_s);
-    if ((f->traits & (FAULT_ONLY_DELAYS | FAULT_MAY_MOVE_CLOCKS)) ==
-        FAULT_ONLY_DELAYS) {
-        p.to_s += NOTICE_S;
+    if (disturbance_can_have(d, REACH_JOB_DELAY)) {
+        p.to_s += reach_after_s(REACH_JOB_DELAY);
         periods_add(&c->delays, p);
         return;
     }
     /* An exponential backoff can last as long again as the fault. */
     p.to_s += p.to_s - p.from_s;
     p = causes_await_workers(c, p, end);
-    causes_add_targets(c, f, p);
-    if (f->traits & (FAULT_MAY_LOSE_FILES | FAULT_MAY_MOVE_CLOCKS))
+    causes_add_targets(c, d->fault, p);
+    if (d->traits & (FAULT_MAY_LOSE_FILES | FAULT_MAY_MOVE_CLOCKS))
         periods_add(&c->rollbacks, p);
 }
 
-/* A node that cannot reach the service makes calls that nothing records. */
+/* Adds an exit, a failover or a broken link. A node that cannot reach the
+ * service makes calls that nothing records. */
 static void
-causes_add_link(struct causes *c, const struct remark *down, uint32_t first)
+causes_add_break(struct causes *c, const struct disturbance *d,
+                 enum reach reach)
 {
-    const struct table *t = c->table;
-    const struct remark *up = down, *end = t->remarks + t->remark_count;
-    struct period p = {.from_s = (double)down->time_ns / 1e9 - NOTICE_S,
-                       .cause = {.name = "broken link", .event = down->event}};
-    uint32_t event;
+    uint32_t end;
+    struct period p = causes_period_of(c->table, d, reach, &end);
 
-    while (up < end &&
-           !(remark_is_note(up, DOWNSTREAM_LINK) && up->node == down->node &&
-             fields_flag(&up->fields, "up")))
-        up++;
-    event = up < end ? up->event : t->event_count - 1;
-    if (event < first)
-        return;
-    c->linked = MAX(c->linked, event);
-    p.to_s = causes_time(t, event);
     c->last_s = MAX(c->last_s, p.to_s);
-    causes_add_shared(c, p);
-    periods_add(&c->absences, p);
+    if (d->kind == DISTURBANCE_LINK) {
+        c->linked = MAX(c->linked, end);
+        causes_add_shared(c, p);
+        periods_add(&c->absences, p);
+    } else if (d->kind == DISTURBANCE_FAILOVER) {
+        causes_add_shared(c, causes_await_workers(c, p, end));
+    } else {
+        causes_add_outage(c, d->note->node, causes_await_workers(c, p, end),
+                          p.to_s);
+    }
 }
 
 static void
-causes_add_starvation(struct causes *c, const struct remark *r)
+causes_add_stall(struct causes *c, const struct disturbance *d)
 {
-    double to_s = (double)r->time_ns / 1e9;
-    double span_s = (double)fields_number(&r->fields, "span_ms") / 1e3;
+    uint32_t end;
+    struct period p = causes_period_of(c->table, d, REACH_STALL, &end);
 
-    if (!host_answered_within(c->table, r->time_ns, span_s,
+    if (!host_answered_within(c->table, d->note->time_ns, p.to_s - p.from_s,
                               causes_shortest_lease_s(c)))
-        periods_add(&c->stalls, (struct period){to_s - span_s,
-                                                to_s,
-                                                {.name = "starved host",
-                                                 .event = r->event}});
+        periods_add(&c->stalls, p);
 }
 
+/* Before the first request or call, the system was starting. After the wait for
+ * its jobs, Ordeal takes the nodes down. */
 static void
-causes_add_notes(struct causes *c)
+causes_add_disturbances(struct causes *c)
 {
     const struct table *t = c->table;
-    CLEANUP_FREE bool *backup = xcalloc(t->name_count, sizeof(*backup));
+    const struct remark *last =
+        NOTES_NEXT(t, NULL, "standstill", JOB_BACKLOG_NOTE);
     uint32_t first = t->attempts.count > 0 ? t->attempts.invoke[0] : TABLE_NONE;
+    struct moment from,
+        to = moment_of(t, last == NULL ? TABLE_NONE : last->event);
 
     if (t->jobs->call_count > 0)
         first = MIN(first, t->jobs->calls[0].begin);
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        const struct fields *f = &r->fields;
-        double at_s = (double)r->time_ns / 1e9;
-        double late_s = (double)fields_number(f, "late_ns") / 1e9;
-        bool promotes = remark_promotes(r, backup);
-        struct period p = {.to_s = at_s};
-
-        /* From here on, Ordeal takes the nodes down. */
-        if (remark_is_note(r, "standstill") ||
-            remark_is_note(r, JOB_BACKLOG_NOTE))
-            break;
-        if (remark_is_note(r, DOWNSTREAM_LINK) && !fields_flag(f, "up"))
-            causes_add_link(c, r, first);
-        if (r->event < first) /* the system was starting */
-            continue;
-        if (remark_is_note(r, "host") && fields_get(f, "starved") != NULL)
-            causes_add_starvation(c, r);
-        if (!promotes && !remark_is_note(r, "exit"))
-            continue;
-        p.from_s = at_s - (promotes ? NOTICE_S : MOMENT_S + late_s);
-        p.cause = (struct cause){.name = promotes ? "failover" : "exit",
-                                 .event = r->event};
-        p = causes_await_workers(c, p, r->event);
-        if (promotes)
-            causes_add_shared(c, p);
-        else
-            causes_add_outage(c, r->node, p, at_s);
-        c->last_s = MAX(c->last_s, at_s);
-    }
+    from = moment_of(t, first);
+    FOR_EACH_DISTURBANCE (d, t, REACH_JOB_FAULT)
+        causes_add_fault(c, d);
+    FOR_EACH_DISTURBANCE (d, t, REACH_STALL, .from = from, .to = to)
+        causes_add_stall(c, d);
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT, .from = from, .to = to)
+        causes_add_break(c, d, REACH_JOB_EXIT);
+    FOR_EACH_DISTURBANCE (d, t, REACH_JOB_UNNOTICED, .from = from)
+        if (d->note->event < to.event)
+            causes_add_break(c, d, REACH_JOB_UNNOTICED);
 }
 
 /* A server that keeps a client waiting may do the same to a worker. Half of a
@@ -386,9 +372,7 @@ causes_init(struct causes *c, const struct table *t)
     }
     c->nodes = xcalloc(t->name_count, sizeof(*c->nodes));
     causes_find_workers(c);
-    for (uint32_t i = 0; i < t->faults.count; i++)
-        causes_add_fault(c, &t->faults.items[i]);
-    causes_add_notes(c);
+    causes_add_disturbances(c);
     causes_add_slow_responses(c);
     for (uint32_t i = 0; i < j->call_count; i++)
         if (job_call_is_slow(&j->calls[i]))
@@ -527,9 +511,9 @@ causes_of_repeat(const struct causes *c, const struct job_call *first,
     const struct table *t = c->table;
     double from_s = causes_since(c, first), again_s = causes_time(t, event);
     double worked_s = causes_time(t, MIN(latest->end, event));
-    double to_s = MIN(again_s, worked_s + MAX(c->lease_s, NOTICE_S));
-    /* An acknowledgement that fails in the aftermath causes no overlap. */
-    double aftermath_s = first->end > event ? NOTICE_S : CAUSES_AFTERMATH_S;
+    double to_s = MIN(again_s, worked_s + MAX(c->lease_s, BATCH_S));
+    double aftermath_s =
+        reach_after_s(first->end > event ? REACH_JOB_OVERLAP : REACH_JOB_FAULT);
     struct cause found = causes_of_own_call(c, causes_job(c, first), event);
 
     found = cause_or(
@@ -551,7 +535,7 @@ causes_of_lost_lane(const struct causes *c, const struct job_call *call,
     double now_s = causes_time(t, event);
     double taken_s =
         fmax(causes_since(c, call), causes_time(t, call->begin) - c->lease_s);
-    double from_s = taken_s - CAUSES_AFTERMATH_S;
+    double from_s = taken_s - reach_after_s(REACH_JOB_FAULT);
     struct cause found = causes_of_own_call(c, causes_job(c, call), event);
 
     found = cause_or(found, causes_of_fault(c, call, event, from_s, now_s));
@@ -592,7 +576,7 @@ causes_overdue_after(const struct causes *c, const struct job_record *job,
 
     if (!isfinite(longest_s))
         return turn_s + c->lease_s;
-    return turn_s + fmin(c->lease_s, fmax(NOTICE_S, 2 * longest_s));
+    return turn_s + fmin(c->lease_s, fmax(BATCH_S, 2 * longest_s));
 }
 
 struct cause
@@ -605,9 +589,10 @@ static struct cause
 causes_among(const struct causes *c, const struct periods *faults,
              double from_s, double to_s)
 {
-    return cause_or(periods_meet(faults, from_s - CAUSES_AFTERMATH_S, to_s),
-                    cause_or(causes_of_batch(c, from_s, to_s),
-                             causes_of_delay(c, from_s, to_s)));
+    return cause_or(
+        periods_meet(faults, from_s - reach_after_s(REACH_JOB_FAULT), to_s),
+        cause_or(causes_of_batch(c, from_s, to_s),
+                 causes_of_delay(c, from_s, to_s)));
 }
 
 struct cause

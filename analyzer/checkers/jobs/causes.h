@@ -18,12 +18,8 @@
 #ifndef ORDEAL_ANALYZER_CHECKERS_JOBS_CAUSES_H
 #define ORDEAL_ANALYZER_CHECKERS_JOBS_CAUSES_H
 
-#include <math.h>
-
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/jobs.h"
-
-/* After work has resumed, dead connections and backoffs last so long. */
-#define CAUSES_AFTERMATH_S 10.0
 
 struct cause {
     const char *name; /* of a fault, or "failed call"; NULL: no cause */

@@ -10,21 +10,34 @@
 #include "analyzer/checkers/jobs/rules.h"
 
 /* Returns the first fault with the trait that struck while the job waited, for
- * at least 'wait_s'; or the number of faults. */
-static uint32_t
+ * at least 'wait_s'; or NULL. */
+static const struct disturbance *
 debts_find_fault(const struct causes *c, const struct job_record *job,
                  double wait_s, enum fault_trait trait)
 {
-    const struct fault_timeline *all = &c->table->faults;
-    uint32_t i = 0;
+    const struct disturbance *d =
+        DISTURBANCE_FIRST(c->table, REACH_INJECTION, .traits = trait,
+                          .from = moment_of(c->table, job->accepted));
 
-    while (i < all->count && (all->items[i].injected.event < job->accepted ||
-                              !(all->items[i].traits & trait)))
-        i++;
-    return i < all->count && causes_time(c->table, all->items[i].begun.event) <
-                                 causes_overdue_after(c, job, wait_s)
-               ? i
-               : all->count;
+    return d != NULL && d->at[STAGE_BEGUN].ns / 1e9 <
+                            causes_overdue_after(c, job, wait_s)
+               ? d
+               : NULL;
+}
+
+/* Returns the counter of the restart that struck the job, or NULL. */
+static uint32_t *
+debts_victims(const struct causes *c, const struct job_record *job,
+              struct map *victims)
+{
+    const struct disturbance *d =
+        debts_find_fault(c, job, c->shortest_wait_s, FAULT_RESTARTS);
+    uint32_t *count =
+        d == NULL ? NULL : map_put(victims, map_key(d->at[STAGE_BEGUN].event));
+
+    if (count != NULL && *count == MAP_NONE)
+        *count = 0;
+    return count;
 }
 
 /* Returns the most calls that were open at once. */
@@ -87,16 +100,15 @@ static void
 debts_find_discards(const struct causes *c, struct debt *debts)
 {
     const struct jobs *j = c->table->jobs;
-    uint32_t none = c->table->faults.count, slots = debts_count_slots(c->table);
-    CLEANUP_FREE uint32_t *victims = xcalloc(none + 1ul, sizeof(*victims));
+    uint32_t slots = debts_count_slots(c->table), *count;
+    CLEANUP(map_release) struct map victims = {0};
     /* That of the last job that ran: discarded jobs hide the queue's length. */
     double wait_s = c->shortest_wait_s;
 
     for (uint32_t i = 0; i < j->count; i++)
-        if (debts[i].untried)
-            victims[debts_find_fault(c, &j->items[i], c->shortest_wait_s,
-                                     FAULT_RESTARTS)]++;
-    victims[none] = 0;
+        if (debts[i].untried &&
+            (count = debts_victims(c, &j->items[i], &victims)) != NULL)
+            ++*count;
     for (uint32_t i = 0; i < j->count; i++) {
         const struct job_record *job = &j->items[i];
         bool many, upgraded;
@@ -106,10 +118,10 @@ debts_find_discards(const struct causes *c, struct debt *debts)
                      causes_time(c->table, job->submitted);
         if (!debts[i].untried)
             continue;
-        many = victims[debts_find_fault(c, job, c->shortest_wait_s,
-                                        FAULT_RESTARTS)] > slots;
+        count = debts_victims(c, job, &victims);
+        many = count != NULL && *count > slots;
         upgraded =
-            debts_find_fault(c, job, wait_s, FAULT_CHANGES_BUILD) != none;
+            debts_find_fault(c, job, wait_s, FAULT_CHANGES_BUILD) != NULL;
         if (many && upgraded)
             debts[i] = (struct debt){.kind = DEBT_OPEN};
         else if ((upgraded || (many && !debts[i].of_batch)) &&

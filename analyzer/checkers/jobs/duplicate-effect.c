@@ -134,11 +134,11 @@ repeats_count_expiries(const struct causes *causes)
         count += c->held && causes_time(t, c->end) - causes_time(t, c->begin) >
                                 causes->lease_s;
     }
-    for (uint32_t i = 0; i < t->faults.count; i++) {
-        const struct fault_record *f = &t->faults.items[i];
+    FOR_EACH_DISTURBANCE (d, t, REACH_FAULT,
+                          .traits = FAULT_PAUSES | FAULT_PARTITIONS) {
+        const struct fault_record *f = d->fault;
 
-        if ((f->traits & (FAULT_PAUSES | FAULT_PARTITIONS)) == 0 ||
-            !fault_record_is_proven(f) || f->healed.event >= t->event_count ||
+        if (!fault_record_is_proven(f) || f->healed.event >= t->event_count ||
             causes_time(t, f->healed.event) -
                     causes_time(t, f->injected.event) <=
                 causes->lease_s)

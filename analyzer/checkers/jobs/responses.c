@@ -51,15 +51,6 @@ responses_list(const struct jobs *j, uint32_t *ret_race)
     return jobs;
 }
 
-static bool
-responses_span_fault(const struct table *t, uint32_t from, uint32_t to)
-{
-    for (uint32_t i = 0; i < t->faults.count; i++)
-        if (t->faults.items[i].begun.event > from)
-            return t->faults.items[i].begun.event < to;
-    return false;
-}
-
 /* Returns whether a read shows that some worker accepts a response. After a
  * fault, a lookup may finish a job instead. */
 static bool
@@ -70,8 +61,9 @@ responses_finish_a_job(const struct table *t, const struct series *all)
 
         if (r->reads && r->state == JOB_DONE && r->job != TABLE_NONE &&
             all[r->job].count > 0 &&
-            !responses_span_fault(t, all[r->job].first->begin,
-                                  t->attempts.complete[at]))
+            DISTURBANCE_FIRST(
+                t, REACH_ONSET, .from = moment_of(t, all[r->job].first->begin),
+                .to = moment_of(t, t->attempts.complete[at])) == NULL)
             return true;
     }
     return false;
@@ -83,8 +75,7 @@ responses_measure(const struct table *t)
     const struct jobs *j = t->jobs;
     uint32_t race = TABLE_NONE;
     CLEANUP_FREE struct series *all = responses_list(j, &race);
-    uint32_t calm = t->faults.count > 0 ? t->faults.items[0].begun.event
-                                        : t->event_count - 1;
+    uint32_t calm = MIN(disturbances_first_fault(t).event, t->event_count - 1);
     struct job_responses ret = {.calls = jobs_count_calls(j)};
     double wait_s = 0, silence_s = 0;
     uint32_t persistent = 0;

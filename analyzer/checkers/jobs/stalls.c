@@ -202,7 +202,7 @@ stalls_find_overtaker(const struct causes *causes,
     const struct jobs *j = t->jobs;
     double tick_s = causes_time(t, tick->begin);
     double longest_s = 2 * (double)j->promises.every_ns / 1e9 +
-                       causes->lease_s + CAUSES_AFTERMATH_S;
+                       causes->lease_s + reach_after_s(REACH_JOB_FAULT);
 
     for (const struct job_call *c = tick + 1;
          c < j->calls + j->call_count &&

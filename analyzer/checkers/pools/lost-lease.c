@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "analyzer/checkers/checker.h"
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/errors.h"
 
 struct lease {
@@ -128,22 +129,16 @@ lease_is_denied(const struct leases *all, const struct lease *l)
                l->ttl_ns / 2;
 }
 
-/* Returns the event that may have ended the lease, or TABLE_NONE. A deposed
- * primary can grant and renew for a while after its fault. */
+/* Returns the event that may have ended the lease, or TABLE_NONE. */
 static uint32_t
 lease_find_excuse(const struct table *t, const struct lease *l)
 {
-    int64_t from_ns =
-        table_time(t, t->operations.invoke[l->proof]) - RISK_RECENT_NS;
+    const struct disturbance *d = DISTURBANCE_FIRST(
+        t, REACH_LEASE, .from = moment_of(t, t->operations.invoke[l->proof]),
+        .to = moment_of(t, lease_refusal_event(t, l)));
 
-    for (uint32_t i = 0; i < t->faults.count; i++) {
-        const struct fault_record *f = &t->faults.items[i];
-
-        if ((f->traits & (FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM)) == 0 &&
-            f->begun.event < lease_refusal_event(t, l) &&
-            f->healed.time_ns > from_ns)
-            return f->begun.event;
-    }
+    if (d != NULL)
+        return d->at[STAGE_BEGUN].event;
     return l->doubt == TABLE_NONE ? TABLE_NONE : t->operations.invoke[l->doubt];
 }
 

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "analyzer/checkers/pools/reservations.h"
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/errors.h"
 
 struct audit {
@@ -377,8 +378,8 @@ leak_first_heal(const struct table *t)
 {
     uint32_t first = FAULT_NEVER;
 
-    for (uint32_t i = 0; i < t->faults.count; i++)
-        first = MIN(first, t->faults.items[i].healed.event);
+    FOR_EACH_DISTURBANCE (d, t, REACH_FAULT)
+        first = MIN(first, d->at[STAGE_HEALED].event);
     return first == FAULT_NEVER ? 0 : first;
 }
 

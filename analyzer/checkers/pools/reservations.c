@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "analyzer/checkers/pools/reservations.h"
+#include "analyzer/table/disturbances.h"
 #include "base/compare.h"
 
 /* A reservation may expire early by a tenth of its TTL, for clock skew, and at
@@ -412,24 +413,24 @@ reservations_build(struct reservations *r, const struct table *t,
 void
 reservations_init(struct reservations *r, const struct table *t)
 {
-    reservations_build(r, t,
-                       fault_timeline_first(&t->faults, FAULT_MAY_MOVE_CLOCKS));
+    const struct disturbance *d = DISTURBANCE_FIRST(t, REACH_CLOCKS);
+
+    reservations_build(r, t, d == NULL ? NULL : d->fault);
 }
 
 const char *
 reservations_unknown_excuse(const struct table *t)
 {
-    const struct fault_record *unknown = fault_timeline_first(&t->faults,
-                                                              FAULT_UNKNOWN),
-                              *clock = NULL;
+    const struct disturbance *unknown =
+        DISTURBANCE_FIRST(t, REACH_FAULT, .traits = FAULT_UNKNOWN);
+    const struct fault_record *clock = NULL;
     CLEANUP(reservations_release) struct reservations r = {0};
 
     if (unknown == NULL)
         return NULL;
-    for (uint32_t i = t->faults.count; i-- > 0;)
-        if ((t->faults.items[i].traits &
-             (FAULT_MAY_MOVE_CLOCKS | FAULT_UNKNOWN)) == FAULT_MAY_MOVE_CLOCKS)
-            clock = &t->faults.items[i];
+    FOR_EACH_DISTURBANCE (d, t, REACH_CLOCKS)
+        if (clock == NULL && !(d->traits & FAULT_UNKNOWN))
+            clock = d->fault;
     reservations_build(&r, t, clock);
     for (uint32_t i = 0; i < r.tenure_count; i++)
         if (r.tenures[i].conflict != NULL)

@@ -16,6 +16,7 @@
 
 #include "analyzer/checkers/retries/retries.h"
 #include "analyzer/losses/sums.h"
+#include "analyzer/table/disturbances.h"
 
 #define AMOUNTS_NAMED_MAX 8
 
@@ -30,20 +31,6 @@ struct shift {
     unsigned
         alone; /* retries that explain it singly; 0: only several together */
 };
-
-static bool
-amounts_spans_restart(const struct fault_timeline *faults, uint32_t from,
-                      uint32_t to)
-{
-    for (uint32_t i = 0; i < faults->count; i++) {
-        const struct fault_record *f = &faults->items[i];
-
-        if ((f->traits & FAULT_RESTARTS) != 0 && f->begun.event < to &&
-            f->healed.event > from)
-            return true;
-    }
-    return false;
-}
 
 /* Returns by how much a wrong retry of the change would have moved the read in
  * the direction of its error, or 0. */
@@ -76,6 +63,7 @@ static void
 amounts_explain(const struct effects *e, const struct sum_entry *x,
                 uint32_t count, uint32_t since, struct shift *ret)
 {
+    const struct table *t = e->run->table;
     const struct sum_entry *read = ret->read;
     int64_t excess = sum_excess(read), sum = 0;
     bool twice = ret->rule == FOUND_EFFECT_TWICE;
@@ -83,8 +71,9 @@ amounts_explain(const struct effects *e, const struct sum_entry *x,
     ret->entries = x;
     ret->count = count;
     ret->since = since;
-    ret->restarted = twice && amounts_spans_restart(&e->run->table->faults,
-                                                    since, read->end);
+    ret->restarted =
+        twice && DISTURBANCE_FIRST(t, REACH_REPLAY, .from = moment_of(t, since),
+                                   .to = moment_of(t, read->end)) != NULL;
     for (; count > 0 && x->begin < read->end; x++, count--) {
         struct sendings s = effects_sendings(e, x->call, read->end);
         int64_t shift = amounts_shift_by(e, ret, x);

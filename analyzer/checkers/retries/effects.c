@@ -7,6 +7,7 @@
 #include "analyzer/calls/txn-level.h"
 #include "analyzer/calls/txn.h"
 #include "analyzer/checkers/retries/retries.h"
+#include "analyzer/table/disturbances.h"
 #include "base/compare.h"
 
 static uint32_t
@@ -71,21 +72,12 @@ bool
 effects_retry_explains_lack(const struct effects *e, uint32_t write,
                             uint32_t read)
 {
-    const unsigned harmless =
-        FAULT_DOES_NOTHING | FAULT_ONLY_DELAYS | FAULT_OF_DOWNSTREAM;
-    const struct fault_timeline *all = &e->run->table->faults;
+    const struct table *t = e->run->table;
     uint32_t sent = effects_sendings(e, write, TABLE_NONE).acked_retry;
 
-    if (sent == TABLE_NONE)
-        return false;
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct fault_record *f = &all->items[i];
-
-        if ((f->traits & harmless) == 0 && f->injected.event > sent &&
-            f->injected.event < effects_end(e, read))
-            return false;
-    }
-    return true;
+    return sent != TABLE_NONE &&
+           DISTURBANCE_FIRST(t, REACH_UNDO, .from = moment_of(t, sent),
+                             .to = moment_of(t, effects_end(e, read))) == NULL;
 }
 
 void

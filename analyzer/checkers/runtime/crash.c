@@ -11,42 +11,33 @@
 
 /* Fewer than the driver records of one node, so its limit shows here, too. */
 #define CRASHES_MAX 48
-/* Exits and log lines are recorded when they reach the driver. */
-#define CRASH_LATE_S 2
 
-/* Returns the last fault before the note that may crash its node, or NULL. */
-static const struct fault_record *
-crash_find_fault(const struct table *t, const struct remark *r)
+bool
+crash_ends_service(const struct remark *ended, const struct remark *like)
 {
-    for (uint32_t i = t->faults.count; i-- > 0;) {
-        const struct fault_record *f = &t->faults.items[i];
-
-        if (f->begun.event < r->event &&
-            fields_flag(&f->begun.fields, "may_crash") &&
-            fault_record_hits(f, t->names[r->node]))
-            return f;
-    }
-    return NULL;
+    return fields_get(&ended->fields, "process") == NULL &&
+           strcmp(fields_text(&ended->fields, "service"),
+                  fields_text(&like->fields, "service")) == 0;
 }
 
 bool
 crash_is_provoked(const struct table *t, const struct remark *r)
 {
-    const struct fault_record *f = crash_find_fault(t, r);
-    bool exited = false;
+    const char *node = t->names[r->node];
+    struct moment now = moment_of(t, r->event);
+    const struct disturbance *cause = DISTURBANCE_LAST(
+        t, REACH_CRASH, .node = node, .from = moment_before(r), .to = now);
 
-    if (f == NULL || crash_is_sanitizer(r) ||
-        fields_number(&r->fields, "signal") == SIGSEGV ||
-        runtime_seconds(f->recovered.time_ns, r->time_ns) >
-            CRASH_LATE_S + runtime_late_seconds(r))
+    if (cause == NULL || crash_is_sanitizer(r) ||
+        fields_number(&r->fields, "signal") == SIGSEGV)
         return false;
-    for (const struct remark *e = r - 1; e->event > f->begun.event; e--)
-        exited |= remark_is_note(r, "exit") && remark_is_note(e, "exit") &&
-                  e->node == r->node &&
-                  fields_get(&e->fields, "process") == NULL &&
-                  strcmp(fields_text(&e->fields, "service"),
-                         fields_text(&r->fields, "service")) == 0;
-    return !(f->healed.event < r->event && exited);
+    if (!remark_is_note(r, "exit") || cause->at[STAGE_HEALED].event > r->event)
+        return true;
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT, .node = node,
+                          .from = cause->at[STAGE_BEGUN], .to = now)
+        if (crash_ends_service(d->note, r))
+            return false;
+    return true;
 }
 
 bool
@@ -137,8 +128,8 @@ crash_has_served(const struct table *t, const struct remark *ended,
 const struct remark *
 crash_failed_start(const struct table *t, const struct remark *ended)
 {
-    for (const struct remark *r = ended + 1; r < t->remarks + t->remark_count;
-         r++) {
+    for (const struct remark *r = ended;
+         (r = NOTES_NEXT(t, r, "failed_start", "exit")) != NULL;) {
         if (r->node != ended->node || fields_number(&r->fields, "pid") !=
                                           fields_number(&ended->fields, "pid"))
             continue;

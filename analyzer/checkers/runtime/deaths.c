@@ -11,31 +11,6 @@
 #include "analyzer/checkers/runtime/runtime.h"
 
 #define DEATHS_MAX 8
-/* An exit is recorded late, or before the step of the fault that caused it. */
-#define DEATHS_DISTANCE_S 5
-
-/* Whether a fault that can end a daemon was active on the node. *ret_during is
- * another fault that was, or NULL. */
-static bool
-deaths_fault_explains(const struct table *t, const struct remark *ended,
-                      const char **ret_during)
-{
-    *ret_during = NULL;
-    for (uint32_t i = 0; i < t->faults.count; i++) {
-        const struct fault_record *f = &t->faults.items[i];
-        double begins_s = runtime_seconds(ended->time_ns, f->begun.time_ns);
-        double ends_s = runtime_seconds(ended->time_ns, f->recovered.time_ns);
-
-        if (!fault_record_hits(f, t->names[ended->node]))
-            continue;
-        if (f->traits & FAULT_MAY_END_DAEMON && begins_s <= DEATHS_DISTANCE_S &&
-            ends_s > -DEATHS_DISTANCE_S - runtime_late_seconds(ended))
-            return true;
-        if (begins_s <= 0 && ends_s > 0)
-            *ret_during = f->name;
-    }
-    return false;
-}
 
 /* Other exits are crashes, or were asked for. */
 static bool
@@ -44,8 +19,8 @@ deaths_is_silent(const struct remark *r)
     const struct fields *f = &r->fields;
     int64_t signo = fields_number(f, "signal");
 
-    return remark_is_note(r, "exit") && !fields_flag(f, "stopping") &&
-           !fields_flag(f, "by_design") && fields_number(f, "status") == 0 &&
+    return !fields_flag(f, "stopping") && !fields_flag(f, "by_design") &&
+           fields_number(f, "status") == 0 &&
            (signo == 0 || signo == SIGKILL || signo == SIGTERM);
 }
 
@@ -53,17 +28,22 @@ json_t *
 deaths_describe_one(const struct table *t, const struct remark *r)
 {
     long long signo = fields_number(&r->fields, "signal");
-    const char *during;
+    const char *node = t->names[r->node];
+    struct moment now = moment_of(t, r->event);
+    const struct disturbance *during =
+        DISTURBANCE_LAST(t, REACH_FAULT, .node = node, .from = now, .to = now);
 
-    if (!deaths_is_silent(r) || deaths_fault_explains(t, r, &during))
+    if (!deaths_is_silent(r) ||
+        DISTURBANCE_FIRST(t, REACH_DEATH, .node = node,
+                          .from = moment_before(r), .to = now) != NULL)
         return NULL;
     return json_sprintf("%s: service %s ended with %s %lld at %.1f s%s%s, and "
                         "no fault ended it",
-                        t->names[r->node], fields_text(&r->fields, "service"),
+                        node, fields_text(&r->fields, "service"),
                         signo == 0 ? "exit status" : "signal", signo,
                         runtime_seconds(0, r->time_ns),
                         during == NULL ? "" : " during ",
-                        during == NULL ? "" : during);
+                        during == NULL ? "" : during->name);
 }
 
 json_t *
@@ -71,8 +51,8 @@ deaths_describe(const struct table *t)
 {
     json_t *all = json_array();
 
-    for (uint32_t i = 0;
-         i < t->remark_count && json_array_size(all) < DEATHS_MAX; i++)
-        json_array_append_new(all, deaths_describe_one(t, &t->remarks[i]));
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT)
+        if (json_array_size(all) < DEATHS_MAX)
+            json_array_append_new(all, deaths_describe_one(t, d->note));
     return all;
 }

@@ -34,13 +34,14 @@ fatal_log_check(struct checker_run *run)
                         *unread = table_last_note(t, "log_unread");
     CLEANUP(buf_release) struct buf why = {.max = REASON_TEXT_MAX};
 
-    for (uint32_t i = 0; i < t->remark_count && !checker_expired(run); i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_NOTE (r, t, "log") {
         CLEANUP(buf_release) struct buf own = {.max = REASON_TEXT_MAX};
         bool explained;
 
-        if (!remark_is_note(r, "log") || !fields_flag(&r->fields, "finding") ||
-            exits_cover(t, r) || crash_is_provoked(t, r))
+        if (checker_expired(run))
+            break;
+        if (!fields_flag(&r->fields, "finding") || exits_cover(t, r) ||
+            crash_is_provoked(t, r))
             continue;
         explained = (!crash_is_defect(r) && crash_blames_disk(r) &&
                      host_was_full(t, r->time_ns, r, &own)) ||

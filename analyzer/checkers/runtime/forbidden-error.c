@@ -6,22 +6,20 @@
 #include "config.h"
 
 #include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/table/notes.h"
 
 static void
 forbidden_error_check(struct checker_run *run)
 {
     const struct table *t = run->table;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        CLEANUP_FREE char *text = NULL;
+    FOR_EACH_NOTE (r, t, "forbidden") {
+        CLEANUP_FREE char *text =
+            xasprintf("a '%s' through %s ended with the error '%s', which "
+                      "its client declares a violation",
+                      fields_text(&r->fields, "function"), t->names[r->node],
+                      fields_text(&r->fields, "text"));
 
-        if (!remark_is_note(r, "forbidden"))
-            continue;
-        text = xasprintf("a '%s' through %s ended with the error '%s', which "
-                         "its client declares a violation",
-                         fields_text(&r->fields, "function"), t->names[r->node],
-                         fields_text(&r->fields, "text"));
         if (checker_violation(run, "%s", text))
             witness_event(run, r->event);
         crash_add(run, r, NULL, text);

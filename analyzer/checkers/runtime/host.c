@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides whether the host explains a finding that rests on time or on an exit.
- * A note "host" covers the "span_ms" before it.
  */
 #include "config.h"
 
@@ -28,48 +27,26 @@
 #define HOST_WATCHDOG_S 30.0
 /* A server that answers within this time is getting the CPU. */
 #define HOST_PROMPT_S 0.5
-/* A sample or a log line can be recorded after the exit that it explains. */
-#define HOST_LATE_S 3.0
-/* A daemon that went on for longer after ENOSPC did not end because of it. */
-#define HOST_NO_SPACE_S 10.0
 
 /* Returns the starved seconds in a window, which is relative to 'time_ns'. */
 static double
 host_starved_seconds(const struct table *t, int64_t time_ns, double from_s,
                      double to_s, const char **ret_cause)
 {
-    double seconds = 0;
+    double from_ns = (double)time_ns + from_s * 1e9,
+           to_ns = (double)time_ns + to_s * 1e9, ns = 0;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        double end = runtime_seconds(time_ns, r->time_ns), overlap;
+    FOR_EACH_DISTURBANCE (d, t, REACH_STALL, .from = moment_at(from_ns),
+                          .to = moment_at(to_ns)) {
+        double overlap = MIN(disturbance_to_ns(d, REACH_STALL), to_ns) -
+                         MAX(disturbance_from_ns(d, REACH_STALL), from_ns);
 
-        if (!remark_is_note(r, "host") ||
-            fields_get(&r->fields, "starved") == NULL)
-            continue;
-        overlap = MIN(end, to_s) -
-                  MAX(end - (double)fields_number(&r->fields, "span_ms") / 1e3,
-                      from_s);
         if (overlap > 0) {
-            seconds += overlap;
-            *ret_cause = fields_text(&r->fields, "starved");
+            ns += overlap;
+            *ret_cause = fields_text(&d->note->fields, "starved");
         }
     }
-    return seconds;
-}
-
-/* Returns the starved seconds by which the driver extended the wait that ended
- * at this time. */
-static double
-host_extension_seconds(const struct table *t, int64_t to_ns)
-{
-    int64_t ns;
-
-    for (uint32_t i = 0; i < t->remark_count; i++)
-        if (t->remarks[i].time_ns == to_ns &&
-            fields_int(&t->remarks[i].fields, "extended_ns", &ns))
-            return (double)ns / 1e9;
-    return 0;
+    return ns / 1e9;
 }
 
 static bool
@@ -78,7 +55,7 @@ host_starved_wait(const struct table *t, int64_t to_ns, double wait_s,
 {
     const char *cause = "";
     double starved = host_starved_seconds(t, to_ns, -wait_s, 0, &cause);
-    double extension = host_extension_seconds(t, to_ns);
+    double extension = runtime_seconds(0, notes_extension_ns(t, to_ns));
     int decimals = starved < 1;
 
     if (starved <= 0 ||
@@ -107,46 +84,46 @@ host_answered_within(const struct table *t, int64_t to_ns, double span_s,
     return at > first;
 }
 
-static bool
-host_no_space_counts(const struct table *t, const struct remark *r,
-                     const struct remark *about)
+/* Returns a node's ENOSPC that no fault explains, or NULL. */
+static const struct disturbance *
+host_find_no_space(const struct table *t, int64_t time_ns,
+                   const struct remark *about)
 {
-    if (about == NULL)
-        return t->attempts.count == 0 || r->event > t->attempts.invoke[0];
-    return r->node == about->node &&
-           runtime_seconds(r->time_ns, about->time_ns) <= HOST_NO_SPACE_S;
+    struct touch q = {.reach = REACH_NO_SPACE,
+                      .to = moment_at((double)time_ns)};
+    const struct disturbance *d = NULL;
+
+    if (about != NULL) {
+        q.reach = REACH_NO_SPACE_CRASH;
+        q.node = t->names[about->node];
+        q.from = moment_of(t, about->event);
+    }
+    do
+        d = disturbances_next(t, &q, d);
+    while (d != NULL && about == NULL && t->attempts.count > 0 &&
+           d->note->event < t->attempts.invoke[0]);
+    return d != NULL && DISTURBANCE_FIRST(t, REACH_FAILED_WRITES,
+                                          .to = d->at[STAGE_BEGUN]) == NULL
+               ? d
+               : NULL;
 }
 
 bool
 host_was_full(const struct table *t, int64_t time_ns,
               const struct remark *about, struct buf *why)
 {
-    const struct remark *logged = NULL;
-    const struct fault_record *injected =
-        fault_timeline_first(&t->faults, FAULT_MAY_FAIL_WRITES);
+    const struct disturbance *d =
+        DISTURBANCE_FIRST(t, REACH_HOST_FULL, .to = moment_at((double)time_ns));
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-
-        if (runtime_seconds(time_ns, r->time_ns) > HOST_LATE_S)
-            break;
-        if (remark_is_note(r, "no_space") &&
-            (injected == NULL || r->event < injected->begun.event) &&
-            logged == NULL && host_no_space_counts(t, r, about))
-            logged = r;
-        if (remark_is_note(r, "host") && fields_flag(&r->fields, "full")) {
-            buf_printf(why,
-                       "the host's disk was full (%lld MiB free at %.1f s)",
-                       (long long)fields_number(&r->fields, "disk_mib"),
-                       runtime_seconds(0, r->time_ns));
-            return true;
-        }
-    }
-    if (logged != NULL)
-        buf_printf(why,
-                   "%s ran out of disk space at %.1f s without a disk fault",
-                   t->names[logged->node], runtime_seconds(0, logged->time_ns));
-    return logged != NULL;
+    if (d != NULL)
+        buf_printf(why, "the host's disk was full (%lld MiB free at %.1f s)",
+                   (long long)fields_number(&d->note->fields, "disk_mib"),
+                   runtime_seconds(0, d->note->time_ns));
+    else if ((d = host_find_no_space(t, time_ns, about)) != NULL)
+        buf_printf(
+            why, "%s ran out of disk space at %.1f s without a disk fault",
+            t->names[d->note->node], runtime_seconds(0, d->note->time_ns));
+    return d != NULL;
 }
 
 bool
@@ -163,24 +140,17 @@ host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
     return true;
 }
 
-/* The kernel's victim ends by SIGKILL like a fault's, but no heal restarts it.
- */
 bool
 host_killed(const struct table *t, int64_t to_ns, struct buf *why)
 {
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
+    const struct disturbance *d =
+        DISTURBANCE_FIRST(t, REACH_OOM, .to = moment_at((double)to_ns));
 
-        if (r->time_ns <= to_ns && remark_is_note(r, "host") &&
-            fields_number(&r->fields, "oom_kills") > 0) {
-            buf_printf(why,
-                       "the host ran out of memory and killed a process at "
-                       "%.1f s",
-                       runtime_seconds(0, r->time_ns));
-            return true;
-        }
-    }
-    return false;
+    if (d != NULL)
+        buf_printf(why,
+                   "the host ran out of memory and killed a process at %.1f s",
+                   runtime_seconds(0, d->note->time_ns));
+    return d != NULL;
 }
 
 /* A system that refuses writes at its configured quota works as designed. */
@@ -192,7 +162,7 @@ host_at_quota(const struct table *t, struct buf *why)
     while (name < t->name_count && strcmp(t->names[name], "no_space") != 0)
         name++;
     if (name == t->name_count ||
-        fault_timeline_first(&t->faults, FAULT_MAY_FAIL_WRITES) != NULL)
+        DISTURBANCE_FIRST(t, REACH_FAILED_WRITES) != NULL)
         return false;
     buf_puts(why, "the system reached its space quota (error no_space) without "
                   "a disk fault");
@@ -301,44 +271,4 @@ host_review_final_reads(const struct table *t, struct workload_result *result)
                 result, entry, host_needs_convergence,
                 "the final reads came before the nodes had converged"))
             entry->infra = true;
-}
-
-static void
-host_keep_least(json_t *summary, const char *key, const struct fields *f,
-                const char *field)
-{
-    int64_t value;
-
-    if (fields_int(f, field, &value) &&
-        (json_object_get(summary, key) == NULL ||
-         value < json_get_int(summary, key)))
-        json_object_set_new(summary, key, json_integer(value));
-}
-
-json_t *
-host_summary(const struct table *t)
-{
-    json_t *summary = json_object();
-    double starved_s = 0, runnable = 0;
-
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct fields *f = &t->remarks[i].fields;
-        const char *cause;
-
-        if (!remark_is_note(&t->remarks[i], "host"))
-            continue;
-        runnable =
-            MAX(runnable, (double)fields_number(f, "runnable_percent") / 100);
-        host_keep_least(summary, "memory_min_mib", f, "memory_mib");
-        host_keep_least(summary, "disk_min_mib", f, "disk_mib");
-        if (fields_flag(f, "full"))
-            json_object_set_new(summary, "full", json_true());
-        if (fields_string(f, "starved", &cause)) {
-            starved_s += (double)fields_number(f, "span_ms") / 1e3;
-            json_object_set_new(summary, "starved", json_string(cause));
-        }
-    }
-    json_object_set_new(summary, "starved_seconds", json_real(starved_s));
-    json_object_set_new(summary, "runnable_max", json_real(runnable));
-    return summary;
 }

@@ -27,10 +27,6 @@
 #include "base/text/phrases.h"
 #include "base/text/quote.h"
 
-/* A crash follows its obstacle within this time, or is recorded before it. */
-#define OBSTACLE_CRASH_S 4.0
-#define OBSTACLE_LATE_S 3.0
-
 /* What a finding says has gone wrong, and between which times. */
 struct charge {
     bool waited;   /* something did not happen in time */
@@ -102,6 +98,26 @@ obstacle_fits_reason(const struct remark *r, const char *reason)
                : text_names_unsupported(reason);
 }
 
+/* Returns whether the process had outlived an answer of the downstream service
+ * when it got this one. */
+static bool
+obstacle_was_survived(const struct table *t, const struct disturbance *answer,
+                      const struct remark *about)
+{
+    struct touch q = {.reach = REACH_EXIT,
+                      .node = t->names[about->node],
+                      .to = answer->at[STAGE_BEGUN]};
+    const struct disturbance *ended = disturbances_last(t, &q);
+
+    FOR_EACH_DISTURBANCE (
+        d, t, REACH_OBSTACLE, .node = q.node,
+        .from = ended == NULL ? q.from : ended->at[STAGE_HEALED], .to = q.to)
+        if (remark_is_note(d->note, DOWNSTREAM_OBSTACLE) &&
+            disturbance_to_ns(d, REACH_OBSTACLE_CRASH) < (double)about->time_ns)
+            return true;
+    return false;
+}
+
 /* An answer of the downstream service raises an exception, and no signal. It
  * explains nothing in a process that has survived an earlier one. */
 bool
@@ -110,22 +126,18 @@ obstacles_explain_crash(const struct table *t, const struct remark *about,
 {
     bool raised = fields_number(&about->fields, "signal") == 0 &&
                   !crash_is_sanitizer(about);
-    bool survived = false;
+    struct moment now = moment_of(t, about->event);
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        double before_s = runtime_seconds(r->time_ns, about->time_ns);
-        bool answered = remark_is_note(r, DOWNSTREAM_OBSTACLE);
+    FOR_EACH_DISTURBANCE (d, t, REACH_OBSTACLE_CRASH,
+                          .node = t->names[about->node], .from = now,
+                          .to = now) {
+        const struct remark *r = d->note;
 
-        if (r->node != about->node || before_s < -OBSTACLE_LATE_S)
-            continue;
-        if (r->event < about->event && remark_is_note(r, "exit"))
-            survived = false;
-        if (before_s > OBSTACLE_CRASH_S) {
-            survived |= answered;
-        } else if (answered ? raised && !survived && before_s >= 0
-                            : remark_is_note(r, "unsupported") &&
-                                  obstacle_fits_reason(r, reason)) {
+        if (remark_is_note(r, DOWNSTREAM_OBSTACLE)
+                ? raised && r->time_ns <= about->time_ns &&
+                      !obstacle_was_survived(t, d, about)
+                : remark_is_note(r, "unsupported") &&
+                      obstacle_fits_reason(r, reason)) {
             obstacle_describe(t, r, why);
             return true;
         }
@@ -226,7 +238,7 @@ obstacle_explains(const struct table *t, const struct remark *r,
     /* It ends the wait for recovery, and explains no daemon that is gone. */
     if (remark_is_note(r, "ready"))
         return c->waited && r->time_ns == c->to_ns &&
-               fields_flag(&r->fields, "over_limit") &&
+
                fields_get(&r->fields, "nodes") == NULL;
     /* Its harm lasts: a daemon that cannot save a snapshot never catches up. */
     if (remark_is_note(r, "unsupported"))
@@ -235,8 +247,8 @@ obstacle_explains(const struct table *t, const struct remark *r,
                (fields_get(&r->fields, "call") != NULL ||
                 fields_get(&r->fields, "limit") != NULL) &&
                !fields_flag(&r->fields, "last");
-    if (!remark_is_note(r, DOWNSTREAM_OBSTACLE) || r->time_ns < c->from_ns ||
-        r->time_ns > c->to_ns || !obstacle_concerns(t, r, c->job))
+    if (r->time_ns < c->from_ns || r->time_ns > c->to_ns ||
+        !obstacle_concerns(t, r, c->job))
         return false;
     return c->missing ||
            (obstacle_is(r, DOWNSTREAM_GUESSED) ? c->repeated : c->waited);
@@ -246,9 +258,9 @@ static bool
 obstacles_find_note(const struct table *t, const struct charge *c,
                     struct buf *why)
 {
-    for (uint32_t i = 0; i < t->remark_count; i++)
-        if (obstacle_explains(t, &t->remarks[i], c)) {
-            obstacle_describe(t, &t->remarks[i], why);
+    FOR_EACH_DISTURBANCE (d, t, REACH_OBSTACLE)
+        if (obstacle_explains(t, d->note, c)) {
+            obstacle_describe(t, d->note, why);
             return true;
         }
     return false;

@@ -23,21 +23,14 @@ struct outage {
     bool summed; /* the span is the gap, and has faults on other nodes */
 };
 
-static bool
-outages_is_step(const struct fault_record *f)
-{
-    return (f->traits & FAULT_CHANGES_BUILD) && (f->traits & FAULT_STOPS);
-}
-
 /* Returns the last step of an upgrade that began by then, or NULL. */
 static const struct fault_record *
 outages_last_step(const struct table *t, int64_t time_ns)
 {
-    for (uint32_t i = t->faults.count; i-- > 0;)
-        if (outages_is_step(&t->faults.items[i]) &&
-            t->faults.items[i].begun.time_ns <= time_ns)
-            return &t->faults.items[i];
-    return NULL;
+    const struct disturbance *d = DISTURBANCE_LAST(
+        t, REACH_UPGRADE_STEP, .to = moment_at((double)time_ns));
+
+    return d == NULL ? NULL : d->fault;
 }
 
 static bool
@@ -77,19 +70,15 @@ outages_search_gap(const struct service_timeline *s, struct outage one,
 }
 
 static bool
-outages_was_hit(const struct service_timeline *s, uint8_t node, int64_t from_ns,
-                int64_t to_ns)
+outages_was_hit(const struct service_timeline *s, uint8_t node,
+                enum reach reach, const struct service_gap *span)
 {
-    const struct fault_timeline *all = &s->table->faults;
-
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct fault_record *f = &all->items[i];
-
-        if (f->begun.time_ns <= to_ns && f->recovered.time_ns >= from_ns &&
-            (f->node_count == 0 || (f->traits & FAULT_CHANGES_BUILD) ||
-             fault_record_hits(f, s->table->names[s->nodes[node]])))
+    FOR_EACH_DISTURBANCE (d, s->table, reach,
+                          .from = moment_at((double)span->from_ns),
+                          .to = moment_at((double)span->to_ns))
+        if (d->fault->node_count == 0 || (d->traits & FAULT_CHANGES_BUILD) ||
+            fault_record_hits(d->fault, s->table->names[s->nodes[node]]))
             return true;
-    }
     return false;
 }
 
@@ -108,9 +97,7 @@ outages_others_served(const struct service_timeline *s, const struct outage *o)
             continue;
         for (size_t i = service_gaps_after(gaps, o->span.from_ns);
              i < gaps->count && gaps->items[i].from_ns < o->span.to_ns; i++)
-            if (!outages_was_hit(s, node,
-                                 gaps->items[i].from_ns - SERVICE_SETTLE_NS,
-                                 gaps->items[i].to_ns))
+            if (!outages_was_hit(s, node, REACH_CONNECTIONS, &gaps->items[i]))
                 return false;
     }
     return __builtin_popcountll(nodes) > 2;
@@ -123,8 +110,10 @@ outages_is_apart(const struct service_timeline *s, const struct outage *o)
 {
     const struct service_gap *calm = service_gap_at(&s->calm, o->span.from_ns);
 
-    if (calm == NULL || o->span.from_ns - calm->from_ns < SERVICE_SETTLE_NS ||
-        outages_was_hit(s, o->lane->node, o->span.from_ns, o->span.to_ns))
+    if (calm == NULL ||
+        o->span.from_ns - calm->from_ns <
+            reach_rules[REACH_CONNECTIONS].after_ns ||
+        outages_was_hit(s, o->lane->node, REACH_FAULT, &o->span))
         return false;
     while (++calm < s->calm.items + s->calm.count &&
            calm->from_ns < o->span.to_ns)

@@ -9,33 +9,26 @@
 #include "config.h"
 
 #include "analyzer/checkers/runtime/runtime.h"
-#include "base/faults/fault-traits.h"
 
 static bool
 repair_is_action(const struct remark *r, const char *action)
 {
-    return remark_is_note(r, "operator") &&
-           strcmp(fields_text(&r->fields, "action"), action) == 0;
+    return strcmp(fields_text(&r->fields, "action"), action) == 0;
 }
 
 /* Whether a fault has destroyed the node's data since it last got new files. */
 static bool
 repair_follows_damage(const struct table *t, const struct remark *repair)
 {
-    uint32_t rejoined = 0;
+    struct moment rejoined = {0};
 
-    for (const struct remark *r = t->remarks; r < repair; r++)
-        if (r->node == repair->node && repair_is_action(r, "rejoin"))
-            rejoined = r->event;
-    for (uint32_t i = 0; i < t->faults.count; i++) {
-        const struct fault_record *f = &t->faults.items[i];
-
-        if (f->begun.event < repair->event && f->healed.event > rejoined &&
-            fault_record_hits(f, t->names[repair->node]) &&
-            f->traits & FAULT_MAY_LOSE_FILES && !(f->traits & FAULT_CUTS_POWER))
-            return true;
-    }
-    return false;
+    FOR_EACH_NOTE (r, t, "operator")
+        if (r < repair && r->node == repair->node &&
+            repair_is_action(r, "rejoin"))
+            rejoined = moment_of(t, r->event);
+    return DISTURBANCE_FIRST(t, REACH_DAMAGE, .node = t->names[repair->node],
+                             .from = rejoined,
+                             .to = moment_of(t, repair->event)) != NULL;
 }
 
 static bool
@@ -66,10 +59,11 @@ replica_repair_check(struct checker_run *run)
     CLEANUP(buf_release) struct buf why = {.max = REASON_TEXT_MAX};
     const struct remark *excused = NULL;
 
-    for (uint32_t i = 0; i < t->remark_count && !checker_expired(run); i++) {
-        const struct remark *r = &t->remarks[i];
+    FOR_EACH_NOTE (r, t, "operator") {
         CLEANUP(buf_release) struct buf later = {.max = REASON_TEXT_MAX};
 
+        if (checker_expired(run))
+            break;
         if (!repair_is_action(r, "repair") || repair_follows_damage(t, r))
             continue;
         if (repair_host_explains(t, r, excused == NULL ? &why : &later))

@@ -4,19 +4,14 @@
 #define ORDEAL_ANALYZER_CHECKERS_RUNTIME_H
 
 #include "analyzer/checkers/checker.h"
+#include "analyzer/table/disturbances.h"
+#include "analyzer/table/notes.h"
 
 /* Times are data: their difference may not fit an integer. */
 static inline double
 runtime_seconds(int64_t from_ns, int64_t to_ns)
 {
     return ((double)to_ns - (double)from_ns) / 1e9;
-}
-
-/* Returns how long before its note the event may have happened. */
-static inline double
-runtime_late_seconds(const struct remark *note)
-{
-    return runtime_seconds(0, fields_number(&note->fields, "late_ns"));
 }
 
 /* ---- crash.c ---- */
@@ -55,6 +50,10 @@ bool crash_blames_disk(const struct remark *log);
 
 /* Appends "'TEXT' at FRAME". */
 void crash_describe(const struct remark *log, struct buf *out);
+
+/* Whether a note "exit" is that of the main process of the service that 'like'
+ * names. */
+bool crash_ends_service(const struct remark *ended, const struct remark *like);
 
 /* Whether this note "exit" or "log" is a reaction to a fault that has
  * "may_crash", such as an I/O error. A crash after the heal's restart is not.
@@ -151,8 +150,5 @@ void host_review(struct checker_run *run);
  */
 void host_review_final_reads(const struct table *t,
                              struct workload_result *result);
-
-/* Returns the summary of the notes "host" for the evidence. */
-json_t *host_summary(const struct table *t);
 
 #endif

@@ -7,6 +7,7 @@
 #include "config.h"
 
 #include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/table/notes.h"
 #include "base/json-get.h"
 
 static void
@@ -35,15 +36,11 @@ sdk_assertions_check(struct checker_run *run)
     const struct table *t = run->table;
     json_t *sometimes = json_object();
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-        const char *result, *type, *message;
+    FOR_EACH_NOTE (r, t, "assertion") {
+        const char *result = fields_text(&r->fields, "result");
+        const char *type = fields_text(&r->fields, "type");
+        const char *message = fields_text(&r->fields, "text");
 
-        if (!remark_is_note(r, "assertion"))
-            continue;
-        result = fields_text(&r->fields, "result");
-        type = fields_text(&r->fields, "type");
-        message = fields_text(&r->fields, "text");
         if (strcmp(result, "failed") == 0)
             sdk_report(run, r);
         else if (strcmp(result, "unreadable") == 0)
@@ -67,13 +64,9 @@ sdk_assertions_count(struct opportunities *o, enum property p)
 {
     const struct table *t = o->table;
 
-    for (uint32_t i = 0; i < t->remark_count; i++) {
-        const struct remark *r = &t->remarks[i];
-
-        if (remark_is_note(r, "assertion") &&
-            strcmp(fields_text(&r->fields, "result"), "unmet") != 0)
+    FOR_EACH_NOTE (r, t, "assertion")
+        if (strcmp(fields_text(&r->fields, "result"), "unmet") != 0)
             opportunities_add(o, p, r->event, t->event_count);
-    }
 }
 
 const struct checker_ops checker_sdk_assertions_ops = {
