@@ -23,12 +23,12 @@ check 'another one is free' "$ordeal" up example --name b
 check_status 'of two, one must be named' 64 "$ordeal" status
 check 'both are named' grep "one of a, b" "$work/err"
 check 'either can be asked' "$ordeal" status --cluster b
-mkdir -m 700 "$work/ordeal" "$work/ordeal/00000001"
-printf b >"$work/ordeal/00000001/name"
-check_status 'two may have one name, where TMPDIR changed' 64 \
-    env XDG_RUNTIME_DIR="$work" "$ordeal" status --cluster b
-check 'and go by their directories' grep "$work/ordeal/00000001" "$work/err"
-rm -r "$work/ordeal"
+twin=$work/ordeal-$(id -u)/00000001
+mkdir -m 700 "$twin"
+printf b >"$twin/name"
+check_status 'two may have one name, where TMPDIR changed' 64 "$ordeal" status --cluster b
+check 'and go by their directories' grep "$twin" "$work/err"
+rm -r "$twin"
 
 # ---- operations by hand ----
 

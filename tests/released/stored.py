@@ -32,9 +32,11 @@ def unpack(archive: str, to: str) -> None:
 def relocate(home: str) -> None:
     """Replaces the directory in which the files were recorded, and renews the checksums.
 
-    Finished parts stay as they are, like those that were downloaded from another machine."""
+    Finished parts and the record of findings stay as they are, like those that were downloaded
+    from another machine."""
     paths = [os.path.join(top, name) for top, _, names in os.walk(home) for name in names
-             if not top.startswith((home + "/gate-parts", home + "/hunt-parts"))]
+             if not top.startswith((home + "/gate-parts", home + "/hunt-parts"))
+             and "/findings/" not in top + "/"]
     for path in filter(os.path.isfile, paths):
         with open(path, "r+b") as file:
             data = file.read()
@@ -172,18 +174,14 @@ def session(home: Home) -> list[str]:
                    "linearizable: register, value never written"))
 
 
-def row_ids(home: Home) -> list[str]:
-    """A suite may drop a row, but --only still selects it. The gates are simulated."""
-    promised, wrong = load(home.release + "/rows.json"), []
-    for example in promised:
-        home.run(f"system new {example} --example {example}")
-    home.ordeal += "-sim"
-    Path(home.path, "world.yaml").write_text("{}")
-    for example, suites in promised.items():
-        for suite, ids in suites.items():
-            _, gate = home.json(f"gate ./{example} {suite} --only @({'|'.join(ids)}) --budget 1ms")
-            wrong += [f"{suite}: {one}" for one in ids if one not in statuses(gate)]
-    return wrong
+def bisection(home: Home) -> list[str]:
+    """It keeps its stored runs, and names the commit that has planted the bug."""
+    ledger = Path(home.find("bisect/bisects/*/ledger.jsonl"))
+    old = ledger.read_text()
+    done = home.run(f"bisect --resume {ledger.parent} --lanes 2")
+    return differences(status=(done.returncode, 0),
+                       commit=("Plant the bug" in done.stdout.splitlines()[-1], True),
+                       kept_runs=(ledger.read_text().startswith(old), True))
 
 
 def saved_state(home: Home) -> list[str]:
@@ -407,9 +405,10 @@ POINTS = [
     Point("a failed gate opens its finding", "home/nightly.yaml", NODES, failed_gate),
     Point("a derived gate is resumed", "home/derived.yaml", NODES, derived_gate),
     Point("a gate with an upgrade is resumed", "home/versions", NODES, gate_with_upgrade),
-    Point("a saved session fails again", "home/invents.yaml", NODES, session),
+    Point("a saved session fails again", "home/mail", NODES, session),
     Point("a saved state opens", "home/state.yaml", NODES + ["fuse"], saved_state),
     Point("a shrink is resumed", "home", NODES, shrink),
+    Point("a bisection is resumed", "home/bisected.yaml", NODES + ["git"], bisection),
     Point("recorded file operations are replayed", "home/disks.yaml", NODES + ["fuse"],
           crash_states),
     Point("histories keep their signatures and anomaly names", "findings.json", [], histories),
@@ -424,4 +423,3 @@ POINTS = [
 if os.environ.get("ORDEAL_NIGHTLY"):
     POINTS.append(Point("a deterministic run is repeated", "deterministic.tar.xz",
                         ["x86-64", "vm"], deterministic_replay))
-    POINTS.append(Point("derived rows keep their ids", "rows.json", NODES + ["fuse"], row_ids))

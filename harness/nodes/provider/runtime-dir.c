@@ -68,28 +68,19 @@ runtime_dir_base(const char *base, struct error *err)
 enum {
     PLACE_LASTING, /* a disk, which no logout empties: $TMPDIR or /var/tmp */
     PLACE_TMP,
-    PLACE_SESSION, /* of earlier releases: only looked at */
     PLACE_COUNT
 };
 
-/* False when there is no such place. */
+/* Returns false if the path is too long. */
 static bool
 runtime_dir_place(int which, char ret[static PATH_MAX])
 {
-    const char *variable = which == PLACE_SESSION ? "XDG_RUNTIME_DIR"
-                           : which == PLACE_TMP   ? NULL
-                                                  : "TMPDIR";
-    const char *dir = variable == NULL ? "/tmp" : getenv(variable);
+    const char *dir = which == PLACE_TMP ? "/tmp" : getenv("TMPDIR");
     int n;
 
-    if (which == PLACE_LASTING && (dir == NULL || dir[0] != '/'))
-        dir = "/var/tmp";
     if (dir == NULL || dir[0] != '/')
-        return false;
-    if (which == PLACE_SESSION)
-        n = snprintf(ret, PATH_MAX, "%s/ordeal", dir);
-    else
-        n = snprintf(ret, PATH_MAX, "%s/ordeal-%u", dir, (unsigned)geteuid());
+        dir = "/var/tmp";
+    n = snprintf(ret, PATH_MAX, "%s/ordeal-%u", dir, (unsigned)geteuid());
     return n > 0 && n < PATH_MAX;
 }
 

@@ -333,21 +333,6 @@ test_clusters_of_another_tmpdir_are_not_meant(void)
     unsetenv("TMPDIR");
 }
 
-/* A cluster of an earlier release is found, and ended by recover. */
-static void
-test_runtime_dirs_of_a_session_are_listed(void)
-{
-    CLEANUP_FREE char *base = xasprintf("%s/ordeal", scratch);
-    CLEANUP_FREE char *dir = xasprintf("%s/0123abcd", base);
-
-    setenv("XDG_RUNTIME_DIR", scratch, 1);
-    CHECK(mkdir(base, 0700) == 0 && mkdir(dir, 0700) == 0);
-    CHECK(listed(dir));
-    CHECK_OK(runtime_dir_remove(dir, &err), &err);
-    CHECK(!path_exists(base));
-    unsetenv("XDG_RUNTIME_DIR");
-}
-
 static void
 test_an_owner_that_died_is_known(void)
 {
@@ -899,7 +884,6 @@ main(void)
     RUN(test_a_long_tmpdir_is_used_by_a_short_path);
     RUN(test_a_new_runtime_dir_is_not_taken_for_a_dead_one);
     RUN(test_clusters_of_another_tmpdir_are_not_meant);
-    RUN(test_runtime_dirs_of_a_session_are_listed);
     RUN(test_an_owner_that_died_is_known);
     RUN(test_an_owner_that_is_dying_is_none);
     RUN(test_cluster_file_round_trip);
