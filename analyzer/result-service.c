@@ -5,6 +5,7 @@
 
 #include "analyzer/result-service.h"
 #include "base/cleanup.h"
+#include "base/clock.h"
 #include "base/compare.h"
 
 #define SCHEMA_OF struct outage_fault
@@ -14,13 +15,14 @@ static const struct schema outage_fault_schema =
 
 #define SCHEMA_OF struct result_outage
 const struct schema result_outage_schema = SCHEMA(
-    MEMBER(from_ns), MEMBER(to_ns), MEMBER(starved),
-    MEMBER_SPARSE(rate_limited), MEMBER_LIST(faults, outage_fault_schema));
+    MEMBER(from_ns), MEMBER(to_ns), MEMBER(starved), MEMBER_SPARSE(held_ns),
+    MEMBER_SPARSE(cut), MEMBER_SPARSE(rate_limited),
+    MEMBER_LIST(faults, outage_fault_schema));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct downtime
-const struct schema downtime_schema =
-    SCHEMA(MEMBER(id), MEMBER(ns), MEMBER_SPARSE(starved));
+const struct schema downtime_schema = SCHEMA(
+    MEMBER(id), MEMBER(ns), MEMBER_SPARSE(starved), MEMBER_SPARSE(unfinished));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct class_downtime
@@ -62,13 +64,18 @@ class_downtime_sum_up(struct class_downtime *c)
 void
 class_downtime_put(struct buf *out, const struct class_downtime *c)
 {
+    const char *bound = "";
+
+    FOR_EACH (time, c->times)
+        if (time->unfinished)
+            bound = "at least ";
     if (c->times.count == 0)
         buf_puts(out, "none (");
     else if (c->times.count == 1)
-        buf_printf(out, "%.1f s (1 of ", (double)c->worst_ns / 1e9);
+        buf_printf(out, "%s%.1f s (1 of ", bound, (double)c->worst_ns / 1e9);
     else
-        buf_printf(out, "median %.1f s, worst %.1f s (%zu of ",
-                   (double)c->median_ns / 1e9, (double)c->worst_ns / 1e9,
+        buf_printf(out, "median %.1f s, worst %s%.1f s (%zu of ",
+                   (double)c->median_ns / 1e9, bound, (double)c->worst_ns / 1e9,
                    c->times.count);
     buf_printf(out, "%" PRId64 " fault%s%s)", c->faults,
                c->faults == 1 ? "" : "s", c->starved ? ", starved host" : "");
@@ -117,8 +124,8 @@ result_outage_put(struct buf *out, const struct result_outage *o)
 {
     const char *before = ", under ";
 
-    buf_printf(out, "%.1f s at %.1f s", (double)(o->to_ns - o->from_ns) / 1e9,
-               (double)o->from_ns / 1e9);
+    buf_printf(out, "%s%.1f s at %.1f s", result_outage_bound(o),
+               (double)(o->to_ns - o->from_ns) / 1e9, (double)o->from_ns / 1e9);
     FOR_EACH (f, o->faults) {
         buf_printf(out, "%s%s", before, f->fault);
         for (size_t i = 0; i < f->nodes.count; i++)
@@ -127,6 +134,8 @@ result_outage_put(struct buf *out, const struct result_outage *o)
     }
     if (o->faults.count == 0)
         buf_puts(out, ", under no fault");
+    if (o->held_ns >= NS_PER_S)
+        buf_printf(out, ", after %.0f s down", (double)o->held_ns / 1e9);
     if (o->rate_limited)
         buf_puts(out, ", rate limited");
     if (o->starved)

@@ -21,22 +21,27 @@ struct outage_fault {
     struct strings nodes;
 };
 
+/*
+ * The system's own time without service, up to the next fault. If faults held
+ * half the nodes of a role or more, and service returned only after their heal,
+ * it counts from the start of the daemons: the time before is the plan's
+ * choice, or a machine's boot.
+ */
 struct result_outage {
     int64_t from_ns, to_ns;
-    bool starved;                        /* the host can explain its length */
-    bool rate_limited;                   /* most of its requests were */
+    int64_t held_ns;   /* that time, just before 'from_ns' */
+    bool cut;          /* by the next fault or the load's end, not by service */
+    bool starved;      /* the host can explain its length */
+    bool rate_limited; /* most of its requests were */
     LIST_OF(struct outage_fault) faults; /* none: it has no cause */
 };
 
-/*
- * The longest outage that one fault caused, up to the next fault. If faults
- * held half the nodes of a role or more, and service returned only after their
- * heal, the time until that heal is the plan's choice and is left out.
- */
+/* The longest outage that one fault caused. */
 struct downtime {
     int64_t id; /* of the fault */
     int64_t ns;
     bool starved;
+    bool unfinished; /* the load ended during an outage of this fault */
 };
 
 struct class_downtime {
@@ -48,8 +53,8 @@ struct class_downtime {
 };
 
 struct result_service {
-    int64_t load_ns;                        /* the length of the load */
-    int64_t outage_count, outage_ns;        /* all outages, and their sum */
+    int64_t load_ns;                 /* the length of the load */
+    int64_t outage_count, outage_ns; /* as clients saw them, and their sum */
     LIST_OF(struct class_downtime) classes; /* the worst first */
     LIST_OF(struct result_outage) outages;  /* the longest first */
     /* The requests outside faults and their recoveries, and those of them that
@@ -78,6 +83,13 @@ void result_service_put_failures(struct buf *out,
  * of a schedule, if the run has them. */
 void result_service_put_jobs(struct buf *out, const char *before,
                              const struct result_service *s);
+
+/* Returns the words before the length of an outage. */
+static inline const char *
+result_outage_bound(const struct result_outage *o)
+{
+    return o->cut ? "at least " : "";
+}
 
 /* Appends "4.2 s at 31.0 s, under kill of n1". */
 void result_outage_put(struct buf *out, const struct result_outage *o);

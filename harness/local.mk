@@ -239,6 +239,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-responses.c %D%/trial/trial-responses.h \
 	%D%/trial/trial-load.c \
 	%D%/trial/trial-network.c \
+	%D%/trial/trial-overtime.c %D%/trial/trial-overtime.h \
 	%D%/trial/trial-own.c \
 	%D%/trial/trial-primaries.c \
 	%D%/trial/trial-audit.c \

@@ -3,12 +3,15 @@
  * Sums up the timeline for a result. The time from the beginning of a fault to
  * that of the next belongs to the fault, and so do the outages in that time,
  * unless they began long after its heal. The longest of them is the fault's.
+ * The list of the worst outages has these same parts.
  */
 #include "config.h"
 
 #include "analyzer/table/disturbances.h"
 #include "analyzer/table/jobs.h"
+#include "analyzer/table/notes.h"
 #include "analyzer/table/service.h"
+#include "base/array.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 
@@ -23,6 +26,17 @@
 struct active {
     const struct fault_record *faults[SUMMARY_ACTIVE_MAX];
     unsigned count;
+};
+
+/* The part of an outage for which the system answers after one fault. */
+struct part {
+    struct service_gap span;
+    int64_t held_ns;
+};
+
+struct parts {
+    struct part *items;
+    size_t count, cap;
 };
 
 static bool
@@ -45,6 +59,29 @@ static int64_t
 summary_heal_ns(const struct fault_record *f)
 {
     return service_clamp(MIN(f->reproved.time_ns, f->healed.time_ns));
+}
+
+/* Returns when the fault gave its nodes back: at the heal's last start of a
+ * daemon before service returned. A machine boots before that. */
+static int64_t
+summary_release_ns(const struct service_timeline *s,
+                   const struct fault_record *f,
+                   const struct service_gap *outage)
+{
+    const struct table *t = s->table;
+    int64_t ns = summary_heal_ns(f);
+
+    if (!outage->ended && f->healed.time_ns > s->to_ns)
+        return s->to_ns;
+    for (const struct remark *r = notes_at(t, f->reproved.event);
+         r != NULL && r < t->remarks + t->remark_count &&
+         r->event < f->healed.event &&
+         (r->time_ns <= outage->to_ns || !outage->ended);
+         r++)
+        if (remark_is_note(r, "start") &&
+            fault_record_hits(f, t->names[r->node]))
+            ns = service_clamp(r->time_ns);
+    return MIN(ns, s->to_ns);
 }
 
 static bool
@@ -128,7 +165,7 @@ active_owed_ns(const struct active *a, const struct service_timeline *s,
     int64_t from_ns = outage->from_ns;
 
     for (unsigned i = 0; i < a->count; i++) {
-        int64_t heal_ns = MIN(summary_heal_ns(a->faults[i]), s->to_ns);
+        int64_t heal_ns = summary_release_ns(s, a->faults[i], outage);
 
         if (heal_ns <= outage->to_ns || !outage->ended)
             from_ns = MAX(from_ns, heal_ns);
@@ -151,27 +188,55 @@ summary_find_class(struct result_service *r, const char *class)
     return added;
 }
 
+/* Adds the parts of outages until the next fault. */
 static void
-summary_add_fault(const struct service_timeline *s, const struct active *a,
-                  int64_t next_ns, struct result_service *r)
+summary_add_parts(const struct service_timeline *s, const struct active *a,
+                  int64_t next_ns, struct parts *all)
 {
-    const struct fault_record *f = a->faults[a->count - 1];
-    const struct service_gap turn = {.from_ns = summary_begun_ns(f),
-                                     .to_ns = next_ns};
-    struct downtime time = {.id = f->id};
-    struct class_downtime *c;
+    const struct service_gap turn = {
+        .from_ns = a->count == 0 ? s->from_ns
+                                 : summary_begun_ns(a->faults[a->count - 1]),
+        .to_ns = next_ns};
 
     for (size_t i = service_gaps_after(&s->outages, turn.from_ns);
          i < s->outages.count && s->outages.items[i].from_ns < next_ns; i++) {
         const struct service_gap *outage = &s->outages.items[i];
-        struct service_gap part = service_overlap(outage, &turn);
+        struct part p = {.span = service_overlap(outage, &turn)};
 
-        part.from_ns = MAX(part.from_ns, active_owed_ns(a, s, outage));
-        if (service_gap_ns(&part) < MAX(s->least_ns, time.ns) ||
-            !summary_can_explain(f, outage))
+        p.held_ns = MAX(active_owed_ns(a, s, outage) - p.span.from_ns, 0);
+        p.span.from_ns += p.held_ns;
+        p.span.ended &= p.span.to_ns == outage->to_ns;
+        if (service_gap_ns(&p.span) < s->least_ns)
             continue;
-        time.ns = service_gap_ns(&part);
-        time.starved = summary_is_starved(s, &part);
+        ARRAY_GROW(all->items, all->count, all->cap, 16);
+        all->items[all->count++] = p;
+    }
+}
+
+static void
+summary_add_turn(const struct service_timeline *s, const struct active *a,
+                 int64_t next_ns, struct parts *all, struct result_service *r)
+{
+    size_t first = all->count;
+    const struct fault_record *f;
+    struct downtime time = {0};
+    struct class_downtime *c;
+
+    summary_add_parts(s, a, next_ns, all);
+    if (a->count == 0)
+        return;
+    f = a->faults[a->count - 1];
+    time.id = f->id;
+    for (size_t i = first; i < all->count; i++) {
+        const struct service_gap *part = &all->items[i].span;
+
+        if (!summary_can_explain(f, part))
+            continue;
+        time.unfinished = next_ns == s->to_ns && part->to_ns > s->out_since_ns;
+        if (service_gap_ns(part) < time.ns)
+            continue;
+        time.ns = service_gap_ns(part);
+        time.starved = summary_is_starved(s, part);
     }
     /* A fault that failed does not show that its class is harmless. */
     if (time.ns == 0 && fields_get(&f->injected.fields, "error") != NULL)
@@ -180,6 +245,20 @@ summary_add_fault(const struct service_timeline *s, const struct active *a,
     c->faults++;
     if (time.ns > 0)
         *LIST_NEW(c->times) = time;
+}
+
+bool
+service_owes_writes(const struct service_timeline *s)
+{
+    const struct service_gap open = {.from_ns = s->out_since_ns,
+                                     .to_ns = s->to_ns};
+    struct active active = {0};
+
+    FOR_EACH_DISTURBANCE (d, s->table, REACH_FAULT)
+        if (summary_counts_fault(s, d->fault))
+            active_add(&active, d->fault);
+    return open.from_ns < open.to_ns &&
+           active_owed_ns(&active, s, &open) < s->to_ns;
 }
 
 static int
@@ -192,20 +271,18 @@ summary_compare_classes(const void *left, const void *right)
 }
 
 static void
-summary_add_classes(const struct service_timeline *s, struct result_service *r)
+summary_add_classes(const struct service_timeline *s, struct parts *all,
+                    struct result_service *r)
 {
-    const struct fault_timeline *all = &s->table->faults;
     struct active active = {0};
 
-    for (uint32_t i = 0; i < all->count; i++) {
-        if (!summary_counts_fault(s, &all->items[i]))
+    FOR_EACH_DISTURBANCE (d, s->table, REACH_FAULT) {
+        if (!summary_counts_fault(s, d->fault))
             continue;
-        if (active.count > 0)
-            summary_add_fault(s, &active, summary_begun_ns(&all->items[i]), r);
-        active_add(&active, &all->items[i]);
+        summary_add_turn(s, &active, summary_begun_ns(d->fault), all, r);
+        active_add(&active, d->fault);
     }
-    if (active.count > 0)
-        summary_add_fault(s, &active, s->to_ns, r);
+    summary_add_turn(s, &active, s->to_ns, all, r);
     FOR_EACH (c, r->classes)
         class_downtime_sum_up(c);
     list_sort(&r->classes.list, summary_compare_classes);
@@ -226,19 +303,21 @@ summary_name_fault(struct result_outage *o, const struct fault_record *f)
 
 /* Names the faults that were active during it, or else the last one before. */
 static void
-summary_add_outage(const struct service_timeline *s,
-                   const struct service_gap *g, struct result_service *r)
+summary_add_outage(const struct service_timeline *s, const struct part *p,
+                   struct result_service *r)
 {
-    const struct fault_timeline *all = &s->table->faults;
+    const struct service_gap *g = &p->span;
     struct result_outage *o = LIST_NEW(r->outages);
     const struct fault_record *last = NULL;
 
     o->from_ns = g->from_ns;
     o->to_ns = g->to_ns;
+    o->held_ns = p->held_ns;
+    o->cut = !g->ended;
     o->starved = summary_is_starved(s, g);
     o->rate_limited = g->throttled > g->requests / 2;
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct fault_record *f = &all->items[i];
+    FOR_EACH_DISTURBANCE (d, s->table, REACH_FAULT) {
+        const struct fault_record *f = d->fault;
 
         if (!summary_counts_fault(s, f) || !summary_can_explain(f, g))
             continue;
@@ -252,9 +331,10 @@ summary_add_outage(const struct service_timeline *s,
 }
 
 static int
-summary_compare_gaps(const void *left, const void *right)
+summary_compare_parts(const void *left, const void *right)
 {
-    const struct service_gap *a = left, *b = right;
+    const struct service_gap *a = &((const struct part *)left)->span;
+    const struct service_gap *b = &((const struct part *)right)->span;
 
     return COMPARE(service_gap_ns(b), service_gap_ns(a))
                ?: COMPARE(a->from_ns, b->from_ns);
@@ -263,17 +343,17 @@ summary_compare_gaps(const void *left, const void *right)
 static void
 summary_add_outages(const struct service_timeline *s, struct result_service *r)
 {
-    size_t count = s->outages.count;
-    CLEANUP_FREE struct service_gap *gaps = xcalloc(count + 1, sizeof(*gaps));
+    struct parts all = {0};
 
-    for (size_t i = 0; i < count; i++) {
-        gaps[i] = s->outages.items[i];
-        r->outage_ns += service_gap_ns(&gaps[i]);
-    }
-    r->outage_count = (int64_t)count;
-    qsort(gaps, count, sizeof(*gaps), summary_compare_gaps);
-    for (size_t i = 0; i < MIN(count, RESULT_OUTAGES_MAX); i++)
-        summary_add_outage(s, &gaps[i], r);
+    for (size_t i = 0; i < s->outages.count; i++)
+        r->outage_ns += service_gap_ns(&s->outages.items[i]);
+    r->outage_count = (int64_t)s->outages.count;
+    summary_add_classes(s, &all, r);
+    if (all.count > 0)
+        qsort(all.items, all.count, sizeof(*all.items), summary_compare_parts);
+    for (size_t i = 0; i < MIN(all.count, RESULT_OUTAGES_MAX); i++)
+        summary_add_outage(s, &all.items[i], r);
+    free(all.items);
 }
 
 /* ---- requests outside faults ---- */
@@ -385,7 +465,6 @@ service_summarize(const struct service_timeline *s)
         return NULL;
     r = xcalloc(1, sizeof(*r));
     r->load_ns = s->to_ns - s->from_ns;
-    summary_add_classes(s, r);
     summary_add_outages(s, r);
     summary_add_requests(s, r);
     r->backlog_stall_ns = summary_longest_ns(&s->backlog);

@@ -32,6 +32,17 @@ service_watch_failover(const char *history)
                : 0;
 }
 
+bool
+service_watch_owes_writes(const char *history)
+{
+    CLEANUP(table_free_p)
+    struct table *t = outline_read(history, false, &(struct error){0});
+    CLEANUP(service_timeline_free_p)
+    struct service_timeline *s = service_timeline_new(t);
+
+    return service_owes_writes(s);
+}
+
 /* Returns the gap that the lane is in, if it owes service; or NULL. */
 static const struct service_gap *
 watch_find_gap(const struct service_timeline *s,

@@ -425,6 +425,11 @@ service_sweep(struct service_timeline *s, uint32_t end_event)
             sweep_event(&w, event, after[event] - 1);
     for (struct service_lane *l = s->lanes; l < s->lanes + s->lane_count; l++)
         sweep_finish(&w, l);
+    if (w.outages.gap.requests > 0 &&
+        (w.outages.open > 0 ||
+         s->to_ns - w.outages.last_ns <= w.silence_ns[LANE_WRITES]) &&
+        (w.outages.failing || s->to_ns - w.outages.gap.from_ns >= s->least_ns))
+        s->out_since_ns = w.outages.gap.from_ns;
     sweep_finish(&w, &w.outages);
     s->outages = w.outages.gaps;
 }
@@ -439,6 +444,7 @@ service_timeline_of_shard(const struct table *t, const char *shard)
 
     s->table = t;
     s->least_ns = SERVICE_LEAST_NS;
+    s->out_since_ns = SERVICE_TIME_MAX;
     s->recovery_ns = service_clamp(json_get_int(t->meta, PROMISES_RECOVERY));
     end_event = service_find_load(s);
     service_find_replies(s);

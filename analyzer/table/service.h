@@ -115,6 +115,9 @@ struct service_timeline {
     /* The gaps of the first lane, if throttled requests count as failed. Rate
      * limiting is not a stall, but it is an outage for the clients. */
     struct service_gaps outages;
+    /* Since when writes have failed at the end of the load, however briefly;
+     * or SERVICE_TIME_MAX. */
+    int64_t out_since_ns;
 
     /* Nothing recorded harms the system; or nothing but the downstream
      * service's faults, which show in the calls that they hit. */
@@ -239,6 +242,9 @@ struct service_sum service_add_up(const struct service_timeline *s,
 bool service_is_significant(const struct service_lane *lane, uint32_t failures);
 
 /* ---- service-summary.c ---- */
+
+/* Returns whether the load ends in an outage for which the system answers. */
+bool service_owes_writes(const struct service_timeline *s);
 
 /* Returns NULL for a history without a load. Free it by its schema. */
 struct result_service *service_summarize(const struct service_timeline *s);

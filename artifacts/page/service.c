@@ -111,9 +111,9 @@ service_put_headline(struct page *p, const struct result_outage *o)
     CLEANUP_FREE char *cause = service_name_cause(p, o);
 
     buf_printf(p->out,
-               "<p id=\"worst\">The worst outage lasted <strong>%.1f s"
+               "<p id=\"worst\">The worst outage lasted %s<strong>%.1f s"
                "</strong>, at ",
-               (double)(o->to_ns - o->from_ns) / 1e9);
+               result_outage_bound(o), (double)(o->to_ns - o->from_ns) / 1e9);
     service_put_clock(p, o->from_ns - p->zero_ns);
     page_put(p, ", under <strong>", cause, "</strong>.");
     buf_puts(p->out,
@@ -163,9 +163,10 @@ service_put_worst(struct page *p)
 
         buf_printf(p->out,
                    "<tr><td><span class=\"rank\">%zu</span></td><td "
-                   "class=\"n\">%.1f s</td><td class=\"n\"><button "
+                   "class=\"n\">%s%.1f s</td><td class=\"n\"><button "
                    "class=\"link\" title=\"zoom to this outage\">",
-                   i + 1, (double)(o->to_ns - o->from_ns) / 1e9);
+                   i + 1, result_outage_bound(o),
+                   (double)(o->to_ns - o->from_ns) / 1e9);
         service_put_clock(p, p->worst[i].from_ns);
         page_put(p, "</button></td><td>", cause,
                  o->starved ? " <span title=\"on a starved host\">*</span>"

@@ -375,7 +375,11 @@ load_start(struct load *l, int64_t deadline_ns, struct error *err)
 void
 load_extend(struct load *l, int64_t deadline_ns)
 {
+    bool sooner = deadline_ns < l->deadline_ns;
+
     l->deadline_ns = deadline_ns;
+    if (sooner)
+        load_wake_clients(l);
 }
 
 int

@@ -122,6 +122,9 @@ int trial_analyse(struct trial *t, struct analyzer_options options,
 /* Ends the threads that query or operate the nodes. */
 void trial_end_observers(struct trial *t);
 
+/* Returns whether nothing has ended the load ahead of its time. */
+bool trial_load_goes_on(struct trial *t);
+
 int trial_phase_load(struct trial *t, struct error *err);
 int trial_phase_quorum(struct trial *t, struct error *err);
 int trial_phase_heal(struct trial *t, struct error *err);

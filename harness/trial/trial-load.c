@@ -22,6 +22,7 @@
 #include "harness/trial/patience.h"
 #include "harness/trial/trial-exchange.h"
 #include "harness/trial/trial-internal.h"
+#include "harness/trial/trial-overtime.h"
 #include "harness/trial/trial-responses.h"
 #include "nemesis/node/fanout.h"
 #include "systems/program/program.h"
@@ -266,6 +267,17 @@ trial_end_window(void *ctx)
     atomic_store(&((struct trial *)ctx)->window_ended, true);
 }
 
+static void
+trial_note_start(void *ctx, unsigned node)
+{
+    struct trial *t = ctx;
+    struct note note = {.name = "start",
+                        .node = trial_cluster(t)->nodes[node].name};
+
+    if (t->records.history != NULL)
+        note_record(&note, t->records.history);
+}
+
 static bool
 trial_is_recovering(void *ctx, bool at_once)
 {
@@ -294,6 +306,7 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
                                     .sampled = trial_primaries_see,
                                     .set_rate = trial_set_rate,
                                     .end_window = trial_end_window,
+                                    .starting = trial_note_start,
                                     .ctx = t,
                                     .fabric = provider_fabric(&d->provider)};
     options.world = &t->world;
@@ -478,7 +491,7 @@ trial_extend_window(struct trial *t, int64_t planned_ns)
         nemesis_summary(t->nemesis, &faults);
     deadline_ns = planned_ns + faults.postponed_ns;
     for (struct trial *m = t; m != NULL; m = m->next)
-        load_extend(m->load, deadline_ns);
+        load_extend(m->load, trial_overtime_deadline_ns(t, deadline_ns));
     pthread_mutex_lock(&t->progress.lock);
     t->progress.phase_deadline_ns = deadline_ns;
     pthread_mutex_unlock(&t->progress.lock);
@@ -500,6 +513,13 @@ trial_can_load(const struct trial *t)
     return any;
 }
 
+bool
+trial_load_goes_on(struct trial *t)
+{
+    return !signals_came() && trial_can_load(t) && !trial_is_frozen(t) &&
+           !atomic_load(&t->window_ended);
+}
+
 int
 trial_phase_load(struct trial *t, struct error *err)
 {
@@ -519,15 +539,15 @@ trial_phase_load(struct trial *t, struct error *err)
     if (t->spec.stop)
         trial_stop_watch(t);
     for (struct trial *m = t; m != NULL; m = m->next) {
-        if (load_start(m->load, deadline, err) == 0)
+        if (load_start(m->load, trial_overtime_deadline_ns(t, deadline), err) ==
+            0)
             continue;
         trial_cancel_loads(t);
         trial_run_each(t, trial_join_load, &(struct error){0});
         return -1;
     }
-    while (clock_now_ns(clock_monotonic()) < deadline && !signals_came() &&
-           trial_can_load(t) && !trial_is_frozen(t) &&
-           !atomic_load(&t->window_ended)) {
+    while (clock_now_ns(clock_monotonic()) < deadline &&
+           trial_load_goes_on(t)) {
         int64_t left_ns = deadline - clock_now_ns(clock_monotonic());
 
         trial_show_fault(t, shown);
@@ -536,6 +556,9 @@ trial_phase_load(struct trial *t, struct error *err)
         trial_network_poll(t);
         deadline = trial_extend_window(t, planned_ns);
     }
+    trial_overtime(t);
+    for (struct trial *m = t; m != NULL; m = m->next)
+        load_extend(m->load, deadline);
     if (!trial_can_load(t))
         trial_cancel_loads(t);
     if (deadline > planned_ns)

@@ -69,7 +69,9 @@ struct fault_world {
      * silence, INFINITY or CONTROL_RATE_BURST; NAN restores the scenario's. */
     void (*set_rate)(void *ctx, double rate);
     void (*end_window)(void *ctx);
-    void *ctx;         /* of these three */
+    /* The node is up, and a heal begins to start its services. May be NULL. */
+    void (*starting)(void *ctx, unsigned node);
+    void *ctx;         /* of these four */
     struct view *view; /* NULL: no status is cached */
 };
 

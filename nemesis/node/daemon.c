@@ -480,6 +480,8 @@ daemon_restart_node(void *ctx, unsigned i, struct error *err)
     const struct fault_world *w = earlier.world;
     struct system_node n = world_node(w, i);
 
+    if (w->starting != NULL)
+        w->starting(w->ctx, i);
     earlier.returning &= n.system->role == NULL ? 0 : n.system->role->after;
     if (earlier.returning != 0 && !w->network_gone)
         signals_poll(w->clock, clock_now_ns(w->clock) + DAEMON_ORDER_TIMEOUT_NS,

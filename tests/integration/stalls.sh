@@ -50,6 +50,20 @@ limited() {
     ORDEAL=$ordeal "$(find runs -name repro.sh | head -n 1)" >repro.out 2>repro.err
     echo $? >repro.status
 }
+late() {
+    refuse_while 'starts > 1 and seconds < 6'
+    set_key max_outage 4s
+    set_key recovery_s 20
+    cat >late.yaml <<-END
+	id: late
+	system: ./kv
+	provider: local
+	window: 5s
+	workload: {name: register, clients: 2, rate: 30}
+	nemesis: {budget: {nodes_down: all}, start_after: 0s, faults: [{fault: kill, at: 2s, duration: 200ms}]}
+	END
+    seeded run run late.yaml
+}
 calm() {
     refuse_while 'seconds % 4 > 2'
     set_key max_outage 1s
@@ -60,6 +74,7 @@ start calm
 start stuck
 start slow
 start limited
+start late
 wait
 check 'a stall that the last of frequent kills would end is a violation' exits stuck/run 1
 check 'of progress' grep 'no write succeeded for' stuck/run.out
@@ -67,6 +82,7 @@ check 'a slow recovery between them passes' exits slow/run 0
 check 'a gate enforces max_outage' exits limited/gate 1
 check 'and so does the repro.sh of its row' exits limited/repro 1
 check 'which names the limit' grep '^why .*no service for .*max_outage is 0.5 s' limited/repro.out
+check 'an outage that outlasts the window is measured to its end' exits late/run 1
 check 'the limit holds without faults too' exits calm/run 1
 check "and the run's summary says so" grep '^# violation' calm/runs/latest/summary.md
 check 'as does its JUnit file' grep 'failure.*max_outage is 1 s' calm/runs/latest/junit.xml

@@ -246,6 +246,18 @@ def figures() -> None:
     alone = run(down(5, 17), roles=[{"name": "api", "count": 2}, {"name": "db", "count": 1}])
     point("the only database answers for the time after its heal",
           classes(alone.fault(5, "kill", 10)), [("crash", 1, 1, 2, 2, False)])
+    booted = run(down(5, 35), nodes=["n3"]).fault(5, "vm-kill", 3).note(30, "start")
+    for event in booted.events[-3:-1]:
+        event["time"] = 31 * 10**9
+    outage, = booted.analyze()["service"]["outages"]
+    point("a machine's boot is not the system's time, in either figure", [classes(booted), [
+        round(ns / 1e9) for ns in (outage["to_ns"] - outage["from_ns"], outage.get("held_ns", 0))]],
+        [[("power", 1, 1, 5, 5, False)], [5, 25]])
+    for stop, cut in (39, False), (41, True):
+        service = run(down(35, stop)).fault(35, "kill").analyze()["service"]
+        point(f"an outage until {stop} s of a load of 40 s",
+              [service["outages"][0].get("cut", False),
+               service["classes"][0]["times"][0].get("unfinished", False)], [cut, cut])
     point("overlapping classes are combined", classes(run(down(6, 8)).fault(
         5, "clock-bump", 5).fault(6, "kill", 3))[0], ("combined", 1, 1, 2, 2, False))
     failed = run(lambda *_: None).fault(5, "action")

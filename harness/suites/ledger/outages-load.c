@@ -62,33 +62,32 @@ outages_find_fault(const json_t *manifest, int64_t id)
 
 static const char *
 outages_describe(const struct ledger_outage *o, const json_t *fault,
-                 int64_t limit_ns, struct arena *a)
+                 bool unfinished, int64_t limit_ns, struct arena *a)
 {
     return arena_printf(a,
-                        "no service for %.2f s after fault %" PRId64
+                        "no service for %s%.2f s after fault %" PRId64
                         " (%s%s); " OUTAGE_LIMIT " is %g s",
-                        (double)o->ns / 1e9, json_get_int(fault, "id"),
-                        o->fault, o->primary ? " of the primary" : "",
+                        unfinished ? "at least " : "", (double)o->ns / 1e9,
+                        json_get_int(fault, "id"), o->fault,
+                        o->primary ? " of the primary" : "",
                         (double)limit_ns / 1e9);
 }
 
-/* The trial has no verdict, as after any finding that the host explains. */
 static void
-outages_add_excuse(struct ledger_trial *t, const char *text, struct arena *a)
+outages_add_reason(struct ledger_trial *t, enum run_status status,
+                   const char *text, struct arena *a)
 {
     struct report_reason *grown =
         arena_alloc(a, (t->reason_count + 1) * sizeof(*grown));
 
     for (size_t i = 0; i < t->reason_count; i++)
         grown[i] = t->reasons[i];
-    grown[t->reason_count++] = (struct report_reason){
-        .status = STATUS_INFRA,
-        .text = arena_printf(a, "the host was starved, which can explain: %s",
-                             text),
-        .cause = CAUSE_CHECKER,
-        .name = OUTAGE_LIMIT};
+    grown[t->reason_count++] = (struct report_reason){.status = status,
+                                                      .text = text,
+                                                      .cause = CAUSE_CHECKER,
+                                                      .name = OUTAGE_LIMIT};
     t->reasons = grown;
-    t->status = run_status_worst(t->status, STATUS_INFRA);
+    t->status = run_status_worst(t->status, status);
 }
 
 static void
@@ -117,14 +116,15 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
 {
     const char *class = arena_strdup(a, c->class);
     const struct ledger_outage *worst = NULL;
-    const json_t *blamed = NULL;
-    const char *excused = NULL;
+    const char *excused = NULL, *blame = NULL;
+    int64_t blamed_ns = 0;
 
     ledger_counts_add(&t->class_faults, class, c->faults, a);
     ledger_counts_add(&t->outage_limits_ns, class, limit_ns, a);
     FOR_EACH (time, c->times) {
         const json_t *fault = outages_find_fault(manifest, time->id);
         struct ledger_outage *o = &t->outages[t->outage_count++];
+        const char *text;
 
         *o = (struct ledger_outage){
             .class = class,
@@ -135,17 +135,24 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
             .starved = time->starved,
             .over_limit =
                 limit_ns > 0 && time->ns > limit_ns && !time->starved};
-        if (limit_ns > 0 && o->ns > limit_ns && o->starved)
-            excused = outages_describe(o, fault, limit_ns, a);
-        if (o->over_limit && (worst == NULL || o->ns > worst->ns)) {
+        if (limit_ns == 0 || (o->ns <= limit_ns && !time->unfinished))
+            continue;
+        text = outages_describe(o, fault, time->unfinished, limit_ns, a);
+        if (o->ns <= limit_ns) {
+            outages_add_reason(
+                t, STATUS_INSUFFICIENT,
+                arena_printf(a, "the load ended before the outage: %s", text),
+                a);
+        } else if (o->starved) {
+            excused = text;
+        } else if (worst == NULL || o->ns > worst->ns) {
             worst = o;
-            blamed = fault;
+            blame = text;
+            blamed_ns = json_get_int(fault, "injected_ns");
         }
     }
     if (worst != NULL)
-        outages_add_finding(t, class,
-                            outages_describe(worst, blamed, limit_ns, a),
-                            json_get_int(blamed, "injected_ns") + limit_ns, a);
+        outages_add_finding(t, class, blame, blamed_ns + limit_ns, a);
     return excused;
 }
 
@@ -160,11 +167,12 @@ outages_read_calm(struct ledger_trial *t, const struct result_service *s,
         if (limit_ns == 0 || o->faults.count > 0 ||
             o->to_ns - o->from_ns <= limit_ns)
             continue;
-        text = arena_printf(a,
-                            "no service for %.2f s from %.1f s on, without any "
-                            "fault; " OUTAGE_LIMIT " is %g s",
-                            (double)(o->to_ns - o->from_ns) / 1e9,
-                            (double)o->from_ns / 1e9, (double)limit_ns / 1e9);
+        text = arena_printf(
+            a,
+            "no service for %s%.2f s from %.1f s on, without any "
+            "fault; " OUTAGE_LIMIT " is %g s",
+            result_outage_bound(o), (double)(o->to_ns - o->from_ns) / 1e9,
+            (double)o->from_ns / 1e9, (double)limit_ns / 1e9);
         if (!o->starved) {
             outages_add_finding(t, OUTAGE_NO_CLASS, text, o->from_ns + limit_ns,
                                 a);
@@ -205,8 +213,13 @@ outages_read(struct ledger_trial *t, const struct workload_result *r,
         if (text != NULL)
             excused = text;
     }
+    /* The trial has no verdict, as after any finding that the host explains. */
     if (excused != NULL && t->finding_count == 0)
-        outages_add_excuse(t, excused, a);
+        outages_add_reason(
+            t, STATUS_INFRA,
+            arena_printf(a, "the host was starved, which can explain: %s",
+                         excused),
+            a);
 }
 
 struct report_reason

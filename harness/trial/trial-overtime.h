@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The load goes on after the window while a question is open that only more
+ * requests can answer: how long an outage lasts that 'max_outage' limits.
+ *
+ * It ends as soon as it can, because writes after the last fault may hide lost
+ * ones from the final reads.
+ */
+#ifndef ORDEAL_HARNESS_TRIAL_TRIAL_OVERTIME_H
+#define ORDEAL_HARNESS_TRIAL_TRIAL_OVERTIME_H
+
+#include "harness/trial/trial.h"
+
+/* Returns the deadline for the clients, who must not stop at the window's end
+ * if overtime may follow. */
+int64_t trial_overtime_deadline_ns(const struct trial *t,
+                                   int64_t window_end_ns);
+
+/* Call it at the window's end. It may stop the nemesis, and leaves the clients
+ * running. */
+void trial_overtime(struct trial *t);
+
+#endif
