@@ -134,8 +134,9 @@ params_word(const char *key, const char *text, const char *const words[],
             *ret = i;
             return 0;
         }
-        buf_printf(&list, "%s%s", i == 0 ? "" : ", ", words[i]);
     }
+    for (unsigned i = 0; words[i] != NULL; i++)
+        buf_printf(&list, "%s%s", i == 0 ? "" : ", ", words[i]);
     return error_key(err, key, "%s: '%.64s' " PARAMS_WORDS "%s", key, text,
                      buf_text(&list));
 }

@@ -50,7 +50,10 @@ parts_system_names(void)
 bool
 parts_has_system(const char *name)
 {
-    return parts_is_among(name, parts_system_names());
+    for (const struct system_entry *e = system_registry; e->system != NULL; e++)
+        if (strcmp(e->system->name, name) == 0)
+            return true;
+    return parts_is_among(name, catalog_systems());
 }
 
 int

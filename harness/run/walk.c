@@ -15,6 +15,17 @@
 #define WALK_OPERATION_MS 10
 #define WALK_PATIENCE_FAILOVERS 4
 
+/* Returns the table, which callers must not change. */
+static json_t *
+walk_table(const struct walk_spec *spec, struct error *err)
+{
+    json_t *table = json_incref(json_object_get(spec->memo, WALK_TABLE));
+
+    if (table == NULL && (table = yaml_load_data(WALK_TABLE, err)) != NULL)
+        json_object_set(spec->memo, WALK_TABLE, table);
+    return table;
+}
+
 static json_t *
 walk_duration(int64_t ms)
 {
@@ -70,7 +81,7 @@ walk_allows(const struct walk_spec *spec, const json_t *table,
 bool
 walk_allows_schedule(const struct walk_spec *spec, const json_t *schedule)
 {
-    json_auto_t *table = yaml_load_data(WALK_TABLE, &(struct error){0});
+    json_auto_t *table = walk_table(spec, &(struct error){0});
     json_t *step;
     size_t i;
 
@@ -183,6 +194,17 @@ walk_check(struct walk_spec spec, const json_t *table, json_t *episodes,
     return plan_check_system(&plan, spec.system, err);
 }
 
+static void
+walk_set_repeats(json_t *steps, int count)
+{
+    json_t *step;
+    size_t i;
+
+    json_array_foreach (steps, i, step)
+        json_object_set_new(trigger_last_link(json_object_get(step, "on")),
+                            "limit", json_integer(count));
+}
+
 /* Adds the episode values["episode"] if it can be planned. Takes 'values'. */
 static void
 walk_add_episode(const struct walk_spec *spec, const json_t *table,
@@ -225,14 +247,21 @@ walk_add_episode(const struct walk_spec *spec, const json_t *table,
                   json_object_get(row, "absence"), "min_nodes",
                   json_object_get(row, "min_nodes"), "max_nodes",
                   json_object_get(row, "max_nodes")));
-    json_array_foreach (steps, i, step) {
+    json_array_foreach (steps, i, step)
         if (!walk_allows(spec, table, step))
             return;
-        json_object_set_new(trigger_last_link(json_object_get(step, "on")),
-                            "limit", json_integer(WALK_REPEATS_MAX));
-    }
-    if (walk_check(*spec, table, one, &ignored) == 0)
-        json_object_update(episodes, one);
+    /* A plan has an entry for each repetition, and one shows as much as all. */
+    walk_set_repeats(steps, 1);
+    if (walk_check(*spec, table, one, &ignored) < 0)
+        return;
+    walk_set_repeats(steps, WALK_REPEATS_MAX);
+    json_object_update(episodes, one);
+}
+
+static bool
+walk_may_act(const struct walk_spec *spec, const json_t *action)
+{
+    return !json_array_has(json_object_get(action, "except"), spec->workload);
 }
 
 static void
@@ -251,7 +280,7 @@ walk_add_row(const struct walk_spec *spec, const json_t *table,
         walk_add_episode(spec, table, row, json_pack("{s:s}", "episode", name),
                          episodes);
     json_object_foreach (actions, action, item) {
-        if (!json_array_has(json_object_get(item, "except"), spec->workload))
+        if (walk_may_act(spec, item))
             walk_add_episode(
                 spec, table, row,
                 json_pack("{s:s++, s:s, s:s}", "episode", name, "-", action,
@@ -274,8 +303,8 @@ walk_add_row(const struct walk_spec *spec, const json_t *table,
 }
 
 static json_t *
-walk_possible(const struct walk_spec *spec, const json_t *table,
-              struct error *err)
+walk_find_episodes(const struct walk_spec *spec, const json_t *table,
+                   struct error *err)
 {
     int64_t nodes =
         node_set_count(layout_targets(&spec->system->layout, spec->node_count));
@@ -298,6 +327,29 @@ walk_possible(const struct walk_spec *spec, const json_t *table,
     return episodes;
 }
 
+/* Returns all of the spec that its episodes depend on, but for the system. Most
+ * workloads have the same episodes. */
+static char *
+walk_memo_key(const struct walk_spec *spec)
+{
+    json_auto_t *actions = system_actions(spec->system);
+    json_auto_t *key =
+        json_pack("[i, b, I, I, b, b, s?, s?, O?, i, b]", (int)spec->node_count,
+                  spec->deletes, (json_int_t)spec->failover_ns,
+                  (json_int_t)spec->operation_ms, spec->no_crashes,
+                  spec->every_episode, spec->points, spec->aftermath,
+                  spec->share, (int)spec->round, spec->kinds != NULL);
+    const char *name;
+    json_t *action;
+
+    json_object_foreach (actions, name, action)
+        json_array_append_new(key, json_boolean(walk_may_act(spec, action)));
+    if (spec->kinds != NULL)
+        FOR_EACH (kind, *spec->kinds)
+            json_array_append_new(key, json_string(kind));
+    return json_dumps(key, JSON_COMPACT);
+}
+
 void
 walk_adapt_workload(json_t *workload)
 {
@@ -312,9 +364,16 @@ walk_adapt_workload(json_t *workload)
 json_t *
 walk_episodes(const struct walk_spec *spec, struct error *err)
 {
-    json_auto_t *table = yaml_load_data(WALK_TABLE, err);
+    CLEANUP_FREE char *key = walk_memo_key(spec);
+    json_t *all = json_incref(json_object_get(spec->memo, key));
+    json_auto_t *table = NULL;
 
-    return walk_possible(spec, table, err);
+    if (all != NULL)
+        return all;
+    table = walk_table(spec, err);
+    all = walk_find_episodes(spec, table, err);
+    json_object_set(spec->memo, key, all);
+    return all;
 }
 
 /* Adds the episodes that 'word' names; NULL names the usual ones. A name
@@ -348,9 +407,8 @@ json_t *
 walk_schedule(const struct walk_spec *spec, const char *names,
               struct error *err)
 {
-    json_auto_t *table = yaml_load_data(WALK_TABLE, err),
-                *chosen = json_object();
-    json_auto_t *all = walk_possible(spec, table, err);
+    json_auto_t *table = walk_table(spec, err), *chosen = json_object();
+    json_auto_t *all = walk_episodes(spec, err), *schedule = NULL;
     CLEANUP_FREE char *words = names == NULL ? NULL : xstrdup(names);
     char *rest = words;
 
@@ -359,5 +417,6 @@ walk_schedule(const struct walk_spec *spec, const char *names,
             walk_choose(all, strsep(&rest, "+"), chosen, err) < 0)
             return NULL;
     } while (rest != NULL);
-    return walk_assemble(spec, table, chosen);
+    schedule = walk_assemble(spec, table, chosen);
+    return json_deep_copy(schedule);
 }

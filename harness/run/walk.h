@@ -28,14 +28,15 @@ struct walk_spec {
     json_t *share;         /* keys of the trigger for a hunt's part; or NULL */
     unsigned round;        /* from 0 */
     unsigned limit;        /* of crashes by each fault; 0: the most */
+    json_t *memo; /* an object that keeps this system's episodes, or NULL */
 };
 
 /*
  * Returns the episodes that the system can have, by name and in their order:
  * {"steps", "length", "patience_ms", "opt_in", "follow_up", "each_knob",
  * "maintains", "idle", "absence", "workload", "min_nodes", "max_nodes",
- * "extends": the next shorter episode, for a further length}. NULL and a CONFIG
- * error if it cannot have a walk.
+ * "extends": the next shorter episode, for a further length}. Callers must not
+ * change it. NULL and a CONFIG error if it cannot have a walk.
  */
 json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
 

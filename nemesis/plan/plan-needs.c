@@ -281,11 +281,15 @@ plan_check_link(const struct trigger_link *l, const struct system *s,
                                         : source->check_system(l->spec, s, err);
 }
 
-/* Checks the entry's triggers against the system or the provider. */
+/* Checks the entry's triggers against the system or the provider. All entries
+ * of one trigger share them. */
 static int
-plan_check_triggers(const struct plan_entry *e, const struct system *s,
-                    const struct provider_ops *provider, struct error *err)
+plan_check_triggers(const struct plan *p, const struct plan_entry *e,
+                    const struct system *s, const struct provider_ops *provider,
+                    struct error *err)
 {
+    if (e > p->entries && e[-1].on == e->on && e[-1].until == e->until)
+        return 0;
     for (int until = 0; until < 2; until++) {
         const struct trigger t = trigger_of(until ? e->until : e->on);
 
@@ -394,7 +398,7 @@ plan_check_system(const struct plan *p, const struct system *s,
             plan_check_members(p, e, s, err) < 0 ||
             plan_check_swap(p, e, s, err) < 0 ||
             plan_check_knobs(p, e, s, err) < 0 ||
-            plan_check_triggers(e, s, NULL, err) < 0)
+            plan_check_triggers(p, e, s, NULL, err) < 0)
             return -1;
     }
     return 0;
@@ -408,7 +412,7 @@ plan_check_provider(const struct plan *p, const struct provider_ops *provider,
         if (fault_check_provider(p->entries[i].ops, p->entries[i].params,
                                  provider, err) < 0 ||
             plan_check_clock(&p->entries[i], provider, err) < 0 ||
-            plan_check_triggers(&p->entries[i], NULL, provider, err) < 0)
+            plan_check_triggers(p, &p->entries[i], NULL, provider, err) < 0)
             return -1;
     return 0;
 }

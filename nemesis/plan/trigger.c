@@ -23,11 +23,11 @@ trigger_find_source(const json_t *spec, struct error *err)
 {
     CLEANUP(buf_release) struct buf keys = {.max = 256};
 
-    for (const struct trigger_source *const *s = trigger_sources(); *s; s++) {
+    for (const struct trigger_source *const *s = trigger_sources(); *s; s++)
         if (json_object_get(spec, (*s)->keys[0]) != NULL)
             return *s;
+    for (const struct trigger_source *const *s = trigger_sources(); *s; s++)
         buf_printf(&keys, "%s%s", keys.len == 0 ? "" : ", ", (*s)->keys[0]);
-    }
     error_set(err, ERROR_CONFIG, "one of these keys must name the event: %s",
               buf_text(&keys));
     return NULL;

@@ -36,15 +36,16 @@
 int
 datafs_check(struct error *err)
 {
-    CLEANUP_FREE char *program = self_find_program(DATAFS_PROGRAM);
+    /* A plan asks for each of its faults. */
+    static atomic_bool works;
+    CLEANUP_FREE char *program =
+        works ? NULL : self_find_program(DATAFS_PROGRAM);
     CLEANUP(process_result_release) struct process_result result;
     const char *const argv[] = {program, "--try", NULL};
     const struct process_options o = {.output_max = 256};
-    /* A plan asks for each of its faults. */
-    static atomic_bool works;
 
     process_result_init(&result);
-    if (works)
+    if (program == NULL)
         return 0;
     if (process_run(argv, &o,
                     clock_now_ns(clock_monotonic()) + DATAFS_CHECK_TIMEOUT_NS,

@@ -57,6 +57,7 @@ episodes_spec(const struct kinds *k, const json_t *scenario)
                               .failover_ns =
                                   calibration_step_ns(k->calibration),
                               .kinds = &k->enabled,
+                              .memo = k->walks,
                               .limit = EPISODE_CRASHES_MAX};
 }
 

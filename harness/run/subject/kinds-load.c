@@ -226,6 +226,7 @@ kinds_open(struct kinds *k, const struct subject *subject,
 
     *k = (struct kinds){.subject = subject,
                         .calibration = c,
+                        .walks = json_object(),
                         .table = fault_names_load_kinds(err)};
     if (k->table == NULL ||
         json_object_update_new(k->table, yaml_load_data(KINDS_SEQUENCES, err)) <
@@ -246,6 +247,7 @@ void
 kinds_release(struct kinds *k)
 {
     json_decref(TAKE(k->table));
+    json_decref(TAKE(k->walks));
     strings_release(&k->enabled);
     strings_release(&k->names);
     schema_release(&kinds_schema, k);

@@ -30,6 +30,7 @@ struct kinds {
     const struct subject *subject;
     const struct calibration *calibration;
     json_t *table; /* hunt.yaml and sequences.yaml */
+    json_t *walks; /* walk_spec.memo */
     DICT_OF(struct kind) all, loads;
     struct strings enabled, targets; /* those that are wanted and possible */
     struct strings

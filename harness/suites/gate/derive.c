@@ -544,6 +544,7 @@ derive_walk(struct derive *d, const char *family)
         .system = d->subject->system,
         .node_count = (unsigned)d->subject->target.node_count,
         .workload = family,
+        .memo = d->kinds->walks,
         .failover_ns = calibration_step_ns(d->calibration)};
     struct error intolerant = {0};
     json_t *schedule, *row;
