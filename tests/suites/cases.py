@@ -45,6 +45,17 @@ def failing_run(w: World) -> None:
 # ---- gates ----
 
 @case
+def a_large_gate_saves_seldom_and_loses_nothing(w: World) -> None:
+    w.suite(*(scenario(f"row-{i}", window_s=1) for i in range(2)))
+    w.run("gate ./rows.yaml --repeat 200 --lanes 4", KILLED, mishap="kill", after=200)
+    saved = [one["state"] for one in w.load("runs/gates/*/gate.json")["rows"]]
+    assert 0 < saved.count("done") < len(w.trials()) - 4, "it has saved each pass at once"
+    rows = w.run("gate --resume last --lanes 4 --format json", PASSED).json["rows"]
+    assert [len(one["attempts"]) for one in rows] == [1] * 400
+    assert len(w.trials()) == 400
+
+
+@case
 def a_known_finding_does_not_excuse_a_gate_without_a_row(w: World) -> None:
     w.write("kv/known-findings.yaml", [{"signature": STALE, "link": "issue-1"}])
     result = w.run("gate ./kv --budget 1s", INSUFFICIENT, bugs=[bug(STALE)])

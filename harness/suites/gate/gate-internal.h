@@ -21,6 +21,8 @@ struct gate {
     struct known known;
     struct tracker tracker;
     int64_t opened_ns; /* wall clock */
+    int64_t saved_ns;  /* by the pool's clock */
+    bool unsaved;      /* the ledger has news that the state's view lacks */
     struct gate_live live;
     bool told_of_signal, reported_early, checked_system;
     bool only_reevaluates; /* it had finished, and no row needs a run */

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Gives the pool the next row that waits, and saves the state after each
- * change. */
+/*
+ * Gives the pool the next row that waits, and saves the state after changes.
+ *
+ * A save costs time for each row, so a large gate saves the starts and passes
+ * of some seconds together. The ledger has them at once, and a resumed gate
+ * reads them there. Any other result is saved at once.
+ */
 #include "config.h"
 
 #include <sys/param.h>
@@ -11,6 +16,30 @@
 #include "base/signals.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/gate-internal.h"
+#include "harness/suites/gate/results.h"
+
+/* Each row beyond these lets a save wait longer, by 100 times what it costs. */
+#define GATE_SAVE_AT_ONCE_ROWS 100
+#define GATE_SAVE_DELAY_ROW_NS (10 * NS_PER_MS)
+
+static void
+gate_save_soon(struct gate *g)
+{
+    int64_t further = (int64_t)g->state->rows.count - GATE_SAVE_AT_ONCE_ROWS;
+
+    g->unsaved = true;
+    if (pool_now_ns(&g->pool) - g->saved_ns >= further * GATE_SAVE_DELAY_ROW_NS)
+        gate_save(g);
+}
+
+/* Once no row waits, the verdict may reopen some. */
+static struct gate_row *
+gate_waiting_row(struct gate *g)
+{
+    if (g->unsaved && gate_state_next(g->state) == NULL)
+        gate_save(g);
+    return gate_state_next(g->state);
+}
 
 /* ---- progress ---- */
 
@@ -92,7 +121,7 @@ gate_next_row(struct gate *g)
 {
     struct budget_time t = {.lanes = g->pool.allowed,
                             .left_ns = pool_left_ns(&g->pool)};
-    struct gate_row *row = gate_state_next(g->state);
+    struct gate_row *row = gate_waiting_row(g);
     int64_t now_ns = pool_now_ns(&g->pool);
 
     if (g->pool.budget_ns == 0)
@@ -103,10 +132,8 @@ gate_next_row(struct gate *g)
             t.booked_ns += MAX(
                 l->started_ns + budget_row_ns(g->state, l->ctx) - now_ns, 0);
     while (row != NULL && !budget_fit(g->state, row, &t)) {
-        /* Once the last row is left out, the verdict may reopen others. */
-        if (gate_state_next(g->state) == NULL)
-            gate_save(g);
-        row = gate_state_next(g->state);
+        g->unsaved |= gate_state_next(g->state) == NULL;
+        row = gate_waiting_row(g);
     }
     return row;
 }
@@ -188,7 +215,8 @@ gate_start(void *ctx)
         return false;
     gate_row_add_attempt(row, lane->trial)->log =
         xasprintf("%s.log", lane->stem);
-    gate_save(g);
+    row->state = ROW_RUNNING;
+    gate_save_soon(g);
     gate_announce_begin(g, row, lane);
     return true;
 }
@@ -214,7 +242,10 @@ gate_finished(void *ctx, const struct lane *l, const json_t *manifest)
     (void)manifest;
     if (!gate_trusts_machines(l->trial))
         pool_retire(&g->pool, l);
-    gate_save(g);
+    if (gate_show_pass(l->ctx, l->trial))
+        gate_save_soon(g);
+    else
+        gate_save(g);
     gate_announce_end(g, l->ctx, gate_row_attempt_of(l->ctx, l->trial));
 }
 
@@ -228,6 +259,8 @@ gate_tick(void *ctx)
         gate_state_count(g->state, ROW_WAITING),
         gate_state_count(g->state, ROW_BLOCKED), g->state->rows.count);
 
+    if (g->unsaved)
+        gate_save_soon(g);
     /* Such a retry gets the host to itself. */
     FOR_EACH (row, g->state->rows)
         if (gate_excused_trial(g, row) != NULL)
@@ -277,6 +310,8 @@ gate_run_rows(struct gate *g)
     gate_announce_duration(g);
     gate_retest(g, true);
     pool_run(&g->pool, &ops, g);
+    if (g->unsaved)
+        gate_save(g);
     gate_retest(g, false);
     gate_live_end(&g->live);
 }

@@ -36,6 +36,8 @@ gate_save(struct gate *g)
     gate_update(g, TRACK_TRIALS);
     if (gate_state_save(g->dir, g->state, &err) < 0)
         log_warning("gate", "%s, continuing", err.text);
+    g->saved_ns = pool_now_ns(&g->pool);
+    g->unsaved = false;
 }
 
 void

@@ -13,6 +13,27 @@
 
 /* ---- the plan ---- */
 
+static struct verdict_row
+results_plan_row(const struct gate_row *row, json_t *expectation)
+{
+    return (struct verdict_row){
+        .number = row->number,
+        .expectation = expectation,
+        .tries = row->tries,
+        .workload = row->workload,
+        .class = row->class,
+        .provider = row->provider,
+        .moments = gate_row_moments(row),
+        .derived = gate_row_is_derived(row),
+        .canary = row->canary != NULL,
+        .faults = row->faults ||
+                  (row->class != NULL && strcmp(row->class, CLASS_NONE) != 0),
+        .aimed = gate_row_must_hit_primary(row),
+        .blocking = row->blocking,
+        .shortened = row->shortened,
+        .skipped = row->state == ROW_SKIPPED};
+}
+
 struct gate_verdict_plan
 gate_verdict_plan(const struct gate_state *state)
 {
@@ -47,22 +68,7 @@ gate_verdict_plan(const struct gate_state *state)
                 json_pack("{s:O, s:O*}", "must", row->must, "may", row->may);
             json_array_append_new(p.expectations, expectation);
         }
-        p.rows[p.plan.row_count++] = (struct verdict_row){
-            .number = row->number,
-            .expectation = expectation,
-            .tries = row->tries,
-            .workload = row->workload,
-            .class = row->class,
-            .provider = row->provider,
-            .moments = gate_row_moments(row),
-            .derived = gate_row_is_derived(row),
-            .canary = row->canary != NULL,
-            .faults = row->faults || (row->class != NULL &&
-                                      strcmp(row->class, CLASS_NONE) != 0),
-            .aimed = gate_row_must_hit_primary(row),
-            .blocking = row->blocking,
-            .shortened = row->shortened,
-            .skipped = row->state == ROW_SKIPPED};
+        p.rows[p.plan.row_count++] = results_plan_row(row, expectation);
     }
     return p;
 }
@@ -193,6 +199,21 @@ results_show_trial(struct gate_row *row, const struct verdict_row *planned,
 
     if (t->state != LEDGER_STARTED && !a->outcome.ended)
         results_end_attempt(row, planned, a, t);
+}
+
+bool
+gate_show_pass(struct gate_row *row, const struct ledger_trial *t)
+{
+    const struct verdict_row planned = results_plan_row(row, NULL);
+
+    if (json_is_array(row->must) || t->state != LEDGER_FINISHED ||
+        t->status != STATUS_PASSED)
+        return false;
+    results_show_trial(row, &planned, t);
+    if (!gate_outcome_is(gate_row_attempt_of(row, t)->outcome, STATUS_PASSED))
+        return false;
+    row->state = ROW_DONE;
+    return true;
 }
 
 /* ---- a row ---- */

@@ -21,6 +21,11 @@ enum run_status gate_update_results(struct gate_state *state,
                                     const struct known *known,
                                     int64_t since_ns);
 
+/* Shows the row as done if the trial has plainly passed, at a cost that does
+ * not grow with the gate. Only gate_update_results() decides whether that
+ * holds. */
+bool gate_show_pass(struct gate_row *row, const struct ledger_trial *t);
+
 /* The rows as the verdict sees them, at the same indexes. */
 struct gate_verdict_plan {
     struct verdict_plan plan;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The state of a gate: its plan, and a view of its ledger. It is saved whole
- * and atomically as gate.json after each change (docs/schemas/gate.json). No
- * verdict is read from the view.
+ * and atomically as gate.json (docs/schemas/gate.json). No verdict is read from
+ * the view.
  *
  * A state owns all that it points to, except for the notes of a merge.
  *
