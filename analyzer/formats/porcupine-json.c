@@ -69,13 +69,39 @@ struct operations {
     struct op_map_scratch scratch; /* of fields that nobody knows */
 };
 
+/* names_have() for constant lists. All operations have the same few fields, and
+ * some lists are long, so it remembers its results. */
+static bool
+is_named(const char *names, const char *text)
+{
+    static _Thread_local struct {
+        const char *names;
+        char text[23];
+        bool found;
+    } memo[512];
+    uint64_t hash = (uintptr_t)names;
+    size_t len = 0, at;
+
+    for (; text[len] != '\0'; len++)
+        hash = hash * 131 + (unsigned char)text[len];
+    if (len >= sizeof(memo[0].text))
+        return names_have(names, text);
+    at = (hash * UINT64_C(0x9e3779b97f4a7c15) >> 32) % ARRAY_LEN(memo);
+    if (memo[at].names != names || strcmp(memo[at].text, text) != 0) {
+        memo[at].names = names;
+        memcpy(memo[at].text, text, len + 1);
+        memo[at].found = names_have(names, text);
+    }
+    return memo[at].found;
+}
+
 static const struct tree *
 field(const struct tree *map, const char *names)
 {
     for (uint32_t i = 0; map != NULL && map->kind == TREE_MAP && i < map->count;
          i++)
         if (map->items[2 * i].kind == TREE_STRING &&
-            names_have(names, map->items[2 * i].text))
+            is_named(names, map->items[2 * i].text))
             return &map->items[2 * i + 1];
     return NULL;
 }
@@ -295,7 +321,7 @@ is_unknown(const struct tree *key)
     bool found = key->kind != TREE_STRING;
 
     for (size_t k = 0; !found && k < ARRAY_LEN(known); k++)
-        found = names_have(known[k], key->text);
+        found = is_named(known[k], key->text);
     return !found && !tree_is_nil(key + 1);
 }
 
