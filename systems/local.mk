@@ -51,6 +51,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/roles.c \
 	%D%/program/services.c \
 	%D%/program/serving.c \
+	%D%/program/small-files.c %D%/program/small-files.h \
 	%D%/program/status.c \
 	%D%/program/workers.c %D%/program/workers.h \
 	%D%/registry.c %D%/registry.h \

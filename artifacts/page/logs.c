@@ -9,6 +9,7 @@
 #include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "artifacts/bundle.h"
 #include "artifacts/page/timeline.h"
@@ -62,7 +63,9 @@ logs_add_line(struct timeline *t, struct map *templates, char *line)
         return;
     line += strspn(line, " ");
     m = timeline_add(t, MOMENT_LOG, (int64_t)(seconds * 1e9), node, line);
-    m->time_ns += t->count % 1000; /* keeps the order within a microsecond */
+    /* This keeps the order within a microsecond. */
+    if (t->count > 1 && llabs(m[-1].time_ns - m->time_ns) < 1000)
+        m->time_ns = MAX(m->time_ns, m[-1].time_ns + 1);
     m->file = file;
     m->template = logs_template(templates, node, line);
     if (strncmp(file, "console", strlen("console")) == 0 &&

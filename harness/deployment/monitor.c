@@ -59,6 +59,7 @@ struct monitor {
     struct assertions assertions;
     monitor_tap_fn *tap;
     void *tap_ctx;
+    char *flood; /* the first; it is set once */
     struct monitor_node nodes[NODE_COUNT_MAX];
 };
 
@@ -231,6 +232,38 @@ monitor_console_line(struct monitor *m, unsigned node, const char *line,
     }
 }
 
+const char *
+monitor_flood(struct monitor *m)
+{
+    const char *flood;
+
+    if (m == NULL)
+        return NULL;
+    pthread_mutex_lock(&m->lock);
+    flood = m->flood;
+    pthread_mutex_unlock(&m->lock);
+    return flood;
+}
+
+void
+monitor_stop_flood(struct monitor *m)
+{
+    struct provider *p = &m->deployment->provider;
+
+    for (unsigned i = 0; i < p->cluster.node_count; i++) {
+        struct remote remote;
+
+        provider_remote(p, i, &remote);
+        for (const struct starts *s = m->nodes[i].starts; s->service != NULL;
+             s++)
+            remote_run(&remote,
+                       (const char *const[]){"svc", "signal", s->service,
+                                             "STOP", NULL},
+                       &(struct error){0});
+        remote_close(&remote);
+    }
+}
+
 static void
 monitor_line(void *ctx, unsigned node, enum node_logs_event event,
              const char *file, const char *text)
@@ -271,6 +304,10 @@ monitor_line(void *ctx, unsigned node, enum node_logs_event event,
         for (struct starts *s = m->nodes[node].starts; s->service != NULL; s++)
             starts_end_batch(s, clock_now_ns(clock_monotonic()));
         break;
+    case NODE_LOGS_FLOOD:
+        if (m->flood == NULL)
+            m->flood = xasprintf("%s: %s", note.node, text);
+        __attribute__((fallthrough));
     case NODE_LOGS_UNREAD:
         note.name = "log_unread";
         note_text(&note, "text", text);
@@ -279,6 +316,9 @@ monitor_line(void *ctx, unsigned node, enum node_logs_event event,
     if (note.name != NULL)
         note_record(&note, m->history);
     pthread_mutex_unlock(&m->lock);
+    /* The wait for a first start may take minutes, and checks nothing. */
+    if (event == NODE_LOGS_FLOOD && !m->started)
+        monitor_stop_flood(m);
 }
 
 static void
@@ -506,5 +546,6 @@ monitor_free(struct monitor *m)
         free(m->nodes[i].starts);
     }
     pthread_mutex_destroy(&m->lock);
+    free(m->flood);
     free(m);
 }

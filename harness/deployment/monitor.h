@@ -40,6 +40,11 @@ void monitor_end_start(struct monitor *m);
 /* note_record() into the current history, from any thread. */
 void monitor_add_note(struct monitor *m, struct note *note);
 
+/* Returns which node's logs exceed which limit, or NULL. 'm' may be NULL. */
+const char *monitor_flood(struct monitor *m);
+/* Pauses all services for good, so that their logs grow no further. */
+void monitor_stop_flood(struct monitor *m);
+
 /* Returns for how long the host has been starved so far. NULL is fine. */
 int64_t monitor_starved_ns(struct monitor *m);
 

@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -16,6 +17,7 @@
 #include "artifacts/log-trim.h"
 #include "base/arena.h"
 #include "base/array.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/signals.h"
 #include "base/text/quote.h"
@@ -37,7 +39,11 @@
 #define LOGS_LINE_MAX 4000u /* in nodes.log */
 /* 150 kB a second for eight hours. */
 #define LOGS_BYTES_MAX (INT64_C(4) << 30)
-#define LOGS_CHECK_BYTES (16 << 20) /* between checks of the file's size */
+#define LOGS_CHECK_BYTES (16 << 20)  /* between checks of the file's size */
+#define LOGS_WRITE_BYTES (256 << 10) /* of lines that are written together */
+#define LOGS_SECONDS_WIDTH 12
+/* More than can be checked in LOGS_DRAIN_NS. */
+#define LOGS_BACKLOG_BYTES_MAX (INT64_C(1) << 30)
 /* What the logs had when the run ended is read for this long, and for at least
  * this many answers of 1 to 4 MiB.  So the verdict on a backlog below that size
  * does not depend on the speed of the host. */
@@ -58,7 +64,8 @@
 struct logs_file {
     struct logs_node *node;
     enum node_logs_event event;
-    char *name; /* its first one, which a rotation does not change */
+    char *name;  /* its first one, which a rotation does not change */
+    char *label; /* what nodes.log has between the time and each line */
     uint64_t id, fingerprint;
     int64_t offset, left; /* bytes that were read, and that wait */
     int64_t owed;         /* of those that waited when the run ended */
@@ -87,6 +94,7 @@ struct logs_node {
     int64_t lost;          /* bytes that went away while they waited */
     bool overtaken;        /* by a rotation that left nothing to read */
     bool told;             /* that it does not work */
+    bool flooded;          /* its logs exceed a limit, and are read no more */
     pthread_t thread;
 };
 
@@ -99,7 +107,9 @@ struct node_logs {
     _Atomic bool stopping;
     pthread_mutex_t lock; /* of: */
     char *path;
-    FILE *out;
+    int out;          /* or -1 */
+    int failure;      /* the errno of a write */
+    struct buf lines; /* that are not yet written */
     size_t unchecked; /* bytes since the last check */
     unsigned node_count;
     struct logs_node nodes[NODE_COUNT_MAX];
@@ -110,26 +120,32 @@ struct node_logs {
 static void
 logs_open_file(struct node_logs *l)
 {
-    l->out = fopen(l->path, "ae");
-    if (l->out == NULL)
+    l->out = open(l->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+    if (l->out < 0)
         log_warning("logs", "%s: %s, continuing", l->path, strerror(errno));
-    else
-        setvbuf(l->out, NULL, _IOLBF, 0); /* 'ordeal logs -f' reads on */
+}
+
+/* Returns INT64_MAX if it is unknown. */
+static int64_t
+logs_free_bytes(const char *path)
+{
+    struct statvfs fs;
+
+    return statvfs(path, &fs) < 0 ? INT64_MAX
+                                  : (int64_t)(fs.f_bavail * fs.f_frsize);
 }
 
 static void
 logs_limit_file(struct node_logs *l)
 {
-    int64_t size = ftello(l->out);
+    int64_t size = lseek(l->out, 0, SEEK_END);
     struct error err = {0};
-    struct statvfs fs;
 
     l->unchecked = 0;
     if (size <= LOG_TRIM_BUNDLE_BYTES_MAX ||
-        (size < LOGS_BYTES_MAX && fstatvfs(fileno(l->out), &fs) == 0 &&
-         fs.f_bavail * fs.f_frsize > (uint64_t)size))
+        size < MIN(LOGS_BYTES_MAX, logs_free_bytes(l->path)))
         return;
-    fclose(l->out);
+    close(l->out);
     if (log_trim(l->path, size / 2, NULL, &err) < 0)
         log_warning("logs", "%s, continuing", err.text);
     else
@@ -141,26 +157,73 @@ logs_limit_file(struct node_logs *l)
     logs_open_file(l);
 }
 
+/* The caller holds the lock. */
+static void
+logs_write_lines(struct node_logs *l)
+{
+    if (l->out >= 0 && l->unchecked >= LOGS_CHECK_BYTES)
+        logs_limit_file(l);
+    if (l->out >= 0 && file_write_all(l->out, l->lines.data, l->lines.len) < 0)
+        l->failure = errno;
+    l->unchecked += l->lines.len;
+    buf_reset(&l->lines);
+}
+
+/* 'ordeal logs -f' reads on, so no line waits for the next answer. */
+static void
+logs_flush(struct node_logs *l)
+{
+    pthread_mutex_lock(&l->lock);
+    logs_write_lines(l);
+    pthread_mutex_unlock(&l->lock);
+}
+
+/* As "%12.6f" of the seconds, which takes longer than to check the line. */
+static void
+logs_put_time(struct buf *out, int64_t time_ns)
+{
+    char text[24], *end = text + sizeof(text), *at = end;
+    int64_t us = MAX(time_ns, 0) / 1000;
+
+    for (unsigned digits = 0; digits <= 6 || us > 0; digits++, us /= 10) {
+        if (digits == 6)
+            *--at = '.';
+        *--at = (char)('0' + us % 10);
+    }
+    while (end - at < LOGS_SECONDS_WIDTH)
+        *--at = ' ';
+    buf_append(out, at, (size_t)(end - at));
+}
+
+static bool
+logs_is_printable(const struct buf *line)
+{
+    const unsigned char *text = (const unsigned char *)line->data;
+    bool other = false;
+
+    for (size_t i = 0; i < line->len; i++)
+        other |= text[i] < ' ' || text[i] > '~';
+    return !other;
+}
+
 /* The time is read under the lock, which keeps the file in order. */
 static void
-logs_write_line(const struct logs_file *f, struct buf *line)
+logs_add_line(const struct logs_file *f, struct buf *line)
 {
     struct node_logs *all = f->node->all;
-    CLEANUP(buf_release) struct buf out = {.max = 4 * LOGS_LINE_MAX};
-    size_t len = terminal_strip(line->data, line->len);
+    bool printable = logs_is_printable(line);
+    size_t len = printable ? line->len : terminal_strip(line->data, line->len);
 
-    text_plain(&out, buf_text(line), MIN(len, LOGS_LINE_MAX));
     pthread_mutex_lock(&all->lock);
-    if (all->out != NULL && all->unchecked >= LOGS_CHECK_BYTES)
-        logs_limit_file(all);
-    if (all->out != NULL) {
-        int written =
-            fprintf(all->out, "%12.6fs  %-4s %-16s %s%s\n",
-                    (double)clock_now_ns(all->clock) / 1e9, f->node->name,
-                    f->name, buf_text(&out), len > LOGS_LINE_MAX ? " ..." : "");
-
-        all->unchecked += (size_t)MAX(written, 0);
-    }
+    logs_put_time(&all->lines, clock_now_ns(all->clock));
+    buf_puts(&all->lines, f->label);
+    if (printable)
+        buf_append(&all->lines, line->data, MIN(len, LOGS_LINE_MAX));
+    else
+        text_plain(&all->lines, line->data, MIN(len, LOGS_LINE_MAX));
+    buf_puts(&all->lines, len > LOGS_LINE_MAX ? " ...\n" : "\n");
+    if (all->lines.len >= LOGS_WRITE_BYTES)
+        logs_write_lines(all);
     pthread_mutex_unlock(&all->lock);
 }
 
@@ -183,7 +246,7 @@ logs_put_line(void *ctx, struct buf *line)
                   ? raw
                   : buf_text(line));
     if (f->event != NODE_LOGS_ASSERTION)
-        logs_write_line(f, line);
+        logs_add_line(f, line);
 }
 
 static void
@@ -192,6 +255,14 @@ logs_end_file(struct logs_file *f)
     log_stream_rewind(&f->stream, logs_put_line, f);
     log_stream_release(&f->stream);
     free(f->name);
+    free(f->label);
+}
+
+static void
+logs_name_file(struct logs_file *f, const char *name)
+{
+    f->name = xstrdup(name);
+    f->label = xasprintf("s  %-4s %-16s ", f->node->name, name);
 }
 
 /* A space would end the name in nodes.log. */
@@ -209,9 +280,8 @@ logs_add_file(struct logs_node *n, const char *path, size_t len)
         name.data[i] = name.data[i] == ' ' ? '_' : name.data[i];
     ARRAY_GROW(n->files, n->file_count, n->file_cap, 8);
     n->files[n->file_count] = (struct logs_file){
-        .node = n,
-        .event = console ? NODE_LOGS_CONSOLE : NODE_LOGS_LINE,
-        .name = xstrdup(buf_text(&name))};
+        .node = n, .event = console ? NODE_LOGS_CONSOLE : NODE_LOGS_LINE};
+    logs_name_file(&n->files[n->file_count], buf_text(&name));
     return &n->files[n->file_count++];
 }
 
@@ -227,7 +297,7 @@ logs_replace_file(struct logs_node *n, size_t index, bool rotated)
     old = &n->files[n->file_count++];
     log_stream_rewind(&f->stream, logs_put_line, f);
     *old = *f;
-    old->name = xstrdup(f->name);
+    logs_name_file(old, f->name);
     old->stream = (struct log_stream){0};
     old->id = 0;
     old->replaced = rotated ? 0 : n->answers;
@@ -339,6 +409,42 @@ logs_read(struct logs_node *n, const struct buf *said)
         n->files[i].rotated_away |= n->files[i].replaced == n->answers &&
                                     (n->rotated || n->packed > packed);
     logs_forget_files(n);
+    logs_flush(n->all);
+}
+
+/* The logs of local nodes share the host's disk with the history. */
+static void
+logs_check_limits(struct logs_node *n)
+{
+    const char *disk = n->all->provider->cluster.shared_dir;
+    const struct logs_file *largest = NULL;
+    CLEANUP_FREE char *limit = NULL, *text = NULL;
+    int64_t size = 0, backlog = 0;
+
+    for (const struct logs_file *f = n->files; f < n->files + n->file_count;
+         f++) {
+        if (!f->listed)
+            continue;
+        size += f->offset + f->left;
+        backlog += f->left;
+        if (largest == NULL ||
+            f->offset + f->left > largest->offset + largest->left)
+            largest = f;
+    }
+    if (size <= LOG_TRIM_BUNDLE_BYTES_MAX)
+        return;
+    if (backlog > LOGS_BACKLOG_BYTES_MAX)
+        limit = xasprintf("more than %" PRId64 " GiB wait to be checked",
+                          LOGS_BACKLOG_BYTES_MAX >> 30);
+    else if (disk[0] != '\0' && size > logs_free_bytes(disk) / 2)
+        limit = xstrdup("more than half of the host's free disk space");
+    else
+        return;
+    text = xasprintf("its logs have %" PRId64 " MiB, %s; the largest is %s. "
+                     "Lower its log level",
+                     size >> 20, limit, largest->name);
+    n->flooded = true;
+    n->all->sink(n->all->ctx, n->index, NODE_LOGS_FLOOD, "", text);
 }
 
 static int
@@ -442,6 +548,7 @@ logs_look_at_console(struct logs_node *n)
     log_stream_take(&f->stream, said + f->offset, len - (size_t)f->offset,
                     logs_put_line, f);
     f->offset = (int64_t)len;
+    logs_flush(n->all);
     n->all->sink(n->all->ctx, n->index, NODE_LOGS_CONSOLE_READ, "", "");
 }
 
@@ -534,16 +641,18 @@ logs_main(void *arg)
     struct logs_node *n = arg;
 
     logs_copy_console(n);
-    while (!atomic_load(&n->all->stopping)) {
+    while (!atomic_load(&n->all->stopping) && !n->flooded) {
         bool answered = logs_ask(n, LOGS_WAIT_MS);
 
+        logs_check_limits(n);
         if (!answered || !n->behind)
             clock_sleep_ns(clock_monotonic(),
                            logs_pause_ns(n->all) *
                                (answered ? 1 : LOGS_PAUSES_FAILED));
     }
     n->sampler.due_ns = 0; /* a leak is largest at the end */
-    logs_drain(n);
+    if (!n->flooded)
+        logs_drain(n);
     follower_stop(&n->follower);
     return NULL;
 }
@@ -568,6 +677,7 @@ node_logs_start(struct provider *provider, const char *path,
     l->sink = sink;
     l->ctx = ctx;
     l->path = xstrdup(path);
+    l->lines.max = SIZE_MAX / 2;
     logs_open_file(l);
     pthread_mutex_init(&l->lock, NULL);
     l->node_count = provider->cluster.node_count;
@@ -579,9 +689,8 @@ node_logs_start(struct provider *provider, const char *path,
         n->name = provider->cluster.nodes[i].name;
         n->assertions =
             (struct logs_file){.node = n, .event = NODE_LOGS_ASSERTION};
-        n->console = (struct logs_file){.node = n,
-                                        .event = NODE_LOGS_CONSOLE,
-                                        .name = xstrdup(PROVIDER_CONSOLE)};
+        n->console = (struct logs_file){.node = n, .event = NODE_LOGS_CONSOLE};
+        logs_name_file(&n->console, PROVIDER_CONSOLE);
         sampler_init(&n->sampler, &provider->cluster, i, clock);
         provider_remote(provider, i, &n->remote);
         logs_start_thread(&n->thread, logs_main, n);
@@ -634,9 +743,13 @@ node_logs_stop(struct node_logs *l)
         remote_close(&l->nodes[i].remote);
         logs_end(&l->nodes[i]);
     }
-    if (l->out != NULL && fclose(l->out) != 0)
+    logs_flush(l);
+    if (l->failure != 0)
         log_warning("logs", "the nodes' logs are not whole: %s, continuing",
-                    strerror(errno));
+                    strerror(l->failure));
+    if (l->out >= 0)
+        close(l->out);
+    buf_release(&l->lines);
     pthread_mutex_destroy(&l->lock);
     free(l->path);
     free(l);

@@ -31,6 +31,7 @@ enum node_logs_event {
     NODE_LOGS_EMPTY_ASSERTIONS, /* such an SDK left its file empty */
     NODE_LOGS_IDLE,   /* all that the node has logged so far was delivered */
     NODE_LOGS_UNREAD, /* 'text' says what was never delivered */
+    NODE_LOGS_FLOOD,  /* 'text' names a limit; no further line is delivered */
 };
 
 /* Is called in one of the threads. 'file' is "" but for NODE_LOGS_LINE. */

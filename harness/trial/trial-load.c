@@ -505,6 +505,8 @@ trial_can_load(const struct trial *t)
 {
     bool any = false;
 
+    if (monitor_flood(t->deployment->monitor) != NULL)
+        return false;
     for (; t != NULL; t = t->next) {
         if (load_failed(t->load))
             return false;
@@ -749,6 +751,8 @@ trial_phase_heal(struct trial *t, struct error *err)
         if (healed < 0)
             return 0;
     }
+    if (t->verdict.flooded)
+        return 0;
     trial_await_recovery(t);
     trial_end_upgrade(t);
     return 0;

@@ -286,6 +286,19 @@ trial_blame(const struct trial_phase *phase, const struct error *err)
                : phase->on_failure;
 }
 
+/* Between phases, no check can blame the system for the pause. */
+static void
+trial_check_flood(struct trial *t)
+{
+    const char *flood = monitor_flood(t->deployment->monitor);
+
+    if (flood == NULL || t->verdict.flooded)
+        return;
+    t->verdict.failed = t->verdict.flooded = true;
+    monitor_stop_flood(t->deployment->monitor);
+    trial_mark(t, STATUS_INFRA, "%s", flood);
+}
+
 void
 trial_run_phase(struct trial *t, const struct trial_phase *phase)
 {
@@ -295,6 +308,7 @@ trial_run_phase(struct trial *t, const struct trial_phase *phase)
     struct error err = {0};
     bool ok;
 
+    trial_check_flood(t);
     if (signals_hurry() && t->load != NULL && !v->hurried && !phase->always)
         trial_mark_insufficient(
             t, CAUSE_INTERRUPTED,

@@ -197,7 +197,9 @@ follow_list(struct follow *f)
     globfree(&f->found);
     for (size_t i = 0; i < ARRAY_LEN(patterns); i++)
         glob(patterns[i], i == 0 ? 0 : GLOB_APPEND, NULL, &f->found);
-    for (size_t i = 0; i < f->found.gl_pathc; i++)
+    for (size_t i = 0; i < f->found.gl_pathc &&
+                       !(f->too_many && f->file_count == FOLLOW_FILES_MAX);
+         i++)
         follow_add(f, f->found.gl_pathv[i]);
     qsort(f->files, f->file_count, sizeof(*f->files), follow_compare_age);
 }

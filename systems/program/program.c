@@ -29,6 +29,7 @@
 #include "systems/program/previous.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
+#include "systems/program/small-files.h"
 #include "systems/service.h"
 #include "systems/words.h"
 
@@ -405,19 +406,25 @@ program_collect_others(const struct system_node *n, const char *dir,
 {
     static const char *const list[] = {"ls", PROGRAM_LOGS, NULL};
     CLEANUP(exec_result_release) struct exec_result names;
-    char *save = NULL;
+    json_auto_t *wanted = json_object();
+    const char *name;
+    json_t *unused;
 
     exec_result_init(&names);
     if (remote_exec(n->remote, list, NULL, &names, err) < 0)
         return -1;
-    for (char *name =
-             names.out.len == 0 ? NULL : strtok_r(names.out.data, "\n", &save);
-         name != NULL; name = strtok_r(NULL, "\n", &save)) {
+    for (char *rest = names.out.data; (name = strsep(&rest, "\n")) != NULL;) {
+        CLEANUP_FREE char *from = xasprintf(PROGRAM_LOGS "/%s", name);
+
+        if (name[0] != '\0' && !program_is_service_log(n->system, from))
+            json_object_set_new_nocheck(wanted, name, json_null());
+    }
+    small_files_get(n->remote, PROGRAM_LOGS, wanted, dir);
+    json_object_foreach (wanted, name, unused) {
         CLEANUP_FREE char *from = xasprintf(PROGRAM_LOGS "/%s", name);
         CLEANUP_FREE char *to = xasprintf("%s/%s", dir, name);
 
-        if (!program_is_service_log(n->system, from) &&
-            service_get_log(n, from, to, err) < 0)
+        if (service_get_log(n, from, to, err) < 0)
             return -1;
     }
     return 0;

@@ -90,6 +90,12 @@ run flood <<'END'
 { yes "$(printf '%03999d' 0)" | head -n 18000; echo 'BUG: behind the flood'; } >flood
 mv flood flood.log
 END
+# The file is sparse. The window outlasts the test.
+prepare endless <<'END'
+(sleep 3; truncate -s 2G endless.log) &
+END
+sed -i '/^window:/s/2s/1h/' endless/scenario.yaml
+start endless
 run stderr <<'END'
 seq -f 'step %g' 300
 sleep 1
@@ -193,7 +199,12 @@ check 'and says why' grep '^why .*fatal_log: n1: a log was rotated away' overtak
 check 'odd names and many files hide nothing' \
     finds names 'BUG: space' 'BUG: star' 'BUG: long' 'BUG: last'
 check 'the bundle has such a file' grep space 'names/runs/latest/nodes/n1/access 1.log'
+check 'and each of the small ones' \
+    test "$(cat names/runs/latest/nodes/n1/worker-*.log | uniq -c | xargs)" = '40 started'
 check 'the line behind a flood is checked' finds flood 'BUG: behind the flood'
+check 'logs beyond their limit end the run' exits endless 3
+check 'and it names the log' \
+    grep '^why .*infra: n1: its logs have 2048 MiB.* endless.log' endless/out
 check 'a panic to /dev/stderr is found' finds stderr 'panic: the log is corrupt'
 check 'and erases nothing' steps stderr/runs/latest/nodes/n1/faulty.log 1 300
 check "a report names the key 'ignore'" grep "^hint .*'ignore' in system.yaml" names/out

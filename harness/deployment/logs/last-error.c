@@ -16,8 +16,8 @@ last_lines_add(struct last_lines *l, const char *line)
 {
     /* The frames of a stack are indented. */
     if (*log_trim(line) != '\0' && line[0] != '\t')
-        snprintf(l->ring[l->count++ % LAST_ERROR_LINES_MAX],
-                 LAST_ERROR_LINE_MAX, "%s", line);
+        *(char *)mempcpy(l->ring[l->count++ % LAST_ERROR_LINES_MAX], line,
+                         strnlen(line, LAST_ERROR_LINE_MAX - 1)) = '\0';
 }
 
 static bool
