@@ -167,20 +167,8 @@ suspects_setting_hint(const char *setting)
                     "'downstream' to at_least_once in system.yaml"},
         {"lease", "if a redelivery or a retry only takes longer, raise 'lease' "
                   "of 'downstream' in system.yaml"},
-        {"resume", "if workers only need longer to come back after a fault, "
-                   "say so with "
-                   "'resume' of 'downstream' in system.yaml"},
-        {"rebalances", "only another worker went down; if that may move this "
-                       "job, set 'rebalances' of 'downstream' in system.yaml"},
-        {"prefetch", "if a lease may expire while its job waits in a worker's "
-                     "buffer, set 'prefetch' of 'downstream' in system.yaml"},
-        {"dead_letters",
-         "if a restart may fail jobs that have made no call, set "
-         "'dead_letters' of 'downstream' to true in system.yaml"},
         {"fail", "if that response does not mean that nothing happened, do not "
                  "declare it as 'fail' or 'refused'"},
-        {"tokens", "if a token only names its grant, set 'tokens: handles' in "
-                   "system.yaml"},
         {"ttl_ms", "if reservations expire by then, set the workload's "
                    "parameter 'ttl_ms' to their TTL"},
         {"value", "no read ever showed a grant; check where 'read' takes its "

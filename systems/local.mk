@@ -69,6 +69,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/downstream/request.c %D%/downstream/request.h \
 	%D%/downstream/service.c %D%/downstream/service.h \
 	%D%/service.c %D%/service.h \
+	%D%/stores.c %D%/stores.h \
 	%D%/system.c %D%/system.h \
 	%D%/words.c %D%/words.h
 libordeal_systems_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \

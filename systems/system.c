@@ -326,7 +326,8 @@ system_tolerates(const struct system *s, const char *class)
 bool
 system_may_restart(const struct system *s)
 {
-    return s->keeper != NULL || json_object_get(s->params, "exits") != NULL;
+    return s->keeper != NULL ||
+           json_array_size(json_object_get(s->params, "exits")) > 0;
 }
 
 int

@@ -14,6 +14,7 @@
 #include "config.h"
 
 #include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/errors.h"
 #include "analyzer/table/notes.h"
 
@@ -306,6 +307,16 @@ const struct checker_ops checker_availability_ops = {
     .check = availability_check,
 };
 
+/* Returns whether a fault that outlasted the note had hit a primary. */
+static bool
+quorum_lacks_primary(const struct table *t, const struct remark *note)
+{
+    FOR_EACH_DISTURBANCE (d, t, REACH_FAULT, .from = moment_of(t, note->event))
+        if (d->fault->primary)
+            return true;
+    return false;
+}
+
 static void
 quorum_liveness_check(struct checker_run *run)
 {
@@ -314,7 +325,12 @@ quorum_liveness_check(struct checker_run *run)
         xasprintf("with a healthy majority, and faults only on %s",
                   fields_text(&note->fields, "faulty"));
 
-    availability_check_progress(run, note, when);
+    if (json_is_false(json_object_get(run->table->meta, "failover")) &&
+        quorum_lacks_primary(run->table, note))
+        checker_not_applicable(run, "the primary was faulty, and system.yaml "
+                                    "has 'failover: false'");
+    else
+        availability_check_progress(run, note, when);
 }
 
 static void

@@ -40,7 +40,6 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/jobs/job-state.c \
 	%D%/jobs/lost-job.c \
 	%D%/jobs/paths.c \
-	%D%/jobs/prefetch.c \
 	%D%/jobs/refused-job.c \
 	%D%/jobs/rules.h \
 	%D%/jobs/schedule.c \

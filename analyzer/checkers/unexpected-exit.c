@@ -15,6 +15,8 @@
 #include <stdio.h>
 
 #include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/unset-keys.h"
+#include "base/json-get.h"
 #include "base/text/phrases.h"
 
 #define EXITS_NAMED_MAX 8 /* a witness is read by people */
@@ -58,6 +60,18 @@ exits_fault_explains(const struct table *t, const struct remark *ended)
     return false;
 }
 
+static bool
+exits_have_status(const json_t *statuses, const struct remark *ended)
+{
+    int64_t status;
+
+    for (size_t i = 0; i < json_array_size(statuses); i++)
+        if (fields_int(&ended->fields, "status", &status) &&
+            json_integer_value(json_array_get(statuses, i)) == status)
+            return true;
+    return false;
+}
+
 /* Whether the process ended without a crash, whatever faults were active. */
 static bool
 exits_clean(const struct remark *services, const struct remark *ended)
@@ -81,7 +95,8 @@ static bool
 exits_unexpected(const struct table *t, const struct remark *services,
                  const struct remark *r)
 {
-    if (exits_clean(services, r) || crash_is_provoked(t, r))
+    if (exits_clean(services, r) || crash_is_provoked(t, r) ||
+        exits_have_status(json_object_get(t->meta, "exits"), r))
         return false;
     /* If no client ever started, the system was set up wrong: that is infra. */
     return fields_get(&r->fields, "status") == NULL ||
@@ -136,6 +151,62 @@ exits_cover(const struct table *t, const struct remark *log)
              (exits_unexpected(t, services, r) && exits_log(t, r) == log)))
             return true;
     }
+    return false;
+}
+
+/* Whether a fault kept the daemon from a store other than itself. */
+static bool
+exits_lacked_store(const struct table *t, const struct remark *ended)
+{
+    struct moment from = moment_before(ended), to = moment_of(t, ended->event);
+    json_t *store;
+    size_t at;
+
+    json_array_foreach (json_object_get(t->meta, META_STORES), at, store) {
+        if (!json_get_is(store, "service",
+                         fields_text(&ended->fields, "service")) &&
+            (DISTURBANCE_FIRST(t, REACH_STORE,
+                               .node = json_get_text(store, "node"),
+                               .from = from, .to = to) != NULL ||
+             DISTURBANCE_FIRST(t, REACH_STORE, .traits = FAULT_PARTITIONS,
+                               .from = from, .to = to) != NULL))
+            return true;
+    }
+    return false;
+}
+
+json_t *
+exits_list_dependent(const struct table *t)
+{
+    const struct remark *services = table_last_note(t, "services");
+    bool seen[UINT8_MAX + 1] = {0}, crashed[UINT8_MAX + 1] = {0};
+    json_auto_t *statuses = json_array();
+
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT) {
+        const struct remark *r = d->note, *log;
+        uint8_t status = (uint8_t)fields_number(&r->fields, "status");
+
+        if (status == 0 || !exits_unexpected(t, services, r))
+            continue;
+        log = exits_log(t, r);
+        seen[status] = true;
+        crashed[status] |=
+            !exits_lacked_store(t, r) || crash_is_defect(log) ||
+            (log != NULL && fields_flag(&log->fields, "finding"));
+    }
+    for (int status = 0; status <= UINT8_MAX; status++)
+        if (seen[status] && !crashed[status])
+            json_array_append_new(statuses, json_integer(status));
+    return json_array_size(statuses) > 0 ? TAKE(statuses) : NULL;
+}
+
+bool
+exits_left_down(const struct table *t, int64_t to_ns)
+{
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT)
+        if (d->note->time_ns <= to_ns &&
+            exits_have_status(json_object_get(t->meta, "exits"), d->note))
+            return true;
     return false;
 }
 

@@ -24,6 +24,7 @@
 #include "analyzer/judge/findings.h"
 #include "analyzer/judge/judge-import.h"
 #include "analyzer/judge/pages.h"
+#include "analyzer/judge/recheck.h"
 #include "analyzer/judge/suspects.h"
 #include "analyzer/own/own.h"
 #include "analyzer/table/load.h"
@@ -208,6 +209,7 @@ run_checkers(const struct table *t, const struct load *l,
     *ret = report_new(t);
     (*ret)->service = service_summarize(service);
     for (unsigned i = 0; i < w->count; i++) {
+        recheck_unset_keys(w->ops[i], &w->runs[i], work_check);
         apply_cut(&w->runs[i]);
         report_add(*ret, w->ops[i], &w->runs[i].finding);
     }

@@ -85,6 +85,7 @@ enum reach {
     REACH_DEATH,
     REACH_CRASH,
     REACH_EXIT_STATUS,
+    REACH_STORE,
     REACH_OBSTACLE_CRASH,
     /* Disk space and memory. */
     REACH_FAILED_WRITES,

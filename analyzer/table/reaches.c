@@ -67,6 +67,10 @@ const struct reach_rule reach_rules[REACH_COUNT] = {
                      .to = STAGE_RECOVERED, .after_ns = 2 * NS_PER_S},
     /* A daemon may refuse damaged data at each later start. */
     [REACH_EXIT_STATUS] = {DISTURBANCE_FAULT, .to = STAGE_NEVER},
+    /* After its heal a store must still start, and a dead connection to it
+     * shows only when it is used. */
+    [REACH_STORE] = {DISTURBANCE_FAULT, .without = HARMLESS,
+                     .to = STAGE_RECOVERED, .after_ns = 10 * NS_PER_S},
     /* A daemon that an obstacle brings down ends at once. */
     [REACH_OBSTACLE_CRASH] = {DISTURBANCE_OBSTACLE, .to = STAGE_HEALED,
                               .before_ns = RECORDED_LATE_NS,

@@ -4,9 +4,6 @@
  * fencing token, whatever its size and also as text, unless the key "tokens" of
  * system.yaml says that it is a handle.
  *
- * Without that key, tokens are exempt only if they have the shape of handles
- * (tokens_survey). How often they fail to rise does not matter for that.
- *
  * Threads: as for the table.
  */
 #ifndef ORDEAL_ANALYZER_TABLE_TOKENS_H
@@ -25,16 +22,7 @@ __int128 token_of(const struct table *t, const struct answer *a);
 /* Returns whether the user has declared the tokens as this kind. */
 bool tokens_are(const struct table *t, const char *kind);
 
-enum tokens_shape {
-    TOKENS_PLAIN, /* they are declared, or nothing in them suggests handles */
-    /* They never repeat, and are as large as clocks and generated ids. */
-    TOKENS_LARGE_IDS,
-    /* They are not integers, or they are the names of the owners or locks, ids
-     * of the sessions of clients or nodes, each client's own count, or random.
-     */
-    TOKENS_HANDLES,
-};
-
-enum tokens_shape tokens_survey(const struct table *t);
+/* Returns whether the history has tokens, and they must rise. */
+bool tokens_must_rise(const struct table *t);
 
 #endif

@@ -91,8 +91,7 @@ const struct key key_table[] = {
          "true: the client offers 'delete' in the workloads register and kv."},
     {"tokens", AT_TOP, KEY_WORD, .words = WORDS("fencing", "handles"),
      .help = "What the 'token' of a lock, lease or reservation is. fencing: it "
-             "rises with each grant. handles: it only names its grant. By "
-             "default, integers must rise unless they look like handles."},
+             "rises with each grant. handles: it only names its grant."},
     {"value_bytes_max", AT_TOP, KEY_WHOLE, .min = 0, .max = 1000000,
      .help = "The longest text that the client can store in the workloads "
              "register and kv. Hunts then write large values. A protocol other "
@@ -119,7 +118,6 @@ const struct key key_table[] = {
      .help = "The isolation level that transactions claim (default: "
              "strict-serializable)."},
     {"failover", AT_TOP, KEY_FLAG | KEY_MAP, .nested = AT_FAILOVER,
-     .fallback = "true",
      .help = "For a system without elections: the commands 'promote' and "
              "'rejoin', with which Ordeal fails it over. false: by design no "
              "node takes over from a primary that is gone."},
@@ -421,7 +419,7 @@ const struct key key_table[] = {
     {"lease", AT_DOWNSTREAM, KEY_DURATION, .fallback = "30s",
      .help = "How long the system takes to redeliver the job of a silent "
              "worker. Short leases make short runs."},
-    {"resume", AT_DOWNSTREAM, KEY_DURATION,
+    {"resume", AT_DOWNSTREAM, KEY_DURATION | KEY_WORD, .words = WORDS("0s"),
      .help = "How long workers may be away after a fault has ended, if the "
              "system does not keep the jobs that it accepts meanwhile."},
     {"concurrency", AT_DOWNSTREAM, KEY_WHOLE, .min = 1, .max = 1000,

@@ -15,15 +15,6 @@ const char *const downstream_ends[] = {"answered", "dropped", "hung_up"};
 const char *const downstream_obstacles[] = {"too_large", "no_connection",
                                             "guessed"};
 
-static enum downstream_habit
-downstream_read_habit(const json_t *map, const char *key)
-{
-    if (json_object_get(map, key) == NULL)
-        return DOWNSTREAM_UNSAID;
-    return keys_flag(map, AT_DOWNSTREAM, key) ? DOWNSTREAM_DECLARED
-                                              : DOWNSTREAM_DENIED;
-}
-
 struct downstream_promises
 downstream_promises_of(const json_t *owner)
 {
@@ -37,15 +28,13 @@ downstream_promises_of(const json_t *owner)
     if (json_get_is(map, "promise", "exactly_once"))
         ret.promise = DOWNSTREAM_EXACTLY_ONCE;
     ret.lease_ns = keys_duration_ns(map, AT_DOWNSTREAM, "lease");
-    ret.resume_ns = json_object_get(map, "resume") == NULL
-                        ? -1
-                        : keys_duration_ns(map, AT_DOWNSTREAM, "resume");
+    ret.resume_ns = keys_duration_ns(map, AT_DOWNSTREAM, "resume");
     ret.steps = (unsigned)keys_whole(map, AT_DOWNSTREAM, "steps");
     ret.from = json_object_get(map, "from");
     ret.rebalances = keys_flag(map, AT_DOWNSTREAM, "rebalances");
-    ret.prefetch = downstream_read_habit(map, "prefetch");
-    ret.dead_letters = downstream_read_habit(map, "dead_letters");
-    ret.exclusive = downstream_read_habit(map, "exclusive");
+    ret.prefetch = keys_flag(map, AT_DOWNSTREAM, "prefetch");
+    ret.dead_letters = keys_flag(map, AT_DOWNSTREAM, "dead_letters");
+    ret.exclusive = !json_is_false(json_object_get(map, "exclusive"));
     ret.every_ns = keys_duration_ns(map, AT_DOWNSTREAM, "every");
     if (json_object_get(map, "lane") != NULL)
         ret.concurrency =

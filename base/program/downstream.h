@@ -86,24 +86,18 @@ enum downstream_promise {
     DOWNSTREAM_EXACTLY_ONCE,
 };
 
-/* A flag whose absence means neither true nor false. */
-enum downstream_habit {
-    DOWNSTREAM_UNSAID,
-    DOWNSTREAM_DENIED,
-    DOWNSTREAM_DECLARED,
-};
-
+/* An unset key has its strict value here (analyzer/unset-keys.h). */
 struct downstream_promises {
     bool declared; /* the system has a downstream service */
     enum downstream_promise promise;
     int64_t lease_ns;     /* until a silent worker's job is redelivered */
-    int64_t resume_ns;    /* until workers are back; negative: it is unsaid */
+    int64_t resume_ns;    /* until workers are back */
     unsigned concurrency; /* of each lane; 0: calls have no lanes */
     int64_t every_ns;     /* the tick interval, or 0 without a schedule */
     unsigned steps;       /* that each job has at least */
     const json_t *from;   /* borrowed, or NULL */
     bool rebalances;      /* the end of a worker disturbs the jobs of others */
-    enum downstream_habit dead_letters, exclusive, prefetch;
+    bool dead_letters, exclusive, prefetch;
 };
 
 /* 'owner' is a system's parameters or a history's meta, and may be NULL. */

@@ -438,7 +438,7 @@ monitor_start_threads(struct monitor *m, const char *logs_path,
     struct deployment *d = m->deployment;
     json_auto_t *facts = provider_facts(&d->provider);
 
-    if (json_object_get(d->spec.system->params, "exits") != NULL)
+    if (json_array_size(json_object_get(d->spec.system->params, "exits")) > 0)
         m->restarter = restarter_start(&d->provider, d->spec.system);
     m->host = host_watch_start(d->runtime_dir,
                                json_get_is(facts, "accelerator", "tcg"),

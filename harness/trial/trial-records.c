@@ -12,6 +12,7 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/promises.h"
+#include "analyzer/unset-keys.h"
 #include "analyzer/workloads.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -25,6 +26,7 @@
 #include "systems/downstream/service.h"
 #include "systems/knobs.h"
 #include "systems/program/requests.h"
+#include "systems/stores.h"
 
 static void
 trial_add_workloads_meta(const struct trial *t, json_t *meta)
@@ -79,6 +81,30 @@ trial_add_downstream_meta(const struct trial *t, json_t *meta)
     json_object_set(meta, DOWNSTREAM_PORTLESS, portless);
 }
 
+/* Only a described system has these keys (analyzer/unset-keys.h). The notes
+ * show which exits it has declared. */
+static void
+trial_add_keys_meta(const struct trial *t, json_t *meta)
+{
+    const struct system *s = trial_system(t);
+    json_t *failover = json_object_get(s->params, "failover");
+    json_auto_t *stores = system_list_stores(s, t->deployment->spec.node_count);
+
+    json_object_set_new(meta, "tokens",
+                        json_string(s->promises.tokens ?: KEY_UNDECLARED));
+    if (json_object_get(s->params, "client") == NULL)
+        return;
+    json_object_set_new(meta, "failover",
+                        failover == NULL
+                            ? json_string(KEY_UNDECLARED)
+                            : json_boolean(!json_is_false(failover)));
+    if (json_array_size(stores) == 0 ||
+        json_object_get(s->params, "exits") != NULL)
+        return;
+    json_object_set(meta, META_STORES, stores);
+    json_object_set_new(meta, "exits", json_string(KEY_UNDECLARED));
+}
+
 /* Returns whether the description leaves open that a set has more pages. */
 static bool
 trial_may_be_paged(const struct trial *t)
@@ -125,9 +151,7 @@ trial_history_meta(const struct trial *t)
                                 ?: json_object());
     if (trial_system(t)->promises.at_least_once)
         json_object_set_new(meta, "at_least_once", json_true());
-    json_object_set_new(
-        meta, "tokens",
-        json_string(trial_system(t)->promises.tokens ?: "undeclared"));
+    trial_add_keys_meta(t, meta);
     if (trial_may_be_paged(t))
         json_object_set_new(meta, "may_be_paged", json_true());
     if (t->workload->checks_duplicates)

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
-"""laws.py [HISTORIES]: laws 1 and 6 to 8 of tests/mutants/README.md on generated histories.
+"""laws.py [HISTORIES]: laws 1, 6 to 8 and 10 of tests/mutants/README.md on generated histories.
 
 Each seed gives a service with a bug, and variants that differ from it in one respect."""
 import itertools
@@ -13,7 +13,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from story import API, CHECK, DB, NODES, WORKERS, Story, entry, plan, point
+from story import API, CHECK, DB, NODES, UNSET, WORKERS, Story, entry, plan, point
 
 FIRST_SEED = 1_000_000 * int(os.environ.get("ORDEAL_SEED", "1"))
 # In these, more lost jobs also make the silence after a fault longer.
@@ -31,6 +31,7 @@ FAULTS = ("kill", "stop", "pause", "partition", "net-delay", "downstream-error")
 PASSED, UNDECIDED, VIOLATED = VERDICTS = "passed", "undecided", "violated"
 CORRECT, VISIBLE = "law 1: a correct service passes", "law 7: a bug without a fault never passes"
 HELD = "law 8: a correct service without a fault reaches 'held'"
+KEYS = "law 10: without its keys, a history keeps its verdict or is undecided"
 WORSE = "law 6: the verdict is no better with "
 
 
@@ -104,7 +105,7 @@ class Service:
 
     def story(self) -> Story:
         story = Story(promise=self.promise, lease=f"{self.lease_s}s", lane="/lane", tick="/tick",
-                      **{"prefetch": False, "resume": "0s"} if self.declared else {})
+                      **{} if self.declared else UNSET)
         workload, model = MODELS.get(self.bug, ("jobs", "jobs"))
         story.having(workload=workload, model=model,
                      tokens="fencing" if self.declared else "undeclared")
@@ -160,6 +161,9 @@ def check_seed(seed: int) -> Iterator[tuple[str, Service, bool]]:
     verdict, correct = judge(base), replace(base, victims=())
     yield CORRECT, correct, judge(correct) == PASSED
     yield VISIBLE, base, verdict != PASSED or bool(base.faults)
+    if base.declared:
+        unset = replace(base, declared=False)
+        yield KEYS, unset, judge(unset) in (verdict, verdict == VIOLATED and UNDECIDED)
     worse = {"a bug that acts more often": replace(
                  base, victims=tuple(order[:rng.randint(count + 1, ITEMS - 1)])),
              "a fault long before": replace(base, faults=(fault(5, 20), *base.faults)),
@@ -177,10 +181,9 @@ def check_seed(seed: int) -> Iterator[tuple[str, Service, bool]]:
             worse["a backlog"] = behind
     for change, variant in worse.items():
         least = VERDICTS.index(verdict)
-        # Without their keys, tokens that hardly ever rise have the history of a shared session's
-        # id, and jobs that are all lost after a fault that of workers that return slowly.
-        habit = bug == "token" or bug in ("drop", "done", "fail", "upgrade") and base.faults
-        if habit and not base.declared and variant.victims != base.victims:
+        # Jobs that wait may be in a buffer, and workers that drop all jobs may be away.
+        habit = variant.queued_s != base.queued_s or variant.victims != base.victims and base.faults
+        if habit and not base.declared:
             least = min(least, VERDICTS.index(UNDECIDED))
         yield WORSE + change, variant, VERDICTS.index(judge(variant)) >= least
 

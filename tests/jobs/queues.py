@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
-"""Simulates job queues with seeded habits under seeded faults. A correct one has no finding, in any
+"""Simulates job queues with seeded habits under seeded faults. A correct one needs no key, in any
 prefix of its history. One whose bug has acted has the finding of that bug."""
 import heapq
 import itertools
@@ -9,7 +9,7 @@ import random
 from collections.abc import Generator, Iterator
 from dataclasses import dataclass
 
-from story import DB, WORKERS, Story, entry, outcome_of, plan, point
+from story import DB, UNSET, WORKERS, Story, entry, outcome_of, plan, point
 
 SEED = int(os.environ.get("ORDEAL_SEED", "1"))
 ROUNDS = 150 if os.environ.get("ORDEAL_NIGHTLY") else 3
@@ -46,7 +46,7 @@ class Queue:
         self.serial = bug == "lanes-ignored" or (promise != "at_most_once" and rng.random() < 0.4)
         self.story = Story(promise=promise, lease=f"{self.lease * rng.choice((1, 2))}s",
                            steps=self.steps, **({"lane": "/lane"} if self.serial else {}),
-                           **({"dead_letters": False} if bug == "early-ack" else {}))
+                           **({} if bug else UNSET))
         self.overlapped = False  # two effects of one step, before any fault
         self.now = 0.0
         self.jobs: dict[int, Job] = {}

@@ -4,9 +4,11 @@
 import json
 import subprocess
 import tempfile
+from collections.abc import Callable
+from functools import partial
 from typing import Any
 
-from story import CHECK, DB, Story, entry, outcome_of, plan, point
+from story import CHECK, DB, UNSET, Story, asked, entry, outcome_of, plan, point
 
 DUPLICATE, LOST, VALID = "duplicate_effect", "lost_job", "valid"
 SHARED, CROWDED = "job_overlap: two workers in one job", "job_overlap: lane over its limit"
@@ -29,8 +31,14 @@ def starved(story: Story) -> Story:
     return story.note(33, "host", span_ms=4000, starved="load")
 
 
-def setting(story: Story) -> object:
-    return next((one.get("setting") for one in story.analyze()["findings"]), "no finding")
+def depends(name: str, story: Callable[..., Story], violation: str, key: str,
+            lenient: object) -> None:
+    """The strict value gives a violation, the lenient one a pass, and no key asks for both."""
+    strict = story().meta["downstream"][key]
+    unset = story(**UNSET).analyze()
+    point(name, [outcome_of(story().analyze()), outcome_of(story(**{key: lenient}).analyze()),
+                 unset["verdict"], asked(unset)],
+          [violation, VALID, "unknown", [f"{key}: {one}".lower() for one in (strict, lenient)]])
 
 
 def repeats() -> None:
@@ -65,7 +73,6 @@ def repeats() -> None:
           [{"job": "7", "cause": "kill", "event": 8}])
     raced = Story().submit(1, 7).call(6, 7).call(6.01, 7, "n4")
     case("workers race for a job that has waited", raced, f"{DUPLICATE}; {SHARED}")
-    point("which names the habit", setting(raced), "prefetch")
     case("a job that outlasts its lease in a buffer",
          raced.having(downstream={"lease": "4s", "prefetch": True}), VALID)
     for again, expected in (4.1, SHARED), (5.1, VALID):
@@ -95,55 +102,23 @@ def buffers() -> None:
                 story.call(at + 2.11 + again_s, job, "n4")
         return story
 
-    for name, victims, unsaid in ("once", 1, "unknown"), ("in each batch", 8, VALID):
-        point(f"a lease expires in a buffer {name}", [
-            outcome_of(batches(8, victims, **keys).analyze())
-            for keys in ({}, {"prefetch": True}, {"prefetch": False})], [unsaid, VALID, DUPLICATE])
-    case("a bug that repeats a job by chance has the same history", batches(8, 0).call(
-        2.41, 3, "n4"), "unknown")
-    point("an undecided repeat names the key",
-          "'prefetch'" in entry(batches(8, 1).analyze(), DUPLICATE)["reason"], True)
-    case("the habit also explains overlaps", batches(8, 8, 0.01), VALID)
-    case("but not the repeat of a job that did not wait", batches(8, 8).call(1, 0), DUPLICATE)
-    late = Story()
-    for job in range(40):
-        late.submit(job, job).call(job + 0.01 + job / 10, job)
-        if job >= 30:
-            late.call(job + 0.5 + job / 10, job, "n4")
-    case("repeats that begin in a growing backlog, and never end", late, "unknown")
-    for name, first_s, expected in ("behind others", 0.01, "unknown"), ("as all do", 3, CROWDED):
-        case(f"two jobs in a lane have waited {name}",
-             Story(lane="/lane").submit(1, 1).call(1 + first_s, 1, lane=1).submit(9, 7)
-             .submit(9, 8).call(12, 7, lane=1).call(12.01, 8, "n4", lane=1), expected)
-
-
-def held_in_buffers() -> None:
-    def burst(ahead: int, victims: range, **downstream: Any) -> Story:
-        """One worker takes so many jobs of a burst at once. The other takes the next jobs."""
-        story = Story(**downstream)
-        for job in range(300):
-            place = job - 100
-            at = 10 if 0 <= place < ahead else job / 10
-            run = at + 0.01 + (0.3 * place if at == 10 else 0)
-            story.submit(at, job).call(run, job, "n3" if at == 10 else "n4")
-            if place in victims:
-                story.call(run + 0.2, job, "n4" if at == 10 else "n3")
-        return story
-
-    def joined() -> Story:
-        """One worker falls behind. A second one starts, and takes the running job too."""
-        story = Story()
-        for job in range(300):
-            story.submit(job / 10, job).call(0.01 + max(job / 10, min(job / 8, 10 + job / 16)), job)
-        return story.call(20.2, 160, "n4")
-
-    for name, story, expected in (
-            ("the last job of a buffer repeats", burst(12, range(11, 12)), VALID),
-            ("which may be denied", burst(12, range(11, 12), prefetch=False), DUPLICATE),
-            ("a job repeats, but not those behind it", burst(20, range(8, 9)), "unknown"),
-            ("one outside the buffer repeats too", burst(12, range(11, 13)), DUPLICATE),
-            ("the longest waiter repeats, and was never overtaken", joined(), "unknown")):
-        case(name, story, expected)
+    for name, victims in ("once", 1), ("in each batch", 8):
+        depends(f"a lease expires in a buffer {name}", partial(batches, 8, victims), DUPLICATE,
+                "prefetch", True)
+    case("the habit also explains overlaps", batches(8, 8, 0.01, prefetch=True), VALID)
+    found = batches(8, 8, **UNSET).call(11, 4).analyze()["findings"]
+    point("no key explains the repeat of a job that did not wait, which is the witness",
+          [one["text"].split()[:2] for one in found], [["job", "4"]])
+    depends("two jobs in a lane have waited", lambda **keys: Story(lane="/lane", **keys).submit(
+        9, 7).submit(9, 8).call(12, 7, lane=1).call(12.01, 8, "n4", lane=1), CROWDED,
+        "prefetch", True)
+    reason = entry(batches(8, 1, **UNSET).analyze(), DUPLICATE)["reason"]
+    point("the reason has both lines, and the witness",
+          [one in reason for one in ("'prefetch: false'", "'prefetch: true'", "job 3 took")],
+          [True] * 3)
+    both = batches(8, 1, **UNSET).job(200, 99).fault(200.1, "kill", 1, "n4").call(204, 99, "n4")
+    point("two anomalies ask for two keys", asked(both.analyze()),
+          ["prefetch: false", "prefetch: true", "rebalances: false", "rebalances: true"])
 
 
 def bystanders() -> None:
@@ -164,8 +139,8 @@ def bystanders() -> None:
     case("a restarted worker takes a running job",
          Story().fault(1, "kill", 1, "n4").job(3, 7).call(3.02, 7, "n4", result="in_progress"),
          SHARED)
-    point("only such a finding mentions rebalances", [setting(other()), setting(twice())],
-          ["rebalances", None])
+    depends("only the key tells whether it does", lambda **keys: Story(**keys).job(30, 7).call(
+        34, 7, "n4").fault(30.1, "kill", 1, "n4"), DUPLICATE, "rebalances", True)
 
 
 def paths() -> None:
@@ -205,13 +180,6 @@ def overlaps() -> None:
     case("and Ordeal stops the nodes", shared().note(1.2, "standstill").note(1.3, "exit"), SHARED)
     case("after another job's 409", shared().call(1.001, 6, result="in_progress"), SHARED)
     case("after a pause", shared().fault(0.5, "pause"), VALID)
-    case("for a concurrent retry", shared().having(**REMEMBERS).submit(1, 7, operation=1), VALID)
-    case("but not for a later one", shared().having(**REMEMBERS).submit(9, 7, operation=1), SHARED)
-    for name, took, expected in ("before", 0.05, SHARED), ("after", 0.005, VALID):
-        case(f"a third worker {name} the 409 of a retry's worker",
-             Story().having(**REMEMBERS).submit(1, 7, operation=1).submit(1, 7, operation=1).call(
-                 1.01, 7).call(1.02, 7, took=took, result="in_progress").call(
-                 1.03, 7, result="in_progress").call(1.04, 7, result="in_progress"), expected)
     case("two jobs in a lane", lanes(), CROWDED)
     case("before the first is refused", lanes(result="refused"), CROWDED)
     queued = Story(lane="/lane", prefetch=False).submit(1, 7).submit(1, 8).call(
@@ -239,21 +207,17 @@ def exclusive_workers() -> None:
             1, "submit", {"job": 7, "mutation": True}, {}, 0, request_s).call(
             1.01, 7, key=7).call(1.02, 7, "n4", key=7, result="in_progress")
 
-    for name, request_s, unsaid in ("a request and a relay", 0.1, VALID), ("workers", 0, "unknown"):
-        point(f"{name} overlap with one key", [
-            outcome_of(keyed(request_s, **keys).analyze())
-            for keys in ({}, {"exclusive": True}, {"exclusive": False})], [unsaid, SHARED, VALID])
+    for name, request_s in ("a request and a relay", 0.1), ("workers", 0):
+        depends(f"{name} overlap with one key", partial(keyed, request_s), SHARED, "exclusive",
+                False)
 
     def retried(second: int = 1, job: int = 7, **downstream: Any) -> Story:
         return Story(**downstream).having(**REMEMBERS).submit(1, 7, operation=1).submit(
             1, 7, operation=second).call(1.01, job).call(1.02, job, "n4", result="in_progress")
 
-    case("a retried submission is one job", retried(exclusive=True), SHARED)
+    depends("a retried submission is one job", retried, SHARED, "exclusive", False)
     case("so is one that no submission names", retried(job=8, exclusive=True), SHARED)
     case("two submissions are two", retried(2, exclusive=True), VALID)
-    point("without 'exclusive', the overlap of a retry is listed as excused", [
-        [one["cause"] for one in entry(retried(second).analyze(), "job_overlap").get("excuses", [])]
-        for second in (1, 2)], [["retried submission"], []])
 
 
 def dead_letters() -> None:
@@ -263,15 +227,11 @@ def dead_letters() -> None:
             story.submit(2, job).read(101, job, "failed")
         return story
 
-    for count, fault, expected in ((1, "kill", [LOST, VALID, VALID]),
-                                   (21, "kill", [LOST, LOST, VALID]),
-                                   (1, "release-upgrade", [LOST, LOST, VALID]),
-                                   (21, "release-upgrade", [LOST, LOST, LOST])):
-        point(f"{count} dead letters without a call after a {fault}", [
-            outcome_of(failed(count, fault, 3, **keys).analyze())
-            for keys in ({"dead_letters": False}, {}, {"dead_letters": True})], expected)
-    point("the finding names the key", setting(failed(21, "kill")), "dead_letters")
-    case("a dead letter long before a fault", failed(1, "kill", 50), LOST)
+    for count, fault in (1, "kill"), (21, "kill"), (1, "release-upgrade"):
+        depends(f"{count} dead letters without a call after a {fault}",
+                partial(failed, count, fault), LOST, "dead_letters", True)
+    case("no key explains many after an upgrade", failed(21, "release-upgrade", **UNSET), LOST)
+    case("or one long before a fault", failed(1, "kill", 50, **UNSET), LOST)
     for count, state in (2, "held"), (3, "untested"):
         found = entry(failed(count, "kill", promise="at_most_once").job(60, 3).submit(2, 4)
                       .analyze(), LOST)
@@ -295,16 +255,23 @@ def losses() -> None:
     def missing(outcome: str = "ok", **downstream: Any) -> Story:
         return Story(**downstream).job(1, 1).submit(2, 7, outcome).job(3, 2)
 
-    def refused() -> Story:
-        return missing().call(2.1, 7, result="refused").wait()
+    def refused(**downstream: Any) -> Story:
+        return missing(**downstream).call(2.1, 7, result="refused").wait()
 
     case("a lost job", missing().fault(2, "kill").wait(), LOST)
     case("an indeterminate submission", missing("unknown").wait(), VALID)
     case("a late job", missing().call(130, 7).wait(), VALID)
-    case("no retry after an error", refused(), LOST)
-    case("attempts that are used up", refused().call(4, 7, result="refused"), VALID)
-    case("a dead letter", refused().read(101, 7, "FAILED"), VALID)
-    case("a failure without a cause", missing().read(101, 7, "failed").wait(), LOST)
+    case("no retry after an error", refused(**UNSET), LOST)
+    depends("attempts that are used up", lambda **keys: refused(**keys).call(
+        4, 7, result="refused"), LOST, "dead_letters", True)
+    depends("a dead letter", lambda **keys: refused(**keys).read(101, 7, "FAILED"), LOST,
+            "dead_letters", True)
+    starved_letter = refused(**UNSET).read(101, 7, "failed").note(
+        139, "host", span_ms=30000, starved="load").analyze()
+    point("a starved host does not hide the key", (
+        asked(starved_letter)[:1], entry(starved_letter, LOST).get("infra")),
+        (["dead_letters: false"], None))
+    case("a failure without a cause", missing(**UNSET).read(101, 7, "failed").wait(), LOST)
     case("done without an effect", missing().read(9, 7, "done").wait(took=0), LOST)
     case("another job's key", missing().call(3, 7, result="key_reused").wait(), LOST)
     case("a missing step", missing("fail", steps=2).call(4, 1, step="mail").wait(), LOST)
@@ -354,22 +321,23 @@ def absences() -> None:
 
     def results(lost: range, **rest: Any) -> list[str]:
         return [outcome_of(after_kill(lost, **rest, **keys).analyze())
-                for keys in ({}, {"resume": "0s"}, {"resume": "20s"})]
+                for keys in (UNSET, {}, {"resume": "20s"})]
 
     point("one job is dropped long after a kill", results(range(28, 29)), [LOST, LOST, VALID])
     point("all are, or the workers are away", results(range(10, 30)), ["unknown", LOST, VALID])
     point("for longer than declared", results(range(10, 50)), ["unknown", LOST, LOST])
-    point("which names the key",
-          "'resume'" in entry(after_kill(range(10, 30)).analyze(), LOST)["reason"], True)
+    depends("the lenient value is the time for which they were away",
+            partial(after_kill, range(10, 30)), LOST, "resume", "20s")
     point("workers are back within the aftermath", results(range(10, 21)), [VALID] * 3)
     point("a full queue shows that they were away", results(range(15, 30), waits_until=30),
           [VALID] * 3)
     point("as does one whose first jobs are lost", results(range(10, 12), waits_until=30),
           [VALID] * 3)
     case("two jobs that swap places show nothing",
-         after_kill(range(10, 31)).call(31.6, 30), "unknown")
+         after_kill(range(10, 31), **UNSET).call(31.6, 30), "unknown")
     case("all jobs fail for long after the kill", after_kill(
-        range(10, 30), state="failed", promise="at_least_once", dead_letters=True), "unknown")
+        range(10, 30), state="failed", promise="at_least_once", dead_letters=True, resume=None),
+        "unknown")
 
 
 def submissions() -> None:
@@ -465,7 +433,7 @@ def exports() -> None:
                 [CHECK, exported.name, "--format=json"], stdout=subprocess.PIPE).stdout)), expected)
 
 
-for group in (repeats, buffers, held_in_buffers, bystanders, paths, overlaps, exclusive_workers,
+for group in (repeats, buffers, bystanders, paths, overlaps, exclusive_workers,
               dead_letters, queued_jobs, losses, absences, submissions, states, schedules, claims,
               exports):
     group()

@@ -10,6 +10,9 @@ from typing import Any
 Json = dict[str, Any]
 CHECK = os.path.join(os.environ.get("ORDEAL_BUILDDIR", "build"), "ordeal-check")
 DB, API, *WORKERS = NODES = ["n1", "n2", "n3", "n4"]
+STRICT: Json = {"dead_letters": False, "resume": "0s", "exclusive": True, "prefetch": False,
+                "rebalances": False}
+UNSET: Json = dict.fromkeys(STRICT)
 numbers = itertools.count(1)
 
 
@@ -25,9 +28,11 @@ def plan() -> None:
 
 class Story:
     def __init__(self, **downstream: Any) -> None:
+        """The keys are strict by default, and None leaves one unset."""
+        keys = {"lease": "4s"} | STRICT | downstream
         self.meta: Json = {"scenario": "s", "system": "queue", "workload": "jobs", "model": "jobs",
                            "nodes": NODES, "portless": WORKERS,
-                           "downstream": {"lease": "4s"} | downstream}
+                           "downstream": {key: one for key, one in keys.items() if one is not None}}
         self.events: list[Json] = []
 
     def having(self, **meta: Any) -> "Story":
@@ -117,6 +122,12 @@ def outcome_of(analysis: Json) -> str:
     """Returns the signatures of the findings, or else the verdict."""
     return "; ".join(sorted(one["signature"] for one in analysis.get("findings", []))) or str(
         analysis["verdict"])
+
+
+def asked(analysis: Json) -> list[str]:
+    """Returns the lines of YAML between which the checkers cannot decide."""
+    return [*dict.fromkeys(key[value] for one in analysis["checkers"]
+                           for key in one.get("unset_keys", []) for value in ("strict", "lenient"))]
 
 
 def entry(analysis: Json, name: str) -> Json:

@@ -102,7 +102,7 @@ class Description:
     def system(self) -> Json:
         draw, requests = self.draw, REQUESTS
         system = {key: SYSTEM[key] for key in ("name", "files", "recovery_s")} | self.layout() | {
-            "failover": False, "protocol": {"name": "http"}, "promises": [],
+            "failover": False, "tokens": "fencing", "protocol": {"name": "http"}, "promises": [],
             "workloads": SYSTEM["workloads"] | TABLE["own"],
             "env": {"LAUNCH": "exec", "ODDITY": " ".join(draw.features), "BUG": draw.bug,
                     "BUG_ENDPOINT": draw.endpoints[0]}}

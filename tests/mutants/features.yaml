@@ -18,7 +18,7 @@ shapes:
     endpoints: [jobs]
     system:
       env: {DOWNSTREAM: '{downstream.address} {downstream.port}'}
-      downstream: {lease: 2s, latency: 30ms}
+      downstream: {lease: 2s, latency: 30ms, dead_letters: false, resume: 0s, exclusive: true, prefetch: false, rebalances: false}
 
 # These add to the requests of system.yaml. 'args' stands for a JSON body with those arguments.
 endpoints:

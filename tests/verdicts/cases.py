@@ -228,7 +228,7 @@ CASES = {
         system("reservations", "bug-ttl-lost", recovery_s=4),
         scenario("reservations", 8, {"fault": "load", "at": "1s", "duration": "1s", "rate": 80},
                  fault("kill", "4s"), ttl_ms=2000), "pool_leak"),
-    "bad_token_reset": Case(system("lock", "bug-token-reset"),
+    "bad_token_reset": Case(system("lock", "bug-token-reset", tokens="fencing"),
                             scenario("lock", 8, fault("kill", "4s"), **SHORT_LOCKS),
                             "fencing_tokens: nonmonotonic token",
                             blames("first_seen_after", "kill")),

@@ -1,13 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What small histories say about liveness and fencing tokens, and whom they accuse."""
-import itertools
 import os
-import random
 import re
 import sys
-from collections.abc import Callable, Iterator
-from functools import partial
+from collections.abc import Iterator
 from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../opportunities"))
@@ -46,88 +43,86 @@ def token_state(sequence: list[Any], **meta: str) -> Any:
 
 
 def tokens() -> Iterator[Point]:
-    for name, sequence, expected in (
-            ("rise", [1, 2, 3, 4, None, 5], "held"),
-            ("start again after a kill", [1, 2, 3, None, 1, None, 1, 2], "violated"),
-            ("repeat after a kill", [1, 2, 3, 4, None, 4], "violated"),
-            ("fall once without a fault", [*range(20), 7], "violated"),
-            ("repeat one time in five", [n - n // 5 for n in range(30)], "violated"),
-            ("repeat four times in five", [n // 5 for n in range(30)], "violated"),
-            ("never change", [1] * 5, "unknown"),
-            ("change only at kills", [1, 1, None, 2, 2, None, 3, 3, None, 4, 4], "unknown"),
-            ("come from two counters", [n // 2 + n % 2 * 20 for n in range(30)], "unknown")):
-        yield f"fencing tokens that {name}", token_state(sequence, tokens="fencing"), (
-            "held" if expected == "held" else "violated")
+    for name, sequence in (
+            ("start again after a kill", [1, 2, 3, None, 1, None, 1, 2]),
+            ("repeat after a kill", [1, 2, 3, 4, None, 4]),
+            ("fall once without a fault", [*range(20), 7]),
+            ("never change", [1] * 5),
+            ("come from two counters", [n // 2 + n % 2 * 20 for n in range(30)]),
+            ("are scattered", [n * 10**7 for n in (70, 12, 55, 81, 3, 40)]),
+            ("are the ids of three sessions", [412, 415, 413] * 8)):
         for base, spell in (0, int), (0, str), (2**60, int), (2**63 - 3, str):
             shifted = [None if n is None else spell(base + n) for n in sequence]
-            yield (f"tokens from {spell(base)!r} that {name}",
-                   token_state(shifted, tokens="undeclared"), expected)
-    scattered = [n * 10**7 for n in (70, 12, 55, 81, 3, 40)]
+            yield f"only the key decides on tokens from {spell(base)!r} that {name}", [
+                token_state(shifted, tokens=key)
+                for key in ("undeclared", "handles", "fencing")], ["unknown", None, "violated"]
     for declared, sequence, state in (
-            ("undeclared", scattered, "untested"), ("fencing", scattered, "violated"),
-            ("undeclared", [1000, 999, 998], "untested"), ("handles", [2, 1, 1], None),
+            ("undeclared", [1, 2, 3, 4, None, 5], "held"), ("fencing", [1, 2, None, 5], "held"),
             ("undeclared", ["31", "2f", "17"], None), ("fencing", ["h1"], "unknown")):
         yield f"{declared} tokens {sequence}", token_state(sequence, tokens=declared), state
-    rng = random.Random(1)
-    for name, sequence, state in (
-            ("the ids of three sessions", [412, 415, 413] * 8, "untested"),
-            ("random numbers that may repeat", [rng.randrange(300) for _ in range(40)], "untested"),
-            ("large ids with the prefix of a node",
-             [9 << 56, (9 << 56) + 1, (9 << 56) + 2, None, *range(3 << 56, (3 << 56) + 20)],
-             "untested"),
-            ("an uptime", [n and 10**6 * n for n in [1, 3, 5, 7, None] * 8], "violated"),
-            ("a clock that steps back", [2**60 + n for n in (10, 20, 30, 40, 15, 50)], "unknown"),
-            ("counters that lie far apart", [n // 2 + n % 2 * 10**6 for n in range(30)], "unknown"),
-            ("two skewed clocks", [100 * n + n % 2 * 150 for n in range(40)], "unknown")):
-        yield f"undeclared tokens are {name}", token_state(sequence, tokens="undeclared"), state
-    yield "ids of leases in an older history", token_state([2**60 + 5, 2**60]), "untested"
+    yield "ids of leases in an older history", token_state([2**60 + 5, 2**60]), None
 
 
-def issued(issue: Callable[..., int], **meta: str) -> Any:
-    """Five clients ask two nodes for three locks."""
-    h, rng = History("mutex", nodes=["n1", "n2"], **meta), random.Random(1)
-    for owner in range(1000, 1090):
-        lock, client, node = rng.randrange(3), rng.randrange(5), rng.randrange(2)
-        holder = {"lock": lock, "owner": owner}
-        h.record("ok", fields={"token": issue(lock=lock, client=client, node=node)},
-                 **h.invoke("acquire", holder | {"client": client}, f"n{node + 1}"))
-        h.done("release", holder)
-    return {item["property"]: item["state"] for item in h.analyze()["properties"]}.get(
-        "fencing_tokens")
+def outcome(h: History) -> tuple[str, list[str]]:
+    """Returns the verdict, and the lenient lines of YAML that it offers."""
+    analysis = h.analyze()
+    return analysis["verdict"], sorted({key["lenient"] for one in analysis["checkers"]
+                                        for key in one.get("unset_keys", [])})
 
 
-def counters(block: int = 0) -> Callable[[int], int]:
-    """Returns a counter for each key. With 'block', they cache blocks of one sequence."""
-    last: dict[int, int] = {}
-    blocks = itertools.count(0, block)
+def exits() -> Iterator[Point]:
+    def ended(service: str = "api", after_s: int = 1, hit: str = "n1", **how: Any) -> History:
+        h = History("counter", nodes=["n1", "n2"], exits="undeclared",
+                    stores=[{"node": "n1", "service": "db"}])
+        h.record("note", "services", {})
+        add(h, 1, 1, "ok")
+        for stage in "journalled", "injected", "proved", "healed", "proved_healed":
+            h.record("fault", "kill", {"id": 1, "stage": stage, "nodes": [hit]})
+        h.ms += 1000 * after_s
+        h.record("note", "exit", {"service": service} | (how or {"status": 1}), node="n2")
+        return h
 
-    def count(key: int) -> int:
-        cached = last.get(key, 0)
-        last[key] = 1 + (next(blocks) if block and cached % block == 0 else cached)
-        return last[key]
-    return count
+    open_key: tuple[str, list[str]] = "unknown", ["exits: [1]"]
+    crash: tuple[str, list[str]] = "invalid", []
+    yield "an exit while the store is down", outcome(ended()), open_key
+    h = ended()
+    h.ms += 45000
+    h.record("note", "ready", {"missing": "n2", "nodes": "n2", "waited_ns": 45 * 10**9})
+    yield "nobody restarts that daemon", outcome(h), open_key
+    h.meta.pop("exits")
+    yield "with the key, both are violations", len(signatures(h)), 2
+    yield "an exit long after that", outcome(ended(after_s=20)), crash
+    yield "an exit after the daemon's own fault", outcome(ended(hit="n2")), crash
+    yield "the store's own exit", outcome(ended("db")), crash
+    yield "a signal", outcome(ended(signal=6)), crash
+    h = ended()
+    h.record("note", "log", {"kind": "assertion", "text": "x", "finding": True}, node="n2")
+    yield "an exit with a failed assertion", outcome(h), crash
+    h = ended()
+    h.ms += 60000
+    h.record("note", "exit", {"service": "api", "status": 1}, node="n2")
+    yield "the same status comes without a fault too", outcome(h), crash
 
 
-def issuers() -> Iterator[Point]:
-    for name, block, issue, state in (
-            ("count for each lock", 0, lambda count, lock, **_: count(lock), "held"),
-            ("name their lock", 0, lambda count, lock, **_: lock, "untested"),
-            ("name their node's session", 0, lambda count, node, **_: 412 + node, "untested"),
-            ("count for each client", 0, lambda count, client, **_: count(client), "untested"),
-            ("are cached by clients", 50, lambda count, client, **_: count(client), "unknown"),
-            ("are cached by nodes", 20, lambda count, node, **_: count(node), "unknown"),
-            ("count in each process of a server", 0,
-             lambda count, client, **_: count(client % 2), "unknown"),
-            ("are stale at one node", 0, lambda count, node, **_: node or count(0), "unknown")):
-        yield (f"undeclared tokens {name}",
-               issued(partial(issue, counters(block)), tokens="undeclared"), state)
-    # A correct service with such handles, and one whose fencing tokens are broken, record the same.
-    for name, issue in (("a constant, or a counter that is stuck", lambda count, **_: 1),
-                        ("each node's handles, or a counter that nodes do not share",
-                         lambda count, node, **_: count(node))):
-        yield f"only the key decides on {name}", [
-            issued(partial(issue, counters()), tokens=key)
-            for key in ("undeclared", "handles", "fencing")], ["unknown", None, "violated"]
+def takeovers() -> Iterator[Point]:
+    def stalled(failover: object, primary: bool = True, promoted: bool = False) -> History:
+        h = History("counter", nodes=["n1", "n2", "n3"], failover=failover)
+        add(h, 1, 1, "ok")
+        for role in (2, 1) * promoted:
+            h.record("note", "status", {"role": role}, node="n1")
+        for stage in "journalled", "injected", "proved":
+            h.record("fault", "kill", {"id": 1, "stage": stage, "nodes": ["n1"],
+                                       "primary": primary})
+        h.ms += 45000
+        h.record("note", "quorum", {"stalled": True, "faulty": "n1", "waited_ns": 45 * 10**9})
+        return h
+
+    yield "no node takes over from the primary", [
+        outcome(stalled(one)) for one in (True, "undeclared", False)], [
+        ("invalid", []), ("unknown", ["failover: false"]), ("valid", [])]
+    yield "a lost backup needs no failover", outcome(stalled("undeclared", False)), ("invalid", [])
+    yield "a system that has failed over before", outcome(stalled("undeclared", promoted=True)), (
+        "invalid", [])
 
 
 def stock() -> Iterator[Point]:
@@ -384,9 +379,10 @@ def lost_retries() -> Iterator[Point]:
 
 
 def main() -> None:
-    points = [*tokens(), *issuers(), *liveness(), *hints(), *accusations(), *redeliveries(),
-              *leases(), *real_numbers(), *hidden_duplicates(), *stock(), *fitting_retries(),
-              *lost_leases(), *failovers(), *overwritten_losses(), *lost_retries()]
+    points = [*tokens(), *exits(), *takeovers(), *liveness(), *hints(), *accusations(),
+              *redeliveries(), *leases(), *real_numbers(), *hidden_duplicates(), *stock(),
+              *fitting_retries(), *lost_leases(), *failovers(), *overwritten_losses(),
+              *lost_retries()]
     for number, (name, result, expected) in enumerate(points, 1):
         print(f"{'ok' if result == expected else 'not ok'} {number} - {name}")
         if result != expected:

@@ -32,12 +32,6 @@ accounts_set(struct accounts *a, uint32_t job, enum fate fate)
 void
 accounts_excuse(struct accounts *a, uint32_t job, struct cause cause)
 {
-    if (cause.unproven)
-        checker_unknown(a->run,
-                        "a lease may have expired in a worker's buffer: set "
-                        "'%s' in 'downstream' to true if it may, or else to "
-                        "false (the job was submitted at %.3f s)",
-                        cause.name, causes_time(a->run->table, cause.event));
     counts_add(&a->by_cause, cause.name, 1);
     if (job != TABLE_NONE && a->fates[job] < FATE_EXCUSED &&
         json_array_size(a->excuses) < EXCUSES_LISTED_MAX)
@@ -50,8 +44,7 @@ accounts_excuse(struct accounts *a, uint32_t job, struct cause cause)
 }
 
 void
-accounts_report(const struct accounts *a, const char *subject,
-                const char *advice)
+accounts_report(const struct accounts *a, const char *subject)
 {
     CLEANUP(buf_release) struct buf parts = {.max = REASON_TEXT_MAX};
     struct checker_run *run = a->run;
@@ -75,7 +68,7 @@ accounts_report(const struct accounts *a, const char *subject,
     if (total == 0)
         return;
     json_object_set(details, "excuses", a->excuses);
-    json_object_set_new(details, "note",
-                        json_sprintf("excused %s, by cause: %s%s", subject,
-                                     buf_text(&parts), advice));
+    json_object_set_new(
+        details, "note",
+        json_sprintf("excused %s, by cause: %s", subject, buf_text(&parts)));
 }

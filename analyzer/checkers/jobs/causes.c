@@ -128,10 +128,13 @@ causes_await_workers(struct causes *c, struct period p, uint32_t event)
     absence.to_s = fmax(p.to_s, causes_time(t, event) +
                                     (double)j->promises.resume_ns / 1e9);
     if (at < j->call_count) {
-        absence.to_s =
-            fmax(absence.to_s,
-                 causes_resumed_without_losses(t, event, &j->calls[at]));
-        p.to_s = fmax(p.to_s, causes_time(t, j->calls[at].begin));
+        double called_s = causes_time(t, j->calls[at].begin);
+        double back_s = causes_resumed_without_losses(t, event, &j->calls[at]);
+
+        absence.to_s = fmax(absence.to_s, back_s);
+        p.to_s = fmax(p.to_s, called_s);
+        if (back_s < called_s)
+            c->silence_s = fmax(c->silence_s, called_s - causes_time(t, event));
     }
     periods_add(&c->absences, absence);
     return p;
@@ -362,14 +365,8 @@ causes_init(struct causes *c, const struct table *t)
 
     *c = (struct causes){.table = t,
                          .lease_s = (double)j->promises.lease_ns / 1e9,
-                         .rebalances = j->promises.rebalances,
-                         .buffered_s = INFINITY,
                          .last_s = -INFINITY,
                          .shortest_wait_s = INFINITY};
-    if (j->promises.prefetch == DOWNSTREAM_DECLARED) {
-        c->prefetch = true;
-        c->buffered_s = causes_least_buffered_s(c);
-    }
     c->nodes = xcalloc(t->name_count, sizeof(*c->nodes));
     causes_find_workers(c);
     causes_add_disturbances(c);
@@ -389,8 +386,6 @@ causes_init(struct causes *c, const struct table *t)
     for (uint32_t i = 0; i < j->call_count; i++)
         if (job_call_is_slow(&j->calls[i]) || job_call_failed(&j->calls[i]))
             causes_add_failure(c, &j->calls[i]);
-    if (j->promises.prefetch == DOWNSTREAM_UNSAID)
-        causes_infer_prefetch(c);
 }
 
 void
@@ -464,7 +459,8 @@ causes_of_fault(const struct causes *c, const struct job_call *call,
     const struct job_record *job = causes_job(c, call);
     double called_s = causes_time(c->table, MIN(call->end, event));
 
-    if (c->rebalances || job->submitted > call->begin || job->moved < event)
+    if (c->table->jobs->promises.rebalances || job->submitted > call->begin ||
+        job->moved < event)
         return periods_meet(&c->faults, from_s, to_s);
     return cause_or(
         cause_or(periods_meet(&c->nodes[call->node].outages, from_s, to_s),
@@ -481,17 +477,19 @@ causes_of_overrun(const struct causes *c, const struct job_call *call,
 {
     const struct table *t = c->table;
     uint32_t submitted = causes_job(c, call)->submitted;
-    double begun_s = causes_time(t, call->begin), least_s = c->buffered_s;
+    double begun_s = causes_time(t, call->begin);
+    /* Half of a declared lease may be the time to notice an expiry. */
+    double least_s = c->lease_s / 2;
 
     if (worked_s - begun_s >= c->lease_s)
         return (struct cause){.name = "job longer than its lease",
                               .event = call->begin};
     /* A call that is long by itself must fit into the whole lease. */
     if (causes_period_of_call(t, call).to_s - begun_s >= c->lease_s / 2)
-        least_s = fmax(least_s, c->lease_s);
-    if (submitted < call->begin &&
+        least_s = c->lease_s;
+    if (t->jobs->promises.prefetch && submitted < call->begin &&
         worked_s - causes_time(t, submitted) >= least_s)
-        return (struct cause){"prefetch", submitted, !c->prefetch};
+        return (struct cause){"prefetch", submitted};
     return NO_CAUSE;
 }
 
@@ -545,24 +543,6 @@ causes_of_lost_lane(const struct causes *c, const struct job_call *call,
     return cause_or(found, causes_of_overrun(c, call, now_s));
 }
 
-const char *
-causes_find_habit(const struct causes *c, const struct job_call *call,
-                  uint32_t event)
-{
-    struct causes coupled = *c, buffered = *c;
-    double worked_s = causes_time(c->table, MIN(call->end, event));
-
-    coupled.rebalances = true;
-    if (c->table->jobs->promises.prefetch != DOWNSTREAM_DENIED)
-        buffered.buffered_s = causes_least_buffered_s(c);
-    if (causes_of_repeat(c, call, call, event).name == NULL &&
-        causes_of_repeat(&coupled, call, call, event).name != NULL)
-        return "rebalances";
-    return causes_of_overrun(&buffered, call, worked_s).name != NULL
-               ? "prefetch"
-               : NULL;
-}
-
 /* Its turn comes when all earlier jobs have run. Queues need not keep the
  * order, so the margin grows with the longest wait so far. */
 double
@@ -604,11 +584,5 @@ causes_between(const struct causes *c, double from_s, double to_s)
 struct cause
 causes_of_loss(const struct causes *c, double from_s, double to_s)
 {
-    struct cause found = causes_among(c, &c->absences, from_s, to_s);
-
-    if (found.name != NULL || c->table->jobs->promises.resume_ns >= 0)
-        return found;
-    found = causes_between(c, from_s, to_s);
-    found.unproven = found.name != NULL;
-    return found;
+    return causes_among(c, &c->absences, from_s, to_s);
 }

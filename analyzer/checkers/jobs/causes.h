@@ -24,7 +24,6 @@
 struct cause {
     const char *name; /* of a fault, or "failed call"; NULL: no cause */
     uint32_t event;
-    bool unproven; /* it is a habit that is neither declared nor shown */
 };
 
 struct periods {
@@ -41,11 +40,11 @@ struct node_causes {
 struct causes {
     const struct table *table;
     double lease_s;
-    bool rebalances;
-    bool prefetch;     /* it is declared or shown */
-    double buffered_s; /* a lease may expire in a buffer after such a wait */
-    double last_s;     /* when the last cause ended; -INFINITY: there is none */
-    uint32_t linked;   /* the event since which all nodes reach the service */
+    /* The longest time from the end of a fault to a call, in which jobs were
+     * lost. */
+    double silence_s;
+    double last_s;   /* when the last cause ended; -INFINITY: there is none */
+    uint32_t linked; /* the event since which all nodes reach the service */
     struct periods faults, rollbacks, delays, failures;
     struct periods stalls;       /* the delays that Ordeal has only observed */
     struct periods shared;       /* the faults without the workers' outages */
@@ -62,18 +61,6 @@ void causes_init(struct causes *c, const struct table *t);
 void causes_add_waits(struct causes *c);
 void causes_release(struct causes *c);
 
-/* Sets 'buffered_s' and 'prefetch' for a system that does not declare them,
- * once all other causes are known (prefetch.c). */
-void causes_infer_prefetch(struct causes *c);
-
-/* Half of a declared lease may be the time that it takes to notice an expiry.
- */
-static inline double
-causes_least_buffered_s(const struct causes *c)
-{
-    return c->lease_s / 2;
-}
-
 static inline double
 causes_time(const struct table *t, uint32_t event)
 {
@@ -89,11 +76,6 @@ struct cause causes_of_repeat(const struct causes *c,
 /* Returns why the caller may have lost its lane by 'event'. */
 struct cause causes_of_lost_lane(const struct causes *c,
                                  const struct job_call *call, uint32_t event);
-
-/* For an anomaly without a cause: returns the key of a habit that would be one,
- * or NULL. */
-const char *causes_find_habit(const struct causes *c,
-                              const struct job_call *call, uint32_t event);
 
 /* Returns by when an accepted job should have run, if it waits at least so
  * long. */
@@ -117,9 +99,8 @@ struct cause causes_of_batch(const struct causes *c, double from_s,
                              double to_s);
 struct cause causes_between(const struct causes *c, double from_s, double to_s);
 
-/* As causes_between(), for a job that never ran. If only the loss of other jobs
- * has made an aftermath last so long, its fault is unproven, or with the key
- * 'resume' no cause. */
+/* As causes_between(), for a job that never ran. The loss of other jobs does
+ * not prolong an aftermath. */
 struct cause causes_of_loss(const struct causes *c, double from_s, double to_s);
 
 /* Returns the first of two causes that exists. */

@@ -75,7 +75,7 @@ debts_find(const struct causes *c, const struct job_record *job)
         return any.name != NULL ? excused : open;
     if (job->state == JOB_DONE)
         return (struct debt){.kind = DEBT_DENIED};
-    if (any.name == NULL || j->promises.dead_letters == DOWNSTREAM_DENIED)
+    if (any.name == NULL || !j->promises.dead_letters)
         return open;
     /* It has used up its attempts, or is in a long backoff. */
     if (job->refusals > 1)
@@ -85,7 +85,6 @@ debts_find(const struct causes *c, const struct job_record *job)
          j->calls[job->last_call].result == DOWNSTREAM_KEY_REUSED))
         return open;
     excused.untried = job->troubled == TABLE_NONE;
-    excused.of_batch = call.name != NULL;
     return excused;
 }
 
@@ -93,8 +92,8 @@ debts_find(const struct causes *c, const struct job_record *job)
  * A restart interrupts only the jobs that workers have begun, and an upgrade
  * lets them finish. So two signs show that dead letters without a failed call
  * were discarded in the queue: there are more than the workers ever ran at
- * once, and they waited across a change of build. A system that declares
- * 'dead_letters' may have either sign, but not both.
+ * once, and they waited across a change of build. A correct system may have
+ * either sign, but not both.
  */
 static void
 debts_find_discards(const struct causes *c, struct debt *debts)
@@ -124,9 +123,6 @@ debts_find_discards(const struct causes *c, struct debt *debts)
             debts_find_fault(c, job, wait_s, FAULT_CHANGES_BUILD) != NULL;
         if (many && upgraded)
             debts[i] = (struct debt){.kind = DEBT_OPEN};
-        else if ((upgraded || (many && !debts[i].of_batch)) &&
-                 j->promises.dead_letters != DOWNSTREAM_DECLARED)
-            debts[i].kind = DEBT_OPEN;
     }
 }
 

@@ -71,8 +71,6 @@ repeats_report(const struct repeats *r)
               "'downstream'"
             : "the promise is exactly_once, but the calls have no common "
               "idempotency key");
-    if (!r->once)
-        jobs_suggest_habit(r->run, r->causes, r->first, r->second->begin);
     witness_call(r->run, r->first);
     witness_call(r->run, r->second);
     r->run->finding.count = r->count;
@@ -213,7 +211,7 @@ repeats_check(struct checker_run *run, const struct causes *causes, bool ticks)
         repeats_report(&r);
     if (!ticks)
         repeats_list_property(&r);
-    accounts_report(&r.accounts, ticks ? "repeated ticks" : "repeats", "");
+    accounts_report(&r.accounts, ticks ? "repeated ticks" : "repeats");
     accounts_release(&r.accounts);
 }
 

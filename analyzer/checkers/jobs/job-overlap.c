@@ -51,62 +51,6 @@ open_calls_add(struct open_calls *open, const struct jobs *j, uint32_t list,
     return open->next[call];
 }
 
-/* Unless it promises 'exclusive', a server may pass each earlier retry of a
- * submission on, with its key. */
-static uint32_t
-overlaps_allowed(const struct table *t, const struct job_call *c)
-{
-    const struct job_record *job = &t->jobs->items[c->job];
-    const struct attempts *a = &t->attempts;
-    uint32_t allowed = job->attempts;
-
-    if (t->jobs->promises.exclusive == DOWNSTREAM_DECLARED)
-        return MAX(job->copies, 1);
-    if (job->operation == TABLE_NONE)
-        return t->promises.remembers ? UINT32_MAX : 1;
-    for (uint32_t at = attempt_first(t, job->operation); at != TABLE_NONE;
-         at = attempt_next(t, at))
-        allowed -= a->invoke[at] > c->begin && a->outcome[at] != OUTCOME_FAIL &&
-                   !t->jobs->requests[at].refused;
-    return MAX(allowed, 1);
-}
-
-/* Excuses an overlap that 'exclusive' would forbid. */
-static void
-overlaps_excuse_unsaid(struct overlaps *o, const struct job_call *c,
-                       const char *name)
-{
-    uint32_t event = MIN(o->jobs->items[c->job].submitted, c->begin);
-
-    accounts_excuse(&o->accounts, c->job,
-                    (struct cause){.name = name, .event = event});
-    o->run->opportunities->of[o->run->property].excused_remedy =
-        "set 'exclusive' in 'downstream'";
-}
-
-/* Two calls with one idempotency key have one effect, so only 'exclusive' can
- * forbid their overlap. A call that ends within its submission is that of the
- * request, which needs no lease. */
-static void
-overlaps_check_same_key(struct overlaps *o, const struct job_call *c,
-                        const struct job_call *other)
-{
-    const struct table *t = o->run->table;
-    const struct job_record *job = &o->jobs->items[c->job];
-
-    if (job->submitted < c->begin && MIN(c->end, other->end) < job->accepted) {
-        overlaps_excuse_unsaid(o, c, "call within the request");
-        return;
-    }
-    checker_unknown(o->run,
-                    "calls with one idempotency key overlap: set 'exclusive' "
-                    "in 'downstream' to true "
-                    "if a job must have one worker at a time, or else to false "
-                    "(%s, by %s and %s)",
-                    jobs_name(o->jobs, c->job).s, describe_call(t, other).s,
-                    describe_call(t, c).s);
-}
-
 static void
 overlaps_report_step(struct overlaps *o, const struct job_call *c,
                      const struct job_call *other)
@@ -121,7 +65,6 @@ overlaps_report_step(struct overlaps *o, const struct job_call *c,
             jobs_name(o->jobs, c->job).s, describe_call(t, c).s,
             describe_call(t, other).s))
         return;
-    jobs_suggest_habit(o->run, &o->causes, other, c->begin);
     witness_call(o->run, other);
     witness_call(o->run, c);
 }
@@ -130,15 +73,13 @@ static void
 overlaps_check_step(struct overlaps *o, uint32_t call)
 {
     const struct job_call *c = &o->jobs->calls[call], *other = c;
-    uint32_t allowed = overlaps_allowed(o->run->table, c), inside = 1;
+    uint32_t allowed = MAX(o->jobs->items[c->job].copies, 1), inside = 1;
     struct cause cause;
 
     accounts_set(&o->accounts, c->job, FATE_MET);
     for (uint32_t link = open_calls_add(&o->steps, o->jobs, c->task, call);
          link != 0; link = o->steps.next[link - 1], inside++)
         other = &o->jobs->calls[link - 1];
-    if (inside > MAX(o->jobs->items[c->job].copies, 1) && inside <= allowed)
-        overlaps_excuse_unsaid(o, c, "retried submission");
     if (inside < allowed)
         return;
     cause = causes_of_repeat(&o->causes, other, other, c->begin);
@@ -148,9 +89,6 @@ overlaps_check_step(struct overlaps *o, uint32_t call)
         return;
     if (cause.name != NULL)
         accounts_excuse(&o->accounts, c->job, cause);
-    else if (o->jobs->promises.exclusive == DOWNSTREAM_UNSAID &&
-             o->jobs->has_keys && c->result != DOWNSTREAM_EFFECT)
-        overlaps_check_same_key(o, c, other);
     else
         overlaps_report_step(o, c, other);
 }
@@ -174,7 +112,6 @@ overlaps_report_lane(struct overlaps *o, uint32_t call, uint32_t inside,
             jobs_name(j, c->job).s, describe_call(t, c).s,
             jobs_name(j, other->job).s, describe_call(t, other).s))
         return;
-    jobs_suggest_habit(o->run, &o->causes, other, c->begin);
     for (uint32_t link = call + 1; link != 0; link = o->lanes.next[link - 1])
         witness_call(o->run, &j->calls[link - 1]);
 }
@@ -193,7 +130,7 @@ overlaps_count_lane(struct overlaps *o, uint32_t call, bool fills)
         return;
     o->contended++;
     /* Otherwise the call has been counted for its job. */
-    if (o->jobs->promises.exclusive == DOWNSTREAM_DENIED)
+    if (!o->jobs->promises.exclusive)
         opportunities_add_under(o->run->opportunities, o->run->property, 0);
 }
 
@@ -203,8 +140,7 @@ overlaps_check_lane(struct overlaps *o, uint32_t call)
 {
     const struct job_call *c = &o->jobs->calls[call], *other = c;
     uint32_t limit = o->jobs->promises.concurrency, inside = 0, holders = 0;
-    uint32_t doubtful = 0;
-    struct cause excuse = {0}, doubt = {0};
+    struct cause excuse = {0};
 
     accounts_set(&o->accounts, c->job, FATE_MET);
     open_calls_add(&o->lanes, o->jobs, c->lane, call);
@@ -220,18 +156,13 @@ overlaps_check_lane(struct overlaps *o, uint32_t call)
         inside++;
         holders += cause.name == NULL;
         other = cause.name == NULL ? one : other;
-        doubtful += cause.unproven;
-        if (cause.unproven)
-            doubt = cause;
-        else
-            excuse = cause_or(cause, excuse);
+        excuse = cause_or(cause, excuse);
     }
     overlaps_count_lane(o, call, holders == limit);
     if (holders > limit)
         overlaps_report_lane(o, call, inside, other);
     else if (inside > limit)
-        accounts_excuse(&o->accounts, c->job,
-                        holders + doubtful > limit ? doubt : excuse);
+        accounts_excuse(&o->accounts, c->job, excuse);
 }
 
 static uint32_t *
@@ -261,7 +192,7 @@ job_overlap_check(struct checker_run *run)
 
         /* Each node may fire a tick, and leave the rest to its key. */
         if (c->job != TABLE_NONE && !j->items[c->job].is_tick &&
-            j->promises.exclusive != DOWNSTREAM_DENIED)
+            j->promises.exclusive)
             overlaps_check_step(&o, i);
         if (has_lanes && c->lane != TABLE_NONE)
             overlaps_check_lane(&o, i);
@@ -275,7 +206,7 @@ job_overlap_check(struct checker_run *run)
         run->opportunities->of[run->property].untested_for = "lanes";
     jobs_exempt_faults(run);
     jobs_name_finding(run);
-    accounts_report(&o.accounts, "overlaps", "");
+    accounts_report(&o.accounts, "overlaps");
     accounts_release(&o.accounts);
     causes_release(&o.causes);
     free(o.steps.heads);
@@ -289,8 +220,8 @@ job_overlap_check(struct checker_run *run)
 static bool
 job_overlap_applies(const struct table *t)
 {
-    return jobs_apply(t) && (t->jobs->promises.exclusive != DOWNSTREAM_DENIED ||
-                             t->jobs->promises.concurrency > 0);
+    return jobs_apply(t) &&
+           (t->jobs->promises.exclusive || t->jobs->promises.concurrency > 0);
 }
 
 const struct checker_ops checker_job_overlap_ops = {

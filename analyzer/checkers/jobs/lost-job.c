@@ -19,7 +19,6 @@ struct job_losses {
     uint32_t accepted, called;
     uint32_t ignored; /* open, and submitted after the last call of any job */
     bool untouched;   /* an open job was overdue before any cause */
-    struct debt *debts;
 };
 
 /* Returns the faults that could have lost a completed job. A restart must find
@@ -103,10 +102,10 @@ lost_count_untouched(struct checker_run *run, const struct causes *c)
 }
 
 static struct job_losses
-lost_count(const struct causes *c, struct debt *debts, uint32_t end)
+lost_count(const struct causes *c, const struct debt *debts, uint32_t end)
 {
     const struct jobs *j = c->table->jobs;
-    struct job_losses l = {.debts = debts};
+    struct job_losses l = {0};
     uint32_t last_call = 0;
 
     for (uint32_t i = j->call_count; i-- > 0 && last_call == 0;)
@@ -170,12 +169,7 @@ lost_report(struct checker_run *run, const struct job_losses *l,
         buf_printf(&fate, "; the backlog did not shrink in the last %.0f s",
                    (double)fields_number(&note->fields, "waited_ns") / 1e9);
         checker_timed(run, remark_began_ns(note), note->time_ns);
-        if (l->debts[l->first[debt]].cause.name != NULL)
-            run->finding.entry.setting = xstrdup("dead_letters");
-        else if (t->jobs->promises.promise == DOWNSTREAM_AT_MOST_ONCE &&
-                 l->ignored >= LOST_STOPPED_JOBS)
-            run->finding.entry.setting = xstrdup("resume");
-        else if (job->state != JOB_FAILED)
+        if (job->state != JOB_FAILED)
             run->finding.entry.setting = xstrdup("lease");
     }
     if (debt == DEBT_OPEN && l->ignored >= LOST_STOPPED_JOBS) {
@@ -249,47 +243,24 @@ lost_list_property(struct checker_run *run, const struct causes *causes,
                               "at_most_once allows a loss after a fault");
 }
 
-/* Workers that drop each job look like workers that are not back yet. */
-static void
-lost_doubt_workers(struct checker_run *run, uint32_t job, struct cause fault)
-{
-    const struct table *t = run->table;
-
-    checker_unknown(run,
-                    "all jobs were lost for a while after a fault: set "
-                    "'resume' in 'downstream' to the time that workers may "
-                    "need to come back (%s was accepted %.1f s after the %s "
-                    "began)",
-                    jobs_name(t->jobs, job).s,
-                    causes_time(t, t->jobs->items[job].accepted) -
-                        causes_time(t, fault.event),
-                    fault.name);
-}
-
 static void
 lost_account(struct checker_run *run, const struct debt *debts, uint32_t end)
 {
     const struct jobs *j = run->table->jobs;
     CLEANUP(accounts_release) struct accounts a;
-    bool unsaid = j->promises.promise != DOWNSTREAM_AT_MOST_ONCE &&
-                  j->promises.dead_letters == DOWNSTREAM_UNSAID;
 
     accounts_init(&a, run);
     for (uint32_t i = 0; i < j->count; i++) {
         if (j->items[i].accepted >= end)
             continue;
-        if (debts[i].kind == DEBT_EXCUSED && debts[i].cause.unproven)
-            lost_doubt_workers(run, i, debts[i].cause);
-        else if (debts[i].kind == DEBT_EXCUSED)
+        if (debts[i].kind == DEBT_EXCUSED)
             accounts_excuse(&a, i, debts[i].cause);
         else if (debts[i].kind == DEBT_NONE)
             accounts_set(&a, i, FATE_MET);
         else if (run->finding.verdict == VERDICT_INVALID)
             accounts_set(&a, i, FATE_BROKEN);
     }
-    accounts_report(
-        &a, "jobs without an effect",
-        unsaid ? "; if no job may be given up, set 'dead_letters: false'" : "");
+    accounts_report(&a, "jobs without an effect");
 }
 
 static void

@@ -100,7 +100,7 @@ paths_check(struct checker_run *run, const struct causes *causes)
         if (*twin != MAP_NONE) {
             first = &j->calls[*twin];
             cause = causes_of_repeat(causes, first, first, c->begin);
-            if (once || cause.name == NULL || cause.unproven)
+            if (once || cause.name == NULL)
                 paths_report(run, first, c,
                              job->steps > usual && (job_call_failed(first) ||
                                                     job_call_is_slow(first)));

@@ -24,10 +24,6 @@ void jobs_name_finding(struct checker_run *run);
 /* Says that the property cannot be violated near a fault. */
 void jobs_exempt_faults(struct checker_run *run);
 
-/* Names the key of a habit that would explain the first witness, if any. */
-void jobs_suggest_habit(struct checker_run *run, const struct causes *causes,
-                        const struct job_call *call, uint32_t event);
-
 /* ---- accounts.c ---- */
 
 /* A later fate overrides an earlier one. */
@@ -43,14 +39,13 @@ struct accounts {
 void accounts_init(struct accounts *a, struct checker_run *run);
 void accounts_release(struct accounts *a);
 
-/* 'job' may be TABLE_NONE. An unproven cause leaves the checker undecided. */
+/* 'job' may be TABLE_NONE. */
 void accounts_set(struct accounts *a, uint32_t job, enum fate fate);
 void accounts_excuse(struct accounts *a, uint32_t job, struct cause cause);
 
 /* Adds the obligations to the checker's property. Its note names the excused
- * 'subject', such as "repeats", and ends with 'advice'. */
-void accounts_report(const struct accounts *a, const char *subject,
-                     const char *advice);
+ * 'subject', such as "repeats". */
+void accounts_report(const struct accounts *a, const char *subject);
 
 /* ---- duplicate-effect.c ---- */
 
@@ -87,10 +82,8 @@ enum debt_kind {
 
 struct debt {
     enum debt_kind kind;
-    /* An open debt has one if declaring 'dead_letters' would excuse it. */
-    struct cause cause;
-    bool untried;  /* it is a dead letter, though none of its calls failed */
-    bool of_batch; /* but that of another job did */
+    struct cause cause; /* of an excused one */
+    bool untried; /* it is a dead letter, though none of its calls failed */
 };
 
 /* Adds the waits to the causes, and returns the debt of each job. The caller

@@ -57,12 +57,3 @@ jobs_exempt_faults(struct checker_run *run)
     run->finding.entry.untested = xcalloc(1, sizeof(struct strings));
     strings_append(run->finding.entry.untested, REPORT_ALL_FAULTS);
 }
-
-void
-jobs_suggest_habit(struct checker_run *run, const struct causes *causes,
-                   const struct job_call *call, uint32_t event)
-{
-    if (run->finding.count == 1)
-        string_set(&run->finding.entry.setting,
-                   causes_find_habit(causes, call, event));
-}

@@ -419,7 +419,6 @@ const struct checker_ops checker_reservation_grants_ops = {
                   [TOKEN_NOT_GROWING] = {.id = "nonmonotonic-token",
                                          .signature = "nonmonotonic token",
                                          .name = "nonmonotonic fencing token",
-                                         .setting = "tokens",
                                          .rank = RANK_CAUSE}},
     .check = grants_check,
 };

@@ -382,8 +382,7 @@ reservations_build(struct reservations *r, const struct table *t,
         .all = xcalloc(o->count + 1ul, sizeof(*r->all)),
         .sorted = xcalloc(o->count + 1ul, sizeof(*r->sorted)),
         .tenures = xcalloc(o->count + 1ul, sizeof(*r->tenures)),
-        .handles =
-            tokens_are(t, "handles") || tokens_survey(t) == TOKENS_HANDLES,
+        .handles = !tokens_must_rise(t),
         .clocks_moved = clock == NULL ? TABLE_NONE : clock->begun.event};
     for (uint32_t op = 0; op < o->count; op++)
         if (o->function[op] == FUNCTION_RESERVE)

@@ -85,6 +85,13 @@ bool exits_host_explains(const struct table *t, int64_t to_ns, struct buf *why);
 /* Whether the node's last exit is a crash that the host does not explain. */
 bool exits_last_is_own(const struct table *t, const char *node);
 
+/* Returns the statuses with which daemons exited only while a fault kept them
+ * from their store, and without a crash report; or NULL. */
+json_t *exits_list_dependent(const struct table *t);
+
+/* Whether a daemon had exited by then with a status in the meta's "exits". */
+bool exits_left_down(const struct table *t, int64_t to_ns);
+
 /* ---- outages.c ---- */
 
 struct service_gap;

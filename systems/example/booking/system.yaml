@@ -14,6 +14,7 @@ roles:
     count: 2
     start: exec /usr/bin/python3 /data/opt/api.py {client_port} {db.url} {db.standby_url} {bug}
     ports: [8080]
+tokens: fencing                  # the number of a booking rises with each grant
 remembers: {for: forever}
 workloads:
   reservations:

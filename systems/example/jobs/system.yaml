@@ -22,6 +22,8 @@ downstream:
   lease: 4s                      # LEASE_S of worker.py
   exclusive: true                # a job has one worker at a time
   dead_letters: false            # no job is ever given up
+  prefetch: false                # no lease expires in a worker's buffer
+  rebalances: false              # a worker that ends disturbs only its own jobs
 remembers: {for: forever, functions: [submit]}   # the order's number is its idempotency key
 protocol:
   name: http

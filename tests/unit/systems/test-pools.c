@@ -425,8 +425,9 @@ simulate(unsigned traits, enum bug bug, uint64_t seed)
                                              : 0,
                         "weights", "read", traits & READS ? 30 : 0);
     json_auto_t *meta =
-        json_pack("{s:s, s:s, s:s, s:b}", "system", "toy", "scenario", "toy",
-                  "model", ops->model, "remembers", traits & REMEMBERS);
+        json_pack("{s:s, s:s, s:s, s:s, s:b}", "system", "toy", "scenario",
+                  "toy", "tokens", "fencing", "model", ops->model, "remembers",
+                  traits & REMEMBERS);
     CLEANUP_FREE struct world *w = xcalloc(1, sizeof(*w));
     struct error err = {0};
     json_t *result = NULL;

@@ -2,7 +2,7 @@
 # Workers never resume after an outage of Redis: https://github.com/taskforcesh/bullmq/issues/4585
 name: bullmq
 env: {VERSION: buggy, PROVIDER: '{downstream.url}'}
-downstream: {lease: 6s}
+downstream: {lease: 6s, dead_letters: true, rebalances: false}
 roles:
   db: {database: redis}
   api:

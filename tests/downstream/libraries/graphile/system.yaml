@@ -2,7 +2,7 @@
 # A serial queue runs its jobs at once: https://github.com/graphile/worker/issues/621
 name: graphile
 env: {VERSION: buggy, PROVIDER: '{downstream.url}', DATABASE_URL: '{db.url}'}
-downstream: {lane: /lane, lease: 4h}
+downstream: {lane: /lane, lease: 4h, dead_letters: true, rebalances: false}
 exits: [75]
 roles:
   db: {database: postgres}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "analyzer/checkers/jobs/rules.h"
+#include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/table/disturbances.h"
+#include "analyzer/table/tokens.h"
+#include "analyzer/unset-keys.h"
+#include "base/json-get.h"
+
+static json_t *
+lenient_true(const struct table *t)
+{
+    return json_true();
+}
+
+static json_t *
+lenient_false(const struct table *t)
+{
+    return json_false();
+}
+
+/* Workers that have called again are back, so no longer time fits. */
+static json_t *
+lenient_resume(const struct table *t)
+{
+    CLEANUP(causes_release) struct causes c;
+
+    causes_init(&c, t);
+    return c.silence_s > 0 ? json_sprintf("%.0fs", ceil(c.silence_s)) : NULL;
+}
+
+static json_t *
+lenient_tokens(const struct table *t)
+{
+    return tokens_must_rise(t) ? json_string("handles") : NULL;
+}
+
+/* A system that has failed over once is meant to. */
+static json_t *
+lenient_failover(const struct table *t)
+{
+    return table_last_note(t, "quorum") != NULL &&
+                   DISTURBANCE_FIRST(t, REACH_FAILOVER) == NULL
+               ? json_false()
+               : NULL;
+}
+
+const struct unset_key unset_keys[] = {
+    {"dead_letters", DOWNSTREAM_KEY, .topic = TOPIC_OWED_JOBS,
+     .strict = "false", .promise = "no job is ever given up",
+     .find_lenient = lenient_true},
+    {"resume", DOWNSTREAM_KEY, .topic = TOPIC_LOSSY_JOBS, .strict = "0s",
+     .promise = "jobs are kept while the workers are away",
+     .find_lenient = lenient_resume},
+    {"exclusive", DOWNSTREAM_KEY, .topic = TOPIC_JOBS, .strict = "true",
+     .promise = "a job has one worker at a time",
+     .find_lenient = lenient_false},
+    {"prefetch", DOWNSTREAM_KEY, .topic = TOPIC_JOBS, .strict = "false",
+     .promise = "no lease expires in a worker's buffer",
+     .find_lenient = lenient_true},
+    {"rebalances", DOWNSTREAM_KEY, .topic = TOPIC_JOBS, .strict = "false",
+     .promise = "a worker that ends disturbs only its own jobs",
+     .find_lenient = lenient_true},
+    {"tokens", .topic = TOPIC_TOKENS, .strict = "fencing",
+     .promise = "tokens rise with each grant", .find_lenient = lenient_tokens},
+    {"exits", .topic = TOPIC_STORES, .strict = "[]",
+     .promise = "no daemon exits when its store is down",
+     .find_lenient = exits_list_dependent},
+    {"failover", .topic = TOPIC_PRIMARY, .strict = "true",
+     .promise = "another node takes over from a lost primary",
+     .find_lenient = lenient_failover},
+    {0},
+};
+static_assert(ARRAY_LEN(unset_keys) <= UNSET_KEYS_MAX, "raise UNSET_KEYS_MAX");
+
+const json_t *
+unset_key_value(const struct unset_key *k, const json_t *owner)
+{
+    return json_object_get(
+        k->map == NULL ? owner : json_object_get(owner, k->map), k->name);
+}
+
+bool
+unset_key_is_open(const struct unset_key *k, const json_t *meta)
+{
+    const json_t *value = unset_key_value(k, meta);
+
+    return k->map == NULL
+               ? json_string_is(value, KEY_UNDECLARED)
+               : value == NULL && json_is_object(json_object_get(meta, k->map));
+}

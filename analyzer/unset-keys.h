@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The keys of system.yaml that tell a bug from the habit of a correct system.
+ * None has a default, and an unset one never decides a verdict.
+ *
+ * A checker reads such a key from the meta, and takes an unset one as strict.
+ * Only if it finds an anomaly does judge/recheck.c check again, with the
+ * lenient values. If that clears the history, the verdict is unknown, and names
+ * both values.
+ *
+ * The meta repeats the map "downstream". It has each other key at its top, as
+ * KEY_UNDECLARED if the user could have set it and did not.
+ *
+ * Threads: any.
+ */
+#ifndef ORDEAL_ANALYZER_UNSET_KEYS_H
+#define ORDEAL_ANALYZER_UNSET_KEYS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#define KEY_UNDECLARED "undeclared"
+
+/* Of the meta: each daemon with ports that clients do not call, as a map with
+ * its "node" and "service". */
+#define META_STORES "stores"
+
+/* Of a checker's entry: the keys that it waits for, each a map with the "key"
+ * and its "strict" and "lenient" line of YAML. */
+#define UNSET_KEYS_DETAIL "unset_keys"
+
+#define UNSET_KEYS_MAX 16
+
+struct table;
+
+/* What a system must have for a key to matter. */
+enum key_topic {
+    TOPIC_JOBS = 1 << 0,
+    TOPIC_OWED_JOBS = 1 << 1,  /* its promise is not at_most_once */
+    TOPIC_LOSSY_JOBS = 1 << 2, /* it may drop a job after a fault */
+    TOPIC_TOKENS = 1 << 3,
+    TOPIC_STORES = 1 << 4,
+    TOPIC_PRIMARY = 1 << 5,
+};
+
+struct unset_key {
+    const char *name;
+    const char *map;      /* that has it; NULL: the top level */
+    const char *workload; /* whose parameter it is, or NULL */
+    unsigned topic;       /* 0: Ordeal measures it */
+    const char *strict;   /* as YAML; NULL: find_strict() has it */
+    const char *promise;  /* what the strict value says */
+    json_t *(*find_strict)(const struct table *t);
+    /* Returns the lenient value that fits the history, or NULL if none does. */
+    json_t *(*find_lenient)(const struct table *t);
+};
+
+/* A row without a name ends it. */
+extern const struct unset_key unset_keys[];
+
+/* 'owner' is a system's parameters, or a history's meta. Returns the key's
+ * value there, or NULL. */
+const json_t *unset_key_value(const struct unset_key *k, const json_t *owner);
+
+/* Returns whether the run of this meta could have set the key, and did not. */
+bool unset_key_is_open(const struct unset_key *k, const json_t *meta);
+
+#endif
