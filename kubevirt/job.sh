@@ -41,5 +41,5 @@ wait $! && exit
 status=$?
 text="Ordeal's $name failed in the pod $(uname -n); 'ordeal kubevirt fetch' gets its report"
 [ -z "${NOTIFY_URL-}" ] || printf 'url = %s\n' "$NOTIFY_URL" |
-    curl -fsS --max-time 60 -K - --json "{\"text\": \"$text\"}"
+    curl -fsS --retry 5 --max-time 60 -K - --json "{\"text\": \"$text\"}"
 exit $status

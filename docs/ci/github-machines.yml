@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # GitHub Actions: a nightly on virtual machines, and the release gate on a tag.
-# It needs .ci/ordeal-ci.py. Give the job that publishes your release 'needs: gate'.
+# It needs .ci/ordeal-ci.py. Give the job that publishes your release 'needs: gate', and
+# "if: github.ref_type == 'tag'": without that, it also publishes after each nightly.
 name: ordeal-machines
 on:
   schedule:
@@ -32,7 +33,7 @@ jobs:
         run: |
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates curl git python3
-          curl -fsSL -o "$HOME/ordeal.tar" "$ORDEAL_DEBS"
+          curl -fsSL --retry 5 -o "$HOME/ordeal.tar" "$ORDEAL_DEBS"
           echo "$ORDEAL_SHA256  $HOME/ordeal.tar" | sha256sum -c
           tar -xf "$HOME/ordeal.tar" -C "$HOME"
           apt-get install -y --no-install-recommends "$HOME"/ordeal_*.deb "$HOME"/ordeal-vm_*.deb

@@ -29,7 +29,7 @@ jobs:
           sudo apt-get update
           sudo apt-get install -y --no-install-recommends bubblewrap busybox iproute2 nftables python3
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-          curl -fsSL -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
+          curl -fsSL --retry 5 -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
           echo "$ORDEAL_SHA256  $HOME/ordeal.tar.gz" | sha256sum -c
           mkdir "$HOME/ordeal"
           tar -xf "$HOME/ordeal.tar.gz" -C "$HOME/ordeal" --strip-components=1

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # GitLab CI: a nightly on virtual machines, and the release gate on a tag. Copy it to
 # .ci/gitlab-machines.yml beside ordeal-ci.py, include it in .gitlab-ci.yml, and add a
-# nightly schedule. Allow job tokens to push. Later stages wait for the gate.
+# nightly schedule. Allow job tokens to push. Later stages wait for the gate, also at
+# night: give the job that publishes your release the rule 'if: $CI_COMMIT_TAG'.
 # The runners need privileged containers and a timeout of six hours, and should have /dev/kvm.
 # A failure is posted to the masked variable NOTIFY_URL, a Slack or Mattermost webhook.
 .ordeal-machines:
@@ -17,7 +18,7 @@
     - apt-get update
     # Add the packages of your system to python3.
     - apt-get install -y --no-install-recommends ca-certificates curl git python3
-    - curl -fsSL -o "$HOME/ordeal.tar" "$ORDEAL_DEBS"
+    - curl -fsSL --retry 5 -o "$HOME/ordeal.tar" "$ORDEAL_DEBS"
     - echo "$ORDEAL_SHA256  $HOME/ordeal.tar" | sha256sum -c
     - tar -xf "$HOME/ordeal.tar" -C "$HOME"
     - apt-get install -y --no-install-recommends "$HOME"/ordeal_*.deb "$HOME"/ordeal-vm_*.deb
@@ -25,7 +26,7 @@
   after_script:
     - |
       if [ "$CI_JOB_STATUS" != success ] && [ -n "${NOTIFY_URL-}" ]; then
-        echo "url = \"$NOTIFY_URL\"" | curl -fsS -K - --json "{\"text\": \"Ordeal's $SUITE failed: $CI_JOB_URL\"}"
+        echo "url = \"$NOTIFY_URL\"" | curl -fsS --retry 5 -K - --json "{\"text\": \"Ordeal's $SUITE failed: $CI_JOB_URL\"}"
       fi
 
 ordeal-plan:
@@ -83,7 +84,7 @@ ordeal-gate-part:
     - ordeal gate "$SUITE" --system "$SYSTEM" --provider libvirt,local --part "${CI_NODE_INDEX:-1}/$CI_NODE_TOTAL" --budget "$BUDGET" --output runs || [ $? -le 5 ]
   after_script:
     - ordeal recover --output runs || true
-    - python3 .ci/ordeal-ci.py pack "runs-$CI_JOB_ID.tar.gz" 90
+    - python3 .ci/ordeal-ci.py pack "runs-$CI_JOB_ID.tar.gz" 90 || true
     - python3 .ci/ordeal-ci.py save # a retry would replace the artifact
   artifacts:
     when: always
@@ -102,10 +103,11 @@ ordeal-gate:
     - find . -maxdepth 1 -name 'runs-*.tar.gz' -exec tar -xf {} -C ordeal-parts \;
     - python3 .ci/ordeal-ci.py restore
     - status=0; ordeal merge ordeal-parts --output runs || status=$?
-    - python3 .ci/ordeal-ci.py save
+    - unsaved=0; python3 .ci/ordeal-ci.py save || unsaved=$?
     - python3 .ci/ordeal-ci.py issues
     - find runs/gates -type f -mtime +90 -delete
-    - exit $status
+    - test $status = 0 || exit $status
+    - exit $unsaved
   artifacts:
     when: always
     expire_in: 30 days

@@ -19,7 +19,7 @@
     - apt-get update
     # Add the packages of your system to python3.
     - apt-get install -y --no-install-recommends ca-certificates curl git bubblewrap busybox iproute2 nftables python3
-    - curl -fsSL -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
+    - curl -fsSL --retry 5 -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
     - echo "$ORDEAL_SHA256  $HOME/ordeal.tar.gz" | sha256sum -c
     - mkdir "$HOME/ordeal"
     - tar -xf "$HOME/ordeal.tar.gz" -C "$HOME/ordeal" --strip-components=1
@@ -28,7 +28,7 @@
   after_script:
     - export PATH="$HOME/ordeal/bin:$PATH"
     - ordeal recover --output runs || true
-    - python3 .ci/ordeal-ci.py pack "runs-$CI_JOB_ID.tar.gz" 90
+    - python3 .ci/ordeal-ci.py pack "runs-$CI_JOB_ID.tar.gz" 90 || true
     - python3 .ci/ordeal-ci.py save # a retry would replace the artifact
   artifacts:
     when: always
@@ -49,9 +49,10 @@ ordeal-merge:
     - mkdir ordeal-parts
     - find . -maxdepth 1 -name 'runs-*.tar.gz' -exec tar -xf {} -C ordeal-parts \;
     - status=0; ordeal merge ordeal-parts --output runs || status=$?
-    - python3 .ci/ordeal-ci.py save
+    - unsaved=0; python3 .ci/ordeal-ci.py save || unsaved=$?
     - python3 .ci/ordeal-ci.py issues
-    - exit $status
+    - test $status = 0 || exit $status
+    - exit $unsaved
   artifacts:
     reports:
       junit: runs/hunts/*/junit.xml

@@ -22,22 +22,29 @@ ordeal:
     - apt-get update
     # Add the packages of your system to python3.
     - apt-get install -y --no-install-recommends ca-certificates curl git bubblewrap busybox iproute2 nftables python3
-    - curl -fsSL -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
+    - curl -fsSL --retry 5 -o "$HOME/ordeal.tar.gz" "$ORDEAL_TARBALL"
     - echo "$ORDEAL_SHA256  $HOME/ordeal.tar.gz" | sha256sum -c
     - mkdir "$HOME/ordeal"
     - tar -xf "$HOME/ordeal.tar.gz" -C "$HOME/ordeal" --strip-components=1
     - export PATH="$HOME/ordeal/bin:$PATH"
   script:
     - python3 .ci/ordeal-ci.py restore
-    - ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" --output runs
-    # A night that cannot save must not pass, and after_script cannot fail a job.
-    - test "$CI_PIPELINE_SOURCE" != schedule || python3 .ci/ordeal-ci.py save
+    - status=0; ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" --output runs || status=$?
+    - test "$CI_PIPELINE_SOURCE" = schedule || exit $status
+    - ordeal recover --output runs || true
+    - unsaved=0; python3 .ci/ordeal-ci.py save || unsaved=$?
+    - touch .ordeal-recorded
+    - python3 .ci/ordeal-ci.py issues
+    - test $status = 0 || exit $status
+    - exit $unsaved
   after_script:
     - export PATH="$HOME/ordeal/bin:$PATH"
     - ordeal recover --output runs || true
-    - python3 .ci/ordeal-ci.py pack runs.tar.gz 90
-    - test "$CI_PIPELINE_SOURCE" != schedule || python3 .ci/ordeal-ci.py save
-    - test "$CI_PIPELINE_SOURCE" != schedule || python3 .ci/ordeal-ci.py issues
+    - python3 .ci/ordeal-ci.py pack runs.tar.gz 90 || true
+    # The rest is for a night that has ended early, for example at its timeout.
+    - test "$CI_PIPELINE_SOURCE" = schedule -a ! -e .ordeal-recorded || exit 0
+    - python3 .ci/ordeal-ci.py save || true
+    - python3 .ci/ordeal-ci.py issues
   artifacts:
     when: always
     expire_in: 30 days

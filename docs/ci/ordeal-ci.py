@@ -4,9 +4,12 @@
 
 restore       copies the branch 'ordeal-findings' of 'origin' into runs/
 save          adds the record of findings, and what the hunt has learned, to that branch
-pack FILE MB  writes runs/ as a tar.gz file, without the bundles that do not fit
+pack FILE MB  writes runs/ as a tar.gz file, without the logs and bundles that do not fit
 issues        keeps one issue for each finding, on GitHub or GitLab
 """
+import email.utils
+import gzip
+import http.client
 import itertools
 import json
 import os
@@ -17,21 +20,50 @@ import sys
 import tarfile
 import tempfile
 import time
+import urllib.error
 import urllib.request
 from pathlib import Path
-from typing import Any, Iterator
+from typing import IO, Any, Callable, Iterable, Iterator, Optional
 
 RUNS, PARTS = Path("runs"), Path("ordeal-parts/runs")
 BRANCH = "refs/heads/ordeal-findings"
 HUNT_FILES = "hunt.json", "catalogue.json"
-PUSH_TRIES = 20
 LABEL = "ordeal"
+BACKOFF_S = 1, 2, 4, 8, 15, 30, 30, 30, 30
+RETRY_AFTER_MAX_S = 3600
+GIT_SETTINGS = ("user.name=Ordeal", "user.email=ordeal@invalid",
+                "core.sparseCheckout=false",  # its patterns would hide our files
+                "http.lowSpeedLimit=1", "http.lowSpeedTime=60")
+
+
+class Failure(Exception):
+    """'wait_s' is the least time until a retry, or None if a retry cannot help."""
+
+    def __init__(self, text: str, wait_s: Optional[float] = 0) -> None:
+        super().__init__(text)
+        self.wait_s = wait_s
+
+
+def retry(step: Callable[[], Any]) -> Any:
+    for backoff_s in BACKOFF_S:
+        try:
+            return step()
+        except Failure as failure:
+            if failure.wait_s is None or failure.wait_s > RETRY_AFTER_MAX_S:
+                raise
+            wait_s = max(failure.wait_s, backoff_s * random.uniform(0.8, 1.2))
+            print(f"{failure}; retrying in {wait_s:.0f} s", file=sys.stderr)
+            time.sleep(wait_s)
+    return step()
 
 
 def git(*words: str, text: str = "") -> str:
-    return subprocess.run(
-        ["git", "-c", "user.name=Ordeal", "-c", "user.email=ordeal@invalid", *words],
-        input=text, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+    settings = [word for one in GIT_SETTINGS for word in ("-c", one)]
+    done = subprocess.run(["git", *settings, *words], input=text, stdout=subprocess.PIPE,
+                          text=True, check=False)
+    if done.returncode != 0:
+        raise Failure(f"'git {' '.join(words)}' failed")
+    return done.stdout.strip()
 
 
 def fetch() -> str:
@@ -43,6 +75,7 @@ def fetch() -> str:
 
 
 def restore() -> None:
+    """It is retried as a whole, because a partial clone fetches files when it reads them."""
     RUNS.mkdir(exist_ok=True)
     if tip := fetch():
         git(f"--work-tree={RUNS}", "read-tree", "--reset", "-u", tip)
@@ -85,29 +118,107 @@ def commit_onto(tip: str) -> str:
                text=f"Record a test of {git('rev-parse', 'HEAD')}\n")
 
 
-def save() -> None:
+def push() -> None:
     tip = fetch()
-    for _ in range(PUSH_TRIES):
-        commit = commit_onto(tip)
-        if commit == tip or subprocess.call(
-                ["git", "push", "--quiet", "--no-verify", "origin", f"{commit}:{BRANCH}"]) == 0:
+    while (commit := commit_onto(tip)) != tip:
+        try:
+            git("push", "--quiet", "--no-verify", "origin", f"{commit}:{BRANCH}")
             return
-        time.sleep(random.uniform(0.5, 3))
-        tip, tried = fetch(), tip
-        if tip == tried:  # no other job was faster
-            break
-    sys.exit(f"The findings are not saved: allow this job to push to {BRANCH}.")
+        except Failure:
+            time.sleep(random.uniform(0.5, 3))
+            tip, tried = fetch(), tip
+            if tip == tried:  # no other job was faster
+                raise
+
+
+def save() -> None:
+    try:
+        retry(push)
+    except Failure as failure:
+        raise Failure(f"{failure}, so the findings are not saved. May this job push to {BRANCH}? "
+                      "To save them later, unpack its artifact in a clone, and run 'save'.")
+
+
+class Archive:
+    """A tar file keeps links, permissions, and names that a service would refuse.
+
+    Each addition is a gzip member of its own, so one that is too large can be cut off again."""
+
+    class Full(Exception):
+        pass
+
+    def __init__(self, file: IO[bytes]) -> None:
+        self.file, self.limit = file, float("inf")
+
+    def write(self, data: Any) -> int:
+        if self.file.tell() + len(data) > self.limit:
+            raise self.Full
+        return self.file.write(data)
+
+    def flush(self) -> None:
+        self.file.flush()
+
+    def add(self, paths: Iterable[Path], choose: Any = None) -> bool:
+        """Returns whether they fit."""
+        start = self.file.tell()
+        try:
+            with gzip.GzipFile("", "wb", 6, self) as member:
+                tar = tarfile.TarFile(fileobj=member, mode="w")  # closing it would end the archive
+                for path in paths:
+                    tar.add(path, filter=choose)
+        except self.Full:
+            self.file.seek(start)
+            self.file.truncate()
+        return self.file.tell() > start
+
+
+def read_object(text: bytes) -> Any:
+    """A killed job may have torn it."""
+    try:
+        return json.loads(text)
+    except ValueError:
+        return {}
+
+
+def list_signatures() -> dict[str, set[str]]:
+    """By the name of a bundle. A run that has passed may have exceeded a limit of its gate."""
+    trials = (read_object(line) for ledger in RUNS.glob("*/*/ledger.jsonl")
+              for line in ledger.read_bytes().splitlines())
+    return {Path(trial["bundle"]).name: {finding["signature"] for finding in trial["findings"]}
+            for trial in trials if trial.get("bundle") and trial.get("findings")}
+
+
+def size(path: Path) -> int:
+    return sum(file.lstat().st_size for file in [path, *path.rglob("*")])
+
+
+def split(bundle: Path) -> tuple[list[Path], list[Path]]:
+    """Returns what repeats and checks a run, and the rest, smallest first."""
+    names = "manifest.json", "analysis.json", "plan.json", "scenario.yaml", "system.json", \
+        "repro.sh", "history.ordeal", "workloads", "replay.json"
+    paths = sorted(bundle.iterdir(), key=size)
+    return [one for one in paths if one.name in names], [o for o in paths if o.name not in names]
+
+
+def plan_pieces(bundles: list[Path]) -> list[list[Path]]:
+    """The histories of violations come first, and of those one for each signature."""
+    signatures, shown = list_signatures(), set[str]()
+    ranks: list[list[list[Path]]] = [[], [], [], [], []]
+    for bundle in sorted(bundles, key=size):
+        status = read_object((bundle / "manifest.json").read_bytes()).get("status")
+        if "-canary" in bundle.parent.name:
+            ranks[4].append([bundle])
+        elif status == "violation" or bundle.name in signatures:
+            (history, rest), own = split(bundle), signatures.get(bundle.name, {bundle.parent.name})
+            ranks[own <= shown].append(history)
+            ranks[2].extend([one] for one in rest)
+            shown |= own
+        else:
+            ranks[4 if status == "passed" else 3].append([bundle])
+    return [piece for rank in ranks for piece in rank]
 
 
 def pack(name: str, megabytes: str) -> None:
-    """A tar file keeps links, permissions, and names that a service would refuse."""
-    def size(bundle: Path) -> int:
-        return sum(file.lstat().st_size for file in bundle.rglob("*"))
-
-    def priority(bundle: Path) -> tuple[bool, bool, int]:
-        status = json.loads((bundle / "manifest.json").read_text())["status"]
-        return status == "passed" or "-canary" in str(bundle), status != "violation", size(bundle)
-
     def without_bundles(entry: tarfile.TarInfo) -> Any:
         path = Path(entry.name)
         if entry.isdir() and all((path / one).exists() for one in ("manifest.json", "plan.json")):
@@ -117,13 +228,31 @@ def pack(name: str, megabytes: str) -> None:
 
     bundles: list[Path] = []
     RUNS.mkdir(exist_ok=True)
-    with open(name, "wb") as file, tarfile.open(fileobj=file, mode="w:gz") as archive:
-        archive.add(RUNS, filter=without_bundles)
-        for bundle in sorted(bundles, key=priority):
-            if file.tell() + size(bundle) <= float(megabytes) * 1e6:
-                archive.add(bundle)
-            else:
-                print(f"{name} has no space for {bundle}.")
+    end = gzip.compress(bytes(2 * tarfile.BLOCKSIZE))
+    with open(name, "wb") as file:
+        archive = Archive(file)
+        archive.add([RUNS], without_bundles)
+        archive.limit = float(megabytes) * 1e6 - len(end)
+        for piece in plan_pieces(bundles):
+            # Without its history, a violation can still be repeated.
+            for path in [] if archive.add(piece) else piece:
+                if len(piece) == 1 or not archive.add([path]):
+                    print(f"{name} has no space for {path}.")
+        file.write(end)
+
+
+def advised_wait_s(error: urllib.error.HTTPError, said: str) -> Optional[float]:
+    """GitHub also answers 403 at a rate limit, and then wants a minute unless it says more."""
+    after = error.headers.get("Retry-After", "").strip()
+    if after.isdecimal():
+        return int(after)
+    if date := email.utils.parsedate_tz(after):
+        return email.utils.mktime_tz(date) - time.time()
+    if error.code in (403, 429) and error.headers.get("X-RateLimit-Remaining") == "0":
+        return int(error.headers.get("X-RateLimit-Reset", 0)) - time.time() + 1
+    if error.code == 429 or (error.code == 403 and "rate limit" in said.lower()):
+        return 60
+    return 0 if error.code >= 500 or error.code == 408 else None
 
 
 class Tracker:
@@ -136,42 +265,83 @@ class Tracker:
             if self.gitlab else
             ("{GITHUB_API_URL}/repos/{GITHUB_REPOSITORY}/issues",
              "{GITHUB_SERVER_URL}/{GITHUB_REPOSITORY}/actions/runs/{GITHUB_RUN_ID}")))
-        self.issues = {key: issue for issue in self.list_issues()
-                       for key in re.findall(r"\[([\w-]+)\]$", issue["title"])}
+        self.number = "iid" if self.gitlab else "number"
+        self.issues = self.read_issues()
 
     def call(self, method: str, path: str, **fields: Any) -> Any:
         request = urllib.request.Request(
             self.url + path, json.dumps(fields).encode() if fields else None,
             {"Content-Type": "application/json"}, method=method)
         request.add_unredirected_header("Authorization", "Bearer " + os.environ["ISSUES_TOKEN"])
-        with urllib.request.urlopen(request, timeout=60) as response:
-            return json.load(response)
+        try:
+            with urllib.request.urlopen(request, timeout=60) as response:
+                return json.load(response)
+        except urllib.error.HTTPError as error:
+            said = " ".join(error.read(500).decode(errors="replace").split())
+            raise Failure(f"{method} issues{path}: {error.code} {said}",
+                          advised_wait_s(error, said))
+        except (OSError, http.client.HTTPException, json.JSONDecodeError) as error:
+            raise Failure(f"{method} issues{path}: {error}")
 
     def list_issues(self) -> Iterator[Any]:
         for page in itertools.count(1):
-            issues = self.call("GET", f"?labels={LABEL}&state=all&per_page=100&page={page}")
+            query = f"?labels={LABEL}&state=all&per_page=100&page={page}"
+            issues = retry(lambda: self.call("GET", query))
             if not issues:
                 return
             yield from issues
 
+    def read_issues(self) -> dict[str, Any]:
+        """Returns the newest one for each key."""
+        return {key: issue for issue in sorted(self.list_issues(), key=lambda one: one[self.number])
+                for key in re.findall(r"\[([\w-]+)\]$", issue["title"])}
+
     def is_open(self, key: str) -> bool:
         return key in self.issues and self.issues[key]["state"] != "closed"
 
+    def file(self, key: str, title: str, text: str) -> None:
+        """A request that has failed may have filed it."""
+        tries = itertools.count()
+
+        def attempt() -> None:
+            if next(tries) > 0:
+                self.issues = self.read_issues()
+            if not self.is_open(key):
+                self.call("POST", "", title=f"Ordeal: {title} [{key}]",
+                          labels=LABEL if self.gitlab else [LABEL],
+                          **{"description" if self.gitlab else "body": text})
+
+        retry(attempt)
+
     def post(self, key: str, title: str, text: str, close: bool = False) -> None:
-        """Files the issue, or else comments on it and sets its state."""
+        """Files the issue, or else sets its state and comments on it.
+
+        A locked issue takes no comment, so one that is also closed gets a successor."""
         text += f"\n\nCommit {git('rev-parse', 'HEAD')}, tested in {self.job}"
-        if key not in self.issues:
-            self.call("POST", "", title=f"Ordeal: {title} [{key}]",
-                      labels=LABEL if self.gitlab else [LABEL],
-                      **{"description" if self.gitlab else "body": text})
-        elif self.gitlab:
-            path = f"/{self.issues[key]['iid']}"
-            self.call("POST", path + "/notes", body=text)
-            self.call("PUT", path, state_event="close" if close else "reopen")
+        issue = self.issues.get(key)
+        if issue is None:
+            return self.file(key, title, text)
+        path = f"/{issue[self.number]}"
+        locked = issue.get("locked") or issue.get("discussion_locked")
+        if locked and not self.is_open(key):
+            return self.file(key, title, f"{text}\n\nIts earlier issue is #{issue[self.number]}.")
+        if self.gitlab:
+            retry(lambda: self.call("PUT", path, state_event="close" if close else "reopen"))
         else:
-            path = f"/{self.issues[key]['number']}"
-            self.call("POST", path + "/comments", body=text)
-            self.call("PATCH", path, state="closed" if close else "open")
+            retry(lambda: self.call("PATCH", path, state="closed" if close else "open"))
+        path += "/notes" if self.gitlab else "/comments"
+        if not locked:
+            retry(lambda: self.call("POST", path, body=text))
+
+
+def is_on_default_branch() -> bool:
+    env = os.environ
+    if "GITLAB_CI" in env:
+        return env.get("CI_COMMIT_BRANCH") == env["CI_DEFAULT_BRANCH"]
+    if env.get("GITHUB_EVENT_NAME") == "schedule":  # it runs on no other branch
+        return True
+    event = json.loads(Path(env["GITHUB_EVENT_PATH"]).read_bytes())
+    return env["GITHUB_REF"] == f"refs/heads/{event['repository']['default_branch']}"
 
 
 def load_result() -> Any:
@@ -186,32 +356,44 @@ def issues() -> None:
         print("ISSUES_TOKEN is not set, so no issue is filed.")
         return
     tracker, result, explained = Tracker(), load_result(), False
+    failed = []
+
+    def post(key: str, title: str, text: str, close: bool = False) -> None:
+        try:
+            tracker.post(key, title, text, close)
+        except Failure as failure:
+            print(f"[{key}]: {failure}", file=sys.stderr)
+            failed.append(key)
+
     for finding in result.get("tracked", []):
         key, state = finding["id"], finding["state"]
         # A signature may quote a log line. As code, it mentions nobody.
         title = "`" + " ".join(finding["signature"].replace("`", "'").split())[:200] + "`"
-        if state == "fixed" and tracker.is_open(key):
-            tracker.post(key, title, "Repeated runs have shown that it is fixed.", close=True)
+        if state == "fixed" and tracker.is_open(key) and is_on_default_branch():
+            post(key, title, "Repeated runs have shown that it is fixed.", close=True)
         elif state in ("open", "returned"):
             explained = True
             if finding["failed_now"] or key not in tracker.issues:
-                tracker.post(key, title, f"{title} {'is open' if state == 'open' else 'is back'}. "
-                             "It blocks releases until it is fixed, or accepted as known.")
+                post(key, title, f"{title} {'is open' if state == 'open' else 'is back'}. "
+                     "It blocks releases until it is fixed, or accepted as known.")
     status = result.get("status", "unfinished")
     if status != "passed" and not (status == "violation" and explained):
-        tracker.post("job", "a job did not pass", f"Its status is `{status}`.")
+        post("job", "a job did not pass", f"Its status is `{status}`.")
+    if failed:
+        raise Failure(f"these issues are not up to date: {', '.join(failed)}")
 
 
 def main(command: str = "", *arguments: str) -> None:
     commands: dict[tuple[str, int], Any] = {
-        ("restore", 0): restore, ("save", 0): save, ("pack", 2): pack, ("issues", 0): issues}
+        ("restore", 0): lambda: retry(restore), ("save", 0): save, ("pack", 2): pack,
+        ("issues", 0): issues}
     if (command, len(arguments)) not in commands:
         sys.exit(__doc__)
     with tempfile.TemporaryDirectory() as scratch:
         os.environ["GIT_INDEX_FILE"] = scratch + "/index"  # not that of the checkout
         try:
             commands[command, len(arguments)](*arguments)
-        except (OSError, subprocess.CalledProcessError) as error:
+        except (OSError, Failure) as error:
             sys.exit(f"ordeal-ci.py {command}: {error}")
 
 

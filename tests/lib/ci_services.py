@@ -5,9 +5,12 @@ Each job starts in an empty directory. Only artifacts, caches and the git origin
 """
 import fnmatch
 import http.server
+import itertools
 import json
+import os
 import re
 import shutil
+import subprocess
 import threading
 from pathlib import Path
 from typing import Any
@@ -16,44 +19,101 @@ import yaml
 
 
 class Api(http.server.BaseHTTPRequestHandler):
-    """The issues of both services, and a webhook."""
+    """The issues of both services, a webhook, and git."""
     server: "Site"
 
-    def respond(self) -> None:
-        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
-        issues, response = self.server.issues, []
+    def send(self, status: int, headers: dict[str, str], body: bytes) -> None:
+        self.send_response_only(status)
+        for name, value in (headers | {"Content-Length": str(len(body))}).items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+    def serve_git(self, body: bytes) -> tuple[int, dict[str, str], bytes]:
+        path, _, query = self.path.partition("?")
+        head, _, rest = subprocess.check_output(["git", "http-backend"], input=body, env={
+            "PATH": os.environ["PATH"], "GIT_PROJECT_ROOT": str(self.server.home),
+            "GIT_HTTP_EXPORT_ALL": "1", "REMOTE_USER": "job", "REQUEST_METHOD": self.command,
+            "PATH_INFO": path, "QUERY_STRING": query,
+            "CONTENT_TYPE": self.headers.get("Content-Type", ""),
+            "GIT_PROTOCOL": self.headers.get("Git-Protocol", ""),
+            "HTTP_CONTENT_ENCODING": self.headers.get("Content-Encoding", "")}
+        ).partition(b"\r\n\r\n")
+        return 200, dict(line.split(": ", 1) for line in head.decode().splitlines()), rest
+
+    def serve_api(self, body: Any) -> tuple[int, Any]:
+        issues = self.server.issues
         route = re.sub(r"\d+", "N", f"{self.command} {self.path.split('?')[0]}")
         number = int(re.findall(r"\d+", "0" + self.path)[-1])
         assert route == "POST /hook" or self.headers["Authorization"] == "Bearer token"
         if route == "POST /hook":
             self.server.notices.append(body["text"])
         elif route in ("GET /repos/a/b/issues", "GET /projects/N/issues"):
-            response = issues[number - 1:number]
+            return 200, issues[::-1][number - 1:number]
         elif route in ("POST /repos/a/b/issues", "POST /projects/N/issues"):
             key, text = ("number", "body") if "repos" in route else ("iid", "description")
             issues.append({key: len(issues), "title": body["title"], "state": "open",
                            "posts": [body[text]]})
+        elif issues[number].get("transferred"):
+            return 410, {"message": "This issue is gone"}
         elif route in ("POST /repos/a/b/issues/N/comments", "POST /projects/N/issues/N/notes"):
+            if issues[number].get("locked" if "repos" in route else "discussion_locked"):
+                return 403, {"message": "The issue is locked"}
             issues[number]["posts"].append(body["body"])
         elif route == "PATCH /repos/a/b/issues/N":
             issues[number]["state"] = body["state"]
         else:
             assert route == "PUT /projects/N/issues/N"
             issues[number]["state"] = {"close": "closed", "reopen": "open"}[body["state_event"]]
-        self.send_response_only(200)
-        self.end_headers()
-        self.wfile.write(json.dumps(response).encode())
+        return 200, {}
+
+    def fail(self, body: bytes) -> None:
+        """In turn as a rate limit, a bad gateway and a broken connection."""
+        site = self.server
+        if self.path.startswith(("/origin/", "/hook")):
+            return self.send(503, {}, b"")
+        if self.command == "POST" and self.path.endswith("/issues"):
+            self.serve_api(json.loads(body))  # only the response is lost
+        status = next(site.failures)
+        if status in (403, 429):
+            site.not_before_s = site.now_s() + 200
+            self.send(status, {"Retry-After": "200"}, b"{}")
+        elif status is not None:
+            self.send(status, {}, b"<html>")
+
+    def respond(self) -> None:
+        site, body = self.server, self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        # Each try of a push has a commit of its own.
+        request = self.command, self.path, b"" if self.path.endswith("receive-pack") else body
+        assert site.now_s() >= site.not_before_s, "Retry-After was ignored"
+        if site.flaky and request not in site.seen:
+            site.seen.add(request)
+            self.fail(body)
+        elif self.path.startswith("/origin/"):
+            self.send(*self.serve_git(body))
+        else:
+            status, response = self.serve_api(json.loads(body or "{}"))
+            self.send(status, {}, json.dumps(response).encode())
 
     do_GET = do_POST = do_PUT = do_PATCH = respond
 
 
 class Site(http.server.HTTPServer):
-    def __init__(self) -> None:
+    """If it is 'flaky', it fails each request that is not in 'seen'."""
+
+    def __init__(self, home: Path) -> None:
         super().__init__(("127.0.0.1", 0), Api)
-        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.home, self.url = home, f"http://127.0.0.1:{self.server_port}"
         self.issues: list[Any] = []
         self.notices: list[str] = []
+        self.flaky, self.not_before_s = False, 0.0
+        self.seen: set[Any] = set()
+        self.failures = itertools.cycle([429, 502, 403, None])
+        self.sleeps = home / "sleeps"  # of the jobs, in seconds
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def now_s(self) -> float:
+        return sum(map(float, self.sleeps.read_text().split())) if self.sleeps.exists() else 0
 
 
 def copy_matches(top: Path, patterns: list[str], to: Path) -> None:
@@ -79,6 +139,9 @@ class GitHub:
             "github.ref_type": "branch" if night else "tag", "github.run_attempt": 1,
             "github.event_name": "schedule" if night else "push", "github.token": "token",
             "github.run_id": 7, "always()": True}
+        if night and runner.branch != "main":
+            self.names["github.event_name"] = "workflow_dispatch"
+        self.ref = f"refs/heads/{runner.branch}" if night else f"refs/tags/{tag}"
         self.cached: list[str] = []
 
     def expand(self, values: dict[str, Any]) -> dict[str, str]:
@@ -113,8 +176,11 @@ class GitHub:
         env = env | job.get("env", {}) | {
             "HOME": work.parent, "GITHUB_REF_TYPE": self.names["github.ref_type"],
             "GITHUB_API_URL": self.runner.site.url, "GITHUB_REPOSITORY": "a/b",
-            "GITHUB_SERVER_URL": "server", "GITHUB_RUN_ID": 7,
+            "GITHUB_SERVER_URL": "server", "GITHUB_RUN_ID": 7, "GITHUB_REF": self.ref,
+            "GITHUB_EVENT_NAME": self.names["github.event_name"],
+            "GITHUB_EVENT_PATH": work.parent / "event.json",
             **{f"GITHUB_{one}": work.parent / one for one in ("OUTPUT", "PATH", "STEP_SUMMARY")}}
+        env["GITHUB_EVENT_PATH"].write_text('{"repository": {"default_branch": "main"}}')
         for step in job["steps"]:
             if not self.is_due(step, status):
                 continue
@@ -159,7 +225,8 @@ class GitLab:
         self.env = {"GITLAB_CI": "true", "CI_COMMIT_TAG": "" if night else tag,
                     "CI_PIPELINE_SOURCE": "schedule" if night else "push", "CI_PROJECT_ID": "7",
                     "CI_API_V4_URL": runner.site.url, "ISSUES_TOKEN": "token",
-                    "CI_PIPELINE_URL": "pipeline", "CI_JOB_URL": "job"}
+                    "CI_PIPELINE_URL": "pipeline", "CI_JOB_URL": "job", "CI_DEFAULT_BRANCH": "main",
+                    **({"CI_COMMIT_BRANCH": runner.branch} if night else {})}
 
     def run_job(self, name: str, job: Any, env: dict[str, str]) -> int:
         work = self.runner.new_workspace()

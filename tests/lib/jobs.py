@@ -10,6 +10,7 @@ import re
 import shlex
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -30,7 +31,8 @@ class Runner:
 
     def __init__(self, home: Path, suite: str, program: str = "ordeal") -> None:
         self.home, self.checkout, self.log = home, home / "release", home / "log"
-        self.suite, self.site, self.cache = suite, Site(), home / "ci-cache"
+        self.suite, self.site, self.cache = suite, Site(home), home / "ci-cache"
+        self.branch, self.sparse = "main", False
         self.workspaces: list[Path] = []
         (self.checkout / ".ci").mkdir(parents=True)
         for name in "ordeal-ci.py", "gitlab-machines.yml":
@@ -42,6 +44,12 @@ class Runner:
                                    f'exec {shlex.quote(str(BUILD / program))} "$@"')
         for name in "apt-get", "useradd", "sudo":
             self.add_program(name, f'echo {name} "$@" >>"$HOME/noted"')
+        # The helper's waits take virtual time.
+        self.add_program("python3", "exec " + shlex.join([sys.executable, "-c", f"""
+import runpy, sys, time
+time.sleep = lambda seconds: print(seconds, file=open({str(self.site.sleeps)!r}, "a"), flush=True)
+del sys.argv[0]
+runpy.run_path(sys.argv[0], run_name="__main__")"""]) + ' "$@"')
         debs = home / "debs.tar"
         debs.write_bytes(gzip.compress(bytes(10240)))
         self.env = {name: value for name, value in os.environ.items()
@@ -70,11 +78,13 @@ class Runner:
 
     def tag(self, name: str, subject: str) -> None:
         self.must("git init -qb main; git init -qb main --bare ../origin; echo runs >.gitignore\n"
+                  "git -C ../origin config uploadpack.allowFilter true\n"
                   'git add .; git -c user.name=x -c user.email=x@example.org commit -qm "$TEXT"\n'
                   'git tag "$TAG"; git push -q ../origin "$TAG" HEAD:refs/heads/main',
                   TAG=name, TEXT=subject)
 
     def new_workspace(self) -> Path:
+        self.site.seen.clear()
         self.workspaces.append(self.home / f"jobs/{len(self.workspaces)}/work")
         self.workspaces[-1].mkdir(parents=True)
         return self.workspaces[-1]
@@ -84,7 +94,13 @@ class Runner:
             "git", "clone", "-q", "-c", "advice.detachedHead=false", "-b", tag,
             *([] if deep else ["--depth=1"]),
             *([] if may_push else ["-c", "remote.origin.pushurl=/dev/null"]),
+            *(["--filter=blob:none", "--no-checkout"] if self.sparse else []),
             (self.home / "origin").as_uri(), str(to)]))
+        if self.sparse:  # as with 'sparse-checkout' of actions/checkout
+            self.must('cd "$TO"; git sparse-checkout set .ci kv; git checkout -q', TO=str(to))
+        if self.site.flaky:
+            self.must(shlex.join(["git", "-C", str(to), "remote", "set-url", "origin",
+                                  self.site.url + "/origin"]))
 
     def page(self) -> Path:
         """Returns the report of the last gate."""

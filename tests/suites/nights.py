@@ -115,6 +115,61 @@ def test_seven_nights_on_gitlab(w: World) -> None:
     seven_nights(Project(w, "gitlab"), "")
 
 
+def test_flaky_servers_and_sparse_checkouts_lose_nothing(w: World) -> None:
+    for service, kind in ("github", ""), ("gitlab", ""), ("gitlab", "-machines"):
+        shutil.rmtree(w.home / service, ignore_errors=True)
+        p = Project(w, service)
+        p.site.flaky = p.sparse = True
+        p.commit("FAST", "Add the store")
+        p.play(1, VIOLATION, kind=kind)
+        p.expect("open", "open")
+        assert len(p.site.issues[0]["posts"]) == 1 and len(p.site.notices) == bool(kind)
+        p.commit("", "Fix the stale read")
+        p.play(1, PASSED, kind=kind)
+        p.expect("fixed", "closed")
+        assert p.site.now_s() > 0 and p.gate()["record"]["earlier_gates"] == 1
+
+
+def test_only_the_default_branch_closes_an_issue(w: World) -> None:
+    for service in "github", "gitlab":
+        p = Project(w, service)
+        p.commit("FAST", "Add the store")
+        p.play(1, VIOLATION, kind="")
+        p.commit("", "Fix the stale read")
+        for p.branch, issue in ("fix", "open"), ("main", "closed"):
+            p.play(1, PASSED, kind="")
+            p.expect("fixed", issue)
+
+
+def test_each_issue_is_on_its_own(w: World) -> None:
+    p = Project(w)
+    p.commit("", "Add the store")
+    tracked = [{"id": key, "signature": key, "state": "returned", "failed_now": True}
+               for key in ("gone", "locked", "new")]
+    w.append(f"{p.checkout}/runs/gates/a/junit.xml", "")
+    w.write(f"{p.checkout}/runs/gates/a/gate.json", {"status": "violation", "tracked": tracked})
+    p.site.issues += [{"number": 0, "title": "[gone]", "state": "closed", "transferred": True},
+                      {"number": 1, "title": "[locked]", "state": "closed", "locked": True}]
+    for posts in 1, 2:
+        assert p.sh(HELPER + "issues", ISSUES_TOKEN="token", GITHUB_API_URL=p.site.url,
+                    GITHUB_REPOSITORY="a/b", GITHUB_SERVER_URL="server", GITHUB_RUN_ID="7") == 1
+        assert [(one["title"].split()[-1], len(one["posts"])) for one in p.site.issues[2:]] \
+            == [("[locked]", posts), ("[new]", posts)], p.site.issues
+    assert "This issue is gone" in p.log.read_text() and p.site.now_s() == 0
+
+
+def test_a_night_that_cannot_save_files_its_issue_and_fails(w: World) -> None:
+    p = Project(w, "gitlab")
+    p.commit("FAST", "Add the store")
+    w.append(f"{p.home}/origin/hooks/pre-receive", "#!/bin/sh\nexit 1\n")
+    (p.home / "origin/hooks/pre-receive").chmod(0o755)
+    for kind in "", "-machines":
+        p.site.issues.clear()
+        p.play(0, 1, kind=kind)
+        p.play(1, VIOLATION, kind=kind)
+        p.expect("open", "open")
+
+
 def test_a_refused_tag_is_refused_again(w: World) -> None:
     for service in "github", "gitlab":
         p = Project(w, service)
@@ -181,6 +236,23 @@ def test_an_artifact_fits_its_limit_with_the_violation(w: World) -> None:
     assert p.sh(f"python3 {p.checkout}/.ci/ordeal-ci.py pack runs.tar.gz 1", w.home) == 0
     with tarfile.open(w.home / "runs.tar.gz") as archive:
         assert [name.split("/")[1] for name in archive.getnames() if ":" in name] == ["b"]
+
+
+def test_logs_never_keep_a_history_out_of_the_artifact(w: World) -> None:
+    w.suite(scenario("a", "pause"), scenario("b", "pause"), scenario("c", "kill"))
+    w.run("gate ./rows.yaml", VIOLATION, bugs=[bug(STALE, "pause"), bug("set-full: lost", "kill")])
+    for bundle in w.paths("runs/?/2*"):
+        extra = 50_000 * "abc".index(bundle.parent.name)
+        (bundle / "history.ordeal").write_bytes(os.urandom(350_000 + extra))
+        (bundle / "nodes.log").write_text("debug: nothing to do\n" * 200_000)
+        (bundle / "core").write_bytes(os.urandom(1_100_000))
+    p = Project(w)
+    assert p.sh(f"python3 {p.checkout}/.ci/ordeal-ci.py pack runs.tar.gz 1; mkdir got\n"
+                "tar -xf runs.tar.gz -C got", w.home) == 0
+    assert (w.home / "runs.tar.gz").stat().st_size <= 1e6
+    for name, rows in ("history.ordeal", "ac"), ("nodes.log", "abc"), ("plan.json", "abc"):
+        assert "".join(path.parts[-3] for path in w.paths(f"got/runs/?/2*/{name}")) == rows, name
+    assert "no space for runs/b/" in p.log.read_text()
 
 
 if __name__ == "__main__":
