@@ -60,8 +60,11 @@ junit_add(struct junit *j, const struct junit_case *c)
         return;
     }
     buf_puts(out, ">\n");
+    /* GitLab shows the text of a failure or an error, and not its message. */
     if (c->result != JUNIT_PASSED)
-        junit_element(out, elements[c->result], c->type, c->message, c->text);
+        junit_element(out, elements[c->result], c->type, c->message,
+                      c->result == JUNIT_SKIPPED ? c->text
+                                                 : c->text ?: c->message);
     if (c->output != NULL)
         junit_element(out, "system-out", NULL, NULL, c->output);
     buf_puts(out, "    </testcase>\n");

@@ -49,7 +49,7 @@ check 'a shortened window proves no claim' json_is "$state" \
 check 'there is a table' grep -q 'double-allocation' "${state%/*}/summary.md"
 check 'and JUnit without failures' grep -q 'failures="0" errors="0"' \
     "${state%/*}/junit.xml"
-check 'and metrics' grep -qx 'ordeal_gate_status{suite="short",status="passed"} 1' \
+check 'and metrics' grep -qx 'ordeal_gate_status{suite="short",system="replica",status="passed"} 1' \
     "${state%/*}/metrics.prom"
 check_status 'a finished gate cannot be resumed as the last' 64 \
     "$ordeal" gate --resume last

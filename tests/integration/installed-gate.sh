@@ -74,7 +74,7 @@ for of in plain stripped; do
         "$program" gate ci --claims --tests "$results" \
         --output "$work/$of-runs" --metrics "$work/$of.prom"
     check "$of: metrics are where they are wanted" grep -qx \
-        'ordeal_gate_status{suite="ci",status="insufficient"} 1' "$work/$of.prom"
+        'ordeal_gate_status{suite="ci",system="replica",status="insufficient"} 1' "$work/$of.prom"
     check "$of: they count" json_is \
         "$(echo "$work/$of-runs"/gates/ci-*/gate.json)" \
         '[l["proven"] for c in j["claims"] for l in c["levels"] if c["id"] == "no_stale_read" and l["level"] == "L0"] == [True]'

@@ -149,7 +149,8 @@ def a_nightly_fails_with_the_finding_of_its_hunt(w: World) -> None:
     assert "violation" not in [one.get("status") for one in gate["rows"]]
     assert gate["state"] == "finished"
     assert gate["hunt"]["status"] == "violation" and gate["hunt"]["done"]
-    assert_has(w.last("job*/gates/*/junit.xml").read_text(), r'name="hunt".*\s*<failure')
+    assert_has(w.last("job*/gates/*/junit.xml").read_text(),
+               r'name="hunt".*\s*<failure message="([^"]+)">\1</failure>')
 
 
 @case

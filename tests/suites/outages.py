@@ -52,7 +52,8 @@ def test_all_reports_have_the_table(w: World) -> None:
     for file, wanted in {
             "summary.md": f"| {name} | 9 | 9 | 0 | {median:.1f} s | {worst:.1f} s (row ",
             "report.html": f'<td class="n">{median:.1f} s</td>',
-            "metrics.prom": f'_worst_seconds{{suite="rows",class="{name}"}} {worst:.3f}\n'}.items():
+            "metrics.prom": f'_worst_seconds{{suite="rows",system="kv",class="{name}"}} '
+                            f'{worst:.3f}\n'}.items():
         assert wanted in w.last("runs/gates/*/" + file).read_text(), wanted
 
 

@@ -35,13 +35,29 @@ put_metric(struct buf *out, const char *name, const char *help)
     buf_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
 }
 
-/* name{suite="...",label="value"} */
+/* Gates of several systems may share a host, whose exporter refuses equal
+ * series. */
+static void
+put_systems(struct buf *out, const struct gate_state *state)
+{
+    CLEANUP(buf_release) struct buf text = {.max = GATE_REPORT_BYTES_MAX};
+    CLEANUP(strings_release) struct strings seen = {0};
+
+    FOR_EACH (row, state->rows)
+        if (row->system != NULL && strings_add(&seen, row->system))
+            buf_printf(&text, "%s%s", seen.count > 1 ? "," : "", row->system);
+    put_label(out, "system", buf_text(&text));
+}
+
+/* name{suite="...",system="...",label="value"} */
 static void
 put_series(struct buf *out, const char *name, const struct gate_state *state,
            const char *label, const char *value)
 {
     buf_printf(out, "%s{", name);
     put_label(out, "suite", state->plan.suite);
+    buf_puts(out, ",");
+    put_systems(out, state);
     if (label != NULL) {
         buf_puts(out, ",");
         put_label(out, label, value);

@@ -577,11 +577,15 @@ static void
 test_metrics_of_a_gate(void)
 {
     static const char *const told[] = {
-        "ordeal_gate_status{suite=\"a\\\"b\\\\c\",status=\"violation\"} 1\n",
-        "ordeal_gate_status{suite=\"a\\\"b\\\\c\",status=\"passed\"} 0\n",
-        "ordeal_gate_rows{suite=\"a\\\"b\\\\c\",status=\"blocked\"} 1\n",
+        "ordeal_gate_status{suite=\"a\\\"b\\\\c\",system=\"replica\",status="
+        "\"violation\"} 1\n",
+        "ordeal_gate_status{suite=\"a\\\"b\\\\c\",system=\"replica\",status="
+        "\"passed\"} 0\n",
+        "ordeal_gate_rows{suite=\"a\\\"b\\\\c\",system=\"replica\",status="
+        "\"blocked\"} 1\n",
         "row=\"1\",scenario=\"plain\",system=\"replica\",bug=\"\"} 0\n",
-        ("ordeal_gate_ended_timestamp_seconds{suite=\"a\\\"b\\\\c\"} "
+        ("ordeal_gate_ended_timestamp_seconds{suite=\"a\\\"b\\\\c\",system="
+         "\"replica\"} "
          "1769903999\n")};
     struct gate_state *state = two_rows(true, "no KVM");
     struct gate_row *row = gate_state_next(state);
