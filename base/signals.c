@@ -63,6 +63,16 @@ signals_urgent(void)
     return signals_due_ns != 0;
 }
 
+void
+signals_forget_patient(void)
+{
+    int count = signals;
+
+    signals = 0;
+    if (signals_urgent()) /* also one that has come meanwhile */
+        signals = MAX(count, 1);
+}
+
 static bool
 signals_late_by(int64_t ns)
 {

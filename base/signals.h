@@ -32,6 +32,9 @@ bool signals_came(void);
 /* Whether one came that is not SIGNALS_PATIENT. */
 bool signals_urgent(void);
 
+/* Forgets the requests, unless one is urgent: their window has ended. */
+void signals_forget_patient(void);
+
 /* Whether the first came so long ago that heals are given up, too. */
 bool signals_overdue(void);
 

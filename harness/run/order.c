@@ -11,10 +11,12 @@
 char *
 run_order_line(const struct run_order *o)
 {
-    json_auto_t *json =
-        json_pack("{s:s, s:s, s:s*, s:s*, s:s*, s:I}", "scenario", o->scenario,
-                  "stem", o->stem, "seed", o->seed, "bug", o->bug, "provider",
-                  o->provider, "window_ns", (json_int_t)o->window_ns);
+    json_auto_t *json = json_pack(
+        "{s:s, s:s, s:s?, s:s?, s:s?, s:s?, s:s?, s:I, s:O*, s:I}", "scenario",
+        o->scenario, "stem", o->stem, "seed", o->seed, "bug", o->bug, "output",
+        o->output, "system", o->target.system, "provider", o->target.provider,
+        "nodes", (json_int_t)o->target.node_count, "knobs", o->target.knobs,
+        "window_ns", (json_int_t)o->window_ns);
 
     return json_dumps(json, JSON_COMPACT);
 }
@@ -32,6 +34,10 @@ run_order_apply(const char *line, struct run_options *o)
     o->seed_given = json_get_string(order, "seed") != NULL;
     o->seed = strtoull(json_get_text(order, "seed"), NULL, 10);
     o->bug = json_get_string(order, "bug");
+    o->output = json_get_string(order, "output") ?: o->output;
+    o->target.system = json_get_string(order, "system");
+    o->target.node_count = (uint64_t)json_get_int(order, "nodes");
+    o->target.knobs = json_object_get(order, "knobs");
     o->target.provider =
         json_get_string(order, "provider") ?: o->target.provider;
     o->window_ns = json_get_int(order, "window_ns");

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * An order is a line for 'ordeal run -' that stands for a process of its own:
- * it has the options in which the rows of a gate differ, and the files for its
- * output. Its trial gets the machines of the last one only if their reset
+ * it has the options in which the trials of a gate differ, and the files for
+ * its output. Its trial gets the machines of the last one only if their reset
  * leaves nothing of it. Any other line is the name of a scenario.
  *
  * Threads: one.
@@ -15,7 +15,8 @@
 struct run_order {
     const char *scenario;
     const char *stem; /* the output goes to STEM.out and STEM.log */
-    const char *seed, *bug, *provider; /* or NULL */
+    const char *seed, *bug, *output; /* or NULL */
+    struct target target;            /* its URI is that of the process */
     int64_t window_ns;
 };
 

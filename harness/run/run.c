@@ -257,6 +257,22 @@ run_redirect(const json_t *order, struct error *err)
     return 0;
 }
 
+/* A patient signal is for the trial before the line, and may come late. */
+static bool
+run_next_line(FILE *queue, char **line, size_t *size)
+{
+    while (!signals_urgent()) {
+        clearerr(queue);
+        if (getline(line, size, queue) > 0) {
+            signals_forget_patient();
+            return !signals_came();
+        }
+        if (feof(queue) || errno != EINTR)
+            break;
+    }
+    return false;
+}
+
 int
 run_queue(const struct run_options *options, FILE *queue,
           struct run_result *ret, struct error *err)
@@ -270,7 +286,7 @@ run_queue(const struct run_options *options, FILE *queue,
     int result = 0;
 
     signals_catch();
-    while (result == 0 && !signals_came() && getline(&line, &size, queue) > 0) {
+    while (result == 0 && run_next_line(queue, &line, &size)) {
         json_auto_t *order = NULL;
 
         line[strcspn(line, "\r\n")] = '\0';

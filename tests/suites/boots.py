@@ -58,8 +58,8 @@ def first_phases(w: World) -> list[str]:
 def test_rows_share_machines_and_nothing_else(w: World) -> None:
     tolerate(w, "crash, pause, power")
     w.run("gate ./kv --provider libvirt", PASSED, **SLOW)
-    # The canary has a larger disk.
-    assert first_phases(w)[:4] == ["provision", "provision", "reset", "reset"]
+    # The canary has the machines of the calibration, with a larger disk.
+    assert first_phases(w)[:4] == ["reset", "provision", "reset", "reset"]
     for row in w.load("runs/gates/*/gate.json")["rows"]:
         attempt, = row["attempts"]
         manifest = w.load(f"runs/{row['scenario']}/*/manifest.json")
@@ -67,6 +67,15 @@ def test_rows_share_machines_and_nothing_else(w: World) -> None:
         assert manifest["seed"] == attempt["seed"]
         assert load == row["window_ns"] or row.get("class") == "combined"
         assert attempt["log"].endswith(f"row-{row['number']:03}-1.log")
+
+
+def test_the_first_row_has_the_machines_of_the_calibration(w: World) -> None:
+    for providers in "kubevirt", "libvirt,local":
+        for only, phases in ("*-canary", ["reset"]), ("*-register-@(crash|pause)", ["reset"] * 2):
+            (w.home / "world.yaml.truth").unlink(missing_ok=True)
+            w.run(f"gate ./kv --provider {providers} --only '{only}'", **SLOW)
+            assert first_phases(w)[:len(phases)] == phases, (providers, only, first_phases(w))
+    assert not w.paths("runs/gates/*/calibration*")
 
 
 def test_no_row_gets_the_machines_of_one_that_broke(w: World) -> None:

@@ -18,6 +18,7 @@
 
 #include "artifacts/bundle.h"
 #include "base/json-get.h"
+#include "base/signals.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/run/order.h"
@@ -355,7 +356,7 @@ sim_signal(struct runner *r, struct runner_process process, int signo)
         return true;
     if (p->child != 0)
         return kill(p->child, signo) == 0;
-    p->has_queue = false;
+    p->has_queue &= signo == SIGNALS_PATIENT;
     p->options.scenario = NULL;
     if (p->trial != NULL && signo == SIGKILL)
         sim_trial_drop(TAKE(p->trial));

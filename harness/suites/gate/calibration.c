@@ -177,6 +177,10 @@ calibration_finished(void *ctx, const struct lane *l, const json_t *manifest)
 
     r->trial = l->trial;
     r->lane = NULL;
+    /* The machines may be why it has failed. Ending it early is no failure. */
+    if (l->trial->status != STATUS_PASSED &&
+        l->trial->status != STATUS_INSUFFICIENT)
+        pool_retire(r->pool, l);
     if (manifest == NULL)
         return;
     calibration_read_history(l->bundle, &r->figures);
@@ -186,12 +190,14 @@ calibration_finished(void *ctx, const struct lane *l, const json_t *manifest)
 
 /* *ret_found: the run has a finding. */
 static int
-calibration_run(const struct subject *s, struct pool *pool, bool again,
-                struct calibration *ret, bool *ret_found, struct error *err)
+calibration_run(const struct subject *s, const json_t *next, struct pool *pool,
+                bool again, struct calibration *ret, bool *ret_found,
+                struct error *err)
 {
     static const struct pool_ops ops = {.start = calibration_start,
                                         .finished = calibration_finished,
-                                        .tick = calibration_tick};
+                                        .tick = calibration_tick,
+                                        .keeps_idle = true};
     CLEANUP_FREE char *output = xasprintf("%s/" CALIBRATION_DIR, pool->dir);
     json_auto_t *scenario = calibration_scenario(s, again);
     struct calibration_run r = {.pool = pool,
@@ -202,9 +208,17 @@ calibration_run(const struct subject *s, struct pool *pool, bool again,
                                         .target.uri = s->target.uri}};
     const char *why = "no operation succeeded";
 
+    if (next != NULL) {
+        r.job.stem = CALIBRATION_DIR;
+        r.job.further_trials = pool_further_trials(s->provider);
+        json_object_set(scenario, "data_disk_mib",
+                        json_object_get(next, "data_disk_mib"));
+    }
+    pool_drain(pool); /* it measures a boot too */
     pool_run(pool, &ops, &r);
     if (pool->failure.kind != ERROR_NONE)
         return error_set(err, pool->failure.kind, "%s", pool->failure.text);
+    lane_remove_files(output); /* which is also the stem */
     if (signals_came())
         return error_set(err, ERROR_TRANSIENT, "interrupted by a signal");
     if (r.trial->reason_count > 0)
@@ -247,6 +261,14 @@ int
 calibration_measure(const struct subject *s, struct pool *pool,
                     struct calibration *ret, struct error *err)
 {
+    return calibration_measure_before(s, NULL, pool, ret, err);
+}
+
+int
+calibration_measure_before(const struct subject *s, const json_t *next,
+                           struct pool *pool, struct calibration *ret,
+                           struct error *err)
+{
     CLEANUP_FREE char *own = xasprintf("%s/" CALIBRATION_DIR, pool->dir);
     struct error why = {0};
     struct calibration c = {0};
@@ -261,7 +283,7 @@ calibration_measure(const struct subject *s, struct pool *pool,
          i < 2 && why.kind != ERROR_TRANSIENT && why.kind != ERROR_CONFIG;
          i++) {
         why = (struct error){0};
-        if (calibration_run(s, pool, i > 0, &c, &found, &why) == 0 &&
+        if (calibration_run(s, next, pool, i > 0, &c, &found, &why) == 0 &&
             (c.failover_ns > 0 || found || calibration_fault(s) == NULL ||
              s->system->status == NULL ||
              (pool->budget_ns > 0 && pool_left_ns(pool) == 0)))

@@ -25,6 +25,15 @@
 int calibration_measure(const struct subject *s, struct pool *pool,
                         struct calibration *ret, struct error *err);
 
+/*
+ * The same, but on success its machines wait in an idle lane for the trial of
+ * the scenario 'next' (NULL: none follows), and have the size that this needs.
+ * The caller then runs or drains the pool.
+ */
+int calibration_measure_before(const struct subject *s, const json_t *next,
+                               struct pool *pool, struct calibration *ret,
+                               struct error *err);
+
 /* Returns the first calibration that has a finding, or NULL. */
 const struct ledger_trial *calibration_violation(const struct ledger *l);
 

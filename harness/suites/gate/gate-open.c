@@ -142,6 +142,19 @@ gate_derive_again(struct gate *g, const struct subjects *all, struct error *err)
     return 0;
 }
 
+/* Returns the scenario of the first row, if it can reuse the machines of the
+ * subject's calibration. */
+static const json_t *
+gate_find_successor(const struct gate *g, const struct subject *s)
+{
+    const struct gate_row *row = gate_state_next(g->state);
+
+    return row != NULL && string_is(row->provider, s->provider->name) &&
+                   pool_further_trials(s->provider) > 0
+               ? row->definition
+               : NULL;
+}
+
 /* Leaves the assumed figures if no row runs on the subject's provider. */
 static int
 gate_measure(struct gate *g, const struct subject *s, struct calibration *c,
@@ -159,11 +172,25 @@ gate_measure(struct gate *g, const struct subject *s, struct calibration *c,
                 s->system->name, (unsigned)s->target.node_count,
                 s->target.node_count == 1 ? "node" : "nodes",
                 s->provider->name);
-    if (calibration_measure(s, &g->pool, c, err) < 0)
+    if (calibration_measure_before(s, gate_find_successor(g, s), &g->pool, c,
+                                   err) < 0)
         return -1;
     text = calibration_text(c);
     if (!g->options->quiet)
         fprintf(stderr, "measured %s\n", text);
+    return 0;
+}
+
+/* The subject of the first row comes last, so that its machines do not idle
+ * beside another calibration. */
+static int
+gate_measure_all(struct gate *g, struct subjects *all, struct error *err)
+{
+    for (int last = 0; last < 2; last++)
+        for (size_t i = 0; i < all->count; i++)
+            if ((gate_find_successor(g, &all->items[i]) != NULL) == last &&
+                gate_measure(g, &all->items[i], &all->calibrations[i], err) < 0)
+                return -1;
     return 0;
 }
 
@@ -173,15 +200,16 @@ gate_calibrate(struct gate *g, struct error *err)
     CLEANUP(subjects_release) struct subjects all = {0};
     const struct target target = gate_target_borrow(
         &g->state->plan.pending->target, g->options->target.uri);
-    size_t i = 0;
+    bool measured;
 
     if (subjects_open(&all, &target, err) < 0)
         return -1;
-    while (i < all.count &&
-           gate_measure(g, &all.items[i], &all.calibrations[i], err) == 0)
-        i++;
-    if (i == all.count)
-        return gate_derive_again(g, &all, err);
+    measured = gate_measure_all(g, &all, err) == 0;
+    if (measured && gate_derive_again(g, &all, err) == 0)
+        return 0;
+    pool_drain(&g->pool);
+    if (measured)
+        return -1;
     /* Then it ends as any gate does, with what it has found so far. */
     g->pool.stopping =
         signals_came() || calibration_violation(&g->pool.ledger) != NULL;

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "artifacts/bundle.h"
+#include "artifacts/phases.h"
 #include "base/activity.h"
 #include "base/clock.h"
 #include "base/file.h"
@@ -140,6 +142,25 @@ pool_retire(struct pool *p, const struct lane *l)
     own->weight = 1;
 }
 
+static bool
+pool_lane_is_idle(const struct lane *l)
+{
+    return l->trials_left > 0 && l->trial == NULL;
+}
+
+bool
+pool_retire_idle(struct pool *p)
+{
+    bool any = false;
+
+    POOL_EACH_LANE (p, l) {
+        any |= pool_lane_is_idle(l);
+        if (l->trial == NULL)
+            pool_retire(p, l);
+    }
+    return any;
+}
+
 void
 pool_stop(struct pool *p)
 {
@@ -189,7 +210,7 @@ pool_find_lane(struct pool *p, bool reuse)
     struct lane *empty = NULL;
 
     POOL_EACH_LANE (p, l) {
-        if (reuse && l->trials_left > 0 && l->trial == NULL)
+        if (reuse && pool_lane_is_idle(l))
             return l;
         empty = empty == NULL && l->pid == 0 ? l : empty;
     }
@@ -244,7 +265,8 @@ pool_order(const struct job *job, const char *stem, const char *scenario)
                                               .stem = stem,
                                               .seed = job->seed,
                                               .bug = job->bug,
-                                              .provider = job->target.provider,
+                                              .output = job->output,
+                                              .target = job->target,
                                               .window_ns = job->window_ns});
 }
 
@@ -396,7 +418,7 @@ pool_poll(struct pool *p, struct lane *l, const struct pool_ops *ops, void *ctx)
         lane_release(l);
 }
 
-/* Returns whether any process is left. */
+/* Returns whether any process is at work. */
 static bool
 pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
 {
@@ -426,11 +448,10 @@ pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
         continue;
     if (p->failure.kind != ERROR_NONE)
         pool_stop(p);
-    POOL_EACH_LANE (p, l) {
-        alive |= l->pid != 0;
-        if (l->trial == NULL)
-            pool_retire(p, l);
-    }
+    if (!ops->keeps_idle || p->stopping)
+        pool_retire_idle(p);
+    POOL_EACH_LANE (p, l)
+        alive |= l->pid != 0 && !pool_lane_is_idle(l);
     return alive;
 }
 
@@ -447,11 +468,26 @@ pool_oldest_lane(const struct pool *p)
     return oldest;
 }
 
+/* Returns the phase of its trial. While the nodes or the system start, its last
+ * message says more: what they wait for. The caller frees. */
+static char *
+pool_describe_lane(const struct lane *l)
+{
+    CLEANUP_FREE char *phase = NULL;
+
+    if (l->bundle != NULL)
+        bundle_state(l->bundle, &phase);
+    if (phase == NULL || string_is(phase, "provision") ||
+        string_is(phase, "deploy"))
+        return lane_last_message(l);
+    return xstrdup(phase_label(phase));
+}
+
 static void
 pool_log_lane(const struct pool *p, const struct lane *l)
 {
     const char *scenario = l->trial == NULL ? NULL : l->trial->scenario;
-    CLEANUP_FREE char *last = lane_last_message(l);
+    CLEANUP_FREE char *last = pool_describe_lane(l);
     CLEANUP_FREE char *text = xasprintf(
         "%s [%.200s]", basename(scenario ?: l->stem), last ?: "starting");
 
@@ -468,4 +504,17 @@ pool_run(struct pool *p, const struct pool_ops *ops, void *ctx)
             pool_log_lane(p, l);
         clock_sleep_ns(p->runner->clock, p->runner->poll_ns);
     }
+}
+
+static bool
+pool_start_nothing(void *ctx)
+{
+    (void)ctx;
+    return false;
+}
+
+void
+pool_drain(struct pool *p)
+{
+    pool_run(p, &(struct pool_ops){.start = pool_start_nothing}, NULL);
 }

@@ -86,6 +86,8 @@ struct pool_ops {
     void (*exited)(void *ctx, const struct lane *l);
     /* Called in each step, before anything starts. Optional. */
     void (*tick)(void *ctx);
+    /* A process between two trials keeps its nodes for the pool's next run. */
+    bool keeps_idle;
 };
 
 /* Catches signals, and starts the clock. */
@@ -124,6 +126,10 @@ void pool_stop(struct pool *p);
 void pool_signal(struct pool *p, const struct lane *l, int signo);
 /* Its process takes no further trial, and removes its nodes. */
 void pool_retire(struct pool *p, const struct lane *l);
+/* Retires all that are between two trials. Returns whether there was one. */
+bool pool_retire_idle(struct pool *p);
+/* The same, and waits until their nodes are gone. */
+void pool_drain(struct pool *p);
 /* Keeps the first failure, which stops the pool. */
 void pool_fail(struct pool *p, const struct error *err);
 

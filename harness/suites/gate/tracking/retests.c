@@ -228,7 +228,9 @@ retests_start(void *ctx)
             scenario = s;
         }
     }
-    return next != NULL && retests_launch(x, next, scenario);
+    /* A retest gets new machines, so those of the calibration go first. */
+    return next != NULL && !pool_retire_idle(x->r->pool) &&
+           retests_launch(x, next, scenario);
 }
 
 static void
@@ -253,7 +255,8 @@ retests_run(const struct retests *r)
 {
     static const struct pool_ops ops = {.start = retests_start,
                                         .finished = retests_finished,
-                                        .tick = retests_tick};
+                                        .tick = retests_tick,
+                                        .keeps_idle = true};
     const char *(*label)(const void *) = r->live->label;
     struct retesting x = {.r = r};
     unsigned left_out = 0;
