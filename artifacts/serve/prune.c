@@ -47,9 +47,21 @@ prune_bytes(struct runs_index *x)
     return ret;
 }
 
+/* A run that has passed may have exceeded a limit of its gate. */
+static bool
+prune_must_keep(struct runs_index *x, const struct prune_options *o,
+                sqlite3_stmt *row)
+{
+    CLEANUP_FREE char *bundle =
+        xasprintf("%s/%s", runs_index_dir(x), runs_index_text(row, 0));
+
+    return strcmp(runs_index_text(row, 1), PRUNE_CANARY) != 0 &&
+           o->shows_open_finding(o->ctx, bundle);
+}
+
 json_t *
 prune_plan(struct runs_index *x, const struct prune_options *o,
-           int64_t *ret_bytes_left)
+           int64_t *ret_bytes_left, unsigned *ret_open)
 {
     CLEANUP_FREE char *link = xasprintf("%s/latest", runs_index_dir(x));
     char latest[PATH_MAX] = "", keep[24];
@@ -59,6 +71,7 @@ prune_plan(struct runs_index *x, const struct prune_options *o,
     int64_t left = prune_bytes(x);
     sqlite3_stmt *row;
 
+    *ret_open = 0;
     snprintf(keep, sizeof(keep), "%llu", (unsigned long long)o->keep);
     row = runs_index_prepare(x, prune_rows, texts, 2);
     while (sqlite3_step(row) == SQLITE_ROW) {
@@ -67,6 +80,10 @@ prune_plan(struct runs_index *x, const struct prune_options *o,
 
         if (turn > 0 && (!too_much || (turn == 3 && !o->failures)))
             continue;
+        if (prune_must_keep(x, o, row)) {
+            ++*ret_open;
+            continue;
+        }
         left -= sqlite3_column_int64(row, 3);
         json_array_append_new(
             ret,

@@ -2,7 +2,8 @@
 /*
  * Which runs may go.  Runs that did not pass stay, unless 'failures' and the
  * size ask for them; those that are not finished, the newest pass of each
- * scenario on each system, and what 'latest' points to stay always. A canary
+ * scenario on each system, what 'latest' points to, and runs that show an open
+ * finding stay always. A canary
  * that its gate detected is not kept as a failure, and goes before any pass.
  *
  * Threads: that of the index.
@@ -23,12 +24,15 @@ struct prune_options {
                           week stays */
     int64_t bytes_max; /* of all runs; 0: any */
     bool failures;     /* for the size runs that did not pass may go, too */
+    bool (*shows_open_finding)(void *ctx, const char *bundle);
+    void *ctx;
 };
 
 /* What is going to go, in this order: [{"path", "status", "started", "bytes"}],
- * a new reference; and the bytes of what stays. */
+ * a new reference; the bytes of what stays, and the number of runs that stay
+ * only for an open finding. */
 json_t *prune_plan(struct runs_index *x, const struct prune_options *o,
-                   int64_t *ret_bytes_left);
+                   int64_t *ret_bytes_left, unsigned *ret_open);
 
 /* Removes the bundle.  When that is interrupted it is out of sight, and its
  * rest goes with prune_clean(). */

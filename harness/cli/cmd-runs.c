@@ -18,6 +18,7 @@
 #include "base/text/quote.h"
 #include "base/text/terminal.h"
 #include "harness/cli/commands.h"
+#include "harness/suites/gate/tracking/open-findings.h"
 
 #define RUNS_LINE_MAX (1u << 20)
 
@@ -202,8 +203,8 @@ prune_parse_size(const char *text, int64_t *ret)
 
 /* What the plan comes to, after its lines. */
 static void
-prune_sum(const json_t *plan, int64_t bytes_left, const struct prune_options *o,
-          bool removed)
+prune_sum(const json_t *plan, int64_t bytes_left, unsigned open_count,
+          const struct prune_options *o, bool removed)
 {
     int64_t bytes = 0;
     unsigned failed = 0;
@@ -229,6 +230,9 @@ prune_sum(const json_t *plan, int64_t bytes_left, const struct prune_options *o,
                            ? ", which is more than --size"
                            : ", which is more than --size: runs that did not "
                              "pass go only with --failures");
+    if (open_count > 0)
+        buf_printf(&out, "\n%u %s for open findings", open_count,
+                   open_count == 1 ? "run stays" : "runs stay");
     if (!removed && i > 0)
         buf_puts(&out, "\nNothing is removed yet: --yes does it");
     puts(buf_text(&out));
@@ -261,7 +265,10 @@ prune_apply(struct runs_index *x, const json_t *plan, const char *dir, bool yes,
 static int
 prune_main(const struct command *self, int argc, char **argv)
 {
-    struct prune_options o = {.keep = 20};
+    CLEANUP(open_findings_release) struct open_findings open = {0};
+    struct prune_options o = {.keep = 20,
+                              .shows_open_finding = open_findings_in_bundle,
+                              .ctx = &open};
     const char *size = NULL, *dir;
     bool yes = false;
     const struct option_spec specs[] = {
@@ -277,6 +284,7 @@ prune_main(const struct command *self, int argc, char **argv)
     };
     struct error err = {0};
     int64_t bytes_left;
+    unsigned open_count;
     int count, status;
     struct runs_index *x;
     json_t *plan;
@@ -293,10 +301,10 @@ prune_main(const struct command *self, int argc, char **argv)
     x = runs_open(dir, &err);
     if (x == NULL)
         return command_failed(self, &err);
-    plan = prune_plan(x, &o, &bytes_left);
+    plan = prune_plan(x, &o, &bytes_left, &open_count);
     status = prune_apply(x, plan, dir, yes, &err);
     if (status == 0)
-        prune_sum(plan, bytes_left, &o, yes);
+        prune_sum(plan, bytes_left, open_count, &o, yes);
     json_decref(plan);
     runs_index_free(x);
     return status < 0 ? command_failed(self, &err) : 0;
@@ -309,7 +317,8 @@ const struct command command_prune = {
     .details =
         "Lists the runs that it would remove; --yes removes them. Runs that "
         "did not pass stay,\nunless --failures and --size ask for them. "
-        "Unfinished runs, and the newest pass of each\nscenario, always stay. "
+        "Unfinished runs, those that show an open\nfinding, and the newest "
+        "pass of each scenario always stay.\n"
         "A gate's detected canaries go before any pass.",
     .run = prune_main,
 };

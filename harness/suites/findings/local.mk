@@ -17,6 +17,8 @@ libordeal_driver_a_SOURCES += \
 	harness/suites/gate/tracking/gate-findings.c \
 	harness/suites/gate/tracking/leftovers.c \
 	harness/suites/gate/tracking/leftovers.h \
+	harness/suites/gate/tracking/open-findings.c \
+	harness/suites/gate/tracking/open-findings.h \
 	harness/suites/gate/tracking/retests.c \
 	harness/suites/gate/tracking/retests.h \
 	harness/suites/gate/tracking/saved-rows.c \

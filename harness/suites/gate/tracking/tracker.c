@@ -248,6 +248,20 @@ tracker_advance(struct tracker *t, const struct night_source *source,
     }
 }
 
+void
+tracker_decide_stored(struct night_store *store, const struct night *now,
+                      struct known *ret_known, struct lives *ret_lives)
+{
+    struct nights all = night_store_list(store);
+
+    if (known_from_json(ret_known,
+                        json_incref(night_store_get_file(store, now->known)),
+                        "", clock_wall_ns(), &(struct error){0}) < 0)
+        known_release(ret_known);
+    lives_decide(now, &all, ret_known, ret_lives);
+    list_release(&all.list);
+}
+
 struct tracked
 tracker_view(void *ctx, const struct strings *outputs, const char *dir)
 {
@@ -256,7 +270,6 @@ tracker_view(void *ctx, const struct strings *outputs, const char *dir)
     struct night_store *store = ctx;
     const struct night *now;
     struct tracked view;
-    struct nights all;
 
     strings_release(&store->damaged);
     FOR_EACH (output, *outputs)
@@ -264,13 +277,7 @@ tracker_view(void *ctx, const struct strings *outputs, const char *dir)
     now = night_store_find_directory(store, dir);
     if (now == NULL)
         return (struct tracked){0};
-    if (known_from_json(&known,
-                        json_incref(night_store_get_file(store, now->known)),
-                        "", clock_wall_ns(), &(struct error){0}) < 0)
-        known_release(&known);
-    all = night_store_list(store);
-    lives_decide(now, &all, &known, &lives);
-    list_release(&all.list);
+    tracker_decide_stored(store, now, &known, &lives);
     view = lives_describe(&lives);
     strings_add_all(&view.record->damaged, &store->damaged);
     return view;

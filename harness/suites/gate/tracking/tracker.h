@@ -55,6 +55,11 @@ json_t *tracker_load_scenario(struct tracker *t, const char *key,
  * The caller frees. */
 char *tracker_find_system(const struct night_source *source, const char *name);
 
+/* Decides for a night on record, with the known findings that it had. The lives
+ * borrow from them. */
+void tracker_decide_stored(struct night_store *store, const struct night *now,
+                           struct known *ret_known, struct lives *ret_lives);
+
 /* Returns the view of the gate or hunt in 'dir' over the records of several
  * output directories. 'store' is a struct night_store that writes nothing. */
 struct tracked tracker_view(void *store, const struct strings *outputs,
