@@ -11,6 +11,7 @@
 
 #include "artifacts/report.h"
 #include "artifacts/state-record.h"
+#include "base/collections.h"
 #include "base/text/quote.h"
 
 void
@@ -31,6 +32,12 @@ repro_render(const struct run_report *r, struct buf *out)
         buf_puts(out, "# On this provider the seed also fixes the timing. "
                       "'ordeal replay' compares.\n");
     buf_puts(out, "here=$(cd \"$(dirname \"$0\")\" && pwd)\n");
+    if (string_is(r->provider, "kubevirt"))
+        buf_puts(out,
+                 "# 'ordeal kubevirt fetch' saves the job's settings.\n"
+                 "if [ -O \"$here/../job-settings.yaml\" ]; then\n"
+                 "    export ORDEAL_KUBEVIRT=\"$here/../job-settings.yaml\"\n"
+                 "fi\n");
     if (r->phase_count > 0 && strcmp(r->phases[0].name, STATE_PHASE) == 0) {
         buf_puts(out, "scenario=$here/" STATE_DIR "/" STATE_SCENARIO "\n"
                       "if [ ! -f \"$scenario\" ]; then\n"

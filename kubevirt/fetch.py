@@ -8,6 +8,7 @@ files that were asked for are written, each under its name once it is complete.
 import contextlib
 import json
 import os
+import shlex
 import shutil
 import signal
 import subprocess
@@ -25,6 +26,7 @@ from pods import Json
 LIMIT_S = 2 * 3600
 START_S = 300  # the image is pulled, and the volume attached
 GATES_SHOWN = 10
+SETTINGS_FILE = "job-settings.yaml"  # repro.sh looks for it beside its bundle
 PULL_FAILURES = ("ErrImagePull", "ImagePullBackOff", "InvalidImageName")
 
 
@@ -56,23 +58,22 @@ def suite_of(job: Json) -> str | None:
     return suite
 
 
-def warn_of_failures(jobs: list[Json]) -> None:
+def warn_of_failures(kubectl: Kubectl, jobs: list[Json]) -> None:
     """A Job that fails before its gate has begun leaves no report, and events expire."""
-    by_age = sorted(jobs, key=lambda job: job["metadata"]["creationTimestamp"])
-    for job in {suite_of(job): job for job in by_age}.values():
+    for job in {suite_of(job): job for job in jobs}.values():
         name = job["metadata"]["name"]
+        logs = shlex.join([*kubectl.words, "logs", f"job/{name}"])
         for one in job.get("status", {}).get("conditions", []):
             if (one["type"], one["status"]) == ("Failed", "True"):
                 ask("warning", text=f"{name} failed at {one['lastTransitionTime']} "
-                                    f"({one.get('reason')}); see 'kubectl logs job/{name}'")
+                                    f"({one.get('reason')}); see: {logs}")
 
 
-def warn_of_jobs(kubectl: Kubectl) -> None:
+def warn_of_jobs(kubectl: Kubectl, nightly: Json, jobs: list[Json]) -> None:
     """A Job whose pod is refused, or cannot start, looks like one that runs."""
-    if kubectl.get("cronjob", pods.NIGHTLY, "--ignore-not-found").get("spec", {}).get("suspend"):
+    if nightly.get("suspend"):
         ask("warning", text=f"the CronJob {pods.NIGHTLY} is suspended")
-    jobs = list(filter(suite_of, kubectl.get("jobs")["items"]))
-    warn_of_failures(jobs)
+    warn_of_failures(kubectl, jobs)
     active = tuple(job["metadata"]["name"] for job in jobs if not {"Complete", "Failed"} & {
         one["type"] for one in job.get("status", {}).get("conditions", [])})
     said = {}
@@ -194,6 +195,29 @@ def copy(kubectl: Kubectl, pod: str, names: list[str], output: Path) -> None:
             raise kubectl.failure("exec", said.read() + b" (fetch again to get the rest)")
 
 
+def settings_for_reruns(request: Json, nightly: Json, jobs: list[Json]) -> Json:
+    """Those of the newest job, with this host's way to the cluster. A Job may have expired."""
+    spec = (jobs[-1] if jobs else nightly.get("jobTemplate", {})).get("spec", {})
+    notes = spec.get("template", {}).get("metadata", {}).get("annotations", {})
+    settings = {key: value for key, value in json.loads(notes.get(pods.SETTINGS, "{}")).items()
+                if key not in pods.WORKSTATION_KEYS}
+    settings |= {key: request[key] for key in ("namespace", *pods.WORKSTATION_KEYS)
+                 if key in request}
+    if "kubeconfig" in settings:
+        settings["kubeconfig"] = os.path.abspath(settings["kubeconfig"])
+    return settings
+
+
+def save_settings(settings: Json, names: list[str], output: Path) -> None:
+    """They lie beside the bundles, because a bundle's manifest lists all that is in it."""
+    for folder in {(output / name).parent.parent for name in names if name.endswith("/repro.sh")}:
+        with (contextlib.suppress(FileNotFoundError),  # it was pruned meanwhile
+              tempfile.NamedTemporaryFile("w", dir=folder, prefix=".", delete=False) as new):
+            json.dump(settings, new, indent=2)
+            new.flush()
+            os.rename(new.name, folder / SETTINGS_FILE)
+
+
 def describe_gates(names: list[str], output: Path) -> list[Json]:
     gates = []
     for name in names:
@@ -204,7 +228,8 @@ def describe_gates(names: list[str], output: Path) -> list[Json]:
                 gates.append({"started_at": gate.get("started_at", ""),
                               "status": gate.get("status" if gate.get("state") == "finished"
                                                  else "state"),
-                              "path": str(page if page.exists() else page.parent)})
+                              "path": str(page if page.exists() else page.parent),
+                              "directory": str(page.parent), "volume": pods.RUNS})
     return sorted(gates, key=lambda gate: gate["started_at"])[-GATES_SHOWN:]
 
 
@@ -214,7 +239,10 @@ def fetch(request: Json) -> list[Json]:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     kubectl, output = Kubectl(request), Path(request["output"])
     try:
-        warn_of_jobs(kubectl)
+        nightly = kubectl.get("cronjob", pods.NIGHTLY, "--ignore-not-found").get("spec", {})
+        jobs = sorted(filter(suite_of, kubectl.get("jobs")["items"]),
+                      key=lambda job: job["metadata"]["creationTimestamp"])
+        warn_of_jobs(kubectl, nightly, jobs)
         with reader(kubectl) as pod:
             files = list_results(kubectl, pod)
             # A manifest marks its bundle as complete, so it comes last.
@@ -224,6 +252,7 @@ def fetch(request: Json) -> list[Json]:
                              f"{sum(files[name][0] for name in new) >> 20} MiB")
             if new:
                 copy(kubectl, pod, new, output)
+        save_settings(settings_for_reruns(request, nightly, jobs), list(files), output)
     except OSError as error:
         raise Failure(f"'{error.filename or output}': {error.strerror}") from None
     except KeyboardInterrupt:

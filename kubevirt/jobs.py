@@ -17,14 +17,11 @@ from typing import Any
 import driver_image
 import pods
 from caller import Refusal, ask, serve
-from pods import Json
+from pods import SETTINGS, WORKSTATION_KEYS, Json
 from push import LIMIT_S
 
-SETTINGS = "ordeal.settings"
 SECRET, SECRET_BYTES_MAX = "ordeal-secrets", 1 << 20
 CHECKER_GIB = 4  # where the check of a hard history gives up
-# They say how this host reaches the cluster.
-WORKSTATION_KEYS = ("kubeconfig", "context", "transport", "command", "service")
 VERDICTS = [1, 2, 3, 4, 5, 64, 70]  # the exit statuses of a gate that has ended by itself
 # Not every YAML parser takes these in quotes.
 UNPRINTABLE = re.compile("[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]")

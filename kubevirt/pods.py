@@ -10,6 +10,9 @@ NIGHTLY, RELEASE = "ordeal-nightly", "ordeal-release"
 LABEL = "ordeal.job"
 # Annotations of the claim, by which 'fetch' finds an image that can read it.
 IMAGE, ARCHITECTURE = "ordeal.image", "ordeal.architecture"
+SETTINGS = "ordeal.settings"  # an annotation of a job's pod
+# These settings say how this host reaches the cluster, so a job has none of them.
+WORKSTATION_KEYS = ("kubeconfig", "context", "transport", "command", "service")
 
 
 def pod(name: str, image: str, architecture: str, container: Json, spec: Json) -> Json:

@@ -2,15 +2,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """A finding stays open until a fix is shown: whole commands over several nights, as a TAP test."""
 import html
+import json
 import os
 import random
 import re
 import shutil
 import subprocess
 import sys
+from unittest import mock
 
-from simulated import (INSUFFICIENT, KILLED, PASSED, USAGE, VIOLATION, Json, World, bug, run_tests,
-                       scenario)
+from simulated import (INSUFFICIENT, KILLED, PASSED, PROGRAM, USAGE, VIOLATION, Json, World, bug,
+                       run_tests, scenario)
 
 STALE, LOST = "linearizable: register, stale read", "set-full: lost"
 BUG = [bug(STALE, "kill")]
@@ -303,6 +305,56 @@ def test_saved_scenarios_join_derived_suites(w: World) -> None:
     assert w.run("plan ./kv nightly", PASSED).out.count("old.yaml") == 5
     w.append("kv/regressions/broken.yml", "id: [")
     assert "broken.yml" in w.run("gate ./kv ci", USAGE).err
+
+
+def test_uncommitted_changes_close_nothing_without_a_checkout(w: World) -> None:
+    """As in the pod of a job."""
+    suites(w)
+    for commit_id, status, state, bugs in (("a", VIOLATION, "open", BUG),
+                                           ("a-dirty", PASSED, "fixed", [])):
+        w.rebuild()
+        with mock.patch.dict(os.environ, ORDEAL_COMMIT=f"{commit_id}\nAdd the store"):
+            assert gate(w, NIGHTLY, status, state, bugs=bugs)["commit"] == "a"
+    w.rebuild()
+    with mock.patch.dict(os.environ, ORDEAL_COMMIT="b"):
+        gate(w, CI, PASSED, "open")
+
+
+def prune(w: World) -> set[str]:
+    """Removes all that may go, and returns the scenarios of the violations that stay."""
+    for path in w.paths("runs/**/manifest.json"):  # simulated bundles are empty
+        path.write_text(json.dumps(json.loads(path.read_text()) | {"files": [{"size": 1000}]}))
+    (w.home / "runs/latest").unlink(missing_ok=True)
+    subprocess.run([PROGRAM.with_name("ordeal"), "prune", w.home / "runs", "--size", "1",
+                    "--failures", "--yes"], check=True, stdout=subprocess.DEVNULL,
+                   env=os.environ | {"ORDEAL_CACHE_DIR": str(w.home / "cache")})
+    manifests = [json.loads(path.read_text()) for path in w.paths("runs/**/manifest.json")]
+    return {one["scenario"] for one in manifests if one["status"] == "violation"}
+
+
+def test_no_bundle_of_an_open_finding_is_pruned(w: World) -> None:
+    suites(w)
+    commit(w, "Add the store")
+    git(w, "checkout", "-b", "topic")
+    commit(w, "Lose writes")
+    gate(w, NIGHTLY, VIOLATION, "open", bugs=[bug(LOST, "pause")])
+    git(w, "checkout", "main")
+    gate(w, NIGHTLY, VIOLATION, "open", bugs=BUG)
+    assert prune(w) == {"with-kill", "with-pause"}
+    w.rebuild()
+    gate(w, NIGHTLY, PASSED, "fixed")
+    assert prune(w) == {"with-kill", "with-pause"}, "the fix is not committed"
+    commit(w, "Fix the stale read")
+    gate(w, NIGHTLY, PASSED, "fixed")
+    assert prune(w) == {"with-pause"}
+
+
+def test_nor_that_of_a_hunt(w: World) -> None:
+    w.run(HUNT + " --no-shrink", VIOLATION, bugs=BUG)
+    assert prune(w)
+    accept(w)
+    gate(w, "gate ./kv ci", PASSED, "accepted")
+    assert not prune(w)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/activity.h"
+#include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/output.h"
@@ -16,6 +17,7 @@
 #include "harness/run/parts.h"
 #include "harness/run/target.h"
 #include "harness/suites/gate/page/commit.h"
+#include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/tracking/saved-rows.h"
 #include "harness/suites/ledger/known.h"
 #include "kubevirt/container.h"
@@ -26,6 +28,7 @@
 #define JOBS_NIGHTLY_BUDGET_S (6 * 3600)
 #define JOBS_RELEASE_BUDGET_S (24 * 3600)
 #define JOBS_NAMESPACE_LEN_MAX 63
+#define JOBS_INDENT "             " /* as wide as a status */
 
 /* The text may come from the cluster, or name a user's file. */
 static void
@@ -144,12 +147,11 @@ jobs_describe_commit(const char *system)
 {
     CLEANUP_FREE char *dir = commit_directory_of(system);
     struct gate_commit c = commit_of_checkout(dir);
+    const char *dirty = c.dirty ? COMMIT_DIRTY : "";
     json_t *text =
-        c.id == NULL
-            ? NULL
-            : json_sprintf("%s\n%s%s", c.id, c.subject ?: "",
-                           c.dirty ? " (with uncommitted changes)" : "")
-                  ?: json_string(c.id);
+        c.id == NULL ? NULL
+                     : json_sprintf("%s%s\n%s", c.id, dirty, c.subject ?: "")
+                           ?: json_sprintf("%s%s", c.id, dirty);
 
     free(c.id);
     free(c.subject);
@@ -212,6 +214,53 @@ jobs_print(const struct jobs_options *o, struct error *err)
 
 /* ---- fetch ---- */
 
+/* Prints the command that repeats the first failure whose bundle is here.
+ * 'volume' is the job's name for the output directory. */
+static void
+jobs_put_repro(const struct gate_state *state, const char *volume,
+               const char *output)
+{
+    CLEANUP(buf_release) struct buf line = {.max = GATE_REPORT_BYTES_MAX};
+
+    FOR_EACH (row, state->rows) {
+        const char *bundle = gate_row_attempt(row)->bundle ?: "";
+        CLEANUP_FREE char *repro = NULL;
+
+        if (!gate_outcome_is(row->outcome, STATUS_VIOLATION) ||
+            strncmp(bundle, volume, strlen(volume)) != 0)
+            continue;
+        repro = xasprintf("%s%s/repro.sh", output, bundle + strlen(volume));
+        if (!path_exists(repro))
+            continue;
+        buf_puts(&line, JOBS_INDENT "run it again: sh ");
+        text_shell_word(&line, repro);
+        jobs_put_line(stdout, buf_text(&line));
+        return;
+    }
+}
+
+static void
+jobs_put_gate(const json_t *gate, const char *output)
+{
+    CLEANUP(gate_state_free_p)
+    struct gate_state *state =
+        gate_state_load(json_get_text(gate, "directory"), &(struct error){0});
+    CLEANUP(buf_release) struct buf line = {.max = GATE_REPORT_BYTES_MAX};
+
+    buf_printf(&line, "%-12s %s", json_get_text(gate, "status"),
+               json_get_text(gate, "path"));
+    jobs_put_line(stdout, buf_text(&line));
+    if (state == NULL)
+        return;
+    if (state->outcome.ended) {
+        buf_reset(&line);
+        buf_puts(&line, JOBS_INDENT);
+        gate_last_line(&line, state);
+        jobs_put_line(stdout, buf_text(&line));
+    }
+    jobs_put_repro(state, json_get_text(gate, "volume"), output);
+}
+
 int
 jobs_fetch(const struct jobs_options *o, struct error *err)
 {
@@ -229,13 +278,8 @@ jobs_fetch(const struct jobs_options *o, struct error *err)
     gates = python_call("kubevirt/fetch.py", request, jobs_answer, err);
     if (gates == NULL)
         return -1;
-    json_array_foreach (gates, i, gate) {
-        CLEANUP_FREE char *line =
-            xasprintf("%-12s %s", json_get_text(gate, "status"),
-                      json_get_text(gate, "path"));
-
-        jobs_put_line(stdout, line);
-    }
+    json_array_foreach (gates, i, gate)
+        jobs_put_gate(gate, output_directory(o->output));
     if (json_array_size(gates) == 0)
         printf("no gate has run yet\n");
     return 0;

@@ -23,6 +23,9 @@
 void gate_screen(struct buf *out, const struct gate_state *state,
                  const char *dir, unsigned width, bool claims);
 
+/* Appends the last line of the screen, without its end. */
+void gate_last_line(struct buf *out, const struct gate_state *state);
+
 void gate_summary(struct buf *out, const struct gate_state *state,
                   const char *dir); /* Markdown */
 void gate_junit(struct buf *out, const struct gate_state *state);

@@ -273,6 +273,16 @@ screen_totals(struct screen *v, const struct gate_state *state, bool claims)
                   claims ? "" : " (each with --claims, or in the report)");
 }
 
+void
+gate_last_line(struct buf *out, const struct gate_state *state)
+{
+    json_auto_t *saved = gate_state_to_json(state);
+
+    buf_printf(out, "%s  gate %s  (seed %s)", gate_outcome_name(state->outcome),
+               state->plan.suite, gate_state_seed(state));
+    never_ran_put(out, saved);
+}
+
 static void
 screen_verdict(struct screen *v, const struct gate_state *state,
                const json_t *saved, const char *dir)
@@ -301,10 +311,7 @@ screen_verdict(struct screen *v, const struct gate_state *state,
     screen_line(v, "page     %s/" PAGE_FILE, dir);
     screen_begin(v, SCREEN_SUMMARY);
     screen_line(v, "report   %s/summary.md", dir);
-    buf_printf(screen_begin(v, SCREEN_VERDICT), "%s  gate %s  (seed %s)",
-               gate_outcome_name(state->outcome), state->plan.suite,
-               gate_state_seed(state));
-    never_ran_put(v->out, saved);
+    gate_last_line(screen_begin(v, SCREEN_VERDICT), state);
     buf_puts(v->out, "\n");
 }
 

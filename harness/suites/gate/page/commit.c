@@ -30,6 +30,17 @@ commit_find_checkout(const struct gate_plan *plan)
                                           : NULL);
 }
 
+static bool
+commit_cut_dirty(char *id)
+{
+    char *dash = strrchr(id, '-');
+
+    if (!string_is(dash, COMMIT_DIRTY))
+        return false;
+    *dash = '\0';
+    return true;
+}
+
 struct gate_commit
 commit_of_checkout(const char *dir)
 {
@@ -37,17 +48,20 @@ commit_of_checkout(const char *dir)
     struct strings head =
         git_ask(dir, GIT("log", "-1", "--format=%H%n%s"), NULL);
     CLEANUP(strings_release) struct strings edits = {0};
+    bool dirty;
 
     if (head.count > 0)
         edits = git_ask(dir, GIT("status", "--porcelain", "-uno"), NULL);
     else
         head = git_split_lines(getenv("ORDEAL_COMMIT") ?: "");
+    dirty =
+        edits.count > 0 || (head.count > 0 && commit_cut_dirty(head.items[0]));
     if (head.count > 1)
         redact_value(head.items[1], strlen(head.items[1]));
     return (struct gate_commit){
         .id = head.count > 0 ? xstrdup(head.items[0]) : NULL,
         .subject = head.count > 1 ? xstrdup(head.items[1]) : NULL,
-        .dirty = edits.count > 0};
+        .dirty = dirty};
 }
 
 void

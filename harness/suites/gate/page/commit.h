@@ -11,6 +11,8 @@
 #include "harness/suites/gate/state.h"
 
 #define COMMIT_LOG_MAX 200
+/* It ends the id in $ORDEAL_COMMIT, as in 'git describe --dirty'. */
+#define COMMIT_DIRTY "-dirty"
 
 /* Each returns the directory of a user's system or suite; NULL if it ships. The
  * caller frees. */

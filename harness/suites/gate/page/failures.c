@@ -55,25 +55,46 @@ failures_put_script(struct buf *script, const struct gate_page *p,
     failures_put_words(script, words);
 }
 
+static bool
+failures_is_below(const char *path)
+{
+    return path != NULL && strncmp(path, "../", 3) != 0;
+}
+
+/* The path is relative, so that the command also works in a copy. */
+static void
+failures_put_repro(const struct gate_page *p, const char *repro)
+{
+    CLEANUP_FREE char *above = xasprintf("%s/../..", p->dir);
+    CLEANUP_FREE char *output = realpath(above, NULL);
+    CLEANUP_FREE char *near = path_between(".", repro);
+    CLEANUP_FREE char *inside = path_between(above, repro);
+    CLEANUP(buf_release) struct buf word = {.max = GATE_REPORT_BYTES_MAX};
+
+    if (failures_is_below(near)) {
+        text_shell_word(&word, near);
+    } else if (failures_is_below(inside)) {
+        html_put(p->out, "in <code>", output ?: above,
+                 "</code>, or in your copy of it:");
+        text_shell_word(&word, inside);
+    } else {
+        text_shell_word(&word, repro);
+    }
+    html_put(p->out, "<pre class=\"command\">sh ", buf_text(&word), "</pre>");
+}
+
 static void
 failures_put_command(const struct gate_page *p, const struct gate_row *row,
                      const struct ledger_trial *t)
 {
-    const char *bundle = gate_row_attempt(row)->bundle;
-    CLEANUP_FREE char *near = bundle == NULL ? NULL : path_between(".", bundle);
-    CLEANUP_FREE char *repro = xasprintf(
-        "%s/repro.sh",
-        near == NULL || strncmp(near, "../", 3) == 0 ? bundle ?: "" : near);
+    CLEANUP_FREE char *repro =
+        xasprintf("%s/repro.sh", gate_row_attempt(row)->bundle ?: "");
     CLEANUP(buf_release) struct buf text = {.max = GATE_REPORT_BYTES_MAX};
     bool has_bundle = path_exists(repro);
 
     buf_puts(p->out, "<dt>reproduce</dt><dd>");
-    if (has_bundle) {
-        text_shell_word(&text, repro);
-        html_put(p->out, "<pre class=\"command\">sh ", buf_text(&text),
-                 "</pre>");
-        buf_reset(&text);
-    }
+    if (has_bundle)
+        failures_put_repro(p, repro);
     if (!row->calibration) {
         failures_put_script(&text, p, row, t);
         buf_printf(p->out, "<details%s><summary>without the bundle</summary>",
