@@ -35,6 +35,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/page/violation.c \
 	%D%/report.c %D%/report.h \
 	%D%/repro.c \
+	%D%/git-files.c %D%/git-files.h %D%/outbound.c %D%/outbound.h \
 	%D%/scrub.c %D%/scrub.h \
 	%D%/secrets.c %D%/secrets.h \
 	%D%/glance.c %D%/glance.h \

@@ -23,7 +23,7 @@
 #define SCRUB_READ_BYTES (128u << 10)
 
 static bool
-scrub_stream_has_secret(int fd)
+scrub_stream_has_secret(int fd, bool (*find)(char *, size_t))
 {
     CLEANUP_FREE char *bytes =
         xcalloc(1, SECRETS_OVERLAP_BYTES + SCRUB_READ_BYTES);
@@ -37,7 +37,7 @@ scrub_stream_has_secret(int fd)
             continue;
         if (n <= 0)
             return n < 0;
-        if (secrets_key(bytes, len) || redact(bytes, len))
+        if (secrets_key(bytes, len) || find(bytes, len))
             return true;
         kept = MIN(len, SECRETS_OVERLAP_BYTES);
         memmove(bytes, bytes + len - kept, kept);
@@ -46,7 +46,7 @@ scrub_stream_has_secret(int fd)
 
 /* An archive that cannot be searched may hold anything. */
 bool
-scrub_archive_has_secret(const char *path)
+scrub_archive_has_secret(const char *path, bool (*find)(char *, size_t))
 {
     const char *const argv[] = {"gzip", "-dcf", "--", path, NULL};
     posix_spawn_file_actions_t actions;
@@ -61,7 +61,7 @@ scrub_archive_has_secret(const char *path)
     failed = process_launch(argv, NULL, &actions, &pid);
     posix_spawn_file_actions_destroy(&actions);
     close(ends[1]);
-    found = failed != 0 || scrub_stream_has_secret(ends[0]);
+    found = failed != 0 || scrub_stream_has_secret(ends[0], find);
     close(ends[0]);
     while (failed == 0 && waitpid(pid, NULL, 0) < 0 && errno == EINTR)
         ;
@@ -70,7 +70,7 @@ scrub_archive_has_secret(const char *path)
 
 /* Ordeal reads its own JSON back, so numbers and its own keys stay. */
 static bool
-scrub_json(char *text, size_t len)
+scrub_json(char *text, size_t len, bool (*mask)(char *, size_t))
 {
     bool found = false;
 
@@ -83,17 +83,26 @@ scrub_json(char *text, size_t len)
         end = MIN(end, len);
         if (end + 1 >= len || text[end + 1] != ':' ||
             at + 1 + strspn(text + at + 1, REDACT_NAME_CHARS) < end)
-            found |= redact(text + at + 1, end - at - 1);
+            found |= mask(text + at + 1, end - at - 1);
     }
     return found;
 }
 
+/* URLs stay in data, and in what repeats the run. */
 static bool
 scrub_text(const FTSENT *file, char *text, size_t len)
 {
+    bool repeats = fnmatch("@(scenario.yaml|plan.json|repro.sh)",
+                           file->fts_name, FNM_EXTMATCH) == 0;
+    bool (*mask)(char *, size_t) =
+        repeats || strcmp(file->fts_name, "disk.log") == 0 ||
+                !secrets_is_text(text, len)
+            ? redact_known
+            : redact;
+
     return file->fts_level == 1 && fnmatch("*.json*", file->fts_name, 0) == 0
-               ? scrub_json(text, len)
-               : redact(text, len);
+               ? scrub_json(text, len, mask)
+               : mask(text, len);
 }
 
 /* Returns 1 if the file must be withheld. 'learn': only reads it. */
@@ -111,7 +120,8 @@ scrub_plain(const FTSENT *file, bool learn, struct error *err)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", file->fts_path);
     if (learn)
         redact_learn_keys(text, len, &state);
-    else if (!secrets_key(text, len) && scrub_text(file, text, len))
+    else if ((redact_has_secrets() || secrets_is_text(text, len)) &&
+             !secrets_key(text, len) && scrub_text(file, text, len))
         result = strcmp(file->fts_name, "disk.log") == 0
                      ? 1
                      : file_write_atomic(file->fts_path, text, len,
@@ -127,11 +137,11 @@ scrub_file(const FTSENT *file, bool learn, struct error *err)
         strcmp(file->fts_name, BUNDLE_HISTORY) == 0)
         return 0;
     if (fnmatch("*.gz", file->fts_name, 0) == 0)
-        return !learn && scrub_archive_has_secret(file->fts_path);
+        return !learn && scrub_archive_has_secret(file->fts_path, redact_known);
     /* Its pages are compressed. */
     if (fnmatch("*.kdump", file->fts_name, 0) == 0)
         return !learn && redact_has_secrets();
-    return learn || redact_has_secrets() ? scrub_plain(file, learn, err) : 0;
+    return scrub_plain(file, learn, err);
 }
 
 static int

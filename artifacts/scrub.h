@@ -12,13 +12,15 @@
 int scrub_learn(const char *dir, struct error *err);
 
 /*
- * Overwrites known secrets. A copy of a node's disk or memory cannot be edited,
- * so it is removed, and its relative path is added to 'withheld'. A file with a
- * whole private key is left to manifest_scan(), which withholds it.
+ * Overwrites known secrets, and credentials in URLs. A copy of a node's disk or
+ * memory cannot be edited, so it is removed, and its relative path is added to
+ * 'withheld'. A file with a whole private key is left to manifest_scan(), which
+ * withholds it.
  */
 int scrub_bundle(const char *dir, json_t *withheld, struct error *err);
 
-/* Returns whether a gzip file holds a private key or a known secret. */
-bool scrub_archive_has_secret(const char *path);
+/* Returns whether a gzip file holds a private key or what a function of
+ * redact.h finds. */
+bool scrub_archive_has_secret(const char *path, bool (*find)(char *, size_t));
 
 #endif

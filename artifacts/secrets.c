@@ -6,7 +6,9 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "artifacts/secrets.h"
 
@@ -16,6 +18,28 @@
 /* "ENCRYPTED", "OPENSSH", "RSA": the longest label in use has 9. */
 #define SECRETS_LABEL_MAX 24
 #define SECRETS_MATERIAL_MIN 16
+#define SECRETS_GAP_MAX 200 /* between the armour and the key, in a string */
+#define SECRETS_KUBECONFIG "client-key-data: LS0tLS1CRUdJTi"
+#define SECRETS_TEXT_PROBE_BYTES 8192
+#define SECRETS_WORD_MAX 80
+
+/* Patterns of fnmatch(3), in any case. */
+#define SECRETS_FILES                                                          \
+    "@(*.@(env|key|p12|pfx|jks|keystore|tfvars|tfstate)?(.*)|env.*|"           \
+    "?(*[-_.])@(secret|credential|password|passwd|htpasswd|token|api?(_)key)"  \
+    "?(s)?(.@(txt|json|yml|yaml|toml|ini)))"
+#define SECRETS_SETTING                                                        \
+    "@(*@(password|passwd|passphrase|secret|requirepass|masterauth)|"          \
+    "?(*[-_.])@(pass|pwd|token)|*@(api|access|auth)?([-_])@(key|token)|"       \
+    "*secret?([-_])key*)"
+/* Short values of these are names. */
+#define SECRETS_LONG_SETTING                                                   \
+    "@(*key|*token|?(*[-_.])@(auth|salt)|*credential?(s))"
+/* A switch, a number, a version, a path, or a reference to the real value. */
+#define SECRETS_NO_VALUE                                                       \
+    "@(|true|false|yes|no|on|off|null|nil|none|[0-9]?([0-9])?([0-9])|"         \
+    "?([~^>]|>=)+([0-9]).[0-9x]*|?(.)/*|+([*~])|[[{<]*|$[{(]*|$+([A-Z_0-9])|"  \
+    "%[({]*|!@(env|ref)*)"
 
 /* The line's end, as it is or as JSON and C write it; NULL: none here. */
 static const char *
@@ -91,4 +115,166 @@ bool
 secrets_key(const void *data, size_t len)
 {
     return secrets_find(data, len, true);
+}
+
+/* ---- users' files ---- */
+
+static bool
+secrets_is_among(char c, const char *set)
+{
+    return c != '\0' && strchr(set, c) != NULL;
+}
+
+/* PKCS #1, #8 and #12 and SEC 1 are a sequence that begins with a small
+ * version. */
+static bool
+secrets_is_der(const unsigned char *p, size_t len)
+{
+    size_t at = len < 8 || p[1] <= 0x80 ? 2 : 2u + p[1] - 0x80;
+
+    return len >= 8 && p[0] == 0x30 && at <= 4 && p[at] == 2 &&
+           p[at + 1] == 1 && (p[at + 2] <= 1 || p[at + 2] == 3) &&
+           secrets_is_among((char)p[at + 3], "\x02\x04\x30");
+}
+
+static bool
+secrets_follows_armour(const char *p, const char *end)
+{
+    for (int i = 0; i < SECRETS_GAP_MAX && p < end; i++, p++) {
+        if (*p == '\\' && p + 1 < end && secrets_is_among(p[1], "nr"))
+            p++;
+        else if (!secrets_is_among(*p, " \t\r\n\"',+#*\\"))
+            break;
+    }
+    return secrets_material(p, end) ||
+           (end - p > 8 &&
+            (memcmp(p, "Version:", 8) == 0 || memcmp(p, "Comment:", 8) == 0));
+}
+
+bool
+secrets_any_key(const void *data, size_t len)
+{
+    static const char *const armours[] = {SECRETS_KEY,
+                                          "PRIVATE KEY BLOCK-----"};
+    const char *end = (const char *)data + len;
+
+    for (size_t i = 0; i < sizeof(armours) / sizeof(armours[0]); i++) {
+        size_t size = strlen(armours[i]);
+
+        for (const char *p = data;
+             (p = memmem(p, (size_t)(end - p), armours[i], size)) != NULL;) {
+            const char *from =
+                p - MIN(p - (const char *)data, SECRETS_LABEL_MAX);
+            bool begins = memmem(from, (size_t)(p - from), "BEGIN ", 6) != NULL;
+
+            p += size;
+            if (begins && secrets_follows_armour(p, end))
+                return true;
+        }
+    }
+    return secrets_key(data, len) || secrets_is_der(data, len) ||
+           (secrets_is_text(data, len) &&
+            memmem(data, len, SECRETS_KUBECONFIG, strlen(SECRETS_KUBECONFIG)) !=
+                NULL);
+}
+
+static bool
+secrets_match(const char *pattern, const char *text, size_t len)
+{
+    char word[SECRETS_WORD_MAX + 1] = "";
+
+    memcpy(word, text, MIN(len, SECRETS_WORD_MAX));
+    return fnmatch(pattern, word, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
+bool
+secrets_file_name(const char *name)
+{
+    return fnmatch(SECRETS_FILES, name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
+bool
+secrets_is_text(const void *data, size_t len)
+{
+    return memchr(data, '\0', MIN(len, SECRETS_TEXT_PROBE_BYTES)) == NULL;
+}
+
+static char *
+secrets_skip(char *p, const char *end, const char *set)
+{
+    while (p < end && secrets_is_among(*p, set))
+        p++;
+    return p;
+}
+
+/* Patterns are slow, and most words have none of these. */
+static bool
+secrets_may_be_setting(const char *name, size_t len)
+{
+    static const char *const stems[] = {"pass", "pwd",  "secret", "token",
+                                        "key",  "auth", "salt",   "credential"};
+    char word[SECRETS_WORD_MAX + 1] = "";
+
+    memcpy(word, name, MIN(len, SECRETS_WORD_MAX));
+    for (size_t i = 0; i < sizeof(stems) / sizeof(stems[0]); i++)
+        if (strcasestr(word, stems[i]) != NULL)
+            return true;
+    return false;
+}
+
+/* Masks the value that follows the name, which ends at 'p'. Only after the
+ * first word of a line, or after an option, is a space a separator. */
+static bool
+secrets_mask_value(const char *name, char *p, const char *end, bool is_first)
+{
+    size_t name_len = (size_t)(p - name), len = 0;
+    char *mark = secrets_skip(secrets_skip(p, end, "\"'"), end, " \t");
+    char *value = secrets_skip(secrets_skip(mark, end, ":=>"), end, " \t");
+    bool is_bare = value == mark, quoted;
+    const char *rest;
+
+    if (is_bare && (value == p || !(is_first || name[0] == '-')))
+        return false;
+    quoted = value < end && secrets_is_among(*value, "\"'");
+    value += quoted;
+    while (value + len < end && value[len] != '\n' &&
+           (quoted ? value[len] != value[-1]
+                   : !secrets_is_among(value[len], " \t\r<")))
+        len++;
+    rest = secrets_skip(value + len, end, "\"' \t\r");
+    if (is_bare && name[0] != '-' && rest < end &&
+        !secrets_is_among(*rest, "\n#"))
+        return false; /* a sentence */
+    if (secrets_match(SECRETS_NO_VALUE, value,
+                      len - (len > 0 && value[len - 1] == ',')) ||
+        !(secrets_match(SECRETS_SETTING, name, name_len) ||
+          (len >= SECRETS_MATERIAL_MIN &&
+           secrets_match(SECRETS_LONG_SETTING, name, name_len))))
+        return false;
+    memset(value, '*', len);
+    return true;
+}
+
+bool
+secrets_mask_settings(char *text, size_t len)
+{
+    const char *end = text + len;
+    bool found = false, is_first = true;
+
+    for (char *p = text; p < end;) {
+        const char *name = p;
+
+        while (p < end &&
+               (isalnum((unsigned char)*p) || secrets_is_among(*p, "_-.")))
+            p++;
+        if (p == name) {
+            is_first = *p == '\n' || (is_first && isblank((unsigned char)*p));
+            p++;
+            continue;
+        }
+        if (secrets_may_be_setting(name, (size_t)(p - name)))
+            found |= secrets_mask_value(name, p, end, is_first);
+        is_first = false;
+    }
+    return found;
 }

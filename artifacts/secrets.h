@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Recognizes private keys, which never enter a bundle. */
+/* Recognizes private keys, and credentials that were never declared. */
 #ifndef ORDEAL_ARTIFACTS_SECRETS_H
 #define ORDEAL_ARTIFACTS_SECRETS_H
 
@@ -22,5 +22,18 @@ bool secrets_marker(const void *data, size_t len);
  * (every one that links a TLS library) is evidence, not a secret.
  */
 bool secrets_key(const void *data, size_t len);
+
+/* For a user's whole file: also a key in DER, in a program's strings or in a
+ * kubeconfig. */
+bool secrets_any_key(const void *data, size_t len);
+
+/* Returns whether files of this name exist to hold credentials. */
+bool secrets_file_name(const char *name);
+
+bool secrets_is_text(const void *data, size_t len);
+
+/* Overwrites the values of settings such as "password: x" with '*'. Returns
+ * whether there was one. */
+bool secrets_mask_settings(char *text, size_t len);
 
 #endif

@@ -62,7 +62,7 @@ libordeal_base_a_SOURCES = \
 	%D%/text/quote.c %D%/text/quote.h \
 	%D%/text/history-redact.c %D%/text/history-redact.h \
 	%D%/text/json-redact.c %D%/text/json-redact.h \
-	%D%/text/redact.c %D%/text/redact.h \
+	%D%/text/redact.c %D%/text/redact.h %D%/text/redact-urls.c \
 	%D%/text/terminal.c %D%/text/terminal.h %D%/text/utf8.h \
 	%D%/tree.c %D%/tree.h \
 	%D%/value.c %D%/value.h \

@@ -8,16 +8,21 @@ directory, so a new build of the system packs and sends only its own files.
 import contextlib
 import fcntl
 import os
+import re
 import shutil
 import subprocess
 import tarfile
 import tempfile
+from collections import Counter
+from collections.abc import Iterator
 from typing import IO, Any
 
 import push
 from caller import Failure, ask
 
 EPOCH = 1700000000  # that of the guest image
+LISTED_MAX = 100
+PACKAGES = re.compile("(^|/)(node_modules|site-packages)$")
 GUEST_ONLY = ("lost+found", "usr/lib/modules")
 
 
@@ -70,10 +75,36 @@ def compress(path: str, layer: IO[bytes]) -> None:
         shutil.copyfileobj(tar, packed)
 
 
+def describe(packed: dict[str, Any]) -> Iterator[str]:
+    """Names each file. Only of a large folder does it give the count."""
+    sizes: dict[str, int] = packed["files"]
+    counts = Counter(path.rpartition("/")[0] for path in sizes)
+    for folder, count in list(counts.items()):
+        while folder := folder.rpartition("/")[0]:
+            counts[folder] += count
+    rows: dict[str, list[int]] = {}
+    for path, size in sizes.items():
+        folders = [path[:at] for at, letter in enumerate(path) if letter == "/" and at > 0]
+        large = [one for one in folders if counts[one] > LISTED_MAX]
+        packages = [one for one in folders if PACKAGES.search(one)]
+        name = f"{(packages or large[-1:])[0]}/" if packages or large else path
+        rows.setdefault(name, []).append(size)
+    yield "the image gets these files of this host:"
+    for name, row in rows.items():
+        yield f"  {name}" + (f" ({len(row):,} files, {sum(row) / 2**20:.1f} MiB)"
+                             if name.endswith("/") else "")
+    if packed["left_out"]:
+        yield "left out; name what the system needs in 'uses':"
+    for path, reason in packed["left_out"].items():
+        yield f"  {path} ({reason})"
+
+
 def publish(request: dict[str, Any]) -> str:
     """Returns the image's name with its digest."""
     packed = request["packed"]
     registry = push.connect(request, "")
+    for line in describe(packed):
+        ask("warning", text=line)
     environment = {"HOME": "/root", "LANG": "C.UTF-8", **packed["environment"]}
     if request["commit"]:
         environment["ORDEAL_COMMIT"] = request["commit"]

@@ -9,8 +9,8 @@
  *   NAME/bundle/            the evidence
  *   NAME/replay-files.tar   of a deterministic run: its files, for a replay
  *
- * Hidden files, and files that hold a secret, are left out with a caveat. The
- * archive gets its name only when it is complete.
+ * What may not leave the host (artifacts/outbound.h) is left out with a caveat.
+ * The archive gets its name only when it is complete.
  */
 #include "config.h"
 
@@ -18,6 +18,7 @@
 #include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <fts.h>
 #include <limits.h>
 #include <string.h>
@@ -26,6 +27,7 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/issue/issue.h"
+#include "artifacts/outbound.h"
 #include "artifacts/scrub.h"
 #include "artifacts/secrets.h"
 #include "artifacts/state-record.h"
@@ -38,6 +40,7 @@
 #include "base/text/redact.h"
 #include "base/yaml.h"
 
+#define PACK_MASKED "has stars for the credentials of a URL"
 #define PACK_BYTES_MAX (4ull << 30)
 #define PACK_CHECK_TIMEOUT_NS (120 * NS_PER_S)
 
@@ -45,6 +48,8 @@ struct pack {
     struct issue issue;
     struct archive *tar;
     const char *directory; /* of system.yaml, or NULL */
+    const json_t *named;   /* the parameters, with the paths of this host */
+    bool lacks_private;    /* files, which a node's disk or memory may have */
     json_t *places;        /* of the trees in the archive, by their real path */
     bool lacks_data;       /* of the saved state */
     unsigned outside_count;
@@ -102,16 +107,36 @@ pack_entry(struct pack *p, const char *name, mode_t mode, const char *data,
     archive_entry_free(entry);
 }
 
-static void
-pack_file(struct pack *p, const FTSENT *file, const char *name)
+/* Returns whether a file of the run's own may go, after masking it. */
+static bool
+pack_mask_evidence(const struct pack *p, const char *name, char *data,
+                   size_t len)
 {
-    size_t len = (size_t)file->fts_statp->st_size;
-    mode_t mode = S_IFREG | (file->fts_statp->st_mode & 0100 ? 0755 : 0644);
-    CLEANUP_CLOSE int fd = open(file->fts_path, O_RDONLY | O_CLOEXEC);
-    char *data;
-    bool is_state = strcmp(name, "bundle/" STATE_DIR "/" STATE_ARCHIVE) == 0;
+    bool is_text = secrets_is_text(data, len);
 
-    if (len == 0) {
+    if (strcmp(name, "bundle/" STATE_DIR "/" STATE_ARCHIVE) == 0)
+        return !p->lacks_data;
+    if (secrets_key(data, len) || redact_known(data, len))
+        return false;
+    if (is_text)
+        redact_urls(data, len);
+    return is_text || fnmatch("bundle/nodes/*", name, 0) != 0 ||
+           !(p->lacks_private || redact_urls(data, len));
+}
+
+/* 'judged' is NULL for a file of the run's own. */
+static void
+pack_file(struct pack *p, const char *path, const char *name,
+          const struct outbound_entry *judged)
+{
+    CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
+    struct stat st = {0};
+    bool is_open = fstat(fd, &st) == 0;
+    size_t len = (size_t)st.st_size;
+    mode_t mode = S_IFREG | (st.st_mode & 0100 ? 0755 : 0644);
+    char *data;
+
+    if (is_open && len == 0) {
         pack_entry(p, name, mode, "", 0);
         return;
     }
@@ -121,10 +146,13 @@ pack_file(struct pack *p, const FTSENT *file, const char *name)
         pack_caveat(p, name, "is left out: it cannot be read");
         return;
     }
-    if (is_state ? p->lacks_data : secrets_key(data, len) || redact(data, len))
-        pack_caveat(p, name, "is left out: it holds a private key or a secret");
-    else
+    if (judged != NULL && judged->fate == OUTBOUND_MASKED &&
+        redact_urls(data, len))
+        pack_caveat(p, name, PACK_MASKED);
+    if (judged != NULL || pack_mask_evidence(p, name, data, len))
         pack_entry(p, name, mode, data, len);
+    else
+        pack_caveat(p, name, "is left out: it holds a private key or a secret");
     munmap(data, len);
 }
 
@@ -138,71 +166,111 @@ pack_is_below(const char *dir, const char *path)
            strncmp(real, root, strlen(root)) == 0 && real[strlen(root)] == '/';
 }
 
+/* A virtual environment links to the host's interpreter. */
 static void
 pack_link(struct pack *p, const char *root, const char *path, const char *name)
 {
     char target[PATH_MAX] = "";
 
-    if (readlink(path, target, sizeof(target) - 1) > 0 && target[0] != '/' &&
-        pack_is_below(root, path))
+    if (readlink(path, target, sizeof(target) - 1) > 0 &&
+        ((target[0] != '/' && pack_is_below(root, path)) ||
+         pack_is_below("/usr/bin", path)))
         pack_entry(p, name, S_IFLNK | 0777, target, 0);
     else
         pack_caveat(p, name, "is left out: it links to another directory");
 }
 
-/* Ordeal's own output may be in the system's directory. */
-static bool
-pack_is_output(const struct pack *p, const FTSENT *file, const char *name)
+/* What the reader must supply comes first among the caveats. */
+static void
+pack_leave_out(struct pack *p, const struct outbound_entry *e, const char *name)
 {
-    size_t len = strlen(p->issue.name);
+    bool is_needed = e->fate == OUTBOUND_PRIVATE;
+    CLEANUP_FREE char *why =
+        xasprintf("is left out (%s)%s", e->reason,
+                  is_needed ? ": if the system needs it, put yours there" : "");
+    json_t *caveats = p->issue.caveats;
+    size_t last = json_array_size(caveats);
 
-    return strcmp(file->fts_name, "__pycache__") == 0 ||
-           strcmp(name, "system/runs") == 0 ||
-           strcmp(name, "bundle/runs") == 0 ||
-           strcmp(name, "bundle/" STATE_DIR "/checkout.txt") == 0 ||
-           strcmp(name, "bundle/" STATE_PARTIAL_DIR) == 0 ||
-           strcmp(name, "system/system.yaml") == 0 ||
-           strncmp(name, "system/issue-", strlen("system/issue-")) == 0 ||
-           (strncmp(file->fts_name, p->issue.name, len) == 0 &&
-            strncmp(file->fts_name + len, ".tar.gz", strlen(".tar.gz")) == 0);
+    pack_caveat(p, name, why);
+    p->lacks_private |= is_needed;
+    if (is_needed &&
+        json_array_insert(caveats, 0, json_array_get(caveats, last)) == 0)
+        json_array_remove(caveats, last + 1);
 }
 
-/* Adds the file or directory 'from' under the name 'to'. */
+/* Adds the user's file or directory 'from' under the name 'to'. */
 static void
 pack_tree(struct pack *p, const char *from, const char *to)
 {
+    CLEANUP(outbound_release) struct outbound_list list = {0};
     CLEANUP_FREE char *root = realpath(from, NULL);
+    CLEANUP_FREE char *partial = xasprintf("%s.tar.gz.new", p->issue.name);
+
+    if (p->err->kind != ERROR_NONE)
+        return;
+    if (root == NULL) {
+        error_errno(p->err, ERROR_CONFIG, errno,
+                    "the archive needs '%s', which the run used", from);
+        return;
+    }
+    if (outbound_list(p->named, root, &list, p->err) < 0)
+        return;
+    json_object_set_new(p->places, root, json_string(to));
+    FOR_EACH (e, list) {
+        CLEANUP_FREE char *name = xasprintf("%s%s", to, e->path + strlen(root));
+
+        if (strcmp(name, "system/system.yaml") == 0 ||
+            strcmp(basename(name), partial) == 0)
+            continue;
+        if (e->fate == OUTBOUND_PRIVATE || e->fate == OUTBOUND_STAYS)
+            pack_leave_out(p, e, name);
+        else if (S_ISDIR(e->mode))
+            pack_entry(p, name, S_IFDIR | 0755, "", 0);
+        else if (S_ISLNK(e->mode))
+            pack_link(p, root, e->path, name);
+        else
+            pack_file(p, e->path, name, e);
+    }
+}
+
+/* Older bundles have the text of configuration files. */
+static bool
+pack_is_evidence(const FTSENT *file, const char *name)
+{
+    return file->fts_name[0] != '.' && strcmp(name, "bundle/runs") != 0 &&
+           strcmp(name, "bundle/" STATE_DIR "/checkout.txt") != 0 &&
+           strcmp(name, "bundle/" STATE_PARTIAL_DIR) != 0 &&
+           fnmatch("bundle/nodes/*/configuration.txt", name, 0) != 0 &&
+           fnmatch("*.tar.gz.new", name, 0) != 0;
+}
+
+static void
+pack_bundle(struct pack *p)
+{
+    CLEANUP_FREE char *root = realpath(p->issue.bundle, NULL);
     FTS *tree = root == NULL ? NULL
                              : fts_open((char *[]){root, NULL},
                                         FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     FTSENT *file;
 
     if (tree == NULL) {
-        error_errno(p->err, ERROR_CONFIG, errno,
-                    "the archive needs '%s', which the run used", from);
+        error_errno(p->err, ERROR_CONFIG, errno, "%s", p->issue.bundle);
         return;
     }
-    json_object_set_new(p->places, root, json_string(to));
     while (p->err->kind == ERROR_NONE && (file = fts_read(tree)) != NULL) {
         CLEANUP_FREE char *name =
-            xasprintf("%s%s", to, file->fts_path + strlen(root));
-        bool hidden = file->fts_name[0] == '.';
+            xasprintf("bundle%s", file->fts_path + strlen(root));
 
-        if (file->fts_info == FTS_DP)
-            continue;
-        if (file->fts_level > 0 && (hidden || pack_is_output(p, file, name))) {
-            if (hidden)
-                pack_caveat(p, name, "is left out: it is a hidden file");
+        if (file->fts_level > 0 && !pack_is_evidence(file, name))
             fts_set(tree, file, FTS_SKIP);
-        } else if (file->fts_info == FTS_D) {
+        else if (file->fts_info == FTS_D)
             pack_entry(p, name, S_IFDIR | 0755, "", 0);
-        } else if (file->fts_info == FTS_F) {
-            pack_file(p, file, name);
-        } else if (file->fts_info == FTS_SL) {
+        else if (file->fts_info == FTS_SL)
             pack_link(p, root, file->fts_path, name);
-        } else {
+        else if (file->fts_info == FTS_F)
+            pack_file(p, file->fts_path, name, NULL);
+        else if (file->fts_info != FTS_DP)
             pack_caveat(p, name, "is left out: it cannot be read");
-        }
     }
     fts_close(tree);
 }
@@ -219,6 +287,8 @@ pack_relocate(struct pack *p, const char *path)
     CLEANUP_FREE char *to = NULL;
     struct stat st;
 
+    if (p->directory != NULL && (plain[0] == '\0' || strcmp(plain, ".") == 0))
+        return xstrdup(path);
     if (p->directory != NULL && plain[0] != '/' && plain[0] != '.' &&
         strstr(plain, "/.") == NULL && pack_is_below(p->directory, from))
         return xstrdup(path);
@@ -269,6 +339,8 @@ pack_yaml(struct pack *p, const char *name, const json_t *json)
 {
     CLEANUP_FREE char *text = json_dumps(json, JSON_INDENT(2));
 
+    if (redact_urls(text, strlen(text)) || strstr(text, "*@") != NULL)
+        pack_caveat(p, name, PACK_MASKED);
     pack_entry(p, name, S_IFREG | 0644, text, strlen(text));
 }
 
@@ -349,6 +421,7 @@ pack_repro(struct pack *p)
         }
     }
     buf_puts(&text, " \"$@\"\n");
+    redact_urls(text.data, text.len);
     pack_entry(p, "repro.sh", S_IFREG | 0755, buf_text(&text), text.len);
 }
 
@@ -418,7 +491,7 @@ pack_replay(struct pack *p)
     size_t i;
 
     if (layer != NULL)
-        pack_tree(p, layer, "replay-files.tar");
+        pack_file(p, layer, "replay-files.tar", NULL);
     else if (p->issue.replay != NULL)
         pack_caveat(p, "The replay",
                     "lacks the system's files as the run had them");
@@ -480,7 +553,8 @@ pack_state(struct pack *p, json_t *system)
         xasprintf("%s/" STATE_DIR "/" STATE_SCENARIO, p->issue.bundle);
     json_auto_t *scenario = yaml_load_file(path, &(struct error){0});
 
-    p->lacks_data = !path_exists(data) || scrub_archive_has_secret(data);
+    p->lacks_data =
+        !path_exists(data) || scrub_archive_has_secret(data, redact);
     if (p->lacks_data)
         p->issue.state = NULL;
     else
@@ -508,8 +582,9 @@ pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
     }
     pack_replay(p);
     pack_state(p, json_object_get(scenario, "system"));
-    pack_tree(p, p->issue.bundle, "bundle");
+    pack_bundle(p);
     issue_markdown(&p->issue, markdown);
+    redact_urls(markdown->data, markdown->len);
     pack_entry(p, "ISSUE.md", S_IFREG | 0644, buf_text(markdown),
                markdown->len);
 }
@@ -525,11 +600,13 @@ issue_write(const char *bundle, const json_t *manifest, const json_t *replay,
     CLEANUP_FREE char *page = xasprintf("%s.md", prefix);
     CLEANUP(buf_release) struct buf text = {.max = REPORT_TEXT_BYTES_MAX};
     json_auto_t *params = json_loads(system, 0, NULL);
+    json_auto_t *named = json_deep_copy(params);
     json_auto_t *scenario = yaml_load_file(from, err);
     json_auto_t *state = state_record_load(bundle), *places = json_object();
     struct pack p = {.issue = {bundle, basename(prefix), manifest, params,
                                replay, caveats, state,
                                state_is_swept(manifest)},
+                     .named = named,
                      .places = places,
                      .directory = json_get_string(params, "directory"),
                      .err = err};

@@ -14,6 +14,10 @@
 /* In a bundle: the output of sha256sum for the system's files. */
 #define ISSUE_HASHES "system.sha256"
 
+/* In a node's directory of a bundle. */
+#define ISSUE_COMMANDS "commands.txt"
+#define ISSUE_CONFIGURATION "configuration.sha256"
+
 /* In the archive: the scenario of a saved state. */
 #define ISSUE_CRASH "crash.yaml"
 

@@ -18,6 +18,7 @@
 #include "base/json-get.h"
 #include "base/program/exchange.h"
 #include "base/text/quote.h"
+#include "base/text/redact.h"
 
 /* Trackers limit the size of an issue; the archive has the rest. */
 #define MARKDOWN_ROWS_MAX 20
@@ -38,8 +39,11 @@ static void
 markdown_put(struct buf *out, const char *before, const char *text,
              const char *after)
 {
+    CLEANUP_FREE char *masked = xstrdup(text);
+
+    redact_urls(masked, strlen(masked)); /* escapes would disguise them */
     buf_puts(out, before);
-    text_markdown(out, text);
+    text_markdown(out, masked);
     buf_puts(out, after);
 }
 
@@ -98,8 +102,10 @@ markdown_environment(const struct issue *issue, struct buf *out)
     markdown_put(out, "* Tested with Ordeal ", json_get_text(m, "ordeal"),
                  "\n");
     markdown_file(issue, "SHA-256 of the system's files", ISSUE_HASHES, out);
-    markdown_file(issue, "Command lines and configuration of n1",
-                  "nodes/n1/configuration.txt", out);
+    markdown_file(issue, "Command lines of n1", "nodes/n1/" ISSUE_COMMANDS,
+                  out);
+    markdown_file(issue, "SHA-256 of n1's configuration files",
+                  "nodes/n1/" ISSUE_CONFIGURATION, out);
 }
 
 static void

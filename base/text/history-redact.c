@@ -28,16 +28,21 @@ history_masks_release(struct history_masks *m)
 static uint32_t
 masks_add(struct history_masks *m, char *text, size_t len)
 {
+    CLEANUP_FREE char *given = memcpy(xcalloc(1, len), text, len);
     char digits[16], *stars;
     int size;
 
     if (!redact_value(text, len))
         return 0;
     stars = memmem(text, len, MASKS_SHORTEST, strlen(MASKS_SHORTEST));
+    if (stars == NULL) {
+        /* A URL's short password: without a number, two values could merge. */
+        memcpy(text, given, len);
+        return 0;
+    }
     size =
         snprintf(digits, sizeof(digits), "%zx", (m->count + 1) % MASKS_NUMBERS);
-    if (stars != NULL)
-        memcpy(stars + 1, digits, (size_t)size);
+    memcpy(stars + 1, digits, (size_t)size);
     ARRAY_GROW(m->masked, m->count, m->cap, 64);
     m->masked[m->count++] = memcpy(arena_alloc(&m->arena, len), text, len);
     return (uint32_t)m->count;
@@ -107,6 +112,32 @@ history_is_compared(const struct event *e, const char *field)
     return e->kind != EVENT_FAULT && strcmp(field, EXCHANGE_TEXT) != 0;
 }
 
+static bool
+history_has_url(const struct value *v, int depth)
+{
+    if (v->type == VALUE_STRING)
+        return memmem(v->string.text, v->string.len, "://", 3) != NULL ||
+               memmem(v->string.text, v->string.len, ":\\/", 3) != NULL;
+    for (size_t i = 0;
+         v->type == VALUE_LIST && depth < VALUE_DEPTH_MAX && i < v->list.count;
+         i++)
+        if (history_has_url(&v->list.items[i], depth + 1))
+            return true;
+    return false;
+}
+
+static bool
+history_may_need_masks(const struct event *e)
+{
+    if (redact_has_secrets() ||
+        (e->error != NULL && strstr(e->error, "://") != NULL))
+        return true;
+    for (size_t i = 0; i < e->fields.count; i++)
+        if (history_has_url(&e->fields.items[i].value, 0))
+            return true;
+    return false;
+}
+
 const struct event *
 history_redact(struct history_masks *m, struct arena *a,
                const struct event *event)
@@ -114,7 +145,7 @@ history_redact(struct history_masks *m, struct arena *a,
     bool ours = event->kind == EVENT_NOTE || event->kind == EVENT_FAULT;
     struct event *copy;
 
-    if (!redact_has_secrets())
+    if (!history_may_need_masks(event))
         return event;
     copy = arena_alloc(a, sizeof(*copy));
     *copy = *event;

@@ -204,7 +204,7 @@ redact_match_unescaped(const char *text, size_t len)
 }
 
 bool
-redact(char *text, size_t len)
+redact_known(char *text, size_t len)
 {
     size_t until = 0; /* bytes are overwritten late, as windows overlap */
     size_t escape = 0;
@@ -232,6 +232,14 @@ redact(char *text, size_t len)
             text[i] = '*';
     }
     return until > 0;
+}
+
+bool
+redact(char *text, size_t len)
+{
+    bool known = redact_known(text, len);
+
+    return redact_urls(text, len) || known;
 }
 
 bool

@@ -29,10 +29,13 @@ bool redact_has_secrets(void);
  * of it: Ordeal reads it back. */
 void redact_keep(const char *text);
 
-/* Overwrites each byte of a secret with '*'. Returns whether there was one. */
+/* Each overwrites bytes with '*', and returns whether it did: those of known
+ * secrets, those of the credentials in URLs, or both. */
+bool redact_known(char *text, size_t len);
+bool redact_urls(char *text, size_t len);
 bool redact(char *text, size_t len);
 
-/* The same, but UTF-8 stays valid. */
+/* As redact(), but UTF-8 stays valid. */
 bool redact_value(char *text, size_t len);
 
 /* Whether it has only lowercase letters, '_' and '-', as Ordeal's names do. */

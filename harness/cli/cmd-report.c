@@ -88,8 +88,8 @@ report_issue(const struct command *self, const char *dir, const char *to)
     json_array_foreach (caveats, i, caveat)
         fprintf(stderr, "note: %s\n", json_string_value(caveat));
     printf("%s.md\n%s.tar.gz\n", prefix, prefix);
-    fputs("Review the archive before you publish it: Ordeal recognizes only "
-          "PEM private keys\nand the secrets that 'env' declares.\n",
+    fputs("Review the archive before you publish it: it has your source "
+          "files\nand the nodes' logs.\n",
           stderr);
     return 0;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "artifacts/issue/issue.h"
+#include "artifacts/secrets.h"
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -38,7 +39,8 @@ inventory_hash(const json_t *params, const char *bundle)
     inventory_save(bundle, INPUTS_FILE, hashes.all, strlen(hashes.all));
 }
 
-/* Saves the standard output of a script on the node. */
+/* Saves the standard output of a script on the node. A command line may have a
+ * password that was never declared. */
 static void
 inventory_ask(const struct system_node *n, const char *script, const char *word,
               const char *dir, const char *name)
@@ -50,25 +52,27 @@ inventory_ask(const struct system_node *n, const char *script, const char *word,
     struct error err = {0};
 
     exec_result_init(&result);
-    if (remote_exec(n->remote, argv, &o, &result, &err) < 0)
+    if (remote_exec(n->remote, argv, &o, &result, &err) < 0) {
         log_warning("collect", "%s: %s, continuing", name, err.text);
-    else
-        inventory_save(dir, name, buf_text(&result.out), result.out.len);
+        return;
+    }
+    secrets_mask_settings(result.out.data, result.out.len);
+    inventory_save(dir, name, buf_text(&result.out), result.out.len);
 }
 
 void
 inventory_collect(const struct system_node *n, const char *dir)
 {
-    /* Passwords in these files may be secrets that were never declared. */
+    static const char commands[] =
+        "for file in " PROGRAM_SCRIPTS "/*.sh* \"$1\"; do\n"
+        "    [ ! -s \"$file\" ] || tail -v -n +1 \"$file\"\n"
+        "done";
     static const char configuration[] =
         "find /data -maxdepth 4 -name '*binary' -prune -o -type f -size +0 "
-        "-size -64k \\( -path '" PROGRAM_SCRIPTS "/*.sh*' -o -path \"$1\" "
-        "-o -name '*.conf' -o -name '*.cnf' -o -name '*.cfg' "
+        "-size -64k \\( -name '*.conf' -o -name '*.cnf' -o -name '*.cfg' "
         "-o -name '*.config' -o -name '*.ini' -o -name '*.properties' "
         "-o -name '*.toml' -o -name '*.yaml' -o -name '*.yml' \\) "
-        "-exec tail -v -n +1 {} + | sed -E '/^==> /!s/"
-        "((pass|passw(or)?d|secret|token|[_-]key)[\"'\\'']?[ =:]+)"
-        "(\"[^\"]*\"|'\\''[^'\\'']*'\\''|[^ ]+)/\\1***/Ig'";
+        "-exec sha256sum {} + | sort -k 2";
     static const char version[] =
         "script=" PROGRAM_SCRIPTS "/version.sh\n"
         "[ ! -e $script ] || sh $script 2>&1 </dev/null\n"
@@ -78,10 +82,11 @@ inventory_collect(const struct system_node *n, const char *dir)
     bool described = json_object_get(s->params, "client") != NULL;
     CLEANUP(buf_release) struct buf packages = {.max = INVENTORY_BYTES_MAX};
 
-    inventory_ask(n, configuration,
+    inventory_ask(n, commands,
                   described || s->service_count == 0 ? ""
                                                      : s->services[0].words,
-                  dir, "configuration.txt");
+                  dir, ISSUE_COMMANDS);
+    inventory_ask(n, configuration, "", dir, ISSUE_CONFIGURATION);
     for (const char *const *p = s->packages;
          n->index == 0 && p != NULL && *p != NULL; p++)
         buf_printf(&packages, " %s", *p);

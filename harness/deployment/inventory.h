@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Records what a run tested: hashes, versions, command lines and configuration
- * files (docs/reference/BUNDLE.md). A failure here is logged and changes no
+ * Records what a run tested: versions, command lines, and the hashes of files
+ * (docs/reference/BUNDLE.md). A failure here is logged and changes no
  * verdict.
  */
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_INVENTORY_H
@@ -12,7 +12,8 @@
 /* Writes the hashes of the system's inputs (harness/deployment/inputs.h). */
 void inventory_hash(const json_t *params, const char *bundle);
 
-/* Writes configuration.txt into 'dir', and for the first node version.txt. */
+/* Writes the node's commands and the hashes of its configuration into 'dir',
+ * and for the first node version.txt. */
 void inventory_collect(const struct system_node *n, const char *dir);
 
 /* Adds "system_version", "system_images" and "system_sha256" to 'facts', if

@@ -108,7 +108,7 @@ def for_run(places: Json, found: needs.Needs, nodes: Json,
         tars = layers.build(listing, sources), layers.build(found.listing, {})
     recipe = {"image": os.path.basename(image), "packages": packages, "versions": _versions(image),
               "ordeal": cache.key(listing), "ordeal_version": places["version"],
-              "files": found.listing}
+              "files": found.listing, "files_may_leave": True}
     return machine.Hardware(qemu, image, tars, _identity(qemu, image, tars, size)), recipe
 
 

@@ -3,21 +3,22 @@
 
 That is the system's directory, the packages and paths that its description names, and what can be
 seen from there: programs in commands, shared libraries, and imports of Python. Whatever belongs to
-a Debian package comes as that package. Everything else comes as a file, at its own path.
+a Debian package comes as that package. Everything else comes as a file, at its own path,
+if artifacts/outbound.h lets it leave.
 """
 import ast
-import base64
 import fnmatch
 import json
-import mmap
 import os
 import re
 import shutil
+import signal
 import stat
 from typing import Iterator
-from urllib.parse import quote
+from urllib.parse import unquote_to_bytes
 
 import cache
+import caller
 import layers
 from common import Json, Refusal, output_of, sha256
 
@@ -30,23 +31,13 @@ ALWAYS_THERE = re.compile("bash|busybox.*|coreutils|dash|debianutils|diffutils|f
 BYTES_MAX = 4 << 30
 TEXT_BYTES_MAX = 1 << 20  # of scripts and certificates that are read
 FILES_MAX = 200_000
-SECRET_BYTES_MIN = 8  # as for masking
-# PKCS #1, #8 and #12 and SEC 1 are a sequence that begins with a small version.
-DER_KEY = re.compile(rb"(?s)\x30(?:[\x00-\x80]|\x81.|\x82..)\x02\x01[\x00\x01\x03][\x02\x04\x30]")
-KEY_STORES = (".jks", ".keystore")
-KUBECONFIG_KEY = b"client-key-data: LS0tLS1CRUdJTi"
 CONTAINERS = "/root/.cache/ordeal/containers"
-# Ordeal's own output may be in the system's directory.
-OUTPUTS = (".*", "__pycache__", "runs", "issue-*", "at-[0-9]*s")
+OF_NO_USE = ("site-packages", "test", "*.a")  # in a standard library
 NODE_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"
 OF_NODES = re.compile(r"/(data|dev|proc|run|sys|var|etc)(/|$)")
 COMMAND_WORD = re.compile(r"(?:^#!|^|[;|&(`]|\b(?:exec|then|else|do|if|until|while|env)\s)"
                           r"\s*(?:\w+=\S*\s+)*(?=([\w.+/-]+)(?:\s|$))", re.M)
 PATH_WORD = re.compile(r"(?<![\w.+/}-])([\w.+-]*/[\w.+/-]+|[\w+-]+\.\w+)")
-# Also as a string in JSON or in a program's source.
-PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----"
-                         rb"(?:\\+[nr]|[\s\"',+#*]){0,200}"
-                         rb"(?:Proc-Type|Version|Comment|[A-Za-z0-9+/\\]{32})")
 LOCATE_MODULES = """
 import importlib.util, json, os, sys
 specs = [importlib.util.find_spec(name) for name in sys.argv[1:]
@@ -93,28 +84,20 @@ def secret_variables(params: Json) -> list[str]:
     return sorted({reference["secret"] for reference in secret_references(params)} & {*os.environ})
 
 
-def secret_values(variables: list[str]) -> list[bytes]:
-    """Also returns each as configuration files have it: in JSON, in a URL, and in base64."""
-    forms: set[bytes] = set()
-    for name in variables:
-        if len(value := os.environb[name.encode()]) >= SECRET_BYTES_MIN:
-            forms |= {value, json.dumps(os.environ[name])[1:-1].encode(),
-                      quote(value, safe="").encode(), base64.b64encode(value).rstrip(b"=")}
-    return sorted(forms)
-
-
-def _has_private_key(path: str, data: mmap.mmap) -> bool:
-    return bool(path.endswith(KEY_STORES) or DER_KEY.match(data) or PRIVATE_KEY.search(data)
-                or data.find(KUBECONFIG_KEY) >= 0 and data[:4] != b"\x7fELF")
-
-
-def _is_bug_report(path: str) -> bool:
-    name = path.removesuffix(".md").removesuffix(".tar.gz")
-    return os.path.isfile(name + ".md") and os.path.isfile(name + ".tar.gz")
+def _outbound(params: Json, path: str) -> Iterator[tuple[str, str, str, bool]]:
+    """Yields each path with its fate, the reason, and whether to follow a link."""
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM])  # its handler asks too
+    try:
+        rows = caller.ask("outbound", params=params, path=path)
+    finally:
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGALRM])
+    for name, fate, reason, follow in rows:
+        yield os.fsdecode(unquote_to_bytes(name)), fate, reason, follow
 
 
 class Needs:
-    def __init__(self, left_out: set[str], secrets: list[bytes]) -> None:
+    def __init__(self, params: Json, own: set[str]) -> None:
+        """'own': paths of Ordeal's output and cache, which no guest needs."""
         self.packages = set(PACKAGES)
         self.listing: layers.Listing = {}
         self.private: set[str] = set()  # files with a secret: no cache may get them
@@ -122,8 +105,9 @@ class Needs:
         self.certificates: list[bytes] = []
         self.bytes = 0
         self.uses_working_directory = False
-        self.left_out, self.secrets = left_out, secrets
-        self.secret_files: set[str] = set()
+        self.params, self.own = params, own
+        self.at_home: dict[str, str] = {}  # what stays here, and why
+        self.trees: set[str] = set()
         self.candidates: set[str] = set()  # files that may belong to a package
         self.imports: set[str] = set()
 
@@ -144,45 +128,56 @@ class Needs:
                 self.listing.setdefault(done, {"directory": True})
         return done
 
-    def add(self, path: str, skipped: tuple[str, ...] = ("__pycache__",),
-            read: bool = True) -> None:
+    def add(self, path: str, read: bool = True, skipped: tuple[str, ...] = ()) -> None:
         """Adds a file or a tree. 'read': also what its programs use."""
-        todo = [self._resolve(path)]
-        while todo:
-            path = todo.pop()
-            if path in self.left_out or not os.access(path, os.R_OK):
+        top = self._resolve(path)
+        if top in self.trees or not os.access(top, os.R_OK):
+            return
+        self.trees.add(top)
+        unwanted = tuple(f"{own}/" for own in self.own if not top.startswith(f"{own}/"))
+        for path, fate, reason, follow in _outbound(self.params, top):
+            if f"{path}/".startswith(unwanted) or any(
+                    fnmatch.filter(path[len(top):].split("/"), pattern) for pattern in skipped):
                 continue
             mode = os.lstat(path).st_mode
-            if stat.S_ISDIR(mode):
+            if fate == "stays":
+                self.at_home[path] = reason
+            elif stat.S_ISDIR(mode):
                 self.listing[path] = {"directory": True, "mode": layers.mode_of(path)}
-                todo += [os.path.join(path, name) for name in sorted(os.listdir(path))
-                         if not any(fnmatch.fnmatch(name, pattern) for pattern in skipped)
-                         and not (skipped is OUTPUTS and _is_bug_report(f"{path}/{name}"))]
             elif stat.S_ISLNK(mode):
                 self.listing[path] = {"link": os.readlink(path)}
-                self.candidates.add(path)
-            elif stat.S_ISREG(mode) and path not in self.listing and path not in self.private:
-                self._add_file(path, read)
+                self.candidates |= {path} if follow else set()
+            elif path not in self.listing and path not in self.private:
+                self._add_file(path, read, fate == "private")
 
-    def _add_file(self, path: str, read: bool) -> None:
+    def left_out(self) -> dict[str, str]:
+        """Returns the reason for each path that the guest lacks."""
+        lacking = {path: reason for path, reason in self.at_home.items()
+                   if path not in self.listing and path not in self.private}
+        for path, entry in self.listing.items():
+            real = os.path.realpath(path) if "link" in entry else "/"
+            if (real != "/" and not real.startswith("/usr/") and os.path.exists(real)
+                    and real not in self.listing and real not in self.private):
+                lacking[path] = "the target of this link"
+        return lacking
+
+    def _add_file(self, path: str, read: bool, is_private: bool) -> None:
         size = os.path.getsize(path)
         self.bytes += size
         if self.bytes > BYTES_MAX or len(self.listing) > FILES_MAX:
             raise Refusal(f"the system's files exceed 4 GiB or {FILES_MAX:,} files at '{path}': "
                           "move system.yaml and the client into a directory of their own")
-        with open(path, "rb") as stream:
-            data = mmap.mmap(stream.fileno(), 0, prot=mmap.PROT_READ) if size > 0 else None
-        if data is not None and (path in self.secret_files or _has_private_key(path, data)
-                                 or any(data.find(secret) >= 0 for secret in self.secrets)):
+        if is_private:
             self.private.add(path)
         else:
             self.listing[path] = layers.file_entry(path)
-        text = data[:] if data is not None and size < TEXT_BYTES_MAX else b""
+        with open(path, "rb") as stream:
+            text = stream.read(size if size < TEXT_BYTES_MAX else 4)
         if b"-----BEGIN CERTIFICATE-----" in text:
             self.certificates.append(text)
-        if data is not None and data[:4] == b"\x7fELF":
+        if text[:4] == b"\x7fELF":
             self.add_libraries(path)
-        elif read:
+        elif read and size < TEXT_BYTES_MAX:
             self._read_script(path, text)
 
     def add_libraries(self, program: str) -> None:
@@ -265,7 +260,7 @@ class Needs:
             if os.path.exists(f"{prefix}/pyvenv.cfg"):
                 self.add(prefix, read=False)
             elif prefix != "/usr":
-                self.add(found["library"], ("__pycache__", "site-packages", "test", "*.a"), False)
+                self.add(found["library"], False, OF_NO_USE)
 
     def settle(self) -> None:
         """Each candidate becomes a package or a file, which may bring further candidates."""
@@ -299,7 +294,7 @@ class Needs:
         if image["path"]:
             path = self._resolve(os.path.join(directory or os.getcwd(), image["path"]))
             self.listing[path] = {"text": ""}
-            self.left_out.add(path)
+            self.own.add(path)
             self.uses_working_directory |= directory is None and not os.path.isabs(image["path"])
 
     def add_system(self, request: Json) -> None:
@@ -307,14 +302,12 @@ class Needs:
         directory = params.get("directory")
         base = directory or os.getcwd()
         self.packages |= set(request["packages"])
-        self.secret_files = {os.path.realpath(os.path.join(base, reference["file"]))
-                             for reference in secret_references(params) if "file" in reference}
         for image in request["images"]:
             self._add_image(image, directory)
         shipped = os.path.realpath(os.path.join(request["places"]["data"], "systems"))
         for path in (directory, request["description"]):
             if path is not None and not os.path.realpath(path).startswith(shipped + "/"):
-                self.add(os.path.abspath(path), OUTPUTS)
+                self.add(os.path.abspath(path))
             elif path is not None and os.path.isdir(path):
                 for entry in os.scandir(path):  # Ordeal's layer has them
                     with open(entry.path if entry.is_file() else os.devnull, "rb") as stream:
@@ -360,7 +353,7 @@ def packages_of_ordeal(programs: list[str], key: str) -> list[str]:
     if (known := cache.find(key, "packages")) is not None:
         with known:
             return json.load(known)
-    needs = Needs(set(), [])
+    needs = Needs({}, set())
     for program in programs:
         needs.add_libraries(program)
     own = {os.path.realpath(program) for program in programs}

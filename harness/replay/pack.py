@@ -9,7 +9,7 @@ import os
 import cache
 import layers
 import needs
-from common import Failure, Json
+from common import Failure, Json, plain
 
 PACKAGES = ("ca-certificates", "curl")  # for a webhook
 DATA = (*layers.DATA, "harness", "kubevirt")
@@ -26,12 +26,15 @@ def _is_program(path: str) -> bool:
         return file.read(4) == b"\x7fELF"
 
 
+def _printable(path: str) -> str:
+    return plain(path.removeprefix(os.getcwd() + "/")).replace("\n", "?")
+
+
 def pack(request: Json) -> Json:
-    left_out = [request["output"], cache.top(), request["kubeconfig"] or "",
-                *os.environ.get("KUBECONFIG", "").split(":")]
+    own_paths = [request["output"], cache.top(), request["kubeconfig"] or "",
+                 *os.environ.get("KUBECONFIG", "").split(":")]
     secrets = needs.secret_variables(request["params"])
-    found = needs.Needs({os.path.realpath(path) for path in left_out if path},
-                        needs.secret_values(secrets))
+    found = needs.Needs(request["params"], {os.path.realpath(path) for path in own_paths if path})
     for path in request["beside"]:
         found.add(os.path.abspath(path), read=False)
     found.add_system(request)
@@ -64,4 +67,7 @@ def pack(request: Json) -> Json:
             "without_file": sorted({*secrets} & {
                 one["secret"] for one in needs.secret_references(request["params"])
                 if "file" not in one}),
-            "private_files": sorted(found.private)}
+            "private_files": sorted(found.private),
+            "files": {_printable(path): os.path.getsize(path)
+                      for path, entry in sorted(found.listing.items()) if "sha256" in entry},
+            "left_out": {_printable(path): why for path, why in sorted(found.left_out().items())}}

@@ -91,7 +91,7 @@ def doctor(request: Json, progress: Progress) -> list[Json]:
             return rows
         check, fix = "guest", "./bootstrap image, or install the package ordeal-vm"
         nodes = {"count": 1, "memory_mib": 0, "data_disk_mib": 0, "rate_is_limited": True}
-        hardware, _ = equip.for_run(request["places"], needs.Needs(set(), []), nodes, progress)
+        hardware, _ = equip.for_run(request["places"], needs.Needs({}, set()), nodes, progress)
         rows.append({"check": check, "ok": True, "found": hardware.image, "fix": ""})
         check, fix = "determinism", "use the QEMU of Debian 12 or 13"
         test(hardware, progress)

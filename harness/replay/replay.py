@@ -100,5 +100,6 @@ def files_of(request: Json) -> Json:
     """Returns where the layer of the run's files is, for the archive of a bug report."""
     record = bundles.read_record(request["bundle"])
     layer, _ = equip.recorded_files(record, request["bundle"])
-    return {"path": None if layer is None else layer.name,
+    may_leave = record["recipe"].get("files_may_leave")  # older layers have hidden files
+    return {"path": layer.name if layer is not None and may_leave else None,
             "private_files": record["job"]["private_files"]}

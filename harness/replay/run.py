@@ -15,7 +15,7 @@ import jobs
 import needs
 import probe
 import shared
-from common import Json, Progress, sha256
+from common import Json, Progress, sha256, some
 from machine import Machine
 
 
@@ -71,8 +71,8 @@ def _finish(machine: Machine, job: Json, supervisor: str, progress: Progress) ->
 def run(request: Json, progress: Progress) -> None:
     supervisor = _supervisor()
     secrets = needs.secret_variables(request["params"])
-    found = needs.Needs({os.path.realpath(request["output"]), os.path.realpath(cache.top())},
-                        needs.secret_values(secrets))
+    found = needs.Needs(request["params"],
+                        {os.path.realpath(request["output"]), os.path.realpath(cache.top())})
     with progress.activity("finding the system's packages and files"):
         found.add_system(request)
     hardware, recipe = equip.for_run(request["places"], found, request["nodes"], progress)
@@ -88,5 +88,7 @@ def run(request: Json, progress: Progress) -> None:
     bundles.add_record(files, json.dumps(record, indent=1, sort_keys=True).encode() + b"\n")
     bundles.write(files, request["bundle"])
     if json.loads(files[bundles.MANIFEST][0])["status"] == "infra":
+        if left_out := found.left_out():
+            progress.warn(f"guest: it did not get {some(sorted(map(os.path.relpath, left_out)))}")
         progress.warn("guest: if it lacks a package or a file of this host, add that to 'uses' in "
                       "system.yaml (docs/guides/REPLAY.md)")

@@ -2,16 +2,21 @@
 #include "config.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <unistd.h>
 
+#include "artifacts/outbound.h"
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/host/version.h"
+#include "base/json-get.h"
 #include "base/paths.h"
 #include "base/program/python.h"
 #include "base/self.h"
 #include "base/signals.h"
 #include "harness/nodes/provider/local-node.h"
 #include "harness/run/guest.h"
+#include "systems/program/environment.h"
 
 #define GUEST_PROGRAM "harness/replay/main.py"
 
@@ -28,12 +33,47 @@ guest_complete(const char *verb, json_t *request)
                      "version", ordeal_version);
 }
 
+/* A path need not be UTF-8. */
 static json_t *
-guest_count_signals(json_t *question, struct error *err)
+guest_quote_path(const char *path)
 {
-    (void)question;
-    (void)err;
-    return json_integer(signals_count());
+    CLEANUP(buf_release) struct buf text = {.max = 4 * PATH_MAX};
+
+    for (const unsigned char *c = (const unsigned char *)path; *c != 0; c++)
+        buf_printf(&text, *c == '%' || *c >= 0x80 ? "%%%02X" : "%c", *c);
+    return json_string(buf_text(&text));
+}
+
+/* Returns [[PATH, FATE, REASON, FOLLOW], ...] for needs.py. A copy with masks
+ * would not run, so such a file is private. */
+static json_t *
+guest_list_outbound(const json_t *question, struct error *err)
+{
+    static const char *const fates[] = {[OUTBOUND_LEAVES] = "leaves",
+                                        [OUTBOUND_MASKED] = "private",
+                                        [OUTBOUND_PRIVATE] = "private",
+                                        [OUTBOUND_STAYS] = "stays"};
+    const json_t *params = json_object_get(question, "params");
+    CLEANUP(outbound_release) struct outbound_list list = {0};
+    json_t *rows;
+
+    environment_hide(params);
+    if (outbound_list(params, json_get_text(question, "path"), &list, err) < 0)
+        return NULL;
+    rows = json_array();
+    FOR_EACH (e, list)
+        json_array_append_new(
+            rows, json_pack("[o, s, s?, b]", guest_quote_path(e->path),
+                            fates[e->fate], e->reason, e->follow));
+    return rows;
+}
+
+static json_t *
+guest_answer(json_t *question, struct error *err)
+{
+    return json_get_is(question, "ask", "outbound")
+               ? guest_list_outbound(question, err)
+               : json_integer(signals_count());
 }
 
 json_t *
@@ -41,7 +81,7 @@ guest_call(const char *verb, json_t *request, struct error *err)
 {
     json_auto_t *whole = guest_complete(verb, request);
 
-    return python_call(GUEST_PROGRAM, whole, guest_count_signals, err);
+    return python_call(GUEST_PROGRAM, whole, guest_answer, err);
 }
 
 void

@@ -184,7 +184,14 @@ environment_hide_quoted(const json_t *secret, size_t flags, bool lower,
 void
 environment_hide_one(const json_t *secret)
 {
-    redact_add(json_string_value(secret), json_string_length(secret));
+    size_t len = json_string_length(secret);
+    CLEANUP_FREE char *encoded = xcalloc(2, len + 4);
+
+    redact_add(json_string_value(secret), len);
+    EVP_EncodeBlock((unsigned char *)encoded,
+                    (const unsigned char *)json_string_value(secret), (int)len);
+    if (len >= REDACT_SECRET_MIN)
+        redact_add_form(encoded, strcspn(encoded, "="));
     environment_hide_quoted(secret, 0, false, true);
     environment_hide_quoted(secret, JSON_ENSURE_ASCII, false, true);
     environment_hide_quoted(secret, JSON_ENSURE_ASCII, true, true);

@@ -22,7 +22,7 @@ version: echo kv 1.2.3
 env: {TOKEN: {secret: KV_SECRET}}
 END
 sed -i 's|"result": json.loads(answer)|"request": "SEND <b>\|" + question["function"], "result": {**json.loads(answer), **({"value": -1} if question["function"] == "read" else {})}|' kv/client.py
-printf 'workers = 4\nadmin_password = "un declared"\n' >kv/kv.conf
+printf 'workers = 4\n' >kv/kv.conf
 echo "$KV_SECRET" >kv/token.txt
 echo hidden-secret >kv/.env
 cat >short.yaml <<'END'
@@ -60,9 +60,10 @@ bundle=$(readlink -f "$ORDEAL_OUTPUT/latest")
 check 'the manifest has version and hash' json_is "$bundle/manifest.json" \
     'j["host"]["system_version"].startswith("kv 1.2.3") and len(j["host"]["system_sha256"]) == 64'
 check 'the hash is that of the server' grep -q "^$(sha256sum <server.py | cut -c1-64) " "$bundle/system.sha256"
-check 'the command line is rendered' grep -q 'server.py 10\.[0-9.]* 7000' "$bundle/nodes/n2/configuration.txt"
-check 'the configuration is there' grep -qx 'workers = 4' "$bundle/nodes/n2/configuration.txt"
-check 'its password is not' lacks ' declared"' "$bundle"
+check 'the command line is rendered' grep -q 'server.py 10\.[0-9.]* 7000' "$bundle/nodes/n2/commands.txt"
+check 'the configuration has a hash' grep -qx "$(sha256sum <kv/kv.conf | cut -c1-64)  /data/opt/kv.conf" \
+    "$bundle/nodes/n2/configuration.sha256"
+check 'and no text' lacks 'workers = 4' "$bundle"
 cd "$work/theirs" || exit 99
 check "the bundle's scenario loads from another directory" "$ordeal" plan "$bundle/scenario.yaml"
 

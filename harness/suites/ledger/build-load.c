@@ -11,6 +11,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/text/redact.h"
 #include "base/yaml.h"
 #include "harness/deployment/inputs.h"
 #include "harness/deployment/inventory.h"
@@ -65,12 +66,14 @@ static struct build
 build_from_inputs(const char *definition, struct input_hashes hashes,
                   struct arena *a)
 {
-    struct build b = {.parts[BUILD_DEFINITION] =
-                          build_digest(json_loads(definition, 0, NULL), a)};
+    char *masked = arena_strdup(a, definition);
+    struct build b = {0};
     CLEANUP_FREE char *lines = xstrdup(hashes.named);
     json_auto_t *files = json_array();
     struct digest all;
 
+    redact_urls(masked, strlen(masked)); /* as a bundle has it */
+    b.parts[BUILD_DEFINITION] = build_digest(json_loads(masked, 0, NULL), a);
     for (char *rest = lines, *line;
          (line = strtok_r(rest, "\n", &rest)) != NULL;)
         if (!build_may_be_report(line, definition))

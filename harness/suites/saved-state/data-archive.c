@@ -18,6 +18,7 @@
 #include "base/paths.h"
 #include "base/text/redact.h"
 #include "harness/suites/saved-state/saved-internal.h"
+#include "systems/program/program.h"
 #include "systems/program/protocol.h"
 
 #define DATA_BLOCK_BYTES 4096
@@ -51,7 +52,7 @@ data_find_extents(struct archive_entry *entry, char *data, size_t size)
         if (end == from)
             continue;
         if (secrets_key(data + from, end - from) ||
-            redact(data + from, end - from))
+            redact_known(data + from, end - from))
             return false;
         archive_entry_sparse_add_entry(entry, (la_int64_t)from,
                                        (la_int64_t)(end - from));
@@ -90,6 +91,9 @@ data_put_file(struct data_pack *p, struct archive_entry *entry,
 
     if (data == MAP_FAILED)
         return error_errno(p->err, ERROR_ENVIRONMENT, errno, "%s", name);
+    if (strstr(name, PROGRAM_SCRIPTS "/") != NULL &&
+        secrets_is_text(data, size))
+        redact_urls(data, size);
     if (data_find_extents(entry, data, size))
         result = data_put(p, entry, data);
     else
@@ -107,7 +111,8 @@ data_put_entry(struct data_pack *p, const FTSENT *file, char *name)
     int result;
 
     (void)!readlink(file->fts_path, target, sizeof(target) - 1);
-    if (redact(name, strlen(name)) || redact(target, strlen(target))) {
+    if (redact_known(name, strlen(name)) ||
+        redact_known(target, strlen(target))) {
         strings_add(&p->saved->withheld, name);
         return 1;
     }

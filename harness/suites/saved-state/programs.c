@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds what a script needs beside the data. Programs are large, and whoever
- * runs the script will want to try other builds, so the archive has none. */
+ * runs the script will want to try other builds, so the archive has none.
+ * Nor has it a user's configuration, or what may not leave the host. */
 #include "config.h"
 
 #include <errno.h>
 #include <limits.h>
 #include <sys/stat.h>
 
+#include "artifacts/outbound.h"
+#include "base/digest.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/process.h"
@@ -54,6 +57,67 @@ programs_replace_copies(const char *opt, const char *path, const char *on_node,
     return result;
 }
 
+/* The script takes the original from the host. A copy that the node has changed
+ * is data, unless the original may not leave. */
+static int
+programs_take_out(struct saved *s, const struct outbound_entry *e,
+                  const char *copy, struct error *err)
+{
+    const char *const argv[] = {"cmp", "-s", "--", e->path, copy, NULL};
+    const char *on_node = arena_printf(&s->arena, NODE_SHARED_DIR "/file-%.12s",
+                                       digest_of(e->path, strlen(e->path)).hex);
+    CLEANUP_FREE char *disks = realpath(s->disks, NULL);
+    CLEANUP_FREE char *real = realpath(copy, NULL);
+    bool differs;
+    struct stat st;
+
+    /* A link on a node's disk leads to this host's files. */
+    if (disks == NULL || real == NULL || lstat(copy, &st) < 0 ||
+        S_ISLNK(st.st_mode) || strncmp(real, disks, strlen(disks)) != 0)
+        return 0;
+    differs = S_ISREG(st.st_mode) &&
+              process_must(argv, PROGRAMS_COMPARE_NS, &(struct error){0}) < 0;
+    if (differs && e->fate == OUTBOUND_LEAVES)
+        return 0;
+    if (S_ISDIR(st.st_mode) && dir_remove(copy, err) < 0)
+        return -1;
+    if ((!S_ISDIR(st.st_mode) && unlink(copy) < 0) ||
+        (!differs && symlink(on_node, copy) < 0))
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", copy);
+    if (differs)
+        strings_add(&s->withheld, copy + strlen(s->disks) + 1);
+    else
+        programs_add(s, "FILE", e->path, on_node);
+    return 0;
+}
+
+/* 'from' is a path of the description, and 'to' its copy on the node. */
+static int
+programs_find_files(struct saved *s, unsigned node, const char *from,
+                    const char *to, struct error *err)
+{
+    const json_t *params = system_at(s->recording->system, node)->params;
+    const char *dir = json_get_string_or(params, "directory", ".");
+    CLEANUP_FREE char *root = realpath(
+        arena_printf(&s->arena, "%s/%s", from[0] == '/' ? "" : dir, from),
+        NULL);
+    CLEANUP(outbound_release) struct outbound_list list = {0};
+
+    if (root == NULL)
+        return error_errno(err, ERROR_CONFIG, errno, "%s", from);
+    if (outbound_list(params, root, &list, err) < 0)
+        return -1;
+    FOR_EACH (e, list)
+        if ((e->fate != OUTBOUND_LEAVES || e->is_configuration) &&
+            programs_take_out(s, e,
+                              arena_printf(&s->arena, "%s/n%u%s%s", s->disks,
+                                           node + 1, to,
+                                           e->path + strlen(root)),
+                              err) < 0)
+            return -1;
+    return 0;
+}
+
 struct programs_version {
     const char *key, *link, *variable;
 };
@@ -88,6 +152,9 @@ programs_find_binary(struct saved *s, unsigned node,
     }
     on_node = arena_printf(a, NODE_SHARED_DIR "/%s", v->key);
     programs_add(s, v->variable, path, on_node);
+    if (S_ISDIR(st.st_mode))
+        return programs_find_files(
+            s, node, path, arena_printf(a, "/data/opt/%s", v->link), err);
     return programs_replace_copies(opt, path, on_node, err);
 }
 
@@ -126,6 +193,16 @@ saved_find_programs(struct saved *s, struct error *err)
     const struct system *system = s->recording->system;
 
     SAVED_EACH_NODE (s, node) {
+        json_t *files =
+            json_object_get(system_at(system, node)->params, "files");
+        const char *to;
+        json_t *from;
+
+        json_object_foreach (files, to, from)
+            if (json_string_length(from) > 0 &&
+                programs_find_files(s, node, json_string_value(from), to, err) <
+                    0)
+                return -1;
         for (size_t i = 0; i < ARRAY_LEN(versions); i++)
             if (programs_find_binary(s, node, &versions[i], err) < 0)
                 return -1;

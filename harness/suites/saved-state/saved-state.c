@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include <string.h>
+
 #include "base/file.h"
 #include "base/log.h"
 #include "base/text/redact.h"
@@ -27,7 +29,10 @@ saved_write(struct saved *s, const char *name, struct buf *text, mode_t mode,
     if (text->truncated)
         return error_set(err, ERROR_CONFIG, "%s exceeds %u MiB", name,
                          SAVED_TEXT_BYTES_MAX >> 20);
-    redact(text->data, text->len);
+    if (strcmp(name, STATE_SCENARIO) == 0) /* it repeats the run */
+        redact_known(text->data, text->len);
+    else
+        redact(text->data, text->len);
     return file_write_atomic(arena_printf(&s->arena, "%s/%s", s->dir, name),
                              buf_text(text), text->len, mode, err);
 }

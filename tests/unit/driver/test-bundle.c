@@ -864,6 +864,83 @@ test_escaped_secrets_are_redacted(void)
     CHECK(!redact(other, strlen(other)));
 }
 
+/* A case without a result stays as it is. */
+static void
+check_masks(bool (*mask)(char *, size_t), const char *const cases[][2],
+            size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        CLEANUP_FREE char *text = xstrdup(cases[i][0]);
+
+        CHECK_INT(mask(text, strlen(text)), cases[i][1] != NULL);
+        CHECK_STR(text, cases[i][1] ?: cases[i][0]);
+    }
+}
+
+static void
+test_credentials_in_urls_are_masked(void)
+{
+    static const char *const cases[][2] = {
+        {"to postgres://app:pw@db/app.", "to postgres://app:**@db/app."},
+        {"redis://:a@b@n1:6379/0", "redis://:***@n1:6379/0"},
+        {"amqp://u:a/b#c@n1/", "amqp://u:*****@n1/"},
+        {"amqp://u:1234@n1", "amqp://u:****@n1"},
+        {"a://u:x@h,b://v:y@h", "a://u:*@h,b://v:*@h"},
+        {"\"h:\\/\\/u:pw@h\\/\"", "\"h:\\/\\/u:**@h\\/\""},
+        {"https://0123456789abcdefghij@h", "https://********************@h"},
+        {"jdbc:x://h/d?user=u&password=pw&a=b",
+         "jdbc:x://h/d?user=u&password=**&a=b"},
+        {"ssh://git@h/x http://h:80/@me http://[::1]:80/a@b", NULL},
+        {"x://u:${secret:PW}@h x://u:$PW@h x://u:{pw}@h x://u:%s@h", NULL},
+        {"http://h:{port}/@me http://h/lock?token=17 x://u:**@h ://", NULL},
+    };
+
+    check_masks(redact_urls, cases, ARRAY_LEN(cases));
+}
+
+static void
+test_settings_with_credentials_are_masked(void)
+{
+    static const char *const cases[][2] = {
+        {"  secret_key_base: abc\n", "  secret_key_base: ***\n"},
+        {"{\"dbPassword\": \"a b\"}", "{\"dbPassword\": \"***\"}"},
+        {"requirepass abc\r\n", "requirepass ***\r\n"},
+        {"<password>abc</password>", "<password>***</password>"},
+        {"//r/:_authToken=abc", "//r/:_authToken=***"},
+        {"run --password abc -v", "run --password *** -v"},
+        {"pay_key = 0123456789abcdef", "pay_key = ****************"},
+        {"\"jsonwebtoken\": \"^9.0.0\", \"js-tokens\": \"4.0.0\"", NULL},
+        {"password: <%= ENV['PW'] %>\ntoken: ${T}\nsecret:\n", NULL},
+        {"password_file: pw\nprimary_key: id\nuse_password: true", NULL},
+        {"Password rules are strict\nbypass: cache", NULL},
+    };
+
+    check_masks(secrets_mask_settings, cases, ARRAY_LEN(cases));
+}
+
+/* Whatever the text is, masks change only bytes of it, and only into stars. */
+static void
+test_masks_stay_within_any_text(void)
+{
+    static const char *const parts[] = {
+        "://", ":\\/\\/", ":", "@", "/", "?", "&", "=",        "\"",   "'",
+        " ",   "\n",      "{", "}", "$", "7", "x", "password", "\xc3", "--"};
+    unsigned seed = 1;
+
+    for (int round = 0; round < 20000; round++) {
+        CLEANUP(buf_release) struct buf text = {.max = 1000};
+        CLEANUP_FREE char *copy = NULL;
+
+        for (int n = 1 + rand_r(&seed) % 12; n > 0; n--)
+            buf_puts(&text, parts[(size_t)rand_r(&seed) % ARRAY_LEN(parts)]);
+        copy = memcpy(xcalloc(1, text.len), text.data, text.len);
+        redact_urls(copy, text.len);
+        secrets_mask_settings(copy, text.len);
+        for (size_t i = 0; i < text.len; i++)
+            CHECK(copy[i] == text.data[i] || copy[i] == '*');
+    }
+}
+
 /* Whatever the bytes are, no control character is left. */
 static void
 test_escape_sequences_are_stripped(void)
@@ -1051,6 +1128,9 @@ main(void)
     RUN(test_copies_of_disks_are_searched);
     RUN(test_parts_of_secrets_are_redacted);
     RUN(test_escaped_secrets_are_redacted);
+    RUN(test_credentials_in_urls_are_masked);
+    RUN(test_settings_with_credentials_are_masked);
+    RUN(test_masks_stay_within_any_text);
     RUN(test_escape_sequences_are_stripped);
     RUN(test_repro);
     RUN(test_threads_set_status);

@@ -1,0 +1,205 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# Secrets, kept as projects keep them, reach no bundle, saved state, archive or issue. With the
+# argument 'image': nor a layer that 'kubevirt jobs' pushes, and the services run from that image.
+set -u
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+need git
+need_local_nodes
+cd "$work" || exit 99
+export ORDEAL="$ordeal" API_TOKEN=PLANTED-declared GIT_CONFIG_GLOBAL=/dev/null
+mkdir -p home/.aws
+printf '[default]\nkey = PLANTED-behind-a-link\n' >home/.aws/credentials
+
+# plant: fills the working directory with secrets.
+plant() {
+    mkdir -p config infra log
+    echo 'STRIPE=PLANTED-env' >.env
+    echo '//registry.example/:_authToken=PLANTED-npmrc' >.npmrc
+    echo 'STRIPE=PLANTED-ignored' >production.env
+    echo 'STRIPE = "PLANTED-ignored-module"' >local_settings.py
+    printf 'url: postgres://app:PLANTED-url@db/app\nsecret_key_base: PLANTED-base\n' >database.yml
+    echo '{"smtp": {"password": "PLANTED-json"}}' >config/mail.json
+    echo PLANTED-master >config/master.key
+    echo '{"outputs": {"db": {"value": "PLANTED-state"}}}' >infra/terraform.tfstate
+    printf -- '-----BEGIN %s KEY-----\nPLANTEDkeyMIIEvQIBADANBgkqhkiG9w0BAQEFAASC\n' PRIVATE >deploy
+    echo 'connecting to amqp://app:PLANTED-old-log@mq' >log/development.log
+    echo 'INSERT PLANTED-dump' >customers.dump
+    echo "$API_TOKEN" >notes.txt
+    ln -s "$work/home/.aws/credentials" aws.txt
+    ln -s .env settings.txt
+    printf '%s\n' .env production.env local_settings.py node_modules/ .venv/ target/ dist/ libs/ >.gitignore
+}
+# commit: makes it a repository, whose remote has a token.
+commit() {
+    git init -q . && git remote add origin https://bot:PLANTED-remote@git.example/shop.git &&
+        git add config database.yml infra
+}
+# is_clean PATH...: no file has a secret, also if it is compressed.
+is_clean() {
+    ls "$@" >/dev/null && ! find -H "$@" -type f -exec zgrep -al "PLANTED[-k]" {} + | grep .
+}
+
+# ---- images ----
+
+# runs_from_image DIRECTORY: pushes the system, and tests it with only the image and its Secret.
+runs_from_image() {
+    cd "$work/$1" || exit 99
+    check_status "$1 is pushed" 0 "$ordeal" kubevirt jobs . "$registry/lab/$1"
+    cp "$work/err" "$work/$1.said"
+    name=$(grep -om1 "$registry/lab/$1@sha256:[0-9a-f]*" "$work/out")
+    pulled=$work/$1.pulled
+    skopeo copy --quiet --src-tls-verify=false "docker://$name" "dir:$pulled"
+    check 'with no secret in a layer, the manifests or the messages' \
+        is_clean "$pulled" "$work/out" "$work/err"
+    mkdir "$pulled/root"
+    for layer in $(json "$pulled/manifest.json" '" ".join(l["digest"][7:] for l in j["layers"])'); do
+        tar -xzf "$pulled/$layer" -C "$pulled/root"
+    done
+    grep -o "=$PWD/[^ ]*" "$work/err" | cut -c2- | xargs cp --parents -t "$pulled/root"
+    check 'and runs from the image' bwrap --die-with-parent --bind "$pulled/root" / --bind /proc /proc \
+        --dev /dev --chdir "$PWD" --clearenv --setenv HOME /root \
+        --setenv PATH /ordeal/bin:/usr/sbin:/usr/bin --setenv API_TOKEN "$API_TOKEN" \
+        ordeal system test . --provider local
+    cd "$work" || exit 99
+}
+
+images() {
+    need docker-registry skopeo node package:postgresql package:python3-psycopg2
+    registry=127.0.0.1:$(python3 -c 'import socket
+print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
+    printf '%s\n' 'version: 0.1' "http: {addr: '$registry'}" \
+        "storage: {filesystem: {rootdirectory: '$work/registry'}}" >registry.yml
+    setpriv --pdeathsig KILL docker-registry serve registry.yml >registry.log 2>&1 &
+    printf 'namespace: lab\nimage: registry.example/lab/guest\n' >settings.yaml
+    export ORDEAL_KUBEVIRT="$work/settings.yaml"
+    secret='env: {TOKEN: {secret: API_TOKEN}, '
+
+    "$ordeal" system new wallet --example wallet >/dev/null
+    sed -n '/^cat >>*system.yaml/,/^END/p' "$ORDEAL_SRCDIR/docs/tutorial/TUTORIAL.md" |
+        awk '/^cat/ { n++ } n <= 2 && !/^(cat|END)/' | sed "s/^env: {/$secret/" >wallet/system.yaml
+    (cd wallet && plant && commit)
+    runs_from_image wallet
+    for line in '  app.py' '  .env (hidden)' '  .git (hidden)' '  production.env (ignored by git)' \
+        '  aws.txt (the target of this link)'; do
+        check "it has listed:$line" grep -xF "$line" wallet.said
+    done
+
+    mkdir -p shop/node_modules/.bin shop/node_modules/serve shop/node_modules/store shop/dist
+    cd shop || exit 99
+    printf '#!/usr/bin/env node\nrequire(process.cwd() + "/dist/main.js")\n' >node_modules/serve/cli.js
+    chmod +x node_modules/serve/cli.js
+    ln -s ../serve/cli.js node_modules/.bin/serve
+    echo 'exports.values = {}' >node_modules/store/index.js
+    cat >dist/main.js <<'END'
+const {values} = require('store'), fs = require('fs'), file = process.argv[2] + '/values'
+fs.statSync('database.yml')
+if (fs.existsSync(file)) Object.assign(values, JSON.parse(fs.readFileSync(file)))
+require('http').createServer((request, response) => {
+  const [, key, value] = request.url.split('/')
+  if (value) values[key] = Number(value)
+  fs.writeFileSync(file, JSON.stringify(values))
+  response.end(JSON.stringify({value: values[key] ?? null}))
+}).listen(8080)
+END
+    cat >system.yaml <<END
+name: shop
+nodes: 1
+binary: .
+packages: [nodejs]
+$secret}
+start: cd /data/opt/binary && exec node_modules/.bin/serve {data}
+ports: [8080]
+protocol:
+  name: http
+  status: {path: /health}
+  requests:
+    register:
+      read: {path: '/{key}', value: /value}
+      write: {method: PUT, path: '/{key}/{value}'}
+END
+    plant
+    runs_from_image shop
+    kill $!
+    done_testing
+}
+[ "${1-}" != image ] || images
+
+# ---- a bundle with a saved state, and its bug report ----
+
+"$ordeal" system new kv >/dev/null
+cd kv || exit 99
+plant
+mkdir -p node_modules/.bin node_modules/tool .venv/bin target/release libs dist
+echo 'home = /usr/bin' >.venv/pyvenv.cfg
+ln -s /usr/bin/python3 .venv/bin/python
+echo '// tool' | tee node_modules/tool/cli.js >dist/main.js
+cp .npmrc node_modules/tool/
+ln -s ../tool/cli.js node_modules/.bin/tool
+cp /bin/true target/release/app
+cp /bin/true libs/libplugin.so.1
+cp .env target/release/app.env
+sed -i '/os.fsync(/d; /^ADDRESS, /a print("mail: smtp://app:" + "planted".upper() + "-logged@mx", flush=True)' server.py
+sed -i '/^files:/,+1d; /^start:/,$d; /^tolerates:/d' system.yaml
+cat >>system.yaml <<'END'
+nodes: 1
+binary: .
+files: {/data/opt/database.yml: database.yml, /data/opt/app: config, /data/opt/kv.conf: kv.conf}
+start: test -s /data/opt/database.yml && exec python3 /data/opt/binary/server.py {address} {client_port} {data}/log {address}
+tolerates: [crash, power]
+env: {TOKEN: {secret: API_TOKEN}, BROKER: 'amqp://app:PLANTED-described@mq'}
+END
+echo 'workers = 4711' >kv.conf
+cat >../cut.yaml <<'END'
+id: cut
+provider: local
+system: ./kv
+window: 30s
+workload: {name: register, clients: 2, rate: 40}
+nemesis:
+  start_after: 0s
+  budget: {nodes_down: all}
+  faults:
+    - {fault: power-cut, label: cut, policy: drop, duration: 100ms, on: {event: ok, nth: 30}}
+    - {fault: end-window, on: {fault: cut, step: healed}}
+END
+cd .. || exit 99
+
+need fuse
+check_status 'a run loses writes' 1 "$ordeal" run ./cut.yaml
+check 'its bundle and its output have no secret' is_clean runs/latest out err
+check 'a URL in a log has stars' grep 'smtp://app:\*\**@mx' runs/latest/nodes.log
+check 'configuration is there as a hash' grep "$(sha256sum <kv/kv.conf | cut -c1-64)" \
+    runs/latest/nodes/n1/configuration.sha256
+check_status 'its repro.sh works' 1 runs/latest/repro.sh --record-disks
+check 'its state is saved' "$ordeal" crash-states runs/latest --save
+check 'without a secret' is_clean runs/latest/state
+check 'or configuration' sh -c '! zgrep -a "workers = 4711" runs/latest/state/data.tar.gz'
+check_status 'and still shows the loss' 1 sh runs/latest/state/restart.sh
+
+bundle=$(realpath runs/latest)
+
+# report NAME: the issue and its archive have no secret, but all programs.
+report() {
+    check "a bug report $1" "$ordeal" report "$bundle" --issue --output "$1"
+    tar xf "$1.tar.gz"
+    check 'has no secret' is_clean "$1.md" "$1.tar.gz" "$1"
+    check 'and the programs, with their dependencies' env -C "$1/system" ls -L server.py kv.conf \
+        node_modules/.bin/tool .venv/bin/python target/release/app libs/libplugin.so.1 dist/main.js
+}
+report without-git
+(cd kv && commit)
+# As an older release has written it.
+cat kv/database.yml >"$bundle/nodes/n1/configuration.txt"
+report with-git
+check 'it says what the reader must supply' grep 'system/database.yml is left out.*put yours' with-git.md
+check_status 'as its repro.sh does' 64 with-git/repro.sh
+check 'by name' grep database.yml err
+echo 'url: theirs' >with-git/system/database.yml
+check_status 'with that, it repeats the run' 1 with-git/repro.sh
+
+echo 'broken' >kv/.git/HEAD
+check_status 'nothing is packed if git cannot answer' 3 "$ordeal" report "$bundle" --issue --output no
+check 'not even in part' sh -c '! ls no.*'
+done_testing
