@@ -20,6 +20,8 @@
 
 /* These are extended globs, which ignore case. */
 #define DOWN "@(down|downgrade|undo|revert|rollback|teardown)"
+#define NO_WORDS "*([![:alnum:]])"
+#define PROSE_UP "@(up migration*|up" NO_WORDS ")"
 #define FLYWAY "[vub][0-9]*([0-9._])__*"
 #define NUMBERED "?([vm])[0-9]*"
 #define CODE "*.@(js|cjs|mjs|ts|go|py|rb|java|kt|rs|php|cs|exs)"
@@ -263,48 +265,99 @@ migration_check_name(const struct migrations *all, const struct migration *m,
                      m->name);
 }
 
+/* The comments that mark sections. A tool reads only its own, so those of the
+ * first row that a file has are its only ones. Others are mere headings. */
+static const struct markers {
+    const char *up, *down;
+    bool is_prose; /* people write these too */
+} markers[] = {
+    {"+goose+( )up*", "+goose+( )down*", false},
+    {"+migrate+( )up*", "+migrate+( )down*", false}, /* sql-migrate */
+    {"migrate:up*", "migrate:down*", false},         /* dbmate */
+    {"!ups*", "!downs*", false},                     /* Play */
+    {"", "create above / drop below*", false},       /* tern */
+    {"", "//*( )@undo*", false},                     /* MyBatis */
+    {PROSE_UP, "down migration*", true},             /* node-pg-migrate */
+    {PROSE_UP, "down" NO_WORDS, true},
+};
+
 enum line_kind {
     LINE_BLANK,
     LINE_COMMENT,
     LINE_SQL,
     LINE_UP,
     LINE_DOWN,
-    LINE_DOUBT
+    LINE_MAYBE_DOWN, /* no SQL may follow it */
+    LINE_DOUBT       /* no SQL may follow it directly */
 };
 
-/* The markers of goose, sql-migrate, dbmate, node-pg-migrate, Play, tern and
- * MyBatis. */
-static enum line_kind
-line_classify(const char *line, bool after_up)
+static const char *
+line_trim(const char *line)
 {
-    const char *words;
-
     if (strncmp(line, "\xef\xbb\xbf", 3) == 0)
         line += 3;
-    words = line + strspn(line, " \t\r\n");
+    return line + strspn(line, " \t\r\n");
+}
+
+/* Returns the words of a comment, or NULL for another line. */
+static const char *
+line_comment(const char *line)
+{
+    line = line_trim(line);
+    return strncmp(line, "--", 2) == 0 || strncmp(line, "# -", 3) == 0
+               ? line + strspn(line, "-# \t")
+               : NULL;
+}
+
+/* Returns the row of a file, or NULL, and rewinds it. */
+static const struct markers *
+markers_find(FILE *in)
+{
+    const struct markers *const none = markers + ARRAY_LEN(markers);
+    const struct markers *found = none;
+    CLEANUP_FREE char *line = NULL;
+    size_t size = 0;
+
+    while (getline(&line, &size, in) > 0) {
+        const char *words = line_comment(line) ?: "";
+
+        for (const struct markers *m = markers; *words != '\0' && m < found;
+             m++)
+            if (matches(m->down, words) ||
+                (!m->is_prose && matches(m->up, words)))
+                found = m;
+    }
+    rewind(in);
+    return found == none ? NULL : found;
+}
+
+static enum line_kind
+line_classify(const char *line, const struct markers *m, bool after_up)
+{
+    const char *words = line_comment(line);
+
+    if (words == NULL)
+        return *line_trim(line) == '\0' ? LINE_BLANK : LINE_SQL;
     if (*words == '\0')
-        return LINE_BLANK;
-    if (strncmp(words, "--", 2) != 0 && strncmp(words, "# -", 3) != 0)
-        return LINE_SQL;
-    words += strspn(words, "-# \t");
-    if (matches("@(up migration*|@(+goose+( )|+migrate+( "
-                ")|migrate:)up*|!ups*|up*([![:alnum:]]))",
-                words))
-        return LINE_UP;
-    if (matches("@(down migration*|@(+goose+( )|+migrate+( "
-                ")|migrate:)down*|!downs*|"
-                "create above / drop below*|//*( )@undo*)",
-                words))
-        return LINE_DOWN;
-    if (*line != '-' || !matches(DOWN "*([![:alnum:]])", words))
         return LINE_COMMENT;
-    return after_up ? LINE_DOWN : LINE_DOUBT;
+    if (matches(m == NULL ? PROSE_UP : m->up, words))
+        return LINE_UP;
+    if (m != NULL && matches(m->down, words) &&
+        (!m->is_prose || after_up || matches("down migration" NO_WORDS, words)))
+        return LINE_DOWN;
+    if (m != NULL && (!m->is_prose || after_up))
+        return LINE_COMMENT;
+    if (matches("down migration*", words))
+        return LINE_MAYBE_DOWN;
+    if (*line_trim(line) != '-' || !matches(DOWN NO_WORDS, words))
+        return LINE_COMMENT;
+    return after_up ? LINE_MAYBE_DOWN : LINE_DOUBT;
 }
 
 /* Reads a file line by line. */
 struct sections {
     unsigned line, first, last; /* 'last' is 0 until a down marker follows */
-    bool has_up, has_sql, is_down, has_down_sql;
+    bool has_up, has_sql, is_down, maybe_down, has_down_sql;
     enum line_kind previous; /* that was not blank */
 };
 
@@ -319,8 +372,9 @@ sections_add(struct sections *s, enum line_kind kind)
         s->previous = kind;
     if (kind == LINE_SQL)
         *(s->is_down ? &s->has_down_sql : &s->has_sql) = true;
-    if (kind == LINE_DOWN && !s->is_down) {
+    if ((kind == LINE_DOWN || kind == LINE_MAYBE_DOWN) && !s->is_down) {
         s->is_down = true;
+        s->maybe_down = kind == LINE_MAYBE_DOWN;
         s->last = s->line;
     }
     if (kind != LINE_UP)
@@ -339,18 +393,21 @@ migration_read_sections(const char *root, struct migration *m,
         xasprintf("%s%s%s", root, *m->name ? "/" : "", m->name);
     CLEANUP_FREE char *line = NULL;
     FILE *in = fopen(path, "re");
+    const struct markers *own;
     struct sections s = {0};
     bool certain = true;
     size_t size = 0;
 
     if (in == NULL)
         return error_errno(err, ERROR_CONFIG, errno, "'%s'", path);
+    own = markers_find(in);
     while (certain && getline(&line, &size, in) > 0)
-        certain = sections_add(&s, line_classify(line, s.has_up));
+        certain = sections_add(&s, line_classify(line, own, s.has_up));
     fclose(in);
     m->first_line = s.first + 1;
     m->last_line = s.last > 0 ? s.last - 1 : s.line;
-    if (certain && (s.has_sql || s.has_up || !s.has_down_sql))
+    if (certain &&
+        (!s.has_down_sql || (!s.maybe_down && (s.has_sql || s.has_up))))
         return 0;
     return error_set(
         err, ERROR_CONFIG,
