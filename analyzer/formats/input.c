@@ -29,7 +29,6 @@
 
 #define INPUT_FIRST_BYTES ((size_t)128 << 10)
 #define INPUT_RAW_BYTES ((size_t)64 << 10)
-#define INPUT_ROOM_MIN 4 /* one character */
 
 enum packing { PACKING_NONE, PACKING_GZIP, PACKING_ZSTD };
 
@@ -265,6 +264,15 @@ input_decode(struct input *in, char *to, size_t size, size_t *ret,
     }
 }
 
+static int
+input_refuse_line(struct input *in, uint64_t line, struct error *err)
+{
+    if (in->limit != NULL)
+        in->limit->long_line = line;
+    return input_error(in, line, err, "a line or record of more than %zu MiB",
+                       INPUT_WINDOW_MAX >> 20);
+}
+
 /* Room behind the window: moved to the front, or a larger buffer. */
 static int
 input_room(struct input *in, struct error *err)
@@ -283,9 +291,7 @@ input_room(struct input *in, struct error *err)
         return 0;
     }
     if (in->cap >= INPUT_WINDOW_MAX)
-        return input_error(in, in->line, err,
-                           "a line or record of more than %zu bytes",
-                           INPUT_WINDOW_MAX);
+        return input_refuse_line(in, in->line, err);
     in->cap *= 2;
     in->buf = xrealloc(in->buf, in->cap + 1);
     return 0;
@@ -299,6 +305,8 @@ input_more(struct input *in, struct error *err)
 
     if (in->ended)
         return 0;
+    if (in->limit != NULL && in->limit->long_line > 0)
+        return input_refuse_line(in, in->limit->long_line, err);
     if (in->unchecked >= LIMIT_POLL_BYTES) {
         in->unchecked = 0;
         if (read_limit_check(in->limit, err) < 0)

@@ -24,6 +24,7 @@
 /* One line or one record: a read of some ten million elements as text.  Longer
  * ones are no history, or one that has lost its line ends. */
 #define INPUT_WINDOW_MAX ((size_t)256 << 20)
+#define INPUT_ROOM_MIN 4 /* behind the window, for one character */
 
 struct input;
 

@@ -21,6 +21,7 @@ read_limit_start(struct read_limit *l)
         l->deadline_ns = INT64_MAX;
     l->resident_bytes = 0;
     l->reached = NULL;
+    l->long_line = 0;
 }
 
 int64_t

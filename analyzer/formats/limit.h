@@ -28,6 +28,8 @@ struct read_limit {
     int64_t deadline_ns;
     size_t resident_bytes; /* at the first check; 0: none yet */
     const char *reached;   /* the limit that ended the reading, or NULL */
+    /* A line that was too long, or 0. Reading as another model is in vain. */
+    uint64_t long_line;
 };
 
 /* Starts the clock, and forgets a limit that was reached. */

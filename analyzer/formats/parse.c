@@ -235,6 +235,22 @@ lines_between(const char *from, const char *to)
     return n;
 }
 
+/* A record is parsed from its start each time, so the window doubles to keep a
+ * long one linear. A pipe, or a packed file, gives only small pieces. */
+static int
+stream_widen(struct input *in, size_t len, struct error *err)
+{
+    size_t wanted = len < INPUT_WINDOW_MAX / 2
+                        ? 2 * len
+                        : INPUT_WINDOW_MAX - INPUT_ROOM_MIN;
+    int more;
+
+    do
+        more = input_more(in, err);
+    while (more > 0 && (input_window(in, &len), len < wanted));
+    return more;
+}
+
 int
 parse_stream_next(struct parse_stream *s, struct tree *ret, struct error *err)
 {
@@ -270,7 +286,7 @@ parse_stream_next(struct parse_stream *s, struct tree *ret, struct error *err)
         s->started = started;
         s->wrapped = wrapped;
         s->close = close;
-        more = input_more(s->in, err);
+        more = stream_widen(s->in, len, err);
         if (more < 0)
             return -1;
         complete = more == 0;

@@ -332,6 +332,8 @@ yaml_value(struct parse *ps, size_t column, bool item, struct tree *ret,
     }
     if (item && (yaml_is_item(ps->p) || printed_name(ps->p, &name) != NULL))
         return yaml_block(ps, column, ret, depth);
+    if (depth > 0 && strchr("&*", *ps->p) != NULL && is_name(ps->p[1]))
+        return parse_fail(ps, "anchors and aliases are not supported");
     if (strchr("{[\"'", *ps->p) != NULL) {
         status = printed_any(ps, ret, depth);
         len = strcspn(ps->p, "\n");
@@ -463,6 +465,10 @@ printed_next(struct parse *ps, const char **ret_start, struct tree *ret)
 
     for (;;) {
         if (printed_yaml(ps, ret_start, ret, &status)) {
+            /* The line that ended it, or was refused, may be cut. */
+            if (!ps->complete &&
+                memchr(ps->p, '\n', (size_t)(ps->end - ps->p)) == NULL)
+                return PARSED_MORE;
             if (status != PARSED || ret->kind == TREE_MAP)
                 return status;
             continue;

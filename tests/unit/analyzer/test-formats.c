@@ -228,6 +228,63 @@ test_every_prefix(void)
     }
 }
 
+/* Appends the records of the text as a reader finds them whose first window
+ * ends at 'cut'. */
+static void
+read_printed(const char *text, size_t cut, struct buf *out)
+{
+    CLEANUP_FREE char *window = xasprintf("%.*s", (int)cut, text);
+    const char *start, *rest = window;
+    enum parsed status;
+    struct parse ps;
+    struct tree t;
+
+    parse_init(&ps);
+    for (bool complete = false;;) {
+        parse_begin(&ps, rest, strlen(rest), complete);
+        status = printed_value(&ps, &start, &t);
+        if (status == PARSED) {
+            edn_print(out, &t);
+            rest = ps.p;
+        } else if (status == PARSED_MORE && !complete) {
+            rest = text + (rest - window);
+            complete = true;
+        } else {
+            break;
+        }
+    }
+    buf_puts(out, status == PARSED_END ? "" : "error");
+    parse_release(&ps);
+}
+
+static void
+test_printed_records_are_the_same_wherever_a_block_ends(void)
+{
+    static const char *const texts[] = {
+        "- process: 0\n  type: invoke\n  'f': txn # c\n  value:\n    - - r\n"
+        "      - 1\n    - [w, 2]\n\n- {process: 0, type: ok}\n- process: 1\n",
+        "---\r\nprocess: 0\r\nvalue:\r\n- 1\r\n- 2\r\n---\r\nprocess: 10\r\n",
+        "{Type:invoke Process:0 F:two words Value:[]int{1, 2} E:<nil>}\n"
+        "{Type:ok Process:0 Value:interface {}(nil)}\n",
+        "[Event { process: 0, op: Write(1) }, Event { process: 1, op: Read }]",
+        "type=invoke process=0 f=\"a b\" value=12\ntype=ok process=0\n",
+        "[('invoke', 0, 'write', 1), ('ok', 0, 'write', 1)]",
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        CLEANUP(buf_release) struct buf whole = {.max = 4096};
+
+        read_printed(texts[i], 0, &whole);
+        CHECK(whole.len > 0 && strstr(buf_text(&whole), "error") == NULL);
+        for (size_t cut = 1; cut <= strlen(texts[i]); cut++) {
+            CLEANUP(buf_release) struct buf parts = {.max = 4096};
+
+            read_printed(texts[i], cut, &parts);
+            CHECK_STR(buf_text(&parts), buf_text(&whole));
+        }
+    }
+}
+
 /* ---- records as text ---- */
 
 struct dump {
@@ -1200,6 +1257,7 @@ main(void)
     RUN(test_edn_shortcut);
     RUN(test_depth);
     RUN(test_every_prefix);
+    RUN(test_printed_records_are_the_same_wherever_a_block_ends);
     RUN(test_jepsen_edn);
     RUN(test_jepsen_json);
     RUN(test_directories);
