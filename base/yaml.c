@@ -16,12 +16,17 @@
 #include "base/paths.h"
 #include "base/yaml.h"
 
+/* What all aliases of a file may stand for. */
+#define YAML_ALIASED_BYTES_MAX (8u << 20)
+#define YAML_ALIASED_DEPTH_MAX (2 * YAML_DEPTH_MAX)
+
 struct yaml_source {
     const char *name, *text;
     size_t len;
     yaml_parser_t parser;
     unsigned depth, node_count;
-    json_t *anchors; /* NAME: [VALUE, ITS NODE COUNT]; NULL: no foreign file */
+    size_t aliased_bytes;
+    json_t *anchors; /* values by name; NULL: no foreign file */
     bool may_be_empty;
     struct error *err;
 };
@@ -270,42 +275,64 @@ yaml_mapping(struct yaml_source *s)
     return NULL;
 }
 
-/* An alias counts as all that it stands for, so aliases cannot multiply. */
+/* An alias counts as all that it stands for, so aliases cannot multiply.
+ * Returns whether the values and their depth stay within the limits. */
+static bool
+yaml_count_copy(struct yaml_source *s, json_t *value, unsigned depth)
+{
+    bool fits =
+        ++s->node_count <= YAML_NODES_MAX && depth <= YAML_ALIASED_DEPTH_MAX;
+    const char *key;
+    json_t *inner;
+    size_t i;
+
+    s->aliased_bytes += json_string_length(value);
+    json_array_foreach (value, i, inner)
+        fits = fits && yaml_count_copy(s, inner, depth + 1);
+    json_object_foreach (value, key, inner) {
+        s->aliased_bytes += strlen(key);
+        fits = fits && yaml_count_copy(s, inner, depth + 1);
+    }
+    return fits;
+}
+
 static json_t *
 yaml_alias(struct yaml_source *s, const yaml_event_t *event)
 {
-    const json_t *known =
+    json_t *known =
         json_object_get(s->anchors, (const char *)event->data.alias.anchor);
+    char message[80];
 
     if (known == NULL)
         return yaml_fail(s, &event->start_mark,
                          s->anchors == NULL
                              ? "expected a value (aliases are not supported)"
                              : "this alias has no anchor before it");
-    s->node_count += (unsigned)json_integer_value(json_array_get(known, 1));
-    return s->node_count > YAML_NODES_MAX
-               ? yaml_fail(s, &event->start_mark, "too large or too deep")
-               : json_deep_copy(json_array_get(known, 0));
+    if (!yaml_count_copy(s, known, s->depth))
+        return yaml_fail(s, &event->start_mark, "too large or too deep");
+    if (s->aliased_bytes <= YAML_ALIASED_BYTES_MAX)
+        return json_deep_copy(known);
+    snprintf(message, sizeof(message),
+             "aliases expand to more than %u MiB of text",
+             YAML_ALIASED_BYTES_MAX >> 20);
+    return yaml_fail(s, &event->start_mark, message);
 }
 
 /* Takes the value of a foreign file that began with 'event', and returns it. */
 static json_t *
-yaml_note_anchor(struct yaml_source *s, const yaml_event_t *event, json_t *json,
-                 unsigned node_count)
+yaml_note_anchor(struct yaml_source *s, const yaml_event_t *event, json_t *json)
 {
     /* The events of scalars, sequences and maps all begin with it. */
     const char *anchor = (const char *)event->data.scalar.anchor;
 
     if (anchor != NULL)
-        json_object_set_new(s->anchors, anchor,
-                            json_pack("[O, i]", json, (int)node_count));
+        json_object_set(s->anchors, anchor, json);
     return json;
 }
 
 static json_t *
 yaml_node(struct yaml_source *s, yaml_event_t *first)
 {
-    unsigned before = s->node_count;
     json_t *json;
 
     if (++s->node_count > YAML_NODES_MAX || s->depth >= YAML_DEPTH_MAX)
@@ -331,7 +358,7 @@ yaml_node(struct yaml_source *s, yaml_event_t *first)
     s->depth--;
     return json == NULL || s->anchors == NULL || first->type == YAML_ALIAS_EVENT
                ? json
-               : yaml_note_anchor(s, first, json, s->node_count - before);
+               : yaml_note_anchor(s, first, json);
 }
 
 static json_t *
