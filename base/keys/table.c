@@ -616,6 +616,13 @@ const struct key key_table[] = {
          "In 'status': the place of a boolean that is true on the primary."},
     {"commit", AT_REQUEST, HTTP_PLACE,
      .help = "In 'status': the place of the commit position."},
+    {"digest", AT_REQUEST, HTTP_PLACE,
+     .help = "In 'status': the place of a hash of the node's state at "
+             "'commit'. Different digests at one position are a replica "
+             "divergence."},
+    {"applied", AT_REQUEST, HTTP_PLACE,
+     .help = "In 'status': the place of the position at which 'digest' was "
+             "computed, if it differs from 'commit'."},
     {"next", AT_REQUEST, KEY_FLAG | KEY_TEXT | KEY_MAP, .nested = AT_NEXT,
      .words = WORDS("header:Link", "/next"),
      .help = "How to get the next page: the place of its URL, or a map. false: "

@@ -207,6 +207,11 @@ class Protocol(Wire):
             if key in declared:
                 (result if function == "status" else self.facts)[key] = read_place(
                     response, declared[key], "an integer", int)
+        # A node may have no digest yet. A hash as a number may exceed 63 bits.
+        if "digest" in declared and find(response, declared["digest"]) not in (NOTHING, None, ""):
+            result["digest"] = read_place(response, declared["digest"], "a digest", text_of)
+            if "applied" in declared:
+                result["applied"] = read_place(response, declared["applied"], "an integer", int)
         return {name: without_floats(one) for name, one in result.items()} if self.stock else result
 
     def interpret_duplicate(self, function: str, request: Request, meaning: str,

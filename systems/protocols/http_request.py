@@ -13,7 +13,8 @@ from templates import (PLACEHOLDER, Template, form_pieces, in_url, json_pieces, 
                        text_of, text_pieces)
 from web_messages import Response
 
-PLACES = ("value", "version", "succeeded", "position", "term", "role", "primary", "commit")
+PLACES = ("value", "version", "succeeded", "position", "term", "role", "primary", "commit",
+          "digest", "applied")
 RETRIES = ("in_progress", "reused", "duplicate")  # they may stand once for all requests
 MEANINGS = ("fail", "mismatch", "refused", "absent", *RETRIES, "ok")  # an earlier one wins a tie
 SENT = ("path", "query", "headers", "body", "json", "form")
@@ -81,6 +82,8 @@ def check(declared: Any) -> None:
     path = declared.get("path")
     if not (isinstance(path, str) and (path.startswith("/") or url_name(path))):
         raise BadOption("'path' must begin with /, or with a URL such as '{url}'", "path")
+    if "digest" in declared and not declared.keys() & {"commit", "applied"}:
+        raise BadOption("'digest' needs its position: add 'commit' or 'applied'", "digest")
     if not isinstance(declared.get("effect", False), bool):
         raise BadOption("'effect' must be true or false", "effect")
     if not re.fullmatch(r"[!-~]+", declared["path"]):

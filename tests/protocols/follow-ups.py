@@ -108,6 +108,20 @@ def lister(path: str = "/l", functions: Any = SET, **keys: Any) -> Client:
     return Client({"read": {"path": path, "value": "/v", **keys}}, {"functions": functions})
 
 
+def digests() -> None:
+    status = {"path": "/", "role": "/role", "commit": "/commit", "digest": "/hash"}
+    said = {"role": "leader", "commit": 9}
+    client = Client({}, status=status)
+    expect("a digest", client.ask("status", said | {"hash": "a1"}), commit=9, digest="a1")
+    expect("of 64 bits", client.ask("status", said | {"hash": 2**64 - 1}), digest=str(2**64 - 1))
+    for none in {}, {"hash": None}, {"hash": ""}:
+        expect("a node that has none yet", client.ask("status", said | none),
+               outcome="ok", commit=9, digest=None)
+    client = Client({}, status=status | {"applied": "/at"})
+    expect("at an earlier position", client.ask("status", said | {"hash": "a1", "at": "7"}),
+           commit=9, applied=7, digest="a1")
+
+
 def pages() -> None:
     client = lister("/l?after={cursor}", next={"cursor": "/next"})
     expect("a cursor", client.ask("read", {"v": [1], "next": "a+"}, {"v": [2], "next": None}),
@@ -302,6 +316,7 @@ with host.work_directory() as temporary:
     sessions(temporary)
     constant_captures(f"{temporary}/constant")
     opportunities(f"{temporary}/history.jsonl")
+digests()
 pages()
 polling()
 versions()
