@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -319,6 +320,17 @@ words_fill_each(struct buf *out, const json_t *map, const struct words_place *p,
     return 0;
 }
 
+/* Whether the part is the value of a NAME= before it. Copies with spaces
+ * between them are several words, so they cannot be one. */
+static bool
+words_is_value(const json_t *before, const json_t *part)
+{
+    const char *by = json_get_string_or(part, "by", " ");
+
+    return fnmatch("*[[:alnum:]_]=", json_string_value(before) ?: "", 0) == 0 &&
+           strpbrk(by, " \t\n") == NULL;
+}
+
 int
 words_fill_command(struct buf *out, const json_t *command,
                    const struct words_place *p, const char *where,
@@ -337,7 +349,7 @@ words_fill_command(struct buf *out, const json_t *command,
                          "numbers and text that begins with { in quotes",
                          where);
     json_array_foreach ((json_t *)command, i, part) {
-        if (i > 0)
+        if (i > 0 && !words_is_value(json_array_get(command, i - 1), part))
             buf_puts(out, " ");
         if (words_fill_command(out, part, p, where, err) < 0)
             return error_at_index(err, i);

@@ -56,6 +56,12 @@ test_names(void)
 static void
 test_each_node(void)
 {
+    check_fill("[\"MEMBERS=\", {\"each\": \"{node}\", \"by\": \",\"}, \"db\"]",
+               "MEMBERS=n1,n2,n3 db");
+    check_fill("[\"db --key=\", {\"each\": \"-p {node}\"}]",
+               "db --key= -p n1 -p n2 -p n3");
+    check_fill("[\"test $x !=\", {\"each\": \"{node}\", \"by\": \",\"}]",
+               "test $x != n1,n2,n3");
     check_fill("[\"db\", {\"each\": \"--peer {node}\"}]",
                "db --peer n1 --peer n2 --peer n3");
     check_fill("[\"--all\", {\"each\": \"{node}={address}\", \"by\": \",\"}]",
