@@ -63,13 +63,15 @@ settle_bundle(struct runner *r, const char *bundle, struct error *err)
     return 0;
 }
 
-/* A gate has checked its rows, so only the host can keep one from starting. */
+/* A gate has checked its rows, so only the host can keep one from starting. A
+ * row that is refused now has lost an input, such as its program. */
 static enum run_status
 settle_status_without_bundle(const struct ledger_trial *t,
                              const struct lane *ended)
 {
     bool by_host = ended != NULL && WIFEXITED(ended->wait_status) &&
-                   WEXITSTATUS(ended->wait_status) == EXIT_INFRA;
+                   (WEXITSTATUS(ended->wait_status) == EXIT_INFRA ||
+                    WEXITSTATUS(ended->wait_status) == EXIT_USAGE);
 
     return t->purpose == PURPOSE_ROW && !by_host ? STATUS_INTERNAL
                                                  : STATUS_INFRA;

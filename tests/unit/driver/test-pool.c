@@ -127,13 +127,14 @@ test_each_trial_is_recorded_from_its_bundle(void)
 }
 
 static void
-check_problem(int (*body)(void *, int), const char *text)
+check_problem(int (*body)(void *, int), enum run_status status,
+              const char *text)
 {
     struct fixture f;
 
     setup(&f, body, 1);
     pool_run(&f.pool, &ops, &f);
-    CHECK_INT(f.pool.ledger.trials[0]->status, STATUS_INTERNAL);
+    CHECK_INT(f.pool.ledger.trials[0]->status, status);
     CHECK_STR(f.pool.ledger.trials[0]->reasons[0].text, text);
     teardown(&f);
 }
@@ -141,9 +142,10 @@ check_problem(int (*body)(void *, int), const char *text)
 static void
 test_a_trial_without_a_bundle_says_why(void)
 {
-    check_problem(body_exits, "exit status 64: the process wrote no message");
+    check_problem(body_exits, STATUS_INFRA,
+                  "exit status 64: the process wrote no message");
     check_problem(
-        body_dies,
+        body_dies, STATUS_INTERNAL,
         "its driver was ended by signal 9: the process wrote no message");
 }
 
