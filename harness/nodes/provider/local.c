@@ -714,7 +714,9 @@ local_recover(const char *runtime_dir, struct error *err)
         return left;
     if (!clock_poll(clock, clock_now_ns(clock) + LOCAL_END_TIMEOUT_NS,
                     LOCAL_END_POLL_NS, local_all_ended, (void *)runtime_dir))
-        return error_set(err, ERROR_ENVIRONMENT, "processes of '%s' do not end",
+        return error_set(err, ERROR_ENVIRONMENT,
+                         "processes of '%s' do not end; a container needs "
+                         "'--init', so that its PID 1 reaps orphans",
                          runtime_dir);
     return runtime_dir_remove(runtime_dir, err);
 }
