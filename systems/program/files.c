@@ -133,6 +133,24 @@ program_find_collision(const struct system *s, const char *from, const char *to)
     return NULL;
 }
 
+static int
+program_check_source(const char *path, const char *to, struct error *err)
+{
+    struct stat st;
+
+    if (stat(path, &st) < 0)
+        return error_key(err, to, "'files': there is no '%s'", path);
+    if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
+        return error_key(
+            err, to, "'files': '%s' is neither a file nor a directory", path);
+    if (S_ISREG(st.st_mode) && st.st_size > REMOTE_PUT_BYTES_MAX)
+        return error_key(err, to,
+                         "'files': '%s' is larger than %u MiB; list a "
+                         "directory that holds it",
+                         path, REMOTE_PUT_BYTES_MAX >> 20);
+    return 0;
+}
+
 int
 program_check_files(const struct system *s, struct error *err)
 {
@@ -153,10 +171,8 @@ program_check_files(const struct system *s, struct error *err)
                       to);
             return error_at(err, "files");
         }
-        if (!path_exists(path)) {
-            error_key(err, to, "'files': there is no '%s'", path);
+        if (program_check_source(path, to, err) < 0)
             return error_at(err, "files");
-        }
         own = program_find_collision(s, path, to);
         if (own != NULL) {
             error_key(err, to,
