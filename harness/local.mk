@@ -37,6 +37,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/deployment/unsupported.c %D%/deployment/unsupported.h \
 	%D%/deployment/hash-cache.c %D%/deployment/hash-cache.h \
 	%D%/deployment/inputs.c %D%/deployment/inputs.h \
+	%D%/deployment/libraries.c %D%/deployment/libraries.h \
 	%D%/deployment/same-releases.c %D%/deployment/same-releases.h \
 	%D%/deployment/readiness.c %D%/deployment/readiness.h \
 	%D%/deployment/restarter.c %D%/deployment/restarter.h \

@@ -29,6 +29,7 @@
 #include "harness/nodes/provider/runtime-dir.h"
 #include "kubevirt/container.h"
 #include "kubevirt/kubevirt.h"
+#include "vm-images/image.h"
 
 #define KUBEVIRT_START_NS (300 * NS_PER_S) /* images are pulled */
 #define KUBEVIRT_SSH_NS (300 * NS_PER_S)   /* guests may be emulated */
@@ -363,6 +364,19 @@ kubevirt_write_down(struct kubevirt *k, struct error *err)
 }
 
 static int
+kubevirt_find_image(const struct cluster_spec *spec, char **ret,
+                    struct error *err)
+{
+    CLEANUP_FREE char *dir = NULL;
+
+    if (spec->check_image != NULL &&
+        (image_path_with(spec->packages, &dir, err) < 0 ||
+         spec->check_image(spec->params, dir, err) < 0))
+        return -1;
+    return container_reference(spec->packages, ret, err);
+}
+
+static int
 kubevirt_make(struct kubevirt *k, const struct cluster_spec *spec,
               struct error *err)
 {
@@ -374,7 +388,7 @@ kubevirt_make(struct kubevirt *k, const struct cluster_spec *spec,
     if (k->settings.image != NULL)
         image = xstrdup(k->settings.image);
     else if (k->settings.cloud == NULL &&
-             container_reference(spec->packages, &image, err) < 0)
+             kubevirt_find_image(spec, &image, err) < 0)
         return -1;
     if (kubevirt_make_key(k, err) < 0)
         return -1;

@@ -3,6 +3,7 @@
 
 #include "vm-images/architecture.h"
 
+#include <elf.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +23,7 @@ static const struct architecture architectures[] = {
     {
         .name = "amd64",
         .machine = "x86_64",
+        .elf_machine = EM_X86_64,
         .qemu = "qemu-system-x86_64",
         .qemu_package = "qemu-system-x86",
         .board = "q35",
@@ -46,6 +48,7 @@ static const struct architecture architectures[] = {
     {
         .name = "arm64",
         .machine = "aarch64",
+        .elf_machine = EM_AARCH64,
         .qemu = "qemu-system-aarch64",
         .qemu_package = "qemu-system-arm",
         .board = "virt",

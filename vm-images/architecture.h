@@ -18,6 +18,7 @@
 struct architecture {
     const char *name;            /* Debian's: "arm64" */
     const char *machine;         /* the kernel's and libvirt's: "aarch64" */
+    unsigned elf_machine;        /* of its programs */
     const char *qemu;            /* the program */
     const char *qemu_package;    /* that has it */
     const char *board;           /* QEMU's type of machine */

@@ -329,6 +329,9 @@ make_root_image() {
         -U "$uuid" -E "hash_seed=$uuid,root_owner=0:0" \
         -O none,extent,filetype,sparse_super,dir_index,large_file \
         "$image" "$blocks" >"$work/mke2fs.log" || die "mke2fs failed"
+    # By it Ordeal refuses, before a boot, a program that could not start.
+    find "$root" \( -name '*.so' -o -name '*.so.*' \) -printf '%f\n' |
+        sort -u >"$out/libraries.txt"
     root_script >"$work/root.script"
     debugfs -w -f "$work/root.script" "$image" 2>"$work/debugfs.log" >/dev/null
     ! grep -v '^debugfs 1' "$work/debugfs.log" >&2 || die "debugfs failed"

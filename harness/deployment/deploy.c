@@ -324,6 +324,9 @@ deploy_await(struct deploy_wait *w, bool (*is_over)(void *),
              struct clock *clock, int64_t timeout_ns, struct error *err)
 {
     const char *name = w->system->name;
+    /* Of a start. A system without that key has no 'recovery_ns'. */
+    bool is_limit = is_over == deploy_is_over && w->system->recovery_ns > 0 &&
+                    timeout_ns >= w->system->recovery_ns;
     bool over;
 
     w->started_ns = w->polled_ns = clock_now_ns(clock_monotonic());
@@ -331,9 +334,10 @@ deploy_await(struct deploy_wait *w, bool (*is_over)(void *),
                       deploy_poll_ns(w->cluster), is_over, w);
     activity_set_detail("");
     if (!over)
-        return error_set(err, ERROR_ENVIRONMENT,
-                         "%s does not serve after %lld s: %s", name,
-                         (long long)(timeout_ns / NS_PER_S), w->missing);
+        return error_set(
+            err, ERROR_ENVIRONMENT, "%s does not serve after %lld s%s: %s",
+            name, (long long)(timeout_ns / NS_PER_S),
+            is_limit ? " (a larger 'recovery_s' allows more)" : "", w->missing);
     if (w->stopped)
         return error_set(err, ERROR_ENVIRONMENT,
                          "interrupted while waiting for %s%s%s", name,

@@ -10,6 +10,7 @@
 #include "harness/deployment/clusters.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/deployment.h"
+#include "harness/deployment/libraries.h"
 #include "harness/deployment/monitor.h"
 #include "harness/nodes/provider/cluster.h"
 #include "harness/nodes/provider/machine.h"
@@ -79,6 +80,8 @@ deployment_create(struct deployment *d, struct error *err)
         .run_id = s->id,
         .runtime_dir = d->runtime_dir,
         .packages = s->system->packages,
+        .check_image = libraries_check,
+        .params = s->system->params,
         .ports = ports,
         .port_count = downstream_dialed_ports(s->system, ports),
         .client_host_count = s->client_count < CLIENT_HOST_COUNT_MAX

@@ -650,6 +650,8 @@ libvirt_create(struct provider *p, const struct cluster_spec *spec,
         runtime_dir_check(spec->runtime_dir, err) < 0 ||
         (l->image_dir == NULL &&
          image_provide(spec->packages, &l->image_dir, err) < 0) ||
+        (spec->check_image != NULL &&
+         spec->check_image(spec->params, l->image_dir, err) < 0) ||
         libvirt_check_image(l->image_dir, err) < 0 ||
         (l->connection.conn == NULL &&
          libvirt_connection_open(&l->connection, l->uri, err) < 0))

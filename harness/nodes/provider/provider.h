@@ -115,6 +115,11 @@ struct cluster_spec {
     const char *runtime_dir; /* exists, mode 0700, owned by us */
     /* Debian packages that the nodes need, NULL-terminated; NULL: none. */
     const char *const *packages;
+    /* Called with 'params' before nodes boot from Ordeal's guest image.  NULL:
+     * any image will do. */
+    int (*check_image)(const json_t *params, const char *dir,
+                       struct error *err);
+    const json_t *params;  /* of the system */
     const uint16_t *ports; /* of each node, besides that of its remote, that
                               are dialed */
     unsigned port_count;   /* at most NODE_PORT_COUNT_MAX */

@@ -3,8 +3,10 @@
 #include "config.h"
 
 #include "base/file.h"
+#include "harness/deployment/deploy.h"
 #include "harness/deployment/starts.h"
 #include "tests/lib/tap.h"
+#include "tests/lib/virtual-clock.h"
 
 static char error[LOG_SCAN_LINE_MAX];
 
@@ -75,9 +77,36 @@ test_shape(void)
     dir_remove(dir, &err);
 }
 
+static bool
+never_ready(const struct system *s, const struct cluster *c, int64_t timeout_ns,
+            char missing[static SYSTEM_MISSING_MAX])
+{
+    snprintf(missing, SYSTEM_MISSING_MAX, "n1 does not listen");
+    return false;
+}
+
+static void
+test_a_missed_limit_names_its_key(void)
+{
+    static const struct system_ops ops = {.ready = never_ready};
+    static const struct system system = {
+        .name = "db", .ops = &ops, .recovery_ns = 45 * NS_PER_S};
+    static const struct cluster cluster = {.node_count = 1};
+    struct clock_virtual clock;
+    struct error err = {0};
+
+    clock_virtual_init(&clock, 0);
+    CHECK_INT(deploy_wait_ready(&cluster, &system, NULL, &clock.clock,
+                                deploy_start_limit_ns(&system), NULL, &err),
+              -1);
+    CHECK_STR(err.text, "db does not serve after 120 s (a larger 'recovery_s' "
+                        "allows more): n1 does not listen");
+}
+
 int
 main(void)
 {
+    RUN(test_a_missed_limit_names_its_key);
     RUN(test_last_error);
     RUN(test_lines_of_one_start);
     RUN(test_shape);
