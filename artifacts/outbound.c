@@ -265,6 +265,17 @@ outbound_refusal(const struct outbound_place *at, const char *path, mode_t mode)
     return "not in git, and of no known kind";
 }
 
+/* In other languages a word such as "password" is mostly a variable. */
+bool
+outbound_mask(const char *path, char *data, size_t len)
+{
+    bool found = redact_urls(data, len);
+
+    return (outbound_is("*.@(sh|bash)", path) &&
+            secrets_mask_settings(data, len)) ||
+           found;
+}
+
 /* Returns the fate of a file by its contents, which it overwrites. */
 static enum outbound_fate
 outbound_inspect(const char *path, bool dependency, char *data, size_t len)
@@ -276,7 +287,8 @@ outbound_inspect(const char *path, bool dependency, char *data, size_t len)
     if (!dependency &&
         (outbound_is_script(path) || outbound_is(OUTBOUND_DOCUMENT, path) ||
          outbound_is("system.yaml", path)))
-        return len <= OUTBOUND_SCRIPT_BYTES_MAX && redact_urls(data, len)
+        return len <= OUTBOUND_SCRIPT_BYTES_MAX &&
+                       outbound_mask(path, data, len)
                    ? OUTBOUND_MASKED
                    : OUTBOUND_LEAVES;
     if (outbound_is_compiled(path))

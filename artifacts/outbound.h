@@ -14,7 +14,7 @@
 
 enum outbound_fate {
     OUTBOUND_LEAVES,
-    /* A script whose URLs have credentials. A masked copy may leave. */
+    /* A script with credentials. A masked copy may leave. */
     OUTBOUND_MASKED,
     /* The system may need it, but it travels only as a secret does. */
     OUTBOUND_PRIVATE,
@@ -43,5 +43,9 @@ struct outbound_list {
 int outbound_list(const json_t *params, const char *path,
                   struct outbound_list *list, struct error *err);
 void outbound_release(struct outbound_list *list);
+
+/* Makes the copy of a file that is OUTBOUND_MASKED. Returns whether it differs.
+ */
+bool outbound_mask(const char *path, char *data, size_t len);
 
 #endif

@@ -38,7 +38,7 @@
 /* A switch, a number, a version, a path, or a reference to the real value. */
 #define SECRETS_NO_VALUE                                                       \
     "@(|true|false|yes|no|on|off|null|nil|none|[0-9]?([0-9])?([0-9])|"         \
-    "?([~^>]|>=)+([0-9]).[0-9x]*|?(.)/*|+([*~])|[[{<]*|$[{(]*|$+([A-Z_0-9])|"  \
+    "?([~^>]|>=)+([0-9]).[0-9x]*|?(.)/*|+([*~])|[[{<`]*|$[{(]*|$+([A-Z_0-9])|" \
     "%[({]*|!@(env|ref)*)"
 
 /* The line's end, as it is or as JSON and C write it; NULL: none here. */

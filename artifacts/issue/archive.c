@@ -40,7 +40,7 @@
 #include "base/text/redact.h"
 #include "base/yaml.h"
 
-#define PACK_MASKED "has stars for the credentials of a URL"
+#define PACK_MASKED "has stars for its credentials"
 #define PACK_BYTES_MAX (4ull << 30)
 #define PACK_CHECK_TIMEOUT_NS (120 * NS_PER_S)
 
@@ -147,7 +147,7 @@ pack_file(struct pack *p, const char *path, const char *name,
         return;
     }
     if (judged != NULL && judged->fate == OUTBOUND_MASKED &&
-        redact_urls(data, len))
+        outbound_mask(path, data, len))
         pack_caveat(p, name, PACK_MASKED);
     if (judged != NULL || pack_mask_evidence(p, name, data, len))
         pack_entry(p, name, mode, data, len);

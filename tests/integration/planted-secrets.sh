@@ -26,6 +26,7 @@ plant() {
     printf -- '-----BEGIN %s KEY-----\nPLANTEDkeyMIIEvQIBADANBgkqhkiG9w0BAQEFAASC\n' PRIVATE >deploy
     echo 'connecting to amqp://app:PLANTED-old-log@mq' >log/development.log
     echo 'INSERT PLANTED-dump' >customers.dump
+    echo 'export DB_PASSWORD=PLANTED-exported' >setenv.sh
     echo "$API_TOKEN" >notes.txt
     ln -s "$work/home/.aws/credentials" aws.txt
     ln -s .env settings.txt

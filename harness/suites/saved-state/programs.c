@@ -152,9 +152,6 @@ programs_find_binary(struct saved *s, unsigned node,
     }
     on_node = arena_printf(a, NODE_SHARED_DIR "/%s", v->key);
     programs_add(s, v->variable, path, on_node);
-    if (S_ISDIR(st.st_mode))
-        return programs_find_files(
-            s, node, path, arena_printf(a, "/data/opt/%s", v->link), err);
     return programs_replace_copies(opt, path, on_node, err);
 }
 
