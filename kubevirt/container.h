@@ -2,7 +2,7 @@
 /*
  * The guest image as a container image, from which KubeVirt takes a machine's
  * kernel and root: /boot/vmlinuz, /boot/initrd and /disk/root.img.  It goes to
- * a registry by the registry's HTTP API.
+ * a registry by skopeo.
  */
 #ifndef ORDEAL_KUBEVIRT_CONTAINER_H
 #define ORDEAL_KUBEVIRT_CONTAINER_H

@@ -6,7 +6,6 @@ directory, so a new build of the system packs and sends only its own files.
 """
 
 import contextlib
-import fcntl
 import os
 import re
 import shutil
@@ -18,6 +17,7 @@ from collections.abc import Iterator
 from typing import IO, Any
 
 import push
+import skopeo
 from caller import Failure, ask
 
 EPOCH = 1700000000  # that of the guest image
@@ -47,27 +47,6 @@ def write_root(image: str, tree: str, layer: IO[bytes]) -> None:
           tarfile.TarFile(fileobj=packed, mode="w", format=tarfile.GNU_FORMAT) as tar):
         for name in sorted(os.listdir(tree)):
             tar.add(f"{tree}/{name}", name, filter=as_root)
-
-
-def root_layer(directory: str) -> str:
-    """Returns its path. The next call removes what a killed one left."""
-    path, work = f"{directory}/root.tar.gz", f"{directory}/.layer"
-    with open(f"{directory}/manifest.json", "rb") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        shutil.rmtree(work, ignore_errors=True)
-        if os.path.exists(path):
-            return path
-        ask("info", text=f"packing '{directory}'")
-        os.makedirs(f"{work}/tree")
-        try:
-            with open(f"{work}/layer", "wb") as layer:
-                write_root(f"{directory}/root.img", f"{work}/tree", layer)
-                layer.flush()
-                os.fsync(layer.fileno())
-            os.rename(f"{work}/layer", path)
-        finally:
-            shutil.rmtree(work, ignore_errors=True)
-    return path
 
 
 def compress(path: str, layer: IO[bytes]) -> None:
@@ -102,7 +81,7 @@ def describe(packed: dict[str, Any]) -> Iterator[str]:
 def publish(request: dict[str, Any]) -> str:
     """Returns the image's name with its digest."""
     packed = request["packed"]
-    registry = push.connect(request, "")
+    to, root = skopeo.destination(request, ""), request["root"]
     for line in describe(packed):
         ask("warning", text=line)
     environment = {"HOME": "/root", "LANG": "C.UTF-8", **packed["environment"]}
@@ -111,10 +90,11 @@ def publish(request: dict[str, Any]) -> str:
     config = {"Env": [f"{name}={value}" for name, value in environment.items()],
               "WorkingDir": packed["directory"], "Entrypoint": ["ordeal"]}
     with push.file_errors(), contextlib.ExitStack() as stack:
-        layers: list[IO[bytes]] = [stack.enter_context(open(root_layer(request["root"]), "rb"))]
+        layers = [stack.enter_context(push.kept_layer(
+            root, "root", lambda tree, file: write_root(f"{root}/root.img", tree, file)))]
         for path in packed["layers"]:
-            layers.append(stack.enter_context(tempfile.TemporaryFile()))
-            compress(path, layers[-1])
-        name = push.publish(registry, layers,
-                            {"architecture": request["architecture"], "config": config})
+            file = stack.enter_context(tempfile.TemporaryFile())
+            compress(path, file)
+            layers.append(push.layer_of(file))
+        name = push.publish(to, layers, {"architecture": request["architecture"], "config": config})
     return name

@@ -36,8 +36,8 @@ libordeal_kubevirt_a_SOURCES = \
 libordeal_kubevirt_a_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
 
 pushdir = $(pkgdatadir)/kubevirt
-dist_push_DATA = %D%/push.py %D%/registry.py %D%/registry_login.py \
-	%D%/skopeo.py %D%/driver_image.py %D%/fetch.py %D%/jobs.py %D%/pods.py
+dist_push_DATA = %D%/push.py %D%/skopeo.py \
+	%D%/driver_image.py %D%/fetch.py %D%/jobs.py %D%/pods.py
 dist_push_SCRIPTS = %D%/job.sh
 
 manifestsdir = $(pkgdatadir)/kubevirt

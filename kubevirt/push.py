@@ -5,25 +5,31 @@ The same files give the same digests, so a second push sends only the manifest.
 """
 
 import contextlib
+import fcntl
 import gzip
 import hashlib
-import io
 import json
 import os
 import shutil
 import tarfile
 import tempfile
-from collections.abc import Iterator
-from typing import IO, Any
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import IO, Any, NamedTuple
 
 import skopeo
 from caller import Failure, ask, serve
-from registry import Registry
 
 MEDIA_TYPE = "application/vnd.oci.image."
 OWNER = 107  # QEMU's user in KubeVirt's launcher
 CONTENT = {"boot": ["initrd", "vmlinuz"], "disk": ["root.img"]}
 LIMIT_S = 2 * 3600
+
+
+class Layer(NamedTuple):
+    file: IO[bytes]
+    descriptor: dict[str, Any]
+    unpacked: str  # the digest of its tar file
 
 
 def digest_of(file: IO[bytes] | gzip.GzipFile) -> str:
@@ -63,12 +69,46 @@ def descriptor(kind: str, content: IO[bytes]) -> dict[str, Any]:
     return {"mediaType": MEDIA_TYPE + kind, "digest": digest_of(content), "size": content.tell()}
 
 
-def upload(registry: Registry, manifest: bytes, blobs: dict[str, IO[bytes]]) -> str:
-    """Returns the manifest's digest."""
-    for digest, content in blobs.items():
-        registry.put_blob(digest, content)
-    registry.put_manifest(MEDIA_TYPE + "manifest.v1+json", manifest)
-    return digest_of(io.BytesIO(manifest))
+def layer_of(file: IO[bytes]) -> Layer:
+    file.seek(0)
+    unpacked = digest_of(gzip.GzipFile(mode="rb", fileobj=file))
+    return Layer(file, descriptor("layer.v1.tar+gzip", file), unpacked)
+
+
+@contextlib.contextmanager
+def kept_layer(directory: str, name: str,
+               write: Callable[[str, IO[bytes]], None]) -> Iterator[Layer]:
+    """Yields a layer that stays in a guest image's directory until that image changes.
+
+    'write' gets a scratch directory. The next call removes what a killed one left.
+    """
+    path, note = Path(directory, f"{name}.tar.gz"), Path(directory, f"{name}.layer.json")
+    work = Path(directory, ".layer")
+    with open(f"{directory}/manifest.json", "rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        shutil.rmtree(work, ignore_errors=True)
+        stamps = [Path(directory, part).stat().st_ctime_ns
+                  for parts in CONTENT.values() for part in parts]
+        try:
+            known = json.loads(note.read_bytes()) if path.exists() else {}
+        except (OSError, ValueError):
+            known = {}
+        if known.get("stamps") != stamps:
+            ask("info", text=f"packing '{directory}'")
+            note.unlink(missing_ok=True)
+            (work / "tree").mkdir(parents=True)
+            try:
+                with open(work / "layer", "w+b") as new:
+                    write(f"{work}/tree", new)
+                    layer = layer_of(new)
+                    os.fsync(new.fileno())
+                os.rename(work / "layer", path)
+            finally:
+                shutil.rmtree(work, ignore_errors=True)
+            known = {"stamps": stamps, "descriptor": layer.descriptor, "unpacked": layer.unpacked}
+            note.write_bytes(encode(known))
+    with open(path, "rb") as file:
+        yield Layer(file, known["descriptor"], known["unpacked"])
 
 
 @contextlib.contextmanager
@@ -80,48 +120,27 @@ def file_errors() -> Iterator[None]:
         raise Failure(f"{what}: {error.strerror or error}") from None
 
 
-def uses_skopeo(registry: Registry) -> bool:
-    """skopeo speaks plain HTTP only if it may also accept any certificate."""
-    return registry.api.startswith("https:") and shutil.which("skopeo") is not None
-
-
-def connect(request: dict[str, Any], default_tag: str) -> Registry:
-    registry = Registry(request["reference"], default_tag, request["plain_http"])
-    registry.detect_tls()
-    if not uses_skopeo(registry):
-        registry.check()
-    return registry
-
-
-def publish(registry: Registry, layers: list[IO[bytes]], config: dict[str, Any]) -> str:
+def publish(to: skopeo.Destination, layers: list[Layer], config: dict[str, Any]) -> str:
     """Returns the image's name with its digest. Without a tag, the digest makes one."""
-    of_layers = [descriptor("layer.v1.tar+gzip", layer) for layer in layers]
-    ask("info", text=f"sending {sum(one['size'] for one in of_layers) >> 20} MiB"
-                     f"{' by skopeo' if uses_skopeo(registry) else ''}")
-    blobs, unpacked = {}, []
-    for one, layer in zip(of_layers, layers):
-        blobs[one["digest"]] = layer
-        layer.seek(0)
-        unpacked.append(digest_of(gzip.GzipFile(mode="rb", fileobj=layer)))
+    ask("info", text=f"sending {sum(layer.descriptor['size'] for layer in layers) >> 20} MiB")
+    blobs = {layer.descriptor["digest"]: layer.file for layer in layers}
     with tempfile.TemporaryFile() as file:
-        file.write(encode({**config, "os": "linux",
-                           "rootfs": {"type": "layers", "diff_ids": unpacked}}))
+        file.write(encode({**config, "os": "linux", "rootfs": {
+            "type": "layers", "diff_ids": [layer.unpacked for layer in layers]}}))
         of_config = descriptor("config.v1+json", file)
         manifest = encode({"schemaVersion": 2, "mediaType": MEDIA_TYPE + "manifest.v1+json",
-                           "config": of_config, "layers": of_layers})
-        registry.tag = registry.tag or hashlib.sha256(manifest).hexdigest()[:32]
-        digest = (skopeo.copy if uses_skopeo(registry) else upload)(
-            registry, manifest, blobs | {of_config["digest"]: file})
-    return f"{registry.host}/{registry.name}@{digest}"
+                           "config": of_config, "layers": [layer.descriptor for layer in layers]})
+        digest = skopeo.copy(to._replace(tag=to.tag or hashlib.sha256(manifest).hexdigest()[:32]),
+                             manifest, blobs | {of_config["digest"]: file})
+    return f"{to.host}/{to.name}@{digest}"
 
 
 def push(request: dict[str, Any]) -> str:
     directory = request["directory"]
-    registry = connect(request, os.path.basename(directory))
-    ask("info", text=f"packing '{directory}'")
-    with file_errors(), tempfile.TemporaryFile() as layer:
-        pack(directory, layer)
-        return publish(registry, [layer], {"architecture": request["architecture"]})
+    to = skopeo.destination(request, os.path.basename(directory))
+    with (file_errors(),
+          kept_layer(directory, "guest", lambda _, file: pack(directory, file)) as layer):
+        return publish(to, [layer], {"architecture": request["architecture"]})
 
 
 if __name__ == "__main__":

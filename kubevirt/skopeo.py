@@ -1,31 +1,80 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Pushes an image with skopeo, which knows the quirks of more registries than registry.py.
+"""Pushes an image with skopeo, which knows registries, their logins and their certificates.
 
-skopeo gets the login and the blobs as open files without a name. So no secret is in its
-arguments or on a disk, and a push that is killed leaves no large file.
+skopeo gets blobs, and a login from Docker's store, as open files without a name. So no secret is
+in its arguments or on a disk, and a push that is killed leaves no large file.
 """
 
+import base64
 import ctypes
 import json
 import os
+import re
+import shutil
 import signal
 import subprocess
 import tempfile
 from pathlib import Path
-from typing import IO
+from typing import IO, Any, NamedTuple
 
-import registry_login as login
-from caller import Failure
-from registry import Registry
+from caller import Failure, Refusal, ask
 
 PR_SET_PDEATHSIG = 1
+HELPER_TIMEOUT_S = 60
+LOOPBACK = re.compile(r"(localhost|127(\.\d+){3})(:\d+)?")
+HUB, HUB_LOGIN = ("docker.io", "index.docker.io"), "https://index.docker.io/v1/"
+
+
+class Destination(NamedTuple):
+    host: str
+    name: str
+    tag: str
+    is_verified: bool  # skopeo speaks plain HTTP only if it may also accept any certificate
+
+
+def destination(request: dict[str, Any], default_tag: str) -> Destination:
+    reference = request["reference"]
+    parts = re.fullmatch(r"([^/]*)/([a-z0-9._-][a-z0-9._/-]*)(?::(.*))?", reference)
+    # Without a dot or a port the first word would be a name of Docker's.
+    if not parts or not re.search("[.:]|^localhost$", parts[1]):
+        raise Refusal(f"'{reference[:200]}' is not the address of an image: "
+                      "HOST[:PORT]/NAME[:TAG], with a name in lower case")
+    if shutil.which("skopeo") is None:
+        raise Failure("'skopeo' is missing: install the package skopeo")
+    return Destination(parts[1], parts[2], parts[3] or default_tag,
+                       not (request["plain_http"] or LOOPBACK.fullmatch(parts[1])))
+
+
+def stored_login(host: str) -> dict[str, str] | None:
+    """Asks Docker's 'credsStore', the one place that skopeo does not know."""
+    directory = os.environ.get("DOCKER_CONFIG") or os.path.expanduser("~/.docker")
+    try:
+        config = json.loads(Path(directory, "config.json").read_bytes())
+        program = f"docker-credential-{config['credsStore']}"
+        if os.environ.get("REGISTRY_AUTH_FILE") or host in config.get("credHelpers", {}):
+            return None
+    except (OSError, ValueError, LookupError, TypeError):
+        return None
+    try:
+        done = subprocess.run([program, "get"], input=(HUB_LOGIN if host in HUB else host).encode(),
+                              capture_output=True, timeout=HELPER_TIMEOUT_S, check=False)
+        answer = json.loads(done.stdout)
+        user, secret = answer["Username"], answer["Secret"]
+    except (OSError, subprocess.TimeoutExpired) as error:
+        ask("warning", text=f"{program}: {error}, continuing")
+        return None
+    except (ValueError, LookupError, TypeError):  # it has none
+        return None
+    if user == "<token>":
+        return {"auth": base64.b64encode(b"<token>:").decode(), "identitytoken": secret}
+    return {"auth": base64.b64encode(f"{user}:{secret}".encode()).decode()} if secret else None
 
 
 def end_with_parent() -> None:
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
-def copy(registry: Registry, manifest: bytes, blobs: dict[str, IO[bytes]]) -> str:
+def copy(to: Destination, manifest: bytes, blobs: dict[str, IO[bytes]]) -> str:
     """Returns the manifest's digest, which changes if the registry needs another format."""
     with (tempfile.TemporaryDirectory(prefix="ordeal-push-") as image,
           open(os.memfd_create("login"), "w", encoding="utf-8") as auth):
@@ -33,19 +82,19 @@ def copy(registry: Registry, manifest: bytes, blobs: dict[str, IO[bytes]]) -> st
         for digest, blob in blobs.items():
             blob.flush()
             Path(image, digest.partition(":")[2]).symlink_to(f"/proc/self/fd/{blob.fileno()}")
-        command = ["skopeo", "copy", "--quiet", "--dest-tls-verify=true",
+        command = ["skopeo", "copy", "--quiet", f"--dest-tls-verify={str(to.is_verified).lower()}",
                    f"--digestfile={image}/digest"]
-        if registry.login:  # skopeo would not ask Docker's credsStore
-            print(json.dumps({"auths": {registry.host: registry.login}}), file=auth, flush=True)
+        if login := stored_login(to.host):
+            print(json.dumps({"auths": {to.host: login}}), file=auth, flush=True)
             command.append(f"--dest-authfile=/proc/self/fd/{auth.fileno()}")
-        if authority := login.authority(registry.host):
-            command.append(f"--dest-cert-dir={os.path.dirname(authority)}")
-        command += [f"dir:{image}", f"docker://{registry.host}/{registry.name}:{registry.tag}"]
+        command += [f"dir:{image}", f"docker://{to.host}/{to.name}:{to.tag}"]
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, check=False,
                               pass_fds=[auth.fileno(), *(blob.fileno() for blob in blobs.values())],
                               preexec_fn=end_with_parent)
         if done.returncode == 0:
             return Path(image, "digest").read_text(encoding="ascii").strip()
     reason = done.stderr.decode(errors="replace").strip().rpartition("msg=")[2]
-    advice = login.ADVICE if "auth" in reason and not registry.login else ""
-    raise Failure(f"registry '{registry.host}': skopeo: {reason[-350:]}{advice}")
+    advice = (" (if it has no TLS, add --plain-http)" if "HTTP response to HTTPS" in reason else
+              " (log in to it with 'docker login' or 'podman login')"
+              if re.search("unauthorized|authentication|denied", reason) else "")
+    raise Failure(f"registry '{to.host}': skopeo: {reason[-300:]}{advice}")

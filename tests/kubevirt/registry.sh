@@ -18,6 +18,7 @@ short="$work/cache/images/$(basename "$image")"
 mkdir -p "$short"
 cp -R -P "$images/by-recipe" "$work/cache/images/"
 for part in "$image"/*; do
+    case $part in *.tar.gz | *.layer.json) continue ;; esac
     head -c 700000 "$part" >"$short/$(basename "$part")"
 done
 "$ORDEAL_SRCDIR/tests/kubevirt/try-registry" "$short"

@@ -31,9 +31,7 @@ struct scripted {
     int listener;
     uint16_t port;
     pthread_t thread;
-    char wrong[512];    /* "" while all is as it should be */
-    char upload[32768]; /* the body of the first PUT */
-    size_t upload_len;
+    char wrong[512]; /* "" while all is as it should be */
 };
 
 static size_t
@@ -59,18 +57,6 @@ scripted_read(int fd, char *text, size_t size)
         if (len >= need)
             return len;
     }
-}
-
-static void
-scripted_keep_upload(struct scripted *s, const char *request, size_t len)
-{
-    const char *body = strstr(request, "\r\n\r\n");
-    size_t head = body == NULL ? len : (size_t)(body + 4 - request);
-
-    if (strncmp(request, "PUT ", 4) != 0 || s->upload_len > 0)
-        return;
-    s->upload_len = len - head;
-    memcpy(s->upload, request + head, s->upload_len);
 }
 
 static void
@@ -106,8 +92,7 @@ scripted_main(void *arg)
 
         if (fd < 0)
             return NULL;
-        scripted_keep_upload(s, request,
-                             scripted_read(fd, request, sizeof(request)));
+        scripted_read(fd, request, sizeof(request));
         if (s->at == s->count || strstr(request, expected) == NULL) {
             if (s->wrong[0] == '\0')
                 snprintf(s->wrong, sizeof(s->wrong),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parts of the provider kubevirt that need no cluster: settings, quotas, and
- * the guest image on its way to a registry.
+ * the addresses of images.
  */
 #include "config.h"
 
@@ -10,7 +10,6 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "base/process.h"
 #include "kubevirt/container.h"
 #include "kubevirt/kubevirt.h"
 #include "tests/lib/scripted-http.h"
@@ -137,75 +136,6 @@ test_quotas(void)
 
 /* ---- the image ---- */
 
-/* What tar finds in the layer that was sent. */
-static void
-check_layer(void)
-{
-    const char *const argv[] = {"tar", "-tvz", "--numeric-owner", NULL};
-    const struct process_options o = {.input = server.upload,
-                                      .input_len = server.upload_len,
-                                      .output_max = 4096};
-    CLEANUP(process_result_release) struct process_result r;
-    static const char *const lines[] = {
-        "drwxr-xr-x 107/107 ", " boot/\n",        "-r--r--r-- 107/107 ", " 6 ",
-        " boot/initrd\n",      " boot/vmlinuz\n", " disk/root.img\n"};
-    const char *at;
-
-    process_result_init(&r);
-    CHECK_OK(process_run(argv, &o,
-                         clock_now_ns(clock_monotonic()) + NS_PER_S * 30, &r,
-                         &err),
-             &err);
-    CHECK_STR(buf_text(&r.err), "");
-    CHECK_INT(r.status, 0);
-    at = buf_text(&r.out);
-    for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
-        if (strstr(at, lines[i]) == NULL)
-            CHECK_STR(at, lines[i]);
-        at = strstr(at, lines[i]);
-    }
-}
-
-/* A registry that wants a token, and has the configuration already. */
-static void
-test_an_image_is_pushed(void)
-{
-    static struct scripted_exchange script[] = {
-        {"GET /v2/ HTTP", NULL},
-        {"GET /token?service=r%20s&scope=repository:lab/ordeal:pull,push",
-         "200 {\"token\":\"abc\"}"},
-        {"Authorization: Bearer abc", "200"},
-        {"HEAD /v2/lab/ordeal/blobs/sha256:", "404"},
-        {"POST /v2/lab/ordeal/blobs/uploads/",
-         "202\nLocation: /v2/lab/ordeal/up/1?state=x\n\n"},
-        {"PUT /v2/lab/ordeal/up/1?state=x&digest=sha256:", "201"},
-        {"HEAD /v2/lab/ordeal/blobs/sha256:", "200"},
-        {"PUT /v2/lab/ordeal/manifests/v1 HTTP", "201"},
-    };
-    UNUSED CLEANUP_FREE char *initrd = put("initrd", "initrd");
-    UNUSED CLEANUP_FREE char *kernel = put("vmlinuz", "kernel");
-    UNUSED CLEANUP_FREE char *root = put("root.img", "root");
-    CLEANUP_FREE char *challenge = NULL, *reference = NULL, *name = NULL,
-                      *expected = NULL;
-    struct container_push push = {.dir = dir};
-
-    setenv("DOCKER_CONFIG", dir, 1);
-    scripted_start(&server, script, ARRAY_LEN(script));
-    challenge = xasprintf("401\nWWW-Authenticate: Bearer "
-                          "realm=\"http://127.0.0.1:%u/token\",service=\"r "
-                          "s\"\n\n",
-                          server.port);
-    script[0].answer = challenge;
-    reference = xasprintf("127.0.0.1:%u/lab/ordeal:v1", server.port);
-    expected = xasprintf("127.0.0.1:%u/lab/ordeal@sha256:", server.port);
-    push.reference = reference;
-    CHECK_OK(container_push(&push, &name, &err), &err);
-    CHECK_STR(scripted_stop(&server), "");
-    CHECK(strncmp(name, expected, strlen(expected)) == 0);
-    CHECK_INT(strlen(name), strlen(expected) + 64);
-    check_layer();
-}
-
 static void
 test_names_that_are_no_places(void)
 {
@@ -230,7 +160,6 @@ main(void)
     RUN(test_a_file_has_what_a_scenario_leaves_out);
     RUN(test_settings_that_are_wrong_are_named);
     RUN(test_quotas);
-    RUN(test_an_image_is_pushed);
     RUN(test_names_that_are_no_places);
     dir_remove(dir, &err);
     return tap_done();
