@@ -379,5 +379,20 @@ service_signal_selected(const struct system_node *n, int signo,
     return service_signal(n, service_selected(n), signo, err);
 }
 
+static int
+service_crash(const struct system_node *n, service_set set, struct error *err)
+{
+    const char *argv[SYSTEM_SERVICES_MAX + 3] = {"svc", "crash"};
+    unsigned count = 2;
+
+    for (unsigned i = 0; i < n->system->service_count; i++)
+        if (set >> i & 1)
+            argv[count++] = n->system->services[i].name;
+    return remote_run(n->remote, argv, err);
+}
+
 const struct system_process_ops service_process_ops = {
-    .look = service_look_selected, .signal = service_signal_selected};
+    .look = service_look_selected,
+    .signal = service_signal_selected,
+    .crash = service_crash,
+};

@@ -92,12 +92,18 @@ struct process_id {
     uint32_t processes, processes_stopped;
 };
 
+/* Services of a system as a bit set: bit i is services[i]. */
+typedef uint32_t service_set;
+
 /* It is a process tree on each node, which can be killed and paused. */
 struct system_process_ops {
     int (*look)(const struct system_node *n, struct process_id *ret,
                 struct error *err);
     /* SIGKILL, SIGSTOP, SIGCONT to all processes of the service. */
     int (*signal)(const struct system_node *n, int signo, struct error *err);
+    /* Optional: SIGKILL to several services of the node at one instant. */
+    int (*crash)(const struct system_node *n, service_set set,
+                 struct error *err);
 };
 
 enum node_role {
@@ -239,8 +245,6 @@ struct service {
 #define SERVICE_ALL "all"
 #define SERVICE_MAIN "main"
 
-/* Services of a system as a bit set: bit i is services[i]. */
-typedef uint32_t service_set;
 #define SERVICE_SET_ALL UINT32_MAX
 
 static inline bool

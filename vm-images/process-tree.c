@@ -243,11 +243,52 @@ tree_continue(pid_t root)
     tree_signal_upwards(root, SIGCONT);
 }
 
+/*
+ * SIGSTOP to a process stops its threads only once one of them has taken it,
+ * and that one may be waiting for a CPU or a disk. With a signal of its own,
+ * each thread stops before it leaves the kernel.
+ */
+static void
+tree_process_freeze(const struct tree_process *p)
+{
+    struct dirent *entry;
+    char path[32];
+    DIR *threads;
+
+    snprintf(path, sizeof(path), "/proc/%d/task", (int)p->pid);
+    if (!tree_process_exists(p) || (threads = opendir(path)) == NULL)
+        return;
+    while ((entry = readdir(threads)) != NULL)
+        if (entry->d_name[0] != '.')
+            syscall(SYS_tgkill, p->pid, (pid_t)strtol(entry->d_name, NULL, 10),
+                    SIGSTOP);
+    closedir(threads);
+}
+
+static void
+tree_freeze_descendants(pid_t top)
+{
+    CLEANUP(tree_release) struct tree t;
+
+    tree_read(top, &t);
+    for (size_t i = 0; i < t.count; i++)
+        tree_process_freeze(&t.processes[i]);
+}
+
+/* The second pass gets the threads that began during the first. */
+void
+tree_freeze(pid_t root)
+{
+    tree_freeze_descendants(root);
+    tree_stop(root);
+    tree_freeze_descendants(root);
+}
+
 /* As in a crash of the machine, no process reacts to the end of another. */
 void
 tree_kill(pid_t root)
 {
-    tree_stop(root);
+    tree_freeze(root);
     tree_signal_upwards(root, SIGKILL);
 }
 
@@ -285,6 +326,10 @@ tree_signal_branch(const struct tree_process *top, int signo)
         tree_process_signal(top, SIGSTOP);
         for (int i = 0; i < TREE_BRANCH_PASSES; i++)
             tree_signal_descendants(top->pid, SIGSTOP);
+    }
+    if (signo == SIGKILL) {
+        tree_process_freeze(top);
+        tree_freeze_descendants(top->pid);
     }
     if (signo == SIGCONT || signo == SIGKILL)
         tree_signal_descendants(top->pid, signo);

@@ -57,6 +57,9 @@ bool tree_stop(pid_t root);
 void tree_continue(pid_t root);
 void tree_kill(pid_t root);
 
+/* When this returns, no thread of the tree runs its own code again. */
+void tree_freeze(pid_t root);
+
 /* Finds the live descendant of that name that is nearest to the root. */
 bool tree_find(pid_t root, const char *name, struct tree_process *ret);
 

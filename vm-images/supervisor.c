@@ -597,6 +597,25 @@ request_signal(struct supervisor *s, struct client *c, const struct request *r,
     client_reply(c, SVC_OK, "");
 }
 
+/* "crash NAME...": no service sees another end. */
+static void
+request_crash(struct supervisor *s, struct client *c, const struct request *r)
+{
+    for (unsigned i = 1; r->argv[i] != NULL; i++) {
+        const struct service *service = service_find(s, r->argv[i]);
+
+        if (service == NULL || !service->running) {
+            client_fail(c, SVC_FAILED, "'%.64s' does not run", r->argv[i]);
+            return;
+        }
+    }
+    for (unsigned i = 1; r->argv[i] != NULL; i++)
+        tree_freeze(service_find(s, r->argv[i])->shim);
+    for (unsigned i = 1; r->argv[i] != NULL; i++)
+        service_kill(service_find(s, r->argv[i]));
+    client_reply(c, SVC_OK, "");
+}
+
 static void
 branch_describe(const struct supervisor *s, const struct tree_process *top,
                 struct buf *out)
@@ -672,6 +691,8 @@ request_serve(struct supervisor *s, struct client *c, const struct request *r,
         request_stop(s, c, r, now_ns);
     else if (strcmp(command, "signal") == 0)
         request_signal(s, c, r, now_ns);
+    else if (strcmp(command, "crash") == 0)
+        request_crash(s, c, r);
     else if (strcmp(command, "branch") == 0)
         request_branch(s, c, r);
     else

@@ -20,6 +20,7 @@ static const char usage[] =
     "       svc stop NAME [--timeout SECONDS] [--signal SIGNAL]\n"
     "       svc kill NAME [--timeout SECONDS]\n"
     "       svc signal NAME SIGNAL\n"
+    "       svc crash NAME...\n"
     "       svc branch NAME PROCESS [SIGNAL]\n"
     "       svc status [NAME]\n";
 

@@ -429,6 +429,7 @@ unexpected_exit_check(struct checker_run *run)
         return;
     }
     string_set(&run->finding.entry.reason, "");
+    deaths_check(run);
     if (table_last_note(t, "console_lost") != NULL)
         checker_unknown(run, "a console could not be read");
 }

@@ -84,6 +84,7 @@ enum reach {
     /* Daemons. */
     REACH_DEATH,
     REACH_CRASH,
+    REACH_CRASH_LOOP,
     REACH_EXIT_STATUS,
     REACH_STORE,
     REACH_OBSTACLE_CRASH,

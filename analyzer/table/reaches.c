@@ -65,6 +65,9 @@ const struct reach_rule reach_rules[REACH_COUNT] = {
      * recorded when they reach the driver. */
     [REACH_CRASH] = {DISTURBANCE_FAULT, .flag = "may_crash",
                      .to = STAGE_RECOVERED, .after_ns = 2 * NS_PER_S},
+    /* A child that cannot write may crash until its supervisor gives up. */
+    [REACH_CRASH_LOOP] = {DISTURBANCE_FAULT, .with = FAULT_MAY_FAIL_WRITES,
+                          .to = STAGE_RECOVERED, .after_ns = RECORDED_LATE_NS},
     /* A daemon may refuse damaged data at each later start. */
     [REACH_EXIT_STATUS] = {DISTURBANCE_FAULT, .to = STAGE_NEVER},
     /* After its heal a store must still start, and a dead connection to it

@@ -10,6 +10,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -171,11 +172,21 @@ daemon_signal_node(void *ctx, unsigned i, struct error *err)
     struct fault *f = act->fault;
     struct daemon list[SYSTEM_SERVICES_MAX];
     unsigned count = daemon_list(f->world, i, daemon_services(f, i), list);
+    const struct system_process_ops *ops = f->world->system->process;
+    service_set *acted = &((struct daemon_fault *)f->state)->acted[i], all = 0;
 
-    for (const struct daemon *d = list; d < list + count; d++) {
-        if (f->world->system->process->signal(&d->n, act->signo, err) < 0)
+    for (const struct daemon *d = list; d < list + count; d++)
+        all |= 1u << d->number;
+    if (act->signo == SIGKILL && count > 1 && ops->crash != NULL) {
+        if (ops->crash(&list->n, all, err) < 0)
             return -1;
-        ((struct daemon_fault *)f->state)->acted[i] |= 1u << d->number;
+        *acted |= all;
+        return 0;
+    }
+    for (const struct daemon *d = list; d < list + count; d++) {
+        if (ops->signal(&d->n, act->signo, err) < 0)
+            return -1;
+        *acted |= 1u << d->number;
     }
     return 0;
 }

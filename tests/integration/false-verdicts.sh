@@ -71,8 +71,8 @@ window: 7s
 nemesis: {faults: [{fault: pause, target: n2, at: 1s, duration: 3s}]}
 END
     "$ordeal" run ./dies.yaml >out 2>err
-    check 'a daemon that dies while paused leaves no dirt' json_is runs/latest/manifest.json \
-        'j["status"] in ("passed", "insufficient")'
+    check 'a daemon that dies while paused leaves no dirt, and does not pass' json_is runs/latest/manifest.json \
+        'j["status"] == "unknown"'
     check 'and its death is named' grep 'n2: service dies ended with signal 9 .* during pause' runs/latest/summary.md
 }
 

@@ -212,6 +212,27 @@ def jobs() -> None:
         "ticks", "ticks_expected", "tick_gap_ns")], [46, 60, 13_950_000_000])
 
 
+def ends() -> None:
+    def ended(**how: object) -> Story:
+        return run(down(10, 12, node="n3")).note(0, "services").note(10, "exit", service="a", **how)
+
+    def logged(kind: str) -> Story:
+        return run(down(0, 0)).note(0, "services").note(
+            10, "log", kind=kind, finding=True, text="reached_max_restart_intensity")
+
+    for how in {"signal": 9}, {"signal": 15}, {"status": 0}:
+        case(f"an end by {how} that no fault caused", ended(**how).fault(20, "kill"), "unknown")
+    case("one that a fault caused", ended(signal=9).fault(9.9, "kill"), VALID)
+    case("a kill that finds no daemon has not ended it",
+         ended(signal=9).fault(11, "kill", error="the daemon does not run"), "unknown")
+    case("a user may end a daemon by hand", ended(signal=9).having(recovery_ns=None), VALID)
+    point("the host's OOM killer may have ended it", entry(ended(signal=9).note(
+        9, "host", oom_kills=1).analyze(), "unexpected_exit").get("infra"), True)
+    point("a supervisor may give up on a full disk, but not after a kill", [
+        logged("supervisor").fault(9, name, 3).analyze()["verdict"]
+        for name in ("disk-fill", "kill")], [VALID, "invalid"])
+
+
 def figures() -> None:
     def classes(story: Story) -> list[tuple[object, ...]]:
         return [(one["class"], one["faults"], len(one["times"]), round(one["median_ns"] / 1e9),
@@ -285,6 +306,6 @@ def figures() -> None:
         down(0, 40, ("fail", "http_503", 0.002), node="n3"), primary=True)), (0, None))
 
 
-for section in stalls, honest_systems, frequent_faults, upgrades, jobs, figures:
+for section in stalls, honest_systems, frequent_faults, upgrades, jobs, ends, figures:
     section()
 plan()

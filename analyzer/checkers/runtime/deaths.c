@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Finds daemons that ended without a crash although no fault ended them: a
- * watchdog or the kernel killed them, or they gave up. That alone is not a
- * violation, but it explains a node that is down.
+ * watchdog or the kernel killed them, or they gave up. The history cannot tell
+ * a bug from a kill that Ordeal does not know of, so the verdict is unknown.
  */
 #include "config.h"
 
 #include <signal.h>
 
 #include "analyzer/checkers/runtime/runtime.h"
+#include "base/json-get.h"
 
 #define DEATHS_MAX 8
 
@@ -24,6 +25,19 @@ deaths_is_silent(const struct remark *r)
            (signo == 0 || signo == SIGKILL || signo == SIGTERM);
 }
 
+/* A fault that found no daemon to hit has not ended it. */
+static bool
+deaths_fault_explains(const struct table *t, const struct remark *r)
+{
+    FOR_EACH_DISTURBANCE (d, t, REACH_DEATH, .node = t->names[r->node],
+                          .from = moment_before(r),
+                          .to = moment_of(t, r->event))
+        if (d->at[STAGE_BEGUN].event < r->event ||
+            fields_get(&d->fault->injected.fields, "error") == NULL)
+            return true;
+    return false;
+}
+
 json_t *
 deaths_describe_one(const struct table *t, const struct remark *r)
 {
@@ -33,9 +47,7 @@ deaths_describe_one(const struct table *t, const struct remark *r)
     const struct disturbance *during =
         DISTURBANCE_LAST(t, REACH_FAULT, .node = node, .from = now, .to = now);
 
-    if (!deaths_is_silent(r) ||
-        DISTURBANCE_FIRST(t, REACH_DEATH, .node = node,
-                          .from = moment_before(r), .to = now) != NULL)
+    if (!deaths_is_silent(r) || deaths_fault_explains(t, r))
         return NULL;
     return json_sprintf("%s: service %s ended with %s %lld at %.1f s%s%s, and "
                         "no fault ended it",
@@ -55,4 +67,31 @@ deaths_describe(const struct table *t)
         if (json_array_size(all) < DEATHS_MAX)
             json_array_append_new(all, deaths_describe_one(t, d->note));
     return all;
+}
+
+/* Only a session by hand has no recovery time. Its user may end a daemon. */
+void
+deaths_check(struct checker_run *run)
+{
+    const struct table *t = run->table;
+
+    if (json_get_int(t->meta, PROMISES_RECOVERY) == 0 || t->attempts.count == 0)
+        return;
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT,
+                          .from = moment_of(t, t->attempts.invoke[0])) {
+        json_auto_t *text = deaths_describe_one(t, d->note);
+        CLEANUP(buf_release) struct buf why = {.max = REASON_TEXT_MAX};
+
+        if (text == NULL)
+            continue;
+        if (host_killed(t, d->note->time_ns, &why)) {
+            checker_unknown(run, "%s, which can explain: %s", buf_text(&why),
+                            json_string_value(text));
+            run->finding.entry.infra = true;
+        } else {
+            checker_unknown(run, "%s; its log may say why",
+                            json_string_value(text));
+        }
+        return;
+    }
 }

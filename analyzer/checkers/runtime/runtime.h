@@ -71,6 +71,8 @@ crash_is_sanitizer(const struct remark *log)
 
 /* Returns a sentence for each daemon that ended without a crash or a fault. */
 json_t *deaths_describe(const struct table *t);
+/* Makes the verdict unknown if there is such a daemon. */
+void deaths_check(struct checker_run *run);
 /* The sentence of one note "exit", or NULL. */
 json_t *deaths_describe_one(const struct table *t, const struct remark *r);
 

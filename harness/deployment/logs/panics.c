@@ -7,6 +7,7 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 
 #include "base/arena.h"
 #include "base/cleanup.h"
@@ -499,10 +500,63 @@ elixir_next(struct log_draft *d, const char *line)
 const struct log_syntax log_syntax_elixir = {
     .begin = elixir_begin, .next = elixir_next, .end = erlang_end};
 
+/* ---- supervisors ---- */
+
+/* Returns where the line says that a supervisor has given up on its child. */
+static const char *
+supervisor_find_surrender(const char *line)
+{
+    const char *at = strstr(line, "eason: reached_max_restart_intensity");
+
+    if (at != NULL)
+        return at + strlen("eason: ");
+    /* Elixir hides the reports of supervisors, but not their application's end.
+     */
+    at = strstr(line, "Application ");
+    if (at != NULL && fnmatch("* exited: shutdown", at, 0) == 0)
+        return at;
+    at = strstr(line, "gave up: ");
+    return at != NULL && strstr(at, " entered FATAL state") != NULL ? at : NULL;
+}
+
+/* Its child may have crashed by design, but now nothing starts it again. */
+static bool
+supervisor_begin(struct log_draft *d, const char *line)
+{
+    const char *text = supervisor_find_surrender(line);
+    const char *name = strstr(line, "upervisor: ");
+
+    if (text == NULL)
+        return false;
+    if (name == NULL &&
+        (name = strstr(log_before(d, 1), "upervisor: ")) != NULL)
+        d->context = 2;
+    panic_open(d, "supervisor", text);
+    if (log_starts(text, "reached_"))
+        d->report.text[strcspn(d->report.text, ".,")] = '\0';
+    if (name != NULL) {
+        name += strlen("upervisor: ");
+        snprintf(d->report.frame, LOG_SCAN_LINE_MAX, "%.*s",
+                 (int)(strcspn(name, "}") + 1), name);
+    }
+    return true;
+}
+
+static bool
+supervisor_next(struct log_draft *d, const char *line)
+{
+    return d->context > 0 && panic_is_indented(line) &&
+           d->line_count < ERLANG_LINES_MAX;
+}
+
+const struct log_syntax log_syntax_supervisor = {.begin = supervisor_begin,
+                                                 .next = supervisor_next};
+
 bool
 log_begins_panic(const char *line)
 {
     return native_kind(line) != NULL || go_find_panic(line) != NULL ||
            strstr(line, "panicked at ") != NULL ||
-           erlang_find_crash(line) != NULL;
+           erlang_find_crash(line) != NULL ||
+           supervisor_find_surrender(line) != NULL;
 }

@@ -38,8 +38,9 @@ struct log_scan {
 };
 
 static const struct log_syntax *const scan_syntaxes[] = {
-    &log_syntax_python, &log_syntax_java,   &log_syntax_rust,  &log_syntax_go,
-    &log_syntax_erlang, &log_syntax_elixir, &log_syntax_native};
+    &log_syntax_python, &log_syntax_java,      &log_syntax_rust,
+    &log_syntax_go,     &log_syntax_erlang,    &log_syntax_elixir,
+    &log_syntax_native, &log_syntax_supervisor};
 
 bool
 log_has_any(const char *text, const char *const words[])

@@ -7,14 +7,17 @@
 
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <jansson.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 
@@ -510,6 +513,57 @@ check_tree_pause_and_kill(struct fixture *f)
     CHECK_INT(svc(f, "kill", "other"), SVC_OK);
 }
 
+static void *
+watcher_await_end(void *fifo)
+{
+    int fd = open(fifo, O_RDONLY);
+    char byte;
+
+    close(creat("ready", 0644));
+    _exit(read(fd, &byte, 1) == 0 ? 1 : 2);
+}
+
+/* A daemon that exits when the writer of a FIFO has ended. Its first thread is
+ * in vfork(), and takes no signal, like one that waits for a CPU or a disk. */
+static int
+watcher_main(char *fifo)
+{
+    pthread_t thread;
+
+    pthread_create(&thread, NULL, watcher_await_end, fifo);
+    if (vfork() == 0)
+        for (;;)
+            pause();
+    return 3;
+}
+
+static void
+check_kill_is_not_seen(struct fixture *f)
+{
+    CLEANUP_FREE char *self = realpath("/proc/self/exe", NULL);
+    CLEANUP_FREE char *fifo = xasprintf("%s/fifo", f->dir);
+    CLEANUP_FREE char *alone = xasprintf("exec '%s' fifo", self);
+    CLEANUP_FREE char *parent = xasprintf(
+        "for i in 1 2 3 4 5 6 7 8; do sleep 1000 & done; sleep 1000 >fifo & %s",
+        alone);
+    long trials = strtol(getenv("ORDEAL_TRIALS") ?: "10", NULL, 10);
+
+    CHECK(mkfifo(fifo, 0600) == 0);
+    for (long i = 0; i < trials; i++) {
+        CHECK(tree_start(f, parent));
+        CHECK_INT(svc(f, "kill", "t"), SVC_OK);
+        CHECK_STR(field(f, "t", "exit_signal"), "9");
+    }
+    CHECK_INT(svc(f, "start", "store", "--dir", f->dir, "--", "sh", "-c",
+                  "exec sleep 1000 >fifo"),
+              SVC_OK);
+    CHECK(tree_start(f, alone));
+    CHECK_INT(svc(f, "crash", "store", "absent"), SVC_FAILED);
+    CHECK_INT(svc(f, "crash", "store", "t"), SVC_OK);
+    CHECK(becomes(f, "t", "exit_signal", "9"));
+    CHECK(becomes(f, "store", "exit_signal", "9"));
+}
+
 /* One loop forks into new sessions; one process keeps changing its pid. */
 static void
 check_tree_that_forks(struct fixture *f)
@@ -696,6 +750,7 @@ SUPERVISED(rude_clients)
 SUPERVISED(limits)
 SUPERVISED(no_init)
 SUPERVISED(tree_pause_and_kill)
+SUPERVISED(kill_is_not_seen)
 SUPERVISED(tree_that_forks)
 SUPERVISED(tree_ends_with_main)
 SUPERVISED(tree_stop)
@@ -706,8 +761,10 @@ SUPERVISED(tree_without_shim)
 SUPERVISED(no_growth)
 
 int
-main(void)
+main(int argc, char **argv)
 {
+    if (argc == 2)
+        return watcher_main(argv[1]);
     signal(SIGHUP, SIG_IGN); /* as under nohup: no service may inherit it */
     RUN(test_life);
     RUN(test_stop);
@@ -719,6 +776,7 @@ main(void)
     RUN(test_limits);
     RUN(test_no_init);
     RUN(test_tree_pause_and_kill);
+    RUN(test_kill_is_not_seen);
     RUN(test_tree_that_forks);
     RUN(test_tree_ends_with_main);
     RUN(test_tree_stop);
