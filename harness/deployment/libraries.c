@@ -39,7 +39,7 @@ struct copied {
 struct libraries {
     struct arena arena;
     const char *directory;
-    unsigned elf_machine;
+    const struct architecture *guest;
     LIST_OF(struct copied) files;
     struct counts in_image, in_commands;
     bool has_archive;   /* which may hold any library */
@@ -216,7 +216,7 @@ libraries_is_for_guest(const struct libraries *l, const char *path)
 
     return fd >= 0 && read(fd, &header, sizeof(header)) == sizeof(header) &&
            memcmp(header.e_ident, ELFMAG, SELFMAG) == 0 &&
-           header.e_machine == l->elf_machine;
+           header.e_machine == l->guest->elf_machine;
 }
 
 static const char *libraries_examine(struct libraries *l, struct copied *file);
@@ -264,12 +264,15 @@ libraries_examine(struct libraries *l, struct copied *file)
     return file->lacks;
 }
 
-/* Guests have the packages of this host's distribution. */
+/* Guests have the packages of this host's distribution. The path tells libc6
+ * from libc6-i386. */
 static const char *
 libraries_explain(struct libraries *l, const struct copied *file)
 {
-    const char *owner = libraries_ask(
-        l, "dpkg-query", "-S", arena_printf(&l->arena, "*/%s", file->lacks));
+    const char *owner =
+        libraries_ask(l, "dpkg-query", "-S",
+                      arena_printf(&l->arena, "*/lib/%s-linux-*/%s",
+                                   l->guest->machine, file->lacks));
     const char *advice =
         owner[0] == '\0' || strncmp(owner, "diversion ", 10) == 0
             ? arena_printf(&l->arena,
@@ -312,7 +315,7 @@ libraries_check(const json_t *params, const char *image_dir, struct error *err)
         return -1;
     if (list == NULL) /* a user's own image */
         return 0;
-    l.elf_machine = guest->elf_machine;
+    l.guest = guest;
     libraries_add_words(&l.in_image, list);
     keys_visit(params, AT_TOP, libraries_add_value, &l);
     if (l.has_container)

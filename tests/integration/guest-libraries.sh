@@ -14,6 +14,7 @@ cc -o db/plain main.c || bail_out cc
 cc -o db/packed main.c -Wl,--no-as-needed -lz || bail_out cc
 cc -shared -o db/release/lib/libown.so main.c -Wl,--no-as-needed -lz || bail_out cc
 cc -o db/own main.c -Ldb/release/lib -Wl,--no-as-needed -lown || bail_out cc
+cc -o db/older main.c -Wl,--no-as-needed -l:libdl.so.2 || bail_out cc
 ldd db/plain | grep -o '[^/]*\.so[.0-9]* (' | tr -d ' (' >image/libraries.txt
 cp db/plain db/packed db/own db/release/bin
 printf '#!/bin/sh\nif false; then\n    exec own\nfi\nexec "${0%%/*}/%s"\n' packed >db/release/bin/bad
@@ -37,6 +38,7 @@ accepted() {
 
 zlib="needs libz.so.1, which the guest lacks: add zlib1g to 'packages'"
 check 'one file' refused 'binary: packed, start: exec packed' "'packed' $zlib"
+check 'a library that several architectures have' refused 'binary: older, start: exec older' 'add libc6 to'
 check 'an entry of files' refused 'files: {/data/opt/db: packed}, start: exec /data/opt/db' "'db' $zlib"
 check "a role's program" refused 'roles: {a: {binary: packed, start: exec packed}}' "$zlib"
 check 'a library of no package' refused 'binary: own, start: exec own' 'apt-file search libown.so'

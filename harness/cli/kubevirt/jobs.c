@@ -13,6 +13,7 @@
 #include "base/signals.h"
 #include "base/text/quote.h"
 #include "harness/cli/kubevirt/jobs.h"
+#include "harness/deployment/libraries.h"
 #include "harness/run/guest.h"
 #include "harness/run/parts.h"
 #include "harness/run/target.h"
@@ -133,7 +134,8 @@ jobs_push_guest(const struct jobs_options *o, const struct system *system,
     if (json_object_get(settings, "image") != NULL ||
         json_object_get(settings, "cloud_image") != NULL)
         return 0;
-    if (jobs_build_image(system->packages, &dir, err) < 0)
+    if (jobs_build_image(system->packages, &dir, err) < 0 ||
+        libraries_check(system->params, dir, err) < 0)
         return -1;
     p.dir = dir;
     if (container_push(&p, &name, err) < 0)
