@@ -224,7 +224,9 @@ yaml_pair(struct yaml_source *s, const yaml_event_t *key_event, json_t *object,
                   "quotes");
         return false;
     }
-    if (json_object_get(object, key) != NULL) {
+    /* Charts repeat keys, and Kubernetes takes the last. */
+    if (json_object_get(object, key) != NULL &&
+        !(s->anchors != NULL && s->may_be_empty)) {
         snprintf(message, sizeof(message), "key '%.80s' occurs twice", key);
         yaml_fail(s, &key_event->start_mark, message);
         return false;
@@ -434,6 +436,14 @@ yaml_load_foreign(const char *path, struct error *err)
 
     return text == NULL ? NULL
                         : yaml_load(path, text, len, anchors, false, err);
+}
+
+json_t *
+yaml_load_manifest(const char *name, const char *text, struct error *err)
+{
+    json_auto_t *anchors = json_object();
+
+    return yaml_load(name, text, strlen(text), anchors, true, err);
 }
 
 json_t *

@@ -30,6 +30,9 @@ json_t *yaml_load_data(const char *relative, struct error *err);
  * scalar but null is the string that was written: 1.10 stays "1.10". Beside a
  * KEY with the tag !reset or !override stands "!KEY", with that word. */
 json_t *yaml_load_foreign(const char *path, struct error *err);
+/* The same for one document of Kubernetes: it may be empty, and repeat keys. */
+json_t *yaml_load_manifest(const char *name, const char *text,
+                           struct error *err);
 
 /* Returns whether a list or a map stands on one line. */
 typedef bool yaml_fits_line(const json_t *value);

@@ -108,7 +108,9 @@ dist_compose_DATA = \
 	%D%/compose/clients.py %D%/compose/known.py %D%/compose/mounts.py \
 	%D%/compose/project.py %D%/compose/topology.py %D%/compose/translate.py \
 	%D%/compose/unread.py %D%/compose/values.py %D%/compose/load.py \
-	%D%/compose/main.py %D%/compose/variables.py
+	%D%/compose/main.py %D%/compose/variables.py %D%/compose/cluster.py \
+	%D%/compose/kubelet.py %D%/compose/objects.py %D%/compose/pods.py \
+	%D%/compose/unfit.py
 ocidir = $(pkgdatadir)/systems/oci
 dist_oci_DATA = %D%/oci/in-image.py
 include systems/example/local.mk

@@ -4,8 +4,10 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 #include "base/log.h"
 #include "harness/devices/datafs/board.h"
 #include "systems/crash-rules.h"
@@ -199,6 +201,14 @@ system_has_ended(void *ctx)
     return n->system->process->look(n, &now, &ignored) == 0 && now.pid == 0;
 }
 
+int64_t
+system_grace_ns(const struct system *s)
+{
+    return json_object_get(s->params, "grace_period") == NULL
+               ? 0
+               : keys_duration_ns(s->params, AT_TOP, "grace_period");
+}
+
 /* Kills a service that outlasts its grace period, as an init system does. */
 static int
 system_stop_service(struct system_node *n, int64_t grace_ns, struct error *err)
@@ -226,12 +236,17 @@ system_stop_set(const struct system_node *n, service_set set,
                 int64_t timeout_ns, struct error *err)
 {
     const struct system *s = n->system;
+    int64_t grace_ns = system_grace_ns(s);
+    int64_t end_ns = clock_now_ns(clock_monotonic()) + grace_ns;
 
     for (unsigned left = s->service_count; left > 0; left--) {
         unsigned i = left % s->service_count;
         struct process_id now = {0};
         struct system_node one;
 
+        if (grace_ns > 0) /* the services share it */
+            timeout_ns = MAX(end_ns - clock_now_ns(clock_monotonic()),
+                             SYSTEM_GRACE_NS_MIN);
         if ((set >> i & 1) != 0 && system_node_service(n, i, &one) &&
             (s->process->look(&one, &now, err) < 0 ||
              (now.pid != 0 && system_stop_service(&one, timeout_ns, err) < 0)))

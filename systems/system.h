@@ -477,6 +477,10 @@ int system_resume_setup(const struct system_node *n, struct error *err);
 int system_start_down(const struct system_node *n, struct error *err);
 int system_stop_set(const struct system_node *n, service_set set,
                     int64_t timeout_ns, struct error *err);
+/* Returns "grace_period", which replaces that timeout; 0 without one. What is
+ * left of it for a signal is at least SYSTEM_GRACE_NS_MIN, as in Kubernetes. */
+int64_t system_grace_ns(const struct system *s);
+#define SYSTEM_GRACE_NS_MIN (2 * NS_PER_S)
 /* Whether a service of the node is down; 'ret' then quotes its log. */
 bool system_find_exited(const struct system_node *n,
                         char ret[static SYSTEM_MISSING_MAX]);

@@ -203,6 +203,10 @@ const struct key key_table[] = {
     {"restart", AT_NODE, KEY_FLAG,
      .help =
          "true: a daemon that exits before all nodes serve is started again."},
+    {"grace_period", AT_NODE, KEY_DURATION, .min = 1, .max = 120,
+     .help = "The time from the command 'stop' to SIGKILL, instead of a "
+             "fault's timeout. With it, address-change stops the node "
+             "gracefully."},
     {"peer_port", AT_NODE, KEY_WHOLE, .min = 1, .max = 65535,
      .flags = KEY_OWN_CHECK,
      .help = "The port between nodes (default: the first of 'ports')."},
@@ -285,7 +289,7 @@ const struct key key_table[] = {
     {"aliases", AT_ROLE, KEY_TEXT, .shape = KEY_LIST,
      .count_max = SYSTEM_LIST_MAX,
      .help = "Further host names of its first node. 'pg{role_number}' names "
-             "all its nodes: pg1, pg2, and so on."},
+             "all its nodes: pg1, pg2, and so on. Roles may share a name."},
     {"group", AT_ROLE, KEY_TEXT,
      .help = "Roles with the same group replicate one another, and have one "
              "primary."},

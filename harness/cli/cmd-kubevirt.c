@@ -62,6 +62,7 @@ static int
 kubevirt_jobs(const struct command *self, struct jobs_options *o, char **words,
               int count)
 {
+    CLEANUP_FREE char *imported = NULL;
     struct error err = {0};
 
     if (count != 2)
@@ -73,14 +74,14 @@ kubevirt_jobs(const struct command *self, struct jobs_options *o, char **words,
                            "'%s' is not HOST[:PORT]/NAME; the images get their "
                            "own tags",
                            words[1]);
-    if (import_is_compose(words[0]))
-        return usage_error(self, "jobs: make a system of the compose file "
-                                 "first, with 'ordeal system import'");
     if (o->lanes < 1 || o->lanes > LANES_MAX)
         return usage_error(self, "--lanes: from 1 to %d", LANES_MAX);
     if (o->budget_ns >= 0 && o->budget_ns < NS_PER_S)
         return usage_error(self, "--budget: at least 1s");
-    o->system = target_system_path(words[0]);
+    if (import_is_foreign(words[0]) &&
+        (imported = import_for_run(words[0], NULL, &err)) == NULL)
+        return command_failed(self, &err);
+    o->system = imported ?: target_system_path(words[0]);
     o->reference = words[1];
     return jobs_print(o, &err) < 0 ? command_failed(self, &err) : 0;
 }

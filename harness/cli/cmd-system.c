@@ -139,8 +139,11 @@ system_import(const struct command *self, struct compose_options *o)
     CLEANUP_FREE char *first = compose_find(o->files[0]);
     struct error err = {0};
 
-    if (first == NULL)
-        first = xstrdup(o->files[0]);
+    if (first == NULL) {
+        first = xasprintf("%s/.", o->files[0]);
+        if (!path_exists(first)) /* it is no directory */
+            first[strlen(o->files[0])] = '\0';
+    }
     if (o->output == NULL)
         o->output = dirname(first);
     if (o->output[0] == '\0' || dir_make(o->output, 0777, &err) == 0)
@@ -187,7 +190,7 @@ system_try(const struct command *self, const char *dir, struct target target,
     /* One that ships has a name alone. */
     struct error err = {0};
     CLEANUP_FREE char *path =
-        import_is_compose(dir) ? import_for_run(dir, connect, &err)
+        import_is_foreign(dir) ? import_for_run(dir, connect, &err)
         : strchr(dir, '/') == NULL && path_exists(dir) ? xasprintf("./%s", dir)
                                                        : xstrdup(dir);
     int status;
@@ -240,7 +243,7 @@ system_main(const struct command *self, int argc, char **argv)
          ACCELERATOR_REQUIRE_HELP},
         {"knob", 0, OPTION_LIST, &knobs, "NAME=VALUE", TARGET_KNOB_HELP},
         {"output", 'o', OPTION_STRING, &compose.output, "DIR",
-         "where 'import' writes (default: beside the compose file)"},
+         "where 'import' writes (default: beside its input)"},
         {"connect", 0, OPTION_STRING, &compose.connect, "URL",
          IMPORT_CONNECT_HELP},
         {"profile", 0, OPTION_LIST, &profiles, "NAME",
@@ -293,8 +296,9 @@ const struct command command_system = {
         "for you to change.  'test' installs and "
         "starts what DIR describes, asks each\nnode all that workloads "
         "ask, kills one and starts it, and says what is missing.\n"
-        "'import' writes a system.yaml for compose files, and names each "
-        "key that it\ndrops or refuses.  'pull' gets the current "
+        "'import' writes a system.yaml for compose files or rendered "
+        "Kubernetes manifests,\nand names each "
+        "key that it drops or refuses.  'pull' gets the current\n"
         "versions of a system's images.",
     .run = system_main,
 };

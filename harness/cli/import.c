@@ -35,14 +35,17 @@ import_has_compose_keys(const char *path)
 }
 
 bool
-import_is_compose(const char *path)
+import_is_foreign(const char *path)
 {
     CLEANUP_FREE char *own = xasprintf("%s/system.yaml", path);
+    CLEANUP_FREE char *bundle = xasprintf("%s/scenario.yaml", path);
     CLEANUP_FREE char *inside = compose_find(path);
     const char *dot = strrchr(path, '.');
 
-    if (inside != NULL)
-        return !path_exists(own) && !parts_has_system(path);
+    if (path_exists(own) || parts_has_system(path))
+        return false;
+    if (inside != NULL || (!path_exists(bundle) && compose_has_manifests(path)))
+        return true;
     return dot != NULL && path_exists(path) &&
            (strcmp(dot, ".yaml") == 0 || strcmp(dot, ".yml") == 0) &&
            import_has_compose_keys(path);
@@ -57,13 +60,17 @@ import_save(const char *dir, const struct compose_result *r, struct error *err)
     json_t *content;
 
     json_object_foreach (r->files, path, content) {
-        if (file_write_atomic(path, json_string_value(content),
-                              json_string_length(content), 0644, err) < 0)
+        CLEANUP_FREE char *parent =
+            xasprintf("%.*s", (int)(strrchr(path, '/') - path), path);
+        mode_t mode = strcmp(basename(path), "secrets.env") == 0 ? 0600 : 0644;
+
+        if (dir_make(parent, 0777, err) < 0 ||
+            file_write_atomic(path, json_string_value(content),
+                              json_string_length(content), mode, err) < 0)
             return -1;
     }
-    buf_puts(&text,
-             "# Imported from a compose file. docs/reference/IMAGES.md and "
-             "docs/reference/ROLES.md explain the keys.\n");
+    buf_puts(&text, "# Imported. docs/reference/IMAGES.md and "
+                    "docs/reference/ROLES.md explain the keys.\n");
     for (const char *line = buf_text(&r->notes); *line != '\0';) {
         size_t len = strcspn(line, "\n");
 
@@ -78,9 +85,11 @@ import_save(const char *dir, const struct compose_result *r, struct error *err)
 static char *
 import_cache_dir(const char *path, const char *connect)
 {
-    CLEANUP_FREE char *real = realpath(path, NULL);
+    CLEANUP_FREE char *real =
+        realpath(strcmp(path, "-") == 0 ? "." : path, NULL);
     CLEANUP_FREE char *key =
-        xasprintf("%s\n%s", real == NULL ? path : real, connect ? connect : "");
+        xasprintf("%s%s\n%s", real == NULL ? path : real,
+                  strcmp(path, "-") == 0 ? "/-" : "", connect ? connect : "");
     CLEANUP_FREE char *name = NULL;
     struct rng rng;
 

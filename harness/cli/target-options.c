@@ -44,7 +44,8 @@ target_refuse_guest(const struct command *command, const char *provider)
                      "local nodes, and then 'ordeal pin'");
 }
 
-/* Replaces a compose file, as --system or as an operand, by its import. */
+/* Replaces a compose file or manifests, as --system or as an operand, by the
+ * import. */
 static int
 target_import(const struct command *command, struct target *target,
               const char *connect, char **argv, int count)
@@ -54,21 +55,26 @@ target_import(const struct command *command, struct target *target,
     CLEANUP_FREE char *dir = NULL;
     struct error err = {0};
 
-    if (target->system != NULL && import_is_compose(target->system))
+    if (target->system != NULL && import_is_foreign(target->system))
         word = &target->system;
     for (int i = 0; i < count; i++) {
-        if (!import_is_compose(argv[i]))
+        /* After the system, "ci" is a suite, whatever ./ci holds. */
+        if (((i > 0 || target->system != NULL) &&
+             strpbrk(argv[i], "./") == NULL) ||
+            !import_is_foreign(argv[i]))
             continue;
         if (word != NULL)
-            return usage_error(command,
-                               "give one compose file, or their directory; "
-                               "'ordeal system import' merges several");
+            return usage_error(
+                command,
+                "give one compose file or manifest, or their directory; "
+                "'ordeal system import' merges several");
         word = (const char **)&argv[i];
     }
     if (word == NULL)
         return connect == NULL
                    ? 0
-                   : usage_error(command, "--connect needs a compose file");
+                   : usage_error(command,
+                                 "--connect needs a compose file or manifests");
     dir = import_for_run(*word, connect, &err);
     if (dir == NULL)
         return command_failed(command, &err);

@@ -4,8 +4,9 @@
  * name and its data, as a pod does. With "swap" the targets exchange their
  * addresses. They stay there until the nodes are reset.
  *
- * Happy path: kill all services of the targets; move them; update the kernel,
- * the names and the commands of every node. The heal starts the services.
+ * Happy path: kill all services of the targets, or stop them if all have a
+ * "grace_period"; move them; update the kernel, the names and the commands of
+ * every node. The heal starts the services.
  *
  * Failure modes: after half a move the nodes disagree about addresses, which is
  * not the system's fault. The heal then fails, and the nodes are replaced. The
@@ -66,6 +67,29 @@ move_update_node(void *ctx, unsigned node, struct error *err)
 }
 
 static int
+move_stop_node(void *ctx, unsigned node, struct error *err)
+{
+    struct fault *f = ctx;
+    const struct system_node n = world_node(f->world, node);
+
+    if (system_stop_set(&n, SERVICE_SET_ALL, system_grace_ns(n.system), err) <
+        0)
+        return -1;
+    ((struct move *)f->state)->daemon.acted[node] = SERVICE_SET_ALL;
+    return 0;
+}
+
+static int
+move_end_services(struct fault *f, struct error *err)
+{
+    for (unsigned i = 0; i < f->world->cluster->node_count; i++)
+        if (node_set_has(f->targets, i) &&
+            system_grace_ns(system_at(f->world->system, i)) == 0)
+            return daemon_signal(f, SIGKILL, err);
+    return fanout(f->targets, move_stop_node, f, err);
+}
+
+static int
 move_inject(struct fault *f, struct error *err)
 {
     const struct fault_world *w = f->world;
@@ -75,7 +99,7 @@ move_inject(struct fault *f, struct error *err)
     if (m->swap && node_set_count(f->targets) < 2)
         return error_set(err, ERROR_CONFIG, "'swap' needs two or more nodes");
     /* The connections of the daemons close while they still have an address. */
-    if (daemon_remember(f, err) < 0 || daemon_signal(f, SIGKILL, err) < 0 ||
+    if (daemon_remember(f, err) < 0 || move_end_services(f, err) < 0 ||
         daemon_prove_down(f, &ended, err) < 0)
         return -1;
     for (unsigned i = 0; i < w->cluster->node_count; i++)

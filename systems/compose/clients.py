@@ -89,11 +89,9 @@ def login(group: list[Service], sources: str, values: Values) -> Any:
         for service in group:
             if source.isupper() and text(service.env.get(source)):
                 return values.option(service, service.env[source], source)
-            volumes = service.role.get("volumes", [])
             target = text(service.env.get(source + "_FILE"))
-            for copy, path in service.role.get("files", {}).items():
-                if target and any(one.startswith(f"{copy}:{target}") for one in volumes):
-                    return {"secret": source, "file": path}
+            if target and (secret := values.in_file(service, source, target)):
+                return secret
             if not source.isupper() and (found := re.search(source, service.settings)):
                 named = re.fullmatch(r"\$\{?(\w+)\}?", found[1])
                 value = text(service.env.get(named[1])) if named else found[1]
@@ -196,8 +194,8 @@ def follow_url(project: Project, url: str, protocols: Json, values: Values) -> C
     server = found[0] if found and scheme in ("", found[0].protocol) else None
     if not server and (scheme == "http" or (not scheme and declares_http(project))):
         if not declares_http(project):
-            raise Refusal("--connect: HTTP needs its requests; add them to the compose file as "
-                          "'x-ordeal: {protocol: {name: http, requests: ...}}'")
+            raise Refusal("--connect: HTTP needs its requests; add "
+                          f"'protocol: {{name: http, requests: ...}}' to {project.OWN}")
         server = APPLICATION
     elif scheme and not server:
         plain = [one for one in known.SERVERS if one.protocol == scheme and not one.options]

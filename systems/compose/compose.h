@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Turns compose files into a system.yaml with a role for each service
- * (docs/reference/IMAGES.md).
+ * Turns compose files (docs/reference/IMAGES.md) or Kubernetes manifests
+ * (docs/guides/KUBERNETES.md) into a system.yaml with a role for each service
+ * or pod.
  *
  * Threads: one.
  */
@@ -15,7 +16,7 @@
 
 struct compose_options {
     /* Later ones override; NULL at the end. A directory stands for the files
-     * that Compose finds there. */
+     * that Compose finds there, or for its manifests. */
     const char *const *files;
     const char *env_file;        /* NULL: .env beside the first file, if any */
     const char *const *profiles; /* NULL at the end; none: $COMPOSE_PROFILES */
@@ -41,6 +42,10 @@ void compose_result_release(struct compose_result *r);
 
 /* Returns the first file of the project in a directory, or NULL. */
 char *compose_find(const char *directory);
+
+/* Whether it is a file with manifests, a directory with such files, or "-" for
+ * those on standard input. */
+bool compose_has_manifests(const char *path);
 
 /* Returns the variable of an env file. CONFIG errors. */
 char *compose_read_secret(const char *path, const char *name,

@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/arena.h"
 #include "base/file.h"
@@ -19,6 +20,8 @@
 #include "systems/registry.h"
 
 #define IMPORT_FLOW_BYTES_MAX 80
+#define IMPORT_MANIFESTS_BYTES_MAX (16u << 20)
+#define IMPORT_MANIFESTS_DEPTH_MAX 6
 
 char *
 compose_find(const char *directory)
@@ -36,7 +39,61 @@ compose_find(const char *directory)
     return NULL;
 }
 
+static bool
+import_is_manifest(const char *path)
+{
+    CLEANUP_FREE char *text = NULL;
+    const char *start;
+    struct stat st;
+
+    if (stat(path, &st) < 0 || !S_ISREG(st.st_mode) ||
+        !(text = file_read(path, IMPORT_MANIFESTS_BYTES_MAX, NULL,
+                           &(struct error){0})))
+        return false;
+    start = text + strspn(text, "\xef\xbb\xbf \t\r\n");
+    return strncmp(start, "apiVersion:", strlen("apiVersion:")) == 0 ||
+           strstr(start, "\napiVersion:") != NULL ||
+           ((start[0] == '{' ||
+             strstr(start, "\n{") != NULL) && /* JSON, KYAML */
+            (strstr(start, "\"apiVersion\"") || strstr(start, " apiVersion:")));
+}
+
+bool
+compose_has_manifests(const char *path)
+{
+    CLEANUP(buf_release) struct buf below = {.max = SIZE_MAX / 2};
+    CLEANUP_FREE char *project = compose_find(path);
+    bool any = strcmp(path, "-") == 0 || import_is_manifest(path);
+
+    buf_puts(&below, "");
+    for (int i = 0; !any && !project && i < IMPORT_MANIFESTS_DEPTH_MAX; i++) {
+        CLEANUP_FREE char *pattern = xasprintf("%s*.y*ml", buf_text(&below));
+        glob_t found = {0};
+
+        dir_glob(path, pattern, &found);
+        for (size_t f = 0; !any && f < found.gl_pathc; f++)
+            any = import_is_manifest(found.gl_pathv[f]);
+        globfree(&found);
+        buf_puts(&below, "*/");
+    }
+    return any;
+}
+
 /* ---- what main.py asks ---- */
+
+static json_t *
+import_answer_text(const char *path, struct error *err)
+{
+    size_t len = 0;
+    CLEANUP_FREE char *text =
+        file_read(strcmp(path, "-") == 0 ? "/dev/stdin" : path,
+                  IMPORT_MANIFESTS_BYTES_MAX, &len, err);
+    json_t *value = text && strlen(text) == len ? json_string(text) : NULL;
+
+    if (text != NULL && value == NULL)
+        error_set(err, ERROR_CONFIG, "%s: save it as UTF-8", path);
+    return value;
+}
 
 /* The questions of variables.py. */
 static json_t *
@@ -71,6 +128,11 @@ import_answer(json_t *question, struct error *err)
 
     if (json_get_is(question, "ask", "yaml"))
         return yaml_load_foreign(json_get_text(question, "path"), err);
+    if (json_get_is(question, "ask", "text"))
+        return import_answer_text(json_get_text(question, "path"), err);
+    if (json_get_is(question, "ask", "manifest"))
+        return yaml_load_manifest(json_get_text(question, "path"),
+                                  json_get_text(question, "text"), err);
     if (json_get_is(question, "ask", "image_path"))
         return json_stringn(r.reference,
                             oci_path_length(r.reference, r.directory));
@@ -110,13 +172,14 @@ import_request(const struct compose_options *o)
 
     for (const struct system_entry *e = system_registry; e->system; e++)
         json_array_append_new(built_in, json_string(e->system->name));
-    return json_pack(
-        "{s:o, s:o, s:o, s:o, s:s, s:o, s:b, s:O?, s:o, s:o}", "files",
-        import_words(o->files), "found", import_optional(found), "env_file",
-        import_optional(o->env_file), "profiles", import_words(o->profiles),
-        "output", o->output, "connect", import_optional(o->connect), "pull",
-        o->pull, "protocols", protocol_table(), "built_in", built_in,
-        "path_keys", keys_list_paths(AT_TOP));
+    return json_pack("{s:b, s:o, s:o, s:o, s:o, s:s, s:o, s:b, s:O?, s:o, s:o}",
+                     "manifests", compose_has_manifests(o->files[0]), "files",
+                     import_words(o->files), "found", import_optional(found),
+                     "env_file", import_optional(o->env_file), "profiles",
+                     import_words(o->profiles), "output", o->output, "connect",
+                     import_optional(o->connect), "pull", o->pull, "protocols",
+                     protocol_table(), "built_in", built_in, "path_keys",
+                     keys_list_paths(AT_TOP));
 }
 
 static bool

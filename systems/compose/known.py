@@ -132,7 +132,7 @@ OBSTACLES = [
      "this image admits root only from localhost; set MYSQL_ROOT_HOST to %"),
     ("consul", r"\bagent\b", r"-client\b|client_addr|CONSUL_CLIENT_|\baddresses\b",
      "it serves only on localhost; add -client=0.0.0.0"),
-    (".*", r"wsrep.new.cluster|(?m:gcomm://['\"]?( |$))", "grastate",
+    (".*", r"wsrep.new.cluster|(?m:gcomm://['\"]?( |$))", "grastate|GALERA_CLUSTER_ADDRESS",
      "each start founds a new Galera cluster, so a restart splits it from the others")]
 
 # Ports that name a protocol when nothing else does. 9000 is too common.

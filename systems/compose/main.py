@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Imports compose files: reads them, adds the images' configurations, and translates the project.
+"""Imports compose files or manifests: reads them, adds the images' configurations, and translates.
 
 import.c sends the options, and answers questions about YAML, variables and images.
 """
@@ -8,10 +8,12 @@ import contextlib
 import copy
 import os
 
+import objects
+import pods
+import translate
 from caller import Failure, Refusal, ask, serve, within
 from load import PROJECT_NAME, Loader, absolute
 from project import DROPPED, REFUSED, Json, is_true, mapping, sequence, text
-from translate import translate
 from variables import Note, Variables
 
 LIMIT_S = 120
@@ -79,7 +81,6 @@ def read(request: Json) -> Json:
     """Returns what a Project is made of, still without images."""
     notes: list[Note] = []
     variables = Variables(notes)
-    output = real_path(request["output"])
     directory = real_path(os.path.dirname(request["found"] or request["files"][0]) or ".")
     if request["env_file"] is not None:
         variables.define(real_path(request["env_file"]))
@@ -94,10 +95,8 @@ def read(request: Json) -> Json:
     for name, keys in services.items():
         with within(f"services: {name[:64]}"):
             keys["environment"] = environment_of(keys, variables)
-    return {**request, "project": loader.project, "name": variables.get(PROJECT_NAME),
-            "directory": directory, "output": output, "files": loader.files, "images": {},
-            "paths": {}, "notes": notes, "secrets": variables.secrets,
-            "has_client": os.path.exists(f"{output}/client.py")}
+    return {"project": loader.project, "name": variables.get(PROJECT_NAME), "notes": notes,
+            "directory": directory, "files": loader.files, "secrets": variables.secrets}
 
 
 def add_image(given: Json, image: str, offline: bool) -> None:
@@ -107,24 +106,28 @@ def add_image(given: Json, image: str, offline: bool) -> None:
 
 
 def import_project(request: Json) -> Json:
+    output, manifests = real_path(request["output"]), request["manifests"]
+    convert = pods.translate if manifests else translate.translate
     try:
-        given = read(request)
+        given: Json = {**request, "output": output, "images": {}, "paths": {},
+                       "has_client": os.path.exists(f"{output}/client.py"),
+                       **(objects.read if manifests else read)(request)}
     except Failure as error:
         raise Refusal(error) from None  # the user has named each file
-    for keys in given["project"]["services"].values():
-        image = text(keys.get("image"))
+    for image in dict.fromkeys(pods.images(given) if manifests else (
+            text(keys.get("image")) for keys in given["project"]["services"].values())):
         with contextlib.suppress(Failure):
             add_image(given, image, offline=True)
         if path := ask("image_path", image=image, directory=given["directory"]):
             given["paths"][image] = absolute(given["directory"], path), image[len(path):]
-    result = translate(copy.deepcopy(given))
+    result = convert(copy.deepcopy(given))
     # Only the images that the system keeps are pulled, and they may tell more.
     missing = [image for image in dict.fromkeys(result["images"]) if image not in given["images"]]
     if not request["pull"] or result["refused"] or not missing:
         return result
     for image in missing:
         add_image(given, image, offline=False)
-    return translate(given)
+    return convert(given)
 
 
 if __name__ == "__main__":

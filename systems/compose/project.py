@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A compose project as main.py hands it over, and the notes that its import makes."""
+"""The model of an import, and the notes that it makes: a compose project as main.py hands it over.
+cluster.py gives manifests the same form."""
 
 import os
 import re
@@ -98,6 +99,7 @@ class Service:
             self.depends.setdefault(text(link).split(":")[0], {})
         self.role: Json = {}
         self.role_name = ""
+        self.workload = ""  # of a pod: its StatefulSet or the like
         self.count = 1
         self.ports: list[int] = []
         self.protocol = ""  # that it serves
@@ -109,7 +111,7 @@ class Service:
         self.job = self.helper = False
 
     def note(self, fate: str, what: str) -> None:
-        self.project.note(fate, what, self.name)
+        self.project.note(fate, what, self.workload or self.name)
 
     @cached_property
     def repository(self) -> str:
@@ -196,6 +198,10 @@ class Service:
 
 
 class Project:
+    OWN = "x-ordeal"  # where the user writes Ordeal's keys
+    UNIT = "services"  # the key of notes about a whole service
+    SUFFIX = "-compose"  # of a name that a system which ships has too
+
     def __init__(self, given: Json) -> None:
         self.given = given
         self.keys: Json = given["project"]
@@ -219,7 +225,10 @@ class Project:
             services[service] = None
 
     def find(self, name: str) -> Service | None:
-        return next((service for service in self.services if service.name == name), None)
+        """A pod also goes by the names of its workload and its Services."""
+        return next((one for one in self.services if one.name == name), None) or next(
+            (one for one in self.services if one.workload and name in (one.workload, *one.hosts)),
+            None)
 
     def groups(self) -> list[list[Service]]:
         """Those that take faults."""
@@ -244,7 +253,8 @@ class Project:
             for what, services in notes.items():
                 key, colon, reason = what.partition(": ")
                 names = f" ({', '.join(services)})" if services else ""
-                lines.append(f"{fate} {key}{names}{colon}{reason}")
+                lines.append(f"{fate} {self.UNIT if key == 'services' else key}{names}{colon}"
+                             f"{reason}")
         return lines
 
 

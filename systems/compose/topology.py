@@ -144,8 +144,15 @@ def identify(service: Service) -> None:
     service.ports = tcp_ports(service, sequence(service.keys.get("ports"))
                               + sequence(service.keys.get("expose")))
     service.job = is_true(service.own["job"]) if "job" in service.own else is_job(service)
+    recognise(service)
+
+
+def recognise(service: Service) -> None:
+    """Finds its protocol, its part and its clients' port. A pod's ports outweigh its script."""
     found = server_of(service)
-    if service.job or not found or runs_a_tool(service) or re.match(known.IDLE, service.command):
+    declared = bool(found and service.workload and found[0].port in service.ports)
+    if service.job or not found or not declared and (
+            runs_a_tool(service) or re.match(known.IDLE, service.command)):
         return
     server, service.evidence = found
     starts = re.finditer(rf"(?m)^\s*(exec +)?\S*{server.programs} .*", service.scripts)
@@ -154,6 +161,8 @@ def identify(service: Service) -> None:
     service.flavor = flavor[flavor.lastindex or 0] if flavor else ""
     if not service.flavor and "sentinel" in words_of(service.name) + words_of(service.command):
         service.flavor = "sentinel"
+    if declared and service.flavor == "sentinel":
+        service.flavor = ""
     if mode := text(service.env.get("MONGODB_SHARDING_MODE")):
         replica_set = text(service.env.get("MONGODB_REPLICA_SET_NAME"))
         service.flavor = mode if mode == "mongos" else replica_set or mode
@@ -164,6 +173,8 @@ def identify(service: Service) -> None:
         service.note(CHANGED, "services: it is no Consul server, so it gets no operations")
         return
     moved = port_of(service, server)
+    if declared and moved not in service.ports:
+        moved = None
     port = moved or server.port
     if service.flavor in ("sentinel", "master", "volume", "webdav", "yb-master") or (
             server.port == 8333 and not re.search(r"(^'?(weed )?| -)s3\b", service.command)):
@@ -184,6 +195,8 @@ def identify(service: Service) -> None:
 def are_replicas(a: Service, b: Service) -> bool:
     if a.job or b.job or (a.protocol, a.flavor) != (b.protocol, b.flavor):
         return False
+    if a.workload:
+        return a.workload == b.workload or bool(a.protocol) and (a.uses(b) or b.uses(a))
     same_stem = stem_of(a.name) == stem_of(b.name)
     if a.repository != b.repository:
         return bool(a.protocol) and not (a.image and b.image) and (a.uses(b) or b.uses(a))
@@ -253,7 +266,7 @@ def find_bystanders(project: Project) -> None:
 
     def drives(one: Service) -> bool:
         named = any(re.fullmatch(known.DRIVERS, word) for word in words_of(one.name))
-        return (named and not one.protocol) or (
+        return (named and not one.protocol and not (one.workload and one.ports)) or (
             node_count(one.group) == 1 and bool(re.match(known.IDLE, one.command)))
 
     doubtful = [one for one in project.services if not one.job and not one.own
@@ -273,7 +286,7 @@ def find_bystanders(project: Project) -> None:
             project.services.remove(one)
             project.left_out.append(one.name)
             one.note(DROPPED, "services: they look like dashboards, monitoring or load, which "
-                     "nothing needs; 'x-ordeal: {helper: true}' keeps one")
+                     f"nothing needs; 'helper: true' in {project.OWN} keeps one")
         else:
             one.note(CHANGED, "services: they look like monitoring, load or tools, so they are "
                      "helpers, which take no faults")
@@ -438,22 +451,30 @@ def let_jobs_form(project: Project) -> None:
                         job.role["after"].append(server.role_name)
 
 
-def find(project: Project) -> None:
-    for service in project.services:
-        identify(service)
+def arrange(project: Project) -> None:
     find_groups(project)
     find_bystanders(project)
     if node_count(project.services) > NODES_MAX:
         raise Refusal(f"there are {node_count(project.services)} containers; a system has at "
                       f"most {NODES_MAX} nodes")
+
+
+def choose_ports(service: Service) -> None:
+    if service.job or service.helper:
+        service.ports = []
+    else:
+        guess_ports(service)
+
+
+def find(project: Project) -> None:
+    for service in project.services:
+        identify(service)
+    arrange(project)
     order_nodes(project)
     name_roles(project)
     note_groups(project)
     add_aliases(project)
     for service in project.services:
-        if service.job or service.helper:
-            service.ports = []
-        else:
-            guess_ports(service)
+        choose_ports(service)
         add_order(service)
     let_jobs_form(project)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Translates a merged compose project into a system (docs/reference/IMAGES.md)."""
+"""Translates a merged compose project into a system (docs/reference/IMAGES.md). describe() ends
+that of manifests too."""
 
 import os
 import re
@@ -19,14 +20,21 @@ SHARING_PORT = 64999  # on which a job serves the volumes that it has filled
 HEALTH_TRIES = 120  # of a health check that no service waits for
 IDLE = "exec sleep 100000000"
 ORDER = ("count group job helper clients after aliases ports image entrypoint command hostname env "
-         "user working_dir stop_signal volumes files restart start setup").split()
+         "user working_dir stop_signal volumes files restart grace_period tolerates start setup "
+         "stop services").split()
+
+
+def image_path(project: Project, image: str) -> str:
+    """Returns an image on this host as system.yaml names it; "" for one of a registry."""
+    path = project.given["paths"].get(image)
+    return project.relative(path[0]) + str(path[1]) if path else ""
 
 
 def image_of(service: Service) -> str:
     """A built image gets a path: a registry may have a stranger's of that name."""
     project, image = service.project, service.image
-    if path := project.given["paths"].get(image):
-        return project.relative(path[0]) + str(path[1])
+    if path := image_path(project, image):
+        return path
     builder = next((one for one in project.services if one.keys.get("build") and (
         one.image == image if image else one.keys["build"] == service.keys.get("build"))), None)
     if builder is None:
@@ -162,7 +170,9 @@ def role_of(service: Service) -> Json:
     for key in ("start", "setup"):
         if isinstance(role.get(key), list) and len(role[key]) == 1:
             role[key] = role[key][0]
-    return {**role, **own_keys(service.project, service.own)}
+    own = own_keys(service.project, service.own)
+    return {**role, **own, **{key: {**role[key], **own[key]} for key in ("env", "files")
+                              if key in role and isinstance(own.get(key), dict)}}
 
 
 def summarize(project: Project, choice: clients.Choice, protocol: Any) -> list[str]:
@@ -198,13 +208,20 @@ def translate(given: Json) -> Json:
     choice = clients.choose(project, values)
     for service in project.services:
         add_life_cycle(service, values)
-        if service in choice.group and service.ports:
+    unread.note_all(project)
+    return describe(project, choice,
+                    [one.image for one in project.services if one.image == one.role["image"]])
+
+
+def describe(project: Project, choice: clients.Choice, images: list[str]) -> Json:
+    """Returns the answer for import.c. 'images' are those that a run needs."""
+    given = project.given
+    for service in choice.group:
+        if service.ports:
             service.role["clients"] = True
     topology.fit_ports(project)
-    unread.note_all(project)
-
     name = valid_name(project.name)
-    system: Json = {"name": name + "-compose" * (name in given["built_in"])}
+    system: Json = {"name": name + project.SUFFIX * (name in given["built_in"])}
     own = own_keys(project, project.keys.get("x-ordeal"))
     if choice.protocol and (given.get("connect") or not given["has_client"]):
         system["protocol"] = choice.protocol
@@ -231,5 +248,4 @@ def translate(given: Json) -> Json:
     notes = "".join(re.sub("[^ -~]", "?", line) + "\n" for line in lines)
     return {"system": system, "notes": notes, "refused": len(project.notes[REFUSED]),
             "question": "" if answered and choice.group else re.sub("[^ -~]", "?", choice.question),
-            "files": project.new_files,
-            "images": [one.image for one in project.services if one.image == one.role["image"]]}
+            "files": project.new_files, "images": images}

@@ -41,9 +41,13 @@ TOP: Rules = [("name version services volumes secrets configs include", "", ""),
 OPTIONAL_CAPABILITIES = {"IPC_LOCK", "SYS_NICE", "SYS_RESOURCE", "SYS_PTRACE", "NET_BIND_SERVICE"}
 
 
+def rule_for(key: str, rules: Rules) -> tuple[str, str, str]:
+    return next((rule for rule in rules if key in rule[0].split()), rules[-1])
+
+
 def check(project: Project, service: str | None, prefix: str, keys: Any, rules: Rules) -> None:
     for key, value in mapping(keys).items():
-        _, fate, reason = next((rule for rule in rules if key in rule[0].split()), rules[-1])
+        _, fate, reason = rule_for(key, rules)
         harmless = value in (None, "false", "bridge", []) or (key == "cap_add" and {
             text(one).removeprefix("CAP_") for one in sequence(value)} <= OPTIONAL_CAPABILITIES)
         if fate and not key.startswith("x-"):

@@ -76,6 +76,13 @@ class Values:
     def option(self, service: Service, value: str, name: str = "") -> Any:
         return self.whole(service, name, value) or value
 
+    def in_file(self, service: Service, name: str, target: str) -> Any:
+        """Returns the secret in a file of the container, or None."""
+        volumes = service.role.get("volumes", [])
+        return next(({"secret": name, "file": path}
+                     for copy, path in service.role.get("files", {}).items()
+                     if any(one.startswith(f"{copy}:{target}") for one in volumes)), None)
+
     def template(self, service: Service, text: str) -> str:
         for value, secret in self.secrets.items():
             if len(value) >= SECRET_MIN and value in text:

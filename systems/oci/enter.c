@@ -343,6 +343,26 @@ enter_list_changes(const char *name)
     return 0;
 }
 
+/* ---- --forget ---- */
+
+static int
+enter_forget(const char *name)
+{
+    const char *const parents[] = {ENTER_RUN_DIR, enter_changes_dir()};
+    CLEANUP_CLOSE int lock = open(ENTER_RUN_DIR, O_RDONLY | O_CLOEXEC);
+    CLEANUP_FREE char *root = xasprintf(ENTER_RUN_DIR "/%s/root", name);
+    struct error err = {0};
+
+    enter_need(lock < 0 || flock(lock, LOCK_EX) == 0, "locking '%s'", root);
+    umount2(root, MNT_DETACH); /* after a boot nothing is mounted */
+    for (size_t i = 0; i < ARRAY_LEN(parents); i++) {
+        CLEANUP_FREE char *upper = xasprintf("%s/%s/upper", parents[i], name);
+
+        enter_need(dir_remove(upper, &err) == 0, "removing '%s'", upper);
+    }
+    return 0;
+}
+
 /* ---- main ---- */
 
 static void
@@ -474,6 +494,8 @@ main(int argc, char **argv)
 
     if (argc == 3 && strcmp(argv[1], "--changes") == 0)
         return enter_list_changes(argv[2]);
+    if (argc == 3 && strcmp(argv[1], "--forget") == 0)
+        return enter_forget(argv[2]);
     umask(022);
     enter_parse(&e, argc, argv);
     enter_container(&e);

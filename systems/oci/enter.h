@@ -13,7 +13,7 @@
  *   --read-only FROM:TO
  *
  * With --changes NAME alone it lists the files that the container has written
- * outside its volumes.
+ * outside its volumes. --forget NAME removes them.
  *
  * It exits as 'docker run' does: with 125 if it fails itself, 126 if the
  * program cannot be executed, and 127 if there is none.

@@ -34,6 +34,7 @@
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 #define CONTAINER_SCRIPT_BYTES_MAX (1u << 20)
 #define CONTAINER_OUTSIDE_MAX 1000
+#define CONTAINER_HOSTS_LINE_MAX 500 /* musl reads no more */
 
 struct container {
     const struct system_node *n;
@@ -263,6 +264,9 @@ container_write_env(const struct container *c, struct buf *out,
     json_object_foreach (env, name, value) {
         CLEANUP(buf_release) struct buf text = {.max = WORDS_COMMAND_MAX};
 
+        if (json_is_null(value) && c->keys != c->params &&
+            json_object_get(json_object_get(c->keys, "env"), name) != NULL)
+            continue; /* the service does without a variable of its node */
         if (json_object_get(value, "secret") != NULL)
             container_option(out, "env", "%s", name);
         else if (environment_fill(&text, name, value, &c->place, err) < 0)
@@ -336,6 +340,55 @@ container_put_tree(struct container *c, struct error *err)
                : program_send(c->n, c->image.root, c->tree, err);
 }
 
+/* Adds "ADDRESS NAME...", on several lines if it is long. A name on two lines
+ * would resolve twice, so it leaves out those of the line 'earlier'. */
+static void
+container_add_hosts(struct buf *out, const char *line, const char *earlier)
+{
+    CLEANUP_FREE char *copy = xstrdup(line);
+    char *rest = copy;
+    const char *address = strsep(&rest, " ");
+    size_t start = out->len;
+
+    buf_puts(out, address);
+    for (const char *name; (name = strsep(&rest, " ")) != NULL;) {
+        CLEANUP_FREE char *word = xasprintf(" %s ", name);
+
+        if (strstr(earlier, word) != NULL)
+            continue;
+        if (out->len - start + strlen(name) > CONTAINER_HOSTS_LINE_MAX) {
+            start = out->len;
+            buf_printf(out, "\n%s", address);
+        }
+        buf_printf(out, " %s", name);
+    }
+    buf_puts(out, "\n");
+}
+
+/* Returns the line of "hostname", with a blank at its end. 'hostname -f' prints
+ * its first name, so an alias HOSTNAME.DOMAIN goes there. */
+static char *
+container_own_hosts(const struct container *c)
+{
+    const char *host = buf_text(&c->hostname);
+    const char *address = node_address(service_node(c->n));
+    json_t *aliases =
+        json_get_path(c->params, ROLES_KEY, c->n->system->name, "aliases");
+    size_t i;
+    json_t *alias;
+
+    if (!container_has(c, "hostname"))
+        return xstrdup("");
+    json_array_foreach (aliases, i, alias) {
+        const char *name = json_string_value(alias);
+
+        if (strncmp(name, host, c->hostname.len) == 0 &&
+            name[c->hostname.len] == '.' && strchr(name, '{') == NULL)
+            return xasprintf("%s %s %s ", address, name, host);
+    }
+    return xasprintf("%s %s ", address, host);
+}
+
 static int
 container_put_hosts(const struct container *c, struct error *err)
 {
@@ -343,15 +396,15 @@ container_put_hosts(const struct container *c, struct error *err)
     CLEANUP(buf_release) struct buf text = {.max = CONTAINER_SCRIPT_BYTES_MAX};
     CLEANUP(arena_release) struct arena a = {0};
     CLEANUP_FREE char *path = xasprintf(CONTAINER_HOSTS, c->name);
+    CLEANUP_FREE char *own = container_own_hosts(c);
 
     buf_puts(&text, "127.0.0.1 localhost\n::1 localhost\n");
-    if (container_has(c, "hostname"))
-        buf_printf(&text, "%s %s\n", node_address(service_node(c->n)),
-                   buf_text(&c->hostname));
+    if (own[0] != '\0')
+        buf_printf(&text, "%.*s\n", (int)strlen(own) - 1, own);
     for (unsigned i = 0; i < cluster->node_count; i++)
-        buf_printf(
-            &text, "%s\n",
-            environment_hosts_line(c->n->system, &cluster->nodes[i], &a));
+        container_add_hosts(
+            &text, environment_hosts_line(c->n->system, &cluster->nodes[i], &a),
+            i == c->n->index ? own : "");
     return service_put_text(c->n, buf_text(&text), path, err);
 }
 

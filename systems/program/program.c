@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/activity.h"
 #include "base/file.h"
@@ -382,10 +383,14 @@ program_stop(const struct system_node *n, int64_t timeout_ns, struct error *err)
 {
     const json_t *keys = program_service_keys(n->system, service_selected(n));
     CLEANUP_FREE char *path = program_command_file(n, "stop");
+    int64_t end_ns = clock_now_ns(clock_monotonic()) + timeout_ns;
 
     if (json_object_get(keys, "stop") != NULL &&
         program_run(n, "stop", path, err) < 0)
         return -1;
+    if (system_grace_ns(n->system) > 0)
+        timeout_ns =
+            MAX(end_ns - clock_now_ns(clock_monotonic()), SYSTEM_GRACE_NS_MIN);
     return service_stop_with(n, service_selected(n), container_stop_signal(n),
                              timeout_ns, err);
 }

@@ -175,16 +175,18 @@ roles_is_node_name(const char *name)
            name[1 + strspn(name + 1, "0123456789")] == '\0';
 }
 
-/* 'taken' has the host names so far. */
+/* 'taken' has the host names so far, and whether each is an alias. */
 static int
 roles_claim_host(const struct layout *l, json_t *taken, const char *name,
-                 struct error *err)
+                 bool alias, struct error *err)
 {
+    const json_t *earlier = json_object_get(taken, name);
+
     if (roles_is_node_name(name) || layout_host(l, name) >= 0 ||
-        json_object_get(taken, name) != NULL)
+        (earlier != NULL && !(alias && json_is_true(earlier))))
         return error_set(err, ERROR_CONFIG,
                          "another node has the host name '%s'", name);
-    return json_object_set_new(taken, name, json_true());
+    return json_object_set_new(taken, name, json_boolean(alias));
 }
 
 static int
@@ -210,7 +212,7 @@ roles_check_aliases(const struct layout *l, json_t *taken, const char *role,
         if (good && strcmp(name, role) != 0 && !roles_is_node_name(name) &&
             (r == NULL ||
              layout_host(l, name) != (int)node_set_at(r->nodes, 0)) &&
-            roles_claim_host(l, taken, name, err) < 0)
+            roles_claim_host(l, taken, name, true, err) < 0)
             return error_wrap_key(err, "aliases");
     }
     return good ? 0
@@ -257,7 +259,7 @@ roles_check_map(const struct system *s, struct error *err)
                          "' must be a map of names to their keys");
     json_object_foreach (map, name, keys) {
         if (roles_check_keys(s, name, keys, err) < 0 ||
-            roles_claim_host(&s->layout, hosts, name, err) < 0 ||
+            roles_claim_host(&s->layout, hosts, name, false, err) < 0 ||
             roles_check_aliases(&s->layout, hosts, name,
                                 json_object_get(keys, "aliases"), err) < 0)
             return roles_wrap_error(s, name, err);

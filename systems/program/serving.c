@@ -71,11 +71,16 @@ program_look_services(const struct system *s, const struct cluster *c,
                       unsigned node, int64_t timeout_ns,
                       char ret[static SYSTEM_MISSING_MAX])
 {
-    for (unsigned i = 1; ret[0] == '\0' && i < s->service_count; i++)
-        if (service_runs_on(&s->services[i], node) &&
-            s->services[i].port_count > 0)
-            program_look_port(c, node, s->services[i].ports[0], timeout_ns,
-                              ret);
+    for (unsigned i = 1; ret[0] == '\0' && i < s->service_count; i++) {
+        const struct service *one = &s->services[i];
+        char what[SYSTEM_MISSING_MAX] = "";
+
+        if (service_runs_on(one, node) && one->port_count > 0)
+            program_look_port(c, node, one->ports[0], timeout_ns, what);
+        if (what[0] != '\0')
+            snprintf(ret, SYSTEM_MISSING_MAX, "service '%.32s': %.190s",
+                     one->name, what);
+    }
 }
 
 bool

@@ -75,3 +75,20 @@ END
     check 'it wrote nothing outside its volume' json_is "$work/runs/latest/nodes/n3/etcd3.image.json" \
         'j["outside"] == [] and j["user"]["uid"] == 999'
 }
+
+# pods_project NAME ENTRYPOINT PROGRAM...: the directory NAME with kubernetes/NAME.yaml, and an image
+# of a shell and the programs.
+pods_project() {
+    pods_name=$1 pods_entrypoint=$2
+    shift 2
+    mkdir -p "$pods_name/root/etc"
+    image_add_shell "$pods_name/root"
+    image_add "$pods_name/root" /usr/bin/getent "$@"
+    echo 'multi on' >"$pods_name/root/etc/host.conf"
+    [ "$pods_name" != redis ] || ln -s redis-check-rdb redis/root/usr/bin/redis-server
+    tar -C "$pods_name/root" -cf layer.tar .
+    image_save "$pods_name/image.tar" "{\"Entrypoint\":[\"$pods_entrypoint\"]}" layer.tar
+    rm -rf "$pods_name/root" layer.tar
+    cp "$ORDEAL_SRCDIR/tests/images/kubernetes/$pods_name.yaml" "$pods_name"
+    echo "images: {$pods_name: ./image.tar}" >"$pods_name/ordeal.yaml"
+}

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-EXTRA_DIST += %D%/client.py %D%/compose.yaml %D%/lib.sh
+EXTRA_DIST += %D%/client.py %D%/compose.yaml %D%/lib.sh \
+	%D%/kubernetes/diary.yaml %D%/kubernetes/etcd.yaml %D%/kubernetes/nats.yaml \
+	%D%/kubernetes/redis.yaml
 
 check_PROGRAMS += test-compose
 UNIT_TESTS += test-compose

@@ -1,0 +1,385 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Manifests as a Project: each pod is a Service, with the settings that the kubelet would give its
+containers."""
+
+import base64
+import binascii
+import json
+import math
+import re
+import uuid
+from fractions import Fraction
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from caller import Refusal
+from objects import OWN_FILE, WRITTEN, at, maps, name_of
+from project import CHANGED, REFUSED, Json, Project, Service, is_true, mapping, sequence, text
+from values import Values, literal
+
+# In a text, what only a run knows stands between two such marks: a template, or a secret's name.
+MARK = "\0"
+ADDRESS = f"{MARK}{{address}}{MARK}"
+UNITS = {"": Fraction(1), "m": Fraction(1, 1000),
+         **{unit: Fraction(1000 ** power) for power, unit in enumerate("kMGTP", 1)},
+         **{f"{unit}i": Fraction(1024 ** power) for power, unit in enumerate("KMGTP", 1)}}
+NODE_RESOURCES = {"cpu": "1", "memory": "1Gi"}
+
+
+class File(NamedTuple):
+    """Of a volume that the kubelet fills."""
+    content: str  # with marks
+    encoded: bool = False  # as base64
+    mode: str = ""
+    source: str = ""  # CONFIGMAP/KEY
+
+
+def whole_number(value: Any, default: int, key: str) -> int:
+    if value is None:
+        return default
+    if not re.fullmatch("[0-9]{1,9}", text(value)):
+        raise Refusal(f"'{key}' must be a whole number")
+    return int(value)
+
+
+def quantity(value: Any) -> Fraction:
+    found = re.fullmatch(r"([0-9]*\.?[0-9]+(?:e[0-9]{1,2})?)([A-Za-z]*)", text(value))
+    if not found or found[2] not in UNITS:
+        raise Refusal(f"'{text(value)[:40]}' is no quantity")
+    return Fraction(found[1]) * UNITS[found[2]]
+
+
+def octal(mode: Any) -> str:
+    """YAML 1.1 reads 0755 as octal, and JSON has 493."""
+    found = re.fullmatch("0o?([0-7]{1,4})|([0-9]{1,4})", text(mode) or "0644")
+    if not found:
+        raise Refusal(f"'{text(mode)[:40]}' is no mode of a file")
+    return found[1] or f"{int(found[2]):o}"
+
+
+def expand(value: str, variables: dict[str, str]) -> str:
+    """Replaces $(NAME) if it is defined, and $$ by $."""
+    return re.sub(r"\$\$|\$\(([^)]*)\)",
+                  lambda one: "$" if one[1] is None else variables.get(one[1], one[0]), value)
+
+
+class Secrets(Values):
+    """The values of Secrets go into one file, and system.yaml has only their names."""
+
+    def __init__(self, project: Project) -> None:
+        self.project = project
+        self.path = f"{project.output}/{WRITTEN}/secrets.env"
+        self.values: dict[str, str] = {}
+        self.used: dict[str, str] = {}
+
+    def mark(self, name: str, value: str) -> str:
+        name = "SECRET_" + re.sub("[^A-Z0-9]", "_", name.upper())
+        while self.values.setdefault(name, value) != value:
+            name += "_"
+        return value and f"{MARK}{name}{MARK}"
+
+    def reference(self, name: str) -> Json:
+        self.used[name] = re.sub(r'["\\$]', r"\\\g<0>", self.values[name])
+        self.project.new_files[self.path] = "".join(
+            f'{key}="{value}"\n'.replace("\r", "\\r") for key, value in self.used.items())
+        return {"secret": name, "file": self.project.relative(self.path)}
+
+    def plain(self, marked: str) -> str:
+        """Returns the text as a container sees it, to recognise settings in."""
+        return "".join(self.values.get(part, "0.0.0.0") if index % 2 else part
+                       for index, part in enumerate(marked.split(MARK)))
+
+    def template(self, service: Service, text: str) -> str:
+        result = ""
+        for index, part in enumerate(text.split(MARK)):
+            if index % 2 == 0:
+                result += literal(part)
+            elif part in self.values:
+                service.role.setdefault("env", {})[part] = self.reference(part)
+                result += f"${{secret:{part}}}"
+            else:
+                result += "{" * result.endswith("{") + part
+        return result
+
+    def variable(self, service: Service, name: str, value: str) -> Any:
+        if value[1:-1] in self.values and value[0] == MARK and re.fullmatch(r"[A-Za-z_]\w*", name):
+            return self.reference(value[1:-1])
+        return self.template(service, value)
+
+    def option(self, service: Service, value: str, name: str = "") -> Any:
+        """A password may be one line of a Secret."""
+        written = mapping(getattr(service, "variables", {})).get(name)
+        if not value or (written is not None and MARK not in written):
+            return value
+        found = next((key for key, secret in self.values.items() if secret == value), "")
+        if not found and (written or any(value in secret for secret in self.values.values())):
+            found = self.mark(name or "login", value).strip(MARK)
+        return self.reference(found) if found else value
+
+    def in_file(self, service: Service, name: str, target: str) -> Any:
+        return self.option(service, service.mounted.get(target, "").rstrip("\n")) or None
+
+
+class Cluster(Project):
+    OWN = OWN_FILE
+    UNIT = "pods"
+    SUFFIX = "-pods"
+
+    def __init__(self, given: Json) -> None:
+        self.own = dict(given["own"])
+        self.roles = mapping(self.take("roles", dict, "a map of workloads to the keys of a role"))
+        self.sources = mapping(self.take("images", dict, "a map of images to their replacements"))
+        self.without = sequence(self.take("without", list, "a list of names"))
+        super().__init__({**given, "name": "", "project": {"services": {}, "x-ordeal": self.own}})
+        self.secrets = Secrets(self)
+        self.matched: set[str] = set()  # of 'without' and 'images'
+        whole = json.dumps(given["objects"])
+        named = re.search(r"[a-z0-9)}]\.([a-z0-9-]+)\.svc\b", whole)
+        spaces = {text(at(item, "metadata.namespace")) for item in given["objects"]} - {""}
+        # 'helm template --namespace' may leave it out of the objects.
+        self.namespace = spaces.pop() if len(spaces) == 1 else named[1] if named else "default"
+        domain = re.search(rf"\.{re.escape(self.namespace)}\.svc\.([a-z0-9.-]+\.[a-z]+)", whole)
+        self.domain = domain[1] if domain else "cluster.local"
+        # As with 'kubectl apply', a later object replaces an earlier one.
+        self.objects = {(item["kind"], self.space_of(item), name_of(item)): item
+                        for item in given["objects"]
+                        if not self.omits(f"{item['kind']}/{name_of(item)}", item["kind"])}
+
+    def take(self, key: str, kind: type, what: str) -> Any:
+        value = self.own.pop(key, None)
+        items = value.values() if isinstance(value, dict) else sequence(value)
+        if value is not None and not (isinstance(value, kind) and all(
+                isinstance(item, dict if key == "roles" else str) for item in items)):
+            raise Refusal(f"{OWN_FILE}: '{key}' must be {what}")
+        return value
+
+    def omits(self, *names: str) -> bool:
+        found = [name for name in names if name in self.without]
+        self.matched.update(found)
+        return bool(found)
+
+    def source_of(self, image: str) -> str:
+        """A key of 'images' may lack the tag, and the first parts of the name."""
+        for name in (image, re.sub("(:[^/:@]*)?(@.*)?$", "", image, count=1)):
+            for key, source in self.sources.items():
+                if f"/{name}".endswith(f"/{key}"):
+                    self.matched.add(key)
+                    return str(source)
+        return image
+
+    def space_of(self, item: Json) -> str:
+        return text(at(item, "metadata.namespace")) or self.namespace
+
+    def all(self, *kinds: str) -> list[Json]:
+        return [item for key, item in self.objects.items() if key[0] in kinds]
+
+
+class Pod:
+    def __init__(self, cluster: Cluster, workload: Json, ordinal: int) -> None:
+        self.cluster, self.workload, self.kind = cluster, workload, workload["kind"]
+        template = workload if self.kind == "Pod" else at(workload, "spec.template")
+        self.spec, self.metadata = mapping(at(template, "spec")), mapping(at(template, "metadata"))
+        self.namespace = cluster.space_of(workload)
+        self.suffix = "" if self.kind in ("Pod", "Job") else f"-{ordinal}"
+        self.name = name_of(workload) + self.suffix
+        self.hostname = text(self.spec.get("hostname")) or self.name
+        self.subdomain = text(self.spec.get("subdomain"))
+        self.labels = dict(mapping(self.metadata.get("labels")))
+        self.volumes = {text(one.get("name")): one for one in maps(self.spec.get("volumes"))}
+        if self.kind == "StatefulSet":
+            self.hostname, self.subdomain = self.name, text(at(workload, "spec.serviceName"))
+            self.labels |= {"statefulset.kubernetes.io/pod-name": self.name,
+                            "apps.kubernetes.io/pod-index": str(ordinal)}
+            self.volumes |= {name_of(claim): {"persistentVolumeClaim": {}}
+                             for claim in maps(at(workload, "spec.volumeClaimTemplates"))}
+        self.containers: list[Container] = []  # in the order of their start
+        self.previous: Pod | None = None  # which must be ready before its first start
+
+    def note(self, fate: str, what: str) -> None:
+        self.cluster.note(fate, what, name_of(self.workload))
+
+    @cached_property
+    def main(self) -> "Container":
+        """The container that serves clients. Ask when all have been recognised."""
+        return max((one for one in self.containers if not one.is_init), key=lambda one: (
+            bool(one.protocol and one.keys["ports"]), bool(one.keys["ports"])))
+
+    def field(self, path: str) -> str:
+        maps_of = {"labels": self.labels, "annotations": mapping(self.metadata.get("annotations"))}
+        if found := re.fullmatch(r"metadata\.(labels|annotations)(?:\['(.*)'\])?", path):
+            return text(maps_of[found[1]].get(found[2])) if found[2] else "\n".join(
+                f"{key}={json.dumps(value)}" for key, value in sorted(maps_of[found[1]].items()))
+        if re.fullmatch(r"status\.(pod|host)IPs?", path):
+            return ADDRESS
+        fields = {"metadata.name": self.name, "metadata.namespace": self.namespace,
+                  "metadata.uid": str(uuid.uuid5(uuid.NAMESPACE_DNS, self.name)),
+                  "spec.nodeName": f"{MARK}{{node}}{MARK}",
+                  "spec.serviceAccountName": text(self.spec.get("serviceAccountName")) or "default"}
+        if path not in fields:
+            self.note(REFUSED, f"fieldRef: a pod has no field '{path}'")
+        return fields.get(path, "")
+
+    def resource(self, reference: Json, container: str) -> str:
+        name = text(reference.get("containerName")) or container
+        specs = maps(self.spec.get("containers")) + maps(self.spec.get("initContainers"))
+        resources = next((one.get("resources") for one in specs if one.get("name") == name), None)
+        bound, _, what = text(reference.get("resource")).partition(".")
+        amount = at(resources, f"{bound}.{what}") or at(resources, f"limits.{what}")
+        if amount is None and bound == "limits":
+            amount = NODE_RESOURCES.get(what, "1Gi")
+            self.note(CHANGED, f"resourceFieldRef: limits.{what} is not set, so it is {amount}")
+        return str(math.ceil(quantity(amount or "0")
+                             / (quantity(reference.get("divisor") or "1") or 1)))
+
+    def downward(self, source: Json, container: str = "") -> str:
+        if "resourceFieldRef" in source:
+            return self.resource(mapping(source["resourceFieldRef"]), container)
+        return self.field(text(at(source, "fieldRef.fieldPath")))
+
+    def data(self, kind: str, reference: Json, keys: list[str]) -> dict[str, File]:
+        """Returns the entries of a ConfigMap or a Secret, which must have these keys."""
+        name = text(reference.get("name") or reference.get("secretName"))
+        item = self.cluster.objects.get((kind, self.namespace, name), {})
+        clear, coded = ("stringData", "data") if kind == "Secret" else ("data", "binaryData")
+        files = {}
+        for key, value in mapping(item.get(coded)).items():
+            packed = "".join(text(value).split())
+            try:
+                raw = base64.b64decode(packed, validate=True)
+            except (binascii.Error, ValueError):
+                raise Refusal(f"{kind} {name}: '{key}' is not base64") from None
+            content = raw.decode(errors="replace")
+            binary = "\0" in content or content.encode() != raw
+            files[key] = File(packed if binary else content, binary)
+        files |= {key: File(text(value)) for key, value in mapping(item.get(clear)).items()}
+        if not all(re.fullmatch(r"(?!\.\.?$)[\w.-]+", one, re.ASCII)
+                   for one in [*files, self.namespace, name or "-"]):
+            raise Refusal(f"{kind} {name}: a name or a key has more than letters, digits and -._")
+        missing = [key for key in keys if key not in files]
+        if (missing or not item) and not is_true(reference.get("optional")):
+            self.note(REFUSED, f"{kind} {name}: " + (f"it has no key '{missing[0]}'" if item else
+                                                     "it is not among the manifests; add it"))
+        return {key: file._replace(content=self.cluster.secrets.mark(f"{name}_{key}", file.content))
+                if kind == "Secret" else file._replace(source=f"{self.namespace}.{name}/{key}")
+                for key, file in files.items()}
+
+    def project(self, source: Json, default_mode: Any) -> dict[str, File]:
+        files = {}
+        for key, kind in (("configMap", "ConfigMap"), ("secret", "Secret"), ("downwardAPI", "")):
+            reference = mapping(source.get(key))
+            items = maps(reference.get("items"))
+            data = self.data(kind, reference, [text(one.get("key")) for one in items]
+                             ) if kind and reference else {}
+            for item in items or [{"key": name, "path": name} for name in data]:
+                file = data.get(text(item.get("key"))) if kind else File(self.downward(item))
+                if file:
+                    files[inner_path(item.get("path"))] = file._replace(mode=octal(
+                        item.get("mode") or reference.get("defaultMode") or default_mode))
+        return files
+
+    @cached_property
+    def files(self) -> dict[str, dict[str, File]]:
+        """Of each mounted volume that the kubelet fills, by their paths in it."""
+        mounted = {text(mount.get("name")) for one in self.containers for mount in one.mounts}
+        return {name: {path: file for source in maps(at(volume, "projected.sources")) or [volume]
+                       for path, file in self.project(
+                           source, at(volume, "projected.defaultMode")).items()}
+                for name, volume in self.volumes.items() if name in mounted
+                and {"configMap", "secret", "downwardAPI", "projected"} & set(volume)}
+
+
+def inner_path(path: Any) -> str:
+    parts = [part for part in text(path).split("/") if part not in ("", ".")]
+    if ".." in parts:
+        raise Refusal(f"the path '{path[:80]}' leaves its volume")
+    return "/".join(parts)
+
+
+class Container(Service):
+    """A pod's main container stands for the pod in the project."""
+
+    def __init__(self, pod: Pod, spec: Json, is_init: bool) -> None:
+        self.pod, self.spec, self.is_init = pod, spec, is_init
+        self.label = text(spec.get("name"))
+        self.mounts = maps(spec.get("volumeMounts"))
+        self.variables = self.read_variables()  # with marks
+        self.words: dict[str, list[str]] = {}
+        for key, ours in (("command", "entrypoint"), ("args", "command")):
+            words = spec.get(key) or []
+            if not isinstance(words, list) or not all(isinstance(word, str) for word in words):
+                raise Refusal(f"{self.label}: '{key}' must be a list of texts")
+            if words:
+                self.words[ours] = [expand(word, self.variables) for word in words]
+        plain = pod.cluster.secrets.plain
+        ports = sorted(maps(spec.get("ports")),
+                       key=lambda port: "client" not in text(port.get("name")))
+        super().__init__(pod.cluster, self.label, {
+            "image": spec.get("image"), **{key: list(map(plain, words))
+                                           for key, words in self.words.items()},
+            "environment": {name: plain(value) for name, value in self.variables.items()},
+            "healthcheck": {"test": at(spec, "readinessProbe.exec.command")},
+            "ports": [text(port.get("containerPort")) for port in ports
+                      if port.get("protocol") in (None, "TCP")],
+            "x-ordeal": dict(mapping(pod.cluster.roles.get(name_of(pod.workload))))})
+        if not self.image or not self.label:
+            raise Refusal("a container needs a 'name' and an 'image'")
+        self.workload = name_of(pod.workload)
+        self.source = pod.cluster.source_of(self.image)
+        self.config = mapping(self.project.images.get(self.source))
+        self.own_settings = ""  # when 'settings' has those of the whole pod
+        self.job = pod.kind == "Job"
+        self.runs_once = spec.get("restartPolicy") != "Always" if is_init else self.job
+
+    def read_variables(self) -> dict[str, str]:
+        pod = self.pod
+        found: dict[str, str] = {}
+        kinds = {"configMap": "ConfigMap", "secret": "Secret"}
+        for source in maps(self.spec.get("envFrom")):
+            for key, kind in kinds.items():
+                if reference := mapping(source.get(f"{key}Ref")):
+                    found |= {text(source.get("prefix")) + name: file.content
+                              for name, file in pod.data(kind, reference, []).items()
+                              if not file.encoded}
+        for entry in maps(self.spec.get("env")):
+            name, source = text(entry.get("name")), mapping(entry.get("valueFrom"))
+            if not source:
+                found[name] = expand(text(entry.get("value")), found)
+            elif not (keys := [key for key in kinds if f"{key}KeyRef" in source]):
+                found[name] = pod.downward(source, self.label)
+            else:
+                reference = mapping(source[f"{keys[0]}KeyRef"])
+                key = text(reference.get("key"))
+                if file := pod.data(kinds[keys[0]], reference, [key]).get(key):
+                    found[name] = file.content
+                    if file.encoded:
+                        pod.note(REFUSED, f"env: the value of {name} is not text")
+        return found
+
+    def add_variables(self, added: dict[str, str]) -> None:
+        """Those of a Service, which its own variables and its words may refer to."""
+        def fill(value: str) -> str:
+            return re.sub(r"\$\((\w+)\)", lambda one: added.get(one[1], one[0]), value)
+
+        self.variables = added | {name: fill(value) for name, value in self.variables.items()}
+        self.words = {key: list(map(fill, words)) for key, words in self.words.items()}
+
+    def sub_path(self, mount: Json) -> str:
+        path = text(mount.get("subPath")) or expand(text(mount.get("subPathExpr")), self.variables)
+        return inner_path(self.pod.cluster.secrets.plain(path))
+
+    @cached_property
+    def mounted(self) -> dict[str, str]:
+        texts = {}
+        for mount in self.mounts:
+            target, inner = text(mount.get("mountPath")).rstrip("/"), self.sub_path(mount)
+            for path, file in self.pod.files.get(text(mount.get("name")), {}).items():
+                if not file.encoded and (not inner or f"{path}/".startswith(f"{inner}/")):
+                    texts[f"{target}/{path[len(inner):].lstrip('/')}".rstrip("/")] = re.sub(
+                        r"(?m)^\s*#.*", "", self.pod.cluster.secrets.plain(file.content))
+        return texts
+
+    def port(self, port: Any) -> int:
+        """Returns the number of a port that may be given by its name; 0 if it has none."""
+        number = next((text(one.get("containerPort")) for one in maps(self.spec.get("ports"))
+                       if one.get("name") == port), text(port))
+        return int(number) if re.fullmatch("[0-9]{1,5}", number) else 0

@@ -1,0 +1,84 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# What the import concludes from Kubernetes manifests. No image is needed.
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+cd "$work" || exit 99
+given=$ORDEAL_SRCDIR/tests/images/kubernetes
+export ORDEAL_CACHE_DIR="$work/cache"
+
+# imports STATUS PATTERN...: of $from, or standard input. The output or system.yaml has each pattern,
+# and none after a !.
+imports() {
+    rm -f system.yaml client.py
+    "$ordeal" system import "${from:--}" -o . >said 2>&1
+    [ $? = "$1" ] || ! cat said || return
+    shift
+    [ ! -e system.yaml ] || tr -d ' \n"'\' <system.yaml >>said
+    for pattern; do
+        case $pattern in
+        !*) ! grep -qE -e "${pattern#!}" said ;;
+        *) grep -qE -e "$pattern" said ;;
+        esac || ! cat said || ! echo "wrong: $pattern" || return
+    done
+}
+# edited NAME SCRIPT STATUS PATTERN...: imports kubernetes/NAME.yaml after sed has changed it.
+edited() {
+    sed "$2" "$given/$1.yaml" >edited.yaml
+    shift 2
+    imports "$@" <edited.yaml
+}
+object() { printf '$a ---\\\n{apiVersion: %s, kind: %s, metadata: {name: %s}, spec: {%s}}' "$@"; }
+
+check 'a StatefulSet is a group of pods' imports 0 '^system +etcd-0, etcd-1, etcd-2 \(etcd' \
+    'etcd-2:group:etcd' 'etcd-1\.peers\.lab\.svc\.cluster\.local' 'POD_IP:.address.' \
+    'grace_period:10s' 'tolerates:[^:]*address' '!pod.begun' <"$given/etcd.yaml"
+cp system.yaml clean.yaml
+check 'CRLF, a byte order mark and a repeated key change nothing' \
+    edited etcd '1s/^/\xef\xbb\xbf/; s/^  replicas: 3/  replicas: 1\n&/; s/$/\r/' 0
+check '... at all' cmp system.yaml clean.yaml
+check 'the server is found beside its sidecar, and pods start in order' imports 0 \
+    '^clients +cache-0:6379' 'sentinel:image' 'nc-w2cache-164998' '!failover:false' <"$given/redis.yaml"
+check 'a Secret stays out of system.yaml' imports 0 'password:.?secret:SECRET_LOGIN_PASSWORD' \
+    '!battery' <"$given/nats.yaml"
+check '... and only its owner reads it' [ "$(stat -c %a ordeal-files/secrets.env)" = 600 ]
+
+check 'an emptyDir for data is named' \
+    edited etcd '/volumeClaimTemplates/,$d; s/{name: data, mountPath/{name: shared, mountPath/' 0 \
+    '^warning volumes .etcd.: .*no claim'
+check 'what is dropped is listed' edited etcd "s/readinessProbe/livenessProbe/
+    $(object policy/v1 PodDisruptionBudget most '')" 0 '^dropped livenessProbe' \
+    '^dropped PodDisruptionBudget .most.'
+check 'a custom resource is refused' edited etcd "$(object db.example/v1 Cluster main '')" 64 \
+    '^refused Cluster .main.: it is a custom resource of db.example'
+check 'so is a call to the API server' edited etcd 's/peer() {/& kubectl get pods;/' 64 \
+    '^refused container peers .etcd.: .*API server .kubectl'
+check 'and a query for DNS records' edited etcd 's/--listen-peer-urls/--discovery-srv peers &/' 64 \
+    '^refused container etcd .etcd.: .*DNS server .discovery-srv'
+check 'and a missing Secret' edited nats 's/^metadata: {name: login}/metadata: {name: other}/' 64 \
+    '^refused Secret login .bus.: it is not among'
+front='selector: {app: etcd}, ports: [{port: 2379, targetPort'
+check 'pods behind a Service that is in use keep their addresses' edited etcd \
+    "$(object v1 Pod app "containers: [{name: app, image: app, args: ['front:2379']}]")
+    $(object v1 Service front "$front: client}]")" 0 \
+    '^changed pods .etcd.: they keep their addresses' 'tolerates:.crash[a-z,]*,disk.start'
+check 'a port that it would map is refused' edited etcd \
+    "s/peer() {/& echo front:2379;/; $(object v1 Service front "$front: peer}]")" 64 \
+    'nothing forwards its port 2379 to 2380'
+check 'a mistake has its line' edited etcd 's/^  replicas: 3/& : x/' 64 ':15: '
+
+printf 'without: [peers]\nroles: {etcd: {env: {EXTRA: x}}}\nrecovery_s: 7\n' >ordeal.yaml
+check 'ordeal.yaml adds keys and leaves containers out' edited etcd 's/peer() {/& kubectl get pods;/' 0 \
+    'recovery_s:7' 'POD:etcd-0.*EXTRA:x' '!in-peers'
+echo 'images: {etdc: ./etcd.tar}' >ordeal.yaml
+check 'a misspelt name in it is refused' imports 64 "no container has the image 'etdc'" <"$given/etcd.yaml"
+rm ordeal.yaml
+
+mkdir -p rendered/bus/templates
+(cd rendered/bus/templates && csplit -s -b %d.yaml "$given/nats.yaml" /^---/ '{*}')
+from=rendered
+check 'a folder is read to its depth' imports 0 '^system +bus-0, bus-1, bus-2'
+echo 'apiVersion: v2' >rendered/Chart.yaml
+check_status 'a run asks to render a chart' 64 "$ordeal" run rendered
+check '... with helm' grep 'helm template' err
+done_testing

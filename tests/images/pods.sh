@@ -1,0 +1,60 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# pods.sh etcd|nats|redis|machines: real servers from Kubernetes manifests, and mistakes in those.
+set -u
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+# shellcheck source=tests/images/lib.sh
+. "$ORDEAL_SRCDIR/tests/images/lib.sh"
+if [ "$1" = machines ]; then need_vm; else need_local_nodes; fi
+cd "${work:?}" || exit 99
+
+# ends NAME STATUS ARGUMENT...: a run that has proved a fault.
+ends() {
+    name=$1 wanted=$2
+    shift 2
+    check_status "$name" "$wanted" "${ordeal:?}" run --quiet --rate 20 "$@"
+    sed 's/^/# /' out
+    check '... under a fault' json_is runs/latest/analysis.json 'len(j["evidence"]["faults"]) > 0'
+}
+
+case $1 in
+etcd)
+    need fuse etcd
+    pods_project etcd etcd /usr/bin/etcd
+    ends 'etcd survives the usual faults' 0 ./etcd --time 30s
+    ends 'and the restart of all pods' 0 ./etcd --nemesis address-change:target=all --time 10s
+    echo 'recovery_s: 15' >>etcd/ordeal.yaml
+    sed -e '/volumeClaimTemplates/,$d' -e 's/- {name: shared, emptyDir: {}}/&\n        - {name: data, emptyDir: {}}/' \
+        etcd/etcd.yaml >etcd/empty.yaml
+    ends 'data on an emptyDir are lost' 1 etcd/empty.yaml --nemesis address-change:target=all --time 10s
+    sed 's/peer() .*/peer() { getent hosts $1 | cut -d" " -f1; }/' etcd/etcd.yaml >etcd/numbers.yaml
+    ends 'peers that are listed by address lose each other' 1 etcd/numbers.yaml \
+        --nemesis address-change:target=all --time 10s
+    ;;
+nats)
+    need package:nats-server
+    pods_project nats nats-server /usr/sbin/nats-server
+    cd nats && ln -s ../runs . || exit 99
+    check_status 'NATS from standard input survives restarts' 0 \
+        "$ordeal" run - --workload log --nemesis address --time 20s --rate 20 --quiet <nats.yaml
+    sed 's/^/# /' ../out
+    check 'no record has the password' sh -c '! grep -r --exclude secrets.env battery-staple ../runs ../cache/imports'
+    ;;
+redis)
+    need package:redis-tools
+    pods_project redis redis-server /usr/bin/redis-check-rdb /usr/bin/redis-cli
+    ends 'Redis with Sentinel survives the restart of a replica' 0 ./redis --workload set \
+        --nemesis address-change:target=cache-2 --time 10s
+    ends 'an isolated primary loses writes' 1 ./redis --workload set \
+        --nemesis partition:target=primary:shape=isolate:duration=10s --time 20s
+    ;;
+machines)
+    need etcd
+    pods_project etcd etcd /usr/bin/etcd
+    printf 'recovery_s: 180\nmemory_mib: 256\ndata_disk_mib: 384\n' >>etcd/ordeal.yaml
+    ends 'etcd on machines survives the restart of a pod' 0 ./etcd --provider "${ORDEAL_PROVIDER:-libvirt}" \
+        --nemesis address-change:target=one --time 40s --rate 5
+    ;;
+esac
+done_testing
