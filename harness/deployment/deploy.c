@@ -319,6 +319,38 @@ deploy_is_over(void *ctx)
     return ready || w->ended;
 }
 
+/* Services wait for one another, so the cause may be in the log of any. Those
+ * of the first node that does not serve are quoted; 'up' keeps no logs. */
+static void
+deploy_quote_services(const struct deploy_wait *w)
+{
+    for (unsigned i = 0; i < w->cluster->node_count; i++) {
+        struct system_node n =
+            system_node(w->system, w->cluster, i, w->remotes);
+        char missing[SYSTEM_MISSING_MAX];
+
+        if (n.system->service_count < 2 ||
+            system_nodes_serve(w->system, w->cluster, (node_set)1 << i,
+                               SYSTEM_SERVES, DEPLOY_STATUS_TIMEOUT_NS,
+                               missing))
+            continue;
+        for (unsigned s = 0; s < n.system->service_count; s++) {
+            const struct service *one = &n.system->services[s];
+            const char *const argv[] = {"tail", "-n", "1", one->log, NULL};
+            CLEANUP(exec_result_release) struct exec_result said;
+
+            exec_result_init(&said);
+            remote_exec(n.remote, argv, NULL, &said, &(struct error){0});
+            if (said.out.len > 1)
+                log_warning("system", "%s: the log of '%s' ends: %.*s",
+                            w->cluster->nodes[i].name, one->name,
+                            (int)strcspn(buf_text(&said.out), "\n"),
+                            buf_text(&said.out));
+        }
+        return;
+    }
+}
+
 static int
 deploy_await(struct deploy_wait *w, bool (*is_over)(void *),
              struct clock *clock, int64_t timeout_ns, struct error *err)
@@ -333,6 +365,8 @@ deploy_await(struct deploy_wait *w, bool (*is_over)(void *),
     over = clock_poll(clock, clock_now_ns(clock) + timeout_ns,
                       deploy_poll_ns(w->cluster), is_over, w);
     activity_set_detail("");
+    if (!over && is_over == deploy_is_over && w->remotes != NULL)
+        deploy_quote_services(w);
     if (!over)
         return error_set(
             err, ERROR_ENVIRONMENT, "%s does not serve after %lld s%s: %s",
