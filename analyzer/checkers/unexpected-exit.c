@@ -294,14 +294,15 @@ exits_excused(const struct table *t, const struct remark *ended,
     if ((!reported || crash_blames_disk(log)) &&
         host_was_full(t, ended->time_ns, ended, why))
         return true;
-    /* SIGBUS is how a write to a mapped file fails. A FATAL line gives the
-     * reason of an exit, even without a crash report. */
-    if (signo == SIGBUS ||
+    /* SIGBUS is how a write to a mapped file fails. No pause sends a signal, so
+     * only the daemon's own words can blame one. A FATAL line gives the reason
+     * of an exit, even without a crash report. */
+    if (signo == SIGBUS || (signo != 0 && log == NULL) ||
         (log != NULL ? !text_names_starvation(text)
                      : exits_start_has_reason(t, ended)) ||
         (!text_names_timing(text) && exits_recurs(t, ended)))
         return false;
-    return host_starved_exit(t, ended->time_ns, reported, why);
+    return host_starved_exit(t, ended->time_ns, why);
 }
 
 bool

@@ -11,6 +11,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/load.c %D%/load.h \
 	%D%/notes.c %D%/notes.h \
 	%D%/outline.c %D%/outline.h \
+	%D%/pauses.c %D%/pauses.h \
 	%D%/results.c %D%/results.h \
 	%D%/recall.c %D%/recall.h \
 	%D%/service.c %D%/service.h \

@@ -68,6 +68,10 @@ const struct reach_rule reach_rules[REACH_COUNT] = {
     /* A child that cannot write may crash until its supervisor gives up. */
     [REACH_CRASH_LOOP] = {DISTURBANCE_FAULT, .with = FAULT_MAY_FAIL_WRITES,
                           .to = STAGE_RECOVERED, .after_ns = RECORDED_LATE_NS},
+    /* A watchdog fires during a pause, or as soon as it has ended. The host's
+     * samples lag. */
+    [REACH_WATCHDOG] = {DISTURBANCE_STALL, .to = STAGE_HEALED,
+                        .before_ns = 4 * NS_PER_S, .after_ns = 4 * NS_PER_S},
     /* A daemon may refuse damaged data at each later start. */
     [REACH_EXIT_STATUS] = {DISTURBANCE_FAULT, .to = STAGE_NEVER},
     /* After its heal a store must still start, and a dead connection to it

@@ -11,6 +11,7 @@
 #include <signal.h>
 
 #include "analyzer/table/disturbances.h"
+#include "analyzer/table/pauses.h"
 #include "analyzer/table/service.h"
 #include "base/program/downstream.h"
 
@@ -169,13 +170,18 @@ service_find_calm(struct service_timeline *s)
 
     calm_find(s, FAULT_DOES_NOTHING, &s->calm);
     calm_find(s, FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM, &s->calm_nodes);
-    FOR_EACH_DISTURBANCE (d, t, REACH_STALL)
-        service_gaps_add(
-            &s->starved,
-            (struct service_gap){
-                .from_ns = (int64_t)fmin(fmax(d->at[STAGE_BEGUN].ns, 0),
-                                         (double)SERVICE_TIME_MAX),
-                .to_ns = service_clamp(d->note->time_ns)});
+    FOR_EACH_DISTURBANCE (d, t, REACH_STALL) {
+        const struct pause_question q = {
+            .from_ns = fmin(fmax(disturbance_from_ns(d, REACH_STALL), 0),
+                            (double)SERVICE_TIME_MAX),
+            .to_ns = disturbance_to_ns(d, REACH_STALL)};
+
+        if (!pauses_are_disproved(t, &q))
+            service_gaps_add(
+                &s->starved,
+                (struct service_gap){.from_ns = (int64_t)q.from_ns,
+                                     .to_ns = service_clamp(d->note->time_ns)});
+    }
 }
 
 struct service_gap

@@ -16,6 +16,7 @@ NODES, RECOVERY = ["n1", "n2", "n3"], {"recovery_ns": 10 * 10**9}
 Reply = tuple[str, str, float]
 Service = Callable[[float, str, str, int], Reply | None]
 BROKEN: Reply = "unknown", "http_500", 0.002
+BUSY: Reply = "unknown", "http_503", 0.002
 TIMEOUT: Reply = "unknown", "timeout", 2
 
 
@@ -76,10 +77,25 @@ def stalls() -> None:
     point("it violates progress, and names its setting", [
         entry(analysis := revived().analyze(), "progress")["state"],
         analysis["findings"][0]["setting"]], ["violated", "recovery_s"])
-    starved = revived().note(28, "host", span_ms=18000, starved="load")
+    starved = revived(TIMEOUT).note(28, "host", span_ms=18000, starved="load")
     point("a starved host decides nothing",
           [outcome_of(starved.analyze()), entry(starved.analyze(), "availability")["infra"]],
           ["unknown", True])
+    case("it does not explain prompt errors",
+         revived().note(28, "host", span_ms=18000, starved="load"), NO_PROGRESS)
+    for error, expected in ("http_429", PARTIAL), ("http_503", "unknown"):
+        story = run(down(0, 0), 5).add(6, "note", "phase", {"name": "progress"})
+        for at in range(6, 16):
+            story.mutate(at + 0.5, "write", None, key=1).events[-1]["error"] = error
+            story.note(at + 1, "host", span_ms=1000, starved="load")
+        case(f"a starved wait for a key that gets {error}",
+             story.note(16, "outage", function="write", key=1, waited_ns=10**10), expected)
+    for finding, expected in (True, "invalid"), (False, "unknown"):
+        story = run(down(0, 0), 5).note(6, "log", kind="supervisor", finding=finding)
+        story.note(16, "host", span_ms=10000, starved="load")
+        story.note(16, "ready", missing="n3: http_503", waited_ns=10**10)
+        point(f"a starved wait for a node whose supervisor gave up: {finding}",
+              entry(story.analyze(), "availability")["verdict"], expected)
     case("a moment of starvation explains little",
          revived().note(20, "host", span_ms=1000, starved="load"), NO_PROGRESS)
 
@@ -135,7 +151,7 @@ def frequent_faults() -> None:
     checked = entry(hit(stalled()).analyze(), "availability")
     point("the verdict names the remedy", ["await_restarts" in checked.get("reason", ""),
                                            checked.get("infra", False)], [True, False])
-    point("or the starved host", entry(hit(stalled()).note(
+    point("or the starved host", entry(hit(run(down(5, 54, BUSY), 70)).note(
         54, "host", span_ms=45000, starved="load").analyze(), "availability").get("infra"), True)
     case("a stall until the end of the load", hit(stalled(stop=70), last=69), "unknown")
     case("crashes at the file operations of each recovery", hit(stalled(), at_held_call=True),
@@ -245,7 +261,7 @@ def figures() -> None:
             "calm_error")
 
     def failovers(at: float, *_: object) -> Reply | None:
-        return BROKEN if 5 <= at < 6 or 10 <= at < 12 or 15 <= at < 19 or 30 <= at < 33 else None
+        return BUSY if 5 <= at < 6 or 10 <= at < 12 or 15 <= at < 19 or 30 <= at < 33 else None
 
     story = run(failovers, rate=40).fault(30, "partition", 4).fault(36, "pause")
     for at in 5, 10, 15, 25:

@@ -26,19 +26,11 @@ fatal_log_report(struct checker_run *run, const struct remark *log,
     crash_add(run, log, NULL, buf_text(&text));
 }
 
-/* A supervisor does not say why its child failed. Any disk that was full may
- * be the reason. */
-static bool
-fatal_log_is_surrender(const struct remark *log)
-{
-    return strcmp(fields_text(&log->fields, "kind"), "supervisor") == 0;
-}
-
 static bool
 fatal_log_follows_fault(const struct table *t, const struct remark *log)
 {
     return crash_is_provoked(t, log) ||
-           (fatal_log_is_surrender(log) &&
+           (crash_is_surrender(log) &&
             DISTURBANCE_FIRST(t, REACH_CRASH_LOOP, .node = t->names[log->node],
                               .from = moment_before(log),
                               .to = moment_of(t, log->event)) != NULL);
@@ -62,7 +54,7 @@ fatal_log_check(struct checker_run *run)
             fatal_log_follows_fault(t, r))
             continue;
         explained = (!crash_is_defect(r) &&
-                     (crash_blames_disk(r) || fatal_log_is_surrender(r)) &&
+                     (crash_blames_disk(r) || crash_is_surrender(r)) &&
                      host_was_full(t, r->time_ns, r, &own)) ||
                     obstacles_explain_crash(
                         t, r, fields_text(&r->fields, "text"), &own);

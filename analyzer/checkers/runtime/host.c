@@ -10,52 +10,46 @@
 #include "analyzer/checkers/report.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/job-backlog.h"
-#include "analyzer/table/errors.h"
+#include "analyzer/table/pauses.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 #include "base/text/utf8.h"
 
 /* A system that was starved for this share of a wait did not get its time. */
 #define HOST_WAIT_SHARE 0.25
-/* A timeout among so many refusals does not explain them. */
-#define HOST_REFUSALS_PER_ERROR 9
-/* An exit is explained by starvation around it, or by a watchdog's timeout.
- * Starting programs saturate any host for a second, which explains nothing. */
-#define HOST_MOMENT_S 4.0
-#define HOST_MOMENT_STARVED_S 1.5
-#define HOST_MOMENT_STARVED_REPORTED_S 3.0
-#define HOST_WATCHDOG_S 30.0
-/* A server that answers within this time is getting the CPU. */
-#define HOST_PROMPT_S 0.5
+/* Starting programs saturate any host for a moment, which explains no exit. */
+#define HOST_EXIT_PAUSE_S 3.0
 
-/* Returns the starved seconds in a window, which is relative to 'time_ns'. */
-static double
-host_starved_seconds(const struct table *t, int64_t time_ns, double from_s,
-                     double to_s, const char **ret_cause)
+/* If all requests succeeded, the wait may have been for a node that clients do
+ * not ask. The driver reads the states of missing jobs throughout its wait. */
+static bool
+host_asked_awaited(const struct table *t, const struct finding *f)
 {
-    double from_ns = (double)time_ns + from_s * 1e9,
-           to_ns = (double)time_ns + to_s * 1e9, ns = 0;
+    const struct attempts *a = &t->attempts;
+    const struct remark *backlog = table_last_note(t, JOB_BACKLOG_NOTE);
+    CLEANUP(map_release) struct map nodes = {0};
 
-    FOR_EACH_DISTURBANCE (d, t, REACH_STALL, .from = moment_at(from_ns),
-                          .to = moment_at(to_ns)) {
-        double overlap = MIN(disturbance_to_ns(d, REACH_STALL), to_ns) -
-                         MAX(disturbance_from_ns(d, REACH_STALL), from_ns);
-
-        if (overlap > 0) {
-            ns += overlap;
-            *ret_cause = fields_text(&d->note->fields, "starved");
-        }
-    }
-    return ns / 1e9;
+    for (uint32_t i =
+             LOWER_BOUND(a->count, k, table_time(t, a->invoke[k]) < f->from_ns);
+         i < a->count && table_time(t, a->invoke[i]) <= f->to_ns; i++)
+        map_intern(&nodes, map_key(a->node[i]));
+    return f->anomaly == FOUND_POOL_LEAK ||
+           nodes.count == json_array_size(json_object_get(t->meta, "nodes")) ||
+           (backlog != NULL && backlog->time_ns == f->to_ns);
 }
 
 static bool
-host_starved_wait(const struct table *t, int64_t to_ns, double wait_s,
+host_starved_wait(const struct table *t, const struct finding *f,
                   struct buf *why)
 {
+    const struct pause_question q = {.from_ns = (double)f->from_ns,
+                                     .to_ns = (double)f->to_ns,
+                                     .successes = host_asked_awaited(t, f),
+                                     .failures = f->anomaly == FOUND_POOL_LEAK};
     const char *cause = "";
-    double starved = host_starved_seconds(t, to_ns, -wait_s, 0, &cause);
-    double extension = runtime_seconds(0, notes_extension_ns(t, to_ns));
+    double starved = pauses_seconds(t, &q, &cause);
+    double wait_s = runtime_seconds(f->from_ns, f->to_ns);
+    double extension = runtime_seconds(0, notes_extension_ns(t, f->to_ns));
     int decimals = starved < 1;
 
     if (starved <= 0 ||
@@ -127,15 +121,16 @@ host_was_full(const struct table *t, int64_t time_ns,
 }
 
 bool
-host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
-                  struct buf *why)
+host_starved_exit(const struct table *t, int64_t time_ns, struct buf *why)
 {
+    const struct reach_rule *rule = &reach_rules[REACH_WATCHDOG];
+    const struct pause_question q = {
+        .from_ns = (double)time_ns - (double)rule->after_ns,
+        .to_ns = (double)time_ns + (double)rule->before_ns};
     const char *cause = "";
 
-    if (host_starved_seconds(t, time_ns, -HOST_MOMENT_S, HOST_MOMENT_S,
-                             &cause) <
-        (reported ? HOST_MOMENT_STARVED_REPORTED_S : HOST_MOMENT_STARVED_S))
-        return !reported && host_starved_wait(t, time_ns, HOST_WATCHDOG_S, why);
+    if (pauses_seconds(t, &q, &cause) < HOST_EXIT_PAUSE_S)
+        return false;
     buf_printf(why, "the host was starved at that moment (%s)", cause);
     return true;
 }
@@ -182,6 +177,20 @@ host_withdraw(struct checker_run *run, const char *why)
     f->entry.infra = true;
 }
 
+/* Returns whether a supervisor gave up, and its daemon still ran by then. */
+static bool
+host_awaited_supervisor(const struct table *t, int64_t to_ns)
+{
+    FOR_EACH_NOTE (r, t, "log")
+        if (crash_is_surrender(r) && fields_flag(&r->fields, "finding") &&
+            r->time_ns <= to_ns &&
+            DISTURBANCE_FIRST(t, REACH_EXIT, .node = t->names[r->node],
+                              .from = moment_of(t, r->event),
+                              .to = moment_at((double)to_ns)) == NULL)
+            return true;
+    return false;
+}
+
 /* No amount of CPU time brings back a daemon that has crashed. */
 static bool
 host_awaited_crashed_node(const struct checker_run *run)
@@ -192,57 +201,19 @@ host_awaited_crashed_node(const struct checker_run *run)
            exits_last_is_own(run->table, fields_text(&ready->fields, "nodes"));
 }
 
-/* Starvation causes timeouts and 5xx. It does not explain a wait in which the
- * awaited server answered, but not as it had to. A client program's failure may
- * be an election's, so it is an answer only from a pool. If all succeeded, the
- * wait may have been for a node that clients do not ask. */
-static bool
-host_served_wait(const struct checker_run *run, double wait_s)
-{
-    const struct table *t = run->table;
-    const struct attempts *a = &t->attempts;
-    const struct finding *f = &run->finding;
-    const struct remark *backlog = table_last_note(t, JOB_BACKLOG_NOTE);
-    bool pool = f->anomaly == FOUND_POOL_LEAK;
-    CLEANUP(map_release) struct map nodes = {0};
-    uint32_t errors = 0, refusals = 0;
-
-    for (uint32_t i = 0; i < a->count; i++) {
-        int64_t sent_ns = table_time(t, a->invoke[i]);
-
-        if (sent_ns < f->from_ns || sent_ns > f->to_ns)
-            continue;
-        map_intern(&nodes, map_key(a->node[i]));
-        if (a->outcome[i] == OUTCOME_OK)
-            refusals += pool;
-        else if (errors_is_refusal(t, i) &&
-                 (pool || strncmp(t->names[a->error[i]], "http_", 5) == 0))
-            refusals++;
-        else
-            errors++;
-    }
-    if (refusals > HOST_REFUSALS_PER_ERROR * errors)
-        return true;
-    /* The driver reads the states of the missing jobs throughout its wait. */
-    return ((errors == 0 && nodes.count == json_array_size(json_object_get(
-                                               t->meta, "nodes"))) ||
-            (backlog != NULL && backlog->time_ns == f->to_ns)) &&
-           host_answered_within(t, f->to_ns, wait_s, HOST_PROMPT_S);
-}
-
 void
 host_review(struct checker_run *run)
 {
     const struct table *t = run->table;
     CLEANUP(buf_release) struct buf why = {.max = REASON_TEXT_MAX};
     int64_t end_ns = run->finding.to_ns;
-    double wait_s = runtime_seconds(run->finding.from_ns, end_ns);
 
     if (run->finding.verdict != VERDICT_INVALID || !run->finding.timed)
         return;
     if (host_was_full(t, end_ns, NULL, &why) || host_killed(t, end_ns, &why) ||
-        (!host_awaited_crashed_node(run) && !host_served_wait(run, wait_s) &&
-         host_starved_wait(t, end_ns, wait_s, &why)) ||
+        (!host_awaited_crashed_node(run) &&
+         !host_awaited_supervisor(t, end_ns) &&
+         host_starved_wait(t, &run->finding, &why)) ||
         exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why))
         host_withdraw(run, buf_text(&why));
 }

@@ -67,6 +67,14 @@ crash_is_sanitizer(const struct remark *log)
            strcmp(fields_text(&log->fields, "kind"), "sanitizer") == 0;
 }
 
+/* Whether a supervisor gave up. It does not say why its child failed, so any
+ * disk that was full may be the reason. */
+static inline bool
+crash_is_surrender(const struct remark *log)
+{
+    return strcmp(fields_text(&log->fields, "kind"), "supervisor") == 0;
+}
+
 /* ---- deaths.c ---- */
 
 /* Returns a sentence for each daemon that ended without a crash or a fault. */
@@ -138,10 +146,8 @@ bool host_was_full(const struct table *t, int64_t time_ns,
 /* The host's OOM killer may have ended a daemon by then. */
 bool host_killed(const struct table *t, int64_t to_ns, struct buf *why);
 
-/* The host was starved when a process exited. An exit that is 'reported' with a
- * panic or an exception needs more to be explained. */
-bool host_starved_exit(const struct table *t, int64_t time_ns, bool reported,
-                       struct buf *why);
+/* The host paused the system when a process exited. */
+bool host_starved_exit(const struct table *t, int64_t time_ns, struct buf *why);
 
 /* Makes a violation unknown, with "infra": true in the result. */
 void host_withdraw(struct checker_run *run, const char *why);
