@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The load goes on after the window while a question is open that only more
- * requests can answer: how long an outage lasts that 'max_outage' limits.
+ * requests can answer: how long an outage lasts that 'max_outage' limits,
+ * or whether an anomaly of jobs outlasts the faults that excuse it.
  *
  * It ends as soon as it can, because writes after the last fault may hide lost
  * ones from the final reads.

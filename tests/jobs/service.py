@@ -228,6 +228,18 @@ def jobs() -> None:
         "ticks", "ticks_expected", "tick_gap_ns")], [46, 60, 13_950_000_000])
 
 
+def excuses() -> None:
+    def until(story: Story) -> object:
+        return entry(story.fault(5, "kill").wait(60, 1).analyze(), "job_overlap").get(
+            "excused_until_ns")
+
+    def overlap(at: float) -> Story:
+        return Story().job(1, 1).job(at, 2, took=1).call(at + 0.5, 2, node="n4")
+
+    point("an excuse by the aftermath of a fault has an end", until(overlap(6.5)), 17 * 10**9)
+    point("that of an interrupted job has none", until(overlap(4.8)), None)
+
+
 def ends() -> None:
     def ended(**how: object) -> Story:
         return run(down(10, 12, node="n3")).note(0, "services").note(10, "exit", service="a", **how)
@@ -322,6 +334,6 @@ def figures() -> None:
         down(0, 40, ("fail", "http_503", 0.002), node="n3"), primary=True)), (0, None))
 
 
-for section in stalls, honest_systems, frequent_faults, upgrades, jobs, ends, figures:
+for section in stalls, honest_systems, frequent_faults, upgrades, jobs, excuses, ends, figures:
     section()
 plan()

@@ -543,6 +543,14 @@ causes_of_lost_lane(const struct causes *c, const struct job_call *call,
     return cause_or(found, causes_of_overrun(c, call, now_s));
 }
 
+double
+causes_expiry_s(const struct causes *c)
+{
+    return fmax(periods_before(&c->faults, INFINITY).to_s,
+                periods_before(&c->delays, INFINITY).to_s) +
+           reach_after_s(REACH_JOB_FAULT);
+}
+
 /* Its turn comes when all earlier jobs have run. Queues need not keep the
  * order, so the margin grows with the longest wait so far. */
 double

@@ -77,6 +77,9 @@ struct cause causes_of_repeat(const struct causes *c,
 struct cause causes_of_lost_lane(const struct causes *c,
                                  const struct job_call *call, uint32_t event);
 
+/* Returns since when no fault or delay excuses a new job. */
+double causes_expiry_s(const struct causes *c);
+
 /* Returns by when an accepted job should have run, if it waits at least so
  * long. */
 double causes_overdue_after(const struct causes *c,

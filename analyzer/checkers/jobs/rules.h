@@ -34,6 +34,7 @@ struct accounts {
     enum fate *fates; /* by job */
     struct counts by_cause;
     json_t *excuses;
+    bool postponed; /* an excuse rests on the margin after a fault */
 };
 
 void accounts_init(struct accounts *a, struct checker_run *run);
