@@ -49,6 +49,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/txn/txn-lost.c %D%/txn/txn-lost.h \
 	%D%/txn/txn-versions.c %D%/txn/txn-versions.h \
 	%D%/txn/txn-orders.c \
+	%D%/txn/txn-prune.c %D%/txn/txn-prune.h \
 	%D%/txn/txn-replay.c \
 	%D%/txn/txn-run.c %D%/txn/txn-run.h \
 	%D%/txn/txn-shrink.c \

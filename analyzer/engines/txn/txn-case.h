@@ -68,7 +68,8 @@ struct txn_case {
     const struct calls *calls;
     struct budget *budget;
     enum txn_level level;
-    bool words; /* of an INVALID are wanted */
+    bool words;  /* of an INVALID are wanted */
+    bool prunes; /* txn-prune.h: the search finds an order, or gives up */
     struct txn_pool pool;
     uint32_t txn_count;
     uint8_t *status;    /* enum txn_status */

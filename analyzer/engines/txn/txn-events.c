@@ -14,6 +14,10 @@
 #include "analyzer/engines/txn/txn-events.h"
 #include "base/compare.h"
 
+/* A move of more nodes counts as so many steps for each. */
+#define EVENTS_NEAR 256
+#define EVENTS_MOVE_STEPS UINT64_C(16)
+
 /* ---- known arcs ---- */
 
 /* Where an edge of the graph begins and ends among the events. */
@@ -162,6 +166,39 @@ events_init(struct txn_events *e, struct txn_case *t, unsigned kinds,
         return false;
     }
     events_dependencies(e, kinds, before, false);
+    return true;
+}
+
+bool
+events_add_known(struct txn_events *e, const uint32_t *ends, uint32_t count)
+{
+    for (unsigned s = 0; s < 2; s++) {
+        uint32_t *first = e->side[s].first, *next = e->from, total = 0;
+        uint32_t *to = txn_pool_alloc(
+            &e->t->pool, (size_t)first[e->nodes] + count, sizeof(*to));
+
+        if (to == NULL) {
+            return false;
+        }
+        memset(next, 0, (size_t)e->nodes * sizeof(*next));
+        for (size_t i = 0; i < count; i++) {
+            next[ends[2 * i + s]]++;
+        }
+        for (uint32_t i = 0; i < e->nodes; i++) {
+            uint32_t old = first[i + 1] - first[i], added = next[i];
+
+            memcpy(to + total, e->side[s].to + first[i], old * sizeof(*to));
+            first[i] = total;
+            next[i] = total + old;
+            total += old + added;
+        }
+        first[e->nodes] = total;
+        for (size_t i = 0; i < count; i++) {
+            to[next[ends[2 * i + s]]++] = ends[2 * i + 1 - s];
+        }
+        txn_pool_free(&e->t->pool, e->side[s].to);
+        e->side[s].to = to;
+    }
     return true;
 }
 
@@ -436,6 +473,8 @@ events_add(struct txn_events *e, uint32_t from, uint32_t to, uint32_t name)
         }
         events_reach(e, EVENTS_IN, from, to, &before);
         events_move(e, before, behind);
+        if (before + behind > EVENTS_NEAR)
+            budget_spend(e->t->budget, EVENTS_MOVE_STEPS * (before + behind));
     }
     assert(e->arc_count < e->arc_cap);
     e->arcs[e->arc_count] =

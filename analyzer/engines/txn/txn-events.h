@@ -69,6 +69,11 @@ bool events_init(struct txn_events *e, struct txn_case *t, unsigned kinds,
                  const uint32_t *before);
 void events_release(struct txn_events *e);
 
+/* Adds known arcs, each a pair of nodes. The order may then break them. False:
+ * no memory. */
+bool events_add_known(struct txn_events *e, const uint32_t *ends,
+                      uint32_t count);
+
 /* The first order: by time, and what must come before each first.  False: the
  * known arcs have a cycle, which is in 'ring'. */
 bool events_sort(struct txn_events *e);

@@ -27,6 +27,7 @@ txn_run(const struct txn_runner *s, const struct problem *p,
         b->steps_max = b->steps + s->steps_max;
     }
     bool whole = txn_case_init(&t, p, b, level, words);
+    t.prunes = s->prunes;
     t.writers = p->count < p->calls->count ? s->writers : NULL;
     if (!whole || !s->judge(&t, ret)) {
         txn_case_give_up(&t, ret);
@@ -209,6 +210,20 @@ run_stronger(const struct txn_runner *s, const struct problem *p,
     return false;
 }
 
+/* Where times do not guide the search, the dependencies may. */
+static bool
+run_pruned(struct txn_runner *s, const struct problem *p, struct decision *ret)
+{
+    if (txn_level_info(s->level)->base < BASE_PREFIX) {
+        return false;
+    }
+    decision_release(ret);
+    s->prunes = true;
+    txn_run(s, p, s->level, false, ret);
+    s->prunes = false;
+    return ret->verdict == VERDICT_VALID;
+}
+
 /* A search with much to choose may lose its way among orders that no system
  * would produce: when it is not quick, stronger levels are tried first. */
 static void
@@ -222,7 +237,8 @@ run_verdict(struct txn_runner *s, const struct problem *p, struct decision *ret)
         s->steps_max = steps / 4;
         txn_run(s, p, s->level, true, ret);
         s->steps_max = 4 * steps;
-        if (ret->verdict != VERDICT_UNKNOWN || run_stronger(s, p, ret)) {
+        if (ret->verdict != VERDICT_UNKNOWN || run_stronger(s, p, ret) ||
+            run_pruned(s, p, ret)) {
             return;
         }
         decision_release(ret);

@@ -24,6 +24,7 @@ struct txn_runner {
     txn_judge *judge;
     enum txn_level level; /* that was asked for */
     struct budget *budget;
+    bool prunes;        /* as in struct txn_case */
     uint64_t steps_max; /* of a run; 0: the budget alone ends it */
     const struct txn_writers *writers; /* where values of registers repeat */
     /* Set if no value repeats: the history violates what its core violates. */

@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "analyzer/engines/txn/txn-prune.h"
 #include "analyzer/engines/txn/txn-solve.h"
 #include "analyzer/engines/txn/txn-solver.h"
 #include "base/arena.h"
@@ -299,6 +300,9 @@ solve_run(struct solver *s)
         s->reads->same == NULL) {
         return SOLVE_FOUND; /* the known arcs are all that it asks for */
     }
+    if (s->t->prunes && (s->reads->versions == NULL || !txn_prune(s))) {
+        return SOLVE_STOPPED;
+    }
     while (result == SOLVE_FOUND) {
         solve_replay(s);
         if (s->t->pool.failed || budget_expired(s->t->budget)) {
@@ -309,7 +313,7 @@ solve_run(struct solver *s)
         }
         result = solve_satisfy(s);
     }
-    return result;
+    return s->t->prunes ? SOLVE_STOPPED : result;
 }
 
 /* ---- the decision ---- */

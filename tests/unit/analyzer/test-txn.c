@@ -1444,6 +1444,63 @@ test_lagging_readers(void)
     }
 }
 
+#define UNTIMED_TXNS 25000
+#define UNTIMED_KEYS 1000
+#define UNTIMED_SESSIONS 1000
+
+/* A serial execution of blind writes and reads, listed session by session. */
+static struct calls *
+untimed_calls(const char *model, uint64_t seed)
+{
+    static struct {
+        uint32_t session, count, words[4 * 4];
+    } txns[UNTIMED_TXNS];
+    struct calls *c = calls_new_raw(model_find(model));
+    uint32_t now[UNTIMED_KEYS] = {0}, value = 0;
+    struct rng rng;
+
+    rng_init(&rng, seed);
+    for (uint32_t i = 0; i < UNTIMED_TXNS; i++) {
+        uint32_t *at = txns[i].words;
+
+        for (uint32_t k = 0; k < 4; k++) {
+            uint32_t key = 4 * (uint32_t)rng_below(&rng, UNTIMED_KEYS / 4) + k;
+            bool reads = rng_chance(&rng, 0.5);
+
+            *at++ = reads ? TXN_READ : TXN_WRITE;
+            *at++ = key;
+            if (reads && now[key] != 0)
+                *at++ = 1;
+            *at++ = reads ? now[key] ?: VALUE_NIL : (now[key] = ++value);
+        }
+        txns[i].count = (uint32_t)(at - txns[i].words);
+        txns[i].session = (uint32_t)rng_below(&rng, UNTIMED_SESSIONS);
+    }
+    for (uint32_t session = 0; session < UNTIMED_SESSIONS; session++) {
+        for (uint32_t i = 0; i < UNTIMED_TXNS; i++) {
+            uint32_t call, rank = 2 * c->count;
+
+            if (txns[i].session != session)
+                continue;
+            call = calls_append(c, TXN_DONE, session, rank, rank + 1);
+            c->list[call] = calls_list(c, txns[i].words, txns[i].count);
+            c->line[call] = call + 1;
+        }
+    }
+    c->rank_count = 2 * UNTIMED_TXNS;
+    return c;
+}
+
+static void
+test_many_sessions(void)
+{
+    forget();
+    history = untimed_calls("rw-register:strong-session-serializable", 1);
+    printf("# %llu steps\n",
+           (unsigned long long)judge_within(history, 150000000, &last));
+    CHECK_INT(last.verdict, VERDICT_VALID);
+}
+
 /* ---- other people's histories ---- */
 
 /* Elle's own, and what its authors say of them. */
@@ -1563,6 +1620,7 @@ main(void)
     RUN(test_random_correct);
     RUN(test_few_values);
     RUN(test_lagging_readers);
+    RUN(test_many_sessions);
     RUN_IF("corpora", test_corpora);
     forget();
     return tap_done();
