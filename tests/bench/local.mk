@@ -188,6 +188,18 @@ bench-driver: all loopback-bench$(EXEEXT)
 	$(srcdir)/%D%/bench-clients
 EXTRA_DIST += %D%/bench-driver %D%/bench-clients %D%/bench-responses
 
+# 'make bench-width [RELEASE=OTHER/ordeal] [ROWS='PATTERN...']': each feature.
+EXTRA_PROGRAMS += store-bench
+CLEANFILES += store-bench$(EXEEXT)
+store_bench_SOURCES = %D%/bench-store.c
+EXTRA_DIST += %D%/bench-width
+RELEASE =
+ROWS =
+.PHONY: bench-width
+bench-width: all store-bench$(EXEEXT)
+	set -f; release='$(RELEASE)'; $(srcdir)/%D%/bench-width ./ordeal$(EXEEXT) \
+		./store-bench$(EXEEXT) $${release:+--release "$$release"} $(ROWS)
+
 # 'make bench-faults [BENCH_FAULTS=N]': whether faults are on time.
 BENCH_FAULTS = 40
 .PHONY: bench-faults

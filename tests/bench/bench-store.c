@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The parts of bench-width that must cost next to nothing.
+ *
+ *   store-bench serve           registers over HTTP: GET /KEY, PUT /KEY/VALUE,
+ *                               POST /KEY/EXPECTED/VALUE
+ *   store-bench client          their client program; a key lives on one node
+ *   store-bench time FILE ...   runs a command, and writes the CPU seconds of
+ * all its processes and the peak KiB of the largest
+ */
+#include "config.h"
+
+#include <arpa/inet.h>
+#include <netinet/tcp.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { PORT = 7000, KEYS = 1 << 16, NODES_MAX = 32, EVENTS_MAX = 64 };
+
+static bool
+store_answer(int fd)
+{
+    static long long values[KEYS]; /* plus 1; 0: absent */
+    char text[2048], body[32] = "";
+    long long key = 0, first = 0, second = 0, *value;
+    ssize_t len = read(fd, text, sizeof(text) - 1);
+    int count, status = 200;
+
+    if (len <= 0)
+        return false;
+    text[len] = '\0';
+    count = sscanf(text, "%*s /%lld/%lld/%lld", &key, &first, &second);
+    value = &values[(unsigned long long)key % KEYS];
+    if (count <= 1 && *value == 0)
+        status = 404;
+    else if (count <= 1)
+        snprintf(body, sizeof(body), "%lld", *value - 1);
+    else if (count == 3 && *value != first + 1)
+        status = 412;
+    else
+        *value = (count == 3 ? second : first) + 1;
+    return dprintf(fd,
+                   "HTTP/1.1 %d -\r\nContent-Type: text/plain\r\n"
+                   "Content-Length: %zu\r\n\r\n%s",
+                   status, strlen(body), body) > 0;
+}
+
+static int
+store_serve(void)
+{
+    const struct sockaddr_in any = {.sin_family = AF_INET,
+                                    .sin_port = htons(PORT)};
+    int listener = socket(AF_INET, SOCK_STREAM, 0), all = epoll_create1(0);
+    struct epoll_event events[EVENTS_MAX] = {{EPOLLIN, {.fd = listener}}};
+
+    setsockopt(listener, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    if (bind(listener, (const struct sockaddr *)&any, sizeof(any)) < 0 ||
+        listen(listener, SOMAXCONN) < 0)
+        return 1;
+    epoll_ctl(all, EPOLL_CTL_ADD, listener, events);
+    for (;;)
+        for (int i = epoll_wait(all, events, EVENTS_MAX, -1); i-- > 0;) {
+            struct epoll_event e = events[i];
+
+            if (e.data.fd == listener) {
+                e.data.fd = accept(listener, NULL, NULL);
+                epoll_ctl(all, EPOLL_CTL_ADD, e.data.fd, &e);
+            } else if (!store_answer(e.data.fd)) {
+                close(e.data.fd);
+            }
+        }
+}
+
+static long long
+store_number(const char *line, const char *key)
+{
+    const char *at = strstr(line, key);
+
+    return at == NULL ? 0 : strtoll(at + strlen(key), NULL, 10);
+}
+
+/* Prints the rest of the response, and returns whether the socket is sound. */
+static bool
+store_ask(int fd, const char *line, long long key)
+{
+    long long value = store_number(line, "\"value\":");
+    bool reads = strstr(line, "\"read\"") != NULL;
+    char text[512] = "", *body;
+
+    if (reads)
+        dprintf(fd, "GET /%lld HTTP/1.1\r\n\r\n", key);
+    else if (strstr(line, "\"cas\"") != NULL)
+        dprintf(fd, "POST /%lld/%lld/%lld HTTP/1.1\r\n\r\n", key,
+                store_number(line, "\"expected\":"), value);
+    else
+        dprintf(fd, "PUT /%lld/%lld HTTP/1.1\r\n\r\n", key, value);
+    if (read(fd, text, sizeof(text) - 1) <= 0 ||
+        (body = strstr(text, "\r\n\r\n")) == NULL) {
+        puts("\"unknown\",\"error\":\"closed\"}");
+        return false;
+    }
+    if (reads)
+        printf("\"ok\",\"result\":{\"value\":%s}}\n",
+               store_number(text, " ") == 404 ? "null" : body + 4);
+    else
+        printf("\"ok\",\"result\":{\"code\":\"%s\"}}\n",
+               store_number(text, " ") == 412 ? "value_mismatch" : "ok");
+    return true;
+}
+
+static int
+store_dial(const struct sockaddr_in *node)
+{
+    const struct timeval patience = {.tv_sec = 1};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+    if (connect(fd, (const struct sockaddr *)node, sizeof(*node)) == 0)
+        return fd;
+    close(fd);
+    return -1;
+}
+
+static int
+store_client(void)
+{
+    static char line[1 << 16];
+    struct sockaddr_in nodes[NODES_MAX];
+    int fds[NODES_MAX], count = 0;
+    char host[32];
+
+    for (const char *at = fgets(line, sizeof(line), stdin) ?: "";
+         count < NODES_MAX && (at = strstr(at, "\"host\":")) != NULL &&
+         sscanf(at++, "\"host\":\"%31[^\"]", host) == 1;
+         fds[count++] = -1)
+        nodes[count] = (struct sockaddr_in){
+            .sin_family = AF_INET,
+            .sin_port = htons((uint16_t)store_number(at, "\"port\":")),
+            .sin_addr = {inet_addr(host)}};
+    puts("{\"protocol\":1}");
+    while (count > 0 && fflush(stdout) == 0 &&
+           fgets(line, sizeof(line), stdin) != NULL) {
+        long long key = store_number(line, "\"key\":");
+        int *fd = &fds[key % count];
+
+        printf("{\"id\":%lld,\"outcome\":", store_number(line, "\"id\":"));
+        if (*fd < 0 && (*fd = store_dial(&nodes[key % count])) < 0) {
+            puts("\"fail\",\"error\":\"refused\"}");
+        } else if (!store_ask(*fd, line, key)) {
+            close(*fd);
+            *fd = -1;
+        }
+    }
+    return 0;
+}
+
+/* A child begins with its parent's peak, so the parent must be this small. */
+static int
+store_time(const char *path, char **words)
+{
+    FILE *out = fopen(path, "we");
+    struct rusage used;
+    int status = 0;
+    pid_t pid;
+
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    if (out == NULL || (pid = fork()) < 0)
+        return 1;
+    if (pid == 0) {
+        execvp(words[0], words);
+        _exit(127);
+    }
+    waitpid(pid, &status, 0);
+    while (wait(NULL) > 0)
+        continue;
+    getrusage(RUSAGE_CHILDREN, &used);
+    fprintf(out, "%f %ld\n",
+            (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+                (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6,
+            used.ru_maxrss);
+    fclose(out);
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+int
+main(int argc, char **argv)
+{
+    if (argc > 3 && strcmp(argv[1], "time") == 0)
+        return store_time(argv[2], argv + 3);
+    signal(SIGPIPE, SIG_IGN);
+    return argc > 1 && strcmp(argv[1], "serve") == 0 ? store_serve()
+                                                     : store_client();
+}
