@@ -102,6 +102,7 @@ dist_protocols_DATA = \
 	%D%/protocols/http_cookies.py %D%/protocols/http_steps.py \
 	%D%/protocols/versions.py \
 	%D%/protocols/http_places.py %D%/protocols/templates.py \
+	%D%/protocols/incoming.py %D%/protocols/resp.py %D%/protocols/web_connection.py \
 	%D%/protocols/web_messages.py %D%/protocols/zookeeper_client.py
 composedir = $(pkgdatadir)/systems/compose
 dist_compose_DATA = \

@@ -28,7 +28,6 @@ DRIVERS = {
     "psycopg2": ("python3-psycopg2", "psycopg2-binary"),
     "pymongo": ("python3-pymongo", "pymongo"),
     "pymysql": ("python3-pymysql", "PyMySQL"),
-    "redis": ("python3-redis", "redis"),
 }
 SECOND_PYTHON = "ORDEAL_SECOND_PYTHON"
 

@@ -17,7 +17,6 @@ that revision, and the second one all others.
 """
 
 import base64
-import http.client
 import json
 import queue
 import socket
@@ -55,9 +54,14 @@ class Stream:
         threading.Thread(target=self.follow, args=(connection, response), daemon=True).start()
 
     def follow(self, connection: Any, response: Any) -> None:
-        with suppress(OSError, ValueError, http.client.HTTPException), response:
-            while response.status == 200 and (line := response.readline()):
-                self.lines.put(line)
+        rest = b""
+        with suppress(OSError, ValueError):
+            for piece in response.pieces() if response.status == 200 else ():
+                *lines, rest = (rest + piece).split(b"\n")
+                for line in lines:
+                    self.lines.put(line + b"\n")
+            if rest:
+                self.lines.put(rest)
         connection.close()
         self.lines.put(b"")
 

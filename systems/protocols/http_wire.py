@@ -19,7 +19,8 @@ from http_cookies import Cookies
 from http_request import Request, parse_headers
 from http_values import one_line
 from templates import Template
-from web import BODY_BYTES_MAX, TOO_LARGE, WebClient
+from web import WebClient
+from web_connection import BODY_BYTES_MAX, TOO_LARGE
 from web_messages import Response, encode
 
 RECORDED_BYTES_MAX = 300
@@ -55,7 +56,9 @@ def inflate(body: bytes) -> bytes:
 
 
 def decompress(response: Response) -> Response:
-    for coding in reversed(response.headers.get("Content-Encoding", "").lower().split(",")):
+    if (codings := response.headers.get("Content-Encoding")) is None:
+        return response
+    for coding in reversed(codings.lower().split(",")):
         if coding.strip() in ("gzip", "x-gzip", "deflate") and response.body:
             try:
                 response = response._replace(body=inflate(response.body))

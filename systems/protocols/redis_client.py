@@ -5,12 +5,11 @@ It keeps no slot map. In a cluster each attempt begins at the node that Ordeal c
 redirects, so a deposed primary gets requests for as long as it accepts them.
 """
 
-import socket
+from contextlib import suppress
 from typing import Any
 
-import redis
-
-from attempt import Client, Failed, Indeterminate, Message, is_idle
+from attempt import Client, Failed, Indeterminate, Message, error_name, is_idle
+from resp import Connection, Refusal
 
 # Errors before the command is executed (processCommand in server.c). A script gets them from
 # each of its calls (scriptCall in script.c), so the write must stay the last call of CAS.
@@ -32,32 +31,6 @@ READS = ("read", "get", "poll")
 SEQUENCES = 1000
 
 
-class Connection(redis.Connection):  # type: ignore[misc]
-    """It has one socket, so it cannot send a command again. Errors keep the server's code."""
-
-    def __init__(self, link: socket.socket) -> None:
-        resp2 = {"protocol": 2} if redis.VERSION >= (5,) else {}
-        super().__init__(decode_responses=True, encoding_errors="replace", **resp2)
-        self.link, self.links = link, [link]
-        self._parser.parse_error = redis.ResponseError
-        self.connect()
-
-    def _connect(self) -> socket.socket:
-        if not self.links:
-            raise ConnectionResetError
-        return self.links.pop()
-
-    def on_connect(self, *_args: Any, **_options: Any) -> None:
-        """Omits the handshake. It would precede AUTH, and keep requests from a paused node."""
-        self._parser.on_connect(self)
-
-    on_connect_check_health = on_connect  # its name in later versions
-
-    def call(self, *words: Any) -> Any:
-        self.send_command(*words)
-        return self.read_response()
-
-
 def offset_of(entry: str) -> int:
     milliseconds, sequence = map(int, entry.split("-"))
     if sequence >= SEQUENCES:
@@ -77,7 +50,7 @@ class Protocol(Client):
 
     def reach(self, node: Message) -> Connection:
         server = self.connections.pop(node["node"], None)
-        if server and is_idle(server.link):
+        if server and server.incoming.is_empty() and is_idle(server.link):
             server.link.settimeout(self.left())
             return server
         login = [word for word in (self.options["user"], self.options["password"]) if word != ""]
@@ -85,9 +58,9 @@ class Protocol(Client):
             server = Connection(self.dial(node))
             if login:
                 server.call("AUTH", *login)
-        except redis.ResponseError as error:
+        except Refusal as error:
             raise Failed(str(error)) from error
-        except redis.RedisError as error:
+        except OSError as error:
             raise Failed(self.error_name(error)) from error
         return server
 
@@ -126,24 +99,33 @@ class Protocol(Client):
         return [COMMANDS[f"{self.capability} {function}"], key,
                 *([args["value"]] if "value" in args else [])]
 
+    def require_primary(self, server: Connection, then: list[list[Any]]) -> None:
+        try:
+            server.send(["ROLE"], *then)
+            role = server.reply()[0]
+        except (Refusal, OSError) as error:
+            server.link.close()
+            raise Failed(self.error_name(error)) from error
+        if role != "master":
+            with suppress(Refusal, OSError):
+                for _ in then:
+                    server.reply()
+            raise Failed("not_primary")
+
     def execute(self, server: Connection, function: str, args: Message) -> Message:
-        # A replica would respond with what it had some time ago.
-        if not self.cluster and function in (*READS, "cas"):
-            try:
-                role = server.call("ROLE")[0]
-            except redis.RedisError as error:
-                server.disconnect()
-                raise Failed(self.error_name(error)) from error
-            if role != "master":
-                raise Failed("not_primary")
         words = self.words(function, args)
-        self.sent.append(" ".join("<script>" if word is CAS else str(word) for word in words))
+        # A replica would respond with what it had some time ago. A read has no effect, so it need
+        # not wait for the role.
+        together = not self.cluster and function in READS
+        if together or (not self.cluster and function == "cas"):
+            self.require_primary(server, [words] if together else [])
+        self.sent.append(" ".join(["<script>" if word is CAS else str(word) for word in words]))
         server.link.settimeout(self.left_for_write())
-        reply = server.call(*words)
+        reply = server.reply() if together else server.call(*words)
         if self.options["wait"] and function not in READS:
             try:
                 copies = server.call("WAIT", self.options["wait"], max(int(900 * self.left()), 1))
-            except redis.ResponseError as error:  # the write has happened
+            except Refusal as error:  # the write has happened
                 raise Indeterminate(self.error_name(error)) from error
             if copies < self.options["wait"]:
                 raise Indeterminate("not_replicated")
@@ -158,9 +140,9 @@ class Protocol(Client):
 
     @staticmethod
     def error_name(error: Exception) -> str:
-        if isinstance(error, redis.ResponseError):
+        if isinstance(error, Refusal):
             return str(error) if str(error).startswith("ERR") else str(error).split()[0]
-        return "timeout" if isinstance(error, redis.TimeoutError) else "reset"
+        return error_name(error)
 
     def redirected(self, target: str) -> Message | None:
         """Returns the node at HOST:PORT."""
@@ -184,9 +166,9 @@ class Protocol(Client):
                 if code == "ASK":
                     server.call("ASKING")
                 return self.execute(server, function, args)
-            except redis.ResponseError as error:
+            except Refusal as error:
                 code, target = self.error_name(error), str(error).split()[-1]
-            except redis.RedisError as error:
+            except OSError as error:
                 raise Indeterminate(self.error_name(error)) from error
             finally:
                 if server.link.fileno() < 0:

@@ -30,7 +30,7 @@ def in_json_string(text: str) -> str:
 
 
 def in_url(text: str) -> str:
-    return quote(text, safe="")
+    return text if text.isalnum() and text.isascii() else quote(text, safe="")
 
 
 def uuid_of(value: Any) -> str:

@@ -37,7 +37,7 @@ server() {
 }
 
 ! prepared nats package:nats-server || server nats log
-! prepared redis micromamba package:python3-redis || server redis log
+! prepared redis micromamba || server redis log
 ! prepared mongodb micromamba package:python3-pymongo || server mongodb register
 if prepared express-idempotency npm package:redis-tools; then
     check 'express-idempotency executes concurrent requests twice' \

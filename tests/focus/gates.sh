@@ -33,7 +33,6 @@ for name; do
         refuses duplicate "$here/../stalls" stalled-threads recycler planted fixed
         ;;
     redis)
-        need package:python3-redis
         need_release redis-server=8.8.0
         echo "{name: '$here/../real-bugs/redis', binary: '${release:?}'}" >redis.yaml
         ends 1 ./redis.yaml 'knob-values?(-[12])' hz=10

@@ -30,7 +30,6 @@ none)
         --knob request_bytes_max=100000 --time 5m --seed "$ORDEAL_SEED" --output runs
     ;;
 redis)
-    need package:python3-redis
     need_release redis-server=8.8.0
     echo "{name: '$ORDEAL_SRCDIR/tests/real-bugs/redis', binary: '${release:?}'}" >redis.yaml
     check_rate 'Redis loses a write' 80 finds lost 3m ./redis.yaml

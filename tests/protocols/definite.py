@@ -121,9 +121,8 @@ def mysql() -> None:
 
 
 def redis() -> None:
-    refusal = kind("ResponseError")
-    module = load("redis", "redis", Connection=object, RedisError=Error, ResponseError=refusal,
-                  TimeoutError=kind("TimeoutError"))
+    module = load("redis")
+    refusal = module.Refusal
     refused = ("BUSY CLUSTERDOWN LOADING MASTERDOWN MISCONF NOAUTH NOPERM NOREPLICAS OOM READONLY "
                "TRYAGAIN").split()
     for name, replies, wanted in (
@@ -131,7 +130,7 @@ def redis() -> None:
             *((code + " of WAIT", ["OK", refusal(code)], UNKNOWN)
               for code in ("CLUSTERDOWN", "MOVED 1 n1:1", "UNBLOCKED")),
             ("redirects without end", [refusal("MOVED 1 n1:1")] * 5, FAIL),
-            ("a reset after a redirect", [refusal("MOVED 1 n1:1"), Error()], UNKNOWN),
+            ("a reset after a redirect", [refusal("MOVED 1 n1:1"), OSError()], UNKNOWN),
             ("too few replicas", ["OK", 0], UNKNOWN), ("ERR", [refusal("ERR text")], UNKNOWN)):
         server = mock.Mock(**{"call.side_effect": replies, "link.fileno.return_value": 3})
         client = start(module, wait=1)

@@ -69,7 +69,7 @@ def use_server(forks: socket.socket, value: int) -> None:
 
 
 def use_paused_server(forks: socket.socket) -> None:
-    """The client keeps its timeout, and no handshake of redis-py holds a request back."""
+    """The client keeps its timeout, and no handshake holds a request to Redis back."""
     with socket.create_server(("127.0.0.1", 0)) as paused:
         client = Client(forks, tls=False, user="", password="")
         response = client.ask(WRITE, {"port": paused.getsockname()[1], "timeout_ms": 500}, value=0)

@@ -12,9 +12,9 @@ for package in mongodb minio-server; do
     PATH=$PATH:${release:?}/bin
 done
 micromamba create -y -q -p "$work/newest" -c conda-forge --override-channels --no-pyc 'python>=3.13' \
-    amqp botocore kazoo psycopg2 pymongo pymysql redis-py >fetch 2>&1 ||
+    amqp botocore kazoo psycopg2 pymongo pymysql >fetch 2>&1 ||
     bail_out "micromamba: $(tail -n 1 fetch)"
-find newest/conda-meta -printf '# %f\n' | grep -E ' (python-3|amqp|botocore|kazoo|psycopg|pym|redis)'
+find newest/conda-meta -printf '# %f\n' | grep -E ' (python-3|amqp|botocore|kazoo|psycopg|pym)'
 
 [ $# -gt 0 ] || set -- postgres mysql redis etcd http mongodb s3 nats zookeeper amqp
 for protocol; do

@@ -51,7 +51,7 @@ server() {
 # Each name belongs in a row of tests/table.
 server postgres - 'append monotonic long_fork' package:postgresql package:python3-psycopg2
 server mysql mysql-server 'append monotonic' package:python3-pymysql
-server redis - 'register log' package:redis-tools package:python3-redis
+server redis - 'register log' package:redis-tools
 server etcd - register etcd
 server etcd-gateway - register etcd
 server consul consul register

@@ -115,7 +115,7 @@ check 'and leaves no bundle' [ ! -e "$ORDEAL_OUTPUT/current" ]
 
 # ---- a container image, and a client that needs a package ----
 
-if have 'a container image' package:redis-tools package:python3-redis; then
+if have 'a container image' package:redis-tools; then
     mkdir boxed
     image_add root /usr/bin/redis-check-rdb # the server, under another name
     mv root/usr/bin/redis-check-rdb root/usr/bin/redis-server
