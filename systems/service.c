@@ -2,10 +2,12 @@
 #include "config.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "base/file.h"
 #include "base/json-get.h"
@@ -33,19 +35,17 @@ service_add_word(struct buf *out, const char *word, const char *where,
     return 0;
 }
 
-/* By way of one in our runtime directory. */
 int
 service_put_text(const struct system_node *n, const char *text,
                  const char *path, struct error *err)
 {
-    CLEANUP_FREE char *local =
-        xasprintf("%s/%s.put", n->cluster->runtime_dir, service_node(n)->name);
-    int result = file_write_atomic(local, text, strlen(text), 0600, err);
+    CLEANUP_CLOSE int fd = memfd_create("text", MFD_CLOEXEC);
+    CLEANUP_FREE char *local = xasprintf("/proc/self/fd/%d", fd);
 
-    if (result == 0)
-        result = remote_put(n->remote, local, path, 0644, err);
-    unlink(local);
-    return result;
+    if (fd < 0 || file_write_all(fd, text, strlen(text)) < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "the text of %s",
+                           path);
+    return remote_put(n->remote, local, path, 0644, err);
 }
 
 int
@@ -122,27 +122,24 @@ service_exec(const struct system_node *n, const char *const argv[],
                      argv[0], argv[1], result->status, buf_text(&result->err));
 }
 
-/*
- * The words that only the first start adds, in 'ret'; none on later ones.
- * Afterwards this start is no longer the first.
- */
+/* Prints the words, a NUL, and the words that only the first start adds.
+ * Afterwards this start is no longer the first. */
 static int
-service_take_marker(const struct system_node *n, const struct service *s,
-                    struct exec_result *ret, struct error *err)
+service_take_words(const struct system_node *n, const struct service *s,
+                   struct exec_result *ret, struct error *err)
 {
-    const char *const test[] = {"test", "-e", s->new_file, NULL};
-    const char *const cat[] = {"cat", s->new_file, NULL};
-    const char *const remove[] = {"rm", s->new_file, NULL};
-    CLEANUP(exec_result_release) struct exec_result there;
+    static const char script[] = "set -e; cat \"$1\"; printf '\\0'\n"
+                                 "[ ! -s \"$2\" ] || cat \"$2\"\n"
+                                 "[ ! -e \"$2\" ] || exec rm \"$2\"\n";
+    const char *const argv[] = {"sh",     "-c",        script, "words",
+                                s->words, s->new_file, NULL};
 
-    exec_result_init(&there);
-    if (remote_exec(n->remote, test, NULL, &there, err) < 0)
+    if (remote_exec(n->remote, argv, NULL, ret, err) < 0)
         return -1;
-    if (there.status != 0)
+    if (ret->status == 0 && strlen(buf_text(&ret->out)) < ret->out.len)
         return 0;
-    if (service_exec(n, cat, 0, ret, err) < 0)
-        return -1;
-    return remote_run(n->remote, remove, err);
+    return error_set(err, ERROR_ENVIRONMENT, "'cat %s' ended with %d: %.200s",
+                     s->words, ret->status, buf_text(&ret->err));
 }
 
 /* Adds the lines of 'text' to argv; the text is cut up. */
@@ -166,23 +163,18 @@ int
 service_start(const struct system_node *n, const struct service *s,
               struct error *err)
 {
-    const char *const cat[] = {"cat", s->words, NULL};
     const char *argv[SERVICE_WORDS_MAX] = {"svc",   "start", s->name,
                                            "--log", s->log,  "--"};
     CLEANUP(exec_result_release) struct exec_result words;
-    CLEANUP(exec_result_release) struct exec_result first;
-    CLEANUP_FREE char *text = NULL, *first_text = NULL;
     unsigned count = 6;
+    char *first;
 
     exec_result_init(&words);
-    exec_result_init(&first);
-    if (service_exec(n, cat, 0, &words, err) < 0 ||
-        service_take_marker(n, s, &first, err) < 0)
+    if (service_take_words(n, s, &words, err) < 0)
         return error_wrap(err, "%s: start", s->name);
-    text = xstrdup(buf_text(&words.out));
-    first_text = xstrdup(buf_text(&first.out));
-    if (service_split(text, argv, &count, s, err) < 0 ||
-        service_split(first_text, argv, &count, s, err) < 0)
+    first = strchr(words.out.data, '\0') + 1;
+    if (service_split(words.out.data, argv, &count, s, err) < 0 ||
+        service_split(first, argv, &count, s, err) < 0)
         return -1;
     argv[count] = NULL;
     board_note_start(service_node(n)->endpoint.directory);

@@ -24,6 +24,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
+#include "base/file.h"
 #include "harness/devices/datafs/mount.h"
 #include "harness/devices/datafs/sync-calls.h"
 #include "harness/devices/fabric/namespace-inside.h"
@@ -34,6 +35,7 @@
 #define NODE_BOOT_ID "/proc/sys/kernel/random/boot_id"
 #define NODE_BOOT_ID_FILE INIT_RUN_DIR "/boot_id"
 #define NODE_SYNC "/run/ordeal/bin/sync"
+#define NODE_PUT "/run/ordeal/bin/ordeal-put"
 #define NODE_UUID_BYTES 64
 
 /* Each boot has an id of its own, as a machine's has: by it and pid and start
@@ -142,6 +144,37 @@ sync_main(int argc, char **argv)
     return !good;
 }
 
+static bool
+put_append(int fd)
+{
+    static char bytes[1 << 18];
+    ssize_t n;
+
+    while ((n = read(STDIN_FILENO, bytes, sizeof(bytes))) > 0)
+        if (file_write_all(fd, bytes, (size_t)n) < 0)
+            return false;
+    return n == 0;
+}
+
+/* "ordeal-put PART FIRST MODE PATH" does what the script of copy_put_piece()
+ * does (harness/nodes/remote/copy.c). */
+static int
+put_main(const char *part, const char *first, const char *mode,
+         const char *path)
+{
+    CLEANUP_CLOSE int fd =
+        open(part, O_WRONLY | O_CREAT | (first[0] != '\0' ? O_TRUNC : O_APPEND),
+             0600);
+
+    if (fd >= 0 && put_append(fd) &&
+        (mode[0] == '\0' || (fchmod(fd, (mode_t)strtol(mode, NULL, 8)) == 0 &&
+                             fsync(fd) == 0 && rename(part, path) == 0)))
+        return 0;
+    fprintf(stderr, "'%s': %s\n", path, strerror(errno));
+    unlink(part);
+    return 1;
+}
+
 static void
 open_files_raise(void)
 {
@@ -176,10 +209,13 @@ main(int argc, char **argv)
 
     if (strcmp(program_invocation_short_name, "sync") == 0)
         return sync_main(argc, argv);
+    if (strcmp(program_invocation_short_name, "ordeal-put") == 0 && argc == 5)
+        return put_main(argv[1], argv[2], argv[3], argv[4]);
     inside_begin(&setup);
     if (setup.has_extra != 0)
         data_mount();
     inside_need(symlink("ordeal-node", NODE_SYNC) < 0 ? errno : 0, NODE_SYNC);
+    inside_need(symlink("ordeal-node", NODE_PUT) < 0 ? errno : 0, NODE_PUT);
     open_files_raise();
     directories_make();
     inside_need(boot_id_make(), "a boot id of its own");

@@ -16,9 +16,10 @@
 #define PRUNE_WORDS 64
 #define PRUNE_WINDOW (64 * PRUNE_WORDS)
 #define PRUNE_ROUNDS_MAX 32
-#define PRUNE_USES_MAX 32 /* of a key after a write, that it is compared with  \
-                           */
-#define PRUNE_ENOUGH 16   /* with fewer than one new arc for so many nodes */
+#define PRUNE_USES_MAX                                                         \
+    32                  /* of a key after a write, that it is compared with    \
+                         */
+#define PRUNE_ENOUGH 16 /* with fewer than one new arc for so many nodes */
 
 /* A read or a final write. */
 struct prune_use {

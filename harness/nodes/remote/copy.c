@@ -39,13 +39,15 @@ copy_put_piece(struct remote *r, const struct exec_options *o, const char *part,
         "{ chmod \"$3\" \"$1\" && sync \"$1\" && mv -fT \"$1\" \"$4\"; }; } "
         "||\n"
         "{ rm -f \"$1\"; exit 1; }\n";
-    const char *const argv[] = {"sh",  "-c", script,
-                                "put", part, is_first ? "first" : "",
-                                mode,  path, NULL};
+    const char *const argv[] = {"sh",         "-c", script,
+                                "ordeal-put", part, is_first ? "first" : "",
+                                mode,         path, NULL};
     CLEANUP(exec_result_release) struct exec_result result;
 
     exec_result_init(&result);
-    return copy_run(r, argv, o, &result, err);
+    /* A local node has that program, which saves starting four others. */
+    return copy_run(r, r->ops == &remote_local_ops ? argv + 3 : argv, o,
+                    &result, err);
 }
 
 /* All nodes get their files at once, so none is held in memory as a whole. */
