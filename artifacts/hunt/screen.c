@@ -70,6 +70,7 @@ screen_put_tracked(struct buf *out, const json_t *hunt)
     CLEANUP(tracked_release) struct tracked t = tracked_from_state(hunt);
 
     tracked_text(out, &t, false, SCREEN_LABEL_WIDTH);
+    tracked_put_next(out, &t, SCREEN_LABEL_WIDTH);
 }
 
 void

@@ -19,11 +19,12 @@ tracked_put_progress(struct buf *out, const struct tracked_finding *f)
     else if (f->needed >= TRACKED_PASSES_MAX)
         buf_puts(out, "; too rare to show a fix");
     else if (f->needed > 0 && f->passed >= f->needed)
-        buf_puts(out, "; its other scenarios must still pass");
+        buf_puts(out, f->stray ? "; it must still pass on this build"
+                               : "; its other scenarios must still pass");
     else if (f->needed > 0)
-        buf_printf(out,
-                   "; %" PRId64 " of the %" PRId64 " passes that show a fix",
-                   f->passed, f->needed);
+        buf_printf(out, "; %" PRId64 " of the %" PRId64 " passes that %s",
+                   f->passed, f->needed,
+                   f->stray ? "set it aside" : "show a fix");
 }
 
 char *
@@ -37,7 +38,8 @@ tracked_explain(const struct tracked_finding *f)
                    f->last_seen, f->passed,
                    f->link == NULL ? "" : "; remove its known entry");
     } else {
-        buf_printf(&text, "since %.10s", f->first_seen);
+        buf_printf(&text, "since %.10s%s", f->first_seen,
+                   f->stray ? ", on another branch or under another name" : "");
         tracked_put_progress(&text, f);
     }
     if (f->outdated_entry)
@@ -61,7 +63,7 @@ tracked_explain_record(const struct tracked_record *r)
     if (r->other_branches > 0)
         buf_printf(&text,
                    "; %" PRId64
-                   " finding%s only on other branches or later commits",
+                   " finding%s only on other branches, names or later commits",
                    r->other_branches, r->other_branches == 1 ? "" : "s");
     if (r->shallow)
         buf_puts(&text, "; all branches count, because the clone is shallow");
@@ -135,22 +137,56 @@ tracked_needs_line(const struct tracked_finding *f, bool of_gate)
 }
 
 void
+tracked_put_finding(struct buf *out, const struct tracked_finding *f,
+                    int indent)
+{
+    CLEANUP_FREE char *why = tracked_explain(f);
+    CLEANUP_FREE char *label = xasprintf("%s ", tracked_state_names[f->state]);
+
+    tracked_put_line(out, label, indent, f->signature);
+    tracked_put_line(out, "", indent, why);
+}
+
+void
 tracked_text(struct buf *out, const struct tracked *t, bool of_gate, int indent)
 {
-    FOR_EACH (f, t->findings) {
-        CLEANUP_FREE char *why = tracked_explain(f);
-
-        if (!tracked_needs_line(f, of_gate))
-            continue;
-        tracked_put_line(out, tracked_state_names[f->state], indent,
-                         f->signature);
-        tracked_put_line(out, "", indent, why);
-    }
+    FOR_EACH (f, t->findings)
+        if (tracked_needs_line(f, of_gate))
+            tracked_put_finding(out, f, indent);
     if (t->record != NULL && (of_gate || t->record->damaged.count > 0)) {
         CLEANUP_FREE char *text = tracked_explain_record(t->record);
 
         tracked_put_line(out, "record", indent, text);
     }
+}
+
+static const struct tracked_finding *
+tracked_find_urgent(const struct tracked *t)
+{
+    const struct tracked_finding *urgent = NULL;
+
+    FOR_EACH (f, t->findings)
+        if (tracked_blocks(f) && f->retest != NULL &&
+            (urgent == NULL || f->failed_now > urgent->failed_now))
+            urgent = f;
+    return urgent;
+}
+
+void
+tracked_put_next(struct buf *out, const struct tracked *t, int indent)
+{
+    const struct tracked_finding *f = tracked_find_urgent(t);
+
+    if (f == NULL)
+        return;
+    if (f->shrink != NULL)
+        tracked_put_line(out, "shrink", indent, f->shrink);
+    if (f->bisect != NULL)
+        tracked_put_line(out, "bisect", indent, f->bisect);
+    tracked_put_line(out, "retest", indent, f->retest);
+    buf_printf(out, "%*s%sit takes up to about %" PRId64 " min\n", indent, "",
+               f->build_failed ? "run that after the fix; " : "",
+               (f->retest_s + 59) / 60);
 }
 
 void
@@ -166,6 +202,16 @@ tracked_put_count(struct buf *out, const json_t *state)
                    count == 1 ? " is" : "s are");
     if (t.record != NULL && t.record->damaged.count > 0)
         buf_puts(out, "; the record of findings is damaged");
+}
+
+static void
+tracked_put_item(struct buf *out, const char *label, const char *command)
+{
+    if (command == NULL)
+        return;
+    buf_printf(out, "  - %s: ", label);
+    text_markdown(out, command);
+    buf_puts(out, "\n");
 }
 
 void
@@ -186,5 +232,8 @@ tracked_markdown(struct buf *out, const struct tracked *t)
         buf_printf(out, "- **%s** ", tracked_state_names[f->state]);
         text_markdown(out, line);
         buf_puts(out, "\n");
+        tracked_put_item(out, "shrink", f->shrink);
+        tracked_put_item(out, "bisect", f->bisect);
+        tracked_put_item(out, "retest", f->retest);
     }
 }

@@ -36,7 +36,9 @@ struct tracked_finding {
     char *id, *system, *signature;
     struct strings signatures; /* all that the bug has shown */
     enum tracked_state state;
+    bool stray;                   /* only another branch or name has shown it */
     bool failed_now;              /* in this gate or hunt */
+    bool tested_now;              /* one of its scenarios has run there */
     bool build_failed;            /* this build has shown it at some time */
     bool outdated_entry;          /* its known entry is older than its return */
     char *link;                   /* of that entry, or NULL */
@@ -48,12 +50,15 @@ struct tracked_finding {
     char *obstacle;         /* why it cannot be retested here, or NULL */
     int64_t failed, runs;   /* of that scenario, on builds with the bug */
     int64_t passed, needed; /* on later builds */
+    int64_t retest_s;       /* that the missing passes take in one lane */
+    /* Commands for the working directory of the gate. Each may be NULL. */
+    char *shrink, *bisect, *retest;
     LIST_OF(struct tracked_night) nights; /* the last ones, oldest first */
 };
 
 struct tracked_record {
     int64_t earlier_gates, earlier_hunts;
-    int64_t other_branches; /* signatures that only their commits have shown */
+    int64_t other_branches; /* signatures that were left out for that */
     bool shallow;           /* git cannot tell branches apart */
     struct strings damaged; /* paths */
 };
@@ -98,9 +103,14 @@ char *tracked_explain_record(const struct tracked_record *r);
 
 /* Appends a line for known-findings.yaml that accepts the signature. */
 void tracked_put_entry(struct buf *out, const char *signature);
+/* Appends its state, its signature and tracked_explain(). */
+void tracked_put_finding(struct buf *out, const struct tracked_finding *f,
+                         int indent);
 /* Appends lines for a terminal. 'indent' is the width of the labels. */
 void tracked_text(struct buf *out, const struct tracked *t, bool of_gate,
                   int indent);
+/* Appends the commands for the finding that matters most, if any blocks. */
+void tracked_put_next(struct buf *out, const struct tracked *t, int indent);
 /* Appends "; 2 open findings" and the like, for the last line. */
 void tracked_put_count(struct buf *out, const json_t *state);
 void tracked_markdown(struct buf *out, const struct tracked *t);

@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 from unittest import mock
 
 from simulated import (INSUFFICIENT, KILLED, PASSED, PROGRAM, USAGE, VIOLATION, Json, World, bug,
@@ -78,11 +79,12 @@ def test_ci_only_mentions_and_passes_add_up_within_their_share(w: World) -> None
     gate(w, CI, PASSED, "open")
     assert len(w.trials()) == 4
     passed = gate(w, RELEASE + " --budget 20m", INSUFFICIENT, "open")["tracked"][0]["passed"]
-    assert 30 <= passed <= 400 / 8, passed
+    retests = len(w.trials()) - 6
+    assert 30 <= retests <= 400 / 8 and passed == retests + 2, passed  # two rows count too
     assert w.trials()[4]["seed"] == w.trials()[0]["seed"] != w.trials()[5]["seed"]
     w.rebuild()
-    assert gate(w, NIGHTLY, PASSED, "fixed")["tracked"][0]["passed"] == 100
-    assert len(w.trials()) == 8 + 100
+    assert gate(w, NIGHTLY, PASSED, "fixed")["tracked"][0]["passed"] == 100 + 1
+    assert len(w.trials()) == 8 + 100 - 2
 
 
 def test_a_return_is_red_despite_an_old_entry(w: World) -> None:
@@ -146,6 +148,7 @@ def test_branches_share_neither_findings_nor_fixes_until_merged(w: World) -> Non
     commit(w, "bug")
     gate(w, NIGHTLY, VIOLATION, "open", bugs=BUG)
     git(w, "checkout", "main")
+    assert gate(w, NIGHTLY, PASSED)["record"]["other_branches"] == 1
     assert gate(w, RELEASE, PASSED)["record"]["other_branches"] == 1
     git(w, "merge", "feature")
     commit(w, "comment")
@@ -157,6 +160,115 @@ def test_branches_share_neither_findings_nor_fixes_until_merged(w: World) -> Non
     gate(w, CI, VIOLATION, "open", bugs=BUG)
     git(w, "merge", "fix")
     gate(w, RELEASE, PASSED, "fixed")
+
+
+def find_on_a_branch(w: World) -> None:
+    """Only the nightly has a row that shows the bug. Leaves main checked out."""
+    suites(w)
+    w.write("rc.yaml", w.load("rc.yaml") | {"runs": [{"scenario": scenario("calm")}]})
+    w.keys["bugs"] = [bug(STALE, "kill") | {"code": "BUG"}]
+    commit(w, "base")
+    git(w, "checkout", "-b", "feature")
+    commit(w, "BUG")
+    gate(w, NIGHTLY, VIOLATION, "open")
+    git(w, "checkout", "main")
+    keep_only_the_record(w)
+
+
+def test_a_release_retests_a_finding_of_another_branch(w: World) -> None:
+    find_on_a_branch(w)
+    blocked = gate(w, RELEASE + " --budget 25s", INSUFFICIENT, "open")
+    assert blocked["tracked"][0]["stray"], blocked["tracked"]
+    assert gate(w, RELEASE, PASSED)["record"]["other_branches"] == 1
+    git(w, "merge", "--squash", "feature")
+    commit(w, "squashed, with other work")
+    assert "stray" not in gate(w, RELEASE, VIOLATION, "open")["tracked"][0]
+
+
+def test_passes_without_the_branch_show_no_fix_after_its_merge(w: World) -> None:
+    find_on_a_branch(w)
+    gate(w, RELEASE, PASSED)
+    git(w, "merge", "feature")
+    commit(w, "comment")
+    assert gate(w, CI, PASSED, "open", bugs=[])["tracked"][0]["passed"] == 1
+
+
+def test_a_renamed_system_keeps_its_findings(w: World) -> None:
+    find_on_a_branch(w)
+    git(w, "merge", "feature")
+    system = w.home / "kv/system.yaml"
+    system.write_text(system.read_text().replace("name: kv", "name: store"))
+    commit(w, "rename")
+    assert gate(w, RELEASE, VIOLATION, "open")["tracked"][0]["system"] == "store"
+
+
+def test_a_finding_that_only_another_system_can_have_blocks_nothing(w: World) -> None:
+    suites(w)
+    w.checkout("other")
+    system = w.home / "other/kv/system.yaml"
+    system.write_text(system.read_text().replace("name: kv", "name: sets").replace(
+        "[register]", "[set]"))
+    w.write("one.yaml", scenario("one", "kill") | {"workload": {"name": "set"}})
+    w.run("gate ./one.yaml --system ./other/kv", VIOLATION, bugs=[bug(LOST)])
+    assert gate(w, RELEASE, PASSED)["record"]["other_branches"] == 1
+
+
+def test_a_shallow_clone_trusts_no_fix_of_another_build(w: World) -> None:
+    find_on_a_branch(w)
+    git(w, "merge", "feature")
+    git(w, "checkout", "-b", "fix")
+    commit(w, "fix")
+    gate(w, NIGHTLY, PASSED, "fixed", bugs=[])
+    git(w, "checkout", "main")
+    commit(w, "comment")
+    (w.home / "kv/.git/shallow").write_text((w.home / "kv/.git/refs/heads/main").read_text())
+    gate(w, RELEASE + " --budget 25s", INSUFFICIENT, "open", bugs=[])
+
+
+def paste(w: World, out: str, step: str, status: int, **keys: Json) -> str:
+    """Runs the command that a verdict has printed under this label."""
+    command = re.findall(f"^{step} +ordeal (.*)", out.replace("\\\n", " "), re.M)
+    assert len(command) == 1, out
+    return w.run(command[0], status, **keys).out
+
+
+def test_the_printed_commands_lead_from_a_finding_to_its_fix(w: World) -> None:
+    suites(w)
+    w.keys["bugs"] = [bug(STALE, "kill") | {"code": "BUG"}]
+    for subject in "base", "innocent", "BUG", "later":
+        commit(w, subject)
+    out = w.run(CI + " --output 'my runs'", VIOLATION, terminal=True).out
+    assert "run that after the fix" in out, out
+    out = paste(w, out, "shrink", PASSED)
+    out = paste(w, out, "bisect", PASSED)
+    assert out.splitlines()[-1].endswith(" BUG"), out
+    paste(w, out, "retest", VIOLATION)
+    (w.home / "kv/server").write_text("fixed\n")
+    commit(w, "fix")
+    count = len(w.trials())
+    assert re.search(f"^fixed +{STALE}", paste(w, out, "retest", PASSED), re.M)
+    assert len(w.trials()) - count < 15
+    gate(w, RELEASE + " --output 'my runs'", PASSED, "fixed")
+
+
+def test_rows_with_the_scenario_of_a_finding_are_evidence(w: World) -> None:
+    suites(w)
+    for _ in range(5):
+        found = gate(w, CI + " --only with-kill", VIOLATION, "open", bugs=BUG)["tracked"][0]
+    assert (found["failed"], found["runs"]) == (5, 5), found
+    assert gate(w, CI, PASSED, "open")["tracked"][0]["runs"] == 6
+    w.rebuild()
+    assert gate(w, CI, PASSED, "open")["tracked"][0]["passed"] == 1
+
+
+def test_the_runs_that_select_a_scenario_do_not_measure_it(w: World) -> None:
+    suites(w)
+    w.keys["bugs"] = [bug(STALE, "kill", probability=0.5)]
+    w.run(CI, VIOLATION, bugs=BUG)
+    report = w.run("shrink runs/with-kill/" + w.last("runs/with-kill/2*").name +
+                   " --format json", PASSED).json
+    runs = w.load("runs/findings/with-kill-*.json")["runs"]
+    assert sum(one["count"] for one in runs) == report["odds"]["runs"] < report["runs"], report
 
 
 def test_a_squash_with_the_same_build_inherits_for_good(w: World) -> None:
@@ -293,6 +405,12 @@ def test_a_damaged_record_is_named_and_blocks(w: World) -> None:
     for damaged in b"", b"{}", whole[:at], whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1:]:
         path.write_bytes(damaged)
         assert path.name in w.run(RELEASE, INSUFFICIENT).out
+    path.unlink()
+    for stray, make in (("night.json.gz", Path.touch), ("findings", Path.mkdir),
+                        (path.name, os.mkfifo), ("link.json", lambda p: p.symlink_to("nowhere"))):
+        make(path.parent / stray)
+        assert f"findings/{stray} " in w.run(RELEASE, INSUFFICIENT).out
+        subprocess.run(["rm", "-r", path.parent / stray], check=True)
     path.write_bytes(whole + b"\r\n")
     gate(w, RELEASE, VIOLATION, "open")
 

@@ -2,12 +2,14 @@
 /*
  * Seeded months of nightly release gates, with the real states and the real
  * rule for retests. Bugs show in 5 to 100 % of runs. They are accepted, fixed
- * and reverted, branches have bugs and fixes of their own, and gates are
- * killed. ORDEAL_TRIALS is the number of months.
+ * and reverted, and branches have bugs and fixes of their own. Gates are killed
+ * or fill their disk. Some months squash or rebase a branch, rename the system,
+ * or have shallow clones. ORDEAL_TRIALS is the number of months.
  */
 #include "config.h"
 
 #include <limits.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/rng.h"
@@ -17,12 +19,17 @@
 
 #define DAYS 30
 #define LANES 4
-#define RETESTS_FIRST                                                          \
-    60 /* of 2.5 min each: a quarter of 2.5 hours in four lanes */
+/* Of 2.5 min each: a quarter of 2.5 hours in four lanes. */
+#define RETESTS_FIRST 60
 #define RETESTS_ALL 80
+#define SAMPLE_RUNS 8
+#define RUNS_MAX 1000
 
 enum bug { BUG_MAIN, BUG_BRANCH, BUG_COUNT };
 static const char *const signatures[BUG_COUNT] = {"a: main", "b: branch"};
+
+/* What hides the ancestry of a finding. */
+enum twist { PLAIN, SQUASH, REBASE, RENAME, SHALLOW, TWIST_COUNT };
 
 struct commit {
     char id[NIGHT_COMMIT_LEN + 1];
@@ -33,19 +40,29 @@ struct commit {
 struct month {
     struct rng rng;
     double rate;
+    enum twist twist;
+    bool only_lineage; /* no strays and no samples, for comparison */
+    const char *system;
     int commit_count;
+    bool seen[BUG_COUNT]; /* since it was last brought in */
     struct nights nights;
     struct known known;
     struct strings branches;
     struct night *now;
     struct lives lives;
-    unsigned runs_left; /* until the gate is killed */
+    unsigned runs_left;    /* until the gate is killed */
+    bool fills_disk;       /* the gate ends at its first failure */
+    unsigned main_retests; /* since the fix of that bug */
 };
 
 struct totals {
-    unsigned found, closed_unfixed, fixed, released_failed, blocked_by_branch,
-        returns, hidden_returns;
-    unsigned by_nights[DAYS + 1]; /* from a fix until it is shown */
+    unsigned found, closed_unfixed, fixed, released_failed, returns,
+        hidden_returns;
+    /* Days on which the build had a bug that some gate had seen. */
+    unsigned unfixed[TWIST_COUNT], released_unfixed[TWIST_COUNT];
+    unsigned clean, clean_blocked; /* days without any bug for a week */
+    /* From a fix until it is shown. */
+    unsigned by_nights[DAYS + 1], by_runs[RUNS_MAX + 1];
 };
 
 static struct commit
@@ -58,12 +75,12 @@ month_commit(struct month *m, struct commit parent)
     return parent;
 }
 
-/* Returns the life of the bug, or NULL. */
+/* Returns the own life of the bug, or NULL. */
 static const struct life *
 month_life(const struct month *m, enum bug bug)
 {
     FOR_EACH (life, m->lives)
-        if (strings_have(&life->signatures, signatures[bug]))
+        if (!life->stray && strings_have(&life->signatures, signatures[bug]))
             return life;
     return NULL;
 }
@@ -77,7 +94,7 @@ month_decide(struct month *m)
 
 static void
 month_run(struct month *m, struct commit *c, enum bug bug,
-          enum ledger_purpose purpose)
+          enum ledger_purpose purpose, const char *source)
 {
     bool fails = c->has[bug] && rng_chance(&m->rng, m->rate);
     struct ledger_finding f = {.signature = signatures[bug],
@@ -86,6 +103,7 @@ month_run(struct month *m, struct commit *c, enum bug bug,
         .id = "trial",
         .purpose = purpose,
         .state = LEDGER_FINISHED,
+        .source = source,
         .stored = purpose == PURPOSE_ROW ? NULL : f.signature,
         .window_ns = 120 * NS_PER_S,
         .build.parts[BUILD_INPUTS] = c->id,
@@ -95,70 +113,122 @@ month_run(struct month *m, struct commit *c, enum bug bug,
     struct night_runs *r;
 
     if (m->runs_left == 0 || m->runs_left-- == 1 ||
-        (!fails && purpose != PURPOSE_RETEST))
+        (!fails && (purpose == PURPOSE_ROW || purpose == PURPOSE_REGRESSION)))
         return;
     if (fails)
         strings_add(&shown, f.signature);
     c->failed |= fails;
-    r = night_add_run(m->now, "kv", &t, &shown, false);
+    m->seen[bug] |= fails;
+    m->main_retests += bug == BUG_MAIN && source == NULL;
+    if (fails && m->fills_disk)
+        m->runs_left = 0;
+    r = night_add_run(m->now, m->system, &t, &shown, false);
     if (r != NULL)
         string_set(&r->scenario, f.signature);
 }
 
-static void
-month_retest(struct month *m, struct commit *c, struct retest_counts *counts,
-             unsigned max)
+/* Starts a lane's worth of the life's retests. Returns their number. */
+static unsigned
+month_retest_life(struct month *m, struct commit *c, const struct life *life,
+                  struct counts *started, unsigned left)
 {
-    do {
-        const struct life *life;
+    struct retest_counts counts = {
+        .started = (unsigned)counts_get(started, life->name)};
 
+    for (; counts.running < MIN(left, LANES) &&
+           retest_is_due(&m->lives, life, life->scenarios, counts, true);
+         counts.started++, counts.running++)
+        month_run(
+            m, c,
+            strings_have(&life->signatures, signatures[BUG_MAIN]) ? BUG_MAIN
+                                                                  : BUG_BRANCH,
+            life->state == TRACKED_FIXED ? PURPOSE_REGRESSION : PURPOSE_RETEST,
+            life->stray ? NIGHT_RECHECK : NULL);
+    counts_add(started, life->name, counts.running);
+    return counts.running;
+}
+
+/* Returns how many of 'left' retests it has not used. */
+static unsigned
+month_retest(struct month *m, struct commit *c, struct counts *started,
+             unsigned left)
+{
+    unsigned before;
+
+    do {
+        before = left;
         month_decide(m);
-        life = month_life(m, BUG_MAIN);
-        counts->running = 0;
-        for (;
-             life != NULL && counts->running < LANES && counts->started < max &&
-             retest_is_due(&m->lives, life, life->scenarios, *counts, true);
-             counts->started++, counts->running++)
-            month_run(m, c, BUG_MAIN,
-                      life->state == TRACKED_FIXED ? PURPOSE_REGRESSION
-                                                   : PURPOSE_RETEST);
-    } while (counts->running > 0);
+        FOR_EACH (life, m->lives)
+            left -= month_retest_life(m, c, life, started, left);
+    } while (left < before);
+    return left;
 }
 
 static void
-month_gate(struct month *m, struct commit *c)
+month_begin_night(struct month *m, const struct commit *c, enum night_kind kind)
 {
     struct night *n = m->now = xcalloc(1, sizeof(*n));
-    struct retest_counts counts = {0};
 
     *n = (struct night){.directory = xstrdup(c->id),
+                        .kind = kind,
                         .suite = xstrdup("nightly"),
                         .commit = xstrdup(c->id),
-                        .depth = c->depth,
+                        .depth = m->twist == SHALLOW ? 0 : c->depth,
                         .started_s = (int64_t)m->nights.count};
-    strings_add(&n->systems, "kv");
-    strings_add_all(&n->unmerged, &m->branches);
+    strings_add(&n->systems, m->system);
+    if (m->twist != SHALLOW)
+        strings_add_all(&n->unmerged, &m->branches);
     night_note_entries(n, &m->known);
     night_add_build(n, &(struct build){.parts[BUILD_INPUTS] = c->id});
     LIST_ADD(m->nights, n);
-    m->runs_left =
-        rng_chance(&m->rng, 0.1) ? (unsigned)rng_below(&m->rng, 10) : UINT_MAX;
-    month_retest(m, c, &counts, RETESTS_FIRST);
-    for (enum bug bug = 0; bug < BUG_COUNT; bug++)
-        month_run(m, c, bug, PURPOSE_ROW);
-    month_retest(m, c, &counts, RETESTS_ALL);
+    m->runs_left = UINT_MAX;
+    m->fills_disk = false;
 }
 
-/* It has the fix and a bug of its own, and is never merged. */
 static void
-month_branch(struct month *m, const struct commit *head)
+month_gate(struct month *m, struct commit *c, bool release)
+{
+    CLEANUP(counts_release) struct counts started = {0};
+    unsigned left;
+
+    month_begin_night(m, c, NIGHT_GATE);
+    m->now->release = release && !m->only_lineage;
+    if (rng_chance(&m->rng, 0.1))
+        m->runs_left = (unsigned)rng_below(&m->rng, 10);
+    m->fills_disk = rng_chance(&m->rng, 0.05);
+    left = month_retest(m, c, &started, RETESTS_FIRST);
+    for (enum bug bug = 0; bug < BUG_COUNT; bug++)
+        month_run(m, c, bug, PURPOSE_ROW, NULL);
+    month_retest(m, c, &started, left + RETESTS_ALL - RETESTS_FIRST);
+}
+
+/* A developer repeats or bisects the scenario before the fix. */
+static void
+month_sample(struct month *m, struct commit *c)
+{
+    month_begin_night(m, c, NIGHT_SAMPLE);
+    for (int i = 0; i < SAMPLE_RUNS && !m->only_lineage; i++)
+        month_run(m, c, BUG_MAIN, PURPOSE_REPEAT, NULL);
+}
+
+/* It has the fix and a bug of its own. A squash or a rebase brings that bug to
+ * the head, and only a rebase is recognised. */
+static void
+month_branch(struct month *m, struct commit *head)
 {
     struct commit branch = month_commit(m, *head);
+    unsigned retests = m->main_retests;
+    bool lands =
+        (m->twist == SQUASH || m->twist == REBASE) && rng_chance(&m->rng, 0.3);
 
-    branch.has[BUG_MAIN] = false;
+    branch.has[BUG_MAIN] &= lands;
     branch.has[BUG_BRANCH] = true;
-    month_gate(m, &branch);
-    strings_add(&m->branches, branch.id);
+    month_gate(m, &branch, false);
+    m->main_retests = retests;
+    if (!lands || m->twist == SQUASH || !branch.failed)
+        strings_add(&m->branches, branch.id);
+    if (lands)
+        *head = month_commit(m, branch);
 }
 
 static void
@@ -172,6 +242,27 @@ month_release(struct month *m)
     strings_release(&m->branches);
 }
 
+/* Returns whether the gate that has just ended releases its build. */
+static bool
+month_judge(struct month *m, const struct commit *head, int clean_days,
+            struct totals *sum)
+{
+    CLEANUP(tracked_release) struct tracked view = lives_describe(&m->lives);
+    bool released = tracked_release_status(&view) == STATUS_PASSED;
+    bool unfixed = false;
+
+    for (enum bug bug = 0; bug < BUG_COUNT; bug++)
+        unfixed |= head->has[bug] && m->seen[bug];
+    if (m->known.count > 0)
+        return released;
+    sum->released_failed += released && head->failed;
+    sum->unfixed[m->twist] += unfixed;
+    sum->released_unfixed[m->twist] += unfixed && released;
+    sum->clean += clean_days >= 7;
+    sum->clean_blocked += clean_days >= 7 && !released;
+    return released;
+}
+
 static void
 month_play(struct month *m, struct totals *sum)
 {
@@ -180,54 +271,63 @@ month_play(struct month *m, struct totals *sum)
     struct commit head =
         month_commit(m, (struct commit){.has[BUG_MAIN] = true});
     bool open = false, was_fixed = false, wrongly_closed = false;
-    int fixed_on = 0;
+    int fixed_on = 0, clean_days = 0;
 
     for (int day = 1; day <= DAYS; day++) {
-        CLEANUP(tracked_release) struct tracked view = {0};
         bool has_bug = head.has[BUG_MAIN], released;
         const struct life *life;
 
         if (has_bug ? open && rng_chance(&m->rng, fix_chance)
                     : !open && rng_chance(&m->rng, 0.05)) {
+            if (has_bug && rng_chance(&m->rng, 0.5))
+                month_sample(m, &head);
             head = month_commit(m, head);
             has_bug = head.has[BUG_MAIN] = !has_bug;
             sum->fixed += !has_bug;
+            m->seen[BUG_MAIN] &= !has_bug;
             fixed_on = day;
+            m->main_retests = 0;
         } else if (rng_chance(&m->rng, 0.8)) {
+            head = month_commit(m, head);
+        }
+        if (m->twist == RENAME && day == DAYS / 2) {
+            m->system = "renamed";
             head = month_commit(m, head);
         }
         if (rng_chance(&m->rng, 0.15))
             month_branch(m, &head);
-        month_gate(m, &head);
-        sum->blocked_by_branch += month_life(m, BUG_BRANCH) != NULL;
+        month_gate(m, &head, true);
+        clean_days = has_bug || head.has[BUG_BRANCH] ? 0 : clean_days + 1;
+        released = month_judge(m, &head, clean_days, sum);
         if ((life = month_life(m, BUG_MAIN)) == NULL)
             continue;
-        view = lives_describe(&m->lives);
-        released = tracked_release_status(&view) == STATUS_PASSED;
-        sum->released_failed += released && head.failed && m->known.count == 0;
         sum->returns += was_fixed && head.failed && !open;
-        sum->hidden_returns += was_fixed && head.failed && released;
+        sum->hidden_returns +=
+            was_fixed && head.failed && released && m->twist != RENAME;
         if (open && life->state == TRACKED_FIXED) {
             wrongly_closed |= has_bug;
             was_fixed |= !has_bug;
             sum->by_nights[day - fixed_on] += !has_bug;
+            sum->by_runs[MIN(m->main_retests, RUNS_MAX)] += !has_bug;
         }
         open = life->state != TRACKED_FIXED;
     }
-    sum->found += month_life(m, BUG_MAIN) != NULL;
+    sum->found += m->seen[BUG_MAIN] || fixed_on > 0;
     sum->closed_unfixed += wrongly_closed;
 }
 
-static void
-test_months(void)
+static struct totals
+play_months(unsigned months, bool only_lineage)
 {
     static const double rates[] = {0.05, 0.1, 0.2, 0.35, 0.5, 0.75, 1};
-    unsigned months = (unsigned)test_trials(1000), closed = 0, median = 0;
     struct totals sum = {0};
 
     for (unsigned i = 0; i < months; i++) {
         CLEANUP(month_release)
-        struct month m = {.rate = rates[i % ARRAY_LEN(rates)]};
+        struct month m = {.rate = rates[i % ARRAY_LEN(rates)],
+                          .twist = i % TWIST_COUNT,
+                          .only_lineage = only_lineage,
+                          .system = "kv"};
 
         rng_init(&m.rng, test_case_seed(i));
         if (rng_chance(&m.rng, 0.25))
@@ -237,19 +337,57 @@ test_months(void)
                             "", 0, &(struct error){0});
         month_play(&m, &sum);
     }
-    for (unsigned nights = 0; nights <= DAYS; nights++) {
-        median += 2 * closed < sum.fixed;
-        closed += sum.by_nights[nights];
-    }
-    printf("# %u months: %u of %u bugs were closed unfixed; %u of %u fixes "
-           "were shown, median nights %u; %u returns\n",
-           months, sum.closed_unfixed, sum.found, closed, sum.fixed, median,
-           sum.returns);
+    return sum;
+}
+
+/* Returns the median of the fixes, where those never shown count as endless. */
+static unsigned
+median_of(const unsigned *histogram, unsigned max, unsigned count)
+{
+    unsigned median = 0;
+
+    for (unsigned i = 0, below = 0; i <= max; below += histogram[i++])
+        median += 2 * (below + histogram[i]) < count;
+    return median;
+}
+
+static void
+print_totals(const char *name, const struct totals *sum)
+{
+    static const char *const twists[] = {"plain", "squash", "rebase", "rename",
+                                         "shallow"};
+
+    printf("# %s: %u of %u bugs were closed unfixed; of %u fixes, the median "
+           "needed %u runs and %u more nights; %u of %u clean builds were "
+           "blocked\n#   released with a bug that had been seen:",
+           name, sum->closed_unfixed, sum->found, sum->fixed,
+           median_of(sum->by_runs, RUNS_MAX, sum->fixed),
+           median_of(sum->by_nights, DAYS, sum->fixed), sum->clean_blocked,
+           sum->clean);
+    for (enum twist t = 0; t < TWIST_COUNT; t++)
+        printf(" %s %u of %u;", twists[t], sum->released_unfixed[t],
+               sum->unfixed[t]);
+    printf("\n");
+}
+
+static void
+test_months(void)
+{
+    unsigned months = (unsigned)test_trials(1000);
+    const struct totals sum = play_months(months, false);
+    const struct totals other = play_months(months, true);
+
+    print_totals("all evidence", &sum);
+    print_totals("only the own lineage's gates", &other);
     CHECK_INT(sum.released_failed, 0);
-    CHECK_INT(sum.blocked_by_branch, 0);
     CHECK_INT(sum.hidden_returns, 0);
     CHECK(50 * sum.closed_unfixed <= sum.found);
-    CHECK(median <= 3 && sum.returns > 0);
+    CHECK(median_of(sum.by_nights, DAYS, sum.fixed) <= 2 && sum.returns > 0);
+    for (enum twist t = 0; t < TWIST_COUNT; t++)
+        CHECK(100 * sum.released_unfixed[t] <= sum.unfixed[t]);
+    CHECK(sum.released_unfixed[SQUASH] < other.released_unfixed[SQUASH]);
+    CHECK(sum.released_unfixed[RENAME] < other.released_unfixed[RENAME]);
+    CHECK(10 * sum.clean_blocked <= sum.clean);
 }
 
 int

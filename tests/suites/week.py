@@ -93,7 +93,7 @@ def a_finding_is_open_until_another_build_passes_its_retests(w: World) -> None:
     expect(w, "No", "open", says="This build has failed")
     w.rebuild()
     w.run(ROWS + " --only with-pause", 0)
-    expect(w, "Not yet", "open", says="0 of the 4 passes")
+    expect(w, "Not yet", "open", says="failed 5 of 20 runs; 1 of the ")
     w.run(ROWS, 0)
     expect(w, "Yes", "fixed")
     shutil.rmtree(w.home / "runs/findings")

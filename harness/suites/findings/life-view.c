@@ -18,8 +18,10 @@ life_id(const struct lives *lives, const struct life *life)
                                  life->signatures.items[0], lives->now->knobs);
     struct digest id;
 
+    if (life->stray)
+        json_array_append_new(key, json_string(life->name));
     FOR_EACH (other, *lives)
-        if (life->entry != NULL && other->entry == NULL &&
+        if (life->entry != NULL && other->entry == NULL && !other->stray &&
             string_is(other->signatures.items[0], life->signatures.items[0]))
             json_array_append_new(key, json_true());
     id = digest_of_json(key);
@@ -41,13 +43,14 @@ view_time(const struct night *n)
 static const struct night *
 view_find_good(const struct lives *lives, const struct life *life)
 {
-    const struct night *const *nights = lives->lineage.own.items;
+    const struct night *const *nights = lives->lineage.nights.items;
     const struct night *bad = nights[life->first], *good = NULL;
     unsigned left = life->scenario_count == 0
                         ? FAILURE_RATE_TRIES_MAX
                         : failure_rate_tries(&life->scenarios[0].rate);
 
-    for (size_t i = life->first; i-- > 0 && left > 0;) {
+    for (size_t i = life->first;
+         i-- > lives->lineage.foreign_count && left > 0;) {
         if (nights[i] == life->fixed_in)
             return nights[i];
         if (!nights[i]->passed || string_is(nights[i]->commit, bad->commit))
@@ -64,7 +67,7 @@ static void
 view_add_nights(struct tracked_finding *f, const struct lives *lives,
                 const struct life *life)
 {
-    const struct nights *own = &lives->lineage.own;
+    const struct nights *own = &lives->lineage.nights;
     size_t shown[TRACKED_NIGHTS_MAX] = {0}, count = 0;
 
     for (size_t i = own->count;
@@ -91,7 +94,7 @@ static void
 view_fill(struct tracked_finding *f, const struct lives *lives,
           const struct life *life)
 {
-    const struct night *const *nights = lives->lineage.own.items;
+    const struct night *const *nights = lives->lineage.nights.items;
     const struct night *good = view_find_good(lives, life);
 
     *f = (struct tracked_finding){
@@ -99,6 +102,10 @@ view_fill(struct tracked_finding *f, const struct lives *lives,
         .system = xstrdup(life->system),
         .signature = xstrdup(life->signatures.items[0]),
         .state = life->state,
+        .stray = life->stray,
+        .tested_now = life->nights[lives->place].failed +
+                          life->nights[lives->place].passed >
+                      0,
         .build_failed = life->build_failed,
         .outdated_entry =
             life->entry != NULL && life->state == TRACKED_RETURNED,
@@ -118,27 +125,41 @@ view_fill(struct tracked_finding *f, const struct lives *lives,
     f->runs = life->scenarios[0].rate.runs;
     f->passed = life->scenarios[0].passed;
     f->needed = life_passes_needed(&life->scenarios[0]);
+    f->retest_s = life->state == TRACKED_FIXED ? 0 : life_retest_seconds(life);
+}
+
+static bool
+view_shows(const struct life *life)
+{
+    return !life->stray || life->state <= TRACKED_OPEN;
 }
 
 static void
 view_count_nights(struct tracked_record *record, const struct lives *lives)
 {
+    const struct lineage *l = &lives->lineage;
     CLEANUP(strings_release) struct strings leads = {0};
 
     FOR_EACH (life, *lives)
-        if (life->state != TRACKED_FIXED)
+        if (life->state != TRACKED_FIXED && view_shows(life))
             strings_add_all(&leads, &life->signatures);
-    FOR_EACH (n, lives->lineage.own) {
+    for (size_t i = l->foreign_count; i < l->nights.count; i++) {
+        const struct night *n = l->nights.items[i];
+
         record->earlier_gates += n->kind == NIGHT_GATE && n != lives->now;
         record->earlier_hunts +=
             n->kind == NIGHT_HUNT && n->started_s < lives->now->started_s;
     }
-    FOR_EACH (n, lives->lineage.unmerged) {
+    FOR_EACH (n, l->unmerged) {
         record->earlier_gates += n->kind == NIGHT_GATE;
         FOR_EACH (r, n->runs)
-            record->other_branches +=
-                r->lead != NULL && strings_add(&leads, r->lead);
+            record->other_branches += r->lead != NULL &&
+                                      n->kind != NIGHT_SAMPLE &&
+                                      strings_add(&leads, r->lead);
     }
+    FOR_EACH (life, *lives)
+        record->other_branches +=
+            life->stray && strings_add(&leads, life->signatures.items[0]);
     record->shallow = lives->now->shallow && lives->count > 0;
 }
 
@@ -149,7 +170,7 @@ lives_describe(const struct lives *lives)
 
     for (enum tracked_state state = 0; state < TRACKED_STATE_COUNT; state++)
         for (size_t i = lives->count; i-- > 0;)
-            if (lives->items[i]->state == state)
+            if (lives->items[i]->state == state && view_shows(lives->items[i]))
                 view_fill(LIST_NEW(t.findings), lives, lives->items[i]);
     view_count_nights(t.record, lives);
     return t;

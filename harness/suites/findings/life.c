@@ -15,59 +15,94 @@
 
 /* ---- rule 1 ---- */
 
-/* Returns the first signature of the bug to which 'signature' belongs. */
-static const char *
-lives_find_lead(struct texts *leads, const char *system, const char *signature,
-                const char *otherwise)
-{
-    CLEANUP_FREE char *key = xasprintf("%s\n%s", system, signature);
-    struct named_text *lead = DICT_PUT(*leads, key);
+/* The first signature of the bug to which each signature belongs. */
+struct leads {
+    struct texts own, foreign;
+};
 
-    if (lead->text == NULL)
-        lead->text = xstrdup(otherwise);
-    return lead->text;
+/* Returns the life of one of the failure's findings. With 'opens' it is made if
+ * there is none; else the result may be NULL. */
+static struct life *
+lives_find(struct lives *lives, struct leads *leads, const struct known *known,
+           struct life_failure failure, const struct ledger_finding *f,
+           bool opens)
+{
+    const struct night_runs *r = failure.runs;
+    bool stray = failure.night < lives->lineage.foreign_count;
+    struct texts *all = stray ? &leads->foreign : &leads->own;
+    const struct known_match m = known_find(known, r->trial.record, f);
+    CLEANUP_FREE char *first = xasprintf("%s\n%s", r->system, r->lead);
+    CLEANUP_FREE char *key = xasprintf("%s\n%s", r->system, f->signature);
+    CLEANUP_FREE char *name = NULL;
+    struct life *life;
+
+    if (opens && DICT_GET(*all, first) == NULL)
+        DICT_PUT(*all, first)->text = xstrdup(first);
+    if (opens && DICT_GET(*all, key) == NULL)
+        DICT_PUT(*all, key)->text = xstrdup(DICT_GET(*all, first)->text);
+    if (DICT_GET(*all, key) == NULL)
+        return NULL;
+    name = xasprintf("%d %d %s", stray, m.fit == KNOWN_ACCEPTED,
+                     DICT_GET(*all, key)->text);
+    if (!opens)
+        return DICT_GET(*lives, name);
+    life = DICT_PUT(*lives, name);
+    life->stray = stray;
+    life->system = strings_have(&lives->now->systems, r->system)
+                       ? r->system
+                       : lives->now->systems.items[0];
+    life->entry = m.fit == KNOWN_ACCEPTED ? m.entry : NULL;
+    strings_add(&life->signatures, f->signature);
+    strings_add(&life->checkers, f->checker);
+    return life;
+}
+
+/* With 'opens' it makes the lives, and else it gives them their failures. */
+static void
+lives_add_night(struct lives *lives, struct leads *leads,
+                const struct known *known, size_t index, bool opens)
+{
+    const struct lineage *l = &lives->lineage;
+    const struct night *n = l->nights.items[index];
+
+    FOR_EACH (r, n->runs) {
+        const struct ledger_trial *t = r->trial.record;
+        const struct life_failure failure = {index, r};
+
+        if (r->lead == NULL || (opens && n->kind == NIGHT_SAMPLE) ||
+            lineage_is_foreign(l, lives->now, n, r) !=
+                (index < l->foreign_count))
+            continue;
+        for (size_t i = 0; i < t->finding_count; i++) {
+            struct life *life = lives_find(lives, leads, known, failure,
+                                           &t->findings[i], opens);
+
+            if (!opens && life != NULL &&
+                (life->failures.count == 0 ||
+                 life->failures.items[life->failures.count - 1]->runs != r))
+                *LIST_NEW(life->failures) = failure;
+        }
+    }
 }
 
 static void
-lives_add_failure(struct lives *lives, struct texts *leads,
-                  const struct known *known, struct life_failure failure)
+lives_release_leads(struct texts *leads)
 {
-    const struct night_runs *r = failure.runs;
-    const struct ledger_trial *t = r->trial.record;
-    const char *first = lives_find_lead(leads, r->system, r->lead, r->lead);
-
-    for (size_t i = 0; i < t->finding_count; i++) {
-        const struct ledger_finding *f = &t->findings[i];
-        const struct known_match m = known_find(known, t, f);
-        CLEANUP_FREE char *name =
-            xasprintf("%d %s\n%s", m.fit == KNOWN_ACCEPTED, r->system,
-                      lives_find_lead(leads, r->system, f->signature, first));
-        struct life *life = DICT_PUT(*lives, name);
-
-        life->system = r->system;
-        life->entry = m.fit == KNOWN_ACCEPTED ? m.entry : NULL;
-        strings_add(&life->signatures, f->signature);
-        strings_add(&life->checkers, f->checker);
-        if (life->failures.count == 0 ||
-            life->failures.items[life->failures.count - 1]->runs != r)
-            *LIST_NEW(life->failures) = failure;
-    }
+    FOR_EACH (lead, *leads)
+        free(lead->text);
+    dict_release(&leads->dict);
 }
 
 static void
 lives_collect(struct lives *lives, const struct known *known)
 {
-    struct texts leads = {0};
+    struct leads leads = {0};
 
-    for (size_t i = 0; i < lives->lineage.own.count; i++)
-        FOR_EACH (r, lives->lineage.own.items[i]->runs)
-            if (r->lead != NULL &&
-                strings_have(&lives->now->systems, r->system))
-                lives_add_failure(lives, &leads, known,
-                                  (struct life_failure){i, r});
-    FOR_EACH (lead, leads)
-        free(lead->text);
-    dict_release(&leads.dict);
+    for (int opens = 1; opens >= 0 && lives->now->systems.count > 0; opens--)
+        for (size_t i = 0; i < lives->lineage.nights.count; i++)
+            lives_add_night(lives, &leads, known, i, opens);
+    lives_release_leads(&leads.own);
+    lives_release_leads(&leads.foreign);
 }
 
 /* ---- rule 4 ---- */
@@ -148,7 +183,10 @@ life_checks_missing(const struct life_scenario *s)
     int64_t fitting = LIFE_CHECKS_NS / MAX(s->failure->window_ns, NS_PER_S);
     unsigned checks = fix_passes_at_attempt(
         &s->rate, 1, (unsigned)MIN(MAX(fitting, 1), LIFE_CHECKS_MAX));
+    unsigned needed = s->stray ? life_passes_needed(s) : 0;
 
+    if (s->stray && s->passed >= needed)
+        checks = MAX(checks, MIN(failure_rate_tries(&s->rate), needed));
     return checks - MIN(checks, s->checked);
 }
 
@@ -238,9 +276,11 @@ life_count_passes(struct life *life, const struct night *n,
         struct life_scenario *s =
             r->lead != NULL ? NULL : life_find_scenario(life, r->scenario);
 
-        if (s == NULL || !life_pass_counts(life, r))
+        if (s == NULL || !life_pass_counts(life, r) ||
+            (string_is(r->trial.record->source, NIGHT_RECHECK) && !life->stray))
             continue;
         s->checked += (unsigned)r->count;
+        s->replayed |= r->trial.record->purpose == PURPOSE_RETEST;
         if (fix_missing_fault(&s->rate, r->trial.record) != NULL)
             continue;
         if (failed_builds_have(failed, &r->trial.record->build))
@@ -253,6 +293,21 @@ life_count_passes(struct life *life, const struct night *n,
     return sum;
 }
 
+/* A user may sample a scenario until it fails, so the passes before its first
+ * failure belong to its rate. */
+static void
+life_count_earlier_passes(struct life_scenario *s, const struct nights *all,
+                          size_t end, const struct failed_builds *failed)
+{
+    for (size_t i = 0; i < end; i++)
+        FOR_EACH (r, all->items[i]->runs)
+            if (all->items[i]->kind == NIGHT_SAMPLE && r->lead == NULL &&
+                string_is(r->scenario, s->key) &&
+                failed_builds_have(failed, &r->trial.record->build) &&
+                fix_missing_fault(&s->rate, r->trial.record) == NULL)
+                s->rate.runs += (unsigned)r->count;
+}
+
 static bool
 life_passes_suffice(const struct failure_rate *rate, unsigned attempt,
                     unsigned passes)
@@ -262,7 +317,7 @@ life_passes_suffice(const struct failure_rate *rate, unsigned attempt,
 
 /* Ends a night that had the bug. */
 static void
-life_discount_passes(struct life *life)
+life_discount_passes(struct life *life, bool measured)
 {
     bool replaceable = false;
 
@@ -279,9 +334,10 @@ life_discount_passes(struct life *life)
                                        NULL};
         blind =
             !s->failed && life_passes_suffice(&before, s->attempt, s->quiet);
-        s->attempt += s->attempt == 0 || s->retested || s->passed > 0;
+        s->attempt +=
+            s->attempt == 0 || (s->retested && !measured) || s->passed > 0;
         s->passed = s->checked = 0;
-        s->failed = s->retested = false;
+        s->failed = s->retested = s->replayed = false;
         if (blind && replaceable)
             life_drop_scenario(life, i);
     }
@@ -308,12 +364,31 @@ life_is_confirmed(const struct life *life)
     return true;
 }
 
+static int64_t
+life_run_seconds(const struct life_scenario *s)
+{
+    return s->failure->window_ns / NS_PER_S + LIFE_OVERHEAD_S;
+}
+
 /* Returns about the seconds that its missing passes take. */
 static int64_t
 life_cost(const struct life_scenario *s)
 {
-    return ((int64_t)life_passes_needed(s) - s->passed) *
-           (s->failure->window_ns / NS_PER_S + LIFE_OVERHEAD_S);
+    return ((int64_t)life_passes_needed(s) - s->passed) * life_run_seconds(s);
+}
+
+int64_t
+life_retest_seconds(const struct life *life)
+{
+    int64_t sum = 0;
+
+    for (size_t i = 0; i < life->scenario_count; i++) {
+        const struct life_scenario *s = &life->scenarios[i];
+
+        sum += MAX(life_checks_missing(s) * life_run_seconds(s),
+                   i == 0 ? life_cost(s) : 0);
+    }
+    return sum;
 }
 
 static int
@@ -346,41 +421,130 @@ life_return(struct life *life, const struct night *n, size_t index)
     life->first = life->last = index;
 }
 
-static void
-life_replay(struct life *life, const struct lives *lives)
+/* Returns whether the night samples a build that had failed before. It then
+ * measures the rate, and is no attempt to show a fix. */
+static bool
+life_is_measured_by(const struct life *life, const struct nights *all,
+                    size_t index)
 {
-    CLEANUP(failed_builds_release)
-    struct failed_builds failed = failed_builds_of(life);
+    FOR_EACH (failure, life->failures)
+        if (all->items[index]->kind == NIGHT_SAMPLE && failure->night < index &&
+            lineage_share_build(all->items[failure->night], all->items[index]))
+            return true;
+    return false;
+}
+
+/* Replays its nights: the foreign ones of a stray, or else the own ones. */
+static void
+life_replay(struct life *life, const struct lives *lives,
+            const struct failed_builds *failed)
+{
+    const struct lineage *l = &lives->lineage;
     struct life_failure **next = life->failures.items;
 
-    life->nights = xcalloc(lives->lineage.own.count, sizeof(*life->nights));
+    life->nights = xcalloc(l->nights.count, sizeof(*life->nights));
     life->state = TRACKED_OPEN;
     life->first = (*next)->night;
-    life->build_failed = failed_builds_have_night(&failed, lives->now);
-    for (size_t i = life->first; i < lives->lineage.own.count; i++) {
-        const struct night *n = lives->lineage.own.items[i];
+    life->build_failed = failed_builds_have_night(failed, lives->now);
+    for (size_t i = life->first;
+         i < (life->stray ? l->foreign_count : l->nights.count); i++) {
+        const struct night *n = l->nights.items[i];
         bool has_bug = (*next != NULL && (*next)->night == i) ||
-                       failed_builds_have_night(&failed, n);
+                       failed_builds_have_night(failed, n);
 
         if (life->state == TRACKED_FIXED && !has_bug)
             continue;
         if (life->state == TRACKED_FIXED)
             life_return(life, n, i);
         for (; *next != NULL && (*next)->night == i; next++) {
+            const char *key = (*next)->runs->scenario;
+            bool is_new = life_find_scenario(life, key) == NULL;
+
             life_count_failure(life, (*next)->runs);
+            if (is_new && life_find_scenario(life, key) != NULL)
+                life_count_earlier_passes(life_find_scenario(life, key),
+                                          &l->nights, i, failed);
             life->nights[i].failed += (*next)->runs->count;
             life->last = i;
         }
-        if (has_bug || lineage_trusts(&lives->lineage, lives->now, n))
-            life->nights[i].passed = life_count_passes(life, n, &failed);
+        if (has_bug ||
+            (life->stray ? !n->dirty : lineage_trusts(l, lives->now, n)))
+            life->nights[i].passed = life_count_passes(life, n, failed);
         if (has_bug) {
-            life_discount_passes(life);
+            life_discount_passes(life,
+                                 life_is_measured_by(life, &l->nights, i));
         } else if ((!life->build_failed || i < lives->place) &&
                    life_shows_fix(life) && life_is_confirmed(life)) {
             life->state = TRACKED_FIXED;
             life->fixed_in = n;
         }
     }
+}
+
+/* ---- rule 8 ---- */
+
+static void
+life_drop_unfit(struct life *life, const struct night *n)
+{
+    for (size_t i = life->scenario_count; i-- > 0;)
+        if (strings_have(&n->unfit, life->scenarios[i].key))
+            life_drop_scenario(life, i);
+}
+
+/* Counts the own nights' passes of a stray that its foreign nights leave open.
+ * Other builds come first, because only this one's passes are checks. */
+static void
+life_recheck(struct life *life, const struct lives *lives,
+             const struct failed_builds *failed)
+{
+    const struct lineage *l = &lives->lineage;
+    int64_t since_s = l->nights.items[life->last]->started_s;
+
+    for (int this_build = 0; this_build < 2; this_build++) {
+        for (size_t k = 0; k < life->scenario_count; k++) {
+            life->scenarios[k].stray = true;
+            life->scenarios[k].checked = 0;
+            life->scenarios[k].replayed = false;
+            life->scenarios[k].passed *= (unsigned)this_build;
+        }
+        for (size_t i = l->foreign_count; i < l->nights.count; i++) {
+            const struct night *n = l->nights.items[i];
+
+            if (lineage_share_build(lives->now, n) != this_build)
+                continue;
+            if (this_build)
+                life_drop_unfit(life, n);
+            if (this_build || n->started_s >= since_s)
+                life->nights[i].passed = life_count_passes(life, n, failed);
+        }
+    }
+    life->state = life->scenario_count == 0 ||
+                          (!life->build_failed && life_shows_fix(life) &&
+                           life_is_confirmed(life))
+                      ? TRACKED_FIXED
+                      : TRACKED_OPEN;
+}
+
+/* A stray that has recurred is an own finding, which blocks in its place. */
+static void
+life_yield_to_own(struct life *life, const struct lives *lives)
+{
+    FOR_EACH (own, *lives)
+        FOR_EACH (signature, life->signatures)
+            if (!own->stray && own->state <= TRACKED_OPEN &&
+                strings_have(&own->signatures, signature))
+                life->state = TRACKED_FIXED;
+}
+
+static void
+life_decide(struct life *life, const struct lives *lives)
+{
+    CLEANUP(failed_builds_release)
+    struct failed_builds failed = failed_builds_of(life);
+
+    life_replay(life, lives, &failed);
+    if (life->stray && life->state != TRACKED_FIXED)
+        life_recheck(life, lives, &failed);
     life->confirming = life->state != TRACKED_FIXED && !life->build_failed &&
                        life_shows_fix(life);
     qsort(life->scenarios, life->scenario_count, sizeof(*life->scenarios),
@@ -421,13 +585,16 @@ lives_decide(const struct night *now, const struct nights *all,
 
     for (size_t i = 0; i < known->count; i++)
         strings_release(&known->entries[i].returned);
-    while (lives.lineage.own.items[lives.place] != now)
+    while (lives.lineage.nights.items[lives.place] != now)
         lives.place++;
     lives_collect(&lives, known);
     FOR_EACH (life, lives) {
-        life_replay(life, &lives);
+        life_decide(life, &lives);
         life_apply_entries(life, known);
     }
+    FOR_EACH (life, lives)
+        if (life->stray)
+            life_yield_to_own(life, &lives);
     *ret = lives;
 }
 

@@ -8,16 +8,19 @@
  * 1. Signatures that first appeared as one bug are one finding. Those of its
  *    failures that a known entry accepts form a finding of their own.
  * 2. Runs of a scenario on builds that have the bug measure its failure rate.
- *    Only its first failure and its retests count: the passes of other rows are
- *    not on record.
+ *    A failure counts only where the passes beside it are on record too, or as
+ *    the scenario's first. Samples add scenarios and runs, but open nothing.
  * 3. Passes on later builds add up, until fix-check.h calls the bug fixed. A
  *    further failure shows that they were chance, and they join the rate.
  * 4. A build that has failed has the bug, whenever it is tested.
  * 5. A scenario that passed the test while another one still failed does not
  *    show the bug, and can close nothing.
- * 6. An entry from before the fix accepts a return only if it is edited after
- * it.
+ * 6. An entry from before the fix accepts a return only if it is edited later.
  * 7. A fix may be partial, so each other scenario that failed must pass too.
+ * 8. A stray is an open finding of foreign nights (lineage.h). A release sets
+ *    it aside after the passes that would show its fix. The bug may be merged
+ *    at any time, so each later build repeats some of them. They close nothing
+ *    once the branch is merged.
  *
  * Threads: any.
  */
@@ -39,6 +42,8 @@ struct life_scenario {
     unsigned attempt;      /* of fix_passes_at_attempt() */
     unsigned quiet;        /* passes since its own last failure, for rule 5 */
     bool failed, retested; /* since the last night with the bug */
+    bool replayed; /* a retest has passed since then; the first has the seed */
+    bool stray;    /* then 'checked' has only passes of this build */
 };
 
 /* What one night showed of a finding. */
@@ -52,8 +57,9 @@ struct life_failure {
 };
 
 struct life {
-    const char *name; /* unique */
-    const char *system;
+    const char *name;   /* unique */
+    const char *system; /* of a stray: the one to retest it on */
+    bool stray;         /* as fixed or accepted, it is set aside */
     struct strings signatures, checkers;
     LIST_OF(struct life_failure) failures;
     const struct known_entry *entry; /* that matches its failures, or NULL */
@@ -84,8 +90,11 @@ void lives_release(struct lives *lives);
 /* Returns the passes that show a fix, up to TRACKED_PASSES_MAX. */
 unsigned life_passes_needed(const struct life_scenario *s);
 
-/* Returns the passes that rule 7 still asks of the scenario. */
+/* Returns the passes that rules 7 and 8 still ask of the scenario. */
 unsigned life_checks_missing(const struct life_scenario *s);
+
+/* Returns about the seconds that the missing passes take in one lane. */
+int64_t life_retest_seconds(const struct life *life);
 
 /* ---- life-view.c ---- */
 

@@ -161,13 +161,32 @@ lineage_same_build(const struct build *a, const struct build *b)
     return false;
 }
 
+bool
+lineage_share_build(const struct night *a, const struct night *b)
+{
+    FOR_EACH (one, a->builds)
+        FOR_EACH (other, b->builds) {
+            const struct build x = night_build_borrow(one),
+                               y = night_build_borrow(other);
+
+            if (lineage_same_build(&x, &y))
+                return true;
+        }
+    return a == b;
+}
+
+static bool
+lineage_share_knobs(const struct night *n, const struct night *other)
+{
+    return json_equal(n->knobs ?: json_null(), other->knobs ?: json_null());
+}
+
 static bool
 lineage_has_subject(const struct night *n, const struct night *other)
 {
     FOR_EACH (system, n->systems)
         if (strings_have(&other->systems, system))
-            return json_equal(n->knobs ?: json_null(),
-                              other->knobs ?: json_null());
+            return lineage_share_knobs(n, other);
     return false;
 }
 
@@ -219,10 +238,39 @@ lineage_sort(struct nights *own, const struct night *n)
         own->items[i] = places[i].night;
 }
 
+bool
+lineage_is_foreign(const struct lineage *l, const struct night *n,
+                   const struct night *other, const struct night_runs *r)
+{
+    FOR_EACH (unmerged, l->unmerged)
+        if (unmerged == other)
+            return true;
+    return !strings_have(&n->systems, r->system);
+}
+
+static bool
+lineage_has_foreign_runs(const struct lineage *l, const struct night *n,
+                         const struct night *other)
+{
+    FOR_EACH (r, other->runs)
+        if (lineage_is_foreign(l, n, other, r))
+            return other != n && lineage_share_knobs(n, other);
+    return false;
+}
+
+static int
+lineage_compare_starts(const void *left, const void *right)
+{
+    return lineage_compare(
+        &(struct lineage_place){.night = *(const struct night *const *)left},
+        &(struct lineage_place){.night = *(const struct night *const *)right});
+}
+
 struct lineage
 lineage_of(const struct night *n, const struct nights *all)
 {
     CLEANUP(counts_release) struct counts tested = {0};
+    struct nights own = {0};
     struct lineage l = {0};
 
     FOR_EACH (other, *all)
@@ -235,12 +283,22 @@ lineage_of(const struct night *n, const struct nights *all)
             !lineage_has_inputs(&tested, other))
             LIST_ADD(l.unmerged, other);
         else
-            LIST_ADD(l.own, other);
+            LIST_ADD(own, other);
     }
-    FOR_EACH (other, l.own)
+    FOR_EACH (other, *all)
+        if (n->release && lineage_has_foreign_runs(&l, n, other))
+            LIST_ADD(l.nights, other);
+    l.foreign_count = l.nights.count;
+    if (l.foreign_count > 1)
+        qsort(l.nights.items, l.foreign_count, sizeof(*l.nights.items),
+              lineage_compare_starts);
+    lineage_sort(&own, n);
+    FOR_EACH (other, own) {
+        LIST_ADD(l.nights, other);
         if (!other->dirty)
             lineage_add_inputs(&l.committed, other);
-    lineage_sort(&l.own, n);
+    }
+    list_release(&own.list);
     return l;
 }
 
@@ -249,6 +307,9 @@ bool
 lineage_trusts(const struct lineage *l, const struct night *n,
                const struct night *other)
 {
+    if (n->release && n->commit != NULL && n->depth == 0 && !other->release &&
+        !lineage_share_build(n, other))
+        return false;
     return !other->dirty || n->dirty ||
            lineage_has_inputs(&l->committed, other);
 }
@@ -257,6 +318,6 @@ void
 lineage_release(struct lineage *l)
 {
     counts_release(&l->committed);
-    list_release(&l->own.list);
+    list_release(&l->nights.list);
     list_release(&l->unmerged.list);
 }

@@ -7,6 +7,9 @@
  * the build. Without git, all commits count as ancestors. Git is asked only by
  * the night itself, so a merge and 'serve' need no checkout.
  *
+ * A squash, a cherry-pick or a rename brings a bug without its night. So a
+ * release also gets the foreign nights: those of other branches and names.
+ *
  * Threads: one.
  */
 #ifndef ORDEAL_HARNESS_FINDINGS_LINEAGE_H
@@ -20,8 +23,10 @@ void lineage_ask_git(struct night *n, const char *head,
                      const struct nights *all, const char *checkout);
 
 struct lineage {
-    /* Ancestors come first, so a late gate of an old commit undoes no fix. */
-    struct nights own;
+    /* The foreign nights by their time, and then the own ones. Of those,
+     * ancestors come first, so a late gate of an old commit undoes no fix. */
+    struct nights nights;
+    size_t foreign_count;
     struct nights unmerged; /* they would count, but for their commits */
     struct counts
         committed; /* the inputs of own builds without uncommitted changes */
@@ -30,12 +35,18 @@ struct lineage {
 struct lineage lineage_of(const struct night *n, const struct nights *all);
 void lineage_release(struct lineage *l);
 
+/* Returns whether the runs belong to another branch or name than 'n'. */
+bool lineage_is_foreign(const struct lineage *l, const struct night *n,
+                        const struct night *other, const struct night_runs *r);
+
 /* Returns whether the passes of 'other' count for 'n'. An uncommitted fix may
- * never have been committed. */
+ * never have been committed. Without ancestry, a fix may be on any branch, so a
+ * release trusts only its own build and earlier releases. */
 bool lineage_trusts(const struct lineage *l, const struct night *n,
                     const struct night *other);
 
 /* Returns whether two builds are known to be the same. */
 bool lineage_same_build(const struct build *a, const struct build *b);
+bool lineage_share_build(const struct night *a, const struct night *b);
 
 #endif

@@ -9,6 +9,8 @@ libordeal_driver_a_SOURCES += \
 	%D%/night.h \
 	%D%/retest.c \
 	%D%/retest.h \
+	%D%/scenarios.c \
+	%D%/scenarios.h \
 	%D%/store.c \
 	%D%/store.h \
 	harness/suites/gate/tracking/collect.c \
@@ -21,6 +23,10 @@ libordeal_driver_a_SOURCES += \
 	harness/suites/gate/tracking/open-findings.h \
 	harness/suites/gate/tracking/retests.c \
 	harness/suites/gate/tracking/retests.h \
+	harness/suites/gate/tracking/next-steps.c \
+	harness/suites/gate/tracking/next-steps.h \
+	harness/suites/gate/tracking/sample.c \
+	harness/suites/gate/tracking/sample.h \
 	harness/suites/gate/tracking/saved-rows.c \
 	harness/suites/gate/tracking/saved-rows.h \
 	harness/suites/hunt/tracking/hunt-findings.c \

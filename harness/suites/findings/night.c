@@ -6,10 +6,12 @@
 #include "base/digest.h"
 #include "harness/suites/findings/night.h"
 #include "harness/suites/ledger/fix-check.h"
+#include "harness/suites/ledger/verdict.h"
 
 #define NIGHT_ENTRY_DIGEST_LEN 8
 
-static const char *const night_kinds[] = {"gate", "part", "hunt", NULL};
+static const char *const night_kinds[] = {"gate", "part", "hunt", "sample",
+                                          NULL};
 
 static void
 night_load_trial(const json_t *json, void *into)
@@ -55,11 +57,12 @@ const struct schema night_schema = SCHEMA(
     MEMBER_AS("ordeal-findings", format), MEMBER(directory), MEMBER(seed),
     MEMBER(revision), MEMBER(ledger_bytes), MEMBER_SPARSE(unsettled),
     MEMBER_WORD(kind, night_kinds), MEMBER(suite), MEMBER(started_s),
-    MEMBER_SPARSE(passed), MEMBER(systems), MEMBER(knobs),
-    MEMBER_LIST(builds, build_schema), MEMBER(commit), MEMBER(change),
-    MEMBER_SPARSE(dirty), MEMBER_SPARSE(depth), MEMBER_SPARSE(shallow),
-    MEMBER_SPARSE(unmerged), MEMBER_SPARSE(entries), MEMBER(known),
-    MEMBER_LIST(runs, runs_schema), MEMBER_SPARSE(outages_ms));
+    MEMBER_SPARSE(passed), MEMBER_SPARSE(release), MEMBER(systems),
+    MEMBER(knobs), MEMBER_LIST(builds, build_schema), MEMBER(commit),
+    MEMBER(change), MEMBER_SPARSE(dirty), MEMBER_SPARSE(depth),
+    MEMBER_SPARSE(shallow), MEMBER_SPARSE(unmerged), MEMBER_SPARSE(entries),
+    MEMBER(known), MEMBER_LIST(runs, runs_schema), MEMBER_SPARSE(unfit),
+    MEMBER_SPARSE(outages_ms));
 #undef SCHEMA_OF
 
 void
@@ -145,6 +148,13 @@ night_had_entry(const struct night *n, const struct known *known, size_t index,
 
 /* ---- runs ---- */
 
+bool
+night_trial_passes(const struct ledger_trial *t, const struct known *known)
+{
+    return t->state == LEDGER_FINISHED && !ledger_trial_is_excused(t) &&
+           verdict_of_trial(t, NULL, known).status == STATUS_PASSED;
+}
+
 /* Returns whether each known entry that accepts 'old' also accepts 'f'. */
 static bool
 night_finding_implies(const struct ledger_trial *earlier,
@@ -185,6 +195,7 @@ night_runs_cover(const struct night_runs *r, const struct ledger_trial *t)
 
     if (build_differs(&old->build, &t->build) ||
         old->finding_count != t->finding_count ||
+        !string_is(old->source ?: "", t->source ?: "") ||
         !string_is(old->stored ?: "", t->stored ?: ""))
         return false;
     for (size_t i = 0; i < t->finding_count; i++)
@@ -206,6 +217,7 @@ night_reduce(const struct ledger_trial *t, const struct strings *signatures,
         .status = t->status,
         .seed = t->seed,
         .scenario = t->purpose == PURPOSE_ROW ? t->scenario : NULL,
+        .source = string_is(t->source, NIGHT_RECHECK) ? t->source : NULL,
         .stored = t->stored,
         .window_ns = t->window_ns,
         .faults = t->faults,

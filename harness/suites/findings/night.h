@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A night is what one gate or hunt adds to the record of findings: its builds,
- * its commit, its failures, the passes of its retests, and its outages. It
- * holds facts; life.h decides what they mean.
+ * A night is what one command adds to the record of findings: its builds, its
+ * commit, its failures, the passes of the scenarios on record, and its outages.
+ * It holds facts; life.h decides what they mean.
  *
  * Threads: one.
  */
@@ -14,6 +14,8 @@
 #include "harness/suites/ledger/groups.h"
 
 #define NIGHT_FORMAT 1
+/* The 'source' of a trial that retests a stray (life.h). */
+#define NIGHT_RECHECK "recheck"
 #define NIGHT_COMMIT_LEN 12 /* of an abbreviated id */
 
 struct night_build {
@@ -35,7 +37,12 @@ struct night_runs {
     } trial;
 };
 
-enum night_kind { NIGHT_GATE, NIGHT_PART, NIGHT_HUNT };
+enum night_kind {
+    NIGHT_GATE,
+    NIGHT_PART,
+    NIGHT_HUNT,
+    NIGHT_SAMPLE, /* runs of one scenario; they open no finding */
+};
 
 struct night {
     int64_t format;
@@ -48,6 +55,7 @@ struct night {
     char *suite;
     int64_t started_s; /* wall clock */
     bool passed;       /* with all rows of its suite */
+    bool release;      /* it decides on a release */
     struct strings systems;
     json_t *knobs;                      /* of --knob, or NULL */
     LIST_OF(struct night_build) builds; /* the newest of each subject */
@@ -62,6 +70,7 @@ struct night {
         entries; /* digests of the known findings at its first start */
     char *known; /* the key of those of its last start, or NULL */
     LIST_OF(struct night_runs) runs;
+    struct strings unfit; /* scenarios of strays that its system cannot run */
     struct counts outages_ms; /* the medians of ledger/outages.h */
 };
 
@@ -86,6 +95,10 @@ void night_note_entries(struct night *n, const struct known *known);
 /* Returns whether the night had an entry with the link of this one. */
 bool night_had_entry(const struct night *n, const struct known *known,
                      size_t index, bool unedited);
+
+/* Returns whether the trial counts as a pass of its scenario. */
+bool night_trial_passes(const struct ledger_trial *t,
+                        const struct known *known);
 
 /*
  * Adds a run, with those of its findings that 'signatures' has; the first one

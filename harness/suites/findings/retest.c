@@ -20,6 +20,8 @@ retest_is_due(const struct lives *lives, const struct life *life,
     bool failed = life->nights[lives->place].failed > 0;
     unsigned needed = life_passes_needed(s);
 
+    if (life->stray && life->state > TRACKED_OPEN)
+        return false;
     if (life->state == TRACKED_FIXED)
         return c.started == c.undecided ||
                (life->fixed_in != lives->now &&

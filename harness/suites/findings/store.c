@@ -3,13 +3,16 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "harness/suites/findings/store.h"
 
+#define STORE_FILES "files"
 #define STORE_ID_LEN 6
 #define STORE_KEY_LEN 16
 #define STORE_FILE_BYTES_MAX (64u << 20)
@@ -51,8 +54,11 @@ store_checksum(const char *text)
 static char *
 store_read_checked(const char *path)
 {
+    struct stat st;
     CLEANUP_FREE char *text =
-        file_read(path, STORE_FILE_BYTES_MAX, NULL, &(struct error){0});
+        stat(path, &st) < 0 || !S_ISREG(st.st_mode) /* a FIFO would block */
+            ? NULL
+            : file_read(path, STORE_FILE_BYTES_MAX, NULL, &(struct error){0});
 
     return text != NULL &&
                    strstr(basename(path), store_checksum(text).hex) != NULL
@@ -151,10 +157,21 @@ store_read_night(struct night_store *s, const char *dir, const char *path)
     return true;
 }
 
+/* Any other entry may be a night that was compressed, renamed or moved. */
 static int
-store_is_night(const struct dirent *e)
+store_must_be_night(const struct dirent *e)
 {
-    return e->d_name[0] != '.' && string_is(strrchr(e->d_name, '.'), ".json");
+    return fnmatch("@(.*|" STORE_FILES "|lost+found|*.json.tmp.+([0-9]))",
+                   e->d_name, FNM_EXTMATCH) != 0;
+}
+
+/* Unlike path_exists(), it also finds a link that leads nowhere. */
+static bool
+store_has_entry(const char *path)
+{
+    struct stat st;
+
+    return lstat(path, &st) == 0;
 }
 
 /* Returns false if a file has vanished: a later revision has replaced it. */
@@ -162,10 +179,10 @@ static bool
 store_scan(struct night_store *s, const char *dir)
 {
     CLEANUP_FREE struct dirent **entries = NULL;
-    int count = scandir(dir, &entries, store_is_night, alphasort);
+    int count = scandir(dir, &entries, store_must_be_night, alphasort);
     bool stable = true;
 
-    if (count < 0 && errno != ENOENT)
+    if (count < 0 && (errno != ENOENT || store_has_entry(dir)))
         strings_add(&s->damaged, dir);
     for (int i = 0; i < count; i++) {
         CLEANUP_FREE char *path = xasprintf("%s/%s", dir, entries[i]->d_name);
@@ -173,7 +190,7 @@ store_scan(struct night_store *s, const char *dir)
         if (counts_get(&s->read, entries[i]->d_name) > 0 ||
             store_read_night(s, dir, path))
             counts_add(&s->read, entries[i]->d_name, 1);
-        else if (path_exists(path))
+        else if (store_has_entry(path))
             strings_add(&s->damaged, path);
         else
             stable = false;
@@ -246,7 +263,7 @@ night_store_put(struct night_store *s, struct night *n)
 static char *
 store_file_path(const char *dir, const char *key)
 {
-    return xasprintf("%s/files/%s.yaml", dir, basename(key));
+    return xasprintf("%s/" STORE_FILES "/%s.yaml", dir, basename(key));
 }
 
 char *

@@ -134,7 +134,7 @@ findings_hint(struct buf *out, const struct gate_state *state)
         return;
     FOR_EACH (f, state->tracked.findings)
         if (tracked_blocks(f) && !f->build_failed && !f->failed_now &&
-            f->obstacle == NULL) {
+            f->obstacle == NULL && f->retest == NULL) {
             buf_puts(out, "A further gate, or a larger budget, adds passes "
                           "(FINDINGS.md).\n");
             break;

@@ -37,6 +37,9 @@ void gate_track(struct gate *g, enum tracker_step step);
 
 /* Retests findings before or after the rows, if the suite is one that does. */
 void gate_retest(struct gate *g, bool first);
+/* Returns whether its only row has a failure_rate. It then retests the findings
+ * of that scenario, and they decide its status. */
+bool gate_tests_fix(const struct gate_state *state);
 
 /* Adds a record for each attempt that the ledger lacks, and for a finished hunt
  * that had no ledger. */

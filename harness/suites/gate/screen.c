@@ -36,6 +36,7 @@ enum screen_part {
     SCREEN_UNTESTED,
     SCREEN_FINDINGS,
     SCREEN_TRACKED,
+    SCREEN_NEXT,
     SCREEN_HINT,
     SCREEN_SUSPECTS,
     SCREEN_HELD,
@@ -368,6 +369,8 @@ gate_screen(struct buf *out, const struct gate_state *state, const char *dir,
     findings_text(screen_begin(&v, SCREEN_FINDINGS), state);
     tracked_text(screen_begin(&v, SCREEN_TRACKED), &state->tracked, true,
                  SCREEN_LABEL_WIDTH);
+    tracked_put_next(screen_begin(&v, SCREEN_NEXT), &state->tracked,
+                     SCREEN_LABEL_WIDTH);
     findings_hint(screen_begin(&v, SCREEN_HINT), state);
     suspects_text(screen_begin(&v, SCREEN_SUSPECTS), state->suspects,
                   SCREEN_LABEL_WIDTH);

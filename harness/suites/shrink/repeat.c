@@ -15,6 +15,7 @@
 #include "base/print.h"
 #include "base/text/terminal.h"
 #include "harness/nodes/provider/supervise.h"
+#include "harness/suites/gate/tracking/sample.h"
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/ledger/fix-check.h"
@@ -382,6 +383,31 @@ repeat_print(const struct repeat *r, const char *name, bool one_build)
                option);
 }
 
+/* Adds the runs to the record of findings, if they ran the scenario as it is
+ * written. */
+static void
+repeat_record_sample(const struct repeat *r)
+{
+    const struct run_options *o = &r->options;
+    CLEANUP(sample_release)
+    struct sample s = {.kind = SAMPLE_REPEAT,
+                       .dir = r->pool.dir,
+                       .output = o->output,
+                       .system = o->target.system};
+    struct error ignored = {0}; /* the runs have loaded it */
+
+    if (o->scenario == NULL || o->bug != NULL ||
+        json_object_size(o->target.knobs) > 0)
+        return;
+    s.scenario = scenario_load_for(o->scenario, o->target.system, &ignored);
+    if (s.scenario == NULL || repeat_changing_option(o, s.scenario) != NULL ||
+        target_apply(&o->target, s.scenario, &ignored) < 0)
+        return;
+    for (size_t i = 0; i < r->pool.ledger.count; i++)
+        LIST_ADD(s.trials, r->pool.ledger.trials[i]);
+    sample_record(&s, o->as_json);
+}
+
 /* Prints the answer of REPEAT_AUTO, and returns its status. */
 static enum run_status
 repeat_conclude(const struct repeat *r, const char *name,
@@ -451,6 +477,7 @@ repeat_run(const struct run_options *options, uint64_t count, const char *name,
         &(struct known){0}, &v);
     ret->status = v.status;
     if (several && (why.kind == ERROR_NONE || v.tested)) {
+        repeat_record_sample(&r);
         if (count == REPEAT_AUTO)
             ret->status = repeat_conclude(&r, name, &v);
         else

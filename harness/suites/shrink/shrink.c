@@ -24,6 +24,7 @@
 #include "base/text/terminal.h"
 #include "harness/run/default-seed.h"
 #include "harness/suites/crash-states/crash-state.h"
+#include "harness/suites/gate/tracking/sample.h"
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/shrink/halving.h"
@@ -602,6 +603,26 @@ shrink_print(const struct shrink_report *report, bool as_json)
         terminal_print(stdout, buf_text(&text), strlen("failure "));
 }
 
+/* Only the runs that confirm the result count: the others have selected it. */
+static void
+shrink_record_sample(const struct shrink *s)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" SHRINK_SCENARIO, s->pool.dir);
+    CLEANUP(sample_release)
+    struct sample sample = {.kind = SAMPLE_SHRINK,
+                            .dir = s->pool.dir,
+                            .output = s->options->output};
+    size_t confirm = search_confirm(s->search);
+
+    if (confirm == SEARCH_CASE_NONE || s->state.bug != NULL)
+        return;
+    sample.scenario = scenario_load(path, &(struct error){0});
+    for (size_t i = 0; i < s->pool.ledger.count; i++)
+        if (s->pool.ledger.trials[i]->row == (int64_t)confirm + 1)
+            LIST_ADD(sample.trials, s->pool.ledger.trials[i]);
+    sample_record(&sample, s->options->as_json);
+}
+
 static int
 shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
 {
@@ -626,12 +647,14 @@ shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
         *err = s->pool.failure;
         return -1;
     }
-    if (s->options->ret_scenario == NULL)
+    if (s->options->ret_scenario == NULL) {
         shrink_print(&report, s->options->as_json);
-    else if (report.result != NULL &&
-             (report.odds.hits > 0 || report.odds.runs == 0))
+        shrink_record_sample(s);
+    } else if (report.result != NULL &&
+               (report.odds.hits > 0 || report.odds.runs == 0)) {
         *s->options->ret_scenario =
             xasprintf("%s/" SHRINK_SCENARIO, s->pool.dir);
+    }
     lost =
         stage == SEARCH_LOST || (report.odds.runs > 0 && report.odds.hits == 0);
     *ret = stage < SEARCH_DONE ? STATUS_INSUFFICIENT

@@ -274,24 +274,12 @@ candidate_put_pass(const struct gate_page *p, const char *dir,
 }
 
 static void
-candidate_put_bisect(struct buf *out, const struct tracked_finding *f)
+candidate_put_step(struct buf *out, const char *purpose, const char *command)
 {
-    const char *const words[][2] = {
-        {"", f->scenario},
-        {" --signature", f->signatures.count == 1 ? f->signature : NULL},
-        {" --good", f->good_commit},
-        {" --bad", f->bad_commit}};
-    CLEANUP(buf_release) struct buf command = {.max = SIZE_MAX / 2};
-
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (words[i][1] == NULL)
-            continue;
-        buf_printf(&command, "%s ", words[i][0]);
-        text_shell_word(&command, words[i][1]);
-    }
-    html_put(out,
-             "<dt>find the commit</dt><dd><pre class=\"command\">ordeal bisect",
-             buf_text(&command), "</pre></dd>\n");
+    if (command == NULL)
+        return;
+    html_put(out, "<dt>", purpose, "</dt>");
+    html_put(out, "<dd><pre class=\"command\">", command, "</pre></dd>\n");
 }
 
 void
@@ -318,8 +306,10 @@ gate_page_put_candidate(const struct gate_page *p)
             open != NULL ? "before the open finding"
                          : "in this output directory");
     }
-    FOR_EACH (f, p->state->tracked.findings)
-        if (tracked_blocks(f) && f->scenario != NULL && f->bad_commit != NULL)
-            candidate_put_bisect(p->out, f);
+    FOR_EACH (f, p->state->tracked.findings) {
+        candidate_put_step(p->out, "shrink it", f->shrink);
+        candidate_put_step(p->out, "find the commit", f->bisect);
+        candidate_put_step(p->out, "retest it", f->retest);
+    }
     buf_puts(p->out, "</dl>\n");
 }

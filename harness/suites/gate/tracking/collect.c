@@ -10,6 +10,7 @@
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/scenario/failure-rate.h"
+#include "harness/suites/findings/scenarios.h"
 #include "harness/suites/gate/results.h"
 #include "harness/suites/gate/tracking/collect.h"
 #include "harness/suites/gate/tracking/leftovers.h"
@@ -26,6 +27,7 @@ struct collection {
     struct strings grouped;
     struct strings
         added; /* "TRIAL LEAD" of those that have a hunt's scenario */
+    struct stored_scenarios scenarios; /* of other nights, and so far */
     struct arena arena;
 };
 
@@ -61,6 +63,7 @@ collect_gate_header(struct night *n, const struct gate_state *gate)
         counts_release(&n->outages_ms);
         counts_add_all(&n->outages_ms, &gate->outage_medians);
     }
+    n->release = gate->plan.scope.release || gate->plan.share.gate.release;
     n->dirty = gate->plan.commit.dirty;
     string_set(&n->suite, gate->plan.suite);
     /* A resumed gate may have moved on to the fix of its failures. */
@@ -153,7 +156,7 @@ collect_find_old(const struct collection *c, const struct night_runs *r)
     return NULL;
 }
 
-static json_t *
+json_t *
 collect_row_scenario(const struct gate_row *row)
 {
     CLEANUP(scenario_free_p) struct scenario *s = NULL;
@@ -166,34 +169,51 @@ collect_row_scenario(const struct gate_row *row)
                                       &(struct error){0});
 }
 
-static void
-collect_gate_scenario(struct collection *c, struct night_runs *r,
-                      const struct ledger_trial *t, const struct gate_row *row)
+/* Returns the scenario that a gate's trial has run, or NULL. */
+static json_t *
+collect_load_scenario(struct collection *c, const struct ledger_trial *t,
+                      const struct gate_row *row)
 {
     const char *bundle = leftovers_locate(c->source->dir, t->bundle, &c->arena);
-    const struct night_runs *old = collect_find_old(c, r);
     const struct target target = gate_row_target(
         c->source->gate, row ?: c->source->gate->rows.items[0], NULL);
-    json_auto_t *scenario = NULL;
+    json_t *scenario = NULL;
 
-    if (old != NULL) {
-        string_set(&r->scenario, old->scenario);
-        return;
-    }
     if (bundle != NULL)
         scenario =
             yaml_load_file(arena_printf(&c->arena, "%s/scenario.yaml", bundle),
                            &(struct error){0});
     scenario = scenario ?: collect_row_scenario(row);
-    json_object_del(scenario, FAILURE_RATE_KEY);
-    if (target.provider != NULL &&
-        !json_get_is(json_object_get(scenario, "provider"), "name",
-                     target.provider))
-        json_object_set_new(scenario, "provider", json_string(target.provider));
-    if (target.node_count > 0)
-        json_object_set_new(scenario, "nodes",
-                            json_integer((json_int_t)target.node_count));
-    r->scenario = night_store_put_file(c->store, scenario);
+    stored_scenario_complete(scenario, target.provider, target.node_count);
+    return scenario;
+}
+
+static void
+collect_gate_scenario(struct collection *c, struct night_runs *r,
+                      const struct ledger_trial *t, const struct gate_row *row)
+{
+    const struct night_runs *old = collect_find_old(c, r);
+    json_auto_t *scenario =
+        old != NULL ? NULL : collect_load_scenario(c, t, row);
+
+    r->scenario = old != NULL ? xstrdup(old->scenario)
+                              : night_store_put_file(c->store, scenario);
+}
+
+/* Returns the key of a row's scenario if a run on record has failed with it.
+ * Such a row is a sample of that scenario, like a retest. */
+static const char *
+collect_find_stored(struct collection *c, const struct ledger_trial *t,
+                    const struct gate_row *row)
+{
+    json_auto_t *scenario = NULL;
+
+    if (row == NULL || row->bug != NULL || row->must != NULL || c->merged ||
+        t->purpose != PURPOSE_ROW ||
+        !stored_scenarios_have_id(&c->scenarios, t->scenario))
+        return NULL;
+    scenario = collect_load_scenario(c, t, row);
+    return stored_scenarios_find(&c->scenarios, scenario, t->window_ns);
 }
 
 /* ---- bugs ---- */
@@ -329,7 +349,8 @@ collect_system_of(const struct collection *c, const struct ledger_trial *t,
     if (t->stored != NULL && c->night->systems.count > 1)
         FOR_EACH (stored, c->store->nights)
             FOR_EACH (r, stored->night->runs)
-                if (string_is(r->scenario, t->stored))
+                if (string_is(r->scenario, t->stored) &&
+                    strings_have(&c->night->systems, r->system))
                     return r->system;
     return row != NULL ? row->system : c->night->systems.items[0];
 }
@@ -347,6 +368,11 @@ collect_trial(struct collection *c, const struct ledger_trial *record)
                      STATUS_VIOLATION;
     struct ledger_trial t = *record;
 
+    t.stored = t.stored ?: collect_find_stored(c, record, row);
+    /* The disk may have had no room for the hashes. */
+    if (t.build.parts[BUILD_DEFINITION] == NULL &&
+        t.build.parts[BUILD_INPUTS] == NULL && t.state != LEDGER_STARTED)
+        t.build = collect_checkout(c);
     t.findings =
         arena_alloc(&c->arena, t.finding_count * sizeof(*t.findings) + 1);
     t.finding_count = 0;
@@ -367,11 +393,11 @@ collect_trial(struct collection *c, const struct ledger_trial *record)
         if (r != NULL && r->scenario == NULL && c->source->gate != NULL &&
             (row == NULL || row->must == NULL))
             collect_gate_scenario(c, r, record, row);
+        if (r != NULL)
+            stored_scenarios_add(&c->scenarios, c->store, r);
     }
-    if (t.purpose == PURPOSE_RETEST && t.state == LEDGER_FINISHED &&
-        !c->merged && !ledger_trial_is_excused(record) &&
-        verdict_of_trial(record, NULL, c->source->known).status ==
-            STATUS_PASSED)
+    if (t.stored != NULL && t.purpose != PURPOSE_REGRESSION && !c->merged &&
+        night_trial_passes(record, c->source->known))
         night_add_run(c->night, system, &t, &(struct strings){0}, false);
 }
 
@@ -403,14 +429,20 @@ collect_night(struct night_store *store, const struct night_source *source)
     collect_builds(&c);
     collect_bugs(&c);
     c.night->unsettled = false;
-    for (size_t i = 0; c.night->systems.count > 0 && i < source->ledger->count;
-         i++) {
-        const struct ledger_trial *t = source->ledger->trials[i];
+    if (source->gate != NULL)
+        c.scenarios = stored_scenarios_of(store, c.old);
+    /* Failures come first, so that no pass of their scenarios is missed. */
+    for (int failures = 1; failures >= 0 && c.night->systems.count > 0;
+         failures--)
+        for (size_t i = 0; i < source->ledger->count; i++) {
+            const struct ledger_trial *t = source->ledger->trials[i];
 
-        c.night->unsettled |= t->state == LEDGER_STARTED;
-        if (t->purpose != PURPOSE_SEARCH || !has_hunt)
-            collect_trial(&c, t);
-    }
+            c.night->unsettled |= t->state == LEDGER_STARTED;
+            if (ledger_trial_violates(t) == failures &&
+                (t->purpose != PURPOSE_SEARCH || !has_hunt))
+                collect_trial(&c, t);
+        }
+    stored_scenarios_release(&c.scenarios);
     FOR_EACH (bug, c.bugs)
         schema_free(&strings_schema, bug);
     list_release(&c.bugs.list);

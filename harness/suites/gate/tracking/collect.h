@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Makes the night of a gate or a hunt from its state and its ledger.
+ * Makes the night of a gate or a hunt from its state and its ledger, or that of
+ * a sample.
  *
  * Threads: one.
  */
@@ -10,13 +11,16 @@
 #include "harness/suites/findings/store.h"
 #include "harness/suites/gate/state.h"
 
-/* It has either a gate or a hunt. */
+struct sample;
+
+/* It has a gate, a hunt or a sample. */
 struct night_source {
     const char *dir;
     const struct gate_state *gate;
     const json_t *hunt; /* as in hunt.json */
     const struct ledger *ledger;
     struct known *known;
+    const struct sample *sample; /* sample.h */
 };
 
 /* Returns the UTC time at which it began. */
@@ -29,6 +33,9 @@ int64_t collect_ledger_bytes(const char *dir);
  * saves the scenarios of new failures. */
 struct night *collect_night(struct night_store *store,
                             const struct night_source *source);
+
+/* Returns the row's scenario as it is written, or NULL. */
+json_t *collect_row_scenario(const struct gate_row *row);
 
 /* ---- earlier.c ---- */
 

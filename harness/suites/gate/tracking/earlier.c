@@ -49,7 +49,11 @@ earlier_record(struct night_store *store, struct gate *g, const json_t *hunt)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" LEDGER_FILE, g->dir);
     struct ledger *l = &g->pool.ledger;
-    const struct night_source source = {g->dir, g->state, hunt, l, &g->known};
+    const struct night_source source = {.dir = g->dir,
+                                        .gate = g->state,
+                                        .hunt = hunt,
+                                        .ledger = l,
+                                        .known = &g->known};
     CLEANUP(night_free_p) struct night *n = NULL;
     const struct night *old;
     bool unsettled = false;

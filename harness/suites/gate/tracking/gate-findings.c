@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "harness/scenario/failure-rate.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/page/commit.h"
@@ -31,8 +32,8 @@ static void
 gate_learn_outages(struct gate_state *state, const struct lives *lives)
 {
     dict_release(&state->outage_norms.dict);
-    for (size_t i = lives->place; i-- > 0;) {
-        const struct night *n = lives->lineage.own.items[i];
+    for (size_t i = lives->place; i-- > lives->lineage.foreign_count;) {
+        const struct night *n = lives->lineage.nights.items[i];
 
         if (string_is(n->suite, state->plan.suite))
             outage_norms_add(&state->outage_norms, &n->outages_ms);
@@ -61,6 +62,19 @@ gate_retest_finished(void *ctx, const struct lane *l)
     gate_save(ctx);
 }
 
+bool
+gate_tests_fix(const struct gate_state *state)
+{
+    json_auto_t *scenario = NULL;
+    size_t count = 0;
+
+    FOR_EACH (row, state->rows)
+        count += !row->calibration;
+    if (count == 1 && !state->rows.items[0]->calibration)
+        scenario = collect_row_scenario(state->rows.items[0]);
+    return json_object_get(scenario, FAILURE_RATE_KEY) != NULL;
+}
+
 void
 gate_retest(struct gate *g, bool first)
 {
@@ -84,9 +98,15 @@ gate_retest(struct gate *g, bool first)
         .finished = gate_retest_finished,
         .ctx = g};
 
-    if (g->only_reevaluates || plan->only != NULL ||
-        !suite_retests(plan->suite, release))
+    if (g->only_reevaluates)
         return;
+    if (plan->only != NULL || !suite_retests(plan->suite, release)) {
+        if (first || !gate_tests_fix(g->state))
+            return;
+        gate_track(g, TRACK_ALL);
+        r.only_tested = r.only_blocking = true;
+        r.measures = false;
+    }
     FOR_EACH (row, g->state->rows) {
         strings_add(&providers, row->provider);
         r.planned_ns += row->calibration ? 0 : row->window_ns;

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "analyzer/analysis.h"
+#include "analyzer/analyzer.h"
 #include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -31,6 +33,26 @@ leftovers_locate(const char *dir, const char *bundle, struct arena *a)
     return bundle;
 }
 
+/* Returns the findings of a bundle that could not be finished, as on a full
+ * disk, or NULL. The analysis is written before the manifest, and the history
+ * before both. */
+static json_t *
+leftovers_find_findings(const char *bundle)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/analysis.json", bundle);
+    json_auto_t *saved = json_load_file(path, 0, NULL);
+    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
+    CLEANUP_FREE char *phase = NULL;
+
+    if (saved == NULL && bundle_state(bundle, &phase) != BUNDLE_RUNNING &&
+        analyzer_run(bundle, &(struct analyzer_options){.origin = ORIGIN_RUN},
+                     &analysis, &(struct error){0}) == 0)
+        saved = analysis_save(analysis);
+    return json_array_size(json_object_get(saved, "findings")) > 0
+               ? json_incref(json_object_get(saved, "findings"))
+               : NULL;
+}
+
 static void
 leftovers_settle_trial(const char *dir, struct ledger *l, struct ledger_trial t)
 {
@@ -47,18 +69,15 @@ leftovers_settle_trial(const char *dir, struct ledger *l, struct ledger_trial t)
     t.ended_ns = t.started_ns;
     t.bundle = leftovers_locate(dir, json_get_string(first, "bundle"), &a);
     manifest = bundle_manifest(t.bundle);
+    if (manifest == NULL && t.bundle != NULL)
+        manifest =
+            json_pack("{s:s, s:o}", "status", run_status_name(STATUS_VIOLATION),
+                      "findings", leftovers_find_findings(t.bundle));
     if (manifest != NULL) {
         ledger_trial_read(&t, manifest, &a);
     } else if (json_get_is(last, "status", run_status_name(STATUS_VIOLATION))) {
-        /* The analysis is written before the manifest. */
-        json_auto_t *analysis = json_load_file(
-            arena_printf(&a, "%s/analysis.json", t.bundle ?: dir), 0, NULL);
-        const char *bundle = TAKE(t.bundle);
-
-        json_object_set(last, "findings",
-                        json_object_get(analysis, "findings"));
+        t.bundle = NULL;
         ledger_trial_read(&t, last, &a);
-        t.bundle = analysis == NULL ? NULL : bundle;
     }
     ledger_append(l, &t, NULL, &(struct error){0});
 }

@@ -71,10 +71,12 @@ open_read(struct counts *keys, const struct strings *outputs)
             continue;
         tracker_decide_stored(&store, all.items[i], &known, &lives);
         open_add_lives(keys, &lives);
-        FOR_EACH (other, lives.lineage.own)
+        for (size_t own = lives.lineage.foreign_count;
+             own < lives.lineage.nights.count; own++)
             for (size_t k = i + 1; k < all.count; k++)
-                superseded[k] |= all.items[k] == other &&
-                                 open_supersedes(all.items[i], other);
+                superseded[k] |=
+                    all.items[k] == lives.lineage.nights.items[own] &&
+                    open_supersedes(all.items[i], all.items[k]);
     }
     list_release(&all.list);
 }

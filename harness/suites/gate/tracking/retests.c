@@ -53,6 +53,15 @@ retests_load(const struct retests *r, const struct life *life,
     return tracker_load_scenario(r->tracker, s->key, system);
 }
 
+/* A stray may belong to another system that shares the record. */
+static void
+retests_note_unfit(struct retesting *x, const struct life *life,
+                   const struct life_scenario *s)
+{
+    if (life->stray)
+        strings_add(&x->r->tracker->unfit, s->key);
+}
+
 /* Returns why the scenario cannot run, or NULL. */
 static char *
 retests_check(struct retesting *x, const struct life *life,
@@ -68,13 +77,17 @@ retests_check(struct retesting *x, const struct life *life,
     if (suite == NULL)
         return xasprintf(STORE_DIR "/files/%s.yaml is missing or damaged",
                          s->key);
-    if (matrix_load(&o, &m, &err) < 0)
+    if (matrix_load(&o, &m, &err) < 0) {
+        retests_note_unfit(x, life, s);
         return xasprintf("its scenario no longer loads: %s", err.text);
+    }
     if (!string_is(m.rows->provider, TARGET_LOCAL) &&
         !strings_have(x->r->providers, m.rows->provider))
         return xasprintf("it needs --provider %s", m.rows->provider);
-    if (m.rows->blocked != NULL)
+    if (m.rows->blocked != NULL) {
+        retests_note_unfit(x, life, s);
         return xasprintf("its scenario cannot run: %s", m.rows->blocked);
+    }
     counts_add(&x->windows, s->key, m.rows->window_ns);
     return NULL;
 }
@@ -126,7 +139,7 @@ static bool
 retests_owes(const struct retests *r, const struct life *life,
              struct retest_counts c)
 {
-    return r->of_release && life->state == TRACKED_FIXED &&
+    return r->of_release && life->state == TRACKED_FIXED && !life->stray &&
            c.started == c.undecided;
 }
 
@@ -141,7 +154,8 @@ retests_offer(struct retesting *x, const struct life *life,
     unsigned counted =
         MIN((unsigned)(tonight->failed + tonight->passed), ended);
     const struct life_scenario *s =
-        x->r->only_blocking && life->state > TRACKED_OPEN
+        ((x->r->only_blocking || life->stray) && life->state > TRACKED_OPEN) ||
+                (x->r->only_tested && tonight->failed + tonight->passed == 0)
             ? NULL
             : retests_scenario(x, life);
 
@@ -155,7 +169,7 @@ retests_offer(struct retesting *x, const struct life *life,
         return NULL;
     }
     return retests_has_time(x->r, counts_get(&x->windows, s->key),
-                            retests_owes(x->r, life, c) ||
+                            retests_owes(x->r, life, c) || x->r->only_tested ||
                                 (life->confirming &&
                                  life->state <= TRACKED_OPEN &&
                                  x->r->of_release && !x->r->only_blocking))
@@ -174,7 +188,7 @@ retests_launch(const struct retesting *x, const struct life *life,
     bool fixed = life->state == TRACKED_FIXED;
     bool same_seed =
         fixed ? c.started == 0
-              : !life->build_failed && s->checked == 0 && c.running == 0;
+              : !life->build_failed && !s->replayed && c.running == 0;
     json_auto_t *scenario = retests_load(r, life, s);
     const json_t *provider = json_object_get(scenario, "provider");
     bool local = json_string_is(json_object_get(provider, "name") ?: provider,
@@ -183,7 +197,7 @@ retests_launch(const struct retesting *x, const struct life *life,
 
     if (c.started == 0) {
         buf_printf(&line, "retesting the %s finding ",
-                   tracked_state_names[life->state]);
+                   life->stray ? "unplaced" : tracked_state_names[life->state]);
         text_plain(&line, life->signatures.items[0],
                    strlen(life->signatures.items[0]));
         buf_puts(&line, "\n");
@@ -193,7 +207,7 @@ retests_launch(const struct retesting *x, const struct life *life,
                r->pool,
                &(struct job){
                    .purpose = fixed ? PURPOSE_REGRESSION : PURPOSE_RETEST,
-                   .source = "retest",
+                   .source = life->stray ? NIGHT_RECHECK : "retest",
                    .stored = s->key,
                    .definition = scenario,
                    .output = r->output,

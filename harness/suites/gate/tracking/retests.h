@@ -22,6 +22,7 @@ struct retests {
     unsigned percent;
     int64_t planned_ns, overhead_ns;
     bool only_blocking; /* findings */
+    bool only_tested;   /* those whose scenario has run; they have no share */
     /* Regression tests, and the runs that confirm a fix, may exceed the share.
      */
     bool of_release;

@@ -11,6 +11,8 @@
 #include "base/log.h"
 #include "harness/scenario/system-path.h"
 #include "harness/suites/gate/page/commit.h"
+#include "harness/suites/gate/tracking/next-steps.h"
+#include "harness/suites/gate/tracking/sample.h"
 #include "harness/suites/gate/tracking/tracker.h"
 
 /* Returns the output directory that holds a gate or hunt, or NULL if it was
@@ -50,6 +52,7 @@ tracker_release(struct tracker *t)
     FOR_EACH (obstacle, t->obstacles)
         free(obstacle->text);
     dict_release(&t->obstacles.dict);
+    strings_release(&t->unfit);
     free(TAKE(t->output));
     free(TAKE(t->checkout));
 }
@@ -99,11 +102,13 @@ static void
 tracker_decide(struct tracker *t, const struct night_source *source,
                bool ask_git)
 {
-    struct night *n = collect_night(&t->store, source);
+    struct night *n = source->sample != NULL ? sample_night(&t->store, source)
+                                             : collect_night(&t->store, source);
     struct nights all;
 
     lives_release(&t->lives);
     n->ledger_bytes = MAX(n->ledger_bytes, collect_ledger_bytes(source->dir));
+    strings_add_all(&n->unfit, &t->unfit);
     if (ask_git)
         tracker_place(t, n, source);
     night_store_put(&t->store, n);
@@ -156,6 +161,8 @@ tracker_load_scenario(struct tracker *t, const char *key, const char *system)
 char *
 tracker_find_system(const struct night_source *source, const char *name)
 {
+    if (source->sample != NULL)
+        return xstrdup(source->sample->scenario->system_path ?: name);
     if (source->gate == NULL)
         return xstrdup_or_null(json_string_value(
             json_get_path(source->hunt, "options", "system")));
@@ -169,7 +176,7 @@ tracker_find_system(const struct night_source *source, const char *name)
         s = row->definition == NULL
                 ? scenario_load(row->scenario, &(struct error){0})
                 : scenario_from_json(NULL, row->definition, &(struct error){0});
-        return s == NULL ? NULL : xstrdup_or_null(s->system_path);
+        return s == NULL ? NULL : xstrdup(s->system_path ?: name);
     }
     return NULL;
 }
@@ -221,6 +228,8 @@ tracker_complete(struct tracker *t, const struct night_source *source,
     }
     if (files && life->state != TRACKED_FIXED)
         tracker_write_scenario(t, source, s ?: life->scenarios, f);
+    if (f->obstacle == NULL)
+        next_steps_set(t, source, life, f);
 }
 
 void

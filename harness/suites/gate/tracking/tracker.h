@@ -21,6 +21,7 @@ struct tracker {
     struct night *part; /* of a merge: the header that has its lineage */
     struct lives lives;
     struct texts obstacles; /* by the key of a scenario */
+    struct strings unfit;   /* as a night has them */
     size_t trials_seen;
 };
 
