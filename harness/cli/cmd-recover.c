@@ -9,6 +9,7 @@
 #include "base/output.h"
 #include "harness/cli/commands.h"
 #include "harness/run/run.h"
+#include "harness/suites/bisect/bisect.h"
 #include "harness/suites/gate/tracking/collect.h"
 
 /* A CI job keeps only the record, so no later gate could add these findings. */
@@ -46,6 +47,7 @@ recover_main(const struct command *self, int argc, char **argv)
     if (count == 1)
         output = argv[0];
     result = run_recover(output_directory(output), &recovered, &err);
+    recovered += bisect_recover(output_directory(output));
     if (recovered == 0)
         printf("nothing was left behind\n");
     else

@@ -2,12 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """'ordeal bisect' under simulation, with real git repositories and builds."""
 import json
+import os
 import shutil
 import subprocess
 import sys
 import time
 from pathlib import Path
 from typing import Callable
+from unittest import mock
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent / "../lib"))
@@ -118,7 +120,8 @@ def test_it_names_no_commit_without_both_ends(w: World) -> None:
         "failure_rate": {"failed": 9, "runs": 10, "faults": {"pause": 1}}})
     assert w.run(BISECT + " --bad c1", UNKNOWN).json["answer"] == "no good commit"
     assert w.run(BISECT, UNKNOWN).json["answer"] == "not reproduced"
-    assert "cannot be tested" in w.run(BISECT, INFRA, harmless_faults=["pause"]).err
+    err = w.run(BISECT, INFRA, harmless_faults=["pause"]).err
+    assert "cannot be tested" in err and "does not count: it lacks a confirmed 'pause'" in err, err
     assert "what --build makes" in w.run("bisect row.yaml", INFRA).err
     assert is_clean(w)
 
@@ -145,10 +148,75 @@ def test_no_mishap_loses_a_run_or_leaves_a_worktree(w: World) -> None:
 def test_a_build_does_not_outlive_a_killed_bisection(w: World) -> None:
     history(w, "ok BUG")
     w.append("hang", f"exec 9>{w.home}/building; flock 9\n"
-                     "kill -KILL $(cut -d' ' -f4 /proc/$PPID/stat); sleep 1000\n")
+                     "parent() { cut -d' ' -f4 /proc/$1/stat; }\n"
+                     "kill -KILL $(parent $(parent $PPID)); sleep 1000\n")
     w.run(f"bisect row.yaml --build '. {w.home}/hang'", KILLED)
     subprocess.run(["flock", "-w", "60", w.home / "building", "true"], check=True)
     wait_until(lambda: is_clean(w))
+
+
+def library(w: World, name: str, code: str) -> str:
+    """Makes a repository whose file decides whether the server has the bug."""
+    path = w.home / "remotes" / name
+    path.mkdir(parents=True)
+    (path / "code").write_text(code + "\n")
+    for words in ["init"], ["add", "."], ["commit", "-m", name]:
+        git(w, "-C", str(path), *words)
+    return str(path)
+
+
+def use_library(w: World, name: str, code: str) -> str:
+    git(w, "-c", "protocol.file.allow=always", "submodule", "add", "--name", name,
+        library(w, name, code), "lib")
+    return commit(w, name, "ok")
+
+
+WITH_LIBRARY = "bisect ./row.yaml --build 'cat lib/code >kv/server' --format json"
+
+
+def test_submodules_come_from_the_clone_and_leave_its_settings_alone(w: World) -> None:
+    history(w, "ok")
+    use_library(w, "old", "ok")
+    git(w, "rm", "lib")
+    culprit = use_library(w, "new", "BUG")
+    git(w, "submodule", "deinit", "--force", "lib")
+    shutil.rmtree(w.home / "remotes")
+    settings = (w.home / ".git/config").read_text()
+    assert w.run(WITH_LIBRARY + " --good old", PASSED).json["commit"] == culprit
+    assert (w.home / ".git/config").read_text() == settings and is_clean(w)
+
+
+def test_a_submodule_that_the_clone_lacks_has_the_url_of_its_commit(w: World) -> None:
+    history(w, "ok")
+    use_library(w, "old", "ok")
+    git(w, "rm", "lib")
+    shutil.rmtree(w.home / ".git/modules")
+    git(w, "config", "submodule.old.url", "/moved")
+    culprit = use_library(w, "new", "BUG")
+    with mock.patch.dict(os.environ, GIT_ALLOW_PROTOCOL="file"):
+        assert w.run(WITH_LIBRARY + " --good old", PASSED).json["commit"] == culprit
+
+
+def test_a_build_has_no_terminal_to_wait_for(w: World) -> None:
+    history(w, "ok BUG")
+    done = w.run("bisect row.yaml --build 'read -r answer </dev/tty'", INFRA, terminal=True)
+    assert "/dev/tty" in done.out + done.err
+
+
+def test_recover_removes_the_worktree_of_a_lost_host(w: World) -> None:
+    history(w, "ok ok BUG")
+    w.run(BISECT + " --budget 15s", INSUFFICIENT)
+    git(w, "worktree", "add", "--detach",
+        "cache/worktrees/" + w.load("runs/bisects/*/bisect.json")["worktree"])
+    assert "1 left behind" in w.run("recover", PASSED).out and is_clean(w)
+
+
+def test_a_refusal_of_git_reaches_the_user(w: World) -> None:
+    history(w, "ok BUG")
+    with mock.patch.dict(os.environ, GIT_TEST_ASSUME_DIFFERENT_OWNER="1", LC_ALL="C",
+                         GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM="1"):
+        assert "dubious ownership" in w.run(BISECT, INFRA).err
+        assert "dubious ownership" in w.run("gate ./row.yaml", VIOLATION).err
 
 
 def test_mistakes_are_named(w: World) -> None:

@@ -20,6 +20,7 @@
 #include "harness/suites/bisect/report.h"
 #include "harness/suites/bisect/repository.h"
 #include "harness/suites/bisect/worktree.h"
+#include "harness/suites/gate/tracking/sample.h"
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/ledger/fix-check.h"
@@ -40,6 +41,7 @@ struct bisect {
     struct failure_rate rate;  /* that the scenario states */
     struct strings signatures; /* that count as the bug */
     struct counts uncounted;   /* runs since this start, by commit */
+    struct counts flaws;       /* all runs that did not count, by the reason */
     struct worktree worktree;
     const struct bisect_commit *built;
     struct bisect_step step;
@@ -81,7 +83,10 @@ bisect_find_flaw(struct bisect *b, const struct ledger_trial *t)
                                    : run_status_name(t->status);
     return fault == NULL
                ? NULL
-               : arena_printf(&b->arena, "its runs lack the fault '%s'", fault);
+               : arena_printf(
+                     &b->arena,
+                     "it lacks a confirmed '%s', which the failures had",
+                     fault);
 }
 
 /* Returns whether the run counts. */
@@ -89,6 +94,7 @@ static bool
 bisect_count(struct bisect *b, const struct ledger_trial *t)
 {
     struct bisect_commit *c = bisect_commit_of(b, t);
+    const char *flaw = bisect_find_flaw(b, t);
 
     if (c == NULL || t->state != LEDGER_FINISHED)
         return false;
@@ -98,11 +104,11 @@ bisect_count(struct bisect *b, const struct ledger_trial *t)
                 strings_add(&b->signatures, t->findings[i].signature);
     if (bisect_shows_bug(b, t))
         c->failed++;
-    else if (bisect_find_flaw(b, t) == NULL)
+    else if (flaw == NULL)
         c->passed++;
     else
-        return false;
-    return true;
+        counts_add(&b->flaws, flaw, 1);
+    return bisect_shows_bug(b, t) || flaw == NULL;
 }
 
 /* ---- the directory ---- */
@@ -242,14 +248,29 @@ bisect_start(void *ctx)
     return pool_start(&b->pool, &job) != NULL;
 }
 
+/* Prints the evidence on the current commit, or else 'remark'. */
 static void
-bisect_print_progress(const struct bisect *b)
+bisect_print_progress(const struct bisect *b, const char *remark)
 {
     CLEANUP_FREE char *time =
         xasprintf("%5lld s", (long long)(pool_spent_ns(&b->pool) / NS_PER_S));
 
     if (!b->options->quiet && !bisect_must_stop(b))
-        bisect_print_commit(stderr, time, b->step.next);
+        bisect_print_commit(stderr, time, b->step.next, remark);
+}
+
+/* Returns what the runs of this step are for. */
+static const char *
+bisect_explain_step(struct bisect *b)
+{
+    size_t suspects = 0;
+
+    if (b->step.oldest_bad == NULL)
+        return "reproducing the failure";
+    FOR_EACH (c, b->history.commits)
+        suspects += c->suspect;
+    return arena_printf(&b->arena, "testing; %zu commit%s left", suspects,
+                        suspects == 1 ? " is" : "s are");
 }
 
 static void
@@ -257,6 +278,7 @@ bisect_finished(void *ctx, const struct lane *l, const json_t *manifest)
 {
     struct bisect *b = ctx;
     struct bisect_commit *c = b->step.next;
+    const char *remark = NULL;
 
     if (bisect_count(b, l->trial)) {
         bool failed = bisect_shows_bug(b, l->trial);
@@ -268,11 +290,13 @@ bisect_finished(void *ctx, const struct lane *l, const json_t *manifest)
             dir_remove(l->bundle, &(struct error){0});
     } else if (l->trial->state == LEDGER_FINISHED) {
         counts_add(&b->uncounted, c->name, 1);
+        remark = arena_printf(&b->arena, "this run does not count: %s",
+                              bisect_find_flaw(b, l->trial));
         if (fix_is_untestable(c->failed + c->passed,
                               (unsigned)counts_get(&b->uncounted, c->name)))
             string_set(&c->skipped, bisect_find_flaw(b, l->trial));
     }
-    bisect_print_progress(b);
+    bisect_print_progress(b, c->skipped == NULL ? remark : NULL);
 }
 
 static int
@@ -286,8 +310,12 @@ bisect_build(struct bisect *b, struct bisect_commit *c, struct error *err)
         b->pool.budget_ns > 0 ? MAX(pool_left_ns(&b->pool), 1) : 0, err);
 
     b->built = built > 0 ? c : NULL;
-    if (built == 0 && !bisect_must_stop(b))
-        c->skipped = xasprintf("it does not build, see %s", log);
+    if (built == 0 && !bisect_must_stop(b)) {
+        CLEANUP_FREE char *last = worktree_last_line(log);
+
+        c->skipped = xasprintf("it does not build, see %s%s%s", log,
+                               last[0] == '\0' ? "" : ": ", last);
+    }
     return built < 0 ? -1 : 0;
 }
 
@@ -303,6 +331,8 @@ bisect_run_step(struct bisect *b, struct error *err)
     b->job.row = 1;
     while (!string_is(b->state.tried.items[b->job.row - 1], c->name))
         b->job.row++;
+    if (c != b->built)
+        bisect_print_progress(b, bisect_explain_step(b));
     if (bisect_save(b, err) < 0 ||
         (c != b->built && bisect_build(b, c, err) < 0))
         return -1;
@@ -310,7 +340,7 @@ bisect_run_step(struct bisect *b, struct error *err)
     if (c == b->built)
         pool_run(&b->pool, &ops, b);
     else
-        bisect_print_progress(b);
+        bisect_print_progress(b, NULL);
     if (b->pool.failure.kind == ERROR_NONE)
         return 0;
     *err = b->pool.failure;
@@ -342,12 +372,52 @@ bisect_search(struct bisect *b, struct error *err)
     return 0;
 }
 
+/* All commits since the oldest bad one have the bug, whatever their runs show.
+ * That commit was chosen for its first failure, which so does not count. */
+static void
+bisect_record_sample(const struct bisect *b)
+{
+    const struct bisect_commit *oldest = b->step.oldest_bad;
+    CLEANUP(sample_release)
+    struct sample s = {.kind = SAMPLE_BISECT,
+                       .dir = b->pool.dir,
+                       .output = b->options->output,
+                       .commit = b->state.bad};
+    unsigned failures = 0;
+    bool skipped = false;
+
+    if (oldest == NULL || b->state.plan != NULL || b->state.options.count > 0)
+        return;
+    for (size_t i = 0; i < b->pool.ledger.count; i++) {
+        const struct ledger_trial *t = b->pool.ledger.trials[i];
+        const struct bisect_commit *c = bisect_commit_of(b, t);
+
+        if (c == NULL || !bisect_contains(c, oldest))
+            continue;
+        if (c == oldest && !skipped && bisect_shows_bug(b, t)) {
+            skipped = true;
+            continue;
+        }
+        failures += bisect_shows_bug(b, t);
+        LIST_ADD(s.trials, t);
+    }
+    /* Passes alone would count as those of a fix. */
+    if (failures > 0)
+        s.scenario =
+            scenario_from_json(NULL, b->state.scenario, &(struct error){0});
+    sample_record(&s, b->options->as_json);
+}
+
 static int
 bisect_finish(struct bisect *b, enum run_status *ret, struct error *err)
 {
     enum bisect_answer answer = b->step.answer;
-    struct bisect_report report = {&b->state, &b->history, b->step, b->pool.dir,
-                                   .runs = b->pool.ledger.count};
+    struct bisect_report report = {&b->state,
+                                   &b->history,
+                                   b->step,
+                                   b->pool.dir,
+                                   .runs = b->pool.ledger.count,
+                                   .flaws = &b->flaws};
 
     for (size_t i = 0; i < b->pool.ledger.count; i++) {
         const struct ledger_trial *t = b->pool.ledger.trials[i];
@@ -361,6 +431,7 @@ bisect_finish(struct bisect *b, enum run_status *ret, struct error *err)
         b->state.state = BISECT_FINISHED;
     if (bisect_save(b, err) < 0)
         return -1;
+    bisect_record_sample(b);
     (b->options->as_json ? bisect_print_json : bisect_print_text)(&report);
     *ret = answer == BISECT_FOUND  ? STATUS_PASSED
            : answer == BISECT_OPEN ? STATUS_INSUFFICIENT
@@ -382,6 +453,7 @@ bisect_run(const struct bisect_options *options, enum run_status *ret,
         result = bisect_finish(&b, ret, err);
     worktree_close(&b.worktree);
     counts_release(&b.uncounted);
+    counts_release(&b.flaws);
     strings_release(&b.signatures);
     failure_rate_release(&b.rate);
     bisect_history_release(&b.history);
@@ -389,4 +461,26 @@ bisect_run(const struct bisect_options *options, enum run_status *ret,
     arena_release(&b.arena);
     pool_release(&b.pool);
     return result;
+}
+
+unsigned
+bisect_recover(const char *output)
+{
+    CLEANUP(globfree) glob_t found;
+    unsigned count = 0;
+
+    dir_glob(output, BISECT_KIND "/*", &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        CLEANUP(bisect_state_release) struct bisect_state s = {0};
+        CLEANUP(worktree_close) struct worktree w = {0};
+        struct error ignored = {0}; /* it is alive, or was never begun */
+        CLEANUP_CLOSE int lock = work_dir_lock(found.gl_pathv[i], &ignored);
+
+        if (lock >= 0 &&
+            bisect_state_load(&s, found.gl_pathv[i], &ignored) == 0 &&
+            s.worktree != NULL &&
+            worktree_open(&w, s.checkout, s.worktree, &ignored) == 0)
+            count += path_exists(w.path);
+    }
+    return count;
 }

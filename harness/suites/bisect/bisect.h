@@ -35,4 +35,8 @@ struct bisect_options {
 int bisect_run(const struct bisect_options *options, enum run_status *ret,
                struct error *err);
 
+/* Removes the worktrees that killed bisections below 'output' have left, and
+ * returns their number. */
+unsigned bisect_recover(const char *output);
+
 #endif

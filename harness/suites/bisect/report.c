@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/print.h"
@@ -13,7 +14,8 @@
 #define REPORT_LINE(...) terminal_printf(stdout, REPORT_INDENT, __VA_ARGS__)
 
 void
-bisect_print_commit(FILE *to, const char *label, const struct bisect_commit *c)
+bisect_print_commit(FILE *to, const char *label, const struct bisect_commit *c,
+                    const char *remark)
 {
     unsigned runs = c->failed + c->passed;
     CLEANUP_FREE char *result =
@@ -23,7 +25,7 @@ bisect_print_commit(FILE *to, const char *label, const struct bisect_commit *c)
                              : xstrdup("no result");
 
     terminal_printf(to, REPORT_INDENT, "%-7s " BISECT_ID " %s (%s)\n", label,
-                    c->name, c->subject, result);
+                    c->name, c->subject, remark ?: result);
 }
 
 /* Returns their number. */
@@ -34,7 +36,7 @@ report_print_suspects(const struct bisect_history *h)
 
     FOR_EACH (c, h->commits)
         if (c->suspect && count++ < REPORT_SUSPECTS_MAX)
-            bisect_print_commit(stdout, count == 1 ? "range" : "", c);
+            bisect_print_commit(stdout, count == 1 ? "range" : "", c, NULL);
     if (count > REPORT_SUSPECTS_MAX)
         REPORT_LINE("        and %zu more; --format json lists all\n",
                     count - REPORT_SUSPECTS_MAX);
@@ -68,25 +70,28 @@ bisect_print_text(const struct bisect_report *r)
     REPORT_LINE("tested  %zu runs of %zu commit%s in %.1f min\n", r->runs,
                 r->state->tried.count, r->state->tried.count == 1 ? "" : "s",
                 (double)r->state->spent_ms / 60000);
+    FOR_EACH (flaw, *r->flaws)
+        REPORT_LINE("ignored %" PRId64 " run%s: %s\n", flaw->value,
+                    flaw->value == 1 ? "" : "s", flaw->name);
     if (r->bundle != NULL)
         REPORT_LINE("bundle  %s\n", r->bundle);
     switch (r->step.answer) {
     case BISECT_FOUND:
         FOR_EACH (parent, bad->parents)
-            bisect_print_commit(stdout, "good", parent);
-        bisect_print_commit(stdout, "bad", bad);
+            bisect_print_commit(stdout, "good", parent, NULL);
+        bisect_print_commit(stdout, "bad", bad, NULL);
         REPORT_LINE("first bad commit, with %d %% confidence: " BISECT_ID
                     " %s\n",
                     BISECT_CONFIDENCE_PERCENT, bad->name, bad->subject);
         break;
     case BISECT_NO_GOOD:
-        bisect_print_commit(stdout, "bad", bad);
+        bisect_print_commit(stdout, "bad", bad, NULL);
         REPORT_LINE("no good commit: the oldest one fails too. The bug was "
                     "always there, the clone is shallow, or the system runs "
                     "files from outside the checkout\n");
         break;
     case BISECT_NO_FAILURE:
-        bisect_print_commit(stdout, "commit", bad);
+        bisect_print_commit(stdout, "commit", bad, NULL);
         REPORT_LINE("not reproduced: give a commit that has the bug with "
                     "--bad, or let 'ordeal shrink' look for a scenario that "
                     "fails more often. Uncommitted changes are not tested\n");

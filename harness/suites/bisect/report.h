@@ -22,10 +22,12 @@ struct bisect_report {
     const char *dir;
     const char *bundle; /* a failure of the oldest bad commit, or NULL */
     size_t runs;
+    const struct counts *flaws; /* runs that did not count, by the reason */
 };
 
+/* Prints it with the remark, or with its evidence if that is NULL. */
 void bisect_print_commit(FILE *to, const char *label,
-                         const struct bisect_commit *c);
+                         const struct bisect_commit *c, const char *remark);
 void bisect_print_text(const struct bisect_report *r);
 void bisect_print_json(const struct bisect_report *r);
 

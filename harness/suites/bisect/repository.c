@@ -33,7 +33,8 @@ repository_find_ends(struct bisect_state *s, const char *good, const char *bad,
 {
     CLEANUP(strings_release) struct strings base = {0};
 
-    if ((s->bad = repository_resolve(s->checkout, bad, err)) == NULL)
+    if (git_check(s->checkout, err) < 0 ||
+        (s->bad = repository_resolve(s->checkout, bad, err)) == NULL)
         return -1;
     if (good == NULL)
         return 0;
@@ -76,9 +77,10 @@ repository_load_history(const struct bisect_state *s, struct bisect_history *h,
                 LIST_ADD(h->commits.items[i]->parents, parent);
         }
     if (h->commits.count == 0)
-        return error_set(err, ERROR_CONFIG,
-                         "git finds no history of %.64s in %s", s->bad,
-                         s->checkout);
+        return git_check(s->checkout, err)
+                   ?: error_set(err, ERROR_CONFIG,
+                                "git finds no history of %.64s in %s", s->bad,
+                                s->checkout);
     h->good = DICT_GET(h->commits, s->good);
     if (s->good != NULL && h->good == NULL)
         return error_set(err, ERROR_CONFIG,

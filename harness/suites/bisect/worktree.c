@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 
 #include "base/arena.h"
@@ -12,8 +14,10 @@
 #include "base/process.h"
 #include "base/rng.h"
 #include "base/signals.h"
+#include "base/text/quote.h"
 #include "harness/suites/bisect/worktree.h"
 
+#define WORKTREE_LINE_MAX 200
 #define WORKTREE_POLL_NS (10 * NS_PER_MS)
 
 /* In both scripts, $1 is the checkout and $2 the worktree. Within a git hook,
@@ -27,21 +31,70 @@ static const char worktree_remove_script[] = WORKTREE_PREAMBLE
     "rm -rf \"$2\" || { sleep 1; chmod -R u+w \"$2\"; rm -rf \"$2\"; }\n"
     "git -C \"$1\" worktree remove --force --force \"$2\"\n";
 
-/* $3 is the commit, and $4 the user's command. */
+/*
+ * Defines 'modules', which cleans a checkout and fills its submodules. Their
+ * commits come from the user's own repositories if those have them, and else
+ * from the URL in the commit's .gitmodules. 'git submodule init' would write
+ * the user's configuration, so each call of git gets its settings with -c.
+ */
+static const char worktree_modules_script[] =
+    "own=$(cd \"$1\" && cd \"$(git rev-parse --git-common-dir)\" && {\n"
+    "    find \"$PWD\" -type d -name objects -prune -printf '%h\\n'\n"
+    "    git -C \"$1\" submodule --quiet foreach --recursive \\\n"
+    "        'git rev-parse --absolute-git-dir' || :\n"
+    "})\n"
+    "has() {\n"
+    "    git --git-dir=\"$1\" --work-tree=. cat-file -e \"$commit\" "
+    "2>/dev/null\n"
+    "}\n"
+    "update() { git -c \"submodule.$name.active=true\" \"$@\" \\\n"
+    "    submodule --quiet update --force -- \"$path\" </dev/null; }\n"
+    "clone() { rm -rf \"$module\" \"./$path\" && update \"$@\"; }\n"
+    "clone_own() {\n"
+    "    echo \"$own\" | { while read -r dir; do\n"
+    "        has \"$dir\" && clone -c protocol.file.allow=always \\\n"
+    "            -c \"submodule.$name.url=$dir\" && exit\n"
+    "    done; false; }\n"
+    "}\n"
+    "clone_remote() {\n"
+    "    url=$(git config -f .gitmodules \"submodule.$name.url\")\n"
+    "    case $url in\n"
+    "    .*) clone ;;\n"
+    "    *) clone -c \"submodule.$name.url=$url\" || clone ;;\n"
+    "    esac\n"
+    "}\n"
+    "modules() {\n"
+    "    git clean -qffdx\n"
+    "    git config -f .gitmodules --name-only --get-regexp '[.]path$' |\n"
+    "    while read -r key; do\n"
+    "        path=$(git config -f .gitmodules \"$key\")\n"
+    "        name=${key#submodule.} && name=${name%.path}\n"
+    "        case /$name/$path/ in */../*) continue ;; esac\n"
+    "        commit=$(git ls-tree HEAD -- \"$path\" |\n"
+    "            sed -n 's/^160000 commit \\([0-9a-f]*\\).*/\\1/p')\n"
+    "        [ -n \"$commit\" ] || continue\n"
+    "        module=$(git rev-parse --absolute-git-dir)/modules/$name\n"
+    "        has \"$module\" && update || clone_own || clone_remote\n"
+    "        [ ! -e \"$path/.git\" ] || (cd \"./$path\" && modules)\n"
+    "    done\n"
+    "}\n";
+
+/* $3 is the commit, $4 the user's command, and $5 the script above. */
 static const char worktree_build_script[] = WORKTREE_PREAMBLE
     "exec 3<&0 </dev/null\n"
     "{ read -r _ <&3; kill -KILL 0; } &\n"
     "set -e\n"
-    "git() { command git -c core.hooksPath=/dev/null \"$@\"; }\n"
+    "export GIT_TERMINAL_PROMPT=0\n"
+    "git() {\n"
+    "    command git -c core.hooksPath=/dev/null \\\n"
+    "        -c submodule.recurse=false \"$@\"\n"
+    "}\n"
     "[ -e \"$2/.git\" ] ||\n"
     "    git -C \"$1\" worktree add --quiet --detach \"$2\" \"$3\"\n"
+    "eval \"$5\"\n"
     "cd \"$2\"\n"
     "git checkout --quiet --force --detach \"$3\"\n"
-    "git clean -qffdx\n"
-    "if [ -e .gitmodules ]; then\n"
-    "    git submodule update --init --recursive --force\n"
-    "    git submodule foreach --recursive git clean -qffdx\n"
-    "fi\n"
+    "modules\n"
     "sh -c \"$4\" 3<&-\n";
 
 /* Starts a process group. Returns the pipe to its input, or -1. */
@@ -110,9 +163,19 @@ worktree_build(const struct worktree *w, const char *commit,
                const char *command, const char *log, int64_t timeout_ns,
                struct error *err)
 {
-    const char *const argv[] = {"sh",   "-c",          worktree_build_script,
-                                "sh",   w->checkout,   w->path,
-                                commit, command ?: "", NULL};
+    /* Without a terminal, a question fails at once and nothing waits. */
+    const char *const argv[] = {"setsid",
+                                "--wait",
+                                "sh",
+                                "-c",
+                                worktree_build_script,
+                                "sh",
+                                w->checkout,
+                                w->path,
+                                commit,
+                                command ?: "",
+                                worktree_modules_script,
+                                NULL};
     struct clock *clock = clock_monotonic();
     int64_t deadline_ns = clock_now_ns(clock) + timeout_ns;
     int status = -1;
@@ -123,9 +186,30 @@ worktree_build(const struct worktree *w, const char *commit,
         return -1;
     while (waitpid(pid, &status, WNOHANG) == 0) {
         if (signals_came() ||
-            (timeout_ns > 0 && clock_now_ns(clock) >= deadline_ns))
-            kill(-pid, SIGKILL);
+            (timeout_ns > 0 && clock_now_ns(clock) >= deadline_ns)) {
+            cleanup_close_p(&lifeline);
+            lifeline = -1;
+        }
         clock_sleep_ns(clock, WORKTREE_POLL_NS);
     }
     return status == 0;
+}
+
+char *
+worktree_last_line(const char *log)
+{
+    CLEANUP_CLOSE int fd = open(log, O_RDONLY | O_CLOEXEC);
+    char tail[WORKTREE_LINE_MAX + 1];
+    off_t size = lseek(fd, 0, SEEK_END);
+    ssize_t len =
+        pread(fd, tail, WORKTREE_LINE_MAX, MAX(size - WORKTREE_LINE_MAX, 0));
+    struct buf line = {.max = SIZE_MAX / 2};
+    const char *start;
+
+    while (len > 0 && isspace((unsigned char)tail[len - 1]))
+        len--;
+    tail[MAX(len, 0)] = '\0';
+    start = strrchr(tail, '\n') != NULL ? strrchr(tail, '\n') + 1 : tail;
+    text_plain(&line, start, strlen(start));
+    return buf_take(&line);
 }

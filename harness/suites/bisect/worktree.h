@@ -43,4 +43,7 @@ int worktree_build(const struct worktree *w, const char *commit,
                    const char *command, const char *log, int64_t timeout_ns,
                    struct error *err);
 
+/* Returns the last line of a build's log, or "". The caller frees. */
+char *worktree_last_line(const char *log);
+
 #endif

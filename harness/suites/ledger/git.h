@@ -8,6 +8,7 @@
 #define ORDEAL_HARNESS_LEDGER_GIT_H
 
 #include "base/collections.h"
+#include "base/error.h"
 
 #define GIT(...)                                                               \
     ((const char *const[]){"git", "--no-optional-locks", "-c",                 \
@@ -20,5 +21,9 @@ struct strings git_split_lines(const char *text);
  * 'dir' and 'input' may be NULL. */
 struct strings git_ask(const char *dir, const char *const argv[],
                        const char *input);
+
+/* ENVIRONMENT, with git's own message: 'dir' (may be NULL) lies in a checkout
+ * that git refuses, such as that of another user. */
+int git_check(const char *dir, struct error *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/log.h"
 #include "base/text/redact.h"
 #include "harness/suites/gate/page/commit.h"
 #include "harness/suites/ledger/git.h"
@@ -48,8 +49,12 @@ commit_of_checkout(const char *dir)
     struct strings head =
         git_ask(dir, GIT("log", "-1", "--format=%H%n%s"), NULL);
     CLEANUP(strings_release) struct strings edits = {0};
+    struct error refusal = {0};
     bool dirty;
 
+    if (head.count == 0 && git_check(dir, &refusal) < 0)
+        log_warning("findings", "%s; without git, all branches count as one",
+                    refusal.text);
     if (head.count > 0)
         edits = git_ask(dir, GIT("status", "--porcelain", "-uno"), NULL);
     else
