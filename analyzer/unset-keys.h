@@ -29,9 +29,15 @@
  * and its "strict" and "lenient" line of YAML. */
 #define UNSET_KEYS_DETAIL "unset_keys"
 
+/* The driver has kept a hold for "held_ms", after which it had "expired" or
+ * not.
+ */
+#define HOLD_TIME_NOTE "hold_time"
+
 #define UNSET_KEYS_MAX 16
 
 struct table;
+struct workload_result;
 
 /* What a system must have for a key to matter. */
 enum key_topic {
@@ -64,5 +70,8 @@ const json_t *unset_key_value(const struct unset_key *k, const json_t *owner);
 
 /* Returns whether the run of this meta could have set the key, and did not. */
 bool unset_key_is_open(const struct unset_key *k, const json_t *meta);
+
+/* Returns whether a checker is undecided for lack of the key. */
+bool unset_key_is_awaited(const struct workload_result *r, const char *name);
 
 #endif

@@ -177,6 +177,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/run/run.c %D%/run/run.h \
 	%D%/run/slips.c %D%/run/slips.h \
 	%D%/run/system-test.c %D%/run/system-test.h \
+	%D%/run/key-advice.c %D%/run/key-advice.h \
 	%D%/run/system-test-hunt.c \
 	%D%/run/system-test-internal.h \
 	%D%/run/system-test-output.c \
@@ -244,6 +245,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-own.c \
 	%D%/trial/trial-primaries.c \
 	%D%/trial/trial-audit.c \
+	%D%/trial/trial-ttl.c \
 	%D%/trial/trial-catch-up.c \
 	%D%/trial/trial-companions.c \
 	%D%/trial/trial-progress.c \

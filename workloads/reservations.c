@@ -43,8 +43,10 @@
 #define RESERVATIONS_KEPT_STEPS 800
 /* A burst stays on one resource of a stock for so many rounds. */
 #define RESERVATIONS_BURST_ROUNDS 64
-/* A run does not wait for a longer TTL to pass. */
+/* A run does not wait again and again for a longer TTL to pass. Up to the
+ * second limit, it abandons only its first hold, which the audit waits for. */
 #define RESERVATIONS_AWAITED_TTL_MS 10000
+#define RESERVATIONS_WATCHED_TTL_MS 60000
 /* The audit reserves and releases each unit of each resource. */
 #define RESERVATIONS_STOCK_MAX 100
 #define RESERVATIONS_UNITS                                                     \
@@ -93,6 +95,7 @@ struct reservations_workload {
     unsigned doubts[PLAIN_KEYS_MAX];
     enum retest retests[PLAIN_KEYS_MAX];
     struct map open; /* by operation id; 1: it counts in 'doubts' */
+    bool watches;    /* it has abandoned a hold with a long TTL */
     bool auditing;
     int64_t audited;       /* resources */
     int64_t audited_units; /* of the next one; their holdings are the last */
@@ -143,6 +146,8 @@ reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
         return NULL;
     }
     reservations_limit(&w->plain.base, w->plain.keys);
+    if (json_object_get(params, "ttl_ms") == NULL)
+        w->plain.base.unset_param = "ttl_ms";
     return &w->plain.base;
 }
 
@@ -155,9 +160,10 @@ reservations_infer_params(const json_t *requests)
         requests_mention(json_object_get(requests, "release"), "token");
     bool expires =
         requests_mention(json_object_get(requests, "reserve"), "ttl_ms");
-    json_t *params =
-        json_pack("{s:i, s:i}", "fenced", fenced, "ttl_ms", expires ? 4000 : 0);
+    json_t *params = json_pack("{s:i}", "fenced", fenced);
 
+    if (expires)
+        json_object_set_new(params, "ttl_ms", json_integer(4000));
     if (json_object_get(requests, "release") == NULL)
         json_object_set_new(params, "keys",
                             json_integer(RESERVATIONS_FRESH_KEYS));
@@ -479,7 +485,7 @@ reservations_audit(struct workload *base, struct workload_audit *audit,
         (int64_t)w->count +
         2 * ((w->plain.keys - w->audited - w->rounds) * w->stock -
              w->audited_units);
-    if (reservations_awaits_ttl(w))
+    if (reservations_awaits_ttl(w) || w->watches)
         audit->expiry_ns = w->ttl_ms * NS_PER_MS;
     if (reservations_retest(w, audit->client, a, ret))
         return true;
@@ -499,6 +505,20 @@ reservations_audit(struct workload *base, struct workload_audit *audit,
         audit->rest_ns = w->rest_ns;
     w->rest_due = false;
     w->round_ns = w->audited_units == 0 ? 0 : w->round_ns ?: audit->now_ns;
+    return true;
+}
+
+/* Without a release, the resources that no client has asked for come first. */
+static bool
+reservations_hold(struct workload *base, unsigned n, struct arena *a,
+                  struct workload_step *ret)
+{
+    struct reservations_workload *w = (struct reservations_workload *)base;
+
+    if (n >= w->plain.keys)
+        return false;
+    reservations_reserve(w, 0, (reservations_in_play(w) + n) % w->plain.keys, a,
+                         ret);
     return true;
 }
 
@@ -562,6 +582,19 @@ reservations_track_id(struct reservations_workload *w, const struct holding *h)
             reservations_forget(w, &w->holdings[i]);
 }
 
+/* A small pool cannot spare a resource for so long. */
+static void
+reservations_watch(struct reservations_workload *w, struct holding *h)
+{
+    if (w->watches || w->auditing || !w->fenced ||
+        w->ttl_ms > RESERVATIONS_WATCHED_TTL_MS ||
+        w->plain.keys * w->stock < 2 * RESERVATIONS_IDLE_SHARE ||
+        !reservations_sends(w, ACTION_RELEASE))
+        return;
+    w->watches = true;
+    h->state = HOLDING_ABANDONED;
+}
+
 static void
 reservations_record_grant(struct reservations_workload *w, struct holding *h,
                           const struct fields *result)
@@ -592,6 +625,8 @@ reservations_record_grant(struct reservations_workload *w, struct holding *h,
         reservations_draw_idle(w, h, HOLDING_KEPT, 0);
     else if (reservations_awaits_ttl(w))
         reservations_draw_idle(w, h, HOLDING_ABANDONED, 0);
+    else
+        reservations_watch(w, h);
 }
 
 /* Forgets the reservations that will get no further request. */
@@ -737,5 +772,6 @@ const struct workload_ops workload_reservations_ops = {
     .done = reservations_done,
     .sweep = reservations_sweep,
     .audit = reservations_audit,
+    .hold = reservations_hold,
     .free = reservations_free,
 };

@@ -5,6 +5,10 @@
  *
  * The audit frees them all, compares the system's listing if it has one, and
  * allocates as many slots as the pool is known to have.
+ *
+ * If nothing tells the pool's size, the audit tries: it allocates until each
+ * slot that it has seen is back, or until the pool is full. It then frees a few
+ * slots, and must get as many again.
  */
 #include "config.h"
 
@@ -18,6 +22,22 @@
 #define SLOTS_POOL_MAX 1000000
 /* One step in so many is a listing. */
 #define SLOTS_LISTING_SHARE 16
+/* The audit looks for the end of a pool until it holds so many slots. One that
+ * has never reused a slot may have no end. */
+#define SLOTS_SEARCH_MAX 10000
+#define SLOTS_SEARCH_UNIQUE_MAX 1000
+/* A full pool may also answer with errors. */
+#define SLOTS_ERRORS_MAX 3
+
+/* In the order of time. */
+enum slots_stage {
+    STAGE_EMPTY,
+    STAGE_LIST,
+    STAGE_FILL,
+    STAGE_SEARCH,
+    STAGE_RETURN,
+    STAGE_REFILL,
+};
 
 /* What one client has, the oldest first. */
 struct slots_client {
@@ -35,10 +55,15 @@ struct slots_workload {
     uint64_t steps, refills;
     /* Maps each slot that may be taken to the id of its free, or to null. */
     json_t *taken;
-    json_t *open;  /* its keys are the ids of indeterminate allocations */
-    int64_t peak;  /* the most slots that were certainly held at once */
-    bool emptied;  /* the audit has freed all */
-    bool balanced; /* and a listing since had no slot too many */
+    json_t *open;    /* its keys are the ids of indeterminate allocations */
+    int64_t peak;    /* the most slots that were certainly held at once */
+    json_t *seen;    /* its keys are all slots that were ever granted */
+    bool reuses;     /* one was granted twice */
+    bool full;       /* an allocation was refused */
+    unsigned errors; /* of the last allocations */
+    enum slots_stage stage; /* of the audit */
+    bool balanced;          /* a listing in it had no slot too many */
+    int64_t returns;        /* that STAGE_RETURN has yet to make */
     struct slots_client clients[CLIENT_COUNT_MAX];
 };
 
@@ -69,6 +94,9 @@ slots_new(const json_t *params, uint64_t seed, unsigned client_count,
     }
     w->taken = json_object();
     w->open = json_object();
+    w->seen = json_object();
+    if (w->pool_size == 0)
+        w->plain.base.unset_param = "pool_size";
     return &w->plain.base;
 }
 
@@ -124,32 +152,112 @@ slots_next(struct workload *base, unsigned client, struct arena *a,
     }
 }
 
+/* Returns how many slots short of 'size' the clients certainly are. */
+static int64_t
+slots_missing(const struct slots_workload *w, int64_t size)
+{
+    return size - (int64_t)json_object_size(w->taken) -
+           (int64_t)json_object_size(w->open);
+}
+
+/* Frees a slot of any client. Returns how many they had, or 0 without a step.
+ */
+static int64_t
+slots_give_back(struct slots_workload *w, struct workload_audit *audit,
+                struct arena *a, struct workload_step *ret)
+{
+    int64_t held = 0;
+
+    for (unsigned i = 0; i < w->plain.client_count; i++) {
+        held += w->clients[i].count;
+        if (w->clients[i].count > 0)
+            audit->client = i;
+    }
+    return slots_leave(&w->plain.base, audit->client, a, ret) ? held : 0;
+}
+
+/* Indeterminate operations could explain the loss of fewer slots than it
+ * returns. */
+static void
+slots_end_search(struct slots_workload *w, struct workload_audit *audit)
+{
+    const char *key;
+    json_t *freeing;
+    int64_t held = 0;
+
+    json_object_foreach (w->taken, key, freeing)
+        held += json_is_null(freeing);
+    w->peak = MAX(w->peak, held);
+    w->returns = 1 - slots_missing(w, held);
+    w->stage = STAGE_RETURN;
+    if (w->reuses && w->full) {
+        audit->slots_seen = (int64_t)json_object_size(w->seen);
+        audit->slots_held = w->peak;
+    }
+}
+
+/* Makes the next step, and returns how far the stage is from its end. Returns 0
+ * if the stage has ended instead. */
+static int64_t
+slots_audit_stage(struct slots_workload *w, struct workload_audit *audit,
+                  struct arena *a, struct workload_step *ret)
+{
+    int64_t size = MAX(MAX(w->peak, w->pool_size), audit->slots_seen), left;
+
+    switch (w->stage) {
+    case STAGE_EMPTY:
+        return slots_give_back(w, audit, a, ret);
+    case STAGE_LIST:
+        plain_read("read", a, ret);
+        return w->listing && !w->balanced;
+    case STAGE_RETURN:
+        left = w->returns--;
+        return left > 0 && slots_give_back(w, audit, a, ret) > 0 ? left : 0;
+    case STAGE_SEARCH:
+        left = SLOTS_POOL_MAX - (int64_t)json_object_size(w->taken);
+        break;
+    default:
+        /* However full the pool may be, it is asked once. */
+        left = MAX(slots_missing(w, size), w->refills++ == 0);
+    }
+    if (left > 0)
+        plain_mutation(&w->plain, audit->client, "allocate", ret);
+    return left;
+}
+
+/* Returns whether a slot is missing, and the search is within its limit. */
+static bool
+slots_searches(const struct slots_workload *w)
+{
+    return slots_missing(w, (int64_t)json_object_size(w->seen)) > 0 &&
+           json_object_size(w->taken) <=
+               (w->reuses ? SLOTS_SEARCH_MAX : SLOTS_SEARCH_UNIQUE_MAX);
+}
+
 static bool
 slots_audit(struct workload *base, struct workload_audit *audit,
             struct arena *a, struct workload_step *ret)
 {
     struct slots_workload *w = (struct slots_workload *)base;
-    int64_t size = MAX(w->peak, w->pool_size);
+    int64_t left;
 
     audit->pool_size = w->pool_size;
-    audit->remaining = size + 1;
-    for (unsigned i = 0; !w->emptied && i < w->plain.client_count; i++) {
-        audit->remaining += w->clients[i].count;
-        if (w->clients[i].count > 0)
-            audit->client = i;
+    for (;; w->stage++) {
+        if (w->stage == STAGE_SEARCH && !slots_searches(w))
+            return false;
+        if (w->stage == STAGE_SEARCH &&
+            (w->full || w->errors >= SLOTS_ERRORS_MAX))
+            slots_end_search(w, audit);
+        if ((left = slots_audit_stage(w, audit, a, ret)) > 0)
+            break;
+        /* A pool that ran out before has shown its size. */
+        if (w->stage == STAGE_SEARCH || w->stage == STAGE_REFILL ||
+            (w->stage == STAGE_FILL &&
+             (w->pool_size > 0 || w->listing || w->full)))
+            return false;
     }
-    if (!w->emptied && slots_leave(base, audit->client, a, ret))
-        return true;
-    w->emptied = true;
-    if (w->listing && !w->balanced) {
-        plain_read("read", a, ret);
-        return true;
-    }
-    audit->remaining = size - (int64_t)json_object_size(w->taken) -
-                       (int64_t)json_object_size(w->open);
-    plain_mutation(&w->plain, audit->client, "allocate", ret);
-    /* However full the pool may be, it is asked once. */
-    return w->refills++ == 0 || audit->remaining > 0;
+    audit->remaining = (STAGE_REFILL - w->stage) * 2 * SLOTS_POOL_MAX + left;
+    return true;
 }
 
 /* One with a name longer than any is kept for good. */
@@ -177,6 +285,8 @@ slots_record_grant(struct slots_workload *w, struct slots_client *c,
     int64_t held = 0;
 
     json_object_set_new(w->taken, key, json_null());
+    w->reuses |= json_object_get(w->seen, key) != NULL;
+    json_object_set_new(w->seen, key, json_null());
     if (c->count < SLOTS_HELD_MAX)
         slots_keep(c, slot);
     for (unsigned i = 0; i < w->plain.client_count; i++)
@@ -209,8 +319,10 @@ slots_done(struct workload *base, unsigned client, const struct operation *op,
     char id[ID128_TEXT_SIZE];
 
     id128_format(op->id, id);
+    if (strcmp(op->function, "allocate") == 0)
+        w->errors = r->kind == EVENT_OK ? 0 : w->errors + 1;
     if (!op->mutation) {
-        if (w->emptied && r->kind == EVENT_OK)
+        if (w->stage == STAGE_LIST && r->kind == EVENT_OK)
             slots_record_listing(w, value);
     } else if (strcmp(op->function, "free") == 0) {
         CLEANUP_FREE char *key = slots_key(fields_get(&op->args, "value"));
@@ -229,6 +341,8 @@ slots_done(struct workload *base, unsigned client, const struct operation *op,
         json_object_del(w->open, id);
         if (value != NULL && value->type != VALUE_NULL)
             slots_record_grant(w, c, value);
+        else
+            w->full = true;
     }
 }
 
@@ -239,6 +353,7 @@ slots_free(struct workload *base)
 
     json_decref(w->taken);
     json_decref(w->open);
+    json_decref(w->seen);
     free(w);
 }
 

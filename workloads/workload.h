@@ -63,7 +63,10 @@ struct workload_audit {
     int64_t remaining; /* falls when the audit makes progress */
     int64_t expiry_ns; /* the step may be refused for so long */
     int64_t pool_size; /* as the user states it; 0: unknown */
-    int64_t lock;      /* that the step asks for, if the clients hold locks */
+    /* Of a pool of unknown size that reuses its slots, and ran out before it
+     * gave all of them back: how many it has shown, and granted at once. */
+    int64_t slots_seen, slots_held;
+    int64_t lock; /* that the step asks for, if the clients hold locks */
     int64_t now_ns, recovery_ns; /* from the runner */
     int64_t
         rest_ns;   /* the runner waits so long before the step, and zeroes it */
@@ -128,6 +131,10 @@ struct workload_ops {
      * lock that never expires; false: done. NULL: there is neither. */
     bool (*audit)(struct workload *w, struct workload_audit *audit,
                   struct arena *a, struct workload_step *ret);
+    /* Makes a step that asks for the n-th resource that may be free, to measure
+     * a TTL; false: there is none. NULL: the workload has no such holds. */
+    bool (*hold)(struct workload *w, unsigned n, struct arena *a,
+                 struct workload_step *ret);
     /* Makes a client that replaces the system's. NULL: the system's. */
     struct client *(*client_new)(struct workload *w, const struct system *s,
                                  uint64_t client_id, struct error *err);
@@ -166,8 +173,10 @@ struct workload {
     const json_t *system_params;
     int64_t value_bytes; /* of its largest values; 0: they are not padded */
     int64_t resources;   /* the values of the argument "resource", from 0 */
-    bool keys_stated;    /* the user has set "keys" */
-    bool one_key;        /* all operations use the same object */
+    /* The parameter that Ordeal measures, unless the user has set it. */
+    const char *unset_param;
+    bool keys_stated; /* the user has set "keys" */
+    bool one_key;     /* all operations use the same object */
     /* The runner may discard steps of 'next', to find one of a certain kind. */
     bool stateless;
     /* Set by the runner while it does: no key is retired. */

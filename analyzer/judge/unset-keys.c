@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "analyzer/checkers/jobs/rules.h"
+#include "analyzer/checkers/pools/reservations.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/table/disturbances.h"
 #include "analyzer/table/tokens.h"
@@ -46,6 +47,40 @@ lenient_failover(const struct table *t)
                : NULL;
 }
 
+static json_t *
+strict_ttl(const struct table *t)
+{
+    return json_integer(reservations_measured_ttl_ms(t));
+}
+
+static json_t *
+lenient_ttl(const struct table *t)
+{
+    return json_integer(reservations_least_ttl_ms(t));
+}
+
+static json_t *
+audit_count(const struct table *t, const char *field)
+{
+    const struct remark *note = table_last_note(t, "audit");
+    int64_t count = note == NULL ? 0 : fields_number(&note->fields, field);
+
+    return count > 0 ? json_integer(count) : NULL;
+}
+
+static json_t *
+strict_pool_size(const struct table *t)
+{
+    return audit_count(t, "slots_seen") ?: json_integer(0);
+}
+
+/* A pool may have more names than it grants at once, as ports are. */
+static json_t *
+lenient_pool_size(const struct table *t)
+{
+    return audit_count(t, "slots_held");
+}
+
 const struct unset_key unset_keys[] = {
     {"dead_letters", DOWNSTREAM_KEY, .topic = TOPIC_OWED_JOBS,
      .strict = "false", .promise = "no job is ever given up",
@@ -70,6 +105,12 @@ const struct unset_key unset_keys[] = {
     {"failover", .topic = TOPIC_PRIMARY, .strict = "true",
      .promise = "another node takes over from a lost primary",
      .find_lenient = lenient_failover},
+    {"ttl_ms", .workload = "reservations",
+     .promise = "holds last so long (0: for ever)", .find_strict = strict_ttl,
+     .find_lenient = lenient_ttl},
+    {"pool_size", .workload = "slots",
+     .promise = "all slots can be held at once",
+     .find_strict = strict_pool_size, .find_lenient = lenient_pool_size},
     {0},
 };
 static_assert(ARRAY_LEN(unset_keys) <= UNSET_KEYS_MAX, "raise UNSET_KEYS_MAX");
@@ -89,4 +130,14 @@ unset_key_is_open(const struct unset_key *k, const json_t *meta)
     return k->map == NULL
                ? json_string_is(value, KEY_UNDECLARED)
                : value == NULL && json_is_object(json_object_get(meta, k->map));
+}
+
+bool
+unset_key_is_awaited(const struct workload_result *r, const char *name)
+{
+    FOR_EACH (c, r->checkers)
+        if (json_array_find(json_object_get(c->details, UNSET_KEYS_DETAIL),
+                            "key", name) != NULL)
+            return true;
+    return false;
 }

@@ -19,10 +19,26 @@
 #include "harness/cli/import.h"
 #include "harness/cli/target-options.h"
 #include "harness/nodes/provider/accelerator.h"
+#include "harness/run/key-advice.h"
 #include "harness/run/parts.h"
 #include "harness/run/starter.h"
 #include "harness/run/system-test.h"
 #include "systems/program/containers.h"
+
+/* Returns the system in the directory, with its description checked. */
+static struct system *
+system_load(const char *dir, struct error *err)
+{
+    CLEANUP_FREE char *path = xasprintf("%s%s", dir[0] == '/' ? "" : "./", dir);
+    json_auto_t *root = json_pack("{s:s, s:s}", "id", "x", "workload", "x");
+    struct scenario *probe = scenario_from_json(NULL, root, err);
+    struct system *system = NULL;
+
+    if (probe != NULL && scenario_use_system(probe, path, err) == 0)
+        system = parts_system(probe, err);
+    scenario_free(probe);
+    return system;
+}
 
 /* ---- new ---- */
 
@@ -58,6 +74,7 @@ system_create(const struct command *self, const char *path,
     CLEANUP_FREE char *given = xstrdup_or_null(path ?: origin);
     CLEANUP_FREE char *dir = NULL, *description = NULL;
     json_auto_t *files = system_choose_starter(o, &err);
+    CLEANUP(system_free_p) struct system *system = NULL;
     const char *name, *file;
     json_t *about;
 
@@ -91,27 +108,15 @@ system_create(const struct command *self, const char *path,
     json_object_foreach (files, file, about)
         printf("  %-13s %s\n", starter_file_name(files, file),
                json_string_value(about));
+    /* 'system test' says why it does not load, as without its server. */
+    if ((system = system_load(dir, &err)) != NULL)
+        key_advice_print(system, stdout);
     printf("Try it:    ordeal system test %s\nBreak it:  ordeal run %s\n", dir,
            dir);
     return 0;
 }
 
 /* ---- import and pull ---- */
-
-/* Returns the system in the directory, with its description checked. */
-static struct system *
-system_load(const char *dir, struct error *err)
-{
-    CLEANUP_FREE char *path = xasprintf("%s%s", dir[0] == '/' ? "" : "./", dir);
-    json_auto_t *root = json_pack("{s:s, s:s}", "id", "x", "workload", "x");
-    struct scenario *probe = scenario_from_json(NULL, root, err);
-    struct system *system = NULL;
-
-    if (probe != NULL && scenario_use_system(probe, path, err) == 0)
-        system = parts_system(probe, err);
-    scenario_free(probe);
-    return system;
-}
 
 static int
 system_write_import(const char *dir, const struct compose_result *r,

@@ -13,6 +13,7 @@
 #include "base/text/terminal.h"
 #include "harness/nodes/provider/supervise.h"
 #include "harness/run/default-seed.h"
+#include "harness/run/key-advice.h"
 #include "harness/run/parts.h"
 #include "harness/run/slips.h"
 #include "harness/run/system-test-internal.h"
@@ -823,6 +824,8 @@ system_test_main(void *arg)
         printf("Interrupted: the rest was not tried.\n");
         return EXIT_INFRA;
     }
+    if (t->wrong == 0)
+        key_advice_print(t->system, stdout);
     printf("%s\n", system_conclusion(t));
     return t->wrong == 0 ? 0 : EXIT_INFRA;
 }

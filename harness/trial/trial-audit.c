@@ -10,6 +10,7 @@
 
 #include <sys/param.h>
 
+#include "base/activity.h"
 #include "base/faults/fault-traits.h"
 #include "base/signals.h"
 #include "harness/deployment/note.h"
@@ -46,6 +47,10 @@ audit_conclude(struct trial *t, const struct workload_audit *audit,
     note_bool(&note, "stalled", stalled);
     if (audit->pool_size > 0)
         note_int(&note, "pool_size", audit->pool_size);
+    if (audit->slots_seen > 0) {
+        note_int(&note, "slots_seen", audit->slots_seen);
+        note_int(&note, "slots_held", audit->slots_held);
+    }
     if (t->workload->holds_locks) {
         note_text(&note, "function", "acquire");
         note_int(&note, "key", audit->lock);
@@ -84,6 +89,8 @@ trial_audit_pool(struct trial *t, struct error *err)
     if (w->ops->audit == NULL || !t->ending.all_serve || t->ending.troubled ||
         t->spec.manual || t->spec.scenario->tamper != NULL)
         return 0;
+    ACTIVITY("asking for all that must be free");
+
     rng_init(&rng, t->spec.seed);
     while (!signals_hurry() && !stalled) {
         struct workload_step step;

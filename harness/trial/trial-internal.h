@@ -132,6 +132,7 @@ int trial_phase_sweep(struct trial *t, struct error *err);
 int trial_phase_progress(struct trial *t, struct error *err);
 int trial_phase_resolve(struct trial *t, struct error *err);
 int trial_audit_pool(struct trial *t, struct error *err);
+int trial_measure_ttl(struct trial *t, struct error *err);
 int trial_phase_sweep_again(struct trial *t, struct error *err);
 int trial_phase_collect(struct trial *t, struct error *err);
 int trial_phase_seal(struct trial *t, struct error *err);

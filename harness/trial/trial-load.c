@@ -800,7 +800,9 @@ trial_resolve_and_audit(struct trial *t, struct error *err)
         return 0;
     if ((locks && trial_audit_pool(t, err) < 0) || trial_resolve(t, err) < 0)
         return -1;
-    return locks ? 0 : trial_audit_pool(t, err);
+    if (!locks && trial_audit_pool(t, err) < 0)
+        return -1;
+    return trial_measure_ttl(t, err);
 }
 
 int

@@ -81,8 +81,8 @@ trial_add_downstream_meta(const struct trial *t, json_t *meta)
     json_object_set(meta, DOWNSTREAM_PORTLESS, portless);
 }
 
-/* Only a described system has these keys (analyzer/unset-keys.h). The notes
- * show which exits it has declared. */
+/* The keys of analyzer/unset-keys.h. A system in C cannot set the last two, and
+ * the notes show which exits a system has declared. */
 static void
 trial_add_keys_meta(const struct trial *t, json_t *meta)
 {
@@ -92,6 +92,9 @@ trial_add_keys_meta(const struct trial *t, json_t *meta)
 
     json_object_set_new(meta, "tokens",
                         json_string(s->promises.tokens ?: KEY_UNDECLARED));
+    if (t->workload->unset_param != NULL)
+        json_object_set_new(meta, t->workload->unset_param,
+                            json_string(KEY_UNDECLARED));
     if (json_object_get(s->params, "client") == NULL)
         return;
     json_object_set_new(meta, "failover",

@@ -109,6 +109,35 @@ requests_can_retry(const json_t *params, const json_t *requests,
                             "operation");
 }
 
+/* Returns whether the map has a field such as Idempotency-Key: '{operation}'.
+ */
+static bool
+requests_has_key(const json_t *map)
+{
+    const char *name;
+    json_t *value;
+
+    json_object_foreach ((json_t *)map, name, value) {
+        json_auto_t *one = json_pack("[O]", value);
+
+        if (strcasestr(name, "idempoten") != NULL &&
+            requests_mention(one, "operation"))
+            return true;
+    }
+    return false;
+}
+
+static bool
+requests_sends_key(const json_t *params, const json_t *request)
+{
+    static const char *const parts[] = {"headers", "query", "json", "form"};
+
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+        if (requests_has_key(json_object_get(request, parts[i])))
+            return true;
+    return requests_has_key(json_get_path(params, PROTOCOL_KEY, "headers"));
+}
+
 void
 requests_limit_retries(json_t *params)
 {
@@ -116,6 +145,9 @@ requests_limit_retries(json_t *params)
     json_t *requests, *request;
     json_auto_t *retried = json_array();
     const char *workload, *name;
+    bool implied =
+        remembers == NULL &&
+        !json_array_has(json_object_get(params, "promises"), "remembers");
     bool limited = false;
 
     json_object_foreach (requests_declared(params), workload, requests) {
@@ -127,19 +159,21 @@ requests_limit_retries(json_t *params)
                 json_is_false(json_object_get(function, "mutation")))
                 continue;
             if (requests_can_retry(params, requests, function,
-                                   requests_effect(request)))
+                                   requests_effect(request)) &&
+                (!implied ||
+                 requests_sends_key(params, requests_effect(request))))
                 json_array_append_new(retried,
                                       json_sprintf("%s.%s", workload, name));
             else
                 limited = true;
         }
     }
-    if (!limited || json_object_get(remembers, "functions") != NULL)
+    if (implied ? json_array_size(retried) == 0
+                : !limited || json_object_get(remembers, "functions") != NULL)
         return;
-    if (json_is_object(remembers))
-        json_object_set(remembers, "functions", retried);
-    else if (remembers == NULL &&
-             json_array_has(json_object_get(params, "promises"), "remembers"))
+    if (remembers == NULL)
         json_object_set_new(params, "remembers",
                             json_pack("{s:O}", "functions", retried));
+    else if (json_is_object(remembers))
+        json_object_set(remembers, "functions", retried);
 }

@@ -33,7 +33,8 @@ bool requests_set_up_each(const json_t *params, const char *argument);
 /* Returns a note on the omitted functions, or NULL. The caller frees. */
 char *requests_list_omitted(const json_t *params, const char *workload);
 
-/* Adds "remembers: functions" if some mutations cannot be retried. */
+/* Adds "remembers: functions" if some mutations cannot be retried. Without that
+ * promise, those that send an idempotency key imply it. */
 void requests_limit_retries(json_t *params);
 
 #endif

@@ -11,6 +11,7 @@
 #include "analyzer/checkers/pools/reservations.h"
 #include "analyzer/table/disturbances.h"
 #include "analyzer/table/errors.h"
+#include "base/json-get.h"
 
 struct audit {
     const struct remark *note;
@@ -55,7 +56,7 @@ leak_has_expired(const struct reservations *r, const struct reservation *v,
                  uint32_t event)
 {
     const struct table *t = r->table;
-    int64_t ttl_ns = reservation_ttl_ns(t, v);
+    int64_t ttl_ns = v->ttl_ns;
     /* An indeterminate reserve cannot explain refusals for more than a TTL. */
     uint32_t from =
         v->granted != TABLE_NONE
@@ -79,7 +80,7 @@ leak_was_testable(const struct reservations *r)
 
         if (v->granted != TABLE_NONE &&
             (healed == NULL || sent > healed->event) &&
-            (r->clocks_moved == TABLE_NONE || reservation_ttl_ns(t, v) == 0) &&
+            (r->clocks_moved == TABLE_NONE || v->ttl_ns == 0) &&
             reservations_before(r, v->resource, sent) != NULL)
             return true;
     }
@@ -158,6 +159,8 @@ leak_check_reservations(struct checker_run *run, struct audit *audit)
     for (uint32_t i = 0; i < r.tenure_count; i++)
         audit->held |= r.tenures[i].until == TABLE_NONE;
     leak_count_units(&r, audit);
+    if (r.count > 0 && r.all[0].ttl_ns > t->last_ns - t->first_ns)
+        run->opportunities->of[run->property].untested_for = "expiry";
     if (audit->stuck == TABLE_NONE && !leak_was_testable(&r))
         checker_not_applicable(run, "no resource that had been reserved was "
                                     "certainly free after the last heal");
@@ -221,8 +224,11 @@ struct census {
     uint32_t pending; /* allocations that may have taken a slot unseen */
     uint32_t retries; /* attempts of allocations that must not take another */
     uint32_t kept;    /* 'possible' after the last free */
-    bool exhausted;
-    bool listed; /* a listing was not empty */
+    uint32_t seen;    /* slots that were ever granted */
+    bool reuses;      /* one was granted twice */
+    uint32_t healed;  /* the event of the note "ready", or NONE */
+    bool exhausted;   /* before that */
+    bool listed;      /* a listing was not empty */
 };
 
 static void
@@ -262,7 +268,8 @@ census_add_response(struct census *c, const struct table *t,
 
     c->listed |= o->function[op] == FUNCTION_READ &&
                  answer_details(t, a)->resources.count > 0;
-    c->exhausted |= o->function[op] == FUNCTION_ALLOCATE && !a->found;
+    c->exhausted |= o->function[op] == FUNCTION_ALLOCATE && !a->found &&
+                    a->event < c->healed;
     if (o->function[op] == FUNCTION_FREE && a == first &&
         o->holder[op] != TABLE_NONE &&
         (slot = &c->slots[o->holder[op]])->granted < o->invoke[op]) {
@@ -274,6 +281,8 @@ census_add_response(struct census *c, const struct table *t,
         (first != NULL && a != first && answer_details(t, first)->holder == id))
         return;
     slot = &c->slots[id];
+    c->seen += slot->granted == 0;
+    c->reuses |= slot->granted != 0;
     c->certain += !slot->certain;
     c->possible += !slot->possible;
     c->peak = MAX(c->peak, c->certain);
@@ -284,10 +293,11 @@ static void
 census_init(struct census *c, const struct table *t)
 {
     const struct operations *o = &t->operations;
+    const struct remark *ready = table_last_note(t, "ready");
     uint32_t op = 0, i = 0;
 
-    *c =
-        (struct census){.slots = xcalloc(t->id_count + 1ul, sizeof(*c->slots))};
+    *c = (struct census){.slots = xcalloc(t->id_count + 1ul, sizeof(*c->slots)),
+                         .healed = ready == NULL ? TABLE_NONE : ready->event};
     while (op < o->count || i < t->answer_count)
         if (i == t->answer_count ||
             (op < o->count && o->invoke[op] < t->answers[i].event))
@@ -322,12 +332,22 @@ leak_check_listing(struct checker_run *run, struct census *c,
     return unheld;
 }
 
+/* Returns the size that the user has stated; or else the strict one, which the
+ * audit has found; or 0. */
+static int64_t
+leak_pool_size(const struct table *t, const struct remark *audit)
+{
+    return fields_number(&audit->fields, "pool_size")
+               ?: json_get_int(t->meta, "pool_size")
+                      ?: fields_number(&audit->fields, "slots_seen");
+}
+
 static void
 leak_check_slots(struct checker_run *run, struct audit *audit)
 {
     const struct table *t = run->table;
     const struct operations *o = &t->operations;
-    int64_t size = fields_number(&audit->note->fields, "pool_size"), lost = 0;
+    int64_t size = leak_pool_size(t, audit->note), lost = 0;
     CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
     CLEANUP(census_release) struct census c;
 
@@ -362,9 +382,11 @@ leak_check_slots(struct checker_run *run, struct audit *audit)
             c.listed ? 0 : MIN(MAX(size, c.peak) - c.certain, c.pending)};
     if (lost > c.pending)
         leak_report(run, audit, buf_text(&text));
-    else if (size == 0 && !c.exhausted && !c.listed)
-        checker_not_applicable(run, "the pool never ran out; set 'pool_size', "
-                                    "or list its slots with 'read'");
+    else if (size == 0 && !c.exhausted && !c.listed &&
+             !(c.reuses && c.seen <= c.possible + c.pending))
+        checker_not_applicable(run, "the pool's size is unknown, and not all "
+                                    "slots came back; set 'pool_size', or list "
+                                    "its slots with 'read'");
     else if (!c.listed && c.kept + c.pending >= MAX(size, c.peak))
         checker_not_applicable(
             run, "indeterminate operations could explain an empty pool");

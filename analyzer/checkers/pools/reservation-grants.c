@@ -85,7 +85,7 @@ grants_report_overlap(struct checker_run *run, const struct reservations *r,
             describe_id(t, b->of->resource).s, describe_id(t, a->of->holder).s,
             describe_operation(t, a->op).s, describe_id(t, b->of->holder).s,
             describe_operation(t, b->op).s,
-            reservation_ttl_ns(t, a->of) > 0 ? " or expiry" : ""))
+            a->of->ttl_ns > 0 ? " or expiry" : ""))
         return;
     *stale = grants_add_stale_release(run, r, a, b);
     grants_add_witness(run, a, b);
@@ -161,9 +161,9 @@ grants_check_refusal(struct checker_run *run, const struct tenure *a)
             "%s was refused, but holder %s had got resource %s by %s, and %s",
             describe_operation(t, op).s, describe_id(t, a->of->holder).s,
             describe_id(t, a->of->resource).s, describe_operation(t, a->op).s,
-            reservation_ttl_ns(t, a->of) > 0 ? "its TTL had not passed"
-            : t->promises.imported           ? "it has no 'ttl_ms'"
-                                             : "the workload has no 'ttl_ms'"))
+            a->of->ttl_ns > 0      ? "its TTL had not passed"
+            : t->promises.imported ? "it has no 'ttl_ms'"
+                                   : "the workload has no 'ttl_ms'"))
         grants_add_witness(run, a,
                            &(struct tenure){.op = op, .from = o->end[op]});
 }
@@ -381,7 +381,7 @@ grants_check(struct checker_run *run)
             else
                 grants_report_overlap(run, &r, one, &stale);
             overlaps = true;
-            has_ttl |= reservation_ttl_ns(run->table, one->of) > 0;
+            has_ttl |= one->of->ttl_ns > 0;
             ttl_explains &= reservation_may_be_shorter(
                 run->table, one->conflict->op, one->from);
         }

@@ -5,7 +5,9 @@
 
 #include "analyzer/checkers/pools/reservations.h"
 #include "analyzer/table/disturbances.h"
+#include "analyzer/unset-keys.h"
 #include "base/compare.h"
+#include "base/json-get.h"
 
 /* A reservation may expire early by a tenth of its TTL, for clock skew, and at
  * least by this, for deadlines that are stored in whole seconds. It must last
@@ -31,10 +33,31 @@ operation_accepted(const struct table *t, uint32_t op)
     return first == TABLE_NONE ? NULL : &t->answers[first];
 }
 
+/* A hold that the driver could not keep for so long shows a bug, and no TTL. */
 int64_t
-reservation_ttl_ns(const struct table *t, const struct reservation *v)
+reservations_measured_ttl_ms(const struct table *t)
 {
-    return MIN(MAX(operation_amount(t, v->reserve), 0), INT32_MAX) * NS_PER_MS;
+    const struct remark *note = table_last_note(t, HOLD_TIME_NOTE);
+    int64_t held_ms =
+        note == NULL ? 0 : fields_number(&note->fields, "held_ms");
+
+    return held_ms >= RESERVATION_TTL_MIN_NS / NS_PER_MS &&
+                   fields_flag(&note->fields, "expired")
+               ? held_ms
+               : 0;
+}
+
+/* A service that sweeps its expired holds may keep one for twice its TTL. Each
+ * lasts for half of it. */
+int64_t
+reservations_least_ttl_ms(const struct table *t)
+{
+    const struct remark *note = table_last_note(t, HOLD_TIME_NOTE);
+    int64_t least_ms = 2 * RESERVATION_TTL_MIN_NS / NS_PER_MS;
+
+    return note == NULL || fields_flag(&note->fields, "expired")
+               ? least_ms
+               : MAX(least_ms, fields_number(&note->fields, "held_ms") / 2);
 }
 
 bool
@@ -175,6 +198,9 @@ reservations_add_reserve(struct reservations *r, uint32_t op)
         .release_sent = TABLE_NONE,
         .gone = TABLE_NONE,
         .confirm = TABLE_NONE,
+        .ttl_ns = MIN(MAX(operation_amount(t, op), 0) ?: r->unsent_ttl_ms,
+                      INT32_MAX) *
+                  NS_PER_MS,
         .token = r->handles ? TOKEN_NONE : token_of(t, grant)};
 
     if (grant == NULL && !operation_is_pending(t, op)) {
@@ -212,7 +238,7 @@ static uint32_t
 reservations_expiry(const struct reservations *r, const struct reservation *v)
 {
     const struct table *t = r->table;
-    int64_t ttl_ns = reservation_ttl_ns(t, v);
+    int64_t ttl_ns = v->ttl_ns;
     int64_t safe_ns =
         ttl_ns - MIN(MAX(ttl_ns / 10, RESERVATION_SKEW_MIN_NS), ttl_ns / 2);
     int64_t sent_ns = table_time(t, t->operations.invoke[v->reserve]);
@@ -262,7 +288,7 @@ reservations_inherit(const struct table *t, struct reservation *v)
     if (before != NULL && before->gone > invoke[v->reserve] &&
         (before->granted == TABLE_NONE ||
          table_time(t, invoke[v->reserve]) - table_time(t, before->granted) <=
-             reservation_ttl_ns(t, before)))
+             before->ttl_ns))
         v->expiry = MIN(v->expiry, before->expiry);
 }
 
@@ -383,6 +409,8 @@ reservations_build(struct reservations *r, const struct table *t,
         .sorted = xcalloc(o->count + 1ul, sizeof(*r->sorted)),
         .tenures = xcalloc(o->count + 1ul, sizeof(*r->tenures)),
         .handles = !tokens_must_rise(t),
+        .unsent_ttl_ms = MAX(json_get_int(t->meta, "ttl_ms"), 0)
+                             ?: reservations_measured_ttl_ms(t),
         .clocks_moved = clock == NULL ? TABLE_NONE : clock->begun.event};
     for (uint32_t op = 0; op < o->count; op++)
         if (o->function[op] == FUNCTION_RESERVE)

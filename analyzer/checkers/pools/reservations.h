@@ -28,6 +28,7 @@ struct reservation {
     uint32_t gone, gone_by;    /* the response that ends it; its operation */
     uint32_t confirm;          /* the first that did not fail, or NONE */
     __int128 token;            /* TOKEN_NONE: none, or a handle */
+    int64_t ttl_ns;            /* 0: it has none */
     uint32_t expiry; /* the first event at which it may have expired */
     /* Of its holder's reservations of the resource up to this one: the one
      * before it or NULL, and that which is gone last. */
@@ -57,6 +58,7 @@ struct reservations {
     struct tenure *tenures;      /* by resource, then by 'from' */
     uint32_t tenure_count;
     bool handles;          /* the tokens have no order */
+    int64_t unsent_ttl_ms; /* of a reserve that names none */
     uint32_t clocks_moved; /* the first fault that can move a clock */
     struct map
         unnamed;      /* by resource: its first indeterminate reserve's event */
@@ -121,8 +123,10 @@ operation_stock(const struct table *t, uint32_t op)
     return list.count < 2 ? 1 : t->ids[t->lists[list.first + 1]].lo;
 }
 
-/* Returns the reservation's TTL; 0: it has none. */
-int64_t reservation_ttl_ns(const struct table *t, const struct reservation *v);
+/* For a workload without 'ttl_ms'. The first returns the TTL that the driver
+ * has measured, or 0. The second returns the shortest that is plausible. */
+int64_t reservations_measured_ttl_ms(const struct table *t);
+int64_t reservations_least_ttl_ms(const struct table *t);
 
 /* Returns whether a shorter TTL than the workload's would plausibly have ended
  * the tenure of this reserve or confirm before the event. */

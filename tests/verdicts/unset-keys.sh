@@ -1,0 +1,104 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# unset-keys.sh [CASE...]: services that are described with the fewest keys. What Ordeal can measure
+# needs no key, and no other unset key decides a verdict.
+# shellcheck source=tests/lib/tap.sh
+. "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
+need local-nodes
+unset ORDEAL_VERBOSE
+cd "$work" || exit 99
+mkdir s
+cp "$ORDEAL_SRCDIR/tests/verdicts/habits.py" s/
+
+start='exec /usr/bin/python3 -S /data/opt/habits.py'
+counter="counter: {add: {method: POST, path: '/counters/{key}/{value}'}, read: {path: '/counters/{key}', value: /value}}"
+slots="slots: {allocate: {method: POST, path: /slots, value: /value, refused: [409]}, free: {method: DELETE, path: '/slots/{value}'}}"
+jobs="jobs: {submit: {method: PUT, path: '/jobs/{job}'}, state: {path: '/jobs/{job}', value: /value}}"
+seats="reservations: {reserve: {method: POST, path: '/seats/{resource}/{holder}', refused: [409]},
+    release: {method: DELETE, path: '/seats/{resource}/{holder}'}, read: {path: '/seats/{resource}', value: /value}}"
+kill='{fault: kill, target: n1, at: 2s, duration: 600ms}'
+
+# describe REQUESTS LINE...
+describe() {
+    workload=${1%%:*} requests=$1
+    shift
+    printf '%s\n' 'name: s' 'files: {/data/opt/habits.py: habits.py}' 'recovery_s: 3' "$@" \
+        'protocol:' '  name: http' "  requests: {$requests}" >s/system.yaml
+}
+
+# alone WORD REQUESTS LINE...
+alone() {
+    word=$1
+    shift
+    describe "$@" 'nodes: 1' 'ports: [8080]' "start: $start {data} $word"
+}
+
+# ends STATUS PATTERN [FAULT]: a run of 5 s, or of $window.
+ends() {
+    printf '%s\n' 'id: s' 'system: ./s' 'provider: local' "window: ${window:-5s}" \
+        "workload: {name: $workload, clients: 4, rate: 60}" \
+        "${3:+nemesis: {start_after: 0s, budget: {nodes_down: all\}, faults: [$3]\}}" >run.yaml
+    "$ordeal" run run.yaml --seed "$ORDEAL_SEED" >out 2>&1
+    status=$?
+    cat out
+    [ "$status" = "$1" ] && tr '\n' ' ' <out | tr -s ' ' | grep -q "$2"
+}
+
+retries() {
+    alone none "$counter"
+    echo "  headers: {Idempotency-Key: '{operation}'}" >>s/system.yaml
+    check 'an Idempotency-Key that the server ignores' ends 1 'duplicate execution'
+    sed -i s/Idempotency-Key/X-Request-Id/ s/system.yaml
+    check 'the id of a request promises nothing' ends 0 passed
+}
+
+dead_letters() {
+    error='{fault: downstream-error, status: 503, at: 1s, duration: 500ms, rate: 1}'
+    provider="env: {PROVIDER: '{downstream.address}:{downstream.port}'}"
+    alone none "$jobs" "$provider" 'downstream: {lease: 1s}'
+    check 'jobs that are given up ask for the key' \
+        ends 2 "add 'dead_letters: false' to 'downstream' if .*, or else 'dead_letters: true'" "$error"
+    check_status "'system test' passes without it" 0 "$ordeal" system test ./s
+    check 'and names it' grep -x '    dead_letters: false  *# no job is ever given up' out
+    check 'but no key that does not matter' sh -c '! grep -E "resume:|tokens:|exits:|failover:" out'
+    alone none "$jobs" "$provider" 'downstream: {lease: 1s, dead_letters: false, resume: 0s}'
+    check 'with the strict line they are lost' ends 1 'violation: lost_job' "$error"
+}
+
+pools() {
+    alone none "$slots"
+    check 'a pool that never runs out has no leak' ends 0 'held.*no pool leak' "$kill"
+    alone never-frees "$slots"
+    check 'one that frees nothing after a restart has' ends 1 'pool leak' "$kill"
+    alone loses-slots "$slots"
+    check 'slots that never return ask for the size' ends 2 "add 'pool_size: 300'" "$kill"
+}
+
+holds() {
+    window=8s
+    alone fixed-ttl "$seats"
+    check 'a fixed TTL is measured' ends 0 'expired after [01]\.[0-9] s'
+    alone forgets-holds "$seats"
+    check 'holds that a restart loses have none' ends 1 'violation: double_allocation' "$kill"
+    window=
+}
+
+exits() {
+    set -- "$counter" 'roles:' "  store: {start: '$start {data} none', ports: [8080], clients: false}" \
+        "  api: {start: '$start {store.address} front', ports: [8080], after: [store]}"
+    describe "$@"
+    check 'an exit while the store is down asks for the key' \
+        ends 2 "add 'exits: \[\]' to system.yaml if .*, or else 'exits: \[1\]'" "$kill"
+    describe "$@" 'exits: []'
+    check 'with the strict line it is a crash' ends 1 'violation: unexpected_exit' "$kill"
+}
+
+advice() {
+    check_status "'system new' writes an example" 0 "$ordeal" system new shop --example jobs
+    check 'and names only the keys that it leaves unset' [ "$(grep '#' out | cut -d: -f1)" = '  exits' ]
+}
+
+[ $# != 0 ] || set -- retries dead_letters pools holds exits advice
+for name; do "$name"; done
+check 'nothing is left' nothing_left
+done_testing
