@@ -48,7 +48,7 @@ run 'a 404 during the start is waited for' 0 's/plain/deploying/' counter 1s
 run 'a failed write of the setup is sent again' 0 \
     's/plain/unlucky/; s|write: {|&poll: {url: /job, fail: {/state: failed}}, |' register 1s
 run 'a poll that never ends tests nothing' 4 \
-    's/plain/queued/; /^remembers/d; s|add: {|&poll: {url: /job, until: {/state: done}}, |' counter 1s
+    's/plain/queued/; /^remembers/d; s/Idempotency-Key/Request-Id/; s|add: {|&poll: {url: /job, until: {/state: done}}, |' counter 1s
 check 'and is shown' says "$blame" '"succeeded"'
 run 'a wrong place ends the run' 3 's,/total,/sum,' counter 1h
 check 'and shows the response' says 'no /sum' '"total"'

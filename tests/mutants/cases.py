@@ -86,7 +86,9 @@ def system_of(case: Case) -> Json:
     if "protocol" in system:
         system = merge(system, {"protocol": {"requests": others}})
     if case.workload == "set" and bug.get("area") != "retries":
-        system.pop("remembers", None)  # a set cannot show a duplicate, so its gate could not pass
+        # A set cannot show a duplicate, so retries would test nothing.
+        system.pop("remembers", None)
+        system.get("protocol", {}).pop("headers", None)
     if "params" in setup:
         system = merge(system, {"workloads": {case.workload: {"params": setup["params"]}}})
     if not system["workloads"]:

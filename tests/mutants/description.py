@@ -2,6 +2,7 @@
 """The truthful system.yaml of a draw, and where its parts run."""
 import random
 from dataclasses import dataclass
+from functools import reduce
 
 from cases import SYSTEM, Json, merge
 from draws import FEATURES, SHAPES, TABLE, Draw
@@ -99,6 +100,13 @@ class Description:
             return request
         return dict(merge(request, {part: {"request_id": "{operation}"}}))
 
+    def removed_keys(self) -> list[str]:
+        draw = self.draw
+        return [key for key in TABLE["optional"] + draw.list_all("optional")
+                if key not in draw.list_all("needed") and (
+                    "fewest-keys" in draw
+                    or "some-keys" in draw and random.Random(f"{draw.seed} {key}").random() < 0.5)]
+
     def system(self) -> Json:
         draw, requests = self.draw, REQUESTS
         system = {key: SYSTEM[key] for key in ("name", "files", "recovery_s")} | self.layout() | {
@@ -110,6 +118,9 @@ class Description:
             system = merge(system, item.get("system", {}))
             system["promises"] += item.get("promises", [])
             requests = merge(requests, item.get("requests", {}))
+        for key in self.removed_keys():
+            system = merge(system, reduce(lambda patch, word: {word: patch},
+                                          key.split(".")[::-1], None))
         endpoints = self.ordered(list(draw.endpoints))
         system["workloads"] = {self.name(one): system["workloads"][one]
                                for one in endpoints if one in system["workloads"]}

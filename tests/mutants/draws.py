@@ -4,6 +4,7 @@ import itertools
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from typing import Any
 
 import cases
 from cases import NO_BUG, Json
@@ -49,6 +50,15 @@ class Draw:
     @property
     def has_obstacle(self) -> bool:
         return any(FEATURES[one].get("obstacle") for one in self.features)
+
+    @property
+    def is_narrowed(self) -> bool:
+        return any(FEATURES[one].get("narrows") for one in self.features)
+
+    def list_all(self, key: str) -> list[Any]:
+        """Joins the lists that the shape and the features have under the key."""
+        return [item for one in (SHAPES[self.shape], *(FEATURES[name] for name in self.features))
+                for item in one.get(key, [])]
 
     def is_possible(self) -> bool:
         return ("jobs" in self) == ("outbox" in self) and all(

@@ -16,9 +16,13 @@ shapes:
     weight: 2
     parts: {store: 1, proxy: 1, caller: 2}
     endpoints: [jobs]
+    optional: [downstream.dead_letters, downstream.resume, downstream.exclusive, downstream.prefetch, downstream.rebalances]
     system:
       env: {DOWNSTREAM: '{downstream.address} {downstream.port}'}
       downstream: {lease: 2s, latency: 30ms, dead_letters: false, resume: 0s, exclusive: true, prefetch: false, rebalances: false}
+
+# Every description may leave these keys out. Shapes and features name further ones.
+optional: [tokens, failover, workloads.slots.params.pool_size]
 
 # These add to the requests of system.yaml. 'args' stands for a JSON body with those arguments.
 endpoints:
@@ -92,11 +96,13 @@ features:
     system: {protocol: {status: {role: /value/role, term: /value/term, commit: /value/commit}}}
   remembers:
     percent: 50
+    optional: [remembers]
     system: {remembers: {for: 24h}, protocol: {headers: {Idempotency-Key: '{operation}'}}}
   reuse-refused:
     percent: 40
     requires: [remembers]
     excludes: [shards]
+    needed: [remembers]
     system: {remembers: {reuse: refused}, protocol: {reused: [422]}}
   independent: {percent: 30, promises: [independent_workloads]}
   no-definite-errors: {percent: 20, excludes: [replicas]}
@@ -143,7 +149,7 @@ features:
     steps: [{load: 30}, {fault: kill, target: all, after: 12s}, {heal: kill, after: 300ms}, {load: none, after: 6s}]
   short-stall: {percent: 50, requires: [calm-window]}
   slow-recovery: {percent: 50, requires: [calm-window]}
-  key-ttl: {percent: 15, requires: [remembers], system: {remembers: {for: 6s}}}
+  key-ttl: {percent: 15, requires: [remembers], needed: [remembers], system: {remembers: {for: 6s}}}
   key-locks: {percent: 30, requires: [remembers], system: {protocol: {in_progress: [425]}}}
   short-ttl:
     percent: 60
@@ -153,6 +159,12 @@ features:
       workloads: {lock: &ttl {params: {ttl_ms: 1200}}, lease: *ttl, locked_register: *ttl, reservations: *ttl}
   stored-deadlines: {percent: 60, requires: [[lock, lease, locked_register, reservations]]}
   stored-refusals: {percent: 50, requires: [remembers, *locks]}
+  fixed-ttl:
+    percent: 40
+    requires: [reservations, short-ttl]
+    optional: [workloads.reservations.params.ttl_ms]
+    requests: {reservations: {reserve: {json: {ttl_ms: null}}}}
+  handles: {percent: 25, requires: [[lock, lease]], excludes: [locked_register], system: {tokens: handles}}
   batches: {percent: 60, requires: [queue]}
   lag: {percent: 50, requires: [worker]}
   backlog: {percent: 30, requires: [worker]}
@@ -163,6 +175,11 @@ features:
   job-batches: {percent: 30, requires: [outbox]}
   delayed-jobs: {percent: 30, requires: [outbox]}
   no-job-states: {percent: 30, requires: [outbox], requests: {jobs: {state: null}}}
+  dead-letters:
+    percent: 25
+    requires: [outbox, none]
+    excludes: [at-most-once, no-job-states]
+    system: {downstream: {dead_letters: true}}
   lookups: {percent: 50, requires: [outbox, none], system: {downstream: {lookups: ['/charge/{job}', '/receipt/{job}']}}}
   group-commit: {percent: 20}
   access-log: {percent: 20}
@@ -203,11 +220,13 @@ features:
     percent: 40
     requires: [api-style, remembers]
     excludes: [uuid-keys]
+    needed: [remembers]
     system: &no-key-header {protocol: {headers: {Idempotency-Key: null}}}
   keys-in-query:
     percent: 60
     requires: [api-style, remembers]
     excludes: [uuid-keys, keys-in-body]
+    needed: [remembers]
     system: *no-key-header
   api-key:
     percent: 30
@@ -296,8 +315,14 @@ features:
   large-calls: {percent: 30, requires: *in-the-way, excludes: [at-most-once], obstacle: true}
   large-responses: {percent: 5, requires: [run, none], obstacle: true}
 
+  # Less to go by: some or all optional keys are removed, or Ordeal lacks time or a device.
+  some-keys: {percent: 20, narrows: true}
+  fewest-keys: {percent: 20, narrows: true, excludes: [some-keys]}
+  small-budget: {percent: 30, narrows: true, requires: [gate], gate_options: [--budget, 1m]}
+  no-fuse: {percent: 8, narrows: true, wrapper: [bwrap, --dev-bind, /, /, --dev, /dev]}
+
   # Ordeal also tests a copy whose workloads and roles have other names and the reverse order.
-  twin: {percent: 15}
+  twin: {percent: 15, excludes: [some-keys, fewest-keys, small-budget]}
 
 # A bug of bugs.yaml has 'does', 'breaks', 'always' and its workload from there.
 bugs:
@@ -383,6 +408,7 @@ bugs:
     does: Fencing tokens start from the beginning after a restart or a failover.
     endpoints: [lock, lease]
     breaks: fencing_tokens
+    excludes: [handles]
     trigger: election
   held-lock-granted:
     does: A lock is granted although it is held.
@@ -448,6 +474,12 @@ bugs:
     requires: [exactly-once]
   error-acknowledged:
     does: A job is acknowledged although the downstream service has refused its call.
+    endpoints: [jobs]
+    breaks: lost_job
+    trigger: refused call
+    excludes: [at-most-once]
+  gives-up-at-once:
+    does: A job is marked as failed when the downstream service has refused one call.
     endpoints: [jobs]
     breaks: lost_job
     trigger: refused call

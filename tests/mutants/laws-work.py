@@ -37,6 +37,13 @@ OBSTACLES = [*map(draws.parse, (
     "run,1,single,set,large-responses", "run,1,proxy,set,status,large-responses"))]
 NO_OBSTACLES = [*map(draws.parse, (
     "run,1,outbox,jobs,lookups", "run,1,single,unique_ids,api-style,token-login,ids-in-cookies"))]
+NARROWED = [*map(draws.parse, (
+    "run,1,outbox,jobs,fewest-keys,gives-up-at-once", "run,1,outbox,jobs,dead-letters,fewest-keys",
+    "run,1,single,lock,handles,fewest-keys",
+    "run,1,single,lock,fewest-keys,tokens-reset-by-election",
+    "run,1,single,reservations,short-ttl,fixed-ttl,fewest-keys",
+    "run,1,single,counter,remembers,fewest-keys,keys-ignored",
+    "run,1,single,set,no-fuse,wal-not-synced", "gate,1,single,set,small-budget,wal-not-synced"))]
 SHORT = ("--time", "6s", "--nemesis", "kill:target=all", "--nemesis-interval", "2s", "--rate", "30")
 numbers = itertools.count(1)
 
@@ -48,7 +55,7 @@ def check(name: str, got: object, expected: object) -> None:
 
 
 def check_draws() -> None:
-    sample = [draws.from_seed("run", seed) for seed in range(600)]
+    sample = [draws.from_seed(mode, seed) for mode in draws.MODES for seed in range(600)]
     words = [*draws.SHAPES, *draws.ENDPOINTS, *draws.FEATURES, *draws.BUGS]
     check("each word has one meaning", len(set(words)), len(words))
     check("each word is drawn", set(words).difference(*(one.words for one in sample)), set())
@@ -57,7 +64,8 @@ def check_draws() -> None:
                    for path in (HERE / "description.py", HERE / "rounds.py", *HERE.glob("*/*.py")))
     check("only a group of features has no effect of its own",
           [name for name, one in (draws.FEATURES | draws.BUGS).items() if f'"{name}"' not in code
-           and not one.keys() & {"system", "requests", "promises", "options", "steps"}],
+           and not one.keys() & {"system", "requests", "promises", "options", "steps",
+                                 "gate_options", "wrapper"}],
           ["api-style"])
     large = draws.parse("run,1,shards,log,set,status,remembers,key-ttl,warm-up,twin,memory-only")
     check("a draw shrinks to what its failure needs",
@@ -123,6 +131,11 @@ def check_falsified(correct: Observation, broken: Observation, obstructed: Obser
     idle = Observation(Description(draws.parse("run,1,single,set,upgrade")), {
         "status": "passed", "properties": [{"property": "upgrade", "state": "untested"}]}, [])
     check("law 8 notices an untested feature", {one.law for one in laws.check(idle)}, {8})
+    for words, status, truth in (("keys-ignored", "passed", broken.trials[0].truth),
+                                 ("status", "violation", [])):
+        narrowed = Description(draws.parse(f"run,2,single,unique_ids,remembers,no-fuse,{words}"))
+        check(f"law 10 notices {status}", len([*laws.less_never_turns_a_verdict(Observation(
+            narrowed, {"status": status}, [replace(broken.trials[0], truth=truth)]))]), 1)
     twin = replace(correct, report=correct.report | {"status": "unknown"})
     check("law 5 notices another verdict", {one.law for one in laws.check(correct, twin)}, {1, 5})
 
@@ -133,6 +146,8 @@ def main(mode: str = "", count: str = "0") -> None:
         runner = rounds.Runner(ORDEAL, Path(work), host.CASES)
         if mode == "pairs":
             check_sample(runner, [*draws.pairs()])
+        elif mode == "narrowed":
+            check_sample(runner, NARROWED)
         elif mode == "obstacles":
             check_obstacles(replace(runner, keep=True))
         elif mode:

@@ -17,7 +17,7 @@ from triggers import CRASHES, MOMENTS, TRIGGERS, Trigger, total_crashes
 NAMES = {1: "correct services pass", 2: "bugs are caught or untested", 3: "accusations are true",
          4: "coverage is true", 5: "names and order do not matter",
          7: "visible bugs never pass", 8: "features can hold",
-         9: "obstacles are no violations"}
+         9: "obstacles are no violations", 10: "less to go by never turns a verdict"}
 CALM_NS = 6 * 10**9  # an effect shows within this time, and an aftermath ends within twice that
 Contradictions = Iterator[tuple[str, str]]
 
@@ -66,6 +66,18 @@ def why_red(seen: Observation) -> tuple[str, str]:
     return "other", "see stderr"
 
 
+def asks_for_more(seen: Observation) -> bool:
+    """Returns whether Ordeal only lacks what the draw has taken from it."""
+    if seen.status == "insufficient":
+        return any(one in seen.service.draw for one in ("small-budget", "no-fuse"))
+    removed = {key.rpartition(".")[2] for key in seen.service.removed_keys()}
+    undecided = [one for trial in seen.trials for one in trial.manifest.get("checkers", [])
+                 if one["verdict"] == "unknown"]
+    return seen.status == "unknown" and bool(undecided) and all(
+        {key["key"] for key in one.get("unset_keys", [{"key": ""}])} <= removed
+        for one in undecided)
+
+
 def correct_services_pass(seen: Observation) -> Contradictions:
     """A service is correct as long as its bug has not acted."""
     if seen.was_obstructed:
@@ -77,6 +89,7 @@ def correct_services_pass(seen: Observation) -> Contradictions:
     # No fault and no canary may touch a helper, so a gate cannot vouch for its data.
     excused = seen.status == "insufficient" and {"gate", "data-in-helper"} <= {
         *seen.service.draw.words}
+    excused |= asks_for_more(seen)
     if seen.status != "passed" and not seen.acted and not excused and not any(
             one.manifest["status"] == "violation" for one in seen.trials):
         name, text = why_red(seen)
@@ -250,11 +263,19 @@ def obstacles_are_no_violations(seen: Observation) -> Contradictions:
         yield "passed", "a job never took effect"
 
 
+def less_never_turns_a_verdict(seen: Observation) -> Contradictions:
+    draw = seen.service.draw
+    if draw.is_narrowed and seen.status == "passed" and seen.acted and is_catchable(draw):
+        yield f"{draw.bug} acted, and passed", " ".join(seen.service.removed_keys())
+    if draw.is_narrowed and seen.status == "violation" and not (seen.acted or seen.was_obstructed):
+        yield "a correct service failed", why_red(seen)[1]
+
+
 def check(seen: Observation, twin: Observation | None = None) -> list[Failure]:
     """Returns one failure of each kind."""
     each = {1: correct_services_pass, 2: bugs_are_caught_or_untested, 3: accusations_are_true,
             4: coverage_is_true, 7: visible_bugs_never_pass, 8: features_can_hold,
-            9: obstacles_are_no_violations}
+            9: obstacles_are_no_violations, 10: less_never_turns_a_verdict}
     failures = [Failure(number, *found) for number, law in each.items()
                 for one in (twin, seen) if one for found in law(one)]
     if twin:

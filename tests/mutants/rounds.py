@@ -75,11 +75,12 @@ class Runner:
         """Returns the seconds that Ordeal took."""
         draw, began = service.draw, time.monotonic()
         command = [str(self.ordeal.resolve()), *MODES[draw.mode], "--seed", str(draw.seed)]
-        if steps := [step for one in draw.features for step in FEATURES[one].get("steps", [])]:
+        if steps := draw.list_all("steps"):
             command[2] = str(write_steps(service, directory, steps))
         elif draw.mode == "run":
             command += ["--workload", service.workload, *self.run_options]
-            command += [word for one in draw.features for word in FEATURES[one].get("options", [])]
+            command += draw.list_all("options")
+        command = [*draw.list_all("wrapper"), *command, *draw.list_all("gate_options")]
         if not stopping.is_set():
             launch(command, service.system(), directory, self.fail_fast)
         return time.monotonic() - began

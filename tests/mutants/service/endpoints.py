@@ -123,7 +123,7 @@ class Endpoints(Outbox):
         names = [f"seat/{resource}" + "+" * unit for unit in range(STOCK)]
         return next((one for one in names if self.check(one, {}).get("holder") == holder), None)
 
-    def reservations_reserve(self, resource: int, holder: int, ttl_ms: int) -> Any:
+    def reservations_reserve(self, resource: int, holder: int, ttl_ms: int = SHORT_TTL_MS) -> Any:
         if not (seat := self.seat_of(resource, None)):
             raise Refusal(REFUSED)
         self.grant(seat, holder, ttl_ms)
@@ -162,6 +162,8 @@ class Endpoints(Outbox):
         if self.lock_name(lock) in self.data and not bug("held-lock-granted"):
             raise Refusal(REFUSED if oddity("stored-refusals") else ABORTED)
         token = self.unique_ids_generate()
+        if oddity("handles"):
+            token = token * 7919 % 1000003
         self.grant(self.lock_name(lock), token, ttl_ms)
         return token
 

@@ -62,13 +62,13 @@ class Outbox:
             self.jobs_acknowledge(batch)
         return batch
 
-    def jobs_acknowledge(self, batch: list[Json]) -> None:
+    def jobs_acknowledge(self, batch: list[Json], state: str = "done") -> None:
         """A worker that has lost its lease must not free the lane of its successor."""
         for one in batch:
             if self.data.get(f"outbox/{one['job']}") == one and not (
                     one["attempt"] == 1 and one["job"] % 5 == 0 and bug("ack-ignored")):
                 del self.data[f"outbox/{one['job']}"]
-                self.data[f"state/{one['job']}"] = "done"
+                self.data[f"state/{one['job']}"] = state
 
 
 def provider() -> tuple[str, int]:
@@ -165,7 +165,9 @@ class Caller:
         self.work(batch, [(step, job) for job in batch for step in STEPS], 200)
 
     def work(self, batch: list[Json], calls: list[tuple[str, Json]], status: int) -> None:
-        if status != 200 and not (status in (429, 503) and bug("error-acknowledged")):
+        if status in (429, 503) and (oddity("dead-letters") or bug("gives-up-at-once")):
+            self.ask("jobs_acknowledge", self.poll, batch=batch, state="failed")
+        elif status != 200 and not (status in (429, 503) and bug("error-acknowledged")):
             self.poll()
         elif calls:
             perform(*calls[0], lambda answer: self.work(batch, calls[1:], answer))
