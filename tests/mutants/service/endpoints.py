@@ -163,7 +163,7 @@ class Endpoints(Outbox):
             raise Refusal(REFUSED if oddity("stored-refusals") else ABORTED)
         token = self.unique_ids_generate()
         if oddity("handles"):
-            token = token * 7919 % 1000003
+            token = token * 618033 % 1000003
         self.grant(self.lock_name(lock), token, ttl_ms)
         return token
 
