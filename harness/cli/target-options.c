@@ -61,7 +61,7 @@ target_import(const struct command *command, struct target *target,
         /* After the system, "ci" is a suite, whatever ./ci holds. */
         if (((i > 0 || target->system != NULL) &&
              strpbrk(argv[i], "./") == NULL) ||
-            !import_is_foreign(argv[i]))
+            strcmp(argv[i], "-") == 0 || !import_is_foreign(argv[i]))
             continue;
         if (word != NULL)
             return usage_error(
