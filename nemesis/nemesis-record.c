@@ -12,7 +12,9 @@
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/faults/fault-traits.h"
 #include "base/log.h"
+#include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
 #include "systems/knobs.h"
@@ -357,6 +359,11 @@ nemesis_record_line(struct nemesis *n, const struct nemesis_step *s,
         json_object_set_new(
             line, "late_us",
             json_integer((nemesis_now_ns(n) - a->start_ns) / NS_PER_US));
+    if (a != NULL && a->injected && strcmp(s->stage, "injected") == 0 &&
+        fault_has(s->entry->ops->name, FAULT_CRASHES))
+        json_object_set_new(
+            line, "last_calls",
+            file_calls_last(n->options.world, a->fault.targets));
     if (s->cause != NULL)
         json_object_set_new(line, "cause", json_string(s->cause));
     if (s->error != NULL)

@@ -21,6 +21,9 @@
 
 #define FILE_OCCURRENCE_MAX 1000000
 #define FILE_PROBE_NS (100 * NS_PER_MS)
+/* An older call says nothing about the moment of a crash. */
+#define FILE_LAST_NS (500 * NS_PER_MS)
+#define FILE_LAST_MAX 16 /* of one node */
 
 /* ---- the keys ---- */
 
@@ -231,6 +234,61 @@ file_calls_available(const struct fault_world *w)
         board_open(w->cluster->nodes[0].endpoint.directory, &none);
 
     return b != NULL;
+}
+
+/* ---- the moment of a crash ---- */
+
+/* Returns the class that was used last before that time, or NULL. */
+static const struct board_class *
+file_calls_before(const struct board *b, int64_t before_ns)
+{
+    const struct board_class *last = NULL;
+
+    for (const struct board_class *c = b->classes;
+         c < b->classes + b->class_count; c++)
+        if (c->last_ns < before_ns && c->counts[b->phase] > 0 &&
+            (last == NULL || c->last_ns > last->last_ns))
+            last = c;
+    return last;
+}
+
+static void
+file_calls_add_last(json_t *calls, const struct node *n)
+{
+    CLEANUP(board_close_p)
+    struct board *b = board_open(n->endpoint.directory, &(struct error){0});
+    int64_t now_ns = clock_now_ns(clock_monotonic()), before_ns = now_ns;
+
+    if (b == NULL)
+        return;
+    board_lock(b);
+    for (int i = 0; i < FILE_LAST_MAX && b->phase >= BOARD_SERVING; i++) {
+        const struct board_class *c = file_calls_before(b, before_ns);
+
+        if (c == NULL || now_ns - c->last_ns > FILE_LAST_NS)
+            break;
+        before_ns = c->last_ns;
+        json_array_append_new(
+            calls,
+            json_pack("{s:s, s:s, s:s, s:s, s:I, s:I}", "node", n->name,
+                      "operation", file_operation_names[c->operation], "file",
+                      c->file, "during",
+                      b->phase == BOARD_RESTART ? "restart" : "serving",
+                      "ago_us", (json_int_t)((now_ns - c->last_ns) / NS_PER_US),
+                      "count", (json_int_t)c->counts[b->phase]));
+    }
+    board_unlock(b);
+}
+
+json_t *
+file_calls_last(const struct fault_world *w, node_set nodes)
+{
+    json_auto_t *calls = json_array();
+
+    for (unsigned i = 0; i < w->cluster->node_count; i++)
+        if (node_set_has(nodes, i))
+            file_calls_add_last(calls, &w->cluster->nodes[i]);
+    return json_array_size(calls) == 0 ? NULL : TAKE(calls);
 }
 
 /* ---- the sources ---- */

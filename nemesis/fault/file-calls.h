@@ -27,4 +27,8 @@ void file_calls_release(struct trigger_wait *w, unsigned node, uint64_t call,
                         bool killed);
 void file_calls_disarm(struct trigger_wait *w);
 
+/* Returns the last call of each class that these nodes have just used, as
+ * "last_calls" of faults.jsonl; NULL if there is none. */
+json_t *file_calls_last(const struct fault_world *w, node_set nodes);
+
 #endif

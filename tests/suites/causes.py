@@ -4,13 +4,14 @@
 import sys
 
 sys.dont_write_bytecode = True
-from simulated import (HERE, INSUFFICIENT, KILLED, PASSED, VIOLATION, Json, World,  # noqa: E402
-                       bug, run_tests, scenario)
+from simulated import (HERE, INSUFFICIENT, KILLED, PASSED, UNKNOWN, VIOLATION, Json,  # noqa: E402
+                       World, bug, run_tests, scenario)
 sys.path.insert(0, str(HERE / "../lib"))
 import host  # noqa: E402
 
 LOST = "set-full: lost"
 KNOBS = "knobs: {threads: [1, 2], cache: [64, 4], mode: [safe, fast], tick: [900, 90]}\n"
+UNLINK = {"file": "*.wal", "operation": "unlink", "when": "after"}
 CHANGED = {"name": "./kv", "knobs": {"threads": 2, "cache": 4, "mode": "fast", "tick": 90}}
 
 
@@ -103,6 +104,74 @@ def test_a_walk_becomes_plain_faults(w: World) -> None:
     fail(w, walk(w, "pause", "stop", "pause", "pause", "pause", "kill"), bug(LOST, "stop", "kill"))
     assert shrink(w)["needs"] == ["stop", "kill"] and "episode" not in saved(w)
     w.run(f"run '{w.last('runs/shrinks/*/shrunk.yaml')}'", VIOLATION)
+
+
+def narrow(moment: Json, *needs: str, by_chance: float = 0.02) -> Json:
+    return bug(LOST, *needs) | {"moment": moment, "without": {"aimed": by_chance}}
+
+
+def test_a_crash_is_aimed_at_its_file_operation_across_a_resume(w: World) -> None:
+    fail(w, scenario("timed", "pause", "kill", "kill", "stop", "kill"), narrow(UNLINK, "kill"))
+    w.run("shrink", KILLED, mishap="kill", after=40)
+    out = w.run("shrink --resume last", PASSED).out
+    assert "just after the primary deletes *.wal: kill of that node" in " ".join(out.split()), out
+    assert "\nfails   10 of 10 runs" in out and "repeats" not in out, out
+    assert saved(w).count("fault: ") == 1
+    w.run(f"run '{w.last('runs/shrinks/*/shrunk.yaml')}'", VIOLATION)
+
+
+def test_a_crash_is_aimed_at_its_log_line(w: World) -> None:
+    fail(w, scenario("timed", "pause", "kill"), narrow({"log": "sent snapshot #"}, "kill"))
+    assert shrink(w)["odds"]["failed"] == 10 and "sent snapshot #" in saved(w)
+
+
+def test_an_aimed_crash_keeps_the_earlier_fault_that_it_needs(w: World) -> None:
+    fail(w, scenario("timed", "pause", "pause", "stop", "pause", "kill"),
+         narrow(UNLINK, "stop", "kill"))
+    report = shrink(w)
+    assert report["needs"] == ["stop", "kill"] and "unlink" in saved(w), report
+
+
+def test_a_needless_aim_goes_again(w: World) -> None:
+    fail(w, scenario("timed", "pause", "kill"), narrow(UNLINK, "kill", by_chance=1))
+    assert shrink(w)["needs"] == ["kill"] and "file" not in saved(w)
+
+
+def test_a_sequence_is_told_in_plain_words(w: World) -> None:
+    plan = scenario("labels", "stop", window_s=8)
+    plan["nemesis"]["faults"] = [
+        {"fault": "stop", "label": "a15", "duration": "1s", "on": {"event": "ok"}},
+        {"fault": "kill", "target": "one-backup", "label": "b15", "duration": "1s",
+         "on": {"fault": "a15", "step": "healed"}}]
+    fail(w, plan, bug(LOST, "stop", "kill"))
+    out = w.run("shrink", PASSED).out
+    assert "when fault 1 ends: kill of a backup, for " in out and "[b15]" not in out, out
+
+
+def shrink_until_confirming(w: World) -> None:
+    """Interrupts a shrink that has a result, and none of the runs that confirm it."""
+    fail(w, scenario("fades", "pause", "kill"), bug(LOST, "kill"))
+    w.run("shrink --lanes 1", PASSED)
+    path = w.last("runs/shrinks/*/shrink.json")
+    state = w.load("runs/shrinks/*/shrink.json")
+    w.write(str(path), state | {"state": "interrupted", "answers": state["answers"][:-10]})
+    path.with_name("ledger.jsonl").unlink()
+
+
+def test_a_result_that_never_fails_is_not_offered(w: World) -> None:
+    shrink_until_confirming(w)
+    spent_s = w.load("runs/shrinks/*/shrink.json")["spent_ms"] // 1000
+    out = w.run(f"shrink --resume last --lanes 1 --time {spent_s + 12}s", INSUFFICIENT, bugs=[]).out
+    assert "the original scenario" in out and "repro.sh" in out and "fails   0" not in out, out
+    assert not w.paths("runs/shrinks/*/shrunk.yaml")
+
+
+def test_a_result_that_fails_less_often_than_the_original_is_not_offered(w: World) -> None:
+    shrink_until_confirming(w)
+    weak = bug(LOST, "kill") | {"without": {"repeats": 0.4}}
+    out = " ".join(w.run("shrink --resume last", UNKNOWN, bugs=[weak]).out.split())
+    assert "the original scenario, since it fails more often" in out, out
+    assert not w.paths("runs/shrinks/*/shrunk.yaml")
 
 
 def test_a_hunt_names_the_knob(w: World) -> None:

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A trial is a list of moments, drawn at its start from its seed and the
- * world's. Times count from that start. The simulated system has no log and no
- * files, so triggers on those never fire.
+ * world's. Times count from that start. The simulated system has only the log
+ * lines and file operations of its bugs' moments; other such triggers never
+ * fire.
  */
 #include "config.h"
 
@@ -53,6 +54,7 @@ struct sim_moment {
     size_t order; /* among those at the same time */
     const struct plan_entry *fault;
     const char *signature, *anomaly;
+    const json_t *hits; /* the moment of a bug that this fault met, or NULL */
 };
 
 struct sim_trial {
@@ -139,11 +141,26 @@ sim_compare(const void *left, const void *right)
 }
 
 static bool
+sim_is_aimed(const struct plan_entry *e, const struct world_bug *bug)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach ((json_t *)bug->moment, key, value)
+        if (!json_equal(json_object_get(trigger_last_link(e->on), key), value))
+            return false;
+    return bug->moment != NULL;
+}
+
+static bool
 sim_can_fire(const struct plan_entry *e)
 {
     static const char *const never[] = {"log", "file", "crash_point",
                                         "episode"};
 
+    for (size_t i = 0; i < world.bug_count; i++)
+        if (sim_is_aimed(e, &world.bugs[i]))
+            return true;
     for (size_t i = 0; i < ARRAY_LEN(never); i++)
         if (json_object_get(trigger_last_link(e->on), never[i]) != NULL)
             return false;
@@ -252,6 +269,7 @@ sim_probability(const struct sim_trial *t, const struct world_bug *bug,
         {"early_ack",
          last != NULL &&
              json_object_get(trigger_last_link(last->on), "early_ack") != NULL},
+        {"aimed", last != NULL && sim_is_aimed(last, bug)},
         {"once", plan_fault_count(&t->run.trial->plan) == 1},
         {"repeats", plan_fault_count(&t->run.trial->plan) > 1},
         {"others", t->run.scenario->more_count > 0},
@@ -340,6 +358,8 @@ sim_draw_bug(struct sim_trial *t, const struct world_bug *bug)
         }
         if (rng_chance(&t->rng, sim_probability(t, bug, last.fault)) &&
             met == needed) {
+            if (needed > 0)
+                t->moments[next - 1].hits = bug->moment;
             sim_add(t, (struct sim_moment){last.at_ns + SIM_REACTION_NS,
                                            SIM_FINDING,
                                            .signature = bug->signature,
@@ -405,6 +425,32 @@ sim_append(struct sim_trial *t, struct event e, json_t *fields)
     json_decref(fields);
 }
 
+/* A routine write comes between the rare event and the crash. */
+static void
+sim_record_hit(struct sim_trial *t, const struct sim_moment *m, json_t *line)
+{
+    const char *node =
+        json_string_value(json_array_get(json_object_get(line, "nodes"), 0));
+    json_t *calls =
+        json_pack("[{s:s, s:s, s:s, s:i, s:i}]", "node", node, "operation",
+                  "write", "file", "wal", "ago_us", 1000, "count", 500);
+    CLEANUP_FREE char *path =
+        xasprintf("%s/" BUNDLE_LOGS, bundle_dir(t->run.trial->records.bundle));
+    CLEANUP_FREE char *text =
+        xasprintf("%.6fs  %s   kv.log  %s\n", (double)m->at_ns / 1e9, node,
+                  json_get_text(m->hits, "log"));
+
+    json_array_append_new(
+        calls, json_pack("{s:s, s:O, s:O, s:O*, s:i, s:i}", "node", node,
+                         "operation", json_object_get(m->hits, "operation"),
+                         "file", json_object_get(m->hits, "file"), "during",
+                         json_object_get(m->hits, "during"), "ago_us", 3000,
+                         "count", 2));
+    json_object_set_new(line, "last_calls", calls);
+    if (json_object_get(m->hits, "log") != NULL)
+        file_write_atomic(path, text, strlen(text), 0644, &(struct error){0});
+}
+
 static void
 sim_record_stage(struct sim_trial *t, const struct sim_moment *m,
                  const char *stage)
@@ -420,8 +466,11 @@ sim_record_stage(struct sim_trial *t, const struct sim_moment *m,
         json_array_has(world.harmless_faults, e->ops->name) ? "refuted"
                                                             : "confirmed");
 
+    if (m->hits != NULL && strcmp(stage, "injected") == 0)
+        sim_record_hit(t, m, line);
     json_dumpf(line, file, JSON_COMPACT);
     fputc('\n', file);
+    json_object_del(line, "last_calls");
     sim_append(t,
                (struct event){.time_ns = m->at_ns,
                               .kind = EVENT_FAULT,

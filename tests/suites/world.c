@@ -50,9 +50,9 @@ static int
 world_read(const json_t *file, struct error *err)
 {
     static const char *const bug_keys[] = {
-        "signature", "needs",   "scenario", "probability",
-        "each_time", "without", "lasts_ms", "workload",
-        "settings",  "anomaly", "code",     NULL};
+        "signature", "needs",    "scenario", "probability", "each_time",
+        "without",   "lasts_ms", "workload", "settings",    "anomaly",
+        "code",      "moment",   NULL};
     static const char *const mishaps[] = {
         "none", "interrupt", "kill", "lose-host", "fill-disk", "rebuild", NULL};
     json_t *bug;
@@ -73,6 +73,7 @@ world_read(const json_t *file, struct error *err)
             .lasts_ms = json_get_int(bug, "lasts_ms"),
             .needs = json_object_get(bug, "needs"),
             .settings = json_object_get(bug, "settings"),
+            .moment = json_object_get(bug, "moment"),
             .anomaly = json_get_string(bug, "anomaly"),
             .probability = world_number(bug, "probability", 1)};
     }

@@ -28,6 +28,7 @@ struct world_bug {
     int64_t lasts_ms;       /* for the condition "long" */
     const json_t *settings; /* that it needs, or NULL */
     const char *anomaly;    /* NULL: the signature */
+    const json_t *moment;   /* a trigger; for the condition "aimed" */
 };
 
 enum world_mishap {

@@ -347,7 +347,8 @@ intercept_before(const struct intercept *i, struct intercept_call *c)
         board_lock(b);
         if (c->operation == FILE_WRITE)
             coverage_note_write(b, c->path);
-        if (b->operators == 0)
+        /* Without power the call will never be done. */
+        if (b->operators == 0 && !b->power_off)
             c->point = board_count(b, c->operation, c->path, c->multi_sector);
         board_unlock(b);
     }

@@ -250,6 +250,20 @@ shrink_add_strengths(json_t *state, const json_t *findings,
 }
 
 static void
+shrink_add_aims(json_t *state, const struct happened *h)
+{
+    json_t *aims = json_array();
+
+    for (const struct happened_aim *a = h->aims; a < h->aims + h->aim_count;
+         a++)
+        json_array_append_new(
+            aims, json_pack("{s:I, s:O, s:s, s:I}", "fault",
+                            (json_int_t)a->fault + 1, "on", a->on, "target",
+                            a->target, "period_ms", (json_int_t)a->period_ms));
+    json_object_set_new(state, "aims", aims);
+}
+
+static void
 shrink_add_happened(json_t *state, const struct shrink_options *o,
                     const json_t *manifest, const struct plan *plan)
 {
@@ -261,7 +275,7 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
     CLEANUP(happened_run_release)
     struct happened_run run =
         happened_run_load(o->bundle, plan->entry_count, findings);
-    CLEANUP(happened_release) struct happened h = happened_of(&run, plan);
+    CLEANUP(happened_release) struct happened h = {0};
     struct shrink_size before =
         shrink_size_of(plan, (unsigned)json_get_int(state, "clients"));
     const json_t *chosen = o->signature != NULL || o->checker != NULL
@@ -269,6 +283,10 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
                                : NULL;
     json_t *times = json_array();
 
+    happened_run_load_moments(
+        &run, o->bundle, shrink_sees_files(json_object_get(state, "scenario")));
+    h = happened_of(&run, plan);
+    shrink_add_aims(state, &h);
     for (size_t i = 0; i < h.plan.entry_count; i++)
         json_array_append_new(
             times, json_pack("[I, I, b, s]", (json_int_t)h.times[i].begun_ms,

@@ -11,8 +11,14 @@
 static const struct guess_row {
     unsigned lasts; /* so many of the last faults; 0: a single one */
     unsigned burst; /* enum strength */
+    unsigned aim;   /* from 1 */
     bool suspect, loose, plain;
 } guess_rows[GUESS_COUNT] = {
+    [GUESS_AIM] = {.aim = 1},
+    [GUESS_SECOND_AIM] = {.aim = 2},
+    [GUESS_THIRD_AIM] = {.aim = 3},
+    [GUESS_AIM_BURST] = {.aim = 1, .burst = STRENGTH_BURST},
+    [GUESS_AIM_AFTER_FEW] = {.aim = 1, .lasts = 3},
     [GUESS_ALONE] = {.plain = true},
     [GUESS_EARLY_ACK] = {.plain = true, .burst = STRENGTH_EARLY_ACK},
     [GUESS_BURST] = {.plain = true, .burst = STRENGTH_BURST},
@@ -84,6 +90,18 @@ guess_alone(const struct guess_row *row, const struct search_fault *faults,
     return true;
 }
 
+/* Returns when the last fault before that time began, or -1. */
+static int64_t
+guess_begun_before(const struct search_fault *faults, size_t count, int64_t ms)
+{
+    int64_t before_ms = -1;
+
+    for (size_t i = 0; i < count; i++)
+        if (!faults[i].control && faults[i].begun_ms < ms)
+            before_ms = MAX(before_ms, faults[i].begun_ms);
+    return before_ms;
+}
+
 static bool
 guess_span(const struct guess_row *row, const struct search_fault *faults,
            size_t count, struct search_case *c)
@@ -91,14 +109,8 @@ guess_span(const struct guess_row *row, const struct search_fault *faults,
     int64_t from_ms = INT64_MAX, to_ms = INT64_MAX;
     bool smaller = false;
 
-    for (unsigned n = 0; n < row->lasts; n++) {
-        int64_t before_ms = -1;
-
-        for (size_t i = 0; i < count; i++)
-            if (!faults[i].control && faults[i].begun_ms < from_ms)
-                before_ms = MAX(before_ms, faults[i].begun_ms);
-        from_ms = before_ms;
-    }
+    for (unsigned n = 0; n < row->lasts; n++)
+        from_ms = guess_begun_before(faults, count, from_ms);
     for (size_t i = 0; row->lasts == 0 && i < count; i++)
         if (row->suspect ? faults[i].suspect : !faults[i].control)
             from_ms = to_ms = MIN(to_ms, faults[i].begun_ms);
@@ -120,12 +132,45 @@ guess_span(const struct guess_row *row, const struct search_fault *faults,
     return smaller || c->loose || c->form != FORM_PLANNED;
 }
 
+/* Keeps the aimed crash, and the row's number of faults up to it. A crash
+ * during a restart needs at least the one before. */
+static bool
+guess_aim(const struct guess_row *row, const struct search_fault *faults,
+          size_t count, struct search_case *c)
+{
+    const struct search_fault *crash = faults;
+    unsigned bit = 1u << (row->aim - 1), lasts;
+    int64_t from_ms;
+
+    while (crash < faults + count && !(crash->aims & bit))
+        crash++;
+    if (crash == faults + count ||
+        (row->burst & ~(crash->restart_aims & bit ? 0 : crash->bursts)) != 0)
+        return false;
+    lasts = MAX(row->lasts, crash->restart_aims & bit ? 2u : 1u);
+    from_ms = crash->begun_ms;
+    for (unsigned n = 1; n < lasts; n++)
+        from_ms = guess_begun_before(faults, count, from_ms);
+    for (size_t i = 0; i < count; i++)
+        c->ms[i] *= &faults[i] == crash ||
+                    (lasts > 1 && faults[i].healed_ms >= from_ms &&
+                     faults[i].begun_ms <= crash->begun_ms);
+    guess_cut_lead(faults, count, c);
+    c->aim = row->aim;
+    c->strengths = row->burst;
+    c->form = FORM_AIMED;
+    c->tail_ms = SEARCH_TAIL_MIN_MS;
+    return true;
+}
+
 bool
 guess_make(enum guess g, const struct search_fault *faults, size_t count,
            struct search_case *c)
 {
     const struct guess_row *row = &guess_rows[g];
 
+    if (row->aim != 0)
+        return guess_aim(row, faults, count, c);
     return row->plain && row->lasts == 0 ? guess_alone(row, faults, count, c)
                                          : guess_span(row, faults, count, c);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The explanations that a shrink tries before the whole plan, simplest first.
+ * The explanations that a shrink tries before the whole plan, aims first,
+ * and otherwise the simplest.
  * The culprit is the "fault" of the diagnosis, or else the last fault
  * before the anomaly.
  *
@@ -13,6 +14,12 @@
 
 /* Stored shrinks name their cases by number: a change needs a new format. */
 enum guess {
+    /* A crash at each of its aims. Formats before 7 have no aims. */
+    GUESS_AIM,
+    GUESS_SECOND_AIM,
+    GUESS_THIRD_AIM,
+    GUESS_AIM_BURST, /* only some of its events may do harm */
+    GUESS_AIM_AFTER_FEW,
     GUESS_ALONE,     /* the culprit */
     GUESS_EARLY_ACK, /* where it applies, it fails more often than a burst */
     GUESS_BURST,     /* again and again, for a race that it seldom wins */

@@ -6,9 +6,17 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/faults.h"
+#include "base/faults/fault-traits.h"
 #include "base/history.h"
 #include "base/json-get.h"
+#include "base/log-template.h"
 #include "harness/suites/shrink/happened.h"
+
+/* A signal takes effect, and a log line arrives, up to so much later. */
+#define HAPPENED_CALL_LAG_NS (2 * NS_PER_MS)
+#define HAPPENED_LOG_LAG_NS (50 * NS_PER_MS)
+#define HAPPENED_LOG_AGO_NS (200 * NS_PER_MS)
+#define HAPPENED_TEMPLATE_MIN 8 /* a shorter one matches other lines too */
 
 static void
 happened_read_event(struct happened_run *h, struct fault_timeline *t,
@@ -130,8 +138,141 @@ happened_run_load(const char *bundle, size_t count, const json_t *findings)
     return h;
 }
 
+/* ---- the moments of crashes ---- */
+
+struct happened_crashes {
+    struct happened_run *run;
+    bool with_files;
+    json_t *lines; /* of their injections, in the order of their times */
+};
+
+struct happened_template {
+    char *name;
+    int64_t count, last_ns;
+};
+
+struct happened_log {
+    DICT_OF(struct happened_template) templates;
+    const struct happened_template *last;
+};
+
+static struct happened_moment *
+happened_add_moment(struct happened_run *h, const json_t *line,
+                    const char *node)
+{
+    struct happened_moment *m =
+        LIST_ADD(h->moments, arena_alloc(&h->arena, sizeof(*m)));
+
+    *m = (struct happened_moment){
+        .id = (size_t)(happened_entry_of(h, line) - h->entries),
+        .node = arena_strdup(&h->arena, node)};
+    return m;
+}
+
+static void
+happened_read_calls(void *arg, const json_t *line, json_t *folded)
+{
+    struct happened_crashes *c = arg;
+    const char *node = NULL;
+    json_t *call;
+    size_t i;
+
+    if (!json_get_is(line, "stage", "injected") ||
+        json_object_get(line, "error") != NULL ||
+        !fault_has(json_get_text(line, "fault"), FAULT_CRASHES))
+        return;
+    json_array_append(c->lines, (json_t *)line);
+    if (!c->with_files)
+        return;
+    json_array_foreach (json_object_get(line, "last_calls"), i, call) {
+        struct happened_moment *m =
+            happened_add_moment(c->run, line, json_get_text(call, "node"));
+
+        m->file = arena_strdup(&c->run->arena, json_get_text(call, "file"));
+        m->operation =
+            arena_strdup(&c->run->arena, json_get_text(call, "operation"));
+        m->in_restart = json_get_is(call, "during", "restart");
+        m->is_last = !string_is(node, m->node);
+        m->ago_ns =
+            json_get_int(call, "ago_us") * NS_PER_US + HAPPENED_CALL_LAG_NS;
+        m->count = json_get_int(call, "count");
+        node = m->node;
+    }
+}
+
+static void
+happened_add_last_lines(struct happened_run *h, const json_t *crash,
+                        const struct happened_log logs[static NODE_COUNT_MAX])
+{
+    for (unsigned i = 0; i < NODE_COUNT_MAX; i++) {
+        const struct happened_template *t = logs[i].last;
+        int64_t ago_ns =
+            t == NULL ? INT64_MAX : json_get_int(crash, "time_ns") - t->last_ns;
+        CLEANUP_FREE char *node = xasprintf("n%u", i + 1);
+        struct happened_moment *m;
+
+        if (ago_ns > HAPPENED_LOG_AGO_NS ||
+            !json_array_has(json_object_get(crash, "nodes"), node))
+            continue;
+        m = happened_add_moment(h, crash, node);
+        m->log = arena_strdup(&h->arena, t->name);
+        m->ago_ns = MAX(ago_ns, 0) + HAPPENED_LOG_LAG_NS;
+        m->count = t->count;
+    }
+}
+
+static void
+happened_read_logs(struct happened_run *h, FILE *file, const json_t *crashes)
+{
+    struct happened_log logs[NODE_COUNT_MAX] = {0};
+    CLEANUP_FREE char *line = NULL;
+    size_t size = 0, next = 0, count = json_array_size(crashes);
+
+    while (next < count && getline(&line, &size, file) > 0) {
+        char name[64], template[LOG_TEMPLATE_MAX], *rest;
+        int64_t ns = (int64_t)(strtod(line, &rest) * 1e9);
+        struct happened_template *t;
+        unsigned node;
+        int text = 0;
+
+        while (next < count &&
+               ns > json_get_int(json_array_get(crashes, next), "time_ns") +
+                        HAPPENED_LOG_LAG_NS)
+            happened_add_last_lines(h, json_array_get(crashes, next++), logs);
+        if (sscanf(rest, "s n%u %63s %n", &node, name, &text) != 2 ||
+            --node >= NODE_COUNT_MAX || strcmp(name, "console.log") == 0 ||
+            strlen(log_event_template(rest + text, strlen(rest + text),
+                                      template)) < HAPPENED_TEMPLATE_MIN)
+            continue;
+        logs[node].last = t = DICT_PUT(logs[node].templates, template);
+        t->count++;
+        t->last_ns = ns;
+    }
+    while (next < count)
+        happened_add_last_lines(h, json_array_get(crashes, next++), logs);
+    for (size_t i = 0; i < NODE_COUNT_MAX; i++)
+        dict_release(&logs[i].templates.dict);
+}
+
+void
+happened_run_load_moments(struct happened_run *h, const char *bundle,
+                          bool with_files)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_LOGS, bundle);
+    json_auto_t *lines = json_array();
+    FILE *file = fopen(path, "re");
+
+    json_decref(faults_fold(bundle, happened_read_calls,
+                            &(struct happened_crashes){h, with_files, lines}));
+    if (file == NULL)
+        return;
+    happened_read_logs(h, file, lines);
+    fclose(file);
+}
+
 void
 happened_run_release(struct happened_run *run)
 {
+    list_release(&run->moments.list);
     arena_release(&run->arena);
 }

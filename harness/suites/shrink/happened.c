@@ -140,23 +140,133 @@ happened_add(struct happened *h, const struct happened_run *run,
         happened_fix_trigger(e->on, own->crash_point);
 }
 
+/* ---- aims ---- */
+
+/* A crash point and an early acknowledgement are as exact as an aim. */
+static bool
+happened_is_exact(const struct plan_entry *e)
+{
+    const json_t *link = trigger_last_link(e->on);
+
+    return strcmp(e->ops->name, "crash-point") == 0 ||
+           json_object_get(link, "crash_point") != NULL ||
+           json_object_get(link, "early_ack") != NULL;
+}
+
+static json_t *
+happened_trigger(const struct happened_moment *m, const struct plan_entry *e)
+{
+    const json_t *link = trigger_last_link(e->on);
+    /* A call that was held for the crash was never done. */
+    bool undone = m->is_last && json_object_get(link, "file") != NULL &&
+                  json_get_is(link, "after", "0ms") &&
+                  !json_get_is(link, "when", "after");
+
+    if (m->log != NULL)
+        return json_pack("{s:s}", "log", m->log);
+    return json_pack("{s:s, s:s, s:s, s:s*}", "file", m->file, "operation",
+                     m->operation, "when", undone ? "before" : "after",
+                     "during", m->in_restart ? "restart" : NULL);
+}
+
+/* Any node may be the one, unless the crash hit several, or a role. */
+static struct happened_aim
+happened_aim(const struct happened_run *run, const struct happened_moment *m,
+             const struct plan *plan, size_t index)
+{
+    const struct happened_entry *own = &run->entries[m->id];
+    const struct plan_entry *e = &plan->entries[index];
+    struct happened_aim a = {index, happened_trigger(m, e), "event",
+                             MAX(own->begun_ns - run->window_ns, 0) /
+                                 MAX(m->count, 1) / NS_PER_MS};
+    bool several = strchr(own->nodes ?: "", ',') != NULL;
+
+    if (several && strcmp(e->target, "all") == 0)
+        snprintf(a.target, sizeof(a.target), "all");
+    else if (several)
+        happened_name_nodes(run, own, a.target);
+    if (own->has_role || (several && strcmp(a.target, "all") != 0))
+        json_object_set_new(a.on, "node", json_string(m->node));
+    else if (!several && run->has_primary && !m->in_restart)
+        json_object_set_new(a.on, "node",
+                            json_string(own->primary ? "primary" : "backups"));
+    return a;
+}
+
+/* Keeps the aims with the lowest chances, in their order. Takes 'a'. */
+static void
+happened_rank(struct happened *h, double *chances, struct happened_aim a,
+              double chance)
+{
+    size_t at = 0;
+
+    while (at < h->aim_count && !json_equal(h->aims[at].on, a.on))
+        at++;
+    at = MIN(at, HAPPENED_AIMS_MAX - 1);
+    if (at < h->aim_count && chances[at] <= chance) {
+        json_decref(a.on);
+        return;
+    }
+    json_decref(h->aims[at].on);
+    h->aim_count = MAX(h->aim_count, at + 1);
+    for (; at > 0 && chances[at - 1] > chance; at--) {
+        h->aims[at] = h->aims[at - 1];
+        chances[at] = chances[at - 1];
+    }
+    h->aims[at] = a;
+    chances[at] = chance;
+}
+
+/*
+ * A crash that failed just after something rare has hardly done so by chance.
+ * The suspect of the diagnosis weighs as much as all other faults together.
+ * 'ids' has the number that each entry had in the run.
+ */
+static void
+happened_choose_aims(struct happened *h, const struct happened_run *run,
+                     const size_t *ids)
+{
+    double chances[HAPPENED_AIMS_MAX] = {0};
+
+    for (size_t i = 0; i < h->plan.entry_count; i++) {
+        double weight = h->times[i].suspect ? (double)h->plan.entry_count : 1;
+
+        FOR_EACH (m, run->moments) {
+            struct happened_aim a;
+
+            if (m->id != ids[i] || happened_is_exact(&h->plan.entries[i]))
+                continue;
+            a = happened_aim(run, m, &h->plan, i);
+            happened_rank(h, chances, a,
+                          (double)m->ago_ns / (double)(a.period_ms + 1) /
+                              weight);
+        }
+    }
+}
+
 struct happened
 happened_of(const struct happened_run *run, const struct plan *plan)
 {
-    struct happened h = {smaller_empty(plan),
-                         xcalloc(plan->entry_count + 1, sizeof(*h.times))};
+    struct happened h = {.plan = smaller_empty(plan),
+                         .times =
+                             xcalloc(plan->entry_count + 1, sizeof(*h.times))};
     int64_t end_ns = happened_patience_ns(run->anomaly_ns - run->window_ns);
+    CLEANUP_FREE size_t *ids = xcalloc(plan->entry_count + 1, sizeof(*ids));
     struct error ignored = {0};
 
     if (end_ns + HAPPENED_TAIL_NS < plan->window_ns)
         h.plan.window_ns = end_ns + HAPPENED_TAIL_NS;
     else
         end_ns = plan->window_ns;
-    for (size_t i = 0; i < plan->entry_count; i++)
+    for (size_t i = 0; i < plan->entry_count; i++) {
+        ids[h.plan.entry_count] = plan->entries[i].id;
         happened_add(&h, run, &plan->entries[i], end_ns);
+    }
     happened_renumber(&h.plan);
-    if (run->window_ns > 0 && smaller_validate(&h.plan, &ignored) == 0)
+    if (run->window_ns > 0 && smaller_validate(&h.plan, &ignored) == 0) {
+        happened_choose_aims(&h, run, ids);
         return h;
+    }
     plan_release(&h.plan);
     h.plan = smaller_copy(plan);
     memset(h.times, 0, plan->entry_count * sizeof(*h.times));
@@ -168,4 +278,6 @@ happened_release(struct happened *h)
 {
     plan_release(&h->plan);
     free(TAKE(h->times));
+    for (size_t i = 0; i < h->aim_count; i++)
+        json_decref(TAKE(h->aims[i].on));
 }

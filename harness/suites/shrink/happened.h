@@ -9,13 +9,30 @@
  *  - a drawn target becomes the primary, a backup or the nodes that it was;
  *  - a crash of a walk waits for the crash point that it hit.
  *
+ * Other crashes get aims: triggers for what their nodes had just done.
+ *
  * Threads: any.
  */
 #ifndef ORDEAL_HARNESS_SHRINK_HAPPENED_H
 #define ORDEAL_HARNESS_SHRINK_HAPPENED_H
 
 #include "base/arena.h"
+#include "base/collections.h"
 #include "nemesis/plan/schedule.h"
+
+#define HAPPENED_AIMS_MAX 3
+
+/* A file operation or log line shortly before a crash. */
+struct happened_moment {
+    size_t id; /* of the crash */
+    const char *node;
+    const char *file, *operation; /* or NULL: */
+    const char *log;
+    bool in_restart;
+    bool is_last;   /* its node made no later call */
+    int64_t ago_ns; /* at most */
+    int64_t count;  /* of its kind on that node until then */
+};
 
 /* What became of one entry of a plan. */
 struct happened_entry {
@@ -35,6 +52,7 @@ struct happened_run {
      * cause, or 0. */
     int64_t suspect;
     bool has_primary;
+    LIST_OF(struct happened_moment) moments;
     struct arena arena;
 };
 
@@ -42,6 +60,9 @@ struct happened_run {
  * manifest that count; the earliest is the anomaly. */
 struct happened_run happened_run_load(const char *bundle, size_t count,
                                       const json_t *findings);
+/* Adds the moments of its crashes; file operations only 'with_files'. */
+void happened_run_load_moments(struct happened_run *h, const char *bundle,
+                               bool with_files);
 void happened_run_release(struct happened_run *run);
 
 struct happened_time {
@@ -52,9 +73,19 @@ struct happened_time {
     char target[TARGET_SPEC_MAX];
 };
 
+struct happened_aim {
+    size_t fault; /* its index in the plan */
+    json_t *on;
+    char target[TARGET_SPEC_MAX];
+    int64_t period_ms; /* how often its event came in the run */
+};
+
 struct happened {
     struct plan plan;
     struct happened_time *times; /* as its entries */
+
+    struct happened_aim aims[HAPPENED_AIMS_MAX]; /* the likeliest first */
+    size_t aim_count;
 };
 
 /* If the history cannot be read or the result would be invalid, it has the

@@ -96,6 +96,30 @@ plain_burst(struct plan *plan, struct plan_entry *e, const json_t *early_ack)
                           quantity_of_ns(e->duration_ns));
 }
 
+/* It listens around the time of the crash, for about two of its events. */
+static void
+plain_take_aim(struct plan *plan, struct plan_entry *e,
+               const struct happened_aim *aim, bool burst)
+{
+    int64_t period_ns = aim->period_ms * NS_PER_MS;
+
+    e->until_ns = e->at_ns + 3 * period_ns / 2 + PLAIN_PATIENCE_NS;
+    e->at_ns = MAX(e->at_ns - period_ns / 2, 0);
+    if (e > plan->entries)
+        e->at_ns = json_get_is(aim->on, "during", "restart")
+                       ? e[-1].at_ns
+                       : MAX(e->at_ns, e[-1].at_ns);
+    e->on = json_deep_copy(aim->on);
+    snprintf(e->target, sizeof(e->target), "%s", aim->target);
+    if (!burst)
+        return;
+    plan->concurrent_max = 1;
+    e->until_ns += MAX(PLAIN_BURST_NS, 2 * period_ns);
+    /* A held call of the restart would wait for the end of that restart. */
+    if (json_object_get(e->on, "file") != NULL)
+        json_object_set_new(e->on, "during", json_string("serving"));
+}
+
 static struct plan_entry *
 plain_append(struct plan *plan, const struct happened *h, size_t index,
              const struct search_case *c)
@@ -115,7 +139,10 @@ plain_append(struct plan *plan, const struct happened *h, size_t index,
     e->at_ns = e->until_ns = time->begun_ms * NS_PER_MS;
     e->duration_ns = MAX(ms, 1) * NS_PER_MS;
     e->to_end = false;
-    if (c->form == FORM_AIMED && plain_is_aimed(planned))
+    if (c->aim != 0 && h->aims[c->aim - 1].fault == index)
+        plain_take_aim(plan, e, &h->aims[c->aim - 1],
+                       c->strengths & STRENGTH_BURST);
+    else if (c->form == FORM_AIMED && plain_is_aimed(planned))
         plain_aim(plan, e, planned->on);
     else if (time->target[0] != '\0')
         snprintf(e->target, sizeof(e->target), "%s", time->target);
@@ -138,7 +165,7 @@ plain_plan(const struct happened *h, const struct search_case *c,
 
         if (c->strengths & STRENGTH_EARLY_ACK)
             plain_burst(&plan, e, json_object_get(early_acks, e->ops->name));
-        else if (c->strengths & STRENGTH_BURST)
+        else if ((c->strengths & STRENGTH_BURST) && c->aim == 0)
             plain_burst(&plan, e, NULL);
         ms[i] = (uint32_t)(e->duration_ns / NS_PER_MS);
     }

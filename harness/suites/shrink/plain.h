@@ -3,6 +3,7 @@
  * Makes plain faults of a walk's. Each starts when it did in the failing run,
  * on the nodes that it hit, so it needs neither an episode nor another fault.
  * With FORM_AIMED, a fault that waited for the disk or a log line still does.
+ * The case's aim becomes the trigger of its crash.
  * With one of STRENGTH_BURSTS, the case's only fault recurs for some seconds.
  *
  * Threads: pure.

@@ -2,6 +2,8 @@
 /* Writes the result of a shrink. */
 #include "config.h"
 
+#include <unistd.h>
+
 #include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -106,6 +108,7 @@ shrink_report_to_json(const struct shrink_report *r)
     json_object_set_new(json, "directory", json_string(r->dir));
     if (r->result != NULL)
         report_result_to_json(r, json);
+    json_object_set_new(json, "original", json_string(r->original));
     return json;
 }
 
@@ -173,6 +176,9 @@ shrink_report_save(const struct shrink_report *r, struct error *err)
     if (file_write_atomic(arena_printf(&a, "%s/report.txt", r->dir),
                           buf_text(&text), text.len, 0644, err) < 0)
         return -1;
+    /* It may be left from before a resume. */
+    if (r->result == NULL)
+        unlink(arena_printf(&a, "%s/" SHRINK_SCENARIO, r->dir));
     if (r->result != NULL &&
         shrink_save_scenario(r->state,
                              arena_printf(&a, "%s/" SHRINK_SCENARIO, r->dir),

@@ -58,6 +58,23 @@ report_command(const struct shrink_report *r)
     return buf_take(&text);
 }
 
+static void
+report_add_original(struct shrink_report *r)
+{
+    CLEANUP(buf_release) struct buf text = {.max = SHRINK_TEXT_BYTES_MAX};
+    const struct search *s = r->search;
+    size_t confirm = search_confirm(s);
+
+    text_shell_word(&text, r->state->bundle);
+    buf_puts(&text, "/repro.sh");
+    r->original = buf_take(&text);
+    r->is_weaker = search_is_weaker(s);
+    if (confirm != SEARCH_CASE_NONE)
+        r->odds = search_case(s, confirm)->odds;
+    if (r->is_weaker && r->odds.runs == 0)
+        r->odds = search_case(s, search_best(s))->odds;
+}
+
 /* Only the runs that confirm the result count: the others have selected it. */
 static void
 report_measure(struct shrink_report *r, const struct ledger *ledger)
@@ -142,11 +159,11 @@ report_outcome(const struct shrink_report *r, unsigned hits)
 {
     const struct shrink_size *before = &r->state->before;
 
+    if (r->odds.runs > 0 && r->odds.hits == 0)
+        return REPORT_NOT_REPEATED;
     if (r->result == NULL)
         return hits == 0 && r->runs > 0 ? REPORT_NOT_REPEATED
                                         : REPORT_NOT_SHRUNK;
-    if (r->odds.runs > 0 && r->odds.hits == 0)
-        return REPORT_NOT_REPEATED;
     if (r->result->defaults != 0)
         return REPORT_SHRUNK;
     if (r->after.faults >= before->faults &&
@@ -173,7 +190,10 @@ shrink_report_of(const struct shrink_state *state, const struct search *search,
         r.runs += search_case(search, i)->odds.runs;
         hits += search_case(search, i)->odds.hits;
     }
-    if (search_best(search) != SEARCH_CASE_NONE)
+    if (search_best(search) == SEARCH_CASE_NONE || search_is_weaker(search) ||
+        search_stage(search) == SEARCH_LOST)
+        report_add_original(&r);
+    else
         report_add_result(&r, ledger);
     report_add_others(&r, ledger);
     outcome = report_outcome(&r, hits);
@@ -203,6 +223,7 @@ shrink_report_release(struct shrink_report *r)
     list_release(&r->settings.list);
     free(r->needed);
     free(r->again);
+    free(r->original);
 }
 
 /* ---- as text ---- */
@@ -220,18 +241,24 @@ report_put_size(struct buf *out, const char *label, struct shrink_size s)
 static void
 report_put_plan(struct buf *out, const struct shrink_report *r)
 {
-    CLEANUP(plan_release) struct plan plan = smaller_empty(&r->plan);
-    CLEANUP_FREE char *text = NULL;
-    size_t size;
-    FILE *file = open_memstream(&text, &size);
+    for (size_t i = 0, end; i < r->plan.entry_count; i = end) {
+        CLEANUP(buf_release) struct buf own = {.max = SHRINK_TEXT_BYTES_MAX};
 
-    if (file == NULL)
-        return;
-    for (size_t i = 0; i < r->plan.entry_count; i++)
-        smaller_append(&plan, &r->plan.entries[i])->id = r->needed[i].number;
-    plan_print(&plan, file);
-    fclose(file);
-    buf_puts(out, text);
+        tell_fault(r, i, &own);
+        for (end = i + 1; end < r->plan.entry_count; end++) {
+            CLEANUP(buf_release) struct buf next = {.max = own.max};
+
+            tell_fault(r, end, &next);
+            if (strcmp(buf_text(&own), buf_text(&next)) != 0)
+                break;
+        }
+        buf_printf(out, "%4u", r->needed[i].number);
+        if (end > i + 1)
+            buf_printf(out, " to %u", r->needed[end - 1].number);
+        buf_puts(out, "  ");
+        text_plain(out, buf_text(&own), own.len);
+        buf_puts(out, "\n");
+    }
 }
 
 static void
@@ -275,8 +302,24 @@ report_put_result(struct buf *out, const struct shrink_report *r)
     for (const struct shrink_needed *n = r->needed;
          n < r->needed + r->plan.entry_count; n++)
         if (n->without.runs > 0)
-            buf_printf(out, "        %u of %u without %u\n", n->without.hits,
-                       n->without.runs, n->number);
+            buf_printf(out, "        %u of %u without fault %u\n",
+                       n->without.hits, n->without.runs, n->number);
+}
+
+static void
+report_put_original(struct buf *out, const struct shrink_report *r)
+{
+    struct odds whole = search_case(r->search, 0)->odds;
+
+    buf_puts(out, "after   the original scenario, since ");
+    if (r->is_weaker && r->odds.hits > 0)
+        buf_printf(out,
+                   "it fails more often: in %u of %u runs, and the smaller one "
+                   "in %u of %u\n",
+                   whole.hits, whole.runs, r->odds.hits, r->odds.runs);
+    else
+        buf_puts(out, r->is_weaker ? "the smaller one did not fail again\n"
+                                   : "no smaller one is known to fail\n");
 }
 
 json_t *
@@ -317,11 +360,15 @@ shrink_report_text(const struct shrink_report *r, struct buf *out)
     report_put_size(out, "before", s->before);
     if (r->result != NULL)
         report_put_result(out, r);
+    else if (r->original != NULL)
+        report_put_original(out, r);
     buf_printf(out, "runs    %u in %lld s\n", r->runs,
                (long long)(s->spent_ns / NS_PER_S));
     if (r->again != NULL)
         buf_printf(out, "again   %s%s\n", r->again,
                    r->rate.failed > 0 ? " --repeat auto" : " --repeat 20");
+    if (r->original != NULL)
+        buf_printf(out, "again   %s --repeat 20\n", r->original);
     if (r->again != NULL && r->rate.failed == 0)
         buf_puts(
             out,

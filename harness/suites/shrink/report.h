@@ -46,6 +46,10 @@ struct shrink_report {
     unsigned runs;
     struct shrink_others others;
 
+    /* The command that repeats the original run, if that is what it offers. */
+    char *original;
+    bool is_weaker; /* because the smallest case is; 'odds' are then of that */
+
     /* The smallest case that fails. If it is NULL, the rest is empty. */
     const struct search_case *result;
     struct plan plan;
@@ -73,6 +77,10 @@ void shrink_report_text(const struct shrink_report *r, struct buf *out);
  * The caller frees. */
 char *tell_case(const struct search *s, const struct shrink_settings *settings,
                 size_t number);
+
+/* tell.c: appends "from 1.5 s, just after a node deletes wal.*: kill that node
+ * for 0.1 s". */
+void tell_fault(const struct shrink_report *r, size_t index, struct buf *out);
 
 /* ---- report-save.c ---- */
 

@@ -100,6 +100,7 @@ search_copy(const struct search *s, const struct search_case *from)
                             .strengths = from->strengths,
                             .defaults = from->defaults,
                             .form = from->form,
+                            .aim = from->aim,
                             .loose = from->loose};
 
     c.ms = xcalloc(s->fault_count + 1, sizeof(*c.ms));
@@ -147,7 +148,7 @@ search_same(const struct search *s, const struct search_case *a,
            a->strengths == b->strengths && a->doublings == b->doublings &&
            MAX(a->repeats, 1) == MAX(b->repeats, 1) &&
            a->defaults == b->defaults && a->form == b->form &&
-           b->stage != SEARCH_CONFIRM &&
+           a->aim == b->aim && b->stage != SEARCH_CONFIRM &&
            memcmp(a->ms, b->ms, s->fault_count * sizeof(*a->ms)) == 0;
 }
 
@@ -351,11 +352,14 @@ search_propose_plain(struct search *s, struct search_case *c)
     if (!s->simplifies || s->step > 0 || c->form == FORM_TIMED)
         return false;
     for (size_t i = 0; i < s->fault_count; i++)
-        changes |= c->ms[i] > 0 && s->faults[i].of_walk &&
-                   (c->form == FORM_PLANNED || s->faults[i].aimed);
+        changes |=
+            c->ms[i] > 0 &&
+            (c->aim != 0 || (s->faults[i].of_walk &&
+                             (c->form == FORM_PLANNED || s->faults[i].aimed)));
     if (c->loose && s->repeats_max > 1)
         search_multiply_repeats(c, SEARCH_FEW);
     c->loose = false;
+    c->aim = 0;
     c->form++;
     return changes;
 }
@@ -615,6 +619,44 @@ search_propose_confirm(struct search *s, struct search_case *c)
     return s->step == 0;
 }
 
+/* Returns whether the whole plan would be clearly better with these odds. */
+static bool
+search_beats_result(const struct search *s, struct odds whole)
+{
+    size_t confirm = search_confirm(s);
+    bool confirmed =
+        confirm != SEARCH_CASE_NONE && s->cases[confirm].odds.runs > 0;
+    double low, high;
+
+    odds_interval(whole, &low, &high);
+    return low > search_share(s, confirmed ? confirm : s->best);
+}
+
+bool
+search_is_weaker(const struct search *s)
+{
+    size_t confirm = search_confirm(s);
+
+    if (confirm != SEARCH_CASE_NONE && s->cases[confirm].odds.runs > 0 &&
+        s->cases[confirm].odds.hits == 0)
+        return true;
+    return s->best != SEARCH_CASE_NONE &&
+           search_beats_result(s, s->cases[0].odds);
+}
+
+/* The whole plan runs only while it can still turn out better. */
+static bool
+search_doubts_result(const struct search *s)
+{
+    struct odds o = s->cases[0].odds;
+
+    return s->strengthens && !s->cases[0].refused && s->best != 0 &&
+           !search_is_weaker(s) && o.runs < SEARCH_CONFIRM_RUNS &&
+           search_beats_result(
+               s, (struct odds){o.hits + SEARCH_CONFIRM_RUNS - o.runs,
+                                SEARCH_CONFIRM_RUNS});
+}
+
 typedef bool search_propose(struct search *s, struct search_case *c);
 
 static search_propose *const search_stages[SEARCH_DONE] = {
@@ -654,6 +696,8 @@ search_enter(struct search *s, enum search_stage stage)
 static bool
 search_is_polishing(const struct search *s)
 {
+    if (s->stage == SEARCH_PLAIN)
+        return s->cases[s->best].aim != 0;
     return s->strengthens && s->stage >= SEARCH_DURATIONS &&
            s->stage <= SEARCH_CLIENTS && s->stage != SEARCH_MARGIN;
 }
@@ -686,12 +730,12 @@ search_answer(const struct search *s, size_t number)
         return ODDS_GONE;
     if (c->odds.runs == 0)
         return ODDS_OPEN;
-    if (s->stage == SEARCH_PLAIN || s->stage == SEARCH_SETTINGS)
-        return search_answer_simpler(s, number);
     if (search_is_polishing(s))
         return hits >= 3 + 3 * passes ? ODDS_OFTEN
                : passes >= 2          ? ODDS_GONE
                                       : ODDS_OPEN;
+    if (s->stage == SEARCH_PLAIN || s->stage == SEARCH_SETTINGS)
+        return search_answer_simpler(s, number);
     if (s->stage == SEARCH_BASE && s->hasty && hits < 2 &&
         passes >= 2 + 2 * hits + last)
         return ODDS_GONE;
@@ -960,7 +1004,11 @@ search_next(struct search *s)
 
         if (rival != SEARCH_CASE_NONE)
             return rival;
-        if (halves)
+        if (s->stage == SEARCH_ORIGINAL && search_doubts_result(s))
+            return 0;
+        if (s->stage == SEARCH_ORIGINAL)
+            search_enter(s, SEARCH_DONE);
+        else if (halves)
             search_end_halving(s);
         else if (s->stage == SEARCH_STRONGER ||
                  s->stage == SEARCH_STRONGER_AGAIN)
@@ -994,6 +1042,8 @@ void
 search_hurry(struct search *s, unsigned repeats)
 {
     s->best = search_favourite(s);
+    if (s->stage == SEARCH_ORIGINAL)
+        search_enter(s, SEARCH_DONE);
     if (s->best == SEARCH_CASE_NONE || s->stage >= SEARCH_CONFIRM)
         return;
     /* No time is left to try a margin: the case before has one, and failed. */

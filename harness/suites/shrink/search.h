@@ -25,6 +25,9 @@
  * if it is weak, the same faults as the plan had them take its place, provided
  * that they fail clearly more often.
  *
+ * A crash is first aimed at what its node had just done (happened.h). The aim
+ * goes again if the failure comes as reliably without it.
+ *
  * Settings go back to their defaults once few faults are left: all together,
  * and then by bisection.
  *
@@ -57,7 +60,7 @@ enum search_stage {
     SEARCH_TAIL,     /* less time after the last fault */
     SEARCH_KINDS,    /* without all faults of a kind */
     SEARCH_FAULTS,   /* fewer faults */
-    SEARCH_PLAIN,    /* without the episodes of a walk */
+    SEARCH_PLAIN,    /* without an aim, or the episodes of a walk */
     SEARCH_IDLE,     /* less idle time between those that are left */
     SEARCH_OTHER,    /* does it fail in another way? Then fewer faults again */
     SEARCH_RATE,     /* how often do the faults that are left fail? */
@@ -68,9 +71,10 @@ enum search_stage {
     SEARCH_GAPS,
     SEARCH_NODES,
     SEARCH_CLIENTS,
-    SEARCH_RECUR,   /* does it fail in most runs? Else the larger case */
-    SEARCH_WITHOUT, /* each of those left is left out once more */
-    SEARCH_CONFIRM, /* fresh runs of the result: how often it fails */
+    SEARCH_RECUR,    /* does it fail in most runs? Else the larger case */
+    SEARCH_WITHOUT,  /* each of those left is left out once more */
+    SEARCH_CONFIRM,  /* fresh runs of the result: how often it fails */
+    SEARCH_ORIGINAL, /* if it is weak: does the whole plan fail more often? */
     SEARCH_DONE,
     SEARCH_LOST, /* it did not come back */
 };
@@ -93,6 +97,7 @@ struct search_case {
     unsigned strengths; /* enum strength */
     uint64_t defaults;  /* a bit for each setting that is reset */
     enum search_form form;
+    unsigned aim;            /* from 1, with FORM_AIMED; 0: none */
     enum search_stage stage; /* for which it first came up */
     size_t from;             /* the case that it is a smaller one of */
     /* A crash point stands for its whole class, and has several visits. So has
@@ -110,6 +115,8 @@ struct search_fault {
     bool lingers; /* an episode that brings the crash points of later crashes */
     bool of_walk, aimed; /* FORM_AIMED changes it, and so does FORM_TIMED */
     unsigned bursts;     /* those of STRENGTH_BURSTS that suit it */
+    /* A bit for each aim that it has, and for those that need a restart. */
+    unsigned aims, restart_aims;
 };
 
 struct search;
@@ -158,11 +165,14 @@ void search_result(struct search *s, size_t number, bool failed);
 /* It cannot be run at all: the answer is that the failure is gone. */
 void search_refuse(struct search *s, size_t number);
 /* No time is left for more: on to SEARCH_CONFIRM, unless nothing failed yet.
- * Its runs have time for so many repeats. */
+ * Its runs have time for so many repeats. After them it ends the search. */
 void search_hurry(struct search *s, unsigned repeats);
 bool search_hurried(const struct search *s);
 /* Whether at most one fault is left, or each has been tried without. */
 bool search_is_minimal(const struct search *s);
+/* Returns whether the result has never failed in the runs that confirm it, or
+ * clearly less often than the whole plan. */
+bool search_is_weaker(const struct search *s);
 /* Returns how many runs will confirm the result. */
 unsigned search_confirm_runs(const struct search *s);
 /* Returns the case that search_hurry() would confirm, or SEARCH_CASE_NONE. */

@@ -505,6 +505,9 @@ shrink_tick(void *ctx)
         s->pool.allowed = MIN(s->pool.allowed, s->lanes_max);
         lanes = MIN(lanes, s->lanes_max);
     }
+    /* The result stands without the comparison. */
+    if (left_ns <= 0 && search_stage(s->search) == SEARCH_ORIGINAL)
+        shrink_answer(s, (struct shrink_answer){.kind = SHRINK_HURRY});
     if (left_ns <= 0)
         pool_stop(&s->pool);
     else if (search_stage(s->search) == SEARCH_CONFIRM)
@@ -631,7 +634,6 @@ shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
     struct shrink_report report =
         shrink_report_of(&s->state, s->search, &s->pool.ledger, s->pool.dir);
     struct error why = {0};
-    bool lost;
 
     /* "--resume last" must find a shrink whose result is not written yet. */
     s->state.spent_ns = pool_spent_ns(&s->pool);
@@ -650,16 +652,13 @@ shrink_finish(struct shrink *s, enum run_status *ret, struct error *err)
     if (s->options->ret_scenario == NULL) {
         shrink_print(&report, s->options->as_json);
         shrink_record_sample(s);
-    } else if (report.result != NULL &&
-               (report.odds.hits > 0 || report.odds.runs == 0)) {
+    } else if (report.result != NULL) {
         *s->options->ret_scenario =
             xasprintf("%s/" SHRINK_SCENARIO, s->pool.dir);
     }
-    lost =
-        stage == SEARCH_LOST || (report.odds.runs > 0 && report.odds.hits == 0);
-    *ret = stage < SEARCH_DONE ? STATUS_INSUFFICIENT
-           : lost              ? STATUS_UNKNOWN
-                               : STATUS_PASSED;
+    *ret = stage < SEARCH_DONE     ? STATUS_INSUFFICIENT
+           : report.result == NULL ? STATUS_UNKNOWN
+                                   : STATUS_PASSED;
     return 0;
 }
 

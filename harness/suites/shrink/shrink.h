@@ -46,8 +46,8 @@ struct shrink_options {
 };
 
 /*
- * 0 and the status: passed, the failure is shrunk; unknown, it did not come
- * back; insufficient, it ended before the search did.
+ * 0 and the status: passed, the failure is shrunk; unknown, only the original
+ * is left; insufficient, it ended before the search did.
  */
 int shrink_run(const struct shrink_options *options, enum run_status *ret,
                struct error *err);

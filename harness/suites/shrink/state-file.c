@@ -55,6 +55,30 @@ state_load_times(struct happened *h, const json_t *times)
     }
 }
 
+/* Formats before 7 have none. */
+static int
+state_load_aims(struct happened *h, const json_t *aims, struct error *err)
+{
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (aims, i, item) {
+        struct happened_aim a = {.fault =
+                                     (size_t)json_get_int(item, "fault") - 1,
+                                 .on = json_object_get(item, "on"),
+                                 .period_ms = json_get_int(item, "period_ms")};
+
+        if (i == HAPPENED_AIMS_MAX || a.fault >= h->plan.entry_count ||
+            !json_is_object(a.on) || (uint64_t)a.period_ms > UINT32_MAX)
+            return error_set(err, ERROR_CONFIG, "its aims are damaged");
+        snprintf(a.target, sizeof(a.target), "%s",
+                 json_get_text(item, "target"));
+        json_incref(a.on);
+        h->aims[h->aim_count++] = a;
+    }
+    return 0;
+}
+
 int
 shrink_state_from_json(struct shrink_state *s, json_t *json, struct error *err)
 {
@@ -106,7 +130,7 @@ shrink_state_from_json(struct shrink_state *s, json_t *json, struct error *err)
     }
     state_load_times(&s->happened, json_object_get(json, "times"));
     state_load_answers(s, json_object_get(json, "answers"));
-    return 0;
+    return state_load_aims(&s->happened, json_object_get(json, "aims"), err);
 }
 
 int

@@ -156,6 +156,11 @@ state_describe_faults(struct search *search, const struct shrink_state *s)
         tight |= e->on != NULL;
         repeatable &= state_is_repeatable(e);
     }
+    for (size_t i = 0; i < h->aim_count; i++) {
+        all[h->aims[i].fault].aims |= 1u << i;
+        if (json_get_is(h->aims[i].on, "during", "restart"))
+            all[h->aims[i].fault].restart_aims |= 1u << i;
+    }
     search_describe(search, all, tight, repeatable);
 }
 

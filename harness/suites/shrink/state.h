@@ -15,7 +15,7 @@
 #include "harness/suites/shrink/shrink.h"
 
 #define SHRINK_FILE "shrink.json"
-#define SHRINK_FORMAT 6
+#define SHRINK_FORMAT 7
 #define SHRINK_SCENARIO "shrunk.yaml"
 /* In a shorter plan the timing is likelier to matter than to waste time. */
 #define SHRINK_TIGHT_NS (20 * NS_PER_S)

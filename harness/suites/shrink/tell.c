@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A step of the search in words. */
+/* A step of the search, and a fault of the result, in words. */
 #include "config.h"
 
 #include <stdio.h>
@@ -7,11 +7,15 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
+#include "base/json-get.h"
 #include "harness/suites/shrink/report.h"
 #include "harness/suites/shrink/strength.h"
 
 #define TELL_BYTES_MAX (1u << 20)
 #define TELL_LEFT_MAX 4u
+
+static const char *const tell_aims[HAPPENED_AIMS_MAX] = {
+    "the moment of the crash", "a second moment", "a third moment"};
 
 /* "3, 7 and 9 to 12" of the faults for which 'chosen' holds. */
 static void
@@ -118,7 +122,11 @@ tell_changes(struct buf *out, const struct search *s,
     if (c->clients != from->clients)
         buf_printf(out, ", %u client%s", c->clients,
                    c->clients == 1 ? "" : "s");
-    if (c->form != from->form && !(c->strengths & STRENGTH_BURSTS))
+    if (c->aim > from->aim)
+        buf_printf(out, ", aimed at %s", tell_aims[c->aim - 1]);
+    else if (c->aim < from->aim)
+        buf_puts(out, ", without the aim");
+    else if (c->form != from->form && !(c->strengths & STRENGTH_BURSTS))
         buf_puts(out, c->form == FORM_AIMED ? ", outside of episodes"
                                             : ", at fixed times");
     if (c->loose && !from->loose)
@@ -163,4 +171,214 @@ tell_case(const struct search *s, const struct shrink_settings *settings,
                   changes.len > 2 ? buf_text(&changes) + 2 : "the whole plan");
     buf_release(&changes);
     return text;
+}
+
+/* ---- a fault ---- */
+
+/* The words for the value of a key; NULL stands for any value. */
+static const struct {
+    const char *key, *value, *words;
+} tell_words[] = {
+    {"target", "one", "one node"},
+    {"target", "minority", "a minority"},
+    {"target", "majority", "a majority"},
+    {"target", "all", "all nodes"},
+    {"target", "random-subset", "some nodes"},
+    {"target", "primary", "the primary"},
+    {"target", "one-backup", "a backup"},
+    {"target", "backups", "the backups"},
+    {"target", "event", "that node"},
+    {"target", "others", "the other nodes"},
+    {"target", "other-backup", "another backup"},
+    {"target", "other-primary", "another primary"},
+    {"target", "former-primary", "the former primary"},
+    {"target", "last-returned", "the node that returned last"},
+    {"target", "furthest-behind", "the backup that is furthest behind"},
+    {"node", "", "a node"},
+    {"node", "primary", "the primary"},
+    {"node", "backups", "a backup"},
+    {"node", "event", "that node"},
+    {"node", "others", "another node"},
+    {"operation", "create", "creates"},
+    {"operation", "mkdir", "creates the directory"},
+    {"operation", "write", "writes to"},
+    {"operation", "fsync", "flushes"},
+    {"operation", "rename", "renames"},
+    {"operation", "link", "links"},
+    {"operation", "unlink", "deletes"},
+    {"operation", "rmdir", "deletes the directory"},
+    {"operation", "truncate", "truncates"},
+    {"operation", "fallocate", "allocates space for"},
+    {"during", "first-start", "during its first start"},
+    {"during", "restart", "during a restart"},
+    {"during", "serving", "while it serves"},
+    {"step", "journalled", "is about to begin"},
+    {"step", "injected", "begins"},
+    {"step", "proved", "has taken effect"},
+    {"step", "proved_before_heal", "is about to end"},
+    {"step", "healed", "ends"},
+    {"step", "proved_healed", "is over"},
+    {"step", "skipped", "is skipped"},
+    /* What a node does in an event of each source. */
+    {"log", NULL, "logs"},
+    {"crash_point", NULL, "reaches the crash point"},
+    {"episode", NULL, "is ready for the episode"},
+    {"system", NULL, "reports"},
+    {"early_ack", "fsync", "acknowledges a write that is not flushed yet"},
+    {"early_ack", "write", "acknowledges a write that is in no file yet"},
+    {"disk", "flush", "flushes its disk"},
+    {"call", "effect", "makes a downstream call that takes effect"},
+    {"status", "primary", "becomes primary"},
+    {"status", "step-down", "steps down"},
+    {"status", "backup", "becomes a backup"},
+    {"status", "role", "changes its role"},
+    {"status", "term", "changes its term"},
+    {"status", "unreachable", "becomes unreachable"},
+    {"status", "reachable", "becomes reachable"},
+    {"net", "connection", "has a new connection"},
+    {"net", "transfer", "has a large transfer"},
+    {"event", "invoke", "gets a request"},
+    {"event", "ok", "completes a request"},
+    {"event", "fail", "refuses a request"},
+    {"event", "unknown", "leaves a request open"},
+};
+
+/* A value without words stands for itself, as "n2" does. */
+static void
+tell_value(struct buf *out, const char *key, const char *value)
+{
+    for (size_t i = 0; i < ARRAY_LEN(tell_words); i++) {
+        if (strcmp(tell_words[i].key, key) != 0 ||
+            strcmp(tell_words[i].value ?: value, value) != 0)
+            continue;
+        buf_puts(out, tell_words[i].words);
+        if (tell_words[i].value == NULL)
+            buf_printf(out, " '%s'", value);
+        return;
+    }
+    buf_puts(out, value);
+}
+
+static void
+tell_file(struct buf *out, const json_t *spec)
+{
+    json_t *given = json_object_get(spec, "operation"), *one;
+    size_t i;
+
+    if (!json_is_array(given))
+        tell_value(out, "operation", json_string_value(given) ?: "changes");
+    json_array_foreach (given, i, one) {
+        buf_puts(out, i == 0 ? "" : " or ");
+        tell_value(out, "operation", json_string_value(one));
+    }
+    buf_printf(out, " %s",
+               json_get_bool(spec, "same_file") ? "the same file"
+                                                : json_get_text(spec, "file"));
+}
+
+/* A label becomes the number of its fault. */
+static void
+tell_other_fault(struct buf *out, const struct shrink_report *r,
+                 const json_t *spec)
+{
+    size_t i = 0;
+
+    while (i < r->plan.entry_count &&
+           !json_get_is(spec, "fault", r->plan.entries[i].label))
+        i++;
+    if (i < r->plan.entry_count)
+        buf_printf(out, "fault %u ", r->needed[i].number);
+    else
+        buf_printf(out, "the %s ", json_get_text(spec, "fault"));
+    tell_value(out, "step", json_get_text(spec, "step"));
+}
+
+static void
+tell_event(struct buf *out, const struct trigger_link *l)
+{
+    const char *source = l->source->keys[0];
+    char node[TARGET_SPEC_MAX] = "";
+
+    target_read(l->spec, "node", node, &(struct error){0});
+    tell_value(out, "node", node);
+    buf_puts(out, " ");
+    if (strcmp(source, "file") == 0)
+        tell_file(out, l->spec);
+    else
+        tell_value(out, source, json_get_text(l->spec, source));
+    if (json_get_string(l->spec, "function") != NULL)
+        buf_printf(out, " to %s", json_get_text(l->spec, "function"));
+    if (json_get_string(l->spec, "during") != NULL) {
+        buf_puts(out, " ");
+        tell_value(out, "during", json_get_text(l->spec, "during"));
+    }
+}
+
+/* 'word' introduces an event without a delay: "when" or "until". */
+static void
+tell_trigger(struct buf *out, const struct shrink_report *r, const json_t *json,
+             const char *word)
+{
+    const struct trigger t = trigger_of(json);
+
+    for (const struct trigger_link *l = t.links; l < t.links + t.count; l++) {
+        buf_puts(out, l == t.links ? "" : ", and then ");
+        if (l == t.links && strcmp(word, "until") == 0)
+            buf_puts(out, "until ");
+        if (l->after_ns > 0)
+            buf_printf(out, "%g ms after ", (double)l->after_ns / NS_PER_MS);
+        else if (json_object_get(l->spec, "file") != NULL)
+            buf_printf(out, "just %s ",
+                       json_get_string_or(l->spec, "when", "before"));
+        else if (strcmp(word, "when") == 0)
+            buf_puts(out, "when ");
+        if (json_object_get(l->spec, "fault") != NULL)
+            tell_other_fault(out, r, l->spec);
+        else
+            tell_event(out, l);
+        if (l->every > 1)
+            buf_printf(out, ", once in %u times", l->every);
+        else if (l->nth > 1)
+            buf_printf(out, ", %u times", l->nth);
+    }
+}
+
+static void
+tell_params(struct buf *out, json_t *params)
+{
+    const char *key, *word = " with";
+    json_t *value;
+
+    json_object_foreach (params, key, value) {
+        CLEANUP_FREE char *text =
+            json_dumps(value, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+
+        buf_printf(out, "%s %s %s", word, key,
+                   json_string_value(value) ?: text);
+        word = ",";
+    }
+}
+
+void
+tell_fault(const struct shrink_report *r, size_t index, struct buf *out)
+{
+    const struct plan_entry *e = &r->plan.entries[index];
+
+    buf_printf(out, "%s %g s", e->on == NULL ? "at" : "from",
+               (double)e->at_ns / 1e9);
+    buf_puts(out, e->on == NULL ? "" : ", ");
+    tell_trigger(out, r, e->on, "when");
+    buf_printf(out, ": %s", e->ops->name);
+    if (!e->ops->control) {
+        buf_puts(out, " of ");
+        tell_value(out, "target", e->target);
+    }
+    tell_params(out, e->params);
+    if (!e->to_end)
+        buf_printf(out, ", for %g s", (double)e->duration_ns / 1e9);
+    if (e->until != NULL)
+        buf_puts(out, e->to_end ? ", " : " or ");
+    else if (e->to_end)
+        buf_puts(out, ", to the end");
+    tell_trigger(out, r, e->until, "until");
 }
