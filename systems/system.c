@@ -335,7 +335,9 @@ system_tolerates(const struct system *s, const char *class)
             !s->parts[i].role->helper && system_tolerates(&s->parts[i], class);
     if (list != NULL)
         return some && json_array_has(list, class);
-    return s->parts != NULL ? some : strcmp(class, SYSTEM_CLASS_ADDRESS) != 0;
+    if (s->parts != NULL)
+        return some;
+    return strcmp(class, SYSTEM_CLASS_ADDRESS) != 0 || system_grace_ns(s) > 0;
 }
 
 bool

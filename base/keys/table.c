@@ -205,8 +205,8 @@ const struct key key_table[] = {
          "true: a daemon that exits before all nodes serve is started again."},
     {"grace_period", AT_NODE, KEY_DURATION, .min = 1, .max = 120,
      .help = "The time from the command 'stop' to SIGKILL, instead of a "
-             "fault's timeout. With it, address-change stops the node "
-             "gracefully."},
+             "fault's timeout. With it, address-change is a default fault, and "
+             "stops the node gracefully."},
     {"peer_port", AT_NODE, KEY_WHOLE, .min = 1, .max = 65535,
      .flags = KEY_OWN_CHECK,
      .help = "The port between nodes (default: the first of 'ports')."},

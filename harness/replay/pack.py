@@ -64,9 +64,9 @@ def pack(request: Json) -> Json:
             "tops": sorted({"/" + path.split("/")[1] for path in found.listing}),
             "environment": {name: ":".join(folders) for name, folders in environment.items()},
             "secrets": secrets,
-            "without_file": sorted({*secrets} & {
+            "without_file": sorted({*secrets} - {
                 one["secret"] for one in needs.secret_references(request["params"])
-                if "file" not in one}),
+                if "file" in one}),
             "private_files": sorted(found.private),
             "files": {_printable(path): os.path.getsize(path)
                       for path, entry in sorted(found.listing.items()) if "sha256" in entry},

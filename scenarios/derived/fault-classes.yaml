@@ -111,6 +111,8 @@ address:
     - {fault: address-change, target: one}
     - {fault: address-change, target: majority, swap: true, duration: 1s, min_nodes: 3}
     - {fault: address-change, target: primary}
+  # Pods have the class unasked, and do without it where addresses are fixed.
+  if_declared: []
 membership:
   minority: true
   alone: true

@@ -17,7 +17,7 @@ from project import (CHANGED, DROPPED, REFUSED, WARNING, Json, is_true, mapping,
 from translate import describe
 
 ALIASES_MAX = 32
-CLASSES = ["crash", "partition", "pause", "power", "clock", "network", "disk"]
+CLASSES = ["crash", "partition", "pause", "power", "clock", "network"]
 CLASS_OF_KEY = {"members": "membership", "downstream": "downstream"}
 GENERATED = "start stop setup install prepare image services count nodes volumes".split()
 WATCHERS = rf"{known.OBSERVERS}|metrics|.*reloader.*|.*-reload"
@@ -198,20 +198,15 @@ def add_services(cluster: Cluster, pods: list[Pod]) -> list[Pod]:
 # ---- the system ----
 
 
-def add_classes(cluster: Cluster, pods: list[Pod], pinned: list[Pod]) -> None:
+def spare_addresses(cluster: Cluster, pinned: list[Pod]) -> None:
+    """The others get the class 'address' by their 'grace_period', where the provider has it."""
     own = cluster.own
-    classes = sequence(own.setdefault("tolerates", [*CLASSES, *(
+    classes = sequence(own.get("tolerates")) or [*CLASSES, "address", *(
         name for key, name in CLASS_OF_KEY.items()
-        if any(key in keys for keys in (own, *cluster.roles.values()))), "address"]))
-    kept = [name for name in classes if name != "address"]
-    for pod in pods:
-        if pod in pinned and kept != classes:
-            pod.main.role["tolerates"] = kept
-            pod.note(CHANGED, "pods: they keep their addresses, which stand for that of a Service")
-    if all(pod in pinned or pod.main.job or pod.main.helper for pod in pods) and kept != classes:
-        own["tolerates"] = kept
-        for pod in pods:
-            pod.main.role.pop("tolerates", None)
+        if any(key in keys for keys in (own, *cluster.roles.values())))]
+    for pod in pinned if "address" in classes else []:
+        pod.main.role["tolerates"] = [name for name in classes if name != "address"]
+        pod.note(CHANGED, "pods: they keep their addresses, which stand for that of a Service")
 
 
 def check_own(cluster: Cluster) -> None:
@@ -267,7 +262,7 @@ def translate(given: Json) -> Json:
         if not pod.main.job:
             pod.main.role["after"] = [one.main.role_name for one in pods if one.main.job
                                       and "pre-install" in hooks_of(one.workload)]
-    add_classes(cluster, pods, add_services(cluster, pods))
+    spare_addresses(cluster, add_services(cluster, pods))
     choice = clients.choose(cluster, cluster.secrets)
     for pod in pods:
         with within(f"{pod.kind} {name_of(pod.workload)[:64]}"):

@@ -32,7 +32,11 @@ object() { printf '$a ---\\\n{apiVersion: %s, kind: %s, metadata: {name: %s}, sp
 
 check 'a StatefulSet is a group of pods' imports 0 '^system +etcd-0, etcd-1, etcd-2 \(etcd' \
     'etcd-2:group:etcd' 'etcd-1\.peers\.lab\.svc\.cluster\.local' 'POD_IP:.address.' \
-    'grace_period:10s' 'tolerates:[^:]*address' '!pod.begun' <"$given/etcd.yaml"
+    'grace_period:10s' '!pod.begun' <"$given/etcd.yaml"
+"$ordeal" plan ci --system . --provider local >rows 2>&1
+check 'a gate restarts them at new addresses' grep -- -moved-n1 rows
+"$ordeal" plan ci --system . --provider kubevirt >rows 2>&1
+check '... and does without that where it cannot' sh -c 'grep -- -crash rows && ! grep "has address" rows'
 cp system.yaml clean.yaml
 check 'CRLF, a byte order mark and a repeated key change nothing' \
     edited etcd '1s/^/\xef\xbb\xbf/; s/^  replicas: 3/  replicas: 1\n&/; s/$/\r/' 0
@@ -61,7 +65,7 @@ front='selector: {app: etcd}, ports: [{port: 2379, targetPort'
 check 'pods behind a Service that is in use keep their addresses' edited etcd \
     "$(object v1 Pod app "containers: [{name: app, image: app, args: ['front:2379']}]")
     $(object v1 Service front "$front: client}]")" 0 \
-    '^changed pods .etcd.: they keep their addresses' 'tolerates:.crash[a-z,]*,disk.start'
+    '^changed pods .etcd.: they keep their addresses' 'tolerates:.crash[a-z,]*,network.start'
 check 'a port that it would map is refused' edited etcd \
     "s/peer() {/& echo front:2379;/; $(object v1 Service front "$front: peer}]")" 64 \
     'nothing forwards its port 2379 to 2380'

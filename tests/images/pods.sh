@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# pods.sh etcd|nats|redis|machines: real servers from Kubernetes manifests, and mistakes in those.
+# pods.sh etcd|nats|redis|jobs|machines: real servers from Kubernetes manifests, and mistakes in those.
 set -u
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -49,10 +49,32 @@ redis)
     ends 'an isolated primary loses writes' 1 ./redis --workload set \
         --nemesis partition:target=primary:shape=isolate:duration=10s --time 20s
     ;;
+jobs)
+    need package:nats-server docker-registry skopeo
+    pods_project nats nats-server /usr/sbin/nats-server
+    registry=127.0.0.1:$(python3 -c 'import socket
+print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
+    printf '%s\n' 'version: 0.1' "http: {addr: '$registry'}" \
+        "storage: {filesystem: {rootdirectory: '$work/registry'}}" >registry.yml
+    setpriv --pdeathsig KILL docker-registry serve registry.yml >registry.log 2>&1 &
+    printf 'namespace: lab\nimage: registry.example/lab/guest\n' >settings.yaml
+    export ORDEAL_KUBEVIRT="$work/settings.yaml"
+    check_status 'manifests become a nightly job' 0 "$ordeal" kubevirt jobs ./nats "$registry/lab/nats"
+    sed 's/^/# /' err
+    cp out nightly.yaml
+    check 'that asks for their Secret' grep '^kubectl .* create secret' err
+    find registry -name data -size +1k -exec sh -c 'tar -tzf "$1" 2>/dev/null' sh {} \; >pushed
+    check 'its image has their settings' grep 'ordeal-files/.*/nats.conf' pushed
+    check 'but not the password' sh -c '! grep secrets.env pushed && ! grep battery-staple nightly.yaml &&
+        ! find registry -name data -exec zgrep -al battery-staple {} + | grep .'
+    kill $!
+    ;;
 machines)
     need etcd
     pods_project etcd etcd /usr/bin/etcd
     printf 'recovery_s: 180\nmemory_mib: 256\ndata_disk_mib: 384\n' >>etcd/ordeal.yaml
+    # Emulated machines are too slow for its default timeouts.
+    echo 'roles: {etcd: {env: {ETCD_HEARTBEAT_INTERVAL: 1000, ETCD_ELECTION_TIMEOUT: 10000}}}' >>etcd/ordeal.yaml
     ends 'etcd on machines survives the restart of a pod' 0 ./etcd --provider "${ORDEAL_PROVIDER:-libvirt}" \
         --nemesis address-change:target=one --time 40s --rate 5
     ;;

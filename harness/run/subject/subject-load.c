@@ -274,7 +274,7 @@ subject_find_faults(struct subject *s, struct error *err)
     if (s->system->releases == NULL &&
         !subject_declares(s, RELEASE_CLASS_ROLLBACK))
         json_object_del(s->classes, RELEASE_CLASS_ROLLBACK);
-    if (!subject_declares(s, SYSTEM_CLASS_ADDRESS))
+    if (!system_tolerates(s->system, SYSTEM_CLASS_ADDRESS))
         json_object_del(s->classes, SYSTEM_CLASS_ADDRESS);
     if (downstream_promises_of(s->system->params).declared)
         subject_exempt_from_calls(s);
