@@ -37,7 +37,7 @@ nats)
     pods_project nats nats-server /usr/sbin/nats-server
     cd nats && ln -s ../runs . || exit 99
     check_status 'NATS from standard input survives restarts' 0 \
-        "$ordeal" run - --workload log --nemesis address --time 20s --rate 20 --quiet <nats.yaml
+        "$ordeal" run --system - --workload log --nemesis address --time 20s --rate 20 --quiet <nats.yaml
     sed 's/^/# /' ../out
     check 'no record has the password' sh -c '! grep -r --exclude secrets.env battery-staple ../runs ../cache/imports'
     ;;
