@@ -110,6 +110,7 @@ struct result_property {
     char *reason, *remedy; /* if it is untested */
     enum property_state state;
     bool promised, at_least;
+    bool blocked; /* it is untested, and no longer run would change that */
     int64_t opportunities;
     struct obligations obligations;
     struct counts by_fault;

@@ -58,12 +58,18 @@ struct report_reason {
 
 struct arena;
 
-/* Holds a trial against the limits in its system's keys. Returns the reason
- * that they add to its verdict, or one with STATUS_PASSED. */
-typedef struct report_reason report_limit(const json_t *system,
+/* Holds a trial against the limits in its system's keys, and the promises of
+ * its command. Returns the reason that they add to its verdict, or one with
+ * STATUS_PASSED. */
+typedef struct report_reason report_limit(const void *ctx, const json_t *system,
                                           const char *bundle,
                                           const json_t *manifest,
                                           struct arena *a);
+
+struct report_limits {
+    report_limit *check; /* or NULL */
+    const void *ctx;
+};
 
 struct report_phase {
     const char *name; /* "provision" */

@@ -136,6 +136,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/build-load.c \
 	%D%/suites/ledger/build.c %D%/suites/ledger/build.h \
 	%D%/suites/ledger/builds.c %D%/suites/ledger/builds.h \
+	%D%/suites/ledger/unproven.c %D%/suites/ledger/unproven.h \
 	%D%/suites/ledger/gaps-file.c \
 	%D%/suites/ledger/gaps.c %D%/suites/ledger/gaps.h \
 	%D%/suites/ledger/groups.c %D%/suites/ledger/groups.h \

@@ -215,6 +215,7 @@ claims_add_property(struct workload_result *result, struct opportunities *o,
     if (item->state == PROPERTY_HELD)
         claims_add_untested(result, o, p, &item->untested_for);
     if (item->state == PROPERTY_UNTESTED) {
+        item->blocked = n->blocked;
         item->reason = result_text(n->reason ?: info->reason);
         item->remedy = result_text(n->remedy ?: info->remedy);
     }
@@ -311,6 +312,7 @@ claims_explain_durability(struct opportunities *o)
         claims_explain_survivors(o);
     } else if (escaped[0] != '\0' || o->risks.cut_nothing) {
         opportunities_discard(o, PROPERTY_DURABILITY);
+        n->blocked = escaped[0] != '\0';
         opportunities_explain(
             o, PROPERTY_DURABILITY, "keep the data in {data}",
             "power cuts did not reach %s",
@@ -353,6 +355,7 @@ claims_discard_bypassed(struct opportunities *o)
 
     FOR_EACH_PROPERTY (p, PROPERTY_OF_DATA | PROPERTY_OF_RUN) {
         opportunities_discard(o, p);
+        o->of[p].blocked = o->of[p].promised;
         opportunities_explain(
             o, p,
             wrote ? "'start' must run the server, and the client must ask it"

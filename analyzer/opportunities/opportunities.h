@@ -20,6 +20,7 @@
 struct property_count {
     bool listed; /* the workload or the system stands for the property */
     bool promised;
+    bool blocked;        /* a longer run would not test it */
     bool by_model;       /* the model's checker decides it */
     const char *helpers; /* further checkers that do: "a b", or NULL */
     uint32_t total, without_fault, by_fault[RISK_NAMES_MAX];

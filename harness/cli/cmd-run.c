@@ -19,15 +19,15 @@
 #include "harness/cli/target-options.h"
 #include "harness/nodes/provider/supervise.h"
 #include "harness/run/run.h"
-#include "harness/suites/ledger/outages.h"
 #include "harness/suites/ledger/suspects.h"
+#include "harness/suites/ledger/unproven.h"
 #include "harness/suites/shrink/repeat.h"
 
 struct run_command {
     const struct command *self;
     struct run_options options;
     struct adhoc adhoc;
-    char *adhoc_id; /* for the summary of repeated runs */
+    struct strings workloads; /* each gets a run; or empty */
     char **scenarios;
     int scenario_count;
     uint64_t repeat; /* each so often, or REPEAT_AUTO */
@@ -68,26 +68,57 @@ run_command_suspects(const struct run_options *o, const char *system,
     return list;
 }
 
-/* The child of the reaping parent: all runs, the worst status wins. */
+/* Runs the scenario, or with NULL the one that the options describe. */
+static int
+run_command_one(struct run_command *c, const char *name,
+                struct run_result *result, struct error *err)
+{
+    struct run_options o = c->options;
+    CLEANUP(scenario_free_p) struct scenario *s = NULL;
+    CLEANUP(scope_release) struct scope scope = {0};
+    const struct verdict_plan plan = {
+        .scope = &scope,
+        .brief = name != NULL || c->adhoc.nemesis != NULL || o.window_ns != 0 ||
+                 o.plan != NULL};
+
+    if (name == NULL &&
+        ((s = adhoc_scenario(&c->adhoc, &o.target, err)) == NULL ||
+         (o.plan == NULL &&
+          adhoc_scope(s, &o.target, plan.brief, &scope, err) < 0)))
+        return -1;
+    o.scenario = name;
+    o.limit = (struct report_limits){unproven_check_run, &plan};
+    return c->scenario_count == 1 && c->repeat == 1 && o.trial_count == 1
+               ? run_scenario(&o, result, err)
+               : repeat_run(&o, c->repeat, name ?: s->id, result, err);
+}
+
+/* The child of the reaping parent: all runs, the worst status wins. A system's
+ * workloads stop at the first that does not pass. */
 static int
 run_command_child(void *arg)
 {
     struct run_command *c = arg;
-    bool once =
-        c->scenario_count == 1 && c->repeat == 1 && c->options.trial_count == 1;
+    size_t count = c->workloads.count ?: (size_t)c->scenario_count;
     enum run_status worst = STATUS_PASSED;
     struct run_result result = {0};
 
-    c->options.limit = outages_check_limit;
-    for (int i = 0; i < c->scenario_count && !result.interrupted; i++) {
-        const char *name = c->adhoc_id != NULL ? c->adhoc_id : c->scenarios[i];
+    for (size_t i = 0; i < count; i++) {
         struct error err = {0};
         int returned;
 
-        c->options.scenario = c->adhoc_id != NULL ? NULL : name;
-        returned =
-            once ? run_scenario(&c->options, &result, &err)
-                 : repeat_run(&c->options, c->repeat, name, &result, &err);
+        if (result.interrupted ||
+            (c->workloads.count > 0 && worst != STATUS_PASSED))
+            return run_status_exit(
+                run_status_worst(worst, STATUS_INSUFFICIENT));
+        if (c->workloads.count > 0)
+            c->adhoc.workload = c->workloads.items[i];
+        if (c->workloads.count > 1 && !c->options.quiet)
+            fprintf(stderr, "workload %zu of %zu: %s\n", i + 1, count,
+                    c->adhoc.workload);
+        returned = run_command_one(
+            c, c->options.adhoc != NULL ? NULL : c->scenarios[i], &result,
+            &err);
         worst = run_status_worst(worst, run_command_status(c, &result));
         if (returned < 0) {
             returned = command_failed(c->self, &err);
@@ -134,6 +165,17 @@ run_command_check(const struct run_command *c)
     return 0;
 }
 
+/* Returns whether the user names their own system, and no single run of it. */
+static bool
+run_command_takes_all_workloads(const struct run_command *c)
+{
+    const struct run_options *o = &c->options;
+
+    return o->target.system != NULL && scenario_is_file(o->target.system) &&
+           c->adhoc.workload == NULL && c->adhoc.nemesis == NULL &&
+           o->window_ns == 0 && o->plan == NULL && o->bug == NULL && !o->keep;
+}
+
 /* Without a scenario among the operands, the options describe one. */
 static int
 run_command_operands(struct run_command *c)
@@ -160,8 +202,12 @@ run_command_operands(struct run_command *c)
             c->adhoc.nemesis, (double)s->window_ns / 1e9);
         o->window_ns = s->window_ns;
     }
+    if (run_command_takes_all_workloads(c)) {
+        strings_append(&c->workloads, s->workload);
+        if (adhoc_add_workloads(s, &o->target, &c->workloads, &err) < 0)
+            return command_failed(c->self, &err);
+    }
     o->adhoc = &c->adhoc;
-    c->adhoc_id = TAKE(s->id);
     c->scenario_count = 1;
     return 0;
 }
@@ -207,7 +253,7 @@ run_command_start(struct run_command *c, uint64_t seed)
     if (status == 0)
         status =
             supervise_main(queue ? run_command_queue : run_command_child, c);
-    free(c->adhoc_id);
+    strings_release(&c->workloads);
     return status;
 }
 
@@ -284,7 +330,9 @@ const struct command command_run = {
     .details =
         "A SYSTEM is one that ships or the directory of yours. It runs for 72 "
         "s "
-        "on local\nnodes, unless a fault needs virtual machines:\n\n"
+        "on local\nnodes, unless a fault needs virtual machines. Without "
+        "--workload, --nemesis\nand --time, each workload of your system gets "
+        "such a run:\n\n"
         "    ordeal run ./kv\n"
         "    ordeal run etcd --workload register --nemesis partition,kill "
         "--time 30s\n"

@@ -17,11 +17,11 @@
 #include "harness/suites/gate/providers/list.h"
 #include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/gate/reports.h"
-#include "harness/suites/gate/results.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/gate/suite-file.h"
 #include "harness/suites/jobs/lanes-auto.h"
 #include "harness/suites/jobs/work-dir.h"
+#include "harness/suites/ledger/unproven.h"
 
 static const char *
 plan_row_state(const struct gate_row *row)
@@ -107,15 +107,18 @@ plan_print_text(const struct gate_state *state, const char *basis,
 static void
 plan_warn_of_classes(const struct matrix *m, struct gate_state *state)
 {
-    CLEANUP(gate_verdict_plan_release) struct gate_verdict_plan p = {0};
-    struct gaps gaps = {0};
-
     promises_begin_suite(state, m);
-    state->plan.scope.whole = m->derived;
-    p = gate_verdict_plan(state);
-    gaps_add_classes(&gaps, &p.plan);
-    for (size_t i = 0; i < gaps.count; i++)
-        log_warning("plan", "this gate cannot pass: %s", gaps.items[i].text);
+    FOR_EACH (p, state->plan.promises) {
+        CLEANUP_FREE char *text = NULL;
+        bool has_row = false;
+
+        FOR_EACH (row, state->rows)
+            has_row |= string_is(row->class, p->class);
+        if (p->obstacle == NULL || has_row)
+            continue;
+        text = promise_explain_obstacle(p);
+        log_warning("plan", "this gate cannot pass: %s", text);
+    }
 }
 
 /* Returns -1 if the part has no row. Rows that this host blocks count, because

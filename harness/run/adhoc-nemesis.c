@@ -10,6 +10,7 @@
 
 #include "base/json-get.h"
 #include "base/text/quantity.h"
+#include "base/yaml.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/aimed.h"
 #include "harness/run/call-faults.h"
@@ -67,7 +68,8 @@ struct adhoc_schedule {
     json_t *blocks; /* schedules of shipped nemeses */
     struct buf id;
     json_t *untested; /* default faults that host or provider cannot inject */
-    struct buf *dropped; /* what a standard run has no time for */
+    struct buf *dropped;  /* what a standard run has no time for */
+    const json_t *exempt; /* the classes that the workload need not survive */
 };
 
 /* A system that names no primary gets the same faults on any nodes. */
@@ -125,6 +127,22 @@ adhoc_try_entry(struct adhoc_schedule *s, json_t *entry, struct error *lack)
            json_array_append(s->kinds, entry) == 0;
 }
 
+/* Machines whose disks Ordeal does not serve lose their power in other ways. */
+static bool
+adhoc_try_machine_power(struct adhoc_schedule *s)
+{
+    static const char *const kinds[] = {"vm-kill", "vm-reset"};
+
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        json_auto_t *entry = json_pack("{s:s, s:s, s:s}", "fault", kinds[i],
+                                       "target", "all", "duration", "1s");
+
+        if (adhoc_try_entry(s, entry, NULL))
+            return true;
+    }
+    return false;
+}
+
 static void
 adhoc_add_supported(struct adhoc_schedule *s, bool all)
 {
@@ -134,9 +152,11 @@ adhoc_add_supported(struct adhoc_schedule *s, bool all)
         struct error lack = {0};
 
         if ((all || adhoc_usual[i].standard) &&
-            system_tolerates(s->system, class))
+            system_tolerates(s->system, class) &&
+            json_object_get(s->exempt, class) == NULL)
             adhoc_try_entry(s, entry, &lack);
-        if (lack.kind != ERROR_NONE)
+        if (lack.kind != ERROR_NONE &&
+            !(string_is(class, "power") && adhoc_try_machine_power(s)))
             json_array_append_new(
                 s->untested,
                 json_pack("{s:s, s:s, s:s, s:s}", "fault", adhoc_usual[i].kind,
@@ -606,10 +626,12 @@ adhoc_add_nemesis(json_t *root, const struct adhoc *a,
                   json_t *untested, struct error *err)
 {
     json_auto_t *kinds = json_array(), *blocks = json_array();
+    json_auto_t *table = yaml_load_data(ADHOC_WORKLOADS, &(struct error){0});
     CLEANUP(buf_release) struct buf dropped = {.max = ERROR_TEXT_MAX};
-    struct adhoc_schedule s = {system,   provider, node_count,
-                               kinds,    blocks,   {.max = ERROR_TEXT_MAX},
-                               untested, &dropped};
+    struct adhoc_schedule s = {
+        system,   provider, node_count,
+        kinds,    blocks,   {.max = ERROR_TEXT_MAX},
+        untested, &dropped, json_get_path(table, a->workload, "exempt")};
     CLEANUP_FREE char *words = a->nemesis == NULL ? NULL : xstrdup(a->nemesis);
     char *rest = words, *word = NULL;
     int result = 0;

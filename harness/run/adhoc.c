@@ -3,10 +3,12 @@
 
 #include <string.h>
 
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/parts.h"
+#include "harness/run/subject/subject.h"
 #include "harness/scenario/scenario-compose.h"
 #include "harness/scenario/system-path.h"
 #include "nemesis/plan/schedule.h"
@@ -14,7 +16,6 @@
 
 #define ADHOC_WINDOW_NS (60 * NS_PER_S)
 #define ADHOC_WALK_WINDOW_NS (1800 * NS_PER_S) /* it ends when it is done */
-#define ADHOC_WORKLOADS "scenarios/derived/workloads.yaml"
 #define ADHOC_RATE 40
 /* One operation in so long is the least evidence for a pass. */
 #define ADHOC_OPERATION_NS (2 * NS_PER_S)
@@ -213,4 +214,76 @@ adhoc_scenario(const struct adhoc *given, const struct target *t,
     if (json_array_size(untested) > 0)
         s->untested_faults = TAKE(untested);
     return s;
+}
+
+/* ---- the scope ---- */
+
+static int
+adhoc_open_subject(struct subject *subject, const struct scenario *s,
+                   struct target t, struct error *err)
+{
+    t.system = t.system ?: s->system;
+    t.provider = s->provider;
+    t.node_count = s->node_count;
+    return subject_open(subject, &t, err);
+}
+
+static bool
+adhoc_plans_class(json_t *schedule, const char *class)
+{
+    const char *key, *fault = json_get_string(schedule, "fault");
+    bool found = false;
+    json_t *inner;
+    size_t i;
+
+    if (fault != NULL)
+        return string_is(fault_class(fault), class);
+    json_object_foreach (schedule, key, inner)
+        found |= adhoc_plans_class(inner, class);
+    json_array_foreach (schedule, i, inner)
+        found |= adhoc_plans_class(inner, class);
+    return found;
+}
+
+int
+adhoc_scope(const struct scenario *s, const struct target *t, bool brief,
+            struct scope *ret, struct error *err)
+{
+    CLEANUP(subject_release) struct subject subject = {0};
+    CLEANUP(strings_release) struct strings workloads = {0};
+    CLEANUP(scope_release) struct scope all = {0};
+
+    if (brief && s->untested_faults == NULL)
+        return 0;
+    if (adhoc_open_subject(&subject, s, *t, err) < 0)
+        return -1;
+    strings_append(&workloads, s->workload);
+    scope_add(&all, &subject, &workloads);
+    FOR_EACH (p, all) {
+        const json_t *lack =
+            json_array_find(s->untested_faults, "class", p->class ?: "");
+
+        if (lack != NULL)
+            scope_put(ret, NULL, p->class,
+                      p->obstacle ?: json_get_text(lack, "reason"));
+        else if (!brief && adhoc_plans_class(s->schedule, p->class))
+            scope_put(ret, NULL, p->class, NULL);
+    }
+    return 0;
+}
+
+int
+adhoc_add_workloads(const struct scenario *s, const struct target *t,
+                    struct strings *workloads, struct error *err)
+{
+    CLEANUP(subject_release) struct subject subject = {0};
+    CLEANUP(scope_release) struct scope all = {0};
+
+    if (adhoc_open_subject(&subject, s, *t, err) < 0)
+        return -1;
+    scope_add(&all, &subject, NULL);
+    FOR_EACH (p, all)
+        if (p->workload != NULL)
+            strings_add(workloads, p->workload);
+    return 0;
 }

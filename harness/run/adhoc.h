@@ -7,8 +7,11 @@
 #ifndef ORDEAL_HARNESS_RUN_ADHOC_H
 #define ORDEAL_HARNESS_RUN_ADHOC_H
 
+#include "harness/run/subject/scope.h"
 #include "harness/run/target.h"
 #include "systems/system.h"
+
+#define ADHOC_WORKLOADS "scenarios/derived/workloads.yaml"
 
 struct adhoc {
     /* A workload or a family. NULL: the system's first capability decides. */
@@ -28,6 +31,18 @@ struct adhoc {
  */
 struct scenario *adhoc_scenario(const struct adhoc *a, const struct target *t,
                                 struct error *err);
+
+/*
+ * Fills in the scope of the scenario's run: the promised classes of the default
+ * faults that cannot be injected here, and unless it is 'brief' those that it
+ * plans. CONFIG errors.
+ */
+int adhoc_scope(const struct scenario *s, const struct target *t, bool brief,
+                struct scope *ret, struct error *err);
+
+/* Appends the workloads of the scenario's system that the list lacks. */
+int adhoc_add_workloads(const struct scenario *s, const struct target *t,
+                        struct strings *workloads, struct error *err);
 
 /* Whether the nemesis is the crash walk. */
 bool adhoc_walks(const struct adhoc *a);

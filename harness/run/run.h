@@ -66,8 +66,7 @@ struct run_options {
      * as by --system. NULL: all of them. */
     json_t *(*suspects)(const struct run_options *o, const char *system,
                         const json_t *manifest);
-    /* Holds a trial against its system's limits. NULL: the caller does. */
-    report_limit *limit;
+    struct report_limits limit; /* zeroed: the caller checks them */
     /* Get the bundle of each trial before its load, and its result. May be
      * NULL. */
     void (*started)(void *ctx, const char *bundle);

@@ -499,12 +499,12 @@ trial_weigh_limit(struct trial *t, struct run_report *report)
     struct trial_verdict *v = &t->verdict;
     json_auto_t *manifest = NULL;
 
-    if (t->spec.limit == NULL || v->reason_count == TRIAL_REASONS_MAX)
+    if (t->spec.limit.check == NULL || v->reason_count == TRIAL_REASONS_MAX)
         return;
     manifest = report_to_json(report);
     v->reasons[v->reason_count] =
-        t->spec.limit(t->spec.scenario->system_params,
-                      bundle_dir(t->records.bundle), manifest, &v->arena);
+        t->spec.limit.check(t->spec.limit.ctx, t->spec.scenario->system_params,
+                            bundle_dir(t->records.bundle), manifest, &v->arena);
     v->reason_count += v->reasons[v->reason_count].status != STATUS_PASSED;
     report->reason_count = v->reason_count;
 }

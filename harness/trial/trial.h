@@ -55,8 +55,8 @@ struct trial_spec {
     /* Called while the nodes are frozen; 'event' shows the violation. May be
      * NULL. */
     void (*frozen)(struct trial *t, uint64_t event);
-    void *ctx;           /* the owner's */
-    report_limit *limit; /* may be NULL */
+    void *ctx; /* the owner's */
+    struct report_limits limit;
     /* For repro.sh: options of the command line, NULL where none was given. */
     const char *system_option, *provider_option, *disk_model_option;
     bool load_changed;    /* by --clients or --rate */

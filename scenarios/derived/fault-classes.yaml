@@ -7,7 +7,8 @@
 # durability. Combined rows overlap the classes with 'background' and those
 # without it; a class with 'alone' never overlaps another. A single node need
 # not survive a class with 'between_nodes'. A class has the entries under
-# 'if_declared' only if the system's 'tolerates' names it, and those under
+# 'if_declared', and is a promise on all nodes, only if the system's 'tolerates'
+# names it. It has those under
 # 'if_relayed' only where clients come through the relay, and no switch joins the
 # nodes. A sparse suite aims only the classes with 'each_role' at each role, and
 # begins a row with the entries under 'sparse_start', for faults whose turn would not

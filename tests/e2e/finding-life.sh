@@ -17,6 +17,7 @@ gate() {
 git init -q .
 "$ordeal" system new kv --example raft >/dev/null
 echo "fatal: ['log checksum mismatch']" >>kv/system.yaml
+echo 'tolerates: [crash]' >>kv/system.yaml
 cat >release.yaml <<'END'
 id: release
 release: true

@@ -54,6 +54,12 @@ within() {
     "$ordeal" plan "$PWD" ci --write ../../tests/absolute.yaml
     "$ordeal" plan . ci --write ../../tests/dot.yaml
 }
+two_workloads() {
+    [ -n "${ORDEAL_NIGHTLY-}" ] || return 0
+    set_key capabilities '[register, set]'
+    set_key tolerates '[crash]'
+    seeded run run ./kv
+}
 no_fuse() {
     set_key capabilities '[set]'
     set_key tolerates '[crash, power]'
@@ -67,6 +73,8 @@ no_fuse() {
     set_key tolerates '[pause, power]'
     seeded paused run ./kv --time 6s
     cp runs/latest/summary.md .
+    set_key tolerates '[crash]'
+    seeded narrowed run ./kv --time 6s
     set_key tolerates '[crash, power]'
     [ -n "${ORDEAL_NIGHTLY-}" ] || return
     for faults in default crash; do
@@ -137,7 +145,7 @@ known() {
     step brace plan ./kv
 }
 
-for case in no_fuse copies within slow known one_outcome; do
+for case in two_workloads no_fuse copies within slow known one_outcome; do
     start $case
 done
 wait
@@ -184,13 +192,17 @@ for file in known/runs/gates/*-*/row-001.yaml; do
 done
 check 'the doctor names the version of Python' grep '^ok  *python .* is 3\.[0-9]' no_fuse/doctor.out
 
-check 'without FUSE a run keeps its status' exits no_fuse/run 0
+check 'without FUSE a run is insufficient' exits no_fuse/run 4
+check 'and says why' grep 'insufficient: not tested: power.*fix: ' no_fuse/run.out
+check 'unless its system promises no power cuts' exits no_fuse/narrowed 0
 check 'and names the fault that it left out' grep 'power-cut was not tested.*fix: ' no_fuse/run.out
 check 'also as data' json_is no_fuse/manifest.json '[f["class"] for f in j["untested_faults"]] == ["power", "aimed"]'
 check 'durability gets the same remedy' grep 'Not tested: durability.*fix this host' no_fuse/summary.md
 if [ -n "${ORDEAL_NIGHTLY-}" ]; then
+    check 'a run without options passes' exits two_workloads/run 0
+    check 'after each workload' ls two_workloads/runs/kv-register-standard two_workloads/runs/kv-set-standard
     check 'a hunt is insufficient' exits no_fuse/default 4
-    check 'and says why' grep 'not tested on this host.*fix: ' no_fuse/default.out
+    check 'and says why' grep 'not tested: power.*fix: ' no_fuse/default.out
     check 'unless --nemesis leaves the class out' exits no_fuse/crash 0
 fi
 check 'the doctor warns' sh -c 'grep "^WARN power" no_fuse/doctor.out && ! grep everything no_fuse/doctor.out'

@@ -21,6 +21,7 @@ released=$ORDEAL_SRCDIR/tests/released/9d9eafcd/home
 checkout() {
     mkdir "$1" && cp -r "$released/faulty" "$1/kv"
     chmod -R u+w "$1"
+    echo 'tolerates: []' >>"$1/kv/system.yaml"
     printf 'id: rows\nprovider: local\nrelease: true\nruns:\n' >"$1/suite.yaml"
     for id in first second third; do
         echo "  - scenario: {id: $id, window: 1s, workload: {name: register, clients: 1, rate: 40, keys: 1}}"

@@ -29,6 +29,7 @@ def test(job: str, home: Path) -> None:
     runner = Runner(home, "./cut.yaml")
     runner.must('ordeal system new kv; mkdir -p ~/.config/ordeal\n'
                 'echo "url = $NOTIFY_URL" >~/.config/ordeal/notify')
+    runner.must("echo 'tolerates: []' >>kv/system.yaml")
     (runner.checkout / "cut.yaml").write_text(
         json.dumps({"id": "cut", "release": True, "runs": [{"scenario": ROW}]}))
     runner.tag("v1", "Add the server")

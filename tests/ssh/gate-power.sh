@@ -15,7 +15,7 @@ start_lab ./owner --provider libvirt
 grep -v '^power_' "$ORDEAL_SSH" >no-switch.yaml
 make_server kv power
 ORDEAL_SSH=$work/no-switch.yaml "$ordeal" plan ./kv ci --provider ssh >out 2>err
-check 'without a power switch, the plan warns' grep "cannot pass: 'tolerates' has power" err
+check 'without a power switch, the plan warns' grep "cannot pass: not tested: power" err
 
 check_fsync_twins ssh ci
 check 'with the power switch' confirmed synced-runs vm-kill

@@ -135,14 +135,15 @@ def commit(w: World, subject: str) -> str:
 
 
 def release_suite(w: World) -> None:
+    w.tolerate("crash, pause")
     w.suite(scenario("a", "pause"), scenario("b", "kill"))
     w.write("rows.yaml", w.load("rows.yaml") | {"release": True})
 
 
-def test_a_mostly_excused_property_fails_only_a_release(w: World) -> None:
+def test_a_mostly_excused_property_rules_out_a_pass(w: World) -> None:
     w.suite(scenario("a", "pause"))
     w.keys["at_risk"] = {"lost_job": {"obligations": {"met": 5, "excused": 21}}}
-    assert "not tested: lost_job: mostly excused (5 met, 21 excused)" in w.run(ROWS, PASSED).out
+    assert "not tested: lost_job: mostly excused" in w.run(ROWS, INSUFFICIENT).out
     release_suite(w)
     assert "mostly excused" in w.run(ROWS, INSUFFICIENT).out
     w.keys["at_risk"] = {"lost_job": {"obligations": {"met": 84, "excused": 21}}}

@@ -63,9 +63,9 @@ def a_known_finding_does_not_excuse_a_gate_without_a_row(w: World) -> None:
 
 
 @case
-def a_budget_may_leave_out_one_class(w: World) -> None:
+def a_budget_must_not_leave_out_a_class(w: World) -> None:
     w.suite(row("crash", "kill"), row("pause", "pause", window_s=3600))
-    never_ran = last_line(w.run(f"{ROWS} --budget 5m", PASSED)).partition("never ran:")[2]
+    never_ran = last_line(w.run(f"{ROWS} --budget 5m", INSUFFICIENT)).partition("never ran:")[2]
     assert "pause" in never_ran and "crash" not in never_ran
 
 
@@ -217,7 +217,9 @@ def a_row_stays_passed_if_the_budget_has_no_time_to_repeat_it(w: World) -> None:
     needs = {"scenario": "*early-ack*", "window_s": 999}
     at_risk(w, durability={"triggers": {"held-fsync": needs}})
     for seconds in range(80, 200, 20):
-        gate = w.run(f"gate ./kv --budget {seconds}s --format json", PASSED, lanes=1).json
+        gate = w.run(f"gate ./kv --budget {seconds}s --format json", lanes=1).json
+        whole = all(row["attempts"] or row.get("source") for row in gate["rows"])
+        assert gate["status"] == ("passed" if whole else "insufficient"), seconds
         assert gate["state"] == "finished", [(r["scenario"], r["state"]) for r in gate["rows"]]
 
 

@@ -22,6 +22,7 @@ HUNT = "hunt ./kv --time 4m"
 
 
 def suites(w: World) -> None:
+    w.tolerate("crash, pause")
     runs = [{"scenario": scenario(f"with-{fault}", fault)} for fault in ("kill", "pause")]
     for name in "nightly", "rc", "ci":
         w.write(f"{name}.yaml",
@@ -165,6 +166,7 @@ def test_branches_share_neither_findings_nor_fixes_until_merged(w: World) -> Non
 def find_on_a_branch(w: World) -> None:
     """Only the nightly has a row that shows the bug. Leaves main checked out."""
     suites(w)
+    w.tolerate("")
     w.write("rc.yaml", w.load("rc.yaml") | {"runs": [{"scenario": scenario("calm")}]})
     w.keys["bugs"] = [bug(STALE, "kill") | {"code": "BUG"}]
     commit(w, "base")
@@ -313,6 +315,7 @@ def test_a_fix_that_is_never_committed_closes_nothing(w: World) -> None:
 
 def test_a_partial_fix_closes_nothing(w: World) -> None:
     suites(w)
+    w.tolerate("")
     w.write("rc.yaml", w.load("rc.yaml") | {"runs": [{"scenario": scenario("calm")}]})
     for left in "kill", "pause":
         gate(w, NIGHTLY, VIOLATION, "open", bugs=BUG + [bug(STALE, "pause")])

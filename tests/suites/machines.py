@@ -15,11 +15,6 @@ SWITCHED = HOSTS | SWITCH | {"allow": ["clock", "power"]}
 LOST = "linearizable: lost write"
 
 
-def tolerate(w: World, classes: str) -> None:
-    system = w.last("kv/system.yaml")
-    system.write_text(re.sub("tolerates: .*", f"tolerates: [{classes}]", system.read_text()))
-
-
 def planned_rows(w: World, words: str) -> list[Json]:
     shutil.rmtree(w.home / "runs", ignore_errors=True)
     w.run(f"gate {words}", mishap="kill", after=1)
@@ -31,7 +26,7 @@ def machine_faults(rows: list[Json]) -> str:
 
 
 def test_classes_take_the_faults_that_the_settings_permit(w: World) -> None:
-    tolerate(w, "pause, partition, power, clock")
+    w.tolerate("pause, partition, power, clock")
     for provider, settings, expected in [
             ("local", {}, ""),
             ("libvirt", {}, "kill link-down pause reset"),
@@ -47,7 +42,7 @@ def test_classes_take_the_faults_that_the_settings_permit(w: World) -> None:
 
 
 def test_a_libvirt_daemon_has_no_disk_server(w: World) -> None:
-    tolerate(w, "power")
+    w.tolerate("power")
     rows = planned_rows(w, "./kv --provider libvirt --uri qemu:///session")
     assert machine_faults(rows) == "kill reset" and "power-cut" not in json.dumps(rows)
 
@@ -55,11 +50,11 @@ def test_a_libvirt_daemon_has_no_disk_server(w: World) -> None:
 def test_no_machine_is_paused_under_a_system_that_trusts_its_clock(w: World) -> None:
     hunt = "hunt ./kv --provider libvirt --time 5m --no-shrink --fresh"
     w.keys["bugs"] = [bug(LOST, "vm-pause")]
-    tolerate(w, "pause")
+    w.tolerate("pause")
     w.run("gate ./kv smoke --provider libvirt", PASSED)
     w.run(hunt, PASSED)
     w.run(f"{hunt} --nemesis vm-pause", VIOLATION)
-    tolerate(w, "pause, clock")
+    w.tolerate("pause, clock")
     w.run("gate ./kv smoke --provider libvirt", VIOLATION)
     w.run(hunt, VIOLATION)
 
@@ -67,7 +62,7 @@ def test_no_machine_is_paused_under_a_system_that_trusts_its_clock(w: World) -> 
 def test_a_power_switch_finds_lost_writes(w: World) -> None:
     hunt = "hunt ./kv --provider ssh --time 2m --no-shrink"
     w.keys["bugs"] = [bug(LOST, "vm-kill")]
-    tolerate(w, "crash, power")
+    w.tolerate("crash, power")
     w.write("ssh.yaml", HOSTS)
     assert "'power_off'" in w.run("gate ./kv --provider ssh", INSUFFICIENT).out
     assert "power" in w.run(f"{hunt} --format json").json["never_ran"]
@@ -92,7 +87,7 @@ def test_faults_of_a_whole_host_need_permission(w: World) -> None:
 
 
 def test_the_relay_has_the_faults_of_clients(w: World) -> None:
-    tolerate(w, "crash, partition, network")
+    w.tolerate("crash, partition, network")
     w.write("ssh.yaml", HOSTS)
     for provider in "ssh", "kubevirt":
         w.keys["bugs"] = []

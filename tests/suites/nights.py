@@ -35,6 +35,7 @@ class Project(Runner):
                      "XDG_RUNTIME_DIR": str(w.home), "ORDEAL_CACHE_DIR": f"{w.home}/cache"}
         self.settings["SPLIT"] = "1m"
         w.checkout(f"{service}/release")
+        w.tolerate("crash", f"{service}/release")
         rows = [{"scenario": scenario(name, *["kill"] * 3, window_s=30) | {"provider": name}}
                 for name in ("local", "libvirt")]
         w.write(f"{service}/release/nightly.yaml", {"id": "nightly", "runs": rows[:1]})
@@ -203,6 +204,7 @@ def test_hunts_in_parts_learn_and_block_releases(w: World) -> None:
 
 def test_a_derived_release_gate_fits_the_parts_of_its_plan(w: World) -> None:
     p = Project(w)
+    w.tolerate("crash, pause, partition", "github/release")
     p.suite = "{}"
     p.commit("", "Add the store")
     p.settings |= {"BUDGET": "80m", "SPLIT": "100h"}

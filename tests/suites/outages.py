@@ -94,6 +94,7 @@ def test_a_starved_retest_shows_no_fix(w: World) -> None:
 
 
 def test_one_limit_is_for_all_classes_and_blocks_a_release(w: World) -> None:
+    w.tolerate("pause")
     w.write("rows.yaml", {"id": "rc", "release": True, "provider": "local",
                           "runs": [{"scenario": scenario("a", "pause")}]})
     w.append("kv/system.yaml", "max_outage: 8s\n")

@@ -99,7 +99,8 @@ def a_workload_that_never_works_rules_out_a_pass(w: World) -> None:
     widen(w, shares=False)
     hunt = w.run("hunt ./kv --time 10m --format json", INSUFFICIENT, broken_workload="set").json
     assert hunt["trials"]["passed"] > hunt["trials"]["infra"]
-    assert [gap["text"] for gap in hunt["gaps"]] == ["no trial had a verdict for the workload set"]
+    assert [gap["text"] for gap in hunt["gaps"]] == [
+        "not tested: set: no trial with a verdict had it; raise --time"]
 
 
 def the_first_crash_meets_all_workloads(w: World) -> None:

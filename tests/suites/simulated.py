@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import shlex
 import shutil
 import struct
@@ -72,6 +73,10 @@ class World:
     def suite(self, *rows: Json, where: str = ".") -> None:
         runs = [row if "scenario" in row else {"scenario": row} for row in rows]
         self.write(f"{where}/rows.yaml", {"id": "rows", "provider": "local", "runs": runs})
+
+    def tolerate(self, classes: str, where: str = ".") -> None:
+        system = self.home / where / "kv/system.yaml"
+        system.write_text(re.sub("tolerates: .*", f"tolerates: [{classes}]", system.read_text()))
 
     def rebuild(self, where: str = ".") -> None:
         self.append(f"{where}/kv/server", "rebuilt\n")

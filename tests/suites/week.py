@@ -80,6 +80,7 @@ def expect(w: World, answer: str, *states: str, says: str = "") -> str:
 
 
 def release_suite(w: World, *faults: str) -> None:
+    w.tolerate("crash" if faults == ("kill",) else "pause")
     w.suite(*(scenario(f"with-{fault}", fault) for fault in faults))
     w.write("rows.yaml", w.load("rows.yaml") | {"release": True})
 
@@ -174,7 +175,7 @@ def an_unreadable_gate_withdraws_a_yes(w: World) -> None:
     expect(w, "Not yet", "Not yet", says="A later gate or hunt cannot be read")
     w.run("gate ci --system ./kv", 1, bugs=[STALE])
     w.last("runs/gates/ci-*/gate.json").write_text("{")
-    expect(w, "Not yet", "No", "open", "run", "run")
+    expect(w, "Not yet", "No", "open", "run")
 
 
 def pages_and_terminal_agree_on_what_was_not_tested(w: World) -> None:

@@ -72,6 +72,8 @@ backlog_deadline(struct checker_run *run, const struct causes *c,
                (double)fields_number(&note->fields, "waited_ns") / 1e9 <
                    patience_s) {
         *remedy = "configure and declare at most 2m";
+        run->opportunities->of[run->property].blocked =
+            !ticks && !backlog_awaits_lease(run->table->jobs);
         checker_not_applicable(
             run, "%s may take %.0f s, which is longer than the run waited",
             ticks ? "the next tick" : "a redelivery", patience_s);

@@ -205,6 +205,21 @@ subject_declares(const struct subject *s, const char *class)
     return named && system_tolerates(s->system, class);
 }
 
+/* Returns whether the system could have the entry on any provider. */
+static bool
+subject_suits_entry(const struct subject *s, const json_t *given)
+{
+    json_auto_t *entry = json_deep_copy(given);
+    CLEANUP(plan_release) struct plan plan = {0};
+    struct error ignored = {0};
+
+    json_object_del(entry, "min_nodes");
+    return subject_node_count(s) >= json_get_int(given, "min_nodes") &&
+           plan_probe(s->system, entry, (unsigned)s->target.node_count, &plan,
+                      &ignored) == 0 &&
+           plan_check_system(&plan, s->system, &ignored) == 0;
+}
+
 /* The first entry that needs no primary gives the reason for an empty class. */
 static void
 subject_filter_class(const struct subject *s, const char *name, json_t *class)
@@ -216,6 +231,8 @@ subject_filter_class(const struct subject *s, const char *name, json_t *class)
         json_t *entry = json_array_get(faults, i);
         struct error err = {0};
 
+        if (!json_get_bool(class, "applies") && subject_suits_entry(s, entry))
+            json_object_set_new(class, "applies", json_true());
         if (subject_check_entry(s, entry, &err) == 0)
             continue;
         if (err.kind == ERROR_ENVIRONMENT &&
@@ -292,52 +309,27 @@ subject_find_faults(struct subject *s, struct error *err)
     return 0;
 }
 
-/* Returns whether some workload has a promise that the class could break. */
-static bool
-subject_is_exposed(const struct subject *s, const char *class)
+const char *
+subject_obstacle(const struct subject *s, const char *class)
 {
-    const char *name;
-    json_t *family;
+    const json_t *own = json_object_get(s->classes, class);
 
-    if (s->target.node_count == 1 &&
-        json_is_true(json_get_path(s->classes, class, "between_nodes")))
-        return false;
-    json_object_foreach (s->families, name, family)
-        if (json_get_path(family, "exempt", class) == NULL)
-            return true;
-    return false;
+    return json_get_string(own, "untested") ?: json_get_string(own, "lack");
 }
 
 bool
-subject_lacks_class(const struct subject *s, const char *class)
+subject_promises(const struct subject *s, const char *family, const char *class)
 {
-    return json_get_path(s->classes, class, "untested") != NULL &&
-           subject_declares(s, class) && subject_is_exposed(s, class);
-}
+    const json_t *own = json_object_get(s->classes, class);
 
-void
-subject_list_untestable(const struct subject *s, struct texts *classes)
-{
-    const char *name;
-    json_t *class;
-
-    json_object_foreach (s->classes, name, class)
-        if (subject_lacks_class(s, name))
-            string_set(&DICT_PUT(*classes, name)->text,
-                       json_get_text(class, "untested"));
-}
-
-const char *
-subject_host_lack(const struct subject *s)
-{
-    const char *name;
-    json_t *class;
-
-    json_object_foreach (s->classes, name, class) {
-        if (json_get_bool(class, "blocked"))
-            return json_get_string(class, "lack");
-    }
-    return NULL;
+    if (!system_tolerates(s->system, class) ||
+        json_get_path(s->families, family, "exempt", class) != NULL ||
+        (s->target.node_count == 1 && json_get_bool(own, "between_nodes")))
+        return false;
+    if (subject_declares(s, class) || json_object_get(own, "untested") == NULL)
+        return true;
+    return json_get_bool(own, "applies") &&
+           json_object_get(own, "if_declared") == NULL;
 }
 
 json_t *

@@ -33,7 +33,8 @@ struct subject {
      * "fault", "target" and parameters, and "duration" where that does not
      * depend on the failover time. Each fits the budget "nodes_down": "all".
      * A class without entries has "untested": the reason. One that only this
-     * host cannot inject keeps its entries, and has "blocked".
+     * host cannot inject keeps its entries, and has "blocked". With
+     * "applies", the system has what one of the class's faults needs.
      */
     json_t *classes;
     json_t *knobs; /* values for all of its scenarios, or NULL */
@@ -73,13 +74,12 @@ bool subject_has_canary(const struct subject *s, const char *family);
 bool subject_may_choose(const struct subject *s, const char *family,
                         const char *fault);
 
-/* Returns why this host cannot inject a tolerated class, or NULL. */
-const char *subject_host_lack(const struct subject *s);
+/* Returns whether the workload must survive the class, on whatever nodes. */
+bool subject_promises(const struct subject *s, const char *family,
+                      const char *class);
 
-/* Returns whether 'tolerates' names the class, and no row can test it here. */
-bool subject_lacks_class(const struct subject *s, const char *class);
-/* Adds each such class, with the reason. */
-void subject_list_untestable(const struct subject *s, struct texts *classes);
+/* Returns why these nodes cannot have the class, or NULL. */
+const char *subject_obstacle(const struct subject *s, const char *class);
 
 /* Checks that the nodes can have this entry of a schedule. */
 int subject_check_entry(const struct subject *s, json_t *entry,

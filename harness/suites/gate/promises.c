@@ -51,7 +51,49 @@ promises_begin(struct gate_state *state, const struct subject *s)
             promises_add_cell(p, WALK_NAME, NULL);
     }
     state->plan.roles = subject_roles(s);
-    subject_list_untestable(s, &state->plan.untestable);
+}
+
+/* Returns the description that all rows name, or NULL. The caller frees. */
+static char *
+promises_common_system(const struct matrix *m)
+{
+    CLEANUP(strings_release) struct strings paths = {0};
+
+    for (const struct matrix_row *r = m->rows; r < m->rows + m->row_count;
+         r++) {
+        struct error ignored = {0}; /* the matrix has loaded it */
+        CLEANUP(scenario_free_p)
+        struct scenario *s =
+            r->definition == NULL
+                ? scenario_load(r->scenario, &ignored)
+                : scenario_from_json(NULL, r->definition, &ignored);
+
+        if (s != NULL)
+            strings_add(&paths, s->system_path ?: s->system);
+    }
+    return paths.count == 1 ? xstrdup(paths.items[0]) : NULL;
+}
+
+/* Any other written suite has the scope of its rows. So has that of the
+ * reference replica, whose promises are its claims. */
+static void
+promises_set_scope(struct gate_state *state, const struct matrix *m)
+{
+    CLEANUP(subjects_release) struct subjects all = {0};
+    CLEANUP_FREE char *common = NULL;
+    struct target target = m->target;
+
+    if ((!m->derived && !m->release) || m->row_count == 0 ||
+        system_is_reference(m->rows[0].system))
+        return;
+    if (target.system == NULL)
+        target.system = common = promises_common_system(m);
+    target.provider = target.provider ?: m->rows[0].provider;
+    if (target.system == NULL ||
+        subjects_open(&all, &target, &(struct error){0}) < 0)
+        return;
+    for (size_t i = 0; i < all.count; i++)
+        scope_add(&state->plan.promises, &all.items[i], NULL);
 }
 
 void
@@ -63,6 +105,7 @@ promises_begin_suite(struct gate_state *state, const struct matrix *m)
     json_t *why;
     size_t i = 0;
 
+    promises_set_scope(state, m);
     json_object_foreach (json_object_get(m->object, MATRIX_NOT_TESTED), name,
                          why)
         string_set(&DICT_PUT(state->plan.not_tested, name)->text,

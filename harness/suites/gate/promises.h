@@ -16,7 +16,7 @@
 
 /* Adds the empty cells, with the reason for each that cannot be tested. */
 void promises_begin(struct gate_state *state, const struct subject *s);
-/* Does that for the suite's system, if a row has a class of faults. */
+/* Sets the suite's scope, and adds the cells if a row has a class of faults. */
 void promises_begin_suite(struct gate_state *state, const struct matrix *m);
 
 /* Fills the cells from the rows. Idempotent. */

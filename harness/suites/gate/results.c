@@ -20,6 +20,7 @@ results_plan_row(const struct gate_row *row, json_t *expectation)
         .number = row->number,
         .expectation = expectation,
         .tries = row->tries,
+        .scenario = row->scenario,
         .workload = row->workload,
         .class = row->class,
         .provider = row->provider,
@@ -31,24 +32,26 @@ results_plan_row(const struct gate_row *row, json_t *expectation)
         .aimed = gate_row_must_hit_primary(row),
         .blocking = row->blocking,
         .shortened = row->shortened,
+        .directed = row->source != NULL,
+        .left_out = row->skipped == SKIP_LEFT_OUT,
         .skipped = row->state == ROW_SKIPPED};
 }
 
 struct gate_verdict_plan
 gate_verdict_plan(const struct gate_state *state)
 {
+    bool whole = state->plan.scope.whole || state->plan.scope.release;
     struct gate_verdict_plan p = {
         .plan = {.release = state->plan.scope.release,
                  .earlier = tracked_release_status(&state->tracked),
                  .whole = state->plan.scope.whole,
-                 .all_workloads = state->plan.scope.whole &&
-                                  gate_state_count(state, ROW_SKIPPED) == 0,
+                 .all_workloads = whole,
                  .partial = state->plan.part.count > 0,
                  .merged = state->merged.count > 0,
                  .strict = state->plan.strict,
                  .stalled = state->plan.calibration.stalled,
                  .roles = &state->plan.roles,
-                 .untestable = &state->plan.untestable,
+                 .scope = whole ? &state->plan.promises : NULL,
                  .norms = &state->outage_norms,
                  .unfinished = (state->hunt != NULL && !state->hunt->done) ||
                                state->merged.incomplete ||

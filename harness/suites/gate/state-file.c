@@ -80,6 +80,28 @@ roles_save(const void *from)
     return gap_roles_to_json(from);
 }
 
+/* A view of the scope. Gates without a "scope" have only this. */
+static void
+obstacles_load(const json_t *json, void *into)
+{
+    const char *class;
+    json_t *why;
+
+    json_object_foreach ((json_t *)json, class, why)
+        scope_put(into, NULL, class, json_string_value(why));
+}
+
+static json_t *
+obstacles_save(const void *from)
+{
+    json_auto_t *all = json_object();
+
+    FOR_EACH (p, *(const struct scope *)from)
+        if (p->obstacle != NULL)
+            json_object_set_new(all, p->class, json_string(p->obstacle));
+    return json_object_size(all) == 0 ? NULL : TAKE(all);
+}
+
 static void
 gaps_load(const json_t *json, void *into)
 {
@@ -190,7 +212,7 @@ static const struct schema cell_schema = SCHEMA(
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct gate_promise
-static const struct schema promise_schema = SCHEMA(
+static const struct schema cells_schema = SCHEMA(
     TEXT(workload), TEXT(promise), MEMBER_DICT(cells, cell_schema),
     MEMBER_WORD(canary, canary_state_names), MEMBER(omits));
 #undef SCHEMA_OF
@@ -217,7 +239,7 @@ static const struct schema state_schema = SCHEMA(
     CUSTOM("budget_ns", plan.budget_ns, time, .sparse = true),
     IN(plan.target, system), IN(plan.target, provider), IN(plan.target, knobs),
     IN(plan.target, nodes, .sparse = true),
-    MEMBER_LIST(promises, promise_schema, .sparse = true),
+    MEMBER_LIST(promises, cells_schema, .sparse = true),
     CUSTOM("roles", plan.roles, roles), IN(plan.scope, whole),
     IN(plan, hunts, .sparse = true), IN(plan, known_file),
     CUSTOM("calibration", plan.calibration, calibration),
@@ -232,8 +254,9 @@ static const struct schema state_schema = SCHEMA(
               .schema = &named_text_schema, .sparse = true),
     MEMBER_AT(MATRIX_NOT_TESTED, plan.not_tested, .kind = SCHEMA_DICT,
               .schema = &named_text_schema, .sparse = true),
-    MEMBER_AT("untestable", plan.untestable, .kind = SCHEMA_DICT,
-              .schema = &named_text_schema, .sparse = true),
+    MEMBER_AT("scope", plan.promises.list, .kind = SCHEMA_LIST,
+              .schema = &promise_schema, .sparse = true),
+    CUSTOM("untestable", plan.promises, obstacles),
     CUSTOM("gaps", gaps, gaps), MEMBER(suspects),
     MEMBER_LIST(properties, exposure_item_schema),
     MEMBER_LIST(outages, outage_row_schema, .sparse = true),

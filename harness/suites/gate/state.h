@@ -12,6 +12,7 @@
 #define ORDEAL_HARNESS_GATE_STATE_H
 
 #include "artifacts/tracked/tracked.h"
+#include "harness/run/subject/scope.h"
 #include "harness/suites/gate/calibration.h"
 #include "harness/suites/gate/matrix.h"
 #include "harness/suites/gate/part.h"
@@ -66,7 +67,7 @@ struct gate_plan {
     struct gate_pending *pending;   /* NULL once it is calibrated */
     struct calibration calibration; /* zeroed unless the suite is derived */
     struct gap_roles roles;
-    struct texts untestable; /* from subject_list_untestable() */
+    struct scope promises;   /* of a derived suite, or that of a release */
     struct texts not_tested; /* what the suite has no row for, and why */
     char *fingerprint; /* of the target's system (ledger/builds.h), or NULL */
     char *cwd;         /* where it began, or NULL */

@@ -55,17 +55,46 @@ hunt_list_tested(const struct hunt *h, const struct ledger_verdict *v)
     return tested;
 }
 
+/* Returns whether --nemesis asks for the class, and a hunt has faults for it.
+ */
 static bool
-hunt_has_default_faults(const struct swarm *s)
+hunt_draws_class(const struct swarm *s, const char *class)
 {
-    return s->options->nemesis == NULL ||
-           kinds_listed(s->options->nemesis, KINDS_DEFAULT);
+    FOR_EACH (kind, s->kinds.enabled)
+        if (string_is(kinds_get(&s->kinds, kind)->class, class))
+            return true;
+    for (enum upgrade_path path = 0; path < UPGRADE_PATH_COUNT; path++)
+        if ((s->upgrade_paths >> path & 1) != 0 &&
+            string_is(upgrades_class(path), class))
+            return true;
+    return false;
+}
+
+void
+hunt_set_scope(struct hunt *h)
+{
+    struct scope *scope = &h->state.scope;
+    bool by_default =
+        kinds_listed(h->swarm.options->nemesis ?: KINDS_DEFAULT, KINDS_DEFAULT);
+
+    scope_release(scope);
+    /* The rows of a gate test its promises. */
+    if (!h->options->part.of_gate && !h->state.part.of_gate)
+        scope_add(scope, &h->subject, &h->swarm.families);
+    for (size_t i = scope->count; i-- > 0;) {
+        const struct promise *p = scope->items[i];
+
+        if (p->class != NULL && !hunt_draws_class(&h->swarm, p->class) &&
+            (!by_default || p->obstacle == NULL))
+            scope_remove(scope, i);
+    }
 }
 
 /* Kinds of fault are named as --nemesis has them, or else by their class. */
 static struct strings
-hunt_list_asked(const struct swarm *s, const json_t *fault_names)
+hunt_list_asked(const struct hunt *h, const json_t *fault_names)
 {
+    const struct swarm *s = &h->swarm;
     const char *wanted = s->options->nemesis;
     struct strings asked = {0};
 
@@ -75,10 +104,9 @@ hunt_list_asked(const struct swarm *s, const json_t *fault_names)
 
         strings_add(&asked, named ? kind : DICT_GET(s->kinds.all, kind)->class);
     }
-    FOR_EACH (class, s->tables.classes)
-        if ((class->blocked || subject_lacks_class(s->subject, class->name)) &&
-            hunt_has_default_faults(s))
-            strings_add(&asked, class->name);
+    FOR_EACH (p, h->state.scope)
+        if (p->obstacle != NULL)
+            strings_add(&asked, p->class);
     for (enum upgrade_path path = 0; path < UPGRADE_PATH_COUNT; path++)
         if (s->upgrade_paths >> path & 1)
             strings_add(&asked, upgrades_class(path));
@@ -95,7 +123,7 @@ hunt_note_never_ran(struct hunt *h, const struct ledger_verdict *v)
 {
     struct error ignored = {0}; /* the swarm has read the same tables */
     json_auto_t *fault_names = fault_names_load(&ignored);
-    struct strings asked = hunt_list_asked(&h->swarm, fault_names);
+    struct strings asked = hunt_list_asked(h, fault_names);
     struct strings tested = hunt_list_tested(h, v);
 
     strings_release(&h->state.never_ran);
@@ -137,9 +165,7 @@ hunt_judge(struct hunt *h)
         .stalled = s->calibration.stalled,
         .aimed = h->subject.system->status != NULL && s->workloads.count > 0 &&
                  s->faults.count > 0,
-        .blocked = hunt_has_default_faults(&h->swarm)
-                       ? subject_host_lack(&h->subject)
-                       : NULL,
+        .scope = &s->scope,
         .roles = &s->roles,
         .strict = s->strict};
     CLEANUP(verdict_release) struct ledger_verdict v = {0};

@@ -39,6 +39,7 @@ struct hunt {
         unsigned searches;
         unsigned blackouts;
         unsigned upgrades;
+        struct counts owed; /* drafts for each untested promise */
         unsigned calls;     /* turns of the directed trial 'calls' */
         struct share share; /* of searches */
     } turns;
@@ -258,6 +259,9 @@ bool hunt_start_shrink(struct hunt *h);
 void hunt_end_shrink(struct hunt *h, const struct lane *lane);
 
 /* ---- conclusion.c ---- */
+
+/* Sets the scope: the system's promises, narrowed by the options. */
+void hunt_set_scope(struct hunt *h);
 
 /* Sets the status of a hunt that has searched, and what it has not covered. */
 void hunt_judge(struct hunt *h);

@@ -269,6 +269,7 @@ hunt_mark_running(struct hunt *h)
     strings_release(&s->off);
     s->off = swarm_unused_options(&h->swarm);
     s->roles = subject_roles(&h->subject);
+    hunt_set_scope(h);
     s->strict |= h->options->strict;
     if (h->options->budget_ns > 0)
         s->budget_ms = h->options->budget_ns / NS_PER_MS;
@@ -311,6 +312,7 @@ hunt_close(struct hunt *h)
     hunt_close_subject(h);
     catalogue_release(&h->catalogue);
     state_sweep_release(&h->sweeps.memory);
+    counts_release(&h->turns.owed);
     drafts_release(&h->retries);
     drafts_release(&h->excused);
     strings_release(&h->walk.divided);

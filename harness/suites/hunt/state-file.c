@@ -215,6 +215,7 @@ static const struct schema state_schema = SCHEMA(
     MEMBER_SPARSE(shrink_ms), MEMBER_SPARSE(merged), MEMBER_TRACKED(tracked),
     MEMBER_CUSTOM(gaps, state_load_gaps, state_save_gaps), MEMBER(never_ran),
     MEMBER_LIST(properties, exposure_item_schema, .sparse = true),
+    MEMBER_LIST(scope, promise_schema, .sparse = true),
     MEMBER_SPARSE(all_workloads), MEMBER(no_fault_tested),
     MEMBER(other_build_trials), MEMBER(build_change), MEMBER(not_shared),
     MEMBER_SPARSE(optional), MEMBER_SPARSE(focused),

@@ -13,6 +13,7 @@
 #define ORDEAL_HARNESS_HUNT_STATE_H
 
 #include "artifacts/tracked/tracked.h"
+#include "harness/run/subject/scope.h"
 #include "harness/suites/crash-states/state-sweep.h"
 #include "harness/suites/hunt/catalogue.h"
 #include "harness/suites/hunt/hunt.h"
@@ -170,6 +171,8 @@ struct hunt_state {
     struct texts variants;        /* places, by signatures and kinds of fault */
     struct texts suspect_bundles; /* places, by signature */
     json_t *suspects;             /* suspects_list() */
+
+    struct scope scope;
 
     /* These are saved only once the hunt has stopped. */
     enum run_status status;

@@ -442,6 +442,34 @@ swarm_draw_blackout(const struct swarm *s, bool shared, struct rng *rng)
 }
 
 struct draft *
+swarm_draw_promise(const struct swarm *s, const struct promise *p, size_t turn,
+                   struct rng *rng)
+{
+    CLEANUP(strings_release) struct strings kinds = {0};
+
+    FOR_EACH (name, s->kinds.enabled)
+        if (p->class == NULL ||
+            string_is(kinds_get(&s->kinds, name)->class, p->class))
+            strings_append(&kinds, name);
+    for (size_t i = 0; i < kinds.count * s->families.count; i++) {
+        const char *name = kinds.items[(turn + i) % kinds.count];
+        const char *family = p->workload ?: s->families.items[i / kinds.count];
+        const struct kind *kind = kinds_get(&s->kinds, name);
+        CLEANUP(setting_release) struct setting set = {0};
+        CLEANUP_DRAFT struct draft *draft = NULL;
+
+        if (!kinds_suit_workload(&s->kinds, family, kind))
+            continue;
+        setting_add(&set, pair_table_find(s->pairs, PAIR_WORKLOAD, family));
+        setting_add(&set, pair_table_find(s->pairs, PAIR_FAULT, name));
+        draft = swarm_draw_in_turn(s, &set, SWARM_DEFAULTS, rng);
+        if (draft != NULL && json_array_size(draft_faults(draft)) > 0)
+            return TAKE(draft);
+    }
+    return p->class == NULL ? swarm_draw_control(s, p->workload, rng) : NULL;
+}
+
+struct draft *
 swarm_draw_upgrade(const struct swarm *s, enum upgrade_path path, bool drawn,
                    struct rng *rng)
 {

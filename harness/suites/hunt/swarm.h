@@ -12,6 +12,7 @@
 #include "artifacts/hunt/pair-table.h"
 #include "base/rng.h"
 #include "harness/run/directed/upgrades.h"
+#include "harness/run/subject/scope.h"
 #include "harness/suites/gate/calibration.h"
 #include "harness/suites/hunt/draft.h"
 #include "harness/suites/hunt/tables.h"
@@ -108,6 +109,11 @@ struct draft *swarm_draw_walk(const struct swarm *s, bool drawn,
  * that can join it. With NULL it has one workload, in a drawn setting. */
 struct draft *swarm_draw_control(const struct swarm *s, const char *family,
                                  struct rng *rng);
+
+/* Returns a short draft with one fault that tests the promise, or NULL. 'turn'
+ * chooses among the kinds of fault. */
+struct draft *swarm_draw_promise(const struct swarm *s, const struct promise *p,
+                                 size_t turn, struct rng *rng);
 
 /* Returns a draft that puts durability at risk: the strongest crash hits all
  * nodes right after writes. NULL if the system allows no such crash. */

@@ -37,18 +37,13 @@ static const struct schema family_schema =
     SCHEMA(MEMBER(weight), MEMBER_DICT(exempt, named_text_schema));
 #undef SCHEMA_OF
 
-#define SCHEMA_OF struct fault_class
-static const struct schema class_schema = SCHEMA(MEMBER(blocked));
-#undef SCHEMA_OF
-
 #define SCHEMA_OF struct swarm_tables
 static const struct schema tables_schema = SCHEMA(
     MEMBER(sizes), MEMBER_DICT(events, general_schema),
     MEMBER_STRUCT(reactions, usual_schema), MEMBER(load_changes), MEMBER(links),
     MEMBER(slow_links), MEMBER(workload), MEMBER(walk_workload),
     MEMBER(sequence_workload), MEMBER(habits), MEMBER_DICT(moves, move_schema),
-    MEMBER_DICT(cues, cue_schema), MEMBER_DICT(families, family_schema),
-    MEMBER_DICT(classes, class_schema));
+    MEMBER_DICT(cues, cue_schema), MEMBER_DICT(families, family_schema));
 #undef SCHEMA_OF
 
 int
@@ -60,7 +55,6 @@ tables_load(struct swarm_tables *t, const struct kinds *k, struct error *err)
         return -1;
     json_object_update(all, k->table);
     json_object_set(all, "families", k->subject->families);
-    json_object_set(all, "classes", k->subject->classes);
     if (schema_load(&tables_schema, all, t) == SCHEMA_UNREADABLE)
         return error_set(err, ERROR_CONFIG,
                          "the tables of scenarios/derived are not readable");

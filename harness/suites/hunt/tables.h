@@ -52,11 +52,6 @@ struct swarm_family {
     struct texts exempt; /* by class of faults that it need not survive */
 };
 
-struct fault_class {
-    const char *name;
-    bool blocked; /* only this host cannot inject it */
-};
-
 struct swarm_tables {
     struct strings sizes;
     DICT_OF(struct general_event) events;
@@ -73,7 +68,6 @@ struct swarm_tables {
 
     /* The subject has these. */
     DICT_OF(struct swarm_family) families;
-    DICT_OF(struct fault_class) classes;
 };
 
 int tables_load(struct swarm_tables *t, const struct kinds *k,

@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/ledger/unproven.h"
 
 /* Drafts in a row that are too long for the rest of the budget end a hunt. */
 #define HUNT_FIT_TRIES 12
@@ -22,6 +23,10 @@
 #define HUNT_OPENING_MIN_MS 120000
 /* Drafts between two tries to put durability at risk. */
 #define HUNT_BLACKOUT_TURN 8
+/* After this share of the budget, a promise that no draw has tested gets trials
+ * of its own, up to so many. */
+#define HUNT_OWED_AFTER_SHARE 0.25
+#define HUNT_OWED_TRIES 4
 /* Drafts between two upgrades, which are long: until each path has had one, and
  * later. */
 #define HUNT_FIRST_UPGRADE_TURN 3
@@ -174,6 +179,55 @@ turns_next_blackout(struct hunt *h)
                                      &h->rng);
 }
 
+/* Returns whether a trial has tested the promise, or a running one may. */
+static bool
+turns_has_tried(const struct hunt *h, const struct promise *p)
+{
+    CLEANUP_FREE char *workload = xasprintf("workload %s", p->workload ?: "");
+
+    for (size_t i = 0; i < h->pool.ledger.count; i++) {
+        const struct ledger_trial *t = h->pool.ledger.trials[i];
+
+        if (t->purpose == PURPOSE_SEARCH && t->state == LEDGER_FINISHED &&
+            (t->status == STATUS_PASSED || t->status == STATUS_VIOLATION) &&
+            promise_is_tested_by(p, t))
+            return true;
+    }
+    FOR_EACH (kind, h->swarm.kinds.all) {
+        CLEANUP_FREE char *feature = xasprintf("kind %s", kind->name);
+
+        if (string_is(kind->class, p->class) &&
+            counts_get(&h->swarm.running, feature) > 0)
+            return true;
+    }
+    return counts_get(&h->swarm.running, workload) > 0;
+}
+
+static struct draft *
+turns_next_owed(struct hunt *h, int64_t left_ns)
+{
+    if ((double)(left_ns / NS_PER_MS) >
+        (1 - HUNT_OWED_AFTER_SHARE) * (double)h->state.budget_ms)
+        return NULL;
+    /* A hunt that cannot pass has better uses for its time. */
+    FOR_EACH (finding, h->state.findings)
+        if (finding->known == NULL)
+            return NULL;
+    FOR_EACH (p, h->state.scope) {
+        const char *name = p->class ?: p->workload;
+        int64_t tries = counts_get(&h->turns.owed, name);
+        struct draft *draft;
+
+        if (tries >= HUNT_OWED_TRIES || turns_has_tried(h, p))
+            continue;
+        counts_add(&h->turns.owed, name, 1);
+        draft = swarm_draw_promise(&h->swarm, p, (size_t)tries, &h->rng);
+        if (draft != NULL)
+            return draft;
+    }
+    return NULL;
+}
+
 static struct draft *
 turns_next_upgrade(struct hunt *h)
 {
@@ -294,6 +348,8 @@ turns_next(struct hunt *h, int64_t left_ns)
         draft = turns_from(directed_calls.name, turns_next_calls(h));
     if (draft == NULL)
         draft = turns_from(directed_upgrade.name, turns_next_upgrade(h));
+    if (draft == NULL)
+        draft = turns_from("promise", turns_next_owed(h, left_ns));
     if (draft == NULL && !(behind && focus_is_opening(h)))
         draft = focus_next(h, left_ns);
     if (draft == NULL && focus_is_opening(h) && !only_walks)

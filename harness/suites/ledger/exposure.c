@@ -146,6 +146,7 @@ enum exposure_nearness {
     NEAR_TOTAL_CRASH = 1 << 3,
     NEAR_UNDECIDED = 1 << 4,
     NEAR_EXCUSED = 1 << 5,
+    NEAR_BLOCKED = 1 << 6,
 };
 
 static void
@@ -154,7 +155,8 @@ exposure_add_reason(struct exposure_item *item, const struct ledger_trial *t,
 {
     int rank = NEAR_RAN | (t->fault_count > 0 ? NEAR_FAULT : 0) |
                (p->promised ? NEAR_PROMISED : 0) |
-               (undecided ? NEAR_UNDECIDED : 0);
+               (undecided ? NEAR_UNDECIDED : 0) |
+               (p->blocked ? NEAR_BLOCKED : 0);
 
     for (size_t i = 0; i < p->triggers.count; i++)
         if (p->triggers.items[i].moment == AT_TOTAL_CRASH)
@@ -198,6 +200,7 @@ exposure_add(struct exposure *exposure, const struct ledger_trial *t,
                        (p->state == PROPERTY_VIOLATED && !known);
 
         item->promised |= p->promised;
+        item->blocked |= p->blocked;
         item->missed |= p->promised && p->state == PROPERTY_UNTESTED;
         item->doubted |= !known && p->state == PROPERTY_UNKNOWN &&
                          property_concerns_data(p->property) &&
@@ -292,12 +295,14 @@ exposure_distrust(struct exposure *exposure, const char *workload)
 }
 
 bool
-exposure_withhold_excused(struct exposure_item *item)
+exposure_withhold(struct exposure_item *item)
 {
     if (item->state > EXPOSURE_HELD ||
-        !obligations_mostly_excused(&item->obligations))
+        (!item->blocked && !obligations_mostly_excused(&item->obligations)))
         return false;
     item->state = EXPOSURE_UNTESTED;
+    if (item->blocked)
+        return true;
     free(item->reason);
     item->reason = obligations_explain(&item->obligations);
     return true;

@@ -35,8 +35,9 @@ struct exposure_item {
     char *workload, *property, *text;
     enum exposure_state state;
     bool promised;
-    bool missed; /* a trial that promised it had no opportunity */
-    bool owed;   /* the plan had to put it at risk, and has not */
+    bool missed;  /* a trial that promised it had no opportunity */
+    bool blocked; /* so was it in a trial (struct result_property) */
+    bool owed;    /* the plan had to put it at risk, and has not */
     int64_t opportunities;
     struct obligations obligations;
     struct counts by_class;
@@ -68,9 +69,9 @@ void exposure_add_undecided(struct exposure *exposure,
                             const struct ledger_trial *t);
 /* Withdraws what held for a workload whose canary was missed. */
 void exposure_distrust(struct exposure *exposure, const char *workload);
-/* Makes a finished sum untested if its obligations were mostly excused, and
- * returns whether they were. */
-bool exposure_withhold_excused(struct exposure_item *item);
+/* Makes a finished sum untested if it was blocked or its obligations were
+ * mostly excused, and returns whether it did. */
+bool exposure_withhold(struct exposure_item *item);
 /* Replaces 'to' with the finished sums, which keep a reason only for what was
  * not tested. */
 void exposure_move(struct exposure *to, struct exposure *from);

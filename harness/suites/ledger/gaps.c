@@ -79,70 +79,22 @@ gaps_add_limit(struct gaps *gaps, const char *class)
              class);
 }
 
-static bool
-gaps_has_row(const struct verdict_plan *plan, const char *class)
-{
-    for (size_t i = 0; i < plan->row_count; i++)
-        if (string_is(plan->rows[i].class, class) && plan->rows[i].blocking)
-            return true;
-    return false;
-}
-
 void
-gaps_add_classes(struct gaps *gaps, const struct verdict_plan *plan)
+gaps_add_unproven(struct gaps *gaps, const char *text)
 {
     size_t listed = 0;
 
-    if (plan->untestable == NULL || (!plan->whole && !plan->release))
-        return;
-    FOR_EACH (class, *plan->untestable) {
-        CLEANUP_FREE char *text =
-            xasprintf("'tolerates' has %.40s, which no row can test (the "
-                      "gate's --nemesis can leave it out): ",
-                      class->name);
-
-        if (!gaps_has_row(plan, class->name) && listed++ < GAPS_CLASSES_MAX)
-            gaps_add(gaps, GAP_PROMISE, true, text, class->text ?: "");
-    }
-}
-
-/* Returns a workload whose searches all ended as 'infra' although others ran,
- * or NULL. It has no properties, so no untested promise would name it. */
-static const char *
-gaps_find_broken_workload(const struct ledger *l, const bool *counts)
-{
-    CLEANUP(strings_release) struct strings ran = {0};
-
-    for (size_t i = 0; i < l->count; i++) {
-        const struct ledger_trial *t = l->trials[i];
-
-        if (!counts[i] || t->purpose != PURPOSE_SEARCH ||
-            (i > 0 && t == l->trials[i - 1]) ||
-            (t->status == STATUS_INFRA && t->finding_count == 0))
-            continue;
-        /* The sums of older releases do not list their workloads. */
-        if (t->workload == NULL || (t->alike > 1 && t->property_count == 0))
-            return NULL;
-        strings_add(&ran, t->workload);
-        for (size_t k = 0; k < t->property_count; k++)
-            strings_add(&ran, t->properties[k].workload ?: t->workload);
-    }
-    for (size_t i = 0; ran.count > 0 && i < l->count; i++) {
-        const struct ledger_trial *t = l->trials[i];
-
-        if (counts[i] && t->purpose == PURPOSE_SEARCH && t->workload != NULL &&
-            !strings_have(&ran, t->workload))
-            return t->workload;
-    }
-    return NULL;
+    for (size_t i = 0; i < gaps->count; i++)
+        listed += gaps->items[i].kind == GAP_PROMISE;
+    if (listed < GAPS_CLASSES_MAX)
+        gaps_add(gaps, GAP_PROMISE, true, text, "");
 }
 
 struct gaps
 gaps_find(const struct ledger *l, const struct verdict_plan *plan,
           const bool *counts)
 {
-    bool row_aimed = false, whole = plan->whole;
-    const char *broken = gaps_find_broken_workload(l, counts);
+    bool row_aimed = false;
     struct gaps_hits hits = {0};
     struct gaps gaps = {0};
 
@@ -157,17 +109,6 @@ gaps_find(const struct ledger *l, const struct verdict_plan *plan,
         row_aimed |= row != NULL && row->aimed && t->state == LEDGER_FINISHED &&
                      t->status <= STATUS_INSUFFICIENT;
     }
-    /* A row that was left out may be the one that reaches a role. */
-    for (size_t i = 0; i < plan->row_count; i++)
-        whole &= !plan->rows[i].skipped;
-    if (plan->blocked != NULL)
-        gaps_add(&gaps, GAP_HOST, true,
-                 "not tested on this host (--nemesis can leave it out): ",
-                 plan->blocked);
-    gaps_add_classes(&gaps, plan);
-    if (broken != NULL && !plan->partial)
-        gaps_add(&gaps, GAP_PROMISE, true,
-                 "no trial had a verdict for the workload ", broken);
     if (plan->stalled)
         gaps_add(&gaps, GAP_FAILOVER, plan->faults || plan->row_count > 0,
                  "the system never failed over (if that is by design, set "
@@ -178,7 +119,7 @@ gaps_find(const struct ledger *l, const struct verdict_plan *plan,
                  "no fault hit a primary (does 'status' name one?)", "");
     for (size_t i = 0; plan->roles != NULL && i < plan->roles->count; i++)
         if (hits.any && !hits.roles[i])
-            gaps_add(&gaps, GAP_ROLE, whole, "no fault reached the role ",
+            gaps_add(&gaps, GAP_ROLE, plan->whole, "no fault reached the role ",
                      plan->roles->names[i]);
     return gaps;
 }

@@ -14,7 +14,7 @@
 
 /* The reports list any further untested promises. */
 #define GAPS_PROMISES_MAX 3
-#define GAPS_CLASSES_MAX 12 /* more than there are classes of faults */
+#define GAPS_CLASSES_MAX 14 /* more than there are classes of faults */
 
 struct verdict_plan;
 
@@ -41,10 +41,10 @@ struct gap_roles {
 struct gaps gaps_find(const struct ledger *l, const struct verdict_plan *plan,
                       const bool *counts);
 
-/* Adds each declared class that the plan owes and has no row for. */
-void gaps_add_classes(struct gaps *gaps, const struct verdict_plan *plan);
+/* Adds a promise of the scope that was not tested, which rules out a pass. */
+void gaps_add_unproven(struct gaps *gaps, const char *text);
 
-/* Adds a promise that was never at risk, which rules out a pass. */
+/* Adds a property that was never at risk, which rules out a pass. */
 void gaps_add_promise(struct gaps *gaps, const struct exposure_item *item);
 
 /* Adds a class whose limit met only starved outages, which rules out a pass. */

@@ -79,6 +79,9 @@ void outages_read(struct ledger_trial *t, const struct workload_result *r,
                   const json_t *manifest, struct arena *a);
 
 /* The same for a single run, whose own bundle then has the verdict. */
-report_limit outages_check_limit;
+struct report_reason outages_check_limit(const json_t *system,
+                                         const char *bundle,
+                                         const json_t *manifest,
+                                         struct arena *a);
 
 #endif

@@ -212,6 +212,7 @@ bundle_read_property(const struct result_property *item, struct arena *a)
                                 .remedy = bundle_copy(a, item->remedy),
                                 .state = item->state,
                                 .promised = item->promised,
+                                .blocked = item->blocked,
                                 .opportunities = item->opportunities,
                                 .obligations = item->obligations};
 

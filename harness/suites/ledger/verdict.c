@@ -9,7 +9,7 @@
 #include "harness/suites/ledger/builds.h"
 #include "harness/suites/ledger/missing.h"
 #include "harness/suites/ledger/suspects.h"
-#include "harness/suites/ledger/verdict.h"
+#include "harness/suites/ledger/unproven.h"
 #include "nemesis/fault/fault.h"
 
 /* ---- one trial ---- */
@@ -435,7 +435,7 @@ verdict_owes(const struct exposure *exposure, const struct verdict_plan *plan,
     if (plan->release && planned && !item->promised &&
         property_find(item->property) == PROPERTY_UPGRADE)
         return !exposure_covers(exposure, item->property, NULL, NULL);
-    if (!item->promised || !planned)
+    if (!item->promised || !planned || plan->brief)
         return false;
     /* Only a run with a power cut promises durability. */
     if (string_is(item->property, EXPOSURE_DURABILITY))
@@ -488,14 +488,12 @@ verdict_check_promises(struct ledger_verdict *v,
             !v->rows[i].detected)
             exposure_distrust(&v->exposure, plan->rows[i].workload);
     FOR_EACH (item, v->exposure) {
-        bool excused = exposure_withhold_excused(item);
-
-        item->owed = (excused && plan->release) ||
-                     verdict_owes(&v->exposure, plan, item);
+        item->owed =
+            exposure_withhold(item) || verdict_owes(&v->exposure, plan, item);
         if (!item->owed || v->status == STATUS_VIOLATION)
             continue;
         /* Longer rows do not make a duplicate visible. */
-        if (!string_is(item->property, EXPOSURE_DUPLICATES))
+        if (!item->blocked && !string_is(item->property, EXPOSURE_DUPLICATES))
             verdict_extend_workload(v, plan, item);
         if (!plan->partial && strings_add(&named, item->property))
             gaps_add_promise(&v->gaps, item);
@@ -607,6 +605,7 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     verdict_limit_extensions(&v, plan);
     v.search = verdict_search(l, known, v.counts);
     v.status = run_status_worst(v.status, v.search);
+    unproven_add_gaps(&v, l, plan, known);
     verdict_sum_exposure(&v, l, plan, known);
     verdict_check_promises(&v, plan);
     v.outages = outages_sum_up(l, plan, known, v.counts);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The verdict of a gate, a hunt or --repeat: a pure function of the ledger, the
- * plan and the known findings. The order of the records does not matter.
- * tests/unit/driver/test-verdict.c holds it to these laws:
+ * The verdict of a run, a gate, a hunt or a merge: a pure function of the
+ * ledger, the plan and the known findings. The order of the records does not
+ * matter. tests/unit/driver/test-verdict.c holds it to these laws:
  *
  * 1. A finding that is not known makes it a violation, whatever else the ledger
  *    has, and even if its trial was interrupted, retried or of another build.
@@ -13,10 +13,10 @@
  * 4. It is 'insufficient' if nothing was tested, or if faults were asked for
  *    and no trial with a verdict had a confirmed one.
  * 5. Suspects change nothing, unless the plan is strict.
- * 6. It is 'insufficient' if a promise was never at risk (exposure.h), or a
- *    limit never tested (outages.h).
- * 7. A whole suite, or that of a release, is 'insufficient' if it has no row
- *    for a class of faults that the system declares.
+ * 6. It is 'insufficient' if a promised property was never at risk, blocked or
+ *    mostly excused (exposure.h), or a limit never tested (outages.h).
+ * 7. It is 'insufficient' if a promise of its scope was not tested, whatever
+ *    the host or the budget allowed (unproven.h).
  * 8. A release does not pass while an earlier finding is open.
  *
  * Threads: any.
@@ -24,6 +24,7 @@
 #ifndef ORDEAL_HARNESS_LEDGER_VERDICT_H
 #define ORDEAL_HARNESS_LEDGER_VERDICT_H
 
+#include "harness/run/subject/scope.h"
 #include "harness/suites/ledger/gaps.h"
 #include "harness/suites/ledger/outages.h"
 
@@ -40,7 +41,7 @@
 struct verdict_row {
     int64_t number;
     const json_t *expectation; /* harness/scenario/expectation.h; or NULL */
-    const char *workload, *class, *provider; /* may be NULL */
+    const char *scenario, *workload, *class, *provider; /* may be NULL */
     int64_t tries;    /* for a race in the system; 0: it expects none */
     unsigned moments; /* a bit for each enum bug_moment that it is there for */
     bool derived;     /* its faults must put its workload's promises at risk */
@@ -49,7 +50,9 @@ struct verdict_row {
     bool aimed;       /* some must hit the primary */
     bool blocking;    /* false: only 'internal' and 'violation' count */
     bool shortened;   /* no evidence for a release */
+    bool directed;    /* it aims at one moment within its class */
     bool skipped;     /* it may go without a trial, unless for a release */
+    bool left_out;    /* it is skipped for want of time */
 };
 
 struct verdict_plan {
@@ -59,16 +62,15 @@ struct verdict_plan {
     enum run_status earlier; /* what the open findings allow a release */
     bool faults;             /* its search was asked for some */
     bool unfinished;         /* its search or its repeats were interrupted */
-    bool stalled;        /* the system did not fail over in its calibration */
-    bool aimed;          /* its search aimed faults at the primary */
-    bool all_workloads;  /* of the system have their turn */
-    bool partial;        /* a part or --repeat: promises may go untested */
-    bool merged;         /* from parts, so no row can run again */
-    bool whole;          /* its rows are meant to reach every role */
-    const char *blocked; /* why the host lacks a promised fault, or NULL */
-    const struct gap_roles *roles; /* or NULL */
-    /* By declared class: why some provider cannot test it. May be NULL. */
-    const struct texts *untestable;
+    bool stalled;       /* the system did not fail over in its calibration */
+    bool aimed;         /* its search aimed faults at the primary */
+    bool all_workloads; /* of the system have their turn */
+    bool partial;       /* a part or --repeat: promises may go untested */
+    bool merged;        /* from parts, so no row can run again */
+    bool whole;         /* its rows are meant to reach every role */
+    bool brief;         /* a run whose length or faults the user has chosen */
+    const struct gap_roles *roles;    /* or NULL */
+    const struct scope *scope;        /* or NULL */
     const struct outage_norms *norms; /* of earlier nights, or NULL */
     bool strict; /* a suspect that is not known is a violation */
 };

@@ -36,6 +36,9 @@ merge_add_sums(struct hunt_state *all, const struct merge_part *p,
     all->budget_ms += own->budget_ms;
     all->no_fault_tested |= own->no_fault_tested;
     all->all_workloads |= own->all_workloads;
+    FOR_EACH (promise, own->scope)
+        scope_put(&all->scope, promise->workload, promise->class,
+                  promise->obstacle);
     crash_tally_join(&all->crash_states.tally, &own->crash_states.tally);
     all->crash_states.enabled |= own->crash_states.enabled;
     all->crash_states.skipped += own->crash_states.skipped;
@@ -144,13 +147,13 @@ merge_judge_hunt(const struct merge *m, struct hunt *h)
         .faults = h->state.no_fault_tested ||
                   merge_has_searched_with_faults(&h->pool.ledger),
         .all_workloads = h->state.all_workloads,
-        .unfinished = m->summary.incomplete,
+        /* Parts without a scope name a class that their hosts lack so. */
+        .unfinished =
+            m->summary.incomplete ||
+            merge_has_gap(&h->state.gaps, &(struct gap){.kind = GAP_HOST}),
         .stalled =
             merge_has_gap(&h->state.gaps, &(struct gap){.kind = GAP_FAILOVER}),
-        .blocked =
-            merge_has_gap(&h->state.gaps, &(struct gap){.kind = GAP_HOST})
-                ? "no part could inject it"
-                : NULL,
+        .scope = &h->state.scope,
         .strict = m->strict};
     CLEANUP(verdict_release) struct ledger_verdict v = {0};
 

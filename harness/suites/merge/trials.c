@@ -286,6 +286,7 @@ trials_add_property(struct joint *j, const char *workload,
         struct ledger_property *sum = &s->properties[i];
 
         if (sum->state != p->state || sum->promised != p->promised ||
+            sum->blocked != p->blocked ||
             !string_is(sum->property, p->property) ||
             !trials_same_text(sum->workload, workload))
             continue;

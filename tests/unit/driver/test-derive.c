@@ -241,12 +241,13 @@ test_what_a_budget_leaves_out(void)
     budget_reopen(state);
     budget_simulate(state, MINUTE_NS, 1);
     end_all(state);
-    CHECK_INT(fixture_status(), STATUS_PASSED);
-    gate_screen(&out, state, "dir", 80, false);
-    CHECK(strstr(buf_text(&out), "budget   left out redis-") != NULL);
-    CHECK(strstr(buf_text(&out), "(seed 1); never ran: ") != NULL);
-    state->plan.scope.release = true;
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
+    gate_screen(&out, state, "dir", 0, false);
+    CHECK(strstr(buf_text(&out), "budget   left out redis-") != NULL);
+    CHECK(strstr(buf_text(&out), "raise --budget; never ran: ") != NULL);
+    budget_reopen(state);
+    end_all(state);
+    CHECK_INT(fixture_status(), STATUS_PASSED);
 }
 
 static void

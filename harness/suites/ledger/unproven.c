@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include "base/faults/fault-traits.h"
+#include "harness/suites/ledger/unproven.h"
+
+/* So many names fit into a gap, beside the remedy. */
+#define UNPROVEN_NAMES_MAX 6
+
+static bool
+unproven_has_workload(const struct ledger_trial *t, const char *workload)
+{
+    for (size_t i = 0; i < t->property_count; i++)
+        if (string_is(t->properties[i].workload, workload))
+            return true;
+    /* An imported trial, or a sum without properties, names no workloads. */
+    return t->workload == NULL || (t->alike > 1 && t->property_count == 0) ||
+           string_is(t->workload, workload);
+}
+
+/* 'class' may be NULL. */
+static bool
+unproven_has_fault(const struct ledger_trial *t, const char *class)
+{
+    for (size_t i = 0; i < t->fault_count; i++)
+        if (t->faults[i].confirmed > 0 &&
+            (class == NULL || string_is(fault_class(t->faults[i].kind), class)))
+            return true;
+    return false;
+}
+
+bool
+promise_is_tested_by(const struct promise *p, const struct ledger_trial *t)
+{
+    return (p->workload == NULL || unproven_has_workload(t, p->workload)) &&
+           (p->class == NULL || unproven_has_fault(t, p->class));
+}
+
+char *
+promise_explain_obstacle(const struct promise *p)
+{
+    return xasprintf("not tested: %s (leave it out with 'tolerates' or "
+                     "--nemesis): %s",
+                     p->class, p->obstacle);
+}
+
+/* A row stands for its class if a known finding came before its faults, or if
+ * the user has written faults for a class that Ordeal has none for. */
+static bool
+unproven_row_stands_for(const struct promise *p, const struct verdict_row *row,
+                        const struct ledger_trial *t)
+{
+    return row != NULL && string_is(row->class, p->class) &&
+           (ledger_trial_violates(t) ||
+            (p->obstacle != NULL && unproven_has_fault(t, NULL)));
+}
+
+/* Removes the promises that a trial has tested to a pass. */
+static void
+unproven_remove_tested(struct scope *open, const struct ledger_trial *t,
+                       const struct verdict_plan *plan,
+                       const struct known *known)
+{
+    const struct verdict_row *row = verdict_row_of(plan, t);
+
+    if (row != NULL
+            ? row->expectation != NULL
+            : t->purpose != PURPOSE_SEARCH && t->purpose != PURPOSE_REPEAT)
+        return;
+    if (verdict_of_trial(t, row, known).status != STATUS_PASSED)
+        return;
+    for (size_t i = open->count; i-- > 0;)
+        if (promise_is_tested_by(open->items[i], t) ||
+            unproven_row_stands_for(open->items[i], row, t))
+            scope_remove(open, i);
+}
+
+/* A directed trial or a repetition only adds to what another row of the same
+ * workload and class has shown. */
+static bool
+unproven_has_substitute(const struct ledger_verdict *v,
+                        const struct verdict_plan *plan,
+                        const struct verdict_row *missing)
+{
+    for (size_t i = 0; i < plan->row_count; i++) {
+        const struct verdict_row *row = &plan->rows[i];
+
+        if (v->rows[i].trial != NULL && row->blocking &&
+            string_is(row->workload, missing->workload) &&
+            (string_is(row->scenario, missing->scenario) ||
+             (missing->directed && string_is(row->class, missing->class))))
+            return true;
+    }
+    return false;
+}
+
+static void
+unproven_list_left_out(const struct ledger_verdict *v,
+                       const struct verdict_plan *plan, struct strings *names)
+{
+    for (size_t i = 0; i < plan->row_count; i++) {
+        const struct verdict_row *row = &plan->rows[i];
+        CLEANUP_FREE char *name = NULL;
+
+        if (!row->left_out || !row->blocking || v->rows[i].trial != NULL ||
+            unproven_has_substitute(v, plan, row))
+            continue;
+        name = row->class == NULL
+                   ? xstrdup(row->scenario)
+                   : xasprintf("%s (%s)", row->class, row->workload);
+        strings_add(names, name);
+    }
+}
+
+static void
+unproven_add_names(struct gaps *gaps, const struct strings *names,
+                   const char *why)
+{
+    CLEANUP(buf_release) struct buf text = {.max = ERROR_TEXT_MAX};
+
+    if (names->count == 0)
+        return;
+    for (size_t i = 0; i < names->count && i < UNPROVEN_NAMES_MAX; i++)
+        buf_printf(&text, "%s%.50s", i == 0 ? "not tested: " : ", ",
+                   names->items[i]);
+    if (names->count > UNPROVEN_NAMES_MAX)
+        buf_printf(&text, " and %zu more", names->count - UNPROVEN_NAMES_MAX);
+    buf_printf(&text, ": %s", why);
+    gaps_add_unproven(gaps, buf_text(&text));
+}
+
+void
+unproven_add_gaps(struct ledger_verdict *v, const struct ledger *l,
+                  const struct verdict_plan *plan, const struct known *known)
+{
+    CLEANUP(strings_release) struct strings left_out = {0}, untested = {0};
+    CLEANUP(scope_release) struct scope open = {0};
+
+    if (plan->partial)
+        return;
+    if (plan->scope != NULL)
+        FOR_EACH (p, *plan->scope)
+            scope_put(&open, p->workload, p->class, p->obstacle);
+    for (size_t i = 0; i < l->count && open.count > 0; i++)
+        if (v->counts[i])
+            unproven_remove_tested(&open, l->trials[i], plan, known);
+    FOR_EACH (p, open) {
+        CLEANUP_FREE char *text =
+            p->obstacle == NULL ? NULL : promise_explain_obstacle(p);
+
+        if (text != NULL)
+            gaps_add_unproven(&v->gaps, text);
+        else
+            strings_add(&untested, p->class ?: p->workload);
+    }
+    unproven_list_left_out(v, plan, &left_out);
+    unproven_add_names(&v->gaps, &left_out,
+                       "the budget was too short; raise --budget");
+    /* Otherwise the rows or the search already say what went wrong. */
+    if (left_out.count == 0 && v->status == STATUS_PASSED)
+        unproven_add_names(
+            &v->gaps, &untested,
+            plan->row_count > 0
+                ? "no row had it; add one, or change what the system promises"
+                : "no trial with a verdict had it; raise --time");
+}
+
+struct report_reason
+unproven_check_run(const void *ctx, const json_t *system, const char *bundle,
+                   const json_t *manifest, struct arena *a)
+{
+    const struct report_reason limit =
+        outages_check_limit(system, bundle, manifest, a);
+    CLEANUP(verdict_release) struct ledger_verdict v = {0};
+    struct ledger_trial t = {
+        .id = "run", .purpose = PURPOSE_REPEAT, .state = LEDGER_FINISHED};
+    const struct ledger l = {.trials = (const struct ledger_trial *[]){&t},
+                             .count = 1};
+
+    ledger_trial_read(&t, manifest, a);
+    if (limit.status != STATUS_PASSED || t.status != STATUS_PASSED)
+        return limit;
+    verdict_decide(&l, ctx, &(struct known){0}, &v);
+    return (struct report_reason){
+        .status = v.status, .text = arena_strdup(a, v.gaps.items[0].text)};
+}
