@@ -252,7 +252,7 @@ nemesis_record_coverage(struct arena *a, struct fields *fields,
 {
     json_auto_t *escaped = json_object();
     struct value *paths;
-    int64_t covered = 0;
+    int64_t covered = 0, logs = 0;
     bool known = false;
     const char *key;
     json_t *node, *path;
@@ -261,11 +261,14 @@ nemesis_record_coverage(struct arena *a, struct fields *fields,
     json_object_foreach (evidence, key, node) {
         known |= json_object_get(node, "covered_files") != NULL;
         covered += json_integer_value(json_object_get(node, "covered_files"));
+        logs += json_is_true(json_object_get(node, "covers_logs"));
         json_array_foreach (json_object_get(node, "escaped_files"), i, path)
             json_object_set(escaped, json_string_value(path), path);
     }
     if (known)
         fields_set_int(a, fields, "covered_files", covered);
+    if (logs > 0)
+        fields_set_int(a, fields, "covered_logs", logs);
     if (json_object_size(escaped) == 0)
         return;
     paths = arena_alloc(a, json_object_size(escaped) * sizeof(*paths));

@@ -113,20 +113,6 @@ suspects_take_exit(struct suspects *s, const struct remark *r)
                      r->node, 1);
 }
 
-static void
-suspects_take_spared(struct suspects *s, const struct remark *r)
-{
-    const char *file = fields_text(&r->fields, "file");
-    CLEANUP_FREE char *signature = xasprintf("untested data: %s", file);
-    CLEANUP_FREE char *text =
-        xasprintf("%s read %s when it restarted. Power cuts spare /data/log, "
-                  "so its durability is not tested: keep data in {data}",
-                  s->table->names[r->node], file);
-
-    suspects_see(s, "data", signature, text, r->event, r->node, 1)->serious =
-        true;
-}
-
 /* ---- errors of clients ---- */
 
 static bool
@@ -305,8 +291,6 @@ suspects_add(struct workload_result *result, const struct table *t)
         suspects_take_log(&s, r);
     FOR_EACH_DISTURBANCE (d, t, REACH_EXIT)
         suspects_take_exit(&s, d->note);
-    FOR_EACH_NOTE (r, t, "spared")
-        suspects_take_spared(&s, r);
     suspects_take_errors(&s);
     findings_add_excused(result, t);
     suspects_conclude(&s, result);

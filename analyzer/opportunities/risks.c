@@ -5,6 +5,7 @@
 
 #include "analyzer/opportunities/risks.h"
 #include "analyzer/table/disturbances.h"
+#include "analyzer/table/notes.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 
@@ -216,11 +217,22 @@ risks_mark_roles(struct risks *r, struct risk *f)
         r->restart_names |= f->name;
 }
 
-/* Returns whether data escaped the cut, and names the files of the first such
- * cut. The note "spared" is about all cuts of the run. */
+/* Returns whether the cut has spared a log from which a daemon reads its data.
+ * Each such node has a note "spared", which is about the whole run. */
 static bool
-risks_name_escaped(struct risks *r, const struct risk *f,
-                   const struct remark *spared)
+risks_spares_log(const struct table *t, const struct risk *f)
+{
+    int64_t nodes = 0;
+
+    FOR_EACH_NOTE (note, t, "spared")
+        nodes++;
+    return fields_number(&f->fault->proved.fields, "covered_logs") < nodes;
+}
+
+/* Returns whether data escaped the cut, and names the files of the first such
+ * cut. */
+static bool
+risks_name_escaped(struct risks *r, const struct risk *f)
 {
     const struct value *escaped =
         fields_get(&f->fault->proved.fields, "escaped_files");
@@ -233,9 +245,7 @@ risks_name_escaped(struct risks *r, const struct risk *f,
         if (escaped->list.items[i].type == VALUE_STRING)
             buf_printf(&r->escaped, "%s%s", i == 0 ? "" : ", ",
                        escaped->list.items[i].string.text);
-    if (spared != NULL && r->escaped.len == 0)
-        buf_puts(&r->escaped, fields_text(&spared->fields, "file"));
-    return count > 0 || spared != NULL;
+    return count > 0;
 }
 
 void
@@ -244,6 +254,7 @@ risks_init(struct risks *r, const struct table *t)
     uint64_t nodes;
     const struct remark *spared = table_last_note(t, "spared");
     uint32_t count, reach = 0;
+    bool missed_log = false;
 
     *r = (struct risks){.table = t,
                         .escaped.max = RISK_FILES_NAMED * PATH_MAX,
@@ -262,8 +273,12 @@ risks_init(struct risks *r, const struct table *t)
         /* A node without files may be a proxy, but some node must have them. */
         fields_int(&f.fault->proved.fields, "covered_files", &files);
         r->cut_nothing |= files == 0 && (nodes & ~f.crashed) == 0;
-        if (f.cuts_power && risks_name_escaped(r, &f, spared))
+        if (f.cuts_power && risks_name_escaped(r, &f))
             continue;
+        if (f.cuts_power && spared != NULL && risks_spares_log(t, &f)) {
+            missed_log |= f.total;
+            continue;
+        }
         f.name = risks_intern_name(r, f.fault->name);
         r->power_names |= f.cuts_power ? f.name : 0;
         r->any_total_cut |= f.total && f.cuts_power;
@@ -271,6 +286,8 @@ risks_init(struct risks *r, const struct table *t)
         f.reach = reach = MAX(reach, f.recovered);
         r->items[r->count++] = f;
     }
+    if (missed_log && !r->any_total_cut && r->escaped.len == 0)
+        buf_puts(&r->escaped, fields_text(&spared->fields, "file"));
     r->bit_count = r->name_count;
     for (uint32_t i = 0; i < r->count; i++)
         risks_mark_roles(r, &r->items[i]);

@@ -61,7 +61,10 @@ grep -E "^($(echo "${*:-[a-z_]*}" | tr ' ' '|')) " >cases <<END
 unflushed_in_opt 1 buffered /data/opt/state $(power drop)
 flushed_in_opt 0 msync /data/opt/state $(power drop)
 in_tmp 1 msync /tmp/state $(power drop)
-in_log 0 buffered /data/log/wal.log $(power drop)
+in_log 1 buffered /data/log/wal $(power drop)
+named_log 4 buffered /data/log/wal.log $(power drop)
+read_back 1 buffered /data/log/wal.log $kill, $(power drop 'fault: kill, step: proved_healed, after: 1s')
+flushed_log 0 msync /data/log/wal.log $kill, $(power drop 'fault: kill, step: proved_healed, after: 1s')
 mmap 0 mmap {data}/state $(power keep)
 direct 0 direct {data}/state $(power drop)
 syncfs 0 syncfs {data}/state $(power drop)
@@ -86,7 +89,7 @@ while read -r name status _; do
     check "$name exits with $status" exits "$name" "$status"
     case $name in
     unseen) check 'the loss has a caveat' grep 'syncfs may have flushed' "$name"/runs/cut/2*/summary.md ;;
-    in_log) check 'its file is named' grep /data/log/wal.log "$name/out" ;;
+    named_log) check 'its file is named' grep /data/log/wal.log "$name/out" ;;
     flushed_in_opt)
         check 'only its data is counted' grep -E 'covered_files=1\b' "$name/events"
         check 'nothing has escaped' sh -c "! grep spared $name/events"

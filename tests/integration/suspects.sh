@@ -118,13 +118,6 @@ forbidden() {
         '    return {"outcome": "fail", "error": "no such table", "violation": True}'
     step run run ./kv --clients 1 --nemesis none --time 2s
 }
-# Its write-ahead log is where power cuts lose nothing.
-spared() {
-    prepare
-    sed -i 's|sys.argv.1. + "/wal"|"/data/log/wal-1"|' kv/server.py
-    row power register 4s power-cut
-    gate --strict
-}
 # Its signature has a '*' and a character that YAML forbids.
 odd_signature() {
     prepare
@@ -138,7 +131,7 @@ odd_signature() {
 }
 
 for case in in_hunt in_run late_reads in_gate no_space excused no_reads \
-    forbidden spared odd_signature; do
+    forbidden odd_signature; do
     start $case
 done
 wait
@@ -198,11 +191,6 @@ check 'one that serves them within recovery_s passes' exits late_reads/run 0
 check 'an error that the client forbids is a violation' exits forbidden/run 1
 check 'named after the error' json_is forbidden/runs/latest/manifest.json \
     '[f["signature"] for f in j["findings"]] == ["forbidden_error: no such table"]'
-
-if have 'data in /data/log is a suspect' fuse; then
-    check 'data in /data/log is a suspect' exits spared/gate 1
-    check 'that JUnit names' grep 'untested data: /data/log/wal-' spared/runs/gates/*/junit.xml
-fi
 
 check 'a gate finds an odd log line' exits odd_signature/gate 1
 check 'the line that it suggests makes it known' exits odd_signature/known 0

@@ -103,8 +103,10 @@ coverage_describe(struct board *b, const char *dir, json_t *evidence)
         coverage_search_image(b, roots.gl_pathv[i]);
     for (size_t i = 0; i < ARRAY_LEN(b->covered); i++)
         covered += __builtin_popcountll(b->covered[i]);
-    if (b->spared[0] != '\0')
-        json_array_append_new(escaped, json_sprintf("/data/%s", b->spared));
+    if (b->spared[0] != '\0') {
+        json_object_set_new(evidence, "covers_logs", json_true());
+        covered++;
+    }
     for (size_t i = 0; i < BOARD_ESCAPED_MAX && b->escaped[i][0] != '\0'; i++)
         json_array_append_new(escaped, json_string(b->escaped[i]));
     board_unlock(b);

@@ -5,11 +5,11 @@
  *   /data, with /data/opt        covered: unflushed writes are lost
  *   /tmp, /run, /root, /dev/shm  empty after each cut
  *   the host's directories       read-only
- *   /data/log, an image's root   untouched, so data there has escaped
+ *   logs, an image's root        untouched, so data there has escaped
  *
- * A file in /data/log is data if a restarting daemon reads it. A file in an
- * image's root is data if it changes while the daemon serves, and is neither a
- * runtime file nor a log.
+ * A log in /data/log is data if a restarting daemon reads it, and later cuts
+ * cover the logs that the daemon writes. A file in an image's root is data if
+ * it changes while the daemon serves, and is neither a runtime file nor a log.
  *
  * Threads: any.
  */
@@ -21,7 +21,8 @@
 /* Counts a written file. The caller has the board's lock. */
 void coverage_note_write(struct board *b, const char *path);
 
-/* Sets "covered_files" and "escaped_files" of the node in the directory. */
+/* Sets "covered_files", "covers_logs" and "escaped_files" of the node in the
+ * directory. */
 void coverage_describe(struct board *b, const char *dir, json_t *evidence);
 
 #endif

@@ -30,6 +30,13 @@ struct cut {
     unsigned line_count;
 };
 
+static bool
+cut_spares(const struct tree *t, const char *path)
+{
+    return file_is_own(path) && !(file_is_log(path) && t->log_is_data != NULL &&
+                                  t->log_is_data(path));
+}
+
 /* ---- the list ---- */
 
 /* Keeps a name one word of printable text. */
@@ -157,7 +164,7 @@ cut_choose_changes(struct cut *c)
 
     for (struct tree_change *k = t->first; k != NULL; k = k->next, index++) {
         cut_paths(c, k, path, to);
-        k->own = file_is_own(path) && (to[0] == '\0' || file_is_own(to));
+        k->own = cut_spares(t, path) && (to[0] == '\0' || cut_spares(t, to));
         k->wanted = all || k->own ||
                     (any_order ? rng_below(&c->rng, 100) < c->spec->percent
                                : index < prefix);
@@ -365,7 +372,7 @@ cut_files(struct cut *c)
                 continue;
             tree_path(c->tree, f, NULL, path);
             c->rng = rng_fork(&seeded, path, 0);
-            if (file_is_own(path))
+            if (cut_spares(c->tree, path))
                 cut_own_file(f);
             else
                 cut_file(c, f, path);

@@ -375,9 +375,8 @@ void
 intercept_recovery_read(const struct intercept *i, pid_t caller,
                         const char *path)
 {
-    if (strncmp(path, "log/", strlen("log/")) != 0 ||
-        !intercept_is_daemon(i, caller) || file_is_runtime(path) ||
-        intercept_is_output(i, path) ||
+    if (!file_is_log(path) || !intercept_is_daemon(i, caller) ||
+        file_is_runtime(path) || intercept_is_output(i, path) ||
         (file_matches("/data/log/*.log*", path) &&
          intercept_is_text_tool(i, caller)))
         return;

@@ -49,12 +49,20 @@ file_is_beside_programs(const char *path)
 }
 
 bool
+file_is_log(const char *path)
+{
+    return fnmatch("log/*.@(log|out|err)?([!a-z]*)", path,
+                   FNM_EXTMATCH | FNM_PATHNAME) == 0;
+}
+
+bool
 file_is_own(const char *path)
 {
-    static const char *const globs[] = {"log", "core/core.*", "opt/.ordeal",
+    static const char *const globs[] = {"core/core.*", "opt/.ordeal",
                                         ".ordeal-*", NULL};
 
     return strcmp(path, "opt") == 0 || strcmp(path, "core") == 0 ||
+           strcmp(path, "log") == 0 || file_is_log(path) ||
            file_is_below(globs, path) ||
            (file_is_beside_programs(path) && file_is_runtime(path));
 }

@@ -39,6 +39,9 @@ bool file_is_runtime(const char *path);
  * whatever a daemon writes there. */
 bool file_is_beside_programs(const char *path);
 
+/* Returns whether the path is directly in /data/log, and named like a log. */
+bool file_is_log(const char *path);
+
 /* Returns whether no cut touches this path, whoever writes it: logs, cores,
  * Ordeal's scripts, and the runtime files in /data/opt. */
 bool file_is_own(const char *path);

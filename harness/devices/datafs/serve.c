@@ -195,6 +195,18 @@ serve_is_output(const char *path)
     return intercept_is_output(&intercept, path);
 }
 
+/* A daemon that has read one log back may keep data in any of its own. */
+static bool
+serve_log_is_data(const char *path)
+{
+    bool read_back;
+
+    board_lock(intercept.board);
+    read_back = intercept.board->spared[0] != '\0';
+    board_unlock(intercept.board);
+    return read_back && !serve_is_output(path);
+}
+
 static struct tree_file *
 serve_file(fuse_ino_t ino)
 {
@@ -772,6 +784,7 @@ serve_cut(const struct datafs_request *r, struct datafs_reply *ret)
     FILE *list = fopen(r->list, "ae");
 
     serve_end_installation();
+    tree.log_is_data = serve_log_is_data;
     ret->code = list == NULL ? errno : -tree_cut(&tree, &spec, list, &ret->cut);
     if (list != NULL)
         fclose(list);

@@ -100,6 +100,8 @@ struct tree {
     int64_t now_ns;       /* of the last tree_age() */
     bool sparse;          /* zeros take no space */
     enum disk_model model;
+    /* Returns whether a log holds data, which a cut may lose. May be NULL. */
+    bool (*log_is_data)(const char *path);
     size_t root_length;  /* of the live directory's path */
     int undo;            /* descriptor of the undo directory */
     uint64_t undo_count; /* links that were made there */
