@@ -169,6 +169,10 @@ hosts='[h1, h1]' settings
 check 'a host is listed once' invalid 'h1 is listed twice'
 hosts='' settings 'power_off: "true"'
 check 'power needs both commands' invalid 'must be set together'
+hosts='' settings 'deny: [vm_kill]'
+check 'a misspelt fault is not accepted as denied' invalid "'vm_kill' is no fault or class"
+settings 'deny: [crash]'
+check 'the owner can deny a class' refused kill "under 'deny'"
 settings 'deny: [pause]'
 check 'the owner can deny a fault' refused pause "under 'deny'"
 check 'clock faults need permission' refused clock-bump "add 'clock' to 'allow'" 3

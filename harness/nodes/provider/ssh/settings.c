@@ -111,18 +111,33 @@ ssh_parse_allow(struct ssh_settings *s, const json_t *list, struct error *err)
                              "power");
 }
 
+static bool
+ssh_is_fault_or_class(const char *word)
+{
+    for (const struct fault_kind *k = fault_kinds(); k->name != NULL; k++)
+        if (string_is(word, k->name) || string_is(word, k->class))
+            return true;
+    return false;
+}
+
+/* A misspelt entry would deny nothing. */
 static int
 ssh_parse_deny(struct ssh_settings *s, const json_t *list, struct error *err)
 {
-    bool valid = list == NULL || json_is_array(list);
+    if (list != NULL && !json_is_array(list))
+        return error_set(err, ERROR_CONFIG,
+                         "'deny' must be a list of faults, such as [netem]");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *word = json_string_value(json_array_get(list, i));
 
-    for (size_t i = 0; i < json_array_size(list); i++)
-        valid &= json_is_string(json_array_get(list, i));
+        if (!ssh_is_fault_or_class(word))
+            return error_set(err, ERROR_CONFIG,
+                             "deny: '%.64s' is no fault or class; see 'ordeal "
+                             "fault list'",
+                             word ?: "");
+    }
     s->deny = list;
-    return valid
-               ? 0
-               : error_set(err, ERROR_CONFIG,
-                           "'deny' must be a list of faults, such as [netem]");
+    return 0;
 }
 
 static int
@@ -250,7 +265,8 @@ ssh_settings_release(struct ssh_settings *s)
 static const char *
 ssh_refusal(const struct ssh_settings *s, const char *fault, unsigned traits)
 {
-    if (json_array_has(s->deny, fault))
+    if (json_array_has(s->deny, fault) ||
+        json_array_has(s->deny, fault_class(fault)))
         return "is listed under 'deny' in $ORDEAL_SSH";
     if (strcmp(fault, "vm-stop") == 0 || strcmp(fault, "vm-kill") == 0)
         return s->power_off != NULL
