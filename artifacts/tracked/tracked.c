@@ -71,6 +71,14 @@ tracked_find_recurrence(const struct tracked *t, const char *signature)
 }
 
 enum run_status
+tracked_finding_status(const struct tracked_finding *f)
+{
+    if (!tracked_blocks(f))
+        return STATUS_PASSED;
+    return f->build_failed ? STATUS_VIOLATION : STATUS_INSUFFICIENT;
+}
+
+enum run_status
 tracked_release_status(const struct tracked *t)
 {
     enum run_status status = t->record != NULL && t->record->damaged.count > 0
@@ -78,9 +86,6 @@ tracked_release_status(const struct tracked *t)
                                  : STATUS_PASSED;
 
     FOR_EACH (f, t->findings)
-        if (tracked_blocks(f))
-            status =
-                run_status_worst(status, f->build_failed ? STATUS_VIOLATION
-                                                         : STATUS_INSUFFICIENT);
+        status = run_status_worst(status, tracked_finding_status(f));
     return status;
 }

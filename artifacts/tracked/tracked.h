@@ -92,7 +92,8 @@ tracked_blocks(const struct tracked_finding *f)
 const struct tracked_finding *tracked_find_recurrence(const struct tracked *t,
                                                       const char *signature);
 
-/* Returns the best status that a release can have. */
+/* Each returns the best status that a release can have. */
+enum run_status tracked_finding_status(const struct tracked_finding *f);
 enum run_status tracked_release_status(const struct tracked *t);
 
 /* ---- text.c ---- */

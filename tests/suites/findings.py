@@ -245,6 +245,7 @@ def test_the_printed_commands_lead_from_a_finding_to_its_fix(w: World) -> None:
     out = paste(w, out, "bisect", PASSED)
     assert out.splitlines()[-1].endswith(" BUG"), out
     paste(w, out, "retest", VIOLATION)
+    paste(w, out, "retest", VIOLATION, bugs=[])  # luck clears no build that has failed
     (w.home / "kv/server").write_text("fixed\n")
     commit(w, "fix")
     count = len(w.trials())

@@ -224,16 +224,6 @@ gate_calibrate(struct gate *g, struct error *err)
 
 /* ---- new and resumed gates ---- */
 
-/* Returns the list that pool_resume() takes. */
-static json_t *
-gate_hunt_process(const struct gate_hunt *hunt)
-{
-    return hunt == NULL
-               ? NULL
-               : json_pack("[{s:I, s:I}]", "pid", (json_int_t)hunt->pid,
-                           "start_ticks", (json_int_t)hunt->start_ticks);
-}
-
 /* Without a new budget, it has what the old one has left. */
 static int
 gate_open_old(struct gate *g, const char *resume, int64_t budget_ns,
@@ -241,7 +231,6 @@ gate_open_old(struct gate *g, const char *resume, int64_t budget_ns,
 {
     const struct gate_options *o = g->options;
     CLEANUP(gate_state_free_p) struct gate_state *before_lock = NULL;
-    json_auto_t *hunt = NULL;
 
     g->dir = strcmp(resume, "last") == 0
                  ? work_dir_last(o->output, "gates", GATE_FILE)
@@ -261,8 +250,7 @@ gate_open_old(struct gate *g, const char *resume, int64_t budget_ns,
         gate_load_known(g, err) < 0)
         return -1;
     gate_import(g);
-    hunt = gate_hunt_process(g->state->hunt);
-    if (pool_resume(&g->pool, hunt, o->output, err) < 0)
+    if (pool_resume(&g->pool, NULL, o->output, err) < 0)
         return -1;
     if (budget_ns > 0) {
         budget_reopen(g->state);

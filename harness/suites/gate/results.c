@@ -7,6 +7,7 @@
 #include "harness/scenario/steps.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/findings.h"
+#include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/results.h"
 #include "harness/suites/ledger/suspects.h"
@@ -37,13 +38,28 @@ results_plan_row(const struct gate_row *row, json_t *expectation)
         .skipped = row->state == ROW_SKIPPED};
 }
 
+/* Open findings decide a release, and the test of their own fix. */
+static enum run_status
+results_earlier_status(const struct gate_state *state)
+{
+    enum run_status status = STATUS_PASSED;
+
+    if (state->plan.scope.release)
+        return tracked_release_status(&state->tracked);
+    FOR_EACH (f, state->tracked.findings)
+        if (f->tested_now)
+            status = run_status_worst(status, tracked_finding_status(f));
+    return status != STATUS_PASSED && gate_tests_fix(state) ? status
+                                                            : STATUS_PASSED;
+}
+
 struct gate_verdict_plan
 gate_verdict_plan(const struct gate_state *state)
 {
     bool whole = state->plan.scope.whole || state->plan.scope.release;
     struct gate_verdict_plan p = {
         .plan = {.release = state->plan.scope.release,
-                 .earlier = tracked_release_status(&state->tracked),
+                 .earlier = results_earlier_status(state),
                  .whole = state->plan.scope.whole,
                  .all_workloads = whole,
                  .partial = state->plan.part.count > 0,

@@ -194,8 +194,7 @@ static const struct schema share_schema = SCHEMA(
 #define SCHEMA_OF struct gate_hunt
 static const struct schema hunt_schema = SCHEMA(
     MEMBER(done), MEMBER(directory), CUSTOM("status", outcome, outcome),
-    MEMBER(text), MEMBER(suspect_bundles), MEMBER_SPARSE(in_ledger),
-    MEMBER_SPARSE(pid), MEMBER_SPARSE(start_ticks));
+    MEMBER(text), MEMBER(suspect_bundles), MEMBER_SPARSE(in_ledger));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct gate_finding

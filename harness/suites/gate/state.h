@@ -82,8 +82,7 @@ struct gate_hunt {
     char *directory, *text; /* or NULL */
     bool done, in_ledger;
     struct gate_outcome outcome;
-    json_t *suspect_bundles;  /* as in hunt.json */
-    int64_t pid, start_ticks; /* older releases ran it as a process */
+    json_t *suspect_bundles; /* as in hunt.json */
 };
 
 struct row_numbers {

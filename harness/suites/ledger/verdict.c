@@ -617,8 +617,7 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
                          json_array_size(v.outages.suspects) > 0))
         v.status = STATUS_VIOLATION;
     missing_reopen_rows(&v, plan);
-    if (plan->release)
-        v.status = run_status_worst(v.status, plan->earlier);
+    v.status = run_status_worst(v.status, plan->earlier);
     *ret = v;
 }
 

@@ -59,7 +59,7 @@ struct verdict_plan {
     const struct verdict_row *rows; /* by rising number */
     size_t row_count;
     bool release;
-    enum run_status earlier; /* what the open findings allow a release */
+    enum run_status earlier; /* what the open findings allow it */
     bool faults;             /* its search was asked for some */
     bool unfinished;         /* its search or its repeats were interrupted */
     bool stalled;       /* the system did not fail over in its calibration */
