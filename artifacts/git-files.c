@@ -15,6 +15,13 @@
 #define GIT_SCRIPT_HEAD                                                        \
     "unset GIT_DIR GIT_WORK_TREE GIT_INDEX_FILE GIT_COMMON_DIR\n"
 
+/* Makes a repository for the directory $top, which has none. */
+#define GIT_SCRIPT_EMPTY                                                       \
+    "empty=$(mktemp -d) || exit 2\n"                                           \
+    "trap 'rm -rf \"$empty\"' EXIT\n"                                          \
+    "git init -q --bare --template= \"$empty\" || exit 2\n"                    \
+    "export GIT_DIR=\"$empty\" GIT_WORK_TREE=\"$top\"\n"
+
 /* Both lists end with an empty name. */
 #define GIT_SCRIPT_LISTS                                                       \
     "git ls-files -z --cached && printf '\\0' &&\n"                            \
@@ -59,9 +66,23 @@ git_files_check_ignore(const char *path)
 }
 
 bool
-git_files_ignores(const char *path)
+git_files_ignores(const char *home, const char *path)
 {
-    return git_files_in_repository(path) && git_files_check_ignore(path) != 1;
+    static const char without[] = GIT_SCRIPT_HEAD
+        "top=${1%/*}\n"
+        "while [ \"$top\" ] && [ ! -e \"$top/.gitignore\" ]; do\n"
+        "top=${top%/*}; done\n"
+        "[ \"$top\" ] && [ ! -e \"$top/.git\" ] || exit 1\n" GIT_SCRIPT_EMPTY
+        "git -C \"$top\" check-ignore -q -- \".${1#\"$top\"}\"";
+    CLEANUP(process_result_release) struct process_result result = {0};
+    CLEANUP_FREE char *top = xasprintf("%s/.git", home);
+    bool is_below = strncmp(path, top, strlen(home) + 1) == 0;
+
+    if (git_files_in_repository(path) &&
+        (!is_below || path_exists(top) || git_files_check_ignore(home) != 0))
+        return git_files_check_ignore(path) != 1;
+    return git_files_run(without, path, &result, &(struct error){0}) < 0 ||
+           result.status != 1;
 }
 
 int
@@ -69,12 +90,8 @@ git_files_read(const char *dir, struct git_files *files, struct error *err)
 {
     static const char in_repository[] =
         GIT_SCRIPT_HEAD "cd \"$1\" && " GIT_SCRIPT_LISTS;
-    static const char without[] =
-        GIT_SCRIPT_HEAD "empty=$(mktemp -d) || exit\n"
-                        "trap 'rm -rf \"$empty\"' EXIT\n"
-                        "git init -q --bare --template= \"$empty\" || exit\n"
-                        "export GIT_DIR=\"$empty\" GIT_WORK_TREE=\"$1\"\n"
-                        "cd \"$1\" && " GIT_SCRIPT_LISTS;
+    static const char without[] = GIT_SCRIPT_HEAD
+        "top=$1\n" GIT_SCRIPT_EMPTY "cd \"$1\" && " GIT_SCRIPT_LISTS;
     CLEANUP_FREE char *top = xasprintf("%s/.git", dir);
     CLEANUP_FREE char *rules = xasprintf("%s/.gitignore", dir);
     bool belongs = path_exists(top) || (git_files_in_repository(dir) &&

@@ -25,7 +25,8 @@ void git_files_release(struct git_files *files);
 /* 'files' may be NULL. The files in an ignored directory are GIT_UNKNOWN. */
 enum git_state git_files_state(const struct git_files *files, const char *path);
 
-/* Also returns true if the path's repository cannot be asked. */
-bool git_files_ignores(const char *path);
+/* Outside a repository, or below a 'home' that its repository ignores, the
+ * nearest .gitignore counts. Also returns true if git cannot be asked. */
+bool git_files_ignores(const char *home, const char *path);
 
 #endif

@@ -20,9 +20,11 @@
 #include "base/keys/secrets.h"
 #include "base/output.h"
 #include "base/text/redact.h"
+#include "base/yaml.h"
 
 /* A larger script was put together by a build, from other people's code. */
 #define OUTBOUND_SCRIPT_BYTES_MAX (256u << 10)
+#define OUTBOUND_PRIVATE_BYTES_MAX (1u << 20) /* of a Kubernetes Secret */
 #define OUTBOUND_ON_NODES "/data/opt/"
 
 /* Patterns of fnmatch(3), for names. First those of files: */
@@ -41,6 +43,9 @@
     "@(+([!.])|*.@(txt|csv|tsv|jsonl|lock|mod|sum|gemspec|boot|mo|po|svg|png|" \
     "jpg|jpeg|gif|ico|webp|woff|woff2|ttf|pem|crt|cer|der|pub|key|p12|pfx|"    \
     "jks|keystore))"
+/* These may be a dump, unless they or their directory are a schema's. */
+#define OUTBOUND_DATA "*.@(sql|cql|csv|tsv|jsonl)"
+#define OUTBOUND_SCHEMA "*@(schema|migrat|queries)*"
 #define OUTBOUND_DOCUMENT "*.@(md|rst|adoc)"
 /* Of a dependency, what its installer or its user writes. */
 #define OUTBOUND_INSTALLED "@(pip.conf|activate?(.*sh|.fish)|direct_url.json)"
@@ -62,6 +67,7 @@ struct outbound_place {
     bool hidden;     /* only named files leave */
     bool any_kind;   /* it is named as a whole, or part of an installation */
     bool dependency; /* other people's files */
+    bool copied;     /* it is in an ignored directory of 'files' */
 };
 
 enum outbound_naming {
@@ -70,6 +76,8 @@ enum outbound_naming {
     OUTBOUND_ON_THE_WAY = 1 << 2, /* to something that is named */
     OUTBOUND_HAS_PROGRAM = 1 << 3,
     OUTBOUND_SECRET = 1 << 4,
+    OUTBOUND_PRODUCT = 1 << 5, /* of a build: a 'binary' or an image */
+    OUTBOUND_COPIED = 1 << 6,  /* by 'files' */
 };
 
 struct outbound {
@@ -200,9 +208,13 @@ outbound_name_value(const struct key_value *v, void *context)
     else if (text == NULL || text[0] == '\0')
         return;
     else if ((k->type & KEY_IMAGE) != 0)
-        outbound_name(o, o->home, image, OUTBOUND_WHOLE);
+        outbound_name(o, o->home, image, OUTBOUND_WHOLE | OUTBOUND_PRODUCT);
     else if (v->place == AT_SECRET && (k->type & KEY_PATH) != 0)
         outbound_name(o, o->home, text, OUTBOUND_SECRET);
+    else if (outbound_is("?(other_)binary", k->name))
+        outbound_name(o, o->home, text, OUTBOUND_PRODUCT);
+    else if (strcmp(k->name, "files") == 0 && (k->type & KEY_PATH) != 0)
+        outbound_name(o, o->home, text, OUTBOUND_WHOLE | OUTBOUND_COPIED);
     else if (k->build == KEY_BUILD_USED || (k->type & KEY_PATH) != 0)
         outbound_name(o, o->home, text,
                       k->shape == KEY_ONE ? OUTBOUND_NAMED : OUTBOUND_WHOLE);
@@ -243,6 +255,20 @@ outbound_is_needed_kind(const char *path)
            outbound_is_compiled(path);
 }
 
+static bool
+outbound_may_be_dump(const char *path)
+{
+    CLEANUP_FREE char *dir = xstrdup(path);
+
+    /* Some tools give each migration a directory. */
+    for (int up = 0; up < 3 && strchr(dir, '/') != NULL; up++) {
+        if (outbound_is(OUTBOUND_SCHEMA, dir))
+            return false;
+        *strrchr(dir, '/') = '\0';
+    }
+    return outbound_is(OUTBOUND_DATA, path);
+}
+
 /* The allow list. Returns why a file that is not named is not on it, or NULL.
  */
 static const char *
@@ -252,6 +278,8 @@ outbound_refusal(const struct outbound_place *at, const char *path, mode_t mode)
 
     if (at->hidden || basename(path)[0] == '.')
         return "hidden";
+    if (at->dependency && outbound_is("*.log", path))
+        return "a log";
     if (at->dependency || (S_ISREG(mode) && outbound_is_compiled(path)))
         return NULL;
     if (at->ignored || state == GIT_IGNORED)
@@ -259,8 +287,11 @@ outbound_refusal(const struct outbound_place *at, const char *path, mode_t mode)
                                  outbound_is(OUTBOUND_PACKAGES, path))
                    ? NULL
                    : "ignored by git";
-    if (state == GIT_TRACKED || at->any_kind || S_ISLNK(mode) ||
-        outbound_is_needed_kind(path) || outbound_is(OUTBOUND_DOCUMENT, path))
+    if (state == GIT_TRACKED || at->any_kind || S_ISLNK(mode))
+        return NULL;
+    if (outbound_may_be_dump(path))
+        return "data that is not in git";
+    if (outbound_is_needed_kind(path) || outbound_is(OUTBOUND_DOCUMENT, path))
         return NULL;
     return "not in git, and of no known kind";
 }
@@ -271,48 +302,182 @@ outbound_mask(const char *path, char *data, size_t len)
 {
     bool found = redact_urls(data, len);
 
-    return (outbound_is("*.@(sh|bash)", path) &&
-            secrets_mask_settings(data, len)) ||
-           found;
+    if (outbound_is("@(*.@(sh|bash|mk)|system.yaml)", path))
+        found |= secrets_mask_settings(data, len);
+    else if (outbound_is("*.@(sql|cql)", path))
+        found |= secrets_mask_sql(data, len);
+    return found;
+}
+
+/* 'name' is its key, or the word before it. A template is no credential. */
+static void
+outbound_mask_text(const char *name, json_t *value, struct strings *found)
+{
+    const char *plain = json_string_value(value);
+    bool has_name = strpbrk(name, "/ \n") == NULL && strcmp(name, "key") != 0 &&
+                    strpbrk(plain, "{\n") == NULL;
+    CLEANUP_FREE char *setting =
+        xasprintf("%s=%c%s", has_name ? name : "",
+                  strchr(plain, '"') ? '\'' : '"', plain);
+    char *masked = setting + strlen(setting) - strlen(plain);
+
+    secrets_mask_settings(setting, strlen(setting));
+    for (size_t at = 0, len; masked[at] != '\0'; at += len ?: 1) {
+        CLEANUP_FREE char *one = NULL;
+
+        len = strspn(masked + at, "*");
+        if (strncmp(masked + at, plain + at, len) == 0)
+            continue;
+        one = xasprintf("%.*s", (int)len, plain + at);
+        strings_add(found, one);
+    }
+    json_string_set(value, masked);
+}
+
+static void
+outbound_mask_value(const char *name, json_t *value, struct strings *found)
+{
+    const char *key, *before = "";
+    json_t *inner;
+    size_t i;
+
+    if (json_is_string(value))
+        outbound_mask_text(name, value, found);
+    json_array_foreach (value, i, inner) {
+        outbound_mask_value(before[0] == '-' ? before : "", inner, found);
+        before = json_string_value(inner) ?: "";
+    }
+    /* These say where a credential is. */
+    json_object_foreach (value, key, inner)
+        if (strcmp(key, "secret") != 0 && strcmp(key, "captures") != 0)
+            outbound_mask_value(key, inner, found);
+}
+
+void
+outbound_mask_description(json_t *params, struct strings *found)
+{
+    outbound_mask_value("", params, found);
+}
+
+static bool
+outbound_description_has_credentials(const char *path)
+{
+    json_auto_t *params = yaml_load_file(path, &(struct error){0});
+    CLEANUP(strings_release) struct strings found = {0};
+
+    outbound_mask_description(params, &found);
+    return found.count > 0;
+}
+
+void
+outbound_private_lines(const char *path, struct strings *lines)
+{
+    CLEANUP_FREE char *text =
+        file_read(path, OUTBOUND_PRIVATE_BYTES_MAX, NULL, &(struct error){0});
+    CLEANUP_FREE char *masked = xstrdup(text ?: "");
+    bool is_known = redact(masked, strlen(masked));
+    char *rest = text;
+
+    is_known |= secrets_mask_settings(masked, strlen(masked));
+    for (char *line; (line = strsep(&rest, "\r\n")) != NULL;) {
+        line += strspn(line, " \t");
+        if (is_known ? strncmp(line, masked + (line - text), strlen(line)) != 0
+                     : strlen(line) >= REDACT_SECRET_MIN && line[0] != '#' &&
+                           strncmp(line, "-----", 5) != 0)
+            strings_add(lines, line);
+    }
+}
+
+/* Keeps the ASCII of UTF-16, and returns the new length. */
+static size_t
+outbound_narrow(char *data, size_t len)
+{
+    size_t kept = 0;
+
+    if (len < 2 ||
+        (memcmp(data, "\xff\xfe", 2) != 0 && memcmp(data, "\xfe\xff", 2) != 0))
+        return len;
+    for (size_t at = 2; at < len; at++)
+        if (data[at] != '\0')
+            data[kept++] = data[at];
+    return kept;
 }
 
 /* Returns the fate of a file by its contents, which it overwrites. */
 static enum outbound_fate
 outbound_inspect(const char *path, bool dependency, char *data, size_t len)
 {
+    size_t narrow = outbound_narrow(data, len);
+    /* Masks work only on single bytes. */
+    enum outbound_fate masked =
+        narrow == len ? OUTBOUND_MASKED : OUTBOUND_PRIVATE;
+
+    len = narrow;
     if (secrets_any_key(data, len) || redact_known(data, len))
         return OUTBOUND_PRIVATE;
     if (dependency && !outbound_is(OUTBOUND_INSTALLED, path))
         return OUTBOUND_LEAVES;
+    if (outbound_is("system.yaml", path))
+        return redact_urls(data, len) ||
+                       outbound_description_has_credentials(path)
+                   ? masked
+                   : OUTBOUND_LEAVES;
     if (!dependency &&
-        (outbound_is_script(path) || outbound_is(OUTBOUND_DOCUMENT, path) ||
-         outbound_is("system.yaml", path)))
+        (outbound_is_script(path) || outbound_is(OUTBOUND_DOCUMENT, path)))
         return len <= OUTBOUND_SCRIPT_BYTES_MAX &&
                        outbound_mask(path, data, len)
-                   ? OUTBOUND_MASKED
+                   ? masked
                    : OUTBOUND_LEAVES;
     if (outbound_is_compiled(path))
         return OUTBOUND_LEAVES;
     return secrets_file_name(basename(path)) ||
                    (secrets_is_text(data, len) &&
-                    (redact_urls(data, len) ||
+                    (redact_urls(data, len) || secrets_text_key(data, len) ||
                      secrets_mask_settings(data, len)))
                ? OUTBOUND_PRIVATE
                : OUTBOUND_LEAVES;
 }
 
+/* Whether a build has made the file. The directories that it shares with the
+ * system say nothing. */
+static bool
+outbound_is_built(const struct outbound *o, const char *file)
+{
+    CLEANUP_FREE char *dir = xstrdup(file);
+
+    for (char *slash; (slash = strrchr(dir, '/')) > dir;) {
+        *slash = '\0';
+        if (outbound_is_below(dir, o->home))
+            break;
+        if (outbound_is(OUTBOUND_BUILT, dir))
+            return true;
+    }
+    return (outbound_naming(o, file) & OUTBOUND_PRODUCT) != 0;
+}
+
+static bool
+outbound_is_kept_from_git(const struct outbound *o, const char *path)
+{
+    return !outbound_is_built(o, path) && !outbound_is(OUTBOUND_BUILT, path) &&
+           git_files_ignores(o->home, path);
+}
+
 /* Whoever hides a file or keeps settings from git has a reason. */
 static bool
-outbound_is_kept_private(const struct outbound_place *at, const char *path)
+outbound_is_kept_private(const struct outbound *o,
+                         const struct outbound_place *at, const char *path)
 {
     if (basename(path)[0] == '.')
         return !outbound_is_compiled(path);
     if (at->dependency || outbound_is_script(path) ||
         outbound_is_compiled(path) || outbound_is("system.yaml", path))
         return false;
-    return at->hidden ||
-           (outbound_is(OUTBOUND_CONFIGURATION, path) &&
-            (at->ignored || git_files_state(at->git, path) == GIT_IGNORED));
+    if (at->ignored || git_files_state(at->git, path) == GIT_IGNORED)
+        return at->hidden || outbound_is(OUTBOUND_CONFIGURATION, path) ||
+               !outbound_is_built(o, path);
+    /* git_files_read() lists nothing in an ignored directory. */
+    return at->hidden || (git_files_state(at->git, path) == GIT_UNKNOWN &&
+                          outbound_is_kept_from_git(o, path));
 }
 
 static void
@@ -347,7 +512,8 @@ outbound_add_file(struct outbound *o, const struct outbound_place *at,
         e->reason = "holds credentials";
     if (e->fate != OUTBOUND_LEAVES && !named && !outbound_is_needed_kind(path))
         e->fate = OUTBOUND_STAYS;
-    if (named && outbound_is_kept_private(at, path)) {
+    if ((named || (at->copied && e->fate != OUTBOUND_STAYS)) &&
+        outbound_is_kept_private(o, at, path)) {
         e->fate = OUTBOUND_PRIVATE;
         e->reason = e->reason ?: "hidden or ignored settings";
     }
@@ -386,6 +552,8 @@ outbound_enter(const struct outbound *o, struct outbound_place at,
         return (struct outbound_place){.dependency = true};
     at.any_kind |= (naming & OUTBOUND_WHOLE) != 0 ||
                    outbound_is(OUTBOUND_INSTALLATION, dir);
+    at.copied |=
+        (naming & OUTBOUND_COPIED) != 0 && outbound_is_kept_from_git(o, dir);
     if ((naming & (OUTBOUND_NAMED | OUTBOUND_HAS_PROGRAM)) != 0)
         at.hidden = at.ignored = false;
     else if (basename(dir)[0] == '.')
@@ -489,8 +657,8 @@ outbound_place_of(const struct outbound *o, const char *file)
         at.hidden |= slash > dir && basename(dir)[0] == '.';
         at.dependency |= outbound_is(OUTBOUND_PACKAGES, dir);
     }
-    at.ignored =
-        outbound_is(OUTBOUND_CONFIGURATION, file) && git_files_ignores(file);
+    at.ignored = outbound_is(OUTBOUND_CONFIGURATION, file) &&
+                 git_files_ignores(o->home, file);
     return at;
 }
 

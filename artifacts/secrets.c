@@ -20,18 +20,20 @@
 #define SECRETS_MATERIAL_MIN 16
 #define SECRETS_GAP_MAX 200 /* between the armour and the key, in a string */
 #define SECRETS_KUBECONFIG "client-key-data: LS0tLS1CRUdJTi"
+#define SECRETS_AGE "AGE-SECRET-KEY-1"
 #define SECRETS_TEXT_PROBE_BYTES 8192
 #define SECRETS_WORD_MAX 80
 
 /* Patterns of fnmatch(3), in any case. */
 #define SECRETS_FILES                                                          \
     "@(*.@(env|key|p12|pfx|jks|keystore|tfvars|tfstate)?(.*)|env.*|"           \
+    "?(*[-_.])@(pgpass|netrc)?(.conf)|"                                        \
     "?(*[-_.])@(secret|credential|password|passwd|htpasswd|token|api?(_)key)"  \
     "?(s)?(.@(txt|json|yml|yaml|toml|ini)))"
 #define SECRETS_SETTING                                                        \
     "@(*@(password|passwd|passphrase|secret|requirepass|masterauth)|"          \
     "?(*[-_.])@(pass|pwd|token)|*@(api|access|auth)?([-_])@(key|token)|"       \
-    "*secret?([-_])key*)"
+    "*secret?([-_])key*|?(*[-_.])authorization)"
 /* Short values of these are names. */
 #define SECRETS_LONG_SETTING                                                   \
     "@(*key|*token|?(*[-_.])@(auth|salt)|*credential?(s))"
@@ -207,6 +209,69 @@ secrets_skip(char *p, const char *end, const char *set)
     return p;
 }
 
+/* Returns what follows the word and its blanks, or 'p' if it is not there. */
+static char *
+secrets_skip_word(char *p, const char *end, const char *word)
+{
+    size_t len = strlen(word);
+
+    return (size_t)(end - p) > len && strncasecmp(p, word, len) == 0 &&
+                   !isalnum((unsigned char)p[len]) && p[len] != '_'
+               ? secrets_skip(p + len, end, " \t")
+               : p;
+}
+
+bool
+secrets_text_key(const char *text, size_t len)
+{
+    const char *age = memmem(text, len, SECRETS_AGE, strlen(SECRETS_AGE));
+
+    if (age != NULL && age + strlen(SECRETS_AGE) < text + len &&
+        isalnum((unsigned char)age[strlen(SECRETS_AGE)]))
+        return true;
+    return memmem(text, len, "\"kty\"", 5) != NULL &&
+           (memmem(text, len, "\"d\"", 3) != NULL ||
+            memmem(text, len, "\"k\"", 3) != NULL);
+}
+
+bool
+secrets_mask_sql(char *text, size_t len)
+{
+    const char *end = text + len;
+    bool found = false;
+
+    for (char *p = text; p < end; p++) {
+        char *value, *close;
+
+        if (p > text && !isspace((unsigned char)p[-1]))
+            continue;
+        value = secrets_skip_word(p, end, "password");
+        if (value == p && (value = secrets_skip_word(p, end, "identified")) > p)
+            value = secrets_skip_word(value, end, "by");
+        if (value == p || value == end || *value != '\'' || value[-1] != ' ')
+            continue;
+        close = memchr(value + 1, '\'', (size_t)(end - value - 1));
+        if (close == NULL || isspace((unsigned char)*++value) ||
+            secrets_match(SECRETS_NO_VALUE, value, (size_t)(close - value)))
+            continue;
+        memset(value, '*', (size_t)(close - value));
+        found = true;
+    }
+    return found;
+}
+
+/* Lists of settings give the name as a value: name=X value=Y. Returns the end
+ * of that word "value", or 'p'. */
+static char *
+secrets_skip_to_value(char *p, const char *end)
+{
+    char *word = secrets_skip(p, end, "\"', \t\r\n");
+    char *mark = secrets_skip_word(word, end, "value");
+
+    return mark > word && mark < end && secrets_is_among(*mark, "\":=") ? mark
+                                                                        : p;
+}
+
 /* Patterns are slow, and most words have none of these. */
 static bool
 secrets_may_be_setting(const char *name, size_t len)
@@ -227,18 +292,27 @@ secrets_may_be_setting(const char *name, size_t len)
 static bool
 secrets_mask_value(const char *name, char *p, const char *end, bool is_first)
 {
+    static const char *const schemes[] = {"bearer", "basic", "token"};
     size_t name_len = (size_t)(p - name), len = 0;
-    char *mark = secrets_skip(secrets_skip(p, end, "\"'"), end, " \t");
-    char *value = secrets_skip(secrets_skip(mark, end, ":=>"), end, " \t");
+    char *mark = secrets_skip(
+        secrets_skip(secrets_skip_to_value(p, end), end, "\"'"), end, " \t");
+    bool is_make = end - mark > 1 && memcmp(mark, "?=", 2) == 0;
+    char *value =
+        secrets_skip(secrets_skip(mark + is_make, end, ":=>"), end, " \t");
     bool is_bare = value == mark, quoted;
     const char *rest;
+    char quote;
 
     if (is_bare && (value == p || !(is_first || name[0] == '-')))
         return false;
     quoted = value < end && secrets_is_among(*value, "\"'");
     value += quoted;
+    quote = value[-1];
+    if (secrets_match("*authorization", name, name_len))
+        for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++)
+            value = secrets_skip_word(value, end, schemes[i]);
     while (value + len < end && value[len] != '\n' &&
-           (quoted ? value[len] != value[-1]
+           (quoted ? value[len] != quote
                    : !secrets_is_among(value[len], " \t\r<")))
         len++;
     rest = secrets_skip(value + len, end, "\"' \t\r");
@@ -274,7 +348,7 @@ secrets_mask_settings(char *text, size_t len)
         }
         if (secrets_may_be_setting(name, (size_t)(p - name)))
             found |= secrets_mask_value(name, p, end, is_first);
-        is_first = false;
+        is_first = is_first && p - name == 3 && memcmp(name, "ENV", 3) == 0;
     }
-    return found;
+    return secrets_mask_sql(text, len) || found;
 }

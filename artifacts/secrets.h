@@ -27,6 +27,9 @@ bool secrets_key(const void *data, size_t len);
  * kubeconfig. */
 bool secrets_any_key(const void *data, size_t len);
 
+/* A private key of age, or a JSON Web Key. */
+bool secrets_text_key(const char *text, size_t len);
+
 /* Returns whether files of this name exist to hold credentials. */
 bool secrets_file_name(const char *name);
 
@@ -35,5 +38,8 @@ bool secrets_is_text(const void *data, size_t len);
 /* Overwrites the values of settings such as "password: x" with '*'. Returns
  * whether there was one. */
 bool secrets_mask_settings(char *text, size_t len);
+
+/* Likewise for PASSWORD 'x' and IDENTIFIED BY 'x'. */
+bool secrets_mask_sql(char *text, size_t len);
 
 #endif

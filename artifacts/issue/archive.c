@@ -35,6 +35,7 @@
 #include "base/json-get.h"
 #include "base/keys/keys.h"
 #include "base/keys/secrets.h"
+#include "base/paths.h"
 #include "base/process.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
@@ -52,6 +53,7 @@ struct pack {
     bool lacks_private;    /* files, which a node's disk or memory may have */
     json_t *places;        /* of the trees in the archive, by their real path */
     bool lacks_data;       /* of the saved state */
+    struct strings literals; /* credentials in the description's text */
     unsigned outside_count;
     uint64_t bytes;
     struct error *err; /* after the first error nothing more is written */
@@ -107,6 +109,34 @@ pack_entry(struct pack *p, const char *name, mode_t mode, const char *data,
     archive_entry_free(entry);
 }
 
+/* A short value or a plain word occurs by chance, so it counts only as the
+ * value of a setting. */
+static bool
+pack_mask_literals(const struct pack *p, char *data, size_t len)
+{
+    CLEANUP_FREE char *masked = NULL;
+    bool found = false;
+
+    if (p->literals.count == 0 || len == 0)
+        return false;
+    masked = memcpy(xcalloc(1, len), data, len);
+    secrets_mask_settings(masked, len);
+    FOR_EACH (literal, p->literals) {
+        size_t size = strlen(literal);
+        bool is_rare = size >= REDACT_WINDOW ||
+                       (size >= REDACT_SECRET_MIN && !redact_is_name(literal));
+
+        for (char *at = data; (at = memmem(at, len - (size_t)(at - data),
+                                           literal, size)) != NULL;
+             at += size)
+            if (is_rare || masked[at - data] == '*') {
+                memset(at, '*', size);
+                found = true;
+            }
+    }
+    return found;
+}
+
 /* Returns whether a file of the run's own may go, after masking it. */
 static bool
 pack_mask_evidence(const struct pack *p, const char *name, char *data,
@@ -118,8 +148,10 @@ pack_mask_evidence(const struct pack *p, const char *name, char *data,
         return !p->lacks_data;
     if (secrets_key(data, len) || redact_known(data, len))
         return false;
-    if (is_text)
+    if (is_text) {
         redact_urls(data, len);
+        pack_mask_literals(p, data, len);
+    }
     return is_text || fnmatch("bundle/nodes/*", name, 0) != 0 ||
            !(p->lacks_private || redact_urls(data, len));
 }
@@ -337,9 +369,15 @@ pack_relocate_program(struct pack *p, json_t *command)
 static void
 pack_yaml(struct pack *p, const char *name, const json_t *json)
 {
-    CLEANUP_FREE char *text = json_dumps(json, JSON_INDENT(2));
+    CLEANUP(strings_release) struct strings found = {0};
+    json_auto_t *copy = json_deep_copy(json);
+    CLEANUP_FREE char *text = NULL;
 
-    if (redact_urls(text, strlen(text)) || strstr(text, "*@") != NULL)
+    if (p->literals.count > 0)
+        outbound_mask_description(copy, &found);
+    text = json_dumps(copy, JSON_INDENT(2));
+    if (redact_urls(text, strlen(text)) || strstr(text, "*@") != NULL ||
+        found.count > 0)
         pack_caveat(p, name, PACK_MASKED);
     pack_entry(p, name, S_IFREG | 0644, text, strlen(text));
 }
@@ -360,6 +398,16 @@ pack_relocate_image(struct pack *p, json_t *image)
     json_string_set(image, whole);
 }
 
+/* The word may also be the name of a package. */
+static void
+pack_note_use(struct pack *p, const char *word)
+{
+    if (word[0] == '/' || word[0] == '~' || strncmp(word, "..", 2) == 0)
+        pack_caveat(p, word,
+                    "is left out: 'uses' names it, outside the system's "
+                    "directory");
+}
+
 /* A value beside its own "directory" does not start at the system's. */
 static void
 pack_relocate_key(const struct key_value *v, void *context)
@@ -376,6 +424,8 @@ pack_relocate_key(const struct key_value *v, void *context)
         pack_relocate_value(p, v->value);
     else if (v->key->build == KEY_BUILD_PROGRAM && p->directory != NULL)
         pack_relocate_program(p, v->value);
+    else if (v->key->build == KEY_BUILD_USED)
+        pack_note_use(p, json_string_value(v->value));
 }
 
 /* Adds the system, and returns the value of "system" in the scenario. */
@@ -422,6 +472,7 @@ pack_repro(struct pack *p)
     }
     buf_puts(&text, " \"$@\"\n");
     redact_urls(text.data, text.len);
+    pack_mask_literals(p, text.data, text.len);
     pack_entry(p, "repro.sh", S_IFREG | 0755, buf_text(&text), text.len);
 }
 
@@ -459,6 +510,17 @@ pack_learn_secrets(const struct key_value *v, void *context)
         pack_learn_secret(context, json_array_get(below, i));
     if ((v->key->nested & AT_SECRET) != 0)
         pack_learn_secret(context, v->value);
+}
+
+/* Those of a shipped system are public. */
+static void
+pack_learn_literals(struct pack *p)
+{
+    CLEANUP_FREE char *shipped = paths_data("systems");
+    json_auto_t *copy = json_deep_copy(p->named);
+
+    if (p->directory == NULL || !pack_is_below(shipped, p->directory))
+        outbound_mask_description(copy, &p->literals);
 }
 
 static void
@@ -574,6 +636,7 @@ pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
     keys_visit(p->issue.params, AT_TOP, pack_learn_secrets, p);
     if (p->err->kind != ERROR_NONE)
         return;
+    pack_learn_literals(p);
     pack_compare_hashes(p);
     json_object_set_new(scenario, "system", pack_system(p));
     if (!p->issue.is_swept) {
@@ -585,6 +648,7 @@ pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
     pack_bundle(p);
     issue_markdown(&p->issue, markdown);
     redact_urls(markdown->data, markdown->len);
+    pack_mask_literals(p, markdown->data, markdown->len);
     pack_entry(p, "ISSUE.md", S_IFREG | 0644, buf_text(markdown),
                markdown->len);
 }
@@ -629,6 +693,7 @@ issue_write(const char *bundle, const json_t *manifest, const json_t *replay,
         error_errno(err, ERROR_ENVIRONMENT, archive_errno(p.tar), "%s",
                     archive);
     archive_write_free(p.tar);
+    strings_release(&p.literals);
     if (err->kind == ERROR_NONE && rename(partial, archive) < 0)
         error_errno(err, ERROR_ENVIRONMENT, errno, "%s", archive);
     if (err->kind == ERROR_NONE)

@@ -129,6 +129,30 @@ urls_mask_after(char *text, size_t len, const char *slashes)
     return found;
 }
 
+/* Go's MySQL driver has no scheme: user:password@tcp(host)/database. */
+static bool
+urls_mask_before(char *text, size_t len, const char *network)
+{
+    const char *end = text + len;
+    bool found = false;
+
+    for (char *at = text; (at = memmem(at, (size_t)(end - at), network,
+                                       strlen(network))) != NULL;
+         at++) {
+        char *user = at, *colon;
+
+        while (user > text && at - user < URLS_BYTES_MAX &&
+               (unsigned char)user[-1] > ' ' &&
+               strchr("\"'`<>\\", user[-1]) == NULL)
+            user--;
+        colon = urls_find(user, at, ":");
+        if (at - colon > 2 && memcmp(colon, "://", 3) == 0)
+            colon = urls_find(colon + 1, at, ":");
+        found |= urls_mask(colon + 1, at);
+    }
+    return found;
+}
+
 bool
 redact_urls(char *text, size_t len)
 {
@@ -137,5 +161,7 @@ redact_urls(char *text, size_t len)
     if (len == 0 || memchr(text, ':', len) == NULL)
         return false;
     found = urls_mask_after(text, len, "://");
+    found |= urls_mask_before(text, len, "@tcp(");
+    found |= urls_mask_before(text, len, "@unix(");
     return urls_mask_after(text, len, ":\\/\\/") || found;
 }

@@ -27,6 +27,19 @@ plant() {
     echo 'connecting to amqp://app:PLANTED-old-log@mq' >log/development.log
     echo 'INSERT PLANTED-dump' >customers.dump
     echo 'export DB_PASSWORD=PLANTED-exported' >setenv.sh
+    echo 'DB_PASSWORD ?= PLANTED-make' | tee Makefile >rules.mk
+    echo 'ENV DB_PASSWORD PLANTED-docker' >Dockerfile
+    printf -- '- name: DB_PASSWORD\n  value: PLANTED-listed\n' >config/pod.yaml
+    echo '<add key="DbPassword" value="PLANTED-attribute"/>' >config/web.config
+    echo 'Authorization: Bearer PLANTED-header' >config/headers.yml
+    echo '{"password": "PLANTED-wide"}' | iconv -t utf-16 >config/windows.json
+    echo '{"kty": "OKP", "d": "PLANTED-jwk"}' >config/jwk.json
+    echo 'dsn = "app:PLANTED-dsn@tcp(db)/app"' >config/go.toml
+    echo "CREATE USER app WITH PASSWORD 'PLANTED-sql';" >config/init.sql
+    echo 'AGE-SECRET-KEY-1PLANTED-age' >age.txt
+    echo 'db:5432:app:app:PLANTED-pgpass' >pgpass
+    echo PLANTED-rows | tee dump.sql >users.csv
+    echo 'CREATE TABLE users (password text);' >schema.sql
     echo "$API_TOKEN" >notes.txt
     ln -s "$work/home/.aws/credentials" aws.txt
     ln -s .env settings.txt
@@ -39,7 +52,7 @@ commit() {
 }
 # is_clean PATH...: no file has a secret, also if it is compressed.
 is_clean() {
-    ls "$@" >/dev/null && ! find -H "$@" -type f -exec zgrep -al "PLANTED[-k]" {} + | grep .
+    ls "$@" >/dev/null && ! find -H "$@" -type f -exec zgrep -alP "PLANTED[-k]|P\0L\0A\0N\0T" {} + | grep .
 }
 
 # ---- images ----
@@ -140,16 +153,25 @@ cp .npmrc node_modules/tool/
 ln -s ../tool/cli.js node_modules/.bin/tool
 cp /bin/true target/release/app
 cp /bin/true libs/libplugin.so.1
+mkdir secrets vault
+echo PLANTED-bare >secrets/pw
+echo PLANTED-in-a-directory >vault/pw
+printf '%s\n' secrets/ vault/ >>.gitignore
+mkdir ../share
 cp .env target/release/app.env
 sed -i '/os.fsync(/d; /^ADDRESS, /a print("mail: smtp://app:" + "planted".upper() + "-logged@mx", flush=True)' server.py
 sed -i '/^files:/,+1d; /^start:/,$d; /^tolerates:/d' system.yaml
 cat >>system.yaml <<'END'
 nodes: 1
 binary: .
-files: {/data/opt/database.yml: database.yml, /data/opt/app: config, /data/opt/kv.conf: kv.conf}
+files: {/data/opt/database.yml: database.yml, /data/opt/app: config, /data/opt/kv.conf: kv.conf,
+        /data/opt/pw: secrets/pw, /data/opt/vault: vault}
+uses: [../share]
+install: cp /data/opt/database.yml {data}/live.yml; true --password LITERAL-option
 start: test -s /data/opt/database.yml && exec python3 /data/opt/binary/server.py {address} {client_port} {data}/log {address}
 tolerates: [crash, power]
-env: {TOKEN: {secret: API_TOKEN}, BROKER: 'amqp://app:PLANTED-described@mq'}
+env: {TOKEN: {secret: API_TOKEN}, BROKER: 'amqp://app:PLANTED-described@mq', DSN: 'app:PLANTED-go@tcp(db)/app',
+      SESSION_SECRET: LITERAL-variable}
 END
 echo 'workers = 4711' >kv.conf
 cat >../cut.yaml <<'END'
@@ -186,7 +208,9 @@ report() {
     check "a bug report $1" "$ordeal" report "$bundle" --issue --output "$1"
     tar xf "$1.tar.gz"
     check 'has no secret' is_clean "$1.md" "$1.tar.gz" "$1"
-    check 'and the programs, with their dependencies' env -C "$1/system" ls -L server.py kv.conf \
+    check_status 'nor one of the description' 1 sh -c 'find "$@" -type f -exec zgrep -al LITERAL- {} + | grep .' \
+        - "$1.md" "$1"
+    check 'and the programs, with their dependencies' env -C "$1/system" ls -L server.py kv.conf schema.sql \
         node_modules/.bin/tool .venv/bin/python target/release/app libs/libplugin.so.1 dist/main.js
 }
 report without-git
@@ -195,10 +219,19 @@ report without-git
 cat kv/database.yml >"$bundle/nodes/n1/configuration.txt"
 report with-git
 check 'it says what the reader must supply' grep 'system/database.yml is left out.*put yours' with-git.md
+check 'and what it uses elsewhere' grep 'share is left out' with-git.md
 check_status 'as its repro.sh does' 64 with-git/repro.sh
 check 'by name' grep database.yml err
+mkdir -p with-git/system/secrets
+echo theirs >with-git/system/secrets/pw
 echo 'url: theirs' >with-git/system/database.yml
 check_status 'with that, it repeats the run' 1 with-git/repro.sh
+
+sed -i 's|^install: .*|install: echo "id 1 $(cat /data/opt/pw)" >{data}/derived.conf|' kv/system.yaml
+check_status 'a node writes a private line into its data' 1 "$ordeal" run ./cut.yaml --record-disks
+check 'the state is saved' "$ordeal" crash-states runs/latest --save
+check 'without that file' is_clean runs/latest/state
+check 'and says so' grep 'It lacks.*derived.conf' runs/latest/state/README.txt
 
 echo 'broken' >kv/.git/HEAD
 check_status 'nothing is packed if git cannot answer' 3 "$ordeal" report "$bundle" --issue --output no

@@ -92,8 +92,10 @@ data_put_file(struct data_pack *p, struct archive_entry *entry,
     if (data == MAP_FAILED)
         return error_errno(p->err, ERROR_ENVIRONMENT, errno, "%s", name);
     if (strstr(name, PROGRAM_SCRIPTS "/") != NULL &&
-        secrets_is_text(data, size))
+        secrets_is_text(data, size)) {
         redact_urls(data, size);
+        secrets_mask_settings(data, size);
+    }
     if (data_find_extents(entry, data, size))
         result = data_put(p, entry, data);
     else

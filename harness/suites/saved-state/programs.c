@@ -5,10 +5,12 @@
 #include "config.h"
 
 #include <errno.h>
+#include <fts.h>
 #include <limits.h>
 #include <sys/stat.h>
 
 #include "artifacts/outbound.h"
+#include "artifacts/secrets.h"
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -18,6 +20,7 @@
 #include "systems/program/program.h"
 
 #define PROGRAMS_COMPARE_NS (60 * NS_PER_S)
+#define PROGRAMS_COPY_BYTES_MAX (1u << 20)
 
 static void
 programs_add(struct saved *s, const char *kind, const char *path,
@@ -91,10 +94,64 @@ programs_take_out(struct saved *s, const struct outbound_entry *e,
     return 0;
 }
 
-/* 'from' is a path of the description, and 'to' its copy on the node. */
+/* Returns whether the copy is the same as the original, or is text with one of
+ * its lines. */
+static bool
+programs_is_made_from(const FTSENT *file, const char *original, size_t size,
+                      const struct strings *lines)
+{
+    size_t len = 0;
+    CLEANUP_FREE char *data = file_read(file->fts_path, PROGRAMS_COPY_BYTES_MAX,
+                                        &len, &(struct error){0});
+
+    if (data == NULL || len == 0)
+        return false;
+    if (secrets_is_text(data, len))
+        FOR_EACH (line, *lines)
+            if (memmem(data, len, line, strlen(line)) != NULL)
+                return true;
+    return len == size && memcmp(data, original, len) == 0;
+}
+
+/* A node may have put a private file anywhere, whole or in part. */
+static int
+programs_take_out_copies(struct saved *s, unsigned node,
+                         const struct outbound_entry *e, struct error *err)
+{
+    char *disk = arena_printf(&s->arena, "%s/n%u", s->disks, node + 1);
+    CLEANUP(strings_release) struct strings lines = {0};
+    size_t size = 0;
+    CLEANUP_FREE char *original =
+        file_read(e->path, PROGRAMS_COPY_BYTES_MAX, &size, &(struct error){0});
+    FTS *tree =
+        fts_open((char *[]){disk, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    int result = 0;
+
+    if (tree == NULL)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", disk);
+    outbound_private_lines(e->path, &lines);
+    for (FTSENT *file;
+         result == 0 && original != NULL && (file = fts_read(tree)) != NULL;) {
+        const char *path = file->fts_path + strlen(disk);
+
+        if (string_is(path, PROGRAM_SCRIPTS) ||
+            file_matches("/data/log/*.log*", path))
+            fts_set(tree, file, FTS_SKIP);
+        else if (file->fts_info == FTS_F &&
+                 file->fts_statp->st_size <= PROGRAMS_COPY_BYTES_MAX &&
+                 programs_is_made_from(file, original, size, &lines))
+            result = programs_take_out(s, e, file->fts_path, err);
+    }
+    fts_close(tree);
+    return result;
+}
+
+/* 'from' is a path of the description, and 'to' its copy on the node, or NULL.
+ * Adds the private files to 'private'. */
 static int
 programs_find_files(struct saved *s, unsigned node, const char *from,
-                    const char *to, struct error *err)
+                    const char *to, struct outbound_list *private,
+                    struct error *err)
 {
     const json_t *params = system_at(s->recording->system, node)->params;
     const char *dir = json_get_string_or(params, "directory", ".");
@@ -107,13 +164,39 @@ programs_find_files(struct saved *s, unsigned node, const char *from,
         return error_errno(err, ERROR_CONFIG, errno, "%s", from);
     if (outbound_list(params, root, &list, err) < 0)
         return -1;
-    FOR_EACH (e, list)
-        if ((e->fate != OUTBOUND_LEAVES || e->is_configuration) &&
+    FOR_EACH (e, list) {
+        size_t size = sizeof(*e) + strlen(e->path) + 1;
+
+        if (e->fate == OUTBOUND_PRIVATE)
+            LIST_ADD(*private, memcpy(xcalloc(1, size), e, size));
+        if (to != NULL && (e->fate != OUTBOUND_LEAVES || e->is_configuration) &&
             programs_take_out(s, e,
                               arena_printf(&s->arena, "%s/n%u%s%s", s->disks,
                                            node + 1, to,
                                            e->path + strlen(root)),
                               err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int
+programs_find_all_files(struct saved *s, unsigned node, struct error *err)
+{
+    json_t *params = system_at(s->recording->system, node)->params, *from;
+    const char *binary = json_get_string(params, "binary"), *to;
+    CLEANUP(outbound_release) struct outbound_list private = {0};
+
+    json_object_foreach (json_object_get(params, "files"), to, from)
+        if (json_string_length(from) > 0 &&
+            programs_find_files(s, node, json_string_value(from), to, &private,
+                                err) < 0)
+            return -1;
+    if (binary != NULL &&
+        programs_find_files(s, node, binary, NULL, &private, err) < 0)
+        return -1;
+    FOR_EACH (e, private)
+        if (programs_take_out_copies(s, node, e, err) < 0)
             return -1;
     return 0;
 }
@@ -190,16 +273,8 @@ saved_find_programs(struct saved *s, struct error *err)
     const struct system *system = s->recording->system;
 
     SAVED_EACH_NODE (s, node) {
-        json_t *files =
-            json_object_get(system_at(system, node)->params, "files");
-        const char *to;
-        json_t *from;
-
-        json_object_foreach (files, to, from)
-            if (json_string_length(from) > 0 &&
-                programs_find_files(s, node, json_string_value(from), to, err) <
-                    0)
-                return -1;
+        if (programs_find_all_files(s, node, err) < 0)
+            return -1;
         for (size_t i = 0; i < ARRAY_LEN(versions); i++)
             if (programs_find_binary(s, node, &versions[i], err) < 0)
                 return -1;

@@ -890,6 +890,9 @@ test_credentials_in_urls_are_masked(void)
         {"https://0123456789abcdefghij@h", "https://********************@h"},
         {"jdbc:x://h/d?user=u&password=pw&a=b",
          "jdbc:x://h/d?user=u&password=**&a=b"},
+        {"to app:p@w@tcp(db:3306)/x", "to app:***@tcp(db:3306)/x"},
+        {"mysql://app:pw@unix(/s)/x", "mysql://app:**@unix(/s)/x"},
+        {"root@tcp(db)/x %s:%s@tcp(%s)/x mysql://root@tcp(db)/x", NULL},
         {"ssh://git@h/x http://h:80/@me http://[::1]:80/a@b", NULL},
         {"x://u:${secret:PW}@h x://u:$PW@h x://u:{pw}@h x://u:%s@h", NULL},
         {"http://h:{port}/@me http://h/lock?token=17 x://u:**@h ://", NULL},
@@ -912,6 +915,12 @@ test_settings_with_credentials_are_masked(void)
         {"\"jsonwebtoken\": \"^9.0.0\", \"js-tokens\": \"4.0.0\"", NULL},
         {"password: <%= ENV['PW'] %>\ntoken: ${T}\nsecret:\n", NULL},
         {"password_file: pw\nprimary_key: id\nuse_password: true", NULL},
+        {"PASSWORD ?= abc", "PASSWORD ?= ***"},
+        {"ENV PASSWORD abc", "ENV PASSWORD ***"},
+        {"name: PASSWORD\n value: abc", "name: PASSWORD\n value: ***"},
+        {"Authorization: 'Basic abc'", "Authorization: 'Basic ***'"},
+        {"USER a IDENTIFIED BY 'abc';", "USER a IDENTIFIED BY '***';"},
+        {"name: PASSWORD\n valueFrom: x\nAuthorization: Bearer {t}", NULL},
         {"Password rules are strict\nbypass: cache", NULL},
     };
 
@@ -922,9 +931,31 @@ test_settings_with_credentials_are_masked(void)
 static void
 test_masks_stay_within_any_text(void)
 {
-    static const char *const parts[] = {
-        "://", ":\\/\\/", ":", "@", "/", "?", "&", "=",        "\"",   "'",
-        " ",   "\n",      "{", "}", "$", "7", "x", "password", "\xc3", "--"};
+    static const char *const parts[] = {"://",
+                                        ":\\/\\/",
+                                        ":",
+                                        "@",
+                                        "/",
+                                        "?",
+                                        "&",
+                                        "=",
+                                        "\"",
+                                        "'",
+                                        " ",
+                                        "\n",
+                                        "{",
+                                        "}",
+                                        "$",
+                                        "7",
+                                        "x",
+                                        "password",
+                                        "\xc3",
+                                        "--",
+                                        "@tcp(",
+                                        "value",
+                                        "authorization",
+                                        "bearer",
+                                        "identified by "};
     unsigned seed = 1;
 
     for (int round = 0; round < 20000; round++) {
