@@ -60,7 +60,7 @@ def retry(step: Callable[[], Any]) -> Any:
 def git(*words: str, text: str = "") -> str:
     settings = [word for one in GIT_SETTINGS for word in ("-c", one)]
     done = subprocess.run(["git", *settings, *words], input=text, stdout=subprocess.PIPE,
-                          text=True, check=False)
+                          errors="surrogateescape", check=False)
     if done.returncode != 0:
         raise Failure(f"'git {' '.join(words)}' failed")
     return done.stdout.strip()
@@ -101,6 +101,17 @@ def stage_hunt(hunt: Path) -> None:
     git(f"--work-tree={RUNS}", "add", "-f", *(f"hunts/{hunt.name}/{one}" for one in HUNT_FILES))
 
 
+def keep_records(tree: str) -> None:
+    """A file of the record never changes, so only a damaged one may be replaced."""
+    for name in git("diff-index", "--cached", "-z", "--name-only", "--diff-filter=MT", tree,
+                    "--", ":/findings").split("\0")[:-1]:
+        old = git("rev-parse", f"{tree}:{name}")
+        if git("cat-file", "-s", old) != "0" and (
+                not name.endswith(".json") or read_object(os.fsencode(git("show", old)))):
+            print(f"{name} differs from the saved one, which stays.", file=sys.stderr)
+            git("update-index", "--cacheinfo", f"100644,{old},{name}")
+
+
 def commit_onto(tip: str) -> str:
     """Returns the tip itself if there is nothing to add."""
     git("read-tree", tip or "--empty")
@@ -108,6 +119,7 @@ def commit_onto(tip: str) -> str:
     for top in PARTS, RUNS:
         if any(top.glob("findings/*")):
             git(f"--work-tree={top}", "add", "-f", "--ignore-removal", "findings")
+    keep_records(before)
     for hunt in sorted(RUNS.glob("hunts/*")):
         if not is_restored(hunt) and all((hunt / one).exists() for one in HUNT_FILES):
             stage_hunt(hunt)
@@ -280,13 +292,20 @@ class Tracker:
             said = " ".join(error.read(500).decode(errors="replace").split())
             raise Failure(f"{method} issues{path}: {error.code} {said}",
                           advised_wait_s(error, said))
-        except (OSError, http.client.HTTPException, json.JSONDecodeError) as error:
+        except (OSError, http.client.HTTPException, ValueError) as error:
             raise Failure(f"{method} issues{path}: {error}")
+
+    def read_page(self, page: int) -> list[Any]:
+        issues = self.call("GET", f"?labels={LABEL}&state=all&per_page=100&page={page}")
+        if not isinstance(issues, list) or not all(
+                isinstance(one, dict) and {self.number, "title", "state"} <= one.keys()
+                for one in issues):
+            raise Failure(f"GET issues: this is no list of issues: {json.dumps(issues)[:200]}")
+        return issues
 
     def list_issues(self) -> Iterator[Any]:
         for page in itertools.count(1):
-            query = f"?labels={LABEL}&state=all&per_page=100&page={page}"
-            issues = retry(lambda: self.call("GET", query))
+            issues = retry(lambda: self.read_page(page))
             if not issues:
                 return
             yield from issues
@@ -373,7 +392,8 @@ def issues() -> None:
             post(key, title, "Repeated runs have shown that it is fixed.", close=True)
         elif state in ("open", "returned"):
             explained = True
-            if finding["failed_now"] or key not in tracker.issues:
+            if (finding["failed_now"] or key not in tracker.issues
+                    or (state == "returned" and not tracker.is_open(key))):
                 post(key, title, f"{title} {'is open' if state == 'open' else 'is back'}. "
                      "It blocks releases until it is fixed, or accepted as known.")
     status = result.get("status", "unfinished")

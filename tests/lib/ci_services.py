@@ -89,6 +89,8 @@ class Api(http.server.BaseHTTPRequestHandler):
         if site.flaky and request not in site.seen:
             site.seen.add(request)
             self.fail(body)
+        elif site.odd_responses:
+            self.send(200, {}, site.odd_responses.pop())
         elif self.path.startswith("/origin/"):
             self.send(*self.serve_git(body))
         else:
@@ -108,6 +110,7 @@ class Site(http.server.HTTPServer):
         self.notices: list[str] = []
         self.flaky, self.not_before_s = False, 0.0
         self.seen: set[Any] = set()
+        self.odd_responses: list[bytes] = []  # to the next requests
         self.failures = itertools.cycle([429, 502, 403, None])
         self.sleeps = home / "sleeps"  # of the jobs, in seconds
         threading.Thread(target=self.serve_forever, daemon=True).start()

@@ -159,6 +159,32 @@ def test_each_issue_is_on_its_own(w: World) -> None:
     assert "This issue is gone" in p.log.read_text() and p.site.now_s() == 0
 
 
+def test_a_returned_finding_is_reopened_on_a_quiet_night(w: World) -> None:
+    p = Project(w)
+    p.commit("", "Add the store")
+    tracked = [{"id": "back", "signature": "back", "state": "returned", "failed_now": False}]
+    w.append(f"{p.checkout}/runs/gates/a/junit.xml", "")
+    w.write(f"{p.checkout}/runs/gates/a/gate.json", {"status": "violation", "tracked": tracked})
+    p.site.issues.append({"number": 0, "title": "[back]", "state": "closed", "posts": []})
+    for odd in [], [b'{"message": "maintenance"}', b"[1]", b"\xff"]:
+        p.site.odd_responses = odd
+        p.must(HELPER + "issues", ISSUES_TOKEN="token", GITHUB_API_URL=p.site.url,
+               GITHUB_REPOSITORY="a/b", GITHUB_SERVER_URL="server", GITHUB_RUN_ID="7")
+        assert [(one["state"], len(one["posts"])) for one in p.site.issues] == [("open", 1)]
+
+
+def test_a_damaged_record_never_replaces_a_good_one(w: World) -> None:
+    p = Project(w)
+    p.commit("", "Add the store")
+    p.clone(p.head, work := p.new_workspace(), deep=False, may_push=True)
+    (work / "runs/findings").mkdir(parents=True)
+    night, good = work / "runs/findings/night.json", '{"good": 1}'
+    for text, kept in ("{", "{"), (good, good), ("", good), ('{"good": 2}', good):
+        night.write_text(text)
+        assert p.sh(f"{HELPER}save; rm {night}; {HELPER}restore", work) == 0
+        assert night.read_text() == kept
+
+
 def test_a_night_that_cannot_save_files_its_issue_and_fails(w: World) -> None:
     p = Project(w, "gitlab")
     p.commit("FAST", "Add the store")
