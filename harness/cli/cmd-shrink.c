@@ -82,7 +82,8 @@ const struct command command_shrink = {
         "with a scenario that shows the\nviolation by itself, and how often. "
         "Failures are random: a smaller plan is discarded\nonly after several "
         "runs without it (docs/guides/CAUSES.md). The exit status is 0 when "
-        "the\nviolation is shrunk, 2 when it did not come back, 4 when time "
+        "the\nviolation is shrunk, 2 when no result fails as often, 4 when "
+        "time "
         "ran out. The default BUNDLE is runs/latest;\na SYSTEM replaces the "
         "one that it ran on.",
     .run = shrink_main,

@@ -390,9 +390,60 @@ test_months(void)
     CHECK(10 * sum.clean_blocked <= sum.clean);
 }
 
+/* Adds runs of a scenario with a kill, which is confirmed unless they are
+ * insufficient. */
+static void
+add_runs(struct month *m, const char *scenario, enum run_status status,
+         int count)
+{
+    struct ledger_finding f = {.signature = signatures[0], .checker = "a"};
+    struct ledger_fault kill = {.kind = "kill", .confirmed = 1};
+    struct report_reason unfired = {.status = status, .cause = CAUSE_FAULT};
+    const struct ledger_trial t = {.id = "trial",
+                                   .purpose = PURPOSE_RETEST,
+                                   .state = LEDGER_FINISHED,
+                                   .status = status,
+                                   .stored = scenario,
+                                   .build.parts[BUILD_INPUTS] = m->now->commit,
+                                   .findings = &f,
+                                   .finding_count = status == STATUS_VIOLATION,
+                                   .faults = &kill,
+                                   .fault_count = status != STATUS_INSUFFICIENT,
+                                   .reasons = &unfired,
+                                   .reason_count =
+                                       status == STATUS_INSUFFICIENT};
+    CLEANUP(strings_release) struct strings shown = {0};
+
+    if (status == STATUS_VIOLATION)
+        strings_add(&shown, f.signature);
+    while (count-- > 0 &&
+           (shown.count > 0 || night_trial_passes(&t, &m->known)))
+        night_add_run(m->now, m->system, &t, &shown, false);
+    month_decide(m);
+}
+
+static void
+test_a_fix_may_remove_the_event_of_a_trigger(void)
+{
+    CLEANUP(month_release) struct month m = {.system = "kv"};
+    struct commit c = month_commit(&m, (struct commit){0});
+
+    month_begin_night(&m, &c, NIGHT_GATE);
+    add_runs(&m, "aimed", STATUS_VIOLATION, 5);
+    add_runs(&m, "timed", STATUS_VIOLATION, 5);
+    c = month_commit(&m, c);
+    month_begin_night(&m, &c, NIGHT_GATE);
+    add_runs(&m, "aimed", STATUS_INSUFFICIENT, 20);
+    CHECK_INT(month_life(&m, BUG_MAIN)->state, TRACKED_OPEN);
+    CHECK_INT(month_life(&m, BUG_MAIN)->scenarios[0].passed, 0);
+    add_runs(&m, "timed", STATUS_PASSED, 4);
+    CHECK_INT(month_life(&m, BUG_MAIN)->state, TRACKED_FIXED);
+}
+
 int
 main(void)
 {
     RUN(test_months);
+    RUN(test_a_fix_may_remove_the_event_of_a_trigger);
     return tap_done();
 }

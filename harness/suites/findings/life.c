@@ -281,7 +281,8 @@ life_count_passes(struct life *life, const struct night *n,
             continue;
         s->checked += (unsigned)r->count;
         s->replayed |= r->trial.record->purpose == PURPOSE_RETEST;
-        if (fix_missing_fault(&s->rate, r->trial.record) != NULL)
+        if (r->trial.record->status == STATUS_INSUFFICIENT ||
+            fix_missing_fault(&s->rate, r->trial.record) != NULL)
             continue;
         if (failed_builds_have(failed, &r->trial.record->build))
             s->rate.runs += (unsigned)r->count;

@@ -151,8 +151,13 @@ night_had_entry(const struct night *n, const struct known *known, size_t index,
 bool
 night_trial_passes(const struct ledger_trial *t, const struct known *known)
 {
+    bool lacks_only_faults = t->status == STATUS_INSUFFICIENT;
+
+    for (size_t i = 0; i < t->reason_count; i++)
+        lacks_only_faults &= t->reasons[i].cause == CAUSE_FAULT;
     return t->state == LEDGER_FINISHED && !ledger_trial_is_excused(t) &&
-           verdict_of_trial(t, NULL, known).status == STATUS_PASSED;
+           (lacks_only_faults ||
+            verdict_of_trial(t, NULL, known).status == STATUS_PASSED);
 }
 
 /* Returns whether each known entry that accepts 'old' also accepts 'f'. */
@@ -195,6 +200,8 @@ night_runs_cover(const struct night_runs *r, const struct ledger_trial *t)
 
     if (build_differs(&old->build, &t->build) ||
         old->finding_count != t->finding_count ||
+        (old->status == STATUS_INSUFFICIENT) !=
+            (t->status == STATUS_INSUFFICIENT) ||
         !string_is(old->source ?: "", t->source ?: "") ||
         !string_is(old->stored ?: "", t->stored ?: ""))
         return false;

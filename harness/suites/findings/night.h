@@ -96,7 +96,9 @@ void night_note_entries(struct night *n, const struct known *known);
 bool night_had_entry(const struct night *n, const struct known *known,
                      size_t index, bool unedited);
 
-/* Returns whether the trial counts as a pass of its scenario. */
+/* Returns whether the trial is on record as a pass of its scenario. So is one
+ * whose fault never began: a fix may remove the event that its trigger awaits.
+ */
 bool night_trial_passes(const struct ledger_trial *t,
                         const struct known *known);
 
