@@ -50,7 +50,7 @@ pause:
     - {fault: vm-pause, target: one}
     - {fault: vm-migrate, target: one, duration: 1s}
 power:
-  hint: SSH hosts need 'power_off', 'power_on' and 'allow' in $ORDEAL_SSH
+  hint: on SSH hosts, set 'power_off' and 'power_on' in $ORDEAL_SSH, and add 'power' to 'allow'
   faults:
     - {fault: power-cut, target: all, policy: drop, duration: 1s}
     - {fault: power-cut, target: all, policy: tear, flush_latency: 20ms, duration: 1s}

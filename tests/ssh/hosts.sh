@@ -155,7 +155,7 @@ scenario() {
 refused() {
     scenario refused "{fault: $1, at: 1s}"
     "$ordeal" run refused.yaml --time 10s >out 2>err
-    [ $? = "${3:-64}" ] && says "$2"
+    [ $? = 64 ] && says "$2"
 }
 invalid() {
     "$ordeal" doctor --provider ssh --quick >out 2>err
@@ -175,15 +175,15 @@ settings 'deny: [crash]'
 check 'the owner can deny a class' refused kill "under 'deny'"
 settings 'deny: [pause]'
 check 'the owner can deny a fault' refused pause "under 'deny'"
-check 'clock faults need permission' refused clock-bump "add 'clock' to 'allow'" 3
-check 'pressure needs permission' refused memory-pressure "add 'pressure' to 'allow'" 3
+check 'clock faults need permission' refused clock-bump "add 'clock' to 'allow'"
+check 'pressure needs permission' refused memory-pressure "add 'pressure' to 'allow'"
 check "the host's file system is not filled" refused disk-fill 'data: image'
 check 'or frozen' refused fs-freeze 'data: image'
 check 'power faults need the commands' refused vm-stop "set 'power_off'"
 check 'faults of a hypervisor are refused' refused vm-pause 'hypervisor'
 check 'and resets between nodes' refused net-reset "set 'links: clients'"
 settings "power_off: touch $work/off" 'power_on: "true"'
-check 'a power switch needs permission too' refused vm-kill "add 'power' to 'allow'" 3
+check 'a power switch needs permission too' refused vm-kill "add 'power' to 'allow'"
 check 'and is not used without it' not test -e off
 settings
 check 'and no host was asked for any of this' not grep Accepted h1/log h2/log h3/log

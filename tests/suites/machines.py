@@ -80,6 +80,7 @@ def test_faults_of_a_whole_host_need_permission(w: World) -> None:
         w.write("ssh.yaml", HOSTS | SWITCH | {"allow": [other]})
         advice = f"add '{missing}' to 'allow'"
         assert advice in w.run("gate ./kv ci --provider ssh", INSUFFICIENT).out
+        assert fault not in json.dumps(w.load("runs/gates/*/gate.json")["rows"])
         assert advice in w.run("hunt ./kv --provider ssh --time 2m", INSUFFICIENT).out
         w.run(f"gate ./kv ci --provider ssh --nemesis crash,{other}", PASSED)
         w.write("ssh.yaml", SWITCHED)

@@ -65,7 +65,7 @@ __wrap_readiness_quick(const struct provider_ops *provider,
     return 0;
 }
 
-/* The simulated host has every trait. Permissions still count. */
+/* The simulated host lacks nothing. */
 int
 __wrap_plan_check_provider(const struct plan *p,
                            const struct provider_ops *provider,
@@ -74,7 +74,7 @@ __wrap_plan_check_provider(const struct plan *p,
     struct error why = {0};
 
     if (__real_plan_check_provider(p, provider, &why) == 0 ||
-        (why.kind == ERROR_ENVIRONMENT && provider->check_trait != NULL))
+        why.kind == ERROR_ENVIRONMENT)
         return 0;
     *err = why;
     return -1;

@@ -178,9 +178,8 @@ subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
         return -1;
     }
     if (plan_check_system(&plan, s->system, err) < 0 ||
-        (lack.kind == ERROR_NONE &&
-         plan_check_machines(&plan, s->system, s->provider, s->provider_params,
-                             err) < 0))
+        plan_check_machines(&plan, s->system, s->provider, s->provider_params,
+                            err) < 0)
         return -1;
     if (!subject_may_choose(s, NULL, json_get_text(entry, "fault")))
         return error_set(err, ERROR_CONFIG, "only a scenario can ask for '%s'",

@@ -294,9 +294,8 @@ ssh_settings_permit(const char *fault, unsigned traits, struct error *err)
     refusal = ssh_refusal(&s, fault, traits);
     if (refusal != NULL)
         return error_set(err, ERROR_CONFIG, "fault '%s' %s", fault, refusal);
-    /* The hosts could have the fault, so a gate must not drop its class. */
     if (ssh_host_effect(class) != NULL && !json_array_has(s.allow, class))
-        return error_set(err, ERROR_ENVIRONMENT,
+        return error_set(err, ERROR_CONFIG,
                          "fault '%s' %s; to permit that, add '%s' to 'allow' "
                          "in $ORDEAL_SSH",
                          fault, ssh_host_effect(class), class);
