@@ -49,6 +49,17 @@ pauses_are_disproved(const struct table *t, const struct pause_question *q)
     return counts;
 }
 
+/* Returns when the last request before that time was sent, or else the time. */
+static double
+pauses_previous_request_ns(const struct table *t, double ns)
+{
+    const struct attempts *a = &t->attempts;
+    uint32_t at =
+        LOWER_BOUND(a->count, i, (double)table_time(t, a->invoke[i]) < ns);
+
+    return at == 0 ? ns : (double)table_time(t, a->invoke[at - 1]);
+}
+
 double
 pauses_seconds(const struct table *t, const struct pause_question *q,
                const char **ret_cause)
@@ -60,11 +71,16 @@ pauses_seconds(const struct table *t, const struct pause_question *q,
         return 0;
     FOR_EACH_DISTURBANCE (d, t, REACH_STALL, .from = moment_at(q->from_ns),
                           .to = moment_at(q->to_ns)) {
-        struct pause_question part = *q;
+        struct pause_question part = *q, wider;
 
         part.from_ns = fmax(q->from_ns, disturbance_from_ns(d, REACH_STALL));
         part.to_ns = fmin(q->to_ns, disturbance_to_ns(d, REACH_STALL));
-        if (part.to_ns <= part.from_ns || pauses_are_disproved(t, &part))
+        /* The stall may have hit a request that was already under way. */
+        wider = part;
+        wider.from_ns =
+            fmax(q->from_ns, pauses_previous_request_ns(t, part.from_ns));
+        if (part.to_ns <= part.from_ns ||
+            (pauses_are_disproved(t, &part) && pauses_are_disproved(t, &wider)))
             continue;
         ns += part.to_ns - part.from_ns;
         *ret_cause = fields_text(&d->note->fields, "starved");

@@ -226,8 +226,8 @@ const struct key key_table[] = {
      .help = "Maintenance that must do no harm, by name: a command, or a map "
              "with 'run'."},
     {"tolerates", AT_NODE, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
-     .help = "The fault classes that the promises survive (default: all but "
-             "'address')."},
+     .help = "The fault classes that the promises survive (default: all that "
+             "the system can have, but 'address', and 'disk' on local nodes)."},
 
     /* ---- a daemon: the main service of a node, or a further one ---- */
     {"start", AT_ANY_DAEMON, KEY_COMMAND,
