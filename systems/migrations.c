@@ -22,6 +22,11 @@
 #define DOWN "@(down|downgrade|undo|revert|rollback|teardown)"
 #define NO_WORDS "*([![:alnum:]])"
 #define PROSE_UP "@(up migration*|up" NO_WORDS ")"
+#define PROSE_DOWN "down migration?(s)" NO_WORDS "?([(]*[)])" NO_WORDS
+/* What a heading has beside DOWN, as in "+mig Down" or "Rollback script". */
+#define HEADING_WORD                                                           \
+    "@([+@]*|+([0-9])|migrat@(e|ion|ions)|script|sql|section|begin|start|"     \
+    "name|changes)"
 #define FLYWAY "[vub][0-9]*([0-9._])__*"
 #define NUMBERED "?([vm])[0-9]*"
 #define CODE "*.@(js|cjs|mjs|ts|go|py|rb|java|kt|rs|php|cs|exs)"
@@ -277,18 +282,19 @@ static const struct markers {
     {"!ups*", "!downs*", false},                     /* Play */
     {"", "create above / drop below*", false},       /* tern */
     {"", "//*( )@undo*", false},                     /* MyBatis */
-    {PROSE_UP, "down migration*", true},             /* node-pg-migrate */
+    {PROSE_UP, PROSE_DOWN, true},                    /* node-pg-migrate */
     {PROSE_UP, "down" NO_WORDS, true},
 };
 
 enum line_kind {
     LINE_BLANK,
     LINE_COMMENT,
+    LINE_OLD_SQL, /* in a comment */
     LINE_SQL,
     LINE_UP,
     LINE_DOWN,
     LINE_MAYBE_DOWN, /* no SQL may follow it */
-    LINE_DOUBT       /* no SQL may follow it directly */
+    LINE_DOUBT       /* the same, until SQL in a comment */
 };
 
 static const char *
@@ -299,14 +305,113 @@ line_trim(const char *line)
     return line + strspn(line, " \t\r\n");
 }
 
-/* Returns the words of a comment, or NULL for another line. */
+/* Where a line begins, as psql reads the file. */
+struct sql_lexer {
+    unsigned comments; /* the depth of block comments */
+    char closer[80];   /* of the quoted text that is open, or "" */
+    bool escapes;      /* a backslash escapes in that text */
+    bool copies;       /* the lines are the data of COPY */
+};
+
+static bool
+is_identifier(char c)
+{
+    return isalnum((unsigned char)c) || c == '_' || (c & 0x80) != 0;
+}
+
+/* Returns the length of the SQL token at 'p', and notes a quote that it opens.
+ */
+static size_t
+sql_lexer_token(struct sql_lexer *x, const char *p)
+{
+    size_t len = 1;
+
+    x->escapes = (*p == 'e' || *p == 'E') && p[1] == '\'';
+    if (x->escapes || *p == '\'' || *p == '"') {
+        snprintf(x->closer, sizeof(x->closer), "%c", p[x->escapes]);
+        return 1 + (size_t)x->escapes;
+    }
+    if (*p != '$' && !is_identifier(*p))
+        return 1;
+    while (is_identifier(p[len]) || (p[len] == '$' && *p != '$'))
+        len++;
+    if (*p == '$' && p[len] == '$' && ++len < sizeof(x->closer))
+        snprintf(x->closer, sizeof(x->closer), "%.*s", (int)len, p);
+    return len;
+}
+
+/* Passes a line. Returns whether it has more than comments. */
+static bool
+sql_lexer_pass(struct sql_lexer *x, const char *line)
+{
+    bool has_sql = x->copies || *x->closer != '\0';
+
+    if (x->copies || (!has_sql && x->comments == 0 &&
+                      (matches("#?([[:space:]]*)", line) || *line == '\\'))) {
+        x->copies = x->copies ? strncmp(line, "\\.", 2) != 0
+                              : matches("\\\\copy *from stdin*", line);
+        return has_sql || *line != '#' /* a comment of Play */;
+    }
+    for (const char *p = line; *p != '\0';) {
+        size_t len = strlen(x->closer);
+
+        if (len > 0 && x->escapes && p[1] != '\0' &&
+            (*p == '\\' || strncmp(p, "\'\'", 2) == 0)) {
+            p += 2;
+        } else if (len > 0 && strncmp(p, x->closer, len) == 0) {
+            p += len;
+            *x->closer = '\0';
+        } else if (len == 0 && strncmp(p, "/*", 2) == 0) {
+            x->comments++;
+            p += 2;
+        } else if (x->comments > 0 && strncmp(p, "*/", 2) == 0) {
+            x->comments--;
+            p += 2;
+        } else if (len > 0 || x->comments > 0 || isspace((unsigned char)*p)) {
+            p++;
+        } else if (strncmp(p, "--", 2) == 0) {
+            break;
+        } else {
+            x->copies |= p == line && matches("copy *from stdin*", p);
+            p += sql_lexer_token(x, p);
+            has_sql = true;
+        }
+    }
+    return has_sql;
+}
+
+/* Passes a line, and returns the words of a comment, or NULL for SQL. Only a
+ * comment of one line, outside of any other, can be a marker. */
 static const char *
-line_comment(const char *line)
+line_comment(struct sql_lexer *x, const char *line, bool *ret_can_mark)
 {
     line = line_trim(line);
-    return strncmp(line, "--", 2) == 0 || strncmp(line, "# -", 3) == 0
-               ? line + strspn(line, "-# \t")
-               : NULL;
+    *ret_can_mark = x->comments == 0 && matches("@(--|# -)*", line);
+    return sql_lexer_pass(x, line) ? NULL : line + strspn(line, "-# \t");
+}
+
+/* Returns whether the words only announce a down section, in any decoration. */
+static bool
+words_are_down_heading(const char *words)
+{
+    bool found = false;
+
+    for (const char *p = words; *p != '\0' && !(found && *p == '(');) {
+        size_t len = (*p == '+' || *p == '@') && is_identifier(p[1]);
+        CLEANUP_FREE char *word = NULL;
+
+        while (isalnum((unsigned char)p[len]))
+            len++;
+        word = xasprintf("%.*s", (int)len, p);
+        p += len ?: 1;
+        if (matches("?([+@])down", word) && matches("@(:| - )*", p))
+            return true;
+        if (matches("?([+@])" DOWN, word))
+            found = true;
+        else if (len > 0 && !matches(HEADING_WORD, word))
+            return false;
+    }
+    return found;
 }
 
 /* Returns the row of a file, or NULL, and rewinds it. */
@@ -316,13 +421,15 @@ markers_find(FILE *in)
     const struct markers *const none = markers + ARRAY_LEN(markers);
     const struct markers *found = none;
     CLEANUP_FREE char *line = NULL;
+    struct sql_lexer lexer = {0};
     size_t size = 0;
+    bool can_mark;
 
     while (getline(&line, &size, in) > 0) {
-        const char *words = line_comment(line) ?: "";
+        const char *words = line_comment(&lexer, line, &can_mark) ?: "";
 
-        for (const struct markers *m = markers; *words != '\0' && m < found;
-             m++)
+        for (const struct markers *m = markers;
+             can_mark && *words != '\0' && m < found; m++)
             if (matches(m->down, words) ||
                 (!m->is_prose && matches(m->up, words)))
                 found = m;
@@ -332,46 +439,52 @@ markers_find(FILE *in)
 }
 
 static enum line_kind
-line_classify(const char *line, const struct markers *m, bool after_up)
+line_classify(struct sql_lexer *lexer, const char *line,
+              const struct markers *m, bool after_up)
 {
-    const char *words = line_comment(line);
+    bool can_mark;
+    const char *words = line_comment(lexer, line, &can_mark);
 
     if (words == NULL)
-        return *line_trim(line) == '\0' ? LINE_BLANK : LINE_SQL;
-    if (*words == '\0')
-        return LINE_COMMENT;
-    if (matches(m == NULL ? PROSE_UP : m->up, words))
+        return LINE_SQL;
+    if (!matches("*[[:alnum:]]*", words))
+        return LINE_BLANK;
+    if (can_mark && matches(m == NULL ? PROSE_UP : m->up, words))
         return LINE_UP;
-    if (m != NULL && matches(m->down, words) &&
-        (!m->is_prose || after_up || matches("down migration" NO_WORDS, words)))
+    if (can_mark && m != NULL && matches(m->down, words) &&
+        (!m->is_prose || after_up || matches(PROSE_DOWN, words)))
         return LINE_DOWN;
-    if (m != NULL && (!m->is_prose || after_up))
+    if (m != NULL && !m->is_prose)
         return LINE_COMMENT;
-    if (matches("down migration*", words))
+    if (can_mark && matches("down migration*", words))
         return LINE_MAYBE_DOWN;
-    if (*line_trim(line) != '-' || !matches(DOWN NO_WORDS, words))
+    if (m != NULL && after_up)
         return LINE_COMMENT;
-    return after_up ? LINE_MAYBE_DOWN : LINE_DOUBT;
+    if (words_are_down_heading(words))
+        return after_up && can_mark ? LINE_MAYBE_DOWN : LINE_DOUBT;
+    return strchr(words, ';') != NULL ? LINE_OLD_SQL : LINE_COMMENT;
 }
 
 /* Reads a file line by line. */
 struct sections {
     unsigned line, first, last; /* 'last' is 0 until a down marker follows */
     bool has_up, has_sql, is_down, maybe_down, has_down_sql;
-    enum line_kind previous; /* that was not blank */
+    bool doubted; /* the next SQL would be that of a down heading */
 };
 
 /* Returns false if the file has no single up section that is certain. */
 static bool
 sections_add(struct sections *s, enum line_kind kind)
 {
-    bool doubted = s->previous == LINE_DOUBT;
+    bool doubted = s->doubted;
 
     s->line++;
-    if (kind != LINE_BLANK)
-        s->previous = kind;
+    if (kind != LINE_BLANK && (kind != LINE_COMMENT || !s->has_sql))
+        s->doubted = kind == LINE_DOUBT;
     if (kind == LINE_SQL)
         *(s->is_down ? &s->has_down_sql : &s->has_sql) = true;
+    if (kind == LINE_DOWN && !s->has_down_sql)
+        s->maybe_down = false;
     if ((kind == LINE_DOWN || kind == LINE_MAYBE_DOWN) && !s->is_down) {
         s->is_down = true;
         s->maybe_down = kind == LINE_MAYBE_DOWN;
@@ -385,6 +498,20 @@ sections_add(struct sections *s, enum line_kind kind)
     return true;
 }
 
+/* Returns why the sections of a file with this line cannot be told, or NULL. */
+static const char *
+line_find_obstacle(const char *line, size_t len)
+{
+    const char *cr = strchr(line, '\r');
+
+    if (strlen(line) < len)
+        return "has NUL bytes, as UTF-16 does; save it as UTF-8";
+    if (cr != NULL && cr[strspn(cr, "\r\n")] != '\0' &&
+        (strstr(line, "--") != NULL || strstr(line, "/*") != NULL))
+        return "has lines that end with CR alone; end them with LF";
+    return NULL;
+}
+
 static int
 migration_read_sections(const char *root, struct migration *m,
                         struct error *err)
@@ -394,16 +521,22 @@ migration_read_sections(const char *root, struct migration *m,
     CLEANUP_FREE char *line = NULL;
     FILE *in = fopen(path, "re");
     const struct markers *own;
+    const char *name = *m->name ? m->name : basename(root), *why = NULL;
+    struct sql_lexer lexer = {0};
     struct sections s = {0};
+    ssize_t len;
     bool certain = true;
     size_t size = 0;
 
     if (in == NULL)
         return error_errno(err, ERROR_CONFIG, errno, "'%s'", path);
     own = markers_find(in);
-    while (certain && getline(&line, &size, in) > 0)
-        certain = sections_add(&s, line_classify(line, own, s.has_up));
+    while (certain && (len = getline(&line, &size, in)) > 0 &&
+           (why = line_find_obstacle(line, (size_t)len)) == NULL)
+        certain = sections_add(&s, line_classify(&lexer, line, own, s.has_up));
     fclose(in);
+    if (why != NULL)
+        return error_set(err, ERROR_CONFIG, "'%.200s' %s", name, why);
     m->first_line = s.first + 1;
     m->last_line = s.last > 0 ? s.last - 1 : s.line;
     if (certain &&
@@ -414,7 +547,7 @@ migration_read_sections(const char *root, struct migration *m,
         "'%.200s', line %u: this may be a down migration; mark one "
         "section with '-- migrate:up' and one with '-- "
         "migrate:down', or " MIGRATIONS_ADVICE,
-        *m->name ? m->name : basename(root), certain ? s.last : s.line);
+        name, certain ? s.last : s.line);
 }
 
 static int

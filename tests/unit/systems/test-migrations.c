@@ -139,6 +139,24 @@ test_sections(void)
         {"a;\n-- ROLLBACK\n\nb;\n", "'1.sql', line 4"},
         {"-- Down migration: none\na;\n", "'1.sql', line 1"},
         {"-- up\na;\n-- down\nb;\n-- up\nc;\n", "'1.sql', line 5"},
+        {"-- Up Migration\na;\n-- Down migration is lossy\nb;\n"
+         "-- Down Migration\nc;\n",
+         "'1.sql', line 3"},
+        {"-- Up Migration\na;\n-- Down migration is lossy\n"
+         "-- Down Migration\nc;\n",
+         "1.sql:2-2"},
+        {"-- Up\na;\n-- DOWN Migration (Rollback)\nb;\n", "1.sql:2-2"},
+        {"a;\n/* /* */\n-- Down Migration\nb;\n*/\nc;\n", "1.sql:1-6"},
+        {"DO $f$ $$\n-- Down migration\n$f$;\n-- migrate:down\nb;\n",
+         "1.sql:1-3"},
+        {"a '\n-- +goose Down\n';\n", "1.sql:1-3"},
+        {"a$b$ E'x''\\'', '\\', \"'\", $1; -- it's\n-- +goose Down\nb;\n",
+         "1.sql:1-1"},
+        {"COPY a FROM stdin;\nO'Hara\n\\.\n-- +goose Down\nb;\n", "1.sql:1-3"},
+        {"# it's\n# --- !Ups\na;\n# --- !Downs\nb;\n", "1.sql:3-3"},
+        {"a;\n-- Undo history\nb;\n-- Downloads\nc;\n", "1.sql:1-5"},
+        {"-- +goose Up\ra;\r-- +goose Down\rb;\r",
+         "'1.sql' has lines that end"},
     };
     CLEANUP(arena_release) struct arena a = {0};
 
@@ -148,11 +166,43 @@ test_sections(void)
                   cases[i][1]);
 }
 
+static void
+test_down_headings_are_refused(void)
+{
+    static const char *const headings[] = {
+        "-- ==== DOWN ====",
+        "-- @down {",
+        "-- ==== DOWNGRADE ====",
+        "-- DOWN (rollback)",
+        "-- Rollback script",
+        "/* Down */",
+        "-- migrate down",
+        "-- 1 down",
+        "-- +mig Down",
+        "--:down",
+        "--- BEGIN DOWN",
+        "-- name: down",
+        "-- Down: the old schema",
+        "-- ====\n-- Down\n-- ====",
+        "/*\n * Rollback\n */",
+        "-- Down\n-- Removes the table",
+    };
+    CLEANUP(arena_release) struct arena a = {0};
+
+    for (size_t i = 0; i < ARRAY_LEN(headings); i++) {
+        const char *text = arena_printf(&a, "a;\n%s\nb;\n", headings[i]);
+        const char *plan = plan_of("1.sql", text, true, &a);
+
+        CHECK_STR(strstr(plan, "may be a down") ? "refused" : text, "refused");
+    }
+}
+
 int
 main(void)
 {
     RUN(test_order);
     RUN(test_refusals_name_the_file);
     RUN(test_sections);
+    RUN(test_down_headings_are_refused);
     return tap_done();
 }
