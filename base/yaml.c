@@ -42,6 +42,16 @@ yaml_fail(struct yaml_source *s, const yaml_mark_t *mark, const char *what)
     return NULL;
 }
 
+static json_t *
+yaml_exceed(struct yaml_source *s, const yaml_event_t *event, const char *what,
+            unsigned limit, const char *unit)
+{
+    CLEANUP_FREE char *text =
+        xasprintf("%s more than %u %s", what, limit, unit);
+
+    return yaml_fail(s, &event->start_mark, text);
+}
+
 /* Returns advice on the mistakes that libyaml's words do not explain. */
 static const char *
 yaml_advice(const struct yaml_source *s, const char *problem)
@@ -303,7 +313,6 @@ yaml_alias(struct yaml_source *s, const yaml_event_t *event)
 {
     json_t *known =
         json_object_get(s->anchors, (const char *)event->data.alias.anchor);
-    char message[80];
 
     if (known == NULL)
         return yaml_fail(s, &event->start_mark,
@@ -311,13 +320,15 @@ yaml_alias(struct yaml_source *s, const yaml_event_t *event)
                              ? "expected a value (aliases are not supported)"
                              : "this alias has no anchor before it");
     if (!yaml_count_copy(s, known, s->depth))
-        return yaml_fail(s, &event->start_mark, "too large or too deep");
-    if (s->aliased_bytes <= YAML_ALIASED_BYTES_MAX)
-        return json_deep_copy(known);
-    snprintf(message, sizeof(message),
-             "aliases expand to more than %u MiB of text",
-             YAML_ALIASED_BYTES_MAX >> 20);
-    return yaml_fail(s, &event->start_mark, message);
+        return s->node_count > YAML_NODES_MAX
+                   ? yaml_exceed(s, event, "aliases expand to", YAML_NODES_MAX,
+                                 "values")
+                   : yaml_exceed(s, event, "aliases nest to",
+                                 YAML_ALIASED_DEPTH_MAX, "levels");
+    if (s->aliased_bytes > YAML_ALIASED_BYTES_MAX)
+        return yaml_exceed(s, event, "aliases expand to",
+                           YAML_ALIASED_BYTES_MAX >> 20, "MiB of text");
+    return json_deep_copy(known);
 }
 
 /* Takes the value of a foreign file that began with 'event', and returns it. */
@@ -337,8 +348,11 @@ yaml_node(struct yaml_source *s, yaml_event_t *first)
 {
     json_t *json;
 
-    if (++s->node_count > YAML_NODES_MAX || s->depth >= YAML_DEPTH_MAX)
-        return yaml_fail(s, &first->start_mark, "too large or too deep");
+    if (++s->node_count > YAML_NODES_MAX)
+        return yaml_exceed(s, first, "the file has", YAML_NODES_MAX, "values");
+    if (s->depth >= YAML_DEPTH_MAX)
+        return yaml_exceed(s, first, "values nest to", YAML_DEPTH_MAX,
+                           "levels");
     s->depth++;
     switch (first->type) {
     case YAML_SCALAR_EVENT:

@@ -138,6 +138,7 @@ dbcop_read(struct input *in, struct record_file *ret, record_sink *sink,
     struct session_txn t = {.sink = sink, .arg = arg}, failed = t;
     uint64_t sessions = 0, count, number = 0;
     int status = dbcop_head(in, err);
+    const char *rest;
 
     ret->model = SESSIONS_MODEL;
     ret->from_empty = true;
@@ -148,6 +149,10 @@ dbcop_read(struct input *in, struct record_file *ret, record_sink *sink,
         for (uint64_t i = 0; status == 0 && i < count; i++)
             status = dbcop_txn(in, &t, &failed, (int64_t)s, ++number, err);
     }
+    if (status == 0 && (status = session_bytes(in, 1, &rest, err)) > 0)
+        status =
+            error_set(err, ERROR_CONFIG,
+                      "%s: something follows the last session", input_path(in));
     session_release(&t);
     session_release(&failed);
     return status;

@@ -273,6 +273,24 @@ input_refuse_line(struct input *in, uint64_t line, struct error *err)
                        INPUT_WINDOW_MAX >> 20);
 }
 
+/* Returns the line of what fills the window, which may begin with the end of
+ * the record before. */
+static uint64_t
+input_long_line(const struct input *in)
+{
+    const char *p = in->buf + in->start;
+    size_t len = in->end - in->start;
+    const char *last = memrchr(p, '\n', len);
+    const char *begin = last != NULL && (size_t)(last - p) < len / 2
+                            ? last + 1
+                            : p + strspn(p, " \t\r\n,");
+    uint64_t line = in->line;
+
+    for (; p < begin; p++)
+        line += *p == '\n';
+    return line;
+}
+
 /* Room behind the window: moved to the front, or a larger buffer. */
 static int
 input_room(struct input *in, struct error *err)
@@ -291,7 +309,7 @@ input_room(struct input *in, struct error *err)
         return 0;
     }
     if (in->cap >= INPUT_WINDOW_MAX)
-        return input_refuse_line(in, in->line, err);
+        return input_refuse_line(in, input_long_line(in), err);
     in->cap *= 2;
     in->buf = xrealloc(in->buf, in->cap + 1);
     return 0;

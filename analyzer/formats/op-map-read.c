@@ -136,6 +136,8 @@ op_map_deliver(struct op_map_reader *o, const struct tree *map, uint64_t line,
         key = idempotency_key_remove(&o->keyless, field, &rest);
     }
     is = op_map_record(&rest, &o->scratch, &r);
+    if (is == OP_MAP_SKIP && parse_hides_records(map))
+        return input_error(o->in, line, err, PARSE_HIDDEN_RECORDS);
     if (is == OP_MAP_SKIP)
         return 0;
     if (is == OP_MAP_ERROR)

@@ -38,10 +38,15 @@ parse_between(struct parse *ps, bool edn)
     }
 }
 
+bool
+parse_names_records(const char *name)
+{
+    return names_have("events history operations ops records", name);
+}
+
 const char *
 parse_wrapped(const char *p, const char *end, int depth)
 {
-    static const char names[] = "events history operations ops records";
     char key[24] = "";
 
     for (; p < end; p++) {
@@ -57,7 +62,7 @@ parse_wrapped(const char *p, const char *end, int depth)
                 snprintf(key, sizeof(key), "%.*s", (int)strcspn(name, "\" "),
                          name);
         } else if (*p == '[' && depth == 1 && *next == '{' &&
-                   names_have(names, key)) {
+                   parse_names_records(key)) {
             return p;
         } else if (*p == '{' || *p == '[') {
             depth++;
@@ -178,7 +183,9 @@ stream_close(struct parse_stream *s)
     if (s->wrapped) {
         const char *behind = parse_wrapped(ps->p, ps->end, 1);
 
-        if (behind == NULL || behind[-1] != '}')
+        if (behind != NULL && behind[-1] != '}')
+            return parse_fail(ps, "the map has a second list of operations");
+        if (behind == NULL)
             return parse_short(ps, "the map around all operations");
         ps->p = behind;
     }
@@ -270,9 +277,10 @@ parse_stream_next(struct parse_stream *s, struct tree *ret, struct error *err)
 
         parse_begin(ps, text, len, complete);
         start = text;
-        status = s->syntax == SYNTAX_PRINTED
-                     ? printed_value(ps, &start, ret)
-                     : stream_value(s, s->line > 0, &start, ret);
+        status = s->syntax != SYNTAX_PRINTED
+                     ? stream_value(s, s->line > 0, &start, ret)
+                 : s->line > 0 ? printed_value(ps, &start, ret)
+                               : printed_first(ps, &start, ret);
         if (status == PARSED || (status == PARSED_END && complete)) {
             s->line = input_line_number(s->in) + lines_between(text, start);
             input_skip(s->in, (size_t)(ps->p - text));

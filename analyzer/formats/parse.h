@@ -24,6 +24,17 @@ void edn_space(struct parse *ps);
 /* The next record that a program printed (printed.c), and where it begins. */
 enum parsed printed_value(struct parse *ps, const char **ret_start,
                           struct tree *ret);
+/* The same at the start of a file, where a YAML document needs no "---". */
+enum parsed printed_first(struct parse *ps, const char **ret_start,
+                          struct tree *ret);
+
+/* Returns whether the name is usual for the list of all operations. */
+bool parse_names_records(const char *name);
+/* Returns whether a value that is no record has a list of them in it. A reader
+ * must not pass over it. */
+bool parse_hides_records(const struct tree *t);
+#define PARSE_HIDDEN_RECORDS                                                   \
+    "operations are nested in this value; put all operations into one list"
 
 /* ---- a stream of values ---- */
 

@@ -264,6 +264,7 @@ read_all(struct input *in, enum syntax syntax, struct operations *all,
             field(&t, begin_names) != NULL ? read_operation(all, &t, s.line)
             : field(&t, "kind") != NULL && field(&t, "id") != NULL
                 ? read_event(all, &t, s.line, now++)
+            : parse_hides_records(&t) ? PARSE_HIDDEN_RECORDS
             : syntax == SYNTAX_PRINTED
                 ? NULL /* what else a log says */
                 : "neither an operation nor an event of Porcupine";

@@ -21,11 +21,15 @@
 
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/names.h"
+#include "base/buf.h"
 
 /* What a group is in the language, not in the history. */
 #define PRINTED_PLAIN                                                          \
     "some just optional map set frozenset dict list vec! tuple array int "     \
     "string ordereddict"
+
+/* A first document without "---" is told from a log by the one behind it. */
+#define YAML_FIRST_BYTES ((size_t)64 << 10)
 
 static enum parsed printed_any(struct parse *ps, struct tree *ret, int depth);
 
@@ -74,25 +78,64 @@ printed_name(const char *p, struct tree *ret)
     return to + 1 + (to[1] == '>');
 }
 
-static enum parsed
-printed_string(struct parse *ps, struct tree *ret)
+/* Folds the white space at '*p' as YAML does: one line break is a space, and
+ * each further one is itself. Returns the new end of the text at 'to'. */
+static char *
+printed_fold(const char **p, char *to)
 {
-    const char quote = *ps->p, *p = ps->p + 1;
-    char *copy, *to;
+    const char *from = *p;
+    size_t breaks = 0;
 
-    while (p < ps->end && *p != quote)
-        p += 1 + (*p == '\\' && p + 1 < ps->end);
-    if (p >= ps->end)
-        return parse_short(ps, "a string");
-    to = copy = parse_alloc(ps, (size_t)(p - ps->p));
-    for (ps->p++; ps->p < p; ps->p++) {
-        ps->p += *ps->p == '\\';
-        *to++ = *ps->p;
+    for (; **p != '\0' && strchr(" \t\r\n", **p) != NULL; ++*p)
+        breaks += **p == '\n';
+    if (breaks == 0)
+        return mempcpy(to, from, (size_t)(*p - from));
+    *to++ = breaks == 1 ? ' ' : '\n';
+    for (; breaks > 2; breaks--)
+        *to++ = '\n';
+    return to;
+}
+
+/* Returns the text with its lines folded, and with 'quote' unescaped. */
+static struct tree
+printed_text(struct parse *ps, const char *p, const char *end, char quote,
+             bool escapes)
+{
+    char *copy = parse_alloc(ps, (size_t)(end - p) + 1), *to = copy;
+    struct tree t = {.kind = TREE_STRING};
+
+    while (p < end) {
+        if (*p != '\0' && strchr(" \t\r\n", *p) != NULL) {
+            to = printed_fold(&p, to);
+        } else if (*p != '\\' || !escapes ||
+                   (quote == '\'' && strchr("\\'nt", p[1]) == NULL)) {
+            p += *p == '\'' && quote == '\'';
+            *to++ = *p++;
+        } else if (p[1] == '\r' || p[1] == '\n') {
+            p += 1 + strspn(p + 1, " \t\r\n");
+        } else {
+            *to++ = p[1] == 'n' ? '\n' : p[1] == 't' ? '\t' : p[1];
+            p += 2;
+        }
     }
     *to = '\0';
-    *ret = (struct tree){.kind = TREE_STRING, .count = (uint32_t)(to - copy)};
-    ret->text = copy;
-    ps->p++;
+    t.text = copy;
+    t.count = (uint32_t)(to - copy);
+    return t;
+}
+
+/* In single quotes, '' is a quote. */
+static enum parsed
+printed_string(struct parse *ps, bool escapes, struct tree *ret)
+{
+    const char quote = *ps->p, *p = ps->p + 1;
+
+    while (p < ps->end && (*p != quote || (*p == '\'' && p[1] == '\'')))
+        p += 1 + ((*p == quote || (*p == '\\' && escapes)) && p + 1 < ps->end);
+    if (p >= ps->end)
+        return parse_short(ps, "a string");
+    *ret = printed_text(ps, ps->p + 1, p, quote, escapes);
+    ps->p = p + 1;
     return PARSED;
 }
 
@@ -156,14 +199,20 @@ printed_field(struct parse *ps, struct tree *ret, char close, int depth)
     status = printed_any(ps, ret, depth);
     if (status != PARSED || ret->kind != TREE_STRING || !is_name(*from))
         return status;
-    while (*ps->p == ' ' && is_name(ps->p[1]) &&
-           printed_name(ps->p + 1, &next) == NULL) {
-        ps->p++;
-        while (is_name(*ps->p))
+    for (const char *first_end = ps->p;;) {
+        size_t gap = close == '}' && (*ps->p == '\r' || *ps->p == '\n')
+                         ? strspn(ps->p, " \r\n")
+                         : *ps->p == ' ';
+
+        if (gap == 0 || !is_name(ps->p[gap]) ||
+            printed_name(ps->p + gap, &next) != NULL) {
+            if (ps->p > first_end)
+                *ret = printed_text(ps, from, ps->p, '\0', false);
+            return PARSED;
+        }
+        for (ps->p += gap; is_name(*ps->p);)
             ps->p++;
-        *ret = printed_word(ps, from, (size_t)(ps->p - from));
     }
-    return PARSED;
 }
 
 /* Up to the bracket that closes it, or the end of the line.  In a line, what
@@ -259,7 +308,7 @@ printed_any(struct parse *ps, struct tree *ret, int depth)
     if (ps->p >= ps->end)
         return parse_short(ps, "a value");
     if (*ps->p == '"' || *ps->p == '\'')
-        return printed_string(ps, ret);
+        return printed_string(ps, true, ret);
     if (*ps->p == '<')
         return printed_angle(ps, ret);
     name = ps->p;
@@ -305,6 +354,89 @@ yaml_is_item(const char *p)
     return *p == '-' && (p[1] == ' ' || p[1] == '\n' || p[1] == '\r');
 }
 
+static bool
+yaml_is_field(const char *p)
+{
+    struct tree name;
+    const char *behind = printed_name(p, &name);
+
+    return behind != NULL && behind[-1] == ':' &&
+           strchr(" \t\r\n", *behind) != NULL;
+}
+
+/* Returns the end of the text in this line, before a comment. */
+static const char *
+yaml_text_end(const char *p)
+{
+    const char *end = p + strcspn(p, "\r\n");
+    const char *comment = memmem(p, (size_t)(end - p), " #", 2);
+
+    if (comment != NULL)
+        end = comment;
+    while (end > p && (end[-1] == ' ' || end[-1] == '\t'))
+        end--;
+    return end;
+}
+
+/* A text without quotes goes on in lines that begin behind 'column'. */
+static struct tree
+yaml_plain(struct parse *ps, size_t column)
+{
+    const char *from = ps->p, *first_end = yaml_text_end(from);
+
+    for (ps->p = first_end;;) {
+        const char *next = ps->p + strspn(ps->p, " \t\r\n");
+        const char *line = memrchr(ps->p, '\n', (size_t)(next - ps->p));
+
+        if (line == NULL || (size_t)(next - line - 1) <= column ||
+            strchr("#{", *next) != NULL || yaml_is_field(next))
+            break;
+        ps->p = yaml_text_end(next);
+    }
+    return ps->p == first_end ? printed_word(ps, from, (size_t)(ps->p - from))
+                              : printed_text(ps, from, ps->p, '\0', false);
+}
+
+/* The lines below | or >, which begin behind 'column'. Ends at a line's start.
+ */
+static enum parsed
+yaml_text_block(struct parse *ps, size_t column, struct tree *ret)
+{
+    CLEANUP(buf_release) struct buf text = {.max = INPUT_WINDOW_MAX};
+    const char *head = ps->p;
+    size_t head_len = strcspn(head, " \t\r\n"), indent = 0, breaks = 0;
+    bool joins = false;
+
+    for (size_t i = 1; i < head_len; i++)
+        if (isdigit((unsigned char)head[i]))
+            indent = column + (size_t)(head[i] - '0');
+    while ((ps->p += strcspn(ps->p, "\n")) < ps->end && *ps->p == '\n') {
+        size_t spaces = strspn(++ps->p, " "), len = strcspn(ps->p, "\r\n");
+        bool folds;
+
+        breaks++;
+        if (spaces == len)
+            continue;
+        if (spaces <= column || spaces < indent)
+            break;
+        indent = indent ?: spaces;
+        folds = *head == '>' && spaces == indent;
+        if (joins && folds && breaks == 1)
+            buf_puts(&text, " ");
+        for (breaks -= text.len == 0 || (joins && folds); breaks > 0; breaks--)
+            buf_puts(&text, "\n");
+        buf_append(&text, ps->p + indent, len - indent);
+        joins = folds;
+    }
+    if (memchr(head, '+', head_len) == NULL)
+        breaks = breaks > 0 && text.len > 0 && !memchr(head, '-', head_len);
+    for (; breaks > 0; breaks--)
+        buf_puts(&text, "\n");
+    *ret = (struct tree){.kind = TREE_STRING, .count = (uint32_t)text.len};
+    ret->text = parse_text(ps, buf_text(&text), text.len);
+    return PARSED;
+}
+
 static enum parsed yaml_block(struct parse *ps, size_t column, struct tree *ret,
                               int depth);
 
@@ -314,6 +446,7 @@ yaml_value(struct parse *ps, size_t column, bool item, struct tree *ret,
            int depth)
 {
     const char *from = ps->p;
+    const size_t outer = depth > 0 ? column : SIZE_MAX;
     enum parsed status = PARSED;
     size_t len, next;
     struct tree name;
@@ -334,22 +467,46 @@ yaml_value(struct parse *ps, size_t column, bool item, struct tree *ret,
         return yaml_block(ps, column, ret, depth);
     if (depth > 0 && strchr("&*", *ps->p) != NULL && is_name(ps->p[1]))
         return parse_fail(ps, "anchors and aliases are not supported");
-    if (strchr("{[\"'", *ps->p) != NULL) {
+    if (depth > 0 && (*ps->p == '|' || *ps->p == '>') &&
+        ps->p + 1 + strspn(ps->p + 1, "+-123456789") == yaml_text_end(ps->p))
+        return yaml_text_block(ps, outer, ret);
+    if (*ps->p == '"' || *ps->p == '\'')
+        status = printed_string(ps, *ps->p == '"', ret);
+    else if (*ps->p == '{' || *ps->p == '[')
         status = printed_any(ps, ret, depth);
-        len = strcspn(ps->p, "\n");
-    } else {
-        next = len;
-        for (size_t i = 1; i < len; i++)
-            if (ps->p[i] == '#' && ps->p[i - 1] == ' ')
-                next = i < next ? i : next;
-        while (next > 0 && ps->p[next - 1] == ' ')
-            next--;
-        *ret = printed_word(ps, ps->p, next);
-    }
+    else
+        *ret = yaml_plain(ps, outer);
     if (status == PARSED)
-        ps->p += len + (ps->p[len] == '\r');
+        ps->p += strcspn(ps->p, "\n");
     ps->p += status == PARSED && ps->p < ps->end;
     return status;
+}
+
+/* Behind "history:". If records follow, moves to the line of the first, so that
+ * they are read one by one. */
+static bool
+yaml_enter_records(struct parse *ps)
+{
+    const char *from = ps->p, *line;
+    uint32_t base = ps->stack_count;
+    struct tree first;
+    size_t column;
+    bool found;
+
+    if (yaml_text_end(from) != from)
+        return false;
+    ps->p += strcspn(ps->p, "\n");
+    column = yaml_line(ps);
+    line = ps->p;
+    found = column != SIZE_MAX && yaml_is_item(line + column);
+    if (found) {
+        ps->p += column + 1;
+        found = yaml_value(ps, column, true, &first, 1) == PARSED &&
+                printed_is_record(&first);
+    }
+    ps->stack_count = base;
+    ps->p = found ? line : from;
+    return found;
 }
 
 /* Items or fields that all begin in 'column', where 'p' stands. */
@@ -365,6 +522,7 @@ yaml_block(struct parse *ps, size_t column, struct tree *ret, int depth)
     for (;;) {
         const char *behind = item ? ps->p + 1 : printed_name(ps->p, &name);
         enum parsed status;
+        size_t next;
 
         if (behind == NULL)
             return parse_fail(ps, "expected 'name: value'");
@@ -373,12 +531,21 @@ yaml_block(struct parse *ps, size_t column, struct tree *ret, int depth)
             parse_push(ps, &name);
         }
         ps->p = behind;
+        if (depth == 0 && !item && parse_names_records(name.text) &&
+            yaml_enter_records(ps)) {
+            ps->stack_count = base;
+            *ret = (struct tree){.kind = TREE_NIL};
+            return PARSED;
+        }
         status = yaml_value(ps, column, item, &value, depth + 1);
         if (status != PARSED)
             return status;
         parse_push(ps, &value);
-        if (yaml_line(ps) != column || yaml_is_item(ps->p + column) != item ||
-            strncmp(ps->p, "---", 3) == 0)
+        next = yaml_line(ps);
+        if (next != SIZE_MAX && next > column && yaml_is_field(ps->p + next))
+            return parse_fail(ps, "this field is indented wrongly");
+        if (next != column || yaml_is_item(ps->p + column) != item ||
+            strncmp(ps->p, "---", 3) == 0 || strncmp(ps->p, "...", 3) == 0)
             break;
         ps->p += column;
     }
@@ -435,7 +602,6 @@ printed_yaml(struct parse *ps, const char **ret_start, struct tree *ret,
              enum parsed *ret_status)
 {
     size_t column = yaml_line(ps);
-    struct tree name;
 
     if (column == SIZE_MAX)
         return false;
@@ -447,20 +613,71 @@ printed_yaml(struct parse *ps, const char **ret_start, struct tree *ret,
     }
     if (strncmp(ps->p, "---", 3) != 0)
         return false;
+    ps->p += 3 + strspn(ps->p + 3, " ");
+    if (*ps->p == '!') /* a tag */
+        ps->p += strcspn(ps->p, " \n");
+    ps->p += strspn(ps->p, " ");
+    if (*ps->p == '{' || *ps->p == '[')
+        return false;
     ps->p += strcspn(ps->p, "\n");
     column = yaml_line(ps);
-    if (column != SIZE_MAX && yaml_is_item(ps->p + column))
-        return printed_yaml(ps, ret_start, ret, ret_status);
-    if (column != 0 || printed_name(ps->p, &name) == NULL)
-        return false;
-    *ret_status = yaml_block(ps, 0, ret, 0);
+    *ret = (struct tree){.kind = TREE_NIL};
+    *ret_status = PARSED;
+    if (column != SIZE_MAX && yaml_is_field(ps->p + column)) {
+        ps->p += column;
+        *ret_status = yaml_block(ps, column, ret, 0);
+    }
     return true;
+}
+
+static bool
+holds_records(const struct tree *t, bool named, bool top)
+{
+    if (t->kind == TREE_LIST && t->count > 0 && named &&
+        printed_is_record(&t->items[0]))
+        return true;
+    for (uint32_t i = 0; t->kind == TREE_LIST && i < t->count; i++)
+        if (holds_records(&t->items[i], named, false))
+            return true;
+    for (uint32_t i = 0; t->kind == TREE_MAP && i < t->count; i++) {
+        const struct tree *key = &t->items[2 * i];
+
+        if (holds_records(
+                key + 1,
+                top || (tree_is_text(key) && parse_names_records(key->text)),
+                false))
+            return true;
+    }
+    return false;
+}
+
+bool
+parse_hides_records(const struct tree *t)
+{
+    return holds_records(t, true, true) && !printed_is_record(t);
+}
+
+/* The next value that is no YAML. */
+static enum parsed
+printed_other(struct parse *ps, const char **ret_start, struct tree *ret)
+{
+    struct tree name;
+
+    *ret = (struct tree){.kind = TREE_NIL};
+    while (ps->p < ps->end &&
+           (strchr(" \t\r\n,;])}", *ps->p) != NULL || printed_is_outer(ps->p)))
+        if (*ps->p++ == '\n')
+            return PARSED; /* the next line may be YAML */
+    if (ps->p >= ps->end)
+        return ps->complete ? PARSED_END : PARSED_MORE;
+    *ret_start = ps->p;
+    return printed_name(ps->p, &name) != NULL ? printed_group(ps, ret, '\n', 0)
+                                              : printed_any(ps, ret, 0);
 }
 
 static enum parsed
 printed_next(struct parse *ps, const char **ret_start, struct tree *ret)
 {
-    struct tree name;
     enum parsed status;
 
     for (;;) {
@@ -469,23 +686,15 @@ printed_next(struct parse *ps, const char **ret_start, struct tree *ret)
             if (!ps->complete &&
                 memchr(ps->p, '\n', (size_t)(ps->end - ps->p)) == NULL)
                 return PARSED_MORE;
-            if (status != PARSED || ret->kind == TREE_MAP)
-                return status;
-            continue;
+        } else {
+            status = printed_other(ps, ret_start, ret);
         }
-        while (ps->p < ps->end && (strchr(" \t\r\n,;])}", *ps->p) != NULL ||
-                                   printed_is_outer(ps->p)))
-            ps->p++;
-        if (ps->p >= ps->end)
-            return ps->complete ? PARSED_END : PARSED_MORE;
-        *ret_start = ps->p;
-        status = printed_name(ps->p, &name) != NULL
-                     ? printed_group(ps, ret, '\n', 0)
-                     : printed_any(ps, ret, 0);
-        if (status != PARSED)
+        if (status != PARSED || ret->kind == TREE_MAP || printed_tuple(ps, ret))
             return status;
-        if (ret->kind == TREE_MAP || printed_tuple(ps, ret))
-            return PARSED;
+        if (parse_hides_records(ret)) {
+            ps->p = *ret_start;
+            return parse_fail(ps, PARSE_HIDDEN_RECORDS);
+        }
     }
 }
 
@@ -500,18 +709,41 @@ printed_value(struct parse *ps, const char **ret_start, struct tree *ret)
     return status;
 }
 
+enum parsed
+printed_first(struct parse *ps, const char **ret_start, struct tree *ret)
+{
+    const char *from = ps->p;
+    size_t len = (size_t)(ps->end - from);
+
+    if (len < YAML_FIRST_BYTES && !ps->complete)
+        return PARSED_MORE;
+    len = len < YAML_FIRST_BYTES ? len : YAML_FIRST_BYTES;
+    if (bytes_contain(from, len, "\n---") && yaml_line(ps) == 0 &&
+        yaml_is_field(ps->p)) {
+        *ret_start = ps->p;
+        if (yaml_block(ps, 0, ret, 0) == PARSED && printed_is_record(ret) &&
+            (strncmp(ps->p, "---", 3) == 0 || strncmp(ps->p, "...", 3) == 0) &&
+            utf8_valid(from, (size_t)(ps->p - from)))
+            return PARSED;
+    }
+    ps->p = from;
+    ps->stack_count = 0;
+    return printed_value(ps, ret_start, ret);
+}
+
 /* The first record of the text; false: there is none. */
 static bool
 printed_look(const char *bytes, size_t len, bool *ret_timed)
 {
-    const char *start;
+    const char *start = bytes;
     struct parse ps;
     struct tree map;
     bool known = false;
 
     parse_init(&ps);
     parse_begin(&ps, bytes, len, true);
-    while (!known && printed_value(&ps, &start, &map) == PARSED) {
+    while (!known && (ps.p == bytes ? printed_first : printed_value)(
+                         &ps, &start, &map) == PARSED) {
         *ret_timed = is_operation(&map);
         known = printed_is_record(&map);
     }

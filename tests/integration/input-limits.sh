@@ -30,7 +30,12 @@ check 'aliases of a long key' capped 500 64 'aliases expand to more than 8 MiB' 
     system import key.yaml -o key
 write deep.yaml "'$service\nx-0: &a0 1\n' + ''.join(
     f'x-{i + 1}: &a{i + 1} ' + '[' * 14 + f'*a{i}' + ']' * 14 + '\n' for i in range(50))"
-check 'aliases that nest' capped 500 64 'too deep' system import deep.yaml -o deep
+check 'aliases that nest' capped 500 64 'aliases nest to more than 32 levels' \
+    system import deep.yaml -o deep
+write many.yaml "'$service\nx-0: &a0 1\n' + ''.join(
+    f'x-{i + 1}: &a{i + 1} [' + f'*a{i}, ' * 9 + ']\n' for i in range(11))"
+check 'aliases that multiply' capped 500 64 'aliases expand to more than 20000 values' \
+    system import many.yaml -o many
 write usual.yaml "'$service\nx-a: &a ' + 'a' * 20000 + '\nx-b: [' + '*a, ' * 100 + ']'"
 check 'a script that a hundred services share' capped 500 0 '' system import usual.yaml -o usual
 
@@ -60,7 +65,9 @@ sys.stdout.buffer.write(
     gzip.compress(b"{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":\"")
     + gzip.compress(b"a" * (4 << 20), 1) * 80)' >line.jsonl.gz
 check 'a line beyond --memory' capped 1000 2 'raise --memory' check line.jsonl.gz --memory 200M
-check 'a line beyond the limit' capped 1000 64 'more than 256 MiB' check line.jsonl.gz
+echo '{"process":1,"type":"invoke","f":"read"}' | gzip | cat - line.jsonl.gz >second.jsonl.gz
+check 'a line beyond the limit' capped 1000 64 ':2: a line or record of more than 256 MiB' \
+    check second.jsonl.gz
 
 # system FILE [INSTALL]
 system() {

@@ -269,6 +269,10 @@ test_printed_records_are_the_same_wherever_a_block_ends(void)
         "[Event { process: 0, op: Write(1) }, Event { process: 1, op: Read }]",
         "type=invoke process=0 f=\"a b\" value=12\ntype=ok process=0\n",
         "[('invoke', 0, 'write', 1), ('ok', 0, 'write', 1)]",
+        "- a: 'it''s\n    - long'\n  b: |\n    x\n\n    y: 1\n  c: two\n"
+        "    lines\n- a: \"x\\\n    y\"\n",
+        "---\nseed: 1\nhistory:\n- process: 0\n  type: ok\n---\nops:\n"
+        "  - {process: 1, type: ok}\n--- {process: 2}\n--- {process: 3}\n",
     };
 
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
@@ -826,6 +830,13 @@ test_dbcop(void)
                             "ok 0 txn [[:w 3 4] [:r 5 nil]]\n"
                             "invoke 0 txn [[:w 3 6]]\nfail 0 txn [[:w 3 6]]\n"
                             "invoke 0 txn [[:r 3 4]]\nok 0 txn [[:r 3 4]]\n");
+    write_scratch(file, sizeof(file));
+    expect_scratch("dbcop",
+                   "invoke 0 txn [[:w 3 4] [:r 5 nil]]\n"
+                   "ok 0 txn [[:w 3 4] [:r 5 nil]]\n"
+                   "invoke 0 txn [[:w 3 6]]\nfail 0 txn [[:w 3 6]]\n"
+                   "invoke 0 txn [[:r 3 4]]\nok 0 txn [[:r 3 4]]\n"
+                   "error: " SCRATCH ": something follows the last session");
     write_scratch(file, sizeof(file) - 9);
     expect_scratch("dbcop", "invoke 0 txn [[:w 3 4] [:r 5 nil]]\n"
                             "ok 0 txn [[:w 3 4] [:r 5 nil]]\n"
