@@ -34,6 +34,23 @@ compare(struct checker_run *run, const struct remark *a, const struct remark *b,
     }
 }
 
+/* A shard whose status declares a digest must give one at some time. */
+static void
+require_declared(struct checker_run *run)
+{
+    struct map given = {0};
+
+    FOR_EACH_NOTE (r, run->table, "digest")
+        *map_put(&given, (struct id128){remark_shard(r), 0}) = r->event;
+    FOR_EACH_NOTE (r, run->table, "no_digest")
+        if (*map_put(&given, (struct id128){remark_shard(r), 0}) == MAP_NONE)
+            checker_unknown(run,
+                            "'status' declares a 'digest', but no response%s "
+                            "had one; check its place",
+                            describe_shard(r).s);
+    map_release(&given);
+}
+
 static void
 replica_divergence_check(struct checker_run *run)
 {
@@ -60,6 +77,7 @@ replica_divergence_check(struct checker_run *run)
             opportunities_add(run->opportunities, run->property, 0, r->event);
         compare(run, other, r, index);
     }
+    require_declared(run);
     if (!compared)
         checker_not_applicable(run, "%s",
                                first.count == 0

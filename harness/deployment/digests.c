@@ -33,10 +33,14 @@ digests_record(const struct system *system, const struct cluster *c,
                                &err) < 0)
                 log_debug("digests", "%s, continuing", err.text);
         }
-        if (digest.text[0] == '\0')
+        if (digest.text[0] != '\0') {
+            note_int(&note, "index", (int64_t)digest.index);
+            note_text(&note, "digest", digest.text);
+        } else if (system_at(system, i)->digest == NULL) {
+            note.name = "no_digest";
+        } else {
             continue;
-        note_int(&note, "index", (int64_t)digest.index);
-        note_text(&note, "digest", digest.text);
+        }
         note_shard(&note, system_group(system, i), statuses[i].shard);
         note_record(&note, history);
     }

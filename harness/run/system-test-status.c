@@ -170,7 +170,7 @@ status_try_digests(struct system_test *t, const struct system_status *before)
 {
     struct system_status now[NODE_COUNT_MAX] = {0};
     CLEANUP(arena_release) struct arena a = {0};
-    bool any = false;
+    bool any = false, declared = false;
     int64_t position;
 
     system_awaits(t, "the 'digest' of each node");
@@ -179,6 +179,9 @@ status_try_digests(struct system_test *t, const struct system_status *before)
         const struct value *digest = fields_get(&f, "digest");
 
         if (digest == NULL || digest->type == VALUE_NULL)
+            continue;
+        declared = true;
+        if (digest->type == VALUE_STRING && digest->string.text[0] == '\0')
             continue;
         any = true;
         if (fields_int(&f, "applied", &position) ||
@@ -190,6 +193,10 @@ status_try_digests(struct system_test *t, const struct system_status *before)
                      i + 1);
         return;
     }
+    if (declared && !any)
+        system_point(t, false,
+                     "'status' declares a 'digest', but no response has one: "
+                     "check its place");
     if (!any)
         return;
     clock_sleep_ns(clock_monotonic(), STATUS_POLL_NS); /* backups catch up */

@@ -29,7 +29,9 @@ catch_up_is_comparable(struct trial *t, unsigned node,
     struct monitor *monitor = t->deployment->monitor;
 
     if (s->commit_index > 0)
-        return s->digest.index > 0;
+        return s->digest.index > 0 &&
+               (s->digest.text[0] != '\0' ||
+                system_at(trial_system(t), node)->digest != NULL);
     return s->role == ROLE_BACKUP && s->digest.text[0] != '\0' &&
            monitor != NULL && monitor_has_committed(monitor, node);
 }

@@ -115,7 +115,8 @@ program_ready(const struct system *s, const struct cluster *c,
 }
 
 /* Takes "digest", the state at "applied" or else at "commit". A long digest is
- * replaced by its hash. */
+ * replaced by its hash. An empty one, which is yet to come, has only an index.
+ */
 static void
 program_take_digest(const struct fields *f, struct system_digest *ret)
 {
@@ -127,6 +128,11 @@ program_take_digest(const struct fields *f, struct system_digest *ret)
     int64_t index;
     unsigned len;
 
+    if (digest != NULL && digest->type == VALUE_STRING &&
+        digest->string.text[0] == '\0') {
+        ret->index = 1;
+        return;
+    }
     if (digest == NULL || digest->type == VALUE_NULL ||
         (!fields_int(f, "applied", &index) && !fields_int(f, "commit", &index)))
         return;

@@ -207,7 +207,9 @@ class Protocol(Wire):
             if key in declared:
                 (result if function == "status" else self.facts)[key] = read_place(
                     response, declared[key], "an integer", int)
-        # A node may have no digest yet. A hash as a number may exceed 63 bits.
+        if "digest" in declared:
+            result["digest"] = ""  # none yet; a run in which none follows does not pass
+        # A hash as a number may exceed 63 bits.
         if "digest" in declared and find(response, declared["digest"]) not in (NOTHING, None, ""):
             result["digest"] = read_place(response, declared["digest"], "a digest", text_of)
             if "applied" in declared:

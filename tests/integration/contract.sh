@@ -95,6 +95,11 @@ fixed_digest() {
     status "{'role': 'primary', 'commit': q['id'], 'digest': 'a'}"
     try
 }
+absent_digest() {
+    status "{'role': 'primary', 'commit': 7, 'digest': ''}"
+    try
+    step run run ./kv --workload register --nemesis none --time 1s
+}
 slow() {
     set_key capabilities '[register]'
     set_key actions '{compact: sleep 12}'
@@ -210,7 +215,7 @@ EOF
 }
 
 for case in complete broken combined idle_delete no_primary no_backup fixed_digest slow replica \
-    plans wrong_list failing_mix slow_setup portless_role malformed_violation \
+    absent_digest plans wrong_list failing_mix slow_setup portless_role malformed_violation \
     secret_action secret_values secret_word secret_forms; do
     start $case
 done
@@ -237,6 +242,8 @@ check 'a digest without a position' says no_primary/test "^MISSING  'digest' of 
 check 'a status without a backup' says no_backup/test "^MISSING.*no backup (n2: 'minion'"
 check 'digests that differ' says no_backup/test "^MISSING  'digest' at position 7"
 check 'a digest that never changes' says fixed_digest/test "^MISSING  'digest' was 'a'"
+check 'a digest that never comes' says absent_digest/test "^MISSING  'status' declares a 'digest'"
+check 'and its run does not pass' exits absent_digest/run 2
 check 'a slow action is no mistake' exits slow/test 0
 check 'and is named while it runs' says slow/test "^waiting  for action 'compact'"
 check 'so is a slow setup' says slow_setup/test "n1 runs the command 'setup'"

@@ -116,7 +116,7 @@ def digests() -> None:
     expect("of 64 bits", client.ask("status", said | {"hash": 2**64 - 1}), digest=str(2**64 - 1))
     for none in {}, {"hash": None}, {"hash": ""}:
         expect("a node that has none yet", client.ask("status", said | none),
-               outcome="ok", commit=9, digest=None)
+               outcome="ok", commit=9, digest="")
     client = Client({}, status=status | {"applied": "/at"})
     expect("at an earlier position", client.ask("status", said | {"hash": "a1", "at": "7"}),
            commit=9, applied=7, digest="a1")
