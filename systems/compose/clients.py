@@ -83,27 +83,55 @@ def choose_group(project: Project) -> list[list[Service]]:
             for images in known.CLIENT_PORTS) else []) or replicated or top
 
 
-def login(group: list[Service], sources: str, values: Values) -> Any:
-    """'sources' are variables, each also with _FILE, and patterns of settings."""
-    for source in sources.split():
+def value_at_start(service: Service, word: str, depth: int = 4) -> str | None:
+    """Follows a word of its settings through variables, files, and the placeholders that sed
+    replaces. Returns None if only a run can tell."""
+    if depth == 0:
+        return None
+    if named := re.fullmatch(r"\$\{?(\w+)(?::?[-?][^}]*)?\}?", word):
+        for one in service.neighbours():
+            if named[1] in one.env:
+                return text(one.env[named[1]])
+        # A script may escape the value for sed.
+        found = re.search(rf"""\b{named[1]}="?(?:\$\((?:echo|printf)[^$|\n]*(\$[\w{{}}]+)"? *"""
+                          r"""(?:\| *sed |\))|(\$\([^)]*\)|\$[\w{}]+)"?(?![^\s;']))""",
+                          service.settings)
+        return value_at_start(service, found[1] or found[2], depth - 1) if found else None
+    if read := re.fullmatch(r"""\$\((?:cat |< ?)"?([^\s"]+)"?\)""", word):
+        return next((one.mounted[read[1]].rstrip("\n") for one in service.neighbours()
+                     if read[1] in one.mounted), None)
+    if found := re.search(rf"\bs([/|#,@~:!%]){re.escape(word)}\1((?:\$\([^)]*\)|.)*?)\1",
+                          service.settings):
+        return value_at_start(service, found[2].strip("'\""), depth - 1)
+    return None if re.match(r"\$\(|`|\$2[aby]\$", word) else word
+
+
+def login(group: list[Service], option: str, server: known.Known, values: Values) -> Any:
+    """Its sources are variables, each also with _FILE, and patterns of settings."""
+    unknown = None
+    for source in server.logins[option].split():
         for service in group:
             if source.isupper() and text(service.env.get(source)):
                 return values.option(service, service.env[source], source)
             target = text(service.env.get(source + "_FILE"))
             if target and (secret := values.in_file(service, source, target)):
                 return secret
-            if not source.isupper() and (found := re.search(source, service.settings)):
-                named = re.fullmatch(r"\$\{?(\w+)\}?", found[1])
-                value = text(service.env.get(named[1])) if named else found[1]
-                return values.option(service, value)
+            if not source.isupper() and (
+                    found := re.search(source, re.sub(server.of_peers, "", service.settings))):
+                if (value := value_at_start(service, found[1])) is not None:
+                    return values.option(service, value)
+                unknown = service
+    if unknown:
+        unknown.note(WARNING, f"services: Ordeal cannot tell the {option} that clients need; set "
+                     f"it under 'protocol' in {unknown.project.OWN}")
     return None
 
 
 def describe_protocol(group: list[Service], server: known.Known, values: Values) -> Json:
     settings = "\n".join(f"{one.image}\n{one.settings}" for one in group)
     protocol: Json = {"name": server.protocol, **server.options}
-    for option, sources in server.logins.items():
-        if (value := login(group, sources, values)) is not None:
+    for option in server.logins:
+        if (value := login(group, option, server, values)) is not None:
             protocol[option] = value
     if server.protocol in ("etcd", "mongodb") and "password" in protocol:
         protocol.setdefault("user", "root")

@@ -6,16 +6,19 @@ import base64
 import binascii
 import json
 import math
+import os
 import re
 import uuid
+from fnmatch import fnmatch
 from fractions import Fraction
 from functools import cached_property
 from typing import Any, NamedTuple
 
 from caller import Refusal
 from objects import OWN_FILE, WRITTEN, at, maps, name_of
-from project import CHANGED, REFUSED, Json, Project, Service, is_true, mapping, sequence, text
-from values import Values, literal
+from project import (CHANGED, REFUSED, WARNING, Json, Project, Service, is_true, mapping, sequence,
+                     text)
+from values import SECRET_MIN, Values, credentials_in, literal
 
 # In a text, what only a run knows stands between two such marks: a template, or a secret's name.
 MARK = "\0"
@@ -23,6 +26,7 @@ ADDRESS = f"{MARK}{{address}}{MARK}"
 UNITS = {"": Fraction(1), "m": Fraction(1, 1000),
          **{unit: Fraction(1000 ** power) for power, unit in enumerate("kMGTP", 1)},
          **{f"{unit}i": Fraction(1024 ** power) for power, unit in enumerate("KMGTP", 1)}}
+COPYING = r"\b(?:cp|cat|sed|envsubst|install|rsync) [^;&\n]*"
 NODE_RESOURCES = {"cpu": "1", "memory": "1Gi"}
 
 
@@ -84,6 +88,23 @@ class Secrets(Values):
             f'{key}="{value}"\n'.replace("\r", "\\r") for key, value in self.used.items())
         return {"secret": name, "file": self.project.relative(self.path)}
 
+    def declare(self, service: Service, name: str) -> Json:
+        """Returns its reference. The credentials in it become secrets of the role too."""
+        inner = credentials_in(self.values[name])
+        for number, value in enumerate(inner, 1):
+            if len(value) >= SECRET_MIN:
+                part = self.mark(f"{name.removeprefix('SECRET_')}_{number}", value).strip(MARK)
+                service.role.setdefault("env", {})[part] = self.reference(part)
+        if min(map(len, [self.values[name], *inner])) < SECRET_MIN:
+            self.project.note(WARNING, f"Secret: a value of fewer than {SECRET_MIN} characters is "
+                              "not masked in logs and bundles", name)
+        return self.reference(name)
+
+    def named(self, marked: str) -> str:
+        """Returns the text with the names of secrets for their values."""
+        return "".join((part if part in self.values else "0.0.0.0") if index % 2 else part
+                       for index, part in enumerate(marked.split(MARK)))
+
     def plain(self, marked: str) -> str:
         """Returns the text as a container sees it, to recognise settings in."""
         return "".join(self.values.get(part, "0.0.0.0") if index % 2 else part
@@ -95,7 +116,7 @@ class Secrets(Values):
             if index % 2 == 0:
                 result += literal(part)
             elif part in self.values:
-                service.role.setdefault("env", {})[part] = self.reference(part)
+                service.role.setdefault("env", {})[part] = self.declare(service, part)
                 result += f"${{secret:{part}}}"
             else:
                 result += "{" * result.endswith("{") + part
@@ -103,7 +124,7 @@ class Secrets(Values):
 
     def variable(self, service: Service, name: str, value: str) -> Any:
         if value[1:-1] in self.values and value[0] == MARK and re.fullmatch(r"[A-Za-z_]\w*", name):
-            return self.reference(value[1:-1])
+            return self.declare(service, value[1:-1])
         return self.template(service, value)
 
     def option(self, service: Service, value: str, name: str = "") -> Any:
@@ -130,9 +151,10 @@ class Cluster(Project):
         self.roles = mapping(self.take("roles", dict, "a map of workloads to the keys of a role"))
         self.sources = mapping(self.take("images", dict, "a map of images to their replacements"))
         self.without = sequence(self.take("without", list, "a list of names"))
+        self.keep = sequence(self.take("keep", list, "a list of containers"))
         super().__init__({**given, "name": "", "project": {"services": {}, "x-ordeal": self.own}})
         self.secrets = Secrets(self)
-        self.matched: set[str] = set()  # of 'without' and 'images'
+        self.matched: set[str] = set()  # of 'without', 'keep' and 'images'
         whole = json.dumps(given["objects"])
         named = re.search(r"[a-z0-9)}]\.([a-z0-9-]+)\.svc\b", whole)
         spaces = {text(at(item, "metadata.namespace")) for item in given["objects"]} - {""}
@@ -277,14 +299,17 @@ class Pod:
                         item.get("mode") or reference.get("defaultMode") or default_mode))
         return files
 
+    def files_of(self, name: str) -> dict[str, File]:
+        volume = self.volumes.get(name, {})
+        return {path: file for source in maps(at(volume, "projected.sources")) or [volume]
+                for path, file in self.project(source, at(volume, "projected.defaultMode")).items()}
+
     @cached_property
     def files(self) -> dict[str, dict[str, File]]:
         """Of each mounted volume that the kubelet fills, by their paths in it."""
         mounted = {text(mount.get("name")) for one in self.containers for mount in one.mounts}
-        return {name: {path: file for source in maps(at(volume, "projected.sources")) or [volume]
-                       for path, file in self.project(
-                           source, at(volume, "projected.defaultMode")).items()}
-                for name, volume in self.volumes.items() if name in mounted
+        return {name: self.files_of(name) for name, volume in self.volumes.items()
+                if name in mounted
                 and {"configMap", "secret", "downwardAPI", "projected"} & set(volume)}
 
 
@@ -327,6 +352,8 @@ class Container(Service):
         self.source = pod.cluster.source_of(self.image)
         self.config = mapping(self.project.images.get(self.source))
         self.own_settings = ""  # when 'settings' has those of the whole pod
+        self.lacks = ""  # the files of an init container that is left out
+        self.handed: list[str] = []  # the files that it only copies for others
         self.job = pod.kind == "Job"
         self.runs_once = spec.get("restartPolicy") != "Always" if is_init else self.job
 
@@ -365,18 +392,49 @@ class Container(Service):
 
     def sub_path(self, mount: Json) -> str:
         path = text(mount.get("subPath")) or expand(text(mount.get("subPathExpr")), self.variables)
-        return inner_path(self.pod.cluster.secrets.plain(path))
+        secrets = self.pod.cluster.secrets
+        plain, named = secrets.plain(path), secrets.named(path)
+        # The name of a file is a key of the manifests, and no secret.
+        if plain in self.pod.files_of(text(mount.get("name"))):
+            return plain
+        if plain != named:
+            self.pod.note(CHANGED, "subPathExpr: the directory has a Secret's name, not its value")
+        return inner_path(named)
 
     @cached_property
     def mounted(self) -> dict[str, str]:
         texts = {}
         for mount in self.mounts:
             target, inner = text(mount.get("mountPath")).rstrip("/"), self.sub_path(mount)
-            for path, file in self.pod.files.get(text(mount.get("name")), {}).items():
+            for path, file in self.pod.files_of(text(mount.get("name"))).items():
                 if not file.encoded and (not inner or f"{path}/".startswith(f"{inner}/")):
                     texts[f"{target}/{path[len(inner):].lstrip('/')}".rstrip("/")] = re.sub(
                         r"(?m)^\s*#.*", "", self.pod.cluster.secrets.plain(file.content))
         return texts
+
+    def neighbours(self) -> list[Service]:
+        return [self, *(one for one in self.pod.containers if one is not self)]
+
+    def copies_for(self, other: "Container") -> dict[str, str]:
+        """Returns the files that it copies into a volume of the other, by their paths there."""
+        places = {text(own.get("mountPath")).rstrip("/"): text(its.get("mountPath")).rstrip("/")
+                  for own in self.mounts for its in other.mounts
+                  if own.get("name") == its.get("name")
+                  and self.sub_path(own) == other.sub_path(its)
+                  and not self.pod.files_of(text(own.get("name")))}
+        found = {}
+        for line in re.findall(COPYING, f"{self.command}\n{self.scripts}"):
+            *sources, goal = re.findall(r"(?<![\w}])/[\w./*-]+", line) or [""]
+            for own, its in places.items():
+                for path, content in self.mounted.items():
+                    if f"{goal}/".startswith(f"{own}/") and any(
+                            fnmatch(path, one) or path.startswith(one.rstrip("/.") + "/")
+                            for one in sources):
+                        name = goal[len(own):].strip("/.")
+                        whole = "." in name and not name.endswith(".d") and ">>" not in line
+                        found[os.path.join(its, name) if whole else
+                              os.path.join(its, name, os.path.basename(path))] = content
+        return found
 
     def port(self, port: Any) -> int:
         """Returns the number of a port that may be given by its name; 0 if it has none."""

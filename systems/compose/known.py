@@ -20,11 +20,16 @@ class Known(NamedTuple):
     caveat: str = ""
     variables: str = NEVER  # of a compose file, which only the server reads
     isolation: str = ""  # the level that it promises, if that is below its protocol's
+    of_peers: str = NEVER  # settings whose logins are not those of clients
 
 
 PORT = r"[ =:'\"]+(\d+)"
 TLS_PORT = rf"tls.port(?:_NUMBER)?{PORT}"
-VALUE = r"[\s=]+['\"]?([^\s'\"]+)"
+VALUE = r"[\s=]+['\"]?(\$\([^)\n]*\)|[^\s'\"]+)"
+BLOCK = r"\{(?:[^{}]|" * 4 + r"\{[^{}]*\}" + r")*\}" * 4
+OPENS = r"\"?\s*(?:[:=]\s*)?"
+NATS_LOGIN = (rf"\A(?![\s\S]*no_auth_user)[\s\S]*?\bauthorization{OPENS}\{{(?:[^{{}}]|{BLOCK})*?"
+              r"(?:\{[^{}]*?)??\b(?:%s)\"?[\s:=]+['\"]?((?<=['\"])[^'\"\n]+|[^\s'\",;}]+)")
 ASYNCHRONOUS = "Replication is asynchronous by default, so a failover can lose acknowledged writes."
 CONSUL_KEY = "/v1/kv/ordeal/{key}"
 
@@ -96,8 +101,10 @@ SERVERS = [
           caveat="SeaweedFS does not fsync by default, so a power cut loses acknowledged writes."),
     Known("nats", "nats", 4222, r"\bnats-server\b", "NATS_SERVER",
           r"(?:(?:^| )(?:-p|--port)|\nport|\nlisten[:= ]+[\d.]*)[ =:'\"]+(\d+)", "routes",
-          logins={key: rf"--{word}{VALUE}" for key, word in
-                  (("user", "user"), ("password", "pass"), ("token", "auth"))},
+          logins={key: rf"--{flag}{VALUE} {NATS_LOGIN % words}" for key, flag, words in (
+              ("user", "user", "user|username"), ("password", "pass", "pass|password"),
+              ("token", "auth", "token"))},
+          of_peers=rf"\b(cluster|gateway|leaf(nodes)?|websocket|mqtt){OPENS}{BLOCK}",
           caveat="JetStream does not fsync before it acknowledges, unless sync_interval is always; "
                  "its reads can be stale."),
     Known("zookeeper", "(cp-)?zookeeper", 2181, r"zkServer\.sh", "ZOO_CONF_DIR",

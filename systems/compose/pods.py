@@ -2,6 +2,8 @@
 """Translates manifests into a system (docs/guides/KUBERNETES.md): finds the pods, their names and
 their order of start."""
 
+import contextlib
+import copy
 import re
 
 import clients
@@ -12,8 +14,8 @@ import unfit
 from caller import Refusal, within
 from cluster import Cluster, Container, Pod, whole_number
 from objects import OWN_FILE, at, maps, name_of
-from project import (CHANGED, DROPPED, REFUSED, WARNING, Json, is_true, mapping, sequence,
-                     text, valid_name)
+from project import (CHANGED, DROPPED, REFUSED, SCRIPT, WARNING, Json, is_true, mapping,
+                     sequence, text, valid_name)
 from translate import describe
 
 ALIASES_MAX = 32
@@ -21,12 +23,42 @@ CLASSES = ["crash", "partition", "pause", "power", "clock", "network"]
 CLASS_OF_KEY = {"members": "membership", "downstream": "downstream"}
 GENERATED = "start stop setup install prepare image services count nodes volumes".split()
 WATCHERS = rf"{known.OBSERVERS}|metrics|.*reloader.*|.*-reload"
+# A container that watches in order to act, unless it only reports on that.
+ACTORS = r"^(?!.*(exporter|metrics)).*(failover|sentinel|leader|elect|quorum|split-?brain|fenc)"
+MINIMUM_KEYS = {"HorizontalPodAutoscaler": "minReplicas", "ScaledObject": "minReplicaCount"}
 TUNING = r"sysctl|transparent_hugepage|/proc/sys/|ulimit"
 
 
 def hooks_of(workload: Json) -> list[str]:
     return re.findall(r"[\w-]+", text(mapping(at(workload, "metadata.annotations")).get(
         "helm.sh/hook")))
+
+
+def note_lost_files(pod: Pod, spec: Json) -> None:
+    """Of an init container that is left out. What else is wrong with it no longer matters."""
+    notes, copies = copy.deepcopy(pod.cluster.notes), {}
+    with contextlib.suppress(Refusal):
+        absent = Container(pod, spec, True)
+        copies = {one: absent.copies_for(one) for one in pod.containers if not one.is_init}
+    pod.cluster.notes = notes
+    for one, files in copies.items():
+        if files:
+            one.lacks += "".join(f"{content}\n" for path, content in files.items()
+                                 if not re.search(SCRIPT, path))
+            pod.note(WARNING, f"container {one.label}: it lacks {min(files)}, which "
+                     f"{absent.label} would copy")
+
+
+def hand_over(pod: Pod) -> None:
+    """A file that an init container copies is a setting of the container that gets it."""
+    for giver in (one for one in pod.containers if one.is_init):
+        for one in (one for one in pod.containers if not one.is_init):
+            files = giver.copies_for(one)
+            giver.handed += files.values()
+            one.mounted.update(files | one.mounted)
+    for spec in maps(pod.spec.get("initContainers")):
+        if spec.get("name") in pod.cluster.without:
+            note_lost_files(pod, spec)
 
 
 def add_containers(pod: Pod) -> None:
@@ -37,9 +69,13 @@ def add_containers(pod: Pod) -> None:
         base = re.sub("[:@].*", "", image.rsplit("/", 1)[-1])
         if cluster.omits(name):
             continue
-        if not is_init and spec is not regular[0] and any(
+        if name in cluster.keep:
+            cluster.matched.add(name)
+            pod.containers.append(Container(pod, spec, is_init))
+        elif not is_init and spec is not regular[0] and not re.search(ACTORS, name) and any(
                 re.fullmatch(WATCHERS, word) for word in (name, base)):
-            pod.note(DROPPED, f"container {name}: it looks like monitoring, or a reloader")
+            pod.note(DROPPED, f"container {name}: it looks like monitoring, or a reloader; "
+                     f"'keep: [{name}]' in {OWN_FILE} keeps it")
         elif is_init and is_true(at(spec, "securityContext.privileged")) and re.search(
                 TUNING, str([name, spec.get("command"), spec.get("args")])):
             pod.note(DROPPED, f"container {name}: it tunes the kernel, which a pod cannot do here")
@@ -47,15 +83,31 @@ def add_containers(pod: Pod) -> None:
             pod.containers.append(Container(pod, spec, is_init))
     if all(one.is_init for one in pod.containers):
         raise Refusal("its pods have no 'containers'")
+    hand_over(pod)
     for one in pod.containers:
         one.ports = topology.tcp_ports(one, one.keys["ports"])
         if not one.is_init:
             topology.recognise(one)
 
 
+def replicas_of(cluster: Cluster, workload: Json) -> int:
+    """An autoscaler raises them to its minimum, unless they are 0."""
+    count = whole_number(at(workload, "spec.replicas"), 1, "replicas")
+    for scaler in cluster.all(*MINIMUM_KEYS):
+        target, key = mapping(at(scaler, "spec.scaleTargetRef")), MINIMUM_KEYS[scaler["kind"]]
+        if (target.get("kind") or "Deployment", target.get("name"), cluster.space_of(scaler)) == (
+                workload["kind"], name_of(workload), cluster.space_of(workload)):
+            least = whole_number(at(scaler, f"spec.{key}"), 1, key)
+            if 0 < count < least:
+                count = least
+                cluster.note(CHANGED, f"replicas: they are {count}, the autoscaler's {key}",
+                             name_of(workload))
+    return count
+
+
 def pods_of(cluster: Cluster, workload: Json) -> list[Pod]:
     spec, name = mapping(workload.get("spec")), name_of(workload)
-    count = whole_number(spec.get("replicas"), 1, "replicas")
+    count = replicas_of(cluster, workload)
     first = whole_number(at(spec, "ordinals.start"), 0, "ordinals.start")
     if hooks_of(workload) and not {"pre-install", "post-install"} & set(hooks_of(workload)):
         cluster.note(DROPPED, "helm.sh/hook: an install does not run it", name)
@@ -221,6 +273,7 @@ def check_own(cluster: Cluster) -> None:
         if name and "init" in keys:
             raise Refusal(f"{place}: 'init' belongs at the top level")
     for key, wanted, what in (("images", cluster.sources, "no container has the image"),
+                              ("keep", cluster.keep, "no container is"),
                               ("without", cluster.without, "no object or container is")):
         for name in wanted:
             if name not in cluster.matched and name not in kubelet.OPTIONAL:

@@ -145,6 +145,10 @@ class Service:
                          else read_settings(text(config.get("file")), target))
         return texts
 
+    def neighbours(self) -> list["Service"]:
+        """Those that may write its settings, itself first."""
+        return [self]
+
     def named_scripts(self, start: str) -> list[str]:
         """Returns the paths of the mounted scripts that a text names, also through others."""
         texts, found = [start], []

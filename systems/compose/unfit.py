@@ -4,7 +4,7 @@
 import re
 from typing import Any
 
-from cluster import Cluster, Pod
+from cluster import Cluster, Container, Pod
 from objects import OWN_FILE, at, maps, name_of
 from project import CHANGED, DROPPED, REFUSED, WARNING, Json, mapping, sequence, text
 from unread import NO_SETTING, Rules, rule_for
@@ -22,6 +22,7 @@ REASONS = [
      "there is no API server"),
     ("PodDisruptionBudget", "Ordeal's budget says how many pods may be down"),
     ("NetworkPolicy|Ingress.*|.*Route|Gateway", "all pods share one network, with their clients"),
+    ("HorizontalPodAutoscaler|ScaledObject", "the number of pods does not follow the load"),
     ("CronJob", f"declare it under 'actions' in {OWN_FILE}"),
     (".*", "a run has no use for it")]
 
@@ -51,7 +52,9 @@ PROBE: Rules = [("exec httpGet tcpSocket grpc", "", ""),
                 ("", DROPPED, "it is tried each second after a start, until it succeeds")]
 SECURITY: Rules = [("runAsUser runAsGroup capabilities", "", ""),
                    ("privileged", REFUSED, "a container has no privileges and no devices"),
-                   ("", DROPPED, "a container has one user, who owns all files")]
+                   ("fsGroup fsGroupChangePolicy supplementalGroups supplementalGroupsPolicy "
+                    "runAsNonRoot", DROPPED, "a container has one user, who owns all files"),
+                   ("sysctls", DROPPED, "the node's kernel settings apply"), NO_SETTING]
 
 API_CALLS = (r"\bkubectl +[a-z$-]|KUBERNETES_SERVICE_HOST|kubernetes\.default\b"
              r"|serviceaccount/token|peer_discovery_k8s|peer_discovery_backend *= *k8s"
@@ -61,6 +64,10 @@ API_CALLS = (r"\bkubectl +[a-z$-]|KUBERNETES_SERVICE_HOST|kubernetes\.default\b"
 DNS_QUERIES = (r"(?m)(?:^|[;&|(`!]|\b(?:if|until|while|then|do)\b) *(?:dig|nslookup|drill) +[^\s=]"
                r"|(?i:discovery.srv)|\b_[\w-]+\._(?:tcp|udp)\.|mongodb\+srv|dnssrv\w*\+|peer-finder"
                r"|\.pod\.cluster\.local|^ *resolvers? +[\w.-]+|DNS_PING")
+QUOTED = r""""(?:\\.|[^"\\\n])*"|'[^'\n]*'"""
+# The second group matches unless the text goes into a pipe, a file or a variable.
+PRINTS = (rf"""(?m)(?<![\w./-])(?:echo|printf) ((?:{QUOTED}|[^;&|\n>)`'"])*)"""
+          r"($|(?=[;&]|\|\||> ?(?:&2|/dev/std|/proc/1/fd)))?")
 FIXED_ADDRESS = r"\b((?:10\.\d+|172\.(?:1[6-9]|2\d|3[01])|192\.168)\.\d+\.\d+):\d"
 
 
@@ -97,11 +104,34 @@ def rights_of(pod: Pod) -> list[Json]:
             for rule in maps(role.get("rules"))]
 
 
+def without_prose(script: str) -> str:
+    """Leaves out comments, and what is printed only for people."""
+    def commands_in(found: re.Match[str]) -> str:
+        if found[2] is None:
+            return found[0]
+        return " ".join(re.findall(r"\$\((?:.*\)|.*)|`.*`", found[1]))
+
+    script = re.sub(rf"({QUOTED})|(?<!\S)#.*", lambda found: found[1] or "", script)
+    return re.sub(PRINTS, commands_in, script)
+
+
+def in_effect(one: Container) -> str:
+    """Returns what the container itself runs or reads."""
+    words = [*sequence(one.keys.get("entrypoint")), *sequence(one.keys.get("command"))]
+    hook = map(text, sequence(at(one.spec, "lifecycle.postStart.exec.command")))
+    command, after = ("".join(("\n" if re.search(r"\s", word) else " ") + word for word in part)
+                      for part in (words, hook))
+    settings = one.own_settings.removeprefix(one.command)
+    for content in one.handed:
+        if any(content in other.own_settings for other in one.pod.containers if not other.is_init):
+            settings = settings.replace(content, "")
+    return "\n".join(map(without_prose, (command, settings, after, one.lacks)))
+
+
 def note_needs(pod: Pod) -> None:
     rights, calls = rights_of(pod), False
     for one in pod.containers:
-        settings = "\n".join([one.own_settings, *map(text, sequence(at(
-            one.spec, "lifecycle.postStart.exec.command")))])
+        settings = in_effect(one)
         if found := re.search(API_CALLS, settings):
             calls = True
             pod.note(REFUSED, f"container {one.label}: it calls the API server "

@@ -4,12 +4,26 @@ fixed addresses replaced."""
 
 import re
 from typing import Any
+from urllib.parse import unquote
 
 from project import CHANGED, REFUSED, SOURCES, WARNING, Json, Project, Service, mapping, mentions
 
 SECRET_MIN = 8  # a shorter one cannot be told from other text
 SECRET_NAMES = "PASS|SECRET|TOKEN|KEY|CREDENTIAL|(^|_)(PWD|AUTH)$|PW$"
 URL_LOGIN = r"://[^/\s:]*:[^/\s]+@"
+QUOTED = r""""((?:\\.|[^"\\\n])*)"|'([^'\n]*)'"""
+NAMED = (r"(?:pass(?:word|wd|phrase)?|secret|token|key|credentials?|cookie|pwd|pw|auth)"
+         r"""["']?(?:[ \t]*[=:][ \t]*|[ \t]+)""")
+CREDENTIALS = [  # one of the groups has it
+    rf"""{NAMED}(?:{QUOTED}|([^\s"'{{\[]\S*)(?=[ \t]*$|[ \t]+(?:#|-|\w+=)))""",
+    rf"""{NAMED}([^\s"'{{\[,;&}}]+)[,;&}}]""",  # among others on its line
+    r"""^[ \t]*[\w.-]*pass(?:word|phrase) *[=:] *([^\s"'{\[].*\S)""",  # with spaces
+    rf"(?:identified (?:with \w+ )?by |\buser_\w+=)(?:{QUOTED})",  # SQL, JAAS
+    r"://[^/\s:]*:([^/\s]+)@", r"<\w*(?:password|secret|token|key)>([^<\n]+)<",
+    r"(?:auth-pass \S+|\bbearer|\bbasic) ([\w+/=.~-]+)", r"(?<= )>([^\s>&/]+)(?= [~&+>]|$)",  # ACL
+    r'^"[^"\n]+" +"([^"\n]+)"', r"^(?:[^\s:]+:){4}(\S+)$", r"^\w+:([^\s/:]{8,})$"]  # lists of users
+NO_CREDENTIAL = (r"|true|false|yes|no|on|off|null|none|(en|dis)abled|[|>]-?|\$\{?\w+\}?"
+                 r"|(/[\w.-]+){2,}")
 REFERENCE = re.compile(r"\$\{secret:(\w+)\}")
 DOWNSTREAM = re.compile(r"\{(\{downstream\.(?:url|address|port)\})")  # as literal() leaves it
 SWARM = re.compile(r"\{\{ *\.((?:Task|Service|Node)\.[\w.]+) *\}\}")
@@ -26,6 +40,17 @@ def is_secret(name: str, value: str, settings: str) -> bool:
 def stands_as_secret(value: str, text: str) -> bool:
     return bool(re.search(rf"((pass\w*|secret|token|auth|pwd|_key)[ =:'\"]+|://[^/\s]*:(?=\S*@))"
                           rf"{re.escape(value)}(?![\w-])", text, re.I))
+
+
+def credentials_in(text: str) -> list[str]:
+    """Returns those in the text of a file or a variable, which a program may log by themselves."""
+    found = [text.strip()] if len(text.split()) == 1 else []
+    for pattern in CREDENTIALS:
+        for one in re.finditer(pattern, text, re.I | re.M):
+            value = next(filter(None, one.groups()), "")
+            if not re.fullmatch(NO_CREDENTIAL, value, re.I):
+                found += [value, unquote(value)]
+    return [one for one in dict.fromkeys(found) if one != text and one.isprintable()]
 
 
 def literal(text: str) -> str:

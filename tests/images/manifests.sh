@@ -70,6 +70,79 @@ check 'a port that it would map is refused' edited etcd \
     "s/peer() {/& echo front:2379;/; $(object v1 Service front "$front: peer}]")" 64 \
     'nothing forwards its port 2379 to 2380'
 check 'a mistake has its line' edited etcd 's/^  replicas: 3/& : x/' 64 ':15: '
+check 'a comment or a message is no call' edited etcd \
+    's/peer() {/echo "see kubectl logs; or not" >\&2 # kubectl get pods\n              &/' 0
+check '... but a command in a message is' edited etcd 's/peer() {/& echo "$(kubectl get pods)";/' 64 'API server'
+check '... and so is one that goes to a shell' edited etcd 's/peer() {/& echo kubectl get pods | sh;/' 64 'API server'
+check 'an autoscaler has its minimum of pods' edited etcd "/^  replicas: 3/d
+    $(object autoscaling/v2 HorizontalPodAutoscaler etcd 'minReplicas: 3, scaleTargetRef: {kind: StatefulSet, name: etcd}')" \
+    0 '^system +etcd-0, etcd-1, etcd-2 '
+check 'sysctls are dropped for their own reason' edited nats 's/runAsGroup: 1000/sysctls: [{name: a.b, value: c}]/' 0 \
+    '^dropped securityContext.sysctls .bus.: .*kernel'
+
+# pod IMAGE FILE SCRIPT [SECRET]: an init container runs the script, with the file as /in/$file, the
+# Secret as $LOGIN and /secret/login, and a volume /out that the server has as /etc/db.
+file=db.conf
+pod() {
+    cat >pod.yaml <<END
+{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {login: "${4:-battery-staple}"}}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: c}, data: {$file: '$2'}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: db}
+spec:
+  initContainers:
+    - name: prepare
+      image: example.invalid/$1
+      command: [sh, -c, '$3']
+      env: [{name: LOGIN, valueFrom: {secretKeyRef: {name: s, key: login}}}]
+      volumeMounts: [{name: c, mountPath: /in}, {name: s, mountPath: /secret}, {name: e, mountPath: /out}]
+  containers:
+    - {name: server, image: example.invalid/$1, args: [/etc/db/$file], volumeMounts: [{name: e, mountPath: /etc/db}]}
+  volumes: [{name: c, configMap: {name: c}}, {name: s, secret: {secretName: s}}, {name: e, emptyDir: {}}]
+END
+}
+declares() {
+    imports 0 '!battery' '!^warning Secret' <pod.yaml || return
+    for value; do
+        name=$(sed -n "s/=\"$value\"\$//p" ordeal-files/secrets.env | grep -x 'SECRET_[A-Z0-9_]*')
+        grep -q "secret: ${name:-?}," system.yaml || ! echo "not declared: $value" || return
+    done
+}
+pod redis '' true 'user=x\npassword=battery-1\nurl: db://a:battery-2@db/x\n{\"token\":\"battery 3\"}\nrequirepass battery-4'
+check 'the credentials inside a Secret are secrets too' declares battery-1 battery-2 'battery 3' battery-4
+pod redis '' true short
+check 'a Secret that is too short to mask is named' imports 0 '^warning Secret .SECRET_S_LOGIN.: .*not masked' <pod.yaml
+check 'a Secret in a path stays out of system.yaml' edited nats 's|mountPath: /data|&, subPathExpr: $(PASSWORD)|' 0 \
+    '!battery' '^changed subPathExpr'
+for script in 'sed s/BLANK/$LOGIN/' 'sed "s|BLANK|$(cat /secret/login)|"' \
+    'SAFE=$(echo "${LOGIN}" | sed s/x/x/); sed "s/BLANK/${SAFE}/g"'; do
+    pod redis 'requirepass BLANK' "$script /in/db.conf >/out/db.conf"
+    check "a placeholder is no password: $script" imports 0 'password:.?secret:SECRET_S_LOGIN' <pod.yaml
+done
+pod redis 'requirepass BLANK' 'sed "s/BLANK/$(pwgen)/" /in/db.conf >/out/db.conf'
+check '... even if only a run knows the real one' imports 0 '^warning .*cannot tell the password' '!password:' <pod.yaml
+pod nats 'cluster {authorization {user: peer, password: other}}, "authorization": {"token": $LOGIN}' 'cp /in/* /out'
+check 'the token of NATS is found, and not the login of its routes' imports 0 'token:.?secret:SECRET_S_LOGIN' \
+    '!user:peer' <pod.yaml
+file=start.sh
+pod mongo 'mongod --replSet a & mongosh --eval "rs.initiate()"' 'cp /in/st*.sh /out # for --replSet'
+check 'a script that is copied for the server is read' imports 0 '!nothing in the file calls' <pod.yaml
+file=db.conf
+pod rabbitmq 'cluster_formation.peer_discovery_backend = k8s' 'cp /in/* /out'
+check 'a copied setting is refused for the container that reads it' imports 64 '^refused container server' \
+    '!^refused container prepare' <pod.yaml
+echo 'without: [prepare]' >ordeal.yaml
+check '... also without the one that copies it' imports 64 '^refused container server' 'lacks /etc/db/db.conf' <pod.yaml
+rm ordeal.yaml
+check 'a sidecar that fails over is no monitoring' edited redis 's/- name: sentinel/- name: failover-monitor/
+    s/^      containers:/&\n        - {name: first, image: example.invalid\/first}/' 0 'in-failover-monitor'
+metrics='s/^      volumes:/        - {name: metrics, image: example.invalid\/etcd:3}\n&/'
+check 'one that is dropped says how to keep it' edited etcd "$metrics" 0 '^dropped container metrics.*keep: ' '!in-metrics'
+echo 'keep: [metrics]' >ordeal.yaml
+check '... and that keeps it' edited etcd "$metrics" 0 in-metrics
 
 printf 'without: [peers]\nroles: {etcd: {env: {EXTRA: x}}}\nrecovery_s: 7\n' >ordeal.yaml
 check 'ordeal.yaml adds keys and leaves containers out' edited etcd 's/peer() {/& kubectl get pods;/' 0 \
