@@ -154,7 +154,7 @@ def advise_on_secrets(packed: Json, namespace: str) -> None:
     if words:
         ask("warning", text="declared secrets and private keys stay out of the image. Run this in "
                             "bash, now and when they change:")
-        are_set = "".join(f': "${{{name}:?}}" && ' for name in packed["without_file"])
+        are_set = "".join(f': "${{{name}:?}}" && ' for name in packed["secrets"])
         ask("warning", text=f"{are_set}kubectl -n {namespace} create secret generic {SECRET} "
                             f"{' '.join(words)} --dry-run=client -o yaml"
                             " | kubectl apply --server-side -f -")
@@ -165,8 +165,9 @@ def jobs(request: Json) -> str:
         raise Refusal(f"the job's volume would hide the system's files in '{pods.RUNS}'; move them")
     sizes = {path: Path(path).stat().st_size for path in request["packed"]["private_files"]}
     if sum(sizes.values()) > SECRET_BYTES_MAX:
-        raise Refusal(f"'{max(sizes, key=sizes.__getitem__)}' has a secret or a private key, and "
-                      "is too large for a Kubernetes Secret; move one of them out")
+        raise Refusal(f"'{max(sizes, key=sizes.__getitem__)}' is private, and too large for a "
+                      "Kubernetes Secret. Move its credentials out; if it has none and git "
+                      "ignores it, name only its directory, in 'uses'")
     text = manifests(request, driver_image.publish(request))
     advise_on_secrets(request["packed"], request["settings"]["namespace"])
     return text

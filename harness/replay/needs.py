@@ -142,6 +142,8 @@ class Needs:
             mode = os.lstat(path).st_mode
             if fate == "stays":
                 self.at_home[path] = reason
+            elif fate == "private" and re.search("[\ud800-\udfff]", path):
+                self.at_home[path] = "private, and its name is not UTF-8"
             elif stat.S_ISDIR(mode):
                 self.listing[path] = {"directory": True, "mode": layers.mode_of(path)}
             elif stat.S_ISLNK(mode):
@@ -190,7 +192,7 @@ class Needs:
         first = data.partition(b"\n")[0] if data.startswith(b"#!") else b""
         if path.endswith(".sh") or first.endswith(b"sh"):
             self._add_programs(re.sub(r"(?m)^\s*#(?!!).*", "", data.decode(errors="replace")), None)
-        else:
+        elif layers.mode_of(path) & 0o100 and "/site-packages/" not in path:  # not a mere module
             self._add_programs(first.decode(errors="replace"), None)
         if path.endswith(".py") or b"python" in first:
             self.read_imports(data)

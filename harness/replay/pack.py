@@ -33,15 +33,17 @@ def _printable(path: str) -> str:
 def pack(request: Json) -> Json:
     own_paths = [request["output"], cache.top(), request["kubeconfig"] or "",
                  *os.environ.get("KUBECONFIG", "").split(":")]
-    secrets = needs.secret_variables(request["params"])
+    secrets = set(needs.secret_variables(request["params"]))
     found = needs.Needs(request["params"], {os.path.realpath(path) for path in own_paths if path})
     for path in request["beside"]:
         found.add(os.path.abspath(path), read=False)
     found.add_system(request)
     base = request["params"].get("directory") or os.getcwd()
     for reference in needs.secret_references(request["params"]):
-        if "file" in reference:
-            found.add(os.path.join(base, reference["file"]), read=False)
+        path = os.path.join(base, reference.get("file", ""))
+        if os.path.isfile(path):
+            found.add(path, read=False)
+            secrets.discard(reference["secret"])  # the file overrides the variable
     # A compiled program may embed a test's key, or a password that is a common word.
     for path in list(filter(_is_program, found.private)):
         found.private.remove(path)
@@ -63,10 +65,7 @@ def pack(request: Json) -> Json:
             "directory": os.getcwd(),
             "tops": sorted({"/" + path.split("/")[1] for path in found.listing}),
             "environment": {name: ":".join(folders) for name, folders in environment.items()},
-            "secrets": secrets,
-            "without_file": sorted({*secrets} - {
-                one["secret"] for one in needs.secret_references(request["params"])
-                if "file" in one}),
+            "secrets": sorted(secrets),
             "private_files": sorted(found.private),
             "files": {_printable(path): os.path.getsize(path)
                       for path, entry in sorted(found.listing.items()) if "sha256" in entry},

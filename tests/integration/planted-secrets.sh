@@ -39,7 +39,7 @@ plant() {
     echo 'AGE-SECRET-KEY-1PLANTED-age' >age.txt
     echo 'db:5432:app:app:PLANTED-pgpass' >pgpass
     echo PLANTED-rows | tee dump.sql >users.csv
-    echo 'CREATE TABLE users (password text);' >schema.sql
+    echo 'CREATE TABLE users (password text);' >users-schema.sql
     echo "$API_TOKEN" >notes.txt
     ln -s "$work/home/.aws/credentials" aws.txt
     ln -s .env settings.txt
@@ -122,7 +122,7 @@ name: shop
 nodes: 1
 binary: .
 packages: [nodejs]
-$secret}
+${secret}PW: {secret: STRIPE, file: .env}, SESSION_SECRET: PLANTED-literal}
 start: cd /data/opt/binary && exec node_modules/.bin/serve {data}
 ports: [8080]
 protocol:
@@ -134,7 +134,13 @@ protocol:
       write: {method: PUT, path: '/{key}/{value}'}
 END
     plant
+    mkdir "$work/shims" && cp /bin/true "$work/shims/unused" && PATH=$PATH:$work/shims
+    echo '#!/usr/bin/env unused' >node_modules/store/module.js
+    echo 'password: PLANTED-latin' >"$(printf '\377').yml"
     runs_from_image shop
+    check 'a name that is not UTF-8 is listed' grep -F '?.yml (private, and' shop.said
+    check_status 'a module brings no interpreter' 1 grep shims/unused shop.said
+    check_status 'a secret in a file needs no variable' 1 grep -F '$STRIPE' shop.said
     kill $!
     done_testing
 }
@@ -210,7 +216,7 @@ report() {
     check 'has no secret' is_clean "$1.md" "$1.tar.gz" "$1"
     check_status 'nor one of the description' 1 sh -c 'find "$@" -type f -exec zgrep -al LITERAL- {} + | grep .' \
         - "$1.md" "$1"
-    check 'and the programs, with their dependencies' env -C "$1/system" ls -L server.py kv.conf schema.sql \
+    check 'and the programs, with their dependencies' env -C "$1/system" ls -L server.py kv.conf users-schema.sql \
         node_modules/.bin/tool .venv/bin/python target/release/app libs/libplugin.so.1 dist/main.js
 }
 report without-git
