@@ -91,7 +91,7 @@ def shipped() -> Iterator[tuple[str, jsonschema.Draft7Validator, Json]]:
     """Systems and scenarios, and the parts of which scenarios are composed."""
     for path in sorted(path for top in ("systems", "scenarios", "tests") for path in
                        glob.glob(top + "/**/*.yaml", root_dir=SOURCE, recursive=True)):
-        value = load(path) if "compose" not in path else None
+        value = None if "compose" in path or "/kubernetes/" in path else load(path)
         if not isinstance(value, dict):
             continue
         if path.endswith("/system.yaml") or path.startswith("tests/protocols/"):

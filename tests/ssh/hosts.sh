@@ -175,6 +175,7 @@ settings 'deny: [crash]'
 check 'the owner can deny a class' refused kill "under 'deny'"
 settings 'deny: [pause]'
 check 'the owner can deny a fault' refused pause "under 'deny'"
+settings
 check 'clock faults need permission' refused clock-bump "add 'clock' to 'allow'"
 check 'pressure needs permission' refused memory-pressure "add 'pressure' to 'allow'"
 check "the host's file system is not filled" refused disk-fill 'data: image'
