@@ -42,6 +42,10 @@ tracked_explain(const struct tracked_finding *f)
                    f->stray ? ", on another branch or under another name" : "");
         tracked_put_progress(&text, f);
     }
+    if (f->uncommitted)
+        buf_puts(
+            &text,
+            "; only for these uncommitted changes, so commit them and retest");
     if (f->outdated_entry)
         buf_puts(&text, "; its known entry is older than its return, so edit "
                         "the entry to accept it again");

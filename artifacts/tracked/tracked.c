@@ -15,15 +15,16 @@ static const struct schema night_schema =
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct tracked_finding
-const struct schema tracked_finding_schema = SCHEMA(
-    TEXT(id), TEXT(system), TEXT(signature), MEMBER(signatures),
-    MEMBER_WORD(state, tracked_state_names), MEMBER_SPARSE(stray),
-    MEMBER(failed_now), MEMBER_SPARSE(tested_now), MEMBER(build_failed),
-    MEMBER_SPARSE(outdated_entry), MEMBER(link), TEXT(first_seen),
-    TEXT(last_seen), MEMBER(bad_commit), MEMBER(good_commit), MEMBER(good_at),
-    MEMBER(scenario), MEMBER(obstacle), MEMBER(failed), MEMBER(runs),
-    MEMBER(passed), MEMBER(needed), MEMBER_SPARSE(retest_s), MEMBER(shrink),
-    MEMBER(bisect), MEMBER(retest), MEMBER_LIST(nights, night_schema));
+const struct schema tracked_finding_schema =
+    SCHEMA(TEXT(id), TEXT(system), TEXT(signature), MEMBER(signatures),
+           MEMBER_WORD(state, tracked_state_names), MEMBER_SPARSE(stray),
+           MEMBER(failed_now), MEMBER_SPARSE(tested_now), MEMBER(build_failed),
+           MEMBER_SPARSE(uncommitted), MEMBER_SPARSE(outdated_entry),
+           MEMBER(link), TEXT(first_seen), TEXT(last_seen), MEMBER(bad_commit),
+           MEMBER(good_commit), MEMBER(good_at), MEMBER(scenario),
+           MEMBER(obstacle), MEMBER(failed), MEMBER(runs), MEMBER(passed),
+           MEMBER(needed), MEMBER_SPARSE(retest_s), MEMBER(shrink),
+           MEMBER(bisect), MEMBER(retest), MEMBER_LIST(nights, night_schema));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct tracked_record

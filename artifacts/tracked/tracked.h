@@ -40,6 +40,7 @@ struct tracked_finding {
     bool failed_now;              /* in this gate or hunt */
     bool tested_now;              /* one of its scenarios has run there */
     bool build_failed;            /* this build has shown it at some time */
+    bool uncommitted;             /* only such changes have shown its fix */
     bool outdated_entry;          /* its known entry is older than its return */
     char *link;                   /* of that entry, or NULL */
     char *first_seen, *last_seen; /* UTC; since its last return */

@@ -204,6 +204,19 @@ def test_a_renamed_system_keeps_its_findings(w: World) -> None:
     assert gate(w, RELEASE, VIOLATION, "open")["tracked"][0]["system"] == "store"
 
 
+def test_a_retest_without_its_knob_closes_nothing(w: World) -> None:
+    suites(w)
+    system = w.home / "kv/system.yaml"
+    text = system.read_text()
+    system.write_text(text + "knobs: {mode: [a, b]}\nenv: {MODE: '{mode}'}\n")
+    w.write("one.yaml", scenario("one", "kill") | {
+        "system": {"name": "./kv", "knobs": {"mode": "b"}}})
+    gate(w, "gate ./one.yaml", VIOLATION, "open", bugs=BUG)
+    system.write_text(text + "knobs: {kind: [a, b]}\nenv: {MODE: '{kind}'}\n")
+    found = gate(w, RELEASE, INSUFFICIENT, "open")["tracked"][0]
+    assert found["passed"] == 0 and "knob 'mode'" in found["obstacle"], found
+
+
 def test_a_finding_that_only_another_system_can_have_blocks_nothing(w: World) -> None:
     suites(w)
     w.checkout("other")
@@ -266,8 +279,8 @@ def test_rows_with_the_scenario_of_a_finding_are_evidence(w: World) -> None:
 
 def test_the_runs_that_select_a_scenario_do_not_measure_it(w: World) -> None:
     suites(w)
-    w.keys["bugs"] = [bug(STALE, "kill", probability=0.5)]
-    w.run(CI, VIOLATION, bugs=BUG)
+    w.keys["bugs"] = BUG
+    w.run(CI, VIOLATION)
     report = w.run("shrink runs/with-kill/" + w.last("runs/with-kill/2*").name +
                    " --format json", PASSED).json
     runs = w.load("runs/findings/with-kill-*.json")["runs"]
@@ -308,7 +321,7 @@ def test_a_fix_that_is_never_committed_closes_nothing(w: World) -> None:
     commit(w, "bug")
     w.run(NIGHTLY, VIOLATION, bugs=BUG)
     w.rebuild()
-    gate(w, NIGHTLY, PASSED, "fixed")
+    assert gate(w, NIGHTLY, PASSED, "fixed")["tracked"][0]["uncommitted"]
     git(w, "checkout", "server")
     commit(w, "comment")
     gate(w, CI, PASSED, "open")

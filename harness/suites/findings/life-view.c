@@ -107,6 +107,8 @@ view_fill(struct tracked_finding *f, const struct lives *lives,
                           life->nights[lives->place].passed >
                       0,
         .build_failed = life->build_failed,
+        .uncommitted = life->state == TRACKED_FIXED && lives->now->dirty &&
+                       life->fixed_in->dirty,
         .outdated_entry =
             life->entry != NULL && life->state == TRACKED_RETURNED,
         .link = life->entry == NULL ? NULL : xstrdup(life->entry->link),

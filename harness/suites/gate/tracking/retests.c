@@ -62,13 +62,36 @@ retests_note_unfit(struct retesting *x, const struct life *life,
         strings_add(&x->r->tracker->unfit, s->key);
 }
 
+/* Returns a knob that the scenario sets and nothing reads any more, or NULL.
+ * The run would have the default, and so not be the one that failed. */
+static const char *
+retests_find_lost_knob(const json_t *scenario)
+{
+    CLEANUP(scenario_free_p)
+    struct scenario *s = scenario_from_json(NULL, scenario, &(struct error){0});
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (json_get_path(scenario, "system", "knobs"), name,
+                         value) {
+        CLEANUP_FREE char *use = xasprintf("{%s}", name);
+
+        if (s != NULL && s->system_path != NULL &&
+            json_object_get(s->declared_knobs, name) == NULL &&
+            strstr(s->text, use) == NULL)
+            return name;
+    }
+    return NULL;
+}
+
 /* Returns why the scenario cannot run, or NULL. */
 static char *
 retests_check(struct retesting *x, const struct life *life,
               const struct life_scenario *s)
 {
-    json_auto_t *suite = json_pack("{s:[{s:o}]}", "runs", "scenario",
-                                   retests_load(x->r, life, s));
+    json_auto_t *scenario = retests_load(x->r, life, s);
+    json_auto_t *suite = json_pack("{s:[{s:O}]}", "runs", "scenario", scenario);
+    const char *knob;
     const struct matrix_options o = {.derived = suite,
                                      .window_ns = s->failure->window_ns};
     CLEANUP(matrix_release) struct matrix m = {0};
@@ -88,6 +111,8 @@ retests_check(struct retesting *x, const struct life *life,
         retests_note_unfit(x, life, s);
         return xasprintf("its scenario cannot run: %s", m.rows->blocked);
     }
+    if ((knob = retests_find_lost_knob(scenario)) != NULL)
+        return xasprintf("the system no longer has its knob '%s'", knob);
     counts_add(&x->windows, s->key, m.rows->window_ns);
     return NULL;
 }
@@ -196,8 +221,9 @@ retests_launch(const struct retesting *x, const struct life *life,
     struct buf line = {.max = SIZE_MAX / 2};
 
     if (c.started == 0) {
-        buf_printf(&line, "retesting the %s finding ",
-                   life->stray ? "unplaced" : tracked_state_names[life->state]);
+        buf_printf(&line, "retesting the %s finding %s",
+                   tracked_state_names[life->state],
+                   life->stray ? "of another branch or name, " : "");
         text_plain(&line, life->signatures.items[0],
                    strlen(life->signatures.items[0]));
         buf_puts(&line, "\n");
