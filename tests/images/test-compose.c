@@ -249,7 +249,7 @@ refusals(void)
     refused("a: &a [1,1,1,1,1,1,1,1,1]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a]\n"
             "c: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b]\n"
             "d: &d [*c,*c,*c,*c,*c,*c,*c,*c,*c]\ne: [*d,*d,*d,*d,*d,*d]",
-            "too large");
+            "aliases expand to more than");
 }
 
 /* Any text reaches the container's command line unchanged. */

@@ -75,8 +75,13 @@ scripted_exec(struct remote *r, const char *const argv[],
         ret->status = file_at(f, argv[2]) == NULL;
     if (strcmp(argv[0], "rm") == 0)
         file_remove(f, argv[1]);
-    if (strcmp(argv[0], "cat") == 0)
-        buf_puts(&ret->out, file_at(f, argv[1]));
+    if (strcmp(argv[0], "sh") == 0 && strcmp(argv[3], "words") == 0) {
+        const char *first = file_at(f, argv[5]);
+
+        buf_printf(&ret->out, "%s%c%s", file_at(f, argv[4]), '\0',
+                   first != NULL ? first : "");
+        file_remove(f, argv[5]);
+    }
     if (strcmp(argv[0], "svc") == 0) {
         ret->status = f->svc_exit;
         buf_puts(f->svc_exit == 0 ? &ret->out : &ret->err, f->svc_says);

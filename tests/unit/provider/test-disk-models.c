@@ -282,9 +282,9 @@ test_own_files_survive_and_do_not_count(void)
 {
     for (int model = DISK_EXT4; model <= DISK_POSIX; model++) {
         play((enum disk_model)model,
-             "create d/f;mkdir log;create log/a;append log/a line");
+             "create d/f;mkdir log;create log/a.log;append log/a.log line");
         cut(CUT_DROP, 1);
-        CHECK_STR(contents(f.live, "log/a"), "line");
+        CHECK_STR(contents(f.live, "log/a.log"), "line");
         CHECK_STR(f.list, "lost create d/f\n");
         CHECK_INT(f.result.records, 1);
         CHECK_INT(f.result.lost_sectors, 0);
