@@ -70,13 +70,11 @@ print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
     kill $!
     ;;
 machines)
-    need etcd
-    pods_project etcd etcd /usr/bin/etcd
-    printf 'recovery_s: 180\nmemory_mib: 256\ndata_disk_mib: 384\n' >>etcd/ordeal.yaml
-    # Emulated machines are too slow for its default timeouts.
-    echo 'roles: {etcd: {env: {ETCD_HEARTBEAT_INTERVAL: 1000, ETCD_ELECTION_TIMEOUT: 10000}}}' >>etcd/ordeal.yaml
-    ends 'etcd on machines survives the restart of a pod' 0 ./etcd --provider "${ORDEAL_PROVIDER:-libvirt}" \
-        --nemesis address-change:target=one --time 40s --rate 5
+    need package:redis-tools
+    pods_project redis redis-server /usr/bin/redis-check-rdb /usr/bin/redis-cli
+    printf 'recovery_s: 180\nmemory_mib: 256\ndata_disk_mib: 384\n' >>redis/ordeal.yaml
+    ends 'Redis with Sentinel on machines survives the restart of a replica' 0 ./redis --workload set \
+        --provider "${ORDEAL_PROVIDER:-libvirt}" --nemesis address-change:target=cache-2 --time 40s --rate 5
     ;;
 esac
 done_testing
