@@ -68,7 +68,7 @@ roles:
       add: x
   store:
     database: postgres # oracle
-    migrations: /bin/sh # absent
+    migrations: schema.sql # absent
     count: 1 # 3
 workloads:
   register:
@@ -217,6 +217,7 @@ POINTS = {
 failed = False
 with host.work_directory() as work:
     os.chdir(work)
+    Path("schema.sql").write_text("CREATE TABLE t (id int);\n", "utf-8")
     for number, (name, problems) in enumerate(POINTS.items(), 1):
         notes = ["#   " + " ".join(one.split()) for one in problems]
         failed |= bool(notes)
