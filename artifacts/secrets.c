@@ -332,9 +332,12 @@ secrets_mask_value(const char *name, char *p, const char *end, bool is_first)
 bool
 secrets_mask_settings(char *text, size_t len)
 {
-    const char *end = text + len;
+    const char *end;
     bool found = false, is_first = true;
 
+    if (len == 0)
+        return false;
+    end = text + len;
     for (char *p = text; p < end;) {
         const char *name = p;
 

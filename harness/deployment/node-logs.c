@@ -421,8 +421,9 @@ logs_check_limits(struct logs_node *n)
     CLEANUP_FREE char *limit = NULL, *text = NULL;
     int64_t size = 0, backlog = 0;
 
-    for (const struct logs_file *f = n->files; f < n->files + n->file_count;
-         f++) {
+    for (size_t i = 0; i < n->file_count; i++) {
+        const struct logs_file *f = &n->files[i];
+
         if (!f->listed)
             continue;
         size += f->offset + f->left;

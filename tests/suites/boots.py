@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-from machines import LOST, tolerate  # noqa: E402
+from machines import LOST  # noqa: E402
 from simulated import (HERE, KILLED, PASSED, ROWS, VIOLATION, Json, World, bug,  # noqa: E402
                        run_tests, scenario)
 
@@ -23,7 +23,7 @@ def gate_time(w: World, words: str, **keys: Json) -> Json:
 
 def test_a_short_nightly_in_four_lanes_keeps_its_budget(w: World) -> None:
     """With the times of a real KubeVirt, where its power row took 640 s."""
-    tolerate(w, "crash, pause, power, clock")
+    w.tolerate("crash, pause, power, clock")
     time = gate_time(w, "nightly --provider kubevirt --nodes 1 --lanes 4 --budget 5m",
                      boot_ms=35_000, setup_ms=60_000)
     assert time["seconds"] <= 1.2 * time["budget_s"], time
@@ -31,7 +31,7 @@ def test_a_short_nightly_in_four_lanes_keeps_its_budget(w: World) -> None:
 
 
 def test_a_budget_counts_boots_and_set_up(w: World) -> None:
-    tolerate(w, "power, clock")
+    w.tolerate("power, clock")
     for words in ("nightly --provider kubevirt --budget 14m --only '*-power'",
                   "release-gate --provider libvirt --budget 20m --only '*-combined'",
                   "smoke --provider local,libvirt --budget 15m"):
@@ -40,7 +40,7 @@ def test_a_budget_counts_boots_and_set_up(w: World) -> None:
 
 
 def test_a_nightly_on_slow_machines_is_mostly_load(w: World) -> None:
-    tolerate(w, "crash, pause, partition, power, clock, network, disk")
+    w.tolerate("crash, pause, partition, power, clock, network, disk")
     for provider in "kubevirt", "libvirt":
         time = gate_time(w, f"nightly --provider {provider}")
         assert time["load_share"] >= 0.6, time
@@ -56,7 +56,7 @@ def first_phases(w: World) -> list[str]:
 
 
 def test_rows_share_machines_and_nothing_else(w: World) -> None:
-    tolerate(w, "crash, pause, power")
+    w.tolerate("crash, pause, power")
     w.run("gate ./kv --provider libvirt", PASSED, **SLOW)
     # The canary has the machines of the calibration, with a larger disk.
     assert first_phases(w)[:4] == ["reset", "provision", "reset", "reset"]
