@@ -249,8 +249,8 @@ def known_signatures(home: Home) -> list[str]:
 def http_systems(home: Home) -> list[str]:
     """Correct servers pass, also one that promises 'remembers' without a window."""
     # The changelog's step for a server that ignores the key.
-    system = Path(home.path, "web/system.yaml")
-    system.write_text(system.read_text().replace("{Idempotency-Key: '{operation}'}", "{}"))
+    for system in Path(home.path).glob("web/system.yaml"):
+        system.write_text(system.read_text().replace("{Idempotency-Key: '{operation}'}", "{}"))
     status, gate = home.json("gate ./http.yaml --lanes 2")
     return differences(
         status=(status, 0), findings=(gate["findings"], []),
