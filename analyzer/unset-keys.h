@@ -21,11 +21,11 @@
 
 #define KEY_UNDECLARED "undeclared"
 
-/* Of the meta: each daemon with ports that clients do not call, as a map with
+/* Metadata key: each daemon with ports that clients do not call, as a map with
  * its "node" and "service". */
 #define META_STORES "stores"
 
-/* Of a checker's entry: the keys that it waits for, each a map with the "key"
+/* Result field: the keys that a checker waits for, each a map with the "key"
  * and its "strict" and "lenient" line of YAML. */
 #define UNSET_KEYS_DETAIL "unset_keys"
 

@@ -47,7 +47,7 @@
 #define OUTBOUND_DATA "*.@(sql|cql|csv|tsv|jsonl)"
 #define OUTBOUND_SCHEMA "*@(schema|migrat|queries)*"
 #define OUTBOUND_DOCUMENT "*.@(md|rst|adoc)"
-/* Of a dependency, what its installer or its user writes. */
+/* Files in a dependency that its installer or its user writes. */
 #define OUTBOUND_INSTALLED "@(pip.conf|activate?(.*sh|.fish)|direct_url.json)"
 
 /* Directories: */
@@ -309,7 +309,7 @@ outbound_mask(const char *path, char *data, size_t len)
     return found;
 }
 
-/* 'name' is its key, or the word before it. A template is no credential. */
+/* 'name' is the value's key or preceding word. Templates stay unmasked. */
 static void
 outbound_mask_text(const char *name, json_t *value, struct strings *found)
 {

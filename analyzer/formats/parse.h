@@ -30,7 +30,7 @@ enum parsed printed_first(struct parse *ps, const char **ret_start,
 
 /* Returns whether the name is usual for the list of all operations. */
 bool parse_names_records(const char *name);
-/* Returns whether a value that is no record has a list of them in it. A reader
+/* Returns whether a non-record value contains a list of records. A reader
  * must not pass over it. */
 bool parse_hides_records(const struct tree *t);
 #define PARSE_HIDDEN_RECORDS                                                   \

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A stall of the host is a pause that nobody planned, and explains no more than
+ * A stall of the host is an unplanned pause, and explains no more than
  * a planned one. A paused server is silent. So a stall was no pause if each
  * request in it got a prompt and definite response.
  *

@@ -69,7 +69,7 @@ deaths_describe(const struct table *t)
     return all;
 }
 
-/* Only a session by hand has no recovery time. Its user may end a daemon. */
+/* Only an interactive session has no recovery time; its user may kill. */
 void
 deaths_check(struct checker_run *run)
 {

@@ -32,7 +32,7 @@ struct prune {
     struct solver *s;
     struct txn_events *e;
     struct solve_list arcs; /* new ones, as pairs of nodes */
-    /* Of a place, modulo the window. Bit 0 is the first place of its word. */
+    /* A bitset per place, modulo the window. Bit 0 is its word's first. */
     uint64_t (*rows)[PRUNE_WORDS];
     /* Those of a key that were visited lie from next[key] to end[key]. */
     struct prune_use *uses;
