@@ -10,6 +10,8 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/diagnosis/names.c \
 	%D%/diagnosis/jobs.c \
 	%D%/diagnosis/retries.c %D%/diagnosis/witness.c \
+	%D%/doc/doc.c %D%/doc/doc.h %D%/doc/writer.h \
+	%D%/doc/html.c %D%/doc/markdown.c %D%/doc/text.c \
 	%D%/faults.c %D%/faults.h \
 	%D%/hunt/pair-report.c %D%/hunt/pair-table.c %D%/hunt/pair-table.h \
 	%D%/hunt/pictures.c %D%/hunt/pictures.h \
