@@ -165,7 +165,7 @@ glance_put_others(struct buf *out, const struct workload_result *r,
 
 /* held_put_untested() has a line for partitions and restarts. */
 void
-glance_put_exceptions(struct buf *out, const struct workload_result *r)
+glance_list_exceptions(struct buf *out, const struct workload_result *r)
 {
     CLEANUP(strings_release) struct strings seen = {0};
 
@@ -186,11 +186,19 @@ glance_put_exceptions(struct buf *out, const struct workload_result *r)
                                        r->properties.items[0]->workload ?: ""))
             buf_printf(&text, " (%s)", p->workload ?: "");
         if (text.len > 0 && strings_add(&seen, buf_text(&text)))
-            buf_printf(out, "%s%s", seen.count == 1 ? "not tested: " : "; ",
+            buf_printf(out, "%s%s", seen.count == 1 ? "" : "; ",
                        buf_text(&text));
     }
-    if (seen.count > 0)
-        buf_puts(out, "\n");
+}
+
+void
+glance_put_exceptions(struct buf *out, const struct workload_result *r)
+{
+    CLEANUP(buf_release) struct buf text = {.max = out->max};
+
+    glance_list_exceptions(&text, r);
+    if (text.len > 0)
+        buf_printf(out, "not tested: %s\n", buf_text(&text));
 }
 
 /* ---- the screen ---- */

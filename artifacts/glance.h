@@ -21,6 +21,8 @@ void glance_put_anomalies(struct buf *out, const struct workload_result *r,
 /* Appends the line "held". 'indent' is the width of its label. */
 void glance_put_others(struct buf *out, const struct workload_result *r,
                        size_t width, int indent);
+/* Appends the exceptions to what has held. */
+void glance_list_exceptions(struct buf *out, const struct workload_result *r);
 /* Appends a line "not tested" with the exceptions to what has held, if any. */
 void glance_put_exceptions(struct buf *out, const struct workload_result *r);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include <unistd.h>
+#include <inttypes.h>
 
 #include "analyzer/properties.h"
 #include "artifacts/glance.h"
@@ -11,7 +11,6 @@
 #include "base/json-get.h"
 #include "base/tally.h"
 #include "base/text/quote.h"
-#include "base/text/terminal.h"
 
 #define HELD_PAGE_COLUMNS 120
 #define HELD_OBSCURED_REMEDY "fix that bug, or test without those faults"
@@ -236,54 +235,68 @@ held_load(const json_t *properties)
 }
 
 void
+held_report_checks(struct doc *parent, const json_t *properties)
+{
+    CLEANUP(result_free_p) struct workload_result *r = NULL;
+    struct doc *lines = doc_only(doc_add(parent, DOC_LINES, NULL), DOC_FILES);
+
+    if (json_array_size(properties) == 0)
+        return;
+    r = held_load(properties);
+    glance_put_anomalies(&doc_mark(lines, NULL, "checks")->text, r,
+                         HELD_PAGE_COLUMNS);
+}
+
+void
 held_html_checks(struct buf *out, const json_t *properties)
 {
-    CLEANUP(buf_release) struct buf text = {.max = SIZE_MAX / 2};
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
+
+    held_report_checks(d, properties);
+    doc_write_html(out, d, &(struct doc_place){.dir = "."});
+}
+
+void
+held_report(struct doc *parent, const json_t *properties,
+            struct doc_layout layout)
+{
+    CLEANUP(buf_release) struct buf claims = {.max = DOC_BYTES_MAX};
+    CLEANUP(result_free_p) struct workload_result *r = NULL;
+    struct doc *glance;
+
+    if (json_array_size(properties) == 0)
+        return;
+    r = held_load(properties);
+    glance = doc_only(doc_add(parent, DOC_LINES, "anomalies\n"), DOC_SCREEN);
+    glance_put_anomalies(&glance->text, r, layout.width);
+    glance_put_others(&glance->text, r, layout.width, (int)layout.indent);
+    held_put_claims(&claims, properties, "\n");
+    doc_items(doc_only(doc_add(parent, DOC_SECTION, NULL), DOC_LOG), "held",
+              buf_text(&claims));
+}
+
+/* A pipe has the exceptions in its lines "held". */
+void
+held_report_untested(struct doc *list, const char *label,
+                     const json_t *properties, bool all)
+{
+    CLEANUP(buf_release) struct buf text = {.max = DOC_BYTES_MAX};
     CLEANUP(result_free_p) struct workload_result *r = NULL;
 
     if (json_array_size(properties) == 0)
         return;
     r = held_load(properties);
-    glance_put_anomalies(&text, r, HELD_PAGE_COLUMNS);
-    buf_puts(out, "<pre class=\"checks\">");
-    text_xml(out, buf_text(&text));
-    buf_puts(out, "</pre>\n");
-}
-
-static void
-held_put_glance(struct buf *out, struct buf *gaps, const json_t *properties,
-                size_t width, int indent)
-{
-    CLEANUP(result_free_p) struct workload_result *r = held_load(properties);
-
-    buf_puts(out, "anomalies\n");
-    glance_put_anomalies(out, r, width);
-    glance_put_others(out, r, width, indent);
-    glance_put_exceptions(gaps, r);
-}
-
-void
-held_text(struct buf *out, struct buf *gaps, const json_t *properties,
-          int indent)
-{
-    CLEANUP_FREE char *label = xasprintf("\n%-*s", indent, "held");
-    size_t width = terminal_columns(STDOUT_FILENO);
-
-    if (json_array_size(properties) == 0)
-        return;
-    if (width > 0 && !terminal_is_verbose()) {
-        held_put_glance(out, gaps, properties, width, indent);
-    } else {
-        buf_puts(out, label + 1);
-        held_put_claims(out, properties, label);
-        buf_puts(out, "\n");
-    }
-    held_put_untested(gaps, properties, false, "not tested: ");
+    glance_list_exceptions(
+        &doc_only(doc_item(list, label, NULL), DOC_SCREEN | DOC_FILES)->text,
+        r);
+    held_put_untested(&text, properties, all, "");
+    doc_items(list, label, buf_text(&text));
 }
 
 /* ---- tables ---- */
 
-void
+/* Fills an empty buffer with what the item leaves untested. */
+static void
 held_put_limits(struct buf *out, const json_t *item)
 {
     CLEANUP(held_obscured_release) struct held_obscured obscured = {0};
@@ -308,28 +321,45 @@ held_put_limits(struct buf *out, const json_t *item)
 }
 
 static void
-held_put_row(struct buf *out, const json_t *item)
+held_add_row(struct doc *table, const json_t *item)
 {
-    CLEANUP(buf_release) struct buf counts = {.max = PROPERTIES_TEXT_MAX};
-    CLEANUP(buf_release) struct buf why = {.max = PROPERTIES_TEXT_MAX};
-    const char *class, *cells[5];
-    json_t *count;
+    json_t *count, *faults = json_object_get(item, "by_class")
+                                 ?: json_object_get(item, "by_fault");
+    struct doc *row = doc_row(table);
+    struct buf *counts;
+    const char *name;
 
-    held_put_limits(&why, item);
-    json_object_foreach (json_object_get(item, "by_class"), class, count)
-        buf_printf(&counts, "%s%s %lld", counts.len == 0 ? "" : ", ", class,
-                   (long long)json_integer_value(count));
-    cells[0] = json_get_text(item, "workload");
-    cells[1] = json_get_text(item, "text");
-    cells[2] = json_get_text(item, "state");
-    cells[3] = buf_text(&counts);
-    cells[4] = buf_text(&why);
-    for (size_t i = 0; i < ARRAY_LEN(cells); i++) {
-        buf_puts(out, "| ");
-        text_markdown(out, cells[i]);
-        buf_puts(out, " ");
-    }
-    buf_puts(out, "|\n");
+    doc_cell(row, "%s", json_get_text(item, "text"));
+    doc_cell(row, "%s", json_get_text(item, "workload"));
+    doc_add(doc_cell(row, NULL), DOC_TAG, "%s", json_get_text(item, "state"));
+    doc_cell(row, "%" PRId64, json_get_int(item, "opportunities"));
+    counts = doc_buf(row, DOC_CELL);
+    json_object_foreach (faults, name, count)
+        buf_printf(counts, "%s%s %" PRId64, counts->len == 0 ? "" : ", ",
+                   string_is(name, PROPERTY_NO_FAULT) ? "no fault" : name,
+                   json_get_int(faults, name));
+    held_put_limits(doc_buf(row, DOC_CELL), item);
+}
+
+void
+held_report_table(struct doc *parent, const json_t *properties)
+{
+    struct doc *s =
+        doc_only(doc_add(parent, DOC_SECTION, "Properties"), DOC_FILES);
+    struct doc *table;
+    const json_t *item;
+    size_t i;
+
+    if (json_array_size(properties) == 0)
+        return;
+    doc_add(doc_add(s, DOC_PARAGRAPH, NULL), DOC_DIM,
+            "An opportunity is an observation that could have shown a "
+            "violation.");
+    table =
+        doc_table(s, "properties",
+                  "property|workload|result|>opportunities|by fault|limits");
+    json_array_foreach (properties, i, item)
+        held_add_row(doc_mark(table, "properties", NULL), item);
 }
 
 void
@@ -344,21 +374,4 @@ held_markdown_lines(struct buf *out, const char *text)
         text_markdown(out, line);
         buf_puts(out, "\n");
     }
-}
-
-void
-held_markdown(struct buf *out, const json_t *properties)
-{
-    CLEANUP(buf_release) struct buf unmet = {.max = PROPERTIES_TEXT_MAX};
-    json_t *item;
-    size_t i;
-
-    if (json_array_size(properties) > 0)
-        buf_puts(out, "\n## Properties\n\n| workload | property | result | "
-                      "opportunities by class of fault | limits "
-                      "|\n|---|---|---|---|---|\n");
-    json_array_foreach (properties, i, item)
-        held_put_row(out, item);
-    unmet_put(&unmet, properties, true, "Not tested: ");
-    held_markdown_lines(out, buf_text(&unmet));
 }

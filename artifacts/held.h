@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "base/buf.h"
+#include "artifacts/doc/doc.h"
 
 /* Appends what has held. Several workloads get a list each, with 'between'
  * between them. */
@@ -17,20 +17,20 @@ void held_put_claims(struct buf *out, const json_t *properties,
 void held_put_untested(struct buf *out, const json_t *properties, bool all,
                        const char *prefix);
 
-/* Fills an empty buffer with what one item, also of a run, leaves untested. */
-void held_put_limits(struct buf *out, const json_t *item);
-
-/* Appends both; 'gaps' may be 'out'. 'indent' is the width of the labels. */
-void held_text(struct buf *out, struct buf *gaps, const json_t *properties,
-               int indent);
+/* Each adds to a report. For terminals, what has held: */
+void held_report(struct doc *parent, const json_t *properties,
+                 struct doc_layout layout);
+/* for files, the three checks of glance.h, and a table of all properties; */
+void held_report_checks(struct doc *parent, const json_t *properties);
+void held_report_table(struct doc *parent, const json_t *properties);
+/* and the items for the list of untested.h. */
+void held_report_untested(struct doc *list, const char *label,
+                          const json_t *properties, bool all);
 
 /* Appends the three checks of glance.h for a page. */
 void held_html_checks(struct buf *out, const json_t *properties);
 
 /* Writes lines of plain text as a list. */
 void held_markdown_lines(struct buf *out, const char *text);
-
-/* Writes a section with a line for each workload and property. */
-void held_markdown(struct buf *out, const json_t *properties);
 
 #endif

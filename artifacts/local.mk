@@ -15,7 +15,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/faults.c %D%/faults.h \
 	%D%/hunt/pair-report.c %D%/hunt/pair-table.c %D%/hunt/pair-table.h \
 	%D%/hunt/pictures.c %D%/hunt/pictures.h \
-	%D%/hunt/markup.c %D%/hunt/report.h %D%/hunt/screen.c %D%/hunt/text.c \
+	%D%/hunt/report.c %D%/hunt/report.h %D%/hunt/text.c \
 	%D%/issue/archive.c %D%/issue/issue.h %D%/issue/markdown.c \
 	%D%/junit.c %D%/junit.h %D%/junit-run.c \
 	%D%/log-trim.c %D%/log-trim.h \
@@ -49,9 +49,10 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/state-record.c %D%/state-record.h \
 	%D%/status.c %D%/status.h \
 	%D%/summary.c \
-	%D%/tracked/strips.c %D%/tracked/text.c \
+	%D%/tracked/text.c \
 	%D%/tracked/tracked.c %D%/tracked/tracked.h \
 	%D%/unmet.c %D%/unmet.h \
+	%D%/untested.c %D%/untested.h \
 	%D%/watch.c %D%/watch.h
 libordeal_artifacts_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 	$(CRYPTO_CFLAGS)

@@ -26,28 +26,6 @@ never_ran_put_texts(struct buf *out, const json_t *list)
 }
 
 void
-never_ran_put_parts(struct buf *out, const json_t *state, const char *before,
-                    void (*quote)(struct buf *, const char *))
-{
-    json_t *note;
-    size_t i;
-
-    json_array_foreach (json_get_path(state, "parts", "notes"), i, note) {
-        const char *dir = json_get_text(note, "directory");
-        CLEANUP_FREE char *line =
-            xasprintf("%s%s%s", json_get_text(note, "text"),
-                      dir[0] == '\0' ? "" : ": ", dir);
-
-        buf_puts(out, before);
-        if (quote != NULL)
-            quote(out, line);
-        else
-            text_plain(out, line, strlen(line));
-        buf_puts(out, "\n");
-    }
-}
-
-void
 never_ran_put_knobs(struct buf *out, const json_t *state, const char *before,
                     void (*quote)(struct buf *, const char *))
 {

@@ -18,12 +18,6 @@ void never_ran_put_knobs(struct buf *out, const json_t *state,
  * 'state' is a gate.json or a hunt.json. */
 void never_ran_put(struct buf *out, const json_t *state);
 
-/* Appends a line for each note of a merge, with the part's directory. 'quote'
- * NULL: for a terminal. */
-void never_ran_put_parts(struct buf *out, const json_t *state,
-                         const char *before,
-                         void (*quote)(struct buf *, const char *));
-
 /* Returns whether to say that no fault was tested to a verdict. That explains
  * why there is no pass, so it disregards the faults of a calibration or a state
  * sweep, which may have caused a violation. */

@@ -6,8 +6,6 @@
 #include <sys/param.h>
 
 #include "artifacts/outage-table.h"
-#include "artifacts/page/html.h"
-#include "base/text/quote.h"
 
 #define OUTAGE_LEGEND                                                          \
     "Median and worst are of each fault's longest outage, up to the next "     \
@@ -67,138 +65,92 @@ outage_put_seconds(struct buf *out, int64_t ns)
         buf_printf(out, "%.1f s", (double)ns / 1e9);
 }
 
-void
-outage_table_text(struct buf *out, const struct outage_table *t, int indent)
+/* Its cell stays empty for 0. */
+static struct doc *
+outage_add_time(struct doc *row, int64_t ns, const char *page)
 {
-    size_t start = out->len;
+    struct doc *cell = doc_cell(row, NULL);
 
-    FOR_EACH (row, *t) {
-        if (row->outages == 0)
-            continue;
-        if (out->len == start)
-            buf_printf(out, "%-*smedian/worst: ", indent, "outages");
-        else
-            buf_puts(out, ", ");
-        text_plain(out, row->class, strlen(row->class));
-        buf_printf(out, " %.1f/%.1f s", (double)row->median_ns / 1e9,
-                   (double)row->worst_ns / 1e9);
-        if (row->risen)
-            buf_printf(out, " (usually %.1f s)", (double)row->usual_ns / 1e9);
-        else if (row->starved > 0)
-            buf_puts(out, " (starved host)");
-    }
-    buf_puts(out, out->len > start ? "\n" : "");
-}
-
-void
-outage_table_markdown(struct buf *out, const struct outage_table *t)
-{
-    if (t->count == 0)
-        return;
-    buf_puts(out, "\n## Time without service\n\n| class | faults | outages | "
-                  "on a starved host | median | worst | usual median | limit "
-                  "|\n|---|---|---|---|---|---|---|---|\n");
-    FOR_EACH (row, *t) {
-        buf_puts(out, "| ");
-        text_markdown(out, row->class);
-        buf_printf(out, " | %" PRId64 " | %" PRId64 " | %" PRId64 " | ",
-                   row->faults, row->outages, row->starved);
-        outage_put_seconds(out, row->median_ns);
-        buf_puts(out, row->risen ? " **risen** | " : " | ");
-        outage_put_seconds(out, row->worst_ns);
-        if (row->worst_row > 0)
-            buf_printf(out, " (row %" PRId64 ")", row->worst_row);
-        buf_puts(out, " | ");
-        outage_put_seconds(out, row->usual_ns);
-        buf_puts(out, " | ");
-        outage_put_seconds(out, row->limit_ns);
-        buf_puts(out, row->over_limit ? " **exceeded** |\n" : " |\n");
-    }
-    buf_puts(out, "\n" OUTAGE_LEGEND "\n");
-}
-
-/* ---- pages ---- */
-
-struct outage_columns {
-    bool usual, limit;
-    int64_t scale_ns; /* of the bars */
-};
-
-static void
-outage_put_cell(struct buf *out, int64_t ns, const char *url)
-{
-    buf_puts(out, "<td class=\"n\">");
-    if (url != NULL)
-        html_put(out, "<a href=\"", url, "\">");
-    outage_put_seconds(out, ns);
-    buf_printf(out, "%s%s</td>", ns > 0 ? "" : "\u2013",
-               url == NULL ? "" : "</a>");
+    outage_put_seconds(&doc_link(cell, page, NULL)->text, ns);
+    return cell;
 }
 
 static void
-outage_put_row(struct buf *out, const struct outage_row *row,
-               const struct outage_columns *columns, const char *url)
+outage_add_row(struct doc *table, const struct outage_row *o, int64_t scale_ns,
+               const char *page)
 {
-    html_put(out, "<tr><th scope=\"row\">", row->class,
-             row->starved > 0 ? " *</th>" : "</th>");
-    buf_printf(
-        out, "<td class=\"n\">%" PRId64 "</td><td class=\"n\">%" PRId64 "</td>",
-        row->faults, row->outages);
-    outage_put_cell(out, row->median_ns, NULL);
-    outage_put_cell(out, row->worst_ns, url);
-    if (columns->usual)
-        outage_put_cell(out, row->usual_ns, NULL);
-    if (columns->limit)
-        outage_put_cell(out, row->limit_ns, NULL);
-    buf_printf(out,
-               "<td><svg class=\"range\" aria-hidden=\"true\"><rect "
-               "width=\"%.1f%%\" height=\"100%%\"/><rect width=\"%.1f%%\" "
-               "height=\"100%%\"/></svg>",
-               100 * (double)row->worst_ns / (double)columns->scale_ns,
-               100 * (double)row->median_ns / (double)columns->scale_ns);
-    if (row->over_limit)
-        buf_puts(out, " <span class=\"tag violated\">over the limit</span>");
-    if (row->risen)
-        buf_puts(out, " <span class=\"tag\">risen</span>");
-    buf_puts(out, "</td></tr>\n");
+    struct doc *row = doc_row(table), *cell;
+
+    doc_cell(row, "%s", o->class);
+    doc_cell(row, "%" PRId64, o->faults);
+    doc_cell(row, "%" PRId64, o->outages);
+    doc_cell(row, "%.0" PRId64, o->starved);
+    outage_add_time(row, o->median_ns, NULL);
+    outage_add_time(row, o->worst_ns, page);
+    outage_add_time(row, o->usual_ns, NULL);
+    outage_add_time(row, o->limit_ns, NULL);
+    cell = doc_cell(row, NULL);
+    if (o->over_limit)
+        doc_mark(doc_add(cell, DOC_TAG, "over the limit"), NULL, "violated");
+    if (o->risen)
+        doc_add(cell, DOC_TAG, "%srisen", o->over_limit ? " " : "");
+    doc_add(cell, DOC_FIGURE,
+            "<svg class=\"range\" aria-hidden=\"true\"><rect width=\"%.1f%%\" "
+            "height=\"100%%\"/><rect width=\"%.1f%%\" height=\"100%%\"/></svg>",
+            100 * (double)o->worst_ns / (double)scale_ns,
+            100 * (double)o->median_ns / (double)scale_ns);
+}
+
+static void
+outage_put_brief(struct buf *line, const struct outage_row *o)
+{
+    buf_printf(line, "%s%s %.1f/%.1f s",
+               line->len == 0 ? "median/worst: " : ", ", o->class,
+               (double)o->median_ns / 1e9, (double)o->worst_ns / 1e9);
+    if (o->risen)
+        buf_printf(line, " (usually %.1f s)", (double)o->usual_ns / 1e9);
+    else if (o->starved > 0)
+        buf_puts(line, " (starved host)");
+}
+
+void
+outage_report(struct doc *parent, const struct outage_table *t,
+              const struct texts *pages)
+{
+    struct doc *brief = doc_only(doc_fact(parent, "outages", NULL), DOC_TEXT);
+    struct doc *files = doc_only(doc_add(parent, DOC_SECTION, NULL), DOC_FILES);
+    struct doc *table = doc_table(files, "time without service by class",
+                                  "class|>faults|>with an outage|>on a starved "
+                                  "host|>median|>worst|>usual "
+                                  "median|>limit|");
+    int64_t scale_ns = 1;
+
+    doc_mark(table, "classes", "figures");
+    FOR_EACH (o, *t)
+        scale_ns = MAX(scale_ns, o->worst_ns);
+    FOR_EACH (o, *t) {
+        const struct named_text *page =
+            pages == NULL ? NULL : DICT_GET(*pages, o->class);
+
+        outage_add_row(table, o, scale_ns, page == NULL ? NULL : page->text);
+        if (o->outages > 0)
+            outage_put_brief(&brief->text, o);
+    }
+    if (t->count > 0)
+        doc_only(doc_add(doc_mark(doc_add(files, DOC_PARAGRAPH, OUTAGE_LEGEND),
+                                  NULL, "dim note"),
+                         DOC_PLAIN, " The dark bar is the median."),
+                 DOC_PAGE);
 }
 
 void
 outage_table_html(struct buf *out, const struct outage_table *t,
                   const struct texts *urls)
 {
-    struct outage_columns columns = {.scale_ns = 1};
-    int64_t starved = 0;
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
 
-    if (t->count == 0)
-        return;
-    FOR_EACH (row, *t) {
-        starved += row->starved;
-        columns.usual |= row->usual_ns > 0;
-        columns.limit |= row->limit_ns > 0;
-        columns.scale_ns = MAX(columns.scale_ns, row->worst_ns);
-    }
-    buf_printf(out,
-               "<div class=\"scroll\" tabindex=\"0\" role=\"region\" "
-               "aria-label=\"time without service by class\"><table "
-               "id=\"classes\" class=\"figures\"><thead><tr><th>class</th><th "
-               "class=\"n\">faults</th><th class=\"n\">outages</th><th "
-               "class=\"n\">median</th><th class=\"n\">worst</th>%s%s<td></td>"
-               "</tr></thead><tbody>\n",
-               columns.usual ? "<th class=\"n\">usual median</th>" : "",
-               columns.limit ? "<th class=\"n\">limit</th>" : "");
-    FOR_EACH (row, *t) {
-        const struct named_text *url =
-            urls == NULL ? NULL : DICT_GET(*urls, row->class);
-
-        outage_put_row(out, row, &columns, url == NULL ? NULL : url->text);
-    }
-    buf_puts(out, "</tbody></table></div>\n<p class=\"dim note\">" OUTAGE_LEGEND
-                  " The dark bar is the median.");
-    if (starved > 0)
-        buf_printf(out, " *\u00a0The host was starved in %" PRId64 " outage%s.",
-                   starved, starved == 1 ? "" : "s");
-    buf_puts(out, "</p>\n");
+    outage_report(d, t, urls);
+    doc_write_html(out, d, &(struct doc_place){.dir = "."});
 }
 
 void

@@ -10,6 +10,7 @@
 #define ORDEAL_ARTIFACTS_OUTAGE_TABLE_H
 
 #include "analyzer/result-service.h"
+#include "artifacts/doc/doc.h"
 
 struct outage_row {
     char *class;
@@ -34,10 +35,10 @@ struct outage_row *outage_table_add(struct outage_table *t,
 struct outage_table outage_table_from_gate(const json_t *gate);
 void outage_table_release(struct outage_table *t);
 
-/* Each appends nothing for an empty table. 'indent' is the label's width. */
-void outage_table_text(struct buf *out, const struct outage_table *t,
-                       int indent);
-void outage_table_markdown(struct buf *out, const struct outage_table *t);
+/* Adds the table, which terminals get as one line. 'pages' has the report of
+ * each class's worst outage, and may be NULL. */
+void outage_report(struct doc *parent, const struct outage_table *t,
+                   const struct texts *pages);
 /* 'urls' has the page of each class's worst outage, and may be NULL. */
 void outage_table_html(struct buf *out, const struct outage_table *t,
                        const struct texts *urls);

@@ -2,127 +2,94 @@
 #include "config.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
+#include "artifacts/page/page.h"
 #include "artifacts/suspects.h"
 #include "base/json-get.h"
-#include "base/text/quote.h"
 
 #define SUSPECTS_SHOWN_MAX 5
 #define SUSPECTS_LISTED_MAX 200
-#define SUSPECTS_SEEN_SIZE 80
-
-/* "3 times in 2 runs" */
-static const char *
-suspects_seen(const json_t *item, char ret[static SUSPECTS_SEEN_SIZE])
-{
-    int64_t count = json_get_int(item, "count"),
-            runs = json_get_int(item, "runs");
-    int len = count == 1 ? snprintf(ret, SUSPECTS_SEEN_SIZE, "once")
-                         : snprintf(ret, SUSPECTS_SEEN_SIZE,
-                                    "%" PRId64 " times", count);
-
-    if (runs > 0 && count > 1)
-        snprintf(ret + len, SUSPECTS_SEEN_SIZE - (size_t)len,
-                 " in %" PRId64 " run%s", runs, runs == 1 ? "" : "s");
-    return ret;
-}
 
 static void
-suspects_line(struct buf *out, int indent, const char *label, const char *text)
+suspects_add(struct doc *parent, const json_t *suspect, unsigned media)
 {
-    buf_printf(out, "%-*s", indent, label);
-    text_plain(out, text, strlen(text));
+    const json_t *quote = json_object_get(suspect, "quote"), *line;
+    const char *bundle = json_get_text(suspect, "bundle");
+    int64_t count = json_get_int(suspect, "count");
+    int64_t runs = json_get_int(suspect, "runs");
+    CLEANUP_FREE char *page = xasprintf("%s/" PAGE_FILE, bundle);
+    struct doc *item = doc_only(
+        doc_item(parent, "suspect", "%s", json_get_text(suspect, "signature")),
+        media);
+    struct buf *seen = doc_buf(item, DOC_DIM), *lines;
+    struct doc *example;
+    size_t i;
+
+    if (count == 1)
+        buf_puts(seen, "  (once");
+    else
+        buf_printf(seen, "  (%" PRId64 " times", count);
+    if (runs > 0 && count > 1)
+        buf_printf(seen, " in %" PRId64 " run%s", runs, runs == 1 ? "" : "s");
+    buf_puts(seen, ")");
+    doc_link(doc_add(item, DOC_PARAGRAPH, NULL), page, "%s", bundle);
+    example = doc_only(doc_add(item, DOC_FOLD, "an example"), DOC_FILES);
+    doc_add(example, DOC_PARAGRAPH, "%s", json_get_text(suspect, "text"));
+    lines = doc_buf(example, DOC_LINES);
+    json_array_foreach (quote, i, line)
+        buf_printf(lines, "%s\n", json_string_value(line) ?: "");
+}
+
+struct doc *
+suspects_report(struct doc *parent, const json_t *list)
+{
+    struct doc *s = doc_add(parent, DOC_SECTION, "Suspects");
+    size_t count = json_array_size(list);
+
+    if (count > 0)
+        doc_only(doc_add(s, DOC_PARAGRAPH,
+                         "These prove no broken promise. A known finding with "
+                         "the signature silences one."),
+                 DOC_FILES);
+    for (size_t i = 0; i < count && i < SUSPECTS_LISTED_MAX; i++)
+        suspects_add(s, json_array_get(list, i),
+                     i < SUSPECTS_SHOWN_MAX ? DOC_ALL : DOC_FILES);
+    if (count > SUSPECTS_SHOWN_MAX)
+        doc_only(doc_item(s, "suspect", "and %zu more in the report",
+                          count - SUSPECTS_SHOWN_MAX),
+                 DOC_TEXT);
+    if (count > SUSPECTS_LISTED_MAX)
+        doc_only(doc_add(s, DOC_PARAGRAPH, "The JSON has %zu more.",
+                         count - SUSPECTS_LISTED_MAX),
+                 DOC_FILES);
+    return doc_weigh(doc_mark(s, "suspects", NULL), 1, false);
 }
 
 void
 suspects_text(struct buf *out, const json_t *list, int indent)
 {
-    size_t count = json_array_size(list);
-    char seen[SUSPECTS_SEEN_SIZE];
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
 
-    for (size_t i = 0; i < count && i < SUSPECTS_SHOWN_MAX; i++) {
-        const json_t *item = json_array_get(list, i);
-
-        suspects_line(out, indent, "suspect", json_get_text(item, "signature"));
-        buf_printf(out, "  (%s)\n", suspects_seen(item, seen));
-        if (json_get_string(item, "bundle") == NULL)
-            continue;
-        suspects_line(out, indent, "", json_get_string(item, "bundle"));
-        buf_puts(out, "\n");
-    }
-    if (count > SUSPECTS_SHOWN_MAX)
-        buf_printf(out, "%-*sand %zu more in the report\n", indent, "suspect",
-                   count - SUSPECTS_SHOWN_MAX);
+    suspects_report(d, list);
+    doc_write_text(out, d, (struct doc_layout){DOC_LOG, 0, (size_t)indent});
 }
 
 void
 suspects_markdown(struct buf *out, const json_t *list)
 {
-    size_t count = json_array_size(list);
-    char seen[SUSPECTS_SEEN_SIZE];
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
 
-    if (count > 0)
-        buf_puts(out, "\n## Suspects\n\nThese prove no broken promise. A known "
-                      "finding with the signature silences one.\n\n"
-                      "| signature | seen | example |\n|---|---|---|\n");
-    for (size_t i = 0; i < count && i < SUSPECTS_LISTED_MAX; i++) {
-        const json_t *item = json_array_get(list, i);
-
-        buf_puts(out, "| ");
-        text_markdown(out, json_get_text(item, "signature"));
-        buf_printf(out, " | %s | ", suspects_seen(item, seen));
-        text_markdown(out, json_get_text(item, "text"));
-        buf_puts(out, json_get_string(item, "bundle") == NULL ? "" : " in ");
-        text_markdown(out, json_get_text(item, "bundle"));
-        buf_puts(out, " |\n");
-    }
-    if (count > SUSPECTS_LISTED_MAX)
-        buf_printf(out, "\nThe JSON has %zu more.\n",
-                   count - SUSPECTS_LISTED_MAX);
-}
-
-static void
-suspects_html_quote(struct buf *out, const json_t *quote)
-{
-    for (size_t i = 0; i < json_array_size(quote); i++) {
-        const char *line = json_string_value(json_array_get(quote, i));
-
-        buf_puts(out, i == 0 ? "<pre tabindex=\"0\">" : "\n");
-        text_xml(out, line == NULL ? "" : line);
-    }
-    if (json_array_size(quote) > 0)
-        buf_puts(out, "</pre>");
+    suspects_report(d, list);
+    doc_write_markdown(out, d, &(struct doc_place){.dir = "."});
 }
 
 void
 suspects_html(struct buf *out, const json_t *list)
 {
-    size_t count = json_array_size(list);
-    char seen[SUSPECTS_SEEN_SIZE];
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
 
-    if (count > 0)
-        buf_puts(out,
-                 "<h2>Suspects</h2>\n<p class=\"dim\">These prove no broken "
-                 "promise. A known finding with the signature silences "
-                 "one.</p>\n");
-    for (size_t i = 0; i < count && i < SUSPECTS_LISTED_MAX; i++) {
-        const json_t *item = json_array_get(list, i);
-
-        buf_puts(out, "<details><summary>");
-        text_xml(out, json_get_text(item, "signature"));
-        buf_printf(out, " <span class=\"dim\">(%s)</span></summary><p>",
-                   suspects_seen(item, seen));
-        text_xml(out, json_get_text(item, "text"));
-        buf_puts(out, json_get_string(item, "bundle") == NULL ? "" : "<br>");
-        text_xml(out, json_get_text(item, "bundle"));
-        buf_puts(out, "</p>");
-        suspects_html_quote(out, json_object_get(item, "quote"));
-        buf_puts(out, "</details>\n");
-    }
-    if (count > SUSPECTS_LISTED_MAX)
-        buf_printf(out, "<p>The JSON has %zu more.</p>\n",
-                   count - SUSPECTS_LISTED_MAX);
+    suspects_report(d, list);
+    doc_write_html(out, d, &(struct doc_place){.dir = "."});
 }
 
 size_t

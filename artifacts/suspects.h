@@ -8,7 +8,10 @@
 
 #include <jansson.h>
 
-#include "base/buf.h"
+#include "artifacts/doc/doc.h"
+
+/* Adds a section, and returns it. Terminals get only the first few. */
+struct doc *suspects_report(struct doc *parent, const json_t *list);
 
 /* The first few, for a terminal. Their texts begin in column 'indent'. */
 void suspects_text(struct buf *out, const json_t *list, int indent);

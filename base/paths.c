@@ -36,3 +36,13 @@ path_between(const char *from, const char *to)
     buf_puts(&path, end[len] == '\0' ? "." : end + len + 1);
     return buf_take(&path);
 }
+
+char *
+path_from(const char *dir, const char *path)
+{
+    CLEANUP_FREE char *near = path_between(dir, path);
+
+    if (near != NULL && strncmp(near, "..", 2) != 0 && near[0] != '-')
+        return TAKE(near);
+    return realpath(path, NULL) ?: xstrdup(path);
+}

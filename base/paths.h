@@ -12,5 +12,8 @@ char *paths_data(const char *relative);
 /* Returns the relative path from the directory 'from' to 'to', or NULL if
  * either does not exist. The caller frees. */
 char *path_between(const char *from, const char *to);
+/* Returns the path for a command that is run in 'dir': relative if it lies
+ * below that, else absolute. The caller frees. */
+char *path_from(const char *dir, const char *path);
 
 #endif

@@ -63,9 +63,10 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/matrix-load.c \
 	%D%/suites/gate/matrix.h \
 	%D%/suites/gate/metrics.c \
-	%D%/suites/gate/page/candidate.c %D%/suites/gate/page/failures.c \
+	%D%/suites/gate/report/candidate.c %D%/suites/gate/report/failures.c \
 	%D%/suites/gate/page/commit.c %D%/suites/gate/page/commit.h \
-	%D%/suites/gate/page/page.c %D%/suites/gate/page/page.h \
+	%D%/suites/gate/report/opening.c %D%/suites/gate/report/results.c \
+	%D%/suites/gate/report/report.c %D%/suites/gate/report/report.h \
 	%D%/suites/gate/providers/list.c %D%/suites/gate/providers/list.h \
 	%D%/suites/gate/providers/subjects.c \
 	%D%/suites/gate/providers/subjects.h \
@@ -76,13 +77,11 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/results.c %D%/suites/gate/results.h \
 	%D%/suites/gate/row-load.c \
 	%D%/suites/gate/row.c %D%/suites/gate/row.h \
-	%D%/suites/gate/screen.c \
 	%D%/suites/gate/state-file.c \
 	%D%/suites/gate/state.c %D%/suites/gate/state.h \
 	%D%/suites/gate/reboots.c %D%/suites/gate/reboots.h \
 	%D%/suites/gate/roles.c %D%/suites/gate/roles.h \
 	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
-	%D%/suites/gate/summary.c \
 	%D%/suites/gate/test-results-file.c \
 	%D%/suites/gate/test-results.h \
 	%D%/suites/hunt/aim.c \

@@ -5,7 +5,6 @@
 #include <inttypes.h>
 
 #include "artifacts/hunt/pair-table.h"
-#include "artifacts/page/html.h"
 #include "base/json-get.h"
 
 /* A page lists so many pairs of two dimensions. hunt.json has them all. */
@@ -17,6 +16,12 @@ struct pair_group {
     int64_t possible, covered, untried;
     const struct pair_value *example[2]; /* of an untried pair */
 };
+
+static const char *
+pair_word(enum pair_dimension d)
+{
+    return d == PAIR_EPISODE ? "situation" : pair_dimension_names[d];
+}
 
 static struct pair_table
 pair_report_load(const json_t *hunt)
@@ -62,9 +67,8 @@ pair_group_describe(const struct pair_group *g, struct buf *out)
 {
     int64_t earlier = g->possible - g->covered - g->untried;
 
-    buf_printf(out, "%s and %s: %" PRId64 " of %" PRId64,
-               pair_dimension_names[g->first], pair_dimension_names[g->second],
-               g->covered, g->possible);
+    buf_printf(out, "%s and %s: %" PRId64 " of %" PRId64, pair_word(g->first),
+               pair_word(g->second), g->covered, g->possible);
     if (earlier > 0)
         buf_printf(out, " (%" PRId64 " more earlier)", earlier);
 }
@@ -114,8 +118,8 @@ pair_report_untried(const json_t *hunt, struct buf *out)
                                                pair_main_groups[i][1]);
 
         if (g.untried > 0) {
-            buf_printf(out, "%s%s with %s", before, g.example[0]->name,
-                       g.example[1]->name);
+            buf_printf(out, "%s%s %s with %s", before, pair_word(g.first),
+                       g.example[0]->value, g.example[1]->name);
             before = "; ";
         }
     }
@@ -165,48 +169,51 @@ pair_report_sizes(const json_t *hunt, struct buf *out)
 }
 
 static void
-pair_group_html(const struct pair_table *t, const struct pair_group *g,
-                struct buf *out)
+pair_group_add(struct doc *parent, const struct pair_table *t,
+               const struct pair_group *g)
 {
+    struct doc *fold = doc_add(parent, DOC_FOLD, NULL);
     int64_t listed = 0;
 
-    buf_puts(out, "<details><summary>");
-    pair_group_describe(g, out);
-    buf_printf(out, " covered, %" PRId64 " untried</summary>\n", g->untried);
+    pair_group_describe(g, &fold->text);
+    buf_printf(&fold->text, " covered, %" PRId64 " untried", g->untried);
     FOR_EACH (a, t->values) {
-        int64_t before = listed;
+        struct doc *line = NULL;
 
         FOR_EACH (b, t->values) {
             if (!pair_group_has(g, a, b) || pair_get(a, b) != PAIR_UNTRIED ||
                 listed == PAIRS_LISTED_MAX)
                 continue;
-            if (listed == before)
-                html_put(out, "<p><b>", a->name, "</b>");
-            html_put(out, listed++ == before ? ": " : ", ", b->value, "");
+            if (line == NULL)
+                doc_add(line = doc_add(fold, DOC_PARAGRAPH, NULL), DOC_STRONG,
+                        "%s %s", pair_word(a->dimension), a->value);
+            doc_add(line, DOC_PLAIN, "%s%s",
+                    line->parts.count == 1 ? ": " : ", ", b->value);
+            listed++;
         }
-        buf_puts(out, listed > before ? "</p>\n" : "");
     }
     if (listed < g->untried)
-        buf_puts(out, "<p>hunt.json has the rest.</p>\n");
-    buf_puts(out, "</details>\n");
+        doc_add(fold, DOC_PARAGRAPH, "hunt.json has the rest.");
 }
 
 void
-pair_report_html(const json_t *hunt, struct buf *out)
+pair_report_add_untried(struct doc *parent, const json_t *hunt)
 {
     CLEANUP(pair_table_release) struct pair_table t = pair_report_load(hunt);
+    struct doc *s =
+        doc_only(doc_add(parent, DOC_SECTION, "Untried pairs"), DOC_PAGE);
 
     if (t.possible <= t.covered + t.earlier)
         return;
-    buf_puts(out, "<h2>Untried pairs</h2>\n<p class=\"dim\">These values have "
-                  "not met in a trial with a verdict. The next hunt tries them "
-                  "first.</p>\n");
+    doc_add(doc_add(s, DOC_PARAGRAPH, NULL), DOC_DIM,
+            "These values have not met in a trial with a verdict. The next "
+            "hunt tries them first.");
     for (unsigned first = 0; first < PAIR_DIMENSION_COUNT; first++) {
         for (unsigned second = first; second < PAIR_DIMENSION_COUNT; second++) {
             struct pair_group g = pair_group_count(&t, first, second);
 
             if (g.untried > 0)
-                pair_group_html(&t, &g, out);
+                pair_group_add(s, &t, &g);
         }
     }
 }

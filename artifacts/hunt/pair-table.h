@@ -9,6 +9,7 @@
 #ifndef ORDEAL_ARTIFACTS_HUNT_PAIR_TABLE_H
 #define ORDEAL_ARTIFACTS_HUNT_PAIR_TABLE_H
 
+#include "artifacts/doc/doc.h"
 #include "base/buf.h"
 #include "base/schema.h"
 
@@ -92,6 +93,6 @@ void pair_report_covered(const json_t *hunt, struct buf *out);
 void pair_report_untried(const json_t *hunt, struct buf *out);
 void pair_report_sizes(const json_t *hunt, struct buf *out);
 /* Lists the pairs that no hunt has covered. */
-void pair_report_html(const json_t *hunt, struct buf *out);
+void pair_report_add_untried(struct doc *parent, const json_t *hunt);
 
 #endif

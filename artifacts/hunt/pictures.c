@@ -167,10 +167,10 @@ hunt_draw_crash_points(const json_t *hunt, struct buf *out)
         most = MAX(most, episode_total(episode));
     if (most < 1)
         return;
-    buf_puts(out, "<h2>Crash points by episode</h2>\n<p class=\"dim\">A crash "
-                  "point is a type of file operation. The hunt crashes a node "
-                  "there, and the node must recover. An episode is the "
-                  "situation that the node is in.</p>\n");
+    buf_puts(out,
+             "<h2>Crash points by situation</h2>\n<p class=\"dim\">A crash "
+             "point is a type of file operation. The hunt crashes a node "
+             "there, and the node must recover.</p>\n");
     picture_begin(out, "crash points",
                   (double)(json_object_size(episodes) + 2) * PICTURE_ROW);
     json_object_foreach (episodes, name, episode) {

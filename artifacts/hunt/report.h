@@ -10,10 +10,11 @@
 
 #include <jansson.h>
 
-#include "base/buf.h"
+#include "artifacts/doc/doc.h"
 
 #define HUNT_KIND "hunts" /* below the output directory */
 #define HUNT_FILE "hunt.json"
+#define HUNT_LABEL_WIDTH 11
 #define HUNT_REPORT_BYTES_MAX (16u << 20)
 
 /* Returns the status, "running" or "interrupted". A hunt whose process is gone
@@ -26,33 +27,39 @@ unsigned hunt_report_new_count(const json_t *hunt);
 /* "2 findings in 412 trials", without a newline. */
 void hunt_report_headline(const json_t *hunt, struct buf *out);
 
-/* Returns [[label, text], ...]: what was covered, or the facts of a finding. */
-json_t *hunt_report_coverage(const json_t *hunt);
-json_t *hunt_report_finding(const json_t *hunt, const json_t *finding);
-
 /* One line of progress. 'shrinking' is a finding's number, or 0. */
 void hunt_report_line(const json_t *hunt, int64_t shrinking, struct buf *out);
-void hunt_report_text(const json_t *hunt, struct buf *out);
-/* Prints that text. A terminal gets one screen of it, except with --verbose. */
-void hunt_report_print(const json_t *hunt);
+
+/* Returns the report. 'dir' is where the hunt is now, and 'layout' that of the
+ * terminal, if one is to show it. */
+struct doc *hunt_report_new(const json_t *hunt, const char *dir,
+                            struct doc_layout layout);
 void hunt_report_junit(const json_t *hunt, struct buf *out);
 
-/* Loads the manifest of a finding of the hunt in 'dir', or returns NULL. */
+/* Returns the first finding that is not known, or NULL. 'hunt' may be NULL. */
+const json_t *hunt_report_lead(const json_t *hunt);
+/* Appends what happened, without a full stop. */
+void hunt_report_put_sentence(const json_t *hunt, struct buf *out);
+
+/* Returns the path of a finding's bundle, or NULL. The caller frees. */
+char *hunt_report_bundle(const char *dir, const json_t *finding);
+/* Loads the manifest of that bundle, or returns NULL. */
 json_t *hunt_report_manifest(const char *dir, const json_t *finding);
 
-struct hunt_location {
-    const char *dir;            /* where the hunt is now */
-    const char *before, *after; /* around the path in a link to a bundle */
-};
-
-/* Appends a section for each finding, the new ones first. */
-void hunt_report_findings(const json_t *hunt, const struct hunt_location *at,
-                          struct buf *out);
-/* Appends the page's content. */
-void hunt_report_body(const json_t *hunt, const struct hunt_location *at,
-                      struct buf *out);
-/* A whole page that opens from the hunt's directory. */
-void hunt_report_html(const json_t *hunt, struct buf *out);
+/* Each adds to a report. A card for each finding, the new ones first: */
+void hunt_report_add_findings(struct doc *parent, const json_t *hunt,
+                              const char *dir);
+/* the commands for one finding, and its facts; */
+void hunt_report_add_steps(struct doc *parent, const json_t *finding,
+                           const char *dir);
+void hunt_report_add_facts(struct doc *parent, const json_t *hunt,
+                           const json_t *finding);
+/* links to the main files of a bundle, which may be NULL; */
+void hunt_report_link_files(struct doc *parent, const char *bundle);
+/* why there may be no verdict, what was covered, and what was not. */
+void hunt_report_add_problems(struct doc *parent, const json_t *hunt);
+void hunt_report_add_coverage(struct doc *parent, const json_t *hunt);
+void hunt_report_add_untested(struct doc *parent, const json_t *hunt);
 
 /* Returns {SIGNATURE: the path of its bundle}. New reference. */
 json_t *hunt_report_suspect_bundles(const json_t *hunt);

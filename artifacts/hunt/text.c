@@ -10,6 +10,7 @@
 #include "artifacts/hunt/pair-table.h"
 #include "artifacts/hunt/report.h"
 #include "artifacts/suspects.h"
+#include "artifacts/untested.h"
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/process.h"
@@ -100,17 +101,21 @@ hunt_report_headline(const json_t *hunt, struct buf *out)
                hunt_plural(hunt_trials(hunt)));
 }
 
-/* Moves the text into the list, unless it is empty. */
-static void
-hunt_fact(json_t *facts, const char *label, struct buf *text)
+/* Moves the text into a fact. */
+static struct doc *
+hunt_fact(struct doc *facts, const char *label, struct buf *text)
 {
-    CLEANUP(buf_release) struct buf plain = {.max = HUNT_FACT_MAX * 3};
+    struct doc *fact = doc_fact(facts, label, "%s", buf_text(text));
 
-    text_plain(&plain, buf_text(text), text->len);
-    if (text->len > 0)
-        json_array_append_new(facts,
-                              json_pack("[s, s]", label, buf_text(&plain)));
     buf_reset(text);
+    return fact;
+}
+
+/* The same for a fact that a screen has no room for. */
+static void
+hunt_detail(struct doc *facts, const char *label, struct buf *text)
+{
+    doc_only(hunt_fact(facts, label, text), DOC_DETAIL);
 }
 
 /* "kill 12, pause 3" */
@@ -128,7 +133,7 @@ hunt_counts(struct buf *out, const json_t *counts)
 }
 
 static void
-hunt_event_facts(const json_t *hunt, json_t *facts, struct buf *text)
+hunt_event_facts(const json_t *hunt, struct doc *facts, struct buf *text)
 {
     const json_t *events = json_object_get(hunt, "events");
     int64_t last = json_get_int(events, "last_new_trial");
@@ -141,7 +146,7 @@ hunt_event_facts(const json_t *hunt, json_t *facts, struct buf *text)
                json_get_int(events, "seen"), json_get_int(events, "hit"));
     if (json_integer_value(json_get_path(hunt, "crash_points", "visited")) > 0)
         buf_puts(text, ", not counting the walk's crashes");
-    hunt_fact(facts, "events", text);
+    hunt_detail(facts, "events", text);
     if (json_object_get(hunt, "parts") != NULL)
         return;
     if (last == 0)
@@ -160,7 +165,7 @@ hunt_event_facts(const json_t *hunt, json_t *facts, struct buf *text)
 }
 
 static void
-hunt_state_facts(const json_t *hunt, json_t *facts, struct buf *text)
+hunt_state_facts(const json_t *hunt, struct doc *facts, struct buf *text)
 {
     const json_t *states = json_object_get(hunt, "crash_states");
     const json_t *tally = json_object_get(states, "tally");
@@ -178,16 +183,16 @@ hunt_state_facts(const json_t *hunt, json_t *facts, struct buf *text)
         buf_printf(text, ", %" PRId64 " failed", failed);
     if (undecided > 0)
         buf_printf(text, ", %" PRId64 " undecided", undecided);
-    hunt_fact(facts, "states", text);
+    hunt_detail(facts, "states", text);
     if (json_get_int(states, "skipped") > 0)
         buf_printf(text, "recordings not swept: %" PRId64 "; %.400s",
                    json_get_int(states, "skipped"),
                    json_get_text(states, "problem"));
-    hunt_fact(facts, "states", text);
+    hunt_detail(facts, "states", text);
 }
 
 static void
-hunt_walk_facts(const json_t *hunt, json_t *facts, struct buf *text)
+hunt_walk_facts(const json_t *hunt, struct doc *facts, struct buf *text)
 {
     const json_t *walk = json_object_get(hunt, "crash_points");
     const json_t *failed = json_object_get(walk, "failed");
@@ -224,11 +229,10 @@ hunt_walk_facts(const json_t *hunt, json_t *facts, struct buf *text)
 }
 
 static void
-hunt_setting_facts(const json_t *hunt, json_t *facts, struct buf *text)
+hunt_setting_facts(const json_t *hunt, struct doc *facts, struct buf *text)
 {
     const json_t *lanes = json_object_get(hunt, "lanes");
-    const json_t *states = json_object_get(hunt, "crash_states");
-    const char *name, *value;
+    const char *name;
     json_t *runs, *values;
     size_t i;
 
@@ -240,37 +244,53 @@ hunt_setting_facts(const json_t *hunt, json_t *facts, struct buf *text)
         buf_printf(text, "%s%s (%lld)",
                    text->len == 0 ? "trials that only report suspects: " : ", ",
                    name, (long long)json_integer_value(runs));
-    hunt_fact(facts, "optional", text);
+    hunt_detail(facts, "optional", text);
     pair_report_covered(hunt, text);
-    hunt_fact(facts, "pairs", text);
-    pair_report_untried(hunt, text);
-    hunt_fact(facts, "untried", text);
-    json_object_foreach (json_object_get(hunt, "knobs"), name, values)
-        json_object_foreach (values, value, runs)
-            if (json_integer_value(runs) == 0)
-                buf_printf(text, "%s%s=%s",
-                           text->len == 0 ? "knob values " : ", ", name, value);
-    hunt_fact(facts, "untried", text);
-    json_object_foreach (json_object_get(hunt, "focused"), name, runs)
-        if (json_integer_value(runs) == 0)
-            buf_printf(text, "%s%s", text->len == 0 ? "" : "; ", name);
-    hunt_fact(facts, "untried", text);
-    if (json_get_bool(states, "enabled") &&
-        json_get_int(json_object_get(states, "tally"), "tried") == 0)
-        buf_puts(text, "crash states");
-    hunt_fact(facts, "untried", text);
+    hunt_detail(facts, "pairs", text);
     pair_report_sizes(hunt, text);
-    hunt_fact(facts, "nodes", text);
+    hunt_detail(facts, "nodes", text);
     if (json_get_int(lanes, "samples") > 0)
         buf_printf(text, "%.1f trials at a time on average; limited by: %s",
                    json_get_number(lanes, "mean"),
                    json_get_text(lanes, "limit"));
-    hunt_fact(facts, "lanes", text);
+    hunt_detail(facts, "lanes", text);
+}
+
+void
+hunt_report_add_untested(struct doc *parent, const json_t *hunt)
+{
+    const json_t *states = json_object_get(hunt, "crash_states");
+    struct doc *list = untested_report(parent, hunt);
+    struct doc *details =
+        doc_only(doc_add(list, DOC_SECTION, NULL), DOC_DETAIL);
+    CLEANUP(strings_release) struct strings unmet = {0};
+    struct buf *line = &doc_item(details, UNTESTED_LABEL, NULL)->text;
+    const char *name, *value;
+    json_t *runs, *values;
+
+    pair_report_untried(hunt, line);
+    line = &doc_item(details, UNTESTED_LABEL, NULL)->text;
+    json_object_foreach (json_object_get(hunt, "knobs"), name, values)
+        json_object_foreach (values, value, runs)
+            if (json_integer_value(runs) == 0)
+                buf_printf(line, "%s%s=%s",
+                           line->len == 0 ? "knob values " : ", ", name, value);
+    line = &doc_item(details, UNTESTED_LABEL, NULL)->text;
+    json_object_foreach (json_object_get(hunt, "focused"), name, runs)
+        if (json_integer_value(runs) == 0)
+            buf_printf(line, "%s%s", line->len == 0 ? "" : "; ", name);
+    if (json_get_bool(states, "enabled") &&
+        json_get_int(json_object_get(states, "tally"), "tried") == 0)
+        doc_item(details, UNTESTED_LABEL, "crash states");
+    json_object_foreach (json_object_get(hunt, "sometimes"), name, runs)
+        if (!json_is_true(runs))
+            strings_append(&unmet, name);
+    untested_add_assertions(list, &unmet);
 }
 
 /* Why the hunt may have no verdict, and what to do about it. */
 static void
-hunt_problem_facts(const json_t *hunt, json_t *facts, struct buf *text)
+hunt_problem_facts(const json_t *hunt, struct doc *facts, struct buf *text)
 {
     json_t *problems = json_object_get(hunt, "problems"), *item;
     size_t i;
@@ -305,7 +325,7 @@ hunt_problem_facts(const json_t *hunt, json_t *facts, struct buf *text)
 }
 
 static void
-hunt_build_fact(const json_t *hunt, json_t *facts, struct buf *text)
+hunt_build_fact(const json_t *hunt, struct doc *facts, struct buf *text)
 {
     const char *change = json_get_string(hunt, "build_change");
     int64_t count = json_get_int(hunt, "other_build_trials");
@@ -321,20 +341,25 @@ hunt_build_fact(const json_t *hunt, json_t *facts, struct buf *text)
     hunt_fact(facts, "builds", text);
 }
 
-json_t *
-hunt_report_coverage(const json_t *hunt)
+void
+hunt_report_add_problems(struct doc *facts, const json_t *hunt)
+{
+    CLEANUP(buf_release) struct buf text = {.max = HUNT_FACT_MAX};
+
+    hunt_problem_facts(hunt, facts, &text);
+    hunt_build_fact(hunt, facts, &text);
+}
+
+void
+hunt_report_add_coverage(struct doc *facts, const json_t *hunt)
 {
     CLEANUP(buf_release) struct buf text = {.max = HUNT_FACT_MAX};
     int64_t spent_ms = json_get_int(hunt, "spent_ms");
-    json_t *facts = json_array(), *item;
-    const char *name;
 
     /* Statistics would hide why nothing ran. */
     if (json_get_int(hunt, "operations") == 0 &&
-        json_array_size(json_object_get(hunt, "problems")) > 0) {
-        hunt_problem_facts(hunt, facts, &text);
-        return facts;
-    }
+        json_array_size(json_object_get(hunt, "problems")) > 0)
+        return;
     hunt_counts(&text, json_object_get(hunt, "trials"));
     if (hunt_trials(hunt) > 0 && spent_ms > 0)
         buf_printf(&text,
@@ -342,13 +367,12 @@ hunt_report_coverage(const json_t *hunt)
                    hunt_trials(hunt) * 3600000 / spent_ms,
                    json_get_int(hunt, "operations"));
     hunt_fact(facts, "trials", &text);
-    hunt_build_fact(hunt, facts, &text);
     if (json_object_size(json_object_get(hunt, "variants")) >
         json_array_size(json_object_get(hunt, "findings")))
         buf_printf(&text,
                    "trials with other faults may show other bugs: %s/variants",
                    json_get_text(hunt, "directory"));
-    hunt_fact(facts, "variants", &text);
+    hunt_detail(facts, "variants", &text);
     hunt_counts(&text, json_object_get(hunt, "workloads"));
     hunt_fact(facts, "workloads", &text);
     buf_puts(&text, json_get_text(hunt, "not_shared"));
@@ -357,40 +381,31 @@ hunt_report_coverage(const json_t *hunt)
     buf_puts(&text, text.len > 0 ? " (confirmed)" : "none confirmed");
     hunt_fact(facts, "faults", &text);
     hunt_counts(&text, json_object_get(hunt, "errors"));
-    hunt_fact(facts, "errors", &text);
+    hunt_detail(facts, "errors", &text);
     hunt_setting_facts(hunt, facts, &text);
     hunt_state_facts(hunt, facts, &text);
     hunt_walk_facts(hunt, facts, &text);
     hunt_event_facts(hunt, facts, &text);
-    json_object_foreach (json_object_get(hunt, "sometimes"), name, item) {
-        if (!json_is_true(item))
-            buf_printf(&text, "sometimes: %s", name);
-        hunt_fact(facts, "never met", &text);
-    }
-    hunt_problem_facts(hunt, facts, &text);
-    return facts;
 }
 
-static void
-hunt_replay_fact(const char *dir, const json_t *finding, json_t *facts,
-                 struct buf *text)
+/* ---- a finding ---- */
+
+/* Adds "NOTE: ordeal VERB PATH". 'note' may be NULL. */
+static struct doc *
+hunt_add_step(struct doc *parent, const char *label, const char *note,
+              const char *verb, const char *path)
 {
-    bool pinned = json_get_bool(finding, "pinned");
-    CLEANUP_FREE char *path =
-        xasprintf("%s/finding-%d%s", dir, (int)json_get_int(finding, "number"),
-                  pinned ? "/pinned" : "");
+    struct doc *fact =
+        doc_fact(parent, label, note == NULL ? NULL : "%s: ", note);
 
-    if (json_object_get(finding, "pinned") == NULL)
-        return;
-    buf_puts(text, pinned ? "ordeal replay " : "not pinned: ordeal pin ");
-    text_shell(text, path);
-    hunt_fact(facts, "replay", text);
+    text_shell_word(&doc_add(fact, DOC_COMMAND, "ordeal %s ", verb)->text,
+                    path);
+    return fact;
 }
 
-/* A finding that is not shrunk says so, with the command that would do it. */
-static void
-hunt_shrink_facts(const json_t *hunt, const json_t *finding, json_t *facts,
-                  struct buf *text)
+void
+hunt_report_add_steps(struct doc *parent, const json_t *finding,
+                      const char *dir)
 {
     const json_t *shrunk = json_object_get(finding, "shrunk");
     bool improved = json_get_bool(shrunk, "smaller") ||
@@ -400,99 +415,86 @@ hunt_shrink_facts(const json_t *hunt, const json_t *finding, json_t *facts,
         json_get_int(shrunk, "failed") > 0 &&
         json_get_string(shrunk, "outcome") != NULL &&
         !json_get_is(shrunk, "result", json_get_text(shrunk, "outcome"));
-    CLEANUP_FREE char *bundle =
-        xasprintf("%s/%s", json_get_text(hunt, "directory"),
-                  json_get_text(finding, "bundle"));
+    bool pinned = json_get_bool(finding, "pinned");
+    CLEANUP_FREE char *bundle = hunt_report_bundle(dir, finding);
+    CLEANUP_FREE char *own =
+        xasprintf("%s/finding-%d%s", dir, (int)json_get_int(finding, "number"),
+                  pinned ? "/pinned" : "");
+
+    doc_add(doc_fact(parent, "again", NULL), DOC_COMMAND, "%s",
+            json_get_text(finding, "again"));
+    if ((!improved || cut_short) && !json_get_bool(finding, "of_sweep") &&
+        bundle != NULL && json_object_get(finding, "known") == NULL)
+        hunt_add_step(parent, "shrink",
+                      cut_short
+                          ? "not finished, so fewer faults may be enough"
+                          : json_get_string_or(shrunk, "outcome", "not shrunk"),
+                      "shrink", bundle);
+    if (json_object_get(finding, "pinned") != NULL)
+        hunt_add_step(parent, "replay", pinned ? NULL : "not pinned",
+                      pinned ? "replay" : "pin", own);
+}
+
+static void
+hunt_cause_facts(const json_t *finding, struct doc *facts)
+{
+    const json_t *shrunk = json_object_get(finding, "shrunk");
     json_t *item;
     size_t i;
 
-    buf_puts(text, json_get_text(finding, "plan"));
-    hunt_fact(facts,
-              json_get_bool(shrunk, "smaller") ? "shrunk to" : "scenario",
-              text);
-    if ((!improved || cut_short) && !json_get_bool(finding, "of_sweep") &&
-        json_object_get(finding, "bundle") != NULL &&
-        json_object_get(finding, "known") == NULL) {
-        buf_printf(text, "%s: ordeal shrink ",
-                   cut_short
-                       ? "not finished, so fewer faults may be enough"
-                       : json_get_string_or(shrunk, "outcome", "not shrunk"));
-        text_shell(text, bundle);
-    }
-    hunt_fact(facts, "shrink", text);
-    json_array_foreach (json_object_get(finding, "causes"), i, item) {
-        buf_printf(text, "%s: %" PRId64 " run%s without it passed",
-                   json_get_text(item, "fault"),
-                   json_get_int(item, "passed_without"),
-                   hunt_plural(json_get_int(item, "passed_without")));
-        hunt_fact(facts, "needs", text);
-    }
-    json_array_foreach (json_object_get(finding, "differences"), i, item) {
-        buf_printf(text,
-                   "%.200s (%" PRId64 " of %" PRId64 " failing, %" PRId64
-                   " of %" PRId64 " passing trials)",
-                   json_get_text(item, "event"), json_get_int(item, "failing"),
-                   json_get_int(item, "of_failing"),
-                   json_get_int(item, "passing"),
-                   json_get_int(item, "of_passing"));
-        hunt_fact(facts, "before it", text);
-    }
+    doc_fact(facts, "crashed at", "%s", json_get_text(finding, "crash_point"));
+    doc_fact(facts, json_get_bool(shrunk, "smaller") ? "shrunk to" : "scenario",
+             "%s", json_get_text(finding, "plan"));
+    json_array_foreach (json_object_get(finding, "causes"), i, item)
+        doc_fact(facts, "needs", "%s: %" PRId64 " run%s without it passed",
+                 json_get_text(item, "fault"),
+                 json_get_int(item, "passed_without"),
+                 hunt_plural(json_get_int(item, "passed_without")));
+    if (json_get_int(shrunk, "runs") > 0)
+        doc_fact(facts, "recurs",
+                 "in %" PRId64 " of %" PRId64 " runs of the scenario",
+                 json_get_int(shrunk, "failed"), json_get_int(shrunk, "runs"));
 }
 
-json_t *
-hunt_report_finding(const json_t *hunt, const json_t *finding)
+/* A screen cuts the facts at the end first. */
+void
+hunt_report_add_facts(struct doc *facts, const json_t *hunt,
+                      const json_t *finding)
 {
-    CLEANUP(buf_release) struct buf text = {.max = HUNT_FACT_MAX};
-    const json_t *shrunk = json_object_get(finding, "shrunk");
-    const char *dir = json_get_text(hunt, "directory");
-    const char *hint =
-        suspects_setting_hint(json_get_string(finding, "setting"));
-    json_t *facts = json_array(), *signature;
+    static const char *const saved[][2] = {{"state", "story"},
+                                           {"data", "archive"},
+                                           {"script", "script"},
+                                           {"crash", "scenario"}};
+    json_t *item;
     size_t i;
 
-    buf_printf(&text, "%.400s", json_get_text(finding, "text"));
-    hunt_fact(facts, "found", &text);
+    doc_fact(facts, "expired", "%s", json_get_text(finding, "expired"));
+    hunt_cause_facts(finding, facts);
     /* A merge counts the violations of a refused part, but not its trials. */
-    buf_printf(&text, "in %" PRId64 " of %" PRId64 " trials, first after ",
-               json_get_int(finding, "trials"),
-               MAX(json_get_int(finding, "trials"), hunt_trials(hunt)));
-    hunt_duration(&text, json_get_int(finding, "found_ms"));
-    hunt_fact(facts, "seen", &text);
-    if (json_get_int(shrunk, "runs") > 0)
-        buf_printf(&text, "in %" PRId64 " of %" PRId64 " runs of the scenario",
-                   json_get_int(shrunk, "failed"),
-                   json_get_int(shrunk, "runs"));
-    hunt_fact(facts, "recurs", &text);
-    buf_puts(&text, json_get_text(finding, "crash_point"));
-    hunt_fact(facts, "crashed at", &text);
-    hunt_shrink_facts(hunt, finding, facts, &text);
-    buf_puts(&text, json_get_text(finding, "known"));
-    hunt_fact(facts, "known", &text);
-    buf_puts(&text, json_get_text(finding, "expired"));
-    hunt_fact(facts, "expired", &text);
-    json_array_foreach (json_object_get(finding, "signatures"), i, signature) {
-        buf_printf(&text, "%.400s", json_string_value(signature));
-        hunt_fact(facts, "signature", &text);
-    }
-    buf_puts(&text, hint == NULL ? "" : hint);
-    hunt_fact(facts, "hint", &text);
-    if (json_object_get(finding, "bundle") != NULL)
-        buf_printf(&text, "%s/%s", dir, json_get_text(finding, "bundle"));
-    hunt_fact(facts, "bundle", &text);
-    buf_puts(&text, json_get_text(json_object_get(finding, "state"), "story"));
-    hunt_fact(facts, "state", &text);
-    buf_puts(&text,
-             json_get_text(json_object_get(finding, "state"), "archive"));
-    hunt_fact(facts, "data", &text);
-    buf_puts(&text, json_get_text(json_object_get(finding, "state"), "script"));
-    hunt_fact(facts, "script", &text);
-    buf_puts(&text,
-             json_get_text(json_object_get(finding, "state"), "scenario"));
-    hunt_fact(facts, "crash", &text);
-    buf_puts(&text, json_get_text(finding, "again"));
-    hunt_fact(facts, "again", &text);
-    hunt_replay_fact(dir, finding, facts, &text);
-    return facts;
+    hunt_duration(
+        &doc_fact(facts, "seen",
+                  "in %" PRId64 " of %" PRId64 " trials, first after ",
+                  json_get_int(finding, "trials"),
+                  MAX(json_get_int(finding, "trials"), hunt_trials(hunt)))
+             ->text,
+        json_get_int(finding, "found_ms"));
+    doc_fact(facts, "hint", "%s",
+             suspects_setting_hint(json_get_string(finding, "setting")) ?: "");
+    json_array_foreach (json_object_get(finding, "signatures"), i, item)
+        doc_fact(facts, "signature", "%.400s", json_string_value(item) ?: "");
+    json_array_foreach (json_object_get(finding, "differences"), i, item)
+        doc_fact(facts, "before it",
+                 "%.200s (%" PRId64 " of %" PRId64 " failing, %" PRId64
+                 " of %" PRId64 " passing trials)",
+                 json_get_text(item, "event"), json_get_int(item, "failing"),
+                 json_get_int(item, "of_failing"),
+                 json_get_int(item, "passing"),
+                 json_get_int(item, "of_passing"));
+    for (i = 0; i < ARRAY_LEN(saved); i++)
+        doc_only(doc_fact(facts, saved[i][0], "%s",
+                          json_get_text(json_object_get(finding, "state"),
+                                        saved[i][1])),
+                 DOC_DETAIL);
 }
 
 void

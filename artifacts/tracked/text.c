@@ -1,19 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tracked findings for terminals and Markdown. */
+/* Tracked findings in a report. */
 #include "config.h"
 
 #include <inttypes.h>
 #include <string.h>
 
+#include "artifacts/page/html.h"
 #include "artifacts/tracked/tracked.h"
 #include "base/text/quote.h"
+
+#define TRACKED_FIXED_SHOWN 3 /* further fixed findings are folded */
 
 static void
 tracked_put_progress(struct buf *out, const struct tracked_finding *f)
 {
     if (f->runs > 0)
-        buf_printf(out, "; failed %" PRId64 " of %" PRId64 " run%s", f->failed,
-                   f->runs, f->runs == 1 ? "" : "s");
+        buf_printf(out,
+                   "; its scenario failed %" PRId64 " of %" PRId64 " run%s",
+                   f->failed, f->runs, f->runs == 1 ? "" : "s");
     if (f->build_failed)
         buf_puts(out, "; this build has the bug");
     else if (f->needed >= TRACKED_PASSES_MAX)
@@ -116,15 +120,6 @@ tracked_put_entry(struct buf *out, const char *signature)
     buf_puts(out, ", link: \"URL of its issue\"}\n");
 }
 
-static void
-tracked_put_line(struct buf *out, const char *label, int indent,
-                 const char *text)
-{
-    buf_printf(out, "%-*s", indent, label);
-    text_plain(out, text, strlen(text));
-    buf_puts(out, "\n");
-}
-
 /* The gate or hunt itself lists what it has just found. A gate also says if it
  * was found before. */
 static bool
@@ -140,57 +135,139 @@ tracked_needs_line(const struct tracked_finding *f, bool of_gate)
             f->nights.count > 1);
 }
 
-void
-tracked_put_finding(struct buf *out, const struct tracked_finding *f,
-                    int indent)
+static void
+tracked_draw_night(struct buf *out, const struct tracked_night *n)
 {
+    CLEANUP_FREE char *title = xasprintf(
+        "%s %s %.12s: %" PRId64 " failed, %" PRId64 " passed retests",
+        n->started_at, n->suite, n->commit ?: "", n->failed, n->passed);
+
+    html_put(out, "<span role=\"img\" title=\"", title, "\"");
+    if (n->failed > 0)
+        buf_puts(out, " class=\"failed\">\u2717</span>");
+    else if (n->passed > 0)
+        buf_printf(out, " class=\"retested\">%" PRId64 "</span>", n->passed);
+    else
+        buf_puts(out, ">\u00b7</span>");
+}
+
+struct doc *
+tracked_report_finding(struct doc *parent, const struct tracked_finding *f)
+{
+    const char *state = tracked_state_names[f->state];
+    struct doc *item = doc_item(parent, state, NULL), *line;
     CLEANUP_FREE char *why = tracked_explain(f);
-    CLEANUP_FREE char *label = xasprintf("%s ", tracked_state_names[f->state]);
+    struct buf *strip;
 
-    tracked_put_line(out, label, indent, f->signature);
-    tracked_put_line(out, "", indent, why);
+    doc_only(doc_add(item, DOC_TAG, "%s", state), DOC_FILES);
+    doc_only(doc_add(item, DOC_PLAIN, " "), DOC_FILES);
+    doc_add(item, DOC_CODE, "%s", f->signature);
+    FOR_EACH (signature, f->signatures)
+        if (!string_is(signature, f->signature))
+            doc_add(doc_only(doc_add(item, DOC_PARAGRAPH, NULL), DOC_FILES),
+                    DOC_CODE, "%s", signature);
+    strip = doc_buf(item, DOC_FIGURE);
+    buf_puts(strip, "<div class=\"nights-strip\">");
+    FOR_EACH (night, f->nights)
+        tracked_draw_night(strip, night);
+    buf_puts(strip, "</div>");
+    line = doc_mark(doc_add(item, DOC_PARAGRAPH, "%s", why), NULL, "dim");
+    if (f->link != NULL) {
+        line = doc_only(doc_add(line, DOC_PLAIN, " "), DOC_FILES);
+        doc_web_link(line, f->link);
+    }
+    return item;
+}
+
+struct doc *
+tracked_report(struct doc *parent, const struct tracked *t, bool of_gate)
+{
+    struct doc *all =
+        doc_mark(doc_add(parent, DOC_SECTION, NULL), NULL, "tracked");
+    struct doc *more = NULL, *legend;
+    CLEANUP_FREE char *record = NULL;
+    size_t fixed = 0;
+
+    FOR_EACH (f, t->findings) {
+        bool needed = tracked_needs_line(f, of_gate);
+
+        if (f->state == TRACKED_FIXED && !needed &&
+            fixed++ >= TRACKED_FIXED_SHOWN) {
+            more = more ?: doc_add(all, DOC_FOLD, "more fixed findings");
+            tracked_report_finding(doc_only(more, DOC_FILES), f);
+        } else {
+            doc_only(tracked_report_finding(all, f),
+                     needed ? DOC_ALL : DOC_FILES);
+        }
+    }
+    if (t->record == NULL)
+        return all;
+    record = tracked_explain_record(t->record);
+    if (of_gate || t->record->damaged.count > 0)
+        doc_only(doc_fact(all, "record", "%s", record), DOC_TEXT);
+    legend = doc_add(all, DOC_PARAGRAPH, "On record: %s.", record);
+    doc_only(doc_mark(legend, NULL, "dim"), DOC_FILES);
+    if (t->findings.count > 0)
+        doc_only(doc_add(legend, DOC_PLAIN,
+                         " A box is a gate or hunt, oldest first: \u2717 "
+                         "failed, a number counts passed retests, \u00b7 not "
+                         "seen."),
+                 DOC_PAGE);
+    return all;
 }
 
 void
-tracked_text(struct buf *out, const struct tracked *t, bool of_gate, int indent)
+tracked_html(struct buf *out, const struct tracked *t)
 {
-    FOR_EACH (f, t->findings)
-        if (tracked_needs_line(f, of_gate))
-            tracked_put_finding(out, f, indent);
-    if (t->record != NULL && (of_gate || t->record->damaged.count > 0)) {
-        CLEANUP_FREE char *text = tracked_explain_record(t->record);
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
 
-        tracked_put_line(out, "record", indent, text);
-    }
+    tracked_report(d, t, true);
+    doc_write_html(out, d, &(struct doc_place){.dir = "."});
 }
 
-static const struct tracked_finding *
-tracked_find_urgent(const struct tracked *t)
+const struct tracked_finding *
+tracked_find_urgent(const struct tracked *t, const char *signature)
 {
     const struct tracked_finding *urgent = NULL;
 
-    FOR_EACH (f, t->findings)
-        if (tracked_blocks(f) && f->retest != NULL &&
-            (urgent == NULL || f->failed_now > urgent->failed_now))
+    FOR_EACH (f, t->findings) {
+        if (!tracked_blocks(f) || f->retest == NULL)
+            continue;
+        if (signature != NULL && strings_have(&f->signatures, signature))
+            return f;
+        if (urgent == NULL || f->failed_now > urgent->failed_now)
             urgent = f;
+    }
     return urgent;
 }
 
-void
-tracked_put_next(struct buf *out, const struct tracked *t, int indent)
+static struct doc *
+tracked_add_step(struct doc *parent, const char *label, const char *command,
+                 const char *purpose)
 {
-    const struct tracked_finding *f = tracked_find_urgent(t);
+    struct doc *step = doc_fact(parent, label, NULL);
 
-    if (f == NULL)
+    if (command != NULL) {
+        doc_add(step, DOC_COMMAND, "%s", command);
+        doc_only(doc_add(step, DOC_DIM, " %s", purpose), DOC_FILES);
+    }
+    return step;
+}
+
+void
+tracked_report_next(struct doc *parent, const struct tracked_finding *f)
+{
+    if (f == NULL || f->retest == NULL)
         return;
-    if (f->shrink != NULL)
-        tracked_put_line(out, "shrink", indent, f->shrink);
-    if (f->bisect != NULL)
-        tracked_put_line(out, "bisect", indent, f->bisect);
-    tracked_put_line(out, "retest", indent, f->retest);
-    buf_printf(out, "%*s%sit takes up to about %" PRId64 " min\n", indent, "",
-               f->build_failed ? "run that after the fix; " : "",
-               (f->retest_s + 59) / 60);
+    tracked_add_step(parent, "shrink", f->shrink,
+                     "finds the faults that it needs");
+    tracked_add_step(parent, "bisect", f->bisect,
+                     "finds the commit that brought it");
+    doc_add(tracked_add_step(parent, "retest", f->retest,
+                             "shows whether it is fixed"),
+            DOC_PARAGRAPH, "%sit takes up to about %" PRId64 " min",
+            f->build_failed ? "run that after the fix; " : "",
+            (f->retest_s + 59) / 60);
 }
 
 void
@@ -206,38 +283,4 @@ tracked_put_count(struct buf *out, const json_t *state)
                    count == 1 ? " is" : "s are");
     if (t.record != NULL && t.record->damaged.count > 0)
         buf_puts(out, "; the record of findings is damaged");
-}
-
-static void
-tracked_put_item(struct buf *out, const char *label, const char *command)
-{
-    if (command == NULL)
-        return;
-    buf_printf(out, "  - %s: ", label);
-    text_markdown(out, command);
-    buf_puts(out, "\n");
-}
-
-void
-tracked_markdown(struct buf *out, const struct tracked *t)
-{
-    CLEANUP_FREE char *record = NULL;
-
-    if (t->record == NULL)
-        return;
-    record = tracked_explain_record(t->record);
-    buf_puts(out, "\nOn record: ");
-    text_markdown(out, record);
-    buf_puts(out, t->findings.count > 0 ? ".\n\n" : ".\n");
-    FOR_EACH (f, t->findings) {
-        CLEANUP_FREE char *why = tracked_explain(f);
-        CLEANUP_FREE char *line = xasprintf("%s (%s)", f->signature, why);
-
-        buf_printf(out, "- **%s** ", tracked_state_names[f->state]);
-        text_markdown(out, line);
-        buf_puts(out, "\n");
-        tracked_put_item(out, "shrink", f->shrink);
-        tracked_put_item(out, "bisect", f->bisect);
-        tracked_put_item(out, "retest", f->retest);
-    }
 }

@@ -8,8 +8,8 @@
 #ifndef ORDEAL_ARTIFACTS_TRACKED_TRACKED_H
 #define ORDEAL_ARTIFACTS_TRACKED_TRACKED_H
 
+#include "artifacts/doc/doc.h"
 #include "artifacts/status.h"
-#include "base/buf.h"
 #include "base/schema.h"
 
 #define TRACKED_NIGHTS_MAX 30
@@ -105,19 +105,21 @@ char *tracked_explain_record(const struct tracked_record *r);
 
 /* Appends a line for known-findings.yaml that accepts the signature. */
 void tracked_put_entry(struct buf *out, const char *signature);
-/* Appends its state, its signature and tracked_explain(). */
-void tracked_put_finding(struct buf *out, const struct tracked_finding *f,
-                         int indent);
-/* Appends lines for a terminal. 'indent' is the width of the labels. */
-void tracked_text(struct buf *out, const struct tracked *t, bool of_gate,
-                  int indent);
-/* Appends the commands for the finding that matters most, if any blocks. */
-void tracked_put_next(struct buf *out, const struct tracked *t, int indent);
 /* Appends "; 2 open findings" and the like, for the last line. */
 void tracked_put_count(struct buf *out, const json_t *state);
-void tracked_markdown(struct buf *out, const struct tracked *t);
 
-/* ---- strips.c ---- */
+/* Returns the blocking finding that has commands and matters most, or NULL. One
+ * with the signature (may be NULL) comes first. */
+const struct tracked_finding *tracked_find_urgent(const struct tracked *t,
+                                                  const char *signature);
+
+/* Each adds to a report: one finding; all of them; the commands for one, which
+ * may be NULL. */
+struct doc *tracked_report_finding(struct doc *parent,
+                                   const struct tracked_finding *f);
+struct doc *tracked_report(struct doc *parent, const struct tracked *t,
+                           bool of_gate);
+void tracked_report_next(struct doc *parent, const struct tracked_finding *f);
 
 void tracked_html(struct buf *out, const struct tracked *t);
 

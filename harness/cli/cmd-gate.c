@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "artifacts/untested.h"
 #include "base/activity.h"
 #include "base/json-get.h"
 #include "base/log.h"
@@ -111,7 +112,7 @@ gate_choose_classes(const struct command *self, struct gate_options *o,
             return usage_error(self, "--nemesis: no row has '%s'%s", word,
                                fault_names_suggest(word).text);
     }
-    buf_puts(only, "*-@(canary");
+    buf_puts(only, UNTESTED_NEMESIS_PATTERN);
     FOR_EACH (class, classes)
         buf_printf(only, "|%s", class);
     buf_puts(only, ")");

@@ -87,7 +87,7 @@ plan_print_text(const struct gate_state *state, const char *basis,
            "WINDOW", "STATE");
     FOR_EACH (row, state->rows)
         plan_print_row(row);
-    promises_put_not_tested(&gaps, state);
+    promises_put_not_tested(&gaps, state, "not tested: ", true);
     fputs(buf_text(&gaps), stdout);
     if (basis != NULL)
         printf("\n%s", basis);

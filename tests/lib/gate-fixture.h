@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/results.h"
 #include "harness/suites/gate/state.h"
 #include "tests/lib/tap.h"
@@ -35,6 +36,21 @@ fixture_status(void)
 {
     return gate_update_results(fixture.state, &fixture.ledger, &fixture.known,
                                fixture.since_ns);
+}
+
+/* Appends the report for a terminal of that width, or with 0 for a pipe. */
+static inline void
+fixture_print(struct buf *out, const char *dir, size_t width)
+{
+    const struct gate_source s = {
+        .state = fixture.state,
+        .ledger = &fixture.ledger,
+        .dir = dir,
+        .home = ".",
+        .layout = {width > 0 ? DOC_SCREEN : DOC_LOG, width, GATE_LABEL_WIDTH}};
+    CLEANUP(doc_free_p) struct doc *report = gate_report_new(&s);
+
+    doc_write_text(out, report, s.layout);
 }
 
 /* Without a manifest the trial's driver has died. One with faults in its row

@@ -155,7 +155,7 @@ def test_the_page_opens_with_decision_commit_changes_and_failures(w: World) -> N
     release_suite(w)
     good = commit(w, "Add the server")
     w.run(ROWS, PASSED)
-    assert_in_order(page(w), "passed", "passes the release gate", good, "last passnone")
+    assert_in_order(page(w), "passed", "passes the release gate", good, "last pass", "none")
     w.rebuild()
     bad = commit(w, "Cache <script>reads</script>")
     w.keys["bugs"] = [bug(STALE, "kill")]
@@ -163,8 +163,8 @@ def test_the_page_opens_with_decision_commit_changes_and_failures(w: World) -> N
     assert "does not decide a release" in page(w)
     w.run(ROWS, VIOLATION)
     assert_in_order(page(w), "violation", "Do not release", bad, "build", "last pass", good,
-                    "commits since", "Cache <script>", "changed sinceserver\n", "Row 2: b", STALE,
-                    "reproduce", "All rows")
+                    "commits since", "Cache <script>", "changed since", "server\n", "Row 2: b",
+                    STALE, "repeat", "All rows")
     assert "<script" not in page(w) and "Row 1:" not in page(w)
 
 
@@ -179,7 +179,7 @@ def test_the_page_alone_reproduces_a_failure(w: World) -> None:
     w.run(ROWS, VIOLATION)
     found, markup = w.trials()[1], page(w)
     shutil.rmtree(w.home / "runs")
-    script = html.unescape(re.findall('<pre class="command">(.*?)</pre>', markup, re.S)[-1])
+    script = html.unescape(re.findall('<pre class="command"[^>]*>(.*?)</pre>', markup, re.S)[-1])
     setup, words = script.split("\nordeal ")
     subprocess.run(["sh", "-ec", setup], cwd=w.home, check=True)
     w.run(words + " --output again", VIOLATION)
@@ -214,7 +214,7 @@ def test_a_resumed_gate_names_the_commit_of_its_build(w: World) -> None:
 
 def test_a_gate_that_cannot_calibrate_has_a_page(w: World) -> None:
     w.run("gate ./kv", INFRA, failing_sizes=[3])
-    assert_in_order(page(w), "infra", "calibration", "Commit")
+    assert_in_order(page(w), "infra", "calibration", "commit")
 
 
 if __name__ == "__main__":

@@ -85,10 +85,11 @@ def control_rows_ask_for_no_fault(w: World) -> None:
 
 @case
 def a_short_row_names_the_fault_that_it_never_had(w: World) -> None:
-    assert "untested faults" not in w.run("gate ./kv --only *-crash", PASSED).out
+    assert "not tested: the faults" not in w.run("gate ./kv --only *-crash", PASSED).out
     path = w.last("kv/system.yaml")
     path.write_text(path.read_text().replace("[crash,", "[network, crash,"))
-    assert_has(w.run("gate ./kv --only *-network", PASSED).out, "^untested faults: .*net-loss")
+    assert_has(w.run("gate ./kv --only *-network", PASSED).out,
+               "^not tested: the faults .*net-loss")
 
 
 @case
@@ -238,7 +239,7 @@ def the_summary_names_the_commit_under_test(w: World) -> None:
     git(w, "commit", "-m", "Add <b>kv")
     w.append("kv/system.yaml", "# changed\n")
     w.run("gate ./kv", PASSED)
-    assert (f"Commit {git(w, 'rev-parse', 'HEAD')} Add &lt;b>kv **(with uncommitted changes)**"
+    assert (f"`{git(w, 'rev-parse', 'HEAD')[:12]}` Add &lt;b>kv **(with uncommitted changes)**"
             in w.last("runs/gates/*/summary.md").read_text())
 
 
@@ -381,7 +382,7 @@ def a_short_hunt_sweeps_each_episode_or_says_that_it_tried_no_state(w: World) ->
         states = w.load("runs/hunts/*/hunt.json")["crash_states"]
         tried = states["tally"]["tried"] > 0
         assert tried or not states["episodes"], f"{seconds} s: {states}"
-        assert tried != bool(re.search("(?m)^untried +crash states$", out)), out
+        assert tried != bool(re.search("(?m)^not tested: crash states$", out)), out
         swept.add(tried)
     assert swept == {False, True}
     assert "crash states" not in w.run("hunt ./kv --nemesis pause --time 20s").out

@@ -62,8 +62,9 @@ def test_a_gate_runs_each_trial_or_says_why_not(w: World) -> None:
     assert not any(row["shortened"] for row in rows if row.get("source") == "stalled-threads")
     assert_whole_table(w)
     assert json.dumps(dict(started(w))["knob-values"]).count('"early_ack"') == 1
-    assert "not tested: upgrade: the system has no 'previous' release" in out, out
-    assert "calls: the workload calls no" in w.last("runs/gates/*-*/summary.md").read_text()
+    assert "the system has no" not in out, out
+    assert "not tested: upgrade: the system has no" in w.run("plan ./kv nightly", PASSED).out
+    assert "calls | the workload calls no" in w.last("runs/gates/*-*/summary.md").read_text()
 
 
 def test_a_release_gate_drops_no_trial_silently(w: World) -> None:

@@ -50,8 +50,8 @@ def test_all_reports_have_the_table(w: World) -> None:
     median, worst = median / 1e9, worst / 1e9
     assert f"median/worst: {name} {median:.1f}/{worst:.1f} s" in out, out
     for file, wanted in {
-            "summary.md": f"| {name} | 9 | 9 | 0 | {median:.1f} s | {worst:.1f} s (row ",
-            "report.html": f'<td class="n">{median:.1f} s</td>',
+            "summary.md": f"| {name} | 9 | 9 | {median:.1f} s | ",
+            "report.html": f'<td class="n right">{median:.1f} s</td>',
             "metrics.prom": f'_worst_seconds{{suite="rows",system="kv",class="{name}"}} '
                             f'{worst:.3f}\n'}.items():
         assert wanted in w.last("runs/gates/*/" + file).read_text(), wanted

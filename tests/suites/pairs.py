@@ -139,7 +139,7 @@ def a_size_that_only_started_was_not_tested(w: World) -> None:
     out = w.run("hunt ./kv --nemesis kill --time 3m", harmless_faults=["kill"], episode_ms=1000,
                 failing_sizes=[1]).out
     assert re.search(r"^nodes +no fault tested on 5.*; does not start on 1$", out, re.M), out
-    assert re.search(r"^untried +\d+ pairs.*fault kill with workload register", out, re.M), out
+    assert re.search(r"^not tested: \d+ pairs.*fault kill with workload register", out, re.M), out
     assert "<b>nodes 5</b>: kill" in w.last("runs/hunts/*/report.html").read_text()
     assert not any("nodes 1" in pair for pair in pairs_of(w.load("runs/hunts/*/hunt.json"), ".x"))
 

@@ -265,9 +265,8 @@ def what_has_no_row_is_named(w: World) -> None:
     path.write_text(path.read_text().replace("[register]", "[register, set]"))
     w.suite({"scenario": scenario("one", "kill") | {"workload": {"name": "set"}}, "class": "crash"})
     out = w.run(ROWS, 0).out
-    assert "untested crash: no canary ran" in out and "untested pause: no row" in out, out
-    for line in ("no canary ran for: set<", "workloads without a row: register",
-                 "fault classes without a row: partition, pause"):
+    assert "not tested: crash: no canary ran" in out and "pause, combined: no row" in out, out
+    for line in re.findall("^not tested: (.*)", out, re.M) + ["register: no row has the workload"]:
         expect(w, "Not yet", says=line)
 
 

@@ -69,11 +69,12 @@ enum directed_traits {
     DIRECTED_BASIC = 1 << 0, /* the shortest suite has it, at its usual load */
     DIRECTED_EACH_WORKLOAD = 1 << 1, /* each has its own code for such bugs */
     DIRECTED_SHARED = 1 << 2,        /* several workloads can run in it */
-    DIRECTED_LASTING = 1 << 3,   /* it prefers a workload without overwrites */
-    DIRECTED_HEAVY = 1 << 4,     /* it prefers a high rate */
-    DIRECTED_SINGLE = 1 << 5,    /* it needs no peers */
-    DIRECTED_OWN_KNOBS = 1 << 6, /* it chooses their values */
-    DIRECTED_MIXED_IN = 1 << 7,  /* a search has its faults in drawn trials */
+    DIRECTED_LASTING = 1 << 3,    /* it prefers a workload without overwrites */
+    DIRECTED_HEAVY = 1 << 4,      /* it prefers a high rate */
+    DIRECTED_SINGLE = 1 << 5,     /* it needs no peers */
+    DIRECTED_OWN_KNOBS = 1 << 6,  /* it chooses their values */
+    DIRECTED_MIXED_IN = 1 << 7,   /* a search has its faults in drawn trials */
+    DIRECTED_ANY_SYSTEM = 1 << 8, /* its why_not() asks only about the nodes */
 };
 
 struct directed_trial {
@@ -97,6 +98,15 @@ struct directed_trial {
 
 #define DIRECTED_IMPOSSIBLE                                                    \
     "'tolerates', the nodes or the provider rule out its faults"
+
+/* Returns whether only a system with some feature can have the trial, which may
+ * be NULL. */
+static inline bool
+directed_needs_feature(const struct directed_trial *t)
+{
+    return t != NULL && t->why_not != NULL &&
+           (t->traits & DIRECTED_ANY_SYSTEM) == 0;
+}
 
 /* Returns the context for a brief trial. */
 struct directed_context directed_context_of(const struct kinds *k,

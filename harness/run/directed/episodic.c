@@ -174,7 +174,8 @@ aftermath_variants(const struct directed_context *c,
 const struct directed_trial directed_aftermath = {
     .name = "aftermath",
     .description = "maintenance is killed, runs again, and all nodes restart",
-    .traits = DIRECTED_LASTING | DIRECTED_SINGLE | DIRECTED_OWN_KNOBS,
+    .traits = DIRECTED_LASTING | DIRECTED_SINGLE | DIRECTED_OWN_KNOBS |
+              DIRECTED_ANY_SYSTEM,
     .clients = "walk_workload",
     .why_not = episodic_why_not,
     .variants = aftermath_variants,
@@ -205,7 +206,8 @@ long_absence_variants(const struct directed_context *c,
 const struct directed_trial directed_long_absence = {
     .name = "long-absence",
     .description = "a living node misses so much that it needs a snapshot",
-    .traits = DIRECTED_EACH_WORKLOAD | DIRECTED_SHARED | DIRECTED_OWN_KNOBS,
+    .traits = DIRECTED_EACH_WORKLOAD | DIRECTED_SHARED | DIRECTED_OWN_KNOBS |
+              DIRECTED_ANY_SYSTEM,
     .weight = 2,
     .clients = "absence_workload",
     .why_not = long_absence_why_not,

@@ -202,7 +202,7 @@ sequences_plan(struct directed_plan *p)
 const struct directed_trial directed_sequences = {
     .name = "sequences",
     .description = "known orders of faults that break replication protocols",
-    .traits = DIRECTED_MIXED_IN,
+    .traits = DIRECTED_MIXED_IN | DIRECTED_ANY_SYSTEM,
     .clients = "sequence_workload",
     .why_not = sequences_why_not,
     .variants = sequences_variants,

@@ -3,10 +3,7 @@
 
 #include <string.h>
 
-#include "artifacts/suspects.h"
-#include "base/text/quote.h"
 #include "harness/suites/gate/findings.h"
-#include "harness/suites/gate/reports.h"
 #include "harness/suites/ledger/groups.h"
 
 static const enum finding_state findings_states[] = {
@@ -99,13 +96,6 @@ findings_update(struct gate_state *state, const struct ledger *l,
 
 /* ---- for people ---- */
 
-static void
-findings_plain(struct buf *out, const char *before, const char *text)
-{
-    buf_puts(out, before);
-    text_plain(out, text, strlen(text));
-}
-
 const char *
 findings_word(const struct gate_state *state, const struct gate_finding *f)
 {
@@ -115,37 +105,6 @@ findings_word(const struct gate_state *state, const struct gate_finding *f)
     return f->state == FINDING_NEW && earlier != NULL
                ? tracked_state_names[earlier->state]
                : finding_state_names[f->state];
-}
-
-void
-findings_hint(struct buf *out, const struct gate_state *state)
-{
-    const char *file = state->plan.known_file;
-    CLEANUP(strings_release) struct strings signatures = {0};
-
-    FOR_EACH (item, state->findings)
-        if (file != NULL && item->state == FINDING_NEW)
-            strings_add(&signatures, item->signature);
-    FOR_EACH (f, state->tracked.findings)
-        if (tracked_blocks(f) &&
-            (state->plan.scope.release || f->obstacle != NULL))
-            strings_add_all(&signatures, &f->signatures);
-    if (signatures.count == 0)
-        return;
-    FOR_EACH (f, state->tracked.findings)
-        if (tracked_blocks(f) && !f->build_failed && !f->failed_now &&
-            f->obstacle == NULL && f->retest == NULL) {
-            buf_puts(out, "A further gate, or a larger budget, adds passes "
-                          "(FINDINGS.md).\n");
-            break;
-        }
-    findings_plain(out, "To accept a finding, add it to ",
-                   file ?: "a file for --known");
-    buf_puts(out, state->merged.count == 0
-                      ? ":\n"
-                      : ", and merge with --known and that file:\n");
-    FOR_EACH (signature, signatures)
-        tracked_put_entry(out, signature);
 }
 
 struct strings
@@ -161,61 +120,4 @@ findings_unmet(const struct gate_state *state)
         if (assertion->value == 0)
             strings_append(&unmet, assertion->name);
     return unmet;
-}
-
-void
-findings_text(struct buf *out, const struct gate_state *state)
-{
-    CLEANUP(strings_release) struct strings explained = {0};
-
-    FOR_EACH (item, state->findings) {
-        size_t count = (size_t)item->runs;
-        const char *hint = suspects_setting_hint(item->setting);
-        const struct tracked_finding *earlier =
-            tracked_find_recurrence(&state->tracked, item->signature);
-
-        buf_printf(out, "%-8s ", findings_word(state, item));
-        findings_plain(out, "", item->signature);
-        if (count > 0)
-            buf_printf(out, "  (%zu %s)", count, count == 1 ? "run" : "runs");
-        else
-            buf_puts(out, "  (known, but no run showed it)");
-        if (item->state == FINDING_EXPIRED)
-            findings_plain(out, "  after ", item->expires ?: "");
-        if (item->covered_by != NULL)
-            findings_plain(out, "  covered by ", item->covered_by);
-        for (size_t k = 0; k < item->needs.count; k++)
-            findings_plain(out, k == 0 ? "  known only after " : " and ",
-                           item->needs.items[k]);
-        if (item->link != NULL)
-            findings_plain(out, "  ", item->link);
-        buf_puts(out, "\n");
-        if (earlier != NULL && strings_add(&explained, earlier->id)) {
-            CLEANUP_FREE char *why = tracked_explain(earlier);
-
-            findings_plain(out, "         ", why);
-            buf_puts(out, "\n");
-        }
-        if (hint != NULL && item->state == FINDING_NEW &&
-            state->plan.target.system != NULL)
-            buf_printf(out, "%9s%s\n", "", hint);
-    }
-}
-
-void
-findings_markdown(struct buf *out, const struct gate_state *state)
-{
-
-    if (state->findings.count > 0)
-        buf_puts(out, "\n## Findings\n\n| state | signature | link | expires | "
-                      "rows |\n|---|---|---|---|---|\n");
-    FOR_EACH (item, state->findings) {
-        buf_puts(out, "|");
-        table_cell(out, findings_word(state, item));
-        table_cell(out, item->signature);
-        table_cell(out, item->link ?: "");
-        table_cell(out, item->expires ?: "");
-        table_numbers(out, &item->rows);
-        buf_puts(out, " |\n");
-    }
 }

@@ -8,7 +8,6 @@
 #ifndef ORDEAL_HARNESS_GATE_FINDINGS_H
 #define ORDEAL_HARNESS_GATE_FINDINGS_H
 
-#include "base/buf.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/ledger/verdict.h"
 
@@ -25,11 +24,5 @@ struct strings findings_unmet(const struct gate_state *state);
  * "new", but "open" or "returned". */
 const char *findings_word(const struct gate_state *state,
                           const struct gate_finding *f);
-
-/* Lines for the terminal, and a section for summary.md. */
-void findings_text(struct buf *out, const struct gate_state *state);
-void findings_markdown(struct buf *out, const struct gate_state *state);
-/* Appends entries for the file of known findings, ready to be pasted. */
-void findings_hint(struct buf *out, const struct gate_state *state);
 
 #endif

@@ -6,15 +6,12 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "artifacts/page/page.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/print.h"
 #include "base/signals.h"
-#include "base/text/terminal.h"
 #include "harness/suites/gate/claims.h"
 #include "harness/suites/gate/gate-internal.h"
-#include "harness/suites/gate/page/page.h"
 #include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/results.h"
 
@@ -71,60 +68,64 @@ gate_write(const struct gate *g, const char *path,
     return file_write_atomic(path, buf_text(&out), out.len, 0644, err);
 }
 
-static int
-gate_write_pages(const struct gate *g, struct error *err)
+/* With --claims, the text may be longer than a screen. */
+static struct doc_layout
+gate_layout(const struct gate *g)
 {
-    CLEANUP_FREE char *summary = xasprintf("%s/summary.md", g->dir);
-    CLEANUP_FREE char *page = xasprintf("%s/" PAGE_FILE, g->dir);
-    CLEANUP(buf_release) struct buf out = {.max = SIZE_MAX / 2};
+    struct doc_layout layout = doc_layout_of_stdout(GATE_LABEL_WIDTH);
 
-    gate_summary(&out, g->state, g->dir);
-    if (file_write_atomic(summary, buf_text(&out), out.len, 0644, err) < 0)
-        return -1;
-    buf_reset(&out);
-    gate_page_render(&(struct gate_page){.out = &out,
-                                         .state = g->state,
-                                         .ledger = &g->pool.ledger,
-                                         .dir = g->dir,
-                                         .failure = &g->pool.failure});
-    return file_write_atomic(page, buf_text(&out), out.len, 0644, err);
+    if (g->options->claims)
+        layout.medium = DOC_LOG;
+    return layout;
 }
 
-static int
+/* Returns the report, or NULL. */
+static struct doc *
 gate_write_reports(const struct gate *g, struct error *err)
 {
     CLEANUP_FREE char *junit = xasprintf("%s/junit.xml", g->dir);
     CLEANUP_FREE char *metrics = xasprintf("%s/metrics.prom", g->dir);
+    CLEANUP(doc_free_p) struct doc *report = NULL;
     struct error why = {0};
 
-    if (gate_write_pages(g, err) < 0 ||
-        gate_write(g, junit, gate_junit, err) < 0 ||
+    if (gate_write(g, junit, gate_junit, err) < 0 ||
         gate_write(g, metrics, gate_metrics, err) < 0)
-        return -1;
+        return NULL;
     if (g->options->metrics != NULL &&
         gate_write(g, g->options->metrics, gate_metrics, &why) < 0)
         log_warning("gate", "--metrics: %s, continuing", why.text);
-    return 0;
+    report =
+        gate_report_new(&(struct gate_source){.state = g->state,
+                                              .ledger = &g->pool.ledger,
+                                              .dir = g->dir,
+                                              .home = ".",
+                                              .layout = gate_layout(g),
+                                              .claims = g->options->claims});
+    return doc_save(report, g->dir, err) < 0 ? NULL : TAKE(report);
 }
 
 static void
-gate_note_end(struct gate_state *state)
+gate_note_end(struct gate *g)
 {
     char ended[21];
 
     clock_format_utc(clock_wall_ns(), ended);
-    string_set(&state->ended_at, ended);
+    string_set(&g->state->ended_at, ended);
+    string_set(&g->state->error, g->pool.failure.kind == ERROR_NONE
+                                     ? NULL
+                                     : g->pool.failure.text);
 }
 
 void
 gate_report_early(struct gate *g)
 {
+    CLEANUP(doc_free_p) struct doc *report = NULL;
     struct error err = {0};
 
     g->state->outcome = gate_outcome_of(
         run_status_worst(gate_update(g, TRACK_TRIALS), STATUS_INSUFFICIENT));
-    gate_note_end(g->state);
-    if (gate_write_reports(g, &err) < 0)
+    gate_note_end(g);
+    if ((report = gate_write_reports(g, &err)) == NULL)
         log_warning("gate", "%s, continuing", err.text);
     g->state->outcome.ended = false;
 }
@@ -132,18 +133,19 @@ gate_report_early(struct gate *g)
 void
 gate_give_up(struct gate *g, const struct error *why)
 {
+    CLEANUP(doc_free_p) struct doc *report = NULL;
     struct error err = {0};
 
     pool_fail(&g->pool, why);
     g->state->outcome = gate_outcome_of(STATUS_INFRA);
-    gate_note_end(g->state);
+    gate_note_end(g);
     gate_save(g);
-    if (gate_write_reports(g, &err) < 0)
+    if ((report = gate_write_reports(g, &err)) == NULL)
         log_warning("gate", "%s", err.text);
 }
 
 static void
-gate_print(const struct gate *g)
+gate_print(const struct gate *g, const struct doc *report)
 {
     CLEANUP(buf_release) struct buf out = {.max = GATE_REPORT_BYTES_MAX};
 
@@ -153,8 +155,7 @@ gate_print(const struct gate *g)
         print_json(stdout, json);
         return;
     }
-    gate_screen(&out, g->state, g->dir, terminal_columns(STDOUT_FILENO),
-                g->options->claims);
+    doc_write_text(&out, report, gate_layout(g));
     fputs(buf_text(&out), stdout);
     fflush(stdout);
 }
@@ -173,13 +174,15 @@ gate_has_claims(const struct gate_state *state)
 static int
 gate_conclude(struct gate *g, enum run_status status, struct error *err)
 {
+    CLEANUP(doc_free_p) struct doc *report = NULL;
+
     g->state->outcome = gate_outcome_of(status);
     gate_track(g, TRACK_END);
     if ((!gate_has_claims(g->state) ||
          claims_update(g->state, g->options->tests, err) == 0) &&
         gate_state_save(g->dir, g->state, err) == 0 &&
-        gate_write_reports(g, err) == 0) {
-        gate_print(g);
+        (report = gate_write_reports(g, err)) != NULL) {
+        gate_print(g, report);
         if (g->pool.failure.kind == ERROR_NONE)
             return 0;
         *err = g->pool.failure;
@@ -228,7 +231,7 @@ gate_run(const struct gate_options *options, enum run_status *ret,
         *ret = run_status_worst(*ret, STATUS_INFRA);
     g.state->progress =
         gate_is_finished(g.state) ? GATE_FINISHED : GATE_INTERRUPTED;
-    gate_note_end(g.state);
+    gate_note_end(&g);
     part_seal(&g.state->plan.part, g.dir, &g.known);
     return gate_conclude(&g, *ret, err);
 }

@@ -3,16 +3,13 @@
 
 #include "base/json-get.h"
 #include "base/text/quote.h"
+#include "harness/run/directed/table.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/providers/subjects.h"
-#include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/roles.h"
 #include "systems/release.h"
-
-#define PROMISES_NAME_WIDTH 16
-#define PROMISES_CELL_WIDTH 12
 
 static bool
 promises_row_has_class(const struct gate_row *row, const char *class)
@@ -238,274 +235,27 @@ promises_update(struct gate_state *state)
 
 /* ---- for people ---- */
 
-static const char *
-promises_word(const struct promise_cell *cell)
-{
-    if (cell->state != CELL_VIOLATED)
-        return cell->state == CELL_PROVEN ? "held" : "untested";
-    return cell->known ? "known" : "VIOLATED";
-}
-
-/* What holds for the cells of all workloads under one class. */
-struct promises_column {
-    bool untestable, untested;
-};
-
-static struct promises_column
-promises_column(const struct gate_state *state, const char *class)
-{
-    struct promises_column all = {true, true};
-
-    FOR_EACH (p, state->promises) {
-        const struct promise_cell *cell = DICT_GET(p->cells, class);
-
-        all.untestable &=
-            cell != NULL && cell->untestable != NULL && cell->rows.count == 0;
-        all.untested &= cell != NULL && cell->state == CELL_UNTESTED;
-    }
-    return all;
-}
-
-/* Without a promise it prints the titles. A column without a cell is the
- * canary's. */
-static void
-promises_line(struct buf *out, const struct gate_promise *p,
-              char *const *columns, size_t count)
-{
-    buf_printf(out, "%-*s", PROMISES_NAME_WIDTH - 1,
-               p == NULL ? "PROMISE" : p->workload);
-    for (size_t i = 0; i < count; i++) {
-        const struct promise_cell *cell =
-            p == NULL ? NULL : DICT_GET(p->cells, columns[i]);
-        CLEANUP_FREE char *text = NULL;
-
-        if (cell == NULL)
-            text =
-                xstrdup(p == NULL ? columns[i] : canary_state_names[p->canary]);
-        else if (cell->state == CELL_UNTESTED)
-            text = xstrdup(promises_word(cell));
-        else
-            text = xasprintf("%s %zu", promises_word(cell), cell->rows.count);
-        buf_printf(out, " %-*s", i + 1 < count ? PROMISES_CELL_WIDTH - 1 : 0,
-                   text);
-    }
-    buf_puts(out, "\n");
-}
-
-static void
-promises_put_unused(struct buf *out, const struct strings *kinds,
-                    const char *before)
-{
-    for (size_t i = 0; i < kinds->count; i++)
-        buf_printf(out, "%s%s", i == 0 ? before : ", ", kinds->items[i]);
-    if (kinds->count > 0)
-        buf_puts(out, " (the rows ended before their turn)\n");
-}
-
-static void
-promises_put_omitted(struct buf *out, const struct gate_state *state,
-                     const char *before)
-{
-    FOR_EACH (p, state->promises)
-        if (p->omits != NULL)
-            buf_printf(out, "%s%s: %s\n", before, p->workload, p->omits);
-}
-
-/* Prints each reason of the workloads that have a row of the class. Without
- * such a row, it prints 'otherwise'. */
-static void
-promises_put_reasons(struct buf *out, const struct gate_state *state,
-                     const char *class, const char *otherwise)
-{
-    CLEANUP(counts_release) struct counts reasons = {0};
-
-    FOR_EACH (p, state->promises) {
-        const struct promise_cell *cell = DICT_GET(p->cells, class);
-
-        FOR_EACH (row, state->rows)
-            if (promises_row_has_class(row, class) &&
-                string_is(row->workload, p->workload))
-                counts_add(&reasons, cell->why, 1);
-    }
-    if (reasons.count == 0)
-        counts_add(&reasons, otherwise, 1);
-    FOR_EACH (reason, reasons) {
-        buf_printf(out, "untested %s: ", class);
-        text_plain(out, reason->name, strlen(reason->name));
-        buf_puts(out, "\n");
-    }
-}
-
 void
-promises_text(struct buf *out, const struct gate_state *state, unsigned width)
-{
-    CLEANUP(strings_release) struct strings columns = {0};
-    size_t block = width < PROMISES_NAME_WIDTH + PROMISES_CELL_WIDTH
-                       ? SIZE_MAX
-                       : (width - PROMISES_NAME_WIDTH) / PROMISES_CELL_WIDTH;
-
-    if (state->promises.count == 0)
-        return;
-    strings_append(&columns, "canary");
-    FOR_EACH (cell, state->promises.items[0]->cells)
-        if (!promises_column(state, cell->name).untestable)
-            strings_append(&columns, cell->name);
-    for (size_t at = 0, n; at < columns.count; at += n) {
-        n = columns.count - at < block ? columns.count - at : block;
-        promises_line(out, NULL, columns.items + at, n);
-        FOR_EACH (p, state->promises)
-            promises_line(out, p, columns.items + at, n);
-        buf_puts(out, "\n");
-    }
-}
-
-/* Returns the names with this reason, or with NULL all. The caller frees. */
-static char *
-promises_join_not_tested(const struct gate_state *state, const char *why)
-{
-    struct buf names = {.max = GATE_REPORT_BYTES_MAX};
-
-    FOR_EACH (item, state->plan.not_tested) {
-        if (why != NULL && !string_is(item->text, why))
-            continue;
-        buf_puts(&names, names.len == 0 ? "" : ", ");
-        text_plain(&names, item->name, strlen(item->name));
-    }
-    return buf_take(&names);
-}
-
-void
-promises_put_not_tested(struct buf *out, const struct gate_state *state)
+promises_put_not_tested(struct buf *out, const struct gate_state *state,
+                        const char *prefix, bool all)
 {
     CLEANUP(strings_release) struct strings reasons = {0};
 
     FOR_EACH (item, state->plan.not_tested)
-        strings_add(&reasons, item->text ?: "");
+        if (all || !directed_needs_feature(directed_find(item->name)))
+            strings_add(&reasons, item->text ?: "");
     FOR_EACH (why, reasons) {
-        CLEANUP_FREE char *names = promises_join_not_tested(state, why);
+        const char *before = prefix;
 
-        buf_printf(out, "not tested: %s: ", names);
+        FOR_EACH (item, state->plan.not_tested) {
+            if (!string_is(item->text ?: "", why))
+                continue;
+            buf_puts(out, before);
+            text_plain(out, item->name, strlen(item->name));
+            before = ", ";
+        }
+        buf_puts(out, ": ");
         text_plain(out, why, strlen(why));
         buf_puts(out, "\n");
     }
-}
-
-void
-promises_put_untested(struct buf *out, const struct gate_state *state,
-                      bool brief)
-{
-    CLEANUP(buf_release) struct buf folded = {.max = out->max};
-
-    if (state->promises.count == 0)
-        return;
-    FOR_EACH (cell, state->promises.items[0]->cells) {
-        const struct promises_column all = promises_column(state, cell->name);
-        const char *why = all.untestable ? cell->untestable : cell->why;
-
-        /* An insufficient gate may be so for one of these reasons. */
-        if (all.untested && all.untestable && brief &&
-            state->outcome.status != STATUS_INSUFFICIENT)
-            buf_printf(&folded, "%s%s", folded.len > 0 ? ", " : "", cell->name);
-        else if (all.untested)
-            promises_put_reasons(out, state, cell->name, why);
-    }
-    if (folded.len > 0)
-        buf_printf(out, "untested %s (the report says why)\n",
-                   buf_text(&folded));
-    if (brief && state->plan.not_tested.count > 0) {
-        CLEANUP_FREE char *names = promises_join_not_tested(state, NULL);
-
-        buf_printf(out, "not tested: %s\n", names);
-    } else {
-        promises_put_not_tested(out, state);
-    }
-    promises_put_omitted(out, state, "");
-    promises_put_unused(out, &state->unused_faults, "untested faults: ");
-}
-
-/* Lists the reasons for untested cells, each class and reason once. */
-static void
-promises_markdown_reasons(struct buf *out, const struct gate_state *state)
-{
-    DICT_OF(struct {
-        const char *name;
-        struct buf workloads;
-    }) reasons = {0};
-
-    FOR_EACH (p, state->promises)
-        FOR_EACH (cell, p->cells) {
-            CLEANUP_FREE char *reason =
-                xasprintf("%s: %s", cell->name, cell->why);
-            struct buf *workloads;
-
-            if (cell->state != CELL_UNTESTED)
-                continue;
-            workloads = &DICT_PUT(reasons, reason)->workloads;
-            workloads->max = GATE_REPORT_BYTES_MAX;
-            buf_printf(workloads, "%s%s", workloads->len == 0 ? "" : ", ",
-                       p->workload);
-        }
-    if (reasons.count + state->plan.not_tested.count > 0)
-        buf_puts(out, "\n| untested, and why | workloads |\n|---|---|\n");
-    FOR_EACH (reason, reasons) {
-        buf_puts(out, "|");
-        table_cell(out, reason->name);
-        table_cell(out, buf_text(&reason->workloads));
-        buf_puts(out, "\n");
-        buf_release(&reason->workloads);
-    }
-    FOR_EACH (item, state->plan.not_tested) {
-        CLEANUP_FREE char *reason =
-            xasprintf("%s: %s", item->name, item->text ?: "");
-
-        buf_puts(out, "|");
-        table_cell(out, reason);
-        buf_puts(out, " all |\n");
-    }
-    dict_release(&reasons.dict);
-}
-
-/* A violated cell names only the rows that show it. */
-static void
-promises_put_rows(struct buf *out, const struct gate_state *state,
-                  const struct promise_cell *cell)
-{
-    CLEANUP(row_numbers_release) struct row_numbers shown = {0};
-
-    FOR_EACH (number, cell->rows) {
-        const struct gate_row *row = gate_state_row(state, *number);
-
-        if (cell->state != CELL_VIOLATED || row->known ||
-            gate_outcome_is(row->outcome, STATUS_VIOLATION))
-            row_numbers_add(&shown, *number);
-    }
-    table_numbers(out, &shown);
-}
-
-void
-promises_markdown(struct buf *out, const struct gate_state *state)
-{
-    if (state->promises.count == 0)
-        return;
-    buf_puts(out, "\n## Promises\n\n| workload | promise | canary |");
-    FOR_EACH (cell, state->promises.items[0]->cells)
-        table_cell(out, cell->name);
-    buf_puts(out, "\n|---|---|---|");
-    FOR_EACH (cell, state->promises.items[0]->cells)
-        buf_puts(out, "---|");
-    FOR_EACH (p, state->promises) {
-        buf_puts(out, "\n|");
-        table_cell(out, p->workload);
-        table_cell(out, p->promise);
-        table_cell(out, canary_state_names[p->canary]);
-        FOR_EACH (cell, p->cells) {
-            buf_printf(out, " %s", promises_word(cell));
-            promises_put_rows(out, state, cell);
-            buf_puts(out, " |");
-        }
-    }
-    buf_puts(out, "\n");
-    promises_markdown_reasons(out, state);
-    promises_put_omitted(out, state, "\n");
-    promises_put_unused(out, &state->unused_faults, "\nUntested faults: ");
 }

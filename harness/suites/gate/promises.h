@@ -22,14 +22,9 @@ void promises_begin_suite(struct gate_state *state, const struct matrix *m);
 /* Fills the cells from the rows. Idempotent. */
 void promises_update(struct gate_state *state);
 
-/* A table for a terminal of that width (0: any), and one for summary.md. */
-void promises_text(struct buf *out, const struct gate_state *state,
-                   unsigned width);
-void promises_markdown(struct buf *out, const struct gate_state *state);
-/* Appends the lines that say what the table leaves untested. */
-void promises_put_untested(struct buf *out, const struct gate_state *state,
-                           bool brief);
-/* Appends a line for each reason why directed trials have no row. */
-void promises_put_not_tested(struct buf *out, const struct gate_state *state);
+/* Appends a line for each reason why directed trials have no row. Those that
+ * need a feature which the system lacks are listed only with 'all'. */
+void promises_put_not_tested(struct buf *out, const struct gate_state *state,
+                             const char *prefix, bool all);
 
 #endif

@@ -1,43 +1,40 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The reports of a gate that has ended, from its state alone.
+ * The reports of a gate. People get one (artifacts/doc/doc.h): it says what
+ * happened and what to run next, then the promises that did not hold, then the
+ * details. On a terminal, the verdict is its last line.
  *
  * Threads: any.
  */
 #ifndef ORDEAL_HARNESS_GATE_REPORTS_H
 #define ORDEAL_HARNESS_GATE_REPORTS_H
 
-#include "base/buf.h"
+#include "artifacts/doc/doc.h"
 #include "harness/suites/gate/state.h"
 
 /* Two thousand rows with their reasons. */
 #define GATE_REPORT_BYTES_MAX (8u << 20)
-/* Lines of a terminal that has not been made larger. */
-#define GATE_SCREEN_LINES 24u
+#define GATE_LABEL_WIDTH 9
 
-/*
- * One screen: the worst row first, the verdict last. It is wrapped and cut for
- * a terminal of that 'width', unless that is 0. With 'claims', all claims come
- * first. With them or --verbose, it may be longer than a screen.
- */
-void gate_screen(struct buf *out, const struct gate_state *state,
-                 const char *dir, unsigned width, bool claims);
+struct gate_source {
+    const struct gate_state *state;
+    const struct ledger *ledger;
+    const char *dir;
+    const char *home;         /* where its commands are run */
+    struct doc_layout layout; /* of the terminal, if one is to show it */
+    bool claims;              /* that shows each claim, too */
+};
+
+struct doc *gate_report_new(const struct gate_source *s);
+/* Returns the report of the gate in 'dir', or NULL if there is none. The gate
+ * may be running, moved, or of an earlier release. */
+struct doc *gate_report_load(const char *dir);
 
 /* Appends the last line of the screen, without its end. */
 void gate_last_line(struct buf *out, const struct gate_state *state);
 
-void gate_summary(struct buf *out, const struct gate_state *state,
-                  const char *dir); /* Markdown */
 void gate_junit(struct buf *out, const struct gate_state *state);
 void gate_metrics(struct buf *out,
                   const struct gate_state *state); /* Prometheus */
-
-/* Returns a URL that leads from the gate's directory to the page in 'to' (may
- * be NULL), or NULL if there is no such page. The caller frees. */
-char *gate_report_url(const char *dir, const char *to);
-
-/* Markdown: a cell with its closing bar; row numbers as " row 1, row 4". */
-void table_cell(struct buf *out, const char *text);
-void table_numbers(struct buf *out, const struct row_numbers *numbers);
 
 #endif

@@ -245,7 +245,7 @@ static const struct schema state_schema = SCHEMA(
     MEMBER_AT("pending", plan.pending, .kind = SCHEMA_POINTER,
               .schema = &pending_schema),
     IN(plan, strict), IN(plan, fingerprint), TIME(spent_ns),
-    IN(plan, cwd), IN(plan, coverage), MEMBER(stale),
+    IN(plan, cwd), IN(plan, coverage), MEMBER(stale), MEMBER_SPARSE(error),
     MEMBER_AS("commit", plan.commit.id),
     MEMBER_AS("commit_subject", plan.commit.subject),
     MEMBER_AS("commit_dirty", plan.commit.dirty, .sparse = true),

@@ -187,6 +187,7 @@ struct gate_state {
     bool no_fault_tested;
     int64_t other_build_trials;
     char *build_change; /* what sets them apart, or NULL */
+    char *error;        /* what stopped its last start, or NULL */
     char *stale; /* why its results may not hold for the checkout, or NULL */
 };
 

@@ -180,6 +180,18 @@ hunt_judge(struct hunt *h)
     part_seal(&s->part, h->pool.dir, &h->known);
 }
 
+static void
+hunt_print(const struct hunt *h)
+{
+    const struct doc_layout layout = doc_layout_of_stdout(HUNT_LABEL_WIDTH);
+    CLEANUP(buf_release) struct buf text = {.max = DOC_BYTES_MAX};
+    CLEANUP(doc_free_p)
+    struct doc *report = hunt_report_new(h->saved, h->pool.dir, layout);
+
+    doc_write_text(&text, report, layout);
+    fputs(buf_text(&text), stdout);
+}
+
 int
 hunt_conclude(struct hunt *h, struct error *err)
 {
@@ -195,7 +207,7 @@ hunt_conclude(struct hunt *h, struct error *err)
     if (h->options->as_json)
         print_json(stdout, h->saved);
     else if (!h->options->silent)
-        hunt_report_print(h->saved);
+        hunt_print(h);
     if (failure->kind == ERROR_NONE)
         return 0;
     if (h->state.status == STATUS_VIOLATION) {

@@ -32,13 +32,18 @@ hunt_write_json(struct hunt *h, const char *name, const json_t *json,
 }
 
 static void
-hunt_write_report(struct hunt *h, const char *name,
-                  void (*render)(const json_t *, struct buf *))
+hunt_write_reports(struct hunt *h)
 {
-    CLEANUP(buf_release) struct buf text = {.max = HUNT_REPORT_BYTES_MAX};
+    CLEANUP(buf_release) struct buf junit = {.max = HUNT_REPORT_BYTES_MAX};
+    CLEANUP(doc_free_p)
+    struct doc *report =
+        hunt_report_new(h->saved, h->pool.dir, (struct doc_layout){0});
+    struct error err = {0};
 
-    render(h->saved, &text);
-    hunt_write(h, name, buf_text(&text));
+    if (doc_save(report, h->pool.dir, &err) < 0)
+        pool_fail(&h->pool, &err);
+    hunt_report_junit(h->saved, &junit);
+    hunt_write(h, "junit.xml", buf_text(&junit));
 }
 
 static void
@@ -119,8 +124,7 @@ hunt_save_all(struct hunt *h)
     hunt_save(h);
     h->reported_ns = pool_spent_ns(&h->pool);
     hunt_write_json(h, CATALOGUE_FILE, catalogue, JSON_COMPACT);
-    hunt_write_report(h, "report.html", hunt_report_html);
-    hunt_write_report(h, "junit.xml", hunt_report_junit);
+    hunt_write_reports(h);
 }
 
 void

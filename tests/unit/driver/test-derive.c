@@ -242,7 +242,7 @@ test_what_a_budget_leaves_out(void)
     budget_simulate(state, MINUTE_NS, 1);
     end_all(state);
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
-    gate_screen(&out, state, "dir", 0, false);
+    fixture_print(&out, "dir", 0);
     CHECK(strstr(buf_text(&out), "budget   left out redis-") != NULL);
     CHECK(strstr(buf_text(&out), "raise --budget; never ran: ") != NULL);
     budget_reopen(state);

@@ -523,11 +523,9 @@ test_assertions_that_no_run_met(void)
             json_pack("{s:b, s:b}", "a snapshot", i == 0, "a split", false));
         fixture_trial(row, manifest, LEDGER_FINISHED);
     }
-    gate_screen(&out, state, "gate", 0, false);
-    CHECK(
-        strstr(buf_text(&out),
-               "1 sometimes assertions (see the report), such as 'a split'") !=
-        NULL);
+    fixture_print(&out, "gate", 0);
+    CHECK(strstr(buf_text(&out),
+                 "no run met the sometimes assertion 'a split'") != NULL);
 }
 
 /* One screen, the worst first, the verdict last. */
@@ -541,20 +539,21 @@ test_verdict_fits_a_screen(void)
         const char *last = "";
 
         buf_init(&out, 1u << 20);
-        gate_screen(&out, state, "runs/gates/many-and-a-long-name", 80, false);
+        fixture_print(&out, "runs/gates/many-and-a-long-name", 80);
         for (const char *p = buf_text(&out); *p != '\0';
              p += strcspn(p, "\n"), p += *p == '\n') {
             CHECK(strcspn(p, "\n") <= 80);
             last = p;
             lines++;
         }
-        CHECK(lines < GATE_SCREEN_LINES);
+        CHECK(lines < 24);
         CHECK(strncmp(last,
                       violations > 0 ? "violation  gate many"
                                      : "passed  gate many",
                       17) == 0);
         if (violations > 0)
-            CHECK(strncmp(buf_text(&out), "violation    ", 13) == 0);
+            CHECK(strncmp(buf_text(&out), "replica broke a promise: ", 25) ==
+                  0);
         buf_release(&out);
         gate_state_free_p(&state);
     }

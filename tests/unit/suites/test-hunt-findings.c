@@ -460,6 +460,7 @@ test_outcome_of_a_shrink(void)
             json_pack("{s:s, s:[{s:b, s:i, s:i}]}", "outcome", outcomes[i],
                       "steps", "original", true, "runs", 3, "failed", 0);
         CLEANUP(buf_release) struct buf text = {.max = 65536};
+        CLEANUP(doc_free_p) struct doc *d = doc_new();
         CLEANUP(hunt_close) struct hunt h;
 
         hunt_begin(&h);
@@ -467,7 +468,8 @@ test_outcome_of_a_shrink(void)
         string_set(&finding_at(&h, 0)->bundle, "b");
         hunt_load_shrink(&h, finding_at(&h, 0), report);
         h.saved = hunt_state_to_json(&h.state);
-        hunt_report_text(h.saved, &text);
+        hunt_report_add_findings(d, h.saved, "hunt");
+        doc_write_text(&text, d, (struct doc_layout){.medium = DOC_LOG});
         CHECK(strstr(buf_text(&text), outcomes[i]) != NULL);
     }
 }
@@ -477,10 +479,12 @@ test_aimed_faults_exclude_the_walk(void)
 {
     json_auto_t *hunt = json_pack("{s:{s:i}, s:{s:i}}", "events", "seen", 9,
                                   "crash_points", "visited", 3);
-    json_auto_t *facts = hunt_report_coverage(hunt);
-    CLEANUP_FREE char *text = json_dumps(facts, 0);
+    CLEANUP(buf_release) struct buf text = {.max = 65536};
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
 
-    CHECK(strstr(text, "at 0 of them, not counting the walk's") != NULL);
+    hunt_report_add_coverage(d, hunt);
+    doc_write_text(&text, d, (struct doc_layout){.medium = DOC_LOG});
+    CHECK(strstr(text.data, "at 0 of them, not counting the walk's") != NULL);
 }
 
 int

@@ -20,14 +20,12 @@ next_put(struct buf *out, const char *option, const char *value)
     text_shell_word(out, value);
 }
 
-/* A path below the working directory is written relative to it. */
 static void
 next_put_path(struct buf *out, const char *option, const char *path)
 {
-    CLEANUP_FREE char *near = path_between(".", path);
-    bool below = near != NULL && strncmp(near, "..", 2) != 0 && near[0] != '-';
+    CLEANUP_FREE char *near = path_from(".", path);
 
-    next_put(out, option, below ? near : path);
+    next_put(out, option, near);
 }
 
 /* Evidence counts only in the output directory that has the record. */

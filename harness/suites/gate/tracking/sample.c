@@ -91,15 +91,16 @@ sample_is_wanted(const struct night_store *store, const char *system)
 static void
 sample_print(const struct tracked *all)
 {
-    CLEANUP(buf_release) struct buf text = {.max = SIZE_MAX / 2};
+    CLEANUP(buf_release) struct buf text = {.max = DOC_BYTES_MAX};
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
     struct tracked own = {0};
 
     FOR_EACH (f, all->findings)
-        if (f->tested_now) {
-            LIST_ADD(own.findings, f);
-            tracked_put_finding(&text, f, SAMPLE_LABEL_WIDTH);
-        }
-    tracked_put_next(&text, &own, SAMPLE_LABEL_WIDTH);
+        if (f->tested_now)
+            tracked_report_finding(d, LIST_ADD(own.findings, f));
+    tracked_report_next(d, tracked_find_urgent(&own, NULL));
+    doc_write_text(&text, d,
+                   (struct doc_layout){DOC_LOG, 0, SAMPLE_LABEL_WIDTH});
     terminal_print(stdout, buf_text(&text), SAMPLE_LABEL_WIDTH);
     list_release(&own.findings.list);
 }

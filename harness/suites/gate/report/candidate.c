@@ -8,13 +8,12 @@
  */
 #include "config.h"
 
+#include <limits.h>
 #include <string.h>
 
-#include "artifacts/page/html.h"
 #include "base/file.h"
-#include "base/text/quote.h"
 #include "harness/suites/gate/page/commit.h"
-#include "harness/suites/gate/page/page.h"
+#include "harness/suites/gate/report/report.h"
 #include "harness/suites/ledger/builds.h"
 
 #define CANDIDATE_DIGEST_LEN 12
@@ -74,15 +73,32 @@ last_pass_compare_newest_first(const void *a, const void *b)
     return strcmp(strchr(y, '\0') - tail, strchr(x, '\0') - tail);
 }
 
-static struct last_pass
-last_pass_find(const struct gate_page *p)
+/* Returns whether an earlier gate ran the row that has now failed to a pass. */
+static bool
+last_pass_has_lead(const struct gate_state *old, const struct gate_report *r)
 {
-    CLEANUP_FREE char *own = realpath(p->dir, NULL);
+    if (old == NULL || r->lead == NULL ||
+        !gate_outcome_is(r->lead->outcome, STATUS_VIOLATION) ||
+        strcmp(old->started_at ?: "", r->state->started_at ?: "") > 0)
+        return false;
+    FOR_EACH (row, old->rows)
+        if (string_is(row->scenario, r->lead->scenario) &&
+            string_is(row->system, r->lead->system) && !row->known &&
+            gate_outcome_is(row->outcome, STATUS_PASSED))
+            return true;
+    return false;
+}
+
+/* Also finds the newest gate in which the failed row passed. */
+static struct last_pass
+last_pass_find(const struct gate_report *r, struct last_pass *ret_of_row)
+{
+    CLEANUP_FREE char *own = realpath(r->source->dir, NULL);
     struct last_pass last = {0};
     bool same_suite = false;
     glob_t found;
 
-    if (dir_glob(p->dir, "../*-????????T??????Z-????", &found) < 0)
+    if (dir_glob(r->source->dir, "../*-????????T??????Z-????", &found) < 0)
         return last;
     qsort(found.gl_pathv, found.gl_pathc, sizeof(char *),
           last_pass_compare_newest_first);
@@ -94,9 +110,12 @@ last_pass_find(const struct gate_page *p)
         if (one.dir == NULL || string_is(one.dir, own))
             continue;
         one.state = gate_state_load(one.dir, &(struct error){0});
-        if (!last_pass_fits(one.state, p->state))
+        if (ret_of_row->state == NULL && last_pass_has_lead(one.state, r))
+            *ret_of_row = (struct last_pass){
+                xstrdup(one.dir), gate_state_load(one.dir, &(struct error){0})};
+        if (!last_pass_fits(one.state, r->state))
             continue;
-        same_suite = string_is(one.state->plan.suite, p->state->plan.suite);
+        same_suite = string_is(one.state->plan.suite, r->state->plan.suite);
         if (same_suite || last.state == NULL) {
             last_pass_release(&last);
             last.dir = TAKE(one.dir);
@@ -120,38 +139,40 @@ candidate_builds(const struct ledger *l)
 }
 
 static void
-candidate_put_list(struct buf *out, const char *label,
+candidate_add_list(struct doc *parent, const char *label,
                    const struct strings *lines)
 {
-    if (lines->count == 0)
-        return;
-    html_put(out, "<dt>", label, "</dt><dd>");
+    struct doc *to = doc_fact(parent, label, NULL);
+
     for (size_t i = 0; i < lines->count && i < CANDIDATE_FILES_MAX; i++) {
         if (i == CANDIDATE_LINES_SHOWN)
-            buf_printf(out, "<details><summary>%zu more</summary>",
-                       lines->count - i);
-        html_put(out, "<div>", lines->items[i], "</div>");
+            to = doc_add(to, DOC_FOLD, "%zu more", lines->count - i);
+        doc_item(to, NULL, "%s", lines->items[i]);
     }
-    buf_printf(out, "%s%s</dd>\n",
-               lines->count > CANDIDATE_FILES_MAX ? "..." : "",
-               lines->count > CANDIDATE_LINES_SHOWN ? "</details>" : "");
+    if (lines->count > CANDIDATE_FILES_MAX)
+        doc_item(to, NULL, "...");
 }
 
 static void
-candidate_put_commit(struct buf *out, const struct gate_commit *commit)
+candidate_add_commit(struct doc *line, const struct gate_commit *commit)
 {
-    CLEANUP_FREE char *id = xstrdup(commit->id);
+    size_t len = strspn(commit->id, "0123456789abcdef");
+    struct doc *id =
+        doc_add(line, DOC_CODE, "%.*s",
+                len > CANDIDATE_DIGEST_LEN ? CANDIDATE_DIGEST_LEN : INT_MAX,
+                commit->id);
 
-    if (strspn(id, "0123456789abcdef") > CANDIDATE_DIGEST_LEN)
-        id[CANDIDATE_DIGEST_LEN] = '\0';
-    html_put(out, "<code title=\"", commit->id, "\">");
-    html_put(out, "", id, "</code> ");
-    html_put(out, "", commit->subject ?: "",
-             commit->dirty ? " <b>(with uncommitted changes)</b>" : "");
+    string_set(&id->tooltip, commit->id);
+    if (commit->subject != NULL)
+        doc_add(line, DOC_PLAIN, " %s", commit->subject);
+    if (commit->dirty) {
+        doc_add(line, DOC_PLAIN, " ");
+        doc_add(line, DOC_STRONG, "(with uncommitted changes)");
+    }
 }
 
 static void
-candidate_put_builds(struct buf *out, const struct builds *all)
+candidate_add_builds(struct doc *parent, const struct builds *all)
 {
     CLEANUP(strings_release) struct strings lines = {0};
 
@@ -163,7 +184,7 @@ candidate_put_builds(struct buf *out, const struct builds *all)
 
         strings_add(&lines, line);
     }
-    candidate_put_list(out, "build", &lines);
+    candidate_add_list(parent, "build", &lines);
 }
 
 static void
@@ -210,10 +231,10 @@ candidate_compare_builds(struct strings *changes, const struct builds *old,
 }
 
 static void
-candidate_put_changes(const struct gate_page *p, const struct last_pass *last,
-                      const struct builds *now)
+candidate_add_changes(const struct gate_report *r, struct doc *parent,
+                      const struct last_pass *last, const struct builds *now)
 {
-    const struct gate_plan *was = &last->state->plan, *is = &p->state->plan;
+    const struct gate_plan *was = &last->state->plan, *is = &r->state->plan;
     CLEANUP_FREE char *path = xasprintf("%s/" LEDGER_FILE, last->dir);
     CLEANUP_FREE char *old_knobs =
         json_dumps(was->target.knobs, JSON_SORT_KEYS);
@@ -234,82 +255,71 @@ candidate_put_changes(const struct gate_page *p, const struct last_pass *last,
     candidate_add_change(&changes, "knobs", old_knobs ?: "default",
                          knobs ?: "default");
     candidate_add_change(&changes, "Ordeal", last->state->ordeal,
-                         p->state->ordeal);
-    candidate_put_list(p->out, "changed since", &changes);
+                         r->state->ordeal);
+    candidate_add_list(parent, "changed since", &changes);
 }
 
-void
-gate_page_put_commit(const struct gate_page *p)
-{
-    buf_puts(p->out, "<p id=\"commit\">Commit ");
-    if (p->state->plan.commit.id == NULL)
-        buf_puts(p->out, "unknown: no git checkout, and no $ORDEAL_COMMIT");
-    else
-        candidate_put_commit(p->out, &p->state->plan.commit);
-    buf_puts(p->out, "</p>\n");
-}
-
-/* 'dir' may be NULL: a CI job keeps the record of findings, but no gates. */
-static void
-candidate_put_pass(const struct gate_page *p, const char *dir,
-                   const char *started_at, const struct gate_commit *commit)
+/* Returns the fact. 'dir' may be NULL: a CI job keeps the record of findings,
+ * but no gates. */
+static struct doc *
+candidate_add_pass(const struct gate_report *r, struct doc *parent,
+                   const char *label, const char *dir, const char *started_at,
+                   const struct gate_commit *commit)
 {
     CLEANUP(strings_release)
-    struct strings commits = commit_log_since(&p->state->plan, commit->id);
+    struct strings commits = commit_log_since(&r->state->plan, commit->id);
+    struct doc *fact = doc_fact(parent, label, NULL);
 
-    gate_page_put_link(p, dir, started_at);
+    report_link(fact, dir, started_at);
     if (commit->id != NULL) {
-        buf_puts(p->out, ", at ");
-        candidate_put_commit(p->out, commit);
+        doc_add(fact, DOC_PLAIN, ", at ");
+        candidate_add_commit(fact, commit);
     }
-    if (last_pass_limit(p->state) != NULL)
-        buf_puts(
-            p->out,
-            " <span class=\"dim\">(later passes may have been luck)</span>");
-    buf_puts(p->out, "</dd>\n");
-    candidate_put_list(p->out,
+    candidate_add_list(parent,
                        commits.count < COMMIT_LOG_MAX ? "commits since"
                                                       : "newest commits",
                        &commits);
-}
-
-static void
-candidate_put_step(struct buf *out, const char *purpose, const char *command)
-{
-    if (command == NULL)
-        return;
-    html_put(out, "<dt>", purpose, "</dt>");
-    html_put(out, "<dd><pre class=\"command\">", command, "</pre></dd>\n");
+    return fact;
 }
 
 void
-gate_page_put_candidate(const struct gate_page *p)
+report_add_candidate(const struct gate_report *r)
 {
-    CLEANUP(last_pass_release) struct last_pass last = last_pass_find(p);
-    CLEANUP(builds_release) struct builds now = candidate_builds(p->ledger);
-    const struct tracked_finding *open = last_pass_limit(p->state);
+    CLEANUP(last_pass_release) struct last_pass of_row = {0};
+    CLEANUP(last_pass_release)
+    struct last_pass last = last_pass_find(r, &of_row);
+    CLEANUP(builds_release)
+    struct builds now = candidate_builds(r->source->ledger);
+    const struct tracked_finding *open = last_pass_limit(r->state);
+    struct doc *s = doc_add(r->root, DOC_SECTION, "What was tested");
+    struct doc *fact = doc_fact(doc_only(s, DOC_FILES), "commit", NULL),
+               *pass = NULL;
 
-    buf_puts(p->out, "<dl id=\"candidate\">\n");
-    candidate_put_builds(p->out, &now);
-    buf_puts(p->out, "<dt>last pass</dt><dd>");
+    if (r->state->plan.commit.id == NULL)
+        buf_puts(&fact->text,
+                 "unknown: no git checkout, and no $ORDEAL_COMMIT");
+    else
+        candidate_add_commit(fact, &r->state->plan.commit);
+    candidate_add_builds(doc_mark(s, "candidate", NULL), &now);
+    if (of_row.state != NULL && !string_is(of_row.dir, last.dir))
+        candidate_add_pass(r, s, "this row last passed", of_row.dir,
+                           of_row.state->started_at,
+                           &of_row.state->plan.commit);
     if (last.state != NULL) {
-        candidate_put_pass(p, last.dir, last.state->started_at,
-                           &last.state->plan.commit);
-        candidate_put_changes(p, &last, &now);
+        pass = candidate_add_pass(r, s, "last pass", last.dir,
+                                  last.state->started_at,
+                                  &last.state->plan.commit);
+        candidate_add_changes(r, s, &last, &now);
     } else if (open != NULL && open->good_at != NULL) {
-        candidate_put_pass(p, NULL, open->good_at,
-                           &(struct gate_commit){.id = open->good_commit});
+        pass =
+            candidate_add_pass(r, s, "last pass", NULL, open->good_at,
+                               &(struct gate_commit){.id = open->good_commit});
     } else {
-        buf_printf(
-            p->out,
-            "none %s (gates with --only or --nemesis do not count)</dd>\n",
-            open != NULL ? "before the open finding"
-                         : "in this output directory");
+        doc_fact(s, "last pass",
+                 "none %s (gates with --only or --nemesis do not count)",
+                 open != NULL ? "before the open finding"
+                              : "in this output directory");
     }
-    FOR_EACH (f, p->state->tracked.findings) {
-        candidate_put_step(p->out, "shrink it", f->shrink);
-        candidate_put_step(p->out, "find the commit", f->bisect);
-        candidate_put_step(p->out, "retest it", f->retest);
-    }
-    buf_puts(p->out, "</dl>\n");
+    if (pass != NULL && open != NULL)
+        doc_add(pass, DOC_DIM, " (later passes may have been luck)");
 }

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The first lines: what happened in a sentence, where, and what to run next. */
+#include "config.h"
+
+#include <inttypes.h>
+
+#include "artifacts/hunt/report.h"
+#include "artifacts/never-ran.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "base/text/quote.h"
+#include "harness/suites/gate/budget.h"
+#include "harness/suites/gate/report/report.h"
+
+static const char *const opening_meanings[STATUS_COUNT] = {
+    [STATUS_PASSED] = "No new violation was found",
+    [STATUS_INSUFFICIENT] = "There is too little evidence for a pass",
+    [STATUS_UNKNOWN] = "A checker could not decide",
+    [STATUS_INFRA] = "The test infrastructure failed",
+    [STATUS_DIRTY] = "A fault may not have been healed",
+    [STATUS_INTERNAL] = "Ordeal itself failed",
+    [STATUS_VIOLATION] = "The system broke a promise"};
+
+/* Returns the finding of an earlier night that decides the status, or NULL. */
+static const struct tracked_finding *
+opening_find_earlier(const struct gate_state *state)
+{
+    if (state->outcome.status == STATUS_PASSED)
+        return NULL;
+    FOR_EACH (f, state->tracked.findings)
+        if (!f->failed_now && (state->plan.scope.release || f->tested_now) &&
+            tracked_finding_status(f) == state->outcome.status)
+            return f;
+    return NULL;
+}
+
+/* Returns the first finding that fails the gate, or NULL. */
+static const struct gate_finding *
+opening_find_new(const struct gate_state *state)
+{
+    FOR_EACH (f, state->findings)
+        if (f->state == FINDING_NEW || f->state == FINDING_EXPIRED)
+            return f;
+    return NULL;
+}
+
+/* Returns the cause of a status that no row has, or NULL. */
+static const char *
+opening_find_cause(const struct gate_report *r)
+{
+    const struct gate_state *state = r->state;
+    const json_t *note =
+        json_array_get(json_get_path(r->saved, "parts", "notes"), 0);
+
+    if (state->stale != NULL)
+        return state->stale;
+    if (note != NULL)
+        return json_get_text(note, "text");
+    if (state->progress != GATE_FINISHED)
+        return "the gate was interrupted";
+    if (state->hunt != NULL && state->outcome.status != STATUS_INSUFFICIENT &&
+        gate_outcome_is(state->hunt->outcome, state->outcome.status))
+        return state->hunt->text;
+    for (size_t i = 0; i < state->gaps.count; i++)
+        if (state->gaps.items[i].kind == GAP_PROMISE)
+            return state->gaps.items[i].text;
+    if (state->gaps.count > 0)
+        return state->gaps.items[0].text;
+    return never_ran_lacks_faults(r->saved) ? "no fault was tested to a verdict"
+                                            : NULL;
+}
+
+static void
+opening_put_violation(struct buf *out, const struct gate_report *r)
+{
+    const struct gate_state *state = r->state;
+    const struct gate_finding *found = opening_find_new(state);
+    const json_t *suspect = json_array_get(state->suspects, 0);
+
+    if (r->lead != NULL) {
+        buf_printf(out, "%s broke a promise: ", r->lead->system);
+        report_put_reason(out, r, r->lead);
+    } else if (hunt_report_lead(r->hunt) != NULL) {
+        hunt_report_put_sentence(r->hunt, out);
+    } else if (found != NULL) {
+        buf_printf(out, "%s: %s", opening_meanings[STATUS_VIOLATION],
+                   found->signature);
+    } else if (state->plan.strict && suspect != NULL) {
+        buf_printf(out, "--strict counts a suspect as a violation: %s",
+                   json_get_text(suspect, "signature"));
+    } else {
+        buf_puts(out, opening_meanings[STATUS_VIOLATION]);
+    }
+}
+
+static void
+opening_put_sentence(struct buf *out, const struct gate_report *r)
+{
+    const struct gate_state *state = r->state;
+    const struct tracked_finding *earlier = opening_find_earlier(state);
+    enum run_status status = state->outcome.status;
+    const char *cause = opening_find_cause(r);
+
+    if (!state->outcome.ended && r->lead == NULL) {
+        buf_puts(out, "This gate has not ended");
+    } else if (r->lead == NULL && earlier != NULL &&
+               opening_find_new(state) == NULL) {
+        buf_printf(out, "An earlier finding is still open: %s",
+                   earlier->signature);
+    } else if (status == STATUS_VIOLATION || !state->outcome.ended) {
+        opening_put_violation(out, r);
+    } else if (state->error != NULL) {
+        buf_printf(out, "%s: %s", opening_meanings[status], state->error);
+    } else if (r->lead != NULL &&
+               (r->lead->state == ROW_DONE || cause == NULL)) {
+        buf_printf(out, "%s: ", opening_meanings[status]);
+        report_put_reason(out, r, r->lead);
+    } else if (status != STATUS_PASSED && cause != NULL) {
+        buf_printf(out, "%s: %s", opening_meanings[status], cause);
+    } else {
+        buf_puts(out, opening_meanings[status]);
+    }
+    if (out->data[out->len - 1] != '.')
+        buf_puts(out, ".");
+}
+
+static const char *
+opening_consequence(const struct gate_state *state)
+{
+    bool passed = gate_outcome_is(state->outcome, STATUS_PASSED);
+
+    if (state->plan.part.count > 0)
+        return " This is only a part: 'ordeal merge' has the verdict.";
+    if (!state->plan.scope.release)
+        return passed ? " This gate does not decide a release." : "";
+    return passed ? " This build passes the release gate."
+                  : " Do not release this build.";
+}
+
+/* A resumed gate runs what is missing, and with a budget what was left out. */
+static void
+opening_add_resume(const struct gate_report *r, struct doc *parent)
+{
+    const struct gate_state *state = r->state;
+    CLEANUP_FREE char *dir = path_from(r->source->home, r->source->dir);
+    int64_t left_out_ns = 0;
+    struct buf *command;
+
+    FOR_EACH (row, state->rows)
+        if (row->skipped == SKIP_LEFT_OUT && state->merged.count == 0 &&
+            gate_outcome_is(state->outcome, STATUS_INSUFFICIENT))
+            left_out_ns += budget_row_ns(state, row);
+    if (state->progress != GATE_INTERRUPTED && left_out_ns == 0)
+        return;
+    command = doc_buf(doc_fact(parent, "resume", NULL), DOC_COMMAND);
+    buf_puts(command, "ordeal gate --resume ");
+    text_shell_word(command, dir);
+    if (left_out_ns > 0)
+        buf_printf(command, " --budget %" PRId64 "m",
+                   (int64_t)(left_out_ns / NS_PER_S / 60 + 2));
+}
+
+void
+report_add_opening(const struct gate_report *r)
+{
+    const struct ledger_finding *found =
+        r->lead == NULL ? NULL : report_lead_finding(r, r->lead);
+    const json_t *hunted = r->lead == NULL ? hunt_report_lead(r->hunt) : NULL;
+    struct doc *first = doc_add(r->root, DOC_PARAGRAPH, NULL);
+    struct buf *sentence = doc_buf(first, DOC_STRONG);
+    struct doc *next = doc_add(r->root, DOC_SECTION, NULL);
+
+    opening_put_sentence(sentence, r);
+    buf_puts(sentence, opening_consequence(r->state));
+    doc_weigh(doc_mark(first, "decision", NULL), 6, false);
+    if (r->state->outcome.status == STATUS_VIOLATION)
+        doc_fact(next, "error", "%s", r->state->error ?: "");
+    if (r->lead != NULL && r->lead->state == ROW_DONE) {
+        report_add_row(r, next, r->lead);
+        report_add_repeat(r, next, r->lead);
+    } else if (hunted != NULL) {
+        hunt_report_add_steps(next, hunted, r->state->hunt->directory);
+    }
+    opening_add_resume(r, next);
+    tracked_report_next(
+        next,
+        tracked_find_urgent(&r->state->tracked,
+                            found != NULL ? found->signature
+                                          : json_get_string(hunted, "lead")));
+}

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "config.h"
+
+#include <inttypes.h>
+
+#include "artifacts/held.h"
+#include "artifacts/never-ran.h"
+#include "artifacts/page/page.h"
+#include "artifacts/suspects.h"
+#include "artifacts/untested.h"
+#include "base/file.h"
+#include "base/json-get.h"
+#include "base/paths.h"
+#include "harness/scenario/steps.h"
+#include "harness/suites/gate/gate-internal.h"
+#include "harness/suites/gate/report/report.h"
+#include "harness/suites/gate/tracking/leftovers.h"
+
+#define REPORT_LEFT_OUT_MAX 5u
+
+struct doc *
+report_link(struct doc *parent, const char *dir, const char *text)
+{
+    CLEANUP_FREE char *page =
+        dir == NULL ? NULL : xasprintf("%s/" PAGE_FILE, dir);
+
+    return doc_link(parent, page, "%s", text);
+}
+
+void
+report_link_rows(const struct gate_report *r, struct doc *parent,
+                 const struct row_numbers *numbers)
+{
+    FOR_EACH (number, *numbers) {
+        const struct gate_row *row = gate_state_row(r->state, *number);
+        CLEANUP_FREE char *text = xasprintf("row %" PRId64, *number);
+
+        doc_add(parent, DOC_PLAIN, number == numbers->items[0] ? " " : ", ");
+        report_link(parent, row == NULL ? NULL : gate_row_attempt(row)->bundle,
+                    text);
+    }
+}
+
+void
+report_link_path(const struct gate_report *r, struct doc *parent,
+                 const char *dir)
+{
+    CLEANUP_FREE char *near = path_from(r->source->home, dir);
+    CLEANUP_FREE char *text = xasprintf("%s/" PAGE_FILE, near);
+
+    report_link(parent, dir, text);
+}
+
+/* ---- counts and notes ---- */
+
+static void
+report_add_counts(struct doc *parent, const char *label,
+                  const struct counts *counts, const char *after)
+{
+    struct buf *line = &doc_fact(parent, label, NULL)->text;
+
+    FOR_EACH (count, *counts)
+        buf_printf(line, "%s%" PRId64 " %s", line->len > 0 ? ", " : "",
+                   count->value, count->name);
+    buf_puts(line, line->len > 0 ? after : "");
+}
+
+/* Names the rows that the budget left out, as far as one line goes. */
+static void
+report_add_left_out(struct doc *parent, const struct gate_state *state)
+{
+    struct buf *line = &doc_fact(parent, "budget", NULL)->text;
+    size_t count = 0;
+
+    FOR_EACH (row, state->rows)
+        if (row->skipped == SKIP_LEFT_OUT && count++ < REPORT_LEFT_OUT_MAX)
+            buf_printf(line, "%s%s", line->len == 0 ? "left out " : ", ",
+                       row->scenario);
+    if (count > REPORT_LEFT_OUT_MAX)
+        buf_printf(line, " and %zu more (see the report)",
+                   count - REPORT_LEFT_OUT_MAX);
+}
+
+static void
+report_add_totals(const struct gate_report *r, struct doc *parent)
+{
+    CLEANUP(counts_release) struct counts by_status = {0};
+
+    FOR_EACH (row, r->state->rows)
+        counts_add(&by_status, gate_row_word(row), 1);
+    report_add_counts(parent, "rows", &by_status, "");
+    FOR_EACH (row, r->state->rows)
+        if (gate_outcome_is(row->outcome, STATUS_PASSED) &&
+            gate_attempt_evidence(gate_row_attempt(row),
+                                  STEPS_EXCUSED_EVIDENCE) > 0)
+            doc_fact(parent, "note", "%s: %s", row->scenario,
+                     gate_row_reason(row));
+    report_add_left_out(parent, r->state);
+}
+
+static void
+report_add_notes(const struct gate_report *r, struct doc *parent)
+{
+    const struct gate_state *state = r->state;
+    CLEANUP(counts_release) struct counts by_state = {0};
+    const json_t *note;
+    size_t i;
+
+    FOR_EACH (claim, state->claims)
+        counts_add(&by_state, claim_state_names[claim->state], 1);
+    report_add_counts(
+        parent, "claims", &by_state,
+        r->source->claims ? "" : " (each with --claims, or in the report)");
+    json_array_foreach (json_get_path(r->saved, "parts", "notes"), i, note) {
+        const char *dir = json_get_text(note, "directory");
+
+        doc_fact(parent, "parts", "%s%s%s", json_get_text(note, "text"),
+                 dir[0] == '\0' ? "" : ": ", dir);
+    }
+    if (state->plan.part.count == 0 && !state->plan.scope.release)
+        untested_put_filter(&doc_fact(parent, "note",
+                                      "suite '%s' counts for no release",
+                                      state->plan.suite)
+                                 ->text,
+                            " with ", r->saved);
+    if (state->other_build_trials > 0)
+        doc_fact(parent, "note",
+                 "the system has changed: %" PRId64
+                 " earlier runs count only for their findings",
+                 state->other_build_trials);
+    doc_fact(parent, "changed", "%s", state->build_change ?: "");
+}
+
+static void
+report_add_files(const struct gate_report *r, struct doc *parent)
+{
+    static const char *const names[] = {GATE_FILE, LEDGER_FILE, "junit.xml",
+                                        "metrics.prom"};
+    struct doc *files = doc_fact(parent, "files", NULL);
+
+    doc_fact(parent, "began", "%s, ran for %" PRId64 " min, seed %s, Ordeal %s",
+             r->state->started_at ?: "",
+             (int64_t)(r->state->spent_ns / NS_PER_S + 59) / 60,
+             gate_state_seed(r->state) ?: "", r->state->ordeal ?: "");
+    doc_link_files(files, r->source->dir, names, ARRAY_LEN(names));
+}
+
+static void
+report_add_outages(const struct gate_report *r)
+{
+    struct doc *s = doc_add(r->root, DOC_SECTION, "Time without service");
+    struct texts pages = {0};
+
+    FOR_EACH (class, r->state->outages) {
+        const struct gate_row *row = gate_state_row(r->state, class->worst_row);
+
+        if (row != NULL && gate_row_attempt(row)->bundle != NULL)
+            DICT_PUT(pages, class->class)->text =
+                xasprintf("%s/" PAGE_FILE, gate_row_attempt(row)->bundle);
+    }
+    outage_report(doc_weigh(s, 1, false), &r->state->outages, &pages);
+    FOR_EACH (page, pages)
+        free(page->text);
+    dict_release(&pages.dict);
+}
+
+/* ---- the whole ---- */
+
+void
+gate_last_line(struct buf *out, const struct gate_state *state)
+{
+    json_auto_t *saved = gate_state_to_json(state);
+
+    buf_printf(out, "%s  gate %s  (seed %s)", gate_outcome_name(state->outcome),
+               state->plan.suite, gate_state_seed(state));
+    never_ran_put(out, saved);
+}
+
+static void
+report_add_title(const struct gate_report *r)
+{
+    const struct gate_state *state = r->state;
+    const char *status =
+        state->outcome.ended ? gate_outcome_name(state->outcome) : "unfinished";
+    CLEANUP_FREE char *class = xasprintf("badge %s", status);
+    struct buf *title;
+
+    doc_mark(doc_add(r->root, DOC_PLAIN, "%s", status), NULL, class);
+    doc_only(doc_add(r->root, DOC_PLAIN, ":"), DOC_MARKDOWN);
+    title = &doc_add(r->root, DOC_PLAIN, " gate %s", state->plan.suite)->text;
+    if (state->plan.target.system != NULL && state->rows.count > 0)
+        buf_printf(title, " of %s", state->rows.items[0]->system);
+    untested_put_filter(title, " ", r->saved);
+    never_ran_put_knobs(title, r->saved, " with ", NULL);
+}
+
+static void
+report_add_end(const struct gate_report *r)
+{
+    const struct gate_hunt *hunt = r->state->hunt;
+    struct doc *s = doc_add(r->root, DOC_SECTION, "This gate"), *fact;
+
+    report_add_totals(r, doc_weigh(s, 1, false));
+    s = doc_weigh(doc_add(r->root, DOC_SECTION, NULL), 2, false);
+    if (hunt != NULL) {
+        fact = doc_fact(s, "hunt", "%s", hunt->text ?: "");
+        if (hunt->directory != NULL)
+            report_link_path(r, doc_add(fact, DOC_PARAGRAPH, NULL),
+                             hunt->directory);
+    }
+    s = doc_weigh(doc_add(r->root, DOC_SECTION, NULL), 2, false);
+    report_add_notes(r, s);
+    report_add_files(r,
+                     doc_only(doc_add(r->root, DOC_SECTION, NULL), DOC_FILES));
+    doc_only(doc_fact(r->root, "page", "%s/" PAGE_FILE, r->source->dir),
+             DOC_TEXT);
+    doc_only(doc_fact(r->root, "report", "%s/summary.md", r->source->dir),
+             DOC_LOG);
+    gate_last_line(
+        &doc_only(doc_add(r->root, DOC_PARAGRAPH, NULL), DOC_TEXT)->text,
+        r->state);
+}
+
+struct doc *
+gate_report_new(const struct gate_source *s)
+{
+    json_auto_t *saved = gate_state_to_json(s->state);
+    json_auto_t *hunt =
+        s->state->hunt == NULL ? NULL : gate_hunt_load(s->state->hunt);
+    const json_t *properties = json_object_get(saved, "properties");
+    const struct gate_report r = {.root = doc_new(),
+                                  .source = s,
+                                  .state = s->state,
+                                  .saved = saved,
+                                  .hunt = hunt,
+                                  .lead = report_choose_lead(s->state)};
+    bool passed = gate_outcome_is(s->state->outcome, STATUS_PASSED);
+
+    report_add_title(&r);
+    report_add_opening(&r);
+    report_add_broken(&r);
+    held_report_checks(r.root, properties);
+    report_add_findings(&r);
+    report_add_other_rows(&r);
+    report_add_entries(&r);
+    /* A list of commits may be long, and explains only a failure. */
+    if (!passed)
+        report_add_candidate(&r);
+    report_add_failures(&r);
+    suspects_report(r.root, s->state->suspects);
+    report_add_promises(&r);
+    held_report(r.root, properties, s->layout);
+    report_add_outages(&r);
+    report_add_untested(&r);
+    if (passed)
+        report_add_candidate(&r);
+    report_add_all_rows(&r);
+    held_report_table(r.root, properties);
+    report_add_claims(&r);
+    report_add_end(&r);
+    return r.root;
+}
+
+static void
+report_relocate(char **path, const char *dir, struct arena *a)
+{
+    const char *now = leftovers_locate(dir, *path, a);
+
+    if (now != *path)
+        string_set(path, now);
+}
+
+struct doc *
+gate_report_load(const char *dir)
+{
+    CLEANUP(gate_state_free_p)
+    struct gate_state *state = gate_state_load(dir, &(struct error){0});
+    CLEANUP_FREE char *path = xasprintf("%s/" LEDGER_FILE, dir);
+    CLEANUP(ledger_release) struct ledger ledger = {0};
+    CLEANUP(arena_release) struct arena a = {0};
+
+    if (state == NULL)
+        return NULL;
+    ledger_join(&ledger, path, &(struct error){0}); /* old gates have none */
+    FOR_EACH (row, state->rows)
+        FOR_EACH (attempt, row->attempts)
+            report_relocate(&attempt->bundle, dir, &a);
+    if (state->hunt != NULL)
+        report_relocate(&state->hunt->directory, dir, &a);
+    return gate_report_new(
+        &(struct gate_source){.state = state,
+                              .ledger = &ledger,
+                              .dir = dir,
+                              .home = state->plan.cwd ?: "."});
+}
