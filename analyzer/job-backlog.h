@@ -34,8 +34,4 @@ int job_backlog_read(const char *history, int64_t since_ns,
                      struct job_backlog *ret, struct error *err);
 void job_backlog_release(struct job_backlog *b);
 
-/* In the details of a checker: what it has excused may be a lasting bug, which
- * only the jobs after this time can show. */
-#define JOB_EXCUSED_UNTIL "excused_until_ns"
-
 #endif

@@ -85,7 +85,9 @@ const struct schema checker_result_schema =
            MEMBER_LIST(crashes, result_witness_schema, .sparse = true),
            MEMBER_LIST(excused, result_witness_schema, .sparse = true),
            MEMBER_REST(details), MEMBER_POINTER(untested, strings_schema),
-           MEMBER(setting), MEMBER_SPARSE(infra), MEMBER(unchecked),
+           MEMBER(setting), MEMBER_SPARSE(infra),
+           MEMBER_LIST(stalls, span_schema, .sparse = true),
+           MEMBER_SPARSE(excused_until_ns), MEMBER(unchecked),
            MEMBER(undecided), MEMBER_SPARSE(recorded), MEMBER(engine),
            MEMBER(confirmed_by), MEMBER(workload));
 #undef SCHEMA_OF

@@ -16,13 +16,14 @@ static const struct schema outage_fault_schema =
 #define SCHEMA_OF struct result_outage
 const struct schema result_outage_schema = SCHEMA(
     MEMBER(from_ns), MEMBER(to_ns), MEMBER(starved), MEMBER_SPARSE(held_ns),
-    MEMBER_SPARSE(cut), MEMBER_SPARSE(rate_limited),
+    MEMBER_SPARSE(lost_ns), MEMBER_SPARSE(cut), MEMBER_SPARSE(rate_limited),
     MEMBER_LIST(faults, outage_fault_schema));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct downtime
-const struct schema downtime_schema = SCHEMA(
-    MEMBER(id), MEMBER(ns), MEMBER_SPARSE(starved), MEMBER_SPARSE(unfinished));
+const struct schema downtime_schema =
+    SCHEMA(MEMBER(id), MEMBER(ns), MEMBER_SPARSE(lost_ns),
+           MEMBER_SPARSE(starved), MEMBER_SPARSE(unfinished));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct class_downtime

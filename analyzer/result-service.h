@@ -30,6 +30,7 @@ struct outage_fault {
 struct result_outage {
     int64_t from_ns, to_ns;
     int64_t held_ns;   /* that time, just before 'from_ns' */
+    int64_t lost_ns;   /* the part that the host withheld from the system */
     bool cut;          /* by the next fault or the load's end, not by service */
     bool starved;      /* the host can explain its length */
     bool rate_limited; /* most of its requests were */
@@ -39,7 +40,7 @@ struct result_outage {
 /* The longest outage that one fault caused. */
 struct downtime {
     int64_t id; /* of the fault */
-    int64_t ns;
+    int64_t ns, lost_ns;
     bool starved;
     bool unfinished; /* the load ended during an outage of this fault */
 };

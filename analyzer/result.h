@@ -53,6 +53,10 @@ struct result_span {
     struct optional_int from_ns, to_ns;
 };
 
+struct result_spans {
+    LIST_OF(struct result_span);
+};
+
 /* The entry of one checker or model. */
 struct checker_result {
     char *checker, *reason, *anomaly;
@@ -65,6 +69,8 @@ struct checker_result {
     struct result_witnesses excused; /* crashes that the host can explain */
     struct result_span *timed;       /* in which something took too long */
     bool infra;                      /* the host can explain the violation */
+    struct result_spans stalls;      /* of the host, near such a violation */
+    int64_t excused_until_ns;        /* see excuses.h; 0: nothing is excused */
     bool recorded;                   /* it repeats the run's own entry */
     char *unchecked, *undecided;     /* why there may be further violations */
     char *setting;                   /* replaces that of the declaration */

@@ -20,6 +20,9 @@ int64_t service_watch_failover(const char *history);
  * 'at_once', it must have failed for long, and before that fault too. */
 bool service_watch_is_recovering(const char *history, bool at_once);
 
+/* Returns whether the load ends in a failure that has lasted for longer. */
+bool service_watch_has_stalled(const char *history);
+
 /* Returns whether the load is in an outage for which the system answers. */
 bool service_watch_owes_writes(const char *history);
 

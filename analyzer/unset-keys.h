@@ -19,6 +19,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "base/clock.h"
+
 #define KEY_UNDECLARED "undeclared"
 
 /* Metadata key: each daemon with ports that clients do not call, as a map with
@@ -33,6 +35,12 @@
  * not.
  */
 #define HOLD_TIME_NOTE "hold_time"
+
+/* While this key is unset, the driver waits so much longer than its default.
+ * The note says what happened only in that time. */
+#define RECOVERY_KEY "recovery_s"
+#define RECOVERY_GRACE_NS (90 * NS_PER_S)
+#define RECOVERY_LATE_NOTE "late"
 
 #define UNSET_KEYS_MAX 16
 
@@ -54,6 +62,7 @@ struct unset_key {
     const char *map;      /* that has it; NULL: the top level */
     const char *workload; /* whose parameter it is, or NULL */
     unsigned topic;       /* 0: Ordeal measures it */
+    bool timed;           /* it decides only whether something took too long */
     const char *strict;   /* as YAML; NULL: find_strict() has it */
     const char *promise;  /* what the strict value says */
     json_t *(*find_strict)(const struct table *t);

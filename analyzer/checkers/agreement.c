@@ -19,7 +19,7 @@ agreement_check(struct checker_run *run)
     checker_violation(run, "%.0f s after the last fault was healed, %s",
                       (double)fields_number(&note->fields, "waited_ns") / 1e9,
                       difference);
-    checker_timed(run, remark_began_ns(note), note->time_ns);
+    checker_waited(run, note);
     witness_event(run, note->event);
 }
 

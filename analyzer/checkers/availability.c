@@ -17,6 +17,8 @@
 #include "analyzer/table/disturbances.h"
 #include "analyzer/table/errors.h"
 #include "analyzer/table/notes.h"
+#include "analyzer/unset-keys.h"
+#include "base/json-get.h"
 
 enum { STUCK_REPLICA, NO_READS, PARTIAL_OUTAGE, STUCK_KEY };
 
@@ -67,7 +69,7 @@ availability_break(struct checker_run *run, enum anomaly anomaly,
     else
         run->finding.anomaly = anomaly;
     if (!run->finding.timed)
-        checker_timed(run, remark_began_ns(note), note->time_ns);
+        checker_waited(run, note);
 }
 
 /* 'when' ends the sentence "no write succeeded in 10 s". */
@@ -106,7 +108,7 @@ availability_check_catch_up(struct checker_run *run, const struct remark *note)
                       (double)fields_number(&note->fields, "waited_ns") / 1e9,
                       (long long)fields_number(&note->fields, "highest"));
     run->finding.anomaly = FOUND_OWN(STUCK_REPLICA);
-    checker_timed(run, remark_began_ns(note), note->time_ns);
+    checker_waited(run, note);
     witness_event(run, note->event);
 }
 
@@ -192,6 +194,24 @@ availability_check_keys(struct checker_run *run, const struct remark *note)
     }
 }
 
+/* The driver has waited beyond the recovery time, because its key is unset. */
+static void
+availability_check_late(struct checker_run *run)
+{
+    const struct remark *note =
+        NOTES_NEXT(run->table, NULL, RECOVERY_LATE_NOTE);
+
+    if (note == NULL || run->finding.verdict == VERDICT_INVALID ||
+        !json_get_is(run->table->meta, RECOVERY_KEY, KEY_UNDECLARED))
+        return;
+    run->finding.anomaly = FOUND_NO_RECOVERY;
+    checker_violation(run, "%s only after %.0f s",
+                      fields_text(&note->fields, "text"),
+                      (double)fields_number(&note->fields, "waited_ns") / 1e9);
+    checker_timed(run, remark_began_ns(note), note->time_ns, INT64_MAX);
+    witness_event(run, note->event);
+}
+
 static void
 availability_check(struct checker_run *run)
 {
@@ -218,6 +238,7 @@ availability_check(struct checker_run *run)
         }
         FOR_EACH_NOTE (r, run->table, "unread")
             availability_check_reads(run, r);
+        availability_check_late(run);
         outages_check(run, FOUND_OWN(PARTIAL_OUTAGE));
         if (run->finding.verdict == VERDICT_INVALID)
             string_set(&run->finding.entry.reason, run->finding.text);
@@ -228,7 +249,7 @@ availability_check(struct checker_run *run)
     checker_violation(run, "every fault was healed, with proof, but: %s%s",
                       missing, buf_text(&unread));
     run->finding.anomaly = FOUND_NO_RECOVERY;
-    checker_timed(run, remark_began_ns(note), note->time_ns);
+    checker_waited(run, note);
     witness_event(run, note->event);
 }
 
@@ -305,6 +326,7 @@ const struct checker_ops checker_availability_ops = {
                                  .rank = RANK_OUTAGE,
                                  .released = "availability"}},
     .check = availability_check,
+    .excuse = outages_excuse,
 };
 
 /* Returns whether a fault that outlasted the note had hit a primary. */

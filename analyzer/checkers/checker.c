@@ -166,11 +166,37 @@ checker_not_applicable(struct checker_run *run, const char *fmt, ...)
 }
 
 void
-checker_timed(struct checker_run *run, int64_t from_ns, int64_t to_ns)
+checker_timed(struct checker_run *run, int64_t from_ns, int64_t to_ns,
+              int64_t excess_ns)
 {
     run->finding.timed = true;
     run->finding.from_ns = from_ns;
     run->finding.to_ns = to_ns;
+    run->finding.excess_ns = excess_ns;
+}
+
+/* A wait that owes the system no time has made up for any host. One that an
+ * older release has stored keeps its verdict: it could spare a quarter. */
+void
+checker_waited(struct checker_run *run, const struct remark *note)
+{
+    int64_t excess_ns = fields_number(&note->fields, "extended_ns"), owed_ns;
+
+    if (!fields_int(&note->fields, "owed_ns", &owed_ns))
+        excess_ns =
+            excess_ns / 4 * 3 + fields_number(&note->fields, "waited_ns") / 4;
+    else if (owed_ns == 0)
+        excess_ns = INT64_MAX;
+    checker_timed(run, remark_began_ns(note), note->time_ns, excess_ns);
+}
+
+void
+checker_postpone(struct checker_run *run, double until_ns)
+{
+    int64_t *ns = &run->finding.entry.excused_until_ns;
+
+    if (until_ns > (double)*ns && until_ns < (double)INT64_MAX)
+        *ns = (int64_t)until_ns;
 }
 
 /* Kept in order and once each. */

@@ -60,6 +60,7 @@ struct finding {
     /* INVALID only because something took too long in this span. */
     bool timed;
     int64_t from_ns, to_ns;
+    int64_t excess_ns; /* the host explains it if it has withheld more time */
     /* What the checker adds to its entry itself; report_add takes it. */
     struct checker_result entry;
 };
@@ -121,6 +122,9 @@ struct checker_ops {
     /* What it takes for granted of the system (promises.h). */
     bool needs_memory;
     void (*check)(struct checker_run *run);
+    /* The part of 'check' that may call checker_postpone(), or NULL. It also
+     * gets a growing history, without facts and without 'note'. */
+    void (*excuse)(struct checker_run *run);
 };
 
 #define CHECKER_NEEDS(function) (UINT64_C(1) << FUNCTION_##function)
@@ -193,8 +197,17 @@ void checker_unknown(struct checker_run *run, const char *fmt, ...)
 void checker_not_applicable(struct checker_run *run, const char *fmt, ...)
     PRINTF_LIKE(2, 3);
 
-/* Marks the violation as one that a starved host could cause in this span. */
-void checker_timed(struct checker_run *run, int64_t from_ns, int64_t to_ns);
+/* Marks the violation as one that a busy host could cause in this span, which
+ * was too long by 'excess_ns'. */
+void checker_timed(struct checker_run *run, int64_t from_ns, int64_t to_ns,
+                   int64_t excess_ns);
+
+/* The same for the driver's wait that the note ends. */
+void checker_waited(struct checker_run *run, const struct remark *note);
+
+/* Says that something was excused which may be a lasting bug, and until when
+ * faults excuse more of it (analyzer/excuses.h). */
+void checker_postpone(struct checker_run *run, double until_ns);
 
 /* Adds an event, or all events of an operation, to the first witness. */
 void witness_event(struct checker_run *run, uint32_t event);

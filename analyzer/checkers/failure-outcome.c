@@ -163,8 +163,8 @@ failure_outcome_check(struct checker_run *run)
         checker_violation(run, "%s", why);
     /* A slow host can keep a system from serving, but not the reverse. */
     if (observed != NULL && run->finding.verdict == VERDICT_INVALID &&
-        strcmp(observed, "fails_closed") == 0)
-        checker_timed(run, t->first_ns, t->last_ns);
+        strcmp(observed, "fails_closed") == 0 && ready != NULL)
+        checker_waited(run, ready);
     run->finding.entry.reason = result_text(why);
     run->finding.entry.details = json_pack(
         "{s:s, s:s, s:s?}", "failure", json_get_text(row, "id"), "expected",

@@ -333,6 +333,15 @@ exits_last_is_own(const struct table *t, const char *node)
            !exits_excused(t, d->note, &why);
 }
 
+bool
+exits_last_was_starved(const struct table *t, const char *node, struct buf *why)
+{
+    const struct disturbance *d = DISTURBANCE_LAST(t, REACH_EXIT, .node = node);
+
+    return d != NULL && !exits_recurs(t, d->note) &&
+           host_starved_exit(t, d->note->time_ns, why);
+}
+
 static void
 exits_describe(const struct table *t, const struct remark *services,
                const struct remark *ended, const struct remark *log,
@@ -431,6 +440,7 @@ unexpected_exit_check(struct checker_run *run)
     }
     string_set(&run->finding.entry.reason, "");
     deaths_check(run);
+    deaths_excuse(run);
     if (table_last_note(t, "console_lost") != NULL)
         checker_unknown(run, "a console could not be read");
 }
@@ -453,4 +463,5 @@ const struct checker_ops checker_unexpected_exit_ops = {
                    .name = "crash",
                    .rank = RANK_CAUSE}},
     .check = unexpected_exit_check,
+    .excuse = deaths_excuse,
 };

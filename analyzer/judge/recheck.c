@@ -6,6 +6,7 @@
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/judge/recheck.h"
 #include "analyzer/table/jobs.h"
+#include "analyzer/table/service.h"
 #include "analyzer/unset-keys.h"
 
 struct recheck {
@@ -57,6 +58,7 @@ recheck_run(const struct recheck *r)
     CLEANUP(opportunities_free_p) struct opportunities *uncounted = NULL;
     struct checker_run run = *r->strict;
     struct table view = *run.table;
+    struct service_timeline service = *run.service;
     struct jobs jobs;
 
     view.meta = meta;
@@ -65,6 +67,9 @@ recheck_run(const struct recheck *r)
         jobs.promises = downstream_promises_of(meta);
         view.jobs = &jobs;
     }
+    if (json_is_integer(json_object_get(meta, RECOVERY_KEY)))
+        service.recovery_ns = service.longest_recovery_ns;
+    run.service = &service;
     run.table = &view;
     run.opportunities = uncounted = opportunities_new(&view);
     run.finding = (struct finding){0};
@@ -169,7 +174,8 @@ recheck_unset_keys(const struct checker_ops *ops, struct checker_run *run,
     if (!finding_has_anomaly(&run->finding))
         return;
     for (const struct unset_key *k = unset_keys; k->name != NULL; k++) {
-        if (unset_key_is_open(k, run->table->meta))
+        if (unset_key_is_open(k, run->table->meta) &&
+            (!k->timed || run->finding.timed))
             r.lenient[k - unset_keys] = k->find_lenient(run->table);
         any |= r.lenient[k - unset_keys] != NULL;
     }

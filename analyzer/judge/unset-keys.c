@@ -8,6 +8,7 @@
 #include "analyzer/table/tokens.h"
 #include "analyzer/unset-keys.h"
 #include "base/json-get.h"
+#include "base/keys/keys.h"
 
 static json_t *
 lenient_true(const struct table *t)
@@ -81,6 +82,20 @@ lenient_pool_size(const struct table *t)
     return audit_count(t, "slots_held");
 }
 
+static json_t *
+strict_recovery(const struct table *t)
+{
+    return json_integer(keys_whole(NULL, AT_TOP, RECOVERY_KEY));
+}
+
+/* The run has waited for so long. What takes longer counts as never. */
+static json_t *
+lenient_recovery(const struct table *t)
+{
+    return json_integer(keys_whole(NULL, AT_TOP, RECOVERY_KEY) +
+                        RECOVERY_GRACE_NS / NS_PER_S);
+}
+
 const struct unset_key unset_keys[] = {
     {"dead_letters", DOWNSTREAM_KEY, .topic = TOPIC_OWED_JOBS,
      .strict = "false", .promise = "no job is ever given up",
@@ -111,6 +126,9 @@ const struct unset_key unset_keys[] = {
     {"pool_size", .workload = "slots",
      .promise = "all slots can be held at once",
      .find_strict = strict_pool_size, .find_lenient = lenient_pool_size},
+    {RECOVERY_KEY, .timed = true,
+     .promise = "a recovery takes at most so many seconds",
+     .find_strict = strict_recovery, .find_lenient = lenient_recovery},
     {0},
 };
 static_assert(ARRAY_LEN(unset_keys) <= UNSET_KEYS_MAX, "raise UNSET_KEYS_MAX");

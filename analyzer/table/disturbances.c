@@ -33,6 +33,7 @@ disturbances_add(struct table *t, struct disturbance d)
 {
     ARRAY_GROW(t->disturbances, t->disturbance_count, t->disturbance_cap, 16);
     d.at[STAGE_NEVER] = never;
+    d.share = 1;
     t->disturbances[t->disturbance_count++] = d;
 }
 
@@ -72,7 +73,8 @@ disturbances_add_note(struct table *t, const struct remark *r,
 
     if (kind == DISTURBANCE_EXIT)
         from.ns = moment_before(r).ns;
-    if (kind == DISTURBANCE_STALL) /* a sample covers the time before it */
+    /* A sample covers the time before it. */
+    if (kind == DISTURBANCE_STALL || kind == DISTURBANCE_BUSY)
         from.ns -= (double)fields_number(&r->fields, "span_ms") * 1e6;
     if (kind == DISTURBANCE_LINK)
         to = moment_of_note(disturbances_find_link(t, r));
@@ -85,8 +87,18 @@ disturbances_add_note(struct table *t, const struct remark *r,
 static void
 disturbances_add_sample(struct table *t, const struct remark *r)
 {
-    if (fields_get(&r->fields, "starved") != NULL)
+    bool starved = fields_get(&r->fields, "starved") != NULL;
+    int64_t span_ms = fields_number(&r->fields, "span_ms"), lost_ms;
+
+    if (starved)
         disturbances_add_note(t, r, DISTURBANCE_STALL, "starved host");
+    if (!fields_int(&r->fields, "lost_ms", &lost_ms))
+        lost_ms = starved ? span_ms : 0;
+    if (lost_ms > 0 && lost_ms <= span_ms) {
+        disturbances_add_note(t, r, DISTURBANCE_BUSY, "busy host");
+        t->disturbances[t->disturbance_count - 1].share =
+            (double)lost_ms / (double)span_ms;
+    }
     if (fields_flag(&r->fields, "full"))
         disturbances_add_note(t, r, DISTURBANCE_HOST_FULL, "full host");
     if (fields_number(&r->fields, "oom_kills") > 0)
@@ -255,6 +267,16 @@ disturbances_last(const struct table *t, const struct touch *q)
         if (disturbance_touches(t, &t->disturbances[i], q))
             return &t->disturbances[i];
     return NULL;
+}
+
+double
+disturbances_expiry_ns(const struct table *t, enum reach reach)
+{
+    double ns = -INFINITY;
+
+    FOR_EACH_DISTURBANCE (d, t, reach)
+        ns = fmax(ns, disturbance_to_ns(d, reach));
+    return fmin(ns, (double)t->last_ns + (double)reach_rules[reach].after_ns);
 }
 
 struct moment

@@ -31,6 +31,7 @@ enum disturbance_kind {
     DISTURBANCE_OOM = 1 << 6,       /* its kernel killed a process */
     DISTURBANCE_NO_SPACE = 1 << 7,  /* a node logged ENOSPC */
     DISTURBANCE_OBSTACLE = 1 << 8,  /* a limit or an answer of Ordeal's own */
+    DISTURBANCE_BUSY = 1 << 9,      /* the host withheld time from the system */
 };
 
 /* Only a fault has four different stages. All else begins, and then ends. */
@@ -58,6 +59,7 @@ struct disturbance {
     const struct fault_record *fault; /* or NULL, and then it has a note */
     const struct remark *note;
     struct moment at[STAGE_COUNT];
+    double share;        /* of its time in which it acted */
     uint32_t next_alike; /* the index of the next one of its kind */
 };
 
@@ -69,6 +71,7 @@ enum reach {
     REACH_EXIT,
     REACH_FAILOVER,
     REACH_STALL,
+    REACH_LOST_TIME,
     REACH_OBSTACLE,
     /* Data. */
     REACH_REPLAY,
@@ -151,6 +154,10 @@ bool disturbance_can_have(const struct disturbance *d, enum reach reach);
 /* Return where the reach of a disturbance begins and ends, with its margins. */
 double disturbance_from_ns(const struct disturbance *d, enum reach reach);
 double disturbance_to_ns(const struct disturbance *d, enum reach reach);
+
+/* Returns when the last such reach ends, if all is healed by the history's end.
+ */
+double disturbances_expiry_ns(const struct table *t, enum reach reach);
 
 /* Returns when the first fault began. */
 struct moment disturbances_first_fault(const struct table *t);

@@ -34,15 +34,3 @@ notes_load_event(const struct table *t)
             return r->event;
     return 0;
 }
-
-int64_t
-notes_extension_ns(const struct table *t, int64_t time_ns)
-{
-    int64_t ns;
-
-    for (uint32_t i = 0; i < t->remark_count; i++)
-        if (t->remarks[i].time_ns == time_ns &&
-            fields_int(&t->remarks[i].fields, "extended_ns", &ns))
-            return ns;
-    return 0;
-}

@@ -25,8 +25,4 @@ const struct remark *notes_at(const struct table *t, int64_t event);
 /* Returns the event at which the load began, or 0. */
 uint32_t notes_load_event(const struct table *t);
 
-/* Returns by how much the driver extended the wait that ended at this time,
- * because the host was starved. */
-int64_t notes_extension_ns(const struct table *t, int64_t time_ns);
-
 #endif

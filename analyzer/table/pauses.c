@@ -3,7 +3,6 @@
 
 #include <fnmatch.h>
 
-#include "analyzer/table/disturbances.h"
 #include "analyzer/table/errors.h"
 #include "analyzer/table/pauses.h"
 #include "base/compare.h"
@@ -61,20 +60,20 @@ pauses_previous_request_ns(const struct table *t, double ns)
 }
 
 double
-pauses_seconds(const struct table *t, const struct pause_question *q,
-               const char **ret_cause)
+pauses_seconds(const struct table *t, enum reach reach,
+               const struct pause_question *q, const char **ret_cause)
 {
     double ns = 0;
 
     /* A client that retries slowly leaves samples without a request. */
     if (pauses_are_disproved(t, q))
         return 0;
-    FOR_EACH_DISTURBANCE (d, t, REACH_STALL, .from = moment_at(q->from_ns),
+    FOR_EACH_DISTURBANCE (d, t, reach, .from = moment_at(q->from_ns),
                           .to = moment_at(q->to_ns)) {
         struct pause_question part = *q, wider;
 
-        part.from_ns = fmax(q->from_ns, disturbance_from_ns(d, REACH_STALL));
-        part.to_ns = fmin(q->to_ns, disturbance_to_ns(d, REACH_STALL));
+        part.from_ns = fmax(q->from_ns, disturbance_from_ns(d, reach));
+        part.to_ns = fmin(q->to_ns, disturbance_to_ns(d, reach));
         /* The stall may have hit a request that was already under way. */
         wider = part;
         wider.from_ns =
@@ -82,8 +81,9 @@ pauses_seconds(const struct table *t, const struct pause_question *q,
         if (part.to_ns <= part.from_ns ||
             (pauses_are_disproved(t, &part) && pauses_are_disproved(t, &wider)))
             continue;
-        ns += part.to_ns - part.from_ns;
-        *ret_cause = fields_text(&d->note->fields, "starved");
+        ns += d->share * (part.to_ns - part.from_ns);
+        if (fields_get(&d->note->fields, "starved") != NULL)
+            *ret_cause = fields_text(&d->note->fields, "starved");
     }
     return ns / 1e9;
 }

@@ -10,7 +10,7 @@
 #ifndef ORDEAL_ANALYZER_TABLE_PAUSES_H
 #define ORDEAL_ANALYZER_TABLE_PAUSES_H
 
-#include "analyzer/table/table.h"
+#include "analyzer/table/disturbances.h"
 
 struct pause_question {
     double from_ns, to_ns;
@@ -24,9 +24,9 @@ struct pause_question {
 bool pauses_are_disproved(const struct table *t,
                           const struct pause_question *q);
 
-/* Returns for how long the host paused the system in the span. If it did,
- * *ret_cause is the measurement. */
-double pauses_seconds(const struct table *t, const struct pause_question *q,
-                      const char **ret_cause);
+/* Returns for how long the host paused the system in the span: by REACH_STALL
+ * or REACH_LOST_TIME. If it was starved, *ret_cause is the measurement. */
+double pauses_seconds(const struct table *t, enum reach reach,
+                      const struct pause_question *q, const char **ret_cause);
 
 #endif

@@ -21,6 +21,7 @@ const struct reach_rule reach_rules[REACH_COUNT] = {
     [REACH_EXIT] = {DISTURBANCE_EXIT, .to = STAGE_HEALED},
     [REACH_FAILOVER] = {DISTURBANCE_FAILOVER, .to = STAGE_HEALED},
     [REACH_STALL] = {DISTURBANCE_STALL, .to = STAGE_HEALED},
+    [REACH_LOST_TIME] = {DISTURBANCE_BUSY, .to = STAGE_HEALED},
     [REACH_OBSTACLE] = {DISTURBANCE_OBSTACLE, .to = STAGE_HEALED},
 
     /* A recovery may replay any change. */

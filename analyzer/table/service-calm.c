@@ -163,25 +163,36 @@ calm_find(const struct service_timeline *s, unsigned ignored,
     calm_interrupt(&c, service_clamp(t->last_ns), 0);
 }
 
-void
-service_find_calm(struct service_timeline *s)
+/* A sample does not say when the host withheld its part, so that ends it. */
+static void
+calm_find_pauses(const struct table *t, enum reach reach,
+                 struct service_gaps *pauses)
 {
-    const struct table *t = s->table;
-
-    calm_find(s, FAULT_DOES_NOTHING, &s->calm);
-    calm_find(s, FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM, &s->calm_nodes);
-    FOR_EACH_DISTURBANCE (d, t, REACH_STALL) {
+    FOR_EACH_DISTURBANCE (d, t, reach) {
         const struct pause_question q = {
-            .from_ns = fmin(fmax(disturbance_from_ns(d, REACH_STALL), 0),
+            .from_ns = fmin(fmax(disturbance_from_ns(d, reach), 0),
                             (double)SERVICE_TIME_MAX),
-            .to_ns = disturbance_to_ns(d, REACH_STALL)};
+            .to_ns = disturbance_to_ns(d, reach)};
+        int64_t to_ns = service_clamp(d->note->time_ns);
 
         if (!pauses_are_disproved(t, &q))
             service_gaps_add(
-                &s->starved,
-                (struct service_gap){.from_ns = (int64_t)q.from_ns,
-                                     .to_ns = service_clamp(d->note->time_ns)});
+                pauses,
+                (struct service_gap){
+                    .from_ns =
+                        to_ns - (int64_t)(d->share *
+                                          fmax((double)to_ns - q.from_ns, 0)),
+                    .to_ns = to_ns});
     }
+}
+
+void
+service_find_calm(struct service_timeline *s)
+{
+    calm_find(s, FAULT_DOES_NOTHING, &s->calm);
+    calm_find(s, FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM, &s->calm_nodes);
+    calm_find_pauses(s->table, REACH_STALL, &s->starved);
+    calm_find_pauses(s->table, REACH_LOST_TIME, &s->lost);
 }
 
 struct service_gap
@@ -195,10 +206,9 @@ service_overlap(const struct service_gap *gap, const struct service_gap *period)
 }
 
 int64_t
-service_starved_ns(const struct service_timeline *s, int64_t from_ns,
-                   int64_t to_ns)
+service_gaps_within_ns(const struct service_gaps *all, int64_t from_ns,
+                       int64_t to_ns)
 {
-    const struct service_gaps *all = &s->starved;
     int64_t ns = 0;
 
     for (size_t i = service_gaps_after(all, from_ns);

@@ -165,7 +165,7 @@ service_add_up(const struct service_timeline *s,
             period == last || period->at_work ||
                 (last != NULL && string_is(period->after, last->after) &&
                  span.to_ns - period->from_ns <= gap->to_ns - last->from_ns));
-        sum.starved_ns += service_starved_ns(s, span.from_ns, span.to_ns);
+        sum.lost_ns += service_lost_ns(s, &span);
     }
     return sum;
 }

@@ -96,7 +96,7 @@ static bool
 summary_is_starved(const struct service_timeline *s,
                    const struct service_gap *g)
 {
-    return service_starved_ns(s, g->from_ns, g->to_ns) >
+    return service_gaps_within_ns(&s->starved, g->from_ns, g->to_ns) >
            service_gap_ns(g) / SUMMARY_STARVED_PARTS;
 }
 
@@ -237,6 +237,7 @@ summary_add_turn(const struct service_timeline *s, const struct active *a,
             continue;
         time.ns = service_gap_ns(part);
         time.starved = summary_is_starved(s, part);
+        time.lost_ns = service_lost_ns(s, part);
     }
     /* A fault that failed does not show that its class is harmless. */
     if (time.ns == 0 && fields_get(&f->injected.fields, "error") != NULL)
@@ -315,6 +316,7 @@ summary_add_outage(const struct service_timeline *s, const struct part *p,
     o->held_ns = p->held_ns;
     o->cut = !g->ended;
     o->starved = summary_is_starved(s, g);
+    o->lost_ns = service_lost_ns(s, g);
     o->rate_limited = g->throttled > g->requests / 2;
     FOR_EACH_DISTURBANCE (d, s->table, REACH_FAULT) {
         const struct fault_record *f = d->fault;

@@ -98,7 +98,7 @@ watch_awaits_calls(const struct service_timeline *s,
            every_ns <= s->recovery_ns &&
            watch_is_long(s, NULL, gap, every_ns) &&
            s->to_ns - calm->from_ns - WATCH_SILENCE_NS - lease_ns <=
-               s->recovery_ns + 2 * every_ns;
+               s->longest_recovery_ns + 2 * every_ns;
 }
 
 static bool
@@ -115,8 +115,10 @@ watch_awaits_jobs(const struct service_timeline *s)
            (every_ns > 0 && watch_awaits_calls(s, &s->last_schedule, every_ns));
 }
 
-bool
-service_watch_is_recovering(const char *history, bool at_once)
+enum watch_state { WATCH_SERVING, WATCH_RECOVERING, WATCH_STALLED };
+
+static enum watch_state
+watch_find_state(const char *history, bool at_once)
 {
     CLEANUP(table_free_p)
     struct table *t = outline_read(history, false, &(struct error){0});
@@ -134,13 +136,26 @@ service_watch_is_recovering(const char *history, bool at_once)
             struct service_gap span = service_overlap(gap, &s->calm.items[i]);
             struct service_stall stall = service_measure(s, lane, &span);
 
-            stall.proven_ns -= service_starved_ns(s, span.from_ns, span.to_ns);
-            if (stall.proven_ns > s->recovery_ns &&
+            if (stall.proven_ns - service_lost_ns(s, &span) >
+                    s->longest_recovery_ns &&
                 service_is_significant(lane, stall.unserved))
-                return false;
+                return WATCH_STALLED;
             recovering |=
                 stall.unserved > 0 && s->calm.items[i].to_ns >= s->to_ns;
         }
     }
-    return recovering || watch_awaits_jobs(s);
+    return recovering || watch_awaits_jobs(s) ? WATCH_RECOVERING
+                                              : WATCH_SERVING;
+}
+
+bool
+service_watch_is_recovering(const char *history, bool at_once)
+{
+    return watch_find_state(history, at_once) == WATCH_RECOVERING;
+}
+
+bool
+service_watch_has_stalled(const char *history)
+{
+    return watch_find_state(history, true) == WATCH_STALLED;
 }

@@ -4,6 +4,7 @@
 
 #include "analyzer/table/outline.h"
 #include "analyzer/table/service.h"
+#include "analyzer/unset-keys.h"
 #include "base/array.h"
 #include "base/compare.h"
 #include "base/json-get.h"
@@ -446,6 +447,11 @@ service_timeline_of_shard(const struct table *t, const char *shard)
     s->least_ns = SERVICE_LEAST_NS;
     s->out_since_ns = SERVICE_TIME_MAX;
     s->recovery_ns = service_clamp(json_get_int(t->meta, PROMISES_RECOVERY));
+    s->longest_recovery_ns = s->recovery_ns;
+    if (s->recovery_ns > 0 &&
+        json_get_is(t->meta, RECOVERY_KEY, KEY_UNDECLARED))
+        s->longest_recovery_ns =
+            service_clamp(s->recovery_ns + RECOVERY_GRACE_NS);
     end_event = service_find_load(s);
     service_find_replies(s);
     if (shard != NULL)
@@ -484,6 +490,7 @@ service_timeline_free(struct service_timeline *s)
     free(s->calm.items);
     free(s->calm_nodes.items);
     free(s->starved.items);
+    free(s->lost.items);
     free(s->backlog.items);
     free(s->schedule.items);
     free(s);

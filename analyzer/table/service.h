@@ -102,6 +102,7 @@ struct service_timeline {
     int64_t from_ns, to_ns; /* the load; both are 0 without one */
     int64_t least_ns;       /* a shorter gap is the usual pace of the load */
     int64_t recovery_ns;    /* 0: the history does not say */
+    int64_t longest_recovery_ns; /* with the grace of an unset 'recovery_s' */
     struct service_request *requests; /* by attempt */
     uint32_t first, end;              /* the attempts of the load */
     bool only_reads;                  /* these then stand for the writes */
@@ -122,7 +123,8 @@ struct service_timeline {
     /* Nothing recorded harms the system; or nothing but the downstream
      * service's faults, which show in the calls that they hit. */
     struct service_gaps calm, calm_nodes;
-    struct service_gaps starved;
+    /* The host was starved; and the time that it withheld from the system. */
+    struct service_gaps starved, lost;
 
     /* Accepted jobs waited and no worker called; no tick called. */
     struct service_gaps backlog, schedule;
@@ -188,9 +190,17 @@ void service_find_job_gaps(struct service_timeline *s);
 
 /* ---- service-calm.c ---- */
 
-/* Returns for how long the host was starved between two times. */
-int64_t service_starved_ns(const struct service_timeline *s, int64_t from_ns,
-                           int64_t to_ns);
+/* Returns how much of the time between two others lies in the gaps. */
+int64_t service_gaps_within_ns(const struct service_gaps *all, int64_t from_ns,
+                               int64_t to_ns);
+
+/* Returns how much of a span the host withheld from the system. */
+static inline int64_t
+service_lost_ns(const struct service_timeline *s,
+                const struct service_gap *span)
+{
+    return service_gaps_within_ns(&s->lost, span->from_ns, span->to_ns);
+}
 
 /* Returns the part of a gap that lies in a period. Its length may be negative.
  */
@@ -214,7 +224,7 @@ struct service_sum {
      * least as long after a fault of the same class. Also without those in
      * which the system was at work, as in a recovery that is crashed again. */
     int64_t unexplained_ns;
-    int64_t starved_ns;
+    int64_t lost_ns;
 };
 
 /* Returns whether the attempt failed, other than a correct system may make it

@@ -427,16 +427,15 @@ deploy_recovery_is_over(void *ctx)
 int
 deploy_wait_recovered(const struct cluster *cluster,
                       const struct system *system, struct remote *remotes,
-                      int64_t timeout_ns, bool (*given_up)(void),
-                      struct error *err)
+                      struct clock *clock, int64_t timeout_ns,
+                      bool (*given_up)(void), struct error *err)
 {
     struct deploy_wait wait = {.cluster = cluster,
                                .system = system,
                                .remotes = remotes,
                                .given_up = given_up};
 
-    return deploy_await(&wait, deploy_recovery_is_over, clock_monotonic(),
-                        timeout_ns, err);
+    return deploy_await(&wait, deploy_recovery_is_over, clock, timeout_ns, err);
 }
 
 void
@@ -457,8 +456,8 @@ deploy_retry_starts(const struct cluster *cluster, const struct system *system,
             started |= system_start_down(&n, &ignored) == 0;
     }
     if (started)
-        deploy_wait_recovered(cluster, system, remotes, timeout_ns, given_up,
-                              &ignored);
+        deploy_wait_recovered(cluster, system, remotes, clock_monotonic(),
+                              timeout_ns, given_up, &ignored);
 }
 
 /* ---- installing and starting ---- */

@@ -55,8 +55,8 @@ int deploy_wait_ready(const struct cluster *cluster,
 /* The same after the last heal, without a wait for a daemon that has exited. */
 int deploy_wait_recovered(const struct cluster *cluster,
                           const struct system *system, struct remote *remotes,
-                          int64_t timeout_ns, bool (*given_up)(void),
-                          struct error *err);
+                          struct clock *clock, int64_t timeout_ns,
+                          bool (*given_up)(void), struct error *err);
 /* Starts the daemons again that exited during their start, and waits as above.
  * A starved host may explain one such exit, but not two in a row. */
 void deploy_retry_starts(const struct cluster *cluster,

@@ -31,6 +31,8 @@ struct host_watch {
     bool strict; /* the host never counts as starved */
     void (*record)(void *ctx, struct note *n);
     void *ctx;
+    _Atomic int64_t lost_ns;
+    _Atomic int64_t due_ns; /* the end of the current sample */
     atomic_bool stopping;
     pthread_t thread;
 };
@@ -89,6 +91,45 @@ watch_explain(const struct host_watch *w, const struct watch_sample *s,
                  (long long)(l->memory_available_bytes >> 20));
 }
 
+/*
+ * Returns the share of a sample in which the system waited for a CPU. Whatever
+ * wakes one of its threads, as a call on /data does, may have waited as long in
+ * one of Ordeal's. But no chain of threads gets less than its part of the run
+ * queue, unless one of them shows that.
+ */
+static double
+watch_queued_share(const struct host_watch *w, const struct watch_sample *s,
+                   bool starved)
+{
+    const struct run_delay *d = &w->delay;
+    double span = (double)MAX(s->load.span_ns, 1);
+    double longest = (double)s->waited_ns / span;
+    double fair = 1 - 1 / MAX(s->load.runnable, 1.0);
+    double chain = 2 * (double)d->system_waited_ns / span + d->system_new;
+
+    /* The threads of machines and of other hosts are not known. */
+    if (d->system_ns == 0 && (d->system_threads == 0 || s->waited_ns == 0))
+        return starved ? MAX(longest, fair) : longest;
+    return MIN(chain, MAX(longest, fair));
+}
+
+/* Returns the time that the host has withheld. The system's threads would have
+ * waited for each other on any host. */
+static int64_t
+watch_lost_ns(const struct host_watch *w, const struct watch_sample *s,
+              bool starved)
+{
+    const struct host_load *l = &s->load;
+    double share = 1 - (1 - watch_queued_share(w, s, starved)) * MAX(s->own, 1);
+
+    if (w->strict || !(starved || l->idle < WATCH_BUSY_IDLE))
+        return 0;
+    share = MAX(MAX(share, l->withheld), MAX(l->memory_pressure, 0));
+    return MIN(
+        MAX((int64_t)(share * (double)l->span_ns), starved ? s->late_ns : 0),
+        l->span_ns);
+}
+
 /* A figure that is unknown, or a count that is 0, is left out. */
 static void
 watch_put(struct note *n, const char *key, bool known, int64_t value)
@@ -98,15 +139,17 @@ watch_put(struct note *n, const char *key, bool known, int64_t value)
 }
 
 static void
-watch_record(const struct host_watch *w, const struct watch_sample *s,
-             bool calm_too)
+watch_record(struct host_watch *w, const struct watch_sample *s, bool calm_too)
 {
     const struct host_load *l = &s->load;
     struct note n = {.name = "host"};
     char starved[WATCH_REASON_MAX];
+    int64_t lost_ms;
 
     watch_explain(w, s, starved);
-    if (!calm_too && starved[0] == '\0' && !host_load_full(l) &&
+    lost_ms = watch_lost_ns(w, s, starved[0] != '\0') / NS_PER_MS;
+    w->lost_ns += lost_ms * NS_PER_MS;
+    if (!calm_too && starved[0] == '\0' && lost_ms == 0 && !host_load_full(l) &&
         l->oom_kills == 0)
         return;
     note_int(&n, "span_ms", (l->span_ns + l->suspended_ns) / NS_PER_MS);
@@ -115,6 +158,7 @@ watch_record(const struct host_watch *w, const struct watch_sample *s,
               (int64_t)(100 * l->runnable));
     watch_put(&n, "system_percent", s->own > 0, (int64_t)(100 * s->own));
     watch_put(&n, "delay_ms", true, MAX(s->waited_ns, s->late_ns) / NS_PER_MS);
+    watch_put(&n, "lost_ms", lost_ms > 0 || starved[0] != '\0', lost_ms);
     watch_put(&n, "memory_mib", l->memory_available_bytes >= 0,
               l->memory_available_bytes >> 20);
     watch_put(&n, "disk_mib", l->disk_free_bytes >= 0,
@@ -144,6 +188,7 @@ watch_measure(struct host_watch *w, bool was_full)
     struct watch_sample s = {.late_ns = 0};
     int64_t end_ns = clock_now_ns(clock) + WATCH_TICKS * WATCH_TICK_NS;
 
+    w->due_ns = end_ns;
     do {
         int64_t due_ns = clock_now_ns(clock) + WATCH_TICK_NS;
 
@@ -192,9 +237,23 @@ host_watch_start(const char *dir, bool emulated,
     w->strict = strict != NULL && strcmp(strict, "1") == 0;
     w->record = record;
     w->ctx = ctx;
+    w->due_ns = INT64_MAX;
     if (pthread_create(&w->thread, NULL, watch_main, w) != 0)
         assert(!"cannot start a thread");
     return w;
+}
+
+/* After a stall, other threads may run before the one that measures it. */
+int64_t
+host_watch_lost_ns(struct host_watch *w)
+{
+    int64_t overdue_ns;
+
+    if (w == NULL || w->strict)
+        return 0;
+    overdue_ns = clock_now_ns(clock_monotonic()) - w->due_ns;
+    return w->lost_ns +
+           (overdue_ns > WATCH_TICKS * WATCH_TICK_NS ? overdue_ns : 0);
 }
 
 void

@@ -18,6 +18,9 @@ struct host_watch;
 struct host_watch *host_watch_start(const char *dir, bool emulated,
                                     void (*record)(void *ctx, struct note *n),
                                     void *ctx);
+/* Returns how much time the host has withheld from the system so far. NULL is
+ * fine. */
+int64_t host_watch_lost_ns(struct host_watch *w);
 /* Records a last sample. NULL is fine. */
 void host_watch_stop(struct host_watch *w);
 

@@ -431,6 +431,12 @@ monitor_starved_ns(struct monitor *m)
     return m == NULL ? 0 : atomic_load(&m->starved_ns);
 }
 
+int64_t
+monitor_lost_ns(struct monitor *m)
+{
+    return m == NULL ? 0 : host_watch_lost_ns(m->host);
+}
+
 static void
 monitor_start_threads(struct monitor *m, const char *logs_path,
                       struct clock *clock)

@@ -47,6 +47,8 @@ void monitor_stop_flood(struct monitor *m);
 
 /* Returns for how long the host has been starved so far. NULL is fine. */
 int64_t monitor_starved_ns(struct monitor *m);
+/* The same for the time that it has withheld from the system. */
+int64_t monitor_lost_ns(struct monitor *m);
 
 /* Queries a node's status, and records it if it changed. */
 struct system_status monitor_sample(struct monitor *m, unsigned node,

@@ -80,8 +80,11 @@ delay_read_thread(struct delay_walk *w, int pid, int tid, bool of_system)
     ran_ms = delay_step(&w->before->ran_ms, &w->now.ran_ms, tid, ran_ns);
     waited_ms =
         delay_step(&w->before->waited_ms, &w->now.waited_ms, tid, waited_ns);
-    if (of_system)
+    if (of_system) {
         w->now.system_ns += ((int64_t)ran_ms + waited_ms) * NS_PER_MS;
+        w->now.system_waited_ns += waited_ms * NS_PER_MS;
+        w->now.system_threads++;
+    }
     if (waited_ms > w->longest_ms && !delay_is_background(w, tid))
         w->longest_ms = waited_ms;
 }

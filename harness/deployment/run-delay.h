@@ -17,6 +17,8 @@ struct run_delay {
     /* How long the threads of local nodes' services ran or waited to, in all,
      * between the last two calls. */
     int64_t system_ns;
+    int64_t system_waited_ns; /* the part in which they waited */
+    unsigned system_threads;
     unsigned system_new; /* its runnable threads that are too new for that */
 };
 

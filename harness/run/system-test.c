@@ -367,7 +367,7 @@ system_ask_steps(struct system_test *t, struct trial *trial)
         on = system_ask_one(t, load, &step);
     on = on && trial_await_jobs(trial, &(struct error){0}) == 0;
     if (on && t->system->promises.eventual)
-        trial_settle(trial, trial_recovery_ns(trial));
+        trial_settle(trial);
     trial_note_final_reads(trial);
     while (on && ops->sweep != NULL && ops->sweep(w, &cursor, &a, &step))
         on = system_ask_one(t, load, &step);

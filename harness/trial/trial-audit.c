@@ -14,7 +14,6 @@
 #include "base/faults/fault-traits.h"
 #include "base/signals.h"
 #include "harness/deployment/note.h"
-#include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 
 #define AUDIT_PAUSE_NS (50 * NS_PER_MS)
@@ -59,11 +58,20 @@ audit_conclude(struct trial *t, const struct workload_audit *audit,
 }
 
 static struct patience
+audit_patience(struct trial *t, const struct workload_audit *audit)
+{
+    return patience_for_recovery(t, trial_recovery_ns(t) + audit->expiry_ns,
+                                 "what was free was granted again");
+}
+
+/* A rest that is longer than a step may wait reaches into the grace period. */
+static struct patience
 audit_rest(struct trial *t, struct workload_audit *audit)
 {
-    struct patience rest =
-        patience_begin(t->deployment->monitor, audit->rest_ns);
+    struct patience rest = audit_patience(t, audit);
 
+    rest.length_ns = MIN(rest.length_ns, audit->rest_ns);
+    rest.grace_ns = audit->rest_ns - rest.length_ns;
     while (!signals_hurry() && !patience_is_over(&rest))
         clock_sleep_ns(clock_monotonic(), AUDIT_PAUSE_NS);
     audit->rest_ns = 0;
@@ -75,14 +83,13 @@ trial_audit_pool(struct trial *t, struct error *err)
 {
     struct workload *w = t->workload;
     struct clock *clock = clock_monotonic();
-    struct workload_audit audit = {.clocks_moved =
-                                       audit_clocks_moved(&t->first->plan),
-                                   .recovery_ns = trial_recovery_ns(t)};
+    struct workload_audit audit = {
+        .clocks_moved = audit_clocks_moved(&t->first->plan),
+        .recovery_ns = trial_recovery_ns(t) + patience_grace_ns(t)};
     struct rng rng;
     CLEANUP(arena_release) struct arena a = {0};
     int64_t least = INT64_MAX;
-    struct patience wait = patience_begin(t->deployment->monitor, 0),
-                    rest = wait;
+    struct patience wait = patience_begin(t, 0), rest = wait;
     unsigned node = 0, repeats = 0, unknown = 0;
     bool stalled = false;
 
@@ -107,10 +114,11 @@ trial_audit_pool(struct trial *t, struct error *err)
             rest = audit_rest(t, &audit);
         if (audit.remaining < least) {
             least = audit.remaining;
-            wait = patience_begin(t->deployment->monitor, 0);
+            patience_met(&wait);
+            wait = audit_patience(t, &audit);
             repeats = 0;
         } else if (repeats++ > 0) {
-            wait.length_ns = audit.recovery_ns + audit.expiry_ns;
+            wait.length_ns = trial_recovery_ns(t) + audit.expiry_ns;
             stalled = patience_is_over(&wait);
             if (stalled)
                 break;
@@ -125,8 +133,10 @@ trial_audit_pool(struct trial *t, struct error *err)
         unknown = answer.result.kind == EVENT_UNKNOWN ? unknown + 1 : 0;
         stalled = unknown >= AUDIT_UNKNOWN_MAX && !w->holds_locks;
     }
+    stalled |= audit.gives_up;
+    if (!stalled)
+        patience_met(rest.late ? &rest : &wait);
     if (!signals_hurry())
-        audit_conclude(t, &audit, stalled || audit.gives_up,
-                       audit.gives_up ? &rest : &wait);
+        audit_conclude(t, &audit, stalled, audit.gives_up ? &rest : &wait);
     return 0;
 }

@@ -84,7 +84,9 @@ trial_await_catch_up(struct trial *t, struct error *err)
 {
     struct system_status first[NODE_COUNT_MAX], now[NODE_COUNT_MAX];
     struct clock *clock = clock_monotonic();
-    int64_t began_ns = clock_now_ns(clock), wrote_ns = began_ns;
+    struct patience wait = patience_for_recovery(t, trial_recovery_ns(t),
+                                                 "a replica began to catch up");
+    int64_t wrote_ns = wait.began_ns;
     node_set stuck = catch_up_ask(t, first);
     struct note note = {.name = "stuck"};
     unsigned node, leader;
@@ -94,7 +96,7 @@ trial_await_catch_up(struct trial *t, struct error *err)
         enum load_probed ignored;
 
         clock_sleep_ns(clock, CATCH_UP_POLL_NS);
-        last = clock_now_ns(clock) - began_ns >= trial_recovery_ns(t);
+        last = patience_is_over(&wait);
         if (clock_now_ns(clock) - wrote_ns >= CATCH_UP_WRITE_NS) {
             leader = catch_up_leader(t, first, node_set_at(stuck, 0));
             if (load_probe(t->load, leader, &ignored, err) < 0)
@@ -104,12 +106,15 @@ trial_await_catch_up(struct trial *t, struct error *err)
         stuck &= catch_up_ask(t, now);
         stuck = catch_up_stuck(t, stuck, first, now);
     }
+    if (stuck == 0)
+        patience_met(&wait);
     if (stuck == 0 || signals_came())
         return 0;
     node = node_set_at(stuck, 0);
     leader = catch_up_leader(t, now, node);
     note.node = trial_cluster(t)->nodes[node].name;
-    note_int(&note, "waited_ns", clock_now_ns(clock) - began_ns);
+    note_int(&note, "waited_ns", clock_now_ns(clock) - wait.began_ns);
+    patience_note(&wait, &note);
     note_int(&note, "commit", (int64_t)now[node].commit_index);
     note_int(&note, "highest", (int64_t)now[leader].commit_index);
     note_record(&note, t->records.history);

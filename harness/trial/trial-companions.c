@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "analyzer/unset-keys.h"
 #include "analyzer/workloads.h"
 #include "base/json-get.h"
 #include "base/program/remembers.h"
@@ -90,17 +91,11 @@ trial_free_companions(struct trial *t)
 static bool
 companion_shares_event(const struct event *e)
 {
-    static const char *const workload_notes[] = {"view",
-                                                 "forbidden",
-                                                 "unread",
-                                                 "progress",
-                                                 "quorum",
-                                                 "audit",
-                                                 "unresolved",
-                                                 "outage",
-                                                 "workload_broken",
-                                                 "converged",
-                                                 REMEMBERS_UNRESOLVABLE};
+    static const char *const workload_notes[] = {
+        "view",       "forbidden",        "unread",
+        "progress",   "quorum",           "audit",
+        "unresolved", "outage",           "workload_broken",
+        "converged",  RECOVERY_LATE_NOTE, REMEMBERS_UNRESOLVABLE};
 
     if (e->kind != EVENT_NOTE)
         return e->kind == EVENT_FAULT;

@@ -39,8 +39,9 @@ struct reads {
     struct operation *ops;
     size_t count;
     int64_t patience_ns;
-    bool troubled;    /* so the patience is short, and proves no refusal */
-    node_set allowed; /* may be asked at all */
+    bool troubled; /* so the patience is fixed, and proves no refusal */
+    struct patience failed; /* the wait of the first read that was given up */
+    node_set allowed;       /* may be asked at all */
     atomic_size_t next, unread;
     atomic_uint required, optional;
     atomic_uint silent;    /* required nodes that were given up */
@@ -127,11 +128,22 @@ reader_round(struct reader *me, const struct operation *op, node_set *got)
     return 0;
 }
 
+static struct patience
+reads_patience(const struct reads *r)
+{
+    struct patience p = patience_for_recovery(r->trial, r->patience_ns,
+                                              "a final read succeeded");
+
+    if (r->troubled)
+        p.most_ns = p.grace_ns = 0;
+    return p;
+}
+
 static int
 reader_object(struct reader *me, const struct operation *op)
 {
     struct reads *r = me->all;
-    int64_t since_ns = clock_now_ns(clock_monotonic());
+    struct patience wait = reads_patience(r);
     int64_t pause_ns = READS_PAUSE_MIN_NS;
     node_set got = 0, before;
     bool late;
@@ -140,18 +152,21 @@ reader_object(struct reader *me, const struct operation *op)
         before = got;
         if (reader_round(me, op, &got) < 0)
             return -1;
+        if (got != before) {
+            patience_met(&wait);
+            wait = reads_patience(r);
+        }
         if (got != 0 && (r->required & ~got) == 0)
             return 0;
-        if (got != before)
-            since_ns = clock_now_ns(clock_monotonic());
-        late = clock_now_ns(clock_monotonic()) - since_ns >= r->patience_ns;
+        late = patience_is_over(&wait);
         if (late || r->gave_up || signals_hurry())
             break;
         clock_sleep_ns(clock_monotonic(), pause_ns);
         if (pause_ns < READS_PAUSE_MAX_NS)
             pause_ns *= 2;
     }
-    r->gave_up = true;
+    if (!atomic_exchange(&r->gave_up, true))
+        r->failed = wait;
     r->unread += got == 0;
     if (late && got == 0)
         r->refused = true;
@@ -208,13 +223,15 @@ reads_run(struct reads *r, struct error *err)
 
 void
 trial_note_unread(struct trial *t, const char *text, int64_t began_ns,
-                  bool refused)
+                  const struct patience *refused)
 {
     struct note note = {.name = "unread"};
 
     note_text(&note, "text", text);
-    if (refused)
+    if (refused != NULL) {
         note_bool(&note, "refused", true);
+        patience_note(refused, &note);
+    }
     note_int(&note, "waited_ns", clock_now_ns(clock_monotonic()) - began_ns);
     note_record(&note, t->records.history);
 }
@@ -254,7 +271,7 @@ reads_sweep(struct reads *r, struct error *err)
                            "any node",
                            atomic_load(&r->unread), r->count)
                : xasprintf("%s stopped serving reads", names);
-    trial_note_unread(t, text, began_ns, refused);
+    trial_note_unread(t, text, began_ns, refused ? &r->failed : NULL);
     return 0;
 }
 
@@ -266,6 +283,7 @@ trial_read_objects(struct trial *t, node_set nodes, int64_t patience_ns,
 
     reads_init(&r, t, nodes & trial_client_nodes(t));
     r.patience_ns = patience_ns;
+    r.troubled = true;
     return reads_drain(&r) ? 0 : reads_run(&r, err);
 }
 
@@ -276,7 +294,7 @@ reads_first_sweep(struct trial *t, struct error *err)
     node_set all = trial_client_nodes(t);
 
     if (t->ending.healed_ns != 0 && !t->verdict.serves)
-        trial_note_unread(t, "no node serves", t->ending.healed_ns, false);
+        trial_note_unread(t, "no node serves", t->ending.healed_ns, NULL);
     if (!t->verdict.serves)
         return 0;
     reads_init(&r, t, all);
@@ -312,7 +330,7 @@ reads_second_sweep(struct trial *t, struct error *err)
         return 0;
     if (!t->ending.troubled && trial_await_jobs(t, err) < 0)
         return -1;
-    trial_settle(t, trial_recovery_ns(t));
+    trial_settle(t);
     reads_init(&r, t, trial_client_nodes(t));
     if (!t->ending.troubled)
         r.required = reads_drain(&r) ? t->ending.writers : t->ending.readers;

@@ -35,12 +35,15 @@ first_start_is_calm(void *ctx)
 
 /* Records the failure as the checker availability reads it. */
 static void
-first_start_give_up(struct trial *t, int64_t waited_ns, const char *why)
+first_start_give_up(struct trial *t, const struct patience *wait,
+                    const char *why)
 {
     struct note note = {.name = "ready"};
 
     trial_note_unready(t, &note, why);
-    note_int(&note, "waited_ns", waited_ns);
+    note_int(&note, "waited_ns",
+             clock_now_ns(clock_monotonic()) - wait->began_ns);
+    patience_note(wait, &note);
     note_bool(&note, "serves", false);
     note_record(&note, t->records.history);
     t->verdict.cut_short = true;
@@ -69,7 +72,7 @@ first_start_await(struct trial *t, int64_t timeout_ns, struct error *err)
 {
     struct deployment *d = t->deployment;
     struct clock *clock = clock_monotonic();
-    int64_t begun_ns;
+    struct patience wait;
     unsigned injected;
     bool set_up;
     int result;
@@ -81,11 +84,14 @@ first_start_await(struct trial *t, int64_t timeout_ns, struct error *err)
                              "a fault of the first start is not healed after "
                              "%lld s; give it a 'duration'",
                              (long long)(timeout_ns / NS_PER_S));
-        begun_ns = clock_now_ns(clock);
         injected = first_start_faults(t).injected;
         set_up = deploy_resume_setup(trial_cluster(t), trial_system(t),
                                      d->remotes, d->spec.cancelled, err) == 0;
-        result = set_up ? deployment_wait_ready(d, timeout_ns, err) : -1;
+        wait = patience_begin(t, timeout_ns);
+        result = set_up ? deploy_wait_ready(trial_cluster(t), trial_system(t),
+                                            d->remotes, &wait.clock, timeout_ns,
+                                            d->spec.cancelled, err)
+                        : -1;
     } while (!signals_came() && (!first_start_is_calm(t) ||
                                  first_start_faults(t).injected != injected));
     if (result == 0 || injected == 0 || signals_came())
@@ -93,7 +99,7 @@ first_start_await(struct trial *t, int64_t timeout_ns, struct error *err)
     if (!set_up && !first_start_has_exit(t))
         return error_wrap(err, "a fault interrupted the setup, which failed "
                                "when it ran again; it must be idempotent");
-    first_start_give_up(t, clock_now_ns(clock) - begun_ns, err->text);
+    first_start_give_up(t, &wait, err->text);
     return 0;
 }
 

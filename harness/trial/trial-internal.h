@@ -5,6 +5,7 @@
 
 #include "analyzer/analyzer.h"
 #include "harness/deployment/note.h"
+#include "harness/trial/patience.h"
 #include "harness/trial/trial.h"
 
 void trial_close_records(struct trial_records *records);
@@ -77,7 +78,7 @@ void trial_note_unready(struct trial *t, struct note *note, const char *why);
 char *trial_node_names(const struct trial *t, node_set nodes);
 
 /* Waits until the nodes of a system that allows stale reads answer alike. */
-void trial_settle(struct trial *t, int64_t patience_ns);
+void trial_settle(struct trial *t);
 
 /* Adds the notes that follow from the analysis (trial-remarks.c). */
 void trial_remark_analysis(struct trial *t);
@@ -94,9 +95,10 @@ int trial_plan_quorum(struct trial *t, struct error *err);
 int trial_read_objects(struct trial *t, node_set nodes, int64_t patience_ns,
                        struct error *err);
 
-/* Notes what final reads lack. 'refused': for the whole recovery time. */
+/* Notes what final reads lack. 'refused' is the wait in which the nodes had the
+ * whole recovery time, or NULL. */
 void trial_note_unread(struct trial *t, const char *text, int64_t began_ns,
-                       bool refused);
+                       const struct patience *refused);
 
 /* Waits for replicas that are behind, and notes one that does not move. */
 int trial_await_catch_up(struct trial *t, struct error *err);

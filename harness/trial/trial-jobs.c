@@ -8,7 +8,6 @@
 #include "base/program/downstream.h"
 #include "base/signals.h"
 #include "harness/deployment/note.h"
-#include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-jobs.h"
 #include "workloads/jobs.h"
@@ -97,7 +96,10 @@ jobs_observe(struct jobs_wait *w, const struct job_backlog *b)
     if (missing < w->least) {
         w->least = missing;
         w->shrank_ns = w->asked_ns = now_ns;
-        w->patience = patience_begin(t->deployment->monitor, length_ns);
+        patience_met(&w->patience);
+        w->patience = b->futile ? patience_begin(t, length_ns)
+                                : patience_for_recovery(t, length_ns,
+                                                        "the workers resumed");
         w->draining =
             missing > 0 && now_ns - w->began_ns > length_ns + JOBS_DRAIN_NS +
                                                       2 * t->spec.window_ns;
@@ -122,7 +124,8 @@ jobs_observe(struct jobs_wait *w, const struct job_backlog *b)
 int
 trial_await_jobs(struct trial *t, struct error *err)
 {
-    struct jobs_wait w = {.trial = t, .least = UINT32_MAX};
+    struct jobs_wait w = {
+        .trial = t, .patience = patience_begin(t, 0), .least = UINT32_MAX};
     struct note note = {.name = JOB_BACKLOG_NOTE};
 
     if (!downstream_promises_of(trial_system(t)->params).declared)

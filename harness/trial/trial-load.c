@@ -19,7 +19,6 @@
 #include "harness/deployment/keeper.h"
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
-#include "harness/trial/patience.h"
 #include "harness/trial/trial-exchange.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
@@ -313,7 +312,7 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
     options.plan = &t->plan;
     options.skipped_points = t->spec.scenario->skip_crash_points;
     if (t->spec.scenario->await_restarts)
-        options.await_restarts_ns = trial_recovery_ns(t);
+        options.await_restarts_ns = trial_recovery_ns(t) + patience_grace_ns(t);
     options.is_recovering = trial_is_recovering;
     options.recovering_ctx = t;
     options.journal = t->records.journal;
@@ -637,7 +636,7 @@ trial_blame_operator(struct trial *t)
 
 /* The recovery time begins anew after a rejoin, which may copy all data. */
 static bool
-trial_wait_recovered(struct trial *t, struct error *err)
+trial_wait_recovered(struct trial *t, struct patience *wait, struct error *err)
 {
     const struct cluster *c = trial_cluster(t);
 
@@ -645,10 +644,14 @@ trial_wait_recovered(struct trial *t, struct error *err)
         struct keeper_summary before = keeper_summary(t->keeper), now;
         int64_t until_ns;
 
-        if (deploy_wait_recovered(c, trial_system(t), t->deployment->remotes,
-                                  trial_recovery_ns(t), signals_hurry,
-                                  err) == 0)
+        *wait =
+            patience_for_recovery(t, trial_recovery_ns(t), "all nodes served");
+        if (deploy_wait_recovered(
+                c, trial_system(t), t->deployment->remotes, &wait->clock,
+                wait->length_ns + wait->grace_ns, signals_hurry, err) == 0) {
+            patience_met(wait);
             return true;
+        }
         until_ns = clock_now_ns(clock_monotonic()) + TRIAL_HEAL_TIMEOUT_NS;
         while (interlock_is_taken(c) && !signals_hurry() &&
                clock_now_ns(clock_monotonic()) < until_ns)
@@ -668,7 +671,9 @@ trial_await_recovery(struct trial *t)
     struct note note = {.name = "ready"};
     struct error err = {0};
     int64_t waited_ns = -clock_now_ns(clock_monotonic());
-    bool all = trial_wait_recovered(t, &err);
+    int64_t lost_ns = monitor_lost_ns(t->deployment->monitor);
+    struct patience wait;
+    bool all = trial_wait_recovered(t, &wait, &err);
 
     if (!all && (signals_hurry() || trial_blame_operator(t)))
         return;
@@ -680,6 +685,7 @@ trial_await_recovery(struct trial *t)
         m->verdict.serves = t->verdict.serves;
         m->ending = (struct trial_ending){
             .healed_ns = -waited_ns,
+            .lost_ns = lost_ns,
             .readers = all ? load_serving_nodes(m->load, false) : 0,
             .writers = all ? load_serving_nodes(m->load, true) : 0,
             .all_serve = all,
@@ -691,6 +697,7 @@ trial_await_recovery(struct trial *t)
     else
         trial_note_missing(t, &note, err.text);
     note_int(&note, "waited_ns", waited_ns);
+    patience_note(&wait, &note);
     note_bool(&note, "serves", t->verdict.serves);
     note_record(&note, t->records.history);
     if (!all && monitor_starved_ns(t->deployment->monitor) > 0)
@@ -765,22 +772,26 @@ trial_resolve(struct trial *t, struct error *err)
 {
     bool stated =
         json_object_get(trial_system(t)->params, "recovery_s") != NULL;
-    const struct patience wait =
-        patience_begin(t->deployment->monitor,
-                       MAX(trial_recovery_ns(t),
-                           stated ? TRIAL_RESOLVE_MIN_NS : TRIAL_RESOLVE_NS));
+    struct patience wait = patience_for_recovery(
+        t,
+        MAX(trial_recovery_ns(t),
+            stated ? TRIAL_RESOLVE_MIN_NS : TRIAL_RESOLVE_NS),
+        "the last retry got its response");
     struct note note = {.name = "unresolved"};
     struct load_resolve_result r;
     bool timed_out;
 
     do {
-        int64_t deadline_ns = patience_deadline_ns(&wait);
+        int64_t deadline_ns =
+            clock_now_ns(clock_monotonic()) + patience_left_ns(&wait);
 
         if (load_resolve(t->load, deadline_ns, &r, err) < 0)
             return -1;
         timed_out = r.unresolved > r.outside_window &&
                     clock_now_ns(clock_monotonic()) >= deadline_ns;
     } while (timed_out && !patience_is_over(&wait));
+    if (!timed_out)
+        patience_met(&wait);
     if (timed_out && t->ending.all_serve && !t->ending.troubled) {
         note_int(&note, "waited_ns",
                  clock_now_ns(clock_monotonic()) - wait.began_ns);

@@ -3,13 +3,8 @@
 
 #include <sys/param.h>
 
-#include "analyzer/analysis.h"
-#include "analyzer/analyzer.h"
-#include "analyzer/job-backlog.h"
+#include "analyzer/excuses.h"
 #include "analyzer/service-watch.h"
-#include "base/json-get.h"
-#include "harness/trial/live-judge.h"
-#include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
 
@@ -25,19 +20,13 @@ overtime_has_limit(const struct trial *t)
     return json_object_get(trial_system(t)->params, "max_outage") != NULL;
 }
 
-static bool
-overtime_has_excuses(const struct trial *t)
-{
-    return trial_cluster(t)->downstream != NULL &&
-           plan_fault_count(&t->plan) > 0;
-}
-
 int64_t
 trial_overtime_deadline_ns(const struct trial *t, int64_t window_end_ns)
 {
-    return window_end_ns + (overtime_has_limit(t) || overtime_has_excuses(t)
-                                ? OVERTIME_MAX_NS
-                                : 0);
+    return window_end_ns +
+           (overtime_has_limit(t) || plan_fault_count(&t->plan) > 0
+                ? OVERTIME_MAX_NS
+                : 0);
 }
 
 /* Returns whether all faults have ended. Some last until the heal phase. */
@@ -67,13 +56,14 @@ overtime_rest(struct trial *t, int64_t ns)
 static void
 overtime_await_writes(struct trial *t)
 {
-    int64_t limit_ns = overtime_end_faults(t)
-                           ? trial_recovery_ns(t)
-                           : MIN(trial_recovery_ns(t), NEMESIS_RENEW_NS);
-    const struct patience wait =
-        patience_begin(t->deployment->monitor, limit_ns);
+    bool healed = overtime_end_faults(t);
+    struct patience wait = patience_begin(t, trial_recovery_ns(t));
     int64_t look_ns;
 
+    if (!healed) {
+        wait.length_ns = MIN(wait.length_ns, NEMESIS_RENEW_NS);
+        wait.most_ns = wait.length_ns;
+    }
     do {
         look_ns = -clock_now_ns(clock_monotonic());
         if (history_sync(t->records.history, &(struct error){0}) < 0 ||
@@ -84,49 +74,54 @@ overtime_await_writes(struct trial *t)
              overtime_rest(t, MAX(OVERTIME_POLL_NS, look_ns)));
 }
 
-/* Returns until when, in the history's time, the load has to go on. A violation
- * needs no more of it. */
+/* Returns for how long the load has to go on, for any of the workloads. */
 static int64_t
-overtime_find_calm_end(const struct trial *t)
+overtime_find_calm_ns(struct trial *t)
 {
-    const struct analyzer_options options = {.deadline_ns = LIVE_LOOK_MAX_NS,
-                                             .origin = ORIGIN_RUN,
-                                             .growing = true,
-                                             .jobs = 1};
-    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
-    struct error ignored = {0}; /* the phase 'analyse' reports it */
-    int64_t until_ns = 0;
+    int64_t expiry_ns = 0;
 
-    if (history_sync(t->records.history, &ignored) < 0 ||
-        analyzer_run(t->records.history_path, &options, &analysis, &ignored) <
-            0 ||
-        result_first(analysis->whole, CHECKED_INVALID) != NULL)
-        return 0;
-    FOR_EACH (checker, analysis->whole->checkers)
-        until_ns =
-            MAX(until_ns, json_get_int(checker->details, JOB_EXCUSED_UNTIL));
-    return until_ns == 0 ? 0 : until_ns + OVERTIME_CALM_NS;
+    for (const struct trial *m = t; m != NULL; m = m->next) {
+        int64_t ns = excuses_find_expiry_ns(m->records.history_path);
+
+        expiry_ns = MAX(expiry_ns, ns);
+    }
+    return expiry_ns == 0
+               ? 0
+               : expiry_ns + OVERTIME_CALM_NS - clock_now_ns(&t->since.clock);
+}
+
+/* The liveness of a quorum is tested under the faults that stay. The heal phase
+ * reports a heal that fails. */
+static bool
+overtime_heal(struct trial *t)
+{
+    return overtime_end_faults(t) ||
+           (!t->spec.scenario->quorum_liveness &&
+            nemesis_heal_all(t->nemesis,
+                             clock_now_ns(clock_monotonic()) +
+                                 TRIAL_HEAL_TIMEOUT_NS,
+                             &(struct error){0}) == 0);
 }
 
 /* The second look knows when the last fault was healed. */
 static void
 overtime_await_calm(struct trial *t)
 {
-    struct clock *clock = &t->since.clock;
-    int64_t began_ns = clock_now_ns(clock), until_ns;
+    int64_t began_ns = clock_now_ns(clock_monotonic());
+    struct patience calm;
 
-    if (overtime_find_calm_end(t) <= began_ns || !overtime_end_faults(t))
+    if (overtime_find_calm_ns(t) <= 0 || !overtime_heal(t))
         return;
-    until_ns = overtime_find_calm_end(t);
+    calm = patience_begin(t, overtime_find_calm_ns(t));
     pthread_mutex_lock(&t->progress.lock);
-    t->progress.phase_deadline_ns += MAX(until_ns - began_ns, 0);
+    t->progress.phase_deadline_ns = calm.began_ns + calm.length_ns;
     pthread_mutex_unlock(&t->progress.lock);
-    while (clock_now_ns(clock) < until_ns && overtime_rest(t, OVERTIME_POLL_NS))
+    while (!patience_is_over(&calm) && overtime_rest(t, OVERTIME_POLL_NS))
         continue;
     trial_remark(t,
                  "the load went on for %.0f s, to see whether the anomalies "
                  "that faults excuse would outlast them",
-                 (double)(clock_now_ns(clock) - began_ns) / 1e9);
+                 (double)(clock_now_ns(clock_monotonic()) - began_ns) / 1e9);
 }
 
 void
@@ -134,6 +129,6 @@ trial_overtime(struct trial *t)
 {
     if (overtime_has_limit(t) && trial_load_goes_on(t))
         overtime_await_writes(t);
-    if (overtime_has_excuses(t) && trial_load_goes_on(t))
+    if (plan_fault_count(&t->plan) > 0 && trial_load_goes_on(t))
         overtime_await_calm(t);
 }

@@ -2,7 +2,8 @@
 /*
  * The load goes on after the window while a question is open that only more
  * requests can answer: how long an outage lasts that 'max_outage' limits,
- * or whether an anomaly of jobs outlasts the faults that excuse it.
+ * or whether an anomaly outlasts the faults that excuse it
+ * (analyzer/excuses.h).
  *
  * It ends as soon as it can, because writes after the last fault may hide lost
  * ones from the final reads.

@@ -16,14 +16,14 @@
 #include <sys/param.h>
 
 #include "base/signals.h"
+#include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
 #include "harness/load/endpoints.h"
-#include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"
 
 /* The least time for the writes, if the sweep used up the recovery time. */
-#define PROGRESS_GRACE_NS (10 * NS_PER_S)
+#define PROGRESS_LEAST_NS (10 * NS_PER_S)
 #define PROGRESS_PAUSE_MIN_NS (5 * NS_PER_MS)
 #define PROGRESS_PAUSE_MAX_NS (200 * NS_PER_MS)
 /* So many declined writes in a row mean that a node is full, not stuck. */
@@ -96,7 +96,7 @@ progress_try_node(struct trial *t, struct progress *p, unsigned node,
 
 /* The last round begins after the deadline, so that every node had its time. */
 static int
-progress_await(struct trial *t, struct progress *p, const struct patience *wait,
+progress_await(struct trial *t, struct progress *p, struct patience *wait,
                struct error *err)
 {
     unsigned count = trial_cluster(t)->node_count;
@@ -115,6 +115,8 @@ progress_await(struct trial *t, struct progress *p, const struct patience *wait,
         }
         if (progress_wanted(p) != 0 && signals_hurry())
             *p = (struct progress){.untested = "the run was interrupted"};
+        if (progress_wanted(p) == 0)
+            patience_met(wait);
         if (progress_wanted(p) == 0 || last)
             return 0;
         clock_sleep_ns(clock_monotonic(), pause_ns);
@@ -123,16 +125,23 @@ progress_await(struct trial *t, struct progress *p, const struct patience *wait,
     }
 }
 
-/* Returns what is left of the recovery time. */
+/* Returns the wait since the last heal. */
 static struct patience
-progress_patience(const struct trial *t)
+progress_patience(struct trial *t)
 {
-    int64_t recovery_ns = trial_recovery_ns(t);
-    int64_t used_ns = clock_now_ns(clock_monotonic()) - t->ending.healed_ns;
+    int64_t recovery_ns = trial_recovery_ns(t), more_ns;
+    struct patience p =
+        patience_for_recovery(t, recovery_ns, "a write succeeded");
 
-    return patience_begin(
-        t->deployment->monitor,
-        MAX(recovery_ns - used_ns, MIN(recovery_ns, PROGRESS_GRACE_NS)));
+    p.most_ns += p.began_ns - t->ending.healed_ns;
+    p.began_ns = t->ending.healed_ns;
+    p.lost_ns = t->ending.lost_ns;
+    more_ns = MAX(patience_used_ns(&p) + MIN(recovery_ns, PROGRESS_LEAST_NS) -
+                      recovery_ns,
+                  0);
+    p.length_ns += more_ns;
+    p.grace_ns = MAX(p.grace_ns - more_ns, 0);
+    return p;
 }
 
 /* Writes through 'nodes', and adds the result to the note. */
@@ -143,7 +152,7 @@ progress_test(struct trial *t, node_set nodes, struct note *note,
     struct progress p = {.asked = nodes & trial_client_nodes(t),
                          .waiting = t->ending.writers & nodes,
                          .renew_ns = t->ending.all_serve ? INT64_MAX : 0};
-    const struct patience wait = progress_patience(t);
+    struct patience wait = progress_patience(t);
     int result = progress_await(t, &p, &wait, err);
     bool stalled = result == 0 && progress_wanted(&p) != 0;
     CLEANUP_FREE char *names = trial_node_names(t, p.waiting);
@@ -198,8 +207,8 @@ progress_test_endpoints(struct trial *t, struct error *err)
     while (!t->ending.troubled && !signals_came() &&
            clock_now_ns(clock_monotonic()) < until_ns &&
            endpoints_find_unproven(t->load, &endpoint)) {
-        const struct patience wait =
-            patience_begin(t->deployment->monitor, trial_recovery_ns(t));
+        struct patience wait = patience_for_recovery(
+            t, trial_recovery_ns(t), "each key and function worked again");
         struct progress p = {.endpoint = &endpoint,
                              .asked = trial_client_nodes(t),
                              .renew_ns = INT64_MAX};
@@ -282,9 +291,10 @@ trial_phase_quorum(struct trial *t, struct error *err)
                    "the liveness of a quorum was not tested: %s", why);
         return 0;
     }
-    t->ending =
-        (struct trial_ending){.healed_ns = clock_now_ns(clock_monotonic()),
-                              .writers = load_serving_nodes(t->load, true)};
+    t->ending = (struct trial_ending){
+        .healed_ns = clock_now_ns(clock_monotonic()),
+        .lost_ns = monitor_lost_ns(t->deployment->monitor),
+        .writers = load_serving_nodes(t->load, true)};
     if (trial_read_objects(t, majority,
                            recovery_ns < NEMESIS_RENEW_NS ? recovery_ns
                                                           : NEMESIS_RENEW_NS,

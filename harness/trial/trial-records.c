@@ -81,8 +81,8 @@ trial_add_downstream_meta(const struct trial *t, json_t *meta)
     json_object_set(meta, DOWNSTREAM_PORTLESS, portless);
 }
 
-/* The keys of analyzer/unset-keys.h. A system in C cannot set the last two, and
- * the notes show which exits a system has declared. */
+/* The keys of analyzer/unset-keys.h. A system in C cannot set the last three,
+ * and the notes show which exits a system has declared. */
 static void
 trial_add_keys_meta(const struct trial *t, json_t *meta)
 {
@@ -97,6 +97,8 @@ trial_add_keys_meta(const struct trial *t, json_t *meta)
                             json_string(KEY_UNDECLARED));
     if (json_object_get(s->params, "client") == NULL)
         return;
+    if (patience_grace_ns(t) > 0)
+        json_object_set_new(meta, RECOVERY_KEY, json_string(KEY_UNDECLARED));
     json_object_set_new(meta, "failover",
                         failover == NULL
                             ? json_string(KEY_UNDECLARED)

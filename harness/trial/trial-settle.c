@@ -13,7 +13,6 @@
 #include "base/signals.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/model.h"
-#include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"
 
@@ -121,6 +120,13 @@ settle_read_all(struct trial *t)
     return r;
 }
 
+static struct patience
+settle_patience(struct trial *t)
+{
+    return patience_for_recovery(t, trial_recovery_ns(t),
+                                 "the nodes converged");
+}
+
 /* Returns the last round. */
 static struct settle_round
 settle_await(struct trial *t, struct patience *wait)
@@ -131,13 +137,15 @@ settle_await(struct trial *t, struct patience *wait)
         bool last = patience_is_over(wait);
         struct settle_round r = settle_read_all(t);
         int64_t backlog = load_backlog(t->load);
+        bool settled = backlog == 0 && r.difference[0] == '\0';
 
-        if ((backlog == 0 && r.difference[0] == '\0') || signals_came() ||
-            (last && backlog >= least))
+        if (settled || backlog < least)
+            patience_met(wait);
+        if (settled || signals_came() || (last && backlog >= least))
             return r;
         if (backlog < least) {
             least = backlog;
-            *wait = patience_begin(wait->monitor, wait->length_ns);
+            *wait = settle_patience(t);
             pause_ns = SETTLE_POLL_NS;
         }
         clock_sleep_ns(clock_monotonic(), pause_ns);
@@ -146,9 +154,9 @@ settle_await(struct trial *t, struct patience *wait)
 }
 
 void
-trial_settle(struct trial *t, int64_t patience_ns)
+trial_settle(struct trial *t)
 {
-    struct patience wait = patience_begin(t->deployment->monitor, patience_ns);
+    struct patience wait = settle_patience(t);
     int64_t start_ns = wait.began_ns;
     struct note note = {.name = "converged"};
     unsigned tries =

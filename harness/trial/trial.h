@@ -98,6 +98,7 @@ struct trial_verdict {
 /* What the phases after the load know of the nodes. */
 struct trial_ending {
     int64_t healed_ns; /* monotonic: the last heal was proven */
+    int64_t lost_ns;   /* monitor_lost_ns() by then */
     bool all_serve;    /* by their status */
     /* Nodes that have served side by side, and must do so again. 0: any one
      * node is enough. */
@@ -111,10 +112,11 @@ struct trial_progress {
     pthread_mutex_t lock; /* also guards the pointers 'load' and 'nemesis' */
     char phase[32];
     int64_t phase_deadline_ns;
-    json_t *nodes;         /* the last status of each: an array, or NULL */
-    json_t *findings;      /* of a session so far: an array, or NULL */
-    bool in_runtime_dir;   /* status.json goes there until there is a bundle */
-    atomic_bool unwritten; /* status.json could not be written: logged once */
+    json_t *nodes;          /* the last status of each: an array, or NULL */
+    json_t *findings;       /* of a session so far: an array, or NULL */
+    bool in_runtime_dir;    /* status.json goes there until there is a bundle */
+    atomic_bool unwritten;  /* status.json could not be written: logged once */
+    atomic_bool needs_rest; /* of other lanes, which delay a wait */
 };
 
 struct trial {
@@ -131,6 +133,7 @@ struct trial {
     struct load *load;
     struct load_faults load_faults;
     atomic_bool window_ended; /* early, by the plan */
+    atomic_bool in_grace;     /* a wait has said so (patience.h) */
 
     /* Further workloads run in companions (trial-companions.c). 'first' is the
      * trial that owns the list, and may be this one. */

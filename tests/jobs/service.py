@@ -96,6 +96,11 @@ def stalls() -> None:
         story.note(16, "ready", missing="n3: http_503", waited_ns=10**10)
         point(f"a starved wait for a node whose supervisor gave up: {finding}",
               entry(story.analyze(), "availability")["verdict"], expected)
+    for lost_ms, expected in (18000, "unknown"), (2000, NO_PROGRESS):
+        for label in {"starved": "load"}, {}:
+            case(f"a host that withheld {lost_ms} ms of a stall: {label}",
+                 revived(TIMEOUT).note(28, "host", span_ms=18000, lost_ms=lost_ms, **label),
+                 expected)
     case("a moment of starvation explains little",
          revived().note(20, "host", span_ms=1000, starved="load"), NO_PROGRESS)
 
@@ -237,7 +242,18 @@ def excuses() -> None:
         return Story().job(1, 1).job(at, 2, took=1).call(at + 0.5, 2, node="n4")
 
     point("an excuse by the aftermath of a fault has an end", until(overlap(6.5)), 17 * 10**9)
-    point("that of an interrupted job has none", until(overlap(4.8)), None)
+    point("so has that of an interrupted job", until(overlap(4.8)), 17 * 10**9)
+    point("a run without an excuse has none", until(Story().job(1, 1).job(6.5, 2)), None)
+
+    def postponed(story: Story, checker: str) -> int:
+        ns = entry(story.fault(5, "kill").fault(30, "kill").analyze(), checker)
+        return round(ns.get("excused_until_ns", 0) / 1e9)
+
+    point("a stall that a restart has ended must get the time to come again",
+          [postponed(run(down(since, 31)), "availability") for since in (26, 30)], [52, 0])
+    point("so must an end of a daemon soon after its restart", [
+        postponed(run(down(0, 0)).note(0, "services").note(at, "exit", service="a", signal=9),
+                  "unexpected_exit") for at in (9, 5.2)], [36, 0])
 
 
 def ends() -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""habits.py DATA WORD: a small durable HTTP service for unset-keys.sh.
+"""habits.py DATA WORD: a small durable HTTP service for unset-keys.sh and asks-again.sh.
 
 The word names its bug or its habit. With 'front', DATA is the address of its store.
 """
@@ -52,6 +52,8 @@ def serve_seats(method: str, name: str, asker: str) -> tuple[int, Any]:
 
 def serve(method: str, kind: str, key: str = "", argument: str = "") -> tuple[int, Any]:
     name = f"{kind}/{key}"
+    if WORD == "relapses" and restarted and time.monotonic() > began + 6:
+        return 500, None
     if kind == "slots":
         return serve_slots(method, name)
     if kind == "seats":
@@ -111,6 +113,11 @@ if WORD != "front":
     log.seek(0)
     data.update(one for one in map(json.loads, log)
                 if not (WORD == "forgets-holds" and one[0].startswith("seats/")))
+if WORD.startswith("starts-in-") and restarted:
+    print("starting", flush=True)
+    for _ in range(10 * int(WORD.split("-")[-1])):  # like work, these steps stop with the host
+        time.sleep(0.1)
+began = time.monotonic()
 lost = set(data) if WORD == "loses-slots" else set()
 if "PROVIDER" in os.environ:
     threading.Thread(target=work, daemon=True).start()

@@ -125,6 +125,33 @@ def takeovers() -> Iterator[Point]:
         "invalid", [])
 
 
+def recoveries() -> Iterator[Point]:
+    def waited(*notes: tuple[str, Json]) -> History:
+        h = History("counter", recovery_s="undeclared", recovery_ns=45 * 10**9)
+        add(h, 1, 1, "ok")
+        h.ms += 135000
+        for name, fields in notes:
+            h.record("note", name, fields | {"waited_ns": 60 * 10**9})
+        return h
+
+    late: tuple[str, Json] = "late", {"text": "all nodes served"}
+    ready: tuple[str, Json] = "ready", {"serves": True}
+    yield "a late recovery", outcome(waited(late, ready)), ("unknown", ["recovery_s: 135"])
+    yield "none", outcome(waited(("ready", {"missing": "n1"}))), ("invalid", [])
+    yield "a late start, and then no write", outcome(
+        waited(late, ready, ("progress", {"stalled": True}))), ("invalid", [])
+    for seconds, expected in ((40, ("valid", [])), (60, ("unknown", ["recovery_s: 135"])),
+                              (140, ("invalid", []))):
+        h = History("counter", recovery_s="undeclared", recovery_ns=45 * 10**9)
+        h.record("note", "phase", {"name": "load"})
+        for number in range(seconds + 100):
+            h.ms += 1000
+            add(h, number + 1, 1, "http_500" if 50 <= number < 50 + seconds else "ok")
+        h.record("note", "phase", {"name": "heal"})
+        h.record("note", *ready)
+        yield f"a stall of {seconds} s during the load", outcome(h), expected
+
+
 def stock() -> Iterator[Point]:
     def audit(pause_ms: int, *codes: str) -> History:
         h = History("reservations")
@@ -178,6 +205,12 @@ def liveness() -> Iterator[Point]:
         h.record("note", "outage", waited | {"function": "add", "extended_ns": extended * 10**9})
         yield (f"an outage with {starved} s of starvation, {extended} s made up for",
                signatures(h), ["availability: partial-outage"] * counts)
+    for owed_s, expected in (0, ["availability: partial-outage"]), (5, []):
+        h = healed()
+        h.ms += 20000
+        h.record("note", "host", {"span_ms": 20000, "lost_ms": 15000})
+        h.record("note", "outage", waited | {"function": "add", "owed_ns": owed_s * 10**9})
+        yield f"an outage on a busy host that still owes {owed_s} s", signatures(h), expected
     for error, expected in ("http_404: gone", ["availability: no-reads"]), ("http_503", []):
         h = healed()
         h.ms += 30000
@@ -283,6 +316,9 @@ def lost_leases() -> Iterator[Point]:
         yield (f"a renewal gets {error} after {between}",
                [one["obligations"].get(expected) for one in h.analyze()["properties"]
                 if one["property"] == "lost_lease"], [1 + (expected == "met")])
+        yield ("only an excuse postpones the verdict",
+               any("excused_until_ns" in one for one in h.analyze()["checkers"]),
+               expected == "excused")
 
 
 def failovers() -> Iterator[Point]:
@@ -382,7 +418,7 @@ def main() -> None:
     points = [*tokens(), *exits(), *takeovers(), *liveness(), *hints(), *accusations(),
               *redeliveries(), *leases(), *real_numbers(), *hidden_duplicates(), *stock(),
               *fitting_retries(), *lost_leases(), *failovers(), *overwritten_losses(),
-              *lost_retries()]
+              *lost_retries(), *recoveries()]
     for number, (name, result, expected) in enumerate(points, 1):
         print(f"{'ok' if result == expected else 'not ok'} {number} - {name}")
         if result != expected:

@@ -5,14 +5,14 @@
 #include <inttypes.h>
 
 #include "analyzer/checkers/jobs/rules.h"
-#include "analyzer/job-backlog.h"
-#include "analyzer/table/notes.h"
 #include "base/text/quote.h"
 
 void
-accounts_init(struct accounts *a, struct checker_run *run)
+accounts_init(struct accounts *a, struct checker_run *run,
+              const struct causes *causes)
 {
-    *a = (struct accounts){.run = run, .excuses = json_array()};
+    *a = (struct accounts){
+        .run = run, .causes = causes, .excuses = json_array()};
     a->fates = xcalloc(run->table->jobs->count + 1ul, sizeof(*a->fates));
 }
 
@@ -31,43 +31,9 @@ accounts_set(struct accounts *a, uint32_t job, enum fate fate)
         a->fates[job] = fate;
 }
 
-/* A job that a fault has interrupted keeps its excuse, however long one waits.
- * One that ran between the faults has only their margins. */
-static bool
-accounts_ran_between_faults(const struct table *t, const struct job_record *job)
-{
-    struct moment from, to;
-
-    if (job->first_call == TABLE_NONE || job->last_call == TABLE_NONE)
-        return false;
-    from = moment_of(t, t->jobs->calls[job->first_call].begin);
-    to = moment_of(t, t->jobs->calls[job->last_call].begin);
-    return disturbances_first_fault(t).event < from.event &&
-           DISTURBANCE_FIRST(t, REACH_FAULT, .from = from, .to = to) == NULL;
-}
-
-static void
-accounts_postpone(struct checker_run *run)
-{
-    struct causes c;
-    double expiry_ns;
-
-    causes_init(&c, run->table);
-    expiry_ns = causes_expiry_s(&c) * 1e9;
-    if (expiry_ns > 0 && expiry_ns < (double)INT64_MAX)
-        json_object_set_new(run->finding.entry.details, JOB_EXCUSED_UNTIL,
-                            json_integer((json_int_t)expiry_ns));
-    causes_release(&c);
-}
-
 void
 accounts_excuse(struct accounts *a, uint32_t job, struct cause cause)
 {
-    const struct table *t = a->run->table;
-
-    a->postponed = a->postponed ||
-                   (job != TABLE_NONE && notes_at(t, cause.event) != NULL &&
-                    accounts_ran_between_faults(t, &t->jobs->items[job]));
     counts_add(&a->by_cause, cause.name, 1);
     if (job != TABLE_NONE && a->fates[job] < FATE_EXCUSED &&
         json_array_size(a->excuses) < EXCUSES_LISTED_MAX)
@@ -103,8 +69,7 @@ accounts_report(const struct accounts *a, const char *subject)
     run->finding.entry.details = details = json_pack("{s:I}", "legal", total);
     if (total == 0)
         return;
-    if (a->postponed)
-        accounts_postpone(run);
+    checker_postpone(run, 1e9 * causes_expiry_s(a->causes));
     json_object_set(details, "excuses", a->excuses);
     json_object_set_new(
         details, "note",

@@ -546,9 +546,12 @@ causes_of_lost_lane(const struct causes *c, const struct job_call *call,
 double
 causes_expiry_s(const struct causes *c)
 {
-    return fmax(periods_before(&c->faults, INFINITY).to_s,
-                periods_before(&c->delays, INFINITY).to_s) +
-           reach_after_s(REACH_JOB_FAULT);
+    double aftermath_s = fmax(periods_before(&c->faults, INFINITY).to_s,
+                              periods_before(&c->delays, INFINITY).to_s) +
+                         reach_after_s(REACH_JOB_FAULT);
+
+    return fmax(aftermath_s,
+                disturbances_expiry_ns(c->table, REACH_FAULT) / 1e9);
 }
 
 /* Its turn comes when all earlier jobs have run. Queues need not keep the

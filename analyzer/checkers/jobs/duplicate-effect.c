@@ -182,7 +182,7 @@ repeats_check(struct checker_run *run, const struct causes *causes, bool ticks)
     } *steps = xcalloc(j->task_count + 1ul, sizeof(*steps));
     struct repeats r = {.run = run, .causes = causes};
 
-    accounts_init(&r.accounts, run);
+    accounts_init(&r.accounts, run, causes);
     r.once = j->promises.promise != DOWNSTREAM_AT_LEAST_ONCE;
     for (uint32_t i = 0; i < j->call_count && !checker_expired(run); i++) {
         const struct job_call *c = &j->calls[i];
@@ -311,4 +311,5 @@ const struct checker_ops checker_duplicate_effect_ops = {
                    .rank = RANK_CAUSE,
                    .violates = PROPERTY_BIT(DUPLICATE_EXECUTION)}},
     .check = duplicate_effect_check,
+    .excuse = duplicate_effect_check,
 };

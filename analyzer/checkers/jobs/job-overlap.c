@@ -186,7 +186,7 @@ job_overlap_check(struct checker_run *run)
         .previous = overlaps_array(j->words.map.count)};
 
     causes_init(&o.causes, run->table);
-    accounts_init(&o.accounts, run);
+    accounts_init(&o.accounts, run, &o.causes);
     for (uint32_t i = 0; i < j->call_count && !checker_expired(run); i++) {
         const struct job_call *c = &j->calls[i];
 
@@ -248,4 +248,5 @@ const struct checker_ops checker_job_overlap_ops = {
                                     .name = "double allocation",
                                     .rank = RANK_SYMPTOM}},
     .check = job_overlap_check,
+    .excuse = job_overlap_check,
 };

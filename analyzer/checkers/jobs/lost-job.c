@@ -168,7 +168,7 @@ lost_report(struct checker_run *run, const struct job_losses *l,
                t->jobs->calls[job->last_call].result != DOWNSTREAM_KEY_REUSED) {
         buf_printf(&fate, "; the backlog did not shrink in the last %.0f s",
                    (double)fields_number(&note->fields, "waited_ns") / 1e9);
-        checker_timed(run, remark_began_ns(note), note->time_ns);
+        checker_waited(run, note);
         if (job->state != JOB_FAILED)
             run->finding.entry.setting = xstrdup("lease");
     }
@@ -244,12 +244,13 @@ lost_list_property(struct checker_run *run, const struct causes *causes,
 }
 
 static void
-lost_account(struct checker_run *run, const struct debt *debts, uint32_t end)
+lost_account(struct checker_run *run, const struct causes *causes,
+             const struct debt *debts, uint32_t end)
 {
     const struct jobs *j = run->table->jobs;
     CLEANUP(accounts_release) struct accounts a;
 
-    accounts_init(&a, run);
+    accounts_init(&a, run, causes);
     for (uint32_t i = 0; i < j->count; i++) {
         if (j->items[i].accepted >= end)
             continue;
@@ -294,7 +295,7 @@ lost_job_check(struct checker_run *run)
     lost_list_property(run, &causes, &l);
     if (l.accepted > 0)
         lost_decide(run, &causes, &l, note);
-    lost_account(run, debts, end);
+    lost_account(run, &causes, debts, end);
 }
 
 const struct checker_ops checker_lost_job_ops = {
@@ -320,4 +321,5 @@ const struct checker_ops checker_lost_job_ops = {
                                        .name = "lost job",
                                        .rank = RANK_CAUSE}},
     .check = lost_job_check,
+    .excuse = lost_job_check,
 };

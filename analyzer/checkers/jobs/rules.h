@@ -31,13 +31,14 @@ enum fate { FATE_NONE, FATE_MET, FATE_EXCUSED, FATE_BROKEN };
 
 struct accounts {
     struct checker_run *run;
+    const struct causes *causes;
     enum fate *fates; /* by job */
     struct counts by_cause;
     json_t *excuses;
-    bool postponed; /* an excuse rests on the margin after a fault */
 };
 
-void accounts_init(struct accounts *a, struct checker_run *run);
+void accounts_init(struct accounts *a, struct checker_run *run,
+                   const struct causes *causes);
 void accounts_release(struct accounts *a);
 
 /* 'job' may be TABLE_NONE. */

@@ -41,7 +41,7 @@ schedule_check_end(struct checker_run *run, const struct causes *causes)
         return;
     }
     if (run->finding.verdict != VERDICT_INVALID)
-        checker_timed(run, remark_began_ns(note), note->time_ns);
+        checker_waited(run, note);
     checker_rule(run, FOUND_OWN(SCHEDULE_STOPPED));
     checker_violation(run,
                       "the schedule stopped: %s by %s was the last, and the "
@@ -102,4 +102,5 @@ const struct checker_ops checker_schedule_ops = {
                                         .rank = RANK_OUTAGE,
                                         .setting = "lease"}},
     .check = schedule_check,
+    .excuse = schedule_check,
 };

@@ -13,7 +13,7 @@
 struct stall {
     const struct service_gap *gap; /* NULL: none was found */
     struct service_gap span;
-    bool starved;
+    int64_t late_ns;
 };
 
 /* Returns the deadline for a call in a span, or SERVICE_TIME_MAX. */
@@ -50,15 +50,11 @@ stalls_search(const struct service_timeline *s, const struct service_gaps *gaps,
 
         for (size_t i = service_gaps_after(calm, one.gap->from_ns);
              i < calm->count && calm->items[i].from_ns < one.gap->to_ns; i++) {
-            int64_t late_ns;
-
             one.span = service_overlap(one.gap, &calm->items[i]);
             if (service_gap_ns(&one.span) <= stalls_patience_ns(s) ||
-                (late_ns = one.span.to_ns - deadline(s, &one.span)) <= 0)
+                (one.late_ns = one.span.to_ns - deadline(s, &one.span)) <= 0)
                 continue;
-            one.starved = late_ns <= service_starved_ns(s, one.span.from_ns,
-                                                        one.span.to_ns);
-            if (!one.starved)
+            if (one.late_ns > service_lost_ns(s, &one.span))
                 return one;
             best = best.gap == NULL ? one : best;
         }
@@ -152,7 +148,7 @@ stalls_check_backlog(struct checker_run *run)
     witness_event(run, t->jobs->items[first].accepted);
     witness_event(run, t->jobs->calls[t->jobs->items[first].first_call].begin);
     outages_locate(run, stall.gap->from_ns, 0);
-    outages_time(run, &stall.span, stall.starved);
+    checker_timed(run, stall.span.from_ns, stall.span.to_ns, stall.late_ns);
 }
 
 /* ---- the schedule ---- */
@@ -277,5 +273,5 @@ stalls_check_schedule(struct checker_run *run, enum anomaly stopped)
                       describe_call(t, last).s);
     witness_call(run, last);
     jobs_name_finding(run);
-    outages_time(run, &stall.span, stall.starved);
+    checker_timed(run, stall.span.from_ns, stall.span.to_ns, stall.late_ns);
 }

@@ -142,6 +142,18 @@ lease_find_excuse(const struct table *t, const struct lease *l)
     return l->doubt == TABLE_NONE ? TABLE_NONE : t->operations.invoke[l->doubt];
 }
 
+/* A lease that is granted after the last excuse may take as long to be lost. */
+static void
+lease_postpone(struct checker_run *run, const struct lease *l)
+{
+    const struct table *t = run->table;
+
+    checker_postpone(run,
+                     disturbances_expiry_ns(t, REACH_LEASE) +
+                         (double)table_time(t, lease_refusal_event(t, l)) -
+                         (double)table_time(t, t->operations.invoke[l->proof]));
+}
+
 static void
 lease_report(struct checker_run *run, const struct lease *l)
 {
@@ -190,6 +202,7 @@ lost_lease_check(struct checker_run *run)
             if (l->renewals > 0)
                 opportunities_add_under(run->opportunities, run->property, 0);
         } else if ((event = lease_find_excuse(t, l)) != TABLE_NONE) {
+            lease_postpone(run, l);
             if (n->excused++ < EXCUSES_LISTED_MAX)
                 json_array_append_new(
                     excuses, json_pack("{s:s, s:I}", "lease",
@@ -228,4 +241,5 @@ const struct checker_ops checker_lost_lease_ops = {
                    .name = "lost lease",
                    .rank = RANK_SYMPTOM}},
     .check = lost_lease_check,
+    .excuse = lost_lease_check,
 };

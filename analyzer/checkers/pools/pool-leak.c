@@ -31,7 +31,7 @@ leak_report(struct checker_run *run, const struct audit *audit,
                       (double)fields_number(&note->fields, "waited_ns") / 1e9,
                       what);
     run->finding.anomaly = run->finding.anomaly ?: FOUND_POOL_LEAK;
-    checker_timed(run, remark_began_ns(note), note->time_ns);
+    checker_waited(run, note);
     witness_operation(run, audit->stuck);
     witness_event(run, note->event);
 }

@@ -69,6 +69,23 @@ deaths_describe(const struct table *t)
     return all;
 }
 
+/* A daemon that ends soon after each start is revived by the next heal. */
+void
+deaths_excuse(struct checker_run *run)
+{
+    const struct table *t = run->table;
+
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT)
+        if (deaths_is_silent(d->note) && deaths_fault_explains(t, d->note) &&
+            DISTURBANCE_FIRST(t, REACH_FAULT, .traits = FAULT_MAY_END_DAEMON,
+                              .node = t->names[d->note->node],
+                              .from = moment_before(d->note),
+                              .to = moment_of(t, d->note->event)) == NULL) {
+            checker_postpone(run, disturbances_expiry_ns(t, REACH_DEATH));
+            return;
+        }
+}
+
 /* Only an interactive session has no recovery time; its user may kill. */
 void
 deaths_check(struct checker_run *run)

@@ -11,14 +11,15 @@
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/job-backlog.h"
 #include "analyzer/table/pauses.h"
+#include "analyzer/table/service.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 #include "base/text/utf8.h"
 
-/* A system that was starved for this share of a wait did not get its time. */
-#define HOST_WAIT_SHARE 0.25
 /* Starting programs saturate any host for a moment, which explains no exit. */
 #define HOST_EXIT_PAUSE_S 3.0
+/* It takes so long to record a sample, and begin the next. */
+#define HOST_SAMPLE_GAP_NS (NS_PER_S / 2)
 
 /* If all requests succeeded, the wait may have been for a node that clients do
  * not ask. The driver reads the states of missing jobs throughout its wait. */
@@ -46,14 +47,12 @@ host_starved_wait(const struct table *t, const struct finding *f,
                                      .to_ns = (double)f->to_ns,
                                      .successes = host_asked_awaited(t, f),
                                      .failures = f->anomaly == FOUND_POOL_LEAK};
-    const char *cause = "";
-    double starved = pauses_seconds(t, &q, &cause);
+    const char *cause = "its CPUs were busy";
+    double starved = pauses_seconds(t, REACH_LOST_TIME, &q, &cause);
     double wait_s = runtime_seconds(f->from_ns, f->to_ns);
-    double extension = runtime_seconds(0, notes_extension_ns(t, f->to_ns));
     int decimals = starved < 1;
 
-    if (starved <= 0 ||
-        starved - extension < HOST_WAIT_SHARE * (wait_s - extension))
+    if (starved <= runtime_seconds(0, MAX(f->excess_ns, 0)))
         return false;
     buf_printf(why, "the host was starved for %.*f of %.*f s (%s)", decimals,
                MIN(starved, wait_s), decimals, wait_s, cause);
@@ -129,7 +128,7 @@ host_starved_exit(const struct table *t, int64_t time_ns, struct buf *why)
         .to_ns = (double)time_ns + (double)rule->before_ns};
     const char *cause = "";
 
-    if (pauses_seconds(t, &q, &cause) < HOST_EXIT_PAUSE_S)
+    if (pauses_seconds(t, REACH_STALL, &q, &cause) < HOST_EXIT_PAUSE_S)
         return false;
     buf_printf(why, "the host was starved at that moment (%s)", cause);
     return true;
@@ -193,29 +192,67 @@ host_awaited_supervisor(const struct table *t, int64_t to_ns)
 
 /* No amount of CPU time brings back a daemon that has crashed. */
 static bool
-host_awaited_crashed_node(const struct checker_run *run)
+host_delayed(const struct table *t, const struct finding *f, struct buf *why)
 {
-    const struct remark *ready = table_last_note(run->table, "ready");
+    const struct remark *ready = table_last_note(t, "ready");
+    const char *gone = NULL;
 
-    return run->finding.anomaly == FOUND_NO_RECOVERY && ready != NULL &&
-           exits_last_is_own(run->table, fields_text(&ready->fields, "nodes"));
+    if (ready != NULL && ready->time_ns == f->to_ns)
+        fields_string(&ready->fields, "nodes", &gone);
+    if (host_awaited_supervisor(t, f->to_ns) ||
+        (gone != NULL && exits_last_is_own(t, gone)))
+        return false;
+    return host_starved_wait(t, f, why) ||
+           (gone != NULL && exits_last_was_starved(t, gone, why));
+}
+
+/* Adds the stalls that touch the span to the result, and joins neighbours. */
+static void
+host_list_stalls(struct checker_run *run, enum reach reach, struct moment from,
+                 struct moment to)
+{
+    struct result_spans *all = &run->finding.entry.stalls;
+
+    FOR_EACH_DISTURBANCE (d, run->table, reach, .from = from, .to = to) {
+        struct result_span *last =
+            all->count == 0 ? NULL : all->items[all->count - 1];
+        int64_t from_ns = (int64_t)fmin(fmax(d->at[STAGE_BEGUN].ns, 0),
+                                        (double)SERVICE_TIME_MAX);
+
+        if (last == NULL || from_ns - HOST_SAMPLE_GAP_NS > last->to_ns.value) {
+            last = LIST_NEW(*all);
+            last->from_ns = optional_int_of(from_ns);
+        }
+        last->to_ns = optional_int_of(MAX(last->to_ns.value, d->note->time_ns));
+    }
 }
 
 void
 host_review(struct checker_run *run)
 {
     const struct table *t = run->table;
+    const struct finding *f = &run->finding;
     CLEANUP(buf_release) struct buf why = {.max = REASON_TEXT_MAX};
-    int64_t end_ns = run->finding.to_ns;
 
-    if (run->finding.verdict != VERDICT_INVALID || !run->finding.timed)
+    FOR_EACH (crash, f->entry.excused) {
+        struct moment now = moment_of(
+            t, (uint32_t)crash->events.items[crash->events.count - 1]);
+
+        host_list_stalls(run, REACH_WATCHDOG, now, now);
+    }
+    if (f->verdict != VERDICT_INVALID || !f->timed)
         return;
-    if (host_was_full(t, end_ns, NULL, &why) || host_killed(t, end_ns, &why) ||
-        (!host_awaited_crashed_node(run) &&
-         !host_awaited_supervisor(t, end_ns) &&
-         host_starved_wait(t, &run->finding, &why)) ||
-        exits_host_explains(t, end_ns, &why) || host_at_quota(t, &why))
+    if (host_was_full(t, f->to_ns, NULL, &why) ||
+        host_killed(t, f->to_ns, &why)) {
         host_withdraw(run, buf_text(&why));
+    } else if (host_delayed(t, f, &why)) {
+        host_withdraw(run, buf_text(&why));
+        host_list_stalls(run, REACH_STALL, moment_at((double)f->from_ns),
+                         moment_at((double)f->to_ns));
+    } else if (exits_host_explains(t, f->to_ns, &why) ||
+               host_at_quota(t, &why)) {
+        host_withdraw(run, buf_text(&why));
+    }
 }
 
 /* Whether an anomaly takes for granted that the nodes had converged. */

@@ -50,18 +50,18 @@ outages_search_gap(const struct service_timeline *s, struct outage one,
 
     for (size_t i = service_gaps_after(calm, one.gap->from_ns);
          i < calm->count && calm->items[i].from_ns < one.gap->to_ns; i++) {
-        int64_t starved_ns;
+        int64_t lost_ns;
 
         one.span = service_overlap(one.gap, &calm->items[i]);
         if (service_gap_ns(&one.span) <= s->recovery_ns ||
             (best->lane != NULL && !best->starved))
             continue;
-        starved_ns = service_starved_ns(s, one.span.from_ns, one.span.to_ns);
+        lost_ns = service_lost_ns(s, &one.span);
         if (best->lane != NULL &&
-            service_gap_ns(&one.span) - starved_ns <= s->recovery_ns)
+            service_gap_ns(&one.span) - lost_ns <= s->recovery_ns)
             continue;
         one.stall = service_measure(s, one.lane, &one.span);
-        one.starved = one.stall.proven_ns - starved_ns <= s->recovery_ns;
+        one.starved = one.stall.proven_ns - lost_ns <= s->recovery_ns;
         if (one.stall.proven_ns > s->recovery_ns &&
             service_is_significant(one.lane, one.stall.unserved) &&
             (best->lane == NULL || !one.starved))
@@ -131,7 +131,7 @@ outages_search_sum(const struct service_timeline *s, struct outage one,
     if (best->lane != NULL || one.lane->kind != LANE_NODE)
         return;
     sum = service_add_up(s, one.lane, one.gap, s->recovery_ns);
-    if (sum.all.proven_ns - sum.starved_ns <= s->recovery_ns ||
+    if (sum.all.proven_ns - sum.lost_ns <= s->recovery_ns ||
         !service_is_significant(one.lane, sum.all.unserved))
         return;
     one.span = *one.gap;
@@ -240,7 +240,8 @@ outages_report(struct checker_run *run, const struct outage *o,
     witness_event(run, a->complete[o->stall.last]);
     outages_locate(run, o->gap->from_ns,
                    kind == LANE_NODE ? s->nodes[o->lane->node] : 0);
-    outages_time(run, &o->span, o->starved);
+    checker_timed(run, o->span.from_ns, o->span.to_ns,
+                  o->stall.proven_ns - s->recovery_ns);
 }
 
 void
@@ -253,26 +254,11 @@ outages_locate(struct checker_run *run, int64_t since_ns, uint16_t node)
 }
 
 void
-outages_time(struct checker_run *run, const struct service_gap *span,
-             bool starved)
-{
-    CLEANUP_FREE char *why = xasprintf(
-        "the host was starved for %.1f of %.1f s",
-        (double)service_starved_ns(run->service, span->from_ns, span->to_ns) /
-            1e9,
-        (double)service_gap_ns(span) / 1e9);
-
-    checker_timed(run, span->from_ns, span->to_ns);
-    if (starved)
-        host_withdraw(run, why);
-}
-
-void
 outages_doubt(struct checker_run *run, const char *what,
               const struct service_gap *gap, const struct service_sum *sum,
               int64_t limit_ns)
 {
-    bool starved = sum->unexplained_ns - sum->starved_ns <= limit_ns;
+    bool starved = sum->unexplained_ns - sum->lost_ns <= limit_ns;
 
     checker_unknown(
         run,
@@ -298,6 +284,33 @@ outages_check_hidden(struct checker_run *run)
     sum = service_add_up(s, o.lane, o.gap, 0);
     outages_put_lane(s, o.lane, &what);
     outages_doubt(run, buf_text(&what), o.gap, &sum, s->recovery_ns);
+}
+
+/* A restart ends a deadlock too. The next one takes as long to come, and the
+ * checks after the last heal then find it. */
+void
+outages_excuse(struct checker_run *run)
+{
+    const struct service_timeline *s = run->service;
+    double calm_ns = disturbances_expiry_ns(run->table, REACH_FAULT);
+
+    for (const struct service_lane *l = s->lanes; l < s->lanes + s->lane_count;
+         l++)
+        for (size_t i = 0; i < l->gaps.count; i++) {
+            const struct service_gap *gap = &l->gaps.items[i];
+            const struct service_gap *calm =
+                service_gap_at(&s->calm, gap->from_ns);
+            struct service_gap span;
+
+            if (calm == NULL || calm->at_work || gap->to_ns < calm->to_ns ||
+                calm->to_ns >= s->to_ns || !outages_can_count(s, l, gap))
+                continue;
+            span = service_overlap(gap, calm);
+            if (service_is_significant(l,
+                                       service_measure(s, l, &span).unserved))
+                checker_postpone(
+                    run, calm_ns + (double)(gap->from_ns - calm->from_ns));
+        }
 }
 
 /* Returns whether the lane failed from one step of an upgrade until the next.
@@ -356,4 +369,5 @@ outages_check(struct checker_run *run, enum anomaly partial)
         stalls_check_backlog(run);
     if (run->finding.verdict == VERDICT_VALID)
         outages_check_hidden(run);
+    outages_excuse(run);
 }

@@ -81,6 +81,8 @@ crash_is_surrender(const struct remark *log)
 json_t *deaths_describe(const struct table *t);
 /* Makes the verdict unknown if there is such a daemon. */
 void deaths_check(struct checker_run *run);
+/* Postpones the verdict if only the margin after a fault explains an end. */
+void deaths_excuse(struct checker_run *run);
 /* The sentence of one note "exit", or NULL. */
 json_t *deaths_describe_one(const struct table *t, const struct remark *r);
 
@@ -94,6 +96,11 @@ bool exits_host_explains(const struct table *t, int64_t to_ns, struct buf *why);
 
 /* Whether the node's last exit is a crash that the host does not explain. */
 bool exits_last_is_own(const struct table *t, const char *node);
+
+/* Whether the host paused the system at that exit, and the start before did not
+ * end alike. */
+bool exits_last_was_starved(const struct table *t, const char *node,
+                            struct buf *why);
 
 /* Returns the statuses with which daemons exited only while a fault kept them
  * from their store, and without a crash report; or NULL. */
@@ -114,10 +121,8 @@ void outages_check(struct checker_run *run, enum anomaly partial);
 /* Tells a diagnosis since when availability's stall lasted; 'node' may be 0. */
 void outages_locate(struct checker_run *run, int64_t since_ns, uint16_t node);
 
-/* Marks the violation as timed, and withdraws it if it is 'starved': the stall
- * is short enough without the time in which the host was. */
-void outages_time(struct checker_run *run, const struct service_gap *span,
-                  bool starved);
+/* Postpones the verdict if a fault has cut short a stall that had no cause. */
+void outages_excuse(struct checker_run *run);
 
 /* Makes the verdict unknown, because the stalls of a gap exceed the limit only
  * together. 'what' begins the sentence, as in "no tick came". */

@@ -206,7 +206,9 @@ restart_await_object(struct restart *r, const struct workload_step *step,
 {
     struct trial *t = r->trial;
     node_set nodes = trial_client_nodes(t);
+    struct patience wait = patience_begin(t, trial_recovery_ns(t));
 
+    wait.began_ns = began_ns;
     for (;;) {
         bool vanished = false;
 
@@ -222,11 +224,11 @@ restart_await_object(struct restart *r, const struct workload_step *step,
         }
         if (!vanished || signals_came())
             return 0;
-        if (clock_now_ns(clock_monotonic()) - began_ns >= trial_recovery_ns(t))
+        if (patience_is_over(&wait))
             break;
         clock_sleep_ns(clock_monotonic(), CLUSTER_READ_PAUSE_NS);
     }
-    trial_note_unread(t, "a table or a queue was missing", began_ns, true);
+    trial_note_unread(t, "a table or a queue was missing", began_ns, &wait);
     return 0;
 }
 
@@ -275,7 +277,7 @@ restart_read_all(struct restart *r, struct error *err)
     /* A drain that times out would excuse any lost message. */
     r->refuses = !node_set_has(trial_client_nodes(t), r->state->node) ||
                  strcmp(w->ops->capability, "queue") == 0;
-    trial_settle(t, trial_recovery_ns(t));
+    trial_settle(t);
     trial_note_final_reads(t);
     for (size_t i = 0; result == 0 && i < r->recording->read_count; i++)
         result = restart_read(

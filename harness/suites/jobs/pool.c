@@ -418,6 +418,25 @@ pool_poll(struct pool *p, struct lane *l, const struct pool_ops *ops, void *ctx)
         lane_release(l);
 }
 
+/* Returns whether a trial waits for its system, and the host is too busy to
+ * give it its time (harness/trial/patience.h). */
+static bool
+pool_must_rest(const struct pool *p)
+{
+    POOL_EACH_LANE (p, l) {
+        CLEANUP_FREE char *path =
+            l->trial == NULL || l->bundle == NULL
+                ? NULL
+                : xasprintf("%s/" BUNDLE_STATUS, l->bundle);
+        json_auto_t *status =
+            path == NULL ? NULL : json_load_file(path, 0, NULL);
+
+        if (json_get_bool(status, "needs_rest"))
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether any process is at work. */
 static bool
 pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
@@ -444,7 +463,7 @@ pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
         ops->tick(ctx);
     while (!p->stopping && !signals_came() && p->failure.kind == ERROR_NONE &&
            pool_busy(p) < p->allowed && pool_find_lane(p, false) != NULL &&
-           ops->start(ctx))
+           !pool_must_rest(p) && ops->start(ctx))
         continue;
     if (p->failure.kind != ERROR_NONE)
         pool_stop(p);

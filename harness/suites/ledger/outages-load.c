@@ -109,6 +109,14 @@ outages_add_finding(struct ledger_trial *t, const char *class, const char *text,
     t->status = STATUS_VIOLATION;
 }
 
+/* Returns the part of an outage that was the system's own time. Older bundles
+ * only say that the host was starved. */
+static int64_t
+outages_own_ns(int64_t ns, int64_t lost_ns, bool starved)
+{
+    return starved && lost_ns == 0 ? 0 : ns - lost_ns;
+}
+
 /* Returns the text of a starved outage above the limit, or NULL. */
 static const char *
 outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
@@ -134,7 +142,8 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
             .ns = time->ns,
             .starved = time->starved,
             .over_limit =
-                limit_ns > 0 && time->ns > limit_ns && !time->starved};
+                limit_ns > 0 && outages_own_ns(time->ns, time->lost_ns,
+                                               time->starved) > limit_ns};
         if (limit_ns == 0 || (o->ns <= limit_ns && !time->unfinished))
             continue;
         text = outages_describe(o, fault, time->unfinished, limit_ns, a);
@@ -143,7 +152,7 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
                 t, STATUS_INSUFFICIENT,
                 arena_printf(a, "the load ended before the outage: %s", text),
                 a);
-        } else if (o->starved) {
+        } else if (!o->over_limit) {
             excused = text;
         } else if (worst == NULL || o->ns > worst->ns) {
             worst = o;
@@ -173,7 +182,8 @@ outages_read_calm(struct ledger_trial *t, const struct result_service *s,
             "fault; " OUTAGE_LIMIT " is %g s",
             result_outage_bound(o), (double)(o->to_ns - o->from_ns) / 1e9,
             (double)o->from_ns / 1e9, (double)limit_ns / 1e9);
-        if (!o->starved) {
+        if (outages_own_ns(o->to_ns - o->from_ns, o->lost_ns, o->starved) >
+            limit_ns) {
             outages_add_finding(t, OUTAGE_NO_CLASS, text, o->from_ns + limit_ns,
                                 a);
             return NULL;

@@ -288,6 +288,9 @@ test_a_starved_or_full_host(void)
         {"availability", NULL, CALM_6 DOWN},
         {"availability", NULL, STARVED(9) CALM_6 DOWN},
         {"availability", NULL, CALM_6 STARVED(1) DOWN},
+        {"availability", NULL,
+         CALM_6 STARVED(3) NOTE("ready", "'waited_ns':6000000000,'owed_ns':0,"
+                                         "'missing':'n2','serves':true")},
         {"availability", "starved for 3 of 6 s (11 tasks)",
          CALM_6 STARVED(3) DOWN},
         {"availability", "disk was full", FULL CALM_6 DOWN},

@@ -126,6 +126,45 @@ test_each_trial_is_recorded_from_its_bundle(void)
     teardown(&f);
 }
 
+static int
+body_needs_rest(void *ctx, int lines)
+{
+    static const char status[] = "{\"needs_rest\":true}";
+    const struct fixture *f = ctx;
+    CLEANUP_FREE char *bundle =
+        xasprintf("%s/bundle-%d", f->dir, (int)getpid());
+    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_STATUS, bundle);
+
+    dir_make(bundle, 0755, &(struct error){0});
+    file_write_atomic(path, status, strlen(status), 0644, &(struct error){0});
+    body_passes(ctx, lines);
+    clock_sleep_ns(clock_monotonic(), NS_PER_S / 2);
+    return 0;
+}
+
+/* The second lane opens when the first trial has named its bundle. */
+static void
+open_second_lane(void *ctx)
+{
+    struct pool *p = &((struct fixture *)ctx)->pool;
+
+    if (p->lanes[0].bundle != NULL)
+        p->allowed = 2;
+}
+
+static void
+test_other_lanes_rest_for_a_trial_that_asks(void)
+{
+    struct fixture f;
+
+    setup(&f, body_needs_rest, 2);
+    pool_run(&f.pool,
+             &(struct pool_ops){.start = start, .tick = open_second_lane}, &f);
+    CHECK_INT(f.pool.ledger.count, 2);
+    CHECK_INT(f.most_busy, 1);
+    teardown(&f);
+}
+
 static void
 check_problem(int (*body)(void *, int), enum run_status status,
               const char *text)
@@ -214,6 +253,7 @@ int
 main(void)
 {
     RUN(test_each_trial_is_recorded_from_its_bundle);
+    RUN(test_other_lanes_rest_for_a_trial_that_asks);
     RUN(test_a_trial_without_a_bundle_says_why);
     RUN(test_a_directory_has_one_pool);
     RUN(test_resume_ends_old_runs_and_keeps_their_findings);
