@@ -110,14 +110,14 @@ const struct schema result_suspect_schema =
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct result_property
-const struct schema result_property_schema =
-    SCHEMA(MEMBER_TEXT(property), MEMBER(text), MEMBER(checkers),
-           MEMBER(promised), MEMBER_WORD(state, property_state_names),
-           MEMBER(opportunities), MEMBER_OBLIGATIONS, MEMBER(by_fault),
-           MEMBER(reason), MEMBER(remedy), MEMBER_SPARSE(at_least),
-           MEMBER_SPARSE(blocked), MEMBER_SPARSE(untested_for),
-           MEMBER_LIST(triggers, bug_trigger_schema, .sparse = true),
-           MEMBER(workload));
+const struct schema result_property_schema = SCHEMA(
+    MEMBER_TEXT(property), MEMBER(text), MEMBER(checkers), MEMBER(promised),
+    MEMBER_WORD(state, property_state_names), MEMBER(opportunities),
+    MEMBER_OBLIGATIONS, MEMBER(by_fault), MEMBER(reason), MEMBER(remedy),
+    MEMBER_SPARSE(at_least), MEMBER_SPARSE(blocked), MEMBER_SPARSE(uncut),
+    MEMBER_SPARSE(untested_for),
+    MEMBER_LIST(triggers, bug_trigger_schema, .sparse = true),
+    MEMBER(workload));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct result_operations

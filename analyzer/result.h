@@ -117,6 +117,9 @@ struct result_property {
     enum property_state state;
     bool promised, at_least;
     bool blocked; /* it is untested, and no longer run would change that */
+    /* Only a power cut of all nodes that drops data is missing to promise it.
+     */
+    bool uncut;
     int64_t opportunities;
     struct obligations obligations;
     struct counts by_fault;

@@ -261,6 +261,8 @@ nemesis_record_coverage(struct arena *a, struct fields *fields,
     json_object_foreach (evidence, key, node) {
         known |= json_object_get(node, "covered_files") != NULL;
         covered += json_integer_value(json_object_get(node, "covered_files"));
+        if (json_is_true(json_object_get(node, "keeps_data")))
+            fields_set_bool(a, fields, "keeps_data", true);
         logs += json_is_true(json_object_get(node, "covers_logs"));
         json_array_foreach (json_object_get(node, "escaped_files"), i, path)
             json_object_set(escaped, json_string_value(path), path);

@@ -30,6 +30,11 @@
  * for a slow response and a busy host. */
 #define LOCK_SPAN_PERCENT 75
 
+/* One holder in so many keeps its lock for half of the TTL, if that is short
+ * enough. Otherwise a lock that expires early would go unseen. */
+#define LOCK_LONG_SHARE 12
+#define LOCK_LONG_TTL_MAX_MS 10000
+
 /* After a power cut, all waiters hang on dead connections. From this number of
  * clients on, the last one stands by and asks for a lock after each heal. */
 #define LOCK_STANDBY_CLIENTS_MIN 6
@@ -77,7 +82,8 @@ struct lock_client {
 struct lock_workload {
     struct plain plain;
     int64_t ttl_ms, work_ms, renew_ms, late_percent, fenced;
-    int64_t probe_count, late_count;
+    int64_t probe_count, late_count, work_count;
+    bool holds_long;
     uint64_t unaudited; /* a bit for each of the first locks that was granted */
     bool auditing;
     struct lock_client clients[CLIENT_COUNT_MAX];
@@ -124,8 +130,11 @@ lock_begin(const struct workload_ops *ops, const json_t *params, uint64_t seed,
     }
     /* A holder that does not renew overruns its TTL only on request. */
     if (ops != &workload_lease_ops &&
-        json_object_get(params, "work_ms") == NULL)
+        json_object_get(params, "work_ms") == NULL) {
         w->work_ms = MIN(w->work_ms, w->ttl_ms / 2);
+        w->holds_long =
+            ops == &workload_lock_ops && w->ttl_ms <= LOCK_LONG_TTL_MAX_MS;
+    }
     return &w->plain.base;
 }
 
@@ -161,6 +170,17 @@ lock_first_key(const struct workload *w)
     return w->ops == &workload_lease_ops ? LOCK_KEY_RANGE : 2 * LOCK_KEY_RANGE;
 }
 
+/* Returns false if the system is known not to get the TTL. */
+static bool
+lock_sends_ttl(const struct workload *w)
+{
+    const json_t *requests = json_object_get(
+        requests_declared(w->system_params), w->ops->capability);
+
+    return requests == NULL ||
+           requests_mention(json_object_get(requests, "acquire"), "ttl_ms");
+}
+
 /* Up to work_ms; who is late works on until the lease must have ended. */
 static int64_t
 lock_work_ns(struct lock_workload *w, unsigned client)
@@ -168,6 +188,10 @@ lock_work_ns(struct lock_workload *w, unsigned client)
     struct rng *rng = &w->plain.clients[client].rng;
     int64_t ms = (int64_t)rng_below(rng, (uint64_t)w->work_ms + 1);
 
+    if (w->holds_long &&
+        ++w->work_count % LOCK_LONG_SHARE == LOCK_LONG_SHARE / 2 &&
+        lock_sends_ttl(&w->plain.base))
+        ms = w->ttl_ms / 2;
     w->clients[client].late = (int64_t)rng_below(rng, 100) < w->late_percent;
     if (w->clients[client].late)
         ms += 2 * w->ttl_ms;
@@ -368,11 +392,8 @@ lock_probe(struct workload *base, struct arena *a, struct workload_step *ret)
 static bool
 lock_must_expire(const struct workload *w)
 {
-    const json_t *requests = json_object_get(
-        requests_declared(w->system_params), w->ops->capability);
-
     return w->ops == &workload_lease_ops ||
-           requests_mention(json_object_get(requests, "acquire"), "ttl_ms");
+           (requests_declared(w->system_params) != NULL && lock_sends_ttl(w));
 }
 
 /* Client 0 acquires and releases each lock that was granted before. A system

@@ -4,7 +4,9 @@
  * client keeps a few for a while, and gives them back.
  *
  * The audit frees them all, compares the system's listing if it has one, and
- * allocates as many slots as the pool is known to have.
+ * allocates as many slots as the pool is known to have. If the pool has run
+ * out before, it also frees the slots that an indeterminate free has left
+ * taken, and allocates until it is refused.
  *
  * If nothing tells the pool's size, the audit tries: it allocates until each
  * slot that it has seen is back, or until the pool is full. It then frees a few
@@ -32,8 +34,10 @@
 /* In the order of time. */
 enum slots_stage {
     STAGE_EMPTY,
+    STAGE_RECLAIM,
     STAGE_LIST,
     STAGE_FILL,
+    STAGE_DRAIN,
     STAGE_SEARCH,
     STAGE_RETURN,
     STAGE_REFILL,
@@ -55,15 +59,18 @@ struct slots_workload {
     uint64_t steps, refills;
     /* Maps each slot that may be taken to the id of its free, or to null. */
     json_t *taken;
-    json_t *open;    /* its keys are the ids of indeterminate allocations */
-    int64_t peak;    /* the most slots that were certainly held at once */
-    json_t *seen;    /* its keys are all slots that were ever granted */
-    bool reuses;     /* one was granted twice */
-    bool full;       /* an allocation was refused */
-    unsigned errors; /* of the last allocations */
+    json_t *open;     /* its keys are the ids of indeterminate allocations */
+    int64_t peak;     /* the most slots that were certainly held at once */
+    json_t *seen;     /* its keys are all slots that were ever granted */
+    bool reuses;      /* one was granted twice */
+    int64_t refusals; /* of allocations */
+    bool refused;     /* the last one was, or it had an error */
+    /* Maps each slot whose free is indeterminate to 'refusals' at that time. */
+    json_t *unfreed;
+    unsigned errors;        /* of the last allocations */
     enum slots_stage stage; /* of the audit */
     bool balanced;          /* a listing in it had no slot too many */
-    int64_t returns;        /* that STAGE_RETURN has yet to make */
+    int64_t left;           /* the steps of STAGE_DRAIN or STAGE_RETURN */
     struct slots_client clients[CLIENT_COUNT_MAX];
 };
 
@@ -95,6 +102,7 @@ slots_new(const json_t *params, uint64_t seed, unsigned client_count,
     w->taken = json_object();
     w->open = json_object();
     w->seen = json_object();
+    w->unfreed = json_object();
     if (w->pool_size == 0)
         w->plain.base.unset_param = "pool_size";
     return &w->plain.base;
@@ -116,6 +124,19 @@ slots_key(const struct value *slot)
     return json_dumps(json, JSON_ENCODE_ANY) ?: xstrdup("");
 }
 
+static void
+slots_make_free(struct slots_workload *w, unsigned client, struct value slot,
+                struct arena *a, struct workload_step *ret)
+{
+    CLEANUP_FREE char *key = slots_key(&slot);
+    char id[ID128_TEXT_SIZE];
+
+    plain_mutation(&w->plain, client, "free", ret);
+    fields_set(a, &ret->op.args, "value", slot);
+    id128_format(ret->op.id, id);
+    json_object_set_new(w->taken, key, json_string(id));
+}
+
 /* Frees the oldest one. Returns false if there is none, or no such request. */
 static bool
 slots_leave(struct workload *base, unsigned client, struct arena *a,
@@ -123,17 +144,11 @@ slots_leave(struct workload *base, unsigned client, struct arena *a,
 {
     struct slots_workload *w = (struct slots_workload *)base;
     struct slots_client *c = &w->clients[client];
-    CLEANUP_FREE char *key = NULL;
-    char id[ID128_TEXT_SIZE];
 
     if (c->count == 0 || workload_omits(base, "free"))
         return false;
-    plain_mutation(&w->plain, client, "free", ret);
-    fields_set(a, &ret->op.args, "value", c->held[c->first].value);
+    slots_make_free(w, client, c->held[c->first].value, a, ret);
     c->freeing = ret->op.id;
-    key = slots_key(&c->held[c->first].value);
-    id128_format(ret->op.id, id);
-    json_object_set_new(w->taken, key, json_string(id));
     return true;
 }
 
@@ -176,6 +191,37 @@ slots_give_back(struct slots_workload *w, struct workload_audit *audit,
     return slots_leave(&w->plain.base, audit->client, a, ret) ? held : 0;
 }
 
+/* Frees a slot again if the pool has been full since, and has no spare names:
+ * the slot is still taken. Returns how many may be left, or 0 without a step.
+ */
+static int64_t
+slots_reclaim(struct slots_workload *w, const struct workload_audit *audit,
+              struct arena *a, struct workload_step *ret)
+{
+    const char *key;
+    json_t *refusals;
+    void *next;
+
+    if ((int64_t)json_object_size(w->seen) > MAX(w->peak, w->pool_size))
+        return 0;
+    json_object_foreach_safe(w->unfreed, next, key, refusals)
+    {
+        json_auto_t *json = json_loads(key, JSON_DECODE_ANY, NULL);
+        bool taken =
+            w->refusals > json_integer_value(refusals) + w->plain.client_count;
+        struct error ignored = {0};
+        struct value slot;
+
+        json_object_del(w->unfreed, key);
+        if (taken && json != NULL &&
+            value_from_json(a, json, &slot, &ignored) == 0) {
+            slots_make_free(w, audit->client, slot, a, ret);
+            return (int64_t)json_object_size(w->unfreed) + 1;
+        }
+    }
+    return 0;
+}
+
 /* Indeterminate operations could explain the loss of fewer slots than it
  * returns. */
 static void
@@ -188,9 +234,9 @@ slots_end_search(struct slots_workload *w, struct workload_audit *audit)
     json_object_foreach (w->taken, key, freeing)
         held += json_is_null(freeing);
     w->peak = MAX(w->peak, held);
-    w->returns = 1 - slots_missing(w, held);
+    w->left = 1 - slots_missing(w, held);
     w->stage = STAGE_RETURN;
-    if (w->reuses && w->full) {
+    if (w->reuses && w->refusals > 0) {
         audit->slots_seen = (int64_t)json_object_size(w->seen);
         audit->slots_held = w->peak;
     }
@@ -207,11 +253,16 @@ slots_audit_stage(struct slots_workload *w, struct workload_audit *audit,
     switch (w->stage) {
     case STAGE_EMPTY:
         return slots_give_back(w, audit, a, ret);
+    case STAGE_RECLAIM:
+        return slots_reclaim(w, audit, a, ret);
+    case STAGE_DRAIN:
+        left = w->refusals > 0 && !w->refused ? w->left-- : 0;
+        break;
     case STAGE_LIST:
         plain_read("read", a, ret);
         return w->listing && !w->balanced;
     case STAGE_RETURN:
-        left = w->returns--;
+        left = w->left--;
         return left > 0 && slots_give_back(w, audit, a, ret) > 0 ? left : 0;
     case STAGE_SEARCH:
         left = SLOTS_POOL_MAX - (int64_t)json_object_size(w->taken);
@@ -219,6 +270,7 @@ slots_audit_stage(struct slots_workload *w, struct workload_audit *audit,
     default:
         /* However full the pool may be, it is asked once. */
         left = MAX(slots_missing(w, size), w->refills++ == 0);
+        w->left = (int64_t)json_object_size(w->seen);
     }
     if (left > 0)
         plain_mutation(&w->plain, audit->client, "allocate", ret);
@@ -246,14 +298,14 @@ slots_audit(struct workload *base, struct workload_audit *audit,
         if (w->stage == STAGE_SEARCH && !slots_searches(w))
             return false;
         if (w->stage == STAGE_SEARCH &&
-            (w->full || w->errors >= SLOTS_ERRORS_MAX))
+            (w->refusals > 0 || w->errors >= SLOTS_ERRORS_MAX))
             slots_end_search(w, audit);
         if ((left = slots_audit_stage(w, audit, a, ret)) > 0)
             break;
         /* A pool that ran out before has shown its size. */
         if (w->stage == STAGE_SEARCH || w->stage == STAGE_REFILL ||
-            (w->stage == STAGE_FILL &&
-             (w->pool_size > 0 || w->listing || w->full)))
+            (w->stage == STAGE_DRAIN &&
+             (w->pool_size > 0 || w->listing || w->refusals > 0)))
             return false;
     }
     audit->remaining = (STAGE_REFILL - w->stage) * 2 * SLOTS_POOL_MAX + left;
@@ -285,6 +337,7 @@ slots_record_grant(struct slots_workload *w, struct slots_client *c,
     int64_t held = 0;
 
     json_object_set_new(w->taken, key, json_null());
+    json_object_del(w->unfreed, key);
     w->reuses |= json_object_get(w->seen, key) != NULL;
     json_object_set_new(w->seen, key, json_null());
     if (c->count < SLOTS_HELD_MAX)
@@ -319,16 +372,23 @@ slots_done(struct workload *base, unsigned client, const struct operation *op,
     char id[ID128_TEXT_SIZE];
 
     id128_format(op->id, id);
-    if (strcmp(op->function, "allocate") == 0)
+    if (strcmp(op->function, "allocate") == 0) {
         w->errors = r->kind == EVENT_OK ? 0 : w->errors + 1;
+        w->refused = value == NULL || value->type == VALUE_NULL;
+    }
     if (!op->mutation) {
         if (w->stage == STAGE_LIST && r->kind == EVENT_OK)
             slots_record_listing(w, value);
     } else if (strcmp(op->function, "free") == 0) {
         CLEANUP_FREE char *key = slots_key(fields_get(&op->args, "value"));
 
-        if (plain_accepted(r) && json_get_is(w->taken, key, id))
+        if (plain_accepted(r) && json_get_is(w->taken, key, id)) {
             json_object_del(w->taken, key);
+            json_object_del(w->unfreed, key);
+        } else if (r->kind == EVENT_UNKNOWN && w->stage == STAGE_EMPTY &&
+                   json_get_is(w->taken, key, id)) {
+            json_object_set_new(w->unfreed, key, json_integer(w->refusals));
+        }
         if (!id128_equal(c->freeing, op->id) ||
             (r->kind == EVENT_FAIL && r->again))
             return;
@@ -339,10 +399,10 @@ slots_done(struct workload *base, unsigned client, const struct operation *op,
         json_object_set_new(w->open, id, json_true());
     } else if (r->kind == EVENT_OK) {
         json_object_del(w->open, id);
-        if (value != NULL && value->type != VALUE_NULL)
-            slots_record_grant(w, c, value);
+        if (w->refused)
+            w->refusals++;
         else
-            w->full = true;
+            slots_record_grant(w, c, value);
     }
 }
 
@@ -354,6 +414,7 @@ slots_free(struct workload *base)
     json_decref(w->taken);
     json_decref(w->open);
     json_decref(w->seen);
+    json_decref(w->unfreed);
     free(w);
 }
 

@@ -58,6 +58,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/pools/reservation-usage.c \
 	%D%/pools/reservations.c %D%/pools/reservations.h \
 	%D%/pools/slot-listings.c \
+	%D%/pools/slot-returns.c \
 	%D%/position-conflict.c \
 	%D%/quota-overspend.c \
 	%D%/registry.c \

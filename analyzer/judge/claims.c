@@ -202,6 +202,7 @@ claims_add_property(struct workload_result *result, struct opportunities *o,
     item->property = xstrdup(info->id);
     item->text = result_text(n->text ?: info->text);
     item->promised = n->promised;
+    item->uncut = p == PROPERTY_DURABILITY && o->uncut;
     /* Counts are lower bounds, and a violation had its opportunity. */
     item->opportunities = n->total ?: item->state == PROPERTY_VIOLATED;
     item->obligations = n->obligations;
@@ -304,6 +305,8 @@ claims_explain_durability(struct opportunities *o)
     const char *escaped = buf_text(&o->risks.escaped);
 
     n->listed &= o->table != NULL && o->table->promises.run;
+    o->uncut = n->promised && !o->risks.any_total_cut &&
+               o->risks.survivors.count == 0 && escaped[0] == '\0';
     n->promised &= o->risks.any_total_cut;
     if (escaped[0] != '\0')
         opportunities_list(o, PROPERTY_DURABILITY, true);

@@ -50,6 +50,7 @@ struct opportunities {
     /* By call: reads of which a checker would accept an older result; or NULL.
      */
     bool *inconclusive;
+    bool uncut;   /* as in struct result_property */
     bool partial; /* only the beginning of the history was counted */
     /* The events at which the first node left the previous release, and the
      * last got the candidate. Both are 0 without a complete upgrade. */

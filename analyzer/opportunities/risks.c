@@ -103,7 +103,8 @@ risks_collect(struct risks *r)
                 f->reproved.event == FAULT_NEVER ? 0 : f->reproved.event,
             .nodes = risks_hit_nodes(t, f),
             .crashed = risks_crashes_nodes(f) ? risks_hit_nodes(t, f) : 0,
-            .cuts_power = f->traits & FAULT_CUTS_POWER};
+            .cuts_power = (f->traits & FAULT_CUTS_POWER) != 0 &&
+                          !fields_flag(&f->proved.fields, "keeps_data")};
     }
     qsort(r->items, count, sizeof(*r->items), risk_compare);
     return count;

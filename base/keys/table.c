@@ -593,7 +593,8 @@ const struct key key_table[] = {
              "'allocate', "
              "'reserve', 'confirm' or 'release', as when a seat is taken. In "
              "your own workload, their outcome is 'ok', with the result "
-             "'{code: refused}'."},
+             "'{code: refused}'. For other functions, such as 'acquire', it "
+             "is the same as 'fail'."},
     {"value", AT_REQUEST, HTTP_PLACE,
      .help = "The place of the result: a JSON pointer, body, or header:NAME."},
     {"decode", AT_REQUEST, HTTP_VALUE(KEY_WORD), .words = WORDS("base64"),

@@ -16,6 +16,7 @@
 #include "harness/cli/commands.h"
 #include "harness/cli/help.h"
 #include "nemesis/fault/fault.h"
+#include "systems/functions.h"
 #include "workloads/by-hand.h"
 #include "workloads/workload.h"
 
@@ -156,7 +157,8 @@ help_put_functions(const struct workload_ops *w, struct buf *out)
 {
     for (size_t i = 0; w != NULL; i++) {
         CLEANUP_FREE char *args = NULL;
-        const char *function = by_hand_function(w->capability, i, &args);
+        const char *function = by_hand_function(w->capability, i, &args), *arg;
+        json_t *from;
 
         if (function == NULL)
             return;
@@ -164,6 +166,12 @@ help_put_functions(const struct workload_ops *w, struct buf *out)
             buf_puts(out, "functions, with their arguments:\n");
         buf_printf(out, "  %s%s%s\n", function, args[0] == '\0' ? "" : ": ",
                    args);
+        json_object_foreach (
+            json_get_path(functions_of(w->capability), function, "from"), arg,
+            from)
+            buf_printf(out, "    %s is the '%s' in the result of %s\n", arg,
+                       json_string_value(json_array_get(from, 1)),
+                       json_string_value(json_array_get(from, 0)));
     }
 }
 

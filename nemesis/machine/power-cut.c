@@ -219,6 +219,9 @@ power_cut_look(struct fault *f, unsigned node, enum proof *ret,
     of = json_pack("{s:s, s:b, s:o}", "machine", machine_state_name(view.state),
                    "disk_powered", powered, "cut",
                    power_cut_lost(&c->results[node]));
+    if (c->spec.policy == CUT_KEEP ||
+        (c->spec.policy == CUT_SUBSET && c->spec.percent == 100))
+        json_object_set_new(of, "keeps_data", json_true());
     power_cut_describe_local(&f->world->cluster->nodes[node], of);
     json_object_set_new(f->evidence, f->world->cluster->nodes[node].name, of);
     return 0;

@@ -164,6 +164,8 @@ class Protocol(Wire):
             return {"value": None} if request.declares("value") else {}
         if meaning in CODES and stock is None:
             return {"code": CODES[meaning]}
+        if meaning == "refused":
+            raise Failed(error_of(response))
         if meaning in (*CODES, "absent"):
             raise Indeterminate(error_of(response))
         if meaning == "ok" and function != "status":

@@ -150,10 +150,8 @@ def check_response(function: Message, request: Request, mutation: bool) -> Itera
             key == "fail" and one.status not in (429, 502, 503) for key, one in request.rules):
         yield Slip("if one of these responses means that the pool is exhausted, list it under "
                    "'refused'; under 'fail' it counts as an outage", path=("fail",))
-    for key in () if refusal or function.get("own") else ("mismatch", "refused", "absent"):
+    for key in () if refusal or function.get("own") else ("mismatch", "absent"):
         if key == "mismatch" and "version" in request.names:
-            continue
-        if key == "refused" and "exhausts" in function:
             continue
         if key in declared and not (key == "absent" and {"value", "removes"} & set(function)):
             yield Slip(f"'{key}' has no meaning for this function, so such a response is "

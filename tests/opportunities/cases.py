@@ -175,6 +175,13 @@ def durability() -> Iterator[Point]:
         yield f"durability: {name}", script.read(1).claim("durability"), expected
     text = Script().write(1).inject("kill").heal().read(1).check()
     yield "a kill is no power cut", "durability (1; not tested for power cuts)" in text, True
+    for name, script, uncut in (
+            ("a kill", Script().write(1).inject("kill").heal(), True),
+            ("a cut of one node", pair().write(1).cut(), True),
+            ("a cut that keeps all", Script().write(1).cut(keeps_data=True), True),
+            ("a cut of all", Script().write(1).cut(), False)):
+        items = json.loads(script.read(1).check("--format=json"))["properties"]
+        yield f"is {name} too mild?", any(one.get("uncut") for one in items), uncut
     for fault in "partition", "net-drop", "net-hold", "pause":
         text = Script(nodes=["n1", "n2"]).inject(fault).write(1).read(1).heal().read(1).check()
         yield f"is {fault} a partition?", "under partitions" not in text, fault != "pause"
@@ -266,6 +273,40 @@ def pools() -> Iterator[Point]:
             ("a forgotten holder",
              seat(None).call("reserve", {"resource": 0, "holder": 2}, code="refused"), "unknown")):
         yield f"durability of a pool: {name}", script.claim("durability"), expected
+
+
+def vanished_slots() -> Iterator[Point]:
+    def pool(lag_s: int = 0) -> Script:
+        """Has handed out its three slots, and slot 0 has come back twice."""
+        script = Script("slots")
+        for slot in range(3):
+            script.call("allocate", {}, value=slot)
+        for _ in range(2):
+            script.call("free", {"value": 0}).wait(lag_s).call("allocate", {})
+            script.call("allocate", {}, value=0)
+        return script
+
+    def doubt(script: Script) -> Script:
+        for _ in range(3):
+            script.call("allocate", {}, "unknown")
+        return script
+
+    def lose(script: Script) -> Script:
+        return script.call("free", {"value": 1}).wait(2).call("allocate", {})
+
+    for name, script, expected in (
+            ("beside indeterminate allocations", lose(doubt(pool())), {"none": 1}),
+            ("before them", doubt(lose(pool())), "unknown"),
+            ("long after them", lose(doubt(pool()).wait(9)), {"none": 1}),
+            ("before them, in a lazy pool", doubt(lose(pool(3))).wait(9), {"none": 1})):
+        script.note("ready").call("free", {"value": 0}).call("allocate", {}, value=0)
+        script.call("allocate", {}).note("audit")
+        yield f"a slot vanishes {name}", script.claim("pool_leak"), expected
+    drained = pool().cut().call("free", {"value": 0}).call("allocate", {}, value=0)
+    for slot in range(3):
+        drained.call("free", {"value": slot})
+    doubt(drained).note("ready").call("allocate", {}).note("audit")
+    yield "a pool that ends empty", drained.claim("pool_leak"), "!nothing was granted after"
 
 
 def unmet_faults() -> Iterator[Point]:
@@ -412,7 +453,7 @@ def fencing() -> Iterator[Point]:
 
 def main() -> None:
     points = [*falsified(), *falsified_responses(), *durability(), *stale_reads(), *others(),
-              *pools(), *locks(), *stale_releases(), *fencing(), *long_imports(),
+              *pools(), *vanished_slots(), *locks(), *stale_releases(), *fencing(), *long_imports(),
               *unmet_faults(), *unchecked(), *starved_audits()]
     for number, (name, result, expected) in enumerate(points, 1):
         good = str(result).startswith(expected) if isinstance(expected, str) else result == expected

@@ -244,6 +244,9 @@ def retries() -> None:
     client = Client("http", "slots", functions={"allocate": {"value": "token", "exhausts": True}},
                     requests={"slots": {"allocate": {"path": "/", "value": "/id", "refused": 409}}})
     expect("an exhausted pool", client.ask("allocate", {}, 409), result={"value": None})
+    client = Client("http", "lock", functions={"acquire": {"args": {}}},
+                    requests={"lock": {"acquire": {"path": "/", "refused": 409}}})
+    expect("a lock that is held", client.ask("acquire", {}, 409), outcome="fail", error="http_409")
 
 
 def any_responses(seed: int) -> None:

@@ -34,6 +34,17 @@ def test_a_written_release_suite_needs_each_class(w: World) -> None:
     w.run(ROWS, PASSED)
 
 
+def test_a_cut_that_keeps_all_data_is_too_little_for_a_release(w: World) -> None:
+    w.tolerate("power")
+    row = scenario("cut", "power-cut")
+    row["nemesis"]["faults"][0]["policy"] = "keep"
+    w.suite(row)
+    w.run(ROWS, PASSED)
+    w.write("rows.yaml", w.load("rows.yaml") | {"release": True})
+    out = w.run(ROWS, INSUFFICIENT, at_risk={"durability": {}}).out
+    assert "not tested: power (all nodes, dropping" in out
+
+
 def test_a_written_release_suite_needs_each_workload(w: World) -> None:
     w.tolerate("crash")
     edit(w, "[register]", "[register, set]")

@@ -741,12 +741,14 @@ sim_properties(const struct sim_trial *t)
 
     for (const struct sim_moment *m = t->moments; m < t->moments + t->next; m++)
         cuts_power |= m->step == SIM_INJECT &&
-                      string_is(m->fault->ops->name, "power-cut");
+                      string_is(m->fault->ops->name, "power-cut") &&
+                      !json_get_is(m->fault->params, "policy", "keep");
     json_object_foreach ((json_t *)world.at_risk, name, needs) {
         json_t *by_fault = sim_opportunities(t, needs);
         int count = (int)json_object_size(by_fault);
         struct obligations owed = obligations_load(needs);
         const char *state = count > 0 ? "held" : "untested";
+        bool uncut = !cuts_power && string_is(name, "durability");
 
         if (obligations_mostly_excused(&owed))
             state = "untested";
@@ -755,11 +757,11 @@ sim_properties(const struct sim_trial *t)
             state = json_array_size(list) == 0 ? "violated" : "unknown";
         json_array_append_new(
             list,
-            json_pack("{s:s, s:s, s:b, s:s, s:i, s:o, s:s*, s:o, s:O*}",
-                      "property", name, "text", name, "promised",
-                      cuts_power || !string_is(name, "durability"), "state",
-                      state, "opportunities", count, "by_fault", by_fault,
-                      "reason", count > 0 ? NULL : "as simulated", "triggers",
+            json_pack("{s:s, s:s, s:b, s:b, s:s, s:i, s:o, s:s*, s:o, s:O*}",
+                      "property", name, "text", name, "promised", !uncut,
+                      "uncut", uncut, "state", state, "opportunities", count,
+                      "by_fault", by_fault, "reason",
+                      count > 0 ? NULL : "as simulated", "triggers",
                       sim_triggers(t, needs), "obligations",
                       json_object_get(needs, "obligations")));
     }

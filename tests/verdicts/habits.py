@@ -13,8 +13,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 DATA, WORD = sys.argv[1:]
-POOL_SIZE, PORT = 300, 8080
-TTL_S = 1.5 if WORD == "fixed-ttl" else float("inf")
+POOL_SIZE, PORT = 8 if WORD.startswith("small") else 300, 8080
+TTL_S = {"fixed-ttl": 1.5, "short-locks": 1.3, "locks": 4}.get(WORD, float("inf"))
 lock = threading.Lock()
 data: dict[str, Any] = {}
 
@@ -27,6 +27,8 @@ def put(name: str, value: Any) -> None:
 
 def serve_slots(method: str, name: str) -> tuple[int, Any]:
     if method == "DELETE":
+        if WORD == "small-leak" and name == "slots/3":
+            return 200, None
         if not (WORD == "never-frees" and restarted):
             put(name, False)
         return 200, None
@@ -50,7 +52,8 @@ def serve_seats(method: str, name: str, asker: str) -> tuple[int, Any]:
     return 200, holder if method == "GET" else None
 
 
-def serve(method: str, kind: str, key: str = "", argument: str = "") -> tuple[int, Any]:
+def serve(method: str, kind: str, key: str = "", argument: str = "",
+          *_: str) -> tuple[int, Any]:
     name = f"{kind}/{key}"
     if WORD == "relapses" and restarted and time.monotonic() > began + 6:
         return 500, None

@@ -16,6 +16,8 @@ slots="slots: {allocate: {method: POST, path: /slots, value: /value, refused: [4
 jobs="jobs: {submit: {method: PUT, path: '/jobs/{job}'}, state: {path: '/jobs/{job}', value: /value}}"
 seats="reservations: {reserve: {method: POST, path: '/seats/{resource}/{holder}', refused: [409]},
     release: {method: DELETE, path: '/seats/{resource}/{holder}'}, read: {path: '/seats/{resource}', value: /value}}"
+locks="lock: {acquire: {method: POST, path: '/seats/{lock}/{owner}/{ttl_ms}', refused: [409]},
+    release: {method: DELETE, path: '/seats/{lock}/{owner}'}}"
 kill='{fault: kill, target: n1, at: 2s, duration: 600ms}'
 
 # describe REQUESTS LINE...
@@ -74,6 +76,24 @@ pools() {
     check 'slots that never return ask for the size' ends 2 "add 'pool_size: 300'" "$kill"
 }
 
+small_pools() {
+    pause='{fault: pause, target: n1, at: 4s, duration: 4500ms}' window=11s
+    alone small "$slots"
+    check 'a small pool passes with many indeterminate operations' ends 0 'held.*no pool leak' "$pause"
+    alone small-leak "$slots"
+    check 'they excuse no earlier leak' ends 2 'was never granted again' "$pause"
+    window=
+}
+
+locks() {
+    window=9s
+    alone locks "$locks"
+    check 'a lock lasts for its TTL' ends 0 'held.*mutual exclusion'
+    alone short-locks "$locks"
+    check 'one that lasts for a third of it does not pass' ends 1 'violation'
+    window=
+}
+
 holds() {
     window=8s
     alone fixed-ttl "$seats"
@@ -98,7 +118,7 @@ advice() {
     check 'and names only the keys that it leaves unset' [ "$(grep '#' out | cut -d: -f1)" = '  exits' ]
 }
 
-[ $# != 0 ] || set -- retries dead_letters pools holds exits advice
+[ $# != 0 ] || set -- retries dead_letters pools small_pools locks holds exits advice
 for name; do "$name"; done
 check 'nothing is left' nothing_left
 done_testing

@@ -342,6 +342,23 @@ leak_pool_size(const struct table *t, const struct remark *audit)
                       ?: fields_number(&audit->fields, "slots_seen");
 }
 
+/* Returns whether slots came back, so that the load has tested the pool. */
+static bool
+leak_check_returns(struct checker_run *run, struct audit *audit)
+{
+    const struct slot_returns r = slots_follow_returns(run->table);
+
+    audit->units.met += r.returned;
+    if (r.unexplained != TABLE_NONE && audit->stuck == TABLE_NONE)
+        checker_unknown(
+            run,
+            "the slot of %s was never granted again, and vanished before an "
+            "indeterminate allocation can have taken it; to confirm the leak, "
+            "run with --nemesis none, or declare 'remembers'",
+            describe_operation(run->table, r.unexplained).s);
+    return r.returned > 0;
+}
+
 static void
 leak_check_slots(struct checker_run *run, struct audit *audit)
 {
@@ -387,9 +404,10 @@ leak_check_slots(struct checker_run *run, struct audit *audit)
         checker_not_applicable(run, "the pool's size is unknown, and not all "
                                     "slots came back; set 'pool_size', or list "
                                     "its slots with 'read'");
-    else if (!c.listed && c.kept + c.pending >= MAX(size, c.peak))
-        checker_not_applicable(
-            run, "indeterminate operations could explain an empty pool");
+    else if (!(c.exhausted && (size == 0 || c.seen <= size) &&
+               leak_check_returns(run, audit)) &&
+             !c.listed && c.kept + c.pending >= MAX(size, c.peak))
+        audit->units = (struct obligations){.excused = MAX(size, c.peak)};
 }
 
 /* ---- both ---- */
@@ -463,12 +481,19 @@ pool_leak_check(struct checker_run *run)
         checker_not_applicable(run, "nothing was granted after the last heal");
     used_up = !audit.held && !leak_granted_since(t, leak_first_heal(t));
     run->finding.entry.details = json_pack("{s:b}", "used_up", used_up);
-    opportunities_list(run->opportunities, run->property, used_up);
+    opportunities_list(run->opportunities, run->property,
+                       !audit.held && !granted);
     leak_account(run, &audit);
     if (used_up)
         opportunities_explain(
             run->opportunities, run->property, "make it larger",
             "nothing was granted after the first fault, and indeterminate "
+            "operations may have used up the pool");
+    else if (!audit.held && !granted)
+        opportunities_explain(
+            run->opportunities, run->property,
+            "make it larger, or declare 'remembers'",
+            "nothing was granted after the last heal, and indeterminate "
             "operations may have used up the pool");
     else
         opportunities_add_run(run->opportunities, run->property);

@@ -142,4 +142,14 @@ bool reservations_check_usage(struct checker_run *run,
                               enum anomaly anomaly);
 void slots_check_listings(struct checker_run *run);
 
+/* A part of pool_leak, for a pool that refuses only if all its names are taken.
+ */
+struct slot_returns {
+    uint32_t returned; /* frees whose slots were granted again */
+    /* The first free whose slot vanished before an indeterminate allocation
+     * can have taken it, or TABLE_NONE. */
+    uint32_t unexplained;
+};
+struct slot_returns slots_follow_returns(const struct table *t);
+
 #endif

@@ -99,7 +99,7 @@ struct ledger_property {
     const char *text, *reason, *remedy; /* may be NULL */
     const char *workload;               /* NULL: that of the trial */
     enum property_state state;
-    bool promised, blocked;
+    bool promised, blocked, uncut;
     int64_t opportunities;
     struct obligations obligations;
     struct ledger_counts by_class;     /* of the faults that put them at risk */

@@ -147,6 +147,7 @@ static const struct record_field record_property[] = {
     FIELD(ledger_property, state, RECORD_WORD, property_state_names),
     PROPERTY(promised, RECORD_FLAG),
     PROPERTY(blocked, RECORD_FLAG),
+    PROPERTY(uncut, RECORD_FLAG),
     PROPERTY(opportunities, RECORD_NUMBER),
     OBLIGATIONS(met),
     OBLIGATIONS(broken),

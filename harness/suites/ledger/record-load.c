@@ -213,6 +213,7 @@ bundle_read_property(const struct result_property *item, struct arena *a)
                                 .state = item->state,
                                 .promised = item->promised,
                                 .blocked = item->blocked,
+                                .uncut = item->uncut,
                                 .opportunities = item->opportunities,
                                 .obligations = item->obligations};
 

@@ -55,6 +55,29 @@ unproven_row_stands_for(const struct promise *p, const struct verdict_row *row,
             (p->obstacle != NULL && unproven_has_fault(t, NULL)));
 }
 
+/* A release needs the power cut that puts durability at risk. */
+static bool
+unproven_is_too_mild(const struct promise *p, const struct ledger_trial *t,
+                     const struct verdict_plan *plan)
+{
+    if (!plan->release || !string_is(p->class, CLASS_POWER) ||
+        p->obstacle != NULL || ledger_trial_violates(t))
+        return false;
+    for (size_t i = 0; i < t->property_count; i++)
+        if (t->properties[i].uncut)
+            return true;
+    return false;
+}
+
+static const char *
+unproven_name(const struct promise *p, const struct ledger *l)
+{
+    for (size_t i = 0; string_is(p->class, CLASS_POWER) && i < l->count; i++)
+        if (unproven_has_fault(l->trials[i], CLASS_POWER))
+            return "power (all nodes, dropping unflushed data)";
+    return p->class ?: p->workload;
+}
+
 /* Removes the promises that a trial has tested to a pass. */
 static void
 unproven_remove_tested(struct scope *open, const struct ledger_trial *t,
@@ -70,7 +93,8 @@ unproven_remove_tested(struct scope *open, const struct ledger_trial *t,
     if (verdict_of_trial(t, row, known).status != STATUS_PASSED)
         return;
     for (size_t i = open->count; i-- > 0;)
-        if (promise_is_tested_by(open->items[i], t) ||
+        if ((promise_is_tested_by(open->items[i], t) &&
+             !unproven_is_too_mild(open->items[i], t, plan)) ||
             unproven_row_stands_for(open->items[i], row, t))
             scope_remove(open, i);
 }
@@ -151,7 +175,7 @@ unproven_add_gaps(struct ledger_verdict *v, const struct ledger *l,
         if (text != NULL)
             gaps_add_unproven(&v->gaps, text);
         else
-            strings_add(&untested, p->class ?: p->workload);
+            strings_add(&untested, unproven_name(p, l));
     }
     unproven_list_left_out(v, plan, &left_out);
     unproven_add_names(&v->gaps, &left_out,
