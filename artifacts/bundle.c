@@ -351,32 +351,35 @@ bundle_render(struct bundle *b, const struct run_report *report,
     return status;
 }
 
-/* Also adds the figures to the manifest, since the page reads the history. A
- * page that is cut off would still begin with the verdict. */
+/* A page that is cut off would still begin with the verdict. */
 static int
-bundle_write_page(const char *dir, json_t *manifest, struct error *err)
+bundle_write_page(const char *dir, const struct run_doc *d,
+                  const json_t *manifest, struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" PAGE_FILE, dir);
-    struct buf text;
-    int status;
+    CLEANUP(buf_release) struct buf text = {.max = PAGE_BYTES_MAX};
 
-    buf_init(&text, PAGE_BYTES_MAX);
-    json_object_set_new(manifest, "figures",
-                        figures_to_json(page_render(dir, manifest, &text)));
-    status = file_write_atomic(path, buf_text(&text), text.len, 0644, err);
-    buf_release(&text);
-    return status;
+    run_write_page(&text, d, manifest, dir);
+    return file_write_atomic(path, buf_text(&text), text.len, 0644, err);
 }
 
 static int
-bundle_render_page(struct bundle *b, const struct run_report *report,
-                   struct error *err)
+bundle_render_doc(struct bundle *b, const struct run_report *report,
+                  struct error *err)
 {
-    json_t *manifest = report_to_json(report);
-    int status = bundle_write_page(b->dir, manifest, err);
+    json_auto_t *manifest = report_to_json(report);
+    CLEANUP(buf_release) struct buf text = {.max = REPORT_TEXT_BYTES_MAX};
+    CLEANUP(run_doc_release) struct run_doc d = {0};
 
-    json_decref(manifest);
-    return status;
+    /* Markdown and HTML would escape a secret beyond recognition. */
+    json_redact(manifest);
+    json_redact((json_t *)report->analysis);
+    d = run_doc_with_parent((struct run_source){
+        .dir = b->dir, .manifest = manifest, .analysis = report->analysis});
+    run_write_summary(&text, &d, b->dir);
+    if (bundle_put(b, RUN_SUMMARY, buf_text(&text), text.len, 0644, err) < 0)
+        return -1;
+    return bundle_write_page(b->dir, &d, manifest, err);
 }
 
 static int
@@ -441,13 +444,10 @@ static int
 bundle_write_reports(struct bundle *b, const struct run_report *report,
                      struct error *err)
 {
-    /* Markdown and HTML would escape a secret beyond recognition. */
-    json_redact((json_t *)report->host);
     if (scrub_learn(b->dir, err) < 0 ||
         bundle_render(b, report, "junit.xml", 0644, junit_render, err) < 0 ||
-        bundle_render(b, report, "summary.md", 0644, summary_render, err) < 0 ||
         bundle_render(b, report, "repro.sh", 0755, repro_render, err) < 0 ||
-        bundle_render_page(b, report, err) < 0 ||
+        bundle_render_doc(b, report, err) < 0 ||
         bundle_write_manifest(b, report, err) < 0) {
         bundle_note_full_disk(b, err->code);
         return error_wrap(err, "bundle %s", b->dir);
@@ -688,12 +688,16 @@ bundle_renew_page(const char *dir, struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, dir);
     CLEANUP_FREE char *text = NULL;
+    CLEANUP(run_doc_release) struct run_doc d = {0};
     json_t *manifest, *files = NULL;
     int status = -1;
 
     if (bundle_only_page_differs(dir, &manifest, err) < 0)
         return -1;
-    if (bundle_write_page(dir, manifest, err) == 0)
+    d = run_doc_with_parent(
+        (struct run_source){.dir = dir, .manifest = manifest});
+    json_object_set_new(manifest, "figures", figures_to_json(d.figures));
+    if (bundle_write_page(dir, &d, manifest, err) == 0)
         files = manifest_scan(dir, NULL, err);
     if (files != NULL) {
         json_object_set_new(manifest, "files", files);

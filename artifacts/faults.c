@@ -42,6 +42,31 @@ faults_place(const json_t *fault)
     return xasprintf("%s%s", buf_text(&text), text.len == 0 ? "" : ")");
 }
 
+void
+faults_put_nodes(struct buf *out, const json_t *fault)
+{
+    CLEANUP_FREE char *place = faults_place(fault);
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach (json_object_get(fault, "nodes"), i, node)
+        buf_printf(out, "%s%s", i > 0 ? ", " : "",
+                   json_string_value(node) ?: "?");
+    buf_printf(out, "%s%s", place,
+               json_get_bool(fault, "primary") ? ", the primary then" : "");
+}
+
+int64_t
+faults_began_ns(const json_t *fault)
+{
+    const json_t *injected = json_object_get(fault, "injected_ns");
+
+    return json_is_integer(injected)
+               ? json_integer_value(json_object_get(fault, "begun_ns")
+                                        ?: injected)
+               : -1;
+}
+
 static void
 faults_set_time(json_t *fault, const char *key, const struct fault_step *s)
 {

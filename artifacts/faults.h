@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "base/buf.h"
 #include "base/faults/fault-timeline.h"
 
 /* 'fault' is the object that the line was folded into, or NULL. */
@@ -26,6 +27,13 @@ json_t *faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg);
 /* The same file as a timeline, which the caller releases. */
 struct fault_timeline faults_timeline(const char *bundle_dir,
                                       faults_visitor *visit, void *arg);
+
+/* Returns the time that reports give for a fault: the start of its injection,
+ * from which on it can act. -1: it was never injected. */
+int64_t faults_began_ns(const json_t *fault);
+
+/* Appends "n1, n2 (role db), the primary then". */
+void faults_put_nodes(struct buf *out, const json_t *fault);
 
 /* Returns " (service x, role y, shard z)" with what the fault has of these, or
  * "". The caller frees it, and escapes it. */

@@ -191,16 +191,6 @@ glance_list_exceptions(struct buf *out, const struct workload_result *r)
     }
 }
 
-void
-glance_put_exceptions(struct buf *out, const struct workload_result *r)
-{
-    CLEANUP(buf_release) struct buf text = {.max = out->max};
-
-    glance_list_exceptions(&text, r);
-    if (text.len > 0)
-        buf_printf(out, "not tested: %s\n", buf_text(&text));
-}
-
 /* ---- the screen ---- */
 
 struct glance_lines {

@@ -23,8 +23,6 @@ void glance_put_others(struct buf *out, const struct workload_result *r,
                        size_t width, int indent);
 /* Appends the exceptions to what has held. */
 void glance_list_exceptions(struct buf *out, const struct workload_result *r);
-/* Appends a line "not tested" with the exceptions to what has held, if any. */
-void glance_put_exceptions(struct buf *out, const struct workload_result *r);
 
 /* Some lines of a screen. Where rows are short, parts get them in proportion to
  * their weights, and at least one. A part of weight 0 stays whole. */

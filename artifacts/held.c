@@ -248,15 +248,6 @@ held_report_checks(struct doc *parent, const json_t *properties)
 }
 
 void
-held_html_checks(struct buf *out, const json_t *properties)
-{
-    CLEANUP(doc_free_p) struct doc *d = doc_new();
-
-    held_report_checks(d, properties);
-    doc_write_html(out, d, &(struct doc_place){.dir = "."});
-}
-
-void
 held_report(struct doc *parent, const json_t *properties,
             struct doc_layout layout)
 {
@@ -360,18 +351,4 @@ held_report_table(struct doc *parent, const json_t *properties)
                   "property|workload|result|>opportunities|by fault|limits");
     json_array_foreach (properties, i, item)
         held_add_row(doc_mark(table, "properties", NULL), item);
-}
-
-void
-held_markdown_lines(struct buf *out, const char *text)
-{
-    CLEANUP_FREE char *lines = xstrdup(text);
-    char *rest = NULL;
-
-    for (const char *line = strtok_r(lines, "\n", &rest); line != NULL;
-         line = strtok_r(NULL, "\n", &rest)) {
-        buf_puts(out, line == lines ? "\n* " : "* ");
-        text_markdown(out, line);
-        buf_puts(out, "\n");
-    }
 }

@@ -27,10 +27,4 @@ void held_report_table(struct doc *parent, const json_t *properties);
 void held_report_untested(struct doc *list, const char *label,
                           const json_t *properties, bool all);
 
-/* Appends the three checks of glance.h for a page. */
-void held_html_checks(struct buf *out, const json_t *properties);
-
-/* Writes lines of plain text as a list. */
-void held_markdown_lines(struct buf *out, const char *text);
-
 #endif

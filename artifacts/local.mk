@@ -24,7 +24,6 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/page/excerpt.c \
 	%D%/page/fault-moments.c \
 	%D%/page/figures.c %D%/page/figures.h \
-	%D%/page/gate-tables.c %D%/page/gate-tables.h \
 	%D%/page/html.c %D%/page/html.h \
 	%D%/page/ladder.c %D%/page/ladder.h \
 	%D%/page/logs.c \
@@ -32,11 +31,13 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/page/plots.c \
 	%D%/page/resources.c %D%/page/resources.h \
 	%D%/page/service.c \
-	%D%/page/story.c %D%/page/story.h \
+	%D%/page/story.c \
 	%D%/page/timeline.c %D%/page/timeline.h \
 	%D%/page/violation.c \
 	%D%/report.c %D%/report.h \
 	%D%/repro.c \
+	%D%/run/details.c %D%/run/next.c %D%/run/run-doc.c %D%/run/run-doc.h \
+	%D%/run/sections.h %D%/run/verdict.c \
 	%D%/git-files.c %D%/git-files.h %D%/outbound.c %D%/outbound.h \
 	%D%/scrub.c %D%/scrub.h \
 	%D%/secrets.c %D%/secrets.h \
@@ -48,7 +49,6 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/suspects.c %D%/suspects.h \
 	%D%/state-record.c %D%/state-record.h \
 	%D%/status.c %D%/status.h \
-	%D%/summary.c \
 	%D%/tracked/text.c \
 	%D%/tracked/tracked.c %D%/tracked/tracked.h \
 	%D%/unmet.c %D%/unmet.h \

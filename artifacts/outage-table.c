@@ -39,17 +39,6 @@ outage_table_add(struct outage_table *t, const struct class_downtime *c)
     return row;
 }
 
-struct outage_table
-outage_table_from_gate(const json_t *gate)
-{
-    json_auto_t *own =
-        json_pack("{s:O*}", "outages", json_object_get(gate, "outages"));
-    struct outage_table t = {0};
-
-    schema_load(&table_schema, own, &t);
-    return t;
-}
-
 void
 outage_table_release(struct outage_table *t)
 {
@@ -141,23 +130,4 @@ outage_report(struct doc *parent, const struct outage_table *t,
                                   NULL, "dim note"),
                          DOC_PLAIN, " The dark bar is the median."),
                  DOC_PAGE);
-}
-
-void
-outage_table_html(struct buf *out, const struct outage_table *t,
-                  const struct texts *urls)
-{
-    CLEANUP(doc_free_p) struct doc *d = doc_new();
-
-    outage_report(d, t, urls);
-    doc_write_html(out, d, &(struct doc_place){.dir = "."});
-}
-
-void
-outage_table_section(struct buf *out, const struct outage_table *t,
-                     const struct texts *urls)
-{
-    if (t->count > 0)
-        buf_puts(out, "<h2 class=\"near\">Time without service</h2>\n");
-    outage_table_html(out, t, urls);
 }

@@ -32,18 +32,11 @@ extern const struct schema outage_row_schema;
 /* Adds a row with the figures of a class that is summed up. */
 struct outage_row *outage_table_add(struct outage_table *t,
                                     const struct class_downtime *c);
-struct outage_table outage_table_from_gate(const json_t *gate);
 void outage_table_release(struct outage_table *t);
 
 /* Adds the table, which terminals get as one line. 'pages' has the report of
  * each class's worst outage, and may be NULL. */
 void outage_report(struct doc *parent, const struct outage_table *t,
                    const struct texts *pages);
-/* 'urls' has the page of each class's worst outage, and may be NULL. */
-void outage_table_html(struct buf *out, const struct outage_table *t,
-                       const struct texts *urls);
-/* Appends the table as a section of a gate's page. */
-void outage_table_section(struct buf *out, const struct outage_table *t,
-                          const struct texts *urls);
 
 #endif

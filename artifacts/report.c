@@ -66,20 +66,6 @@ report_quote(const json_t *checker, const char *prefix, struct buf *out)
     }
 }
 
-void
-report_quote_reason(const json_t *checkers, const struct report_reason *reason,
-                    const char *prefix, struct buf *out)
-{
-    json_t *checker;
-    size_t i;
-
-    json_array_foreach ((json_t *)checkers, i, checker) {
-        if (reason->cause == CAUSE_CHECKER &&
-            json_get_is(checker, "checker", reason->name))
-            report_quote(checker, prefix, out);
-    }
-}
-
 /* Returns NULL if all workloads have this verdict, as after a crash. */
 static const char *
 report_workload_of(const struct run_report *r, const json_t *checker)
@@ -217,7 +203,7 @@ report_string(const char *text)
     if (text == NULL)
         return json_null();
     json = json_string(text);
-    return json != NULL ? json : json_string("(not UTF-8)");
+    return json != NULL ? json : diagnosis_line(text);
 }
 
 static json_t *
@@ -338,6 +324,8 @@ report_to_json(const struct run_report *r)
     json_object_set_new(m, "scenario", report_string(r->scenario));
     if (r->scenario_is_file)
         json_object_set_new(m, "scenario_is_file", json_true());
+    if (r->gate != NULL)
+        json_object_set_new(m, "gate", report_string(r->gate));
     json_object_set_new(m, "seed", json_string(seed));
     json_object_set_new(m, "status", json_string(run_status_name(status)));
     json_object_set_new(m, "statuses", report_statuses_json(r));

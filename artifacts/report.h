@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What is known about one run when it ends: plain data that the driver fills
- * in and that manifest, JUnit and summary are rendered from.  Nothing here
+ * in and that the manifest and JUnit are rendered from.  Nothing here
  * knows the driver.
  *
  * Everything is borrowed: strings, arrays and JSON must outlive the report.
@@ -90,17 +90,12 @@ struct report_evidence {
     bool ok;
 };
 
-/* A sentence of the timeline: "primary moved from n1 to n3". */
-struct report_moment {
-    int64_t time_ns; /* since the start of the run */
-    const char *text;
-};
-
 struct run_report {
     const char *run_id;    /* of the bundle */
     const char *scenario;  /* id */
     bool scenario_is_file; /* it does not ship: repeat from the bundle's copy */
     const char *system, *workload, *provider, *bug;
+    const char *gate; /* its directory, relative to the bundle */
     uint64_t seed;
     /* Further words of the command line, as they were: "--window", "60s". */
     const char *const *options;
@@ -117,8 +112,6 @@ struct run_report {
     uint64_t ambiguous_count, resolved_count;
     const struct report_evidence *evidence;
     size_t evidence_count;
-    const struct report_moment *timeline;
-    size_t moment_count;
     const char *const *notes; /* teardown problems and the like */
     size_t note_count;
     bool scenario_has_system;      /* the bundle's scenario replaces --system */
@@ -145,12 +138,8 @@ struct arena;
 size_t report_judge(const struct run_report *r, struct arena *a,
                     struct report_reason *reasons, size_t max);
 
-/* Appends the log lines that a checker quotes, each after 'prefix'; or those of
- * the checker that a reason of report_judge() is from. */
+/* Appends the log lines that a checker quotes, each after 'prefix'. */
 void report_quote(const json_t *checker, const char *prefix, struct buf *out);
-void report_quote_reason(const json_t *checkers,
-                         const struct report_reason *reason, const char *prefix,
-                         struct buf *out);
 
 /* Fills in the attempts by function; names are borrowed. Returns how many. */
 size_t report_functions(const json_t *analysis,
@@ -160,9 +149,6 @@ size_t report_functions(const json_t *analysis,
 
 /* JUnit: one testcase per checker, per evidence item, and for the run. */
 void junit_render(const struct run_report *r, struct buf *out);
-
-/* Markdown for people; the verdict is in the first line. */
-void summary_render(const struct run_report *r, struct buf *out);
 
 /* A POSIX shell script that runs the scenario again. */
 void repro_render(const struct run_report *r, struct buf *out);

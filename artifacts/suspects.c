@@ -74,24 +74,6 @@ suspects_text(struct buf *out, const json_t *list, int indent)
     doc_write_text(out, d, (struct doc_layout){DOC_LOG, 0, (size_t)indent});
 }
 
-void
-suspects_markdown(struct buf *out, const json_t *list)
-{
-    CLEANUP(doc_free_p) struct doc *d = doc_new();
-
-    suspects_report(d, list);
-    doc_write_markdown(out, d, &(struct doc_place){.dir = "."});
-}
-
-void
-suspects_html(struct buf *out, const json_t *list)
-{
-    CLEANUP(doc_free_p) struct doc *d = doc_new();
-
-    suspects_report(d, list);
-    doc_write_html(out, d, &(struct doc_place){.dir = "."});
-}
-
 size_t
 suspects_count_strict(const json_t *list)
 {

@@ -15,9 +15,6 @@ struct doc *suspects_report(struct doc *parent, const json_t *list);
 
 /* The first few, for a terminal. Their texts begin in column 'indent'. */
 void suspects_text(struct buf *out, const json_t *list, int indent);
-/* Sections with all of them. */
-void suspects_markdown(struct buf *out, const json_t *list);
-void suspects_html(struct buf *out, const json_t *list);
 
 /* Appends "; 2 suspects" for a last line, if the state has any. */
 void suspects_put_count(struct buf *out, const json_t *state);

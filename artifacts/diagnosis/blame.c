@@ -19,12 +19,11 @@ struct fault_span
 blame_span(struct arena *arena, const json_t *fault)
 {
     const json_t *nodes = json_object_get(fault, "nodes");
-    const json_t *begun = json_object_get(fault, "begun_ns");
     const json_t *healed = json_object_get(fault, "healed_ns");
     struct fault_span f = {.json = fault};
 
     f.from_ns = json_get_int(fault, "injected_ns");
-    f.begun_ns = begun != NULL ? json_integer_value(begun) : f.from_ns;
+    f.begun_ns = faults_began_ns(fault);
     f.to_ns = json_is_integer(healed) ? json_integer_value(healed) : INT64_MAX;
     f.node_count = json_array_size(nodes);
     f.nodes = arena_alloc(arena, (f.node_count + 1) * sizeof(*f.nodes));
@@ -118,7 +117,7 @@ blame_put_one(struct diagnosis *d, const struct fault_span *f)
                            : d->time_ns > f->to_ns  ? "after "
                                                     : "during ");
     blame_put_fault(f, d->node, &d->headline);
-    buf_printf(&d->headline, " at %.1f s", (double)f->from_ns / 1e9);
+    buf_printf(&d->headline, " at %.1f s", (double)f->begun_ns / 1e9);
 }
 
 static void

@@ -47,6 +47,10 @@ bool diagnosis_lists_fault(const json_t *diagnosis, const json_t *fault);
 /* Returns whether the analysis has the whole core of this checker. */
 bool diagnosis_has_core(const json_t *analysis, const json_t *checker);
 
+/* Returns any bytes as a string. Text from logs may have control characters, or
+ * be cut within a character. */
+json_t *diagnosis_line(const char *text);
+
 /* Returns the text of the checker's witness, or "". */
 const char *diagnosis_witness(const json_t *checker);
 

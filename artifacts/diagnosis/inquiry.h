@@ -46,9 +46,6 @@ struct diagnosis {
     json_t *own_events; /* of a witness other than the checker's, or NULL */
 };
 
-/* Text from logs may have control characters, or be cut within a character. */
-json_t *diagnosis_line(const char *text);
-
 static inline const char *
 inquiry_node(const struct inquiry *q, const struct recall_attempt *a)
 {

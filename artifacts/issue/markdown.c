@@ -124,8 +124,8 @@ markdown_faults(const json_t *faults, struct buf *out)
 
         if (json_get_int(fault, "injected_ns") <= 0)
             continue;
-        buf_printf(out, "* %.2f s: ",
-                   json_get_number(fault, "injected_ns") / NS_PER_S);
+        buf_printf(out,
+                   "* %.2f s: ", (double)faults_began_ns(fault) / NS_PER_S);
         markdown_put(out, "", json_get_text(fault, "fault"), " on");
         json_array_foreach (json_object_get(fault, "nodes"), n, node)
             if (json_is_string(node))

@@ -50,10 +50,10 @@
   };
 
   /* The transactions on a cycle are named first, in its order. */
-  document.querySelectorAll(".anomaly").forEach((box, number) => {
+  document.querySelectorAll("[data-edges]").forEach((box, number) => {
     const edges = JSON.parse(box.dataset.edges);
     if (edges.length >= 2 && edges.every((edge, i) =>
       edge.from === i + 1 && edge.to === (i + 1) % edges.length + 1))
-      draw(box, edges, `arrow${number}`);
+      draw(box.parentNode, edges, `arrow${number}`);
   });
 })();

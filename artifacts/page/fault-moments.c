@@ -143,12 +143,13 @@ timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
         timeline_unflushed(t, one, json_get_path(seen, "evidence", one, "cut"),
                            &words);
     }
-    m = timeline_add(t, MOMENT_FAULT, json_get_int(fault, "injected_ns"), "",
+    m = timeline_add(t, MOMENT_FAULT, faults_began_ns(fault), "",
                      arena_strdup(&t->arena, buf_text(&words)));
     m->more = json_pack("{s:s, s:O?, s:O?, s:o, s:b, s:b}", "fault", name, "to",
                         healed, "nodes", nodes, "links", links, "cut",
                         fault_has(name, FAULT_PARTITIONS), "off",
                         fault_has(name, FAULT_CUTS_POWER));
+    json_object_set(m->more, "injected", json_object_get(fault, "injected_ns"));
     if (fault_has(name, FAULT_STOPS) &&
         json_object_get(fault, "service") == NULL)
         json_object_set_new(m->more, "stops", json_true());

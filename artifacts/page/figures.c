@@ -90,13 +90,17 @@ figures_recoveries(const struct recall *r, const struct service_timeline *s,
 
 struct run_figures
 figures_measure(const struct recall *r, const struct service_timeline *s,
-                const json_t *manifest)
+                const struct result_service *service, const json_t *manifest)
 {
     CLEANUP_FREE struct recovery *all = figures_recoveries(r, s, manifest);
     struct phase_span load = figures_phase(manifest, "load");
-    struct run_figures f = {-1, -1};
+    struct run_figures f = {-1, -1, service == NULL ? -1 : 0};
     size_t successes = 0;
 
+    if (service != NULL && service->outages.count > 0)
+        f.outage_s = (double)(service->outages.items[0]->to_ns -
+                              service->outages.items[0]->from_ns) /
+                     1e9;
     if (r->count == 0 || r->problem[0] != '\0')
         return f;
     for (size_t i = 0; i < r->count; i++) {
@@ -110,7 +114,7 @@ figures_measure(const struct recall *r, const struct service_timeline *s,
             (double)successes * 1e9 / (double)(load.to_ns - load.from_ns);
     for (const struct recovery *one = all; one->fault != NULL; one++) {
         if (one->end == RECOVERY_NEVER)
-            return (struct run_figures){f.throughput, -1};
+            return (struct run_figures){f.throughput, -1, f.outage_s};
         f.recovery_s = MAX(f.recovery_s, (double)one->duration_ns / 1e9);
     }
     return f;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A run's throughput and recovery times, measured from its history.
+ * A run's throughput, recovery times and outage, measured from its history.
  *
  * A recovery lasts from a heal until the timeline of service has writes served
  * again. The next fault ends the measurement. After the load,
@@ -16,12 +16,14 @@
 
 #include "analyzer/table/recall.h"
 
+struct result_service;
 struct service_timeline;
 
 /* A negative figure is not known. */
 struct run_figures {
     double throughput; /* successes during the load, per second */
     double recovery_s; /* the longest; not known if one never ended */
+    double outage_s;   /* the longest, as the report has it */
 };
 
 struct phase_span {
@@ -33,6 +35,7 @@ struct phase_span figures_phase(const json_t *manifest, const char *name);
 
 struct run_figures figures_measure(const struct recall *r,
                                    const struct service_timeline *s,
+                                   const struct result_service *service,
                                    const json_t *manifest);
 
 /* Returns the manifest's "figures". New reference. */

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "artifacts/held.h"
 #include "artifacts/page/html.h"
 #include "artifacts/page/page.h"
-#include "artifacts/untested.h"
-#include "base/json-get.h"
 #include "base/text/quote.h"
 
 void
@@ -29,33 +26,4 @@ html_begin(struct buf *out, const char *title)
              title, "</title>");
     buf_printf(out, "<style>%s</style></head><body><main>\n",
                page_parts.page_css);
-}
-
-void
-html_put_key(struct buf *out, const char *before, const json_t *object,
-             const char *key, const char *after)
-{
-    if (*json_get_text(object, key) != '\0')
-        html_put(out, before, json_get_text(object, key), after);
-}
-
-void
-html_properties(struct buf *out, const json_t *result)
-{
-    CLEANUP(doc_free_p) struct doc *d = doc_new();
-
-    held_report_table(d, json_object_get(result, "properties"));
-    doc_write_html(out, d, &(struct doc_place){.dir = "."});
-}
-
-void
-html_untested(struct buf *out, const char *heading, const json_t *result)
-{
-    CLEANUP(buf_release) struct buf list = {.max = out->max};
-    CLEANUP(doc_free_p) struct doc *d = doc_new();
-
-    buf_reset(&untested_report(d, result)->text);
-    doc_write_html(&list, d, &(struct doc_place){.dir = "."});
-    if (list.len > 0)
-        buf_printf(out, "%s%s", heading, buf_text(&list));
 }

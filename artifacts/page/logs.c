@@ -14,10 +14,12 @@
 #include "artifacts/bundle.h"
 #include "artifacts/page/timeline.h"
 #include "base/file.h"
+#include "base/json-get.h"
 #include "base/log-template.h"
 #include "base/map.h"
 #include "base/text/redact.h"
 
+#define LOGS_DAEMON "daemon.log"
 #define LOGS_LAST_LINES 8u
 #define LOGS_FILE_BYTES_MAX (65u << 20)
 
@@ -73,6 +75,20 @@ logs_add_line(struct timeline *t, struct map *templates, char *line)
         m->kind = MOMENT_PROCESS;
 }
 
+/* A node calls the main service's log daemon.log; a bundle names it after the
+ * system. Returns the latter name, if the bundle has such a file. */
+static const char *
+logs_daemon_name(struct timeline *t)
+{
+    const char *name = arena_printf(&t->arena, "%s.log",
+                                    json_get_text(t->page->manifest, "system"));
+
+    return path_exists(
+               arena_printf(&t->arena, "%s/nodes/n1/%s", t->page->dir, name))
+               ? name
+               : LOGS_DAEMON;
+}
+
 void
 timeline_add_logs(struct timeline *t)
 {
@@ -80,6 +96,7 @@ timeline_add_logs(struct timeline *t)
     int64_t load_ns = r->count > 0 ? recall_attempt(r, 0).start_ns : INT64_MAX;
     CLEANUP(map_release) struct map templates = {0};
     CLEANUP_FREE uint32_t *counts = NULL;
+    const char *daemon = logs_daemon_name(t);
     size_t first = t->count;
 
     t->logs = logs_read(t->page->dir, BUNDLE_LOGS);
@@ -91,6 +108,8 @@ timeline_add_logs(struct timeline *t)
     for (size_t i = first; i < t->count; i++) {
         struct moment *m = &t->moments[i];
 
+        if (strcmp(m->file, LOGS_DAEMON) == 0)
+            m->file = daemon;
         /* The lines of the first start are all rare, and explain nothing. */
         if (m->time_ns < load_ns && load_ns <= t->anchors_ns[0]) {
             m->far = true;
@@ -111,7 +130,7 @@ logs_is_log(const struct dirent *entry)
 }
 
 void
-page_logs_untimed(struct page *p, const char *node)
+page_logs_untimed(struct doc *line, const struct page *p, const char *node)
 {
     CLEANUP_FREE char *dir = xasprintf("%s/nodes/%s", p->dir, node);
     struct dirent **entries;
@@ -120,7 +139,7 @@ page_logs_untimed(struct page *p, const char *node)
                     : scandir(dir, &entries, logs_is_log, versionsort);
 
     if (count <= 0)
-        buf_puts(p->out, "no log of it is in the bundle");
+        buf_puts(&line->text, "no log of it is in the bundle");
     for (int i = 0; i < count; i++) {
         CLEANUP_FREE char *text = logs_read(dir, entries[i]->d_name);
         size_t at = text == NULL ? 0 : strlen(text), len = at;
@@ -129,9 +148,9 @@ page_logs_untimed(struct page *p, const char *node)
              at > 0 && len - at < LOGS_LAST_LINES * PAGE_WORDS_MAX; at--)
             if (text[at - 1] == '\n' && ++lines > LOGS_LAST_LINES)
                 break;
-        page_put(p, "<span class=\"dim\">the end of ", entries[i]->d_name,
-                 ", whose lines have no times</span>");
-        page_put_pre(p, text == NULL ? "" : text + at);
+        doc_add(doc_add(line, DOC_PARAGRAPH, NULL), DOC_DIM,
+                "the end of %s, whose lines have no times", entries[i]->d_name);
+        doc_add(line, DOC_LINES, "%s", text == NULL ? "" : text + at);
         free(entries[i]);
     }
     if (count >= 0)

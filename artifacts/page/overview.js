@@ -15,14 +15,14 @@
   const HELP = "Each bar is the longest outage of its stretch of time. Click one, or " +
     "drag, to zoom the timeline (\u25b2) and the plots.";
 
+  /* A violation's timeline stands above this section. */
+  const reveal = () =>
+    (data.anomaly || !root ? document.getElementById("timeline") : root).scrollIntoView();
   const zoom = range => {
     run.emit("zoom", ...range);
-    /* A violation's timeline stands above this section. */
-    (document.getElementById("violation") || !root ? document.getElementById("timeline") : root)
-      .scrollIntoView();
+    reveal();
   };
-  document.querySelectorAll("#worst-outages button").forEach((button, i) =>
-    button.addEventListener("click", () => zoom(run.around(data.worst[i]))));
+  addEventListener("hashchange", () => /^#(from|outage)=/.test(location.hash) && reveal());
   if (!root) return;
 
   const svg = shape(root, "svg", {

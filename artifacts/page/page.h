@@ -1,36 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * report.html: one file, no network, of a few megabytes at most whatever the
- * history's size.  Text and tables are static HTML and SVG; the
- * timeline and the plots are drawn by scripts that find their data in the page.
+ * The pictures of a run's report (artifacts/run/run-doc.h), and what it says of
+ * the history. Scripts draw the timeline and the plots from data in the page,
+ * which has a few megabytes at most whatever the history's size.
  *
- *   bundle (manifest, analysis, history, logs) --page_render--> report.html
- *
- * Everything from outside goes through text_xml(), or into JSON whose '<' are
- * escaped.  The script that runs is named by its digest in the page's policy,
- * so that no other one would.
+ * In a figure, everything from outside goes through text_xml(), or into JSON
+ * whose '<' are escaped. The script that runs is named by its digest in the
+ * page's policy, so that no other one would.
  *
  * Threads: independent of each other.
  */
 #ifndef ORDEAL_ARTIFACTS_PAGE_H
 #define ORDEAL_ARTIFACTS_PAGE_H
 
-#include <jansson.h>
-
-#include "artifacts/page/figures.h"
 #include "artifacts/page/ladder.h"
-#include "base/buf.h"
+#include "artifacts/run/run-doc.h"
 
 #define PAGE_FILE "report.html"
+#define PAGE_FINDING "finding-" /* and a checker: an anchor in the page */
 #define PAGE_BYTES_MAX (5u << 20)
 #define PAGE_WORST_MAX 5u   /* outages that keep their details */
 #define PAGE_WORDS_MAX 400u /* bytes of an operation or a log line */
-
-/* The report of the bundle in 'dir'; 'manifest' is the one of the bundle, or
- * what it is going to be.  Whatever is missing there is missing here.
- * Returns the same as page_measure(). */
-struct run_figures page_render(const char *dir, const json_t *manifest,
-                               struct buf *out);
+#define PAGE_CANARY                                                            \
+    "This run is a gate's canary: Ordeal broke the system on purpose, to "     \
+    "show that the checkers notice. A violation is expected."
 
 /* Reads the bundle's history. */
 struct run_figures page_measure(const char *dir, const json_t *manifest);
@@ -45,6 +38,13 @@ struct page_parts {
 };
 extern const struct page_parts page_parts;
 
+/* Returns the script that draws the pictures. The caller frees. */
+char *page_script(void);
+
+/* What report.html has before and after its content. */
+void page_begin(struct buf *out, const char *title);
+void page_end(struct buf *out);
+
 /* ---- what the parts of the page share ---- */
 
 /* A violation as the page tells it: the operations that prove it. */
@@ -54,16 +54,22 @@ struct page_finding {
     const json_t
         *core;    /* the minimal core or the steps; NULL: a plain witness */
     bool modeled; /* 'core' is a model's, whose clients are processes */
+    bool further; /* the diagnosis is about other operations */
     struct ladder *ladder;
-    unsigned subject; /* the operation that is wrong: index in the ladder */
+    unsigned subject;  /* the operation that is wrong: index in the ladder */
+    int64_t proven_ns; /* the response or event that proves it; -1: unknown */
 };
 
+/* A terminal's report of a run without a violation reads no history, and has
+ * neither 'recall' nor what follows from it. */
 struct page {
+    const struct run_source *source;
     const char *dir;
     char *history;
     const json_t *manifest;
     json_t *analysis;  /* or NULL */
     json_t *diagnosis; /* or NULL */
+    const json_t *properties;
     struct recall *recall;
     int64_t zero_ns;          /* of the run, on the history's clock */
     struct page_finding lead; /* without a violation its ladder is empty */
@@ -75,15 +81,15 @@ struct page {
     bool is_long;        /* it needs an overview */
     json_t *findings;    /* their operations, for timeline.js */
     const json_t *quote; /* the stack that the first screen shows */
-    struct buf *out;
 };
+
+/* Borrows the source. The page must not move. */
+void page_init(struct page *p, const struct run_source *source);
+void page_release(struct page *p);
+struct run_figures page_figures(const struct page *p);
 
 /* "4.217 s" */
 void page_time(struct buf *out, int64_t time_ns);
-/* Appends 'text' as text between two pieces of HTML. */
-void page_put(struct page *p, const char *before, const char *text,
-              const char *after);
-void page_put_pre(struct page *p, const char *text);
 /* Takes 'json'. No '<' in the result ends the element that it stands in. */
 void page_put_json(struct buf *out, json_t *json);
 /* Returns any bytes as one line of bounded length, without secrets. */
@@ -107,23 +113,33 @@ void page_operation_words(struct buf *out, const struct page_finding *f,
 /* Whether the fault was in force at any moment of that time. */
 bool page_fault_covers(const json_t *fault, int64_t from_ns, int64_t to_ns);
 
-/* violation.c: sets p->lead. */
+/* The log position of the response of a step, such as " @2/41", or "". */
+const char *page_step_position(const struct page_finding *f,
+                               const json_t *step);
+
+/* violation.c: sets p->lead; adds its facts; adds the timeline, and the proof
+ * of each finding. */
 void page_find_lead(struct page *p);
-/* violation.c: the first screen when there is one, and the other findings. */
-void page_violation(struct page *p);
+void page_lead(struct doc *d, struct page *p);
+void page_findings(struct doc *d, struct page *p);
+/* story.c: the sequence diagram of a job, if the diagnosis has one. */
+bool page_has_story(const json_t *diagnosis);
+void page_story(struct doc *d, const struct page *p, const json_t *diagnosis);
 /* cycle.c: the n of the name Tn that the witness gives an operation, or 0. */
 long page_transaction(const struct page_finding *f,
                       const struct ladder_operation *o);
 /* cycle.c: each anomaly type of transactions, with its transactions. */
-void page_anomalies(struct page *p);
+void page_anomalies(struct doc *d, const struct page *p);
 /* logs.c: the end of a node's logs, for a bundle without nodes.log. */
-void page_logs_untimed(struct page *p, const char *node);
-/* plots.c: the numbers of the plots as one JSON object. */
-void page_plots(struct page *p);
-/* service.c: sets the page's outages; appends their section; appends them as
- * members of that object. */
+void page_logs_untimed(struct doc *line, const struct page *p,
+                       const char *node);
+/* plots.c: the element with the data of all pictures. */
+void page_data(struct buf *out, const struct page *p);
+/* service.c: sets the page's outages; adds them for files, or for a terminal;
+ * appends them as members of that data. */
 void page_read_service(struct page *p);
-void page_service(struct page *p);
-void page_service_json(struct page *p);
+void page_service(struct doc *d, const struct page *p);
+void page_service_lines(struct doc *d, const struct page *p);
+void page_service_json(struct buf *out, const struct page *p);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The plots of report.html, drawn with uPlot from the numbers in the page's
- * element "data".  All have one time axis: zooming one zooms the others.
+ * element "data".  All have one time axis: zooming one zooms the others, and
+ * the timeline.
  * Below each are a lane of faults and one of primaries, or their numbers if
  * there are too many to draw.
  */
@@ -16,6 +17,7 @@
   const violated = data.timeline.findings[0]?.[1] ?? null;
   const OUTCOMES = ["ok", "fail", "unknown"];
   const LANE = 15, STRETCHES_MAX = 30, DENSE_POINTS = 4000, BUCKETS_MIN = 40;
+  const SPAN_MIN = 0.001;
   /** @type {any[]} */
   const plots = [];
   /** Each gives its plot the data that suits a range of time. */
@@ -178,16 +180,19 @@
   /* ---- zoom ---- */
 
   /** @param {number} min @param {number} max */
-  const zoom = (min, max) => {
-    const least = 0.001;
-    min = Math.max(0, min);
-    max = Math.min(data.end, max);
-    if (max - min < least) return;
+  const show = (min, max) => {
+    min = Math.max(0, Math.min(min, data.end - SPAN_MIN));
+    max = Math.max(min + SPAN_MIN, Math.min(data.end, max));
     view = [min, max];
     for (const refine of refiners) refine(min, max);
     for (const u of plots) u.setScale("x", { min, max });
     shown.textContent = data.long ? `${run.clock(min, 1)} to ${run.clock(max, 1)}`
       : `${min.toFixed(3)} s to ${max.toFixed(3)} s`;
+  };
+  /** @param {number} min @param {number} max */
+  const zoom = (min, max) => {
+    show(min, max);
+    run.emit("zoom", ...view, show);
   };
   /** @param {number} factor @param {number} shift in widths */
   const change = (factor, shift) => {
@@ -391,10 +396,10 @@
   host();
   for (const r of resourcePlots(data.resources))
     plot(r.title, r.says, r.columns, r.series, r.scale, r.unit);
-  zoom(Math.min(data.load, ...faults.map(f => f.from), (violated ?? Infinity) / 1e9),
+  show(Math.min(data.load, ...faults.map(f => f.from), (violated ?? Infinity) / 1e9),
        data.end);
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", redraw);
   matchMedia("print").addEventListener("change", redraw);
   addEventListener("resize", resize);
-  run.on("zoom", zoom);
+  run.on("zoom", show);
 })();

@@ -19,13 +19,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "analyzer/result-service.h"
 #include "artifacts/page/resources.h"
 #include "artifacts/page/timeline.h"
 #include "base/clock.h"
 #include "base/compare.h"
 #include "base/json-get.h"
-#include "base/tally.h"
 
 #define POINTS_MAX 24000u
 #define POINTS_NEAR_MAX 2000u /* further ones for each of the worst outages */
@@ -36,7 +34,6 @@
 #define POINT_OUTCOMES 3u
 #define BUCKETS_MAX 300u
 #define BUCKETS_FINE_MAX 6000u
-#define FAULTS_MAX 500u
 #define VIEWS_MAX 8000u
 #define NEAR_MARGIN_NS (10 * NS_PER_S)
 
@@ -124,11 +121,10 @@ points_choose(const struct recall *r, struct phase_span span, size_t max,
 /* Each row is: time, latency, outcome, function, node, event, and 1 if it is
  * there only for zooming. */
 static void
-put_points(const struct page *p)
+put_points(struct buf *out, const struct page *p)
 {
     const struct recall *r = p->recall;
     CLEANUP_FREE uint8_t *keep = xcalloc(r->count + 1, 1);
-    struct buf *out = p->out;
     const char *comma = "";
 
     points_choose(r, (struct phase_span){0, r->end_ns}, POINTS_MAX,
@@ -260,21 +256,21 @@ put_buckets(struct buf *out, const struct recall *r, struct phase_span span,
 
 /* The first series has the whole run. */
 static void
-put_series(const struct page *p)
+put_series(struct buf *out, const struct page *p)
 {
     const struct recall *r = p->recall;
     const struct phase_span whole = {0, r->end_ns};
 
-    buf_puts(p->out, "\"buckets\":[");
-    put_buckets(p->out, r, whole, BUCKETS_MAX);
+    buf_puts(out, "\"buckets\":[");
+    put_buckets(out, r, whole, BUCKETS_MAX);
     for (size_t i = 0; p->is_long && i <= p->worst_count; i++) {
-        buf_puts(p->out, ",");
+        buf_puts(out, ",");
         if (i == 0)
-            put_buckets(p->out, r, whole, BUCKETS_FINE_MAX);
+            put_buckets(out, r, whole, BUCKETS_FINE_MAX);
         else
-            put_buckets(p->out, r, span_near(r, p->worst[i - 1]), BUCKETS_MAX);
+            put_buckets(out, r, span_near(r, p->worst[i - 1]), BUCKETS_MAX);
     }
-    buf_puts(p->out, "],\n");
+    buf_puts(out, "],\n");
 }
 
 /* ---- what stands under the plots ---- */
@@ -287,35 +283,6 @@ names_json(const struct recall_names *names)
     for (unsigned i = 0; i < names->count; i++)
         json_array_append_new(ret, json_string(names->names[i]));
     return ret;
-}
-
-static void
-faults_add_outage(const struct result_service *s, json_t *fault)
-{
-    int64_t id = json_get_int(fault, "id");
-
-    FOR_EACH (class, s->classes)
-        FOR_EACH (time, class->times)
-            if (time->id == id)
-                json_object_set_new(fault, "outage_ns", json_integer(time->ns));
-}
-
-/* Returns the first faults, the number of all, and that of each kind. */
-static json_t *
-faults_json(const struct page *p)
-{
-    json_t *first = json_array(), *kinds = json_object(), *fault;
-    size_t i;
-
-    json_array_foreach (json_object_get(p->manifest, "faults"), i, fault) {
-        tally_add(kinds, json_get_string_or(fault, "fault", "?"), 1);
-        if (i >= FAULTS_MAX)
-            continue;
-        json_array_append_new(first, json_copy(fault));
-        if (p->service != NULL)
-            faults_add_outage(p->service, json_array_get(first, i));
-    }
-    return json_pack("[o, I, o]", first, (json_int_t)i, kinds);
 }
 
 static json_t *
@@ -358,16 +325,15 @@ put_host(struct buf *out, const struct recall *r)
 }
 
 void
-page_plots(struct page *p)
+page_data(struct buf *out, const struct page *p)
 {
-    struct buf *out = p->out;
-
+    buf_puts(out, "<script type=\"application/json\" id=\"data\">");
     buf_printf(out, "{\"end\":%.3f,", (double)p->recall->end_ns / 1e9);
     buf_printf(out, "\"load\":%.3f,",
                (double)figures_phase(p->manifest, "load").from_ns / 1e9);
-    page_service_json(p);
-    put_points(p);
-    put_series(p);
+    page_service_json(out, p);
+    put_points(out, p);
+    put_series(out, p);
     put_host(out, p->recall);
     buf_puts(out, "\"functions\":");
     page_put_json(out, names_json(&p->recall->functions));
@@ -375,13 +341,11 @@ page_plots(struct page *p)
     page_put_json(out, names_json(&p->recall->nodes));
     buf_puts(out, ",\"timeline\":");
     timeline_json(p->timeline, out);
-    buf_puts(out, ",\"faults\":");
-    page_put_json(out, faults_json(p));
     buf_puts(out, ",\"anomaly\":");
     page_put_json(out, page_string(json_get_text(p->diagnosis, "anomaly")));
     buf_puts(out, ",\"resources\":");
     page_resources(p->dir, p->recall->end_ns, out);
     buf_puts(out, ",\"views\":");
     page_put_json(out, views_json(p->recall));
-    buf_puts(out, "}\n");
+    buf_puts(out, "}\n</script>");
 }

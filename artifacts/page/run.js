@@ -13,6 +13,19 @@ const run = (() => {
     .flatMap(unit => [1, 2, 5].map(n => +(n * unit).toPrecision(1)));
   const steps = data.long ? [...decimal.filter(n => n < 1), ...CLOCK_STEPS] : decimal;
   const listeners = { zoom: [], view: [] };
+  const ADDRESS_DELAY_MS = 150; /* browsers limit how often an address may change */
+  let writing = 0;
+
+  /* A page in a bundle knows where that is now, so its commands work anywhere. */
+  if (location.protocol === "file:" && location.pathname.endsWith("/report.html"))
+    try {
+      const dir = decodeURIComponent(location.pathname.replace(/\/[^/]*$/, ""));
+      for (const e of document.querySelectorAll(".command .bundle"))
+        e.textContent = /^[\w/.-]+$/.test(dir) ? dir : `'${dir.replaceAll("'", "'\\''")}'`;
+      for (const e of document.querySelectorAll(".here")) e.remove();
+    } catch {
+      /* The path is not UTF-8, so no text can name it. */
+    }
 
   /** Returns "1:02:03.5", or "2:03" in a run of less than an hour. */
   const clock = (time, digits = 0) => {
@@ -41,9 +54,18 @@ const run = (() => {
       const margin = Math.max(4, (to - from) * 0.6);
       return [Math.max(0, from - margin), Math.min(data.end, to + margin)];
     },
-    /** "zoom" asks all pictures to show a range; "view" is the timeline's. */
+    /** "zoom" asks all pictures to show a range; "view" is the timeline's. A
+     *  picture that has zoomed itself passes its listener as 'source'. */
     on: (name, listener) => listeners[name].push(listener),
-    emit: (name, from, to) => listeners[name].forEach(listener => listener(from, to)),
+    emit: (name, from, to, source) =>
+      listeners[name].forEach(listener => listener !== source && listener(from, to)),
+    /** Returns what the address holds, as in "#from=3.1&to=4.2". */
+    recall: () => new URLSearchParams(location.hash.slice(1)),
+    remember: values => {
+      clearTimeout(writing);
+      writing = setTimeout(() => history.replaceState(null, "", `#${new URLSearchParams(
+        Object.entries(values).filter(([, value]) => value !== ""))}`), ADDRESS_DELAY_MS);
+    },
     shape: (parent, tag, attributes, text = "") => {
       const e = document.createElementNS("http://www.w3.org/2000/svg", tag);
       for (const name in attributes) e.setAttribute(name, attributes[name]);

@@ -42,17 +42,17 @@ page_read_service(struct page *p)
 
 /* Appends a time as run.js does. */
 static void
-service_put_clock(struct page *p, int64_t time_ns)
+service_put_clock(struct buf *out, const struct page *p, int64_t time_ns)
 {
     int64_t s = (MAX(time_ns, 0) + NS_PER_S / 2) / NS_PER_S;
 
     if (!p->is_long)
-        buf_printf(p->out, "%.1f s", (double)time_ns / 1e9);
+        buf_printf(out, "%.1f s", (double)time_ns / 1e9);
     else if (p->recall->end_ns < 3600 * NS_PER_S)
-        buf_printf(p->out, "%" PRId64 ":%02d", s / 60, (int)(s % 60));
+        buf_printf(out, "%" PRId64 ":%02d", s / 60, (int)(s % 60));
     else
-        buf_printf(p->out, "%" PRId64 ":%02d:%02d", s / 3600,
-                   (int)(s / 60 % 60), (int)(s % 60));
+        buf_printf(out, "%" PRId64 ":%02d:%02d", s / 3600, (int)(s / 60 % 60),
+                   (int)(s % 60));
 }
 
 static void
@@ -103,101 +103,135 @@ service_name_cause(const struct page *p, const struct result_outage *o)
     return buf_take(&words);
 }
 
-/* ---- the section ---- */
+/* ---- for files ---- */
 
-static void
-service_put_headline(struct page *p, const struct result_outage *o)
+static double
+service_length_s(const struct result_outage *o)
 {
-    CLEANUP_FREE char *cause = service_name_cause(p, o);
-
-    buf_printf(p->out,
-               "<p id=\"worst\">The worst outage lasted %s<strong>%.1f s"
-               "</strong>, at ",
-               result_outage_bound(o), (double)(o->to_ns - o->from_ns) / 1e9);
-    service_put_clock(p, o->from_ns - p->zero_ns);
-    page_put(p, ", under <strong>", cause, "</strong>.");
-    buf_puts(p->out,
-             o->starved ? " The host was starved then.</p>\n" : "</p>\n");
+    return (double)(o->to_ns - o->from_ns) / 1e9;
 }
 
 static void
-service_put_sums(struct page *p, const struct result_service *s)
+service_add_headline(struct doc *d, const struct page *p,
+                     const struct result_outage *o)
 {
-    CLEANUP(buf_release) struct buf failures = {.max = PAGE_WORDS_MAX};
+    CLEANUP_FREE char *cause = service_name_cause(p, o);
+    struct doc *line = doc_add(d, DOC_PARAGRAPH, "The worst outage lasted %s",
+                               result_outage_bound(o));
+    struct buf *words;
+
+    doc_add(doc_mark(line, "worst", NULL), DOC_STRONG, "%.1f s",
+            service_length_s(o));
+    words = &doc_add(line, DOC_PLAIN, ", at ")->text;
+    service_put_clock(words, p, o->from_ns - p->zero_ns);
+    buf_puts(words, ", under ");
+    doc_add(line, DOC_STRONG, "%s", cause);
+    words = &doc_add(line, DOC_PLAIN, ".")->text;
+    if (o->held_ns >= NS_PER_S)
+        buf_printf(words,
+                   " Before it, the fault kept the nodes down for %.0f s.",
+                   (double)o->held_ns / 1e9);
+    buf_puts(words, o->starved ? " The host was starved then." : "");
+}
+
+static void
+service_put_sums(struct buf *out, const struct page *p)
+{
+    const struct result_service *s = p->service;
     double least_s = (double)p->served->least_ns / 1e9;
 
     if (s->outage_count == 0) {
-        buf_printf(p->out, "<p>No outage of %.2f s or more in ", least_s);
+        buf_printf(out, "No outage of %.2f s or more in ", least_s);
     } else {
-        buf_puts(p->out, "<p class=\"dim\">");
-        service_put_duration(p->out, s->outage_ns);
-        buf_printf(p->out,
+        buf_puts(out,
+                 "With the time that faults kept nodes down, clients had ");
+        service_put_duration(out, s->outage_ns);
+        buf_printf(out,
                    " without service in %" PRId64
-                   " outage%s of %.2f s or more: %.1f %% of ",
+                   " gap%s of %.2f s or more: %.1f %% of ",
                    s->outage_count, s->outage_count == 1 ? "" : "s", least_s,
                    100 * (double)s->outage_ns / (double)MAX(s->load_ns, 1));
     }
-    service_put_duration(p->out, s->load_ns);
-    result_service_put_failures(&failures, s);
-    page_put(p, " of load; ", buf_text(&failures), ".");
-    if (s->backlog_stall_ns > 0)
-        buf_printf(p->out, " The longest stall of the backlog was %.1f s.",
-                   (double)s->backlog_stall_ns / 1e9);
-    if (s->ticks_expected > 0)
-        buf_printf(p->out, " %" PRId64 " of %" PRId64 " ticks came.", s->ticks,
-                   s->ticks_expected);
-    buf_puts(p->out, "</p>\n");
+    service_put_duration(out, s->load_ns);
+    buf_puts(out, " of load; ");
+    result_service_put_failures(out, s);
+    result_service_put_jobs(out, "; ", s);
+    buf_puts(out, ".");
 }
 
+/* timeline.js follows the links. */
 static void
-service_put_worst(struct page *p)
+service_add_worst(struct doc *d, const struct page *p)
 {
-    if (p->worst_count == 0)
-        return;
-    buf_puts(p->out, "<div><table id=\"worst-outages\" class=\"figures\">"
-                     "<thead><tr><th colspan=\"2\">longest outages</th><th "
-                     "class=\"n\">at</th><th>under</th></tr></thead><tbody>\n");
+    struct doc *table =
+        doc_table(d, "longest outages", "rank|>outage|>at|under|host");
+
+    doc_mark(table, "worst-outages", "figures");
     for (size_t i = 0; i < p->worst_count; i++) {
         const struct result_outage *o = p->service->outages.items[i];
         CLEANUP_FREE char *cause = service_name_cause(p, o);
+        struct doc *row = doc_row(table), *link;
 
-        buf_printf(p->out,
-                   "<tr><td><span class=\"rank\">%zu</span></td><td "
-                   "class=\"n\">%s%.1f s</td><td class=\"n\"><button "
-                   "class=\"link\" title=\"zoom to this outage\">",
-                   i + 1, result_outage_bound(o),
-                   (double)(o->to_ns - o->from_ns) / 1e9);
-        service_put_clock(p, p->worst[i].from_ns);
-        page_put(p, "</button></td><td>", cause,
-                 o->starved ? " <span title=\"on a starved host\">*</span>"
-                            : "");
-        buf_puts(p->out, "</td></tr>\n");
+        doc_mark(doc_add(doc_cell(row, NULL), DOC_PLAIN, "%zu", i + 1), NULL,
+                 "rank");
+        doc_cell(row, "%s%.1f s", result_outage_bound(o), service_length_s(o));
+        link = doc_link(doc_cell(row, NULL), NULL, NULL);
+        link->anchor = xasprintf("outage=%zu", i + 1);
+        service_put_clock(&link->text, p, p->worst[i].from_ns);
+        doc_cell(row, "%s", cause);
+        doc_cell(row, "%s", o->starved ? "starved" : "");
     }
-    buf_puts(p->out, "</tbody></table></div>\n");
 }
 
 void
-page_service(struct page *p)
+page_service(struct doc *d, const struct page *p)
 {
     CLEANUP(outage_table_release) struct outage_table table = {0};
+    struct doc *s = doc_add(d, DOC_SECTION, "Time without service"), *both;
 
     if (p->service == NULL)
         return;
     FOR_EACH (c, p->service->classes)
         outage_table_add(&table, c);
-    buf_printf(p->out, "<h2 id=\"service\"%s>Time without service</h2>\n",
-               p->lead.checker == NULL ? " class=\"near\"" : "");
+    doc_mark(s, "service", p->lead.checker == NULL ? "near" : NULL);
     if (p->worst_count > 0)
-        service_put_headline(p, p->service->outages.items[0]);
-    service_put_sums(p, p->service);
-    buf_puts(p->out, table.count > 0 ? "<div class=\"beside\"><div>\n"
-                                     : "<div class=\"beside\">\n");
-    outage_table_html(p->out, &table, NULL);
-    buf_puts(p->out, table.count > 0 ? "</div>\n" : "");
-    service_put_worst(p);
-    buf_puts(p->out, "</div>\n");
+        service_add_headline(s, p, p->service->outages.items[0]);
+    service_put_sums(
+        &doc_mark(doc_add(s, DOC_PARAGRAPH, NULL), NULL, "dim")->text, p);
+    both = doc_mark(doc_add(s, DOC_SECTION, NULL), NULL, "beside");
+    outage_report(doc_mark(doc_add(both, DOC_SECTION, NULL), NULL, "classes"),
+                  &table, NULL);
+    service_add_worst(both, p);
     if (p->is_long)
-        buf_puts(p->out, "<div id=\"overview\"></div>\n");
+        doc_add(s, DOC_FIGURE, "<div id=\"overview\"></div>");
+}
+
+/* ---- for a terminal ---- */
+
+/* A screen names only the classes that interrupted service. */
+void
+page_service_lines(struct doc *d, const struct page *p)
+{
+    CLEANUP(result_free_p) struct workload_result *r = result_load(p->manifest);
+    struct doc *s = doc_weigh(doc_add(d, DOC_SECTION, NULL), 3, false), *line;
+
+    if (r->service == NULL || !json_get_is(p->manifest, "status", "passed"))
+        return;
+    line = doc_fact(s, "service", NULL);
+    result_service_put_failures(&line->text, r->service);
+    result_service_put_jobs(&line->text, "; ", r->service);
+    if (r->service->outages.count == 0)
+        return;
+    line = doc_fact(s, "outages", "longest ");
+    result_outage_put(&line->text, r->service->outages.items[0]);
+    FOR_EACH (c, r->service->classes) {
+        struct doc *own = doc_fact(s, "outages", "%s: ", c->class);
+
+        class_downtime_put(&doc_only(own, DOC_LOG)->text, c);
+        if (c->times.count > 0)
+            doc_only(doc_add(line, DOC_PLAIN, "; %s", buf_text(&own->text)),
+                     DOC_SCREEN);
+    }
 }
 
 /* ---- for the scripts ---- */
@@ -208,7 +242,7 @@ COMPARATOR(service_compare_length, struct phase_span,
                ASC(from_ns));
 
 void
-page_service_json(struct page *p)
+page_service_json(struct buf *out, const struct page *p)
 {
     size_t count = p->served->outages.count;
     CLEANUP_FREE struct phase_span *all = xcalloc(count + 1, sizeof(*all));
@@ -219,10 +253,9 @@ page_service_json(struct page *p)
             p->served->outages.items[i].from_ns - p->zero_ns,
             p->served->outages.items[i].to_ns - p->zero_ns};
     qsort(all, count, sizeof(*all), service_compare_length);
-    buf_printf(p->out, "\"long\":%s,\"outages\":[",
-               p->is_long ? "true" : "false");
+    buf_printf(out, "\"long\":%s,\"outages\":[", p->is_long ? "true" : "false");
     for (size_t i = 0; i < count && i < OUTAGES_DRAWN_MAX; i++)
-        buf_printf(p->out, "%s[%.3f,%.3f]", i > 0 ? "," : "",
+        buf_printf(out, "%s[%.3f,%.3f]", i > 0 ? "," : "",
                    (double)all[i].from_ns / 1e9, (double)all[i].to_ns / 1e9);
     for (size_t i = 0; i < p->worst_count; i++) {
         CLEANUP_FREE char *cause =
@@ -233,7 +266,7 @@ page_service_json(struct page *p)
             json_pack("[f, f, o]", (double)p->worst[i].from_ns / 1e9,
                       (double)p->worst[i].to_ns / 1e9, page_string(cause)));
     }
-    buf_puts(p->out, "],\"worst\":");
-    page_put_json(p->out, worst);
-    buf_puts(p->out, ",\n");
+    buf_puts(out, "],\"worst\":");
+    page_put_json(out, worst);
+    buf_puts(out, ",\n");
 }

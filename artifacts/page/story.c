@@ -9,7 +9,8 @@
 
 #include "analyzer/table/table.h"
 #include "artifacts/diagnosis/diagnosis.h"
-#include "artifacts/page/story.h"
+#include "artifacts/page/html.h"
+#include "artifacts/page/page.h"
 #include "base/collections.h"
 #include "base/json-get.h"
 #include "base/program/downstream.h"
@@ -21,7 +22,8 @@
 #define STORY_ROW 28
 
 struct diagram {
-    struct page *page;
+    const struct page *page;
+    struct buf *out;
     json_t *steps;
     struct strings actors;
 };
@@ -89,14 +91,14 @@ diagram_put_actor(const struct diagram *g, const char *actor)
     const char *role = diagram_role(g, actor);
     int x = diagram_x(g, actor);
 
-    buf_printf(g->page->out,
+    buf_printf(g->out,
                "<path class=\"life\" d=\"M%d 22V%d\"/>"
                "<text class=\"actor\" x=\"%d\" y=\"14\">",
                x, diagram_y(json_array_size(g->steps)), x);
-    page_put(g->page, "", actor, "");
+    html_put(g->out, "", actor, "");
     if (role != NULL)
-        page_put(g->page, " (", role, ")");
-    buf_puts(g->page->out, "</text>\n");
+        html_put(g->out, " (", role, ")");
+    buf_puts(g->out, "</text>\n");
 }
 
 /* Draws a bar on each node from the start of a call or a fault to its end. */
@@ -118,7 +120,7 @@ diagram_put_span(const struct diagram *g, size_t row, bool faults)
             (faults ? json_array_has(json_object_get(picture, "nodes"), actor)
                     : json_get_is(picture, "from", actor) &&
                           json_get_is(picture, "to", DOWNSTREAM_KEY)))
-            buf_printf(g->page->out,
+            buf_printf(g->out,
                        "<rect class=\"%s\" x=\"%d\" y=\"%d\" width=\"%d\" "
                        "height=\"%d\"/>\n",
                        faults ? "fault" : "call",
@@ -137,9 +139,9 @@ diagram_put_step(const struct diagram *g, size_t row)
     int to = diagram_x(g, json_get_string_or(picture, "to", first ?: ""));
     int y = diagram_y(row), back = from < to ? -8 : 8;
     bool at_right = MAX(from, to) == STORY_RIGHT;
-    struct buf *out = g->page->out;
+    struct buf *out = g->out;
 
-    page_put(g->page, "<g class=\"", json_get_text(picture, "style"), "\">");
+    html_put(g->out, "<g class=\"", json_get_text(picture, "style"), "\">");
     buf_printf(out, "<text class=\"time\" x=\"84\" y=\"%d\">", y + 3);
     page_time(out, json_get_int(json_array_get(g->steps, row), "time_ns"));
     buf_puts(out, "</text>");
@@ -149,7 +151,7 @@ diagram_put_step(const struct diagram *g, size_t row)
     buf_printf(out, "<text x=\"%d\" y=\"%d\" text-anchor=\"%s\">",
                at_right ? STORY_RIGHT - 16 : MIN(from, to) + 16,
                from == to ? y + 3 : y - 5, at_right ? "end" : "start");
-    page_put(g->page, "", json_get_text(picture, "label"), "</text></g>\n");
+    html_put(g->out, "", json_get_text(picture, "label"), "</text></g>\n");
 }
 
 bool
@@ -161,9 +163,10 @@ page_has_story(const json_t *diagnosis)
 }
 
 void
-page_story(struct page *p, const json_t *diagnosis)
+page_story(struct doc *d, const struct page *p, const json_t *diagnosis)
 {
     struct diagram g = {.page = p,
+                        .out = doc_buf(d, DOC_FIGURE),
                         .steps = json_object_get(diagnosis, "steps")};
     CLEANUP(buf_release) struct buf text = {.max = PAGE_BYTES_MAX};
     size_t count = json_array_size(g.steps);
@@ -172,11 +175,12 @@ page_story(struct page *p, const json_t *diagnosis)
         return;
     diagram_find_actors(&g);
     diagnosis_put_steps(diagnosis, "", &text);
-    buf_printf(p->out,
-               "<div class=\"scroll\"><svg class=\"story\" role=\"img\" "
+    buf_printf(g.out,
+               "<div class=\"scroll\" tabindex=\"0\"><svg class=\"story\" "
+               "role=\"img\" "
                "aria-label=\"The story of the job\" viewBox=\"0 0 %d %d\">",
                STORY_WIDTH, diagram_y(count) - STORY_ROW / 2);
-    page_put(p, "<desc>", buf_text(&text), "</desc>\n");
+    html_put(g.out, "<desc>", buf_text(&text), "</desc>\n");
     FOR_EACH (actor, g.actors)
         diagram_put_actor(&g, actor);
     for (size_t row = 0; row < count; row++)
@@ -185,6 +189,6 @@ page_story(struct page *p, const json_t *diagnosis)
         diagram_put_span(&g, row, false);
     for (size_t row = 0; row < count; row++)
         diagram_put_step(&g, row);
-    buf_puts(p->out, "</svg></div>\n");
+    buf_puts(g.out, "</svg></div>\n");
     strings_release(&g.actors);
 }

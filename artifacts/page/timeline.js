@@ -17,10 +17,13 @@
   const LEFT = 84, RIGHT = 12, ROW = 17, LETTER = 7, LISTED_MAX = 400;
   /* In a long run, a view with more faults or seconds has no lanes. */
   const FAULTS_MAX = 30, SPAN_MAX = 600;
+  /* A changed status is noticed within so many seconds. */
+  const STATUS_LAG = 2;
   const OUTCOMES = ["ok", "fail", "unknown", "open"];
   const SIGNS = ["\u2713", "\u2717", "?", "?"];
   const OPEN = 3;
   const ROLES = ["unreachable", "primary", "backup", "other"];
+  const roleWords = ([role, term]) => ROLES[role] + (term > 0 ? `, term ${term}` : "");
   const { omitted, anchors, reach } = data.timeline;
 
   /* ---- data, with times in seconds ---- */
@@ -72,6 +75,25 @@
     else known.push({ from: time - reach, to: time + reach });
   }
 
+  /** Returns when a node first answered a request that was sent after a time. */
+  const servedAfter = (name, time) => Math.min(
+    (row => row ? row[0] + row[1] / 1000 : Infinity)(data.points.find(
+      ([sent, , outcome, , node]) => sent >= time && outcome === 0 && data.nodes[node] === name)),
+    (clients.find(m => m.time >= time && m.more[1] === 0 && m.node === name)?.more[0] ??
+     Infinity) / 1e9);
+
+  /** Ends a time of being down or starting with the node's first success. A quick
+   *  restart changes no status, so the node then has its last role again. */
+  const revive = (r, name, own) => {
+    if (r.moment.kind !== "process") return [r];
+    const last = own.findLast(m => m.time <= r.from), served = servedAfter(name, r.from);
+    const silent = r.words === "starting" && last?.more[0] !== 0;
+    const before = { ...r, to: Math.min(r.to, served, silent ? r.from + STATUS_LAG : end) };
+    const role = last?.more[0] ?? 0;
+    return [before, { ...r, from: served, role: role || ROLES.length,
+                      words: role ? roleWords(last.more) : "serving" }];
+  };
+
   /** A node's roles. Statuses come once a second, and only when they change.
    *  So an exit ends a role if one follows soon; else the role has outlived it. */
   const reigns = name => {
@@ -80,30 +102,31 @@
     for (const m of ofKind("primary", "role", "sample", "process", "fault")) {
       if (m.node !== name && !stops(m, name)) continue;
       const last = all[all.length - 1];
-      let [role, term] = [0, 0], words = "down";
+      let role = 0, words = "down";
       if (m.kind === "fault") {
         stopped = m;
       } else if (m.kind !== "process") {
         /* A status that was on its way when the node stopped is out of date. */
         if (stopped && m.time < Math.min(stopped.time + 0.1, healed(stopped))) continue;
-        [role, term] = m.more;
-        words = ROLES[role] + (term > 0 ? `, term ${term}` : "");
+        [role, words] = [m.more[0], roleWords(m.more)];
       } else if (typeof m.more === "string" && last?.role === 0) {
         words = "starting";
       } else if (m.more !== true || !last || (last.role !== 0 &&
-                 !own.some(next => next.time > m.time && next.time < m.time + 2))) {
+                 !own.some(next => next.time > m.time && next.time < m.time + STATUS_LAG))) {
         continue;
       }
       if (last && (last.words === words ||
                    (last.role === 0 && words === "unreachable"))) continue;
-      if (last) last.to = m.time;
-      all.push({ from: m.time, to: end, role, words, moment: m });
+      /* A node may serve on while its power cut is being injected. */
+      if (last) last.to = Math.max(last.from, m.time);
+      all.push({ from: m.kind === "fault" ? m.more.injected / 1e9 : m.time,
+                 to: end, role, words, moment: m });
     }
     /* If no status has changed since, the node's role is not known. */
     for (const r of all)
       if (r.moment.kind === "fault") r.to = Math.min(r.to, healed(r.moment));
     /* Beyond the last change that the page has, the role is not known. */
-    return all.flatMap(r => known.filter(k => k.from <= r.from && r.from < k.to)
+    return all.flatMap(r => revive(r, name, own)).flatMap(r => known.filter(k => k.from <= r.from && r.from < k.to)
       .map(k => ({ ...r, to: Math.min(r.to, k.to) }))).filter(r => r.from < r.to);
   };
 
@@ -138,6 +161,7 @@
   let knots = [], extra = 0; /* the witness's times; the width that a gap gains */
   let low = 0, high = end, width = 0;
   let query = "", chosen = null;
+  let opening = true, following = false; /* the reader has not moved this view */
 
   const stretch = time => {
     let gaps = 0;
@@ -309,16 +333,22 @@
     rule();
   };
 
-  const drawOutages = all => {
-    const shown = all.filter(([begin, until]) => begin <= to && until >= from);
-    if (shown.length === 0) return;
+  /** A listed outage has its listed length. The rest of the gap around it is the
+   *  time for which a fault kept a majority down, or belongs to another fault. */
+  const drawOutages = gaps => {
+    const overlap = (a, b) => a[0] < b[1] && b[0] < a[1];
+    const seen = all => all.filter(span => overlap(span, [from, to]));
+    const listed = gap => data.worst.some(outage => overlap(outage, gap));
+    if (seen([...gaps, ...data.worst]).length === 0) return;
     layer = shape(svg, "g", { "class": "outages" });
     label(0, LEFT, "outage", "name");
-    for (const [begin, until] of shown) {
+    for (const [begin, until] of seen(gaps).filter(listed))
+      bar(begin, until, "role down", `no write succeeded from ${begin} s to ${until} s`);
+    for (const [begin, until] of seen([...gaps.filter(gap => !listed(gap)), ...data.worst])) {
       const length = (until - begin).toFixed(1);
       const texts = [`${length} s without service`, `${length} s`, length];
       const room = Math.min(xOf(until), LEFT + width) - Math.max(xOf(begin), LEFT) - 3;
-      bar(begin, until, "outage", `${begin} s  ${texts[0]}`,
+      bar(begin, until, "outage", `${begin.toFixed(3)} s  ${texts[0]}`,
           texts.find(text => text.length * LETTER <= room));
     }
     y += ROW;
@@ -434,7 +464,7 @@
     y = ROW;
     if (dense) {
       drawSummary(shown);
-      drawOutages(data.worst);
+      drawOutages([]);
     } else {
       if (finding.time === null) drawOutages(data.outages);
       nodes.forEach(drawNode);
@@ -489,7 +519,7 @@
   };
 
   const draw = () => {
-    width = Math.max(box.clientWidth, 400) - LEFT - RIGHT;
+    width = Math.max(box.clientWidth, 2 * LEFT) - LEFT - RIGHT;
     from = unstretch(low);
     to = unstretch(high) + 1e-9;
     stretcher.hidden = knots.length < 2;
@@ -506,6 +536,26 @@
     low = Math.max(0, Math.min(min, stretch(end) - span));
     high = low + span;
     draw();
+    if (!opening) share();
+  };
+
+  const remember = () => run.remember({
+    from: +from.toFixed(6), to: +to.toFixed(6), stretch: +extra.toPrecision(6) || "",
+    finding: findings.indexOf(finding) > 0 ? findings.indexOf(finding) + 1 : "",
+    search: search.value,
+  });
+
+  /** Makes the view that of the plots and of the address. */
+  const share = () => {
+    if (!following) run.emit("zoom", from, to, follow);
+    remember();
+  };
+
+  const follow = (begin, until) => {
+    chosen = null;
+    following = true;
+    showTimes(begin, until, false);
+    following = false;
   };
 
   /** Keeps 'around' where it is: by default the chosen event or the violation. */
@@ -520,13 +570,31 @@
     show(stretch(begin), stretch(until));
   };
 
+  const useFinding = which => {
+    const times = which.operations.flatMap(o => o.attempts.flatMap(a => [a.from, a.to]));
+    finding = which;
+    chosen = null;
+    knots = [...new Set(times)].sort((a, b) => a - b);
+  };
+
+  /** Shows what the address holds, if that is a view. */
+  const showAddress = () => {
+    const held = run.recall(), number = name => parseFloat(held.get(name));
+    const outage = data.worst[number("outage") - 1];
+    if (outage) showTimes(...run.around(outage), false);
+    if (!(number("from") < number("to") && number("to") < Infinity)) return;
+    useFinding(findings[(number("finding") || 1) - 1] ?? finding);
+    extra = Math.min(Math.max(number("stretch") || 0, 0), end);
+    search.value = held.get("search") ?? "";
+    query = search.value.trim().toLowerCase();
+    show(stretch(number("from")), stretch(number("to")));
+  };
+
   /** The witness, with the seconds before it and its fault's begin. A long run
    *  without one shows its worst outage. */
   const showFinding = (which = findings[0] ?? finding) => {
-    finding = which;
-    chosen = null;
-    const times = finding.operations.flatMap(o => o.attempts.flatMap(a => [a.from, a.to]));
-    knots = [...new Set(times)].sort((a, b) => a - b);
+    useFinding(which);
+    const times = [...knots];
     if (finding.time === null && knots.length === 0)
       return data.long && data.worst.length > 0
         ? showTimes(...run.around(data.worst[0]), false)
@@ -578,6 +646,7 @@
   search.addEventListener("input", () => {
     query = search.value.trim().toLowerCase();
     draw();
+    remember();
   });
 
   root.addEventListener("keydown", e => {
@@ -631,10 +700,8 @@
     zoom(e.deltaY > 0 ? 1.25 : 0.8, placeAt(pointerX(e)));
   }, { passive: false });
   addEventListener("resize", draw);
-  run.on("zoom", (begin, until) => {
-    chosen = null;
-    showTimes(begin, until, false);
-  });
+  addEventListener("hashchange", showAddress);
+  run.on("zoom", follow);
 
   /* ---- tables ---- */
 
@@ -652,8 +719,9 @@
   const attemptsTable = (place, f) => {
     const details = element(place, "details");
     element(details, "summary", "Every attempt of these operations");
-    table(details, { operation: "w", attempt: "n", node: "", from: "n", took: "n",
-                     outcome: "", answer: "w", events: "n" },
+    table(region(element(details, "div", "", "scroll"), "group", "attempts"),
+          { operation: "w", attempt: "n", node: "", from: "n", took: "n", outcome: "",
+            answer: "w", events: "n" },
           f.operations.flatMap((o, i) => o.attempts.map((a, k) => [
             k === 0 ? `#${i + 1} ${o.name} ${o.asked}` : "",
             k + 1 + (k > 0 ? o.leftOut : 0), a.node, `${a.from.toFixed(3)} s`,
@@ -665,30 +733,6 @@
           ])));
   };
 
-  const faultsTable = (section, [first, count, kinds]) => {
-    const seconds = ns => ns === undefined ? "" : `${(ns / 1e9).toFixed(3)} s`;
-    const where = f => ["service", "role", "shard"].filter(key => f[key])
-      .map(key => `${key} ${f[key]}`).join(", ");
-    if (count === 0) return;
-    element(section, "h2", "Faults");
-    const place = count > FAULTS_MAX ? element(section, "details") : section;
-    if (place !== section)
-      element(place, "summary", `${run.count(count)} faults: ${byCount(Object.entries(kinds))}`);
-    table(region(element(place, "div", "", "scroll"), "region", "faults"),
-          { number: "n", fault: "", nodes: "", injected: "n", healed: "n", outage: "n",
-            effect: "", heal: "" },
-          first.map(f => [
-            f.id, f.fault,
-            (f.nodes ?? []).join(" ") + (where(f) && ` (${where(f)})`) +
-              (f.primary ? " (primary)" : ""),
-            seconds(f.injected_ns), seconds(f.healed_ns), seconds(f.outage_ns),
-            f.effect ?? "not proven", f.heal ?? "not proven",
-          ]));
-    if (count > first.length)
-      element(place, "p", `The first ${first.length} of ${count}; all are in ` +
-              "faults.jsonl.", "dim");
-  };
-
   document.querySelectorAll(".attempts").forEach((place, i) => {
     if (i > 0)
       button(place, "show in the timeline", () => {
@@ -697,6 +741,7 @@
       });
     if (findings[i].operations.length > 0) attemptsTable(place, findings[i]);
   });
-  faultsTable(document.getElementById("faults"), data.faults);
   showFinding();
+  opening = false;
+  showAddress();
 })();

@@ -8,23 +8,21 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "analyzer/table/table.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
-#include "artifacts/page/story.h"
 #include "artifacts/page/timeline.h"
 #include "artifacts/report.h"
 #include "base/clock.h"
 #include "base/json-get.h"
-#include "base/text/quote.h"
 
 #define FINDINGS_MAX 8u
 #define FINDING_EVENTS_MAX 256u
 #define CARD_LOG_LINES 9u
 #define CARD_FAULT_LINES 3u
-#define TIMELINE_HTML                                                          \
-    "<div id=\"timeline\"><noscript><p>The timeline needs JavaScript.</p>"     \
-    "</noscript></div>\n"
+#define LISTED_EVENTS_MAX 32u
 
 const json_t *
 page_core_entry(const struct page_finding *f, const struct ladder_operation *o)
@@ -92,13 +90,22 @@ page_operation_words(struct buf *out, const struct page_finding *f,
     buf_puts(out, last->position);
 }
 
+const char *
+page_step_position(const struct page_finding *f, const json_t *step)
+{
+    for (unsigned i = 0; i < f->ladder->count; i++)
+        if (page_core_entry(f, f->ladder->operations[i]) == step)
+            return page_attempt(f, f->ladder->operations[i])->position;
+    return "";
+}
+
 bool
 page_fault_covers(const json_t *fault, int64_t from_ns, int64_t to_ns)
 {
-    const json_t *injected = json_object_get(fault, "injected_ns");
+    int64_t began_ns = faults_began_ns(fault);
     const json_t *healed = json_object_get(fault, "healed_ns");
 
-    return json_is_integer(injected) && json_integer_value(injected) <= to_ns &&
+    return began_ns >= 0 && began_ns <= to_ns &&
            (!json_is_integer(healed) || json_integer_value(healed) >= from_ns);
 }
 
@@ -127,6 +134,54 @@ finding_events(const struct page_finding *f, uint64_t *events)
     return count;
 }
 
+/* Returns the index of the operation with the diagnosis's event, or else of the
+ * one whose success completes the proof. */
+static unsigned
+finding_subject(const struct page_finding *f)
+{
+    const struct ladder *l = f->ladder;
+    unsigned subject = l->count == 0 ? 0 : l->count - 1;
+    int64_t last_ns = -1;
+
+    for (unsigned i = 0; i < l->count; i++) {
+        const struct ladder_attempt *a = page_attempt(f, l->operations[i]);
+
+        if (!f->further &&
+            (int64_t)a->from == json_get_int(f->diagnosis, "event"))
+            return i;
+        if (a->outcome == RECALL_OK && a->to_ns > last_ns &&
+            page_is_proof(f, l->operations[i])) {
+            last_ns = a->to_ns;
+            subject = i;
+        }
+    }
+    return subject;
+}
+
+/* The diagnosis has the time at which the harm was done: that of a lost write's
+ * acknowledgement, or the start of a stall. The proof comes later. */
+static int64_t
+finding_proven_ns(const struct page *p, const struct page_finding *f)
+{
+    const json_t *time = json_object_get(f->diagnosis, "time_ns");
+    const json_t *event = json_object_get(f->diagnosis, "event");
+    int64_t ns = json_is_integer(time) ? json_integer_value(time) : -1;
+    uint64_t index = (uint64_t)json_integer_value(event);
+
+    if (f->ladder->count > 0) {
+        const struct ladder_attempt *a =
+            page_attempt(f, f->ladder->operations[f->subject]);
+
+        if (f->further)
+            return a->to_ns;
+        if (a->from == index && a->to != RECALL_NONE)
+            return MAX(ns, a->to_ns);
+    }
+    if (json_is_integer(event) && index < p->recall->table->event_count)
+        return MAX(ns, recall_time(p->recall, (uint32_t)index));
+    return ns;
+}
+
 /* With 'steps', a loss is shown by those instead of the checker's witness. */
 static void
 finding_make(struct page *p, const json_t *checker, bool steps,
@@ -134,7 +189,6 @@ finding_make(struct page *p, const json_t *checker, bool steps,
 {
     const json_t *core = json_object_get(p->analysis, "core");
     uint64_t events[FINDING_EVENTS_MAX];
-    const struct ladder *l;
 
     *ret = (struct page_finding){
         .checker = checker,
@@ -146,13 +200,12 @@ finding_make(struct page *p, const json_t *checker, bool steps,
                    json_array_size(core) <= LADDER_OPERATIONS_MAX;
     if (ret->modeled)
         ret->core = core;
-    l = ret->ladder =
+    ret->further =
+        !steps && json_object_get(ret->diagnosis, "witness_events") != NULL;
+    ret->ladder =
         ladder_new(p->recall, p->history, events, finding_events(ret, events));
-    ret->subject = l->count == 0 ? 0 : l->count - 1;
-    for (unsigned i = 0; i < l->count; i++)
-        if ((int64_t)page_attempt(ret, l->operations[i])->from ==
-            json_get_int(ret->diagnosis, "event"))
-            ret->subject = i;
+    ret->subject = finding_subject(ret);
+    ret->proven_ns = finding_proven_ns(p, ret);
 }
 
 void
@@ -185,7 +238,7 @@ finding_attempts(const struct ladder_operation *o)
 /* timeline.js draws the operations, and lists their attempts in the element.
  * It names the columns of these rows. */
 static void
-finding_draw(struct page *p, const struct page_finding *f)
+finding_draw(struct doc *d, struct page *p, const struct page_finding *f)
 {
     json_t *all = json_array();
 
@@ -203,313 +256,285 @@ finding_draw(struct page *p, const struct page_finding *f)
                            i == f->subject, page_is_proof(f, o),
                            (int)o->left_out, finding_attempts(o)));
     }
-    buf_puts(p->out, "<div class=\"attempts\"></div>\n");
+    doc_add(d, DOC_FIGURE, "<div class=\"attempts\"></div>");
     json_array_append_new(
         p->findings,
-        json_pack("[o, O?]", all, json_object_get(f->diagnosis, "time_ns")));
+        json_pack("[o, o?]", all,
+                  f->proven_ns < 0 ? NULL : json_integer(f->proven_ns)));
 }
 
 /* ---- the first screen ---- */
 
-static void
-violation_row(struct page *p, const char *id, const char *name)
+static struct doc *
+violation_row(struct doc *d, const char *id, const char *name)
 {
-    buf_printf(p->out, "<dt>%s</dt><dd id=\"%s\">", name, id);
+    return doc_mark(doc_fact(d, name, NULL), id, NULL);
 }
 
 static void
-violation_what(struct page *p, const struct page_finding *f)
+violation_what(struct doc *d, const struct page_finding *f)
 {
     const struct ladder_operation *o = f->ladder->operations[f->subject];
     const struct ladder_attempt *a = page_attempt(f, o);
-    CLEANUP(buf_release) struct buf words = {.max = PAGE_WORDS_MAX};
+    struct doc *row = violation_row(d, "wrong", "observed");
+    struct buf *words;
 
-    page_operation_words(&words, f, o);
-    violation_row(p, "wrong", "observed");
-    page_put(p, "<strong>", buf_text(&words), "");
-    buf_printf(p->out,
-               "</strong><br><span class=\"dim\">#%u below, client %" PRId64
-               ", ",
-               f->subject + 1, page_client(f, o));
-    page_time(p->out, a->from_ns);
-    buf_puts(p->out, " to ");
-    page_time(p->out, a->to_ns);
-    buf_printf(p->out, ", event %" PRIu64, a->from);
+    page_operation_words(doc_buf(row, DOC_STRONG), f, o);
+    words = &doc_add(row, DOC_DIM, " (#%u, client %" PRId64 ", ",
+                     f->subject + 1, page_client(f, o))
+                 ->text;
+    page_time(words, a->from_ns);
+    buf_puts(words, " to ");
+    page_time(words, a->to_ns);
+    buf_printf(words, ", event %" PRIu64, a->from);
     if (a->to != RECALL_NONE)
-        buf_printf(p->out, " to %" PRIu64, a->to);
-    buf_puts(p->out, "</span></dd>\n");
+        buf_printf(words, " to %" PRIu64, a->to);
+    buf_puts(words, ")");
+}
+
+/* Markdown has the witness among the reasons. */
+static void
+violation_why(struct doc *d, const struct page *p)
+{
+    const char *due =
+        p->lead.modeled ? json_get_string(p->analysis, "due") : NULL;
+    struct doc *row =
+        violation_row(d, "due", due != NULL ? "expected" : "proof");
+
+    doc_add(row, DOC_STRONG, "%s", due ?: "");
+    doc_only(doc_add(row, DOC_PARAGRAPH, "%s",
+                     json_get_text(p->diagnosis, "witness")),
+             DOC_PAGE);
 }
 
 static void
-violation_steps(struct page *p, const struct page_finding *f)
+violation_add_fault(struct doc *d, const json_t *fault)
 {
-    const json_t *step;
-    size_t i;
-
-    violation_row(p, "wrong", "one of them");
-    json_array_foreach ((json_t *)f->core, i, step) {
-        buf_puts(p->out, "<span class=\"dim when\">");
-        page_time(p->out, json_get_int(step, "time_ns"));
-        page_put(p, "</span> ", json_get_text(step, "text"), "");
-        for (unsigned k = 0; k < f->ladder->count; k++)
-            if (page_core_entry(f, f->ladder->operations[k]) == step)
-                buf_puts(p->out,
-                         page_attempt(f, f->ladder->operations[k])->position);
-        buf_puts(p->out, "<br>");
-    }
-    buf_puts(p->out, "</dd>\n");
-}
-
-static void
-violation_why(struct page *p, const struct page_finding *f)
-{
-    const char *due = f->modeled ? json_get_string(p->analysis, "due") : NULL;
-
-    violation_row(p, "due", due != NULL ? "expected" : "proof");
-    if (due != NULL)
-        page_put(p, "<strong>", due, "</strong><br>");
-    page_put(p, "", json_get_text(f->diagnosis, "witness"), "</dd>\n");
-}
-
-static void
-violation_fault_words(struct page *p, const json_t *fault)
-{
-    CLEANUP_FREE char *place = faults_place(fault);
-    const json_t *nodes = json_object_get(fault, "nodes"), *node;
     const json_t *healed = json_object_get(fault, "healed_ns");
+    struct doc *line = doc_item(d, NULL, NULL);
+    struct buf *words;
+
+    doc_add(line, DOC_STRONG, "%s", json_get_string_or(fault, "fault", "?"));
+    words = &doc_add(line, DOC_PLAIN, " on ")->text;
+    faults_put_nodes(words, fault);
+    buf_puts(words, ", from ");
+    page_time(words, faults_began_ns(fault));
+    if (json_is_integer(healed)) {
+        buf_puts(words, " to ");
+        page_time(words, json_integer_value(healed));
+    }
+    buf_printf(words, " (effect %s)",
+               json_get_string_or(fault, "effect", "not proven"));
+}
+
+static void
+violation_list_faults(struct doc *d, const struct page *p)
+{
+    const json_t *last = json_object_get(p->diagnosis, "fault"), *fault;
+    int64_t total = json_get_int(p->diagnosis, "possible_faults");
+    struct doc *list = violation_row(
+        d, "fault", json_is_object(last) ? "first seen after" : "fault");
     size_t i;
 
-    page_put(p, "<strong>", json_get_string_or(fault, "fault", "?"),
-             "</strong> on");
-    json_array_foreach ((json_t *)nodes, i, node) {
-        page_put(p, i == 0 ? " " : ", ",
-                 json_is_string(node) ? json_string_value(node) : "?", "");
-    }
-    text_xml(p->out, place);
-    if (json_get_bool(fault, "primary"))
-        buf_puts(p->out, ", the primary then");
-    buf_puts(p->out, ", from ");
-    page_time(p->out, json_get_int(fault, "injected_ns"));
-    if (json_is_integer(healed)) {
-        buf_puts(p->out, " to ");
-        page_time(p->out, json_integer_value(healed));
-    }
-    page_put(p, " (effect ", json_get_string_or(fault, "effect", "not proven"),
-             ")");
-}
-
-static void
-violation_list_faults(struct page *p, const json_t *diagnosis)
-{
-    const json_t *last = json_object_get(diagnosis, "fault"), *fault;
-    int64_t total = json_get_int(diagnosis, "possible_faults");
-    size_t i, count = 0;
-
-    violation_row(p, "fault",
-                  json_is_object(last) ? "first seen after" : "fault");
     if (total > CARD_FAULT_LINES)
-        buf_printf(p->out, "<details><summary>%" PRId64 " faults</summary>",
-                   total);
-    json_array_foreach (json_object_get(p->manifest, "faults"), i, fault) {
-        if (!diagnosis_lists_fault(diagnosis, fault))
-            continue;
-        buf_puts(p->out, count++ > 0 ? "<br>" : "");
-        violation_fault_words(p, fault);
-    }
+        list = doc_add(list, DOC_FOLD, "%" PRId64 " faults", total);
+    json_array_foreach (json_object_get(p->manifest, "faults"), i, fault)
+        if (diagnosis_lists_fault(p->diagnosis, fault))
+            violation_add_fault(list, fault);
     if (!json_is_object(last))
-        buf_puts(p->out, "<strong>none</strong> that can have caused it");
-    else if (count == 0)
-        violation_fault_words(p, last);
-    if (total > CARD_FAULT_LINES)
-        buf_puts(p->out, "</details>");
-    buf_puts(p->out, "</dd>\n");
+        buf_puts(&list->text, "none that can have caused it");
+    else if (list->parts.count == 0)
+        violation_add_fault(list, last);
 }
 
 static void
-violation_cause(struct page *p, const json_t *diagnosis)
+violation_node(struct doc *d, const struct page *p)
 {
-    const char *node = json_get_string(diagnosis, "node");
+    const char *node = json_get_string(p->diagnosis, "node");
     const struct recall_view *view = NULL;
+    struct doc *row = violation_row(d, "node", "node");
+    struct buf *words;
 
-    if (json_is_integer(json_object_get(diagnosis, "agreed_position"))) {
-        violation_row(p, "agreed", "agreed");
-        buf_printf(p->out, "last at position <strong>%" PRId64 "</strong></dd>",
-                   json_get_int(diagnosis, "agreed_position"));
-    }
-    violation_list_faults(p, diagnosis);
     if (node == NULL)
         return;
     for (size_t i = 0; i < p->recall->view_count; i++)
-        if (p->recall->views[i].time_ns <= json_get_int(diagnosis, "time_ns"))
+        if (p->recall->views[i].time_ns <=
+            json_get_int(p->diagnosis, "time_ns"))
             view = &p->recall->views[i];
-    violation_row(p, "node", "node");
-    page_put(p, "<strong>", node, "</strong>");
-    if (view != NULL && strcmp(view->primary, "none") != 0) {
-        page_put(p, "; the primary was ", view->primary, "");
-        if (view->term > 0)
-            buf_printf(p->out, ", in term %" PRId64, view->term);
-        buf_puts(p->out, ", since ");
-        page_time(p->out, view->time_ns);
-    }
-    buf_puts(p->out, "</dd>\n");
-}
-
-static void
-violation_faults(struct page *p)
-{
-    CLEANUP(buf_release) struct buf lines = {.max = PAGE_BYTES_MAX};
-
-    timeline_text(p->timeline, MOMENT_FAULT, CARD_FAULT_LINES, &lines);
-    if (lines.len == 0)
+    doc_add(row, DOC_STRONG, "%s", node);
+    if (view == NULL || strcmp(view->primary, "none") == 0)
         return;
-    violation_row(p, "near", "nearest faults");
-    page_put_pre(p, buf_text(&lines));
-    buf_puts(p->out, "</dd>\n");
+    words =
+        &doc_add(row, DOC_PLAIN, "; the primary was %s", view->primary)->text;
+    if (view->term > 0)
+        buf_printf(words, ", in term %" PRId64, view->term);
+    buf_puts(words, ", since ");
+    page_time(words, view->time_ns);
 }
 
 static void
-violation_logs(struct page *p, const struct page_finding *f)
+violation_logs(struct doc *d, const struct page *p)
 {
-    CLEANUP(buf_release) struct buf lines = {.max = PAGE_BYTES_MAX};
-    const char *node = json_get_string(f->diagnosis, "node");
+    const char *node = json_get_string(p->diagnosis, "node");
+    struct doc *row = doc_only(violation_row(d, "logged", "log"), DOC_PAGE);
+    struct buf *lines = doc_buf(row, DOC_LINES);
 
-    timeline_text(p->timeline, MOMENT_LOG, CARD_LOG_LINES, &lines);
-    violation_row(p, "logged", "log");
-    if (lines.len > 0)
-        page_put_pre(p, buf_text(&lines));
-    else if (p->timeline->logs == NULL && node != NULL)
-        page_logs_untimed(p, node);
+    timeline_text(p->timeline, MOMENT_LOG, CARD_LOG_LINES, lines);
+    if (lines->len > 0)
+        return;
+    if (p->timeline->logs == NULL && node != NULL)
+        page_logs_untimed(row, p, node);
     else
-        buf_puts(p->out, "no lines until then");
-    buf_puts(p->out, "</dd>\n");
+        buf_puts(&row->text, "no lines until then");
 }
 
-/* Several checkers may report one crash; its stack is shown once. */
+/* Several checkers may report one crash; its stack is shown once. Markdown has
+ * it among the reasons. */
 static void
-violation_quote(struct page *p, const json_t *checker)
+violation_quote(struct doc *d, struct page *p, const json_t *checker)
 {
-    CLEANUP(buf_release) struct buf quote = {.max = PAGE_BYTES_MAX};
     const json_t *lines = json_object_get(
         json_array_get(json_object_get(checker, "crashes"), 0), "quote");
 
-    report_quote(checker, "", &quote);
-    if (quote.len > 0 && !json_equal(lines, p->quote))
-        page_put_pre(p, buf_text(&quote));
+    if (!json_equal(lines, p->quote))
+        report_quote(checker, "",
+                     &doc_only(doc_add(d, DOC_LINES, NULL), DOC_PAGE)->text);
     p->quote = p->quote ?: lines;
 }
 
-static void
-violation_card(struct page *p, const struct page_finding *f)
+void
+page_lead(struct doc *d, struct page *p)
 {
-    page_story(p, f->diagnosis);
-    buf_puts(p->out, "<dl class=\"card\">\n");
-    if (page_has_story(f->diagnosis))
-        violation_why(p, f);
-    else if (f->core != NULL && !f->modeled)
-        violation_steps(p, f);
-    else if (f->ladder->count > 0)
-        violation_what(p, f);
-    if (f->core == NULL || f->modeled)
-        violation_why(p, f);
-    if (json_object_get(f->checker, "crashes") != NULL) {
-        violation_row(p, "stack", "stack");
-        violation_quote(p, f->checker);
-        buf_puts(p->out, "</dd>\n");
-    }
-    violation_cause(p, f->diagnosis);
-    violation_faults(p);
-    violation_logs(p, f);
-    buf_puts(p->out, "</dl>\n");
+    const json_t *agreed = json_object_get(p->diagnosis, "agreed_position");
+    const struct page_finding *f = &p->lead;
+    bool has_steps = f->core != NULL && !f->modeled;
+
+    if (!has_steps && f->ladder->count > 0)
+        violation_what(d, f);
+    if (!has_steps || page_has_story(p->diagnosis))
+        violation_why(d, p);
+    violation_quote(violation_row(d, "stack", "stack"), p, f->checker);
+    if (json_is_integer(agreed))
+        buf_printf(&violation_row(d, "agreed", "agreed")->text,
+                   "last at position %lld", json_integer_value(agreed));
+    violation_list_faults(d, p);
+    violation_node(d, p);
+    timeline_text(
+        p->timeline, MOMENT_FAULT, CARD_FAULT_LINES,
+        doc_buf(violation_row(d, "near", "nearest faults"), DOC_LINES));
+    violation_logs(d, p);
 }
 
 /* ---- below the first screen ---- */
 
+/* Markdown lists the operations that a page draws. */
 static void
-because_table(struct page *p, const struct page_finding *f)
+finding_list(struct doc *d, const struct page_finding *f)
 {
-    const json_t *edges = json_object_get(p->analysis, "because"), *edge;
-    size_t i;
+    struct doc *list = doc_only(doc_add(d, DOC_SECTION, NULL), DOC_MARKDOWN);
 
-    if (!f->modeled || json_array_size(edges) == 0)
+    if (!f->modeled)
         return;
-    buf_puts(p->out, "<details><summary>Why this order</summary><ul>\n");
-    json_array_foreach ((json_t *)edges, i, edge) {
-        page_put(p, "<li>", json_get_text(edge, "text"), "</li>\n");
+    doc_add(list, DOC_PARAGRAPH, "No order explains these calls:");
+    for (unsigned i = 0; i < f->ladder->count; i++) {
+        const struct ladder_operation *o = f->ladder->operations[i];
+        struct buf *line = &doc_item(list, NULL, "#%u client %" PRId64 ": ",
+                                     i + 1, page_client(f, o))
+                                ->text;
+
+        page_operation_words(line, f, o);
+        buf_printf(line, " (event %" PRIu64 "%s)", page_attempt(f, o)->from,
+                   page_is_proof(f, o) ? "" : ", only context");
     }
-    buf_puts(p->out, "</ul></details>\n");
 }
 
 static void
-finding_body(struct page *p, const struct page_finding *f)
+finding_body(struct doc *d, struct page *p, const struct page_finding *f)
 {
-    CLEANUP(buf_release) struct buf exchange = {.max = p->out->max};
+    const json_t *edges = json_object_get(p->analysis, "because"), *edge;
+    struct doc *because;
+    size_t i;
 
-    finding_draw(p, f);
+    finding_draw(d, p, f);
+    finding_list(d, f);
     if (f->ladder->left_out > 0)
-        buf_printf(p->out, "<p class=\"dim\">The last %u of %u operations.</p>",
-                   f->ladder->count, f->ladder->count + f->ladder->left_out);
-    because_table(p, f);
-    diagnosis_put_exchange(f->diagnosis, "", &exchange);
-    if (exchange.len > 0)
-        page_put(p,
-                 "<details><summary>What the clients sent and "
-                 "received</summary><pre>",
-                 buf_text(&exchange), "</pre></details>\n");
+        doc_add(doc_add(d, DOC_PARAGRAPH, NULL), DOC_DIM,
+                "The last %u of %u operations.", f->ladder->count,
+                f->ladder->count + f->ladder->left_out);
+    because = doc_add(d, DOC_FOLD, "Why this order");
+    json_array_foreach (f->modeled ? edges : NULL, i, edge)
+        doc_item(because, NULL, "%s", json_get_text(edge, "text"));
+    if (f == &p->lead || f->diagnosis != p->diagnosis)
+        diagnosis_put_exchange(
+            f->diagnosis, "",
+            doc_buf(doc_add(d, DOC_FOLD, "What the clients sent and received"),
+                    DOC_LINES));
+}
+
+static void
+finding_add_events(struct doc *d, const json_t *checker)
+{
+    const json_t *events = json_get_path(checker, "witness", "events");
+    size_t count = json_array_size(events);
+    struct buf *line;
+
+    line = doc_buf(doc_add(d, DOC_PARAGRAPH, NULL), DOC_DIM);
+    for (size_t i = 0; i < count && i < LISTED_EVENTS_MAX; i++)
+        buf_printf(line, "%s %lld", i == 0 ? "Events of the history:" : "",
+                   json_integer_value(json_array_get(events, i)));
+    buf_puts(line, count > LISTED_EVENTS_MAX ? " ..." : "");
 }
 
 /* The checker's own witness of a leading loss is its proof. */
 static void
-finding_other(struct page *p, const json_t *checker)
+finding_other(struct doc *d, struct page *p, const json_t *checker)
 {
+    CLEANUP_FREE char *id =
+        xasprintf(PAGE_FINDING "%s", json_get_text(checker, "checker"));
     struct page_finding f;
 
     if (json_object_get(checker, "workload") != NULL) {
-        page_put(p, "<p>Workload ", json_get_text(checker, "workload"), ": ");
-        page_put(p, "", diagnosis_witness(checker), "</p>\n");
+        doc_mark(doc_add(d, DOC_PARAGRAPH, "Workload %s: %s",
+                         json_get_text(checker, "workload"),
+                         diagnosis_witness(checker)),
+                 id, NULL);
         return;
     }
-    finding_make(p, checker, false, &f);
-    page_put(p, "<details class=\"finding\"><summary>",
-             f.diagnosis != p->diagnosis
-                 ? json_get_text(f.diagnosis, "headline")
-             : json_object_get(f.diagnosis, "witness_events") == NULL
-                 ? "The checker's proof"
-                 : "A further violation, with other operations",
-             "");
-    page_put(p, "</summary>\n<p>", diagnosis_witness(checker), "</p>\n");
-    violation_quote(p, checker);
-    page_story(p, f.diagnosis);
-    finding_body(p, &f);
-    buf_puts(p->out, "</details>\n");
+    finding_make(p, checker, checker != p->lead.checker, &f);
+    d = doc_add(d, DOC_FOLD, "%s",
+                f.diagnosis != p->diagnosis
+                    ? json_get_text(f.diagnosis, "headline")
+                : f.further ? "A further violation, with other operations"
+                            : "The checker's proof");
+    doc_mark(doc_add(d, DOC_PARAGRAPH, "%s", diagnosis_witness(checker)),
+             checker == p->lead.checker ? NULL : id, NULL);
+    finding_add_events(d, checker);
+    violation_quote(d, p, checker);
+    page_story(d, p, f.diagnosis);
+    finding_body(d, p, &f);
     ladder_free_p(&f.ladder);
 }
 
 void
-page_violation(struct page *p)
+page_findings(struct doc *d, struct page *p)
 {
     const json_t *checkers = json_object_get(p->manifest, "checkers"), *checker;
-    const char *leading = json_get_text(p->diagnosis, "checker");
     const struct page_finding *f = &p->lead;
-    unsigned count = 0;
+    struct doc *others;
     size_t i;
 
-    if (f->checker == NULL) {
-        buf_puts(p->out, "<h2>Timeline</h2>\n" TIMELINE_HTML);
-    } else {
-        buf_puts(p->out, "<section id=\"violation\">\n");
-        violation_card(p, f);
-        buf_puts(p->out, TIMELINE_HTML);
-        finding_body(p, f);
-        page_anomalies(p);
-        if (f->core != NULL && !f->modeled && !page_has_story(f->diagnosis))
-            finding_other(p, f->checker);
-        buf_puts(p->out, "</section>\n");
-    }
-    json_array_foreach ((json_t *)checkers, i, checker) {
-        if (!json_get_is(checker, "verdict", "invalid") ||
-            json_get_is(checker, "checker", leading) || count == FINDINGS_MAX)
-            continue;
-        buf_puts(p->out, count++ == 0 ? "<h2>What else was found</h2>\n" : "");
-        finding_other(p, checker);
-    }
+    doc_add(f->checker == NULL ? doc_add(d, DOC_SECTION, "Timeline") : d,
+            DOC_FIGURE,
+            "<div id=\"timeline\"><noscript><p>The timeline needs JavaScript."
+            "</p></noscript></div>");
+    if (f->checker != NULL)
+        finding_body(d, p, f);
+    if (f->core != NULL && !f->modeled && !page_has_story(f->diagnosis))
+        finding_other(d, p, f->checker);
+    page_anomalies(d, p);
+    others = doc_add(d, DOC_SECTION, "What else was found");
+    json_array_foreach (checkers, i, checker)
+        if (json_get_is(checker, "verdict", "invalid") &&
+            checker != f->checker && others->parts.count < FINDINGS_MAX)
+            finding_other(others, p, checker);
 }

@@ -7,13 +7,17 @@
 #include "artifacts/bundle.h"
 #include "artifacts/page/page.h"
 #include "artifacts/phases.h"
+#include "artifacts/serve/files.h"
 #include "artifacts/serve/view.h"
 #include "artifacts/watch.h"
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
-#define COMPARE_MAX 8u
+#define COMPARE_MAX 32u
+/* A larger history would hold up all pages; its bundle has a page of its own.
+ */
+#define DETAIL_HISTORY_BYTES_MAX (200 << 20)
 #define LIVE_COLUMNS 120u
 #define LIVE_LINES 40u
 
@@ -37,8 +41,9 @@ detail_files(struct view *v, const char *path, const json_t *files)
 
     if (json_array_size(files) == 0)
         return;
-    buf_puts(v->out, "<h2>Files</h2>\n<table><thead><tr><th>file</th><th>size"
-                     "</th></tr></thead><tbody>\n");
+    buf_puts(v->out, "<details><summary>All files</summary>\n<table "
+                     "class=\"runs\"><thead><tr><th>file</th><th>size</th></tr>"
+                     "</thead><tbody>\n");
     json_array_foreach ((json_t *)files, i, file) {
         const char *name = json_get_string_or(file, "path", "?");
 
@@ -52,7 +57,7 @@ detail_files(struct view *v, const char *path, const json_t *files)
         view_bytes(v->out, json_get_int(file, "size"));
         buf_puts(v->out, "</td></tr>\n");
     }
-    buf_puts(v->out, "</tbody></table>\n");
+    buf_puts(v->out, "</tbody></table></details>\n");
 }
 
 static void
@@ -71,7 +76,7 @@ detail_links(struct view *v, const char *path, const char *scenario,
     if (page) {
         buf_puts(v->out, "<a href=\"/runs/");
         view_link(v->out, path);
-        buf_puts(v->out, "/" PAGE_FILE "\"><strong>Report</strong></a> \xc2\xb7"
+        buf_puts(v->out, "/" PAGE_FILE "\">Its own report.html</a> \xc2\xb7"
                          " ");
     }
     if (finished) {
@@ -103,8 +108,60 @@ detail_live(struct view *v, const char *path)
     buf_release(&text);
 }
 
-void
-view_run(struct view *v, const char *path, const json_t *files)
+/* Loads the gate or hunt that has the run. */
+static void
+detail_find_parent(struct view *v, const char *path, struct campaign *ret)
+{
+    sqlite3_stmt *row = runs_index_prepare(
+        v->index,
+        "SELECT kind, c.path FROM campaign AS c WHERE instr(?1, c.path || '/') "
+        "= 1"
+        " OR c.path IN (SELECT campaign FROM attempt JOIN run USING (scenario)"
+        "  WHERE run.path = ?1 AND name = substr(?1, -21))"
+        " ORDER BY created DESC",
+        &path, 1);
+
+    if (sqlite3_step(row) == SQLITE_ROW)
+        campaign_load(ret, v->index, v->dir, runs_index_text(row, 0),
+                      runs_index_text(row, 1));
+    sqlite3_finalize(row);
+}
+
+/* Returns false if the run has no report that can be made here. */
+static bool
+detail_report(struct view *v, const char *path, const json_t *files)
+{
+    const char *top = runs_index_dir(v->index);
+    CLEANUP_FREE char *dir = xasprintf("%s/%s", top, path);
+    CLEANUP_FREE char *parent_dir = NULL, *title = NULL;
+    CLEANUP(campaign_release) struct campaign parent = {0};
+    CLEANUP(run_doc_release) struct run_doc d = {0};
+    json_auto_t *manifest = NULL;
+
+    if (json_get_int(json_array_find(files, "path", BUNDLE_HISTORY), "size") >
+            DETAIL_HISTORY_BYTES_MAX ||
+        !files_are_plain(dir) || (manifest = bundle_manifest(dir)) == NULL)
+        return false;
+    detail_find_parent(v, path, &parent);
+    parent_dir = xasprintf("%s/%s", top, parent.path ?: "");
+    d = run_doc_new(&(struct run_source){.dir = dir,
+                                         .manifest = manifest,
+                                         .path = dir,
+                                         .parent = parent_dir,
+                                         .parent_state = parent.state});
+    title = run_title(manifest);
+    view_begin(v, title);
+    view_report(v, d.root);
+    detail_files(v, path, files);
+    detail_links(v, path, json_get_text(manifest, "scenario"), files);
+    buf_puts(v->out, "<script src=\"/report.js\"></script>\n");
+    view_foot(v);
+    return true;
+}
+
+/* What the index knows of a run. */
+static void
+detail_state(struct view *v, const char *path, const json_t *files)
 {
     static const char *const names[] = {
         "run",   "system", "bug",   "workload",     "provider", "seed",
@@ -131,7 +188,7 @@ view_run(struct view *v, const char *path, const json_t *files)
         buf_puts(v->out, "<p>Its driver died: <code>ordeal recover</code> "
                          "finishes the bundle.</p>\n");
     if (*runs_index_text(row, 13) != '\0')
-        buf_puts(v->out, HTML_CANARY);
+        html_put(v->out, "<p>", PAGE_CANARY, "</p>\n");
     detail_links(v, path, runs_index_text(row, 12), files);
     buf_puts(v->out, "<dl>\n");
     for (unsigned i = 0; i < ARRAY_LEN(names); i++) {
@@ -147,6 +204,13 @@ view_run(struct view *v, const char *path, const json_t *files)
     buf_puts(v->out, "</section>\n");
     view_foot(v);
     sqlite3_finalize(row);
+}
+
+void
+view_run(struct view *v, const char *path, const json_t *files)
+{
+    if (!detail_report(v, path, files))
+        detail_state(v, path, files);
 }
 
 /* ---- several ---- */
@@ -231,9 +295,11 @@ compare_lines(struct compare *c)
         {"indeterminate attempts", "unknown"},
         {"ok per second", "round(throughput, 1)"},
         {"operations resolved by a retry", "nullif(resolved, 0)"},
-        {"longest recovery (s)", "round(longest_recovery, 2)"},
+        {"longest outage (s)",
+         "CASE WHEN outage >= 0 THEN printf('%.1f', outage) END"},
         {"bytes", "bytes"},
     };
+    CLEANUP(buf_release) struct buf checkers = {.max = VIEW_BYTES_MAX};
     sqlite3_stmt *row;
 
     for (unsigned i = 0; i < ARRAY_LEN(lines); i++) {
@@ -243,11 +309,13 @@ compare_lines(struct compare *c)
                  lines[i].value);
         compare_line(c, lines[i].name, sql, NULL);
     }
-    row = runs_index_prepare(
-        c->v->index,
-        "SELECT DISTINCT checker FROM checker JOIN run ON run = id"
-        " WHERE path IN (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ORDER BY checker",
-        c->paths, COMPARE_MAX);
+    buf_puts(&checkers, "SELECT DISTINCT checker FROM checker JOIN run"
+                        " ON run = id WHERE path IN (?");
+    for (unsigned i = 1; i < c->count; i++)
+        buf_puts(&checkers, ", ?");
+    buf_puts(&checkers, ") ORDER BY checker");
+    row = runs_index_prepare(c->v->index, buf_text(&checkers), c->paths,
+                             c->count);
     while (sqlite3_step(row) == SQLITE_ROW)
         compare_line(
             c, runs_index_text(row, 0),
@@ -262,10 +330,11 @@ void
 view_compare(struct view *v)
 {
     struct compare c = {.v = v};
+    unsigned asked = 0;
 
     for (unsigned i = 0; i < v->query->count; i++)
         if (strcmp(v->query->items[i].name, "run") == 0 &&
-            v->query->items[i].value != NULL && c.count < COMPARE_MAX)
+            v->query->items[i].value != NULL && asked++ < COMPARE_MAX)
             c.paths[c.count++] = v->query->items[i].value;
     view_head(v, "Runs beside each other");
     if (c.count < 2) {
@@ -276,6 +345,9 @@ view_compare(struct view *v)
         view_foot(v);
         return;
     }
+    if (asked > c.count)
+        buf_printf(v->out, "<p>Only the first %u runs are compared.</p>\n",
+                   c.count);
     buf_puts(v->out, "<p class=\"dim\">Lines with \xe2\x89\xa0 differ.</p>\n");
     compare_heads(&c);
     compare_lines(&c);

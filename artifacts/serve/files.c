@@ -3,6 +3,7 @@
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 #include "artifacts/serve/files.h"
 #include "base/arena.h"
 #include "base/buf.h"
+#include "base/collections.h"
 #include "base/json-get.h"
 
 #define ARCHIVE_STEP (64u << 10)
@@ -48,6 +50,49 @@ files_open(int dir, const char *path)
         at = fd;
         p += len + 1;
     }
+}
+
+char *
+files_below(const char *top, const char *dir)
+{
+    CLEANUP_FREE char *real = realpath(dir, NULL);
+    size_t len = string_is(top, "/") ? 0 : strlen(top);
+
+    return real != NULL && strncmp(real, top, len) == 0 && real[len] == '/'
+               ? xstrdup(real + len + 1)
+               : NULL;
+}
+
+/* Of the directories of a bundle, reports read only that of the nodes. */
+static bool
+files_are_plain_in(const char *dir, unsigned depth)
+{
+    DIR *d = opendir(dir);
+    const struct dirent *e;
+    bool plain = d != NULL;
+
+    while (plain && (e = readdir(d)) != NULL) {
+        CLEANUP_FREE char *path = xasprintf("%s/%s", dir, e->d_name);
+        struct stat st;
+
+        if (string_is(e->d_name, ".") || string_is(e->d_name, "..") ||
+            lstat(path, &st) < 0 || S_ISREG(st.st_mode))
+            continue;
+        if (!S_ISDIR(st.st_mode))
+            plain = depth == 0 && (string_is(e->d_name, "latest") ||
+                                   string_is(e->d_name, "current"));
+        else if (depth == 1 || (depth == 0 && string_is(e->d_name, "nodes")))
+            plain = files_are_plain_in(path, depth + 1);
+    }
+    if (d != NULL)
+        closedir(d);
+    return plain;
+}
+
+bool
+files_are_plain(const char *dir)
+{
+    return files_are_plain_in(dir, 0);
 }
 
 static void

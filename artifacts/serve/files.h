@@ -21,6 +21,14 @@
  */
 int files_open(int dir, const char *path);
 
+/* Returns the real path of 'dir' from 'top', which has no links; or NULL if it
+ * does not lie below that. The caller frees. */
+char *files_below(const char *top, const char *dir);
+
+/* Returns whether a report can read the bundle or gate without following a
+ * link, or waiting at a pipe. */
+bool files_are_plain(const char *dir);
+
 /* [{"path", "size"}] of a bundle, sorted; a new reference.  *ret_finished:
  * whether it has a manifest. */
 json_t *files_list(int dir, const char *bundle, bool *ret_finished);

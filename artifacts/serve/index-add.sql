@@ -20,11 +20,17 @@ INSERT INTO run SELECT NULL, ?1, ?2,
  (SELECT max(json_extract(value, '$.recovery_seconds'))
   FROM json_each(m, '$.checkers') WHERE json_extract(value, '$.verdict') = 'valid'),
  (SELECT sum(json_extract(value, '$.size')) FROM json_each(m, '$.files')),
- json_array_length(m, '$.files'), json_type(m, '$.figures') IS NOT NULL,
- json_extract(m, '$.figures.throughput'), json_extract(m, '$.figures.longest_recovery_s'),
+ json_array_length(m, '$.files'),
+ json_type(m, '$.figures') IS NOT NULL AND json_type(m, '$.service') IS NOT NULL,
+ json_extract(m, '$.figures.throughput'),
+ CASE json_type(m, '$.service') WHEN 'object' THEN coalesce(json_extract(m, '$.service.outages[0].to_ns')
+  - json_extract(m, '$.service.outages[0].from_ns'), 0) / 1e9 END,
  NULL, (SELECT coalesce(group_concat(value, ' '), '') FROM (SELECT b.value
   FROM json_each(?3, '$.options') AS a, json_each(?3, '$.options') AS b
-  WHERE a.value = '--knob' AND b.key = a.key + 1 ORDER BY 1))
+  WHERE a.value = '--knob' AND b.key = a.key + 1 ORDER BY 1)),
+ (SELECT group_concat(atom, ' ') FROM json_tree(json_array(json_extract(m, '$.diagnosis'),
+   json_extract(m, '$.findings'), json_extract(m, '$.suspects'), json_extract(m, '$.reasons')))
+  WHERE key IN ('anomaly', 'headline', 'signature', 'checker', 'text', 'fault'))
  FROM (SELECT ?3 AS m,
   -- All deterministic runs have the same date inside, so they count from when they were written.
   CASE WHEN json_extract(?3, '$.provider') = 'deterministic'

@@ -6,7 +6,7 @@ CREATE TABLE IF NOT EXISTS run(id INTEGER PRIMARY KEY, path TEXT UNIQUE,
  started TEXT, ended TEXT, ok INTEGER, failed INTEGER, unknown INTEGER,
  doubtful INTEGER, resolved INTEGER, rate REAL, recovery REAL,
  bytes INTEGER, files INTEGER, measured INTEGER, throughput REAL,
- longest_recovery REAL, canary TEXT, knobs TEXT);
+ outage REAL, canary TEXT, knobs TEXT, words TEXT);
 CREATE INDEX IF NOT EXISTS run_started ON run(started);
 CREATE INDEX IF NOT EXISTS run_scenario ON run(scenario, started);
 CREATE TABLE IF NOT EXISTS checker(run INTEGER REFERENCES run(id) ON

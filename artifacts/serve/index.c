@@ -28,7 +28,7 @@
 #include "base/file.h"
 #include "base/log.h"
 
-#define INDEX_VERSION 3 /* of the tables; part of the file's name */
+#define INDEX_VERSION 4 /* of the tables; part of the file's name */
 #define INDEX_BUSY_MS 30000
 #define MANIFEST_BYTES_MAX (64u << 20)
 /* A larger bundle would hold up a page while its history is read. */
@@ -479,11 +479,11 @@ index_measure_run(struct runs_index *x, const char *path)
     sqlite3_stmt *s = runs_index_prepare(
         x,
         "UPDATE run SET measured = 1, throughput = nullif(?2, -1),"
-        " longest_recovery = nullif(?3, -1) WHERE path = ?1",
+        " outage = nullif(?3, -1) WHERE path = ?1",
         &path, 1);
 
     sqlite3_bind_double(s, 2, f.throughput);
-    sqlite3_bind_double(s, 3, f.recovery_s);
+    sqlite3_bind_double(s, 3, f.outage_s);
     sqlite3_step(s);
     sqlite3_finalize(s);
 }

@@ -29,7 +29,8 @@
  *                      their id; those that got a response later
  *   rate               all successes, divided by the seconds of the load
  *   recovery           seconds that the run waited for its nodes at the end
- *   throughput longest_recovery   artifacts/page/figures.h, once 'measured'
+ *   throughput outage  artifacts/page/figures.h, once 'measured'
+ *   words     of its findings, for filters
  *   canary    NULL, or 'canary detected', 'canary missed', 'canary undecided'
  *   bytes files
  * Table 'checker': run (its id), checker, verdict, reason.

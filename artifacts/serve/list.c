@@ -98,7 +98,8 @@ list_input(struct view *v, const char *name, const char *attributes)
 static void
 list_form(struct view *v)
 {
-    buf_puts(v->out, "<form class=\"filter\" role=\"search\">\n");
+    buf_puts(v->out,
+             "<form class=\"filter\" role=\"search\" autocomplete=\"off\">\n");
     list_choice(v, "scenario", "every one",
                 "SELECT DISTINCT scenario FROM run WHERE status != 'foreign'"
                 " AND scenario IS NOT NULL ORDER BY 1");
@@ -113,7 +114,8 @@ list_form(struct view *v)
                 "SELECT DISTINCT checker FROM checker WHERE verdict = 'invalid'"
                 " ORDER BY 1");
     list_input(v, "night", "type=\"date\"");
-    list_input(v, "text", "type=\"search\" placeholder=\"reason, seed, bug\"");
+    list_input(v, "text",
+               "type=\"search\" placeholder=\"finding, fault, seed\"");
     buf_puts(v->out, "<button>Filter</button> <a href=\"/?from=0\">all runs</a>"
                      "</form>\n");
 }
@@ -183,7 +185,7 @@ list_row(struct view *v, sqlite3_stmt *row)
     buf_puts(v->out, "</td>");
     view_number(v, row, 7, 0, "more");
     view_number(v, row, 8, 0, "more");
-    view_number(v, row, 9, 2, "more");
+    view_number(v, row, 9, 1, "more");
     buf_puts(v->out, "</tr>\n");
 }
 
@@ -220,7 +222,7 @@ list_rows(struct view *v)
         v->index,
         "SELECT path, " RESULT_SQL ", scenario, bug,"
         " CASE WHEN canary IS NULL THEN reason END, system, started,"
-        " throughput, unknown, longest_recovery FROM run WHERE " FILTER_SQL
+        " throughput, unknown, outage FROM run WHERE " FILTER_SQL
         " ORDER BY started DESC, path DESC LIMIT ?7, ?8",
         texts, FILTER_TEXTS);
     sqlite3_bind_int64(row, 7, first);
@@ -232,7 +234,7 @@ list_rows(struct view *v)
              "</th><th class=\"more\">system</th><th>started (UTC)</th><th "
              "class=\"more\">ok/s</th><th class=\"more\">indeterminate "
              "attempts</th><th "
-             "class=\"more\">longest recovery (s)</th></tr></thead><tbody>\n");
+             "class=\"more\">longest outage (s)</th></tr></thead><tbody>\n");
     while (sqlite3_step(row) == SQLITE_ROW)
         list_row(v, row);
     sqlite3_finalize(row);
@@ -248,9 +250,11 @@ void
 view_list(struct view *v)
 {
     CLEANUP(buf_release) struct buf overview = {.max = VIEW_BYTES_MAX};
-    struct view aside = {v->index, v->dir, v->query, &overview, v->tracker};
-    bool any = v->query->count == 0 && view_overview(&aside);
+    struct view aside = *v;
+    bool any;
 
+    aside.out = &overview;
+    any = v->query->count == 0 && view_overview(&aside);
     view_head(v, any ? "May we release?" : "Runs");
     buf_puts(v->out, "<p class=\"dim\">in ");
     text_xml(v->out, runs_index_dir(v->index));

@@ -2,10 +2,9 @@
 # Apart from the other artifacts: ordeal-check needs none of these libraries.
 noinst_LIBRARIES += libordeal-serve.a
 libordeal_serve_a_SOURCES = \
+	%D%/campaigns.c \
 	%D%/detail.c \
 	%D%/files.c %D%/files.h \
-	%D%/gates.c \
-	%D%/hunts.c \
 	%D%/index.c %D%/index.h \
 	%D%/list.c \
 	%D%/overview.c \

@@ -11,11 +11,13 @@
 #include <libgen.h>
 #include <sys/param.h>
 
+#include "artifacts/doc/writer.h"
 #include "artifacts/held.h"
 #include "artifacts/hunt/report.h"
 #include "artifacts/never-ran.h"
 #include "artifacts/serve/plain-runs.h"
 #include "artifacts/serve/view.h"
+#include "artifacts/untested.h"
 #include "base/json-get.h"
 #include "base/tally.h"
 #include "base/text/quote.h"
@@ -39,8 +41,9 @@ struct system_series {
 
 /* ---- findings ---- */
 
-struct tracked
-view_track(struct view *v, const struct campaign *s)
+/* Returns the findings as the campaign's build and commit have them now. */
+static struct tracked
+overview_track(struct view *v, const struct campaign *s)
 {
     sqlite3_stmt *row =
         runs_index_prepare(v->index, "SELECT path FROM campaign", NULL, 0);
@@ -57,10 +60,32 @@ view_track(struct view *v, const struct campaign *s)
     return v->tracker.view(v->tracker.ctx, &outputs, s->path);
 }
 
-void
-view_findings(struct view *v, const struct campaign *s,
-              const struct tracked *tracked)
+/* Appends the first sentence of the campaign's report, as a link to it. */
+static void
+overview_sentence(struct view *v, const struct campaign *s)
 {
+    CLEANUP(doc_free_p) struct doc *report = view_campaign_report(v, s);
+
+    if (report == NULL)
+        return;
+    FOR_EACH (part, report->parts) {
+        CLEANUP_FREE char *line = string_is(part->id ?: "", "decision")
+                                      ? doc_line(part, DOC_PAGE)
+                                      : NULL;
+
+        if (line == NULL)
+            continue;
+        buf_puts(v->out, "<p class=\"decision\">");
+        view_campaign_link(v, s);
+        html_put(v->out, "", line, "</a></p>\n");
+    }
+}
+
+static void
+overview_findings(struct view *v, const struct campaign *s,
+                  const struct tracked *tracked)
+{
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
     CLEANUP_FREE char *commit =
         xasprintf("%.12s", json_get_text(s->state, "commit"));
 
@@ -71,8 +96,9 @@ view_findings(struct view *v, const struct campaign *s,
                      ? " <b>(with uncommitted changes)</b></p>"
                      : "</p>");
     }
-    held_html_checks(v->out, json_object_get(s->state, "properties"));
-    tracked_html(v->out, tracked);
+    held_report_checks(d, json_object_get(s->state, "properties"));
+    tracked_report(d, tracked, false);
+    view_report(v, d);
 }
 
 /* ---- one series ---- */
@@ -110,8 +136,7 @@ overview_gate_counts(struct buf *out, const json_t *gate)
         canaries++;
         detected += json_get_is(row, "status", "passed");
     }
-    buf_printf(out, "%u of %zu rows passed",
-               (unsigned)tally_matches(rows, "status", "passed"), i);
+    view_row_counts(out, gate);
     if (canaries > 0)
         buf_printf(out, OVERVIEW_DOT "%u of %u %s detected", detected, canaries,
                    canaries == 1 ? "canary" : "canaries");
@@ -139,18 +164,29 @@ overview_counts(struct buf *out, const struct campaign *s)
 }
 
 static void
+overview_untested(struct view *v, const struct campaign *s)
+{
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
+
+    doc_mark(untested_report(d, s->state), NULL, "why")->kind = DOC_FOLD;
+    view_report(v, d);
+}
+
+static void
 overview_series(struct view *v, const struct series *series,
                 const struct campaign *newest)
 {
     const struct campaign *s = series->campaigns;
     const json_t *part = json_object_get(s->state, "part");
-    size_t before;
+    CLEANUP(buf_release) struct buf filter = {.max = VIEW_BYTES_MAX};
 
-    buf_puts(v->out, "<div class=\"series\"><div><h3>");
+    html_put(v->out, "<div class=\"series\" data-key=\"",
+             json_get_text(s->state, "suite"), "\"><div><h3>");
     view_campaign_link(v, s);
     html_put(v->out, s->hunt ? "hunt" : "gate ",
              json_get_text(s->state, "suite"), "</a>");
-    html_put_key(v->out, " --only ", s->state, "only", "");
+    untested_put_filter(&filter, " ", s->state);
+    text_xml(v->out, buf_text(&filter));
     if (campaign_is_part(s))
         buf_printf(v->out, ", part %" PRId64 " of %" PRId64,
                    json_get_int(part, "index"), json_get_int(part, "count"));
@@ -167,11 +203,7 @@ overview_series(struct view *v, const struct series *series,
     buf_puts(v->out, " ");
     overview_counts(v->out, s);
     buf_puts(v->out, "</p>\n");
-    before = v->out->len;
-    html_untested(v->out,
-                  "<details class=\"why\"><summary>Not tested</summary>",
-                  s->state);
-    buf_puts(v->out, v->out->len > before ? "</details>" : "");
+    overview_untested(v, s);
     buf_puts(v->out, "</div></div>\n");
 }
 
@@ -368,6 +400,21 @@ overview_header(struct view *v, const char *system, const json_t *state,
     buf_puts(v->out, "</p></header>\n");
 }
 
+/* Returns the newest violation of the newest build, or else its newest other
+ * campaign without a pass. 'chosen' is newer than 's', or NULL. */
+static const struct campaign *
+overview_choose_failed(const struct campaign *chosen, const struct campaign *s,
+                       const struct campaign *newest)
+{
+    if (string_is(campaign_status(s), "passed") ||
+        campaign_compare_builds(s, newest) == BUILD_OTHER)
+        return chosen;
+    return chosen == NULL || (string_is(campaign_status(s), "violation") &&
+                              !string_is(campaign_status(chosen), "violation"))
+               ? s
+               : chosen;
+}
+
 static void
 overview_system(struct view *v, const char *system, const char *knobs)
 {
@@ -377,6 +424,7 @@ overview_system(struct view *v, const char *system, const char *knobs)
     enum answer answer = ANSWER_NO_RELEASE_SUITE;
     const struct campaign *newest = NULL; /* of those with a known build */
     const struct campaign *gate = NULL; /* the most telling one of that build */
+    const struct campaign *failed = NULL;
     CLEANUP(tracked_release) struct tracked tracked = {0};
     struct system_series all = {0};
 
@@ -394,6 +442,7 @@ overview_system(struct view *v, const char *system, const char *knobs)
             overview_precedes_unreadable(v, series->campaigns->path))
             own = ANSWER_UNREADABLE;
         answer = MIN(own, answer);
+        failed = overview_choose_failed(failed, series->campaigns, newest);
         if (own == ANSWER_YES ||
             (gate == NULL && !series->campaigns->hunt &&
              campaign_compare_builds(series->campaigns, newest) == BUILD_SAME))
@@ -403,7 +452,7 @@ overview_system(struct view *v, const char *system, const char *knobs)
     if (newest == NULL)
         return;
     if (newest->state != NULL)
-        tracked = view_track(v, newest);
+        tracked = overview_track(v, newest);
     answer = MIN(answer, overview_answer_findings(&tracked));
     runs = plain_runs_find_violations(v->index, system, knobs,
                                       overview_build_began(&all, newest));
@@ -416,7 +465,9 @@ overview_system(struct view *v, const char *system, const char *knobs)
                answers[answer].class);
     overview_header(v, system, newest->state, answer);
     buf_puts(v->out, "<div class=\"candidate\">");
-    view_findings(v, gate ?: newest, &tracked);
+    if (failed != NULL)
+        overview_sentence(v, failed);
+    overview_findings(v, gate ?: newest, &tracked);
     buf_puts(v->out, "</div>\n");
     overview_runs(v, runs);
     for (int hunts = 0; hunts < 2; hunts++)

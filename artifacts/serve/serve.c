@@ -5,8 +5,8 @@
  * they are read.
  *
  * What a bundle holds is data, perhaps of another machine: files are plain text
- * or bytes to a browser, and report.html runs in a sandbox, where it has no
- * part in this server's pages.
+ * or bytes to a browser, and its own report.html runs in a sandbox, where it
+ * has no part in this server's pages. Those render each report anew.
  */
 #include "config.h"
 
@@ -50,7 +50,8 @@ struct serve {
     int dir;
     char *name;
     int64_t looked_ns;
-    char *style;
+    char *style, *script;
+    serve_gate_reader *read_gate;
     struct serve_tracker tracker;
 };
 
@@ -102,6 +103,22 @@ serve_problem(struct MHD_Connection *c, unsigned status, struct view *v,
     buf_reset(v->out);
     view_problem(v, what);
     return serve_page(c, status, v);
+}
+
+/* 'url' is known to lack only its final slash. */
+static enum MHD_Result
+serve_add_slash(struct MHD_Connection *c, const char *url)
+{
+    CLEANUP(buf_release) struct buf to = {.max = VIEW_BYTES_MAX};
+    struct MHD_Response *response =
+        MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
+
+    view_link(&to, url);
+    buf_puts(&to, "/");
+    if (response != NULL)
+        MHD_add_response_header(response, MHD_HTTP_HEADER_LOCATION,
+                                buf_text(&to));
+    return serve_send(c, MHD_HTTP_FOUND, "text/plain", serve_policy, response);
 }
 
 /* ---- files ---- */
@@ -304,7 +321,10 @@ serve_route(struct serve *s, struct MHD_Connection *c, struct view *v,
                  {"/hunts", view_hunts}};
 
     for (size_t i = 0; i < ARRAY_LEN(pages); i++) {
-        if (strcmp(url, pages[i].url) != 0)
+        size_t len = strlen(pages[i].url);
+
+        if (strncmp(url, pages[i].url, len) != 0 ||
+            (url[len] != '\0' && strcmp(url + len, "/") != 0))
             continue;
         pages[i].view(v);
         return serve_page(c, MHD_HTTP_OK, v);
@@ -313,16 +333,23 @@ serve_route(struct serve *s, struct MHD_Connection *c, struct view *v,
         return serve_text(c, "text/css; charset=utf-8", s->style);
     if (strcmp(url, "/serve.js") == 0)
         return serve_text(c, "text/javascript; charset=utf-8", part_serve_js);
+    if (strcmp(url, "/report.js") == 0)
+        return serve_text(c, "text/javascript; charset=utf-8", s->script);
     if (strcmp(url, "/plots.js") == 0)
         return serve_text(c, "text/javascript; charset=utf-8",
                           page_parts.uplot_js);
     if ((strncmp(url, "/gates/", 7) == 0 || strncmp(url, "/hunts/", 7) == 0) &&
-        serve_ends(url, "/") && strlen(url) > 8) {
-        CLEANUP_FREE char *name = strndup(url + 7, strlen(url) - 8);
+        strlen(url) > 7) {
+        bool slash = serve_ends(url, "/");
+        CLEANUP_FREE char *name = strndup(url + 7, strlen(url) - 7 - slash);
 
-        if (name != NULL && (url[1] == 'g' ? view_gate : view_hunt)(v, name))
-            return serve_page(c, MHD_HTTP_OK, v);
+        if (name != NULL &&
+            view_campaign(v, url[1] == 'g' ? "gate" : "hunt", name))
+            return slash ? serve_page(c, MHD_HTTP_OK, v)
+                         : serve_add_slash(c, url);
     }
+    if (strncmp(url, "/runs/", 6) == 0 && serve_knows(s, url + 6))
+        return serve_add_slash(c, url);
     if (strncmp(url, "/runs/", 6) == 0)
         return serve_run(s, c, v, url + 6);
     if (strncmp(url, "/download/", 10) == 0 && serve_ends(url, ".tar.gz")) {
@@ -361,7 +388,8 @@ serve_access(void *cls, struct MHD_Connection *c, const char *url,
                      .dir = s->dir,
                      .query = &query,
                      .out = &out,
-                     .tracker = s->tracker};
+                     .tracker = s->tracker,
+                     .read_gate = s->read_gate};
     enum MHD_Result result;
 
     (void)version;
@@ -435,6 +463,8 @@ serve_start(const struct serve_options *o, struct error *err)
 
     s->dir = -1;
     s->tracker = o->tracker;
+    s->read_gate = o->read_gate;
+    s->script = page_script();
     s->name = o->name == NULL ? NULL : xstrdup(o->name);
     s->style = xasprintf("%s%s%s", page_parts.uplot_css, page_parts.page_css,
                          part_serve_css);
@@ -473,6 +503,7 @@ serve_stop(struct serve *s)
         close(s->dir);
     runs_index_free(s->index);
     free(s->style);
+    free(s->script);
     free(s->name);
     free(s);
 }

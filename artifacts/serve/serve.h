@@ -4,8 +4,8 @@
  *
  *   /                       the list
  *   /trends, /compare       scenarios over time; runs beside each other
- *   /gates, /gates/NAME/    suites as a whole, with their claims
- *   /runs/PATH/             one run
+ *   /gates, /gates/NAME/    gates, and the report of one; likewise /hunts
+ *   /runs/PATH/             the report of a run
  *   /runs/PATH/FILE         one of its files
  *   /download/PATH.tar.gz   all of them
  *
@@ -28,8 +28,15 @@ struct serve_tracker {
     void *ctx;
 };
 
+/* Returns the report of the gate in 'dir', or NULL. It reads only the bundles
+ * that 'may_read' allows. */
+typedef struct doc *
+serve_gate_reader(const char *dir, bool (*may_read)(void *ctx, const char *dir),
+                  void *ctx);
+
 struct serve_options {
     struct serve_tracker tracker;
+    serve_gate_reader *read_gate;
     const char *dir;
     const char *address; /* of an interface, as a number */
     uint64_t port;       /* 0: any */

@@ -1,47 +1,90 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The pages of 'ordeal serve' are whole without this script.  It fetches the
- * page again now and then, and replaces the elements with 'data-live' unless
- * someone is at work in them; and it draws a scenario's plots from the table of
- * its runs.
+ * page again now and then, and replaces the elements with 'data-live'. What the
+ * reader has opened, checked or focused in them stays so. It also draws a
+ * scenario's plots from the table of its runs.
  */
 "use strict";
 (() => {
-  const BUSY_MS = 2000, QUIET_MS = 15000;
+  const BUSY_MS = 2000, QUIET_MS = 5000, ANSWER_MS = 30000;
 
   /* ---- live ---- */
 
   const away = document.createElement("p");
-  away.setAttribute("role", "status");
+  away.setAttribute("role", "alert");
+  away.className = "violation";
+  away.textContent = "The server does not answer: this page may be old.";
 
-  /** @param {Document} page */
-  const replace = page => {
-    for (const old of document.querySelectorAll("[data-live]")) {
-      const fresh = page.getElementById(old.id);
-      if (fresh && fresh.innerHTML !== old.innerHTML &&
-          !old.contains(document.activeElement) &&
-          !old.querySelector("input:checked, details[open]"))
-        old.replaceWith(document.adoptNode(fresh));
+  /** Names each control of a section so that a newer page has the same names.
+   *  @param {Element} section @returns {Map<string, any>} */
+  const controls = section => {
+    const all = new Map();
+    for (const e of section.querySelectorAll("a, button, input, summary, [tabindex]")) {
+      let name = [e.closest("[data-key]")?.dataset.key, e.tagName,
+                  e.href || e.value || e.ariaLabel || e.textContent].join(" ");
+      while (all.has(name)) name += "+";
+      all.set(name, e);
+    }
+    return all;
+  };
+
+  /** @param {Element} old @param {Element} fresh */
+  const replace = (old, fresh) => {
+    const before = controls(old), active = document.activeElement;
+    old.replaceWith(document.adoptNode(fresh));
+    for (const [name, e] of controls(fresh)) {
+      const was = before.get(name);
+      if (!was) continue;
+      if (e.tagName === "SUMMARY") e.parentNode.open = was.parentNode.open;
+      if (was.checked) e.checked = true;
+      if (was === active) e.focus({ preventScroll: true });
     }
   };
 
+  /** What the server last sent for each live element. */
+  const sent = new Map([...document.querySelectorAll("[data-live]")]
+    .map(e => [e.id, e.innerHTML]));
+
+  /** @param {Document} page */
+  const update = page => {
+    document.title = page.title;
+    for (const [id, html] of sent) {
+      const fresh = page.getElementById(id);
+      if (!fresh) return location.reload(); /* a run has ended, and has its report */
+      if (fresh.innerHTML === html) continue;
+      sent.set(id, fresh.innerHTML);
+      replace(document.getElementById(id), fresh);
+    }
+    return undefined;
+  };
+
+  let timer = 0, looking = false;
   const look = async () => {
-    if (!document.hidden)
-      try {
-        const answer = await fetch(location.href);
-        if (answer.ok)
-          replace(new DOMParser().parseFromString(await answer.text(),
-                                                  "text/html"));
-        away.remove();
-      } catch {
-        away.textContent = "The server does not answer: this page may be old.";
-        document.querySelector("h1").after(away);
-      }
-    setTimeout(look, document.querySelector("#running tr, #run .running, #hunt .running")
+    if (looking || document.hidden) return;
+    clearTimeout(timer);
+    looking = true;
+    try {
+      const answer = await fetch(location.href, { signal: AbortSignal.timeout(ANSWER_MS) });
+      if (!answer.ok) throw new Error(answer.statusText);
+      update(new DOMParser().parseFromString(await answer.text(), "text/html"));
+      away.remove();
+    } catch {
+      document.querySelector("nav").after(away);
+    }
+    document.body.classList.toggle("old", away.isConnected);
+    looking = false;
+    timer = setTimeout(look, document.querySelector("#running tr, [data-live] .running")
       ? BUSY_MS : QUIET_MS);
   };
-  if (document.querySelector("[data-live]"))
-    setTimeout(look, BUSY_MS);
+  if (document.querySelector("section[data-live]")) {
+    timer = setTimeout(look, BUSY_MS);
+    document.addEventListener("visibilitychange", look);
+    addEventListener("focus", look);
+  }
+
+  /* After Back, a browser shows what was typed, not what the address says. */
+  addEventListener("pageshow", () => document.querySelector("form.filter")?.reset());
 
   /* ---- the plots of a scenario ---- */
 
@@ -116,7 +159,7 @@
                              { textContent: "Over time" }));
   plot("Successes per second", 2);
   plot("Indeterminate attempts", 3);
-  plot("Longest recovery, in seconds from a heal to the next acknowledged write", 4);
+  plot("Longest outage, in seconds", 4);
   place.append(Object.assign(document.createElement("p"), { className: "dim",
     textContent: "Square: passed. Cross: did not pass." }));
   addEventListener("resize", () => plots.forEach(u =>

@@ -182,12 +182,13 @@ trends_table(struct view *v, const char *scenario)
         buf_puts(v->out, "</tr>\n");
     }
     sqlite3_finalize(row);
-    buf_puts(v->out,
-             "</tbody></table></div>\n<p class=\"dim\">Nights are UTC dates; a "
-             "cell has the worst status. Flaky: did not pass, though the run "
-             "before and the one after did. Bad since: the first run after the "
-             "last that passed. Canaries and runs with a planted bug are left "
-             "out.</p>\n");
+    buf_puts(
+        v->out,
+        "</tbody></table></div>\n<p class=\"dim\">Nights are UTC dates; a "
+        "cell has the worst status. Intermittent: did not pass, though the run "
+        "before and the one after did. Bad since: the first run after the "
+        "last that passed. Canaries and runs with a planted bug are left "
+        "out.</p>\n");
 }
 
 /* ---- checkers, and one scenario ---- */
@@ -272,7 +273,7 @@ trends_runs(struct view *v, const char *scenario)
 {
     sqlite3_stmt *row = runs_index_prepare(
         v->index,
-        "SELECT path, started, status, throughput, unknown, longest_recovery, "
+        "SELECT path, started, status, throughput, unknown, outage, "
         "system FROM"
         " run WHERE " TREND_RUNS " AND scenario = ?1 AND started IS NOT NULL"
         " ORDER BY started DESC, path DESC LIMIT ?2",
@@ -284,7 +285,7 @@ trends_runs(struct view *v, const char *scenario)
         "<h2>Runs</h2>\n<table id=\"trend\" "
         "class=\"runs\"><thead><tr><th>started"
         " (UTC)</th><th>status</th><th>ok/s</th><th>indeterminate attempts</th>"
-        "<th>longest recovery (s)</th><th class=\"more\">system</th>"
+        "<th>longest outage (s)</th><th class=\"more\">system</th>"
         "</tr></thead><tbody>\n");
     while (sqlite3_step(row) == SQLITE_ROW) {
         buf_puts(v->out, "<tr data-time=\"");
@@ -300,7 +301,7 @@ trends_runs(struct view *v, const char *scenario)
         buf_puts(v->out, "</td>");
         view_number(v, row, 3, 1, "");
         view_number(v, row, 4, 0, "");
-        view_number(v, row, 5, 2, "");
+        view_number(v, row, 5, 1, "");
         buf_puts(v->out, "<td class=\"more\">");
         text_xml(v->out, runs_index_text(row, 6));
         buf_puts(v->out, "</td></tr>\n");
@@ -309,12 +310,36 @@ trends_runs(struct view *v, const char *scenario)
     sqlite3_finalize(row);
 }
 
+static bool
+trends_is_canary(struct view *v, const char *scenario)
+{
+    sqlite3_stmt *row = runs_index_prepare(
+        v->index,
+        "SELECT count(canary) > 0 AND sum(" TREND_RUNS ") = 0 FROM run"
+        " WHERE scenario = ?1",
+        &scenario, 1);
+    bool is_canary =
+        sqlite3_step(row) == SQLITE_ROW && sqlite3_column_int(row, 0) != 0;
+
+    sqlite3_finalize(row);
+    return is_canary;
+}
+
 void
 view_trends(struct view *v)
 {
     const char *scenario = query_value(v->query, "scenario");
 
     view_head(v, scenario == NULL ? "Trends" : scenario);
+    if (trends_is_canary(v, scenario)) {
+        buf_puts(v->out, "<p>A canary is meant to fail, so it has no trend. <a "
+                         "href=\"/?scenario=");
+        view_link(v->out, scenario);
+        buf_puts(v->out,
+                 "\">Its runs</a> show whether each was detected.</p>\n");
+        view_foot(v);
+        return;
+    }
     trends_table(v, scenario);
     if (scenario != NULL)
         buf_puts(v->out, "<div id=\"plots\"></div>\n"

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "artifacts/never-ran.h"
+#include "artifacts/page/page.h"
+#include "artifacts/serve/files.h"
 #include "artifacts/serve/view.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
-
-#define VIEW_CAMPAIGNS_MAX 60u
 
 const char *
 query_value(const struct query *q, const char *name)
@@ -32,7 +32,7 @@ filter_texts(const struct query *q, const char *ret[static FILTER_TEXTS])
 }
 
 void
-view_head(struct view *v, const char *title)
+view_begin(struct view *v, const char *title)
 {
     buf_puts(v->out,
              "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
@@ -46,9 +46,14 @@ view_head(struct view *v, const char *title)
              "wide\"><nav aria-label=\"pages\"><a href=\"/\">Overview</a> <a "
              "href=\"/?from=0\">Runs</a> <a "
              "href=\"/trends\">Trends</a> <a href=\"/gates\">Gates</a> <a "
-             "href=\"/hunts\">Hunts</a></nav>\n<h1>");
-    text_xml(v->out, title);
-    buf_puts(v->out, "</h1>\n");
+             "href=\"/hunts\">Hunts</a></nav>\n");
+}
+
+void
+view_head(struct view *v, const char *title)
+{
+    view_begin(v, title);
+    html_put(v->out, "<h1 id=\"title\" data-live>", title, "</h1>\n");
 }
 
 void
@@ -133,58 +138,79 @@ view_problem(struct view *v, const char *what)
     view_foot(v);
 }
 
-void
-view_campaign_link(struct view *v, const struct campaign *s)
-{
-    const char *pages = s->hunt ? "hunts/" : "gates/";
+/* ---- links ---- */
 
-    buf_printf(v->out, "<a href=\"/%s",
-               strncmp(s->path, pages, strlen(pages)) == 0 ? "" : pages);
-    view_link(v->out, s->path);
-    buf_puts(v->out, "/\">");
+static void
+view_campaign_url(struct buf *out, bool hunt, const char *path)
+{
+    const char *pages = hunt ? "hunts/" : "gates/";
+
+    buf_printf(out, "/%s",
+               strncmp(path, pages, strlen(pages)) == 0 ? "" : pages);
+    view_link(out, path);
+    buf_puts(out, "/");
 }
 
 void
-view_campaigns(struct view *v, const char *kind, const char *heads,
-               void (*cells)(struct view *, const json_t *))
+view_campaign_link(struct view *v, const struct campaign *s)
 {
+    buf_puts(v->out, "<a href=\"");
+    view_campaign_url(v->out, s->hunt, s->path);
+    buf_puts(v->out, "\">");
+}
+
+/* Appends the address of a file of a run, if the server gives it out. */
+static void
+view_run_url(struct view *v, const char *run, const char *file, struct buf *url)
+{
+    bool finished, is_page = string_is(file, PAGE_FILE);
+    json_auto_t *files = is_page ? NULL : files_list(v->dir, run, &finished);
+
+    if (!is_page && json_array_find(files, "path", file) == NULL)
+        return;
+    buf_puts(url, "/runs/");
+    view_link(url, run);
+    buf_puts(url, "/");
+    view_link(url, is_page ? "" : file);
+}
+
+/* A report.html stands for its run, gate or hunt, even before it is written. */
+static char *
+view_url(void *view, const char *path)
+{
+    struct view *v = view;
+    CLEANUP_FREE char *copy = xstrdup(path);
+    CLEANUP_FREE char *dir =
+        files_below(runs_index_dir(v->index), dirname(copy));
+    CLEANUP_FREE char *file =
+        xasprintf("%s%s", dir ?: "", strrchr(path, '/') ?: "");
+    const char *texts[] = {dir, file};
+    struct buf url = {.max = VIEW_BYTES_MAX};
     sqlite3_stmt *row = runs_index_prepare(
         v->index,
-        "SELECT path, coalesce(nullif(system, ''), path) FROM campaign"
-        " WHERE kind = ?1 ORDER BY created DESC, stamp DESC",
-        &kind, 1);
-    unsigned count = 0;
+        "SELECT kind, path FROM campaign WHERE path = ?1"
+        " AND ?2 = ?1 || '/" PAGE_FILE "' UNION ALL"
+        " SELECT 'run', path FROM (SELECT path FROM run WHERE path <= ?1"
+        "  AND status != 'foreign' ORDER BY path DESC LIMIT 1)"
+        " WHERE instr(?2, path || '/') = 1",
+        texts, 2);
 
-    buf_printf(
-        v->out,
-        "<section id=\"%s\" data-live>\n<table class=\"runs\"><thead><tr>"
-        "<th>system</th><th>status</th><th>started (UTC)</th>%s</tr>"
-        "</thead><tbody>\n",
-        kind, heads);
-    while (sqlite3_step(row) == SQLITE_ROW) {
-        CLEANUP(campaign_release) struct campaign s = {0};
+    if (sqlite3_step(row) == SQLITE_ROW) {
+        const char *kind = runs_index_text(row, 0);
+        const char *owner = runs_index_text(row, 1);
 
-        if (++count > VIEW_CAMPAIGNS_MAX ||
-            !campaign_load(&s, v->index, v->dir, kind, runs_index_text(row, 0)))
-            continue;
-        buf_puts(v->out, "<tr><td>");
-        view_campaign_link(v, &s);
-        html_put(v->out, "", runs_index_text(row, 1), "</a>");
-        never_ran_put_knobs(v->out, s.state, " with ", text_xml);
-        buf_puts(v->out, "</td><td>");
-        view_status(v, campaign_result(&s));
-        buf_puts(v->out, "</td><td class=\"n\">");
-        view_time(v->out, json_get_text(s.state, "started_at"));
-        buf_puts(v->out, "</td>");
-        if (s.state != NULL)
-            cells(v, s.state);
-        buf_puts(v->out, "</tr>\n");
+        if (string_is(kind, "run"))
+            view_run_url(v, owner, file + strlen(owner) + 1, &url);
+        else
+            view_campaign_url(&url, string_is(kind, "hunt"), owner);
     }
     sqlite3_finalize(row);
-    buf_puts(v->out, "</tbody></table>\n");
-    if (count == 0)
-        buf_printf(v->out, "<p>No 'ordeal %s' ran here.</p>\n", kind);
-    else if (count > VIEW_CAMPAIGNS_MAX)
-        buf_printf(v->out, "<p class=\"dim\">The newest of %u.</p>\n", count);
-    buf_puts(v->out, "</section>\n");
+    return url.len == 0 ? NULL : buf_take(&url);
+}
+
+void
+view_report(struct view *v, const struct doc *root)
+{
+    doc_write_html(v->out, root,
+                   &(struct doc_place){.url = view_url, .ctx = v});
 }

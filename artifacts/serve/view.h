@@ -36,6 +36,7 @@ struct view {
     const struct query *query;
     struct buf *out;
     struct serve_tracker tracker;
+    serve_gate_reader *read_gate;
 };
 
 /* ---- which runs ---- */
@@ -44,9 +45,10 @@ struct view {
  * A condition for SQL on the table 'run' and its parameters.  Names of the
  * query: scenario (a pattern), status ('failed': all that is finished and did
  * not pass), system, checker (one that found something), night (a UTC date),
- * text (in its path, reason, seed or bug).
+ * text (in its path, reason, findings, seed or bug; '_' and '-' match spaces).
  */
 #define RESULT_SQL "coalesce(canary, status)"
+#define WORDS_SQL(text) "lower(replace(replace(" text ", '_', ' '), '-', ' '))"
 #define FILTER_TEXTS 6u
 #define FILTER_SQL                                                             \
     "status != 'foreign' AND (?1 IS NULL OR scenario GLOB ?1)"                 \
@@ -56,9 +58,9 @@ struct view {
     " AND (?4 IS NULL OR id IN (SELECT run FROM checker WHERE checker = ?4"    \
     "      AND verdict = 'invalid'))"                                          \
     " AND (?5 IS NULL OR substr(started, 1, 10) = ?5)"                         \
-    " AND (?6 IS NULL OR instr(lower(path || ' ' || coalesce(reason, '') ||"   \
-    "      ' ' || coalesce(seed, '') || ' ' || coalesce(bug, '')),"            \
-    "      lower(?6)) > 0)"
+    " AND (?6 IS NULL OR instr(" WORDS_SQL(                                    \
+        "printf('%s %s %s %s %s', path,"                                       \
+        " reason, words, seed, bug)") ", " WORDS_SQL("trim(?6)") ") > 0)"
 void filter_texts(const struct query *q, const char *ret[static FILTER_TEXTS]);
 
 /* ---- the pages ---- */
@@ -71,30 +73,28 @@ void view_trends(struct view *v);
 void view_compare(struct view *v);
 /* A run by its path; its files are those of 'files', [{"path","size"}]. */
 void view_run(struct view *v, const char *path, const json_t *files);
-/* Gates, and one by its name. */
 void view_gates(struct view *v);
-bool view_gate(struct view *v, const char *name); /* false: there is none */
-/* The same of hunts. */
 void view_hunts(struct view *v);
-bool view_hunt(struct view *v, const char *name);
+/* One "gate" or "hunt" by its name. Returns false if there is none. */
+bool view_campaign(struct view *v, const char *kind, const char *name);
 /* What went wrong, as a page. */
 void view_problem(struct view *v, const char *what);
 
 /* ---- what they share ---- */
 
+/* Begins a page; the second adds its heading. */
+void view_begin(struct view *v, const char *title);
 void view_head(struct view *v, const char *title);
 void view_foot(struct view *v);
 /* Opens a link to the campaign's page. */
 void view_campaign_link(struct view *v, const struct campaign *s);
-/* Appends a table of the newest campaigns of a kind. 'cells' appends the cells
- * of one that 'heads' names. */
-void view_campaigns(struct view *v, const char *kind, const char *heads,
-                    void (*cells)(struct view *, const json_t *));
-/* Returns the findings as the campaign's build and commit have them now. */
-struct tracked view_track(struct view *v, const struct campaign *s);
-/* Appends its commit, its three checks and those findings. */
-void view_findings(struct view *v, const struct campaign *s,
-                   const struct tracked *tracked);
+/* Appends "4 of 10 rows passed, 6 did not run". */
+void view_row_counts(struct buf *out, const json_t *gate);
+/* Returns the report of a campaign, or NULL if it cannot be read. */
+struct doc *view_campaign_report(struct view *v, const struct campaign *s);
+/* Appends a report, with its links to files turned into those of this server.
+ */
+void view_report(struct view *v, const struct doc *root);
 /* A word with a sign and a colour. */
 void view_status(struct view *v, const char *status);
 /* Into an attribute in double quotes: part of a path or of a query. */

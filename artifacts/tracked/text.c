@@ -216,15 +216,6 @@ tracked_report(struct doc *parent, const struct tracked *t, bool of_gate)
     return all;
 }
 
-void
-tracked_html(struct buf *out, const struct tracked *t)
-{
-    CLEANUP(doc_free_p) struct doc *d = doc_new();
-
-    tracked_report(d, t, true);
-    doc_write_html(out, d, &(struct doc_place){.dir = "."});
-}
-
 const struct tracked_finding *
 tracked_find_urgent(const struct tracked *t, const char *signature)
 {

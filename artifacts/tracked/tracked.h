@@ -121,6 +121,4 @@ struct doc *tracked_report(struct doc *parent, const struct tracked *t,
                            bool of_gate);
 void tracked_report_next(struct doc *parent, const struct tracked_finding *f);
 
-void tracked_html(struct buf *out, const struct tracked *t);
-
 #endif

@@ -8,6 +8,7 @@
 
 #include <ctype.h>
 #include <fnmatch.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -38,13 +39,14 @@ report_unfinished(const char *dir)
 static int
 report_elsewhere(const char *dir, const char *to, struct error *err)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, dir);
-    json_auto_t *manifest = json_load_file(path, 0, NULL);
+    CLEANUP_FREE char *path = realpath(dir, NULL), *file = xstrdup(to);
+    json_auto_t *manifest = bundle_manifest(dir) ?: report_unfinished(dir);
     CLEANUP(buf_release) struct buf text = {.max = PAGE_BYTES_MAX};
+    CLEANUP(run_doc_release)
+    struct run_doc d = run_doc_with_parent((struct run_source){
+        .dir = dir, .manifest = manifest, .path = path ?: dir});
 
-    if (manifest == NULL)
-        manifest = report_unfinished(dir);
-    page_render(dir, manifest, &text);
+    run_write_page(&text, &d, manifest, dirname(file));
     if (strcmp(to, "-") != 0)
         return file_write_atomic(to, buf_text(&text), text.len, 0644, err);
     fputs(buf_text(&text), stdout);
@@ -62,7 +64,8 @@ report_issue(const struct command *self, const char *dir, const char *to)
         xasprintf("issue-%s-%s", json_get_text(manifest, "system"),
                   json_get_text(manifest, "run"));
     const char *prefix = to == NULL ? usual : to;
-    const char *name = to == NULL ? usual : basename(to);
+    const char *slash = strrchr(prefix, '/');
+    const char *name = to == NULL || slash == NULL ? prefix : slash + 1;
     CLEANUP_FREE char *system = xasprintf("%s/system.json", dir);
     json_auto_t *params = json_load_file(system, 0, NULL), *replay = NULL;
     struct error err = {0};

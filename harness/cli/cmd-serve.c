@@ -9,6 +9,7 @@
 #include "base/output.h"
 #include "base/signals.h"
 #include "harness/cli/commands.h"
+#include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/tracking/tracker.h"
 
 #define SERVE_PORT 7420
@@ -19,6 +20,7 @@ serve_main(const struct command *self, int argc, char **argv)
 {
     CLEANUP(night_store_release) struct night_store store = {0};
     struct serve_options o = {.tracker = {tracker_view, &store},
+                              .read_gate = gate_report_load,
                               .address = "127.0.0.1",
                               .port = SERVE_PORT};
     const struct option_spec specs[] = {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/arena.h"
+#include "base/file.h"
 #include "base/json-get.h"
 #include "harness/run/order.h"
 
@@ -42,6 +43,18 @@ run_order_apply(const char *line, struct run_options *o)
         json_get_string(order, "provider") ?: o->target.provider;
     o->window_ns = json_get_int(order, "window_ns");
     return TAKE(order);
+}
+
+char *
+run_order_gate(const char *line, const json_t *order)
+{
+    const char *file = json_get_string_or(order, "stem", line);
+    const char *slash = strrchr(file, '/');
+    CLEANUP_FREE char *dir =
+        xasprintf("%.*s", slash == NULL ? 0 : (int)(slash - file), file);
+    CLEANUP_FREE char *state = xasprintf("%s/gate.json", dir);
+
+    return slash != NULL && path_exists(state) ? TAKE(dir) : NULL;
 }
 
 int

@@ -27,6 +27,10 @@ char *run_order_line(const struct run_order *order);
  * Returns a new reference, or NULL if the line is not an order. */
 json_t *run_order_apply(const char *line, struct run_options *options);
 
+/* Returns the directory of the gate that has written the line's scenario or
+ * keeps the order's files, or NULL. 'order' may be NULL. The caller frees. */
+char *run_order_gate(const char *line, const json_t *order);
+
 /* Opens one of its files, "out" or "log", which exists. -1: see errno. */
 int run_order_open(const json_t *order, const char *ending);
 

@@ -38,7 +38,6 @@ int run_open_guest(struct run *r, struct error *err);
 int run_in_guest(struct run *r, struct error *err);
 
 /* run-terminal.c */
-#define RUN_INDENT 8 /* the column after the labels of lines */
 /* Prints one line of JSON on standard output, and takes it. */
 void run_print_json(const struct run *r, json_t *line);
 void run_print_start(const struct run *r);

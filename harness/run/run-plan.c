@@ -101,6 +101,7 @@ run_apply_options(struct run *r, struct error *err)
         .stop = o->stop,
         .keep_memory = o->keep_memory,
         .ctx = r,
+        .gate = o->gate,
         .system_option = target.system,
         .load_changed = load_changed,
         .knob_options = target.knobs,

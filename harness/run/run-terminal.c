@@ -10,6 +10,7 @@
 #include "analyzer/analyzer.h"
 #include "analyzer/history-tool.h"
 #include "artifacts/phases.h"
+#include "artifacts/run/run-doc.h"
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/print.h"

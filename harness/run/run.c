@@ -287,11 +287,13 @@ run_queue(const struct run_options *options, FILE *queue,
 
     signals_catch();
     while (result == 0 && run_next_line(queue, &line, &size)) {
+        CLEANUP_FREE char *gate = NULL;
         json_auto_t *order = NULL;
 
         line[strcspn(line, "\r\n")] = '\0';
         each = *options;
         order = run_order_apply(line, &each);
+        each.gate = gate = run_order_gate(line, order);
         if (order != NULL)
             result = run_redirect(order, err);
         if (result == 0 && line[0] != '\0' &&

@@ -52,6 +52,7 @@ struct run_options {
     const char *bug;
     const char *plan;   /* a plan.json to replay, NULL: planned from the seed */
     const char *output; /* directory of bundles */
+    const char *gate;   /* the directory of the gate that ordered it, or NULL */
     bool keep;          /* leave the cluster up */
     bool stop;          /* at the first violation all nodes stand still */
     bool keep_memory;   /* of machines that stand still */

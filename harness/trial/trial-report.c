@@ -21,6 +21,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/paths.h"
 #include "base/signals.h"
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/monitor.h"
@@ -518,6 +519,10 @@ trial_phase_report(struct trial *t, struct error *err)
     json_auto_t *host = trial_host_facts(t), *claims = NULL;
     json_auto_t *faults =
         faults_fold(bundle_dir(t->records.bundle), NULL, NULL);
+    CLEANUP_FREE char *gate =
+        t->spec.gate == NULL
+            ? NULL
+            : path_between(bundle_dir(t->records.bundle), t->spec.gate);
     struct trial_evidence evidence = {.count = 0};
     const char *options[TRIAL_OPTION_WORDS_MAX];
     struct report_function functions[32];
@@ -538,6 +543,7 @@ trial_phase_report(struct trial *t, struct error *err)
             analysis_leading_workload(v->analysis) ?: t->workload->ops->name,
         .provider = t->deployment->spec.provider->name,
         .bug = t->spec.bug,
+        .gate = gate,
         .seed = t->spec.seed,
         .options = options,
         .option_count = trial_repeat_options(t, &v->arena, options),

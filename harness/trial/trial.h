@@ -62,6 +62,7 @@ struct trial_spec {
     bool load_changed;    /* by --clients or --rate */
     json_t *knob_options; /* {NAME: VALUE}, or NULL */
     bool scenario_is_file;
+    const char *gate; /* the directory of the gate that ordered it, or NULL */
 };
 
 struct trial_records {

@@ -13,7 +13,7 @@ import report
 from serve import look
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "suites"))
-from week import MARKUP, World, make_week, serving  # noqa: E402
+from week import LOST, MARKUP, World, make_week, serving  # noqa: E402
 
 
 def add_unsimulated(hunt: Path) -> None:
@@ -61,6 +61,18 @@ def check_passed_run(page: browser.Page, path: Path) -> None:
            [True])
 
 
+def check_answer_follows(page: browser.Page, w: World, url: str) -> None:
+    """The reader has unfolded "Not tested" of a system, and then a gate of it fails."""
+    last = "document.querySelector('.system:last-of-type')"
+    page.open(url)
+    page.ask(f"(e => [e.focus(), e.click()])({last}.querySelector('summary'))")
+    w.run("gate ci --system ./locks", 1, bugs=[LOST])
+    follows = page.becomes(f"{last}.querySelector('.answer').textContent === 'No'")
+    report.point("the answer follows a failed gate", ["it is stale"] * (not follows))
+    expect(page, "and what was unfolded keeps the focus", "details[open] > summary",
+           "e === document.activeElement", [True])
+
+
 def main() -> int:
     program, axe, w = browser.find(), report.axe_script(), World(1)
     make_week(w)
@@ -87,6 +99,7 @@ def main() -> int:
         kinds = len(json.loads((hunt / "hunt.json").read_text())["faults"])
         expect(page, "a curve rises to the hunt's total", '[aria-label^="Kinds"] text[class=""]',
                "e.textContent", [str(kinds)])
+        check_answer_follows(page, w, url)
         check_passed_run(page, w.home / "run.html")
     print(f"1..{report.count}")
     if report.failures:

@@ -89,6 +89,11 @@ def keyboard(page: browser.Page, url: str) -> list[str]:
                     ".map(r => r.innerText)")
     problems = [] if rows and all("stale_read" in r for r in rows) else \
         [f"the filter shows {rows}"]
+    page.ask("history.back()")
+    if not page.becomes("location.search === '' && "
+                        "document.querySelector('input[name=text]')?.value === ''"):
+        problems.append("after Back, the form is not that of the address")
+    page.open(url + "/?text=stale")
     for row in (1, 2):
         page.ask(f"document.querySelector('.runs tbody tr:nth-child({row}) "
                  "input').focus()")

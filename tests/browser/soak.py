@@ -59,7 +59,8 @@ def check_zoom(page: browser.Page, outages: list[tuple[float, float]]) -> None:
 
     shows("the timeline opens on the worst outage, with its logs", outages[0])
     whole = text(page, "#shown")
-    click(page, "#worst-outages tr:nth-child(3) button")
+    click(page, "#worst-outages tr:nth-child(3) a")
+    page.becomes("location.hash.startsWith('#from=')")
     shows("another of the worst has its details too", outages[2])
     point("the plots zoom with it", has(text(page, "#shown"), whole))
     click(page, "#overview .worst")

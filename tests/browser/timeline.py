@@ -4,7 +4,7 @@
 
 Its run is written here: n3 is cut off, n1 succeeds it between two statuses, and
 n3 serves a stale read.  Variants have a divergence, a cycle, a crash, and a
-million operations.  Screenshots stay in browser-shots/.
+million operations.  A second run loses writes in a power cut.  Screenshots stay in browser-shots/.
 """
 from __future__ import annotations
 
@@ -65,8 +65,6 @@ def failover(work: pathlib.Path) -> pathlib.Path:
               *operation(3.5, "n1", "write", 2, 2, 28), *operation(3.6, "n3", "read", 1),
               note(4, "status", "n1", role=1, term=2, commit=28),
               note(4, "status", "n3", role=2, term=2, commit=28), *operation(10, "n1", "read", 2)]
-    meta = {"system": "kv", "scenario": "failover", "model": "register", "zero_ns": 0}
-    write_lines(bundle / "history.jsonl", [{"ordeal-history": 1, "meta": meta}, *events])
     fault = {"id": 1, "fault": "partition", "nodes": ["n3"], "primary": True}
     rules = ["n3 drop from n1", "n3 drop to n1", "n3 drop to n2", "n3 count from n2"]
     write_lines(bundle / "faults.jsonl", [
@@ -75,8 +73,32 @@ def failover(work: pathlib.Path) -> pathlib.Path:
                  "evidence": {"packets": dict.fromkeys(rules, [0, 1])}},
         fault | {"time_ns": 3_800_000_000, "stage": "healed"}])
     write_logs(bundle, LOGS)
+    return recover(work, bundle, events)
+
+
+def power_cut(work: pathlib.Path) -> pathlib.Path:
+    """No status notices the cut. The read at 5.2 s misses the write of 2 s."""
+    bundle = work / "runs/cut/saved"
+    (bundle / "nodes/n1").mkdir(parents=True)
+    (bundle / "nodes/n1/kv.log").touch()
+    fault = {"id": 1, "fault": "power-cut", "nodes": ["n1"]}
+    write_lines(bundle / "faults.jsonl", [
+        fault | {"time_ns": round(time * 1e9), "stage": stage}
+        for time, stage in ((3, "journalled"), (3.4, "injected"), (4, "healed"))])
+    write_logs(bundle, [(4.1, "n1", "console.log", "init: service kv: started, pid 9"),
+                        (4.2, "n1", "daemon.log", "replayed the log")])
+    return recover(work, bundle, [
+        note(0.5, "status", "n1", role=1, term=1), *operation(1, "n1", "write", 1, 1, 1),
+        *operation(2, "n1", "write", 2, 1, 2), *operation(5.2, "n1", "read", 1),
+        *operation(12, "n1", "read", 1)])
+
+
+def recover(work: pathlib.Path, bundle: pathlib.Path, events: list[Json]) -> pathlib.Path:
+    name = bundle.parent.name
+    meta = {"system": "kv", "scenario": name, "model": "register", "zero_ns": 0}
+    write_lines(bundle / "history.jsonl", [{"ordeal-history": 1, "meta": meta}, *events])
     write_lines(bundle / "status.json",
-                [{"state": "running", "phase": "report", "scenario": "failover"}])
+                [{"state": "running", "phase": "report", "scenario": name, "system": "kv"}])
     subprocess.run([ORDEAL, "history", "convert", bundle / "history.jsonl", "--to",
                     bundle / "history.ordeal"], check=True, stdout=subprocess.DEVNULL)
     subprocess.run([ORDEAL, "recover"], check=True, capture_output=True,
@@ -151,6 +173,50 @@ def check_input(page: browser.Page) -> None:
     point("dragging zooms", [] if 0 < begin < end < 7 else [f"{begin}, {end}"])
 
 
+def check_address(page: browser.Page) -> None:
+    """The reader has just zoomed the timeline."""
+    def plotted() -> list[float]:
+        return [float(n) for n in re.findall(r"[\d.]+", text(page, "#shown"))]
+
+    zoomed = view(page)
+    point("the plots follow the timeline", [str(plotted())] * (plotted() != zoomed))
+    page.becomes(f"location.hash.startsWith('#from={int(zoomed[0])}.')")
+    page.loaded = False
+    page.call("Page.reload")
+    page.wait_loaded()
+    point("a reload keeps the zoom",
+          [f"{view(page)}, {plotted()}"] * (not view(page) == plotted() == zoomed))
+    page.ask("document.querySelector('.plot').focus()")
+    page.press("+")
+    point("the timeline follows the plots",
+          [str(view(page))] * (not plotted() == view(page) != zoomed))
+
+
+def check_power_cut(page: browser.Page, bundle: pathlib.Path) -> None:
+    def box(selector: str) -> list[float]:
+        return list(page.ask(f"(r => [r.left, r.right])(document.querySelector('{selector}')"
+                             ".getBoundingClientRect())"))
+
+    page.call("Emulation.setDeviceMetricsOverride", width=390, height=800, deviceScaleFactor=1,
+              mobile=False)
+    page.open(str(bundle / "report.html"))
+    report.shoot(page, "timeline-phone")
+    line, read = box("line.violation")[0], box("rect.wrong ~ rect")
+    point("a loss is marked at the read that proves it, after its fault",
+          [f"{line}, {read}"] * (not box(".lanes .fault")[1] < read[0] - 2 <= line <= read[1] + 2))
+    point("the timeline fits a phone", [str(box(".lanes svg"))] * (box(".lanes svg")[1] > 390)
+          + ["the page is wider"] * page.ask("document.documentElement.scrollWidth > 390"))
+    roles = page.ask("[...document.querySelectorAll('.role')].map(e => e.getBoundingClientRect())"
+                     f".map(r => r.left <= {line} + 2 && {line} + 2 < r.right)")
+    point("a node that serves has its role", [str(roles)] * (roles != [False] * 3 + [True])
+          + ["not the primary"] * (box(".role:nth-of-type(4).primary")[0] > line + 2))
+    point("a fault has one starting time", lacks(text(page, "h1"), "at 3.0 s")
+          + has(text(page, "main > :not(script)"), "3.4 s", "3.400 s"))
+    point("a log has its name in the bundle", lacks(text(page, "#logged"), "kv.log | replayed"))
+    point("an unmoved view leaves the address alone",
+          ["it has a view"] * (page.ask("location.hash") != "") + page.complaints)
+
+
 def check_issue(bundle: pathlib.Path, work: pathlib.Path) -> None:
     (bundle / "system.json").write_text("{}")
     (bundle / "scenario.yaml").write_text("id: failover\n")
@@ -174,7 +240,7 @@ def check_variants(page: browser.Page, bundle: pathlib.Path, work: str) -> None:
     page.open(report.report(str(bundle), work, "variants"))
     point("a divergence has the last agreed position", lacks(text(page, "#agreed"), "26"))
     point("a cycle has its graph", lacks(text(page, "svg.cycle text"), "T1", "T2", "wr", "rw"))
-    count = text(page, "main").count("no response from n1")
+    count = text(page, "main > :not(script)").count("no response from n1")
     point("a stack is shown once", [f"{count} times"] * (count != 1) + page.complaints)
 
 
@@ -209,10 +275,12 @@ def main() -> int:
         report.shoot(page, "timeline")
         check_lanes(page)
         check_input(page)
+        check_address(page)
         point("the browser has no complaint", page.complaints)
         check_issue(bundle, pathlib.Path(work))
         check_variants(page, bundle, work)
         check_large(page, work)
+        check_power_cut(page, power_cut(pathlib.Path(work)))
     print(f"1..{report.count}")
     return 1 if report.failures else 0
 

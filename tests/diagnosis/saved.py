@@ -87,7 +87,7 @@ def problems(bundle: str, anomaly: str, node: str, fault: str) -> list[str]:
     if found is None:
         return ["no violation"]
     headline, page = found["headline"], html.unescape(read(bundle, "report.html"))
-    card = dict(re.findall(r'<dd id="(\w+)">(.*?)</dd>', page.split("</dl>")[0], re.DOTALL))
+    card = dict(re.findall(r'<dd id="(\w+)">(.*?)</dd>', page, re.DOTALL))
     checked = json.loads(subprocess.run([ORDEAL, "check", bundle, "--format", "json"],
                                         check=False, capture_output=True).stdout)
     shown = {
@@ -95,7 +95,7 @@ def problems(bundle: str, anomaly: str, node: str, fault: str) -> list[str]:
         == [f["signature"] for f in manifest["findings"]],
         "anomaly": found["anomaly"] == anomaly and re.search(
             anomaly.replace("lost write", "writes? lost"), headline),
-        "node": card.get("node", "").startswith(f"<strong>{node}</strong>"),
+        "node": card.get("node", "").startswith(f"<b>{node}</b>"),
         "fault": fault in re.sub("<.*?>", "", card["fault"]),
         "report.html": headline in page.split("</h1>")[0],
         "summary.md": headline in read(bundle, "summary.md").replace("\\", "")[:1000],

@@ -197,7 +197,7 @@ check 'and says why' grep 'insufficient: not tested: power.*fix: ' no_fuse/run.o
 check 'unless its system promises no power cuts' exits no_fuse/narrowed 0
 check 'and names the fault that it left out' grep 'power-cut was not tested.*fix: ' no_fuse/run.out
 check 'also as data' json_is no_fuse/manifest.json '[f["class"] for f in j["untested_faults"]] == ["power", "aimed"]'
-check 'durability gets the same remedy' grep 'Not tested: durability.*fix this host' no_fuse/summary.md
+check 'durability gets the same remedy' grep '^- durability.*fix this host' no_fuse/summary.md
 if [ -n "${ORDEAL_NIGHTLY-}" ]; then
     check 'a run without options passes' exits two_workloads/run 0
     check 'after each workload' ls two_workloads/runs/kv-register-standard two_workloads/runs/kv-set-standard

@@ -164,7 +164,7 @@ check 'its scenario plans the same faults from anywhere' sh -c 'cd / &&
 import json, sys
 sys.exit(json.load(sys.stdin) != json.load(open(sys.argv[1])))" "$2/plan.json"' \
     sh "$ordeal" "$work/runs/latest" "$(json runs/latest/manifest.json 'j["seed"]')"
-check 'the report repeats it by that file' grep -q 'ordeal run ./scenario.yaml' runs/latest/report.html
+check 'repro.sh repeats it by that file' grep -q 'here/scenario.yaml' runs/latest/repro.sh
 
 cat >mix.yaml <<'END'
 id: mix

@@ -16,6 +16,7 @@ sys.path[:0] = [str(TESTS / "lib"), str(TESTS / "suites")]
 import host  # noqa: E402
 from week import PROGRAM, fetch  # noqa: E402
 
+WORST = r"worst outage lasted \D*([\d.]+) s"
 Json = Any
 Point = tuple[str, Any, Any]  # a name, what Ordeal shows, and what the history says
 
@@ -82,7 +83,6 @@ def check_pages(runs: Path, bundle: Path) -> Iterator[Point]:
     types = [e["type"] for e in events]
     truth = {"ok per second": len(times) / (end - start),
              "indeterminate attempts": types.count("unknown"),
-             "longest recovery (s)": longest_recovery(events),
              "successful attempts": types.count("ok"), "failed attempts": types.count("fail")}
     compared = dict(re.findall(r'"row">([^<]+)</th><td>([^<]*)',
                                fetch(runs, f"/compare?run={path}&run={path}")))
@@ -90,12 +90,19 @@ def check_pages(runs: Path, bundle: Path) -> Iterator[Point]:
         yield label, compared.get(label), value
     cells = re.findall(r'class="n more">([^<]*)', fetch(runs, f"/?text={path}"))
     yield "the list's ok/s", abs(float(cells[0]) - float(compared["ok per second"])) < 0.6, True
-    for label, cell in zip(list(truth)[1:], cells[1:]):
-        yield f"the list's {label}", cell or None, truth[label]
-    report = ordeal("report", bundle, "--output", "-")
-    least = float(re.findall(r"outages? of ([\d.]+) s or more", report)[0])
+    yield "the list's indeterminate attempts", cells[1], types.count("unknown")
+    ordeal("report", bundle)
+    report = (bundle / "report.html").read_text()
+    figures = json.loads((bundle / "manifest.json").read_text())["figures"]
+    yield "longest recovery", figures["longest_recovery_s"], longest_recovery(events)
+    worst = "".join(re.findall(WORST, report)) or "0.0"
+    yield "the list's longest outage", cells[2], worst
+    served = re.findall(WORST, fetch(runs, f"/runs/{path}/"))
+    yield "the served report's longest outage", "".join(served) or "0.0", worst
+    yield "the comparison's longest outage", compared["longest outage (s)"], worst
+    least = float(re.findall(r" of ([\d.]+) s or more", report)[0])
     gaps = [gap for gap in waits_for_writes(events, start, end) if gap >= least]
-    shown = re.findall(r"<p[^>]*>(?:No outage|([\d.]+) s without service)", report)[0]
+    shown = re.findall(r"No outage of|clients had ([\d.]+) s without service", report)[0]
     yield "time without service", shown or "0", math.fsum(gaps)
 
 
@@ -110,6 +117,9 @@ def check_run(work: Path, name: str, system: Path, window: str, outage: str) -> 
     assert (work / "runs" / name).exists(), text
     bundle = next((work / "runs" / name).glob("2*"))
     yield from check_pages(work / "runs", bundle)
+    worst = re.findall(WORST, (bundle / "report.html").read_text())
+    yield "the terminal's longest outage", re.findall(r"longest \D*([\d.]+) s at", text), worst
+    yield "that of summary.md", re.findall(WORST, (bundle / "summary.md").read_text()), worst
     done = {e.get("op", e["index"]) for e in read_events(bundle) if e["type"] == "ok"}
     yield "the operations of a pass", re.findall(r"(\d+) successful", text), [str(len(done))]
     named = set("+".join(re.findall(r"  primary (\S+)", text)).split("+")) - {""}

@@ -92,7 +92,7 @@ check 'the finding has its name and its span' entry stuck availability \
     "c['anomaly'] == 'no-progress' and c['timed']['to_ns'] - c['timed']['from_ns'] >= 1e9"
 check 'the summary has the error' grep 'Most frequent errors: error_3100' stuck/runs/latest/summary.md
 check 'without terms nothing is claimed' ends stuck 1 'dual_primary is not applicable'
-for file in summary.md:'## Not proven' junit.xml:'<skipped' report.html:'not applicable'; do
+for file in summary.md:'not applicable' junit.xml:'<skipped' report.html:'not applicable'; do
     check "nor in ${file%%:*}" grep -q "${file#*:}" "stuck/runs/latest/${file%%:*}"
 done
 check 'read-only transactions are no changes' ends read-only 4 'changes: 0, at least 1 needed'

@@ -70,6 +70,8 @@ check 'are the rest' has newer
 check 'a filter' get 200 '/?scenario=queue-cut&status=violation'
 check 'finds the bad ones' has stale_read
 check 'and only those' has_not '>lock-cut</a>'
+check 'a filter knows the words of findings' get 200 '/?text=Stale+Read'
+check 'and finds their runs' has "/runs/$real/"
 check 'a filter of nonsense' get 200 "/?scenario='%22%3E&night=x&from=-9&text=%00&checker=%FF"
 check 'finds nothing' has '0 runs'
 check 'trends' get 200 /trends
@@ -85,6 +87,12 @@ check 'has its rows and claims' has 'A resource is never held by two live leases
 newest=queue-cut/20260331T215700Z-0009
 check 'two runs' get 200 "/compare?run=$newest&run=$real"
 check 'beside each other, with checkers' has '<th scope="row">≠ stale_read'
+check 'more runs than fit' get 200 "/compare?$(printf "run=$real&%.0s" $(seq 33))"
+check 'are not dropped silently' has 'Only the first 32'
+for path in "/runs/$real" "/gates/$gate"; do
+    check "$path needs no final slash" get 302 "$path"
+    check 'and leads to its page' header "Location: $path/"
+done
 check 'one run' get 200 "/runs/$real/"
 check 'has its files' has "/runs/$real/history.ordeal"
 check 'but none that the manifest does not name' has_not added.txt

@@ -27,8 +27,11 @@ struct gate_source {
 
 struct doc *gate_report_new(const struct gate_source *s);
 /* Returns the report of the gate in 'dir', or NULL if there is none. The gate
- * may be running, moved, or of an earlier release. */
-struct doc *gate_report_load(const char *dir);
+ * may be running, moved, or of an earlier release. Of the directories that it
+ * names, only those are read that 'may_read' allows. */
+struct doc *gate_report_load(const char *dir,
+                             bool (*may_read)(void *ctx, const char *dir),
+                             void *ctx);
 
 /* Appends the last line of the screen, without its end. */
 void gate_last_line(struct buf *out, const struct gate_state *state);

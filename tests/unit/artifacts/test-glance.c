@@ -59,14 +59,14 @@ test_no_claim_exceeds_the_result(void)
                 "power cuts");
     glance_put_anomalies(&out, r, 80);
     glance_put_others(&out, r, 40, 8);
-    glance_put_exceptions(&out, r);
+    glance_list_exceptions(&out, r);
     CHECK_STR(buf_text(&out),
               "  duplicate execution  partly tested: one result\n"
               "  double allocation    undecided\n"
               "  stale read           FOUND\n"
               "  other violations     lost write\n"
               "held    linearizable and 1 more\n"
-              "not tested: durability for power cuts\n");
+              "durability for power cuts");
 }
 
 static void

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/run/run-doc.h"
 #include "artifacts/secrets.h"
 #include "base/arena.h"
 #include "base/clock.h"
@@ -170,9 +171,6 @@ static const struct report_evidence evidence[] = {
     {"operations", 12, 200, false},
     {"faults", 2, 2, true},
 };
-static const struct report_moment timeline[] = {
-    {7500000000, "n1 was killed; n3 became primary after 0.4 s"},
-};
 static const char *const options[] = {"--window", "60s", "--bug",
                                       "it's double"};
 static const char *const notes[] = {"teardown: n2 had to be destroyed"};
@@ -202,8 +200,6 @@ violation_report(void)
         .resolved_count = 2,
         .evidence = evidence,
         .evidence_count = ARRAY_LEN(evidence),
-        .timeline = timeline,
-        .moment_count = ARRAY_LEN(timeline),
         .notes = notes,
         .note_count = ARRAY_LEN(notes),
     };
@@ -310,94 +306,68 @@ test_junit(void)
     report_release(&r);
 }
 
-static void
-test_summary(void)
+/* Returns summary.md as a bundle without files would have it. */
+static char *
+summary_of(const struct run_report *r)
 {
-    struct run_report r = violation_report();
+    json_auto_t *manifest = report_to_json(r);
+    struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
+    CLEANUP(run_doc_release)
+    struct run_doc d = run_doc_new(&(struct run_source){
+        .dir = "no-bundle", .manifest = manifest, .analysis = r->analysis});
 
-    check_render(
-        summary_render, &r,
-        "# violation: crash-restart\n\n"
-        "- **violation** double_allocation: resource 7 \\| twice\n"
-        "- **dirty** heal of fault 2 is not proven\n"
-        "- **insufficient** operations: 12, at least 200 needed\n\n"
-        "| | |\n|---|---|\n"
-        "| run | 20260131T235959Z-5f0c |\n"
-        "| seed | 18446744073709551615 |\n"
-        "| system | replica |\n"
-        "| planted bug | double-allocation |\n"
-        "| workload | reservation_contention |\n"
-        "| provider | libvirt |\n"
-        "| started | 2026-01-31T23:59:59Z, took 70.5 s |\n"
-        "| kernel | 6.1 |\n"
-        "| cpus | 2 |\n\n"
-        "## Not proven\n\n- lost_write is not applicable: no sweep\n\n"
-        "<details><summary>What it rests on</summary>\n\n"
-        "## Witnesses\n\n### double_allocation\n\n"
-        "    resource 7 was reserved <by> A at 41\n"
-        "    and again by B at 44\n\n"
-        "Events of the history: 12 19\n\n"
-        "## Attempts by outcome\n\n"
-        "| function | ok | fail | unknown | open |\n"
-        "|---|---:|---:|---:|---:|\n"
-        "| reserve | 10 | 1 | 2 | 0 |\n"
-        "| get_lease | 5 | 0 | 0 | 1 |\n"
-        "| all | 15 | 1 | 2 | 1 |\n\n"
-        "3 operations had an attempt in doubt; 2 of them got an answer "
-        "later.\n\n"
-        "## Evidence\n\n"
-        "| evidence | is | needs | |\n|---|---:|---:|---|\n"
-        "| operations | 12 | 200 | **too little** |\n"
-        "| faults | 2 | 2 | ok |\n\n"
-        "## Checkers\n\n"
-        "| checker | verdict | findings | reason |\n|---|---|---:|---|\n"
-        "| double_allocation | invalid | 2 | resource 7 \\| twice |\n"
-        "| stale_read | valid | 0 |  |\n"
-        "| linearizable | unknown | 0 | no search engine |\n"
-        "| lost_write | not_applicable | 0 | no sweep |\n\n"
-        "## Faults\n\n"
-        "| | fault | nodes | injected | healed | proof of effect | proof of "
-        "heal |\n|---:|---|---|---:|---:|---|---|\n"
-        "| 1 | kill | n1 (primary) | 7.5 s | 9.0 s | confirmed | confirmed |\n"
-        "| 2 | partition | n1 n2 | 20.0 s | - | not proven | not proven |\n\n"
-        "## Timeline\n\n"
-        "- 0.0 s: **provision** (4.2 s)\n"
-        "- 5.0 s: **load** (60.0 s)\n"
-        "- 7.5 s: n1 was killed; n3 became primary after 0.4 s\n"
-        "- 65.0 s: **heal** (1.0 s): node n2 does not answer\n\n"
-        "## Notes\n\n"
-        "- teardown: n2 had to be destroyed\n\n</details>\n\n"
-        "## To run it again\n\n    ./repro.sh\n");
-    report_release(&r);
+    run_write_summary(&out, &d, "no-bundle");
+    return buf_take(&out);
 }
 
 static void
+test_summary(void)
+{
+    static const char *const in_order[] = {
+        "# violation: double allocation in replica\n",
+        "- **found** double allocation",
+        "- **next** `ordeal history cat .` in the run's directory\n",
+        "- **why** violation: double_allocation: resource 7 \\| twice\n"
+        "- **why** dirty: heal of fault 2 is not proven\n"
+        "- **why** insufficient: operations: 12, at least 200 needed\n",
+        "`./repro.sh`",
+        "## Not tested\n",
+        "- teardown: n2 had to be destroyed\n",
+        "<details><summary>What the verdict rests on</summary>\n",
+        "| 1 | kill | n1, the primary then | 7.500 s | 9.000 s | confirmed |",
+        "| 2 | partition | n1, n2 | 20.000 s |  | not proven | not proven |\n",
+        "| reserve | 10 | 1 | 2 | 0 |\n",
+        "3 operations had an indeterminate attempt; 2 of them",
+        "| operations | 12 | 200 | **too little** |\n",
+        "| lost_write | not applicable | 0 | no sweep |\n",
+        "| heal | 65.0 s | 1.0 s | node n2 does not answer |\n",
+        "- **seed** 18446744073709551615\n",
+        "- **cpus** 2\n\n</details>\n"};
+    struct run_report r = violation_report();
+    CLEANUP_FREE char *text = summary_of(&r);
+    const char *at = text;
+
+    for (size_t i = 0; i < ARRAY_LEN(in_order); i++) {
+        const char *found = strstr(at, in_order[i]);
+
+        if (found == NULL)
+            CHECK_STR(at, in_order[i]);
+        else
+            at = found;
+    }
+    report_release(&r);
+}
+
+/* A section about nothing is left out. */
+static void
 test_summary_of_little(void)
 {
-    static const struct report_function one = {"read", 5, 0, 1, 0};
-    struct run_report r = {.scenario = "control", .seed = 7};
+    CLEANUP_FREE char *text =
+        summary_of(&(struct run_report){.scenario = "control", .seed = 7});
 
-    check_render(summary_render, &r,
-                 "# passed: control\n\n"
-                 "Every checker is satisfied, every heal is proven, and the "
-                 "evidence is enough.\n\n"
-                 "| | |\n|---|---|\n| seed | 7 |\n\n"
-                 "## To run it again\n\n    ./repro.sh\n");
-    /* Nothing could be resolved, and nothing is said of it. */
-    r.functions = &one;
-    r.function_count = 1;
-    check_render(summary_render, &r,
-                 "# passed: control\n\n"
-                 "Every checker is satisfied, every heal is proven, and the "
-                 "evidence is enough.\n\n"
-                 "| | |\n|---|---|\n| seed | 7 |\n\n"
-                 "<details><summary>What it rests on</summary>\n\n"
-                 "## Attempts by outcome\n\n"
-                 "| function | ok | fail | unknown | open |\n"
-                 "|---|---:|---:|---:|---:|\n"
-                 "| read | 5 | 0 | 1 | 0 |\n| all | 5 | 0 | 1 | 0 |\n\n"
-                 "</details>\n\n"
-                 "## To run it again\n\n    ./repro.sh\n");
+    CHECK(strstr(text, "# passed: control\n") == text);
+    CHECK(strstr(text, "|") == NULL);
+    CHECK(strstr(text, "## Notes") == NULL);
 }
 
 /* The checker met another lost write first than the one that the story tells.
@@ -408,48 +378,30 @@ test_summary_proves_its_story(void)
     json_auto_t *checkers = json_pack("[{s:s, s:s, s:{s:s, s:[i]}}]", "checker",
                                       "linearizable", "verdict", "invalid",
                                       "witness", "text", "of x4", "events", 40);
-    json_auto_t *analysis = json_pack(
-        "{s:[{s:i, s:s}], s:{s:s, s:s, s:[], s:[i, i]}}", "core", "line", 40,
-        "text", "append x4", "diagnosis", "checker", "linearizable", "witness",
-        "of x8", "steps", "witness_events", 251, 414);
-    struct run_report r = {
-        .scenario = "x", .checkers = checkers, .analysis = analysis};
-    CLEANUP(buf_release) struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
+    json_auto_t *analysis =
+        json_pack("{s:{s:s, s:s, s:[{s:s}], s:[i, i]}}", "diagnosis", "checker",
+                  "linearizable", "witness", "of x8", "steps", "text",
+                  "n1 acknowledged x8", "witness_events", 251, 414);
+    CLEANUP_FREE char *text = summary_of(&(struct run_report){
+        .scenario = "x", .checkers = checkers, .analysis = analysis});
 
-    summary_render(&r, &out);
-    CHECK(strstr(buf_text(&out), "append x4") == NULL);
-    CHECK(
-        strstr(buf_text(&out),
-               "    of x8\n\nEvents of the history: 251 414\n\n"
-               "A further violation, with other operations:\n\n    of x4\n") !=
-        NULL);
+    CHECK(strstr(strstr(text, "n1 acknowledged x8") ?: "",
+                 "A further violation, with other operations</summary>\n\n"
+                 "of x4\n\nEvents of the history: 40\n") != NULL);
 }
 
-/* The few calls that show it; long reasons are cut in front. */
+/* A reason may quote a log that is long, or is cut within a character. */
 static void
-test_summary_of_a_core(void)
+test_summary_cuts_long_reasons(void)
 {
-    CLEANUP_FREE char *text = xasprintf("%0*d", 1000, 7);
-    struct report_reason reason = {.status = STATUS_VIOLATION, .text = text};
-    json_t *analysis =
-        json_pack("{s:s, s:[{s:i, s:i, s:s}]}", "due", "a | b", "core",
-                  "process", 5, "line", 40, "text", "read 1: <b>");
-    struct run_report r = {.scenario = "x",
-                           .reasons = &reason,
-                           .reason_count = 1,
-                           .analysis = analysis};
-    struct buf out;
+    CLEANUP_FREE char *line = xasprintf("<b>%0*d\xc3", 9000, 7);
+    struct report_reason reason = {.status = STATUS_INFRA, .text = line};
+    CLEANUP_FREE char *text = summary_of(&(struct run_report){
+        .scenario = "x", .reasons = &reason, .reason_count = 1});
 
-    buf_init(&out, REPORT_TEXT_BYTES_MAX);
-    summary_render(&r, &out);
-    CHECK(out.len < 800);
-    CHECK(strstr(buf_text(&out), "0 ...\n") != NULL);
-    CHECK(strstr(buf_text(&out), "1. client 5: read 1: &lt;b> (event 40)") !=
-          NULL);
-    CHECK(strstr(buf_text(&out), "Expected after the others: a \\| b.") !=
-          NULL);
-    buf_release(&out);
-    json_decref(analysis);
+    CHECK(strlen(text) < 2000);
+    CHECK(strstr(text, "infra: &lt;b>000") != NULL);
+    CHECK(strstr(text, "0 ...\n") != NULL);
 }
 
 static void
@@ -1036,12 +988,12 @@ test_summary_calls_no_found_anomaly_inapplicable(void)
 {
     json_auto_t *analysis =
         json_pack("{s:{s:s}}", "diagnosis", "anomaly", "lost write");
-    CLEANUP(buf_release) struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
     struct run_report r = violation_report();
+    CLEANUP_FREE char *text = NULL;
 
     r.analysis = analysis;
-    summary_render(&r, &out);
-    CHECK(strstr(buf_text(&out), "lost_write is not applicable") == NULL);
+    text = summary_of(&r);
+    CHECK(strstr(text, "| lost_write | not applicable") == NULL);
     report_release(&r);
 }
 
@@ -1145,7 +1097,7 @@ main(void)
     RUN(test_summary_calls_no_found_anomaly_inapplicable);
     RUN(test_summary);
     RUN(test_summary_of_little);
-    RUN(test_summary_of_a_core);
+    RUN(test_summary_cuts_long_reasons);
     RUN(test_summary_proves_its_story);
     RUN(test_judging);
     RUN(test_new_and_links);

@@ -42,6 +42,16 @@ teardown(struct fixture *f)
     free(f->page);
 }
 
+static void
+render(const struct fixture *f, const json_t *manifest, struct buf *out)
+{
+    CLEANUP(run_doc_release)
+    struct run_doc d =
+        run_doc_new(&(struct run_source){.dir = f->dir, .manifest = manifest});
+
+    run_write_page(out, &d, manifest, f->dir);
+}
+
 static bool
 says(const struct fixture *f, const char *text)
 {
@@ -106,7 +116,7 @@ test_logs(void)
     CHECK(file_write_atomic(path, logs, strlen(logs), 0644, &f.err) == 0);
     manifest = json_load_file(manifest_path, 0, NULL);
     buf_init(&out, PAGE_BYTES_MAX);
-    page_render(f.dir, manifest, &out);
+    render(&f, manifest, &out);
     free(f.page);
     f.page = buf_take(&out);
     CHECK(says_in(&f, "logged", "it &lt;began&gt;"));
@@ -190,11 +200,11 @@ test_damaged(void)
     history = xasprintf("%s/" HISTORY_FILE_NAME, f.dir);
     CHECK(truncate(history, 5000) == 0);
     buf_init(&out, PAGE_BYTES_MAX);
-    page_render(f.dir, manifest, &out);
+    render(&f, manifest, &out);
     CHECK(strstr(buf_text(&out), "it has no seal") != NULL);
     CHECK(unlink(history) == 0);
     buf_reset(&out);
-    page_render(f.dir, manifest, &out);
+    render(&f, manifest, &out);
     CHECK(strstr(buf_text(&out), "could not be read") != NULL);
     CHECK(strstr(buf_text(&out), "</html>") != NULL);
     buf_release(&out);

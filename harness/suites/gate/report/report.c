@@ -262,31 +262,35 @@ gate_report_new(const struct gate_source *s)
 }
 
 static void
-report_relocate(char **path, const char *dir, struct arena *a)
+report_relocate(char **path, const char *dir,
+                bool (*may_read)(void *, const char *), void *ctx)
 {
-    const char *now = leftovers_locate(dir, *path, a);
+    CLEANUP(arena_release) struct arena a = {0};
+    const char *now = leftovers_locate(dir, *path, &a);
 
+    if (now != NULL && !may_read(ctx, now))
+        now = NULL;
     if (now != *path)
         string_set(path, now);
 }
 
 struct doc *
-gate_report_load(const char *dir)
+gate_report_load(const char *dir, bool (*may_read)(void *, const char *),
+                 void *ctx)
 {
     CLEANUP(gate_state_free_p)
     struct gate_state *state = gate_state_load(dir, &(struct error){0});
     CLEANUP_FREE char *path = xasprintf("%s/" LEDGER_FILE, dir);
     CLEANUP(ledger_release) struct ledger ledger = {0};
-    CLEANUP(arena_release) struct arena a = {0};
 
     if (state == NULL)
         return NULL;
     ledger_join(&ledger, path, &(struct error){0}); /* old gates have none */
     FOR_EACH (row, state->rows)
         FOR_EACH (attempt, row->attempts)
-            report_relocate(&attempt->bundle, dir, &a);
+            report_relocate(&attempt->bundle, dir, may_read, ctx);
     if (state->hunt != NULL)
-        report_relocate(&state->hunt->directory, dir, &a);
+        report_relocate(&state->hunt->directory, dir, may_read, ctx);
     return gate_report_new(
         &(struct gate_source){.state = state,
                               .ledger = &ledger,
