@@ -124,7 +124,8 @@ const struct key key_table[] = {
     {"recovery_s", AT_TOP, KEY_WHOLE, .min = 1, .max = 600, .fallback = "45",
      .help = "The seconds that nodes may take to accept a write after the last "
              "heal. The first start may take as long, and in a run at least "
-             "120 s."},
+             "120 s. While it is unset, a run waits for 135 s, and asks for it "
+             "if a recovery needs more than 45."},
     {"max_outage", AT_TOP, KEY_DURATION | KEY_MAP,
      .example = "5s or {crash: 3s, partition: 10s}",
      .help = "The longest time without service that a gate accepts after a "

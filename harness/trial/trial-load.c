@@ -489,8 +489,6 @@ trial_extend_window(struct trial *t, int64_t planned_ns)
     if (t->nemesis != NULL)
         nemesis_summary(t->nemesis, &faults);
     deadline_ns = planned_ns + faults.postponed_ns;
-    for (struct trial *m = t; m != NULL; m = m->next)
-        load_extend(m->load, trial_overtime_deadline_ns(t, deadline_ns));
     pthread_mutex_lock(&t->progress.lock);
     t->progress.phase_deadline_ns = deadline_ns;
     pthread_mutex_unlock(&t->progress.lock);
@@ -540,8 +538,7 @@ trial_phase_load(struct trial *t, struct error *err)
     if (t->spec.stop)
         trial_stop_watch(t);
     for (struct trial *m = t; m != NULL; m = m->next) {
-        if (load_start(m->load, trial_overtime_deadline_ns(t, deadline), err) ==
-            0)
+        if (load_start(m->load, deadline + OVERTIME_MAX_NS, err) == 0)
             continue;
         trial_cancel_loads(t);
         trial_run_each(t, trial_join_load, &(struct error){0});

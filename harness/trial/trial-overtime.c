@@ -5,29 +5,15 @@
 
 #include "analyzer/excuses.h"
 #include "analyzer/service-watch.h"
+#include "harness/deployment/monitor.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
 
 #define OVERTIME_POLL_NS (100 * NS_PER_MS)
 /* The load goes on for so long after the last excuse has expired. */
 #define OVERTIME_CALM_NS (5 * NS_PER_S)
-/* Each wait here has a shorter deadline of its own. */
-#define OVERTIME_MAX_NS (24 * 3600 * NS_PER_S)
-
-static bool
-overtime_has_limit(const struct trial *t)
-{
-    return json_object_get(trial_system(t)->params, "max_outage") != NULL;
-}
-
-int64_t
-trial_overtime_deadline_ns(const struct trial *t, int64_t window_end_ns)
-{
-    return window_end_ns +
-           (overtime_has_limit(t) || plan_fault_count(&t->plan) > 0
-                ? OVERTIME_MAX_NS
-                : 0);
-}
+/* Stalls of the host excuse anomalies too. So many calms may have one. */
+#define OVERTIME_CALMS_MAX 3
 
 /* Returns whether all faults have ended. Some last until the heal phase. */
 static bool
@@ -103,21 +89,43 @@ overtime_heal(struct trial *t)
                              &(struct error){0}) == 0);
 }
 
+/* Returns whether the host was starved meanwhile. */
+static bool
+overtime_run_calm(struct trial *t, int64_t length_ns)
+{
+    int64_t starved_ns = monitor_starved_ns(t->deployment->monitor);
+    struct patience calm = patience_begin(t, length_ns);
+
+    pthread_mutex_lock(&t->progress.lock);
+    t->progress.phase_deadline_ns = calm.began_ns + length_ns;
+    pthread_mutex_unlock(&t->progress.lock);
+    while (!patience_is_over(&calm))
+        if (!overtime_rest(t, OVERTIME_POLL_NS))
+            return false;
+    return monitor_starved_ns(t->deployment->monitor) > starved_ns;
+}
+
 /* The second look knows when the last fault was healed. */
 static void
 overtime_await_calm(struct trial *t)
 {
-    int64_t began_ns = clock_now_ns(clock_monotonic());
-    struct patience calm;
+    int64_t began_ns = clock_now_ns(clock_monotonic()), left_ns;
 
     if (overtime_find_calm_ns(t) <= 0 || !overtime_heal(t))
         return;
-    calm = patience_begin(t, overtime_find_calm_ns(t));
-    pthread_mutex_lock(&t->progress.lock);
-    t->progress.phase_deadline_ns = calm.began_ns + calm.length_ns;
-    pthread_mutex_unlock(&t->progress.lock);
-    while (!patience_is_over(&calm) && overtime_rest(t, OVERTIME_POLL_NS))
-        continue;
+    for (unsigned calms = 0; (left_ns = overtime_find_calm_ns(t)) > 0;
+         calms++) {
+        if (calms == OVERTIME_CALMS_MAX) {
+            trial_mark(t, STATUS_INFRA,
+                       "the host was starved for as long as the load went on, "
+                       "which can explain the anomalies that were excused");
+            break;
+        }
+        if (calms > 0)
+            atomic_store(&t->progress.needs_rest, true);
+        if (!overtime_run_calm(t, left_ns))
+            break;
+    }
     trial_remark(t,
                  "the load went on for %.0f s, to see whether the anomalies "
                  "that faults excuse would outlast them",
@@ -127,8 +135,11 @@ overtime_await_calm(struct trial *t)
 void
 trial_overtime(struct trial *t)
 {
-    if (overtime_has_limit(t) && trial_load_goes_on(t))
+    if (json_object_get(trial_system(t)->params, "max_outage") != NULL &&
+        trial_load_goes_on(t))
         overtime_await_writes(t);
-    if (plan_fault_count(&t->plan) > 0 && trial_load_goes_on(t))
+    if ((plan_fault_count(&t->plan) > 0 ||
+         monitor_starved_ns(t->deployment->monitor) > 0) &&
+        trial_load_goes_on(t))
         overtime_await_calm(t);
 }

@@ -13,10 +13,9 @@
 
 #include "harness/trial/trial.h"
 
-/* Returns the deadline for the clients, who must not stop at the window's end
- * if overtime may follow. */
-int64_t trial_overtime_deadline_ns(const struct trial *t,
-                                   int64_t window_end_ns);
+/* The clients' deadline lies so far beyond the window, until overtime is over.
+ * Each of its waits has a shorter one. */
+#define OVERTIME_MAX_NS (24 * 3600 * NS_PER_S)
 
 /* Call it at the window's end. It may stop the nemesis, and leaves the clients
  * running. */

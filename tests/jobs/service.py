@@ -245,6 +245,17 @@ def excuses() -> None:
     point("so has that of an interrupted job", until(overlap(4.8)), 17 * 10**9)
     point("a run without an excuse has none", until(Story().job(1, 1).job(6.5, 2)), None)
 
+    def missing(**keys: object) -> Story:
+        return Story(**keys).job(1, 1).submit(4.9, 2).job(30, 3).fault(5, "kill")
+
+    point("a missing job has one if it may be a dead letter",
+          ["excused_until_ns" in entry(missing(dead_letters=may).wait(60, 1).analyze(), "lost_job")
+           for may in (True, False)], [True, False])
+    repeated = Story().job(1, 1).job(30, 7).call(32, 7, "n4").read(31, 1, None, 1.2)
+    point("a stall of the host excuses until it ends", entry(repeated.note(
+        33, "host", span_ms=4000, starved="load").analyze(), "duplicate_effect").get(
+            "excused_until_ns"), 33 * 10**9)
+
     def postponed(story: Story, checker: str) -> int:
         ns = entry(story.fault(5, "kill").fault(30, "kill").analyze(), checker)
         return round(ns.get("excused_until_ns", 0) / 1e9)

@@ -8,11 +8,9 @@
 #include "base/text/quote.h"
 
 void
-accounts_init(struct accounts *a, struct checker_run *run,
-              const struct causes *causes)
+accounts_init(struct accounts *a, struct checker_run *run)
 {
-    *a = (struct accounts){
-        .run = run, .causes = causes, .excuses = json_array()};
+    *a = (struct accounts){.run = run, .excuses = json_array()};
     a->fates = xcalloc(run->table->jobs->count + 1ul, sizeof(*a->fates));
 }
 
@@ -69,7 +67,6 @@ accounts_report(const struct accounts *a, const char *subject)
     run->finding.entry.details = details = json_pack("{s:I}", "legal", total);
     if (total == 0)
         return;
-    checker_postpone(run, 1e9 * causes_expiry_s(a->causes));
     json_object_set(details, "excuses", a->excuses);
     json_object_set_new(
         details, "note",

@@ -203,10 +203,11 @@ causes_period_of(const struct table *t, const struct disturbance *d,
 
     *ret_end = MIN(end == TABLE_NONE ? d->at[STAGE_HEALED].event : end,
                    t->event_count - 1);
-    return (struct period){
-        disturbance_from_ns(d, reach) / 1e9,
-        causes_time(t, *ret_end),
-        {.name = d->name, .event = d->at[STAGE_BEGUN].event}};
+    return (struct period){disturbance_from_ns(d, reach) / 1e9,
+                           causes_time(t, *ret_end),
+                           {.name = d->name,
+                            .event = d->at[STAGE_BEGUN].event,
+                            .by_host = d->kind == DISTURBANCE_STALL}};
 }
 
 static void
@@ -358,6 +359,23 @@ causes_add_waits(struct causes *c)
     periods_finish(&c->wait_lengths);
 }
 
+/* The list of faults must be finished. In a growing history, an open call is
+ * not yet a slow one. */
+static double
+causes_find_calm_s(const struct causes *c)
+{
+    const struct table *t = c->table;
+    double end_s = fmax(periods_before(&c->faults, INFINITY).to_s,
+                        disturbances_expiry_ns(t, REACH_JOB_DELAY) / 1e9);
+
+    for (uint32_t i = 0; i < t->jobs->call_count; i++)
+        if (job_call_is_slow(&t->jobs->calls[i]) &&
+            t->jobs->calls[i].end != TABLE_NONE)
+            end_s = fmax(end_s, causes_time(t, t->jobs->calls[i].end));
+    return fmax(end_s + reach_after_s(REACH_JOB_FAULT),
+                disturbances_expiry_ns(t, REACH_FAULT) / 1e9);
+}
+
 void
 causes_init(struct causes *c, const struct table *t)
 {
@@ -381,6 +399,7 @@ causes_init(struct causes *c, const struct table *t)
     periods_finish(&c->shared);
     periods_finish(&c->absences);
     periods_finish(&c->deaths);
+    c->calm_s = causes_find_calm_s(c);
     for (uint32_t i = 0; i < t->name_count; i++)
         periods_finish(&c->nodes[i].outages);
     for (uint32_t i = 0; i < j->call_count; i++)
@@ -489,7 +508,7 @@ causes_of_overrun(const struct causes *c, const struct job_call *call,
         least_s = c->lease_s;
     if (t->jobs->promises.prefetch && submitted < call->begin &&
         worked_s - causes_time(t, submitted) >= least_s)
-        return (struct cause){"prefetch", submitted};
+        return (struct cause){.name = "prefetch", .event = submitted};
     return NO_CAUSE;
 }
 
@@ -544,14 +563,10 @@ causes_of_lost_lane(const struct causes *c, const struct job_call *call,
 }
 
 double
-causes_expiry_s(const struct causes *c)
+causes_expiry_s(const struct causes *c, struct cause cause)
 {
-    double aftermath_s = fmax(periods_before(&c->faults, INFINITY).to_s,
-                              periods_before(&c->delays, INFINITY).to_s) +
-                         reach_after_s(REACH_JOB_FAULT);
-
-    return fmax(aftermath_s,
-                disturbances_expiry_ns(c->table, REACH_FAULT) / 1e9);
+    return cause.by_host ? fmax(c->calm_s, causes_time(c->table, cause.event))
+                         : c->calm_s;
 }
 
 /* Its turn comes when all earlier jobs have run. Queues need not keep the

@@ -24,6 +24,7 @@
 struct cause {
     const char *name; /* of a fault, or "failed call"; NULL: no cause */
     uint32_t event;
+    bool by_host; /* it is a stall, and its event a sample */
 };
 
 struct periods {
@@ -44,6 +45,7 @@ struct causes {
      * lost. */
     double silence_s;
     double last_s;   /* when the last cause ended; -INFINITY: there is none */
+    double calm_s;   /* when the last aftermath ends; or -INFINITY */
     uint32_t linked; /* the event since which all nodes reach the service */
     struct periods faults, rollbacks, delays, failures;
     struct periods stalls;       /* the delays that Ordeal has only observed */
@@ -77,8 +79,8 @@ struct cause causes_of_repeat(const struct causes *c,
 struct cause causes_of_lost_lane(const struct causes *c,
                                  const struct job_call *call, uint32_t event);
 
-/* Returns since when no fault or delay excuses a new job. */
-double causes_expiry_s(const struct causes *c);
+/* Returns since when neither this cause nor any fault excuses a new job. */
+double causes_expiry_s(const struct causes *c, struct cause cause);
 
 /* Returns by when an accepted job should have run, if it waits at least so
  * long. */

@@ -77,6 +77,7 @@ debts_find(const struct causes *c, const struct job_record *job)
         return (struct debt){.kind = DEBT_DENIED};
     if (any.name == NULL || !j->promises.dead_letters)
         return open;
+    open.cause = any;
     /* It has used up its attempts, or is in a long backoff. */
     if (job->refusals > 1)
         return excused;

@@ -38,6 +38,7 @@ repeats_add(struct repeats *r, const struct job_call *first,
 
     if (cause.name != NULL && !r->once) {
         accounts_excuse(&r->accounts, second->job, cause);
+        jobs_postpone(r->run, r->causes, cause);
         return;
     }
     accounts_set(&r->accounts, second->job, FATE_BROKEN);
@@ -182,7 +183,7 @@ repeats_check(struct checker_run *run, const struct causes *causes, bool ticks)
     } *steps = xcalloc(j->task_count + 1ul, sizeof(*steps));
     struct repeats r = {.run = run, .causes = causes};
 
-    accounts_init(&r.accounts, run, causes);
+    accounts_init(&r.accounts, run);
     r.once = j->promises.promise != DOWNSTREAM_AT_LEAST_ONCE;
     for (uint32_t i = 0; i < j->call_count && !checker_expired(run); i++) {
         const struct job_call *c = &j->calls[i];

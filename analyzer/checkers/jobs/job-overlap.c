@@ -52,6 +52,13 @@ open_calls_add(struct open_calls *open, const struct jobs *j, uint32_t list,
 }
 
 static void
+overlaps_excuse(struct overlaps *o, uint32_t job, struct cause cause)
+{
+    accounts_excuse(&o->accounts, job, cause);
+    jobs_postpone(o->run, &o->causes, cause);
+}
+
+static void
 overlaps_report_step(struct overlaps *o, const struct job_call *c,
                      const struct job_call *other)
 {
@@ -88,7 +95,7 @@ overlaps_check_step(struct overlaps *o, uint32_t call)
     if (inside == allowed)
         return;
     if (cause.name != NULL)
-        accounts_excuse(&o->accounts, c->job, cause);
+        overlaps_excuse(o, c->job, cause);
     else
         overlaps_report_step(o, c, other);
 }
@@ -162,7 +169,7 @@ overlaps_check_lane(struct overlaps *o, uint32_t call)
     if (holders > limit)
         overlaps_report_lane(o, call, inside, other);
     else if (inside > limit)
-        accounts_excuse(&o->accounts, c->job, excuse);
+        overlaps_excuse(o, c->job, excuse);
 }
 
 static uint32_t *
@@ -186,7 +193,7 @@ job_overlap_check(struct checker_run *run)
         .previous = overlaps_array(j->words.map.count)};
 
     causes_init(&o.causes, run->table);
-    accounts_init(&o.accounts, run, &o.causes);
+    accounts_init(&o.accounts, run);
     for (uint32_t i = 0; i < j->call_count && !checker_expired(run); i++) {
         const struct job_call *c = &j->calls[i];
 

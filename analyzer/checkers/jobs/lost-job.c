@@ -250,10 +250,15 @@ lost_account(struct checker_run *run, const struct causes *causes,
     const struct jobs *j = run->table->jobs;
     CLEANUP(accounts_release) struct accounts a;
 
-    accounts_init(&a, run, causes);
+    accounts_init(&a, run);
     for (uint32_t i = 0; i < j->count; i++) {
         if (j->items[i].accepted >= end)
             continue;
+        /* In a growing history, the others may still run. */
+        if (debts[i].cause.name != NULL &&
+            causes_overdue(causes, &j->items[i]) <
+                (double)run->table->last_ns / 1e9)
+            jobs_postpone(run, causes, debts[i].cause);
         if (debts[i].kind == DEBT_EXCUSED)
             accounts_excuse(&a, i, debts[i].cause);
         else if (debts[i].kind == DEBT_NONE)

@@ -31,19 +31,25 @@ enum fate { FATE_NONE, FATE_MET, FATE_EXCUSED, FATE_BROKEN };
 
 struct accounts {
     struct checker_run *run;
-    const struct causes *causes;
     enum fate *fates; /* by job */
     struct counts by_cause;
     json_t *excuses;
 };
 
-void accounts_init(struct accounts *a, struct checker_run *run,
-                   const struct causes *causes);
+void accounts_init(struct accounts *a, struct checker_run *run);
 void accounts_release(struct accounts *a);
 
 /* 'job' may be TABLE_NONE. */
 void accounts_set(struct accounts *a, uint32_t job, enum fate fate);
 void accounts_excuse(struct accounts *a, uint32_t job, struct cause cause);
+
+/* Postpones the verdict until the cause, and all faults, excuse no more. */
+static inline void
+jobs_postpone(struct checker_run *run, const struct causes *c,
+              struct cause cause)
+{
+    checker_postpone(run, 1e9 * causes_expiry_s(c, cause));
+}
 
 /* Adds the obligations to the checker's property. Its note names the excused
  * 'subject', such as "repeats". */
@@ -84,7 +90,7 @@ enum debt_kind {
 
 struct debt {
     enum debt_kind kind;
-    struct cause cause; /* of an excused one */
+    struct cause cause; /* that excuses it, or will if it is a dead letter */
     bool untried; /* it is a dead letter, though none of its calls failed */
 };
 
