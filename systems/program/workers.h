@@ -18,8 +18,9 @@
 
 #include "base/program/talk.h"
 
-/* They take about 5 MB each, and let clients use this many cores. */
-#define WORKERS_PLENTY 32
+/* One for each host of clients. More could use more cores, but each has its own
+ * heap to pull through the caches, which makes an operation a fifth dearer. */
+#define WORKERS_PLENTY 4
 
 struct workers;
 struct worker;

@@ -18,6 +18,7 @@ if sys.version_info < (3, 10):  # load() may have chosen it
     sys.exit(f"it needs its driver in Python 3.10 or later, but '{sys.executable}' is older")
 
 from attempt import BadOption, Client, Links, Secret, is_secret_reference
+from web_messages import compact
 
 # The Debian package and the PyPI project of each driver's module.
 DRIVERS = {
@@ -69,8 +70,11 @@ def make_client(protocol: type[Client], requests: TextIO) -> Client:
 
 def line_for_driver(response: dict[str, Any]) -> str:
     """HTTP requests and responses follow the JSON as plain text (systems/program/client.c)."""
-    parts = [part for record in response.pop("exchange", ()) for part in (*record, "")[:2]]
-    return "\0".join([json.dumps(response), *parts]).replace("\n", "\x1e")
+    records = response.pop("exchange", ())
+    line = compact(response)
+    for sent, *received in records:
+        line += f"\0{sent}\0{received[0] if received else ''}"
+    return line.replace("\n", "\x1e")
 
 
 def converse(protocol: type[Client], encode: Callable[[Any], str], requests: TextIO,

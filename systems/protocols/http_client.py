@@ -355,8 +355,9 @@ class Protocol(Wire):
         request = self.requests.get(function)
         if function == "status":
             request = self.statuses.get(self.request.get("role", "")) or self.statuses.get("all")
-        values = {key: self.request[key] for key in ("node", "operation") if key in self.request}
-        values |= {"client": self.number, **args}
+        values = {"node": self.request["node"], "client": self.number, **args}
+        if "operation" in self.request:
+            values.setdefault("operation", self.request["operation"])
         self.accepted = self.doubt = self.session.own = None
         if request is None and function == "setup":  # systems/program/requests.h
             self.session.try_setup(values)
@@ -364,7 +365,7 @@ class Protocol(Wire):
         if request is None:
             raise Failed("not_declared", again=False)
         try:
-            if function != "status":
+            if function != "status" and self.session.setup:
                 values = self.session.prepare(values)
                 self.session.require_own_object(request, values)
             result = (self.perform(function, request, values) if len(request.steps) == 1 else

@@ -106,8 +106,8 @@ class Condition:
         self.status = None if status is NOTHING else int(status)
 
     def holds(self, response: Response) -> bool:
-        return self.status in (None, response.status) and all(
-            self.place_holds(response, place) for place in self.places)
+        return self.status in (None, response.status) and (
+            not self.places or all(self.place_holds(response, place) for place in self.places))
 
     def place_holds(self, response: Response, place: str) -> bool:
         found, wanted = find(response, place), self.places[place]

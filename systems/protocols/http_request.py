@@ -184,6 +184,7 @@ class Request:
         self.rules = parse_rules(declared, MEANINGS) + parse_rules(
             options, [key for key in RETRIES if key not in declared])
         self.rules.sort(key=lambda rule: -len(rule[1].places))
+        self.duplicates = [one for key, one in self.rules if key == "duplicate"]
         self.variants: dict[str, Request] = {}
         try:
             key = "poll"
@@ -263,7 +264,7 @@ class Request:
         return "ok" if "ok" not in self.declared and 200 <= response.status < 300 else None
 
     def is_duplicate(self, response: Response) -> bool:
-        return any(key == "duplicate" and one.holds(response) for key, one in self.rules)
+        return bool(self.duplicates) and any(one.holds(response) for one in self.duplicates)
 
     def allows_missing(self, key: str) -> bool:
         return MISSING in listed(self.declared.get(key))

@@ -188,18 +188,22 @@ class Wire(WebClient):
         node, path, url = self.target(request, values, url)
         if node["node"] in self.pauses:
             self.await_pause(node["node"])
-        headers = {name: one.fill(values) for name, one in templates}
-        for cookies in filter(None, [jar.header(path) for jar in jars]):
-            headers["Cookie"] = "; ".join(filter(None, [headers.get("Cookie"), cookies]))
+        headers, shown = {}, [request.method, path]
+        for name, one in templates:
+            headers[name] = one.fill(values)
+            if one.names and not (private or one.names & self.captured
+                                  or CREDENTIAL_HEADER.search(name)):
+                shown.append(f"[{name}: {headers[name]}]")
+        for jar in jars:
+            if cookies := jar.header(path):
+                headers["Cookie"] = "; ".join(filter(None, [headers.get("Cookie"), cookies]))
         text = request.body.fill(values) if request.body else None
         body = None if text is None else text.encode()
         if body is not None and request.compressed:
             body = gzip.compress(body, mtime=0)  # a retry has the same bytes
-        shown = [] if private else [
-            *(f"[{name}: {headers[name]}]" for name, one in templates
-              if one.names and not one.names & self.captured
-              and not CREDENTIAL_HEADER.search(name)), text or ""]
-        record = [" ".join([request.method, path, *shown]).rstrip().replace("\0", " ")]
+        if text and not private:
+            shown.append(text)
+        record = [" ".join(shown).rstrip().replace("\0", " ")]
         records = self.facts.setdefault("exchange", [])
         if len(records) == RECORDED_MAX:
             records[2:4] = [["..."]]

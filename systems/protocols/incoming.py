@@ -41,6 +41,9 @@ class Incoming:
         return piece
 
     def exactly(self, count: int) -> bytes:
+        if (end := self.at + count) <= len(self.data):
+            whole, self.at = self.data[self.at:end], end
+            return whole
         pieces = []
         while count > 0:
             pieces.append(piece := self.some(count))

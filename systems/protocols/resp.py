@@ -16,10 +16,10 @@ class Refusal(Exception):
 
 
 def format_command(words: Sequence[Any]) -> bytes:
-    parts = [b"*%d\r\n" % len(words)]
-    for word in words:
-        parts.append(b"$%d\r\n%s\r\n" % (len(text := str(word).encode(errors="replace")), text))
-    return b"".join(parts)
+    command = b"*%d\r\n" % len(words)
+    for word in map(str, words):
+        command += b"$%d\r\n%s\r\n" % (len(text := word.encode("utf-8", "replace")), text)
+    return command
 
 
 class Connection:

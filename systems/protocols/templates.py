@@ -53,6 +53,8 @@ def encoder(encoding: str | None, escape: Encoder) -> Encoder:
     if encoding == "path" and escape is in_url:
         return lambda value: quote(text_of(value).lstrip("/"), safe="/:")
     first = FILTERS[encoding or "text"]
+    if first is text_of:  # no escape changes an integer
+        return lambda value: str(value) if type(value) is int else escape(text_of(value))
     return lambda value: escape(first(value))
 
 

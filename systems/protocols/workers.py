@@ -37,8 +37,10 @@ def run_client(converse: Converse, channel: socket.socket, log: int, links: Link
     """An exception ends this client alone."""
     with suppress(OSError), channel, open(log, "w", 1, errors="replace") as errors:
         try:
-            with (channel.makefile("r") as requests,
-                  channel.makefile("w", encoding="utf-8", errors="replace") as responses):
+            # The files of channel.makefile() are written in Python, and slow.
+            with (open(channel.fileno(), closefd=False) as requests,
+                  open(channel.fileno(), "w", encoding="utf-8", errors="replace",
+                       closefd=False) as responses):
                 if channel.recv(1, socket.MSG_PEEK):  # a client may end before its greeting
                     converse(requests, responses, links)
         except Exception:
