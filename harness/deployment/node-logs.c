@@ -458,8 +458,8 @@ logs_put_program(struct logs_node *n, struct error *err)
     return remote_put(&n->remote, n->all->program, LOGS_PROGRAM, 0755, err);
 }
 
-/* The first question after a boot installs the program. Once that works, a
- * local node keeps it running. */
+/* A local node keeps the program running. On another, the first question after
+ * a boot installs it. */
 static int
 logs_run_follower(struct logs_node *n, const char *wait_ms,
                   const struct buf *cursors, struct exec_result *ret)
@@ -473,6 +473,8 @@ logs_run_follower(struct logs_node *n, const char *wait_ms,
                                    .output_max = 4 * FOLLOW_ANSWER_BYTES_MAX};
     struct error err = {0};
 
+    if (n->follower.pid == 0)
+        follower_start(&n->follower, &n->remote, LOGS_PROGRAM);
     if (n->follower.pid != 0) {
         CLEANUP_FREE char *question =
             xasprintf("%s %d %zu\n%s", wait_ms, sample, n->file_count, o.input);
@@ -489,8 +491,6 @@ logs_run_follower(struct logs_node *n, const char *wait_ms,
          (logs_put_program(n, &err) < 0 ||
           remote_exec(&n->remote, argv, &o, ret, &err) < 0)))
         return -1;
-    if (ret->status == 0)
-        follower_start(&n->follower, &n->remote, LOGS_PROGRAM);
     return 0;
 }
 

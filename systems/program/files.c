@@ -13,6 +13,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -329,11 +330,14 @@ program_share(const struct cluster *c, const char *from, const char *key,
         "mv \"$2.new\" \"$2\"\n";
     CLEANUP_FREE char *to = xasprintf("%s/%s", c->shared_dir, key);
     const char *const argv[] = {"sh", "-c", script, "share", from, to, NULL};
+    static pthread_mutex_t first = PTHREAD_MUTEX_INITIALIZER;
+    bool shared;
 
-    return path_exists(to) ||
-                   process_must(argv, PROGRAM_COPY_TIMEOUT_NS, err) == 0
-               ? 0
-               : error_wrap(err, "'%s'", key);
+    pthread_mutex_lock(&first); /* or each node would start the script */
+    shared = path_exists(to) ||
+             process_must(argv, PROGRAM_COPY_TIMEOUT_NS, err) == 0;
+    pthread_mutex_unlock(&first);
+    return shared ? 0 : error_wrap(err, "'%s'", key);
 }
 
 static int

@@ -32,6 +32,7 @@
 #include "harness/nodes/provider/local-node.h"
 #include "harness/nodes/provider/provider.h"
 #include "harness/nodes/remote/local.h"
+#include "nemesis/harm/harm.h"
 
 #define LOCAL_NODE_WORDS_MAX 1024
 #define LOCAL_NODE_PREFIX_BITS 24
@@ -196,6 +197,7 @@ local_node_words(struct sandbox *s, const struct local_node_config *c,
 {
     struct words *outer = &s->outer, *inner = &s->inner;
     CLEANUP_FREE char *bwrap = process_find_program("bwrap");
+    CLEANUP_FREE char *harm = self_find_program("ordeal-harm");
     CLEANUP_FREE char *bundled = self_installed(ORDEAL_PKGLIBDIR "/bundled");
 
     WORDS(outer, "bwrap", "--unshare-user", "--uid", "0", "--gid", "0",
@@ -229,6 +231,8 @@ local_node_words(struct sandbox *s, const struct local_node_config *c,
     local_node_share_program(s, "ordeal-svc", LOCAL_NODE_PROGRAMS "/svc");
     local_node_share_program(s, "ordeal-node",
                              LOCAL_NODE_PROGRAMS "/ordeal-node");
+    /* Other nodes get a copy at its first use after each boot. */
+    local_node_share(s, "--ro-bind-try", harm, HARM_DIR "/ordeal-harm");
     /* A tarball's libraries, for the copy of ordeal-replica in /data. */
     local_node_share(s, "--ro-bind-try", bundled, "/run/ordeal/lib");
     local_node_share(s, "--ro-bind", c->shared_dir, NODE_SHARED_DIR);

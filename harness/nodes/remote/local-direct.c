@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Faults mostly ask a node's svc and read its /proc.  Entering a local node's
- * namespaces for that takes milliseconds, so the driver does both itself,
- * through the root of the node's first process.
+ * Faults mostly ask a node's svc and read its /proc, and each trial ends with a
+ * touch. Entering a local node's namespaces for that takes milliseconds, so the
+ * driver does it itself, through the root of the node's first process.
  *
  * Failure modes: where that root cannot be opened, the caller runs the program.
  * No link in the node is followed, because it could lead out of the node.
@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
 
@@ -124,16 +125,35 @@ direct_cat(int root, const char *path, struct buf *out)
     return n > 0;
 }
 
+/* "touch -c PATH" */
+static bool
+direct_is_touch(const char *const argv[])
+{
+    return strcmp(argv[0], "touch") == 0 && argv[1] != NULL &&
+           strcmp(argv[1], "-c") == 0 && argv[2] != NULL && argv[3] == NULL;
+}
+
+static int
+direct_touch(int root, const char *path, struct exec_result *ret)
+{
+    CLEANUP_CLOSE int fd = direct_open(root, path, O_RDONLY | O_NONBLOCK);
+
+    if (fd < 0 || futimens(fd, NULL) < 0)
+        return 0;
+    ret->status = 0;
+    return 1;
+}
+
 int
 local_exec_direct(const struct remote *r, pid_t first, const char *const argv[],
                   int64_t deadline_ns, struct exec_result *ret,
                   struct error *err)
 {
     CLEANUP_CLOSE int root = -1;
-    bool svc = direct_is_svc(argv);
+    bool svc = direct_is_svc(argv), touch = direct_is_touch(argv);
     char path[32];
 
-    if (!svc && !direct_is_process_look(argv))
+    if (!svc && !touch && !direct_is_process_look(argv))
         return 0;
     snprintf(path, sizeof(path), "/proc/%d/root", (int)first);
     root = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -141,6 +161,8 @@ local_exec_direct(const struct remote *r, pid_t first, const char *const argv[],
         return 0;
     if (svc)
         return direct_svc(r, root, argv, deadline_ns, ret, err);
+    if (touch)
+        return direct_touch(root, argv[2], ret);
     if (!direct_cat(root, argv[1], &ret->out))
         return 0;
     ret->status = direct_cat(root, argv[2], &ret->out) ? 0 : 1;

@@ -27,6 +27,7 @@
 #include "harness/nodes/remote/local.h"
 #include "harness/nodes/remote/remote.h"
 
+#define LOCAL_LOGS "/data/log/"
 #define LOCAL_CHUNK_BYTES 65536
 #define LOCAL_PID_BYTES_MAX 64
 #define LOCAL_END_NS (200 * NS_PER_MS)
@@ -235,26 +236,30 @@ local_become(struct remote *r, const char *command, struct error *err)
 
 /* ---- files ---- */
 
-/* Of a node that is off: what its disk holds, through links inside it. */
+/* Reads a file as the node's disk has it. */
 static int
-local_get_off(struct remote *r, const char *path, struct buf *ret,
-              struct error *err)
+local_read_disk(struct remote *r, const char *path, uint64_t resolve,
+                struct buf *ret, struct error *err)
 {
-    const struct open_how how = {.flags = O_RDONLY | O_CLOEXEC,
-                                 .resolve = RESOLVE_IN_ROOT};
+    const struct open_how how = {.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC,
+                                 .resolve = RESOLVE_IN_ROOT | resolve};
     CLEANUP_CLOSE int root =
         open(r->endpoint.directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
     CLEANUP_CLOSE int fd =
         (int)syscall(SYS_openat2, root, path, &how, sizeof(how));
     char chunk[LOCAL_CHUNK_BYTES];
+    struct stat st;
     ssize_t n = 0;
 
-    while (fd >= 0 && !ret->truncated &&
-           (n = read(fd, chunk, sizeof(chunk))) > 0)
+    if (fd < 0 || fstat(fd, &st) < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
+    if (!S_ISREG(st.st_mode))
+        return error_set(err, ERROR_ENVIRONMENT, "'%s' is not a file", path);
+    ret->truncated = (size_t)st.st_size > ret->max;
+    while (!ret->truncated && (n = read(fd, chunk, sizeof(chunk))) > 0)
         buf_append(ret, chunk, (size_t)n);
-    return fd >= 0 && n >= 0
-               ? 0
-               : error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
+    return n >= 0 ? 0
+                  : error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
 }
 
 static int
@@ -265,12 +270,16 @@ local_get(struct remote *r, const char *path, const char *local,
     struct buf data = {.max = max_bytes};
     pid_t ignored;
 
-    /* What the node has mounted may be closed to this process. */
-    if (local_find_process(r->endpoint.directory, &ignored))
-        return copy_get(r, path, local, max_bytes, err);
-    return local_get_off(r, path, &data, err) < 0
-               ? -1
-               : copy_save(&data, local, err);
+    if (!local_find_process(r->endpoint.directory, &ignored))
+        return local_read_disk(r, path, 0, &data, err) < 0
+                   ? -1
+                   : copy_save(&data, local, err);
+    /* A log needs no program, unless a link may lead off the disk. */
+    if (strncmp(path, LOCAL_LOGS, strlen(LOCAL_LOGS)) == 0 &&
+        local_read_disk(r, path, RESOLVE_NO_SYMLINKS, &data,
+                        &(struct error){0}) == 0)
+        return copy_save(&data, local, err);
+    return copy_get(r, path, local, max_bytes, err);
 }
 
 static void
