@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <math.h>
+#include <pthread.h>
 #include <string.h>
 #include <yaml.h>
 
@@ -472,9 +473,18 @@ yaml_load_file(const char *path, struct error *err)
 json_t *
 yaml_load_data(const char *relative, struct error *err)
 {
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static json_t *loaded; /* a long suite asks for a table in each row */
     CLEANUP_FREE char *path = paths_data(relative);
+    json_t *copy;
 
-    return yaml_load_file(path, err);
+    pthread_mutex_lock(&lock);
+    loaded = loaded ?: json_object();
+    if (json_object_get(loaded, path) == NULL)
+        json_object_set_new_nocheck(loaded, path, yaml_load_file(path, err));
+    copy = json_deep_copy(json_object_get(loaded, path));
+    pthread_mutex_unlock(&lock);
+    return copy;
 }
 
 json_t *

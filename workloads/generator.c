@@ -130,13 +130,16 @@ generator_params(const char *workload, const json_t *params,
             continue;
         }
         while (i < known_count && strcmp(known[i].key, key) != 0)
-            suggest_consider(&close, known[i++].key);
-        suggest_consider(&close, "weights");
-        suggest_consider(&close, "clients");
-        suggest_consider(&close, "rate");
-        if (i == known_count)
+            i++;
+        if (i == known_count) {
+            for (i = 0; i < known_count; i++)
+                suggest_consider(&close, known[i].key);
+            suggest_consider(&close, "weights");
+            suggest_consider(&close, "clients");
+            suggest_consider(&close, "rate");
             return error_key(err, key, "%s: unknown parameter '%s'%s", workload,
                              key, close.text);
+        }
         if (generator_integer(workload, v, key, known[i].min, known[i].max,
                               known[i].ret, err) < 0)
             return -1;

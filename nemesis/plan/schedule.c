@@ -147,10 +147,11 @@ schedule_add_entry(struct planner *p, int64_t duration_ns, struct error *err)
                   SCHEDULE_ENTRIES_MAX);
         return NULL;
     }
-    if (p->entries == NULL)
-        p->entries = xcalloc(SCHEDULE_ENTRIES_MAX, sizeof(*p->entries));
+    if (p->entries == NULL) /* most of it stays untouched */
+        p->entries = xrealloc(NULL, SCHEDULE_ENTRIES_MAX * sizeof(*p->entries));
     e = &p->entries[p->entry_count++];
-    e->duration_min_ns = e->duration_max_ns = duration_ns;
+    *e = (struct schedule_entry){.duration_min_ns = duration_ns,
+                                 .duration_max_ns = duration_ns};
     return e;
 }
 
@@ -168,7 +169,7 @@ schedule_add_track(struct planner *p, const struct block *b, int64_t from_ns,
         return NULL;
     }
     if (p->tracks == NULL)
-        p->tracks = xcalloc(SCHEDULE_TRACKS_MAX, sizeof(*p->tracks));
+        p->tracks = xrealloc(NULL, SCHEDULE_TRACKS_MAX * sizeof(*p->tracks));
     t = &p->tracks[p->track_count++];
     *t = (struct track){.kind = kind,
                         .from_ns = from_ns,
