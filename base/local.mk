@@ -64,6 +64,7 @@ libordeal_base_a_SOURCES = \
 	%D%/text/json-redact.c %D%/text/json-redact.h \
 	%D%/text/redact.c %D%/text/redact.h %D%/text/redact-urls.c \
 	%D%/text/terminal.c %D%/text/terminal.h %D%/text/utf8.h \
+	%D%/text/word-set.c %D%/text/word-set.h \
 	%D%/tree.c %D%/tree.h \
 	%D%/value.c %D%/value.h \
 	%D%/value-text.c %D%/value-text.h

@@ -39,9 +39,12 @@ template_message(const char *line, const char *end)
 {
     static const char *const json[] = {"\"msg\":", "\"message\":", NULL};
     static const char *const logfmt[] = {" msg=", NULL};
+    bool is_json = line < end && *line == '{';
 
-    for (const char *const *key = line < end && *line == '{' ? json : logfmt;
-         *key != NULL; key++) {
+    if (!is_json && memchr(line, '=', (size_t)(end - line)) == NULL)
+        return (struct template_text){line, end, false};
+    for (const char *const *key = is_json ? json : logfmt; *key != NULL;
+         key++) {
         const char *at = memmem(line, (size_t)(end - line), *key, strlen(*key));
 
         if (at == NULL)

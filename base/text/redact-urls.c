@@ -158,7 +158,8 @@ redact_urls(char *text, size_t len)
 {
     bool found;
 
-    if (len == 0 || memchr(text, ':', len) == NULL)
+    if (len == 0 || memchr(text, ':', len) == NULL ||
+        (memchr(text, '/', len) == NULL && memchr(text, '@', len) == NULL))
         return false;
     found = urls_mask_after(text, len, "://");
     found |= urls_mask_before(text, len, "@tcp(");

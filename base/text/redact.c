@@ -285,6 +285,15 @@ redact_learn_material(const char *text, size_t len)
     return found;
 }
 
+/* Each line of a log comes here, and memmem() is slow to start. */
+static char *
+redact_find_armour(const char *text, size_t len)
+{
+    return memchr(text, 'V', len) == NULL ? NULL
+                                          : memmem(text, len, REDACT_KEY_ARMOUR,
+                                                   strlen(REDACT_KEY_ARMOUR));
+}
+
 void
 redact_learn_keys(const char *text, size_t len, unsigned *state)
 {
@@ -296,8 +305,7 @@ redact_learn_keys(const char *text, size_t len, unsigned *state)
         const char *armour;
 
         if (*state == 0) {
-            armour = memmem(text, (size_t)(end - text), REDACT_KEY_ARMOUR,
-                            armour_len);
+            armour = redact_find_armour(text, (size_t)(end - text));
             if (armour == NULL)
                 return;
             if (memmem(text, (size_t)(armour - text), "-----BEGIN ", 11) !=
@@ -331,6 +339,6 @@ redact_log_line(char *line, size_t len, unsigned *state)
         return;
     redact_learn_keys(line, len, state);
     redact(line, len);
-    while ((armour = memmem(line, len, REDACT_KEY_ARMOUR, armour_len)) != NULL)
+    while ((armour = redact_find_armour(line, len)) != NULL)
         memset(armour, '*', armour_len);
 }

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <pthread.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/resource.h>
 
 #include "base/text/phrases.h"
+#include "base/text/word-set.h"
 #include "harness/deployment/note.h"
 #include "harness/deployment/unsupported.h"
 #include "harness/devices/datafs/board.h"
@@ -91,16 +93,25 @@ unsupported_record_limit(const struct node *n, const char *limit, bool at_exit,
     note_record(&note, history);
 }
 
+static struct word_set unsupported_cues;
+
+static void
+unsupported_add_cues(void)
+{
+    static const char *const parts[] = {"sup", "too ", "memory", "bad_alloc",
+                                        NULL};
+
+    word_set_add(&unsupported_cues, parts, 1);
+}
+
 /* A fast test, since every line of every log comes here. */
 static bool
 unsupported_may_match(const char *line)
 {
-    static const char *const parts[] = {"sup", "too ", "memory", "bad_alloc"};
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-        if (strcasestr(line, parts[i]) != NULL)
-            return true;
-    return false;
+    pthread_once(&once, unsupported_add_cues);
+    return word_set_find(&unsupported_cues, line) != 0;
 }
 
 void

@@ -188,10 +188,12 @@ python_next(struct log_draft *d, const char *line)
     return true;
 }
 
-const struct log_syntax log_syntax_python = {.begin = python_begin,
-                                             .next = python_next,
-                                             .end = exception_end,
-                                             .innermost_last = true};
+const struct log_syntax log_syntax_python = {
+    .cues = {LOG_WORDS(PYTHON_TRACEBACK)},
+    .begin = python_begin,
+    .next = python_next,
+    .end = exception_end,
+    .innermost_last = true};
 
 /* ---- Java ---- */
 
@@ -275,4 +277,7 @@ java_begin(struct log_draft *d, const char *line)
 }
 
 const struct log_syntax log_syntax_java = {
-    .begin = java_begin, .next = java_next, .end = exception_end};
+    .cues = {LOG_WORDS("Exception in thread ", " at ", "\tat ")},
+    .begin = java_begin,
+    .next = java_next,
+    .end = exception_end};

@@ -96,38 +96,35 @@ native_is_prose(const char *line)
            log_level_named(word, (size_t)(at - 2 - word)) < LOG_LEVEL_WARNING;
 }
 
+/* clang-format off */
+static const char *const native_assertions[] = {
+    ": Assertion `", "ssertion failed", "ASSERTION FAILED", "Assertion failure",
+    "] Check failed: ", "Invariant failure", "TRAP: failed Assert",
+    "TRAP: FailedAssertion", NULL};
+static const char *const native_sanitizers[] = {
+    "WARNING: DATA RACE", "***: terminated", NULL};
+static const char *const native_panics[] = {
+    "terminate called ", "due to uncaught exception", "Fatal Python error: ",
+    "A fatal error has been detected by the Java", NULL};
+static const char *const native_heap[] = {
+    "free(): ", "malloc(): ", "realloc(): ", "munmap_chunk(): ",
+    "double free or corruption", "corrupted size vs.",
+    "corrupted double-linked list", NULL};
+/* clang-format on */
+
 static const char *
 native_kind(const char *line)
 {
-    /* clang-format off */
-    static const struct {
-        const char *kind, *text;
-    } patterns[] = {
-        {"assertion", ": Assertion `"}, {"assertion", "ssertion failed"},
-        {"assertion", "ASSERTION FAILED"}, {"assertion", "Assertion failure"},
-        {"assertion", "] Check failed: "}, {"assertion", "Invariant failure"},
-        {"assertion", "TRAP: failed Assert"},
-        {"assertion", "TRAP: FailedAssertion"},
-        {"sanitizer", "WARNING: DATA RACE"}, {"sanitizer", "***: terminated"},
-        {"panic", "terminate called "}, {"panic", "due to uncaught exception"},
-        {"panic", "Fatal Python error: "},
-        {"panic", "A fatal error has been detected by the Java"},
-    };
-    static const char *const heap[] = {
-        "free(): ", "malloc(): ", "realloc(): ", "munmap_chunk(): ",
-        "double free or corruption", "corrupted size vs.",
-        "corrupted double-linked list", NULL};
-    /* clang-format on */
     const char *sanitizer = strstr(line, "Sanitizer: ");
 
     if ((sanitizer != NULL && (strstr(line, "ERROR: ") != NULL ||
                                strstr(line, "WARNING: ") != NULL)) ||
-        native_is_undefined_behavior(line) || log_starts_any(line, heap))
+        native_is_undefined_behavior(line) || log_starts_any(line, native_heap))
         return "sanitizer";
-    for (size_t i = 0; i < ARRAY_LEN(patterns); i++)
-        if (strstr(line, patterns[i].text) != NULL)
-            return patterns[i].kind;
-    return NULL;
+    return log_find_any(line, native_assertions) != NULL   ? "assertion"
+           : log_find_any(line, native_sanitizers) != NULL ? "sanitizer"
+           : log_find_any(line, native_panics) != NULL     ? "panic"
+                                                           : NULL;
 }
 
 /* The signal handlers of glog and Abseil log this. The process may survive it.
@@ -219,38 +216,41 @@ native_next(struct log_draft *d, const char *line)
 }
 
 const struct log_syntax log_syntax_native = {
-    .begin = native_begin, .next = native_next, .end = panic_end};
+    .cues = {native_assertions, native_sanitizers, native_panics, native_heap,
+             LOG_WORDS("Sanitizer: ", ": runtime error: ", "*** SIG")},
+    .begin = native_begin,
+    .next = native_next,
+    .end = panic_end};
 
 /* ---- Go ---- */
 
-/* Returns where the message begins. A recovered panic is logged with a prefix.
- */
+static const char *const go_first[] = {"panic: ", "fatal error: ", NULL};
+/* A recovered panic is logged with a prefix. */
+static const char *const go_recovered[] = {
+    "http: panic serving ",
+    "runtime error: invalid memory address",
+    "runtime error: index out of range [",
+    "runtime error: slice bounds out of range",
+    "runtime error: integer divide by zero",
+    "runtime error: makeslice: ",
+    "runtime error: hash of unhashable",
+    "runtime error: negative shift",
+    "runtime error: comparing uncomparable",
+    "runtime error: cannot convert slice",
+    "assignment to entry in nil map",
+    "interface conversion: ",
+    "send on closed channel",
+    "close of closed channel",
+    "close of nil channel",
+    "sync: negative WaitGroup counter",
+    NULL};
+
+/* Returns where the message begins. */
 static const char *
 go_find_panic(const char *line)
 {
-    static const char *const first[] = {"panic: ", "fatal error: ", NULL};
-    static const char *const recovered[] = {
-        "http: panic serving ",
-        "runtime error: invalid memory address",
-        "runtime error: index out of range [",
-        "runtime error: slice bounds out of range",
-        "runtime error: integer divide by zero",
-        "runtime error: makeslice: ",
-        "runtime error: hash of unhashable",
-        "runtime error: negative shift",
-        "runtime error: comparing uncomparable",
-        "runtime error: cannot convert slice",
-        "assignment to entry in nil map",
-        "interface conversion: ",
-        "send on closed channel",
-        "close of closed channel",
-        "close of nil channel",
-        "sync: negative WaitGroup counter"};
-    const char *at = log_starts_any(line, first) ? line : NULL;
-
-    for (size_t i = 0; at == NULL && i < ARRAY_LEN(recovered); i++)
-        at = strstr(line, recovered[i]);
-    return at;
+    return log_starts_any(line, go_first) ? line
+                                          : log_find_any(line, go_recovered);
 }
 
 /* Behind a prefix, "panic: " is a message like any other until a stack with the
@@ -318,7 +318,10 @@ go_next(struct log_draft *d, const char *line)
 }
 
 const struct log_syntax log_syntax_go = {
-    .begin = go_begin, .next = go_next, .end = panic_end};
+    .cues = {go_first, go_recovered, LOG_WORDS("goroutine ")},
+    .begin = go_begin,
+    .next = go_next,
+    .end = panic_end};
 
 /* ---- Rust ---- */
 
@@ -352,8 +355,10 @@ rust_next(struct log_draft *d, const char *line)
     return true;
 }
 
-const struct log_syntax log_syntax_rust = {
-    .begin = rust_begin, .next = rust_next, .end = panic_end};
+const struct log_syntax log_syntax_rust = {.cues = {LOG_WORDS("panicked at ")},
+                                           .begin = rust_begin,
+                                           .next = rust_next,
+                                           .end = panic_end};
 
 /* ---- Erlang ---- */
 
@@ -454,7 +459,10 @@ erlang_end(struct log_draft *d)
 }
 
 const struct log_syntax log_syntax_erlang = {
-    .begin = erlang_begin, .next = erlang_next, .end = erlang_end};
+    .cues = {LOG_WORDS(" exception e", "crasher: ", "with exit value:")},
+    .begin = erlang_begin,
+    .next = erlang_next,
+    .end = erlang_end};
 
 /* ---- Elixir ---- */
 
@@ -497,8 +505,10 @@ elixir_next(struct log_draft *d, const char *line)
     return true;
 }
 
-const struct log_syntax log_syntax_elixir = {
-    .begin = elixir_begin, .next = elixir_next, .end = erlang_end};
+const struct log_syntax log_syntax_elixir = {.cues = {LOG_WORDS("** (")},
+                                             .begin = elixir_begin,
+                                             .next = elixir_next,
+                                             .end = erlang_end};
 
 /* ---- supervisors ---- */
 
@@ -549,8 +559,11 @@ supervisor_next(struct log_draft *d, const char *line)
            d->line_count < ERLANG_LINES_MAX;
 }
 
-const struct log_syntax log_syntax_supervisor = {.begin = supervisor_begin,
-                                                 .next = supervisor_next};
+const struct log_syntax log_syntax_supervisor = {
+    .cues = {LOG_WORDS("max_restart_intensity", " exited: shutdown",
+                       "gave up: ")},
+    .begin = supervisor_begin,
+    .next = supervisor_next};
 
 bool
 log_begins_panic(const char *line)

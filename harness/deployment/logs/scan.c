@@ -9,11 +9,13 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <pthread.h>
 
 #include "base/arena.h"
 #include "base/cleanup.h"
 #include "base/text/phrases.h"
 #include "base/text/redact.h"
+#include "base/text/word-set.h"
 #include "harness/deployment/logs/syntax.h"
 
 /* A long quote keeps these first lines, whichever end of the rest it drops. */
@@ -42,6 +44,36 @@ static const struct log_syntax *const scan_syntaxes[] = {
     &log_syntax_go,     &log_syntax_erlang,    &log_syntax_elixir,
     &log_syntax_native, &log_syntax_supervisor};
 
+/* A group for each syntax, by its index, and these. */
+#define SCAN_ALARMING (1u << ARRAY_LEN(scan_syntaxes))
+#define SCAN_STACK (SCAN_ALARMING << 1)
+static struct word_set scan_cues;
+
+/* How the first line of a stack begins. */
+static const char *const scan_stack_firsts[] = {"Traceback (most", "goroutine ",
+                                                "\tat ", "thread '", NULL};
+
+static void
+scan_add_cues(void)
+{
+    for (size_t i = 0; i < ARRAY_LEN(scan_syntaxes); i++)
+        for (size_t k = 0; k < LOG_CUE_LISTS_MAX; k++)
+            if (scan_syntaxes[i]->cues[k] != NULL)
+                word_set_add(&scan_cues, scan_syntaxes[i]->cues[k], 1u << i);
+    word_set_add(&scan_cues, LOG_WORDS("panic", "fatal"), SCAN_ALARMING);
+    word_set_add(&scan_cues, scan_stack_firsts, SCAN_STACK);
+}
+
+const char *
+log_find_any(const char *text, const char *const words[])
+{
+    const char *at = NULL;
+
+    for (; at == NULL && *words != NULL; words++)
+        at = strstr(text, *words);
+    return at;
+}
+
 bool
 log_has_any(const char *text, const char *const words[])
 {
@@ -55,7 +87,7 @@ bool
 log_starts_any(const char *text, const char *const prefixes[])
 {
     for (; *prefixes != NULL; prefixes++)
-        if (log_starts(text, *prefixes))
+        if (*text == **prefixes && log_starts(text, *prefixes))
             return true;
     return false;
 }
@@ -186,16 +218,15 @@ scan_remember(struct log_scan *s, const char *line)
 /* A line outside of reports is a finding by the system's own patterns. One with
  * an alarming word is none, but can be the last words before an exit. */
 static void
-scan_single_line(struct log_scan *s, const char *line)
+scan_single_line(struct log_scan *s, const char *line, uint32_t cues)
 {
-    static const char *const alarming[] = {"panic", "fatal", NULL};
     bool finding = crash_rules_fatal(s->rules, line) &&
                    !crash_rules_ignore(s->rules, line);
     CLEANUP_FREE struct log_report *r = NULL;
 
     if (!finding)
         scan_error_line(s, line);
-    if (!finding && !log_has_any(line, alarming))
+    if (!finding && (cues & SCAN_ALARMING) == 0)
         return;
     r = xcalloc(1, sizeof(*r));
     r->kind = finding ? "fatal" : "message";
@@ -221,17 +252,14 @@ log_skip_prefix(const char *line, const char *prefix)
 /* A supervisor or a logger may put its time and level before each line of a
  * stack. Returns the line without them. */
 static const char *
-scan_learn_prefix(struct log_draft *d, const char *line)
+scan_learn_prefix(struct log_draft *d, const char *line, uint32_t cues)
 {
-    static const char *const firsts[] = {"Traceback (most", "goroutine ",
-                                         "\tat ", "thread '"};
-    const char *at = NULL;
+    const char *at =
+        (cues & SCAN_STACK) == 0 ? NULL : log_find_any(line, scan_stack_firsts);
 
-    for (size_t i = 0; at == NULL && i < ARRAY_LEN(firsts); i++)
-        at = strstr(line, firsts[i]);
     if (at == NULL || at - line >= LOG_PREFIX_MAX || at == log_trim(line))
         at = line;
-    snprintf(d->prefix, sizeof(d->prefix), "%.*s", (int)(at - line), line);
+    *(char *)mempcpy(d->prefix, line, (size_t)(at - line)) = '\0';
     return at;
 }
 
@@ -241,6 +269,7 @@ scan_line(struct log_scan *s, const char *line)
     struct log_draft *d = &s->draft;
     const char *bare = line;
     unsigned stray = d->stray;
+    uint32_t cues = word_set_find(&scan_cues, line);
 
     if (s->syntax != NULL &&
         !s->syntax->next(d, log_skip_prefix(line, d->prefix)))
@@ -248,14 +277,15 @@ scan_line(struct log_scan *s, const char *line)
     /* A fatal line interleaved with a stack trace is its own finding. */
     if (d->unfinished && d->stray > stray &&
         crash_rules_fatal(s->rules, line)) {
-        scan_single_line(s, line);
+        scan_single_line(s, line, cues);
         return;
     }
     if (s->syntax == NULL)
-        bare = scan_learn_prefix(d, line);
+        bare = scan_learn_prefix(d, line, cues);
     for (size_t i = 0; s->syntax == NULL && i < ARRAY_LEN(scan_syntaxes); i++) {
-        if (!scan_syntaxes[i]->begin(d, line) &&
-            (bare == line || !scan_syntaxes[i]->begin(d, bare)))
+        if ((cues >> i & 1) == 0 ||
+            (!scan_syntaxes[i]->begin(d, line) &&
+             (bare == line || !scan_syntaxes[i]->begin(d, bare))))
             continue;
         s->syntax = scan_syntaxes[i];
         d->record_level = s->record_level;
@@ -268,7 +298,7 @@ scan_line(struct log_scan *s, const char *line)
         scan_quote(s, line);
         d->line_count++;
     } else {
-        scan_single_line(s, line);
+        scan_single_line(s, line, cues);
         scan_remember(s, line);
     }
 }
@@ -330,7 +360,7 @@ log_scan_line(struct log_scan *s, const char *line, int64_t now_ns)
     }
     scan_end(s);
     scan_end_error(s);
-    scan_single_line(s, line);
+    scan_single_line(s, line, word_set_find(&scan_cues, line));
     if (crash_rules_fatal(s->rules, line) || crash_rules_ignore(s->rules, line))
         return;
     scan_remember(s, line);
@@ -351,8 +381,10 @@ log_scan_idle(struct log_scan *s, int64_t now_ns)
 struct log_scan *
 log_scan_new(const struct crash_rules *rules, log_scan_sink *sink, void *ctx)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
     struct log_scan *s = xcalloc(1, sizeof(*s));
 
+    pthread_once(&once, scan_add_cues);
     s->rules = rules;
     s->sink = sink;
     s->ctx = ctx;

@@ -6,14 +6,13 @@
 
 #include "base/arena.h"
 #include "base/array.h"
+#include "base/hash.h"
 #include "harness/deployment/logs/stream.h"
-#include "nemesis/harm/follow.h"
 
 static void
 stream_end_line(struct log_stream *s, log_stream_sink *sink, void *ctx)
 {
-    uint32_t hash =
-        (uint32_t)(follow_hash(0, buf_text(&s->line), s->line.len) >> 16);
+    uint32_t hash = (uint32_t)bytes_hash(buf_text(&s->line), s->line.len, 0);
 
     if (s->next < s->count && s->hashes[s->next] == hash) {
         s->next++;

@@ -44,7 +44,11 @@ struct log_draft {
     bool explained;  /* it names an error that faults cause */
 };
 
+#define LOG_CUE_LISTS_MAX 5
+
 struct log_syntax {
+    /* begin() sees only lines with one of these words. Lists end with NULL. */
+    const char *const *cues[LOG_CUE_LISTS_MAX];
     /* Whether 'line' begins a report. If not, 'd' is unchanged. */
     bool (*begin)(struct log_draft *d, const char *line);
     /* Whether 'line' continues the report. */
@@ -75,7 +79,10 @@ bool log_is_outage(const char *message);
  * digits are; else the line. */
 const char *log_skip_prefix(const char *line, const char *prefix);
 
+#define LOG_WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
 /* The lists end with NULL. */
+const char *log_find_any(const char *text, const char *const words[]);
 bool log_has_any(const char *text, const char *const words[]); /* in any case */
 bool log_starts_any(const char *text, const char *const prefixes[]);
 

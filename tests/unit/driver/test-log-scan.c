@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/rng.h"
+#include "base/text/word-set.h"
 #include "harness/deployment/logs/scan.h"
 #include "harness/deployment/logs/stream.h"
 #include "tests/lib/seed.h"
@@ -206,6 +207,36 @@ test_each_line_is_delivered_once(void)
     }
 }
 
+/* '@' and '`' differ in the same bit as the cases. */
+static void
+draw_text(struct rng *rng, char *ret, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        ret[i] = "aAb@`\xc3"[rng_below(rng, 6)];
+    ret[len] = '\0';
+}
+
+static void
+test_a_word_set_finds_what_strcasestr_finds(void)
+{
+    struct rng rng;
+
+    rng_init(&rng, test_case_seed(1));
+    for (unsigned round = 0; round < 2000; round++) {
+        struct word_set set = {0};
+        char words[32][8], text[64];
+        uint32_t expected = 0;
+
+        draw_text(&rng, text, rng_below(&rng, sizeof(text)));
+        for (unsigned i = 0; i < 32; i++) {
+            draw_text(&rng, words[i], 3 + rng_below(&rng, 4));
+            word_set_add(&set, (const char *const[]){words[i], NULL}, 1u << i);
+            expected |= (uint32_t)(strcasestr(text, words[i]) != NULL) << i;
+        }
+        CHECK_INT(word_set_find(&set, text), expected);
+    }
+}
+
 /* With arguments, prints the findings and suspects of these log files. */
 int
 main(int argc, char *argv[])
@@ -231,6 +262,7 @@ main(int argc, char *argv[])
     RUN(test_wrong_rules_are_refused);
     RUN(test_a_quiet_log_ends_only_a_whole_report);
     RUN(test_damaged_logs);
+    RUN(test_a_word_set_finds_what_strcasestr_finds);
     RUN(test_each_line_is_delivered_once);
     free(samples);
     buf_release(&found);
