@@ -205,7 +205,8 @@ glance_count_rows(const char *line, size_t width)
     return MAX(1, howmany(strlen(line), width));
 }
 
-/* Returns the part with the most lines for its weight, or 'count'. */
+/* Returns the part with the most lines for its weight, or 'count'. A part keeps
+ * its last line while another has more, and the lightest loses that first. */
 static size_t
 glance_choose_cut(const struct glance_part *parts,
                   const struct glance_lines *lines, size_t count)
@@ -216,6 +217,12 @@ glance_choose_cut(const struct glance_part *parts,
         if (parts[i].weight > 0 && lines[i].shown > 1 &&
             (most == count || lines[i].shown * parts[most].weight >=
                                   lines[most].shown * parts[i].weight))
+            most = i;
+    if (most < count)
+        return most;
+    for (size_t i = 0; i < count; i++)
+        if (parts[i].weight > 0 && lines[i].shown > 0 &&
+            (most == count || parts[i].weight <= parts[most].weight))
             most = i;
     return most;
 }

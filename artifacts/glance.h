@@ -25,7 +25,7 @@ void glance_put_others(struct buf *out, const struct workload_result *r,
 void glance_list_exceptions(struct buf *out, const struct workload_result *r);
 
 /* Some lines of a screen. Where rows are short, parts get them in proportion to
- * their weights, and at least one. A part of weight 0 stays whole. */
+ * their weights, and if possible one. A part of weight 0 stays whole. */
 struct glance_part {
     struct buf text;
     unsigned weight;

@@ -13,6 +13,8 @@
 #include "base/text/quote.h"
 
 #define HELD_PAGE_COLUMNS 120
+/* The checks are cut only when all other parts are down to one line. */
+#define HELD_SCREEN_WEIGHT 100
 #define HELD_OBSCURED_REMEDY "fix that bug, or test without those faults"
 
 /* The classes of fault and the workloads in which a known finding obscured a
@@ -259,11 +261,28 @@ held_report(struct doc *parent, const json_t *properties,
         return;
     r = held_load(properties);
     glance = doc_only(doc_add(parent, DOC_LINES, "anomalies\n"), DOC_SCREEN);
-    glance_put_anomalies(&glance->text, r, layout.width);
+    glance_put_anomalies(&doc_weigh(glance, HELD_SCREEN_WEIGHT, false)->text, r,
+                         layout.width);
     glance_put_others(&glance->text, r, layout.width, (int)layout.indent);
     held_put_claims(&claims, properties, "\n");
     doc_items(doc_only(doc_add(parent, DOC_SECTION, NULL), DOC_LOG), "held",
               buf_text(&claims));
+}
+
+struct doc *
+held_report_broken(struct doc *parent, const json_t *properties)
+{
+    struct doc *fact = doc_weigh(doc_fact(parent, "broken", NULL), 3, false);
+    CLEANUP(strings_release) struct strings seen = {0};
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (properties, i, item)
+        if (json_get_is(item, "state", "violated") &&
+            strings_add(&seen, json_get_text(item, "text")))
+            buf_printf(&fact->text, "%s\"%s\"", seen.count > 1 ? ", " : "",
+                       json_get_text(item, "text"));
+    return fact;
 }
 
 /* A pipe has the exceptions in its lines "held". */

@@ -17,6 +17,9 @@ void held_put_claims(struct buf *out, const json_t *properties,
 void held_put_untested(struct buf *out, const json_t *properties, bool all,
                        const char *prefix);
 
+/* Adds a fact with the violated properties, and returns it. */
+struct doc *held_report_broken(struct doc *parent, const json_t *properties);
+
 /* Each adds to a report. For terminals, what has held: */
 void held_report(struct doc *parent, const json_t *properties,
                  struct doc_layout layout);

@@ -60,6 +60,21 @@ never_ran_lacks_faults(const json_t *state)
            !json_get_is(state, "status", "violation");
 }
 
+const char *
+never_ran_find_cause(const json_t *state)
+{
+    const json_t *note =
+        json_array_get(json_get_path(state, "parts", "notes"), 0);
+    const json_t *gap = json_array_get(json_object_get(state, "gaps"), 0);
+
+    if (json_get_string(state, "stale") != NULL)
+        return json_get_string(state, "stale");
+    if (note != NULL || gap != NULL)
+        return json_get_text(note ?: gap, "text");
+    return never_ran_lacks_faults(state) ? "no fault was tested to a verdict"
+                                         : NULL;
+}
+
 void
 never_ran_put(struct buf *out, const json_t *state)
 {

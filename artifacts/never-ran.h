@@ -22,5 +22,7 @@ void never_ran_put(struct buf *out, const json_t *state);
  * why there is no pass, so it disregards the faults of a calibration or a state
  * sweep, which may have caused a violation. */
 bool never_ran_lacks_faults(const json_t *state);
+/* Returns the first reason why the result is incomplete, or NULL. */
+const char *never_ran_find_cause(const json_t *state);
 
 #endif

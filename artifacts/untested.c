@@ -78,6 +78,9 @@ static void
 untested_note_class(json_t *by_reason, const json_t *gate, const char *class)
 {
     const json_t *promises = json_object_get(gate, "promises"), *promise;
+    const char *name =
+        string_is(class, "none") ? "a run without faults" : class;
+    CLEANUP(buf_release) struct buf why = {.max = DOC_BYTES_MAX};
     const char *rowless = NULL;
     bool has_row = false;
     size_t i;
@@ -90,14 +93,17 @@ untested_note_class(json_t *by_reason, const json_t *gate, const char *class)
         const json_t *cell = json_get_path(promise, "cells", class);
 
         if (untested_has_row(gate, promise, class)) {
-            untested_add_once(by_reason, json_get_text(cell, "why"), class);
+            untested_add_once(by_reason, json_get_text(cell, "why"), name);
             has_row = true;
         } else if (json_get_string(cell, "untestable") == NULL) {
             rowless = json_get_text(cell, "why");
         }
     }
-    if (!has_row && rowless != NULL)
-        untested_add_once(by_reason, rowless, class);
+    if (has_row || rowless == NULL || string_is(class, "none"))
+        return;
+    buf_puts(&why, rowless);
+    untested_put_filter(&why, " with ", gate);
+    untested_add_once(by_reason, buf_text(&why), name);
 }
 
 static void

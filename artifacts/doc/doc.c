@@ -10,6 +10,9 @@
 #include "base/file.h"
 #include "base/paths.h"
 #include "base/text/quote.h"
+#include "base/text/utf8.h"
+
+#define DOC_SENTENCE_MAX 400
 
 struct doc *
 doc_new(void)
@@ -106,6 +109,19 @@ doc_link(struct doc *parent, const char *target, const char *fmt, ...)
     DOC_APPEND(d, parent, DOC_LINK, fmt);
     string_set(&d->target, target);
     return d;
+}
+
+struct doc *
+doc_sentence(struct doc *root, const char *text)
+{
+    struct doc *first = doc_add(root, DOC_PARAGRAPH, NULL);
+    size_t len = utf8_cut(text, strlen(text), DOC_SENTENCE_MAX);
+
+    return doc_add(doc_mark(first, "decision", NULL), DOC_STRONG, "%.*s%s",
+                   (int)len, text,
+                   text[len] != '\0'                 ? " ..."
+                   : len > 0 && text[len - 1] == '.' ? ""
+                                                     : ".");
 }
 
 static bool

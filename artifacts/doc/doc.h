@@ -90,6 +90,9 @@ struct doc *doc_item(struct doc *parent, const char *label, const char *fmt,
 /* It is plain text where the target is NULL or does not exist. */
 struct doc *doc_link(struct doc *parent, const char *target, const char *fmt,
                      ...) PRINTF_LIKE(3, 4);
+/* Appends the report's first sentence, which says what happened, and returns
+ * its span. A screen shows it whole, so a long text is cut. */
+struct doc *doc_sentence(struct doc *root, const char *text);
 /* Appends a text from a user, which is a link if it is an http(s) URL. */
 void doc_web_link(struct doc *parent, const char *text);
 /* Appends a link to each of these files that 'dir' has. */

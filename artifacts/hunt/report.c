@@ -87,7 +87,7 @@ hunt_add_finding(struct doc *parent, const json_t *hunt, const json_t *finding,
                  known ?: "");
     first = card->parts.count;
     doc_only(doc_fact(card, "found", "%.400s", json_get_text(finding, "text")),
-             leads ? DOC_FILES : DOC_ALL);
+             leads ? DOC_FILES : DOC_DETAIL);
     hunt_report_add_steps(card, finding, dir);
     hunt_report_add_facts(card, hunt, finding);
     doc_link(doc_only(doc_fact(card, "bundle", NULL), DOC_DETAIL), page, "%s",
@@ -123,15 +123,26 @@ hunt_report_add_findings(struct doc *parent, const json_t *hunt,
 
 /* ---- the whole ---- */
 
+/* Returns why a hunt without a finding has not passed, or NULL. */
+static const char *
+hunt_find_cause(const json_t *hunt)
+{
+    const json_t *problem = json_array_find(json_object_get(hunt, "problems"),
+                                            "status", hunt_report_status(hunt));
+
+    return json_get_string(problem, "text") ?: never_ran_find_cause(hunt);
+}
+
 void
 hunt_report_put_sentence(const json_t *hunt, struct buf *out)
 {
     const json_t *lead = hunt_report_lead(hunt);
-    const char *status = hunt_report_status(hunt);
+    const char *status = hunt_report_status(hunt),
+               *cause = hunt_find_cause(hunt);
 
     if (lead != NULL) {
         buf_printf(
-            out, "%s broke a promise: %.400s", json_get_text(hunt, "system"),
+            out, "%s broke a promise: %s", json_get_text(hunt, "system"),
             json_get_string_or(lead, "text", json_get_text(lead, "title")));
         return;
     }
@@ -145,7 +156,8 @@ hunt_report_put_sentence(const json_t *hunt, struct buf *out)
     else if (string_is(status, "interrupted"))
         buf_puts(out, ", and was interrupted");
     else if (!string_is(status, "passed") && !string_is(status, "running"))
-        buf_puts(out, ", but that is no pass");
+        buf_printf(out, ", but that is no pass%s%s", cause == NULL ? "" : ": ",
+                   cause ?: "");
 }
 
 static void
@@ -153,12 +165,11 @@ hunt_add_opening(struct doc *root, const json_t *hunt, const char *dir)
 {
     const char *status = hunt_report_status(hunt);
     CLEANUP_FREE char *class = xasprintf("badge %s", status);
-    struct doc *first = doc_add(root, DOC_PARAGRAPH, NULL);
-    struct buf *line = doc_buf(first, DOC_STRONG);
+    CLEANUP(buf_release) struct buf sentence = {.max = DOC_BYTES_MAX};
+    struct buf *line;
 
-    hunt_report_put_sentence(hunt, line);
-    buf_puts(line, line->data[line->len - 1] == '.' ? "" : ".");
-    doc_weigh(doc_mark(first, "decision", NULL), 6, false);
+    hunt_report_put_sentence(hunt, &sentence);
+    doc_sentence(root, buf_text(&sentence));
     /* A search that finds nothing has proven nothing. */
     if (!string_is(status, "passed")) {
         doc_mark(doc_add(root, DOC_PLAIN, "%s", status), NULL, class);
@@ -214,6 +225,7 @@ hunt_report_new(const json_t *hunt, const char *dir, struct doc_layout layout)
 
     hunt_add_opening(root, hunt, dir);
     hunt_report_add_findings(root, hunt, dir);
+    held_report_broken(root, properties);
     s = doc_add(root, DOC_SECTION, "Over all gates and hunts");
     tracked_report(doc_weigh(s, 2, false), &tracked, false);
     tracked_report_next(

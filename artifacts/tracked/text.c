@@ -204,7 +204,8 @@ tracked_report(struct doc *parent, const struct tracked *t, bool of_gate)
         return all;
     record = tracked_explain_record(t->record);
     if (of_gate || t->record->damaged.count > 0)
-        doc_only(doc_fact(all, "record", "%s", record), DOC_TEXT);
+        doc_only(doc_fact(all, "record", "%s", record),
+                 t->record->damaged.count > 0 ? DOC_TEXT : DOC_LOG);
     legend = doc_add(all, DOC_PARAGRAPH, "On record: %s.", record);
     doc_only(doc_mark(legend, NULL, "dim"), DOC_FILES);
     if (t->findings.count > 0)

@@ -43,7 +43,7 @@ commit 'Check the log at a restart'
 check_status 'the candidate is refused' 1 gate 1
 check_status 'and again with a lucky seed' 1 gate 10
 sed 's/^/# /' out
-check 'with which its row passes' grep -q '| passed | restarts |' runs/gates/*/summary.md
+check 'with which its row passes' grep -q '| passed | \[restarts]' runs/gates/*/summary.md
 sed -i '/seen/d' kv/system.yaml
 commit 'Fix the check of the log'
 check_status 'the fix is released' 0 gate 1

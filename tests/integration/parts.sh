@@ -66,7 +66,7 @@ check 'it ends when its last part did' json_is out 'j["ended_at"].startswith("20
 check 'the merge has the schema' has_schema gate.json out
 check 'JUnit has all rows' grep -l 'tests="3" failures="0" errors="0"' merged/gates/*/junit.xml
 check_status 'a missing part is no pass' 4 merge downloads/2
-check 'the summary names it' grep -l '^# insufficient: .*part 1/2 is missing' merged/gates/*/summary.md
+check 'the summary names it' grep -l '^\*\*There is too little evidence .*part 1/2 is missing' merged/gates/*/summary.md
 
 checkout bad
 sed -i 's/^start: /start: BUG=invent /' bad/kv/system.yaml
@@ -87,6 +87,6 @@ check 'the merged hunt has the schema' has_schema hunt.json out
 
 check_status 'a hunt without its provider is infra' 3 \
     env PATH=/nonexistent "$ordeal" hunt replica --time 1s --output hunted
-check 'and begins with the cause' sh -c 'head -n 1 out | grep "^no verdict .*no bwrap"'
+check 'and begins with the cause' sh -c 'head -n 1 out | grep "no pass: .*no bwrap"'
 check 'nothing is left' nothing_left
 done_testing

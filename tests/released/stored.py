@@ -5,8 +5,11 @@ Together they are a user's working directory, with gates, hunts and a shrink tha
 interrupted or ran in parts. Each point runs this build in a copy of its own, and returns what
 is wrong.
 """
+import contextlib
 import glob
 import hashlib
+import html
+import http.client
 import json
 import os
 import subprocess
@@ -392,6 +395,44 @@ def deterministic_replay(home: Home) -> list[str]:
                        explained=(replay["identical"] or "changed: Ordeal" in done.stderr, True))
 
 
+def unshown(ordeal: str, root: Path, env: dict[str, str]) -> list[str]:
+    """Returns what 'ordeal serve' omits of the runs, gates and hunts below the directory.
+
+    It does not list the trials of shrinks and bisections.
+    """
+    results = [(kind, path) for kind, pattern in (("gates", "gates/*/gate.json"),
+                                                  ("hunts", "hunts/*/hunt.json"),
+                                                  ("runs", "2*/manifest.json"))
+               for path in root.glob(f"**/{pattern}")
+               if not {"shrinks", "bisects"} & {*path.relative_to(root).parts}]
+    wrong = [] if results else ["no result is stored"]
+    with subprocess.Popen([ordeal, "serve", ".", "--port", "0"], cwd=root, env=env,
+                          stdout=subprocess.PIPE, text=True) as server:
+        try:
+            assert server.stdout
+            address = server.stdout.readline().split("/")[2]
+            for kind, path in results:
+                state, place = load(str(path)), path.parent.relative_to(root)
+                with contextlib.closing(http.client.HTTPConnection(address)) as connection:
+                    connection.request("GET", f"/{kind}/{place}/")
+                    page = html.unescape(connection.getresponse().read().decode())
+                if kind == "runs":
+                    wanted = [f'badge {state["status"]}',
+                              *(one["checker"] for one in state.get("checkers", [])
+                                if one["verdict"] != "not_applicable")]
+                else:
+                    wanted = ['id="decision"', *(row["scenario"] for row in state.get("rows", []))]
+                    wanted += [f.get("signature") or f["title"] for f in state.get("findings", [])]
+                wrong += [f"{place} lacks {text}" for text in wanted if text not in page]
+        finally:
+            server.terminate()
+    return wrong
+
+
+def pages(home: Home) -> list[str]:
+    return unshown(home.ordeal, Path(home.path), home.env)
+
+
 class Point(NamedTuple):
     name: str
     file: str  # only a release with this file has the point
@@ -421,6 +462,7 @@ POINTS = [
     Point("a killed part is continued", "home/parts.yaml", NODES, continued_part),
     Point("the parts of a hunt merge", "home/parts.yaml", [], hunt_parts),
     Point("the merges of parts open", "home/parts.yaml", NODES, merges),
+    Point("runs, gates and hunts are shown", "written.tar.xz", [], pages),
     Point("a deterministic bundle opens", "deterministic.tar.xz", [], deterministic_record),
 ]
 if os.environ.get("ORDEAL_NIGHTLY"):

@@ -163,7 +163,7 @@ def test_the_page_opens_with_decision_commit_changes_and_failures(w: World) -> N
     assert "does not decide a release" in page(w)
     w.run(ROWS, VIOLATION)
     assert_in_order(page(w), "violation", "Do not release", bad, "build", "last pass", good,
-                    "commits since", "Cache <script>", "changed since", "server\n", "Row 2: b",
+                    "commits since", "Cache <script>", "changed since", "server", "Row 2: b",
                     STALE, "repeat", "All rows")
     assert "<script" not in page(w) and "Row 1:" not in page(w)
 

@@ -68,7 +68,7 @@ def test_a_limit_is_enforced_for_its_class(w: World) -> None:
     assert [row["status"] for row in state["rows"]] == ["violation", "passed"]
     out = w.run(ROWS, VIOLATION, failover_ms=20_000).out
     assert "max_outage is 8 s" in out and "\nopen     max_outage: crash" in out, out
-    assert "\nnew " not in out, out
+    assert "\nnew " not in out and '\nbroken   "max_outage"' in out, out
     w.write("kv/known-findings.yaml", [{"signature": "max_outage: crash", "link": "issue"}])
     gate(w, failover_ms=20_000)
 

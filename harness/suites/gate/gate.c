@@ -58,14 +58,9 @@ gate_close(struct gate *g)
 /* ---- the end ---- */
 
 static int
-gate_write(const struct gate *g, const char *path,
-           void (*render)(struct buf *, const struct gate_state *),
-           struct error *err)
+gate_write(const char *path, const struct buf *text, struct error *err)
 {
-    CLEANUP(buf_release) struct buf out = {.max = GATE_REPORT_BYTES_MAX};
-
-    render(&out, g->state);
-    return file_write_atomic(path, buf_text(&out), out.len, 0644, err);
+    return file_write_atomic(path, buf_text(text), text->len, 0644, err);
 }
 
 /* With --claims, the text may be longer than a screen. */
@@ -85,22 +80,26 @@ gate_write_reports(const struct gate *g, struct error *err)
 {
     CLEANUP_FREE char *junit = xasprintf("%s/junit.xml", g->dir);
     CLEANUP_FREE char *metrics = xasprintf("%s/metrics.prom", g->dir);
+    CLEANUP(buf_release) struct buf cases = {.max = GATE_REPORT_BYTES_MAX};
+    CLEANUP(buf_release) struct buf samples = {.max = GATE_REPORT_BYTES_MAX};
     CLEANUP(doc_free_p) struct doc *report = NULL;
+    const struct gate_source source = {.state = g->state,
+                                       .ledger = &g->pool.ledger,
+                                       .dir = g->dir,
+                                       .home = ".",
+                                       .layout = gate_layout(g),
+                                       .claims = g->options->claims};
     struct error why = {0};
 
-    if (gate_write(g, junit, gate_junit, err) < 0 ||
-        gate_write(g, metrics, gate_metrics, err) < 0)
+    gate_junit(&cases, &source);
+    gate_metrics(&samples, g->state);
+    if (gate_write(junit, &cases, err) < 0 ||
+        gate_write(metrics, &samples, err) < 0)
         return NULL;
     if (g->options->metrics != NULL &&
-        gate_write(g, g->options->metrics, gate_metrics, &why) < 0)
+        gate_write(g->options->metrics, &samples, &why) < 0)
         log_warning("gate", "--metrics: %s, continuing", why.text);
-    report =
-        gate_report_new(&(struct gate_source){.state = g->state,
-                                              .ledger = &g->pool.ledger,
-                                              .dir = g->dir,
-                                              .home = ".",
-                                              .layout = gate_layout(g),
-                                              .claims = g->options->claims});
+    report = gate_report_new(&source);
     return doc_save(report, g->dir, err) < 0 ? NULL : TAKE(report);
 }
 

@@ -36,7 +36,7 @@ struct doc *gate_report_load(const char *dir,
 /* Appends the last line of the screen, without its end. */
 void gate_last_line(struct buf *out, const struct gate_state *state);
 
-void gate_junit(struct buf *out, const struct gate_state *state);
+void gate_junit(struct buf *out, const struct gate_source *s);
 void gate_metrics(struct buf *out,
                   const struct gate_state *state); /* Prometheus */
 

@@ -144,6 +144,10 @@ candidate_add_list(struct doc *parent, const char *label,
 {
     struct doc *to = doc_fact(parent, label, NULL);
 
+    if (lines->count == 1) {
+        buf_puts(&to->text, lines->items[0]);
+        return;
+    }
     for (size_t i = 0; i < lines->count && i < CANDIDATE_FILES_MAX; i++) {
         if (i == CANDIDATE_LINES_SHOWN)
             to = doc_add(to, DOC_FOLD, "%zu more", lines->count - i);
@@ -171,19 +175,24 @@ candidate_add_commit(struct doc *line, const struct gate_commit *commit)
     }
 }
 
+/* A run that did not record the version adds no further build. */
 static void
 candidate_add_builds(struct doc *parent, const struct builds *all)
 {
-    CLEANUP(strings_release) struct strings lines = {0};
+    CLEANUP(strings_release) struct strings lines = {0}, inputs = {0};
 
-    for (size_t i = 0; i < all->count; i++) {
-        const char *const *parts = all->subjects[i].build.parts;
-        CLEANUP_FREE char *line =
-            xasprintf("%.*s %s", CANDIDATE_DIGEST_LEN,
-                      parts[BUILD_INPUTS] ?: "", parts[BUILD_VERSION] ?: "");
+    for (int bare = 0; bare < 2; bare++)
+        for (size_t i = 0; i < all->count; i++) {
+            const char *const *parts = all->subjects[i].build.parts;
+            const char *version = parts[BUILD_VERSION] ?: "";
+            CLEANUP_FREE char *line =
+                xasprintf("%.*s %s", CANDIDATE_DIGEST_LEN,
+                          parts[BUILD_INPUTS] ?: "", version);
 
-        strings_add(&lines, line);
-    }
+            if ((version[0] == '\0') == bare &&
+                (strings_add(&inputs, parts[BUILD_INPUTS] ?: "") || !bare))
+                strings_add(&lines, line);
+        }
     candidate_add_list(parent, "build", &lines);
 }
 

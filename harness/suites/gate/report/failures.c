@@ -21,6 +21,7 @@
 /* A pipe gets so many failed rows, and the others if a suite has so few. */
 #define FAILURES_ROWS_MAX 5
 #define FAILURES_SUITE_MAX 15
+#define FAILURES_SAID_MAX 300
 
 /* ---- which row, and why ---- */
 
@@ -207,15 +208,18 @@ report_add_row(const struct gate_report *r, struct doc *parent,
                const struct gate_row *row)
 {
     const char *bundle = gate_row_attempt(row)->bundle;
-    struct doc *fact = doc_fact(parent, gate_row_word(row), NULL);
+    struct doc *fact = doc_fact(parent, gate_row_word(row), NULL), *why;
 
     report_link(fact, bundle, row->scenario);
     if (row->bug != NULL && row->bug[0] != '\0')
         doc_add(fact, DOC_PLAIN, ", bug %s", row->bug);
     if (failures_rank(row) == 0)
         return;
-    if (row != r->lead || row->state != ROW_DONE || r->state->error != NULL)
-        report_put_reason(doc_buf(fact, DOC_PARAGRAPH), r, row);
+    report_put_reason(&(why = doc_add(fact, DOC_PARAGRAPH, NULL))->text, r,
+                      row);
+    /* The first sentence has that of the lead, unless it is long. */
+    if (row == r->lead && row->state == ROW_DONE && r->state->error == NULL)
+        doc_only(why, why->text.len > FAILURES_SAID_MAX ? DOC_LOG : 0);
     if (bundle != NULL && bundle[0] != '\0')
         report_link_path(
             r, doc_only(doc_add(fact, DOC_PARAGRAPH, NULL), DOC_TEXT), bundle);

@@ -64,10 +64,11 @@ opening_find_cause(const struct gate_report *r)
     for (size_t i = 0; i < state->gaps.count; i++)
         if (state->gaps.items[i].kind == GAP_PROMISE)
             return state->gaps.items[i].text;
-    if (state->gaps.count > 0)
-        return state->gaps.items[0].text;
-    return never_ran_lacks_faults(r->saved) ? "no fault was tested to a verdict"
-                                            : NULL;
+    /* A blocked row is the reason why no fault was tested. */
+    if (state->gaps.count == 0 && r->lead != NULL &&
+        r->lead->state == ROW_BLOCKED)
+        return NULL;
+    return never_ran_find_cause(r->saved);
 }
 
 static void
@@ -93,8 +94,8 @@ opening_put_violation(struct buf *out, const struct gate_report *r)
     }
 }
 
-static void
-opening_put_sentence(struct buf *out, const struct gate_report *r)
+void
+report_put_sentence(struct buf *out, const struct gate_report *r)
 {
     const struct gate_state *state = r->state;
     const struct tracked_finding *earlier = opening_find_earlier(state);
@@ -114,14 +115,14 @@ opening_put_sentence(struct buf *out, const struct gate_report *r)
     } else if (r->lead != NULL &&
                (r->lead->state == ROW_DONE || cause == NULL)) {
         buf_printf(out, "%s: ", opening_meanings[status]);
+        if (r->lead->state == ROW_BLOCKED && !r->lead->other_build)
+            buf_printf(out, "%s cannot run: ", r->lead->scenario);
         report_put_reason(out, r, r->lead);
     } else if (status != STATUS_PASSED && cause != NULL) {
         buf_printf(out, "%s: %s", opening_meanings[status], cause);
     } else {
         buf_puts(out, opening_meanings[status]);
     }
-    if (out->data[out->len - 1] != '.')
-        buf_puts(out, ".");
 }
 
 static const char *
@@ -166,13 +167,22 @@ report_add_opening(const struct gate_report *r)
     const struct ledger_finding *found =
         r->lead == NULL ? NULL : report_lead_finding(r, r->lead);
     const json_t *hunted = r->lead == NULL ? hunt_report_lead(r->hunt) : NULL;
-    struct doc *first = doc_add(r->root, DOC_PARAGRAPH, NULL);
-    struct buf *sentence = doc_buf(first, DOC_STRONG);
-    struct doc *next = doc_add(r->root, DOC_SECTION, NULL);
+    const char *signature =
+        found != NULL ? found->signature : json_get_string(hunted, "lead");
+    const struct tracked_finding *earlier =
+        signature == NULL
+            ? NULL
+            : tracked_find_recurrence(&r->state->tracked, signature);
+    CLEANUP(buf_release) struct buf sentence = {.max = DOC_BYTES_MAX};
+    struct doc *next;
 
-    opening_put_sentence(sentence, r);
-    buf_puts(sentence, opening_consequence(r->state));
-    doc_weigh(doc_mark(first, "decision", NULL), 6, false);
+    report_put_sentence(&sentence, r);
+    buf_printf(&doc_sentence(r->root, buf_text(&sentence))->text, "%s%s",
+               earlier != NULL && earlier->state == TRACKED_RETURNED
+                   ? " This bug was fixed once, and has returned."
+                   : "",
+               opening_consequence(r->state));
+    next = doc_add(r->root, DOC_SECTION, NULL);
     if (r->state->outcome.status == STATUS_VIOLATION)
         doc_fact(next, "error", "%s", r->state->error ?: "");
     if (r->lead != NULL && r->lead->state == ROW_DONE) {
@@ -182,9 +192,6 @@ report_add_opening(const struct gate_report *r)
         hunt_report_add_steps(next, hunted, r->state->hunt->directory);
     }
     opening_add_resume(r, next);
-    tracked_report_next(
-        next,
-        tracked_find_urgent(&r->state->tracked,
-                            found != NULL ? found->signature
-                                          : json_get_string(hunted, "lead")));
+    tracked_report_next(next,
+                        tracked_find_urgent(&r->state->tracked, signature));
 }

@@ -221,21 +221,34 @@ report_add_end(const struct gate_report *r)
         r->state);
 }
 
+struct gate_report
+report_init(const struct gate_source *s)
+{
+    const struct gate_hunt *hunt = s->state->hunt;
+
+    return (struct gate_report){.source = s,
+                                .state = s->state,
+                                .saved = gate_state_to_json(s->state),
+                                .hunt =
+                                    hunt == NULL ? NULL : gate_hunt_load(hunt),
+                                .lead = report_choose_lead(s->state)};
+}
+
+void
+report_release(struct gate_report *r)
+{
+    json_decref(TAKE(r->saved));
+    json_decref(TAKE(r->hunt));
+}
+
 struct doc *
 gate_report_new(const struct gate_source *s)
 {
-    json_auto_t *saved = gate_state_to_json(s->state);
-    json_auto_t *hunt =
-        s->state->hunt == NULL ? NULL : gate_hunt_load(s->state->hunt);
-    const json_t *properties = json_object_get(saved, "properties");
-    const struct gate_report r = {.root = doc_new(),
-                                  .source = s,
-                                  .state = s->state,
-                                  .saved = saved,
-                                  .hunt = hunt,
-                                  .lead = report_choose_lead(s->state)};
+    CLEANUP(report_release) struct gate_report r = report_init(s);
+    const json_t *properties = json_object_get(r.saved, "properties");
     bool passed = gate_outcome_is(s->state->outcome, STATUS_PASSED);
 
+    r.root = doc_new();
     report_add_title(&r);
     report_add_opening(&r);
     report_add_broken(&r);

@@ -9,12 +9,16 @@ struct gate_report {
     struct doc *root;
     const struct gate_source *source;
     const struct gate_state *state;
-    const json_t *saved;         /* the state as gate.json has it */
-    const json_t *hunt;          /* its hunt.json, or NULL */
+    json_t *saved;               /* the state as gate.json has it */
+    json_t *hunt;                /* its hunt.json, or NULL */
     const struct gate_row *lead; /* it explains the status best; or NULL */
 };
 
 /* ---- report.c ---- */
+
+/* Returns the results, without a root. */
+struct gate_report report_init(const struct gate_source *s);
+void report_release(struct gate_report *r);
 
 /* Adds a link to the report in 'dir', which may be NULL. */
 struct doc *report_link(struct doc *parent, const char *dir, const char *text);
@@ -27,6 +31,8 @@ void report_link_path(const struct gate_report *r, struct doc *parent,
 
 /* ---- opening.c: what happened, and what to run next ---- */
 
+/* Appends the first sentence, without its full stop. */
+void report_put_sentence(struct buf *out, const struct gate_report *r);
 void report_add_opening(const struct gate_report *r);
 
 /* ---- failures.c ---- */

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "artifacts/held.h"
 #include "artifacts/suspects.h"
 #include "artifacts/untested.h"
 #include "base/clock.h"
@@ -49,7 +50,7 @@ results_add_finding(const struct gate_report *r, struct doc *parent,
         doc_only(doc_add(fact, DOC_PARAGRAPH, "%s", why), DOC_TEXT);
     }
     if (hint != NULL && f->state == FINDING_NEW &&
-        r->state->plan.target.system != NULL)
+        r->state->plan.target.system != NULL && strings_add(explained, hint))
         doc_add(fact, DOC_PARAGRAPH, "%s", hint);
 }
 
@@ -110,23 +111,34 @@ report_add_findings(const struct gate_report *r)
 void
 report_add_broken(const struct gate_report *r)
 {
-    struct doc *s = doc_weigh(doc_add(r->root, DOC_SECTION, NULL), 2, false);
+    struct buf *line =
+        &held_report_broken(r->root, json_object_get(r->saved, "properties"))
+             ->text;
+    bool is_late = false;
+    const char *before;
 
+    FOR_EACH (class, r->state->outages)
+        is_late |= class->over_limit;
+    if (is_late && gate_outcome_is(r->state->outcome, STATUS_VIOLATION))
+        buf_printf(line, "%s\"max_outage\"", line->len > 0 ? ", " : "");
+    before = line->len > 0 ? " in " : "";
     FOR_EACH (p, r->state->promises) {
-        CLEANUP(buf_release) struct buf classes = {.max = DOC_BYTES_MAX};
+        size_t count = 0;
 
-        FOR_EACH (cell, p->cells)
-            if (cell->state == CELL_VIOLATED && !cell->known)
-                buf_printf(&classes, "%s%s", classes.len > 0 ? ", " : "",
-                           string_is(cell->name, CLASS_NONE) ? "no fault"
-                                                             : cell->name);
-        if (classes.len > 0)
-            doc_fact(s, "broken", "%s: %s (under %s)", p->workload, p->promise,
-                     buf_text(&classes));
+        FOR_EACH (cell, p->cells) {
+            if (cell->state != CELL_VIOLATED || cell->known)
+                continue;
+            if (count++ == 0)
+                buf_printf(line, "%s%s under ", before, p->workload);
+            buf_printf(line, "%s%s", count > 1 ? ", " : "",
+                       string_is(cell->name, CLASS_NONE) ? "no fault"
+                                                         : cell->name);
+            before = "; ";
+        }
     }
 }
 
-/* Returns the classes that a row can have. A wide table scrolls, so the
+/* Returns the classes of the rows that ran. A wide table scrolls, so the
  * violated ones come first. */
 static struct strings
 results_list_classes(const struct gate_state *state)
@@ -138,8 +150,7 @@ results_list_classes(const struct gate_state *state)
     for (size_t i = 0; i < ARRAY_LEN(order); i++)
         FOR_EACH (p, state->promises)
             FOR_EACH (cell, p->cells)
-                if (cell->state == order[i] &&
-                    (cell->untestable == NULL || cell->rows.count > 0))
+                if (cell->state == order[i] && cell->rows.count > 0)
                     strings_add(&classes, cell->name);
     return classes;
 }
