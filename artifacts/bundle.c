@@ -525,6 +525,14 @@ bundle_option(const json_t *manifest, const char *name)
     return NULL;
 }
 
+char *
+bundle_inputs(const char *dir)
+{
+    CLEANUP_FREE char *repeat = xasprintf("%s/" BUNDLE_REPEAT, dir);
+
+    return path_exists(repeat) ? TAKE(repeat) : xstrdup(dir);
+}
+
 enum bundle_state
 bundle_state(const char *dir, char **ret_phase)
 {

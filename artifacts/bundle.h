@@ -36,6 +36,8 @@
 #define BUNDLE_FAULTS "faults.jsonl"
 #define BUNDLE_STATUS "status.json"
 #define BUNDLE_LOGS "nodes.log" /* of all nodes, with the run's times */
+/* A folder: scenario.yaml and plan.json, with the host's stall as a pause. */
+#define BUNDLE_REPEAT "repeat"
 /* Empty: bundle_finish failed for lack of disk space. */
 #define BUNDLE_DISK_FULL "disk-was-full"
 /* More files than this in one bundle is a mistake, not evidence. */
@@ -89,6 +91,9 @@ void bundle_discard(struct bundle *b);
 json_t *bundle_manifest(const char *dir);
 /* Returns the value of the run's option --NAME, or NULL. */
 const char *bundle_option(const json_t *manifest, const char *name);
+/* Returns the directory whose scenario.yaml and plan.json repeat what the run
+ * met: its BUNDLE_REPEAT, or else itself. The caller frees. */
+char *bundle_inputs(const char *dir);
 
 enum bundle_state {
     BUNDLE_FOREIGN,   /* no run of ours made this directory */

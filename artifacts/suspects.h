@@ -24,6 +24,8 @@ const char *suspects_setting_hint(const char *setting);
 
 /* The kind of a suspect from a check that the user did not ask for. */
 #define SUSPECT_OPTIONAL "optional"
+/* The kind of a finding that the host may explain. */
+#define SUSPECT_EXCUSED "excused"
 /* Returns how many of them --strict counts: all of another kind. */
 size_t suspects_count_strict(const json_t *list);
 

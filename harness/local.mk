@@ -146,6 +146,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/record-file.c \
 	%D%/suites/ledger/record-load.c \
 	%D%/suites/ledger/suspects.c %D%/suites/ledger/suspects.h \
+	%D%/suites/ledger/doubts.c %D%/suites/ledger/doubts.h \
 	%D%/suites/ledger/exposure.c %D%/suites/ledger/exposure.h \
 	%D%/suites/ledger/missing.c %D%/suites/ledger/missing.h \
 	%D%/suites/ledger/trial.c \
@@ -250,7 +251,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-companions.c \
 	%D%/trial/trial-progress.c \
 	%D%/trial/trial-records.c \
-	%D%/trial/trial-remarks.c \
+	%D%/trial/trial-remarks.c %D%/trial/trial-repeat.c \
 	%D%/trial/trial-report.c \
 	%D%/trial/trial-restart.c %D%/trial/trial-restart.h \
 	%D%/trial/patience.c %D%/trial/patience.h \

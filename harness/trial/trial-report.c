@@ -531,6 +531,7 @@ trial_phase_report(struct trial *t, struct error *err)
     diagnosis_attach(saved, bundle_dir(t->records.bundle), faults);
     trial_weigh_evidence(t, &evidence);
     trial_weigh_bug(t, json_object_get(saved, "checkers"), &evidence);
+    trial_plan_repeat(t);
     report = (struct run_report){
         .run_id = bundle_id(t->records.bundle),
         .scenario = t->spec.scenario->id,

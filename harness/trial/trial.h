@@ -235,6 +235,13 @@ trial_result(const struct trial *t)
 /* Seals the history and sets verdict.analysis. */
 int trial_judge_scratch(struct trial *t, struct error *err);
 
+/* Adds BUNDLE_REPEAT for a stall of the host, if the system can have it as a
+ * pause. Its times count from the start of the window. */
+int trial_save_repeat(struct trial *t, int64_t from_ns, int64_t to_ns,
+                      struct error *err);
+/* The same for the stall that has left a finding in doubt, if there is one. */
+void trial_plan_repeat(struct trial *t);
+
 /* Records that only final reads follow, for a checker program. */
 void trial_note_final_reads(struct trial *t);
 

@@ -8,8 +8,6 @@
 #include "base/params.h"
 #include "nemesis/plan/budget.h"
 
-#define BUDGET_EACH_SHARD "each_shard"
-
 /* ---- read ---- */
 
 static int

@@ -11,6 +11,7 @@
 
 #define BUDGET_NODES_DOWN "nodes_down"
 #define BUDGET_DURABILITY "durability"
+#define BUDGET_EACH_SHARD "each_shard"
 
 /* Reads "budget" and "beyond_budget" into a plan that has its nodes. */
 int budget_read(struct plan *p, const json_t *schedule, struct error *err);

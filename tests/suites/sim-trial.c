@@ -38,6 +38,10 @@
 #define SIM_REACTION_NS (200 * NS_PER_MS)
 /* With 'await_restarts', from the end of a boot to the next fault. */
 #define SIM_SERVE_NS (2 * NS_PER_S)
+/* The host's stall, in the window, and the exit that it may explain. */
+#define SIM_STALL_FROM_NS NS_PER_S
+#define SIM_STALL_TO_NS (4 * NS_PER_S)
+#define SIM_STALL_SIGNATURE "unexpected_exit: watchdog"
 
 enum sim_step {
     SIM_LOAD,
@@ -68,7 +72,7 @@ struct sim_trial {
     /* On machines; the provision precedes zero. */
     int64_t boot_ns, provision_ns, postponed_ns, booted_ns;
     bool has_new_machines;
-    bool interrupted, loses_node, driver_dies, excused;
+    bool interrupted, loses_node, driver_dies, excused, stalled;
     char *build; /* the text of the world's program */
     json_t *findings;
     json_t *episodes; /* when each ends */
@@ -376,6 +380,25 @@ sim_is_canary(const struct sim_trial *t)
            strstr(t->run.scenario->id, "-canary") != NULL;
 }
 
+/* Calibrations and canaries are spared, and have no number. */
+static bool
+sim_is_stalled(const struct sim_trial *t)
+{
+    static json_int_t count;
+    json_t *number;
+    size_t i;
+
+    if (world.nested || sim_is_canary(t) ||
+        strstr(t->run.scenario->id, TRIAL_CALIBRATION) != NULL ||
+        string_is(t->run.scenario->id, "size"))
+        return false;
+    count++;
+    json_array_foreach (world.stalled_trials, i, number)
+        if (json_integer_value(number) == count)
+            return true;
+    return false;
+}
+
 static void
 sim_draw(struct sim_trial *t)
 {
@@ -394,7 +417,8 @@ sim_draw(struct sim_trial *t)
     if (json_object_size(t->episodes) == 0)
         sim_draw_faults(t);
     window_ns = MAX(window_ns + t->postponed_ns, t->booted_ns - SIM_DEPLOY_NS);
-    for (size_t i = 0; i < world.bug_count; i++)
+    t->excused = t->stalled = sim_is_stalled(t);
+    for (size_t i = 0; i < world.bug_count && !t->stalled; i++)
         sim_draw_bug(t, &world.bugs[i]);
     if (sim_is_canary(t))
         sim_draw_bug(t, &canary);
@@ -752,6 +776,8 @@ sim_properties(const struct sim_trial *t)
 
         if (obligations_mostly_excused(&owed))
             state = "untested";
+        if (t->stalled && string_is(name, "crash"))
+            state = "unknown";
         /* Another checker decides about crashes. */
         if (json_array_size(t->findings) > 0 && !string_is(name, "crash"))
             state = json_array_size(list) == 0 ? "violated" : "unknown";
@@ -879,8 +905,16 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
                                         "verdict", "invalid"));
     if (t->excused)
         json_array_append_new(
-            checkers,
-            json_pack("{s:s, s:b}", "checker", "availability", "infra", true));
+            checkers, json_pack("{s:s, s:b}", "checker",
+                                t->stalled ? "unexpected_exit" : "availability",
+                                "infra", true));
+    if (t->stalled)
+        json_object_set_new(manifest, "suspects",
+                            json_pack("[{s:s, s:s, s:s, s:s, s:i}]",
+                                      "signature",
+                                      "excused: " SIM_STALL_SIGNATURE, "former",
+                                      SIM_STALL_SIGNATURE, "kind", "excused",
+                                      "text", "n1 ended", "count", 1));
     json_object_set_new(manifest, "properties", sim_properties(t));
     json_object_set_new(manifest, "service", sim_service(t));
     sim_describe_workloads(t, manifest);
@@ -926,6 +960,9 @@ sim_trial_end(struct sim_trial *t, bool killed)
     enum run_status status = sim_reasons(t, died, reasons);
     json_t *manifest = sim_manifest(t, status, reasons);
 
+    if (t->stalled)
+        trial_save_repeat(t->run.trial, SIM_STALL_FROM_NS, SIM_STALL_TO_NS,
+                          &(struct error){0});
     if (t->options.record_disks)
         sim_write(t, "nodes/n1/disk.log", json_object());
     sim_write(t, BUNDLE_CRASH_POINTS,

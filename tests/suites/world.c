@@ -33,6 +33,7 @@ static const char *const world_keys[] = {"seed",
                                          "lost_node",
                                          "starved_above",
                                          "starved_outages",
+                                         "stalled_trials",
                                          "dead_driver",
                                          "mishap",
                                          "after",
@@ -95,6 +96,7 @@ world_read(const json_t *file, struct error *err)
     world.state_bug = json_get_string(file, "state_bug");
     world.starved_above = json_get_int(file, "starved_above");
     world.starved_outages = json_get_number(file, "starved_outages");
+    world.stalled_trials = json_object_get(file, "stalled_trials");
     world.lost_node = json_get_number(file, "lost_node");
     world.dead_driver = json_get_number(file, "dead_driver");
     world.mishap_after = (uint64_t)json_get_int(file, "after");

@@ -15,7 +15,7 @@
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/shrink/state.h"
 
-/* The scenario names the system, and the state has the plan. */
+/* The scenario names the system, and the state has the plan with its window. */
 static void
 source_add_options(struct bisect_state *s, const json_t *words)
 {
@@ -24,7 +24,8 @@ source_add_options(struct bisect_state *s, const json_t *words)
         const char *value = json_string_value(json_array_get(words, i + 1));
 
         if (name == NULL || value == NULL || string_is(name, "--system") ||
-            string_is(name, "--plan"))
+            string_is(name, "--plan") ||
+            (s->plan != NULL && string_is(name, "--window")))
             continue;
         strings_append(&s->options, name);
         strings_append(&s->options, value);
@@ -70,6 +71,7 @@ source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
 {
     CLEANUP(arena_release) struct arena a = {0};
     json_auto_t *manifest = bundle_manifest(o->source);
+    CLEANUP_FREE char *inputs = bundle_inputs(o->source);
     struct ledger_trial t = {.bundle = o->source};
 
     if (manifest == NULL)
@@ -81,22 +83,24 @@ source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
                          "its repro.sh, and bisect that run",
                          o->source);
     ledger_trial_read(&t, manifest, &a);
-    if (o->signature == NULL ? !ledger_trial_violates(&t)
-                             : !ledger_trial_shows(&t, o->signature))
+    if (o->signature == NULL ? t.finding_count == 0
+                             : !ledger_trial_suggests(&t, o->signature))
         return error_set(err, ERROR_CONFIG, "%s has no violation%s", o->source,
                          o->signature == NULL ? "" : " with that signature");
     for (size_t i = 0; o->signature == NULL && i < t.finding_count; i++)
         if (!t.findings[i].excused)
             strings_add(&s->signatures, t.findings[i].signature);
-    source_add_options(s, json_object_get(manifest, "options"));
-    if (source_load_scenario(s, arena_printf(&a, "%s/scenario.yaml", o->source),
+    if (o->signature == NULL && !ledger_trial_violates(&t))
+        ledger_trial_list_excused(&t, &s->signatures);
+    if (source_load_scenario(s, arena_printf(&a, "%s/scenario.yaml", inputs),
                              o->target.system, err) < 0)
         return -1;
-    if (json_object_get(s->scenario, STEPS_KEY) != NULL &&
-        bundle_option(manifest, "plan") == NULL)
-        return 0;
-    s->plan = shrink_load_json(o->source, "plan.json", err);
-    return s->plan == NULL ? -1 : 0;
+    if ((json_object_get(s->scenario, STEPS_KEY) == NULL ||
+         bundle_option(manifest, "plan") != NULL) &&
+        (s->plan = shrink_load_json(inputs, "plan.json", err)) == NULL)
+        return -1;
+    source_add_options(s, json_object_get(manifest, "options"));
+    return 0;
 }
 
 int

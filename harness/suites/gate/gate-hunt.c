@@ -61,6 +61,7 @@ gate_hunt_join(struct gate *g, const char *dir, struct error *err)
             continue;
         /* Only the findings of its calibration count. */
         t.state = t.purpose == PURPOSE_SEARCH ? t.state : LEDGER_INTERRUPTED;
+        t.doubt = t.purpose == PURPOSE_SEARCH ? t.doubt : NULL;
         t.purpose = PURPOSE_SEARCH;
         /* It names the gate's system in its scenarios. */
         t.build.subject = LEDGER_GIVEN_SYSTEM;

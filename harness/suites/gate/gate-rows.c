@@ -91,12 +91,14 @@ static void
 gate_announce_begin(struct gate *g, const struct gate_row *row,
                     const struct lane *l)
 {
-    gate_live_say(&g->live,
-                  xasprintf("row %" PRId64 "  lane %td  %s%s%s begins (%" PRId64
-                            " s)\n",
-                            row->number, l - g->pool.lanes + 1, row->scenario,
-                            row->bug == NULL ? "" : ", bug ", row->bug ?: "",
-                            row->window_ns / NS_PER_S));
+    gate_live_say(
+        &g->live,
+        xasprintf("row %" PRId64 "  lane %td  %s%s%s begins (%" PRId64
+                  " s)%s\n",
+                  row->number, l - g->pool.lanes + 1, row->scenario,
+                  row->bug == NULL ? "" : ", bug ", row->bug ?: "",
+                  l->trial->window_ns / NS_PER_S,
+                  l->trial->repeats == NULL ? "" : ", to settle a doubt"));
 }
 
 static void
@@ -138,28 +140,19 @@ gate_next_row(struct gate *g)
     return row;
 }
 
-/* Returns the trial that the row repeats because the host may explain its
- * finding, or NULL. */
+/* Returns the trial whose doubt the row is about to settle, or NULL. */
 static const struct ledger_trial *
-gate_excused_trial(const struct gate *g, const struct gate_row *row)
+gate_doubt_of(const struct doubts *doubts, const struct gate_row *row)
 {
-    size_t running = row->state == ROW_RUNNING;
-    const struct ledger_trial *t;
-
-    if ((!running && row->state != ROW_WAITING) ||
-        row->attempts.count <= running)
-        return NULL;
-    t = ledger_find(
-        &g->pool.ledger,
-        row->attempts.items[row->attempts.count - running - 1]->trial);
-    return t != NULL && ledger_trial_is_excused(t) ? t : NULL;
+    return (row->state == ROW_RUNNING || row->state == ROW_WAITING) &&
+                   !json_is_array(row->must)
+               ? doubts_next(doubts, PURPOSE_ROW, row->number)
+               : NULL;
 }
 
 static struct job
 gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
 {
-    const struct ledger_trial *excused = gate_excused_trial(g, row);
-
     return (struct job){
         .purpose = PURPOSE_ROW,
         .row = row->number,
@@ -172,9 +165,7 @@ gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
         .stem = arena_printf(a, GATE_STEM_FORMAT, row->number,
                              row->attempts.count + 1),
         .output = g->options->output,
-        .seed = excused != NULL && excused->seed != NULL
-                    ? excused->seed
-                    : arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
+        .seed = arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
         .bug = row->bug,
         .window_ns = row->window_ns,
         .target = gate_row_target(g->state, row, g->options->target.uri),
@@ -190,6 +181,10 @@ gate_start(void *ctx)
     CLEANUP(arena_release) struct arena a = {0};
     struct gate *g = ctx;
     struct gate_row *row = gate_next_row(g);
+    CLEANUP(doubts_release)
+    struct doubts doubts = doubts_find(&g->pool.ledger, &g->known);
+    const struct ledger_trial *doubt;
+    json_auto_t *repeat = NULL;
     struct error err = {0};
     const struct lane *lane;
     struct job job;
@@ -209,6 +204,11 @@ gate_start(void *ctx)
             &err) < 0) {
         pool_fail(&g->pool, &err);
         return false;
+    }
+    doubt = gate_doubt_of(&doubts, row);
+    if (doubt != NULL) {
+        repeat = job_repeat(&job, doubt);
+        job.scenario = arena_printf(&a, "%s/%s.in", g->dir, job.stem);
     }
     lane = pool_start(&g->pool, &job);
     if (lane == NULL)
@@ -258,12 +258,14 @@ gate_tick(void *ctx)
         gate_state_count(g->state, ROW_DONE),
         gate_state_count(g->state, ROW_WAITING),
         gate_state_count(g->state, ROW_BLOCKED), g->state->rows.count);
+    CLEANUP(doubts_release)
+    struct doubts doubts = doubts_find(&g->pool.ledger, &g->known);
 
     if (g->unsaved)
         gate_save_soon(g);
-    /* Such a retry gets the host to itself. */
+    /* A repeat gets the host to itself. */
     FOR_EACH (row, g->state->rows)
-        if (gate_excused_trial(g, row) != NULL)
+        if (gate_doubt_of(&doubts, row) != NULL)
             g->pool.allowed = 1;
     if (signals_came() && !g->told_of_signal) {
         g->told_of_signal = true;

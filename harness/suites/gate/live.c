@@ -65,11 +65,14 @@ gate_live_draw(struct gate_live *live, const struct pool *pool,
             continue;
         if (lane->bundle != NULL)
             bundle_state(lane->bundle, &phase);
-        fprintf(
-            stderr,
-            "lane %u  %3.0" PRId64 " %-41.41s %-16.16s %5" PRId64 " s\n", i + 1,
-            lane->trial->row, live->label == NULL ? "" : live->label(lane->ctx),
-            phase_label(phase ?: ""), (now_ns - lane->started_ns) / NS_PER_S);
+        fprintf(stderr,
+                "lane %u  %3.0" PRId64 " %-41.41s %-16.16s %5" PRId64 " s\n",
+                i + 1, lane->trial->row,
+                lane->trial->repeats != NULL ? "a run in doubt, again"
+                : live->label == NULL        ? ""
+                                             : live->label(lane->ctx),
+                phase_label(phase ?: ""),
+                (now_ns - lane->started_ns) / NS_PER_S);
         live->drawn++;
     }
     fprintf(stderr, "%.*s\n", (int)strcspn(cut, "\n"), cut);

@@ -195,7 +195,11 @@ promises_update_cell(const struct gate_state *state,
             continue;
         why = gate_row_reason(row)[0] != '\0' ? gate_row_reason(row)
                                               : "its row has not run";
-        if (!gate_outcome_is(row->outcome, STATUS_PASSED))
+        /* Each path of an upgrade finds bugs that the others cannot. */
+        if (gate_outcome_is(row->outcome, STATUS_INFRA) ||
+            gate_outcome_is(row->outcome, STATUS_UNKNOWN) ||
+            (string_is(cell->name, RELEASE_CLASS_UPGRADE) &&
+             !gate_outcome_is(row->outcome, STATUS_PASSED)))
             undone = why;
         if (row->state != ROW_DONE)
             continue;
@@ -210,8 +214,7 @@ promises_update_cell(const struct gate_state *state,
         violated |= gate_outcome_is(row->outcome, STATUS_VIOLATION);
         known |= row->known;
     }
-    /* Each path of an upgrade finds bugs that the others cannot. */
-    if (undone != NULL && string_is(cell->name, RELEASE_CLASS_UPGRADE))
+    if (undone != NULL)
         why = undone;
     else if (passed)
         why = promises_doubt(state, p, cell->name);

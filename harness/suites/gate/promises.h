@@ -4,7 +4,7 @@
  * faults. They are the "promises" of a gate's state (docs/schemas/gate.json).
  *
  * A cell is proven by a passed row of its workload and class, if the workload's
- * canary was detected and no row of the cell found a violation.
+ * canary was detected and no row of the cell is undecided or found a violation.
  *
  * Threads: one.
  */

@@ -226,7 +226,7 @@ gate_show_pass(struct gate_row *row, const struct ledger_trial *t)
     const struct verdict_row planned = results_plan_row(row, NULL);
 
     if (json_is_array(row->must) || t->state != LEDGER_FINISHED ||
-        t->status != STATUS_PASSED)
+        t->status != STATUS_PASSED || t->repeats != NULL)
         return false;
     results_show_trial(row, &planned, t);
     if (!gate_outcome_is(gate_row_attempt_of(row, t)->outcome, STATUS_PASSED))

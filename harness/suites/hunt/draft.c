@@ -10,8 +10,7 @@ const struct schema draft_schema = SCHEMA(
     MEMBER_SPARSE(choices),
     MEMBER_DICT(aimed, named_text_schema, .sparse = true), MEMBER(episode),
     MEMBER(leg), MEMBER_SPARSE(round), MEMBER_SPARSE(of_walk),
-    MEMBER(failed_point), MEMBER(failed_workload),
-    MEMBER_AS("suspect", excuses, .sparse = true));
+    MEMBER(failed_point), MEMBER(failed_workload));
 #undef SCHEMA_OF
 
 struct draft *

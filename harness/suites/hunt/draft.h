@@ -36,7 +36,6 @@ struct draft {
     /* Its trials set these. */
     char *failed_point;    /* a node did not recover from this crash point */
     char *failed_workload; /* it had the most findings */
-    int64_t excuses;       /* trials with a finding that the host may explain */
 };
 
 /* Owns its drafts. */

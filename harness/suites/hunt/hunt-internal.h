@@ -32,7 +32,6 @@ struct hunt {
     struct rng rng;
 
     struct drafts retries; /* of an earlier hunt's findings */
-    struct drafts excused; /* they run again with the host to themselves */
     struct {
         unsigned drafts;   /* all but retries */
         unsigned controls; /* trials without faults */
@@ -114,8 +113,6 @@ bool hunt_is_opening(const struct hunt *h);
 void hunt_turns_tick(struct hunt *h);
 /* Returns the next trial that would end within 'left_ns', or NULL. */
 struct draft *hunt_next_fitting_draft(struct hunt *h, int64_t left_ns);
-/* Returns a trial to run again, if nothing else runs and it fits. */
-struct draft *hunt_next_excused(struct hunt *h);
 
 /* ---- pair-trials.c ---- */
 

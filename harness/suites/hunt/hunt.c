@@ -35,24 +35,31 @@ hunt_has_searched(const struct hunt *h)
     return false;
 }
 
+static struct job
+hunt_job(const struct hunt *h)
+{
+    return (struct job){
+        .purpose = PURPOSE_SEARCH,
+        .output = h->pool.dir,
+        .bug = h->state.options.swarm.bug,
+        .target = {.provider = h->state.provider, .uri = h->state.options.uri}};
+}
+
 /* Takes the draft. */
 static bool
 hunt_start_trial(struct hunt *h, struct draft *draft)
 {
     json_int_t operations = subject_window_operations(
         &h->subject, draft->family, draft_window_ms(draft) * NS_PER_MS);
-    const struct job job = {
-        .purpose = draft->option != NULL ? PURPOSE_OPTIONAL : PURPOSE_SEARCH,
-        .option = draft->option,
-        .source = draft->source ?: "retry",
-        .definition = draft->scenario,
-        .output = h->pool.dir,
-        .bug = h->state.options.swarm.bug,
-        .target = {.provider = h->state.provider, .uri = h->state.options.uri},
-        .further_trials = pool_further_trials(h->subject.provider),
-        .record_disks = h->records_disks,
-        .ctx = draft};
+    struct job job = hunt_job(h);
 
+    job.purpose = draft->option != NULL ? PURPOSE_OPTIONAL : PURPOSE_SEARCH;
+    job.option = draft->option;
+    job.source = draft->source ?: "retry";
+    job.definition = draft->scenario;
+    job.further_trials = pool_further_trials(h->subject.provider);
+    job.record_disks = h->records_disks;
+    job.ctx = draft;
     json_object_set_new(draft->scenario, "evidence",
                         json_pack("{s:I}", "window_operations", operations));
     if (pool_start(&h->pool, &job) == NULL) {
@@ -61,6 +68,35 @@ hunt_start_trial(struct hunt *h, struct draft *draft)
     }
     hunt_save(h);
     return true;
+}
+
+/* Returns the trial of an open doubt if the budget has time to repeat it. */
+static const struct ledger_trial *
+hunt_next_doubt(const struct hunt *h)
+{
+    CLEANUP(doubts_release)
+    struct doubts doubts = doubts_find(&h->pool.ledger, &h->known);
+    const struct ledger_trial *t = doubts_next(&doubts, PURPOSE_SEARCH, 0);
+    struct job job = {0};
+
+    if (t != NULL)
+        json_decref(job_repeat(&job, t));
+    return job.window_ns + h->swarm.calibration.overhead_ns <=
+                   pool_left_ns(&h->pool)
+               ? t
+               : NULL;
+}
+
+/* It has a seed, so it needs a process of its own. */
+static bool
+hunt_start_repeat(struct hunt *h)
+{
+    const struct ledger_trial *doubt =
+        pool_busy(&h->pool) == 0 ? hunt_next_doubt(h) : NULL;
+    struct job job = hunt_job(h);
+    json_auto_t *scenario = doubt == NULL ? NULL : job_repeat(&job, doubt);
+
+    return scenario != NULL && pool_start(&h->pool, &job) != NULL;
 }
 
 static bool
@@ -73,13 +109,11 @@ hunt_start(void *ctx)
         return true;
     if (h->spent)
         return hunt_start_shrink(h);
-    draft = hunt_next_excused(h);
-    if (draft == NULL && (hunt_start_shrink(h) || hunt_start_size(h) ||
-                          (!focus_is_opening(h) && hunt_start_sweep(h))))
+    if (hunt_start_repeat(h) || hunt_start_shrink(h) || hunt_start_size(h) ||
+        (!focus_is_opening(h) && hunt_start_sweep(h)))
         return true;
-    if (draft == NULL)
-        draft = hunt_next_fitting_draft(
-            h, hunt_has_searched(h) ? pool_left_ns(&h->pool) : INT64_MAX);
+    draft = hunt_next_fitting_draft(
+        h, hunt_has_searched(h) ? pool_left_ns(&h->pool) : INT64_MAX);
     h->spent = draft == NULL || !hunt_start_trial(h, draft);
     return !h->spent || hunt_start_shrink(h);
 }
@@ -114,17 +148,11 @@ hunt_exited(void *ctx, const struct lane *l)
         hunt_end_shrink(h, l);
 }
 
-/* The retry of an excused finding gets the host to itself, after any shrink. */
+/* A repeat gets the host to itself, after any shrink. */
 static bool
 hunt_wants_host(const struct hunt *h)
 {
-    for (size_t i = 0; i < LANES_MAX; i++) {
-        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
-
-        if (draft != NULL && draft->excuses > 0)
-            return true;
-    }
-    return h->excused.count > 0 && h->shrinking == 0;
+    return h->shrinking == 0 && hunt_next_doubt(h) != NULL;
 }
 
 static void

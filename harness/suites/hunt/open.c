@@ -314,7 +314,6 @@ hunt_close(struct hunt *h)
     state_sweep_release(&h->sweeps.memory);
     counts_release(&h->turns.owed);
     drafts_release(&h->retries);
-    drafts_release(&h->excused);
     strings_release(&h->walk.divided);
     json_decref(h->saved);
     pool_release(&h->pool);

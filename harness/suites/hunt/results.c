@@ -88,16 +88,6 @@ hunt_count_coverage(struct hunt_state *s, const struct hunt_trial *t)
     }
 }
 
-/* A finding that the host can explain gets its trial again, once. The outage
- * after a failed crash point needs no other explanation. */
-static void
-hunt_retry_excused(struct hunt *h, const struct hunt_trial *t)
-{
-    if (ledger_trial_is_excused(t->record) && t->draft->failed_point == NULL &&
-        ++t->draft->excuses == 1)
-        LIST_ADD(h->excused, draft_copy(t->draft));
-}
-
 /* Tells the search what a trial has reached. */
 static void
 hunt_learn(struct hunt *h, const struct hunt_trial *t, enum run_status status)
@@ -108,7 +98,6 @@ hunt_learn(struct hunt *h, const struct hunt_trial *t, enum run_status status)
         return;
     h->state.aimed_faults +=
         catalogue_count_hits(&h->catalogue, t->draft, &t->bundle);
-    hunt_retry_excused(h, t);
     swarm_record_sharing(&h->swarm, t->draft,
                          status == STATUS_PASSED || status == STATUS_VIOLATION);
     if (status != STATUS_PASSED && !ledger_trial_violates(t->record))

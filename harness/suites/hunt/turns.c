@@ -401,15 +401,3 @@ hunt_next_fitting_draft(struct hunt *h, int64_t left_ns)
     }
     return NULL;
 }
-
-struct draft *
-hunt_next_excused(struct hunt *h)
-{
-    while (pool_busy(&h->pool) == 0 && h->excused.count > 0) {
-        CLEANUP_DRAFT struct draft *draft = drafts_shift(&h->excused);
-
-        if (turns_fits(h, draft, pool_left_ns(&h->pool)))
-            return TAKE(draft);
-    }
-    return NULL;
-}

@@ -217,6 +217,19 @@ pool_find_lane(struct pool *p, bool reuse)
     return empty;
 }
 
+json_t *
+job_repeat(struct job *job, const struct ledger_trial *doubt)
+{
+    json_t *scenario = json_loads(doubt->doubt, 0, NULL);
+
+    job->definition = scenario;
+    job->repeats = doubt->id;
+    job->source = doubt->source;
+    job->seed = doubt->seed;
+    duration_parse(json_get_text(scenario, "window"), &job->window_ns);
+    return scenario;
+}
+
 void
 job_add_options(const struct job *job, json_t *words)
 {
@@ -321,6 +334,7 @@ pool_start(struct pool *p, const struct job *job)
                               .option = job->option,
                               .source = job->source,
                               .stored = job->stored,
+                              .repeats = job->repeats,
                               .started_ns = clock_wall_ns(),
                               .scenario = json_get_string_or(
                                   job->definition, "id", job->scenario),

@@ -49,8 +49,8 @@ unsigned pool_further_trials(const struct provider_ops *provider);
 struct job {
     enum ledger_purpose purpose;
     int64_t row;
-    const char *option;          /* of PURPOSE_OPTIONAL */
-    const char *source, *stored; /* for the ledger */
+    const char *option;                    /* of PURPOSE_OPTIONAL */
+    const char *source, *stored, *repeats; /* for the ledger */
     const char
         *scenario; /* an id or a file; with a definition, where it goes */
     const json_t *definition; /* the scenario itself, or NULL */
@@ -72,6 +72,10 @@ struct job {
     int (*body)(void *ctx, int lines);
     void *ctx;
 };
+
+/* Makes the job a repeat of a trial in doubt (ledger/doubts.h). Returns its
+ * definition, a new reference that must outlive pool_start(). */
+json_t *job_repeat(struct job *job, const struct ledger_trial *doubt);
 
 /* Appends the job's options of 'ordeal run' to a list of words. */
 void job_add_options(const struct job *job, json_t *words);

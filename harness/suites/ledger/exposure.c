@@ -238,6 +238,14 @@ exposure_add_violations(struct exposure *exposure, const struct ledger_trial *t)
     }
 }
 
+static bool
+exposure_is_of(const struct exposure_item *item, const struct ledger_trial *t,
+               const struct ledger_property *p)
+{
+    return string_is(item->property, p->property) &&
+           string_is(item->workload, p->workload ?: t->workload ?: "");
+}
+
 void
 exposure_qualify(struct exposure *exposure, const struct ledger_trial *t)
 {
@@ -246,8 +254,7 @@ exposure_qualify(struct exposure *exposure, const struct ledger_trial *t)
 
         FOR_EACH (item, *exposure) {
             if (p->state != PROPERTY_VIOLATED || item->state != EXPOSURE_HELD ||
-                !string_is(item->property, p->property) ||
-                !string_is(item->workload, p->workload ?: t->workload ?: ""))
+                !exposure_is_of(item, t, p))
                 continue;
             item->state = EXPOSURE_KNOWN;
             exposure_add_obscured(item, t);
@@ -291,6 +298,23 @@ exposure_distrust(struct exposure *exposure, const char *workload)
         exposure_withdraw(item);
         string_set(&item->reason, "the workload's canary was missed");
         string_set(&item->remedy, "see the canary's row");
+    }
+}
+
+void
+exposure_doubt(struct exposure *exposure, const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->property_count; i++) {
+        const struct ledger_property *p = &t->properties[i];
+
+        FOR_EACH (item, *exposure) {
+            if (p->state != PROPERTY_UNKNOWN || item->state > EXPOSURE_HELD ||
+                !exposure_is_of(item, t, p))
+                continue;
+            exposure_withdraw(item);
+            string_set(&item->reason, "a run has left it in doubt");
+            string_set(&item->remedy, "repeat that run on a quiet host");
+        }
     }
 }
 

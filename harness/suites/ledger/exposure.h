@@ -69,6 +69,8 @@ void exposure_add_undecided(struct exposure *exposure,
                             const struct ledger_trial *t);
 /* Withdraws what held for a workload whose canary was missed. */
 void exposure_distrust(struct exposure *exposure, const char *workload);
+/* Withdraws what held elsewhere, if the trial has left it in doubt. */
+void exposure_doubt(struct exposure *exposure, const struct ledger_trial *t);
 /* Makes a finished sum untested if it was blocked or its obligations were
  * mostly excused, and returns whether it did. */
 bool exposure_withhold(struct exposure_item *item);

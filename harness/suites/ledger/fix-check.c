@@ -100,7 +100,7 @@ fix_check_of(const struct failure_rate *rate, const struct ledger *l)
 
         if (ledger_trial_violates(t)) {
             c.answer = FIX_FAILS;
-        } else if (t->state != LEDGER_FINISHED) {
+        } else if (t->state != LEDGER_FINISHED || t->repeats != NULL) {
             continue;
         } else if (t->status != STATUS_PASSED) {
             c.uncounted++;

@@ -118,9 +118,10 @@ struct ledger_trial {
     /* The plan. The file also has the scenario itself, unless it has a name. */
     const char *scenario, *workload, *seed;
     int64_t window_ns;
-    const char *option; /* that asks for the check of PURPOSE_OPTIONAL */
-    const char *source; /* a directed trial's name, or what else planned it */
-    const char *stored; /* the key of its scenario in the record of findings */
+    const char *option;  /* that asks for the check of PURPOSE_OPTIONAL */
+    const char *source;  /* a directed trial's name, or what else planned it */
+    const char *stored;  /* the key of its scenario in the record of findings */
+    const char *repeats; /* the id of the trial whose doubt it is to settle */
 
     /* Where to look for a trial that has not ended. */
     int64_t pid, start_ticks;
@@ -142,6 +143,9 @@ struct ledger_trial {
     struct ledger_outage *outages; /* older releases recorded none */
     size_t outage_count;
     struct ledger_counts class_faults, outage_limits_ns; /* by class */
+    /* With an excused finding: the scenario of its repeats, as JSON. Older
+     * releases recorded none. */
+    const char *doubt;
 };
 
 /* Zeroed: empty, and without a file. */
@@ -201,9 +205,14 @@ bool ledger_trial_violates(const struct ledger_trial *t);
 bool ledger_trial_is_retest(const struct ledger_trial *t);
 /* Returns whether it has a finding that the host may explain. */
 bool ledger_trial_is_excused(const struct ledger_trial *t);
+/* Adds the signatures that those findings would have as violations. */
+void ledger_trial_list_excused(const struct ledger_trial *t,
+                               struct strings *signatures);
 /* Returns whether an unexplained finding has this signature, or had it
  * formerly. */
 bool ledger_trial_shows(const struct ledger_trial *t, const char *signature);
+/* The same, but without a violation an excused finding counts too. */
+bool ledger_trial_suggests(const struct ledger_trial *t, const char *signature);
 bool ledger_trial_has_cause(const struct ledger_trial *t,
                             enum report_cause cause);
 

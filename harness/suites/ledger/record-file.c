@@ -67,6 +67,7 @@ static const struct record_field record_trial[] = {
     TRIAL(option, RECORD_TEXT),
     TRIAL(source, RECORD_TEXT),
     TRIAL(stored, RECORD_TEXT),
+    TRIAL(repeats, RECORD_TEXT),
     TRIAL(window_ns, RECORD_NUMBER),
     TRIAL(pid, RECORD_NUMBER),
     TRIAL(start_ticks, RECORD_NUMBER),
@@ -77,6 +78,7 @@ static const struct record_field record_trial[] = {
     TRIAL(alike, RECORD_NUMBER),
     TRIAL(class_faults, RECORD_COUNTS),
     TRIAL(outage_limits_ns, RECORD_COUNTS),
+    TRIAL(doubt, RECORD_TEXT),
     {0},
 };
 static const struct record_field record_status[] = {

@@ -7,8 +7,10 @@
 
 #include "analyzer/analyzer.h"
 #include "analyzer/result.h"
+#include "artifacts/bundle.h"
 #include "base/faults/fault-traits.h"
 #include "base/json-get.h"
+#include "base/yaml.h"
 #include "harness/suites/ledger/suspects.h"
 #include "nemesis/plan/fault-names.h"
 
@@ -242,6 +244,23 @@ bundle_read_properties(struct ledger_trial *t, const struct workload_result *r,
         t->properties[t->property_count++] = bundle_read_property(item, a);
 }
 
+/* A hunt removes most bundles, so the record keeps the scenario. */
+static void
+bundle_read_doubt(struct ledger_trial *t, const json_t *manifest,
+                  struct arena *a)
+{
+    CLEANUP_FREE char *inputs = bundle_inputs(t->bundle);
+    CLEANUP_FREE char *text = NULL;
+    json_auto_t *scenario = yaml_load_file(
+        arena_printf(a, "%s/scenario.yaml", inputs), &(struct error){0});
+
+    if (string_is(inputs, t->bundle))
+        json_object_set_new(scenario, "window",
+                            json_string(bundle_option(manifest, "window")));
+    text = json_dumps(scenario, JSON_COMPACT | JSON_REAL_PRECISION(15));
+    t->doubt = bundle_copy(a, text);
+}
+
 void
 ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
                   struct arena *a)
@@ -275,6 +294,8 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
     outages_read(t, result, manifest, a);
     if (t->option != NULL)
         suspects_demote_optional(t, a);
+    if (t->bundle != NULL && ledger_trial_is_excused(t))
+        bundle_read_doubt(t, manifest, a);
 }
 
 void

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "artifacts/suspects.h"
 #include "harness/suites/ledger/ledger.h"
 
 bool
@@ -28,6 +29,27 @@ ledger_trial_is_excused(const struct ledger_trial *t)
         if (t->findings[i].excused)
             return true;
     return false;
+}
+
+void
+ledger_trial_list_excused(const struct ledger_trial *t,
+                          struct strings *signatures)
+{
+    for (size_t i = 0; i < t->suspect_count; i++)
+        if (string_is(t->suspects[i].kind, SUSPECT_EXCUSED) &&
+            t->suspects[i].former != NULL)
+            strings_add(signatures, t->suspects[i].former);
+}
+
+bool
+ledger_trial_suggests(const struct ledger_trial *t, const char *signature)
+{
+    CLEANUP(strings_release) struct strings excused = {0};
+
+    if (ledger_trial_violates(t))
+        return ledger_trial_shows(t, signature);
+    ledger_trial_list_excused(t, &excused);
+    return strings_have(&excused, signature);
 }
 
 bool

@@ -282,6 +282,10 @@ verdict_add_to_row(struct verdict_result *r, const struct verdict_row *row,
     if (came.status == STATUS_VIOLATION ||
         came.expected == EXPECTED_FALSE_ALARM) {
         verdict_offer(r, t, came.status, false);
+    } else if (counts && t->repeats != NULL) {
+        verdict_offer(r, t, came.status,
+                      came.status != STATUS_PASSED &&
+                          came.status <= STATUS_INFRA);
     } else if (counts) {
         r->infra_count += infra;
         r->missed_count += missed;
@@ -308,10 +312,21 @@ verdict_has_attempts_left(const struct verdict_result *r, int64_t tries)
                            r->finished_count <= VERDICT_EXTENSIONS;
 }
 
+/* No pass of the row outweighs its doubt. */
+static void
+verdict_hold_row(struct verdict_result *r, const struct doubt *d)
+{
+    if (r->trial != NULL && r->status > STATUS_INFRA)
+        return;
+    r->trial = d->trial;
+    r->status = STATUS_INFRA;
+    r->open = d->open && r->interrupted_count < VERDICT_INTERRUPTIONS_MAX;
+}
+
 /* Returns what the row adds to the whole. */
 static enum run_status
 verdict_close_row(struct verdict_result *r, const struct verdict_row *row,
-                  bool release)
+                  const struct doubts *doubts, bool release)
 {
     bool given_up = r->interrupted_count >= VERDICT_INTERRUPTIONS_MAX;
 
@@ -319,6 +334,10 @@ verdict_close_row(struct verdict_result *r, const struct verdict_row *row,
         r->status = given_up ? STATUS_INFRA : STATUS_INSUFFICIENT;
     r->open = (r->open || r->trial == NULL) &&
               verdict_has_attempts_left(r, row->tries);
+    FOR_EACH (d, *doubts)
+        if (!d->settled && d->trial->purpose == PURPOSE_ROW &&
+            d->trial->row == row->number && row->expectation == NULL)
+            verdict_hold_row(r, d);
     r->known &= r->status != STATUS_VIOLATION;
     if (!row->blocking || (row->skipped && r->trial == NULL && !release))
         return r->status >= STATUS_INTERNAL ? r->status : STATUS_PASSED;
@@ -363,7 +382,8 @@ verdict_search(const struct ledger *l, const struct known *known,
         if (t->purpose != PURPOSE_SEARCH)
             continue;
         status = verdict_status(t, known);
-        if (!counts[i] && status != STATUS_VIOLATION)
+        if ((!counts[i] || (t->repeats != NULL && status != STATUS_PASSED)) &&
+            status != STATUS_VIOLATION)
             continue;
         by_status[status]++;
         total++;
@@ -523,6 +543,28 @@ verdict_check_limits(struct ledger_verdict *v, const struct verdict_plan *plan)
 
 /* ---- the whole ---- */
 
+/* A doubt beside a planted bug says nothing of the system. */
+static void
+verdict_add_doubts(struct ledger_verdict *v, const struct verdict_plan *plan)
+{
+    FOR_EACH (d, v->doubts) {
+        const struct verdict_row *row = verdict_row_of(plan, d->trial);
+        CLEANUP_FREE char *text = NULL;
+
+        if (d->settled || (row != NULL && row->expectation != NULL))
+            continue;
+        v->doubted = true;
+        exposure_doubt(&v->exposure, d->trial);
+        if (d->trial->purpose == PURPOSE_SEARCH)
+            v->search = run_status_worst(v->search, STATUS_INFRA);
+        if (d->trial->purpose == PURPOSE_ROW && (row == NULL || !row->blocking))
+            continue;
+        v->status = run_status_worst(v->status, STATUS_INFRA);
+        text = doubts_describe(d);
+        gaps_add_unproven(&v->gaps, text);
+    }
+}
+
 static void
 verdict_add_trial(struct ledger_verdict *v, const struct verdict_plan *plan,
                   const struct known *known, const struct ledger_trial *t,
@@ -533,7 +575,9 @@ verdict_add_trial(struct ledger_verdict *v, const struct verdict_plan *plan,
 
     if (row != NULL)
         verdict_add_to_row(&v->rows[row - plan->rows], row, t, came, counts);
-    if (came.status == STATUS_VIOLATION || t->purpose == PURPOSE_REPEAT)
+    if (came.status == STATUS_VIOLATION ||
+        (t->purpose == PURPOSE_REPEAT &&
+         (came.status > STATUS_INFRA || doubts_of(&v->doubts, t) == NULL)))
         v->status = run_status_worst(v->status, came.status);
     if (t->purpose == PURPOSE_REPEAT && !counts)
         v->status = run_status_worst(v->status, STATUS_INSUFFICIENT);
@@ -586,6 +630,7 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     struct ledger_verdict v = {
         .rows = xcalloc(plan->row_count + 1, sizeof(*v.rows)),
         .counts = xcalloc(l->count + 1, sizeof(*v.counts)),
+        .doubts = doubts_find(l, known),
         .faults_asked = plan->faults};
     bool only_canaries = plan->row_count > 0;
 
@@ -598,7 +643,8 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
         const struct verdict_row *row = &plan->rows[i];
 
         v.status = run_status_worst(
-            v.status, verdict_close_row(&v.rows[i], row, plan->release));
+            v.status,
+            verdict_close_row(&v.rows[i], row, &v.doubts, plan->release));
         v.faults_asked |= row->faults && !row->canary;
         only_canaries &= row->canary && v.rows[i].status == STATUS_PASSED;
     }
@@ -608,6 +654,7 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     unproven_add_gaps(&v, l, plan, known);
     verdict_sum_exposure(&v, l, plan, known);
     verdict_check_promises(&v, plan);
+    verdict_add_doubts(&v, plan);
     v.outages = outages_sum_up(l, plan, known, v.counts);
     verdict_check_limits(&v, plan);
     if (plan->unfinished || v.gaps.unproven || (!v.tested && !only_canaries) ||
@@ -624,6 +671,7 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
 void
 verdict_release(struct ledger_verdict *v)
 {
+    doubts_release(&v->doubts);
     exposure_release(&v->exposure);
     outages_release(&v->outages);
     free(v->rows);

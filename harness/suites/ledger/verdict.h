@@ -18,6 +18,8 @@
  * 7. It is 'insufficient' if a promise of its scope was not tested, whatever
  *    the host or the budget allowed (unproven.h).
  * 8. A release does not pass while an earlier finding is open.
+ * 9. It is 'infra' while a doubt is not settled, whatever else has passed
+ *    (doubts.h). The property in doubt has not held.
  *
  * Threads: any.
  */
@@ -25,6 +27,7 @@
 #define ORDEAL_HARNESS_LEDGER_VERDICT_H
 
 #include "harness/run/subject/scope.h"
+#include "harness/suites/ledger/doubts.h"
 #include "harness/suites/ledger/gaps.h"
 #include "harness/suites/ledger/outages.h"
 
@@ -109,10 +112,12 @@ struct ledger_verdict {
     bool *counts;                /* by trial: finished, on the newest build */
     size_t other_build_count;    /* finished trials that do not count */
     char *build_change; /* what differs in the newest of them, or NULL */
+    struct doubts doubts;
     struct gaps gaps;
     struct exposure exposure;
     struct outages outages;
     bool tested, faults_asked, faults_tested;
+    bool doubted; /* a doubt is not settled */
 };
 
 void verdict_decide(const struct ledger *l, const struct verdict_plan *plan,

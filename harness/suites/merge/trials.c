@@ -228,7 +228,8 @@ trials_is_uneventful(const struct joint *j, const struct ledger_trial *t)
             return false;
     return t->purpose == PURPOSE_SEARCH && t->state == LEDGER_FINISHED &&
            t->status == STATUS_PASSED && t->finding_count == 0 &&
-           t->reason_count == 0 && exposure_trial_lacks(t, NULL) == NULL;
+           t->repeats == NULL && t->reason_count == 0 &&
+           exposure_trial_lacks(t, NULL) == NULL;
 }
 
 static bool

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Makes the first shrink.json from the bundle of a violation. */
+/* Makes the first shrink.json from the bundle of a violation or a doubt. */
 #include "config.h"
 
 #include <inttypes.h>
@@ -10,6 +10,7 @@
 #include "artifacts/bundle.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/state-record.h"
+#include "artifacts/suspects.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/file.h"
@@ -27,19 +28,37 @@
 #include "harness/suites/shrink/strength.h"
 #include "systems/knobs.h"
 
+/* Returns whether the run has findings, and the host may explain them all. */
+static bool
+shrink_is_doubt(const json_t *manifest)
+{
+    bool excused = false;
+    json_t *checker;
+    size_t i;
+
+    json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
+        if (json_get_is(checker, "verdict", "invalid"))
+            return false;
+        excused |= json_get_bool(checker, "infra");
+    }
+    return excused;
+}
+
 /* The checkers that found a violation, or the one of them that was asked for.
  */
 static json_t *
 shrink_checkers(const json_t *manifest, const char *only, struct error *err)
 {
     json_t *names = json_array(), *checker;
+    bool doubt = shrink_is_doubt(manifest);
     size_t i;
 
     json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
         json_t *name = json_object_get(checker, "checker");
 
         if (json_is_string(name) &&
-            json_get_is(checker, "verdict", "invalid") &&
+            (doubt ? json_get_bool(checker, "infra")
+                   : json_get_is(checker, "verdict", "invalid")) &&
             (only == NULL || strcmp(only, json_string_value(name)) == 0))
             json_array_append(names, name);
     }
@@ -160,7 +179,8 @@ static int
 shrink_plan(const struct shrink_options *o, struct plan *plan,
             struct error *err)
 {
-    json_auto_t *json = shrink_load_json(o->bundle, "plan.json", err);
+    CLEANUP_FREE char *inputs = bundle_inputs(o->bundle);
+    json_auto_t *json = shrink_load_json(inputs, "plan.json", err);
 
     if (json == NULL)
         return -1;
@@ -170,7 +190,7 @@ shrink_plan(const struct shrink_options *o, struct plan *plan,
         if (smaller_validate(plan, err) == 0)
             return 0;
     }
-    return error_wrap(err, "%s/plan.json", o->bundle);
+    return error_wrap(err, "%s/plan.json", inputs);
 }
 
 /* Returns the findings that count. */
@@ -187,6 +207,28 @@ shrink_findings(const json_t *manifest, const char *signature,
                 : json_get_is(finding, "signature", signature) ||
                       json_get_is(finding, "former", signature))
             json_array_append(findings, finding);
+    }
+    return findings;
+}
+
+/* Returns the excused findings that count, as violations. They name no checker.
+ */
+static json_t *
+shrink_excused(const json_t *manifest, const struct shrink_options *o)
+{
+    json_t *findings = json_array(), *suspect;
+    size_t i;
+
+    json_array_foreach (json_object_get(manifest, "suspects"), i, suspect) {
+        json_t *former = json_object_get(suspect, "former");
+
+        if (!json_get_is(suspect, "kind", SUSPECT_EXCUSED) ||
+            (o->signature == NULL ? o->checker != NULL
+                                  : !json_string_is(former, o->signature)))
+            continue;
+        suspect = json_copy(suspect);
+        json_object_set(suspect, "signature", former);
+        json_array_append_new(findings, suspect);
     }
     return findings;
 }
@@ -267,14 +309,19 @@ static void
 shrink_add_happened(json_t *state, const struct shrink_options *o,
                     const json_t *manifest, const struct plan *plan)
 {
-    json_auto_t *findings = shrink_findings(manifest, o->signature,
-                                            json_object_get(state, "checkers"));
+    /* The repeat of a doubt has no history, so its whole plan stays. */
+    CLEANUP_FREE char *inputs = bundle_inputs(o->bundle);
+    json_auto_t *findings =
+        shrink_is_doubt(manifest)
+            ? shrink_excused(manifest, o)
+            : shrink_findings(manifest, o->signature,
+                              json_object_get(state, "checkers"));
     json_auto_t *others = shrink_isolate_workload(
         state, json_get_string_or(json_array_get(findings, 0), "workload",
                                   json_get_text(manifest, "workload")));
     CLEANUP(happened_run_release)
     struct happened_run run =
-        happened_run_load(o->bundle, plan->entry_count, findings);
+        happened_run_load(inputs, plan->entry_count, findings);
     CLEANUP(happened_release) struct happened h = {0};
     struct shrink_size before =
         shrink_size_of(plan, (unsigned)json_get_int(state, "clients"));
@@ -284,7 +331,7 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
     json_t *times = json_array();
 
     happened_run_load_moments(
-        &run, o->bundle, shrink_sees_files(json_object_get(state, "scenario")));
+        &run, inputs, shrink_sees_files(json_object_get(state, "scenario")));
     h = happened_of(&run, plan);
     shrink_add_aims(state, &h);
     for (size_t i = 0; i < h.plan.entry_count; i++)
@@ -294,7 +341,8 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
                              h.times[i].suspect, h.times[i].target));
     shrink_add_strengths(state, findings, &h.plan, others);
     shrink_add_settings(state, &h.plan);
-    before.faults = run.fault_count;
+    if (string_is(inputs, o->bundle))
+        before.faults = run.fault_count;
     json_object_set_new(state, "before", shrink_size_to_json(before));
     json_object_set_new(state, "plan", plan_to_json(&h.plan));
     json_object_set_new(state, "times", times);
@@ -311,7 +359,7 @@ shrink_has_signature(const struct shrink_options *o, const json_t *manifest)
     struct ledger_trial t = {.bundle = o->bundle};
 
     ledger_trial_read(&t, manifest, &a);
-    return ledger_trial_shows(&t, o->signature);
+    return ledger_trial_suggests(&t, o->signature);
 }
 
 /* The plan of a session has the faults that its load met. */
@@ -341,6 +389,7 @@ shrink_state_from_bundle(struct shrink_state *s, const struct shrink_options *o,
     json_auto_t *options = shrink_options(manifest, &o->target);
     CLEANUP(plan_release) struct plan plan = {0};
     CLEANUP_FREE char *path = realpath(o->bundle, NULL);
+    CLEANUP_FREE char *inputs = bundle_inputs(o->bundle);
     char started[21];
 
     if (state_is_swept(manifest))
@@ -350,7 +399,7 @@ shrink_state_from_bundle(struct shrink_state *s, const struct shrink_options *o,
                          o->bundle);
     if (manifest == NULL || shrink_plan(o, &plan, err) < 0 ||
         (checkers = shrink_checkers(manifest, o->checker, err)) == NULL ||
-        (scenario = shrink_scenario(o->bundle, options, err)) == NULL ||
+        (scenario = shrink_scenario(inputs, options, err)) == NULL ||
         shrink_drop_steps(scenario, err) < 0)
         return -1;
     if (o->signature != NULL && !shrink_has_signature(o, manifest))

@@ -29,7 +29,7 @@
 bool
 repeat_counts(const struct ledger_trial *t)
 {
-    return t->state == LEDGER_FINISHED &&
+    return t->state == LEDGER_FINISHED && t->repeats == NULL &&
            (t->status < STATUS_INFRA || ledger_trial_violates(t));
 }
 
@@ -71,7 +71,8 @@ repeat_summary(const struct ledger *l, const char *scenario)
         const struct ledger_trial *t = l->trials[i];
 
         if (!repeat_counts(t) && !ledger_trial_violates(t)) {
-            without_verdict += t->state == LEDGER_FINISHED;
+            without_verdict +=
+                t->state == LEDGER_FINISHED && t->repeats == NULL;
             continue;
         }
         runs++;
@@ -244,6 +245,7 @@ struct repeat {
     int lines;          /* in a run's process: where it names its bundle */
     int64_t started_ns; /* of the trial that runs in this process */
     struct repeat_reply *reply;
+    const struct job *doubt; /* while a run starts that is to settle one */
 };
 
 static void
@@ -263,6 +265,13 @@ repeat_driver(void *ctx)
     struct error err = {0};
 
     r->options.started = repeat_name_bundle;
+    if (r->doubt != NULL) {
+        r->options.adhoc = NULL;
+        r->options.scenario = r->doubt->scenario;
+        r->options.window_ns = 0;
+        r->options.seed_given = true;
+        r->options.seed = strtoull(r->doubt->seed ?: "0", NULL, 10);
+    }
     if (run_scenario(&r->options, &r->reply->result, &err) < 0)
         r->reply->err = err;
     r->reply->suspected |= r->reply->result.suspected;
@@ -281,23 +290,47 @@ repeat_body(void *ctx, int lines)
     return supervise_main(repeat_driver, r);
 }
 
+/* Such runs come on top of those that were asked for. */
+static bool
+repeat_start_doubt(struct repeat *r, struct job job,
+                   const struct ledger_trial *doubt)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/doubt.yaml", r->pool.dir);
+    json_auto_t *scenario = job_repeat(&job, doubt);
+    bool started;
+
+    log_info("run", "repeating the run that the host left in doubt");
+    job.scenario = path;
+    r->doubt = &job;
+    started = scenario != NULL && pool_start(&r->pool, &job) != NULL;
+    r->doubt = NULL;
+    return started;
+}
+
 static bool
 repeat_start(void *ctx)
 {
     struct repeat *r = ctx;
+    const struct job job = {.purpose = PURPOSE_REPEAT,
+                            .scenario = r->options.scenario,
+                            .window_ns = r->options.window_ns,
+                            .body = repeat_body,
+                            .ctx = r};
+    CLEANUP(doubts_release)
+    struct doubts doubts = doubts_find(&r->pool.ledger, &(struct known){0});
+    const struct ledger_trial *doubt = doubts_next(&doubts, PURPOSE_REPEAT, 0);
 
     if (r->rate.runs > 0 &&
         fix_check_of(&r->rate, &r->pool.ledger).answer != FIX_OPEN)
         r->left = 0;
-    if (r->left == 0 || r->reply->err.kind != ERROR_NONE ||
-        r->reply->result.interrupted)
+    if (r->reply->err.kind != ERROR_NONE || r->reply->result.interrupted)
+        return false;
+    if (doubt != NULL && r->pool.dir != NULL) /* a single run has none */
+        return repeat_start_doubt(r, job, doubt);
+    if (r->left == 0)
         return false;
     r->left--;
-    return pool_start(&r->pool, &(struct job){.purpose = PURPOSE_REPEAT,
-                                              .scenario = r->options.scenario,
-                                              .window_ns = r->options.window_ns,
-                                              .body = repeat_body,
-                                              .ctx = r}) != NULL;
+    return pool_start(&r->pool, &job) != NULL;
 }
 
 /* Records a trial that this process has run. */
@@ -404,7 +437,8 @@ repeat_record_sample(const struct repeat *r)
         target_apply(&o->target, s.scenario, &ignored) < 0)
         return;
     for (size_t i = 0; i < r->pool.ledger.count; i++)
-        LIST_ADD(s.trials, r->pool.ledger.trials[i]);
+        if (r->pool.ledger.trials[i]->repeats == NULL)
+            LIST_ADD(s.trials, r->pool.ledger.trials[i]);
     sample_record(&s, o->as_json);
 }
 
@@ -420,7 +454,7 @@ repeat_conclude(const struct repeat *r, const char *name,
     struct fix_check c = fix_check_of(&r->rate, &r->pool.ledger);
     json_auto_t *summary = repeat_summary(&r->pool.ledger, name);
 
-    if (c.answer == FIX_FIXED && v->other_build_count > 0) {
+    if (c.answer == FIX_FIXED && (v->other_build_count > 0 || v->doubted)) {
         c.answer = FIX_OPEN;
         c.passed -= (unsigned)MIN(c.passed, v->other_build_count);
     }
@@ -482,6 +516,12 @@ repeat_run(const struct run_options *options, uint64_t count, const char *name,
             ret->status = repeat_conclude(&r, name, &v);
         else
             repeat_print(&r, name, v.other_build_count == 0);
+    }
+    FOR_EACH (d, v.doubts) {
+        CLEANUP_FREE char *text = doubts_describe(d);
+
+        if (several && !d->settled)
+            log_warning("run", "%s", text);
     }
     if (v.other_build_count > 0)
         log_warning("run", "the system has changed between the runs, so "
