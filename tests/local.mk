@@ -100,5 +100,6 @@ EXTRA_DIST += %D%/hosts/nested-host.sh %D%/hosts/nested-init.sh \
 	%D%/hosts/server.py %D%/hosts/slow-clock.c %D%/hosts/stock-limits.c
 EXTRA_DIST += %D%/verdicts/depot.py %D%/verdicts/habits.py
 EXTRA_DIST += %D%/addresses/server.py %D%/addresses/system.yaml
+EXTRA_DIST += %D%/erlang/store.erl %D%/erlang/system.yaml
 EXTRA_DIST += %D%/stalls/server.py %D%/stalls/system.yaml
 EXTRA_DIST += %D%/retries/client.py %D%/retries/service.py
