@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "artifacts/diagnosis/diagnosis.h"
+#include "artifacts/faults.h"
 #include "artifacts/hunt/pictures.h"
 #include "artifacts/page/figures.h"
 #include "artifacts/page/html.h"
@@ -14,8 +15,10 @@
 
 /* These are in the units of the SVG, which are about a pixel. */
 #define PICTURE_WIDTH 960
+#define PICTURE_PHONE_WIDTH 380
 #define PICTURE_LEFT 56.0
-#define PICTURE_RIGHT 930.0
+#define PICTURE_MARGIN 30.0 /* right of an axis */
+#define PICTURE_TICK 70     /* the least distance of labels on an axis */
 #define PICTURE_ROW 24.0
 #define PICTURE_LETTER 7.0
 #define CURVE_HEIGHT 96.0
@@ -27,16 +30,18 @@
 
 struct axis {
     double from_s, to_s;
+    int width; /* of its picture */
 };
 
 static void
-picture_begin(struct buf *out, const char *name, double height)
+picture_begin(struct buf *out, const char *name, int width, double height)
 {
     buf_printf(out,
-               "<div class=\"scroll\" tabindex=\"0\" role=\"group\" "
+               "<div class=\"scroll%s\" tabindex=\"0\" role=\"group\" "
                "aria-label=\"%s\"><svg class=\"picture\" viewBox=\"0 0 %d "
                "%.0f\">\n",
-               name, PICTURE_WIDTH, height);
+               width == PICTURE_PHONE_WIDTH ? " phone" : "", name, width,
+               height);
 }
 
 /* 'y' is the top of the text's row. */
@@ -76,7 +81,7 @@ axis_x(struct axis a, double seconds)
     double share = (seconds - a.from_s) / MAX(a.to_s - a.from_s, 1e-3);
 
     return PICTURE_LEFT +
-           MAX(0, MIN(1, share)) * (PICTURE_RIGHT - PICTURE_LEFT);
+           MAX(0, MIN(1, share)) * (a.width - PICTURE_MARGIN - PICTURE_LEFT);
 }
 
 static void
@@ -84,7 +89,7 @@ axis_draw(struct buf *out, struct axis a, double bottom)
 {
     static const double steps_s[] = {0.1, 0.5, 1,   2,    5,    10,    30,   60,
                                      120, 300, 600, 1800, 3600, 14400, 86400};
-    const unsigned ticks_max = 10;
+    const unsigned ticks_max = MIN(10, (unsigned)a.width / PICTURE_TICK);
     double step = steps_s[0], at;
     char text[48];
 
@@ -171,7 +176,7 @@ hunt_draw_crash_points(const json_t *hunt, struct buf *out)
              "<h2>Crash points by situation</h2>\n<p class=\"dim\">A crash "
              "point is a type of file operation. The hunt crashes a node "
              "there, and the node must recover.</p>\n");
-    picture_begin(out, "crash points",
+    picture_begin(out, "crash points", PICTURE_WIDTH,
                   (double)(json_object_size(episodes) + 2) * PICTURE_ROW);
     json_object_foreach (episodes, name, episode) {
         picture_text(out, BARS_LEFT - 8, y, "end", "", name);
@@ -216,7 +221,7 @@ curve_draw(struct buf *out, const json_t *hunt, const char *key,
            const char *name)
 {
     const json_t *samples = json_object_get(hunt, "coverage"), *sample;
-    struct axis a = {0, json_get_number(hunt, "spent_ms") / 1e3};
+    struct axis a = {0, json_get_number(hunt, "spent_ms") / 1e3, PICTURE_WIDTH};
     double most = 0, bottom = PICTURE_ROW + CURVE_HEIGHT;
     char text[32];
     size_t i;
@@ -226,7 +231,7 @@ curve_draw(struct buf *out, const json_t *hunt, const char *key,
     if (most < 1)
         return;
     buf_printf(out, "<h3>%s</h3>\n", name);
-    picture_begin(out, name, bottom + PICTURE_ROW);
+    picture_begin(out, name, a.width, bottom + PICTURE_ROW);
     axis_draw(out, a, bottom);
     snprintf(text, sizeof(text), "%.0f", most);
     picture_text(out, PICTURE_LEFT - 8, PICTURE_ROW - 12, "end", "", text);
@@ -236,7 +241,7 @@ curve_draw(struct buf *out, const json_t *hunt, const char *key,
         buf_printf(out, "H%.1fV%.1f",
                    axis_x(a, json_get_number(sample, "spent_ms") / 1e3),
                    bottom - CURVE_HEIGHT * json_get_number(sample, key) / most);
-    buf_printf(out, "H%.0f\"/>\n", PICTURE_RIGHT);
+    buf_printf(out, "H%.0f\"/>\n", a.width - PICTURE_MARGIN);
     curve_mark_findings(out, hunt, a);
     buf_puts(out, PICTURE_END);
 }
@@ -266,6 +271,7 @@ hunt_draw_coverage(const json_t *hunt, struct buf *out)
 
 struct finding_timeline {
     const json_t *diagnosis;
+    const json_t *proof; /* has the time and the node of the mark */
     LIST_OF(const json_t) faults;
     struct strings nodes;
     struct axis axis;
@@ -277,6 +283,27 @@ timeline_seconds(const json_t *object, const char *key, double otherwise)
     return json_is_integer(json_object_get(object, key))
                ? json_get_number(object, key) / 1e9
                : otherwise;
+}
+
+static double
+timeline_began_s(const json_t *fault)
+{
+    return (double)faults_began_ns(fault) / 1e9;
+}
+
+/* The time of a lost write is its acknowledgement, before its cause. The last
+ * response among its steps proves it. */
+static const json_t *
+timeline_find_proof(const json_t *diagnosis)
+{
+    const json_t *proof = diagnosis, *step;
+    size_t i;
+
+    json_array_foreach (json_object_get(diagnosis, "steps"), i, step)
+        if (json_object_get(step, "event") != NULL &&
+            json_get_int(step, "time_ns") > json_get_int(proof, "time_ns"))
+            proof = step;
+    return proof;
 }
 
 static int
@@ -291,34 +318,34 @@ timeline_select(struct finding_timeline *t, const json_t *manifest)
 {
     struct phase_span load = figures_phase(manifest, "load");
     double end_s =
-        timeline_seconds(t->diagnosis, "time_ns", (double)load.to_ns / 1e9);
+        timeline_seconds(t->proof, "time_ns", (double)load.to_ns / 1e9);
     double from_s = MIN((double)load.from_ns / 1e9, MAX(end_s - 1, 0));
     const json_t *item;
     size_t i;
 
-    /* The time of a lost write is its acknowledgement, before its cause. */
+    /* The losses of earlier releases have no steps. */
     json_array_foreach (json_object_get(manifest, "faults"), i, item)
         if (json_equal(json_object_get(item, "id"),
                        json_get_path(t->diagnosis, "fault", "id")))
-            end_s = MAX(end_s, timeline_seconds(item, "injected_ns", 0));
+            end_s = MAX(end_s, timeline_began_s(item));
     json_array_foreach (json_object_get(manifest, "faults"), i, item) {
-        double at_s = timeline_seconds(item, "injected_ns", -1);
+        double at_s = timeline_began_s(item);
 
         if (at_s < 0 || at_s > end_s + (end_s - from_s) / 8)
             continue;
         LIST_ADD(t->faults, item);
         from_s = MIN(from_s, at_s);
         if (t->faults.count > TIMELINE_FAULTS_MAX)
-            from_s = timeline_seconds(list_remove(&t->faults.list, 0),
-                                      "injected_ns", 0);
+            from_s = timeline_began_s(list_remove(&t->faults.list, 0));
     }
     FOR_EACH (fault, t->faults)
         json_array_foreach (json_object_get(fault, "nodes"), i, item)
             strings_add(&t->nodes, json_string_value(item) ?: "?");
-    if (*json_get_text(t->diagnosis, "node") != '\0')
-        strings_add(&t->nodes, json_get_text(t->diagnosis, "node"));
+    if (*json_get_text(t->proof, "node") != '\0')
+        strings_add(&t->nodes, json_get_text(t->proof, "node"));
     list_sort(&t->nodes.list, timeline_compare_nodes);
-    t->axis = (struct axis){from_s, end_s + (end_s - from_s) / 8};
+    t->axis =
+        (struct axis){.from_s = from_s, .to_s = end_s + (end_s - from_s) / 8};
 }
 
 /* Draws a node's faults from 'y' on, and returns the top of the next row. A
@@ -331,11 +358,11 @@ timeline_draw_node(struct buf *out, const struct finding_timeline *t,
     unsigned rows = 1;
 
     picture_text(out, PICTURE_LEFT - 8, y, "end", "", node);
-    picture_bar(out, PICTURE_LEFT, y, PICTURE_RIGHT - PICTURE_LEFT, "lane",
-                node);
+    picture_bar(out, PICTURE_LEFT, y,
+                t->axis.width - PICTURE_MARGIN - PICTURE_LEFT, "lane", node);
     FOR_EACH (fault, t->faults) {
         const char *name = json_get_text(fault, "fault");
-        double x = axis_x(t->axis, timeline_seconds(fault, "injected_ns", 0));
+        double x = axis_x(t->axis, timeline_began_s(fault));
         double end_x =
             axis_x(t->axis, timeline_seconds(fault, "healed_ns", t->axis.to_s));
         double width = 8 + PICTURE_LETTER * (double)strlen(name);
@@ -345,7 +372,7 @@ timeline_draw_node(struct buf *out, const struct finding_timeline *t,
 
         if (!json_array_has(json_object_get(fault, "nodes"), node))
             continue;
-        if (name_x + width > PICTURE_WIDTH)
+        if (name_x + width > t->axis.width)
             name_x = x - width;
         while (free_x[row] > MIN(x, name_x))
             row++;
@@ -362,8 +389,8 @@ static void
 timeline_draw_violation(struct buf *out, const struct finding_timeline *t,
                         double bottom)
 {
-    const char *node = json_get_text(t->diagnosis, "node");
-    double at_s = timeline_seconds(t->diagnosis, "time_ns", -1);
+    const char *node = json_get_text(t->proof, "node");
+    double at_s = timeline_seconds(t->proof, "time_ns", -1);
     CLEANUP_FREE char *text =
         xasprintf("%s%s%s at %.1f s", json_get_text(t->diagnosis, "anomaly"),
                   *node == '\0' ? "" : " on ", node, at_s);
@@ -372,33 +399,45 @@ timeline_draw_violation(struct buf *out, const struct finding_timeline *t,
     if (at_s < 0)
         return;
     picture_line(out, x, bottom, "failed");
-    picture_text(out, x, 0, x < PICTURE_WIDTH / 2.0 ? "start" : "end", "failed",
+    picture_text(out, x, 0, x < t->axis.width / 2.0 ? "start" : "end", "failed",
                  text);
 }
 
+static void
+timeline_draw(struct buf *out, struct finding_timeline *t, int width)
+{
+    CLEANUP(buf_release) struct buf lanes = {.max = out->max};
+    double y = PICTURE_ROW;
+
+    t->axis.width = width;
+    FOR_EACH (node, t->nodes)
+        y = timeline_draw_node(&lanes, t, node, y);
+    picture_begin(out, "timeline", width, y + PICTURE_ROW);
+    axis_draw(out, t->axis, y);
+    buf_puts(out, buf_text(&lanes));
+    timeline_draw_violation(out, t, y);
+    buf_puts(out, PICTURE_END);
+}
+
+/* The page runs no script, so its style chooses between two widths. */
 void
 picture_draw_finding(const json_t *manifest, const char *signature,
                      const char *checker, const char *caption, struct buf *out)
 {
-    CLEANUP(buf_release) struct buf lanes = {.max = out->max};
     const json_t *lead = json_array_find(json_object_get(manifest, "findings"),
                                          "signature", signature);
     struct finding_timeline t = {
         .diagnosis = diagnosis_of_finding(
             json_object_get(manifest, "diagnosis"), lead, checker)};
-    double y = PICTURE_ROW;
 
     if (t.diagnosis == NULL)
         t.diagnosis = lead;
+    t.proof = timeline_find_proof(t.diagnosis);
     timeline_select(&t, manifest);
-    FOR_EACH (node, t.nodes)
-        y = timeline_draw_node(&lanes, &t, node, y);
     if (t.nodes.count > 0) {
-        picture_begin(out, "timeline", y + PICTURE_ROW);
-        axis_draw(out, t.axis, y);
-        buf_puts(out, buf_text(&lanes));
-        timeline_draw_violation(out, &t, y);
-        buf_printf(out, PICTURE_END "<p class=\"dim\">%s%s</p>\n",
+        timeline_draw(out, &t, PICTURE_WIDTH);
+        timeline_draw(out, &t, PICTURE_PHONE_WIDTH);
+        buf_printf(out, "<p class=\"dim\">%s%s</p>\n",
                    t.faults.count == 0 ? "No fault came before the violation."
                                        : caption,
                    json_array_size(json_object_get(t.diagnosis, "faults")) > 0

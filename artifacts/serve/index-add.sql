@@ -28,8 +28,11 @@ INSERT INTO run SELECT NULL, ?1, ?2,
  NULL, (SELECT coalesce(group_concat(value, ' '), '') FROM (SELECT b.value
   FROM json_each(?3, '$.options') AS a, json_each(?3, '$.options') AS b
   WHERE a.value = '--knob' AND b.key = a.key + 1 ORDER BY 1)),
- (SELECT group_concat(atom, ' ') FROM json_tree(json_array(json_extract(m, '$.diagnosis'),
-   json_extract(m, '$.findings'), json_extract(m, '$.suspects'), json_extract(m, '$.reasons')))
+ (SELECT group_concat(atom, char(10)) FROM json_tree(json_array(json_extract(m, '$.diagnosis'),
+   json_extract(m, '$.findings'), json_extract(m, '$.suspects'), json_extract(m, '$.reasons'),
+   json((SELECT json_group_array(json_object('text', json_extract(value, '$.text')))
+    FROM json_each(m, '$.properties')
+    WHERE json_extract(value, '$.state') = 'violated'))))
   WHERE key IN ('anomaly', 'headline', 'signature', 'checker', 'text', 'fault'))
  FROM (SELECT ?3 AS m,
   -- All deterministic runs have the same date inside, so they count from when they were written.

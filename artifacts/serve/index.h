@@ -30,7 +30,7 @@
  *   rate               all successes, divided by the seconds of the load
  *   recovery           seconds that the run waited for its nodes at the end
  *   throughput outage  artifacts/page/figures.h, once 'measured'
- *   words     of its findings, for filters
+ *   words     of its findings, each name or sentence on a line
  *   canary    NULL, or 'canary detected', 'canary missed', 'canary undecided'
  *   bytes files
  * Table 'checker': run (its id), checker, verdict, reason.

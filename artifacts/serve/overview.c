@@ -15,6 +15,7 @@
 #include "artifacts/held.h"
 #include "artifacts/hunt/report.h"
 #include "artifacts/never-ran.h"
+#include "artifacts/page/page.h"
 #include "artifacts/serve/plain-runs.h"
 #include "artifacts/serve/view.h"
 #include "artifacts/untested.h"
@@ -41,12 +42,15 @@ struct system_series {
 
 /* ---- findings ---- */
 
-/* Returns the findings as the campaign's build and commit have them now. */
+/* Returns the findings as the campaign's build and commit have them now. An
+ * output directory of only other systems does not count: a release would have
+ * to retest their findings, and its gate has never seen them. */
 static struct tracked
-overview_track(struct view *v, const struct campaign *s)
+overview_track(struct view *v, const char *system, const struct campaign *s)
 {
-    sqlite3_stmt *row =
-        runs_index_prepare(v->index, "SELECT path FROM campaign", NULL, 0);
+    sqlite3_stmt *row = runs_index_prepare(
+        v->index, "SELECT path FROM campaign WHERE system IN (?1, '')", &system,
+        1);
     CLEANUP(strings_release) struct strings outputs = {0};
 
     while (sqlite3_step(row) == SQLITE_ROW) {
@@ -57,7 +61,7 @@ overview_track(struct view *v, const struct campaign *s)
     }
     sqlite3_finalize(row);
     /* cppcheck-suppress returnDanglingLifetime ; the view owns its texts */
-    return v->tracker.view(v->tracker.ctx, &outputs, s->path);
+    return v->tracker.view(v->tracker.ctx, system, &outputs, s->path);
 }
 
 /* Appends the first sentence of the campaign's report, as a link to it. */
@@ -81,11 +85,34 @@ overview_sentence(struct view *v, const struct campaign *s)
     }
 }
 
+/* Returns the page of the newest run with the finding, or NULL. The caller
+ * frees. */
+static char *
+overview_find_page(struct view *v, const struct tracked_finding *f)
+{
+    const char *texts[] = {f->system, f->signature};
+    sqlite3_stmt *row = runs_index_prepare(
+        v->index,
+        "SELECT path FROM run WHERE system = ?1 AND coalesce(bug, '') = ''"
+        " AND canary IS NULL"
+        " AND instr(char(10) || words || char(10), char(10) || ?2 || char(10))"
+        " ORDER BY started DESC LIMIT 1",
+        texts, 2);
+    char *page = sqlite3_step(row) != SQLITE_ROW
+                     ? NULL
+                     : xasprintf("%s/%s/" PAGE_FILE, runs_index_dir(v->index),
+                                 runs_index_text(row, 0));
+
+    sqlite3_finalize(row);
+    return page;
+}
+
 static void
 overview_findings(struct view *v, const struct campaign *s,
                   const struct tracked *tracked)
 {
     CLEANUP(doc_free_p) struct doc *d = doc_new();
+    CLEANUP(strings_release) struct strings pages = {0};
     CLEANUP_FREE char *commit =
         xasprintf("%.12s", json_get_text(s->state, "commit"));
 
@@ -97,6 +124,9 @@ overview_findings(struct view *v, const struct campaign *s,
                      : "</p>");
     }
     held_report_checks(d, json_object_get(s->state, "properties"));
+    FOR_EACH (f, tracked->findings)
+        if ((f->page = overview_find_page(v, f)) != NULL)
+            LIST_ADD(pages, (char *)f->page);
     tracked_report(d, tracked, false);
     view_report(v, d);
 }
@@ -452,7 +482,7 @@ overview_system(struct view *v, const char *system, const char *knobs)
     if (newest == NULL)
         return;
     if (newest->state != NULL)
-        tracked = overview_track(v, newest);
+        tracked = overview_track(v, system, newest);
     answer = MIN(answer, overview_answer_findings(&tracked));
     runs = plain_runs_find_violations(v->index, system, knobs,
                                       overview_build_began(&all, newest));

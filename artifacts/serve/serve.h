@@ -21,10 +21,10 @@
 #include "base/error.h"
 
 /* Tells what became of the findings of some output directories, as seen from
- * the gate or hunt in 'dir'. */
+ * the gate or hunt in 'dir', which has tested the system. */
 struct serve_tracker {
-    struct tracked (*view)(void *ctx, const struct strings *outputs,
-                           const char *dir);
+    struct tracked (*view)(void *ctx, const char *system,
+                           const struct strings *outputs, const char *dir);
     void *ctx;
 };
 

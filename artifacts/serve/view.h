@@ -45,10 +45,16 @@ struct view {
  * A condition for SQL on the table 'run' and its parameters.  Names of the
  * query: scenario (a pattern), status ('failed': all that is finished and did
  * not pass), system, checker (one that found something), night (a UTC date),
- * text (in its path, reason, findings, seed or bug; '_' and '-' match spaces).
+ * text (each word is in its path, reason, findings, seed or bug; '_' and '-'
+ * count as spaces).
  */
 #define RESULT_SQL "coalesce(canary, status)"
 #define WORDS_SQL(text) "lower(replace(replace(" text ", '_', ' '), '-', ' '))"
+#define FILTER_WORDS_SQL                                                       \
+    WORDS_SQL("printf('%s %s %s %s %s', run.path, reason, words, seed, bug)")
+#define FILTER_TERMS_SQL                                                       \
+    "json_each('[' || replace(json_quote(" WORDS_SQL(                          \
+        "?6") "), ' ', '\",\"') || ']')"
 #define FILTER_TEXTS 6u
 #define FILTER_SQL                                                             \
     "status != 'foreign' AND (?1 IS NULL OR scenario GLOB ?1)"                 \
@@ -58,9 +64,8 @@ struct view {
     " AND (?4 IS NULL OR id IN (SELECT run FROM checker WHERE checker = ?4"    \
     "      AND verdict = 'invalid'))"                                          \
     " AND (?5 IS NULL OR substr(started, 1, 10) = ?5)"                         \
-    " AND (?6 IS NULL OR instr(" WORDS_SQL(                                    \
-        "printf('%s %s %s %s %s', path,"                                       \
-        " reason, words, seed, bug)") ", " WORDS_SQL("trim(?6)") ") > 0)"
+    " AND (?6 IS NULL OR NOT EXISTS (SELECT 1 FROM " FILTER_TERMS_SQL          \
+    " WHERE instr(" FILTER_WORDS_SQL ", value) = 0))"
 void filter_texts(const struct query *q, const char *ret[static FILTER_TEXTS]);
 
 /* ---- the pages ---- */

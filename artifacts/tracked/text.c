@@ -161,7 +161,8 @@ tracked_report_finding(struct doc *parent, const struct tracked_finding *f)
 
     doc_only(doc_add(item, DOC_TAG, "%s", state), DOC_FILES);
     doc_only(doc_add(item, DOC_PLAIN, " "), DOC_FILES);
-    doc_add(item, DOC_CODE, "%s", f->signature);
+    doc_add(f->page == NULL ? item : doc_link(item, f->page, NULL), DOC_CODE,
+            "%s", f->signature);
     FOR_EACH (signature, f->signatures)
         if (!string_is(signature, f->signature))
             doc_add(doc_only(doc_add(item, DOC_PARAGRAPH, NULL), DOC_FILES),

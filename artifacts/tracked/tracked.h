@@ -55,6 +55,7 @@ struct tracked_finding {
     /* Commands for the working directory of the gate. Each may be NULL. */
     char *shrink, *bisect, *retest;
     LIST_OF(struct tracked_night) nights; /* the last ones, oldest first */
+    const char *page; /* borrowed, not stored: of a run with it, or NULL */
 };
 
 struct tracked_record {

@@ -18,8 +18,8 @@
 static int
 serve_main(const struct command *self, int argc, char **argv)
 {
-    CLEANUP(night_store_release) struct night_store store = {0};
-    struct serve_options o = {.tracker = {tracker_view, &store},
+    CLEANUP(tracker_views_release) struct tracker_views views = {0};
+    struct serve_options o = {.tracker = {tracker_view, &views},
                               .read_gate = gate_report_load,
                               .address = "127.0.0.1",
                               .port = SERVE_PORT};

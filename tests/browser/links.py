@@ -107,6 +107,31 @@ def check_links(page: browser.Page, project: Project, name: str, start: str) -> 
     project.commands |= dict.fromkeys(commands)
 
 
+def check_findings(page: browser.Page, address: str, gate: Path) -> None:
+    """The gate has found lost writes."""
+    page.open(f"http://{address}/")
+    targets = page.ask("[...document.querySelectorAll('.tracked li')]"
+                       ".map(e => e.querySelector('a')?.href ?? '')")
+    point("each finding of the first page links to a run",
+          [str(targets)] * (not targets or not all("/runs/" in url for url in targets)))
+    for text, found in ("Lost+Writes", True), ("no+lost+write", True), ("lost+partition", False):
+        page.open(f"http://{address}/?text={text}")
+        rows = page.ask("document.querySelectorAll('table.runs tbody tr').length")
+        point(f"the filter {text} finds {found:d} runs", [str(rows)] * (rows != found))
+    for width in 390, 1200:
+        page.call("Emulation.setDeviceMetricsOverride", width=width, height=900,
+                  deviceScaleFactor=1, mobile=False)
+        page.open(str(gate / "report.html"))
+        tag, words, mark = places = page.ask(
+            "['.tracked .tag', '.tracked li > .dim', 'line.failed'].map(s =>"
+            " [...document.querySelectorAll(s)].find(e => e.checkVisibility())"
+            ".getBoundingClientRect().toJSON())")
+        point(f"at {width} px, a finding's words stand beside its state",
+              [str(places)] * (words["left"] < tag["right"]))
+        point("and the gate's picture shows its mark",
+              [str(places)] * (not 0 < mark["left"] < width))
+
+
 def check_commands(project: Project) -> None:
     """A verdict is a result; a usage error or a missing file is not. Of commands that differ only
     in their runs, the first and the last stand for all."""
@@ -142,6 +167,7 @@ def main() -> int:
                 check_links(page, project, f"{name} on disk", (path / "report.html").as_uri())
                 check_links(page, project, f"{name} in serve",
                             f"http://{address}/{path.parent.name}/{path.name}/")
+            check_findings(page, address, campaigns["a failed gate"])
         check_commands(project)
     print(f"1..{report.count}")
     return 1 if report.failures else 0

@@ -57,7 +57,8 @@ def check_passed_run(page: browser.Page, path: Path) -> None:
     expect(page, "a report without a violation opens on the load", "#shown",
            "parseFloat(e.textContent)", [0.652])
     expect(page, "a node is down during its power cut", "[data-node]",
-           "e.querySelector('.down')?.getBBox().x === e.querySelector('.fault').getBBox().x",
+           "(([down, cut]) => cut.x <= down.x && down.x < cut.x + cut.width)"
+           "(['.down', '.fault'].map(s => e.querySelector(s).getBBox()))",
            [True])
 
 
@@ -76,7 +77,7 @@ def check_answer_follows(page: browser.Page, w: World, url: str) -> None:
 def main() -> int:
     program, axe, w = browser.find(), report.axe_script(), World(1)
     make_week(w)
-    hunt = w.last("runs/hunts/ledger-*")
+    hunt = w.last("runs/ledger/hunts/ledger-*")
     with serving(w.home / "runs") as address, contextlib.closing(browser.Page(program)) as page:
         url = f"http://{address}"
         page.own += (url,)
@@ -89,13 +90,13 @@ def main() -> int:
         check_page(page, "gate", page.ask("document.querySelector('.is-violation h3 a').href"), axe)
         check_page(page, "report", str(hunt / "report.html"), axe)
         add_unsimulated(hunt)
-        check_page(page, "hunt", f"{url}/hunts/{hunt.name}/", axe)
+        check_page(page, "hunt", f"{url}/hunts/ledger/hunts/{hunt.name}/", axe)
         expect(page, "bars are as long as their counts", '[aria-label="crash points"] svg',
                "e.querySelector('rect.survived').getBBox().width / "
                "e.querySelector('rect.failed').getBBox().width", [3])
         expect(page, "a violation at a heal is drawn at the end of its fault", ".blamed",
                "Math.abs(e.getBBox().x + e.getBBox().width - "
-               "e.parentNode.querySelector('line.failed').getBBox().x) < 1", [True])
+               "e.parentNode.querySelector('line.failed').getBBox().x) < 1", [True, True])
         kinds = len(json.loads((hunt / "hunt.json").read_text())["faults"])
         expect(page, "a curve rises to the hunt's total", '[aria-label^="Kinds"] text[class=""]',
                "e.textContent", [str(kinds)])

@@ -29,20 +29,23 @@ def next_day(w: World) -> None:
 
 
 def make_week(w: World) -> None:
-    """Three systems: one is fixed and released, one breaks, and one is hardly tested."""
+    """Three systems: one is fixed and released, one breaks, and one is hardly tested. A release
+    retests the findings of other names in its output directory, so the ledger has its own."""
     noise = bug(f"fatal_log: bad header {MARKUP}", "pause")
     for name in ("ledger", "locks"):
         shutil.copytree(w.home / "kv", w.home / name)
         path = w.home / name / "system.yaml"
         path.write_text(path.read_text().replace("name: kv", f"name: {name}"))
+        w.append(f"{name}/server", f"{name}\n")
     w.write("ledger/known-findings.yaml",
             [{"signature": noise["signature"], "link": "https://example.org/issues/41"}])
     for day in range(7):
         for name, bugs in (("kv", [STALE] * (day in (2, 3))),
                            ("ledger", [noise] + [LOST] * (day >= 5))):
             w.append(f"{name}/server", "rebuilt\n")
-            w.run(f"gate ci --system ./{name}", bugs=bugs)
-            w.run(f"hunt ./{name} --time 3m --no-shrink", bugs=bugs)
+            output = "runs" if name == "kv" else f"runs/{name}"
+            w.run(f"gate ci --system ./{name} --output {output}", bugs=bugs)
+            w.run(f"hunt ./{name} --time 3m --no-shrink --output {output}", bugs=bugs)
         if day < 6:
             next_day(w)
     w.run("gate release-gate --system ./kv --budget 9h")

@@ -235,6 +235,22 @@ test_labels_stay_inside_a_picture(void)
     CHECK(x < 850);
 }
 
+static void
+test_a_picture_marks_a_loss_at_its_proof(void)
+{
+    json_auto_t *manifest = json_loads(
+        "{\"findings\": [{\"signature\": \"lost\", \"anomaly\": \"lost write\","
+        " \"time_ns\": 1000000000, \"node\": \"n1\", \"steps\": ["
+        "  {\"time_ns\": 1000000000, \"node\": \"n1\", \"event\": 4},"
+        "  {\"time_ns\": 9000000000, \"node\": \"n2\", \"event\": 8},"
+        "  {\"time_ns\": 9500000000}]}]}",
+        0, NULL);
+    CLEANUP(buf_release) struct buf out = {.max = 1 << 16};
+
+    picture_draw_finding(manifest, "lost", "linearizable", "", &out);
+    CHECK(strstr(buf_text(&out), ">lost write on n2 at 9.0 s<") != NULL);
+}
+
 int
 main(void)
 {
@@ -244,6 +260,7 @@ main(void)
     RUN(test_size);
     RUN(test_renew);
     RUN(test_labels_stay_inside_a_picture);
+    RUN(test_a_picture_marks_a_loss_at_its_proof);
     RUN(test_damaged);
     return tap_done();
 }

@@ -271,12 +271,22 @@ tracker_decide_stored(struct night_store *store, const struct night *now,
     list_release(&all.list);
 }
 
+void
+tracker_views_release(struct tracker_views *views)
+{
+    FOR_EACH (view, *views)
+        night_store_release(&view->store);
+    dict_release(&views->dict);
+}
+
 struct tracked
-tracker_view(void *ctx, const struct strings *outputs, const char *dir)
+tracker_view(void *ctx, const char *system, const struct strings *outputs,
+             const char *dir)
 {
     CLEANUP(known_release) struct known known = {0};
     CLEANUP(lives_release) struct lives lives = {0};
-    struct night_store *store = ctx;
+    struct tracker_views *views = ctx;
+    struct night_store *store = &DICT_PUT(*views, system)->store;
     const struct night *now;
     struct tracked view;
 

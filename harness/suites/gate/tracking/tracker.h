@@ -61,9 +61,21 @@ char *tracker_find_system(const struct night_source *source, const char *name);
 void tracker_decide_stored(struct night_store *store, const struct night *now,
                            struct known *ret_known, struct lives *ret_lives);
 
-/* Returns the view of the gate or hunt in 'dir' over the records of several
- * output directories. 'store' is a struct night_store that writes nothing. */
-struct tracked tracker_view(void *store, const struct strings *outputs,
-                            const char *dir);
+/* What has been read for each system. These stores write nothing. */
+struct tracker_view {
+    const char *name;
+    struct night_store store;
+};
+
+struct tracker_views {
+    DICT_OF(struct tracker_view);
+};
+
+void tracker_views_release(struct tracker_views *views);
+
+/* Returns the view of the gate or hunt in 'dir' over the records of a system's
+ * output directories. 'views' is a struct tracker_views. */
+struct tracked tracker_view(void *views, const char *system,
+                            const struct strings *outputs, const char *dir);
 
 #endif
