@@ -165,14 +165,13 @@ calm_find(const struct service_timeline *s, unsigned ignored,
 
 /* A sample does not say when the host withheld its part, so that ends it. */
 static void
-calm_find_pauses(const struct table *t, enum reach reach,
-                 struct service_gaps *pauses)
+calm_find_pauses(const struct table *t, struct service_gaps *pauses)
 {
-    FOR_EACH_DISTURBANCE (d, t, reach) {
+    FOR_EACH_DISTURBANCE (d, t, REACH_LOST_TIME) {
         const struct pause_question q = {
-            .from_ns = fmin(fmax(disturbance_from_ns(d, reach), 0),
+            .from_ns = fmin(fmax(disturbance_from_ns(d, REACH_LOST_TIME), 0),
                             (double)SERVICE_TIME_MAX),
-            .to_ns = disturbance_to_ns(d, reach)};
+            .to_ns = disturbance_to_ns(d, REACH_LOST_TIME)};
         int64_t to_ns = service_clamp(d->note->time_ns);
 
         if (!pauses_are_disproved(t, &q))
@@ -191,8 +190,7 @@ service_find_calm(struct service_timeline *s)
 {
     calm_find(s, FAULT_DOES_NOTHING, &s->calm);
     calm_find(s, FAULT_DOES_NOTHING | FAULT_OF_DOWNSTREAM, &s->calm_nodes);
-    calm_find_pauses(s->table, REACH_STALL, &s->starved);
-    calm_find_pauses(s->table, REACH_LOST_TIME, &s->lost);
+    calm_find_pauses(s->table, &s->lost);
 }
 
 struct service_gap

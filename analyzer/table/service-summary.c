@@ -17,7 +17,7 @@
 
 /* Impatient clients give up sooner than this, which says little. */
 #define SUMMARY_PATIENCE_NS (500 * NS_PER_MS)
-/* Starvation for this share of an outage can explain its length. */
+/* An outage of which the host withheld this share is left out of trends. */
 #define SUMMARY_STARVED_PARTS 4
 #define SUMMARY_ACTIVE_MAX 32
 #define SUMMARY_NAMED_MAX 4
@@ -96,8 +96,7 @@ static bool
 summary_is_starved(const struct service_timeline *s,
                    const struct service_gap *g)
 {
-    return service_gaps_within_ns(&s->starved, g->from_ns, g->to_ns) >
-           service_gap_ns(g) / SUMMARY_STARVED_PARTS;
+    return service_lost_ns(s, g) > service_gap_ns(g) / SUMMARY_STARVED_PARTS;
 }
 
 /* ---- classes ---- */

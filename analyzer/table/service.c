@@ -489,7 +489,6 @@ service_timeline_free(struct service_timeline *s)
     free(s->requests);
     free(s->calm.items);
     free(s->calm_nodes.items);
-    free(s->starved.items);
     free(s->lost.items);
     free(s->backlog.items);
     free(s->schedule.items);

@@ -123,8 +123,8 @@ struct service_timeline {
     /* Nothing recorded harms the system; or nothing but the downstream
      * service's faults, which show in the calls that they hit. */
     struct service_gaps calm, calm_nodes;
-    /* The host was starved; and the time that it withheld from the system. */
-    struct service_gaps starved, lost;
+    /* The time that the host withheld from the system. */
+    struct service_gaps lost;
 
     /* Accepted jobs waited and no worker called; no tick called. */
     struct service_gaps backlog, schedule;

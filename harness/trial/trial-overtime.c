@@ -89,17 +89,48 @@ overtime_heal(struct trial *t)
                              &(struct error){0}) == 0);
 }
 
-/* Returns whether the host was starved meanwhile. */
+static uint64_t
+overtime_count_served(struct trial *t)
+{
+    uint64_t attempts[EVENT_KIND_COUNT] = {0};
+
+    trial_count_attempts(t, attempts);
+    return attempts[EVENT_OK];
+}
+
 static bool
-overtime_run_calm(struct trial *t, int64_t length_ns)
+overtime_rest_until(struct trial *t, int64_t until_ns)
+{
+    while (clock_now_ns(clock_monotonic()) < until_ns)
+        if (!overtime_rest(t, OVERTIME_POLL_NS))
+            return false;
+    return true;
+}
+
+/*
+ * Excuses expire by the history's clock. The calm after that is the system's
+ * time, which it has also got once it has served 'usual' requests. Returns
+ * whether the host was starved meanwhile.
+ */
+static bool
+overtime_run_calm(struct trial *t, int64_t length_ns, uint64_t usual)
 {
     int64_t starved_ns = monitor_starved_ns(t->deployment->monitor);
-    struct patience calm = patience_begin(t, length_ns);
+    int64_t end_ns = clock_now_ns(clock_monotonic()) + length_ns;
+    struct patience calm;
+    uint64_t served;
 
     pthread_mutex_lock(&t->progress.lock);
-    t->progress.phase_deadline_ns = calm.began_ns + length_ns;
+    t->progress.phase_deadline_ns = end_ns;
     pthread_mutex_unlock(&t->progress.lock);
-    while (!patience_is_over(&calm))
+    if (!overtime_rest_until(t, end_ns - OVERTIME_CALM_NS))
+        return false;
+    calm = patience_begin(t, MIN(length_ns, OVERTIME_CALM_NS));
+    served = overtime_count_served(t);
+    if (!overtime_rest_until(t, end_ns))
+        return false;
+    while (overtime_count_served(t) - served <= usual &&
+           !patience_is_over(&calm))
         if (!overtime_rest(t, OVERTIME_POLL_NS))
             return false;
     return monitor_starved_ns(t->deployment->monitor) > starved_ns;
@@ -110,6 +141,8 @@ static void
 overtime_await_calm(struct trial *t)
 {
     int64_t began_ns = clock_now_ns(clock_monotonic()), left_ns;
+    double usual = (double)overtime_count_served(t) * OVERTIME_CALM_NS /
+                   (double)MAX(t->spec.window_ns, 1);
 
     if (overtime_find_calm_ns(t) <= 0 || !overtime_heal(t))
         return;
@@ -123,7 +156,7 @@ overtime_await_calm(struct trial *t)
         }
         if (calms > 0)
             atomic_store(&t->progress.needs_rest, true);
-        if (!overtime_run_calm(t, left_ns))
+        if (!overtime_run_calm(t, left_ns, (uint64_t)usual))
             break;
     }
     trial_remark(t,

@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A durable queue. With BUG set, jobs of one account overlap after the first restart."""
+"""A durable queue. BUG names what it does wrong.
+
+overlap  after the first restart, jobs of one account run side by side
+hang     the workers stop 4 s after each restart
+none     nothing; like a lease that expires, a pause of 2 s makes it repeat the last job
+"""
 import json
 import os
 import sys
@@ -9,7 +14,8 @@ import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 PATH = sys.argv[1] + "/jobs"
-BROKEN = bool(os.environ["BUG"]) and os.path.exists(PATH)
+BUG = os.environ["BUG"] if os.path.exists(PATH) else "none"
+BEGAN = time.monotonic()
 lock = threading.Lock()
 running: set[str] = set()
 log = open(PATH, "a+")
@@ -42,7 +48,7 @@ class Handler(BaseHTTPRequestHandler):
 
 def take() -> str | None:
     with lock:
-        busy = [] if BROKEN else [jobs[name]["account"] for name in running]
+        busy = [] if BUG == "overlap" else [jobs[name]["account"] for name in running]
         for name, job in jobs.items():
             if job["state"] == "pending" and name not in running and job["account"] not in busy:
                 running.add(name)
@@ -52,7 +58,7 @@ def take() -> str | None:
 
 def work() -> None:
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    while True:
+    while BUG != "hang" or time.monotonic() < BEGAN + 4:
         if (name := take()) is None:
             time.sleep(0.03)
             continue
@@ -67,6 +73,17 @@ def work() -> None:
             running.discard(name)
 
 
+def expire_leases() -> None:
+    while True:
+        before = time.monotonic()
+        time.sleep(0.5)
+        if time.monotonic() > before + 2:
+            with lock:
+                for name in [name for name, job in jobs.items() if job["state"] == "done"][-1:]:
+                    save(name, jobs[name] | {"state": "pending"})
+
+
+threading.Thread(target=expire_leases, daemon=True).start()
 for _ in range(4):
     threading.Thread(target=work, daemon=True).start()
 ThreadingHTTPServer(("", 8080), Handler).serve_forever()

@@ -262,6 +262,25 @@ def excuses() -> None:
 
     point("a stall that a restart has ended must get the time to come again",
           [postponed(run(down(since, 31)), "availability") for since in (26, 30)], [52, 0])
+
+    def workers(*silent: range, **keys: object) -> Story:
+        """One call a second, of a tick if there are keys. A job waits for the silence's end."""
+        story = Story(**keys).having(**RECOVERY).add(0, "note", "phase", {"name": "load"})
+        for at in range(1, 40):
+            due = next((one.stop for one in silent if at in one), at)
+            story.submit(at + 0.2, at)
+            story.call((at if keys else due) + 0.3 + at / 1000, at, took=0.0005)
+            if keys and due == at:
+                story.call(at + 0.4, None, tick=at)
+        return end(story, 40).wait(40, 0.1)
+
+    late, usual = range(24, 31), range(10, 18)
+    point("so must a stall of the workers, unless they paused for longer before",
+          [postponed(workers(*silent), "availability")
+           for silent in ([late], [range(30, 31)], [late, usual])], [49, 0, 0])
+    point("and one of a schedule",
+          [postponed(workers(silent, tick="/tick", every="1s"), "availability")
+           for silent in (late, range(30, 31))], [48, 0])
     point("so must an end of a daemon soon after its restart", [
         postponed(run(down(0, 0)).note(0, "services").note(at, "exit", service="a", signal=9),
                   "unexpected_exit") for at in (9, 5.2)], [36, 0])
@@ -316,6 +335,9 @@ def figures() -> None:
     point("its failures are not outside faults", share(story), (0, None))
     point("starvation marks a class", [one[-1] for one in classes(
         story.note(33, "host", span_ms=2000, starved="load"))], [False, True, False])
+    idle = run(down(5, 8, BUSY)).note(8, "host", span_ms=3000, starved="load", lost_ms=0)
+    point("but not if the system lost no time", classes(idle.fault(5, "kill", 4)),
+          [("crash", 1, 1, 3, 3, False)])
     twice = run(lambda at, *_: BROKEN if 5 <= at < 8 or 9 <= at < 11 else None)
     point("a fault's time is its longest outage", classes(twice.fault(5, "kill", 4)),
           [("crash", 1, 1, 3, 3, False)])

@@ -151,6 +151,24 @@ need_image() {
         bail_out "ordeal image path: $(tail -n 1 "$work/err")"
 }
 
+# It starts no program, which could take seconds on a busy host.
+list_family() {
+    echo "$1"
+    for tap_task in /proc/"$1"/task/*; do
+        tap_children=
+        read -r tap_children <"$tap_task/children"
+        for tap_child in $tap_children; do list_family "$tap_child"; done
+    done 2>/dev/null
+}
+
+# stall_family PID SECONDS: the process and its descendants get no CPU for so long.
+stall_family() {
+    list_family "$1" >"$work/family"
+    xargs kill -STOP <"$work/family"
+    sleep "$2"
+    xargs kill -CONT <"$work/family"
+}
+
 need_local_nodes() {
     export ORDEAL_PROVIDER=local
     need local-nodes

@@ -7,7 +7,7 @@ import random
 import statistics
 import sys
 
-from simulated import (INFRA, INSUFFICIENT, PASSED, ROWS, USAGE, VIOLATION, Json, World,
+from simulated import (INFRA, PASSED, ROWS, USAGE, VIOLATION, Json, World,
                        run_tests, scenario)
 
 RISE = "time without service rose: "
@@ -73,15 +73,13 @@ def test_a_limit_is_enforced_for_its_class(w: World) -> None:
     gate(w, failover_ms=20_000)
 
 
-def test_a_starved_host_leaves_a_limit_untested(w: World) -> None:
+def test_a_starved_host_explains_only_an_exceeded_limit(w: World) -> None:
     suite(w)
     gate(w, starved_outages=1)
     w.append("kv/system.yaml", "max_outage: {crash: 8s}\n")
-    state = gate(w, INSUFFICIENT, starved_outages=1)
-    assert [gap["text"].split(": ")[1] for gap in state["gaps"]] == ["max_outage"], state["gaps"]
+    assert not gate(w, starved_outages=1)["gaps"]
     state = gate(w, INFRA, failover_ms=20_000, starved_outages=1)
     assert [row["status"] for row in state["rows"]] == ["infra", "passed"]
-    gate(w, starved_outages=0.3)
 
 
 def test_a_starved_retest_shows_no_fix(w: World) -> None:

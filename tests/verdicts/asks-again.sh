@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # asks-again.sh [CASE...]: where a history leaves a doubt, the run goes on until it is settled.
+# shellcheck disable=SC2317 # check calls them
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 need local-nodes
@@ -38,11 +39,6 @@ ends() {
     [ "$status" = "$expected" ] && tr '\n' ' ' <out | tr -s ' ' | grep -q "$pattern"
 }
 
-family() {
-    echo "$1"
-    cat /proc/"$1"/task/*/children 2>/dev/null | tr ' ' '\n' | while read -r child; do family "$child"; done
-}
-
 # stalled COMMAND...: the run and its nodes get no CPU for 7 s of the wait for a recovery.
 stalled() {
     rm -rf runs
@@ -53,17 +49,14 @@ stalled() {
         sleep 0.1
     done
     sleep 1
-    family "$run" >family.txt
-    xargs kill -STOP <family.txt
-    sleep 7
-    xargs kill -CONT <family.txt
+    stall_family "$run" 7
     wait "$run"
 }
 
 last_kill='{fault: kill, at: 2s, duration: end}'
 
 stall() {
-    describe starts-in-3 'recovery_s: 6' 5s "$last_kill"
+    describe starts-after-stall 'recovery_s: 6' 5s "$last_kill"
     check 'a stall of the host does not count against a recovery' ends 0 passed stalled
     check 'the run asks other lanes to rest' json_is runs/latest/status.json 'j["needs_rest"]'
     describe starts-in-9999 'recovery_s: 6' 5s "$last_kill"

@@ -120,6 +120,13 @@ if WORD.startswith("starts-in-") and restarted:
     print("starting", flush=True)
     for _ in range(10 * int(WORD.split("-")[-1])):  # like work, these steps stop with the host
         time.sleep(0.1)
+if WORD == "starts-after-stall" and restarted:
+    before = time.monotonic()
+    print("starting", flush=True)
+    while (now := time.monotonic()) < before + 5:
+        before = now
+        time.sleep(0.1)
+    time.sleep(2)
 began = time.monotonic()
 lost = set(data) if WORD == "loses-slots" else set()
 if "PROVIDER" in os.environ:

@@ -72,6 +72,8 @@ void stalls_check_backlog(struct checker_run *run);
 void stalls_check_overtaken(struct checker_run *run,
                             const struct causes *causes, enum anomaly stopped);
 void stalls_check_schedule(struct checker_run *run, enum anomaly stopped);
+/* The part of outages_excuse() for the backlog and the schedule. */
+void stalls_excuse(struct checker_run *run);
 
 /* ---- paths.c ---- */
 

@@ -85,6 +85,54 @@ stalls_check_hidden(struct checker_run *run, const struct service_gaps *gaps,
     }
 }
 
+/* Returns the longest gap that began and ended in one calm period. */
+static int64_t
+stalls_usual_ns(const struct service_timeline *s,
+                const struct service_gaps *gaps)
+{
+    int64_t ns = s->least_ns;
+
+    for (size_t g = 0; g < gaps->count; g++) {
+        const struct service_gap *gap = &gaps->items[g];
+        const struct service_gap *calm =
+            service_gap_at(&s->calm_nodes, gap->from_ns);
+
+        if (calm != NULL && gap->to_ns < calm->to_ns)
+            ns = MAX(ns, service_gap_ns(gap));
+    }
+    return ns;
+}
+
+/* Workers that have not called since the last heal may still be recovering. */
+static void
+stalls_postpone(struct checker_run *run, const struct service_gaps *gaps,
+                int64_t period_ns)
+{
+    const struct service_timeline *s = run->service;
+    const struct table *t = run->table;
+    int64_t usual_ns = MAX(stalls_usual_ns(s, gaps), period_ns);
+
+    for (size_t g = 0; g < gaps->count; g++) {
+        const struct service_gap *gap = &gaps->items[g];
+        const struct service_gap *calm =
+            service_gap_at(&s->calm_nodes, gap->from_ns);
+
+        if (outages_was_cut_short(s, gap, calm) &&
+            calm->to_ns - gap->from_ns > usual_ns &&
+            stalls_first_call(t, calm->from_ns) <
+                stalls_first_call(t, calm->to_ns))
+            outages_postpone(run, gap, calm);
+    }
+}
+
+void
+stalls_excuse(struct checker_run *run)
+{
+    stalls_postpone(run, &run->service->backlog, 0);
+    stalls_postpone(run, &run->service->schedule,
+                    service_clamp(run->table->jobs->promises.every_ns));
+}
+
 /* ---- the backlog ---- */
 
 /* Counts the jobs that were accepted by a time and first ran after the span. */

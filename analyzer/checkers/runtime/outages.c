@@ -286,13 +286,29 @@ outages_check_hidden(struct checker_run *run)
     outages_doubt(run, buf_text(&what), o.gap, &sum, s->recovery_ns);
 }
 
+bool
+outages_was_cut_short(const struct service_timeline *s,
+                      const struct service_gap *gap,
+                      const struct service_gap *calm)
+{
+    return calm != NULL && !calm->at_work && gap->to_ns >= calm->to_ns &&
+           calm->to_ns < s->to_ns;
+}
+
 /* A restart ends a deadlock too. The next one takes as long to come, and the
  * checks after the last heal then find it. */
+void
+outages_postpone(struct checker_run *run, const struct service_gap *gap,
+                 const struct service_gap *calm)
+{
+    checker_postpone(run, disturbances_expiry_ns(run->table, REACH_FAULT) +
+                              (double)(gap->from_ns - calm->from_ns));
+}
+
 void
 outages_excuse(struct checker_run *run)
 {
     const struct service_timeline *s = run->service;
-    double calm_ns = disturbances_expiry_ns(run->table, REACH_FAULT);
 
     for (const struct service_lane *l = s->lanes; l < s->lanes + s->lane_count;
          l++)
@@ -302,15 +318,16 @@ outages_excuse(struct checker_run *run)
                 service_gap_at(&s->calm, gap->from_ns);
             struct service_gap span;
 
-            if (calm == NULL || calm->at_work || gap->to_ns < calm->to_ns ||
-                calm->to_ns >= s->to_ns || !outages_can_count(s, l, gap))
+            if (!outages_was_cut_short(s, gap, calm) ||
+                !outages_can_count(s, l, gap))
                 continue;
             span = service_overlap(gap, calm);
             if (service_is_significant(l,
                                        service_measure(s, l, &span).unserved))
-                checker_postpone(
-                    run, calm_ns + (double)(gap->from_ns - calm->from_ns));
+                outages_postpone(run, gap, calm);
         }
+    if (run->table->jobs != NULL)
+        stalls_excuse(run);
 }
 
 /* Returns whether the lane failed from one step of an upgrade until the next.

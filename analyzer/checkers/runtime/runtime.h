@@ -123,6 +123,13 @@ void outages_locate(struct checker_run *run, int64_t since_ns, uint16_t node);
 
 /* Postpones the verdict if a fault has cut short a stall that had no cause. */
 void outages_excuse(struct checker_run *run);
+/* 'calm' is the calm period in which the gap began, or NULL. The first returns
+ * whether the gap lasted until a fault, and the second awaits its return. */
+bool outages_was_cut_short(const struct service_timeline *s,
+                           const struct service_gap *gap,
+                           const struct service_gap *calm);
+void outages_postpone(struct checker_run *run, const struct service_gap *gap,
+                      const struct service_gap *calm);
 
 /* Makes the verdict unknown, because the stalls of a gap exceed the limit only
  * together. 'what' begins the sentence, as in "no tick came". */

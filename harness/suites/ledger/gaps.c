@@ -71,15 +71,6 @@ gaps_add_promise(struct gaps *gaps, const struct exposure_item *item)
 }
 
 void
-gaps_add_limit(struct gaps *gaps, const char *class)
-{
-    gaps_add(gaps, GAP_HOST, true,
-             "not tested: " OUTAGE_LIMIT
-             ": the host was starved in every outage of the class ",
-             class);
-}
-
-void
 gaps_add_unproven(struct gaps *gaps, const char *text)
 {
     size_t listed = 0;

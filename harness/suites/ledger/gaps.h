@@ -47,9 +47,6 @@ void gaps_add_unproven(struct gaps *gaps, const char *text);
 /* Adds a property that was never at risk, which rules out a pass. */
 void gaps_add_promise(struct gaps *gaps, const struct exposure_item *item);
 
-/* Adds a class whose limit met only starved outages, which rules out a pass. */
-void gaps_add_limit(struct gaps *gaps, const char *class);
-
 /* ---- gaps-file.c: the keys "gaps" and "roles"; new references ---- */
 
 json_t *gaps_to_json(const struct gaps *gaps);

@@ -234,13 +234,6 @@ outages_release(struct outages *o)
 }
 
 bool
-outages_lack_test(const struct outage_row *row)
-{
-    return row->limit_ns > 0 && row->outages > 0 &&
-           row->starved == row->outages;
-}
-
-bool
 outages_show(const struct outage_table *t, const struct known_entry *e)
 {
     FOR_EACH (row, *t) {

@@ -65,9 +65,6 @@ struct outages outages_sum_up(const struct ledger *l,
                               const struct known *known, const bool *counts);
 void outages_release(struct outages *o);
 
-/* Returns whether the row has a limit, and only starved outages. */
-bool outages_lack_test(const struct outage_row *row);
-
 /* Returns whether the entry names a rise that the table has. */
 bool outages_show(const struct outage_table *t, const struct known_entry *e);
 

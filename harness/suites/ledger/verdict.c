@@ -520,27 +520,6 @@ verdict_check_promises(struct ledger_verdict *v,
     }
 }
 
-/* The row with the worst outage goes on, because the host may calm down. */
-static void
-verdict_check_limits(struct ledger_verdict *v, const struct verdict_plan *plan)
-{
-    const char *untested = NULL;
-
-    if (plan->partial || v->status == STATUS_VIOLATION)
-        return;
-    FOR_EACH (class, v->outages.table) {
-        if (!outages_lack_test(class))
-            continue;
-        untested = untested ?: class->class;
-        for (size_t i = 0; i < plan->row_count; i++)
-            if (plan->rows[i].number == class->worst_row &&
-                v->rows[i].status == STATUS_PASSED)
-                v->rows[i].open = verdict_has_attempts_left(&v->rows[i], 0);
-    }
-    if (untested != NULL)
-        gaps_add_limit(&v->gaps, untested);
-}
-
 /* ---- the whole ---- */
 
 /* A doubt beside a planted bug says nothing of the system. */
@@ -656,7 +635,6 @@ verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
     verdict_check_promises(&v, plan);
     verdict_add_doubts(&v, plan);
     v.outages = outages_sum_up(l, plan, known, v.counts);
-    verdict_check_limits(&v, plan);
     if (plan->unfinished || v.gaps.unproven || (!v.tested && !only_canaries) ||
         (v.faults_asked && !v.faults_tested))
         v.status = run_status_worst(v.status, STATUS_INSUFFICIENT);
