@@ -196,6 +196,7 @@ glance_list_exceptions(struct buf *out, const struct workload_result *r)
 struct glance_lines {
     struct strings all;
     size_t shown;
+    size_t whole; /* the first ones, which stay or go together */
 };
 
 /* The terminal itself wraps a path that is longer than a row. */
@@ -206,7 +207,7 @@ glance_count_rows(const char *line, size_t width)
 }
 
 /* Returns the part with the most lines for its weight, or 'count'. A part keeps
- * its last line while another has more, and the lightest loses that first. */
+ * its beginning while another has more, and the lightest loses that first. */
 static size_t
 glance_choose_cut(const struct glance_part *parts,
                   const struct glance_lines *lines, size_t count)
@@ -214,7 +215,7 @@ glance_choose_cut(const struct glance_part *parts,
     size_t most = count;
 
     for (size_t i = 0; i < count; i++)
-        if (parts[i].weight > 0 && lines[i].shown > 1 &&
+        if (parts[i].weight > 0 && lines[i].shown > MAX(1, lines[i].whole) &&
             (most == count || lines[i].shown * parts[most].weight >=
                                   lines[most].shown * parts[i].weight))
             most = i;
@@ -232,13 +233,26 @@ glance_put_lines(struct buf *out, const struct glance_lines *lines,
                  size_t width)
 {
     for (size_t i = 0; i < lines->shown; i++) {
-        bool is_cut = i + 1 == lines->shown && i + 1 < lines->all.count;
+        bool is_cut = i + 1 == lines->shown && i + 1 < lines->all.count &&
+                      i >= lines->whole;
         CLEANUP_FREE char *marked =
             xasprintf("%s" GLANCE_ELLIPSIS, lines->all.items[i]);
         CLEANUP_FREE char *cut = terminal_cut(marked, width);
 
         buf_printf(out, "%s\n", is_cut ? cut : lines->all.items[i]);
     }
+}
+
+/* Appends the rows of the text from 'start' up to 'end'. */
+static void
+glance_wrap(struct strings *rows, const char *start, const char *end,
+            size_t width, size_t indent)
+{
+    CLEANUP_FREE char *own = xasprintf("%.*s", (int)(end - start), start);
+    CLEANUP_FREE char *text = terminal_wrapped(own, width, indent);
+
+    for (char *rest = text; rest != NULL && *rest != '\0';)
+        strings_append(rows, strsep(&rest, "\n"));
 }
 
 void
@@ -249,11 +263,12 @@ glance_fit(struct buf *out, const struct glance_part *parts, size_t count,
     size_t rows = 0, i;
 
     for (i = 0; i < count; i++) {
-        CLEANUP_FREE char *text =
-            terminal_wrapped(buf_text(&parts[i].text), width, indent);
+        const char *text = buf_text(&parts[i].text);
+        const char *rest = text + parts[i].whole_len;
 
-        for (char *rest = text; rest != NULL && *rest != '\0';)
-            strings_append(&lines[i].all, strsep(&rest, "\n"));
+        glance_wrap(&lines[i].all, text, rest, width, indent);
+        lines[i].whole = lines[i].all.count;
+        glance_wrap(&lines[i].all, rest, strchr(rest, '\0'), width, indent);
         FOR_EACH (line, lines[i].all)
             rows += glance_count_rows(line, width);
         lines[i].shown = lines[i].all.count;
@@ -264,7 +279,10 @@ glance_fit(struct buf *out, const struct glance_part *parts, size_t count,
                 glance_count_rows(lines[i].all.items[--lines[i].shown], width);
     while (rows > GLANCE_ROWS &&
            (i = glance_choose_cut(parts, lines, count)) < count)
-        rows -= glance_count_rows(lines[i].all.items[--lines[i].shown], width);
+        do
+            rows -=
+                glance_count_rows(lines[i].all.items[--lines[i].shown], width);
+        while (lines[i].shown > 0 && lines[i].shown < lines[i].whole);
     for (i = 0; i < count; i++) {
         glance_put_lines(out, &lines[i], width);
         strings_release(&lines[i].all);

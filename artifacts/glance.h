@@ -28,6 +28,7 @@ void glance_list_exceptions(struct buf *out, const struct workload_result *r);
  * their weights, and if possible one. A part of weight 0 stays whole. */
 struct glance_part {
     struct buf text;
+    size_t whole_len; /* so many bytes, whole lines, stay or go together */
     unsigned weight;
     bool optional; /* it is shown only if all parts fit */
 };

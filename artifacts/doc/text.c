@@ -18,7 +18,8 @@
 struct text_writer {
     struct buf *out;
     struct doc_layout layout;
-    size_t column; /* after a label that waits for its line; else 0 */
+    size_t column;       /* after a label that waits for its line; else 0 */
+    size_t commands_end; /* in 'out'; a screen cuts no command in half */
 };
 
 static void
@@ -97,6 +98,8 @@ text_put_block(struct text_writer *w, const struct doc *d, size_t margin)
 {
     CLEANUP(doc_list_release)
     struct doc_list blocks = doc_blocks(d, w->layout.medium);
+    CLEANUP(doc_list_release)
+    struct doc_list spans = doc_spans(d, w->layout.medium);
     CLEANUP_FREE char *line = doc_line(d, w->layout.medium);
 
     if (d->kind == DOC_TABLE) {
@@ -119,6 +122,9 @@ text_put_block(struct text_writer *w, const struct doc *d, size_t margin)
         }
     else if (d->kind != DOC_SECTION && line[0] != '\0')
         text_put_line(w, margin, line, strlen(line));
+    FOR_EACH (span, spans)
+        if (span->kind == DOC_COMMAND)
+            w->commands_end = w->out->len;
     FOR_EACH (block, blocks)
         text_put_block(w, block,
                        margin + (d->kind == DOC_CARD ? TEXT_CARD_INDENT : 0));
@@ -146,12 +152,13 @@ doc_write_text(struct buf *out, const struct doc *root,
 
     for (size_t i = 0; i < blocks.count; i++) {
         const struct doc *block = blocks.items[i];
+        struct text_writer w = {.out = &parts[i].text, .layout = layout};
 
         parts[i] = (struct glance_part){.text.max = DOC_BYTES_MAX,
                                         .weight = block->weight,
                                         .optional = block->optional};
-        text_put_block(&(struct text_writer){&parts[i].text, layout, 0}, block,
-                       0);
+        text_put_block(&w, block, 0);
+        parts[i].whole_len = w.commands_end;
     }
     if (layout.medium == DOC_SCREEN)
         glance_fit(out, parts, blocks.count, layout.width, layout.indent);

@@ -3,6 +3,7 @@
 """One report: all formats of a gate or a hunt have the same figures, and the same first lines."""
 import html
 import re
+import shlex
 import sys
 from collections import Counter
 from pathlib import Path
@@ -121,6 +122,14 @@ def test_the_first_lines_say_what_broke_and_what_to_run(w: World) -> None:
         first = plain(" ".join(out.splitlines()[:10]))
         assert re.match(rf"kv broke a promise: {STALE}.* first seen after pause\. ", first), out
         assert "ordeal shrink " in first and "ordeal gate " in first, out
+
+
+def test_a_full_screen_cuts_no_command(w: World) -> None:
+    w.keys |= {"at_risk": {"stale_read": {}}, "bugs": [bug(STALE, "pause"), bug(LOST, "kill")]}
+    out = w.run(f"hunt ./kv --time 3m --no-shrink --quiet --output '{'a long name ' * 15}'",
+                VIOLATION, terminal=True).out
+    commands = re.findall(r"ordeal (?:run|shrink) .*", re.sub(r"\\\s+", "", out))
+    assert len(commands) == 2 and all((w.home / shlex.split(c)[2]).exists() for c in commands), out
 
 
 def test_a_known_finding_does_not_lead(w: World) -> None:
