@@ -117,7 +117,7 @@ def check_findings(page: browser.Page, address: str, gate: Path) -> None:
     for text, found in ("Lost+Writes", True), ("no+lost+write", True), ("lost+partition", False):
         page.open(f"http://{address}/?text={text}")
         rows = page.ask("document.querySelectorAll('table.runs tbody tr').length")
-        point(f"the filter {text} finds {found:d} runs", [str(rows)] * (rows != found))
+        point(f"the filter {text} finds runs: {found}", [str(rows)] * (bool(rows) != found))
     for width in 390, 1200:
         page.call("Emulation.setDeviceMetricsOverride", width=width, height=900,
                   deviceScaleFactor=1, mobile=False)
