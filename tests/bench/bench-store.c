@@ -4,7 +4,9 @@
  *
  *   store-bench serve           registers over HTTP: GET /KEY, PUT /KEY/VALUE,
  *                               POST /KEY/EXPECTED/VALUE
+ *   store-bench serve forgetful the same, but it loses every tenth write
  *   store-bench client          their client program; a key lives on one node
+ *   store-bench log MB          prints so much log
  *   store-bench time FILE ...   runs a command, and writes the CPU seconds of
  * all its processes and the peak KiB of the largest
  */
@@ -26,9 +28,10 @@
 enum { PORT = 7000, KEYS = 1 << 16, NODES_MAX = 32, EVENTS_MAX = 64 };
 
 static bool
-store_answer(int fd)
+store_answer(int fd, bool forgetful)
 {
     static long long values[KEYS]; /* plus 1; 0: absent */
+    static unsigned write_count;
     char text[2048], body[32] = "";
     long long key = 0, first = 0, second = 0, *value;
     ssize_t len = read(fd, text, sizeof(text) - 1);
@@ -45,7 +48,7 @@ store_answer(int fd)
         snprintf(body, sizeof(body), "%lld", *value - 1);
     else if (count == 3 && *value != first + 1)
         status = 412;
-    else
+    else if (!forgetful || ++write_count % 10 != 0)
         *value = (count == 3 ? second : first) + 1;
     return dprintf(fd,
                    "HTTP/1.1 %d -\r\nContent-Type: text/plain\r\n"
@@ -54,7 +57,7 @@ store_answer(int fd)
 }
 
 static int
-store_serve(void)
+store_serve(bool forgetful)
 {
     const struct sockaddr_in any = {.sin_family = AF_INET,
                                     .sin_port = htons(PORT)};
@@ -62,6 +65,7 @@ store_serve(void)
     struct epoll_event events[EVENTS_MAX] = {{EPOLLIN, {.fd = listener}}};
 
     setsockopt(listener, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
     if (bind(listener, (const struct sockaddr *)&any, sizeof(any)) < 0 ||
         listen(listener, SOMAXCONN) < 0)
         return 1;
@@ -73,7 +77,7 @@ store_serve(void)
             if (e.data.fd == listener) {
                 e.data.fd = accept(listener, NULL, NULL);
                 epoll_ctl(all, EPOLL_CTL_ADD, e.data.fd, &e);
-            } else if (!store_answer(e.data.fd)) {
+            } else if (!store_answer(e.data.fd, forgetful)) {
                 close(e.data.fd);
             }
         }
@@ -163,6 +167,15 @@ store_client(void)
     return 0;
 }
 
+static int
+store_log(long long mb)
+{
+    for (long long i = 0, bytes = 0; bytes < mb * 1000000 && !ferror(stdout);
+         i++)
+        bytes += printf("INFO request %lld took 17 ms on thread 4\n", i);
+    return 0;
+}
+
 /* A child begins with its parent's peak, so the parent must be this small. */
 static int
 store_time(const char *path, char **words)
@@ -196,7 +209,9 @@ main(int argc, char **argv)
 {
     if (argc > 3 && strcmp(argv[1], "time") == 0)
         return store_time(argv[2], argv + 3);
+    if (argc > 2 && strcmp(argv[1], "log") == 0)
+        return store_log(strtoll(argv[2], NULL, 10));
     signal(SIGPIPE, SIG_IGN);
-    return argc > 1 && strcmp(argv[1], "serve") == 0 ? store_serve()
+    return argc > 1 && strcmp(argv[1], "serve") == 0 ? store_serve(argc > 2)
                                                      : store_client();
 }
