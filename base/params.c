@@ -137,6 +137,6 @@ params_word(const char *key, const char *text, const char *const words[],
     }
     for (unsigned i = 0; words[i] != NULL; i++)
         buf_printf(&list, "%s%s", i == 0 ? "" : ", ", words[i]);
-    return error_key(err, key, "%s: '%.64s' " PARAMS_WORDS "%s", key, text,
+    return error_key(err, key, "%s: '%.64s' is not one of %s", key, text,
                      buf_text(&list));
 }

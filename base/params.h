@@ -12,9 +12,6 @@
 
 #include "base/error.h"
 
-/* Precedes the list of words in the error of params_choice(). */
-#define PARAMS_WORDS "is not one of "
-
 /* 'keys' is NULL-terminated; every key of 'object' must be in it. */
 int params_check_keys(const json_t *object, const char *const keys[],
                       struct error *err);

@@ -21,6 +21,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/net/net-trigger.c \
 	%D%/node/fanout.c %D%/node/fanout.h \
 	%D%/fault/fault.c %D%/fault/fault.h \
+	%D%/fault/parameter.c %D%/fault/parameter.h \
 	%D%/fault/early-ack.c \
 	%D%/fault/file-calls.c %D%/fault/file-calls.h \
 	%D%/disk/file-faults.c \

@@ -18,7 +18,7 @@
 #include "harness/cli/commands.h"
 #include "harness/cli/complete.h"
 #include "harness/deployment/clusters.h"
-#include "nemesis/fault/fault.h"
+#include "nemesis/fault/parameter.h"
 #include "workloads/by-hand.h"
 #include "workloads/workload.h"
 
@@ -232,13 +232,11 @@ complete_parameters(struct completing *c, const struct fault_ops *ops)
         CLEANUP_FREE char *key =
             xasprintf("%.*s", (int)(equals - c->begun), c->begun);
         CLEANUP_FREE char *before = xasprintf("%s=", key);
-        json_auto_t *params = json_pack("{s:s}", key, "?");
-        struct error err = {0};
-        const char *words;
+        const struct fault_parameter *p = parameter_find(ops, key);
 
-        if (fault_check_params(ops, params, &err) < 0 &&
-            (words = strstr(err.text, PARAMS_WORDS)) != NULL)
-            complete_list(c, before, words + strlen(PARAMS_WORDS), "");
+        for (size_t i = 0; p != NULL && p->words != NULL && p->words[i] != NULL;
+             i++)
+            complete_list(c, before, p->words[i], "");
     }
 }
 

@@ -15,8 +15,8 @@
 
 #include <signal.h>
 
-#include "base/params.h"
 #include "base/signals.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -24,7 +24,6 @@
 #include "systems/program/program.h"
 
 #define BACKUP_COPY_TIMEOUT_NS (120 * NS_PER_S)
-#define BACKUP_AGE_MAX_NS (120 * NS_PER_S)
 #define BACKUP_POLL_NS (20 * NS_PER_MS)
 
 struct backup_fault {
@@ -141,11 +140,9 @@ backup_setup(struct fault *f, struct error *err)
 {
     struct backup_fault *b = f->state;
 
+    (void)err;
     b->daemon.whole_node = true;
-    if (params_duration(f->params, "age", &b->age_ns, err) < 0)
-        return -1;
-    if (b->age_ns > BACKUP_AGE_MAX_NS)
-        return error_key(err, "age", "age must be at most 120s");
+    b->age_ns = parameter_duration_ns(f, "age");
     return 0;
 }
 
@@ -209,6 +206,12 @@ backup_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
     return effect || copies != 0 ? 0 : daemon_prove_up(f, ret, err);
 }
 
+static const struct fault_parameter backup_parameters[] = {
+    {"age", PARAMETER_DURATION, .max = 120, .fallback = "0s",
+     .help = "The least age of the copy that the heal restores."},
+    {0},
+};
+
 const struct fault_ops fault_data_rollback_ops = {
     .name = "data-rollback",
     .description = "the heal restores a backup taken at the injection",
@@ -219,7 +222,7 @@ const struct fault_ops fault_data_rollback_ops = {
     .breaks_durability = true,
     .on_data_disk = true,
     .state_size = sizeof(struct backup_fault),
-    .keys = FAULT_KEYS("age"),
+    .parameters = backup_parameters,
     .setup = backup_setup,
     .available = backup_available,
     .inject = backup_inject,

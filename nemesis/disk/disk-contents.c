@@ -25,9 +25,9 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "base/params.h"
 #include "harness/nodes/provider/machine.h"
 #include "nemesis/disk/disk.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/guest.h"
 
@@ -66,9 +66,8 @@ contents_setup(struct fault *f, struct error *err)
     struct contents *c = f->state;
 
     c->stale = f->ops->variant == CONTENTS_STALE;
-    if (params_string(f->params, "path", &c->path, err) < 0 ||
-        params_choice(f->params, "block", contents_places, &c->place, err) < 0)
-        return -1;
+    c->path = parameter_text(f, "path");
+    c->place = parameter_word(f, "block");
     if (c->path != NULL && (strncmp(c->path, "/data/", 6) != 0 ||
                             strlen(c->path) >= CONTENTS_PATH_MAX))
         return error_key(err, "path", "path must be a pattern below /data");
@@ -429,11 +428,19 @@ contents_heal(struct fault *f, struct error *err)
     return 0;
 }
 
+static const struct fault_parameter contents_parameters[] = {
+    {"path", PARAMETER_TEXT,
+     .help = "A pattern below /data. The newest file that matches is hit."},
+    {"block", PARAMETER_WORD, .words = contents_places, .fallback = "random",
+     .help = "Which block of that file."},
+    {0},
+};
+
 #define CONTENTS_OPS                                                           \
-    .keys = FAULT_KEYS("path", "block"),                                       \
-    .state_size = sizeof(struct contents), .setup = contents_setup,            \
-    .hides = FAULT_HIDES_SERVICE, .takes = FAULT_TAKES_FILES,                  \
-    .breaks_durability = true, .nodes = NODE_MACHINE,                          \
+    .parameters = contents_parameters, .state_size = sizeof(struct contents),  \
+    .setup = contents_setup, .hides = FAULT_HIDES_SERVICE,                     \
+    .takes = FAULT_TAKES_FILES, .breaks_durability = true,                     \
+    .nodes = NODE_MACHINE,                                                     \
     .may_exit = FAULT_EXIT_WRITE_FAILED | FAULT_EXIT_DAMAGED,                  \
     .available = disk_available, .inject = contents_inject,                    \
     .prove = contents_prove, .heal = contents_heal, .undo = disk_undo

@@ -18,15 +18,12 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "base/params.h"
 #include "nemesis/disk/disk.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 
 #define DISK_RATE_MIN 0.01
 #define DISK_BYTES_MAX 1e15
-/* Shorter is what a busy host does anyway; longer is a stall. */
-#define DISK_DELAY_NS_MIN (10 * NS_PER_MS)
-#define DISK_DELAY_NS_MAX (5 * NS_PER_S)
 #define DISK_STALL_LOOK_NS (2 * NS_PER_S)
 #define DISK_PROBE_NS (8 * NS_PER_S)
 /* Writes for a rule that does not hit each: 1 % of about five each. */
@@ -49,23 +46,19 @@ struct disk_request_fault {
 
 /* ---- parameters: an order is made of them ---- */
 
-static int
-request_read_rule(const struct fault *f, struct disk_request_fault *d,
-                  struct error *err)
+static void
+request_read_rule(const struct fault *f, struct disk_request_fault *d)
 {
     CLEANUP(buf_release) struct buf order = {.max = sizeof(d->order) - 1};
-    bool ranged = json_object_get(f->params, "offset") != NULL ||
-                  json_object_get(f->params, "length") != NULL;
-    double rate = 1, nth = 0, count = 0, length = 0;
+    bool ranged =
+        parameter_is_given(f, "offset") || parameter_is_given(f, "length");
+    double rate = parameter_number(f, "rate"), nth = parameter_number(f, "nth");
+    double count = parameter_number(f, "count"), length = 0;
 
-    if (params_choice(f->params, "kind", disk_kinds, &d->kind, err) < 0 ||
-        params_number(f->params, "rate", DISK_RATE_MIN, 1, &rate, err) < 0 ||
-        params_number(f->params, "nth", 1, 1e9, &nth, err) < 0 ||
-        params_number(f->params, "count", 1, 1e9, &count, err) < 0 ||
-        params_number(f->params, "offset", 0, DISK_BYTES_MAX, &d->offset, err) <
-            0 ||
-        params_number(f->params, "length", 1, DISK_BYTES_MAX, &length, err) < 0)
-        return -1;
+    if (ranged) {
+        d->offset = parameter_number(f, "offset");
+        length = parameter_number(f, "length");
+    }
     buf_printf(&order, "%s kind=%s ppm=%u",
                d->harm == DISK_FULL ? "enospc" : "eio", disk_kinds[d->kind],
                (unsigned)(rate * 1e6));
@@ -79,30 +72,6 @@ request_read_rule(const struct fault *f, struct disk_request_fault *d,
         buf_printf(&order, " length=%.0f", length);
     snprintf(d->order, sizeof(d->order), "%s", buf_text(&order));
     d->every = rate >= 1 && nth <= 1 && count == 0 && !ranged;
-    return 0;
-}
-
-static int
-request_read_delay(const struct fault *f, struct disk_request_fault *d,
-                   struct error *err)
-{
-    int64_t jitter_ns = 0;
-
-    d->kind = DISK_KIND_ANY;
-    d->delay_ns = 100 * NS_PER_MS;
-    if (params_choice(f->params, "kind", disk_kinds, &d->kind, err) < 0 ||
-        params_duration(f->params, "delay", &d->delay_ns, err) < 0 ||
-        params_duration(f->params, "jitter", &jitter_ns, err) < 0)
-        return -1;
-    if (d->delay_ns < DISK_DELAY_NS_MIN || d->delay_ns > DISK_DELAY_NS_MAX ||
-        jitter_ns > DISK_DELAY_NS_MAX)
-        return error_key(
-            err, "delay",
-            "delay must be from 10ms to 5s, and jitter at most 5s");
-    snprintf(d->order, sizeof(d->order),
-             "latency kind=%s ns=%" PRId64 " jitter_ns=%" PRId64,
-             disk_kinds[d->kind], d->delay_ns, jitter_ns);
-    return 0;
 }
 
 static int
@@ -111,16 +80,21 @@ request_setup(struct fault *f, struct error *err)
     struct disk_request_fault *d = f->state;
 
     d->harm = f->ops->variant;
+    if (parameter_find(f->ops, "kind") != NULL)
+        d->kind = parameter_word(f, "kind");
     switch (d->harm) {
     case DISK_ERROR:
     case DISK_FULL:
-        return request_read_rule(f, d, err);
+        request_read_rule(f, d);
+        return 0;
     case DISK_SLOW:
-        return request_read_delay(f, d, err);
+        d->delay_ns = parameter_duration_ns(f, "delay");
+        snprintf(d->order, sizeof(d->order),
+                 "latency kind=%s ns=%" PRId64 " jitter_ns=%" PRId64,
+                 disk_kinds[d->kind], d->delay_ns,
+                 parameter_duration_ns(f, "jitter"));
+        return 0;
     case DISK_STALL:
-        d->kind = DISK_KIND_ANY;
-        if (params_choice(f->params, "kind", disk_kinds, &d->kind, err) < 0)
-            return -1;
         snprintf(d->order, sizeof(d->order), "stall kind=%s",
                  disk_kinds[d->kind]);
         return 0;
@@ -291,6 +265,22 @@ request_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
     .inject = request_inject, .prove = request_prove, .heal = disk_heal,       \
     .undo = disk_undo
 
+static const struct fault_parameter disk_error_parameters[] = {
+    {"kind", PARAMETER_WORD, .words = disk_kinds, .fallback = "write",
+     .help = "The requests that it hits."},
+    {"rate", PARAMETER_NUMBER, .min = DISK_RATE_MIN, .max = 1, .fallback = "1",
+     .help = "The share of requests that fail."},
+    {"nth", PARAMETER_NUMBER, .min = 1, .max = 1e9,
+     .help = "The first request that fails."},
+    {"count", PARAMETER_NUMBER, .min = 1, .max = 1e9,
+     .help = "How many fail at most."},
+    {"offset", PARAMETER_NUMBER, .max = DISK_BYTES_MAX,
+     .help = "The first byte of the range in which requests fail."},
+    {"length", PARAMETER_NUMBER, .min = 1, .max = DISK_BYTES_MAX,
+     .help = "The length of that range."},
+    {0},
+};
+
 const struct fault_ops fault_disk_error_ops = {
     .name = "disk-error",
     .description = "requests to the data disk fail",
@@ -298,9 +288,19 @@ const struct fault_ops fault_disk_error_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_WRITE_FAILED,
-    .keys = FAULT_KEYS("kind", "rate", "nth", "count", "offset", "length"),
+    .parameters = disk_error_parameters,
     .variant = DISK_ERROR,
     REQUEST_OPS,
+};
+
+static const struct fault_parameter disk_full_parameters[] = {
+    {"rate", PARAMETER_NUMBER, .min = DISK_RATE_MIN, .max = 1, .fallback = "1",
+     .help = "The share of requests that fail."},
+    {"nth", PARAMETER_NUMBER, .min = 1, .max = 1e9,
+     .help = "The first request that fails."},
+    {"count", PARAMETER_NUMBER, .min = 1, .max = 1e9,
+     .help = "How many fail at most."},
+    {0},
 };
 
 const struct fault_ops fault_disk_full_ops = {
@@ -310,18 +310,35 @@ const struct fault_ops fault_disk_full_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_WRITE_FAILED,
-    .keys = FAULT_KEYS("rate", "nth", "count"),
+    .parameters = disk_full_parameters,
     .variant = DISK_FULL,
     REQUEST_OPS,
+};
+
+static const struct fault_parameter disk_slow_parameters[] = {
+    {"kind", PARAMETER_WORD, .words = disk_kinds, .fallback = "any",
+     .help = "The requests that it hits."},
+    /* Shorter is what a busy host does anyway; longer is a stall. */
+    {"delay", PARAMETER_DURATION, .min = 0.01, .max = 5, .fallback = "100ms",
+     .help = "The delay of each request."},
+    {"jitter", PARAMETER_DURATION, .max = 5,
+     .help = "The random part of the delay."},
+    {0},
 };
 
 const struct fault_ops fault_disk_slow_ops = {
     .name = "disk-slow",
     .description = "each request to the data disk takes longer",
     .needs = FAULT_NEEDS_PROCESS,
-    .keys = FAULT_KEYS("kind", "delay", "jitter"),
+    .parameters = disk_slow_parameters,
     .variant = DISK_SLOW,
     REQUEST_OPS,
+};
+
+static const struct fault_parameter disk_stall_parameters[] = {
+    {"kind", PARAMETER_WORD, .words = disk_kinds, .fallback = "any",
+     .help = "The requests that it hits."},
+    {0},
 };
 
 const struct fault_ops fault_disk_stall_ops = {
@@ -330,7 +347,7 @@ const struct fault_ops fault_disk_stall_ops = {
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_DISK,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS("kind"),
+    .parameters = disk_stall_parameters,
     .variant = DISK_STALL,
     REQUEST_OPS,
 };

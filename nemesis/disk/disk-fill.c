@@ -18,9 +18,9 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "base/params.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/fault/others.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -43,8 +43,9 @@ fill_setup(struct fault *f, struct error *err)
 {
     struct fill *s = f->state;
 
-    return params_number(f->params, "reserve", 0.0, 1048576.0, &s->reserve_kib,
-                         err);
+    (void)err;
+    s->reserve_kib = parameter_number(f, "reserve");
+    return 0;
 }
 
 static bool
@@ -218,6 +219,12 @@ fill_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
                             fill_look_free_node, ret, err);
 }
 
+static const struct fault_parameter fill_parameters[] = {
+    {"reserve", PARAMETER_NUMBER, .max = 1048576, .fallback = "0",
+     .help = "The KiB that stay free."},
+    {0},
+};
+
 const struct fault_ops fault_disk_fill_ops = {
     .name = "disk-fill",
     .description = "the data file system is full",
@@ -226,7 +233,7 @@ const struct fault_ops fault_disk_fill_ops = {
     .takes_nodes_down = true,
     .on_data_disk = true,
     .may_exit = FAULT_EXIT_WRITE_FAILED,
-    .keys = FAULT_KEYS("reserve"),
+    .parameters = fill_parameters,
     .state_size = sizeof(struct fill),
     .setup = fill_setup,
     .nodes = NODE_KERNEL,

@@ -23,9 +23,9 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "base/params.h"
 #include "base/signals.h"
 #include "nemesis/fault/others.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -76,16 +76,14 @@ file_setup(struct fault *f, struct error *err)
 {
     enum file_kind kind = f->ops->variant;
     struct file_fault *s = f->state;
-    double max = kind == FILE_FLIP ? 4096.0 : 16777216.0;
 
-    *s = (struct file_fault){.kind = kind, .age_ns = 2 * NS_PER_S};
-    if (params_string(f->params, "file", &s->pattern, err) < 0 ||
-        params_choice(f->params, "heal", file_heals, &s->heal, err) < 0 ||
-        params_choice(f->params, "daemon", file_daemons, &s->daemon, err) < 0 ||
-        params_number(f->params, file_amount_key(kind), 1.0, max, &s->amount,
-                      err) < 0 ||
-        params_duration(f->params, "age", &s->age_ns, err) < 0)
-        return -1;
+    *s = (struct file_fault){
+        .kind = kind,
+        .pattern = parameter_text(f, "file"),
+        .heal = parameter_word(f, "heal"),
+        .daemon = parameter_word(f, "daemon"),
+        .amount = parameter_number(f, file_amount_key(kind)),
+        .age_ns = kind == FILE_ROLLBACK ? parameter_duration_ns(f, "age") : 0};
     if (s->daemon == 1 && s->heal == FILE_RESTORE)
         return error_key(
             err, "heal",
@@ -95,8 +93,6 @@ file_setup(struct fault *f, struct error *err)
          strstr(s->pattern, "..") != NULL || s->pattern[0] == '/'))
         return error_key(err, "file",
                          "file must be a path below the data directory");
-    if (s->age_ns < 0 || s->age_ns > 30 * NS_PER_S)
-        return error_key(err, "age", "age: not 0s to 30s");
     return 0;
 }
 
@@ -571,29 +567,78 @@ file_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
     .inject = file_inject, .prove = file_prove, .heal = file_heal,             \
     .undo = file_undo
 
+#define FILE_PARAMETER_FILE                                                    \
+    {                                                                          \
+        "file", PARAMETER_TEXT,                                                \
+            .help = "A pattern that selects among the files under 'data' in "  \
+                    "system.yaml."                                             \
+    }
+#define FILE_PARAMETER_HEAL                                                    \
+    {                                                                          \
+        "heal", PARAMETER_WORD,                                                \
+            .words = file_heals, .fallback = "wipe",                           \
+            .help = "The node restarts empty, or gets its undamaged files "    \
+                    "back, which needs 'daemon: down'."                        \
+    }
+#define FILE_PARAMETER_DAEMON                                                  \
+    {                                                                          \
+        "daemon", PARAMETER_WORD,                                              \
+            .words = file_daemons, .fallback = "down",                         \
+            .help = "The daemon's state during the damage."                    \
+    }
+
+static const struct fault_parameter file_truncate_parameters[] = {
+    FILE_PARAMETER_FILE,
+    FILE_PARAMETER_HEAL,
+    FILE_PARAMETER_DAEMON,
+    {"bytes", PARAMETER_NUMBER, .min = 1, .max = 16777216,
+     .help = "How many are cut off. By default up to 4096, at random."},
+    {0},
+};
+
 const struct fault_ops fault_file_truncate_ops = {
     .name = "file-truncate",
     .description = "the end of a durable file is cut off",
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA,
-    .keys = FAULT_KEYS("file", "heal", "daemon", "bytes"),
+    .parameters = file_truncate_parameters,
     .variant = FILE_TRUNCATE,
     FILE_OPS,
+};
+
+static const struct fault_parameter file_flip_parameters[] = {
+    FILE_PARAMETER_FILE,
+    FILE_PARAMETER_HEAL,
+    FILE_PARAMETER_DAEMON,
+    {"bits", PARAMETER_NUMBER, .min = 1, .max = 4096,
+     .help = "How many are flipped. By default up to 8, at random."},
+    {0},
 };
 
 const struct fault_ops fault_file_flip_ops = {
     .name = "file-flip",
     .description = "bits of a durable file are flipped",
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA,
-    .keys = FAULT_KEYS("file", "heal", "daemon", "bits"),
+    .parameters = file_flip_parameters,
     .variant = FILE_FLIP,
     FILE_OPS,
+};
+
+static const struct fault_parameter file_rollback_parameters[] = {
+    FILE_PARAMETER_FILE,
+    FILE_PARAMETER_HEAL,
+    FILE_PARAMETER_DAEMON,
+    {"bytes", PARAMETER_NUMBER, .min = 1, .max = 16777216,
+     .help = "How many revert. By default up to 65536, at random."},
+    {"age", PARAMETER_DURATION, .max = 30, .fallback = "2s",
+     .help = "The age of the contents that return."},
+    {0},
 };
 
 const struct fault_ops fault_file_rollback_ops = {
     .name = "file-rollback",
     .description = "a chunk of a durable file reverts to earlier contents",
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_DATA,
-    .keys = FAULT_KEYS("file", "heal", "daemon", "bytes", "age"),
+    .parameters = file_rollback_parameters,
     .variant = FILE_ROLLBACK,
     FILE_OPS,
 };

@@ -16,17 +16,16 @@
 #include <signal.h>
 
 #include "base/json-get.h"
-#include "base/params.h"
 #include "base/signals.h"
 #include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/others.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
 
 #define IO_POLL_NS (5 * NS_PER_MS)
 #define IO_HIT_TIMEOUT_NS (1 * NS_PER_S)
-#define IO_DELAY_NS_MAX (60 * NS_PER_S)
 #define IO_COUNT_MAX 1000000
 
 /* Removing a name or shrinking a file needs no disk space. */
@@ -61,30 +60,24 @@ static int
 io_setup(struct fault *f, enum board_action action, struct error *err)
 {
     struct io_fault *s = f->state;
-    unsigned count = 0;
 
-    if (file_calls_parse(f->params, &s->rule.match, err) < 0 ||
-        params_whole(f->params, "count", 1, IO_COUNT_MAX, &count, err) < 0)
+    if (file_calls_parse(f->params, &s->rule.match, err) < 0)
         return -1;
     s->daemon.whole_node = true;
     s->rule.action = action;
-    s->rule.match.limit = count;
+    s->rule.match.limit = parameter_whole(f, "count");
     return 0;
 }
 
 static int
 io_error_setup(struct fault *f, struct error *err)
 {
-    const json_t *restart = json_object_get(f->params, "restart");
     struct io_fault *s = f->state;
-    unsigned error = 0;
+    unsigned error = parameter_word(f, "error");
 
-    if (io_setup(f, BOARD_FAIL, err) < 0 ||
-        params_choice(f->params, "error", io_error_names, &error, err) < 0)
+    if (io_setup(f, BOARD_FAIL, err) < 0)
         return -1;
-    if (restart != NULL && !json_is_boolean(restart))
-        return error_key(err, "restart", "restart: must be true or false");
-    s->restart = !json_is_false(restart);
+    s->restart = parameter_flag(f, "restart");
     s->rule.code = io_errors[error].code;
     s->rule.match.operations &= io_errors[error].operations;
     if (s->rule.match.operations == 0)
@@ -99,13 +92,8 @@ io_delay_setup(struct fault *f, struct error *err)
 {
     struct io_fault *s = f->state;
 
-    if (io_setup(f, BOARD_DELAY, err) < 0 ||
-        params_duration(f->params, "delay", &s->rule.delay_ns, err) < 0)
-        return -1;
-    if (json_object_get(f->params, "delay") != NULL &&
-        (s->rule.delay_ns < NS_PER_MS || s->rule.delay_ns > IO_DELAY_NS_MAX))
-        return error_key(err, "delay", "delay: must be from 1ms to 60s");
-    return 0;
+    s->rule.delay_ns = parameter_duration_ns(f, "delay");
+    return io_setup(f, BOARD_DELAY, err);
 }
 
 static bool
@@ -255,6 +243,21 @@ io_heal(struct fault *f, struct error *err)
     return fanout(f->targets, io_heal_node, f, err);
 }
 
+static const struct fault_parameter io_error_parameters[] = {
+    {"error", PARAMETER_WORD, .words = io_error_names, .fallback = "EIO",
+     .help = "The error of the calls."},
+    {"file", PARAMETER_TEXT,
+     .help = "A glob for the path below /data, or for its last components."},
+    {"operation", PARAMETER_OWN, .words = file_operation_names,
+     .help =
+         "One or a list of the file operations that it hits. By default all."},
+    {"count", PARAMETER_WHOLE, .min = 1, .max = IO_COUNT_MAX,
+     .help = "How many calls it hits at most."},
+    {"restart", PARAMETER_FLAG, .fallback = "true",
+     .help = "false: the heal leaves a daemon alone that still runs."},
+    {0},
+};
+
 const struct fault_ops fault_io_error_ops = {
     .name = "io-error",
     .description = "file operations fail with an error of the kernel",
@@ -265,13 +268,26 @@ const struct fault_ops fault_io_error_ops = {
     .nodes = NODE_FILES,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_WRITE_FAILED | FAULT_EXIT_ANY,
-    .keys = FAULT_KEYS("error", "file", "operation", "count", "restart"),
+    .parameters = io_error_parameters,
     .state_size = sizeof(struct io_fault),
     .setup = io_error_setup,
     .available = io_available,
     .inject = io_inject,
     .prove = io_prove,
     .heal = io_heal,
+};
+
+static const struct fault_parameter io_delay_parameters[] = {
+    {"delay", PARAMETER_DURATION, .min = 0.001, .max = 60,
+     .help = "How long a call waits. By default until the heal."},
+    {"file", PARAMETER_TEXT,
+     .help = "A glob for the path below /data, or for its last components."},
+    {"operation", PARAMETER_OWN, .words = file_operation_names,
+     .help =
+         "One or a list of the file operations that it hits. By default all."},
+    {"count", PARAMETER_WHOLE, .min = 1, .max = IO_COUNT_MAX,
+     .help = "How many calls it hits at most."},
+    {0},
 };
 
 const struct fault_ops fault_io_delay_ops = {
@@ -281,7 +297,7 @@ const struct fault_ops fault_io_delay_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .nodes = NODE_FILES,
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS("delay", "file", "operation", "count"),
+    .parameters = io_delay_parameters,
     .state_size = sizeof(struct io_fault),
     .setup = io_delay_setup,
     .available = io_available,

@@ -8,6 +8,7 @@
 #include <math.h>
 
 #include "base/json-get.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 
 #define CONTROL_RATE_MIN 0.001
@@ -69,13 +70,20 @@ control_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
     return 0;
 }
 
+static const struct fault_parameter control_load_parameters[] = {
+    {"rate", PARAMETER_OWN,
+     .help = "The clients' operations per second, or 'none', 'max', 'usual' or "
+             "'burst'."},
+    {0},
+};
+
 const struct fault_ops control_load_ops = {
     .name = "load",
     .description = "clients fall silent, burst or change their rate (a "
                    "control, for scenario files)",
     .control = true,
     .exclusive = true,
-    .keys = FAULT_KEYS("rate"),
+    .parameters = control_load_parameters,
     .state_size = sizeof(double),
     .setup = control_load_setup,
     .inject = control_load_inject,

@@ -13,10 +13,10 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "base/params.h"
 #include "base/signals.h"
 #include "nemesis/fault/fault.h"
 #include "nemesis/fault/others.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/target.h"
 
 /* How late a proof may notice that fault.due_ns was moved forward. */
@@ -163,9 +163,7 @@ fault_check_provider(const struct fault_ops *ops, const json_t *params,
 int
 fault_setup(struct fault *f, struct error *err)
 {
-    static const char *const none[] = {NULL};
     const struct fault_ops *ops = f->ops;
-    const char *service;
 
     assert(f->stage == FAULT_NEW);
     if (!json_is_object(f->params))
@@ -173,8 +171,7 @@ fault_setup(struct fault *f, struct error *err)
                          "fault '%s': params is not an object", f->ops->name);
     if (ops->state_size > 0)
         f->state = xcalloc(1, ops->state_size);
-    if (params_check_keys(f->params, ops->keys ? ops->keys : none, err) < 0 ||
-        params_string(f->params, FAULT_SERVICE, &service, err) < 0 ||
+    if (parameter_check_all(f, err) < 0 ||
         (ops->setup != NULL && ops->setup(f, err) < 0)) {
         free(TAKE(f->state));
         return error_wrap(err, "fault '%s'", ops->name);
@@ -202,9 +199,10 @@ fault_parameters(const struct fault_ops *ops, char *buf, size_t size)
     size_t len = 0;
 
     buf[0] = '\0';
-    for (size_t i = 0; ops->keys && ops->keys[i] != NULL && len < size; i++)
-        len += (size_t)snprintf(buf + len, size - len, "%s%s",
-                                i == 0 ? "" : ", ", ops->keys[i]);
+    FOR_EACH_PARAMETER (p, ops)
+        if (len < size)
+            len += (size_t)snprintf(buf + len, size - len, "%s%s",
+                                    len == 0 ? "" : ", ", p->name);
 }
 
 json_t *

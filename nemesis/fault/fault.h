@@ -185,7 +185,7 @@ enum fault_takes {
     FAULT_TAKES_POWER = 8,
 };
 
-/* A NULL-terminated list for fault_ops.keys. */
+/* A NULL-terminated list for the keys of a trigger. */
 #define FAULT_KEYS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* The name, the description, inject, prove and heal are required. */
@@ -220,14 +220,14 @@ struct fault_ops {
     /* A control steers the run and harms nothing. It is scheduled like a fault,
      * but takes no node and does not count as evidence. */
     bool control;
-    /* The keys of its params; the dispatcher refuses others. NULL: none. */
-    const char *const *keys;
+    /* nemesis/fault/parameter.h; the dispatcher checks them. NULL: none. */
+    const struct fault_parameter *parameters;
     /* The dispatcher allocates and frees f->state, so the state must own no
      * other resources. */
     size_t state_size;
     /* Distinguishes faults that share their functions. */
     unsigned variant;
-    /* Checks the values of the params and fills f->state. NULL: no values. */
+    /* Checks what the rows cannot, and fills f->state. May be NULL. */
     int (*setup)(struct fault *f, struct error *err);
     /* Returns whether it hits only the links of clients. Then NODE_RELAYED will
      * do for NODE_SWITCHED. NULL: it needs the switch in any case. */

@@ -21,10 +21,10 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
-#include "base/params.h"
 #include "harness/devices/datafs/coverage.h"
 #include "harness/devices/platter/platter.h"
 #include "harness/nodes/provider/machine.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
@@ -32,7 +32,6 @@
 #define CUT_TIMEOUT_NS (10 * NS_PER_S)
 /* So long flushes are slowed down before the cut, to have some under way. */
 #define CUT_SETTLE_NS (300 * NS_PER_MS)
-#define CUT_LATENCY_NS_MAX (2 * NS_PER_S)
 
 static const char *const cut_policies[] = {
     "drop", "keep", "prefix", "torn-tail", "subset", "tear", NULL};
@@ -48,22 +47,15 @@ static int
 power_cut_setup(struct fault *f, struct error *err)
 {
     struct power_cut *c = f->state;
-    unsigned policy = 0;
-    double percent = 50, unit = 512;
+    double unit = parameter_number(f, "unit");
 
-    if (params_choice(f->params, "policy", cut_policies, &policy, err) < 0 ||
-        params_number(f->params, "percent", 0, 100, &percent, err) < 0 ||
-        params_number(f->params, "unit", 512, 4096, &unit, err) < 0 ||
-        params_duration(f->params, "flush_latency", &c->flush_latency_ns, err) <
-            0)
-        return -1;
     if (unit != 512 && unit != 4096)
         return error_key(err, "unit", "unit: 512 or 4096");
-    if (c->flush_latency_ns > CUT_LATENCY_NS_MAX)
-        return error_key(err, "flush_latency", "flush_latency: at most 2s");
-    cut_policy_parse(cut_policies[policy], &c->spec.policy);
-    c->spec.percent = (unsigned)percent;
+    cut_policy_parse(cut_policies[parameter_word(f, "policy")],
+                     &c->spec.policy);
+    c->spec.percent = (unsigned)parameter_number(f, "percent");
     c->spec.unit_bytes = (unsigned)unit;
+    c->flush_latency_ns = parameter_duration_ns(f, "flush_latency");
     return 0;
 }
 
@@ -280,6 +272,19 @@ power_cut_heal(struct fault *f, struct error *err)
     return fanout(f->targets, power_cut_heal_node, f, err);
 }
 
+static const struct fault_parameter power_cut_parameters[] = {
+    {"policy", PARAMETER_WORD, .words = cut_policies, .fallback = "drop",
+     .help = "Which unflushed writes survive."},
+    {"percent", PARAMETER_NUMBER, .max = 100, .fallback = "50",
+     .help = "The share that survives 'subset' or 'tear'."},
+    {"unit", PARAMETER_NUMBER, .min = 512, .max = 4096, .fallback = "512",
+     .help =
+         "The size of a sector, which is never torn: one of the two limits."},
+    {"flush_latency", PARAMETER_DURATION, .max = 2,
+     .help = "Slows flushes before the cut, which makes a loss more likely."},
+    {0},
+};
+
 const struct fault_ops fault_power_cut_ops = {
     .name = "power-cut",
     .description = "power loss: unflushed writes are lost",
@@ -288,7 +293,7 @@ const struct fault_ops fault_power_cut_ops = {
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .reboots = true,
-    .keys = FAULT_KEYS("policy", "percent", "unit", "flush_latency"),
+    .parameters = power_cut_parameters,
     .state_size = sizeof(struct power_cut),
     .setup = power_cut_setup,
     .nodes = NODE_LOSES,

@@ -26,17 +26,16 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "base/params.h"
 #include "base/signals.h"
 #include "harness/devices/platter/platter.h"
 #include "harness/nodes/provider/machine.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
 
 #define ROLLBACK_TIMEOUT_NS (10 * NS_PER_S)
-#define ROLLBACK_AGE_NS_MAX (20 * NS_PER_S)
 #define ROLLBACK_COPY_BYTES (1u << 20)
 #define ROLLBACK_MARK "/data/.ordeal-rollback"
 
@@ -51,11 +50,8 @@ rollback_setup(struct fault *f, struct error *err)
 {
     struct rollback *r = f->state;
 
-    r->age_ns = 2 * NS_PER_S;
-    if (params_duration(f->params, "age", &r->age_ns, err) < 0)
-        return -1;
-    if (r->age_ns > ROLLBACK_AGE_NS_MAX)
-        return error_key(err, "age", "age: at most 20s");
+    (void)err;
+    r->age_ns = parameter_duration_ns(f, "age");
     return 0;
 }
 
@@ -290,6 +286,12 @@ rollback_heal(struct fault *f, struct error *err)
     return fanout(f->targets, rollback_heal_node, f, err);
 }
 
+static const struct fault_parameter rollback_parameters[] = {
+    {"age", PARAMETER_DURATION, .max = 20, .fallback = "2s",
+     .help = "The age of the state that returns."},
+    {0},
+};
+
 const struct fault_ops fault_vm_rollback_ops = {
     .name = "vm-rollback",
     .description = "the data disk of a machine is rolled back to a snapshot",
@@ -300,7 +302,7 @@ const struct fault_ops fault_vm_rollback_ops = {
     .breaks_durability = true,
     .may_exit = FAULT_EXIT_DAMAGED,
     .reboots = true,
-    .keys = FAULT_KEYS("age"),
+    .parameters = rollback_parameters,
     .state_size = sizeof(struct rollback),
     .setup = rollback_setup,
     .nodes = NODE_MACHINE,

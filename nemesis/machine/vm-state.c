@@ -18,8 +18,8 @@
 #include <string.h>
 
 #include "base/arena.h"
-#include "base/params.h"
 #include "harness/nodes/provider/machine.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -155,12 +155,10 @@ const struct fault_ops fault_vm_pause_ops = {
 static int
 balloon_setup(struct fault *f, struct error *err)
 {
-    double mib = 128;
+    struct vm_state *s = f->state;
 
-    if (params_number(f->params, "memory", VM_BALLOON_MIB_MIN, 1 << 20, &mib,
-                      err) < 0)
-        return -1;
-    ((struct vm_state *)f->state)->mib = (unsigned)mib;
+    (void)err;
+    s->mib = (unsigned)parameter_number(f, "memory");
     return 0;
 }
 
@@ -279,11 +277,17 @@ balloon_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
                              ret, err);
 }
 
+static const struct fault_parameter balloon_parameters[] = {
+    {"memory", PARAMETER_NUMBER, .min = VM_BALLOON_MIB_MIN, .max = 1 << 20,
+     .fallback = "128", .help = "The MiB that the guest keeps."},
+    {0},
+};
+
 const struct fault_ops fault_vm_balloon_ops = {
     .name = "vm-balloon",
     .description = "a balloon takes memory from a guest",
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_PACE,
-    .keys = FAULT_KEYS("memory"),
+    .parameters = balloon_parameters,
     .state_size = sizeof(struct vm_state),
     .setup = balloon_setup,
     .nodes = NODE_MACHINE,

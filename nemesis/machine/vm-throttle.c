@@ -20,9 +20,9 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "base/params.h"
 #include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/others.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/machine/throttle-work.h"
 #include "nemesis/node/daemon.h"
@@ -53,13 +53,10 @@ struct throttle_state {
 static int
 throttle_setup(struct fault *f, struct error *err)
 {
-    double percent = 20;
     struct throttle_state *s = f->state;
 
-    if (params_number(f->params, "percent", 1, THROTTLE_PERCENT_MAX, &percent,
-                      err) < 0)
-        return -1;
-    s->percent = (unsigned)percent;
+    (void)err;
+    s->percent = (unsigned)parameter_number(f, "percent");
     s->rounds = s->percent * THROTTLE_ROUNDS_PER_PERCENT;
     return 0;
 }
@@ -287,11 +284,19 @@ throttle_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
                             throttle_look_healed, ret, err);
 }
 
+static const struct fault_parameter throttle_parameters[] = {
+    {"percent", PARAMETER_NUMBER, .min = 1, .max = THROTTLE_PERCENT_MAX,
+     .fallback = "20",
+     .help = "The CPU time that it keeps. Without KVM, a slow guest may stop "
+             "answering SSH."},
+    {0},
+};
+
 const struct fault_ops fault_vm_throttle_ops = {
     .name = "vm-throttle",
     .description = "a VM gets only a share of its CPU time",
     .hides = FAULT_HIDES_NETWORK | FAULT_HIDES_PACE,
-    .keys = FAULT_KEYS("percent"),
+    .parameters = throttle_parameters,
     .state_size = sizeof(struct throttle_state),
     .setup = throttle_setup,
     .nodes = NODE_MACHINE,

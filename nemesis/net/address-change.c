@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "harness/nodes/provider/addresses.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -38,12 +39,10 @@ struct move {
 static int
 move_setup(struct fault *f, struct error *err)
 {
-    const json_t *swap = json_object_get(f->params, "swap");
     struct move *m = f->state;
 
-    if (swap != NULL && !json_is_boolean(swap))
-        return error_key(err, "swap", "swap must be true or false");
-    m->swap = json_is_true(swap);
+    (void)err;
+    m->swap = parameter_flag(f, "swap");
     m->daemon.whole_node = true;
     return 0;
 }
@@ -187,6 +186,12 @@ move_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
     return 0;
 }
 
+static const struct fault_parameter move_parameters[] = {
+    {"swap", PARAMETER_FLAG, .fallback = "false",
+     .help = "true: two or more targets exchange their addresses."},
+    {0},
+};
+
 const struct fault_ops fault_address_change_ops = {
     .name = "address-change",
     .description = "a node is killed, and comes back at another address",
@@ -196,7 +201,7 @@ const struct fault_ops fault_address_change_ops = {
     .nodes = NODE_MOVES,
     .takes_nodes_down = true,
     .exclusive = true,
-    .keys = FAULT_KEYS("swap"),
+    .parameters = move_parameters,
     .state_size = sizeof(struct move),
     .setup = move_setup,
     .available = move_available,

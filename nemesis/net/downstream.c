@@ -10,6 +10,7 @@
 #include "base/faults/fault-timeline.h"
 #include "base/json-get.h"
 #include "base/params.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/source.h"
 #include "systems/downstream/service.h"
@@ -31,20 +32,15 @@ calls_setup(struct fault *f, struct error *err)
 {
     struct downstream_rule *r = &((struct calls_fault *)f->state)->rule;
 
-    *r = (struct downstream_rule){
-        .rate = 0.5,
-        .attempts = 1,
-        .status = f->ops->variant == CALLS_ERROR ? 503 : 0,
-        .delay_ns = f->ops->variant == CALLS_SLOW ? CALLS_UNTIL_HEAL_NS : 0,
-        .drop = f->ops->variant == CALLS_DROP};
-    if (params_number(f->params, "rate", 0.01, 1, &r->rate, err) < 0 ||
-        params_whole(f->params, "status", 400, 599, &r->status, err) < 0 ||
-        params_duration(f->params, "delay", &r->delay_ns, err) < 0)
-        return -1;
-    if (f->ops->variant == CALLS_SLOW && r->delay_ns < NS_PER_MS)
-        return error_key(err, "delay", "delay must be at least 1ms");
-    return params_whole(f->params, "attempts", 1, CALLS_ATTEMPTS_MAX,
-                        &r->attempts, err);
+    (void)err;
+    *r = (struct downstream_rule){.rate = parameter_number(f, "rate"),
+                                  .attempts = parameter_whole(f, "attempts"),
+                                  .drop = f->ops->variant == CALLS_DROP};
+    if (f->ops->variant == CALLS_ERROR)
+        r->status = parameter_whole(f, "status");
+    if (f->ops->variant == CALLS_SLOW)
+        r->delay_ns = parameter_duration_ns(f, "delay") ?: CALLS_UNTIL_HEAL_NS;
+    return 0;
 }
 
 static bool
@@ -109,26 +105,61 @@ calls_heal(struct fault *f, struct error *err)
     .available = calls_available, .inject = calls_inject,                      \
     .prove = calls_prove, .heal = calls_heal
 
+#define CALLS_PARAMETER_RATE                                                   \
+    {                                                                          \
+        "rate", PARAMETER_NUMBER,                                              \
+            .min = 0.01, .max = 1, .fallback = "0.5",                          \
+            .help = "The share of calls that it hits, after the first."        \
+    }
+#define CALLS_PARAMETER_ATTEMPTS                                               \
+    {                                                                          \
+        "attempts", PARAMETER_WHOLE,                                           \
+            .min = 1, .max = CALLS_ATTEMPTS_MAX, .fallback = "1",              \
+            .help = "How many calls it hits for one step of a job."            \
+    }
+
+static const struct fault_parameter calls_slow_parameters[] = {
+    {"delay", PARAMETER_DURATION, .min = 0.001,
+     .help = "How long a response waits. By default until the heal."},
+    CALLS_PARAMETER_RATE,
+    CALLS_PARAMETER_ATTEMPTS,
+    {0},
+};
+
 const struct fault_ops fault_downstream_slow_ops = {
     .name = "downstream-slow",
     .description = "a downstream call takes effect, and its response is late",
-    .keys = FAULT_KEYS("delay", "rate", "attempts"),
+    .parameters = calls_slow_parameters,
     .variant = CALLS_SLOW,
     CALLS_OPS,
+};
+
+static const struct fault_parameter calls_error_parameters[] = {
+    {"status", PARAMETER_WHOLE, .min = 400, .max = 599, .fallback = "503",
+     .help = "The HTTP status. A 429 has 'Retry-After: 1'."},
+    CALLS_PARAMETER_RATE,
+    CALLS_PARAMETER_ATTEMPTS,
+    {0},
 };
 
 const struct fault_ops fault_downstream_error_ops = {
     .name = "downstream-error",
     .description = "a downstream call gets an error, and has no effect",
-    .keys = FAULT_KEYS("status", "rate", "attempts"),
+    .parameters = calls_error_parameters,
     .variant = CALLS_ERROR,
     CALLS_OPS,
+};
+
+static const struct fault_parameter calls_drop_parameters[] = {
+    CALLS_PARAMETER_RATE,
+    CALLS_PARAMETER_ATTEMPTS,
+    {0},
 };
 
 const struct fault_ops fault_downstream_drop_response_ops = {
     .name = "downstream-drop-response",
     .description = "a downstream call takes effect, and its response is lost",
-    .keys = FAULT_KEYS("rate", "attempts"),
+    .parameters = calls_drop_parameters,
     .variant = CALLS_DROP,
     CALLS_OPS,
 };

@@ -11,6 +11,7 @@
 
 #include "harness/devices/fabric/shape.h"
 #include "harness/devices/fabric/switch.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/node/probe.h"
 
 enum net_kind {
@@ -133,5 +134,25 @@ enum proof net_judge_echoes(struct fault *f, bool healed);
 int net_draw_shape(const struct fault *f, enum shape shape,
                    struct shape_input in, struct link_set *ret,
                    struct error *err);
+
+/* The parameters that choose links. The words are in the order of the enums. */
+extern const char *const net_links_names[], *const net_directions[];
+#define NET_PARAMETER_LINKS(usual)                                             \
+    {                                                                          \
+        "links", PARAMETER_WORD,                                               \
+            .words = net_links_names, .fallback = usual,                       \
+            .help =                                                            \
+                "The links that it hits: between nodes, to clients, or both."  \
+    }
+#define NET_PARAMETER_DIRECTION                                                \
+    {                                                                          \
+        "direction", PARAMETER_WORD,                                           \
+            .words = net_directions, .fallback = "both",                       \
+            .help = "Towards the targets, or from them."                       \
+    }
+
+extern const struct fault_parameter net_drop_parameters[],
+    net_delay_parameters[], net_loss_parameters[], net_duplicate_parameters[],
+    net_corrupt_parameters[], net_reorder_parameters[], net_rate_parameters[];
 
 #endif

@@ -327,7 +327,6 @@ net_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 /* ---- the faults ---- */
 
-#define NET_KEYS(...) FAULT_KEYS("links", "direction", "peers", __VA_ARGS__)
 #define NET_OPS                                                                \
     .state_size = sizeof(struct net_fault), .setup = net_setup,                \
     .hides = FAULT_HIDES_NETWORK, .nodes = NODE_SWITCHED,                      \
@@ -339,7 +338,7 @@ const struct fault_ops fault_net_drop_ops = {
     .description = "the switch drops traffic between nodes or to clients, or "
                    "that of one TCP port",
     .takes_nodes_down = true,
-    .keys = NET_KEYS("shape", "traffic"),
+    .parameters = net_drop_parameters,
     .variant = NET_DROP,
     .spares_nodes = net_spares_nodes,
     NET_OPS,
@@ -349,7 +348,7 @@ const struct fault_ops fault_net_delay_ops = {
     .name = "net-delay",
     .description = "the switch delays traffic between nodes or to clients",
 
-    .keys = NET_KEYS("delay", "jitter", "distribution", "waiting"),
+    .parameters = net_delay_parameters,
     .variant = NET_DELAY,
     NET_OPS,
 };
@@ -359,7 +358,7 @@ const struct fault_ops fault_net_loss_ops = {
     .description =
         "the switch loses a share of the traffic between nodes or to clients",
 
-    .keys = NET_KEYS("loss", "burst"),
+    .parameters = net_loss_parameters,
     .variant = NET_LOSS,
     .spares_nodes = net_spares_nodes,
     NET_OPS,
@@ -369,7 +368,7 @@ const struct fault_ops fault_net_duplicate_ops = {
     .name = "net-duplicate",
     .description = "the switch sends a share of frames twice",
 
-    .keys = NET_KEYS("duplicate"),
+    .parameters = net_duplicate_parameters,
     .variant = NET_DUPLICATE,
     NET_OPS,
 };
@@ -378,7 +377,7 @@ const struct fault_ops fault_net_corrupt_ops = {
     .name = "net-corrupt",
     .description = "the switch flips a bit in a share of frames",
 
-    .keys = NET_KEYS("corrupt", "fix_checksums"),
+    .parameters = net_corrupt_parameters,
     .variant = NET_CORRUPT,
     NET_OPS,
 };
@@ -387,7 +386,7 @@ const struct fault_ops fault_net_reorder_ops = {
     .name = "net-reorder",
     .description = "the switch holds a share of frames while others pass",
 
-    .keys = NET_KEYS("reorder", "hold"),
+    .parameters = net_reorder_parameters,
     .variant = NET_REORDER,
     NET_OPS,
 };
@@ -396,7 +395,7 @@ const struct fault_ops fault_net_rate_ops = {
     .name = "net-rate",
     .description = "the switch limits the bandwidth",
 
-    .keys = NET_KEYS("rate", "queue"),
+    .parameters = net_rate_parameters,
     .variant = NET_RATE,
     NET_OPS,
 };

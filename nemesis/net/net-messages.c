@@ -10,7 +10,7 @@
  */
 #include "config.h"
 
-#include "base/params.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"
@@ -19,34 +19,20 @@
 #define MESSAGES_POLL_NS (50 * NS_PER_MS)
 #define MESSAGES_COUNT_MAX 1000000
 
-static int
-messages_read_count(const struct fault *f, struct net_fault *n, double count,
-                    struct error *err)
-{
-    if (params_number(f->params, "count", 1, MESSAGES_COUNT_MAX, &count, err) <
-        0)
-        return -1;
-    n->rule.hits_max = (uint64_t)count;
-    return (double)n->rule.hits_max == count
-               ? 0
-               : error_key(err, "count", "count must be a whole number");
-}
+static const char *const messages_connections[] = {"all", "open", NULL};
+static const char *const messages_frames[] = {"all", "data", NULL};
+static const char *const messages_ends[] = {"reset", "silence", NULL};
 
 static int
 messages_setup_hold(struct fault *f, struct error *err)
 {
-    static const char *const names[] = {"all", "open", NULL};
-    static const char *const frames[] = {"all", "data", NULL};
     struct net_fault *n = f->state;
-    unsigned open = 0, data = 0;
 
-    if (params_choice(f->params, "connections", names, &open, err) < 0 ||
-        params_choice(f->params, "frames", frames, &data, err) < 0)
-        return -1;
-    if (data)
+    if (parameter_word(f, "frames") == 1)
         n->rule.content = LINK_DATA;
     n->rule.stall = true;
-    n->rule.opened_before_ns = open; /* inject sets the time */
+    /* Inject sets the time. */
+    n->rule.opened_before_ns = parameter_word(f, "connections");
     return net_read_links(f, n, err);
 }
 
@@ -66,28 +52,22 @@ messages_setup_next(struct fault *f, struct error *err)
 
     n->rule.drop = true;
     n->rule.content = LINK_DATA;
-    if (messages_read_count(f, n, 1, err) < 0)
-        return -1;
+    n->rule.hits_max = parameter_whole(f, "count");
     return net_read_links(f, n, err);
 }
 
 static int
 messages_setup_response(struct fault *f, struct error *err)
 {
-    static const char *const names[] = {"reset", "silence", NULL};
     struct net_fault *n = f->state;
-    bool by_chance = json_object_get(f->params, "loss") != NULL;
-    unsigned silence = 0;
+    bool by_chance = parameter_is_given(f, "loss");
 
-    n->links_of = NET_LINKS_CLIENTS;
     n->direction = NET_OUT;
     n->rule.content = LINK_RESPONSE;
-    n->rule.loss = 1;
-    if (params_choice(f->params, "then", names, &silence, err) < 0 ||
-        params_number(f->params, "loss", 0.01, 1, &n->rule.loss, err) < 0 ||
-        messages_read_count(f, n, by_chance ? 0 : 1, err) < 0)
-        return -1;
-    n->rule.sever = silence ? LINK_SEVER_SILENCE : LINK_SEVER_RESET;
+    n->rule.loss = by_chance ? parameter_number(f, "loss") : 1;
+    n->rule.hits_max = parameter_whole(f, "count") ?: !by_chance;
+    n->rule.sever =
+        parameter_word(f, "then") == 1 ? LINK_SEVER_SILENCE : LINK_SEVER_RESET;
     return net_read_links(f, n, err);
 }
 
@@ -165,36 +145,77 @@ messages_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
     .inject = messages_inject, .prove = messages_prove, .heal = net_heal,      \
     .touches = net_drops
 
+static const struct fault_parameter messages_hold_parameters[] = {
+    NET_PARAMETER_LINKS("nodes"),
+    NET_PARAMETER_DIRECTION,
+    PARAMETER_PEERS,
+    {"connections", PARAMETER_WORD, .words = messages_connections,
+     .fallback = "all",
+     .help = "'open' holds only those that were open before. A link holds up "
+             "to 16,384 frames."},
+    {"frames", PARAMETER_WORD, .words = messages_frames, .fallback = "all",
+     .help = "'data' lets bare ACKs pass."},
+    {0},
+};
+
 const struct fault_ops fault_net_hold_ops = {
     .name = "net-hold",
     .description = "the switch holds frames, and delivers them at the heal",
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS("links", "direction", "peers", "connections", "frames"),
+    .parameters = messages_hold_parameters,
     .setup = messages_setup_hold,
     MESSAGES_OPS,
+};
+
+static const struct fault_parameter messages_reset_parameters[] = {
+    NET_PARAMETER_LINKS("nodes"),
+    PARAMETER_PEERS,
+    {0},
 };
 
 const struct fault_ops fault_net_reset_ops = {
     .name = "net-reset",
     .description = "the switch resets the open TCP connections",
-    .keys = FAULT_KEYS("links", "peers"),
+    .parameters = messages_reset_parameters,
     .setup = messages_setup_reset,
     .spares_nodes = net_spares_nodes,
     MESSAGES_OPS,
 };
 
+static const struct fault_parameter messages_next_parameters[] = {
+    NET_PARAMETER_LINKS("nodes"),
+    NET_PARAMETER_DIRECTION,
+    PARAMETER_PEERS,
+    {"count", PARAMETER_WHOLE, .min = 1, .max = MESSAGES_COUNT_MAX,
+     .fallback = "1", .help = "The frames that each link drops."},
+    {0},
+};
+
 const struct fault_ops fault_net_drop_next_ops = {
     .name = "net-drop-next",
     .description = "the switch drops the next frames that carry data",
-    .keys = FAULT_KEYS("links", "direction", "peers", "count"),
+    .parameters = messages_next_parameters,
     .setup = messages_setup_next,
     MESSAGES_OPS,
+};
+
+static const struct fault_parameter messages_response_parameters[] = {
+    NET_PARAMETER_LINKS("clients"),
+    PARAMETER_PEERS,
+    {"count", PARAMETER_WHOLE, .min = 1, .max = MESSAGES_COUNT_MAX,
+     .help = "The responses that each link drops. Without 'loss', the default "
+             "is one."},
+    {"loss", PARAMETER_NUMBER, .min = 0.01, .max = 1,
+     .help = "The share of responses that it drops."},
+    {"then", PARAMETER_WORD, .words = messages_ends, .fallback = "reset",
+     .help = "The connection ends, or the client times out."},
+    {0},
 };
 
 const struct fault_ops fault_net_drop_response_ops = {
     .name = "net-drop-response",
     .description = "the switch drops the response to a request that arrived",
-    .keys = FAULT_KEYS("links", "peers", "count", "loss", "then"),
+    .parameters = messages_response_parameters,
     .setup = messages_setup_response,
     .spares_nodes = messages_response_spares_nodes,
     MESSAGES_OPS,

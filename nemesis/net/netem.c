@@ -18,7 +18,7 @@
 #include <string.h>
 
 #include "base/arena.h"
-#include "base/params.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
@@ -32,7 +32,6 @@
 #define NETEM_EFFECT_TIMEOUT_NS (15 * NS_PER_S)
 /* Below, pings of emulated guests are no proof; above, TCP gives up. */
 #define NETEM_DELAY_MIN_NS (50 * NS_PER_MS)
-#define NETEM_DELAY_MAX_NS (2 * NS_PER_S)
 #define NETEM_PINGS 40
 /* The emulator's queue has room for what comes in its longest delay: more than
  * a fast virtual NIC sends, so that what is only to be late is never lost.  The
@@ -76,15 +75,13 @@ netem_setup(struct fault *f, struct error *err)
 {
     struct netem *n = f->state;
 
-    if (params_duration(f->params, "delay", &n->delay_ns, err) < 0 ||
-        params_duration(f->params, "jitter", &n->jitter_ns, err) < 0 ||
-        params_number(f->params, "loss", 0.1, 0.9, &n->loss, err) < 0)
-        return -1;
+    n->delay_ns = parameter_duration_ns(f, "delay");
+    n->jitter_ns = parameter_duration_ns(f, "jitter");
+    n->loss = parameter_number(f, "loss");
     if (n->delay_ns == 0 && n->loss == 0.0)
         n->delay_ns = 100 * NS_PER_MS;
-    if (n->delay_ns != 0 &&
-        (n->delay_ns < NETEM_DELAY_MIN_NS || n->delay_ns > NETEM_DELAY_MAX_NS))
-        return error_key(err, "delay", "delay: not 50ms to 2s");
+    if (n->delay_ns != 0 && n->delay_ns < NETEM_DELAY_MIN_NS)
+        return error_key(err, "delay", "delay must be 0s or at least 50ms");
     if (n->jitter_ns > n->delay_ns)
         return error_key(err, "jitter", "jitter must not exceed the delay");
     return 0;
@@ -393,11 +390,22 @@ netem_touches(const struct fault *f, unsigned from, unsigned to)
     return from < f->world->cluster->node_count && (f->targets >> from & 1);
 }
 
+static const struct fault_parameter netem_parameters[] = {
+    {"delay", PARAMETER_DURATION, .max = 2,
+     .help = "The delay of each packet: none, or at least 50ms. Without "
+             "'loss', the default is 100ms."},
+    {"jitter", PARAMETER_DURATION,
+     .help = "The random part of the delay, at most all of it."},
+    {"loss", PARAMETER_NUMBER, .min = 0.1, .max = 0.9,
+     .help = "The share of packets that are lost."},
+    {0},
+};
+
 const struct fault_ops fault_netem_ops = {
     .name = "netem",
     .description = "outgoing packets are delayed or lost (tc, sch_netem)",
     .hides = FAULT_HIDES_NETWORK,
-    .keys = FAULT_KEYS("delay", "jitter", "loss"),
+    .parameters = netem_parameters,
     .state_size = sizeof(struct netem),
     .setup = netem_setup,
     .nodes = NODE_KERNEL,

@@ -37,8 +37,8 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "base/params.h"
 #include "harness/devices/fabric/shape.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/net/net-fault.h"
@@ -98,14 +98,10 @@ partition_setup(struct fault *f, struct error *err)
 {
     struct partition *p = f->state;
 
-    *p = (struct partition){.shape = PARTITION_ISOLATE,
-                            .direction = DIRECTION_IN,
+    *p = (struct partition){.shape = parameter_word(f, "shape"),
+                            .direction = parameter_word(f, "direction"),
                             .peers = ~(node_set)0};
-    if (params_choice(f->params, "shape", partition_shapes, &p->shape, err) <
-            0 ||
-        params_choice(f->params, "direction", partition_directions,
-                      &p->direction, err) < 0 ||
-        target_peers(f->params, &p->peers, err) < 0)
+    if (target_peers(f->params, &p->peers, err) < 0)
         return -1;
     if (p->shape >= PARTITION_DRAWN &&
         json_object_get(f->params, "peers") != NULL)
@@ -712,6 +708,18 @@ partition_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
                              partition_look_healed, ret, err);
 }
 
+static const struct fault_parameter partition_parameters[] = {
+    {"shape", PARAMETER_WORD, .words = partition_shapes, .fallback = "isolate",
+     .help = "'isolate' cuts off each target, 'halves' the targets as a group, "
+             "and 'one_way' one direction. The seed draws the others for "
+             "'target: all'."},
+    {"direction", PARAMETER_WORD, .words = partition_directions,
+     .fallback = "in",
+     .help = "With 'one_way': what the targets no longer receive, or send."},
+    PARAMETER_PEERS,
+    {0},
+};
+
 const struct fault_ops fault_partition_ops = {
     .name = "partition",
     .description = "nftables drop packets between nodes, by shape",
@@ -719,7 +727,7 @@ const struct fault_ops fault_partition_ops = {
     .takes_nodes_down = true,
     .cuts_nodes_apart = true,
     .independent = true,
-    .keys = FAULT_KEYS("shape", "direction", "peers"),
+    .parameters = partition_parameters,
     .state_size = sizeof(struct partition),
     .setup = partition_setup,
     .available = partition_available,

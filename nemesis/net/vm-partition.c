@@ -16,8 +16,8 @@
 #include <stdio.h>
 
 #include "base/arena.h"
-#include "base/params.h"
 #include "harness/nodes/provider/machine.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -38,8 +38,9 @@ policy_setup(struct fault *f, struct error *err)
 {
     struct policy *p = f->state;
 
-    p->shape = POLICY_ISOLATE;
-    return params_choice(f->params, "shape", policy_shapes, &p->shape, err);
+    (void)err;
+    p->shape = parameter_word(f, "shape");
+    return 0;
 }
 
 static bool
@@ -140,13 +141,19 @@ policy_heal(struct fault *f, struct error *err)
                   f, err);
 }
 
+static const struct fault_parameter policy_parameters[] = {
+    {"shape", PARAMETER_WORD, .words = policy_shapes, .fallback = "isolate",
+     .help = "Cuts off each target, or the targets as a group."},
+    {0},
+};
+
 const struct fault_ops fault_vm_partition_ops = {
     .name = "vm-partition",
     .description = "NetworkPolicies partition the nodes",
     .hides = FAULT_HIDES_NETWORK,
     .takes_nodes_down = true,
     .nodes = NODE_MACHINE,
-    .keys = FAULT_KEYS("shape"),
+    .parameters = policy_parameters,
     .state_size = sizeof(struct policy),
     .setup = policy_setup,
     .available = policy_available,

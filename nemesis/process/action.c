@@ -6,8 +6,8 @@
  */
 #include "config.h"
 
-#include "base/params.h"
 #include "base/signals.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/fanout.h"
 #include "systems/knobs.h"
@@ -26,12 +26,9 @@ action_setup(struct fault *f, struct error *err)
 {
     struct action_fault *a = f->state;
 
-    if (params_string(f->params, "name", &a->name, err) < 0)
-        return -1;
-    return a->name != NULL ? 0
-                           : error_key(err, "name",
-                                       "name: one of the system's 'actions' "
-                                       "is needed");
+    (void)err;
+    a->name = parameter_text(f, "name");
+    return 0;
 }
 
 static bool
@@ -92,12 +89,18 @@ action_heal(struct fault *f, struct error *err)
     return 0;
 }
 
+static const struct fault_parameter action_parameters[] = {
+    {"name", PARAMETER_TEXT, .required = true,
+     .help = "One of the system's 'actions'."},
+    {0},
+};
+
 const struct fault_ops fault_action_ops = {
     .name = "action",
     .description = "maintenance that must do no harm, such as a compaction",
     .needs = FAULT_NEEDS_ACTIONS,
     .independent = true,
-    .keys = FAULT_KEYS("name"),
+    .parameters = action_parameters,
     .state_size = sizeof(struct action_fault),
     .setup = action_setup,
     .available = action_available,

@@ -23,10 +23,10 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "base/params.h"
 #include "base/text/quantity.h"
 #include "harness/devices/wallclock/wallclock.h"
 #include "nemesis/fault/others.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/daemon.h"
@@ -127,13 +127,10 @@ clock_strobe_setup(struct fault *f, struct error *err)
 {
     struct clock_fault *c = f->state;
 
-    *c = (struct clock_fault){.args = {0, 250 * NS_PER_MS}};
-    if (clock_step(f, 4, &c->step_ns, err) < 0 ||
-        params_duration(f->params, "half_period", &c->args[1], err) < 0)
+    *c = (struct clock_fault){
+        .args = {0, parameter_duration_ns(f, "half_period")}};
+    if (clock_step(f, 4, &c->step_ns, err) < 0)
         return -1;
-    if (c->args[1] < 10 * NS_PER_MS || c->args[1] > 5 * NS_PER_S)
-        return error_key(err, "half_period",
-                         "half_period must be from 10ms to 5s");
     c->args[0] = c->step_ns;
     return 0;
 }
@@ -145,9 +142,7 @@ clock_drift_setup(struct fault *f, struct error *err)
     struct rng rng;
 
     rng_init(&rng, f->seed);
-    if (params_number(f->params, "ppm", -CLOCK_PPM_MAX, CLOCK_PPM_MAX, &c->ppm,
-                      err) < 0)
-        return -1;
+    c->ppm = parameter_number(f, "ppm");
     if (json_object_get(f->params, "ppm") == NULL)
         c->ppm = (rng_chance(&rng, 0.5) ? 1.0 : -1.0) *
                  (50000.0 + (double)rng_below(&rng, 50001));
@@ -162,11 +157,8 @@ clock_freeze_setup(struct fault *f, struct error *err)
 {
     struct clock_fault *c = f->state;
 
-    *c = (struct clock_fault){.args = {10 * NS_PER_MS}};
-    if (params_duration(f->params, "grain", &c->args[0], err) < 0)
-        return -1;
-    if (c->args[0] < NS_PER_MS || c->args[0] > 200 * NS_PER_MS)
-        return error_key(err, "grain", "grain: not 1ms to 200ms");
+    (void)err;
+    *c = (struct clock_fault){.args = {parameter_duration_ns(f, "grain")}};
     return 0;
 }
 
@@ -708,34 +700,67 @@ clock_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
     .renew = held_renew, .prove = clock_prove, .heal = clock_heal,             \
     .undo = held_undo, .independent = true
 
+static const struct fault_parameter clock_bump_parameters[] = {
+    {"step", PARAMETER_OWN,
+     .help = "The jump, such as '-10m': 1s to 24h either way. A bare number "
+             "counts milliseconds. By default up to 256s, at random."},
+    PARAMETER_SERVICE,
+    {0},
+};
+
 const struct fault_ops fault_clock_bump_ops = {
     .name = "clock-bump",
     .description = "the wall clock jumps by an offset",
-    .keys = FAULT_KEYS("step", FAULT_SERVICE),
+    .parameters = clock_bump_parameters,
     .setup = clock_bump_setup,
     CLOCK_OPS,
+};
+
+static const struct fault_parameter clock_strobe_parameters[] = {
+    {"step", PARAMETER_OWN,
+     .help = "The jump, such as '-10m': 1s to 24h either way. A bare number "
+             "counts milliseconds. By default up to 16s, at random."},
+    {"half_period", PARAMETER_DURATION, .min = 0.01, .max = 5,
+     .fallback = "250ms", .help = "The time between two jumps."},
+    PARAMETER_SERVICE,
+    {0},
 };
 
 const struct fault_ops fault_clock_strobe_ops = {
     .name = "clock-strobe",
     .description = "the wall clock jumps back and forth",
-    .keys = FAULT_KEYS("step", "half_period", FAULT_SERVICE),
+    .parameters = clock_strobe_parameters,
     .setup = clock_strobe_setup,
     CLOCK_OPS,
+};
+
+static const struct fault_parameter clock_drift_parameters[] = {
+    {"ppm", PARAMETER_NUMBER, .min = -CLOCK_PPM_MAX, .max = CLOCK_PPM_MAX,
+     .help = "The error of the rate, at least 10000 either way. By default "
+             "random. On VMs the monotonic clock drifts too."},
+    PARAMETER_SERVICE,
+    {0},
 };
 
 const struct fault_ops fault_clock_drift_ops = {
     .name = "clock-drift",
     .description = "the clocks run too fast or too slow (adjtimex)",
-    .keys = FAULT_KEYS("ppm", FAULT_SERVICE),
+    .parameters = clock_drift_parameters,
     .setup = clock_drift_setup,
     CLOCK_OPS,
+};
+
+static const struct fault_parameter clock_freeze_parameters[] = {
+    {"grain", PARAMETER_DURATION, .min = 0.001, .max = 0.2, .fallback = "10ms",
+     .help = "How often the clock is set back."},
+    PARAMETER_SERVICE,
+    {0},
 };
 
 const struct fault_ops fault_clock_freeze_ops = {
     .name = "clock-freeze",
     .description = "the wall clock is held at one time",
-    .keys = FAULT_KEYS("grain", FAULT_SERVICE),
+    .parameters = clock_freeze_parameters,
     .setup = clock_freeze_setup,
     CLOCK_OPS,
 };

@@ -17,13 +17,13 @@
 
 #include "base/arena.h"
 #include "base/params.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
 
 #define COMMAND_TEXT_MAX 8192
-#define COMMAND_TIMEOUT_MAX_NS (120 * NS_PER_S)
 #define COMMAND_OUTPUT_MAX 4096
 #define COMMAND_EFFECT_NS (2 * NS_PER_S)
 #define COMMAND_POLL_NS (200 * NS_PER_MS)
@@ -61,23 +61,21 @@ command_text(const json_t *params, const char *key, const char **ret,
 }
 
 static int
-command_read(const json_t *params, struct command_fault *ret, struct error *err)
+command_read(const struct fault *f, struct command_fault *ret,
+             struct error *err)
 {
-    *ret = (struct command_fault){.timeout_ns = FAULT_EXEC_TIMEOUT_NS};
-    if (command_text(params, "act", &ret->act, err) < 0 ||
-        command_text(params, "proof", &ret->proof, err) < 0 ||
-        command_text(params, "heal", &ret->heal, err) < 0 ||
-        params_duration(params, "timeout", &ret->timeout_ns, err) < 0)
+    *ret = (struct command_fault){.timeout_ns =
+                                      parameter_duration_ns(f, "timeout")};
+    if (command_text(f->params, "act", &ret->act, err) < 0 ||
+        command_text(f->params, "proof", &ret->proof, err) < 0)
         return -1;
-    if (ret->timeout_ns < NS_PER_S || ret->timeout_ns > COMMAND_TIMEOUT_MAX_NS)
-        return error_key(err, "timeout", "timeout: not 1s to 120s");
-    return 0;
+    return command_text(f->params, "heal", &ret->heal, err);
 }
 
 static int
 command_setup(struct fault *f, struct error *err)
 {
-    return command_read(f->params, f->state, err);
+    return command_read(f, f->state, err);
 }
 
 /* ---- on a node ---- */
@@ -235,10 +233,12 @@ static int
 command_undo(const struct fault_world *w, const json_t *record, node_set nodes,
              struct error *err)
 {
+    const struct fault f = {.ops = &fault_command_ops,
+                            .params = json_object_get(record, "params")};
     struct command_fault c;
     struct command_heal h = {.world = w, .command = &c};
 
-    if (command_read(json_object_get(record, "params"), &c, err) < 0)
+    if (parameter_check_all(&f, err) < 0 || command_read(&f, &c, err) < 0)
         return -1;
     return fanout(nodes, command_heal_node, &h, err);
 }
@@ -288,6 +288,20 @@ command_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
                             command_look_healed, ret, err);
 }
 
+static const struct fault_parameter command_parameters[] = {
+    {"act", PARAMETER_OWN, .required = true,
+     .help = "The shell command that injects the fault."},
+    {"proof", PARAMETER_OWN, .required = true,
+     .help = "A command that exits with 0 while the fault is active, and else "
+             "with 1."},
+    {"heal", PARAMETER_OWN, .required = true,
+     .help = "An idempotent command that heals it. If the driver dies, a timer "
+             "on the node runs it."},
+    {"timeout", PARAMETER_DURATION, .min = 1, .max = 120, .fallback = "10s",
+     .help = "The time limit of each command."},
+    {0},
+};
+
 const struct fault_ops fault_command_ops = {
     .name = "command",
     .description = "commands of your own on the targets: act, proof, heal",
@@ -295,7 +309,7 @@ const struct fault_ops fault_command_ops = {
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_NETWORK | FAULT_HIDES_DISK |
              FAULT_HIDES_ROOM | FAULT_HIDES_PACE,
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS("act", "proof", "heal", "timeout"),
+    .parameters = command_parameters,
     .state_size = sizeof(struct command_fault),
     .setup = command_setup,
     .inject = command_inject,

@@ -15,14 +15,12 @@
 
 #include <string.h>
 
-#include "base/params.h"
 #include "base/signals.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 
 #define CRASH_TIMEOUT_NS (2 * NS_PER_S)
-#define CRASH_WITHIN_NS (10 * NS_PER_S)
-#define CRASH_WITHIN_MAX_NS (120 * NS_PER_S)
 #define CRASH_POLL_NS (50 * NS_PER_MS)
 #define CRASH_NTH_MAX 1000000
 
@@ -32,21 +30,12 @@ struct crash {
     int64_t within_ns;
 };
 
-static int
-crash_params(const struct fault *f, struct crash *ret, struct error *err)
+static struct crash
+crash_params(const struct fault *f)
 {
-    *ret = (struct crash){.nth = 1, .within_ns = CRASH_WITHIN_NS};
-    if (params_string(f->params, "point", &ret->point, err) < 0 ||
-        params_number(f->params, "nth", 1, CRASH_NTH_MAX, &ret->nth, err) < 0 ||
-        params_duration(f->params, "within", &ret->within_ns, err) < 0)
-        return -1;
-    if (ret->point == NULL)
-        return error_key(err, "point",
-                         "point: which one? 'ordeal-replica "
-                         "--list-crash-points' prints the replica's");
-    if (ret->within_ns < 0 || ret->within_ns > CRASH_WITHIN_MAX_NS)
-        return error_key(err, "within", "within: at most 120s");
-    return 0;
+    return (struct crash){.point = parameter_text(f, "point"),
+                          .nth = parameter_number(f, "nth"),
+                          .within_ns = parameter_duration_ns(f, "within")};
 }
 
 static bool
@@ -63,10 +52,8 @@ crash_point_is_known(const struct system *system, const char *point)
 static int
 crash_setup(struct fault *f, struct error *err)
 {
-    struct crash c;
+    const struct crash c = crash_params(f);
 
-    if (crash_params(f, &c, err) < 0)
-        return -1;
     if (f->world != NULL && !crash_point_is_known(f->world->system, c.point))
         return error_key(err, "point",
                          "point: system '%s' has no crash point '%s'",
@@ -117,9 +104,9 @@ crash_inject(struct fault *f, struct error *err)
 {
     const struct fault_world *w = f->world;
     struct crash_wait wait = {.fault = f, .err = err};
-    struct crash c;
+    const struct crash c = crash_params(f);
 
-    if (crash_params(f, &c, err) < 0 || daemon_remember(f, err) < 0)
+    if (daemon_remember(f, err) < 0)
         return -1;
     for (unsigned i = 0; i < w->cluster->node_count; i++)
         if ((f->targets >> i & 1) != 0 &&
@@ -165,6 +152,16 @@ crash_undo(const struct fault_world *w, const json_t *record, node_set nodes,
     return daemon_undo_restart(w, record, nodes, err);
 }
 
+static const struct fault_parameter crash_parameters[] = {
+    {"point", PARAMETER_TEXT, .required = true,
+     .help = "One of those that 'ordeal-replica --list-crash-points' prints."},
+    {"nth", PARAMETER_NUMBER, .min = 1, .max = CRASH_NTH_MAX, .fallback = "1",
+     .help = "The visit at which the daemon exits."},
+    {"within", PARAMETER_DURATION, .max = 120, .fallback = "10s",
+     .help = "How long to wait for that."},
+    {0},
+};
+
 const struct fault_ops fault_crash_point_ops = {
     .name = "crash-point",
     .description =
@@ -175,7 +172,7 @@ const struct fault_ops fault_crash_point_ops = {
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_CRASH_POINTS,
     .takes_nodes_down = true,
     .may_exit = FAULT_EXIT_AT_POINT,
-    .keys = FAULT_KEYS("point", "nth", "within"),
+    .parameters = crash_parameters,
     .state_size = sizeof(struct daemon_fault),
     .setup = crash_setup,
     .available = crash_available,

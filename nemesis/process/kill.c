@@ -16,6 +16,7 @@
 #include <signal.h>
 #include <stddef.h>
 
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "systems/knobs.h"
@@ -34,6 +35,12 @@ kill_heal(struct fault *f, struct error *err)
     return daemon_bring_back(f, f->targets, err);
 }
 
+static const struct fault_parameter kill_parameters[] = {
+    PARAMETER_SERVICE,
+    PARAMETER_KNOBS,
+    {0},
+};
+
 const struct fault_ops fault_kill_ops = {
     .name = "kill",
     .description = "SIGKILL of the daemon, restarted when healed",
@@ -42,7 +49,7 @@ const struct fault_ops fault_kill_ops = {
     .signals = true,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS(FAULT_SERVICE, KNOBS_KEY),
+    .parameters = kill_parameters,
     .state_size = sizeof(struct daemon_fault),
     .available = daemon_available,
     .inject = kill_inject,

@@ -17,6 +17,7 @@
 
 #include "base/json-get.h"
 #include "nemesis/fault/others.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -248,6 +249,11 @@ pause_undo(const struct fault_world *w, const json_t *record, node_set nodes,
     return fanout(nodes, pause_heal_node, &heal, err);
 }
 
+static const struct fault_parameter pause_parameters[] = {
+    PARAMETER_SERVICE,
+    {0},
+};
+
 const struct fault_ops fault_pause_ops = {
     .name = "pause",
     .description = "SIGSTOP of the daemon, SIGCONT when healed",
@@ -256,7 +262,7 @@ const struct fault_ops fault_pause_ops = {
     .signals = true,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS(FAULT_SERVICE),
+    .parameters = pause_parameters,
     .state_size = sizeof(struct daemon_fault),
     .available = daemon_available,
     .inject = pause_inject,

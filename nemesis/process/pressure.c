@@ -16,8 +16,8 @@
 #include <string.h>
 
 #include "base/arena.h"
-#include "base/params.h"
 #include "nemesis/fault/others.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
@@ -58,8 +58,9 @@ pressure_cpu_setup(struct fault *f, struct error *err)
 {
     struct pressure *p = f->state;
 
-    p->amount = 4.0;
-    return params_number(f->params, "burners", 1.0, 64.0, &p->amount, err);
+    (void)err;
+    p->amount = parameter_number(f, "burners");
+    return 0;
 }
 
 static int
@@ -67,8 +68,9 @@ pressure_memory_setup(struct fault *f, struct error *err)
 {
     struct pressure *p = f->state;
 
-    p->amount = 24.0;
-    return params_number(f->params, "leave", 4.0, 1048576.0, &p->amount, err);
+    (void)err;
+    p->amount = parameter_number(f, "leave");
+    return 0;
 }
 
 static int
@@ -254,21 +256,33 @@ pressure_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
     .inject = pressure_inject, .renew = held_renew, .prove = pressure_prove,   \
     .heal = pressure_heal, .undo = held_undo
 
+static const struct fault_parameter pressure_cpu_parameters[] = {
+    {"burners", PARAMETER_NUMBER, .min = 1, .max = 64, .fallback = "4",
+     .help = "The number of busy loops."},
+    {0},
+};
+
 const struct fault_ops fault_cpu_pressure_ops = {
     .name = "cpu-pressure",
     .description = "busy loops compete with the daemon for the CPU",
     .hides = FAULT_HIDES_NETWORK | FAULT_HIDES_PACE,
-    .keys = FAULT_KEYS("burners"),
+    .parameters = pressure_cpu_parameters,
     .state_size = sizeof(struct pressure),
     .setup = pressure_cpu_setup,
     PRESSURE_OPS,
+};
+
+static const struct fault_parameter pressure_memory_parameters[] = {
+    {"leave", PARAMETER_NUMBER, .min = 4, .max = 1048576, .fallback = "24",
+     .help = "The MiB that stay free."},
+    {0},
 };
 
 const struct fault_ops fault_memory_pressure_ops = {
     .name = "memory-pressure",
     .description = "a process beside the daemon takes the memory",
     .hides = FAULT_HIDES_SERVICE | FAULT_HIDES_PACE,
-    .keys = FAULT_KEYS("leave"),
+    .parameters = pressure_memory_parameters,
     .state_size = sizeof(struct pressure),
     .setup = pressure_memory_setup,
     PRESSURE_OPS,

@@ -9,7 +9,7 @@
  */
 #include "config.h"
 
-#include "base/params.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -35,9 +35,11 @@ release_setup(struct fault *f, struct error *err)
 {
     struct release_fault *s = f->state;
 
+    (void)err;
     s->daemon.whole_node = true;
-    return params_whole(f->params, "crashes", 0, RELEASE_CRASHES_MAX,
-                        &s->crash_count_max, err);
+    if (parameter_is_given(f, "crashes"))
+        s->crash_count_max = parameter_whole(f, "crashes");
+    return 0;
 }
 
 static bool
@@ -195,11 +197,18 @@ release_heal(struct fault *f, struct error *err)
     .available = release_available, .inject = release_inject,                  \
     .prove = release_prove, .heal = release_heal, .undo = daemon_undo_restart
 
+static const struct fault_parameter release_parameters[] = {
+    {"crashes", PARAMETER_WHOLE, .max = RELEASE_CRASHES_MAX,
+     .help = "How often each target is killed at most, during the candidate's "
+             "first start."},
+    {0},
+};
+
 const struct fault_ops fault_release_upgrade_ops = {
     .name = "release-upgrade",
     .description = "nodes go from the previous release to the candidate",
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_PREVIOUS,
-    .keys = FAULT_KEYS("crashes"),
+    .parameters = release_parameters,
     .variant = RELEASE_CANDIDATE,
     RELEASE_OPS,
 };

@@ -10,32 +10,11 @@
 
 #include <stddef.h>
 
-#include "base/params.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
 #include "systems/knobs.h"
-
-#define STOP_TIMEOUT_NS (10 * NS_PER_S)
-
-static int
-stop_timeout(const struct fault *f, int64_t *ret_ns, struct error *err)
-{
-    *ret_ns = STOP_TIMEOUT_NS;
-    if (params_duration(f->params, "timeout", ret_ns, err) < 0)
-        return -1;
-    if (*ret_ns < NS_PER_S || *ret_ns > 120 * NS_PER_S)
-        return error_key(err, "timeout", "timeout must be from 1s to 120s");
-    return 0;
-}
-
-static int
-stop_setup(struct fault *f, struct error *err)
-{
-    int64_t timeout_ns;
-
-    return stop_timeout(f, &timeout_ns, err);
-}
 
 struct stop_act {
     struct fault *fault;
@@ -59,10 +38,10 @@ stop_node(void *ctx, unsigned i, struct error *err)
 static int
 stop_inject(struct fault *f, struct error *err)
 {
-    struct stop_act act = {.fault = f};
+    struct stop_act act = {.fault = f,
+                           .timeout_ns = parameter_duration_ns(f, "timeout")};
 
-    if (stop_timeout(f, &act.timeout_ns, err) < 0 ||
-        daemon_remember(f, err) < 0 ||
+    if (daemon_remember(f, err) < 0 ||
         fanout(f->targets, stop_node, &act, err) < 0)
         return -1;
     return daemon_change_knobs(f, err);
@@ -74,6 +53,15 @@ stop_heal(struct fault *f, struct error *err)
     return daemon_bring_back(f, f->targets, err);
 }
 
+static const struct fault_parameter stop_parameters[] = {
+    {"timeout", PARAMETER_DURATION, .min = 1, .max = 120, .fallback = "10s",
+     .help = "The time from SIGTERM to SIGKILL, unless the system has a "
+             "'grace_period'."},
+    PARAMETER_SERVICE,
+    PARAMETER_KNOBS,
+    {0},
+};
+
 const struct fault_ops fault_stop_ops = {
     .name = "stop",
     .description = "graceful stop of the daemon, restarted when healed",
@@ -81,9 +69,8 @@ const struct fault_ops fault_stop_ops = {
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS("timeout", FAULT_SERVICE, KNOBS_KEY),
+    .parameters = stop_parameters,
     .state_size = sizeof(struct daemon_fault),
-    .setup = stop_setup,
     .available = daemon_available,
     .inject = stop_inject,
     .prove = daemon_prove_outage,

@@ -14,7 +14,7 @@
 #include <inttypes.h>
 
 #include "base/json-get.h"
-#include "base/params.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
@@ -33,11 +33,8 @@ stall_setup(struct fault *f, struct error *err)
 {
     struct thread_stall *s = f->state;
 
-    s->longest_ns = 500 * NS_PER_MS;
-    if (params_duration(f->params, "longest", &s->longest_ns, err) < 0)
-        return -1;
-    if (s->longest_ns < 10 * NS_PER_MS || s->longest_ns > NS_PER_S)
-        return error_key(err, "longest", "longest must be from 10ms to 1s");
+    (void)err;
+    s->longest_ns = parameter_duration_ns(f, "longest");
     return 0;
 }
 
@@ -129,6 +126,13 @@ stall_heal(struct fault *f, struct error *err)
     return s->died == 0 ? 0 : daemon_bring_back(f, s->died, err);
 }
 
+static const struct fault_parameter stall_parameters[] = {
+    {"longest", PARAMETER_DURATION, .min = 0.01, .max = 1, .fallback = "500ms",
+     .help = "The longest stall. The shortest is 1/32 of it."},
+    PARAMETER_SERVICE,
+    {0},
+};
+
 const struct fault_ops fault_thread_stall_ops = {
     .name = "thread-stall",
     .description = "one thread at a time stops briefly while the others run",
@@ -136,7 +140,7 @@ const struct fault_ops fault_thread_stall_ops = {
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
-    .keys = FAULT_KEYS("longest", FAULT_SERVICE),
+    .parameters = stall_parameters,
     .state_size = sizeof(struct thread_stall),
     .setup = stall_setup,
     .available = stall_available,

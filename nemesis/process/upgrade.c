@@ -16,15 +16,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/params.h"
 #include "base/signals.h"
 #include "nemesis/fault/others.h"
+#include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
 
 #define UPGRADE_STOP_NS (20 * NS_PER_S)
-#define UPGRADE_STEP_MAX_NS (10 * NS_PER_S)
 #define UPGRADE_POLL_NS (200 * NS_PER_MS)
 #define UPGRADE_FILE_MAX 256
 
@@ -39,10 +38,8 @@ upgrade_setup(struct fault *f, struct error *err)
 {
     struct upgrade_state *s = f->state;
 
-    if (params_duration(f->params, "step", &s->step_ns, err) < 0)
-        return -1;
-    if (s->step_ns > UPGRADE_STEP_MAX_NS)
-        return error_key(err, "step", "step must be at most 10s");
+    (void)err;
+    s->step_ns = parameter_duration_ns(f, "step");
     return 0;
 }
 
@@ -247,12 +244,18 @@ upgrade_undo(const struct fault_world *w, const json_t *record, node_set nodes,
     return fanout(nodes, upgrade_undo_node, (void *)w, err);
 }
 
+static const struct fault_parameter upgrade_parameters[] = {
+    {"step", PARAMETER_DURATION, .max = 10,
+     .help = "The targets switch one by one, this long apart."},
+    {0},
+};
+
 const struct fault_ops fault_upgrade_ops = {
     .name = "upgrade",
     .description = "another version of the system runs on the same data",
     .takes = FAULT_TAKES_PROCESS,
     .needs = FAULT_NEEDS_PROCESS | FAULT_NEEDS_OTHER_PROGRAM,
-    .keys = FAULT_KEYS("step"),
+    .parameters = upgrade_parameters,
     .state_size = sizeof(struct upgrade_state),
     .setup = upgrade_setup,
     .available = upgrade_available,
