@@ -5,7 +5,7 @@
  *
  *   history --table--> operations --facts--> checkers (threads) --> result
  *
- * analysis.h and result.h have the result, and docs/reference/CHECKERS.md its
+ * analysis.h and result.h have the result, and docs/dev/FORMATS.md its
  * JSON. The verdict is the worst of all checkers: invalid > unknown > valid.
  *
  * Threads: calls are independent of each other.
@@ -71,7 +71,7 @@ struct analyzer_options {
         *idempotency_key; /* that field of an imported history, or NULL */
     struct check_progress *progress; /* is told how far the check is, or NULL */
     bool joined; /* the file is the logs of several clients in a row */
-    /* Adds the minimal core (docs/reference/CHECKERS.md) to whatever is
+    /* Adds the minimal core (docs/dev/FORMATS.md) to whatever is
      * invalid. */
     bool core_wanted;
     /* A checker program (analyzer/own/own.h): a command for sh, or NULL. The

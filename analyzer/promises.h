@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the meta of one of our histories says that a verdict depends on:
- * docs/dev/HISTORY-FORMAT.md, "History conventions".  Where a system does not
+ * docs/dev/FORMATS.md, "History conventions".  Where a system does not
  * remember operation ids, a retry is a second execution.
  *
  * Threads: pure functions.

@@ -90,7 +90,7 @@ static const struct property_info property_table[PROPERTY_OWN] = {
          .text = "no duplicate execution",
          .reason = "no retry would have shown a second execution",
          .remedy = "see 'remembers' and 'duplicate_percent' in "
-                   "docs/reference/RETRIES.md",
+                   "docs/WORKLOADS.md",
          .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR},
     [PROPERTY_UPGRADE] =
         {.id = "upgrade",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The one rule for which of a user's files may leave this host: in an image, a
- * saved state or an archive (docs/reference/OUTBOUND.md).
+ * saved state or an archive (artifacts/README.md).
  */
 #ifndef ORDEAL_ARTIFACTS_OUTBOUND_H
 #define ORDEAL_ARTIFACTS_OUTBOUND_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The saved state of a finding (docs/guides/CAUSES.md). It is added to a
+ * The saved state of a finding (docs/HUNT.md). It is added to a
  * finished bundle, so the manifest does not list it.
  */
 #ifndef ORDEAL_ARTIFACTS_STATE_RECORD_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The status of a run, how several merge, and the exit status of the command
- * (docs/reference/RESULTS.md).
+ * (docs/STATUS.md).
  */
 #ifndef ORDEAL_ARTIFACTS_STATUS_H
 #define ORDEAL_ARTIFACTS_STATUS_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The bytes of a history file, shared by writer, reader and their tests.
- * docs/dev/HISTORY-FORMAT.md is the reference; this header only names its
+ * docs/dev/FORMATS.md is the reference; this header only names its
  * numbers. Not for use outside base/history-*.c and tests.
  *
  *   file header | META | EVENTS ... EVENTS | SEAL

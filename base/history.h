@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The history: the append-only record of attempts and faults that every
- * verdict rests on (docs/dev/HISTORY-FORMAT.md has the bytes).
+ * verdict rests on (docs/dev/FORMATS.md has the bytes).
  *
  *   writer_open -> append ... append -> seal      one writer per file
  *                    |
  *                    +-- killed here: a reader still gets every whole block
  *
- * Rules the writer keeps (docs/dev/HISTORY-FORMAT.md, "History conventions"):
+ * Rules the writer keeps (docs/dev/FORMATS.md, "History conventions"):
  *  - events are stamped in the order in which they stand in the file;
  *  - history_append(..., HISTORY_BEFORE_SEND) returns only after write(2) has
  *    taken the block with the event, and everything stamped earlier: only then

@@ -80,7 +80,7 @@ libordeal_yaml_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS)
 ORDEAL_YAML_LIBS = libordeal-yaml.a $(YAML_LIBS)
 
 guessesdir = $(pkgdatadir)/base
-dist_guesses_DATA = %D%/guesses.json
+dist_guesses_DATA = %D%/guesses.json %D%/words.json
 callerdir = $(pkgdatadir)/base/program
 dist_caller_DATA = %D%/program/caller.py
 

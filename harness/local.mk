@@ -493,6 +493,19 @@ dist_suites_DATA = scenarios/suites/ci.yaml scenarios/suites/machines.yaml \
 # messages name its pages.
 completiondir = $(datadir)/bash-completion/completions
 zshdir = $(datadir)/zsh/site-functions
+# The manual links to these pages, which stand beside their code.
+nobase_dist_doc_DATA = \
+	analyzer/checkers/README.md analyzer/checkers/jobs/README.md \
+	analyzer/engines/README.md analyzer/formats/README.md analyzer/imports/README.md \
+	analyzer/models/README.md artifacts/README.md harness/devices/datafs/README.md \
+	harness/devices/fabric/README.md harness/devices/platter/README.md \
+	harness/load/README.md harness/nodes/provider/README.md harness/replay/README.md \
+	harness/suites/README.md harness/suites/findings/README.md \
+	harness/suites/gate/README.md kubevirt/README.md nemesis/README.md \
+	packaging/README.md replica/ALLOCATOR.md replica/API.md replica/README.md \
+	systems/README.md systems/allocdb/README.md systems/compose/README.md \
+	systems/protocols/README.md tests/bench/README.md tests/real-bugs/CAUSES.md \
+	vm-images/README.md
 install-data-local:
 	$(MKDIR_P) '$(DESTDIR)$(completiondir)' '$(DESTDIR)$(zshdir)'
 	for name in ordeal ordeal-check; do \
@@ -501,7 +514,7 @@ install-data-local:
 		$(INSTALL_DATA) '$(srcdir)/harness/cli/completion.zsh' \
 			"$(DESTDIR)$(zshdir)/_$$name" || exit; \
 	done
-	for dir in docs docs/ci docs/dev docs/guides docs/reference docs/schemas docs/tutorial; do \
+	for dir in docs docs/ci docs/dev docs/reference docs/schemas; do \
 		$(MKDIR_P) "$(DESTDIR)$(docdir)/$$dir" && \
 		find "$(srcdir)/$$dir" -maxdepth 1 -type f ! -perm -100 -exec \
 			$(INSTALL_DATA) -t "$(DESTDIR)$(docdir)/$$dir" {} + || exit; \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Machines that have an init of their own: a cloud image's, or those that were
- * there before.  They get what a guest of ours has (docs/dev/GUEST.md): svc,
+ * there before.  They get what a guest of ours has (vm-images/README.md): svc,
  * /data, and /data/boot at each boot, by a service of systemd.
  *
  * Happy path: who may log in becomes root, copies two programs there, and a

@@ -17,7 +17,7 @@ struct capture {
 
 /*
  * Looks at each, logs in, and changes nothing.  *ret is a map of the provider's
- * parameters (docs/reference/KUBEVIRT.md): a new reference.
+ * parameters (docs/MACHINES.md): a new reference.
  */
 int capture_machines(const struct capture *c, json_t **ret, struct error *err);
 

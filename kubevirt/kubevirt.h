@@ -32,8 +32,8 @@
 #define KUBEVIRT_ADDRESS_SIZE 64
 #define SSH_PORT 22
 
-/* What a guest's init said, kept by the guest (docs/dev/GUEST.md): for clusters
- * that log no serial consoles. */
+/* What a guest's init said, kept by the guest (vm-images/README.md): for
+ * clusters that log no serial consoles. */
 #define KUBEVIRT_CONSOLE_COPY "/data/console"
 
 struct kubevirt_node {

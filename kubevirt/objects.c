@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The machine is the one of docs/dev/GUEST.md: kernel and initrd from the
+ * The machine is the one of vm-images/README.md: kernel and initrd from the
  * container image, disks told apart by their serials, one NIC behind KubeVirt's
  * masquerade.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the provider is told (docs/reference/KUBEVIRT.md): by a scenario's keys,
+ * What the provider is told (docs/MACHINES.md): by a scenario's keys,
  * and for those that it leaves out by the YAML file that $ORDEAL_KUBEVIRT
  * names.
  */

@@ -539,7 +539,7 @@ walk_next(struct nemesis *n)
             elapsed_ns >= walk_entry(n, t)->until_ns)
             return NULL;
         if (json_get_is(w->episodes, name, "not run")) {
-            log_info("walk", "episode %.64s", name);
+            log_info("walk", "situation %.64s", name);
             json_object_set_new(w->episodes, name, json_string("unfinished"));
         }
         if (json_get_is(w->episodes, name, "unfinished")) {

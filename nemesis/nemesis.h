@@ -149,7 +149,7 @@ int nemesis_check_required(const struct nemesis *n, bool all,
 int nemesis_check_injected(const struct nemesis *n, struct error *err);
 
 /* After nemesis_stop(): returns {"points", "episodes"} as crash-points.json has
- * them (docs/reference/BUNDLE.md), or NULL if the plan has no crash walk. */
+ * them (docs/dev/FORMATS.md), or NULL if the plan has no crash walk. */
 json_t *nemesis_walk_result(const struct nemesis *n);
 
 /* "7 kill n2 (primary)" with the number in the plan; "" when nothing is under

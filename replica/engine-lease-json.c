@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The lease engine in JSON (docs/dev/REPLICA-API.md).  A request names its
+ * The lease engine in JSON (replica/API.md).  A request names its
  * command and gives exactly the fields of that command; the first thing that is
  * wrong is the error's text, which the client gets as "message".
  */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Numbers and ids in the JSON of the client API (docs/dev/REPLICA-API.md). */
+/* Numbers and ids in the JSON of the client API (replica/API.md). */
 #ifndef ORDEAL_REPLICA_JSON_H
 #define ORDEAL_REPLICA_JSON_H
 

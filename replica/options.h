@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The daemon's command line (docs/dev/REPLICA-API.md). */
+/* The daemon's command line (replica/API.md). */
 #ifndef ORDEAL_REPLICA_OPTIONS_H
 #define ORDEAL_REPLICA_OPTIONS_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Routes and answers of the client API (docs/dev/REPLICA-API.md).
+ * Routes and answers of the client API (replica/API.md).
  *
  * A command, a tick or a linearizable read takes a slot of the pending table;
  * its token names the slot and the slot's generation, so that the core's

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the reference replica claims, and what proves it at which level: L0 unit
 # tests, L1 simulation, L2 processes on one host, L3 a cluster under faults
-# (docs/dev/CLAIMS.md).  The gate works out the state of each claim; only what nobody
+# (replica/README.md).  The gate works out the state of each claim; only what nobody
 # can work out is written here: the residual risk, who owns the gap, and which
 # proof to make first where one is missing.
 claims:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each failure has exactly one outcome that is expected of the reference replica
-# (docs/dev/CLAIMS.md, "The failure matrix").  'fault' is the one whose time, or whose
+# (replica/README.md, "The failure matrix").  'fault' is the one whose time, or whose
 # nodes, are looked at; the scenario failures-ID makes it happen.
 failures:
   primary_crash_before_quorum:

@@ -9,7 +9,7 @@ workload:
   clients: 8
   rate: 20
 nodes: 3
-# Patroni sleeps for as long as its clock jumped back (docs/dev/ANOMALIES.md).  Jumps of
+# Patroni sleeps for as long as its clock jumped back (tests/real-bugs/CAUSES.md).  Jumps of
 # 20 s outlast its lock, and leave time in which it serves.
 nemesis:
   start_after: 5s

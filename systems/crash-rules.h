@@ -2,7 +2,7 @@
 /*
  * The parameters with which a system says what a crash is: 'fatal' and 'ignore'
  * are patterns of log lines, and 'exits' lists the exits that are by design
- * (docs/reference/CHECKERS.md, "fatal_log").
+ * (docs/SYSTEM.md, "Crashes and assertions").
  *
  * Threads: rules do not change, so any thread may use them.
  */

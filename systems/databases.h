@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Roles with the key "database" (docs/reference/ROLES.md). databases.yaml gives
+ * Roles with the key "database" (docs/SYSTEM.md). databases.yaml gives
  * such a role its commands; from then on it is a role like any other. 'params'
  * is a system's description, and 'role' has the keys of one of its roles.
  *

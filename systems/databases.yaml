@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The values of a role's key 'database' (docs/reference/ROLES.md). The role's second node is the standby.
+# The values of a role's key 'database' (docs/SYSTEM.md). The role's second node is the standby.
 #   package     Debian's
 #   url         the text around ADDRESS:PORT
 #   migrations  where a node gets the role's 'migrations'. systems/migrations.c writes the plan beside them

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The functions that clients implement, by capability (docs/reference/WORKLOADS.md). Operations by hand and
+# The functions that clients implement, by capability (docs/WORKLOADS.md). Operations by hand and
 # declared HTTP requests are checked against them.
 #   args       the arguments, with their types (workloads/by-hand.c). "?": it may be absent
 #   reads      it is no mutation, and has the further argument "claim"
@@ -113,7 +113,7 @@ stock:
       {args: {key: number, expected: nullable, value: number, lock: number, token: 'token?'},
        from: {token: [acquire, token]}, value: 'number?', refusal: mismatch,
        spare: [expected, lock], advised: [key]}
-# The API of the reference replica (docs/dev/HISTORY-FORMAT.md), for operations by hand only.
+# The API of the reference replica (docs/dev/FORMATS.md), for operations by hand only.
 reference:
   block:
     get_block: {args: {block: number}, reads: true, alias: get}

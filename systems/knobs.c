@@ -135,7 +135,7 @@ knobs_check(const struct system *s, struct error *err)
         if (s->knobs != NULL && json_object_get(own, name) == NULL) {
             error_key(err, name,
                       "system %s has no knob '%.64s' "
-                      "(docs/reference/SYSTEM-YAML.md)",
+                      "(docs/SYSTEM.md)",
                       s->name, name);
             return error_at(err, KNOBS_KEY);
         }
@@ -228,7 +228,7 @@ knobs_check_choices(const struct system *s, json_t *chosen, struct error *err)
                              s->name, name,
                              names.len > 0 ? buf_text(&names)
                                            : "declare it under 'knobs' "
-                                             "(docs/reference/SYSTEM-YAML.md)");
+                                             "(docs/SYSTEM.md)");
     json_object_foreach (chosen, name, unused)
         if (json_get_is(chosen, name, "") &&
             !json_array_has(json_object_get(declared, name), ""))

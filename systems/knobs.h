@@ -2,7 +2,7 @@
 /*
  * What may vary without changing a system's promises. A knob is a setting with
  * a list of values, such as a snapshot interval. An action is maintenance that
- * must do no harm, such as a compaction (docs/reference/SYSTEM-YAML.md).
+ * must do no harm, such as a compaction (docs/SYSTEM.md).
  *
  * The parameter "knobs" of a system maps names to lists or to single values.
  * The first value is in effect.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Which nodes have which role (docs/reference/ROLES.md). A layout is plain
+ * Which nodes have which role (docs/SYSTEM.md). A layout is plain
  * data, which a plan copies. All zero is the layout of a system without roles.
  */
 #ifndef ORDEAL_SYSTEMS_LAYOUT_H

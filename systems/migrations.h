@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides which SQL a role's "migrations" has for an empty database, and in
- * which order, by the conventions of migration tools (docs/reference/ROLES.md).
+ * which order, by the conventions of migration tools (systems/README.md).
  * It refuses a file by name where tools differ, or where it cannot tell an up
  * migration from a down migration.
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The key "workloads" of a system (docs/reference/OWN-WORKLOADS.md), as far as
+ * The key "workloads" of a system (docs/WORKLOADS.md), as far as
  * systems need to know it. workloads/own checks and runs the declarations.
  */
 #ifndef ORDEAL_SYSTEMS_OWN_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The two releases of a system (docs/guides/UPGRADES.md). A description is that
+ * The two releases of a system (docs/SYSTEM.md). A description is that
  * of the candidate, and its key "previous" has what differs in the previous
  * release.
  *

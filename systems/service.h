@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A daemon on a node with svc (docs/dev/GUEST.md), for systems that are one.
+ * A daemon on a node with svc (vm-images/README.md), for systems that are one.
  *
  * install puts its command line (one word a line) below /data/opt, on the data
  * disk, where it survives a reboot; start reads it back, so that any thread, or

@@ -378,7 +378,7 @@ const char *system_crash_argument(const char *name);
 
 /*
  * The built-in system of that name, or the one that the parameters describe if
- * they name a client program (docs/reference/CLIENTS.md).  'params' may be
+ * they name a client program (docs/CLIENTS.md).  'params' may be
  * NULL.  They are not checked here: recovery must work after the user's files
  * are gone.
  */
@@ -447,7 +447,7 @@ bool system_serves(const struct system *s, const char *capability);
 
 /*
  * The bounds and windows that it has when it serves the capability, for the
- * history's meta (docs/reference/CHECKERS.md): a new object with only what
+ * history's meta (docs/dev/FORMATS.md): a new object with only what
  * differs from the defaults, or NULL.
  */
 json_t *system_limits(const struct system *s, const char *capability);

@@ -61,7 +61,7 @@ check-local:
 	$(MAKE) $(AM_MAKEFLAGS) tests-results
 
 # What claims rest on, for a gate with these programs that has no build tree
-# (docs/reference/GATE.md).
+# (replica/README.md).
 tests-results: all
 	ORDEAL_COMMIT=$$(git -C $(srcdir) rev-parse HEAD 2>/dev/null || \
 		echo unknown) ./ordeal gate --tests . \

@@ -298,7 +298,8 @@ pages() {
         case $page in */*) dir=${page%/*} ;; *) dir=. ;; esac
         [ -e "$dir/${link#??}" ] || echo "$page: no page ${link#??}"
     done
-    files | grep -v '^tests/released/' | search -ohIE '\bdocs/[A-Za-z/-]+\.md' | sort -u |
+    files | grep -v '^tests/released/' | search -ohIE '\b(analyzer|artifacts|docs|harness|kubevirt|nemesis|packaging|replica|systems|tests|vm-images)/[A-Za-z/-]+\.md' |
+        sort -u |
         while read -r page; do
             [ -e "$page" ] || echo "$page is named somewhere, and is not there"
         done

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Builds the guest image from Debian packages, without root: see docs/dev/GUEST.md.
+# Builds the guest image from Debian packages, without root: see vm-images/README.md.
 #
 #   build-image.sh --init FILE --svc FILE build [PACKAGE...]
 #       makes it unless it is there
@@ -248,7 +248,7 @@ make_initrd() {
     initrd_pack "$dir" "$out/initrd"
 }
 
-# For deterministic runs (docs/dev/DETERMINISM.md). Only x86 has the modules.
+# For deterministic runs (harness/replay/README.md). Only x86 has the modules.
 make_replay_initrd() {
     local dir=$work/replay-initrd modules
     modules=$(modules_of replay 2>/dev/null) || return 0

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the host tells one guest: the tar archive on the disk with the serial
- * 'ordeal-config' (docs/dev/GUEST.md), read into plain fields.  The bytes are
+ * 'ordeal-config' (vm-images/README.md), read into plain fields.  The bytes are
  * data from outside: anything unexpected is an error, never a guess.
  *
  * Threads: none of this is shared.  Nothing allocates except authorized_keys,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * ordeal-host runs one node on a machine that belongs to the user
- * (docs/reference/SSH.md).  The node is a set of mount, network, pid, IPC and
+ * (docs/MACHINES.md).  The node is a set of mount, network, pid, IPC and
  * UTS namespaces, so its rules, mounts and processes end with its first
  * process.
  *

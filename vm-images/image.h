@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The guest image as the driver sees it: a directory with 'vmlinuz', 'initrd',
- * 'root.img' and 'manifest.json' (docs/dev/GUEST.md), made by a recipe that is
- * a script.  Images live below the user's cache directory under the hash of
+ * 'root.img' and 'manifest.json' (vm-images/README.md), made by a recipe that
+ * is a script.  Images live below the user's cache directory under the hash of
  * their inputs; each recipe knows its own images, so two versions of this
  * program never use each other's.
  *

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The pieces of the guest's pid 1.  See docs/dev/GUEST.md for what it promises.
+ * The pieces of the guest's pid 1.  See vm-images/README.md for what it
+ * promises.
  *
  *   initrd: /init        modules, root disk, switch root, exec /sbin/init
  *   root:   /sbin/init   boot (mounts, network, data disk), then the
@@ -23,7 +24,7 @@
 
 #define INIT_RUN_DIR "/run/ordeal"
 #define INIT_HOST_KEY INIT_RUN_DIR "/ssh_host_key"
-#define INIT_CONSOLE_COPY "/data/console" /* docs/dev/GUEST.md */
+#define INIT_CONSOLE_COPY "/data/console" /* vm-images/README.md */
 
 /* Virtio serials are at most 20 bytes. */
 #define DISK_NAME_MAX 32

@@ -36,7 +36,7 @@ pkglibexec_PROGRAMS += %D%/ordeal-init %D%/ordeal-svc %D%/ordeal-node \
 %C%_ordeal_svc_LDFLAGS = $(GUEST_LINK)
 
 # What runs in guests, for those of another architecture than this host's, by
-# Debian's cross compilers: 'make guests-arm64' (docs/dev/GUEST.md).
+# Debian's cross compilers: 'make guests-arm64' (vm-images/README.md).
 GUEST_CC_amd64 = x86_64-linux-gnu-gcc
 GUEST_CC_arm64 = aarch64-linux-gnu-gcc
 GUESTS_AMD64 = %D%/amd64/ordeal-init %D%/amd64/ordeal-svc \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The first process of a deterministic run's guest, and its link to the host
- * (docs/dev/DETERMINISM.md).
+ * (harness/replay/README.md).
  *
  *   ordeal-replay-agent tick SCRIPT   runs "SCRIPT job", and ticks
  *   ordeal-replay-agent log           copies standard input to the mailbox

@@ -1,7 +1,7 @@
 #!/busybox sh
 # shellcheck shell=sh
 # SPDX-License-Identifier: Apache-2.0
-# The initrd of a deterministic run (docs/dev/DETERMINISM.md). The guest has no
+# The initrd of a deterministic run (harness/replay/README.md). The guest has no
 # disk: the root image and two tar files are persistent memory. It makes the
 # root writable, unpacks Ordeal and the system's files, and hands over.
 set -e

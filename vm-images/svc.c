@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * svc: asks init to start, stop, kill, signal or describe a service
- * (docs/dev/GUEST.md).
+ * (vm-images/README.md).
  *
  * Happy path: the arguments go to init as they are, the reply is printed, its
  * status becomes ours.

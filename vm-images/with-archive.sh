@@ -69,7 +69,7 @@ update_lists() {
 if [ -z "${APT_CONFIG-}" ] && ! has_debian_sources; then
     for tool in apt-get dpkg debootstrap; do
         command -v $tool >/dev/null || give_up "'$tool' is missing: run './bootstrap image'," \
-            "or set ORDEAL_IMAGE to an image of another host (docs/guides/INSTALL.md)." \
+            "or set ORDEAL_IMAGE to an image of another host (docs/INSTALL.md)." \
             "--provider local needs no image"
     done
     mkdir -p "$state"/{etc/apt/{apt.conf,preferences}.d,var/{lib/dpkg,log/apt}} \

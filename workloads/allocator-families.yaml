@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The workloads of the capability "allocator". 'defaults' are those of their parameters
-# (docs/dev/ALLOCATOR.md). A phase lasts for its 'ticks', and the first follows the last.
+# (replica/ALLOCATOR.md). A phase lasts for its 'ticks', and the first follows the last.
 
 # Clients compete for a few resources: they reserve one or several, confirm,
 # release, revoke, reclaim, read, and let leases expire.  On purpose they also

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Operations that a person names instead of a generator: what clients of each
- * capability can ask, with the arguments of docs/dev/HISTORY-FORMAT.md and
- * docs/reference/WORKLOADS.md; reads may have a 'claim'.  Clients take
+ * capability can ask, with the arguments of docs/dev/FORMATS.md and
+ * docs/WORKLOADS.md; reads may have a 'claim'.  Clients take
  * arguments as they are, so all is checked here.
  */
 #ifndef ORDEAL_WORKLOADS_BY_HAND_H

@@ -126,7 +126,7 @@ workload_new(const struct system *s, const char *name, const json_t *params,
     if (stock == &workload_jobs_ops && workload_submitter(s, name) == NULL)
         error_set(err, ERROR_CONFIG,
                   "the workload 'jobs' needs %s in system.yaml "
-                  "(docs/tutorial/JOBS.md)",
+                  "(docs/JOBS.md)",
                   downstream_promises_of(s->params).declared
                       ? "submit.job or submit.value under 'downstream: from'"
                       : "the key 'downstream'");

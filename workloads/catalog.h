@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The workloads of one system: the stock workloads of its capabilities, and
- * those that it declares itself (docs/reference/OWN-WORKLOADS.md).
+ * those that it declares itself (docs/WORKLOADS.md).
  */
 #ifndef ORDEAL_WORKLOADS_CATALOG_H
 #define ORDEAL_WORKLOADS_CATALOG_H

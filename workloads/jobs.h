@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The workload 'jobs' (docs/tutorial/JOBS.md). Threads: as workload.h. */
+/* The workload 'jobs' (docs/JOBS.md). Threads: as workload.h. */
 #ifndef ORDEAL_WORKLOADS_JOBS_H
 #define ORDEAL_WORKLOADS_JOBS_H
 

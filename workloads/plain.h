@@ -4,7 +4,7 @@
  * remembered, no primary, no positions.  Each is a table of actions and a
  * function that fills in a step; what they share is here.
  *
- * Their operations are documented in docs/reference/WORKLOADS.md, for clients
+ * Their operations are documented in docs/WORKLOADS.md, for clients
  * in any language get them as they are.
  *
  * Threads: the runner calls a workload under one lock.

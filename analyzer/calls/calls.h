@@ -14,7 +14,7 @@
  * is unknown is open: it may take effect at any time after its invocation, or
  * never; its complete is CALL_OPEN.  Calls are stored in the order of invoke.
  *
- * Folding (docs/reference/CHECKERS.md): attempts with one operation id and the
+ * Folding (docs/dev/SOUNDNESS.md): attempts with one operation id and the
  * same contents are one call from the first invocation to the first recorded
  * answer; calls that certainly did not happen are left out.  What a failed
  * attempt still tells (a refused compare-and-set) is the model's to say.

@@ -2,7 +2,7 @@
 /*
  * Models: what a correct data type may answer.  One model is one small file of
  * pure functions that exports one const struct model_ops; registry.c lists
- * them.  docs/reference/MODELS.md shows how to add one.
+ * them.  docs/dev/EXTENDING.md shows how to add one.
  *
  * A sequential model is decode + init + step; every engine can then search it.
  * A model may bring exact engines of its own (engines/engine.h), which are

@@ -9,7 +9,7 @@
  * Adya, Liskov and O'Neil 2000 (the anomalies and levels PL-1, PL-2, PL-2.99,
  * PL-SI, PL-3); Cerone and Gotsman, PODC 2016 (snapshot isolation by cycles);
  * Daudjee and Salem, ICDE 2004 and VLDB 2006 (strong session levels).  What is
- * excluded where, and why: docs/reference/TRANSACTIONS.md.
+ * excluded where, and why: docs/HISTORIES.md.
  *
  * Threads: constants.
  */

@@ -4,7 +4,7 @@
  * says, or if it is always the same for its function.
  * Other parts are listed, and those that may change the outcome of their call
  * make it unsure.  Numbers that answer changes and rise with real time are
- * versions or offsets.  docs/dev/READERS.md has these rules.
+ * versions or offsets.  analyzer/formats/README.md has these rules.
  *
  * Memory: 24 bytes for each unused number that is an answer.
  */

@@ -5,7 +5,7 @@
  * const struct checker_ops; registry.c lists them.
  *
  * The rule above all others: INVALID only when no correct execution explains
- * the history.  What cannot be decided is UNKNOWN.  docs/reference/CHECKERS.md
+ * the history.  What cannot be decided is UNKNOWN.  docs/dev/SOUNDNESS.md
  * states for each exactly what it decides, why that is sound, and what it
  * cannot see.
  *

@@ -29,8 +29,8 @@ struct failure_node {
 };
 
 struct failure_seen {
-    const json_t *faults; /* evidence (docs/reference/CHECKERS.md) */
-    bool serves;          /* in time after the heal */
+    const json_t *faults;             /* evidence (docs/dev/FORMATS.md) */
+    bool serves;                      /* in time after the heal */
     const struct failure_node *nodes; /* of the whole cluster */
     unsigned node_count;
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Certificates: docs/dev/CERTIFICATE.md.  Orders are written as they go, so
+ * Certificates: docs/dev/FORMATS.md.  Orders are written as they go, so
  * that one of ten million calls needs no more memory than it has already.
  *
  * Failure modes: the history cannot be read again, or the file not be written.

@@ -18,7 +18,7 @@
 /*
  * Makes the core of an INVALID decision 1-minimal: of the calls that contradict
  * (core_firm) none can be let go, the others are context.  What that means and
- * why it is honest: docs/dev/ENGINES.md.  (After a prefix cut,
+ * why it is honest: analyzer/engines/README.md.  (After a prefix cut,
  * QuickXplain, Junker 2004, in place of the delta debugging of Zeller and
  * Hildebrandt 2002.) Returns false when the budget ended first: the core is
  * perhaps not minimal. Edges of calls that are no longer in the core are
@@ -52,7 +52,7 @@ int explain_core_history(const struct calls *c, const struct check_result *r,
                          const char *path, const char *from, FILE *out,
                          const char *format, struct error *err);
 
-/* docs/dev/CERTIFICATE.md. */
+/* docs/dev/FORMATS.md. */
 int explain_certificate(const struct calls *c, const struct check_result *r,
                         const char *history, FILE *out, struct error *err);
 

@@ -168,7 +168,7 @@ int format_read(const char *path, const char *from,
 
 /*
  * Writers: the same records out again.  "jsonl" (ours,
- * docs/dev/HISTORY-FORMAT.md), "edn" and "json" (Jepsen op maps).  What was
+ * docs/dev/FORMATS.md), "edn" and "json" (Jepsen op maps).  What was
  * read comes back the same.
  */
 struct record_writer;

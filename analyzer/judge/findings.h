@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The findings of a result (docs/reference/CHECKERS.md). */
+/* The findings of a result (docs/dev/FORMATS.md). */
 #ifndef ORDEAL_ANALYZER_JUDGE_FINDINGS_H
 #define ORDEAL_ANALYZER_JUDGE_FINDINGS_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A suspect proves no broken promise, but a developer wants to see it
- * (docs/reference/RESULTS.md, "Suspects").
+ * (docs/STATUS.md, "Suspects").
  */
 #ifndef ORDEAL_ANALYZER_JUDGE_SUSPECTS_H
 #define ORDEAL_ANALYZER_JUDGE_SUSPECTS_H

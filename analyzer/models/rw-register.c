@@ -4,7 +4,7 @@
  *
  * For the engine every register begins with nil, and a value that no
  * transaction wrote is an anomaly.  So what registers began with is replaced by
- * nil here; docs/reference/TRANSACTIONS.md, "Initial values", has the rules.
+ * nil here; analyzer/engines/README.md, has the rules.
  */
 #include "config.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The verdicts of users' own workloads (docs/reference/OWN-WORKLOADS.md). These
+ * The verdicts of users' own workloads (docs/WORKLOADS.md). These
  * checkers need the arguments and results that the table does not keep, so they
  * read the history again, and add their entries to the result themselves.
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The vocabulary of quotas, pools and blocks (docs/dev/HISTORY-FORMAT.md,
+ * The vocabulary of quotas, pools and blocks (docs/dev/FORMATS.md,
  * "History conventions").  Everything but ids of operations is a natural
  * number, and becomes an entry of a span: contents are compared by it, and a
  * rule reads the numbers back with table_number().

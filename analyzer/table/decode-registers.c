@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The vocabulary of registers, of the locks that guard them, and of all that
- * only a model judges (docs/dev/HISTORY-FORMAT.md, "History conventions"). Keys
+ * only a model judges (docs/dev/FORMATS.md, "History conventions"). Keys
  * and values become entries of a span, by which contents are compared; what
  * they mean is the model's business, which knows the same names of functions.
  *

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The allocator's vocabulary: arguments and results of its functions, as fields
- * of events (docs/dev/HISTORY-FORMAT.md, "History conventions"), become
+ * of events (docs/dev/FORMATS.md, "History conventions"), become
  * columns.
  *
  * Failure modes: a field that is needed and not there, or of another type, cuts

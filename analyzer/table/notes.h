@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The notes of a run by their names (docs/dev/HISTORY-FORMAT.md), for a checker
+ * The notes of a run by their names (docs/dev/FORMATS.md), for a checker
  * whose subject they are. What may explain a finding is in disturbances.h.
  */
 #ifndef ORDEAL_ANALYZER_TABLE_NOTES_H

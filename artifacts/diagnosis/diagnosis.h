@@ -2,7 +2,7 @@
 /*
  * The diagnosis of a run with a violation: the anomaly by its usual name, its
  * count and time, its node, and the faults within its witness. It changes
- * no run's status. docs/reference/BUNDLE.md lists its keys.
+ * no run's status. docs/dev/FORMATS.md lists its keys.
  *
  *   checkers, history, faults --> one diagnosis for each invalid checker
  *                             --> the leading one, with the rest in "others"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A bug report made from a finished bundle: Markdown for an issue tracker, and
- * an archive that repeats the run on another machine (docs/guides/CAUSES.md).
+ * an archive that repeats the run on another machine (docs/HUNT.md).
  */
 #ifndef ORDEAL_ARTIFACTS_ISSUE_ISSUE_H
 #define ORDEAL_ARTIFACTS_ISSUE_ISSUE_H

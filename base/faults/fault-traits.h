@@ -63,7 +63,7 @@ fault_has(const char *name, unsigned traits)
     return (fault_traits(name) & traits) != 0;
 }
 
-/* Returns the fault's class (docs/reference/GATE.md), or "other". */
+/* Returns the fault's class (docs/CI.md), or "other". */
 const char *fault_class(const char *name);
 
 /* Returns one name for all faults that can do the same harm. */

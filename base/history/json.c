@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The history as text: one JSON object per line (docs/dev/HISTORY-FORMAT.md,
+ * The history as text: one JSON object per line (docs/dev/FORMATS.md,
  * "JSONL").  The first line carries the meta, every other line an event, and
  * the last line of a sealed history says so.  Export and import are inverse:
  * meta, events in order with times and fields, and the seal survive both ways.

@@ -279,8 +279,7 @@ keys_refuse_name(const json_t *map, unsigned place, const char *name,
     if ((place & (AT_TOP | AT_ROLE)) != 0 && guessable)
         return error_key(
             err, name,
-            "unknown key '%.64s'; docs/reference/%s.md lists the keys", name,
-            place == AT_ROLE ? "ROLES" : "SYSTEM-YAML");
+            "unknown key '%.64s'; docs/reference/KEYS.md lists the keys", name);
     return params_check_keys(map, names, err);
 }
 

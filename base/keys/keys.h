@@ -91,7 +91,7 @@ enum {
     KEY_OWN_ITEM_CHECK = 1 << 4,
 };
 
-/* What a value adds to the build (docs/reference/GATE.md). A path must state
+/* What a value adds to the build (docs/CI.md). A path must state
  * it. */
 enum key_build {
     KEY_BUILD_VALUE,      /* its text, as a part of the definition */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The downstream service that Ordeal plays (docs/reference/DOWNSTREAM.md): what
+ * The downstream service that Ordeal plays (docs/JOBS.md): what
  * the system promises about its calls, and how a history records them. The key
  * "downstream" of system.yaml has the promises, and the meta repeats them.
  *

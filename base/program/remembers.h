@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What a system remembers of idempotency keys (docs/reference/RETRIES.md): the
+ * What a system remembers of idempotency keys (docs/WORKLOADS.md): the
  * key "remembers" of system.yaml, which a history's meta repeats as "retries".
  * The driver retries only within this window, and the analyzer judges by it.
  *

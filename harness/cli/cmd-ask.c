@@ -200,7 +200,7 @@ const struct command command_ask = {
     .synopsis = "FUNCTION [KEY=VALUE...] [options]",
     .summary = "send any other operation, as such a client",
     .details = "The functions are those of the cluster's workload "
-               "(docs/reference/WORKLOADS.md): 'ordeal ask\nreserve resource=3 "
+               "(docs/WORKLOADS.md): 'ordeal ask\nreserve resource=3 "
                "holder=7 ttl=20'. For an unknown one the command prints the "
                "list.\n" ASK_DETAILS,
     .run = ask_main,

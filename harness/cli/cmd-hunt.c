@@ -130,7 +130,7 @@ const struct command command_hunt = {
                "workloads and settings that it\ndraws itself, on local nodes "
                "by default. It aims faults at the log lines and "
                "file\noperations that it sees. Each finding has a bundle and a "
-               "scenario for 'ordeal run'\n(docs/guides/HUNT.md). Exit "
+               "scenario for 'ordeal run'\n(docs/HUNT.md). Exit "
                "statuses are those of a gate: 1 for a new finding, 0 for none.",
     .run = hunt_main,
 };

@@ -173,7 +173,7 @@ const struct command command_kubevirt = {
                "manifests of a nightly gate, for 'kubectl apply'.\n"
                "'fetch' copies the jobs' reports, bundles and findings.\n"
                "Both read the settings in $ORDEAL_KUBEVIRT "
-               "(docs/reference/KUBEVIRT.md).\n"
+               "(docs/MACHINES.md).\n"
                "'capture' logs in to existing VMs, and prints such settings. "
                "It changes nothing.",
     .run = kubevirt_main,

@@ -152,7 +152,7 @@ const struct command command_load = {
     .details = "Returns at once; clients run until --stop, 'ordeal finish' or "
                "'ordeal down'. A\nsecond 'load' changes --rate and prints the "
                "number of responses. KEY=VALUE are parameters of "
-               "the\nworkload (docs/reference/WORKLOADS.md).",
+               "the\nworkload (docs/WORKLOADS.md).",
     .run = load_main,
 };
 

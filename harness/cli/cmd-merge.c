@@ -48,6 +48,6 @@ const struct command command_merge = {
         "or\n"
         "'gate --part'. A violation in any part is a violation. A missing, "
         "unfinished or\ndamaged part makes the result 'insufficient' "
-        "(docs/guides/CI.md).",
+        "(docs/CI.md).",
     .run = merge_main,
 };

@@ -60,6 +60,6 @@ const struct command command_pin = {
         "unshrunk "
         "finding is first\nshrunk on the host. The default is runs/latest. The "
         "exit status is 0 if the\nviolation is pinned, and 4 if time ran out "
-        "(docs/guides/REPLAY.md).",
+        "(docs/HUNT.md).",
     .run = pin_main,
 };

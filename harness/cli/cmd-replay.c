@@ -78,7 +78,7 @@ const struct command command_replay = {
         "BUNDLE is from 'ordeal pin' or 'ordeal run --provider deterministic' "
         "(default:\nruns/latest). The exit status is 0 if every file comes out "
         "the same, and 2 if one\ndiffers. With --until, the run stops at that "
-        "moment instead (docs/guides/REPLAY.md):\n\n"
+        "moment instead (docs/HUNT.md):\n\n"
         "    ordeal replay --until violation-200ms --gdb n2\n"
         "    ordeal replay --until 3.7s --node n1 --exec 'ls -l /data'",
     .run = replay_main,

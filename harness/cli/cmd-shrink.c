@@ -81,7 +81,7 @@ const struct command command_shrink = {
         "faults, less time\nbetween them, fewer nodes and clients, and ends "
         "with a scenario that shows the\nviolation by itself, and how often. "
         "Failures are random: a smaller plan is discarded\nonly after several "
-        "runs without it (docs/guides/CAUSES.md). The exit status is 0 when "
+        "runs without it (docs/HUNT.md). The exit status is 0 when "
         "the\nviolation is shrunk, 2 when no result fails as often, 4 when "
         "time "
         "ran out. The default BUNDLE is runs/latest;\na SYSTEM replaces the "
@@ -156,7 +156,7 @@ const struct command command_bisect = {
         "Builds older commits in a git worktree of its own, and runs the "
         "scenario of\nBUNDLE (default: runs/latest) or FILE on them. The rarer "
         "the failure, the more\npasses it asks of a good commit. It skips "
-        "commits that do not build or start\n(docs/guides/BISECT.md).\n\n"
+        "commits that do not build or start\n(docs/HUNT.md).\n\n"
         "    ordeal bisect runs/latest --good v1.4 --build 'make -j8'\n\n"
         "The exit status is 0 if it names one commit, 2 if it cannot, and 4 if "
         "it was\ncut short.",

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * 'ordeal system': a system of the user's own (docs/reference/CLIENTS.md).
+ * 'ordeal system': a system of the user's own (docs/CLIENTS.md).
  * 'new' writes one that runs, and 'import' one from compose files; 'test' tries
  * one without faults, step by step, and says in words what is missing.
  */
@@ -158,7 +158,7 @@ system_import(const struct command *self, struct compose_options *o)
     printf("%sWrote %s/system.yaml.\n", buf_text(&r.notes), o->output);
     if (r.question != NULL)
         printf("It is not complete: %s\nOr make client.py send your system's "
-               "requests (docs/reference/CLIENTS.md).\n",
+               "requests (docs/CLIENTS.md).\n",
                r.question);
     fflush(stdout);
     if (r.refused_count > 0)

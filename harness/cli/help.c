@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Help has no text of its own: it quotes the lists, the table of keys, the
- * schema of scenarios and the manual. */
+/* Help has no text of its own: it quotes the lists, the tables of keys,
+ * parameters and words, the schema of scenarios and the manual. */
 #include "config.h"
 
 #include <ctype.h>
@@ -8,6 +8,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#include "analyzer/checkers.h"
 #include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -15,15 +16,14 @@
 #include "base/paths.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/help.h"
-#include "nemesis/fault/fault.h"
+#include "nemesis/fault/parameter.h"
 #include "systems/functions.h"
 #include "workloads/by-hand.h"
 #include "workloads/workload.h"
 
 #define HELP_BYTES_MAX (1u << 20)
 
-static const char *const help_folders[] = {"tutorial/", "guides/", "reference/",
-                                           "", NULL};
+static const char *const help_folders[] = {"", "reference/", NULL};
 
 static json_t *
 help_load(const char *relative)
@@ -68,17 +68,18 @@ help_find_page(const char *word)
     CLEANUP_FREE char *inner = xasprintf("dev/%s", name);
     CLEANUP_FREE char *inner_path = help_locate(inner);
     CLEANUP_FREE char *path = NULL;
+    bool is_page = strcmp(word + strlen(name), ".md") == 0;
     const char *words;
     json_t *page;
 
     /* A page for developers is found only by its file name. */
-    if (inner_path != NULL && strcmp(name, "README") != 0 &&
-        strcmp(word + strlen(name), ".md") == 0)
+    if (inner_path != NULL && strcmp(name, "README") != 0 && is_page)
         return TAKE(inner);
     json_object_foreach (json_object_get(guesses, "pages"), words, page) {
         CLEANUP_FREE char *pattern = xasprintf("@(%s)", words);
 
-        if (fnmatch(pattern, word, FNM_EXTMATCH | FNM_CASEFOLD) == 0)
+        if (fnmatch(pattern, is_page ? name : word,
+                    FNM_EXTMATCH | FNM_CASEFOLD) == 0)
             return xstrdup(json_string_value(page));
     }
     for (char *c = name; *c != '\0'; c++)
@@ -176,19 +177,30 @@ help_put_functions(const struct workload_ops *w, struct buf *out)
 }
 
 static void
+help_put_parameters(const struct fault_ops *ops, struct buf *out)
+{
+    char keys[320];
+
+    fault_parameters(ops, keys, sizeof(keys));
+    buf_printf(out, "parameters (%s:KEY=VALUE): target, duration%s%s\n",
+               ops->name, keys[0] == '\0' ? "" : ", ", keys);
+    FOR_EACH_PARAMETER (p, ops) {
+        buf_printf(out, "  %s: ", p->name);
+        parameter_describe(p, out);
+        buf_puts(out, "\n");
+    }
+}
+
+static void
 help_put_row(const json_t *kind, const json_t *row, struct buf *out)
 {
     const char *name = json_get_text(row, "name");
-    char keys[320] = "";
 
     buf_printf(out, "\n%s: %s\none of the %s (%s)\n", name,
                json_get_text(row, "description"), json_get_text(kind, "name"),
                json_get_text(kind, "description"));
-    if (json_get_is(kind, "name", "faults") && fault_find(name) != NULL) {
-        fault_parameters(fault_find(name), keys, sizeof(keys));
-        buf_printf(out, "parameters (%s:KEY=VALUE): target, duration%s%s\n",
-                   name, keys[0] == '\0' ? "" : ", ", keys);
-    }
+    if (json_get_is(kind, "name", "faults") && fault_find(name) != NULL)
+        help_put_parameters(fault_find(name), out);
     if (json_get_is(kind, "name", "workloads"))
         help_put_functions(workload_find(name), out);
     if (json_get_is(kind, "name", "systems")) {
@@ -249,6 +261,96 @@ help_put_scenario_key(const char *word, struct buf *out)
     help_put_page("scenario.yaml", false, out);
 }
 
+/* The maps within a scenario are the parts of its schema that have a title. */
+static void
+help_put_inner_keys(const char *word, json_t *part, struct buf *out)
+{
+    const char *name;
+    json_t *inner;
+    size_t i;
+
+    json_array_foreach (part, i, inner)
+        help_put_inner_keys(word, inner, out);
+    json_object_foreach (part, name, inner) {
+        const char *place = json_get_string(inner, "title");
+        const char *text = json_get_string(
+            json_get_path(inner, "properties", word), "description");
+
+        if (place != NULL && text != NULL) {
+            buf_printf(out, "\n%s, %s: %s\n", word, place, text);
+            help_put_page(strcmp(name, "workload") == 0 ? "parameters"
+                                                        : "SCENARIO-KEYS.md",
+                          false, out);
+        }
+        help_put_inner_keys(word, inner, out);
+    }
+}
+
+/* Faults whose parameter means the same share a line. */
+static void
+help_put_fault_parameter(const char *word, struct buf *out)
+{
+    json_auto_t *meanings = json_object();
+    const char *meaning;
+    json_t *faults;
+
+    for (const struct fault_ops *const *f = fault_all(); *f != NULL; f++) {
+        CLEANUP(buf_release) struct buf text = {.max = HELP_BYTES_MAX};
+        const struct fault_parameter *p = parameter_find(*f, word);
+        const char *others;
+
+        if (p == NULL)
+            continue;
+        parameter_describe(p, &text);
+        others = json_get_string(meanings, buf_text(&text));
+        json_object_set_new(meanings, buf_text(&text),
+                            others == NULL
+                                ? json_string((*f)->name)
+                                : json_sprintf("%s, %s", others, (*f)->name));
+    }
+    json_object_foreach (meanings, meaning, faults)
+        buf_printf(out, "\n%s, a parameter of %s: %s\n", word,
+                   json_string_value(faults), meaning);
+    if (json_object_size(meanings) > 0)
+        help_put_page("faults", false, out);
+}
+
+/* Explains a word of verdicts, or the name of a checker or a model. */
+static void
+help_put_word(const char *word, struct buf *out)
+{
+    json_auto_t *words = help_load("base/words.json");
+    CLEANUP_FREE char *spaced = xstrdup(word);
+    const char *name;
+    json_t *row;
+
+    for (char *c = spaced; *c != '\0'; c++)
+        *c = *c == '-' || *c == '_' ? ' ' : *c;
+    json_object_foreach (words, name, row) {
+        CLEANUP_FREE char *forms = xasprintf(
+            "@(%s?(s)|%s)", name, json_get_string(row, "also") ?: name);
+
+        if (fnmatch(forms, spaced, FNM_EXTMATCH | FNM_CASEFOLD) != 0)
+            continue;
+        buf_printf(out, "\n%s: %s\n", name, json_get_text(row, "means"));
+        help_put_page(json_get_text(row, "page"), false, out);
+    }
+    if (checker_expects(word) != NULL) {
+        buf_printf(out, "\n%s, a checker: %s\n", word, checker_expects(word));
+        help_put_page("checker", false, out);
+    }
+}
+
+/* These have too many short names for a guess at a command or an option. */
+static void
+help_put_details(const char *word, struct buf *out)
+{
+    json_auto_t *schema = help_load("docs/schemas/scenario.json");
+
+    help_put_inner_keys(word, schema, out);
+    help_put_fault_parameter(word, out);
+}
+
 /* 'places' are those of a system.yaml whose keys count. */
 static char *
 help_describe(struct suggestion *topic, unsigned places)
@@ -263,12 +365,16 @@ help_describe(struct suggestion *topic, unsigned places)
     help_put_directory(topic->word, &out);
     json_array_foreach (kinds, i, kind)
         help_put_listed(kind, topic, &out);
+    if (places != AT_TOP)
+        help_put_word(topic->word, &out);
     if (out.len == 0 && page != NULL) {
         buf_puts(&out, "\n");
         help_put_page(basename(topic->word), true, &out);
     }
     help_put_system_key(topic->word, places, &out);
     help_put_scenario_key(topic->word, &out);
+    if (places != AT_TOP)
+        help_put_details(topic->word, &out);
     /* A path such as "system.nodes" stands for its last key. */
     if (out.len == 0 && dot != NULL && dot[1] != '\0' &&
         strchr(topic->word, '/') == NULL)

@@ -69,8 +69,7 @@ import_save(const char *dir, const struct compose_result *r, struct error *err)
                               json_string_length(content), mode, err) < 0)
             return -1;
     }
-    buf_puts(&text, "# Imported. docs/reference/IMAGES.md and "
-                    "docs/reference/ROLES.md explain the keys.\n");
+    buf_puts(&text, "# Imported. docs/SYSTEM.md explains the keys.\n");
     for (const char *line = buf_text(&r->notes); *line != '\0';) {
         size_t len = strcspn(line, "\n");
 

@@ -193,10 +193,9 @@ plan_write(const char *path, const struct matrix *m,
     }
     system_paths_make_portable(json_object_get(m->object, "system"), path,
                                false);
-    if (suite_file_write(
-            path, m->object,
-            basis == NULL ? "A suite (docs/reference/SCENARIOS.md)." : basis,
-            err) < 0)
+    if (suite_file_write(path, m->object,
+                         basis == NULL ? "A suite (docs/SCENARIOS.md)." : basis,
+                         err) < 0)
         return -1;
     fprintf(stderr, "wrote %zu rows; run them with: ordeal gate %s%s\n",
             json_array_size(runs), strchr(path, '/') == NULL ? "./" : "", path);

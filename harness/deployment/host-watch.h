@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Measures the host once a second while a deployment runs, as notes "host"
- * (docs/dev/HISTORY-FORMAT.md). The analyzer decides which findings they
+ * (docs/dev/FORMATS.md). The analyzer decides which findings they
  * explain.
  *
  * Threads: one of its own, which calls 'record'.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The inputs of a system: what on this host decides how it behaves in a trial
- * (docs/reference/GATE.md, "What a build is").
+ * (docs/CI.md, "What a build is").
  *
  *   - its definition, with the knobs that it declares (scenario_build_params)
  *   - the files below 'binary', 'other_binary', 'files' and 'uses'

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Records what a run tested: versions, command lines, and the hashes of files
- * (docs/reference/BUNDLE.md). A failure here is logged and changes no
+ * (docs/HUNT.md). A failure here is logged and changes no
  * verdict.
  */
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_INVENTORY_H

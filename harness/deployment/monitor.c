@@ -133,7 +133,7 @@ monitor_follow_exit(struct monitor_node *n, const struct fields *ended)
 
 /* ---- exits and log lines ---- */
 
-/* Parses "service NAME: pid N [(PROCESS)] ended, HOW" (docs/dev/GUEST.md).
+/* Parses "service NAME: pid N [(PROCESS)] ended, HOW" (vm-images/README.md).
  * Returns false for other lines, and for services that are not the system's. */
 static bool
 monitor_parse_exit(const struct monitor *m, unsigned node, const char *line,

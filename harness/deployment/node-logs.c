@@ -567,7 +567,7 @@ logs_consoles_main(void *arg)
 }
 
 /* Others are copied to a file in the node, when there is one
- * (docs/dev/GUEST.md).
+ * (vm-images/README.md).
  */
 static void
 logs_copy_console(struct logs_node *n)

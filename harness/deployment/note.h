@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Writes a note into a history (docs/dev/HISTORY-FORMAT.md lists them).
+ * Writes a note into a history (docs/dev/FORMATS.md lists them).
  *
  *   struct note n = {"exit", node};  note_int(&n, ...);  note_record(&n, w);
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The order in which roles start and "init" commands run
- * (docs/reference/ROLES.md).
+ * (docs/SYSTEM.md).
  *
  *   order_next -> the caller does the step -> order_done -> order_next ...
  *

@@ -89,7 +89,7 @@ delay_read_thread(struct delay_walk *w, int pid, int tid, bool of_system)
         w->longest_ms = waited_ms;
 }
 
-/* Services descend from their shim (docs/dev/GUEST.md). */
+/* Services descend from their shim (vm-images/README.md). */
 static bool
 delay_is_shim(int pid)
 {

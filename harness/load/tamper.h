@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A client that breaks a promise on purpose, for canaries
- * (docs/reference/GATE.md). It wraps the system's client, and tampers with
+ * (docs/CI.md). It wraps the system's client, and tampers with
  * every second request of one function, as the scenario's key 'tamper' says:
  *
  *   {function: F, args: {...}}   sends these arguments instead of the recorded

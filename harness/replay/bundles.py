@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The bundle of a deterministic run: the guest's, and replay.json (docs/dev/OUTPUT-FILES.md)."""
+"""The bundle of a deterministic run: the guest's, and replay.json (docs/dev/FORMATS.md)."""
 import json
 import os
 import re

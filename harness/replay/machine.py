@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One QEMU whose guest does the same each time (docs/dev/DETERMINISM.md).
+"""One QEMU whose guest does the same each time (harness/replay/README.md).
 
 All of its memory is anonymous files, so nothing of it outlives this process.
 """

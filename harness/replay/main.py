@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Deterministic runs (docs/dev/DETERMINISM.md). harness/run/guest.c starts this program.
+"""Deterministic runs (harness/replay/README.md). harness/run/guest.c starts this program.
 
 'ordeal replay' becomes it, with its request as the argument. Other commands call it
 (base/program/python.h).

@@ -91,4 +91,4 @@ def run(request: Json, progress: Progress) -> None:
         if left_out := found.left_out():
             progress.warn(f"guest: it did not get {some(sorted(map(os.path.relpath, left_out)))}")
         progress.warn("guest: if it lacks a package or a file of this host, add that to 'uses' in "
-                      "system.yaml (docs/guides/REPLAY.md)")
+                      "system.yaml (docs/HUNT.md)")

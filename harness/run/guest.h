@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The way to harness/replay, the Python program that runs trials inside a
- * deterministic guest (docs/dev/DETERMINISM.md). Both calls take 'request',
+ * deterministic guest (harness/replay/README.md). Both calls take 'request',
  * and add the verb and the places of Ordeal's own files.
  */
 #ifndef ORDEAL_HARNESS_RUN_GUEST_H

@@ -202,7 +202,7 @@ parts_check_typos(const struct system *system, struct error *err)
     }
     return error_key(err, "capabilities",
                      "capabilities: no workload asks for the capability '%s' "
-                     "(docs/reference/WORKLOADS.md has them all)%s",
+                     "(docs/WORKLOADS.md has them all)%s",
                      s.word, s.text);
 }
 

@@ -86,14 +86,13 @@ starter_of_description(const char *description, struct error *err)
 
     if (keys == NULL)
         return NULL;
-    files = json_pack(
-        "{s:s}", description,
-        "how it is installed and started (docs/reference/SYSTEM-YAML.md)");
+    files = json_pack("{s:s}", description,
+                      "how it is installed and started (docs/SYSTEM.md)");
     json_object_foreach (json_object_get(keys, "files"), to, from)
         starter_add(files, description, json_string_value(from),
                     "copied to each node");
     starter_add(files, description, "client.py",
-                "how clients send requests (docs/reference/CLIENTS.md)");
+                "how clients send requests (docs/CLIENTS.md)");
     starter_add(files, description, "known.yaml",
                 "its documented anomalies, for --known");
     return files;
@@ -192,7 +191,7 @@ starter_comment_options(const char *protocol, struct buf *out)
     json_t *usual, *unused;
 
     buf_puts(out, "\n# The options of 'protocol', with their defaults "
-                  "(docs/reference/PROTOCOLS.md):\n");
+                  "(docs/CLIENTS.md):\n");
     json_object_foreach (json_object_get(entry, "options"), option, usual) {
         CLEANUP_FREE char *text = json_dumps(usual, JSON_ENCODE_ANY);
 

@@ -641,7 +641,7 @@ system_ask_capability(struct system_test *t, const char *capability,
     if (workloads == 0 && workload_own(t->system, capability) == NULL)
         system_point(t, false,
                      "no workload asks for the capability '%s' "
-                     "(docs/reference/WORKLOADS.md has them all)",
+                     "(docs/WORKLOADS.md has them all)",
                      capability);
     return 0;
 }
@@ -787,7 +787,7 @@ system_conclusion(const struct system_test *t)
     json_auto_t *slips = slips_find(t->scenario, &ignored);
 
     if (t->wrong > 0)
-        return "Something is missing (docs/reference/SYSTEM-YAML.md).";
+        return "Something is missing (docs/SYSTEM.md).";
     return json_array_size(slips) == 0
                ? "Nothing is missing."
                : "It runs, but see the warnings about its requests.";

@@ -396,11 +396,11 @@ walk_choose(json_t *all, const char *word, json_t *chosen, struct error *err)
             (word != NULL && strcmp(word, name) == 0))
             found |= json_object_set(chosen, name, episode) == 0;
     }
-    return found
-               ? 0
-               : error_set(err, ERROR_CONFIG,
-                           "no episode '%.64s' for this system; there are: %s",
-                           word, buf_text(&names));
+    return found ? 0
+                 : error_set(
+                       err, ERROR_CONFIG,
+                       "no situation '%.64s' for this system; there are: %s",
+                       word, buf_text(&names));
 }
 
 json_t *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The failure matrix (scenarios/failure-matrix.yaml, docs/reference/GATE.md):
+ * The failure matrix (scenarios/failure-matrix.yaml, replica/README.md):
  * each failure has exactly one outcome that is expected of the system. The
  * checker failure_outcome compares it with what a run observed.
  *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Scenarios with several workloads (docs/reference/SCENARIOS.md). */
+/* Scenarios with several workloads (docs/SCENARIOS.md). */
 #ifndef ORDEAL_HARNESS_SCENARIO_MORE_WORKLOADS_H
 #define ORDEAL_HARNESS_SCENARIO_MORE_WORKLOADS_H
 

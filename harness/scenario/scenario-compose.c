@@ -229,7 +229,7 @@ scenario_compose_ids(json_t *ids, struct error *err)
     size_t i;
 
     if (json_array_size(names) == 0)
-        return error_set(err, ERROR_ENVIRONMENT, "%s: no families there", dir);
+        return error_set(err, ERROR_ENVIRONMENT, "%s: no workloads there", dir);
     json_array_foreach (names, i, name) {
         json_auto_t *family = scenario_family(json_string_value(name), err);
 

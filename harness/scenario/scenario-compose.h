@@ -8,7 +8,7 @@
  *
  * Every family combines with every nemesis. The combinations that a family
  * lists ship as scenarios, with the nemesis's window and evidence.
- * docs/reference/SCENARIOS.md describes both kinds of file.
+ * docs/SCENARIOS.md describes both kinds of file.
  */
 #ifndef ORDEAL_HARNESS_SCENARIO_SCENARIO_COMPOSE_H
 #define ORDEAL_HARNESS_SCENARIO_SCENARIO_COMPOSE_H

@@ -146,7 +146,7 @@ scenario_reader_end(struct scenario_reader *r)
         error_key(r->err, key, "%sunknown key '%.80s'%s", r->where, key,
                   close.text[0] != '\0'
                       ? close.text
-                      : " (docs/reference/SCENARIOS.md lists the keys)");
+                      : " (docs/reference/SCENARIO-KEYS.md lists the keys)");
 }
 
 /*
@@ -439,7 +439,7 @@ scenario_system_file(const char *name)
 }
 
 /*
- * One with clients of its own (docs/reference/CLIENTS.md) has a name of its
+ * One with clients of its own (docs/CLIENTS.md) has a name of its
  * own, and what it names is beside its file.
  */
 static int
@@ -626,7 +626,7 @@ scenario_load_changed(const char *file, unsigned depth, struct error *err)
         error_key(err, "image",
                   "'image': the commands of %s run on the node, not in an "
                   "image; give 'binary', or describe a system with 'image' and "
-                  "'protocol' (docs/reference/IMAGES.md)",
+                  "'protocol' (docs/SYSTEM.md)",
                   ships_as);
         yaml_locate_error(file, err);
         json_decref(TAKE(params));
@@ -843,7 +843,7 @@ scenario_load_composed(struct scenario *s, const char *name, struct error *err)
     s->path[0] = '\0';
     if (root != NULL)
         s->text = scenario_write("# SPDX-License-Identifier: Apache-2.0\n"
-                                 "# Composed of a family and a nemesis.\n",
+                                 "# Composed of a workload and a nemesis.\n",
                                  root);
     return root;
 }

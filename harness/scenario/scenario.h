@@ -3,7 +3,7 @@
  * A scenario is data: system x provider x workload x fault schedule x window x
  * evidence.  It is a YAML file, or the id of one that ships in scenarios/, or
  * a family under a nemesis (harness/scenario/scenario-compose.h).
- * docs/reference/SCENARIOS.md describes every key.
+ * docs/SCENARIOS.md describes every key.
  */
 #ifndef ORDEAL_HARNESS_SCENARIO_SCENARIO_H
 #define ORDEAL_HARNESS_SCENARIO_SCENARIO_H
@@ -112,7 +112,7 @@ int scenario_locate_error(const struct scenario *s, struct error *err);
 
 /*
  * Puts another system under the scenario: one by its name, or the user's own by
- * a YAML file (docs/reference/SYSTEMS.md, "custom"; docs/reference/CLIENTS.md)
+ * a YAML file (replica/README.md, "custom"; docs/CLIENTS.md)
  * or the directory with its system.yaml, which it is when it has a '/' or ends
  * in .yaml.  CONFIG errors leave the scenario as it was.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A scenario's "steps": operations, faults, heals and changes of the load, one
- * after the other (docs/reference/SESSIONS.md). This is their form in a file.
+ * after the other (docs/EXPLORING.md). This is their form in a file.
  * harness/run/session records them, checks them against a system, and runs
  * them.
  *

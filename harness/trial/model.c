@@ -20,11 +20,10 @@ trial_check_level(const char *key, const char *level, struct error *err)
 {
     if (level == NULL || trial_model_at(workload_rw_ops.model, level) != NULL)
         return 0;
-    return error_key(
-        err, key,
-        "'%s': there is no level '%s'; docs/reference/TRANSACTIONS.md names "
-        "all, for example snapshot-isolation",
-        key, level);
+    return error_key(err, key,
+                     "'%s': there is no level '%s'; docs/HISTORIES.md names "
+                     "all, for example snapshot-isolation",
+                     key, level);
 }
 
 bool

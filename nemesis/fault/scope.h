@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Targets in a system with roles or shards (docs/reference/ROLES.md): "one of
+ * Targets in a system with roles or shards (docs/SCENARIOS.md): "one of
  * volume", "primary of any shard", "volume-2". Roles are known when a plan is
  * made, shards only when a fault is due. All functions are pure.
  */

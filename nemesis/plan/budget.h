@@ -2,7 +2,7 @@
 /*
  * Budgets: how many nodes may be down, or have lost durable state, at once. A
  * plan has one for the cluster; "each_shard" and "roles" add those of its parts
- * (docs/reference/ROLES.md). Helpers count nowhere.
+ * (docs/SCENARIOS.md). Helpers count nowhere.
  */
 #ifndef ORDEAL_NEMESIS_PLAN_BUDGET_H
 #define ORDEAL_NEMESIS_PLAN_BUDGET_H

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The faults that standard runs and gates aim at short moments (harness/run/aimed.h).
 
-# Kills between commit and reply (docs/reference/RETRIES.md). A request may commit in
+# Kills between commit and reply (docs/WORKLOADS.md). A request may commit in
 # several steps, so the kills follow different calls.
 commit_kills:
   # Local nodes show file operations, and the disk server shows flushes. The last

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The classes of faults that a system's promises must survive (docs/reference/GATE.md).
+# The classes of faults that a system's promises must survive (docs/CI.md).
 # Each entry is one of a schedule (docs/reference/FAULTS.md), the most important first.
 # Entries that the system, its nodes or the provider cannot have are left out.
 # 'min_nodes' says so where the fault itself cannot.

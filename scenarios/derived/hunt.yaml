@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What 'ordeal hunt' draws from (docs/guides/HUNT.md). Of a list, one item is drawn.
+# What 'ordeal hunt' draws from (docs/HUNT.md). Of a list, one item is drawn.
 # {T: [a, b]} is a duration from a to b times the failover time, log-uniform,
 # within 'min' and 'max' ms; with 'unit: number' it is a number of ms.
 

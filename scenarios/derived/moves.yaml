@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The moves from which 'ordeal hunt' composes fault sequences (docs/guides/HUNT.md).
+# The moves from which 'ordeal hunt' composes fault sequences (docs/HUNT.md).
 #
 # Steps are written as in sequences.yaml. The first step of a move starts at one
 # of the 'cues' of the move before it. 'last', 'this' and 'next' name the first

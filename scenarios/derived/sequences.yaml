@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The fault sequences that 'ordeal hunt' takes in turn (docs/guides/HUNT.md). They use
+# The fault sequences that 'ordeal hunt' takes in turn (docs/HUNT.md). They use
 # no log lines or file names, so they apply to any system. A sequence is
 # listed only if moves.yaml and the crash walk rarely or never produce it.
 #

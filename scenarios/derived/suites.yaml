@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The suites that are derived for a system (docs/reference/GATE.md). A row has 'rounds'
+# The suites that are derived for a system (docs/CI.md). A row has 'rounds'
 # of all faults of its class (0: the first two faults), and at least 'window'.
 # With 'sparse', only the first workload has a row for each class. With 'vary',
 # the duration of each fault is drawn, also from below the failover time.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The crash walk (docs/reference/HUNT-RULES.md#the-crash-walk). Steps are entries of a schedule.
+# The crash walk (docs/HUNT.md#crash-at-every-file-operation). Steps are entries of a schedule.
 # "6T" is six failover times. $a to $d are labels of one episode.
 
 # A walk uses a fault if the system tolerates its class; in a hunt, if the hunt has its kind.

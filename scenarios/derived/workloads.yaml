@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-# What each workload tests of any system (docs/reference/GATE.md), the most important
+# What each workload tests of any system (docs/CI.md), the most important
 # first. 'exempt' names the classes of faults that the promise need not survive.
 #
 # The canary of a workload rolls all nodes back. Where that need not break the
-# promise, 'canary' has a 'tamper' (docs/reference/SCENARIOS.md) and says what it 'does'.
+# promise, 'canary' has a 'tamper' (docs/SCENARIOS.md) and says what it 'does'.
 # Its 'workload' overrides parameters. 'weak_canary' replaces it for a system
 # that names its isolation level. A hunt shares its trials by 'weight' (1),
 # and draws no rate above 'rate_max'. In one with 'lasting', no later write hides a loss.

@@ -2,7 +2,7 @@
 id: allocdb
 description: >-
   The seventeen runs of AllocDB's own matrix; --system names the file with its
-  program (docs/dev/ALLOCDB.md).
+  program (systems/allocdb/README.md).
 runs:
   - scenario: reservation_contention-control
   - scenario: reservation_contention-crash-restart

@@ -11,4 +11,4 @@ runs:
   - scenario: patroni-clock
   - scenario: rabbitmq-clock
   - scenario: nats-clock
-    blocking: false # Debian 12's server is too old: docs/reference/SYSTEMS.md
+    blocking: false # Debian 12's server is too old: docs/FOUND.md

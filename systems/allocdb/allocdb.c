@@ -71,7 +71,7 @@ allocdb_check_layout(const json_t *layout, struct error *err)
             json_integer_value(value) > UINT32_MAX)
             return error_key(err, "layout",
                              "system allocdb: 'layout': '%s' is not one of "
-                             "its numbers (docs/dev/ALLOCDB.md)",
+                             "its numbers (systems/allocdb/README.md)",
                              key);
     }
     return 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * AllocDB as a system under test: what its operations (allocdb.c), its keeper
- * (keeper.c) and its clients share.  docs/reference/SYSTEMS.md has the
+ * (keeper.c) and its clients share.  systems/allocdb/README.md has the
  * contract.
  *
  * The daemon elects no primary and takes its time from its clients.  What its

@@ -102,7 +102,7 @@ struct allocdb_reply {
 bool allocdb_decode_reply(const void *data, size_t len,
                           struct allocdb_reply *ret);
 
-/* In the words of docs/dev/HISTORY-FORMAT.md; NULL: no such number. */
+/* In the words of docs/dev/FORMATS.md; NULL: no such number. */
 const char *allocdb_code_name(uint8_t code);
 const char *allocdb_resource_state_name(uint8_t state);
 const char *allocdb_lease_state_name(uint8_t state);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Turns compose files (docs/reference/IMAGES.md) or Kubernetes manifests
- * (docs/guides/KUBERNETES.md) into a system.yaml with a role for each service
+ * Turns compose files (docs/SYSTEM.md) or Kubernetes manifests
+ * (docs/SYSTEM.md) into a system.yaml with a role for each service
  * or pod.
  *
  * Threads: one.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Translates manifests into a system (docs/guides/KUBERNETES.md): finds the pods, their names and
+"""Translates manifests into a system (docs/SYSTEM.md): finds the pods, their names and
 their order of start."""
 
 import contextlib

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Translates a merged compose project into a system (docs/reference/IMAGES.md). describe() ends
+"""Translates a merged compose project into a system (docs/SYSTEM.md). describe() ends
 that of manifests too."""
 
 import os

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What Consul does by design, as known findings (docs/reference/SYSTEMS.md). All are suspects.
+# What Consul does by design, as known findings (docs/FOUND.md). All are suspects.
 - signature: 'logged error: failed to get log: index=# error="log not found"'
   faults: [] # it needs none
   link: https://github.com/hashicorp/raft/blob/v1.1.2/replication.go#L209

@@ -37,7 +37,7 @@ status: true
 data: [raft/raft.db]
 install: >-
   command -v consul >/dev/null || { echo "there is no consul, and Debian has none:
-  set 'binary:' to Consul's program (docs/reference/SYSTEMS.md)" >&2; exit 1; }
+  set 'binary:' to Consul's program (docs/FOUND.md)" >&2; exit 1; }
 knobs:
   raft_multiplier: [1, 2] # its manual recommends 1 for production
   raft_snapshot_threshold: [16384, 100, 10]

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A daemon of the user's that speaks the replica's HTTP API
- * (docs/dev/REPLICA-API.md), described by a YAML file
- * (docs/reference/SYSTEMS.md): which program it is, with which words it starts,
+ * (replica/API.md), described by a YAML file
+ * (replica/README.md): which program it is, with which words it starts,
  * and what clients may ask of it. Everything else (svc, status, digests,
  * clients) is as for the replica.
  *
@@ -80,7 +80,7 @@ custom_check_keys(const json_t *params, struct error *err)
         if (!known)
             return error_key(err, key,
                              "system custom: unknown parameter '%s' "
-                             "(docs/reference/SYSTEMS.md)",
+                             "(replica/README.md)",
                              key);
     }
     if (!json_is_string(json_object_get(params, "binary")))

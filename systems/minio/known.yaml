@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What MinIO does by design, as known findings (docs/reference/SYSTEMS.md). All are suspects.
+# What MinIO does by design, as known findings (docs/FOUND.md). All are suspects.
 - signature:
     - "client error: SlowDownRead"
     - "client error: SlowDownWrite"

@@ -15,7 +15,7 @@ packages: [curl]
 files: {/data/opt/heal: heal.sh}
 install: >-
   command -v minio >/dev/null || { echo "there is no minio, and Debian has none:
-  set 'binary:' to MinIO's program (docs/reference/SYSTEMS.md)" >&2; exit 1; }
+  set 'binary:' to MinIO's program (docs/FOUND.md)" >&2; exit 1; }
 env:
   MINIO_ROOT_USER: ordeal
   MINIO_ROOT_PASSWORD: not-a-secret

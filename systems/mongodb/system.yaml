@@ -13,7 +13,7 @@ files: {/data/opt/initiate.py: initiate.py}
 ports: [27017]
 install: >-
   command -v mongod >/dev/null || { echo "there is no mongod, and Debian has none:
-  install MongoDB's package, or set 'binary:' to yours (docs/reference/SYSTEMS.md)" >&2; exit 1; }
+  install MongoDB's package, or set 'binary:' to yours (docs/FOUND.md)" >&2; exit 1; }
 start: >-
   exec mongod --dbpath {data} --port 27017 --bind_ip_all --replSet {cluster} --wiredTigerCacheSizeGB 0.25
   --slowms 60000 --setParameter diagnosticDataCollectionEnabled=false

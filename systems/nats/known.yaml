@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What NATS documents, as known findings (docs/reference/SYSTEMS.md).
+# What NATS documents, as known findings (docs/FOUND.md).
 - signature:
     - "set-full: lost"
     - "linearizable: register, stale read"

@@ -18,7 +18,7 @@ if [ "$1" = need ]; then
     version=${version##*v}
     printf '%s\n' "$2" "$version" | sort -CV && exit
     echo "nats-server $version loses acknowledged messages on a synced disk, too; $2 or later is needed." \
-        "Name one in a file (docs/reference/SYSTEM-YAML.md): 'binary: PATH/nats-server'" >&2
+        "Name one in a file (docs/SYSTEM.md): 'binary: PATH/nats-server'" >&2
     exit 1
 fi
 if [ "$1" != create-stream ]; then

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Container images as directories (docs/reference/IMAGES.md).
+ * Container images as directories (docs/SYSTEM.md).
  *
  *   reference -> source (layout, archive, registry) -> manifest -> layers
  *             -> CACHE/containers/ID/root

@@ -14,7 +14,7 @@
 
 #include "base/error.h"
 
-/* Limits of one image; docs/reference/IMAGES.md states them. */
+/* Limits of one image; docs/SYSTEM.md states them. */
 #define OCI_BYTES_MAX (INT64_C(32) << 30)
 #define OCI_ENTRIES_MAX 2000000
 #define OCI_LAYERS_MAX 256

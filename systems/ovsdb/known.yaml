@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What OVSDB documents, as known findings (docs/reference/SYSTEMS.md).
+# What OVSDB documents, as known findings (docs/FOUND.md).
 - signature: "client error: unknown_database"
   faults: [membership]
   link: https://www.openvswitch.org/support/dist-docs/ovsdb-server.1.html

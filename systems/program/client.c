@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A client that is a program of the user's: one attempt is one line to it, and
- * its answer says what is certain (docs/reference/CLIENTS.md).
+ * its answer says what is certain (docs/CLIENTS.md).
  *
  *   -> {"protocol":1, ...}                 <- {"protocol":1}      once
  *   -> {"id":7,"function":"read", ...}     <- {"id":7,"outcome":"ok", ...}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Services that run from a container image (docs/reference/IMAGES.md).
+ * Services that run from a container image (docs/SYSTEM.md).
  *
  * 'keys' is the map that has the service's "image", and 'params' the
  * description of its node. Each function does nothing for a service without an

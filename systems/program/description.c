@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Checks a system.yaml (docs/reference/SYSTEM-YAML.md) before a start: by the
+ * Checks a system.yaml (docs/SYSTEM.md) before a start: by the
  * table of keys, and by the rules that span several keys.
  */
 #include "config.h"

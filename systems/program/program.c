@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A system that a file describes (docs/reference/SYSTEM-YAML.md): packages,
+ * A system that a file describes (docs/SYSTEM.md): packages,
  * files and commands for a shell on the nodes, and a program for the clients
  * here.
  *

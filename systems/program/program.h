@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A system that a file describes, with clients that are programs in any
- * language (docs/reference/CLIENTS.md).
+ * language (docs/CLIENTS.md).
  */
 #ifndef ORDEAL_SYSTEMS_PROGRAM_PROGRAM_H
 #define ORDEAL_SYSTEMS_PROGRAM_PROGRAM_H

@@ -289,7 +289,7 @@ protocol_check(const json_t *params, struct error *err)
         json_object_size(json_object_get(given, "requests")) == 0)
         return error_key(err, "protocol",
                          "protocol: 'http' needs 'requests' "
-                         "(docs/reference/HTTP.md)");
+                         "(docs/CLIENTS.md)");
     return protocol_check_secrets(params, err);
 }
 

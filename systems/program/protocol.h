@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The key "protocol" of a description (docs/reference/PROTOCOLS.md): a client
+ * The key "protocol" of a description (docs/CLIENTS.md): a client
  * program of systems/protocols, with its options and its defaults for the other
  * keys.
  *

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the declared requests of "protocol: http" mean for workloads
- * (docs/reference/HTTP.md). 'params' is a system's description, or NULL.
+ * (docs/CLIENTS.md). 'params' is a system's description, or NULL.
  *
  * Threads: any.
  */

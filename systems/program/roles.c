@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * "roles" of a description (docs/reference/ROLES.md). Each role becomes a
+ * "roles" of a description (docs/SYSTEM.md). Each role becomes a
  * system of its own, a part: the top-level keys with the role's keys over them.
  * Whatever runs on a node uses the part, so no other file handles a key twice.
  * The whole has the union of what its parts offer.

@@ -5,7 +5,7 @@
  *   to the fork server   a network's pid, with a new worker's link
  *   from it, as a line   {"worker": PID, "shares": BOOL}
  *   over a link          a client's channel and its standard error
- *   over a channel       the lines of docs/reference/CLIENTS.md
+ *   over a channel       the lines of docs/CLIENTS.md
  *
  * A worker's last client ends with the worker. For any other, we shut down our
  * half of its channel. The worker shuts down the client's connections, and then

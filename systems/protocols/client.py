@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The client program of a system with a 'protocol' (docs/reference/PROTOCOLS.md).
+"""The client program of a system with a 'protocol' (docs/CLIENTS.md).
 
-client.py NAME          speaks docs/reference/CLIENTS.md; the first line has the options
+client.py NAME          speaks docs/CLIENTS.md; the first line has the options
 client.py NAME --fork   does so for many clients (workers.py)
 client.py NAME --check  reads one line, and exits with 64 for wrong options, 3 without the driver
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests that system.yaml declares (docs/reference/HTTP.md).
+"""Requests that system.yaml declares (docs/CLIENTS.md).
 A status that it does not declare is indeterminate. A 2xx with a sign of trouble is a success with
 a doubt, which harness/load/misreads.h explains."""
 

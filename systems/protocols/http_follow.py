@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The requests that follow an operation's first: 'poll' and 'next' (docs/reference/HTTP.md)."""
+"""The requests that follow an operation's first: 'poll' and 'next' (docs/CLIENTS.md)."""
 
 import time
 from collections.abc import Callable

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Places in a response, and the conditions that give it a meaning (docs/reference/HTTP.md)."""
+"""Places in a response, and the conditions that give it a meaning (docs/CLIENTS.md)."""
 
 import json
 import re

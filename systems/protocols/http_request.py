@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A request that system.yaml declares, parsed (docs/reference/HTTP.md).
+"""A request that system.yaml declares, parsed (docs/CLIENTS.md).
 base/keys/table.c has its keys."""
 
 import re

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The options 'login' and 'setup' (docs/reference/HTTP.md).
+"""The options 'login' and 'setup' (docs/CLIENTS.md).
 
 All clients of a cluster share their results, through files in a private directory. So a server
 sees one login for each node, and each setup request once. The lock on a file makes the other

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An operation that is a list of requests, of which one takes effect (docs/reference/HTTP.md).
+"""An operation that is a list of requests, of which one takes effect (docs/CLIENTS.md).
 
 The requests before that one only prepare it, so their failure is definite. After it, a failure
 leaves the result unknown, and so the outcome.

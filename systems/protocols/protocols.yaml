@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The values of 'protocol' in a system.yaml (docs/reference/PROTOCOLS.md). NAME_client.py is the program.
+# The values of 'protocol' in a system.yaml (docs/CLIENTS.md). NAME_client.py is the program.
 #   description, aliases  its line in 'ordeal list protocols', and its other names
 #   starter  what 'ordeal system new --protocol' copies, below systems/
 #   system   defaults for the keys of a system.yaml

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Text and JSON with placeholders for an operation's arguments (docs/reference/HTTP.md).
+"""Text and JSON with placeholders for an operation's arguments (docs/CLIENTS.md).
 A template is parsed once, so that an attempt only encodes its values."""
 
 import os

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the replica's HTTP API tells the harness (docs/dev/REPLICA-API.md,
- * "Status"), from the driver: any daemon that speaks it is asked like this.
+ * What the replica's HTTP API tells the harness (replica/API.md), from the
+ * driver: any daemon that speaks it is asked like this.
  */
 #include "config.h"
 

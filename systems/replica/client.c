@@ -9,7 +9,7 @@
  *   no connection      EVENT_FAIL "refused"
  *   anything else      EVENT_UNKNOWN
  *
- * Failure modes: a reply that is not exactly what docs/dev/REPLICA-API.md says
+ * Failure modes: a reply that is not exactly what replica/API.md says
  * is EVENT_UNKNOWN "malformed_reply": it may stand for an executed command.
  */
 #include "config.h"

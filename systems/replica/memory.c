@@ -113,7 +113,7 @@ static const struct memory_ops replica_memory_ops = {
 struct memory *
 replica_memory_new(const json_t *limits)
 {
-    /* What docs/reference/CHECKERS.md says of a system that says nothing. */
+    /* What docs/dev/FORMATS.md says of a system that says nothing. */
     int64_t slots[] = {256, 128};
     static const char *const keys[] = {"ttl_slots", "retry_slots"};
     struct replica_memory *rm = xcalloc(1, sizeof(*rm));

@@ -223,7 +223,7 @@ static const char *const replica_capabilities[] = {"allocator", "quota", "pool",
                                                    "block", NULL};
 static const uint16_t replica_ports[] = {REPLICA_CLIENT_PORT};
 
-/* docs/dev/REPLICA.md: the data directory. */
+/* replica/README.md: the data directory. */
 static const char *const replica_data_files[] = {"log/*.log", "log/mark",
                                                  "meta", "snapshot", NULL};
 static const struct system_data replica_data = {REPLICA_DATA,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The reference replica as a system under test: shared by its operations
- * (replica.c) and its client (client.c).  docs/dev/REPLICA-API.md is what both
+ * (replica.c) and its client (client.c).  replica/API.md is what both
  * speak.
  */
 #ifndef ORDEAL_SYSTEMS_REPLICA_REPLICA_H
@@ -31,7 +31,7 @@ extern const struct system_exits replica_exits;
 extern const struct system_crash_ops replica_crash_ops;
 
 /* Logical time in slots, advanced by ticks: an answer is remembered for
- * "ttl_slots" + "retry_slots" of the limits (docs/reference/CHECKERS.md). */
+ * "ttl_slots" + "retry_slots" of the limits (docs/dev/FORMATS.md). */
 struct memory *replica_memory_new(const json_t *limits);
 
 /* What a daemon answers (status, digest, metrics; none when it is down) and
@@ -41,7 +41,7 @@ int replica_collect(const struct system_node *n, const char *dir,
 
 /*
  * A client of every capability: which one it is the daemon's engine decides
- * (functions, arguments and results in docs/dev/HISTORY-FORMAT.md).  Error
+ * (functions, arguments and results in docs/dev/FORMATS.md).  Error
  * classes of attempts, beside the replica's own codes: "refused" (fail: no
  * connection, nothing left), "timeout", "reset" and "malformed_reply"
  * (unknown).  Borrows the cluster.

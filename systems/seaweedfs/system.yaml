@@ -25,7 +25,7 @@ capabilities: [register, set]
 deletes: true
 install: >-
   command -v weed >/dev/null || { echo "there is no weed, and Debian has none:
-  set 'binary:' to SeaweedFS's program (docs/reference/SYSTEMS.md)" >&2; exit 1; }
+  set 'binary:' to SeaweedFS's program (docs/FOUND.md)" >&2; exit 1; }
 env:
   MASTERS: {each: '{address}:{client_port}', role: master, by: ','}
 knobs:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What Valkey and Redis Cluster document, as known findings (docs/reference/SYSTEMS.md).
+# What Valkey and Redis Cluster document, as known findings (docs/FOUND.md).
 - signature:
     - "set-full: lost"
     - "linearizable: *, stale read"

@@ -11,7 +11,8 @@
  * is that of the processor, for one thread; memory is what the engine counted
  * and, where the whole is to be judged, that of the calls.
  *
- * Peers: what Porcupine needed on the same kind of work (docs/dev/ENGINES.md).
+ * Peers: what Porcupine needed on the same kind of work
+ * (analyzer/engines/README.md).
  */
 #include "config.h"
 

@@ -24,7 +24,7 @@ passes() {
     grep -A 5 '^not ok' "$work/points" || tail -n 5 "$work/points"
     return 1
 }
-check 'a guest keeps the promises of docs/dev/GUEST.md' \
+check 'a guest keeps the promises of vm-images/README.md' \
     passes sh "$ORDEAL_SRCDIR/tests/e2e/image-boot.sh"
 check 'the provider starts one, and cuts its power' \
     passes "$ORDEAL_BUILDDIR/test-provider-vm" --one

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# The guest image alone, with plain QEMU: everything docs/dev/GUEST.md promises.
+# The guest image alone, with plain QEMU: everything vm-images/README.md promises.
 #
 # Functions are called by 'check'; '$' in quotes is for the guest's shell.
 # shellcheck disable=SC2016,SC2317

@@ -319,8 +319,8 @@ write_and_do_not_flush(void)
 }
 
 /*
- * The order that docs/dev/PLATTER.md gives: the disk first, then QEMU, and
- * nothing that was flushed is missing.
+ * The order that harness/devices/platter/README.md gives: the disk first, then
+ * QEMU, and nothing that was flushed is missing.
  */
 static void
 test_power_cut(void)

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# docs/tutorial/BOOKING.md on four virtual machines, or with ORDEAL_PROVIDER=local on local nodes:
+# docs/WORKLOADS.md on four virtual machines, or with ORDEAL_PROVIDER=local on local nodes:
 # the example passes, and each bug gives a violation under its own name.
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# pages.sh PAGE...: the commands of the tutorial or a guide end as the page says.
+# pages.sh CHAPTER[/ANCHOR]...: their commands end as the manual says.
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 need local-nodes fuse
@@ -23,7 +23,7 @@ for page; do
         check 'the power cut loses a write' violated lost_write runs/wallet-counter-power-cut/2*
         check 'a retry counts twice' violated duplicate_execution runs/wallet-counter-control/2*
         ;;
-    RELEASE) check 'the gate has rows for the upgrade' grep full-stop-upgrade runs/gates/*/summary.md ;;
+    *release) check 'the gate has rows for the upgrade' grep full-stop-upgrade runs/gates/*/summary.md ;;
     esac
 done
 check 'nothing is left' nothing_left

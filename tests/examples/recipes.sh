@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# The recipes of docs/guides/TEST-SUITES.md pass on the example system, and fail with Ordeal's
+# The recipes of docs/CI.md pass on the example system, and fail with Ordeal's
 # finding on a copy that forgets writes.
 set -u
 # shellcheck source=tests/lib/tap.sh
@@ -10,7 +10,7 @@ need_local_nodes
 . "$ORDEAL_SRCDIR/tests/lib/page.sh"
 # shellcheck source=tests/examples/go.sh
 . "$ORDEAL_SRCDIR/tests/examples/go.sh"
-page=$ORDEAL_SRCDIR/docs/guides/TEST-SUITES.md
+page=CI/in-pytest-and-go-test
 
 # start DIRECTORY COMMAND SED: runs that command of the page beside its files, whose
 # first lines name them. SED changes the server.
@@ -18,8 +18,8 @@ start() (
     mkdir "${work:?}/$1" && cd "$work/$1" || exit 99
     ordeal system new kv >out
     sed -i "$3" kv/server.py
-    awk '/^```/ { name = ""; if ($0 ~ /python|go/) { getline; name = $2 } }
-        name != "" { print >name }' "$page"
+    text_of "$page" | awk '/^```/ { name = ""; if ($0 ~ /python|go/) { getline; name = $2 } }
+        name != "" { print >name }'
     split_commands "$page"
     sh "$2" >out 2>&1 </dev/null
     echo $? >status

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Ordeal loads each example of the reference pages: all YAML, and the histories in JSON.
+"""Ordeal loads each example of the chapters: all YAML, and the histories in JSON.
 
 Most are a part of a file. Their keys show of which, and the rest of that file is written around
 their unchanged text. No node starts. A TAP test.
@@ -22,7 +22,7 @@ host.need("package:python3-yaml")
 import yaml  # noqa: E402
 
 ORDEAL = os.path.abspath(os.environ["ORDEAL_BUILDDIR"] + "/ordeal")
-PAGES = Path(os.environ["ORDEAL_SRCDIR"], "docs/reference").resolve()
+PAGES = Path(os.environ["ORDEAL_SRCDIR"], "docs").resolve()
 Json = dict[str, Any]
 DAEMON: Json = {"start": "exec mydb", "ports": [7000]}
 CLIENT: Json = {"client": "true", "capabilities": ["register"], "status": True}
@@ -101,6 +101,19 @@ def write_scenario(text: str) -> list[str]:
     return ["plan", "./scenario.yaml"]
 
 
+def write_manifests(text: str) -> list[str]:
+    pod = {"containers": [{"name": name, "image": name} for name in ("mydb", "backup", "metrics")]}
+    Path("k8s").mkdir()
+    Path("k8s/mydb.tar").touch()
+    Path("k8s/ordeal.yaml").write_text(text)
+    Path("k8s/all.yaml").write_text(yaml.dump_all(
+        {"apiVersion": version, "kind": kind, "metadata": {"name": name},
+         "spec": {"template": {"spec": pod}}}
+        for version, kind, name in (("apps/v1", "StatefulSet", "db"),
+                                    ("batch/v1", "Job", "report"))))
+    return ["system", "import", "k8s", "-o", "imported"]
+
+
 def write_example(text: str) -> list[str]:
     """Writes the files, and returns the arguments of a command that reads them."""
     keys = parse(text)
@@ -111,13 +124,13 @@ def write_example(text: str) -> list[str]:
         return write_scenario(below("nemesis faults", text))
     if "budget" in keys:
         return write_scenario(below("nemesis", text + "faults: [{fault: kill}]\n"))
-    if keys.keys() & {"id", "nemesis"}:
+    if keys.keys() & {"id", "nemesis", "steps"}:
         return write_scenario(text)
     if "x-ordeal" in keys:
         Path("compose.yaml").write_text(text + "  db: {image: postgres}\n")
         return ["system", "import", "compose.yaml", "-o", "imported"]
-    if "captures" in keys:
-        return write_system(below("protocol", "name: http\n" + below("setup", "path: /\n" + text)))
+    if "without" in keys:
+        return write_manifests(text)
     if keys.keys() & {"read", "write", "reserve"}:
         return write_requests(text)
     return write_system(text)

@@ -290,7 +290,7 @@ assert second["survived"] >= first["survived"] > 0, (first, second)'
 
 check 'the nightly has a walk' grep crash-points planned/nightly.out
 check 'the suite for each change has none' sh -c 'grep -q crash planned/ci.out && ! grep crash-points planned/ci.out'
-check 'an impossible episode is refused' grep "no episode 'election'.*there are: .*restart" planned/unknown.err
+check 'an impossible situation is refused' grep "no situation 'election'.*there are: .*restart" planned/unknown.err
 check 'so are other faults' grep 'brings its own faults' planned/mixed.err
 check 'and virtual machines' grep 'needs local nodes' planned/machines.err
 check 'and a system that tolerates no crash' grep 'neither crash nor power' planned/intolerant.err

@@ -131,7 +131,7 @@ slow() {
     seeded run run case.yaml
 }
 redis() {
-    sed -n '/^name: cache/,/^  position:/p' "$ORDEAL_SRCDIR/docs/reference/SYSTEM-YAML.md" >kv/system.yaml
+    sed -n '/^name: cache/,/^  position:/p' "$ORDEAL_SRCDIR/docs/SYSTEM.md" >kv/system.yaml
     cp "$(command -v redis-check-rdb)" kv/redis-server # the same program
     set_key binary redis-server
     set_key packages '[redis-tools]'

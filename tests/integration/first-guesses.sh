@@ -188,11 +188,12 @@ check 'no advice is cut off' json_is "$ORDEAL_SRCDIR/base/guesses.json" \
 # ---- help ----
 check 'help for a path of keys' prints 0 '^nodes, in a system.yaml' help system.nodes
 check 'for a suite' prints 0 SCENARIOS.md help suite
-check 'for a login' prints 0 PROTOCOLS.md help password
+check 'for a login' prints 0 CLIENTS.md help password
 check 'for the parameters of all faults' prints 0 'target, duration, service' help kill
 check 'help for a fault' prints 0 '^parameters .*shape' help partition
+check 'with their limits' prints 0 '^  timeout: .*from 1s to 120s; default: 10s' help stop
 check 'and its page' prints 0 '^manual: /.*/FAULTS.md' help net-drop
-check 'for a file' prints 0 '^manual: /.*/SYSTEM-YAML.md' help kv/system.yaml
+check 'for a file' prints 0 '^manual: /.*/SYSTEM.md' help kv/system.yaml
 check 'for a key' prints 0 'in a system.yaml: The seconds' help recovery_s
 check 'for the functions of a workload' prints 0 '^  cas: key expected value' help register
 check 'for a system' prints 0 '^knobs: .*snapshot-count' help etcd
@@ -206,7 +207,7 @@ for command in list system explain; do
     points "'ordeal help ./kv'" "$command" ./kv
 done
 points "'fault inject net-drop'" fault net-drop
-check 'for a term' prints 0 RETRIES.md help idempotency
+check 'for a term' prints 0 WORKLOADS.md help idempotency
 points INSTALL.md help apparmor
 points "'ordeal run'" check ./kv
 points "'ordeal runs'" report ./kv

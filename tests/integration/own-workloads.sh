@@ -77,7 +77,7 @@ until [ -s suite/pid ] || ! kill -0 $waits; do sleep 0.2; done
 kill $waits
 # shellcheck source=tests/lib/page.sh disable=SC1091
 . "$ORDEAL_SRCDIR/tests/lib/page.sh"
-follow OWN-WORKLOADS
+follow WORKLOADS/your-own-invariant
 cd "$work" || exit
 wait
 

@@ -91,7 +91,7 @@ print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
     secret='env: {TOKEN: {secret: API_TOKEN}, '
 
     "$ordeal" system new wallet --example wallet >/dev/null
-    sed -n '/^cat >>*system.yaml/,/^END/p' "$ORDEAL_SRCDIR/docs/tutorial/TUTORIAL.md" |
+    sed -n '/^cat >>*system.yaml/,/^END/p' "$ORDEAL_SRCDIR/docs/TUTORIAL.md" |
         awk '/^cat/ { n++ } n <= 2 && !/^(cat|END)/' | sed "s/^env: {/$secret/" >wallet/system.yaml
     (cd wallet && plant && commit)
     runs_from_image wallet

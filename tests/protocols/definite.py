@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The definite errors in docs/reference/PROTOCOLS.md: each client's outcome for each error.
+"""The definite errors in systems/protocols/README.md: each client's outcome for each error.
 
 Scripted objects replace the drivers. Only the points of TLS use pymongo, on loopback.
 """

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# docs/guides/REPLAY.md and docs/tutorial/RAFT.md, typed as they stand: every command ends as its page says.
+# The example of docs/HUNT.md, typed as it stands: every command ends as the chapter says.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -11,19 +11,9 @@ need local-nodes fuse gdb
 # shellcheck source=tests/lib/page.sh disable=SC1091
 . "$ORDEAL_SRCDIR/tests/lib/page.sh"
 
-follow REPLAY
-check 'the hunt offers the replay' grep -q 'ordeal replay' runs/hunts/*/report.html
-check 'gdb shows the stack of the server' says 0 '^#[0-9]+ .*PyEval_EvalFrame' \
-    sh "$(grep -l -e '--gdb' command-*)"
-
-# Both pages plant the same bug and hunt it alike, so the tutorial goes on with this finding.
-hunt=$(sed -n '/^ordeal hunt/s/ --pin//p' command-*)
-for line in "$(grep -h '^sed' command-*)" "$hunt"; do
-    check 'the tutorial has the same command' grep -xF -e "$line" "$ORDEAL_SRCDIR/docs/tutorial/RAFT.md"
-done
-rm -r raft
-ln -s REPLAY "$work/RAFT"
-follow RAFT "$hunt"
+follow HUNT/from-a-bug-to-its-fix
+gdb=$(sed 's/ordeal replay/& bug\/bundle/' "$(grep -l -e '--gdb' command-*)")
+check 'gdb shows the stack of the server' says 0 '^#[0-9]+ .*PyEval_EvalFrame' sh -c "$gdb"
 
 set -- runs/hunts/raft-*/finding-1/*/manifest.json
 check 'the bug was found by what clients saw' json_is "$1" \

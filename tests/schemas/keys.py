@@ -176,7 +176,7 @@ def missing_pointers() -> Iterator[str]:
             (top, "build: .", "'binary'"), (top, "healthcheck: {}", "'status'"),
             (top, "depends_on: [db]", "'after: "), (top, "headers: {}", "in 'protocol'"),
             (top, "environment: {}", "'env'"), (top, "migrations: sql", "in a role"),
-            (top, "database: postgres", "in a role"), (top, "zzz: 1", "SYSTEM-YAML.md"),
+            (top, "database: postgres", "in a role"), (top, "zzz: 1", "KEYS.md"),
             (role, "    depends_on: [db]", "'after'"), (role, "    deploy: {}", "'count'"),
             (role, "    volumes: [a]", "'files'"),
             (role, "    database: postgresql", "postgres, redis")):

@@ -12,6 +12,11 @@ provider_faults_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 provider_faults_LDADD = $(ORDEAL_NEMESIS_LIBS) $(ORDEAL_PROVIDER_LIBS) \
 	$(ORDEAL_ANALYZER_LIBS)
 
+noinst_PROGRAMS += write-parameters
+write_parameters_SOURCES = %D%/write-parameters.c
+write_parameters_CPPFLAGS = $(provider_faults_CPPFLAGS)
+write_parameters_LDADD = $(provider_faults_LDADD)
+
 .PHONY: schema
 schema: all
 	./write-schema >system.json.new && mv system.json.new $(srcdir)/docs/schemas/system.json

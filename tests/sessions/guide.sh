@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# docs/guides/EXPLORING.md, typed as it stands: every command ends as the page says.
+# docs/EXPLORING.md, typed as it stands: every command ends as the page says.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -12,6 +12,6 @@ steps_of() { sed -n '/^steps:/,/^```/ { s/, after: [0-9.]*s//; /^- /p; }' "$1"; 
 
 follow EXPLORING
 check 'the saved steps are those of the page' \
-    [ "$(steps_of stale-read.yaml)" = "$(steps_of "$ORDEAL_SRCDIR/docs/guides/EXPLORING.md")" ]
+    [ "$(steps_of stale-read.yaml)" = "$(steps_of "$ORDEAL_SRCDIR/docs/EXPLORING.md")" ]
 check 'nothing is left' [ ! -e "${work:?}/ordeal-$(id -u)" ]
 done_testing

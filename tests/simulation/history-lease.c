@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A lease history as the driver records it (docs/dev/HISTORY-FORMAT.md), each
+ * A lease history as the driver records it (docs/dev/FORMATS.md), each
  * operation in one attempt by a process of its own, judged by all checkers.
  */
 #include "config.h"

@@ -115,7 +115,7 @@ def test_a_variant_that_is_ruled_out_is_named(w: World) -> None:
 
 
 def test_the_manual_describes_each_trial(w: World) -> None:
-    page = (HERE / "../../docs/reference/TRIALS.md").read_text()
+    page = (HERE / "../../docs/HUNT.md").read_text()
     assert not [name for name in table(w) if f"\n| `{name}` |" not in page]
 
 

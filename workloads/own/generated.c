@@ -2,7 +2,7 @@
 /*
  * A workload whose operations a program makes. The program starts with the
  * first request, and answers each line with a line
- * (docs/reference/OWN-WORKLOADS.md).
+ * (docs/WORKLOADS.md).
  *
  * Failure modes: a program that hangs, ends or writes anything else has lost
  * its state. It is not started again, and the workload is broken.

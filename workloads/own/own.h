@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the three kinds of users' workloads share
- * (docs/reference/OWN-WORKLOADS.md):
+ * (docs/WORKLOADS.md):
  *
  *   declared.c   operations, weights and arguments in YAML
  *   generated.c  a program makes the operations

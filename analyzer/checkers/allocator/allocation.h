@@ -13,7 +13,7 @@
  * there once for each lease without a known maker that it may have made.
  *
  * The state is all that the allocator's rules ask for (their page is
- * docs/dev/ALLOCATOR.md), so an order that replays is a proof.  For a part of
+ * replica/ALLOCATOR.md), so an order that replays is a proof.  For a part of
  * the history, the operations on resources that bundles or leases connect, with
  * all ticks, the tables that all share are not known; what depends on them is
  * accepted, so that an invalid part makes the whole invalid.

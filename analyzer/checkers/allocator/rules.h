@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The allocator's rules (docs/dev/ALLOCATOR.md), in the order
+ * The allocator's rules (replica/ALLOCATOR.md), in the order
  * in which the engine applies them.  The replay (allocator.h) and the search
  * (allocation.h) keep their states in different ways, and both ask here.
  *

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The recorded events that can make a correct queue repeat a job, give its
- * lease to a second worker, or give up on it (docs/dev/SOUNDNESS.md, "Legal
- * redelivery").
+ * lease to a second worker, or give up on it
+ * (analyzer/checkers/jobs/README.md).
  *
  * An event touches a job if it is active while the system has that job. Its
  * length does not matter, because the declared lease is only an upper bound.

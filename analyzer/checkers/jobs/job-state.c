@@ -114,8 +114,7 @@ const struct checker_ops checker_job_state_ops = {
     .property = {.id = "job_state",
                  .text = "no state regression",
                  .reason = "no job was read again after it was done",
-                 .remedy =
-                     "'state' must return the words of docs/tutorial/JOBS.md",
+                 .remedy = "'state' must return the words of docs/JOBS.md",
                  .flags = PROPERTY_OF_DATA | PROPERTY_MAJOR |
                           PROPERTY_COUNTED_IN_CHECK},
     .anomalies = {[STATE_WENT_BACK] = {.id = "state-went-back",

@@ -238,7 +238,7 @@ explain_lack(struct checker_run *run, const struct retried *o)
         checker_not_applicable(
             run,
             "%u operations were retried, but no result and no read would show "
-            "a second execution (docs/reference/RETRIES.md)",
+            "a second execution (docs/WORKLOADS.md)",
             o->retried);
 }
 

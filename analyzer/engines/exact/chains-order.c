@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Orders the chains in one sweep through time. docs/dev/ENGINES.md has the
- * argument. A state says how long the register's content can last, and which
- * pending writes were spent on the way. The content changes at two events:
+ * Orders the chains in one sweep through time. analyzer/engines/README.md has
+ * the argument. A state says how long the register's content can last, and
+ * which pending writes were spent on the way. The content changes at two
+ * events:
  *
  *   a chain is due   at zone.first, its last chance to take effect
  *   a state ends     a refusal or an empty read needs a pending write early

@@ -5,7 +5,7 @@
  * is its chain, every other read must be the beginning of it, and appends that
  * the chain does not show come behind it.  From the chains follow the
  * dependencies, from these the cycles.  What each inference rests on is in
- * docs/dev/ISOLATION.md.
+ * analyzer/engines/README.md.
  *
  * Happy path: longest reads -> all reads fit -> chains and their writers ->
  * edges -> no cycle -> an order that replays.  Linear in the words of the

@@ -4,7 +4,7 @@
  * (Kingsbury and Alvaro, Elle, VLDB 2020, 4.2 and later).  Registers do not
  * show the order of their versions; three things are known of it: what was
  * there first came first, who read a version and replaced it made the next one,
- * and a reader comes behind the writer.  docs/dev/ISOLATION.md says what
+ * and a reader comes behind the writer.  analyzer/engines/README.md says what
  * follows and why.
  *
  * A history without a cycle is not yet explained: an order is searched for

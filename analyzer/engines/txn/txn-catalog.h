@@ -13,7 +13,7 @@
 
 /*
  * Returns a new list with one example of each type that the level excludes,
- * the worst first (docs/reference/TRANSACTIONS.md has the keys). The type of
+ * the worst first (analyzer/engines/README.md has the keys). The type of
  * the verdict is always listed. The list is shorter if the budget
  * ends.
  */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Our history as JSONL (docs/dev/HISTORY-FORMAT.md), streamed from any input.
+/* Our history as JSONL (docs/dev/FORMATS.md), streamed from any input.
  */
 #include "config.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Our own binary history (docs/dev/HISTORY-FORMAT.md), or the bundle it is in.
+ * Our own binary history (docs/dev/FORMATS.md), or the bundle it is in.
  * It is read by base/history.h, which needs a file: what is compressed, or
  * comes through a pipe, goes to a temporary file first.
  */

@@ -21,7 +21,7 @@
  * Ids (128 bits) are integers when they fit, else keywords of "#" and 32 hex
  * digits.
  *
- * Events of registers (docs/dev/HISTORY-FORMAT.md) become what other tools'
+ * Events of registers (docs/dev/FORMATS.md) become what other tools'
  * records of registers are: a compare-and-set has the value [expected value],
  * and one that found another value failed, with the error "mismatch" or, where
  * the answer tells what was found, ["mismatch" found].  The lock that guards a

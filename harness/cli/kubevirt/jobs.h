@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Gates that run inside a Kubernetes cluster (docs/reference/KUBEVIRT.md).
+ * Gates that run inside a Kubernetes cluster (docs/MACHINES.md).
  *
  *   system --harness/replay/pack.py--> packages and layers
  *          --kubevirt/jobs.py--> an image in the registry, and manifests

@@ -177,7 +177,7 @@ int tree_age(struct tree *t, int64_t now_ns);
 /*
  * Brings the live directory to what the cut leaves, and counts what is lost.
  * Writes a line for each change and each unflushed range to 'list', unless that
- * is NULL. docs/dev/DATAFS.md says what each policy keeps.
+ * is NULL. harness/devices/datafs/README.md says what each policy keeps.
  */
 int tree_cut(struct tree *t, const struct cut_spec *spec, FILE *list,
              struct cut_result *ret);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The control protocol (docs/dev/PLATTER.md): parse, lock, act, answer.  A word
- * that a command does not know, or a number that is none, refuses the whole
- * command before anything is done.
+ * The control protocol (harness/devices/platter/README.md): parse, lock, act,
+ * answer.  A word that a command does not know, or a number that is none,
+ * refuses the whole command before anything is done.
  */
 #include "config.h"
 

@@ -53,9 +53,9 @@ int platter_start(struct platter *ret, const struct platter_config *c,
                   int64_t deadline_ns, struct error *err);
 
 /*
- * One command (docs/dev/PLATTER.md).  The reply, which the caller decrefs; NULL
- * when it did not come (ERROR_TRANSIENT) or says no (ERROR_CONFIG, with its
- * words).
+ * One command (harness/devices/platter/README.md).  The reply, which the caller
+ * decrefs; NULL when it did not come (ERROR_TRANSIENT) or says no
+ * (ERROR_CONFIG, with its words).
  */
 json_t *platter_command(const struct platter *p, int64_t deadline_ns,
                         struct error *err, const char *fmt, ...)

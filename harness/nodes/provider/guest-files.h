@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the provider puts on disk for a guest (docs/dev/GUEST.md): its config
+ * What the provider puts on disk for a guest (vm-images/README.md): its config
  * archive and its empty data disk; and the addresses all guests agree on.
  */
 #ifndef ORDEAL_PROVIDER_GUEST_FILES_H

@@ -282,11 +282,11 @@ static const struct {
     {"/proc/sys/user/max_user_namespaces", "0\n",
      "sysctl -w user.max_user_namespaces=10000"},
     {"/etc/apparmor.d/bwrap-userns-restrict", NULL,
-     "load Ordeal's AppArmor profile (docs/guides/INSTALL.md), "
+     "load Ordeal's AppArmor profile (docs/INSTALL.md), "
      "or " LOCAL_NODE_UNRESTRICT
      " && sudo apparmor_parser -R /etc/apparmor.d/bwrap-userns-restrict"},
     {"/proc/sys/kernel/apparmor_restrict_unprivileged_userns", "1\n",
-     "load Ordeal's AppArmor profile (docs/guides/INSTALL.md), "
+     "load Ordeal's AppArmor profile (docs/INSTALL.md), "
      "or " LOCAL_NODE_UNRESTRICT},
 };
 

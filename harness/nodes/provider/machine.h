@@ -8,7 +8,7 @@
  * it says no.  A provider of machines answers as soon as it is open.
  *
  * A power cut of a node, in the only order that loses what was not flushed
- * (docs/dev/PLATTER.md):
+ * (harness/devices/platter/README.md):
  *
  *   platter_cut(machine_platter) -> machine_kill -> provider_power_off
  *   platter_power_on(machine_platter) -> provider_power_on

@@ -212,8 +212,8 @@ struct provider_ops {
     void (*close)(struct provider *p);
     /*
      * Evidence on a node that only its provider has, as files in 'dir', which
-     * exists.  What the node's init wrote to its console (docs/dev/GUEST.md) is
-     * console.log.  Also of a cluster that was attached to.  NULL: nothing.
+     * exists.  What the node's init wrote to its console (vm-images/README.md)
+     * is console.log.  Also of a cluster that was attached to.  NULL: nothing.
      */
     int (*collect)(struct provider *p, unsigned node, const char *dir,
                    struct error *err);
@@ -288,7 +288,7 @@ int provider_power_on(struct provider *p, unsigned node, struct error *err);
  */
 int provider_reset(struct provider *p, bool (*cancelled)(void),
                    struct error *err);
-/* Does that from inside the guests (docs/dev/GUEST.md). */
+/* Does that from inside the guests (vm-images/README.md). */
 int provider_reset_by_reboot(struct provider *p, bool (*cancelled)(void),
                              struct error *err);
 /* Returns the offset in a console's text at which the last reset ends, or 0. */

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # SPDX-License-Identifier: Apache-2.0
-# What the guest of a deterministic run does (docs/dev/DETERMINISM.md). Jobs and
+# What the guest of a deterministic run does (harness/replay/README.md). Jobs and
 # their results are tar files in the persistent memory /dev/pmem3.
 PATH=/ordeal/bin:/usr/sbin:/usr/bin HOME=/root TMPDIR=/scratch LANG=C.UTF-8
 export PATH HOME TMPDIR LANG

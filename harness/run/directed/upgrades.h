@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Plans the trials in which a subject changes its release
- * (docs/guides/UPGRADES.md).
+ * (docs/SYSTEM.md).
  *
  * Each fills the previous release, takes one path to the candidate, and
  * restarts there. The paths find different bugs. Only a rolling upgrade mixes

@@ -109,7 +109,7 @@ subject_find_families(struct subject *s, struct error *err)
     if (json_object_size(s->families) == 0)
         return error_set(err, ERROR_CONFIG,
                          "the 'capabilities' of system '%s' name no workload "
-                         "(docs/reference/WORKLOADS.md)",
+                         "(docs/WORKLOADS.md)",
                          s->system->name);
     return 0;
 }

@@ -113,7 +113,7 @@ int crash_state_describe(struct crash_state *s, struct error *err);
 /* What power cuts took from the disks. Zeroed is empty. */
 struct crash_losses {
     uint64_t changes, sectors;
-    struct buf list; /* the cuts' lists (DATAFS.md), each line after "n1: " */
+    struct buf list; /* the cuts' lists, each line after "n1: " */
 };
 
 void crash_losses_release(struct crash_losses *l);

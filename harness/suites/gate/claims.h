@@ -2,7 +2,7 @@
 /*
  * The evidence matrix: what the project claims, which proof there is for each
  * claim at each level, and what is not proven (scenarios/claims.yaml,
- * docs/reference/GATE.md).
+ * replica/README.md).
  *
  *   L0 unit tests, L1 simulation, L2 processes on one host, L3 a cluster
  *

@@ -3,7 +3,7 @@
  * The run matrix of a suite: which scenario runs in which row, for how long,
  * with which planted bug, and whether it can run on this machine at all.
  *
- * A suite is scenarios/suites/ID.yaml (docs/reference/SCENARIOS.md, "Suites").
+ * A suite is scenarios/suites/ID.yaml (docs/SCENARIOS.md, "Suite files").
  */
 #ifndef ORDEAL_HARNESS_GATE_MATRIX_H
 #define ORDEAL_HARNESS_GATE_MATRIX_H

@@ -260,7 +260,7 @@ gate_metrics(struct buf *out, const struct gate_state *state)
     put_rows(out, state, "ordeal_gate_row_ambiguous_operations",
              "Operations with an indeterminate attempt.", row_ambiguous);
     put_metric(out, "ordeal_gate_claims",
-               "Claims by state (docs/dev/CLAIMS.md).");
+               "Claims by state (replica/README.md).");
     for (size_t i = 0; i < ARRAY_LEN(counts); i++)
         put_sample(out, "ordeal_gate_claims", state, "state",
                    claim_state_names[i], counts[i]);

@@ -2,7 +2,7 @@
 /*
  * A draft is the scenario of one trial, with what the hunt chose in drawing it.
  * The scenario stays the document that 'ordeal run' reads
- * (docs/reference/SCENARIOS.md).
+ * (docs/SCENARIOS.md).
  *
  * Threads: one.
  */

@@ -2,7 +2,7 @@
 /*
  * A hunt searches a system for bugs: it runs short trials that it draws itself,
  * groups their violations into findings, and shrinks each
- * (docs/guides/HUNT.md).
+ * (docs/HUNT.md).
  *
  *   OUTPUT/hunts/SYSTEM-20260131T235959Z-5f0c/
  *       hunt.json        options, coverage and findings, saved after each trial

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Known findings: bugs that a system's owners have accepted, in a YAML list
- * beside the system (docs/reference/GATE.md).
+ * beside the system (docs/CI.md).
  *
  *   - signature: "set-full: lost"    or a list; '*' matches any text
  *     link: https://example.org/issues/17

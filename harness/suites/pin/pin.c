@@ -237,7 +237,7 @@ pin_count_try(struct pin *p, const struct ledger_trial *t, struct error *err)
         return -1;
     return error_set(err, ERROR_ENVIRONMENT,
                      "the scenario does not run in the guest: %.200s; the "
-                     "bundle is %s, and docs/guides/REPLAY.md explains 'uses'",
+                     "bundle is %s, and docs/HUNT.md explains 'uses'",
                      t->reasons[0].text, kept);
 }
 

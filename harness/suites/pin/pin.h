@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A pin finds a violation again in a deterministic run (docs/guides/REPLAY.md).
+ * A pin finds a violation again in a deterministic run (docs/HUNT.md).
  * Each try runs its scenario with the next seed, until its signature comes
  * back. The findings of a hunt share the time. A guest is much slower than the
  * host, so a finding that is not shrunk yet is shrunk there first.

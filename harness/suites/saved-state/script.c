@@ -193,7 +193,7 @@ script_put_nodes(struct script *c, struct error *err)
 
 /* ---- the check ---- */
 
-/* Returns how the client protocol names a node (docs/reference/CLIENTS.md). */
+/* Returns how the client protocol names a node (docs/CLIENTS.md). */
 static json_t *
 script_name_node(const struct script *c, unsigned node)
 {

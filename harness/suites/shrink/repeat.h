@@ -12,7 +12,7 @@
 #include "harness/run/run.h"
 #include "harness/suites/ledger/ledger.h"
 
-/* More runs of one scenario are a suite's work (docs/reference/GATE.md). */
+/* More runs of one scenario are a suite's work (docs/CI.md). */
 #define REPEAT_MAX 10000
 /* As a count: until fix-check.h has an answer. */
 #define REPEAT_AUTO UINT64_MAX

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The result of a shrink, as text and as files (docs/dev/OUTPUT-FILES.md).
+ * The result of a shrink, as text and as files (docs/dev/FORMATS.md).
  *
  * Threads: one.
  */

@@ -127,7 +127,7 @@ tell_changes(struct buf *out, const struct search *s,
     else if (c->aim < from->aim)
         buf_puts(out, ", without the aim");
     else if (c->form != from->form && !(c->strengths & STRENGTH_BURSTS))
-        buf_puts(out, c->form == FORM_AIMED ? ", outside of episodes"
+        buf_puts(out, c->form == FORM_AIMED ? ", outside of the crash walk"
                                             : ", at fixed times");
     if (c->loose && !from->loose)
         buf_printf(out, ", in any state, up to %u times", search_times(c));
@@ -222,7 +222,7 @@ static const struct {
     /* What a node does in an event of each source. */
     {"log", NULL, "logs"},
     {"crash_point", NULL, "reaches the crash point"},
-    {"episode", NULL, "is ready for the episode"},
+    {"episode", NULL, "is ready for the situation"},
     {"system", NULL, "reports"},
     {"early_ack", "fsync", "acknowledges a write that is not flushed yet"},
     {"early_ack", "write", "acknowledges a write that is in no file yet"},

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # yaml-language-server: $schema=.schemas/system.json
-# An HTTP service that needs no client program: docs/tutorial/BOOKING.md.
+# An HTTP service that needs no client program: docs/WORKLOADS.md.
 name: example
 description: a booking service on PostgreSQL with a standby
 knobs:

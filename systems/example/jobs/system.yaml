@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # yaml-language-server: $schema=.schemas/system.json
-# Workers that call a payment provider, which Ordeal plays: docs/tutorial/JOBS.md.
+# Workers that call a payment provider, which Ordeal plays: docs/JOBS.md.
 name: example
 description: an API, an outbox in PostgreSQL and two workers
 knobs:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The client program: each line is one attempt (docs/reference/CLIENTS.md)."""
+"""The client program: each line is one attempt (docs/CLIENTS.md)."""
 
 import json
 import socket

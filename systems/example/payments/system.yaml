@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # yaml-language-server: $schema=.schemas/system.json
-# A service with its database, and a workload of its own: docs/reference/OWN-WORKLOADS.md.
+# A service with its database, and a workload of its own: docs/WORKLOADS.md.
 name: example
 description: a payment service with its database, in Python
 client: python3 client.py

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# After two kills during its recovery, mongod cannot start (docs/dev/ANOMALIES.md#mongodb).
+# After two kills during its recovery, mongod cannot start (tests/real-bugs/CAUSES.md#mongodb).
 # Needs mongod and strace in PATH. Exits with 1 if it shows the bug.
 set -u
 dir=$(mktemp -d)

@@ -291,7 +291,7 @@ ssh_take_probe(struct ssh_hosts *h, unsigned node, const char *text,
         return error_set(
             err, ERROR_ENVIRONMENT,
             "its architecture is %s, but Ordeal's programs are for "
-            "%s; see ORDEAL_GUEST_ARCH in docs/reference/SSH.md",
+            "%s; see ORDEAL_GUEST_ARCH in docs/MACHINES.md",
             machine, a->machine);
     if (sscanf(h->kernels[node], "%u.%u", &major, &minor) != 2 || major < 5 ||
         (major == 5 && minor < 12))

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The provider ssh: node i runs in namespaces on host i of the user's list
- * (docs/reference/SSH.md, vm-images/host.h).
+ * (docs/MACHINES.md, vm-images/host.h).
  *
  * Failure modes: a host that cannot be cleaned keeps the runtime directory in
  * place for 'ordeal recover'.
@@ -390,8 +390,8 @@ ssh_check_hosts(struct provider *p, struct diagnosis *ret)
     struct error err = {0};
 
     if (ssh_probe_all(s, h->settings.host_count, &err) < 0) {
-        diagnosis_fail(ret, "docs/reference/SSH.md lists what a host needs",
-                       "%s", err.text);
+        diagnosis_fail(ret, "docs/MACHINES.md lists what a host needs", "%s",
+                       err.text);
         return;
     }
     for (unsigned i = 0; i < h->settings.host_count; i++)

@@ -224,7 +224,7 @@ ssh_read_file(struct ssh_settings *ret, struct error *err)
     if (file == NULL || file[0] == '\0')
         return error_set(err, ERROR_CONFIG,
                          "no hosts; set ORDEAL_SSH to a YAML file with "
-                         "'hosts: [db1, db2, db3]' (docs/reference/SSH.md)");
+                         "'hosts: [db1, db2, db3]' (docs/MACHINES.md)");
     json = yaml_load_file(file, err);
     if (json == NULL)
         return error_wrap(err, "ORDEAL_SSH");

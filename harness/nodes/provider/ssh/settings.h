@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The settings of the provider ssh (docs/reference/SSH.md).  They come from the
+ * The settings of the provider ssh (docs/MACHINES.md).  They come from the
  * file that $ORDEAL_SSH names and never from a scenario: a scenario or a bundle
  * of another person must not choose hosts or power commands.
  */

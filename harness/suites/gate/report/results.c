@@ -81,7 +81,7 @@ report_add_entries(const struct gate_report *r)
     if (signatures.count > 0 && needs_passes)
         doc_add(
             parent, DOC_PARAGRAPH,
-            "A further gate, or a larger budget, adds passes (FINDINGS.md).");
+            "A further gate, or a larger budget, adds passes (docs/CI.md).");
     entries = doc_buf(doc_add(parent, DOC_FOLD,
                               "To accept a finding, add it to %s%s:",
                               file ?: "a file for --known",
