@@ -82,6 +82,9 @@ help_find_page(const char *word)
                     FNM_EXTMATCH | FNM_CASEFOLD) == 0)
             return xstrdup(json_string_value(page));
     }
+    /* "system.nodes" is a path of keys. */
+    if (!is_page && strchr(word, '.') != NULL)
+        return NULL;
     for (char *c = name; *c != '\0'; c++)
         *c = (char)toupper((unsigned char)*c);
     path = help_locate(name);
