@@ -9,6 +9,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/node/daemon.c %D%/node/daemon.h \
 	%D%/net/address-change.c \
 	%D%/net/downstream.c \
+	%D%/net/message-log.c %D%/net/message-log.h \
 	%D%/net/net-echo.c \
 	%D%/net/net-fault.h \
 	%D%/disk/disk-fill.c \

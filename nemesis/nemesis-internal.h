@@ -27,6 +27,7 @@
 #include "nemesis/fault/view.h"
 #include "nemesis/fault/watch.h"
 #include "nemesis/nemesis.h"
+#include "nemesis/net/message-log.h"
 #include "systems/interlock.h"
 
 #define NEMESIS_HEAL_RETRY_NS (1 * NS_PER_S)
@@ -97,11 +98,12 @@ struct nemesis_active {
     bool self_healed;   /* recorded */
     char unhealed[320]; /* the error of its last heal, or of that one's proof */
     enum proof effect, last;
-    int64_t start_ns; /* when it was due to start */
-    int64_t due_ns;   /* heal, or try again to; INT64_MAX: not scheduled */
-    int64_t heal_ns;  /* when its first heal began; 0: not yet */
-    int64_t lead_ns;  /* the proof before the heal starts so much earlier */
-    int64_t renew_ns; /* the lease; INT64_MAX: never */
+    int64_t start_ns;  /* when it was due to start */
+    int64_t inject_ns; /* when its inject began */
+    int64_t due_ns;    /* heal, or try again to; INT64_MAX: not scheduled */
+    int64_t heal_ns;   /* when its first heal began; 0: not yet */
+    int64_t lead_ns;   /* the proof before the heal starts so much earlier */
+    int64_t renew_ns;  /* the lease; INT64_MAX: never */
     bool renewing;
     /* Since when its effect is proven, 0: it is not; and for how long before
      * that, between two proofs each time. */
@@ -139,9 +141,10 @@ struct nemesis {
     struct nemesis_options options;
     struct fault_world world; /* the owner's, with 'others' and 'view' */
     struct others others;
-    struct watch *watch; /* of the system's events; NULL: none */
-    bool threaded;       /* the scheduler has a thread */
-    bool parallel;       /* steps run in threads of their own */
+    struct watch *watch;          /* of the system's events; NULL: none */
+    struct message_log *messages; /* or NULL */
+    bool threaded;                /* the scheduler has a thread */
+    bool parallel;                /* steps run in threads of their own */
     pthread_t thread;
     atomic_bool stopping, held;
     atomic_bool armed;             /* the window is open */

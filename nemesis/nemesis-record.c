@@ -365,10 +365,14 @@ nemesis_record_line(struct nemesis *n, const struct nemesis_step *s,
             line, "late_us",
             json_integer((nemesis_now_ns(n) - a->start_ns) / NS_PER_US));
     if (a != NULL && a->injected && strcmp(s->stage, "injected") == 0 &&
-        fault_has(s->entry->ops->name, FAULT_CRASHES))
+        fault_has(s->entry->ops->name, FAULT_CRASHES)) {
         json_object_set_new(
             line, "last_calls",
             file_calls_last(n->options.world, a->fault.targets));
+        json_object_set_new(
+            line, "last_messages",
+            message_log_last(n->messages, a->fault.targets, a->inject_ns));
+    }
     if (s->cause != NULL)
         json_object_set_new(line, "cause", json_string(s->cause));
     if (s->error != NULL)

@@ -217,6 +217,7 @@ step_inject(struct nemesis *n, struct nemesis_active *a)
     nemesis_await_until(n, a);
     a->fault.missed_primary =
         view_lacks_primary(n->world.view, a->fault.targets);
+    a->inject_ns = nemesis_now_ns(n);
     a->injected = nemesis_call(n, a, fault_inject, &err) == 0;
     a->primary &= !a->fault.missed_primary;
     a->fault.held = NULL;

@@ -493,11 +493,13 @@ nemesis_triggers_release(struct nemesis *n)
     for (size_t i = 0; i < n->chain_count; i++)
         free(n->chains[i]);
     free(n->chains);
+    message_log_free(n->messages);
 }
 
 int
 nemesis_triggers_arm(struct nemesis *n, struct error *err)
 {
+    n->messages = message_log_start(&n->world);
     for (size_t i = 0; i < n->chain_count; i++) {
         struct nemesis_chain *c = n->chains[i];
 
@@ -517,6 +519,7 @@ nemesis_triggers_arm(struct nemesis *n, struct error *err)
 void
 nemesis_triggers_disarm(struct nemesis *n)
 {
+    message_log_stop(n->messages);
     for (size_t i = 0; i < n->chain_count; i++) {
         struct nemesis_chain *c = n->chains[i];
 

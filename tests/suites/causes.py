@@ -125,6 +125,14 @@ def test_a_crash_is_aimed_at_its_log_line(w: World) -> None:
     assert shrink(w)["odds"]["failed"] == 10 and "sent snapshot #" in saved(w)
 
 
+def test_a_crash_is_aimed_at_its_message(w: World) -> None:
+    vote = {"net": "message", "side": "sender", "bytes": 57, "after": "2ms"}
+    fail(w, scenario("timed", "pause", "kill"), narrow(vote, "kill"))
+    out = w.run("shrink", PASSED).out
+    assert "2 ms after the primary sends a message of about 57 bytes: kill of that node" in (
+        " ".join(out.split())) and "\nfails   10 of 10 runs" in out, out
+
+
 def test_an_aimed_crash_keeps_the_earlier_fault_that_it_needs(w: World) -> None:
     fail(w, scenario("timed", "pause", "pause", "stop", "pause", "kill"),
          narrow(UNLINK, "stop", "kill"))

@@ -159,8 +159,8 @@ sim_is_aimed(const struct plan_entry *e, const struct world_bug *bug)
 static bool
 sim_can_fire(const struct plan_entry *e)
 {
-    static const char *const never[] = {"log", "file", "crash_point",
-                                        "episode"};
+    static const char *const never[] = {"log", "file", "crash_point", "episode",
+                                        "side"};
 
     for (size_t i = 0; i < world.bug_count; i++)
         if (sim_is_aimed(e, &world.bugs[i]))
@@ -458,6 +458,7 @@ sim_record_hit(struct sim_trial *t, const struct sim_moment *m, json_t *line)
     json_t *calls =
         json_pack("[{s:s, s:s, s:s, s:i, s:i}]", "node", node, "operation",
                   "write", "file", "wal", "ago_us", 1000, "count", 500);
+    json_t *messages = json_array();
     CLEANUP_FREE char *path =
         xasprintf("%s/" BUNDLE_LOGS, bundle_dir(t->run.trial->records.bundle));
     CLEANUP_FREE char *text =
@@ -471,6 +472,18 @@ sim_record_hit(struct sim_trial *t, const struct sim_moment *m, json_t *line)
                          json_object_get(m->hits, "during"), "ago_us", 3000,
                          "count", 2));
     json_object_set_new(line, "last_calls", calls);
+    /* So do a heartbeat, and messages whose sizes are rare by chance. */
+    for (int i = 0; i < 4; i++)
+        json_array_append_new(
+            messages, json_pack("{s:s, s:s, s:i, s:i, s:i}", "node", node,
+                                "side", "receiver", "bytes", 100 << i, "ago_us",
+                                500 + 4000 * i, "count", i == 0 ? 500 : 1));
+    json_array_append_new(messages,
+                          json_pack("{s:s, s:O, s:O, s:i, s:i}", "node", node,
+                                    "side", json_object_get(m->hits, "side"),
+                                    "bytes", json_object_get(m->hits, "bytes"),
+                                    "ago_us", 2300, "count", 1));
+    json_object_set_new(line, "last_messages", messages);
     if (json_object_get(m->hits, "log") != NULL)
         file_write_atomic(path, text, strlen(text), 0644, &(struct error){0});
 }
@@ -495,6 +508,7 @@ sim_record_stage(struct sim_trial *t, const struct sim_moment *m,
     json_dumpf(line, file, JSON_COMPACT);
     fputc('\n', file);
     json_object_del(line, "last_calls");
+    json_object_del(line, "last_messages");
     sim_append(t,
                (struct event){.time_ns = m->at_ns,
                               .kind = EVENT_FAULT,

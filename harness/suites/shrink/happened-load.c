@@ -15,6 +15,8 @@
 /* A signal takes effect, and a log line arrives, up to so much later. */
 #define HAPPENED_CALL_LAG_NS (2 * NS_PER_MS)
 #define HAPPENED_LOG_LAG_NS (50 * NS_PER_MS)
+/* Nothing holds a node at a message, so that aim is less exact. */
+#define HAPPENED_MESSAGE_LAG_NS (10 * NS_PER_MS)
 #define HAPPENED_LOG_AGO_NS (200 * NS_PER_MS)
 #define HAPPENED_TEMPLATE_MIN 8 /* a shorter one matches other lines too */
 
@@ -98,8 +100,10 @@ happened_read_points(struct happened_run *h, const char *bundle)
 
         h->point_count += e->crash_point == NULL;
         e->crash_point = arena_strdup(&h->arena, name);
-        if (json_get_is(point, "result", "failed"))
+        if (json_get_is(point, "result", "failed")) {
             h->suspect = json_get_int(point, "id");
+            h->point_failed = true;
+        }
     }
 }
 
@@ -170,6 +174,27 @@ happened_add_moment(struct happened_run *h, const json_t *line,
 }
 
 static void
+happened_read_messages(struct happened_run *h, const json_t *line)
+{
+    json_t *message;
+    size_t i;
+
+    json_array_foreach (json_object_get(line, "last_messages"), i, message) {
+        struct happened_moment *m =
+            happened_add_moment(h, line, json_get_text(message, "node"));
+        int64_t ago_ns = json_get_int(message, "ago_us") * NS_PER_US;
+        bool sent = json_get_is(message, "side", "sender");
+
+        m->side = sent ? "sender" : "receiver";
+        m->bytes = json_get_int(message, "bytes");
+        /* Without a delay, the receiver would crash before it gets it. */
+        m->delay_ms = MAX(ago_ns / NS_PER_MS, !sent);
+        m->ago_ns = ago_ns + HAPPENED_MESSAGE_LAG_NS;
+        m->count = json_get_int(message, "count");
+    }
+}
+
+static void
 happened_read_calls(void *arg, const json_t *line, json_t *folded)
 {
     struct happened_crashes *c = arg;
@@ -182,6 +207,7 @@ happened_read_calls(void *arg, const json_t *line, json_t *folded)
         !fault_has(json_get_text(line, "fault"), FAULT_CRASHES))
         return;
     json_array_append(c->lines, (json_t *)line);
+    happened_read_messages(c->run, line);
     if (!c->with_files)
         return;
     json_array_foreach (json_object_get(line, "last_calls"), i, call) {

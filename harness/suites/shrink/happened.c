@@ -3,9 +3,11 @@
 
 #include <sys/param.h>
 
+#include "base/compare.h"
 #include "base/json-get.h"
 #include "harness/suites/shrink/happened.h"
 #include "harness/suites/shrink/smaller.h"
+#include "nemesis/net/message-log.h"
 
 /* A node takes 64 triggers on file operations. */
 #define HAPPENED_POINTS_MAX 48
@@ -164,6 +166,10 @@ happened_trigger(const struct happened_moment *m, const struct plan_entry *e)
 
     if (m->log != NULL)
         return json_pack("{s:s}", "log", m->log);
+    if (m->side != NULL)
+        return json_pack("{s:s, s:s, s:I, s:o}", "net", "message", "side",
+                         m->side, "bytes", (json_int_t)m->bytes, "after",
+                         json_sprintf("%lldms", (long long)m->delay_ms));
     return json_pack("{s:s, s:s, s:s, s:s*}", "file", m->file, "operation",
                      m->operation, "when", undone ? "before" : "after",
                      "during", m->in_restart ? "restart" : NULL);
@@ -193,28 +199,48 @@ happened_aim(const struct happened_run *run, const struct happened_moment *m,
     return a;
 }
 
-/* Keeps the aims with the lowest chances, in their order. Takes 'a'. */
-static void
-happened_rank(struct happened *h, double *chances, struct happened_aim a,
-              double chance)
-{
-    size_t at = 0;
+struct happened_candidate {
+    struct happened_aim aim;
+    double chance;
+    size_t order;
+};
 
-    while (at < h->aim_count && !json_equal(h->aims[at].on, a.on))
-        at++;
-    at = MIN(at, HAPPENED_AIMS_MAX - 1);
-    if (at < h->aim_count && chances[at] <= chance) {
-        json_decref(a.on);
-        return;
+COMPARATOR(happened_compare, struct happened_candidate,
+           ASC(chance) || ASC(order));
+
+/* Returns whether both wait for the same events, with whatever delay. */
+static bool
+happened_is_same_aim(const json_t *a, const json_t *b)
+{
+    if (json_object_get(a, "net") == NULL || json_object_get(b, "net") == NULL)
+        return json_equal(a, b);
+    return json_get_is(a, "side", json_get_text(b, "side")) &&
+           message_is_about((uint32_t)json_get_int(a, "bytes"),
+                            (uint32_t)json_get_int(b, "bytes"));
+}
+
+/* Takes the likeliest aims. Messages come in many sizes, so some are rare by
+ * chance: while there are other aims, only one is a message. */
+static void
+happened_keep_aims(struct happened *h, struct happened_candidate *all,
+                   size_t count)
+{
+    bool has_message = false;
+
+    qsort(all, count, sizeof(*all), happened_compare);
+    for (size_t i = 0; i < 2 * count && h->aim_count < HAPPENED_AIMS_MAX; i++) {
+        const struct happened_aim *a = &all[i % count].aim;
+        bool is_message = json_object_get(a->on, "net") != NULL;
+        bool skip = is_message && has_message && i < count;
+
+        for (size_t k = 0; k < h->aim_count; k++)
+            skip |= happened_is_same_aim(a->on, h->aims[k].on);
+        if (skip)
+            continue;
+        has_message |= is_message;
+        json_incref(a->on);
+        h->aims[h->aim_count++] = *a;
     }
-    json_decref(h->aims[at].on);
-    h->aim_count = MAX(h->aim_count, at + 1);
-    for (; at > 0 && chances[at - 1] > chance; at--) {
-        h->aims[at] = h->aims[at - 1];
-        chances[at] = chances[at - 1];
-    }
-    h->aims[at] = a;
-    chances[at] = chance;
 }
 
 /*
@@ -226,22 +252,30 @@ static void
 happened_choose_aims(struct happened *h, const struct happened_run *run,
                      const size_t *ids)
 {
-    double chances[HAPPENED_AIMS_MAX] = {0};
+    CLEANUP_FREE struct happened_candidate *all =
+        xcalloc(run->moments.count + 1, sizeof(*all));
+    size_t count = 0;
 
+    /* The walk has shown the moment already. */
+    if (run->point_failed)
+        return;
     for (size_t i = 0; i < h->plan.entry_count; i++) {
         double weight = h->times[i].suspect ? (double)h->plan.entry_count : 1;
 
         FOR_EACH (m, run->moments) {
-            struct happened_aim a;
+            struct happened_candidate *c = &all[count];
 
             if (m->id != ids[i] || happened_is_exact(&h->plan.entries[i]))
                 continue;
-            a = happened_aim(run, m, &h->plan, i);
-            happened_rank(h, chances, a,
-                          (double)m->ago_ns / (double)(a.period_ms + 1) /
-                              weight);
+            c->aim = happened_aim(run, m, &h->plan, i);
+            c->chance =
+                (double)m->ago_ns / (double)(c->aim.period_ms + 1) / weight;
+            c->order = count++;
         }
     }
+    happened_keep_aims(h, all, count);
+    for (size_t i = 0; i < count; i++)
+        json_decref(all[i].aim.on);
 }
 
 struct happened

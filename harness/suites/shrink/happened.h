@@ -22,12 +22,14 @@
 
 #define HAPPENED_AIMS_MAX 3
 
-/* A file operation or log line shortly before a crash. */
+/* A file operation, log line or message shortly before a crash. */
 struct happened_moment {
     size_t id; /* of the crash */
     const char *node;
     const char *file, *operation; /* or NULL: */
-    const char *log;
+    const char *log;              /* or NULL: */
+    const char *side;             /* of a message, as in a trigger */
+    int64_t bytes, delay_ms;      /* its size; from it to the crash */
     bool in_restart;
     bool is_last;   /* its node made no later call */
     int64_t ago_ns; /* at most */
@@ -51,7 +53,7 @@ struct happened_run {
     /* The id of the fault at the failed crash point, or else of the likely
      * cause, or 0. */
     int64_t suspect;
-    bool has_primary;
+    bool point_failed, has_primary;
     LIST_OF(struct happened_moment) moments;
     struct arena arena;
 };

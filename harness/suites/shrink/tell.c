@@ -294,6 +294,16 @@ tell_other_fault(struct buf *out, const struct shrink_report *r,
 }
 
 static void
+tell_message(struct buf *out, const json_t *spec)
+{
+    buf_printf(out, "%s a message",
+               json_get_is(spec, "side", "sender") ? "sends" : "receives");
+    if (json_get_int(spec, "bytes") > 0)
+        buf_printf(out, " of about %lld bytes",
+                   (long long)json_get_int(spec, "bytes"));
+}
+
+static void
 tell_event(struct buf *out, const struct trigger_link *l)
 {
     const char *source = l->source->keys[0];
@@ -304,6 +314,8 @@ tell_event(struct buf *out, const struct trigger_link *l)
     buf_puts(out, " ");
     if (strcmp(source, "file") == 0)
         tell_file(out, l->spec);
+    else if (json_get_is(l->spec, "net", "message"))
+        tell_message(out, l->spec);
     else
         tell_value(out, source, json_get_text(l->spec, source));
     if (json_get_string(l->spec, "function") != NULL)
