@@ -36,6 +36,8 @@
 #define SEARCH_REPEATS_MAX_FORMAT_5 6u
 /* The result was chosen for failing, so its odds count so many passes more. */
 #define SEARCH_LUCK 3.0
+/* And what the cases with its faults have shown weighs as so many runs. */
+#define SEARCH_POOL_RUNS 8.0
 #define SEARCH_RECUR_RUNS 8u
 #define SEARCH_RECURS 0.8   /* a result that fails less often is weak */
 #define SEARCH_CLEARLY 0.25 /* more of its runs must fail for a larger case */
@@ -943,10 +945,18 @@ search_strengthen(struct search *s)
         search_enter(s, s->stage + 1);
 }
 
+static size_t
+search_leader(const struct search *s)
+{
+    size_t leader = halving_leader(&s->halving, s->cases);
+
+    return leader == SEARCH_CASE_NONE ? s->best : leader;
+}
+
 static void
 search_end_halving(struct search *s)
 {
-    s->best = search_favourite(s);
+    s->best = search_leader(s);
     s->halving = (struct halving){0};
     s->step++;
     if (s->best == SEARCH_CASE_NONE)
@@ -961,12 +971,16 @@ search_halving(const struct search *s)
     return &s->halving;
 }
 
+/* A single failure wins no halving, but is the best guess when time runs out.
+ */
 size_t
 search_favourite(const struct search *s)
 {
-    size_t leader = halving_leader(&s->halving, s->cases);
+    size_t leader = search_leader(s);
 
-    return leader == SEARCH_CASE_NONE ? s->best : leader;
+    return leader == SEARCH_CASE_NONE && s->stage == SEARCH_STRONGER
+               ? search_any_failed(s, leader)
+               : leader;
 }
 
 /* ---- the next run ---- */
@@ -1074,11 +1088,29 @@ search_confirm_runs(const struct search *s)
     return s->hurried ? SEARCH_HURRIED_RUNS : SEARCH_CONFIRM_RUNS;
 }
 
+/* Returns how often the case would fail if its faults did no better in it than
+ * in all the cases that have them. */
+static double
+search_pooled_share(const struct search *s, const struct search_case *own)
+{
+    double hits = 0, tries = 0;
+
+    for (const struct search_case *c = s->cases; c < s->cases + s->count; c++) {
+        bool has_faults = c->stage != SEARCH_CONFIRM && c->aim == own->aim;
+
+        for (size_t i = 0; i < s->fault_count; i++)
+            has_faults &= c->ms[i] > 0 || own->ms[i] == 0;
+        hits += has_faults ? c->odds.hits : 0;
+        tries += has_faults ? c->odds.runs * MAX(c->repeats, 1) : 0;
+    }
+    return 1 - pow(1 - hits / tries, MAX(own->repeats, 1));
+}
+
 unsigned
 search_repeats(const struct search *s)
 {
     size_t best = search_favourite(s);
-    double luck = s->few_repeats ? 1 : SEARCH_LUCK;
+    double luck = s->few_repeats ? 1 : SEARCH_LUCK, share;
     struct odds o = {0};
 
     if (s->repeats_max > 1 && best != SEARCH_CASE_NONE &&
@@ -1087,9 +1119,14 @@ search_repeats(const struct search *s)
     if (o.hits == 0 || (o.hits >= SEARCH_GOAL * o.runs &&
                         (!s->strengthens || o.runs >= SEARCH_RECUR_RUNS)))
         return 1;
-    return (unsigned)fmin(
-        s->repeats_max,
-        ceil(log(1 - SEARCH_GOAL) / log(1 - o.hits / (o.runs + luck))));
+    share = o.hits / (o.runs + luck);
+    if (!s->few_repeats)
+        share =
+            fmin(share, (o.hits + SEARCH_POOL_RUNS *
+                                      search_pooled_share(s, &s->cases[best])) /
+                            (o.runs + SEARCH_POOL_RUNS + luck));
+    return (unsigned)fmin(s->repeats_max,
+                          ceil(log(1 - SEARCH_GOAL) / log(1 - share)));
 }
 
 enum search_stage
