@@ -187,6 +187,38 @@ def test_a_release_retests_a_finding_of_another_branch(w: World) -> None:
     assert "stray" not in gate(w, RELEASE, VIOLATION, "open")["tracked"][0]
 
 
+def test_an_abandoned_branch_costs_runs_only_when_its_files_change(w: World) -> None:
+    def retests(status: int = PASSED, *states: str) -> int:
+        before = len(w.trials())
+        gate(w, RELEASE, status, *states)
+        return sum(t["scenario"] == "with-kill" for t in w.trials()[before:])
+
+    def change_another_file() -> None:
+        w.append("kv/system.yaml", "# a comment\n")
+        git(w, "commit", "--all", "-m", "another file")
+
+    find_on_a_branch(w)
+    assert retests() >= 4
+    change_another_file()
+    assert retests() == 0
+    commit(w, "its file")
+    assert retests() > 0
+    change_another_file()
+    assert retests() == 0
+    commit(w, "BUG, picked with a conflict")
+    retests(VIOLATION, "open")
+
+
+def test_a_release_sets_a_rare_finding_of_a_branch_aside_in_one_gate(w: World) -> None:
+    find_on_a_branch(w)
+    shutil.rmtree(w.home / "runs")
+    git(w, "checkout", "feature")
+    w.write("one.yaml", scenario("one", "kill", window_s=120))
+    assert gate(w, "gate ./one.yaml --system ./kv", VIOLATION, "open")["tracked"][0]["runs"] == 1
+    git(w, "checkout", "main")
+    gate(w, RELEASE, PASSED)
+
+
 def test_passes_without_the_branch_show_no_fix_after_its_merge(w: World) -> None:
     find_on_a_branch(w)
     gate(w, RELEASE, PASSED)
@@ -265,6 +297,22 @@ def test_the_printed_commands_lead_from_a_finding_to_its_fix(w: World) -> None:
     assert re.search(f"^fixed +{STALE}", paste(w, out, "retest", PASSED), re.M)
     assert len(w.trials()) - count < 15
     gate(w, RELEASE + " --output 'my runs'", PASSED, "fixed")
+
+
+def test_each_command_adds_its_runs_whatever_the_knobs(w: World) -> None:
+    suites(w)
+    w.append("kv/system.yaml", "knobs: {mode: [a, b]}\nenv: {MODE: '{mode}'}\n")
+    commit(w, "base")
+    for subject in "BUG", "later", "latest":
+        commit(w, subject)
+    for knob, settings in ("", {}), (" --knob mode=b", {"mode": "b"}):
+        w.keys["bugs"] = [bug(STALE, "kill") | {"code": "BUG", "settings": settings}]
+        for command in ("bisect {bundle}", "bisect {file} --provider local", "shrink {bundle}"):
+            shutil.rmtree(w.home / "runs", ignore_errors=True)
+            file = gate(w, CI + knob, VIOLATION, "open")["tracked"][0]["scenario"]
+            out = w.run(command.format(bundle=w.last("runs/with-kill/2*"), file=file)).out
+            assert re.search(r"failed ([2-9]|\d\d) of", out), (command, out)
+            assert knob in re.findall("^retest .*", out.replace("\\\n", ""), re.M)[0], out
 
 
 def test_rows_with_the_scenario_of_a_finding_are_evidence(w: World) -> None:

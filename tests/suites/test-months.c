@@ -22,6 +22,8 @@
 /* Of 2.5 min each: a quarter of 2.5 hours in four lanes. */
 #define RETESTS_FIRST 60
 #define RETESTS_ALL 80
+/* What a release's rows leave of its budget. */
+#define RETESTS_SPARE 80
 #define SAMPLE_RUNS 8
 #define RUNS_MAX 1000
 
@@ -50,8 +52,10 @@ struct month {
     struct strings branches;
     struct night *now;
     struct lives lives;
-    unsigned runs_left;    /* until the gate is killed */
-    bool fills_disk;       /* the gate ends at its first failure */
+    unsigned runs_left; /* until the gate is killed */
+    bool fills_disk;    /* the gate ends at its first failure */
+    int64_t operations; /* of each run that add_runs() adds */
+    bool starved;
     unsigned main_retests; /* since the fix of that bug */
 };
 
@@ -60,7 +64,7 @@ struct totals {
         hidden_returns;
     /* Days on which the build had a bug that some gate had seen. */
     unsigned unfixed[TWIST_COUNT], released_unfixed[TWIST_COUNT];
-    unsigned clean, clean_blocked; /* days without any bug for a week */
+    unsigned clean, clean_blocked; /* verdicts after a week without any bug */
     /* From a fix until it is shown. */
     unsigned by_nights[DAYS + 1], by_runs[RUNS_MAX + 1];
 };
@@ -151,7 +155,7 @@ month_retest_life(struct month *m, struct commit *c, const struct life *life,
 /* Returns how many of 'left' retests it has not used. */
 static unsigned
 month_retest(struct month *m, struct commit *c, struct counts *started,
-             unsigned left)
+             unsigned left, bool beyond_share)
 {
     unsigned before;
 
@@ -159,7 +163,8 @@ month_retest(struct month *m, struct commit *c, struct counts *started,
         before = left;
         month_decide(m);
         FOR_EACH (life, m->lives)
-            left -= month_retest_life(m, c, life, started, left);
+            if (!beyond_share || retest_exceeds_share(life))
+                left -= month_retest_life(m, c, life, started, left);
     } while (left < before);
     return left;
 }
@@ -196,10 +201,12 @@ month_gate(struct month *m, struct commit *c, bool release)
     if (rng_chance(&m->rng, 0.1))
         m->runs_left = (unsigned)rng_below(&m->rng, 10);
     m->fills_disk = rng_chance(&m->rng, 0.05);
-    left = month_retest(m, c, &started, RETESTS_FIRST);
+    left = month_retest(m, c, &started, RETESTS_FIRST, false);
     for (enum bug bug = 0; bug < BUG_COUNT; bug++)
         month_run(m, c, bug, PURPOSE_ROW, NULL);
-    month_retest(m, c, &started, left + RETESTS_ALL - RETESTS_FIRST);
+    month_retest(m, c, &started, left + RETESTS_ALL - RETESTS_FIRST, false);
+    if (release && !m->only_lineage)
+        month_retest(m, c, &started, RETESTS_SPARE, true);
 }
 
 /* A developer repeats or bisects the scenario before the fix. */
@@ -258,8 +265,11 @@ month_judge(struct month *m, const struct commit *head, int clean_days,
     sum->released_failed += released && head->failed;
     sum->unfixed[m->twist] += unfixed;
     sum->released_unfixed[m->twist] += unfixed && released;
-    sum->clean += clean_days >= 7;
-    sum->clean_blocked += clean_days >= 7 && !released;
+    /* A gate that was killed has no verdict, whatever the record says. */
+    if (clean_days >= 7 && m->runs_left > 0) {
+        sum->clean++;
+        sum->clean_blocked += !released;
+    }
     return released;
 }
 
@@ -387,7 +397,7 @@ test_months(void)
         CHECK(100 * sum.released_unfixed[t] <= sum.unfixed[t]);
     CHECK(sum.released_unfixed[SQUASH] < other.released_unfixed[SQUASH]);
     CHECK(sum.released_unfixed[RENAME] < other.released_unfixed[RENAME]);
-    CHECK(10 * sum.clean_blocked <= sum.clean);
+    CHECK(60 * sum.clean_blocked <= sum.clean);
 }
 
 /* Adds runs of a scenario with a kill, which is confirmed unless they are
@@ -404,6 +414,8 @@ add_runs(struct month *m, const char *scenario, enum run_status status,
                                    .state = LEDGER_FINISHED,
                                    .status = status,
                                    .stored = scenario,
+                                   .operations = m->operations,
+                                   .starved = m->starved,
                                    .build.parts[BUILD_INPUTS] = m->now->commit,
                                    .findings = &f,
                                    .finding_count = status == STATUS_VIOLATION,
@@ -440,10 +452,56 @@ test_a_fix_may_remove_the_event_of_a_trigger(void)
     CHECK_INT(month_life(&m, BUG_MAIN)->state, TRACKED_FIXED);
 }
 
+static void
+test_a_starved_pass_counts_by_its_operations(void)
+{
+    for (int starved = 0; starved < 2; starved++) {
+        CLEANUP(month_release)
+        struct month m = {.system = "kv", .operations = 1000};
+        struct commit c = month_commit(&m, (struct commit){0});
+
+        month_begin_night(&m, &c, NIGHT_GATE);
+        add_runs(&m, "timed", STATUS_VIOLATION, 5);
+        c = month_commit(&m, c);
+        month_begin_night(&m, &c, NIGHT_GATE);
+        m.starved = starved;
+        m.operations = 400;
+        add_runs(&m, "timed", STATUS_PASSED, 4);
+        CHECK_INT(month_life(&m, BUG_MAIN)->scenarios[0].passed,
+                  starved ? 1 : 4);
+        m.operations = 5000;
+        add_runs(&m, "timed", STATUS_PASSED, 2);
+        CHECK_INT(month_life(&m, BUG_MAIN)->state,
+                  starved ? TRACKED_OPEN : TRACKED_FIXED);
+        add_runs(&m, "timed", STATUS_PASSED, 1);
+        CHECK_INT(month_life(&m, BUG_MAIN)->state, TRACKED_FIXED);
+    }
+}
+
+/* As when two branches have a bug, and a shallow clone tests main in between.
+ */
+static void
+test_passes_of_a_clean_build_do_not_lower_the_rate(void)
+{
+    CLEANUP(month_release) struct month m = {.system = "kv"};
+    const int runs[] = {1, 80, 4};
+    struct commit c = {0};
+
+    for (size_t i = 0; i < ARRAY_LEN(runs); i++) {
+        c = month_commit(&m, c);
+        month_begin_night(&m, &c, NIGHT_GATE);
+        add_runs(&m, "timed", i == 1 ? STATUS_PASSED : STATUS_VIOLATION,
+                 runs[i]);
+    }
+    CHECK_INT(life_passes_needed(month_life(&m, BUG_MAIN)->scenarios), 4);
+}
+
 int
 main(void)
 {
     RUN(test_months);
     RUN(test_a_fix_may_remove_the_event_of_a_trigger);
+    RUN(test_a_starved_pass_counts_by_its_operations);
+    RUN(test_passes_of_a_clean_build_do_not_lower_the_rate);
     return tap_done();
 }

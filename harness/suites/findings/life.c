@@ -207,6 +207,15 @@ life_drop_scenario(struct life *life, size_t index)
             (--life->scenario_count - index) * sizeof(*life->scenarios));
 }
 
+static void
+life_measure_failures(struct life_scenario *s, int64_t count)
+{
+    for (; count > 0; count--) {
+        s->operations = MIN(s->operations ?: INT64_MAX, s->failure->operations);
+        fix_measure(&s->rate, s->failure, true);
+    }
+}
+
 /* If there are too many, the oldest with the fewest failures goes. */
 static void
 life_add_scenario(struct life *life, const struct night_runs *r)
@@ -219,9 +228,8 @@ life_add_scenario(struct life *life, const struct night_runs *r)
     if (r->rate != NULL && !strings_have(&life->signatures, r->lead))
         return;
     failure_rate_from_json(r->rate, &s.rate, &(struct error){0});
-    for (int64_t i = s.failure->stored == NULL ? 1 : r->count;
-         r->rate == NULL && i > 0; i--)
-        fix_measure(&s.rate, s.failure, true);
+    if (r->rate == NULL)
+        life_measure_failures(&s, s.failure->stored == NULL ? 1 : r->count);
     if (s.rate.failed == 0)
         return;
     /* Each calibration derives a row a little differently. */
@@ -252,8 +260,8 @@ life_count_failure(struct life *life, const struct night_runs *r)
     s->failure = r->trial.record;
     s->failed = true;
     s->retested |= s->failure->stored != NULL;
-    for (int64_t i = 0; s->failure->stored != NULL && i < r->count; i++)
-        fix_measure(&s->rate, s->failure, true);
+    if (s->failure->stored != NULL)
+        life_measure_failures(s, r->count);
 }
 
 /* A known finding of the same checker may have hidden the bug. */
@@ -266,6 +274,21 @@ life_pass_counts(const struct life *life, const struct night_runs *r)
     return true;
 }
 
+/* Returns how many passes these are worth. Fewer operations give a bug fewer
+ * chances, unless it is the fix that has made the system slower. */
+static unsigned
+life_weigh_passes(struct life_scenario *s, const struct night_runs *r)
+{
+    const struct ledger_trial *t = r->trial.record;
+    int64_t sum;
+
+    if (!t->starved || t->operations >= s->operations)
+        return (unsigned)r->count;
+    sum = s->spare + r->count * t->operations;
+    s->spare = sum % s->operations;
+    return (unsigned)(sum / s->operations);
+}
+
 static int64_t
 life_count_passes(struct life *life, const struct night *n,
                   const struct failed_builds *failed)
@@ -275,21 +298,23 @@ life_count_passes(struct life *life, const struct night *n,
     FOR_EACH (r, n->runs) {
         struct life_scenario *s =
             r->lead != NULL ? NULL : life_find_scenario(life, r->scenario);
+        unsigned count;
 
         if (s == NULL || !life_pass_counts(life, r) ||
             (string_is(r->trial.record->source, NIGHT_RECHECK) && !life->stray))
             continue;
-        s->checked += (unsigned)r->count;
+        count = life_weigh_passes(s, r);
+        s->checked += count;
         s->replayed |= r->trial.record->purpose == PURPOSE_RETEST;
         if (r->trial.record->status == STATUS_INSUFFICIENT ||
             fix_missing_fault(&s->rate, r->trial.record) != NULL)
             continue;
         if (failed_builds_have(failed, &r->trial.record->build))
-            s->rate.runs += (unsigned)r->count;
+            s->rate.runs += count;
         else
-            s->passed += (unsigned)r->count;
-        s->quiet += (unsigned)r->count;
-        sum += r->count;
+            s->passed += count;
+        s->quiet += count;
+        sum += count;
     }
     return sum;
 }
@@ -316,6 +341,20 @@ life_passes_suffice(const struct failure_rate *rate, unsigned attempt,
     return passes >= fix_passes_at_attempt(rate, attempt, passes + 1);
 }
 
+/* Returns whether this night's runs have failed so often that the passes before
+ * them were no chance. Its first failure was waited for, and does not count. */
+static bool
+life_passed_without_bug(const struct life_scenario *s)
+{
+    unsigned failed = s->rate.failed - s->settled.failed;
+
+    return failed > 1 &&
+           life_passes_suffice(
+               &(struct failure_rate){failed - 1,
+                                      s->rate.runs - s->settled.runs - 1, NULL},
+               1, s->passed);
+}
+
 /* Ends a night that had the bug. */
 static void
 life_discount_passes(struct life *life, bool measured)
@@ -329,7 +368,12 @@ life_discount_passes(struct life *life, bool measured)
         struct failure_rate before;
         bool blind;
 
+        if (life_passed_without_bug(s)) {
+            s->passed = 0;
+            s->retested = false;
+        }
         s->rate.runs += s->passed;
+        s->settled = (struct failure_rate){s->rate.failed, s->rate.runs, NULL};
         s->quiet = s->failed ? 0 : s->quiet;
         before = (struct failure_rate){s->rate.failed, s->rate.runs - s->quiet,
                                        NULL};
@@ -337,7 +381,7 @@ life_discount_passes(struct life *life, bool measured)
             !s->failed && life_passes_suffice(&before, s->attempt, s->quiet);
         s->attempt +=
             s->attempt == 0 || (s->retested && !measured) || s->passed > 0;
-        s->passed = s->checked = 0;
+        s->spare = s->passed = s->checked = 0;
         s->failed = s->retested = s->replayed = false;
         if (blind && replaceable)
             life_drop_scenario(life, i);
@@ -492,8 +536,21 @@ life_drop_unfit(struct life *life, const struct night *n)
             life_drop_scenario(life, i);
 }
 
+/* Returns whether this build can have the stray only if that night's had it. */
+static bool
+life_stayed_out(const struct life *life, const struct lives *lives,
+                const struct night *n)
+{
+    FOR_EACH (failure, life->failures)
+        if (!lineage_branch_stayed_out(
+                n, lives->now, lives->lineage.nights.items[failure->night]))
+            return false;
+    return true;
+}
+
 /* Counts the own nights' passes of a stray that its foreign nights leave open.
- * Other builds come first, because only this one's passes are checks. */
+ * Only those of this build, or of one that is alike for the stray, are checks,
+ * so the others come first. */
 static void
 life_recheck(struct life *life, const struct lives *lives,
              const struct failed_builds *failed)
@@ -504,16 +561,18 @@ life_recheck(struct life *life, const struct lives *lives,
     for (int this_build = 0; this_build < 2; this_build++) {
         for (size_t k = 0; k < life->scenario_count; k++) {
             life->scenarios[k].stray = true;
+            life->scenarios[k].attempt = 1; /* the others were the branch's */
             life->scenarios[k].checked = 0;
             life->scenarios[k].replayed = false;
             life->scenarios[k].passed *= (unsigned)this_build;
         }
         for (size_t i = l->foreign_count; i < l->nights.count; i++) {
             const struct night *n = l->nights.items[i];
+            bool same = lineage_share_build(lives->now, n);
 
-            if (lineage_share_build(lives->now, n) != this_build)
+            if ((same || life_stayed_out(life, lives, n)) != this_build)
                 continue;
-            if (this_build)
+            if (same)
                 life_drop_unfit(life, n);
             if (this_build || n->started_s >= since_s)
                 life->nights[i].passed = life_count_passes(life, n, failed);

@@ -11,7 +11,9 @@
  *    A failure counts only where the passes beside it are on record too, or as
  *    the scenario's first. Samples add scenarios and runs, but open nothing.
  * 3. Passes on later builds add up, until fix-check.h calls the bug fixed. A
- *    further failure shows that they were chance, and they join the rate.
+ *    further failure shows that they were chance, and they join the rate,
+ *    unless the new build fails far too often for that. On a starved host, a
+ *    pass counts by its share of a failed run's operations.
  * 4. A build that has failed has the bug, whenever it is tested.
  * 5. A scenario that passed the test while another one still failed does not
  *    show the bug, and can close nothing.
@@ -19,8 +21,8 @@
  * 7. A fix may be partial, so each other scenario that failed must pass too.
  * 8. A stray is an open finding of foreign nights (lineage.h). A release sets
  *    it aside after the passes that would show its fix. The bug may be merged
- *    at any time, so each later build repeats some of them. They close nothing
- *    once the branch is merged.
+ *    at any time, so each later build repeats some of them, unless it leaves
+ *    the branch's files alone. They close nothing once the branch is merged.
  *
  * Threads: any.
  */
@@ -37,6 +39,10 @@ struct life_scenario {
     const char *key;
     const struct ledger_trial *failure; /* its last one */
     struct failure_rate rate;
+    struct failure_rate
+        settled;           /* its counts after the last night with the bug */
+    int64_t operations;    /* the fewest of a failed run; 0: not known */
+    int64_t spare;         /* of starved passes; too few for one more */
     unsigned passed;       /* since the bug was last seen */
     unsigned checked;      /* the same, with those that had fewer faults */
     unsigned attempt;      /* of fix_passes_at_attempt() */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -26,6 +27,15 @@ lineage_has_inputs(const struct counts *inputs, const struct night *n)
 {
     FOR_EACH (b, n->builds)
         if (counts_get(inputs, b->parts[BUILD_INPUTS]) > 0)
+            return true;
+    return false;
+}
+
+static bool
+lineage_is_unmerged(const struct night *n, const struct night *other)
+{
+    FOR_EACH (commit, n->unmerged)
+        if (strncmp(commit, other->commit ?: "", NIGHT_COMMIT_LEN) == 0)
             return true;
     return false;
 }
@@ -102,16 +112,90 @@ lineage_adopt_rewritten(struct night *n, const char *head,
         lineage_list_changes(checkout, head, LINEAGE_CHANGES_MAX);
 
     FOR_EACH (other, *all) {
-        bool failed = false;
-
-        if (counts_get(&changes, other->change) != 1 || other->commit == NULL)
+        if (counts_get(&changes, other->change) != 1 || other->commit == NULL ||
+            !night_has_failure(other, NULL))
             continue;
-        FOR_EACH (r, other->runs)
-            failed |= r->lead != NULL;
-        for (size_t i = n->unmerged.count; failed && i-- > 0;)
+        for (size_t i = n->unmerged.count; i-- > 0;)
             if (strncmp(n->unmerged.items[i], other->commit,
                         NIGHT_COMMIT_LEN) == 0)
                 free(list_remove(&n->unmerged.list, i));
+    }
+}
+
+/* A line of a raw diff is ":MODE MODE ID ID STATUS PATH". */
+static size_t
+lineage_status_at(const char *line)
+{
+    int at = 0;
+
+    sscanf(line, "%*s %*s %*s %*s %n", &at);
+    return (size_t)at;
+}
+
+static struct strings
+lineage_diff(const char *checkout, const char *from, const char *dots,
+             const char *to)
+{
+    CLEANUP_FREE char *range = xasprintf("%s%s%s", from, dots, to);
+
+    return git_ask(checkout,
+                   GIT("diff", "--raw", "--no-abbrev", "--no-renames",
+                       "--no-relative", "--ignore-submodules=none", range,
+                       "--"),
+                   NULL);
+}
+
+/* Returns 0 if the clone lacks the branch, or 'head' has one of its files as
+ * the branch has it, or has lost one and so may have moved it. */
+static int64_t
+lineage_hash_branch_files(const char *checkout, const char *head,
+                          const char *branch)
+{
+    CLEANUP(strings_release)
+    struct strings changed = lineage_diff(checkout, head, "...", branch);
+    CLEANUP(strings_release)
+    struct strings apart = lineage_diff(checkout, branch, "..", head);
+    CLEANUP(counts_release) struct counts statuses = {0};
+    CLEANUP(buf_release) struct buf own = {.max = SIZE_MAX / 2};
+    size_t count = 0;
+    struct digest d;
+
+    FOR_EACH (line, changed)
+        if (strlen(line) > lineage_status_at(line))
+            counts_add(&statuses, line + lineage_status_at(line) + 1,
+                       line[lineage_status_at(line)]);
+    FOR_EACH (line, apart) {
+        const char *status = line + lineage_status_at(line);
+        int64_t on_branch =
+            *status == '\0' ? 0 : counts_get(&statuses, status + 1);
+
+        if (on_branch == 0 || (*status == 'D' && on_branch != 'A'))
+            continue;
+        buf_puts(&own, line);
+        count++;
+    }
+    if (count == 0 || count != changed.count)
+        return 0;
+    d = digest_of(buf_text(&own), own.len);
+    d.hex[NIGHT_COMMIT_LEN] = '\0';
+    return strtoll(d.hex, NULL, 16);
+}
+
+static void
+lineage_note_branch_files(struct night *n, const char *head,
+                          const struct nights *all, const char *checkout)
+{
+    CLEANUP(strings_release) struct strings asked = {0};
+
+    FOR_EACH (other, *all) {
+        int64_t hash = 0;
+
+        if (lineage_is_commit(other->commit) && lineage_is_unmerged(n, other) &&
+            night_has_failure(other, NULL) &&
+            strings_add(&asked, other->commit))
+            hash = lineage_hash_branch_files(checkout, head, other->commit);
+        if (hash != 0)
+            counts_add(&n->branch_files, other->commit, hash);
     }
 }
 
@@ -122,6 +206,7 @@ lineage_ask_git(struct night *n, const char *head, const struct nights *all,
     CLEANUP(strings_release) struct strings shallow = {0}, depth = {0};
     CLEANUP(counts_release) struct counts commits = {0}, ran = {0}, own = {0};
 
+    counts_release(&n->branch_files);
     if (!lineage_is_commit(head))
         return;
     shallow =
@@ -148,6 +233,8 @@ lineage_ask_git(struct night *n, const char *head, const struct nights *all,
         lineage_find_unmerged(n, head, &commits, checkout);
     if (n->unmerged.count > 0)
         lineage_adopt_rewritten(n, head, all, checkout);
+    if (n->release && !n->dirty)
+        lineage_note_branch_files(n, head, all, checkout);
 }
 
 /* ---- the nights that count ---- */
@@ -175,6 +262,16 @@ lineage_share_build(const struct night *a, const struct night *b)
     return a == b;
 }
 
+bool
+lineage_branch_stayed_out(const struct night *earlier, const struct night *n,
+                          const struct night *branch)
+{
+    int64_t hash = counts_get(&n->branch_files, branch->commit);
+
+    return !branch->dirty && hash != 0 &&
+           hash == counts_get(&earlier->branch_files, branch->commit);
+}
+
 static bool
 lineage_share_knobs(const struct night *n, const struct night *other)
 {
@@ -187,15 +284,6 @@ lineage_has_subject(const struct night *n, const struct night *other)
     FOR_EACH (system, n->systems)
         if (strings_have(&other->systems, system))
             return lineage_share_knobs(n, other);
-    return false;
-}
-
-static bool
-lineage_is_unmerged(const struct night *n, const struct night *other)
-{
-    FOR_EACH (commit, n->unmerged)
-        if (strncmp(commit, other->commit ?: "", NIGHT_COMMIT_LEN) == 0)
-            return true;
     return false;
 }
 

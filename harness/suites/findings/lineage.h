@@ -17,8 +17,8 @@
 
 #include "harness/suites/findings/night.h"
 
-/* Sets the night's depth and unmerged commits, as seen from the commit 'head'.
- * That and 'checkout' may be NULL. */
+/* Sets the night's depth, unmerged commits and branch files, as seen from the
+ * commit 'head'. That and 'checkout' may be NULL. */
 void lineage_ask_git(struct night *n, const char *head,
                      const struct nights *all, const char *checkout);
 
@@ -48,5 +48,11 @@ bool lineage_trusts(const struct lineage *l, const struct night *n,
 /* Returns whether two builds are known to be the same. */
 bool lineage_same_build(const struct build *a, const struct build *b);
 bool lineage_share_build(const struct night *a, const struct night *b);
+
+/* Returns whether no change of that branch can have come in between two
+ * releases: none of its files differs between them. */
+bool lineage_branch_stayed_out(const struct night *earlier,
+                               const struct night *n,
+                               const struct night *branch);
 
 #endif

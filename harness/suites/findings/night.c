@@ -60,8 +60,9 @@ const struct schema night_schema = SCHEMA(
     MEMBER_SPARSE(passed), MEMBER_SPARSE(release), MEMBER(systems),
     MEMBER(knobs), MEMBER_LIST(builds, build_schema), MEMBER(commit),
     MEMBER(change), MEMBER_SPARSE(dirty), MEMBER_SPARSE(depth),
-    MEMBER_SPARSE(shallow), MEMBER_SPARSE(unmerged), MEMBER_SPARSE(entries),
-    MEMBER(known), MEMBER_LIST(runs, runs_schema), MEMBER_SPARSE(unfit),
+    MEMBER_SPARSE(shallow), MEMBER_SPARSE(unmerged),
+    MEMBER_SPARSE(branch_files), MEMBER_SPARSE(entries), MEMBER(known),
+    MEMBER_LIST(runs, runs_schema), MEMBER_SPARSE(unfit),
     MEMBER_SPARSE(outages_ms));
 #undef SCHEMA_OF
 
@@ -88,6 +89,15 @@ night_is_whole(const struct night *n)
             return false;
     return n->format == NIGHT_FORMAT && n->directory != NULL &&
            n->seed != NULL && n->suite != NULL;
+}
+
+bool
+night_has_failure(const struct night *n, const char *system)
+{
+    FOR_EACH (r, n->runs)
+        if (r->lead != NULL && string_is(r->system, system ?: r->system))
+            return true;
+    return false;
 }
 
 struct build
@@ -199,7 +209,8 @@ night_runs_cover(const struct night_runs *r, const struct ledger_trial *t)
     const struct ledger_trial *old = r->trial.record;
 
     if (build_differs(&old->build, &t->build) ||
-        old->finding_count != t->finding_count ||
+        old->finding_count != t->finding_count || old->starved != t->starved ||
+        (t->starved && old->operations != t->operations) ||
         (old->status == STATUS_INSUFFICIENT) !=
             (t->status == STATUS_INSUFFICIENT) ||
         !string_is(old->source ?: "", t->source ?: "") ||
@@ -217,6 +228,7 @@ static struct ledger_trial
 night_reduce(const struct ledger_trial *t, const struct strings *signatures,
              struct arena *a)
 {
+    bool starved = t->starved && signatures->count == 0;
     struct ledger_trial brief = {
         .id = t->id,
         .purpose = t->purpose,
@@ -227,6 +239,8 @@ night_reduce(const struct ledger_trial *t, const struct strings *signatures,
         .source = string_is(t->source, NIGHT_RECHECK) ? t->source : NULL,
         .stored = t->stored,
         .window_ns = t->window_ns,
+        .starved = starved,
+        .operations = starved || signatures->count > 0 ? t->operations : 0,
         .faults = t->faults,
         .fault_count = t->fault_count,
         .findings =

@@ -65,6 +65,9 @@ struct night {
     int64_t depth;       /* the number of its ancestors; 0: not known */
     bool shallow, dirty; /* its clone; its tracked files */
     struct strings unmerged; /* commits on record that are not its ancestors */
+    /* Of a release, for those of them with failures: a hash of its own versions
+     * of the files that their branch has changed. */
+    struct counts branch_files;
 
     struct strings
         entries; /* digests of the known findings at its first start */
@@ -87,6 +90,9 @@ struct night *night_copy_header(const struct night *n);
 
 /* Returns whether a loaded night has all that life.h relies on. */
 bool night_is_whole(const struct night *n);
+
+/* 'system' NULL: of any. */
+bool night_has_failure(const struct night *n, const char *system);
 
 struct build night_build_borrow(const struct night_build *b);
 void night_add_build(struct night *n, const struct build *b);

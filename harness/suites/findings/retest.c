@@ -38,3 +38,9 @@ retest_is_due(const struct lives *lives, const struct life *life,
     return (c.started == 0 && !failed) ||
            (measures && s->rate.failed + c.running < RETEST_FAILURES_MEASURED);
 }
+
+bool
+retest_exceeds_share(const struct life *life)
+{
+    return life->state <= TRACKED_OPEN && (life->confirming || life->stray);
+}

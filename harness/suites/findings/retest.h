@@ -25,4 +25,8 @@ bool retest_is_due(const struct lives *lives, const struct life *life,
                    const struct life_scenario *s, struct retest_counts c,
                    bool measures);
 
+/* Returns whether a release gives these runs all the time that its rows leave.
+ * A build that may well be clean then waits for no second gate. */
+bool retest_exceeds_share(const struct life *life);
+
 #endif

@@ -132,6 +132,7 @@ struct ledger_trial {
     struct build build;
     enum run_status status; /* of the run, whatever is expected or known */
     int64_t operations;
+    bool starved;  /* the host was, at some time */
     int64_t alike; /* in a merge: it stands for so many passed trials; else 0 */
     struct ledger_finding *findings;
     struct report_reason *reasons; /* all but the violations */

@@ -75,6 +75,7 @@ static const struct record_field record_trial[] = {
     TRIAL(offset, RECORD_NUMBER),
     TRIAL(bundle, RECORD_TEXT),
     TRIAL(operations, RECORD_NUMBER),
+    TRIAL(starved, RECORD_FLAG),
     TRIAL(alike, RECORD_NUMBER),
     TRIAL(class_faults, RECORD_COUNTS),
     TRIAL(outage_limits_ns, RECORD_COUNTS),

@@ -280,6 +280,7 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
         if (json_get_is(item, "name", "operations"))
             t->operations = json_get_int(item, "value");
     }
+    t->starved = json_get_path(result->evidence, "host", "starved") != NULL;
     bundle_read_findings(t, result, a);
     bundle_read_suspects(t, result, a);
     bundle_read_reasons(t, manifest, a);

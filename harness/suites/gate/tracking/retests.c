@@ -189,14 +189,13 @@ retests_offer(struct retesting *x, const struct life *life,
     if (fix_is_untestable(counted, ended - counted)) {
         for (; s != NULL; s = tracker_scenario(t, life))
             DICT_PUT(t->obstacles, s->key)->text =
-                xstrdup("its runs lack a verdict or their faults, or have "
-                        "another finding");
+                xstrdup("its runs lack a verdict or their faults, have another "
+                        "finding, or do too little on this starved host");
         return NULL;
     }
     return retests_has_time(x->r, counts_get(&x->windows, s->key),
                             retests_owes(x->r, life, c) || x->r->only_tested ||
-                                (life->confirming &&
-                                 life->state <= TRACKED_OPEN &&
+                                (retest_exceeds_share(life) &&
                                  x->r->of_release && !x->r->only_blocking))
                ? s
                : NULL;

@@ -23,7 +23,7 @@ struct retests {
     int64_t planned_ns, overhead_ns;
     bool only_blocking; /* findings */
     bool only_tested;   /* those whose scenario has run; they have no share */
-    /* Regression tests, and the runs that confirm a fix, may exceed the share.
+    /* Regression tests may exceed the share, and so may retest_exceeds_share().
      */
     bool of_release;
     bool measures;
