@@ -113,17 +113,14 @@ target_system_value(const struct target *t, const json_t *own)
                              t->knobs);
 }
 
-int
-target_save_scenario(const struct target *t, const json_t *definition,
-                     const char *path, struct error *err)
+void
+target_fold(const struct target *t, json_t *root)
 {
     static const char *const sizes[] = {NODE_SIZE_KEYS};
-    json_auto_t *root = json_deep_copy(definition);
-    json_t *system = target_system_value(t, json_object_get(root, "system"));
-    CLEANUP_FREE char *text = NULL;
 
-    system_paths_make_portable(system, path, true);
-    json_object_set_new(root, "system", system);
+    json_object_set_new(
+        root, "system",
+        target_system_value(t, json_object_get(root, "system")));
     if (t->provider != NULL) {
         json_t *provider = json_pack("{s:s}", "name", t->provider);
 
@@ -135,6 +132,17 @@ target_save_scenario(const struct target *t, const json_t *definition,
     if (t->node_count != 0)
         json_object_set_new(root, "nodes",
                             json_integer((json_int_t)t->node_count));
+}
+
+int
+target_save_scenario(const struct target *t, const json_t *definition,
+                     const char *path, struct error *err)
+{
+    json_auto_t *root = json_deep_copy(definition);
+    CLEANUP_FREE char *text = NULL;
+
+    target_fold(t, root);
+    system_paths_make_portable(json_object_get(root, "system"), path, true);
     text = json_dumps(root, JSON_INDENT(2) | JSON_REAL_PRECISION(15));
     return file_write_atomic(path, text, strlen(text), 0644, err);
 }

@@ -24,8 +24,10 @@ struct target {
  */
 int target_apply(const struct target *t, struct scenario *s, struct error *err);
 
-/* Saves a scenario into an output directory, so that it runs on the target
- * without options. The URI is left out: it may hold a secret. */
+/* Changes a scenario so that it runs on the target without options. The URI is
+ * left out: it may hold a secret. */
+void target_fold(const struct target *t, json_t *root);
+/* Saves such a copy into an output directory. */
 int target_save_scenario(const struct target *t, const json_t *definition,
                          const char *path, struct error *err);
 

@@ -75,7 +75,10 @@ def test_a_bundle_from_another_host_tests_this_checkout(w: World) -> None:
     done = w.run("bisect ../download --build 'sh build'", PASSED, where="kv")
     assert f"first bad commit, with 99 % confidence: {ids[1][:10]} Commit c1" in done.out
     assert f"of {w.home}\n" in done.err and "\x1b" not in done.out
-    assert all("7" in t["options"] and "--plan" in t["options"] for t in w.trials()[1:])
+    repeated = w.load("kv/runs/bisects/*/scenario.yaml")
+    assert repeated["workload"]["clients"] == 7, repeated
+    assert [(f["fault"], f["optional"]) for f in repeated["nemesis"]["faults"]] == [
+        ("pause", False)], repeated
 
 
 def test_the_bundle_of_a_doubt_is_repeated_under_its_stall(w: World) -> None:

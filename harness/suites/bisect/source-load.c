@@ -8,37 +8,37 @@
 #include "artifacts/state-record.h"
 #include "base/json-get.h"
 #include "base/yaml.h"
+#include "harness/scenario/failure-rate.h"
 #include "harness/scenario/steps.h"
 #include "harness/scenario/system-path.h"
 #include "harness/suites/bisect/repository.h"
 #include "harness/suites/bisect/state.h"
-#include "harness/suites/jobs/pool.h"
+#include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/state.h"
+#include "systems/knobs.h"
 
-/* The scenario names the system, and the state has the plan with its window. */
+/* The record of findings knows a scenario by its text, so the name of its own
+ * provider changes nothing. */
 static void
-source_add_options(struct bisect_state *s, const json_t *words)
+source_fold_target(json_t *scenario, struct target target)
 {
-    for (size_t i = 0; i + 1 < json_array_size(words); i += 2) {
-        const char *name = json_string_value(json_array_get(words, i));
-        const char *value = json_string_value(json_array_get(words, i + 1));
+    const json_t *own = json_object_get(scenario, "provider");
 
-        if (name == NULL || value == NULL || string_is(name, "--system") ||
-            string_is(name, "--plan") ||
-            (s->plan != NULL && string_is(name, "--window")))
-            continue;
-        strings_append(&s->options, name);
-        strings_append(&s->options, value);
-    }
+    if (json_string_is(json_object_get(own, "name") ?: own,
+                       target.provider ?: ""))
+        target.provider = NULL;
+    target.system = NULL;
+    target_fold(&target, scenario);
 }
 
+/* Takes the scenario of that file, or NULL after an error. */
 static int
-source_load_scenario(struct bisect_state *s, const char *file,
-                     const char *other_system, struct error *err)
+source_set_scenario(struct bisect_state *s, json_t *scenario, const char *file,
+                    const char *other_system, struct error *err)
 {
     json_t *system;
 
-    s->scenario = yaml_load_file(file, err);
+    s->scenario = scenario;
     if (s->scenario == NULL)
         return -1;
     if (json_object_get(s->scenario, "workload") == NULL)
@@ -65,6 +65,51 @@ source_load_scenario(struct bisect_state *s, const char *file,
     return 0;
 }
 
+/* Returns the scenario with the bundle's plan as its schedule, or NULL. */
+static json_t *
+source_fold_plan(const json_t *scenario, const char *bundle,
+                 const json_t *manifest, struct error *err)
+{
+    json_auto_t *json = shrink_load_json(bundle, "plan.json", err);
+    json_t *evidence = json_object_get(scenario, "evidence"), *folded;
+    const struct search_case whole = {
+        .clients = (unsigned)strtoul(bundle_option(manifest, "clients") ?: "1",
+                                     NULL, 10)};
+    CLEANUP(plan_release) struct plan plan = {0};
+
+    if (json == NULL || plan_from_json(json, &plan, err) < 0)
+        return NULL;
+    /* Any faults of that number suffice. */
+    for (size_t i = 0; i < plan.entry_count; i++)
+        plan.entries[i].required &= json_object_get(evidence, "faults") == NULL;
+    folded = smaller_scenario(scenario, &plan, &whole);
+    json_object_del(folded, STEPS_KEY);
+    json_object_set(folded, "evidence", evidence);
+    return folded;
+}
+
+/* Returns a scenario that repeats the run without options, or NULL. Only such a
+ * one can become the retest of a finding. */
+static json_t *
+source_fold_bundle(const char *bundle, const char *file, const json_t *manifest,
+                   struct error *err)
+{
+    json_auto_t *scenario = yaml_load_file(file, err);
+    json_auto_t *knobs = knobs_from_words(json_object_get(manifest, "options"));
+
+    if (scenario == NULL)
+        return NULL;
+    json_object_del(scenario, FAILURE_RATE_KEY);
+    shrink_fold_load(scenario, manifest);
+    source_fold_target(scenario, (struct target){.provider = bundle_option(
+                                                     manifest, "provider"),
+                                                 .knobs = knobs});
+    return json_object_get(scenario, STEPS_KEY) != NULL &&
+                   bundle_option(manifest, "plan") == NULL
+               ? TAKE(scenario)
+               : source_fold_plan(scenario, bundle, manifest, err);
+}
+
 static int
 source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
                    struct error *err)
@@ -72,6 +117,7 @@ source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
     CLEANUP(arena_release) struct arena a = {0};
     json_auto_t *manifest = bundle_manifest(o->source);
     CLEANUP_FREE char *inputs = bundle_inputs(o->source);
+    const char *file = arena_printf(&a, "%s/scenario.yaml", inputs);
     struct ledger_trial t = {.bundle = o->source};
 
     if (manifest == NULL)
@@ -92,23 +138,19 @@ source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
             strings_add(&s->signatures, t.findings[i].signature);
     if (o->signature == NULL && !ledger_trial_violates(&t))
         ledger_trial_list_excused(&t, &s->signatures);
-    if (source_load_scenario(s, arena_printf(&a, "%s/scenario.yaml", inputs),
-                             o->target.system, err) < 0)
-        return -1;
-    if ((json_object_get(s->scenario, STEPS_KEY) == NULL ||
-         bundle_option(manifest, "plan") != NULL) &&
-        (s->plan = shrink_load_json(inputs, "plan.json", err)) == NULL)
-        return -1;
-    source_add_options(s, json_object_get(manifest, "options"));
-    return 0;
+    if (bundle_option(manifest, "bug") != NULL) {
+        strings_append(&s->options, "--bug");
+        strings_append(&s->options, bundle_option(manifest, "bug"));
+    }
+    return source_set_scenario(
+        s, source_fold_bundle(inputs, file, manifest, err), file,
+        o->target.system, err);
 }
 
 int
 bisect_state_new(struct bisect_state *s, const struct bisect_options *o,
                  struct error *err)
 {
-    struct job given = {.target = o->target};
-    json_auto_t *words = json_array();
     struct stat st;
     char now[21];
 
@@ -122,12 +164,11 @@ bisect_state_new(struct bisect_state *s, const struct bisect_options *o,
                          o->source);
     if (S_ISDIR(st.st_mode)
             ? source_load_bundle(s, o, err) < 0
-            : source_load_scenario(s, o->source, o->target.system, err) < 0)
+            : source_set_scenario(s, yaml_load_file(o->source, err), o->source,
+                                  o->target.system, err) < 0)
         return -1;
     if (o->signature != NULL)
         strings_add(&s->signatures, o->signature);
-    given.target.uri = NULL; /* it may hold a secret */
-    job_add_options(&given, words);
-    source_add_options(s, words);
+    source_fold_target(s->scenario, o->target);
     return repository_find_ends(s, o->good, o->bad ?: "HEAD", err);
 }

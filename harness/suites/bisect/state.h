@@ -24,8 +24,8 @@ struct bisect_state {
     char *bad, *good;          /* ids; 'good' may be NULL */
     char *build;               /* a shell command, or NULL */
     json_t *scenario;          /* its system lies in 'checkout' */
-    json_t *plan;              /* the faults of a bundle, or NULL */
-    struct strings options;    /* of 'ordeal run' */
+    json_t *plan;              /* of a bundle; only older releases set it */
+    struct strings options;    /* of 'ordeal run', that no scenario can have */
     struct strings signatures; /* none: those that the bad commit shows */
     struct strings tried;      /* ids, by the ledger's rows */
     char *worktree;            /* of the last start */

@@ -92,24 +92,16 @@ shrink_options(const json_t *manifest, const struct target *target)
     return options;
 }
 
-static void
-shrink_set_options(json_t *scenario, const json_t *options)
+void
+shrink_fold_load(json_t *scenario, const json_t *manifest)
 {
-    const char *rate = json_get_string(options, "rate");
+    const char *rate = bundle_option(manifest, "rate");
     json_t *workload = json_object_get(scenario, "workload");
-    json_t *system = json_object_get(options, "system");
-    json_t *knobs = target_kept_knobs(
-        json_string_value(system), json_get_path(scenario, "system", "knobs"));
 
     json_object_update_new(
-        scenario,
-        json_pack("{s:o*, s:O*, s:O*, s:O*}", "system",
-                  knobs == NULL
-                      ? json_incref(system)
-                      : json_pack("{s:O, s:o}", "name", system, "knobs", knobs),
-                  "provider", json_object_get(options, "provider"), "liveness",
-                  json_object_get(options, "liveness"), "disk_model",
-                  json_object_get(options, "disk-model")));
+        scenario, json_pack("{s:s*, s:s*}", "liveness",
+                            bundle_option(manifest, "liveness"), "disk_model",
+                            bundle_option(manifest, "disk-model")));
     if (rate == NULL)
         return;
     if (json_is_string(workload)) {
@@ -117,6 +109,21 @@ shrink_set_options(json_t *scenario, const json_t *options)
         json_object_set_new(scenario, "workload", workload);
     }
     json_object_set_new(workload, "rate", json_real(strtod(rate, NULL)));
+}
+
+static void
+shrink_set_target(json_t *scenario, const json_t *options)
+{
+    json_t *system = json_object_get(options, "system");
+    json_t *knobs = target_kept_knobs(
+        json_string_value(system), json_get_path(scenario, "system", "knobs"));
+
+    json_object_update_new(
+        scenario, json_pack("{s:o*, s:O*}", "system",
+                            knobs == NULL ? json_incref(system)
+                                          : json_pack("{s:O, s:o}", "name",
+                                                      system, "knobs", knobs),
+                            "provider", json_object_get(options, "provider")));
 }
 
 /* Applies the run's --knob options. */
@@ -136,14 +143,17 @@ shrink_set_knobs(json_t *scenario, const json_t *manifest)
 }
 
 static json_t *
-shrink_scenario(const char *bundle, const json_t *options, struct error *err)
+shrink_scenario(const char *bundle, const json_t *manifest,
+                const json_t *options, struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", bundle);
     json_t *scenario = yaml_load_file(path, err);
 
+    if (scenario == NULL)
+        return NULL;
     json_object_del(scenario, FAILURE_RATE_KEY);
-    if (scenario != NULL)
-        shrink_set_options(scenario, options);
+    shrink_set_target(scenario, options);
+    shrink_fold_load(scenario, manifest);
     return scenario;
 }
 
@@ -152,7 +162,7 @@ shrink_bundle_scenario(const char *bundle, const json_t *manifest,
                        struct error *err)
 {
     json_auto_t *options = shrink_options(manifest, &(struct target){0});
-    json_t *scenario = shrink_scenario(bundle, options, err);
+    json_t *scenario = shrink_scenario(bundle, manifest, options, err);
 
     shrink_set_knobs(scenario, manifest);
     json_object_del(scenario, STEPS_KEY); /* callers add a schedule */
@@ -399,7 +409,7 @@ shrink_state_from_bundle(struct shrink_state *s, const struct shrink_options *o,
                          o->bundle);
     if (manifest == NULL || shrink_plan(o, &plan, err) < 0 ||
         (checkers = shrink_checkers(manifest, o->checker, err)) == NULL ||
-        (scenario = shrink_scenario(inputs, options, err)) == NULL ||
+        (scenario = shrink_scenario(inputs, manifest, options, err)) == NULL ||
         shrink_drop_steps(scenario, err) < 0)
         return -1;
     if (o->signature != NULL && !shrink_has_signature(o, manifest))

@@ -426,11 +426,11 @@ repeat_record_sample(const struct repeat *r)
     struct sample s = {.kind = SAMPLE_REPEAT,
                        .dir = r->pool.dir,
                        .output = o->output,
-                       .system = o->target.system};
+                       .system = o->target.system,
+                       .knobs = o->target.knobs};
     struct error ignored = {0}; /* the runs have loaded it */
 
-    if (o->scenario == NULL || o->bug != NULL ||
-        json_object_size(o->target.knobs) > 0)
+    if (o->scenario == NULL || o->bug != NULL)
         return;
     s.scenario = scenario_load_for(o->scenario, o->target.system, &ignored);
     if (s.scenario == NULL || repeat_changing_option(o, s.scenario) != NULL ||

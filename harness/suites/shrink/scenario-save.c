@@ -83,6 +83,8 @@ smaller_entry(const struct plan_entry *e, unsigned repeat)
                             e->duration_ns *
                                 percents[repeat % ARRAY_LEN(percents)] / 100)));
     json_object_set(entry, "until", e->until);
+    if (e->required)
+        json_object_set_new(entry, "optional", json_false());
     if (e->has_wait)
         json_object_set_new(entry, "wait", smaller_duration(e->wait_ns));
     if (e->label[0] != '\0')

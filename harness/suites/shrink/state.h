@@ -71,6 +71,9 @@ struct shrink_state {
 json_t *shrink_bundle_scenario(const char *bundle, const json_t *manifest,
                                struct error *err);
 
+/* Gives a scenario the rate, liveness and disk model of that run. */
+void shrink_fold_load(json_t *scenario, const json_t *manifest);
+
 /* Returns whether its file operations can be held and recorded. */
 bool shrink_sees_files(const json_t *scenario);
 

@@ -11,6 +11,7 @@
 #include "harness/suites/gate/tracking/sample.h"
 #include "harness/suites/gate/tracking/tracker.h"
 #include "harness/trial/trial.h"
+#include "systems/knobs.h"
 
 #define SAMPLE_LABEL_WIDTH 8
 
@@ -20,8 +21,10 @@ sample_store_scenario(struct night_store *store, const struct sample *s)
 {
     CLEANUP(stored_scenarios_release)
     struct stored_scenarios all = stored_scenarios_of(store, NULL);
-    CLEANUP_FREE char *text = trial_scenario_text(&(struct trial_spec){
-        .scenario = s->scenario, .system_option = s->system});
+    CLEANUP_FREE char *text =
+        trial_scenario_text(&(struct trial_spec){.scenario = s->scenario,
+                                                 .system_option = s->system,
+                                                 .knob_options = s->knobs});
     json_auto_t *root =
         yaml_load_text("", text, strlen(text), &(struct error){0});
 
@@ -29,6 +32,28 @@ sample_store_scenario(struct night_store *store, const struct sample *s)
     return xstrdup_or_null(
                stored_scenarios_find(&all, root, s->scenario->window_ns))
                ?: night_store_put_file(store, root);
+}
+
+/* Findings belong to a choice of --knob, which a scenario has only among its
+ * own knobs. Returns the largest choice with a finding that it fits, or NULL.
+ */
+static json_t *
+sample_find_choice(const struct night_store *store, const struct scenario *s)
+{
+    const json_t *own = json_object_get(s->system_params, KNOBS_KEY);
+    json_t *best = NULL, *value;
+    const char *name;
+
+    FOR_EACH (stored, store->nights) {
+        const struct night *n = stored->night;
+        bool fits = n->kind != NIGHT_SAMPLE && night_has_failure(n, s->system);
+
+        json_object_foreach (n->knobs, name, value)
+            fits &= json_equal(value, json_object_get(own, name));
+        if (fits && json_object_size(n->knobs) > json_object_size(best))
+            best = n->knobs;
+    }
+    return best;
 }
 
 static void
@@ -70,8 +95,10 @@ sample_night(struct night_store *store, const struct night_source *source)
     if (s->commit != NULL)
         string_set(&n->commit, s->commit);
     strings_add(&n->systems, s->scenario->system);
-    if (old == NULL)
+    if (old == NULL) {
+        n->knobs = json_incref(sample_find_choice(store, s->scenario));
         night_note_entries(n, source->known);
+    }
     FOR_EACH (t, s->trials)
         sample_add_trial(n, *t, source, key);
     return n;
@@ -81,9 +108,8 @@ static bool
 sample_is_wanted(const struct night_store *store, const char *system)
 {
     FOR_EACH (stored, store->nights)
-        FOR_EACH (r, stored->night->runs)
-            if (r->lead != NULL && string_is(r->system, system))
-                return true;
+        if (night_has_failure(stored->night, system))
+            return true;
     return false;
 }
 

@@ -18,6 +18,7 @@ struct sample {
     const char *dir, *output;
     struct scenario *scenario; /* owned; NULL: it did not load */
     const char *system;        /* of --system, or NULL */
+    json_t *knobs;             /* of --knob, or NULL */
     const char *commit;        /* NULL: that of the system's checkout */
     /* None of them may have been chosen for its result. */
     LIST_OF(const struct ledger_trial) trials;
