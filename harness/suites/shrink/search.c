@@ -72,7 +72,7 @@ struct search {
     size_t step;                 /* within the stage */
     struct search_fault *faults; /* or NULL */
     unsigned repeats_max;
-    bool tight, minimal, hurried, no_margins, few_repeats;
+    bool tight, minimal, hurried, no_margins, few_repeats, no_pooling;
     bool strengthens;
     bool hasty; /* SEARCH_BASE gives up early, for stronger cases are untried */
     unsigned allowed; /* enum strength */
@@ -208,6 +208,12 @@ void
 search_omit_margins(struct search *s)
 {
     s->no_margins = true;
+}
+
+void
+search_omit_pooling(struct search *s)
+{
+    s->no_pooling = true;
 }
 
 void
@@ -1120,7 +1126,7 @@ search_repeats(const struct search *s)
                         (!s->strengthens || o.runs >= SEARCH_RECUR_RUNS)))
         return 1;
     share = o.hits / (o.runs + luck);
-    if (!s->few_repeats)
+    if (!s->no_pooling)
         share =
             fmin(share, (o.hits + SEARCH_POOL_RUNS *
                                       search_pooled_share(s, &s->cases[best])) /

@@ -145,6 +145,9 @@ void search_describe(struct search *s, const struct search_fault *faults,
 /* Call it first, or never: shrinks of formats 1 and 2 have neither
  * SEARCH_MARGIN nor SEARCH_RECUR. */
 void search_omit_margins(struct search *s);
+/* Call it first, or never: before format 7, only the result's own runs decide
+ * how often it is repeated. */
+void search_omit_pooling(struct search *s);
 /* Call it after search_describe(), or never: shrinks before format 6 repeat
  * their result less often. */
 void search_limit_repeats(struct search *s);

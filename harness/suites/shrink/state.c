@@ -174,6 +174,8 @@ shrink_state_search(const struct shrink_state *s, struct error *err)
     free(whole.ms);
     if (s->format < 3)
         search_omit_margins(search);
+    if (s->format < 7)
+        search_omit_pooling(search);
     if (s->format > 4)
         search_simplify(search, (unsigned)s->settings.all.count);
     if (s->format > 1)

@@ -449,18 +449,20 @@ test_kinds_and_repeats(void)
 
 /* Returns how often the result repeats a fault that failed in 2 of 7 runs. */
 static unsigned
-repeats_of_race(bool format_5)
+repeats_of_race(int format, enum search_stage until)
 {
     uint32_t ms = 1000;
     struct search *s = search_of(&ms, 1, 3, 1);
     unsigned repeats;
 
     search_describe(s, &(struct search_fault){.healed_ms = ms}, true, true);
-    if (format_5)
+    if (format < 7)
+        search_omit_pooling(s);
+    if (format < 6)
         search_limit_repeats(s);
     for (unsigned i = 0; i < 7; i++)
         search_result(s, 0, i % 4 == 0);
-    while (search_favourite(s) == SEARCH_CASE_NONE)
+    while (search_favourite(s) == SEARCH_CASE_NONE || search_stage(s) < until)
         search_result(s, search_next(s), false);
     repeats = search_repeats(s);
     search_free(s);
@@ -470,8 +472,11 @@ repeats_of_race(bool format_5)
 static void
 test_narrow_race(void)
 {
-    CHECK_INT(repeats_of_race(false), 11);
-    CHECK_INT(repeats_of_race(true), 6);
+    CHECK_INT(repeats_of_race(7, SEARCH_BASE), 11);
+    CHECK_INT(repeats_of_race(5, SEARCH_BASE), 6);
+    /* The smaller cases pass. A stored shrink keeps the repeats that it ran. */
+    CHECK(repeats_of_race(7, SEARCH_CONFIRM) >
+          repeats_of_race(6, SEARCH_CONFIRM));
 }
 
 /* The last fault is enough, and comes early in a run of its own. */
