@@ -89,6 +89,16 @@ def test_the_bundle_of_a_doubt_is_repeated_under_its_stall(w: World) -> None:
     assert w.run("bisect --build 'sh build' --format json", PASSED).json["commit"] == ids[2]
 
 
+def test_a_bundle_of_steps_keeps_its_nodes_and_window(w: World) -> None:
+    history(w, "ok BUG")
+    w.keys["bugs"] = [bug(STALE) | {"code": "BUG"}]
+    w.write("steps.yaml", scenario("steps") | {"steps": [{"load": 5}, {"fault": "kill"}]})
+    w.run("run steps.yaml --nodes 5 --window 7s", VIOLATION)
+    w.run("bisect runs/latest --build 'sh build'", PASSED)
+    repeated = w.load("runs/bisects/*/scenario.yaml")
+    assert (repeated["nodes"], repeated["window"]) == (5, "7000ms") and repeated["steps"], repeated
+
+
 def test_a_secret_in_a_subject_is_masked(w: World) -> None:
     secret = "Zq81-not-for-logs"
     w.append("kv/.env", f"KEY={secret}\n")

@@ -96,14 +96,20 @@ source_fold_bundle(const char *bundle, const char *file, const json_t *manifest,
 {
     json_auto_t *scenario = yaml_load_file(file, err);
     json_auto_t *knobs = knobs_from_words(json_object_get(manifest, "options"));
+    const struct target target = {
+        .provider = bundle_option(manifest, "provider"),
+        .node_count =
+            strtoull(bundle_option(manifest, "nodes") ?: "0", NULL, 10),
+        .knobs = knobs};
 
     if (scenario == NULL)
         return NULL;
     json_object_del(scenario, FAILURE_RATE_KEY);
     shrink_fold_load(scenario, manifest);
-    source_fold_target(scenario, (struct target){.provider = bundle_option(
-                                                     manifest, "provider"),
-                                                 .knobs = knobs});
+    json_object_update_new(
+        scenario,
+        json_pack("{s:s*}", "window", bundle_option(manifest, "window")));
+    source_fold_target(scenario, target);
     return json_object_get(scenario, STEPS_KEY) != NULL &&
                    bundle_option(manifest, "plan") == NULL
                ? TAKE(scenario)
@@ -142,9 +148,9 @@ source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
         strings_append(&s->options, "--bug");
         strings_append(&s->options, bundle_option(manifest, "bug"));
     }
-    return source_set_scenario(
-        s, source_fold_bundle(inputs, file, manifest, err), file,
-        o->target.system, err);
+    return source_set_scenario(s,
+                               source_fold_bundle(inputs, file, manifest, err),
+                               file, o->target.system, err);
 }
 
 int
