@@ -126,11 +126,13 @@ def test_a_crash_is_aimed_at_its_log_line(w: World) -> None:
 
 
 def test_a_crash_is_aimed_at_its_message(w: World) -> None:
-    vote = {"net": "message", "side": "sender", "bytes": 57, "after": "2ms"}
-    fail(w, scenario("timed", "pause", "kill"), narrow(vote, "kill"))
-    out = w.run("shrink", PASSED).out
-    assert "2 ms after the primary sends a message of about 57 bytes: kill of that node" in (
-        " ".join(out.split())) and "\nfails   10 of 10 runs" in out, out
+    for side, after, words in (("sender", "0ms", "the primary sends"),
+                               ("receiver", "2ms", "2 ms after the primary receives")):
+        vote = {"net": "message", "side": side, "bytes": 57, "after": after}
+        fail(w, scenario("timed", "pause", "kill"), narrow(vote, "kill"))
+        out = w.run("shrink", PASSED).out
+        assert f"{words} a message of about 57 bytes: kill of that node" in (
+            " ".join(out.split())) and "\nfails   10 of 10 runs" in out, out
 
 
 def test_an_aimed_crash_keeps_the_earlier_fault_that_it_needs(w: World) -> None:

@@ -187,8 +187,9 @@ happened_read_messages(struct happened_run *h, const json_t *line)
 
         m->side = sent ? "sender" : "receiver";
         m->bytes = json_get_int(message, "bytes");
-        /* Without a delay, the receiver would crash before it gets it. */
-        m->delay_ms = MAX(ago_ns / NS_PER_MS, !sent);
+        /* A receiver needs time to act on it. A sender has acted, and a delay
+         * would only add to that of a busy host. */
+        m->delay_ms = sent ? 0 : MAX(ago_ns / NS_PER_MS, 1);
         m->ago_ns = ago_ns + HAPPENED_MESSAGE_LAG_NS;
         m->count = json_get_int(message, "count");
     }
