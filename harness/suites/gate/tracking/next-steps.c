@@ -13,9 +13,9 @@
 #include "harness/suites/gate/tracking/next-steps.h"
 #include "harness/suites/gate/tracking/sample.h"
 
-/* A shrink gets the time of so many runs of the failure. What it could still
- * remove after that saves a bisection little. */
-#define NEXT_SHRINK_RUNS 6
+/* A shrink gets so many times what the failed run took; its own runs are
+ * shorter. What it could still remove after that saves a bisection little. */
+#define NEXT_SHRINK_RUNS 3
 #define NEXT_SHRINK_MINUTES_MIN 5
 
 static void
@@ -53,7 +53,7 @@ next_begin(const struct tracker *t, const char *command, const char *operand)
 /* Returns the bundle of its shortest failure in the ledger, or NULL. */
 static const char *
 next_find_bundle(const struct night_source *source, const struct life *life,
-                 struct arena *a, int64_t *ret_window_ns)
+                 struct arena *a, int64_t *ret_lasted_ns)
 {
     const struct ledger_trial *best = NULL;
     const char *found = NULL;
@@ -68,7 +68,7 @@ next_find_bundle(const struct night_source *source, const struct life *life,
             (best == NULL || t->window_ns < best->window_ns)) {
             best = t;
             found = bundle;
-            *ret_window_ns = t->window_ns;
+            *ret_lasted_ns = t->ended_ns - t->started_ns;
         }
     }
     return found;
@@ -79,15 +79,15 @@ next_shrink(const struct tracker *t, const struct night_source *source,
             const struct life *life)
 {
     CLEANUP(arena_release) struct arena a = {0};
-    int64_t window_ns = 0;
-    const char *bundle = next_find_bundle(source, life, &a, &window_ns);
+    int64_t lasted_ns = 0;
+    const char *bundle = next_find_bundle(source, life, &a, &lasted_ns);
     struct buf out;
 
     if (bundle == NULL || source->gate == NULL)
         return NULL;
     out = next_begin(t, "shrink", bundle);
     buf_printf(&out, " --time %dm",
-               (int)MAX(NEXT_SHRINK_RUNS * window_ns / (60 * NS_PER_S),
+               (int)MAX(NEXT_SHRINK_RUNS * lasted_ns / (60 * NS_PER_S),
                         NEXT_SHRINK_MINUTES_MIN));
     return buf_take(&out);
 }
