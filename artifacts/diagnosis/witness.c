@@ -346,12 +346,12 @@ diagnosis_from_witness(struct inquiry *q, struct diagnosis *d)
                    (double)d->time_ns / 1e9);
         blame_put(d);
     }
+    witness_put_crash(&w,
+                      json_array_get(json_object_get(d->checker, "crashes"), 0),
+                      &d->headline);
     if (d->count > 1)
         buf_printf(&d->headline, "; %" PRId64 " found", d->count);
     if (d->agreed_position != NULL)
         buf_printf(&d->headline, "; last seen to agree at position %lld",
                    json_integer_value(d->agreed_position));
-    witness_put_crash(&w,
-                      json_array_get(json_object_get(d->checker, "crashes"), 0),
-                      &d->headline);
 }

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "artifacts/bundle.h"
 #include "base/faults/fault-traits.h"
 #include "base/file.h"
 #include "harness/suites/hunt/hunt-internal.h"
@@ -101,9 +102,11 @@ hunt_move_bundle(const struct hunt *h, const char *bundle, const char *place,
         recording_delete(bundle);
     if (dir_make(parent, 0755, err) < 0)
         return -1;
-    return rename(bundle, to) < 0
-               ? error_errno(err, ERROR_ENVIRONMENT, errno, "%s", to)
-               : 0;
+    if (rename(bundle, to) < 0)
+        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", to);
+    /* The page's links are relative to its place. It is whole without them. */
+    bundle_renew_page(to, &(struct error){0});
+    return 0;
 }
 
 /* A hunt that could not save its state keeps the bundle where it is. */
