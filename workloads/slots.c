@@ -8,6 +8,10 @@
  * out before, it also frees the slots that an indeterminate free has left
  * taken, and allocates until it is refused.
  *
+ * Each indeterminate allocation excuses one missing slot, and so hides a slow
+ * leak. If there are any, the audit first allocates and frees without faults,
+ * until a leak that has struck once would have outgrown them.
+ *
  * If nothing tells the pool's size, the audit tries: it allocates until each
  * slot that it has seen is back, or until the pool is full. It then frees a few
  * slots, and must get as many again.
@@ -30,11 +34,16 @@
 #define SLOTS_SEARCH_UNIQUE_MAX 1000
 /* A full pool may also answer with errors. */
 #define SLOTS_ERRORS_MAX 3
+/* The audit cycles slots for no longer than this, once it has freed as many as
+ * the load did, or SLOTS_CYCLES_MIN. */
+#define SLOTS_CYCLE_NS (5 * NS_PER_S)
+#define SLOTS_CYCLES_MIN 1000
 
 /* In the order of time. */
 enum slots_stage {
     STAGE_EMPTY,
     STAGE_RECLAIM,
+    STAGE_CYCLE,
     STAGE_LIST,
     STAGE_FILL,
     STAGE_DRAIN,
@@ -64,6 +73,8 @@ struct slots_workload {
     json_t *seen;     /* its keys are all slots that were ever granted */
     bool reuses;      /* one was granted twice */
     int64_t refusals; /* of allocations */
+    bool ran_out;     /* there was one before the audit */
+    int64_t frees;    /* that were accepted before the audit */
     bool refused;     /* the last one was, or it had an error */
     /* Maps each slot whose free is indeterminate to 'refusals' at that time. */
     json_t *unfreed;
@@ -71,6 +82,7 @@ struct slots_workload {
     enum slots_stage stage; /* of the audit */
     bool balanced;          /* a listing in it had no slot too many */
     int64_t left;           /* the steps of STAGE_DRAIN or STAGE_RETURN */
+    int64_t cycle_steps, cycle_began_ns;
     struct slots_client clients[CLIENT_COUNT_MAX];
 };
 
@@ -222,6 +234,29 @@ slots_reclaim(struct slots_workload *w, const struct workload_audit *audit,
     return 0;
 }
 
+/* Allocates a slot, or frees it again. Returns how many steps may be left, or 0
+ * without a step. */
+static int64_t
+slots_cycle(struct slots_workload *w, struct workload_audit *audit,
+            struct arena *a, struct workload_step *ret)
+{
+    int64_t excuses = (int64_t)json_object_size(w->open);
+    int64_t left =
+        MIN(2 * excuses * w->frees, SLOTS_POOL_MAX) - w->cycle_steps;
+
+    if (w->cycle_steps == 0)
+        w->cycle_began_ns = audit->now_ns;
+    else if (w->refused)
+        return 0;
+    if (!w->reuses || left <= 0 ||
+        (w->cycle_steps >= 2 * MIN(w->frees, SLOTS_CYCLES_MIN) &&
+         audit->now_ns - w->cycle_began_ns >= SLOTS_CYCLE_NS))
+        return 0;
+    if (slots_give_back(w, audit, a, ret) == 0)
+        plain_mutation(&w->plain, audit->client, "allocate", ret);
+    return SLOTS_POOL_MAX - w->cycle_steps++;
+}
+
 /* Indeterminate operations could explain the loss of fewer slots than it
  * returns. */
 static void
@@ -255,8 +290,10 @@ slots_audit_stage(struct slots_workload *w, struct workload_audit *audit,
         return slots_give_back(w, audit, a, ret);
     case STAGE_RECLAIM:
         return slots_reclaim(w, audit, a, ret);
+    case STAGE_CYCLE:
+        return slots_cycle(w, audit, a, ret);
     case STAGE_DRAIN:
-        left = w->refusals > 0 && !w->refused ? w->left-- : 0;
+        left = w->ran_out && !w->refused ? w->left-- : 0;
         break;
     case STAGE_LIST:
         plain_read("read", a, ret);
@@ -305,7 +342,7 @@ slots_audit(struct workload *base, struct workload_audit *audit,
         /* A pool that ran out before has shown its size. */
         if (w->stage == STAGE_SEARCH || w->stage == STAGE_REFILL ||
             (w->stage == STAGE_DRAIN &&
-             (w->pool_size > 0 || w->listing || w->refusals > 0)))
+             (w->pool_size > 0 || w->listing || w->ran_out)))
             return false;
     }
     audit->remaining = (STAGE_REFILL - w->stage) * 2 * SLOTS_POOL_MAX + left;
@@ -385,6 +422,7 @@ slots_done(struct workload *base, unsigned client, const struct operation *op,
         if (plain_accepted(r) && json_get_is(w->taken, key, id)) {
             json_object_del(w->taken, key);
             json_object_del(w->unfreed, key);
+            w->frees += w->stage == STAGE_EMPTY;
         } else if (r->kind == EVENT_UNKNOWN && w->stage == STAGE_EMPTY &&
                    json_get_is(w->taken, key, id)) {
             json_object_set_new(w->unfreed, key, json_integer(w->refusals));
@@ -399,6 +437,7 @@ slots_done(struct workload *base, unsigned client, const struct operation *op,
         json_object_set_new(w->open, id, json_true());
     } else if (r->kind == EVENT_OK) {
         json_object_del(w->open, id);
+        w->ran_out |= w->refused && w->stage == STAGE_EMPTY;
         if (w->refused)
             w->refusals++;
         else

@@ -9,6 +9,7 @@ import os
 import sys
 import threading
 import time
+from collections import Counter
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
@@ -17,6 +18,7 @@ POOL_SIZE, PORT = 8 if WORD.startswith("small") else 300, 8080
 TTL_S = {"fixed-ttl": 1.5, "short-locks": 1.3, "locks": 4}.get(WORD, float("inf"))
 lock = threading.Lock()
 data: dict[str, Any] = {}
+requests: Counter[str] = Counter()
 
 
 def put(name: str, value: Any) -> None:
@@ -26,8 +28,13 @@ def put(name: str, value: Any) -> None:
 
 
 def serve_slots(method: str, name: str) -> tuple[int, Any]:
+    requests[method] += 1
+    if WORD.startswith("shaky") and method == "POST" and requests[method] in range(20, 80, 5):
+        return 500, None
     if method == "DELETE":
         if WORD == "small-leak" and name == "slots/3":
+            return 200, None
+        if WORD == "shaky-leak" and requests[method] % 40 == 0:
             return 200, None
         if not (WORD == "never-frees" and restarted):
             put(name, False)

@@ -74,6 +74,10 @@ pools() {
     check 'one that frees nothing after a restart has' ends 1 'pool leak' "$kill"
     alone loses-slots "$slots"
     check 'slots that never return ask for the size' ends 2 "add 'pool_size: 300'" "$kill"
+    alone shaky "$slots"
+    check 'indeterminate allocations are no leak' ends 0 'held.*no pool leak'
+    alone shaky-leak "$slots"
+    check 'and they hide no slow one' ends 2 "add 'pool_size: 300'"
 }
 
 small_pools() {
