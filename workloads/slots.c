@@ -10,7 +10,8 @@
  *
  * Each indeterminate allocation excuses one missing slot, and so hides a slow
  * leak. If there are any, the audit first allocates and frees without faults,
- * until a leak that has struck once would have outgrown them.
+ * until a leak that has struck once would have outgrown them. It then also asks
+ * for the slots that they excuse.
  *
  * If nothing tells the pool's size, the audit tries: it allocates until each
  * slot that it has seen is back, or until the pool is full. It then frees a few
@@ -284,6 +285,7 @@ slots_audit_stage(struct slots_workload *w, struct workload_audit *audit,
                   struct arena *a, struct workload_step *ret)
 {
     int64_t size = MAX(MAX(w->peak, w->pool_size), audit->slots_seen), left;
+    bool doubts;
 
     switch (w->stage) {
     case STAGE_EMPTY:
@@ -293,7 +295,8 @@ slots_audit_stage(struct slots_workload *w, struct workload_audit *audit,
     case STAGE_CYCLE:
         return slots_cycle(w, audit, a, ret);
     case STAGE_DRAIN:
-        left = w->ran_out && !w->refused ? w->left-- : 0;
+        doubts = w->ran_out || (w->reuses && json_object_size(w->open) > 0);
+        left = doubts && !w->refused ? w->left-- : 0;
         break;
     case STAGE_LIST:
         plain_read("read", a, ret);
