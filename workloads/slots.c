@@ -242,8 +242,7 @@ slots_cycle(struct slots_workload *w, struct workload_audit *audit,
             struct arena *a, struct workload_step *ret)
 {
     int64_t excuses = (int64_t)json_object_size(w->open);
-    int64_t left =
-        MIN(2 * excuses * w->frees, SLOTS_POOL_MAX) - w->cycle_steps;
+    int64_t left = MIN(2 * excuses * w->frees, SLOTS_POOL_MAX) - w->cycle_steps;
 
     if (w->cycle_steps == 0)
         w->cycle_began_ns = audit->now_ns;
