@@ -83,7 +83,7 @@ def test_a_bundle_from_another_host_tests_this_checkout(w: World) -> None:
 
 def test_the_bundle_of_a_doubt_is_repeated_under_its_stall(w: World) -> None:
     ids = history(w, "ok ok BUG BUG")
-    w.keys["bugs"] = [bug("unexpected_exit: watchdog", "pause") | {"code": "BUG"}]
+    w.keys["bugs"] = [bug("availability: no-progress", "pause") | {"code": "BUG"}]
     w.write("row.yaml", scenario("row", "kill"))
     w.run("run row.yaml", INFRA, stalled_trials=[1])
     assert w.run("bisect --build 'sh build' --format json", PASSED).json["commit"] == ids[2]

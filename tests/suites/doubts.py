@@ -4,10 +4,10 @@
 import json
 import sys
 
-from simulated import (INFRA, KILLED, PASSED, ROWS, VIOLATION, Json, World, bug, run_tests,
-                       scenario)
+from simulated import (INFRA, KILLED, PASSED, ROWS, UNKNOWN, VIOLATION, Json, World, bug,
+                       run_tests, scenario)
 
-WATCHDOG = "unexpected_exit: watchdog"
+HANG = "availability: no-progress"
 HUNT = "hunt ./kv --nemesis crash --lanes 1 --no-shrink"
 
 
@@ -33,21 +33,21 @@ def gate(w: World, status: int, options: str = "", **keys: Json) -> Json:
 
 
 def test_a_bug_that_needs_the_stall_is_a_violation(w: World) -> None:
-    gate(w, VIOLATION, stalled_trials=[1], bugs=[bug(WATCHDOG, "pause")])
+    gate(w, VIOLATION, stalled_trials=[1], bugs=[bug(HANG, "pause")])
     assert statuses(repeats(w)) == ["violation"]
 
 
 def test_its_retest_has_the_stall_too(w: World) -> None:
-    gate(w, VIOLATION, stalled_trials=[1], bugs=[bug(WATCHDOG, "pause")])
+    gate(w, VIOLATION, stalled_trials=[1], bugs=[bug(HANG, "pause")])
     w.rebuild()
     retest = w.last("runs/gates/*/finding-*.yaml")
-    w.run(f"gate '{retest}'", VIOLATION, bugs=[bug(WATCHDOG, "pause")])
+    w.run(f"gate '{retest}'", VIOLATION, bugs=[bug(HANG, "pause")])
 
 
 def test_three_passes_settle_a_doubt_and_leave_a_suspect(w: World) -> None:
     state = gate(w, PASSED, stalled_trials=[1])
     assert statuses(repeats(w)) == ["passed"] * 3
-    assert [one["signature"] for one in state["suspects"]] == [f"excused: {WATCHDOG}"]
+    assert [one["signature"] for one in state["suspects"]] == [f"excused: {HANG}"]
 
 
 def test_passes_count_anew_after_a_further_doubt(w: World) -> None:
@@ -60,7 +60,27 @@ def test_lucky_repeats_erase_nothing(w: World) -> None:
     assert statuses(repeats(w)) == ["passed", "infra", "passed", "infra"]
     assert [row["status"] for row in state["rows"]] == ["infra", "passed"]
     assert {one["property"]: one["state"] for one in state["properties"]} == {
-        "crash": "untested", "progress": "held"}
+        "crash": "held", "progress": "untested"}
+
+
+def test_passes_do_not_explain_a_daemons_end(w: World) -> None:
+    w.keys["at_risk"] = {"crash": {}}
+    for key in "stall_ends_daemon", "stall_hides_death":
+        state = gate(w, UNKNOWN, f"--output {key}", stalled_trials=[1], **{key: True})
+        assert [row["status"] for row in state["rows"]] == ["unknown", "passed"]
+        assert [one["state"] for one in state["properties"]] == ["untested"]
+        out = w.run(f"{HUNT} --time 10m", UNKNOWN, stalled_trials=[2], **{key: True}).out
+        assert "does not explain" in " ".join(out.split()), out
+
+
+def test_an_end_is_the_hosts_if_the_system_tolerates_no_pause(w: World) -> None:
+    w.tolerate("crash")
+    gate(w, PASSED, stalled_trials=[1], stall_ends_daemon=True)
+
+
+def test_an_end_that_the_pause_causes_is_a_violation(w: World) -> None:
+    gate(w, VIOLATION, stalled_trials=[1], stall_ends_daemon=True,
+         bugs=[bug("unexpected_exit: watchdog", "pause")])
 
 
 def test_a_doubt_outlasts_the_budget_and_a_resume_settles_it(w: World) -> None:
@@ -73,7 +93,7 @@ def test_a_doubt_outlasts_the_budget_and_a_resume_settles_it(w: World) -> None:
 
 def test_no_mishap_loses_a_doubt(w: World) -> None:
     w.suite(scenario("only", "kill", window_s=12))
-    w.keys["bugs"] = [bug(WATCHDOG, "pause")]
+    w.keys["bugs"] = [bug(HANG, "pause")]
     for after in range(3, w.run(ROWS, VIOLATION, stalled_trials=[1]).writes):
         output = f"--output runs-{after}"
         before = len(w.trials())
@@ -84,7 +104,7 @@ def test_no_mishap_loses_a_doubt(w: World) -> None:
 
 def test_a_system_that_tolerates_no_pause_gets_none(w: World) -> None:
     w.tolerate("crash")
-    gate(w, PASSED, stalled_trials=[1], bugs=[bug(WATCHDOG, "pause")])
+    gate(w, PASSED, stalled_trials=[1], bugs=[bug(HANG, "pause")])
     assert [one["scenario"] for one in w.trials()].count("first") == 4
 
 
@@ -101,10 +121,10 @@ def test_a_cell_with_an_undecided_row_has_not_held(w: World) -> None:
 
 
 def test_a_hunt_finds_the_bug_that_needs_the_stall(w: World) -> None:
-    w.run(f"{HUNT} --time 10m", VIOLATION, stalled_trials=[2], bugs=[bug(WATCHDOG, "pause")])
+    w.run(f"{HUNT} --time 10m", VIOLATION, stalled_trials=[2], bugs=[bug(HANG, "pause")])
     assert statuses(repeats(w)) == ["violation"]
     w.run(f"run '{w.last('runs/hunts/*/finding-1/*.yaml')}'", VIOLATION,
-          bugs=[bug(WATCHDOG, "pause")])
+          bugs=[bug(HANG, "pause")])
 
 
 def test_a_hunt_passes_only_without_a_doubt(w: World) -> None:
@@ -127,7 +147,7 @@ def test_a_merge_keeps_the_doubts_of_its_parts(w: World) -> None:
 def test_a_shrink_accepts_the_bundle_of_a_doubt(w: World) -> None:
     w.write("one.yaml", scenario("one", "kill", "partition", window_s=12))
     w.run("run one.yaml", INFRA, stalled_trials=[1])
-    report = w.run("shrink --format json", PASSED, bugs=[bug(WATCHDOG, "pause")]).json
+    report = w.run("shrink --format json", PASSED, bugs=[bug(HANG, "pause")]).json
     assert report["needs"] == ["pause"], json.dumps(report)
 
 

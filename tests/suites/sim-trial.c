@@ -38,10 +38,9 @@
 #define SIM_REACTION_NS (200 * NS_PER_MS)
 /* With 'await_restarts', from the end of a boot to the next fault. */
 #define SIM_SERVE_NS (2 * NS_PER_S)
-/* The host's stall, in the window, and the exit that it may explain. */
+/* The host's stall, in the window. */
 #define SIM_STALL_FROM_NS NS_PER_S
 #define SIM_STALL_TO_NS (4 * NS_PER_S)
-#define SIM_STALL_SIGNATURE "unexpected_exit: watchdog"
 
 enum sim_step {
     SIM_LOAD,
@@ -708,6 +707,8 @@ sim_reasons(const struct sim_trial *t, bool died, json_t *list)
         {died, STATUS_INFRA, CAUSE_OTHER, "the driver died"},
         {t->loses_node, STATUS_INFRA, CAUSE_OTHER, "the host of n1 is lost"},
         {t->excused, STATUS_INFRA, CAUSE_CHECKER, "the host was starved"},
+        {t->stalled && world.stall_hides_death, STATUS_UNKNOWN, CAUSE_CHECKER,
+         "no fault ended it"},
         {t->interrupted, STATUS_INSUFFICIENT, CAUSE_INTERRUPTED,
          "interrupted by a signal"},
     };
@@ -718,9 +719,12 @@ sim_reasons(const struct sim_trial *t, bool died, json_t *list)
             continue;
         worst = run_status_worst(worst, all[i].status);
         json_array_append_new(
-            list, json_pack("{s:s, s:s, s:s}", "status",
-                            run_status_name(all[i].status), "cause",
-                            report_causes[all[i].cause], "text", all[i].text));
+            list, json_pack("{s:s, s:s*, s:s, s:s}", "status",
+                            run_status_name(all[i].status), "name",
+                            all[i].status == STATUS_UNKNOWN ? "unexpected_exit"
+                                                            : NULL,
+                            "cause", report_causes[all[i].cause], "text",
+                            all[i].text));
     }
     return worst;
 }
@@ -790,7 +794,10 @@ sim_properties(const struct sim_trial *t)
 
         if (obligations_mostly_excused(&owed))
             state = "untested";
-        if (t->stalled && string_is(name, "crash"))
+        if (t->stalled &&
+            string_is(name, world.stall_ends_daemon || world.stall_hides_death
+                                ? "crash"
+                                : "progress"))
             state = "unknown";
         /* Another checker decides about crashes. */
         if (json_array_size(t->findings) > 0 && !string_is(name, "crash"))
@@ -904,6 +911,17 @@ sim_describe_machines(const struct sim_trial *t, json_t *manifest)
 }
 
 static json_t *
+sim_stall_suspects(void)
+{
+    const char *former = world.stall_ends_daemon ? "unexpected_exit: watchdog"
+                                                 : "availability: no-progress";
+
+    return json_pack("[{s:s+, s:s, s:s, s:s, s:i}]", "signature",
+                     "excused: ", former, "former", former, "kind", "excused",
+                     "text", "n1 is silent", "count", 1);
+}
+
+static json_t *
 sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
 {
     const struct trial_records *records = &t->run.trial->records;
@@ -918,17 +936,14 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
                                         json_get_text(finding, "checker"),
                                         "verdict", "invalid"));
     if (t->excused)
-        json_array_append_new(
-            checkers, json_pack("{s:s, s:b}", "checker",
-                                t->stalled ? "unexpected_exit" : "availability",
-                                "infra", true));
+        json_array_append_new(checkers,
+                              json_pack("{s:s, s:b}", "checker",
+                                        t->stalled && world.stall_ends_daemon
+                                            ? "unexpected_exit"
+                                            : "availability",
+                                        "infra", true));
     if (t->stalled)
-        json_object_set_new(manifest, "suspects",
-                            json_pack("[{s:s, s:s, s:s, s:s, s:i}]",
-                                      "signature",
-                                      "excused: " SIM_STALL_SIGNATURE, "former",
-                                      SIM_STALL_SIGNATURE, "kind", "excused",
-                                      "text", "n1 ended", "count", 1));
+        json_object_set_new(manifest, "suspects", sim_stall_suspects());
     json_object_set_new(manifest, "properties", sim_properties(t));
     json_object_set_new(manifest, "service", sim_service(t));
     sim_describe_workloads(t, manifest);

@@ -34,6 +34,8 @@ static const char *const world_keys[] = {"seed",
                                          "starved_above",
                                          "starved_outages",
                                          "stalled_trials",
+                                         "stall_ends_daemon",
+                                         "stall_hides_death",
                                          "dead_driver",
                                          "mishap",
                                          "after",
@@ -97,6 +99,8 @@ world_read(const json_t *file, struct error *err)
     world.starved_above = json_get_int(file, "starved_above");
     world.starved_outages = json_get_number(file, "starved_outages");
     world.stalled_trials = json_object_get(file, "stalled_trials");
+    world.stall_ends_daemon = json_get_bool(file, "stall_ends_daemon");
+    world.stall_hides_death = json_get_bool(file, "stall_hides_death");
     world.lost_node = json_get_number(file, "lost_node");
     world.dead_driver = json_get_number(file, "dead_driver");
     world.mishap_after = (uint64_t)json_get_int(file, "after");

@@ -65,7 +65,8 @@ extern struct world {
     const char *state_bug;  /* the signature that state sweeps find, or NULL */
     int64_t starved_above;  /* so many running trials; 0: never */
     double starved_outages; /* the probability for each */
-    const json_t *stalled_trials;  /* their numbers in the command, from 1 */
+    const json_t *stalled_trials; /* their numbers in the command, from 1 */
+    bool stall_ends_daemon, stall_hides_death;
     double lost_node, dead_driver; /* probabilities for each trial */
     enum world_mishap mishap;
     uint64_t mishap_after; /* so many writes */

@@ -4,6 +4,7 @@
 #include "analyzer/checkers.h"
 #include "harness/suites/ledger/doubts.h"
 #include "harness/suites/ledger/verdict.h"
+#include "nemesis/fault/registry.h"
 
 /* An outage after a crash needs no other explanation. */
 static bool
@@ -46,14 +47,54 @@ doubts_repeat_passes(const struct ledger_trial *t, enum run_status status)
     return status == STATUS_PASSED || lacks_only_evidence;
 }
 
+static bool
+doubts_excuses_exit(const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->finding_count; i++)
+        if (t->findings[i].excused &&
+            checker_is(t->findings[i].checker, CHECKER_CRASH))
+            return true;
+    return false;
+}
+
+static bool
+doubts_was_paused(const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->fault_count; i++)
+        if (string_is(t->faults[i].kind, fault_pause_ops.name) &&
+            t->faults[i].confirmed > 0)
+            return true;
+    return false;
+}
+
+/* Returns the status that is left of a settled doubt. */
+static enum run_status
+doubts_find_remainder(const struct ledger *l, struct doubt *d, bool confirmed)
+{
+    bool exited = false, paused = false;
+
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+
+        if (t != d->trial && !string_is(t->repeats, d->trial->id))
+            continue;
+        d->remains = d->remains ?: verdict_lasting_unknown(t);
+        exited |= doubts_excuses_exit(t);
+        paused |= t != d->trial && doubts_was_paused(t);
+    }
+    return d->remains != NULL || (exited && paused && !confirmed)
+               ? STATUS_UNKNOWN
+               : STATUS_PASSED;
+}
+
 static struct doubt
 doubts_follow(const struct ledger *l, const struct known *known,
               const struct ledger_trial *t)
 {
     const struct ledger_trial *last = t;
-    struct doubt d = {.trial = t};
+    struct doubt d = {.trial = t, .status = STATUS_INFRA};
     unsigned undecided = 0;
-    bool violated = false;
+    bool violated = false, confirmed = false;
 
     for (size_t i = 0; i < l->count; i++)
         if (string_is(l->trials[i]->repeats, t->id) &&
@@ -68,14 +109,16 @@ doubts_follow(const struct ledger *l, const struct known *known,
             continue;
         status = verdict_of_trial(r, NULL, known).status;
         violated |= status == STATUS_VIOLATION;
-        d.settled |= doubts_is_confirmed(t, r);
+        confirmed |= doubts_is_confirmed(t, r);
         if (r->state == LEDGER_FINISHED && !doubts_repeat_passes(r, status))
             undecided++;
         else if (r->state == LEDGER_FINISHED)
             d.passed += last == t || ledger_trial_is_newer(r, last);
     }
-    d.settled |= d.passed >= DOUBT_PASSES;
-    d.open = !d.settled && !violated && undecided < DOUBT_UNDECIDED_MAX;
+    if (confirmed || d.passed >= DOUBT_PASSES)
+        d.status = doubts_find_remainder(l, &d, confirmed);
+    else
+        d.open = !violated && undecided < DOUBT_UNDECIDED_MAX;
     return d;
 }
 
@@ -128,6 +171,12 @@ doubts_describe(const struct doubt *d)
 {
     CLEANUP(strings_release) struct strings signatures = {0};
 
+    if (d->status == STATUS_UNKNOWN)
+        return xasprintf(
+            "the host does not explain this: %s",
+            d->remains
+                ?: "a daemon ended during a stall, but outlived the same pause "
+                   "in each repeat; its log may say why");
     ledger_trial_list_excused(d->trial, &signatures);
     return xasprintf("in doubt: the host may explain %s; %u of the %d repeats "
                      "that must pass in a row did",

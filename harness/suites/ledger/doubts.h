@@ -8,6 +8,9 @@
  * pass in a row, because one pass may be luck. A doubt that is not settled
  * leaves the verdict at 'infra'.
  *
+ * Passes withdraw only what the host explains. Any other 'unknown' of those
+ * trials stays. So does a daemon's end that the same pause does not cause.
+ *
  * Threads: any.
  */
 #ifndef ORDEAL_HARNESS_LEDGER_DOUBTS_H
@@ -23,8 +26,10 @@
 struct doubt {
     const struct ledger_trial *trial;
     unsigned passed; /* its repeats, since the last one that was in doubt */
-    bool settled;
-    bool open; /* it needs a further repeat */
+    bool open;       /* it needs a further repeat */
+    /* 'infra' until it is settled; then 'unknown' if something remains. */
+    enum run_status status;
+    const char *remains; /* a reason's text, or NULL for the daemon's end */
 };
 
 struct doubts {
@@ -42,7 +47,7 @@ const struct doubt *doubts_of(const struct doubts *all,
 const struct ledger_trial *
 doubts_next(const struct doubts *all, enum ledger_purpose purpose, int64_t row);
 
-/* Says how far a doubt is from being settled. The caller frees. */
+/* Says why a doubt's status is no pass. The caller frees. */
 char *doubts_describe(const struct doubt *d);
 
 #endif

@@ -86,6 +86,20 @@ verdict_explains(const struct ledger_trial *t, const struct report_reason *r)
     return r->cause == CAUSE_FAULT ? DISRUPTED_OUTAGE : DISRUPTED_NEVER;
 }
 
+const char *
+verdict_lasting_unknown(const struct ledger_trial *t)
+{
+    for (size_t i = 0; i < t->reason_count; i++) {
+        const struct report_reason *r = &t->reasons[i];
+
+        if (r->status == STATUS_UNKNOWN &&
+            (verdict_explains(t, r) == DISRUPTED_NEVER ||
+             checker_is(r->name, CHECKER_CRASH | CHECKER_PANIC)))
+            return r->text;
+    }
+    return NULL;
+}
+
 static enum run_status
 verdict_status(const struct ledger_trial *t, const struct known *known)
 {
@@ -319,7 +333,7 @@ verdict_hold_row(struct verdict_result *r, const struct doubt *d)
     if (r->trial != NULL && r->status > STATUS_INFRA)
         return;
     r->trial = d->trial;
-    r->status = STATUS_INFRA;
+    r->status = d->status;
     r->open = d->open && r->interrupted_count < VERDICT_INTERRUPTIONS_MAX;
 }
 
@@ -335,7 +349,7 @@ verdict_close_row(struct verdict_result *r, const struct verdict_row *row,
     r->open = (r->open || r->trial == NULL) &&
               verdict_has_attempts_left(r, row->tries);
     FOR_EACH (d, *doubts)
-        if (!d->settled && d->trial->purpose == PURPOSE_ROW &&
+        if (d->status != STATUS_PASSED && d->trial->purpose == PURPOSE_ROW &&
             d->trial->row == row->number && row->expectation == NULL)
             verdict_hold_row(r, d);
     r->known &= r->status != STATUS_VIOLATION;
@@ -530,15 +544,16 @@ verdict_add_doubts(struct ledger_verdict *v, const struct verdict_plan *plan)
         const struct verdict_row *row = verdict_row_of(plan, d->trial);
         CLEANUP_FREE char *text = NULL;
 
-        if (d->settled || (row != NULL && row->expectation != NULL))
+        if (d->status == STATUS_PASSED ||
+            (row != NULL && row->expectation != NULL))
             continue;
         v->doubted = true;
         exposure_doubt(&v->exposure, d->trial);
         if (d->trial->purpose == PURPOSE_SEARCH)
-            v->search = run_status_worst(v->search, STATUS_INFRA);
+            v->search = run_status_worst(v->search, d->status);
         if (d->trial->purpose == PURPOSE_ROW && (row == NULL || !row->blocking))
             continue;
-        v->status = run_status_worst(v->status, STATUS_INFRA);
+        v->status = run_status_worst(v->status, d->status);
         text = doubts_describe(d);
         gaps_add_unproven(&v->gaps, text);
     }

@@ -117,7 +117,7 @@ struct ledger_verdict {
     struct exposure exposure;
     struct outages outages;
     bool tested, faults_asked, faults_tested;
-    bool doubted; /* a doubt is not settled */
+    bool doubted; /* a doubt allows no pass */
 };
 
 void verdict_decide(const struct ledger *l, const struct verdict_plan *plan,
@@ -143,5 +143,8 @@ bool verdict_finding_is_suspect(const struct verdict_row *row,
 struct verdict_trial verdict_of_trial(const struct ledger_trial *t,
                                       const struct verdict_row *row,
                                       const struct known *known);
+
+/* Returns the text of an 'unknown' that no outage explains, or NULL. */
+const char *verdict_lasting_unknown(const struct ledger_trial *t);
 
 #endif

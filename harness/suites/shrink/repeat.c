@@ -520,7 +520,7 @@ repeat_run(const struct run_options *options, uint64_t count, const char *name,
     FOR_EACH (d, v.doubts) {
         CLEANUP_FREE char *text = doubts_describe(d);
 
-        if (several && !d->settled)
+        if (several && d->status != STATUS_PASSED)
             log_warning("run", "%s", text);
     }
     if (v.other_build_count > 0)
