@@ -3,10 +3,12 @@
  */
 #include "config.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "artifacts/bundle.h"
 #include "artifacts/page/page.h"
 #include "artifacts/untested.h"
 #include "base/json-get.h"
@@ -110,9 +112,42 @@ run_shorten_path(const struct run *r, const char *path)
     return path + len + 1;
 }
 
+/* Returns whether a stall of the host has left a finding in doubt. */
+static bool
+run_is_in_doubt(const struct run *r)
+{
+    bool doubt = false;
+
+    FOR_EACH (entry, trial_result(r->trial)->checkers)
+        doubt |= entry->infra && entry->stalls.count > 0;
+    return doubt;
+}
+
+/* Appends the command that repeats the run, under its stall if it can. */
+static void
+run_put_repeat(struct buf *out, const struct run *r, const char *bundle)
+{
+    CLEANUP_FREE char *inputs = bundle_inputs(bundle);
+    bool paused = !string_is(inputs, bundle);
+    CLEANUP_FREE char *file =
+        xasprintf("%s/%s", inputs, paused ? "scenario.yaml" : "repro.sh");
+
+    buf_puts(out, paused ? "ordeal run " : "");
+    text_shell_word(out, run_shorten_path(r, file));
+    if (!paused)
+        return;
+    buf_printf(out, " --seed %" PRIu64, r->spec.seed);
+    if (r->spec.provider_option != NULL)
+        buf_printf(out, " --provider %s", r->spec.provider_option);
+    if (r->spec.disk_model_option != NULL)
+        buf_printf(out, " --disk-model %s", r->spec.disk_model_option);
+    if (r->spec.bug != NULL)
+        buf_printf(out, " --bug %s", r->spec.bug);
+}
+
 /* After a violation, the report itself has the next command. */
 static void
-run_add_next(struct doc *d, const struct run *r)
+run_add_next(struct doc *d, const struct run *r, const char *bundle)
 {
     const char *own = json_get_string(r->scenario->system_params, "directory");
     const char *given = r->options->target.system;
@@ -125,6 +160,8 @@ run_add_next(struct doc *d, const struct run *r)
 
     if (status == STATUS_DIRTY) {
         buf_puts(out, "ordeal recover");
+    } else if (status == STATUS_INFRA && run_is_in_doubt(r)) {
+        run_put_repeat(out, r, bundle);
     } else if (status == STATUS_INFRA &&
                (own == NULL || !r->deployment.has_nodes)) {
         buf_printf(out, "ordeal doctor --provider %s",
@@ -149,7 +186,7 @@ run_add_end(struct doc *d, const struct run *r, const struct run_source *source)
     doc_only(doc_fact(d, "bundle", "%s", source->dir), DOC_LOG);
     doc_only(doc_fact(d, "report", "%s/" PAGE_FILE, source->path),
              found ? DOC_TEXT : DOC_SCREEN);
-    run_add_next(d, r);
+    run_add_next(d, r, source->dir);
 }
 
 /* Reasons may follow the manifest, and a run may have none. New reference. */

@@ -103,12 +103,9 @@ trial_save_repeat(struct trial *t, int64_t from_ns, int64_t to_ns,
     json_object_set(scenario, "nemesis", schedule);
     json_object_set_new(scenario, "window", repeat_duration(window_ns));
     saved = plan_to_json(&plan);
-    trial_remark(t,
-                 "the bundle's " BUNDLE_REPEAT
-                 "/scenario.yaml has that stall as a planned pause; to settle "
-                 "the doubt, run it with --seed %" PRIu64
-                 ", or shrink the bundle",
-                 t->spec.seed);
+    trial_remark(t, "the bundle's " BUNDLE_REPEAT
+                    "/scenario.yaml has that stall as a planned pause; run it "
+                    "on a quiet host to settle the doubt");
     trial_repeat_remarks(t, t->verdict.remark_count - 1);
     if (bundle_add_json(t->records.bundle, BUNDLE_REPEAT "/plan.json", saved,
                         err) < 0)

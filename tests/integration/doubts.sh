@@ -34,12 +34,6 @@ window: 9s
 END
 echo '{id: one, runs: [{scenario: ./calm.yaml}]}' >suite.yaml
 
-family() {
-    echo "$1"
-    # shellcheck disable=SC2013 # they are numbers
-    for child in $(cat /proc/"$1"/task/*/children 2>/dev/null); do family "$child"; done
-}
-
 # stalled OUTPUT WORD...: this command of Ordeal and its nodes stand still for 4 s, once.
 stalled() {
     output=$1
@@ -51,9 +45,7 @@ stalled() {
         sleep 0.2
     done
     sleep 1
-    members=$(family "$command")
-    # shellcheck disable=SC2086
-    { kill -STOP $members; sleep 4; kill -CONT $members; } 2>/dev/null
+    stall_family "$command" 4
     wait "$command"
 }
 
@@ -67,8 +59,9 @@ print(*(json.loads(line)["status"] for line in sys.stdin))')" = "$*"
 
 part_run() {
     check_status 'a single run leaves the exit in doubt' 3 stalled runs run ./calm.yaml
-    bundle=$(readlink -f runs/latest)
-    check_status "its bundle's repeat is a violation" 1 "$ordeal" run "$bundle/repeat/scenario.yaml"
+    next=$(sed -n 's/^next  *ordeal //p' out)
+    # shellcheck disable=SC2086
+    check_status 'its next command repeats the stall, and finds a violation' 1 "$ordeal" $next
 }
 
 part_gate() {
