@@ -11,6 +11,7 @@ EXTRA_DIST += %D%/README.md %D%/known/etcd.yaml %D%/known/zookeeper.yaml \
 EXTRA_DIST += %D%/mongodb/system.yaml %D%/redis/system.yaml \
 	%D%/rocksdb/store.py %D%/rocksdb/system.yaml
 EXTRA_DIST += %D%/postgres-ids.yaml %D%/postgres/system.yaml
+EXTRA_DIST += %D%/patroni-rewind.yaml
 EXTRA_DIST += %D%/webdis-wrong-client.yaml %D%/webdis/system.yaml
 EXTRA_DIST += %D%/redis-io-threads.yaml \
 	%D%/redis/acked-before-logged.py
