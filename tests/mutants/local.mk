@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-EXTRA_DIST += %D%/README.md %D%/bench.py %D%/bugs.yaml %D%/caching_client.py \
-	%D%/cases.py %D%/description.py %D%/draws.py %D%/features.yaml \
+EXTRA_DIST += %D%/README.md %D%/bench.py %D%/bugs.yaml %D%/busy.py \
+	%D%/caching_client.py %D%/cases.py %D%/description.py %D%/draws.py %D%/features.yaml \
 	%D%/held-out.yaml %D%/launch.py %D%/laws.py %D%/observation.py \
 	%D%/rounds.py %D%/score.py %D%/setups.yaml %D%/system.yaml %D%/triggers.py \
 	%D%/service/api.py %D%/service/endpoints.py %D%/service/gateway.py \
@@ -22,3 +22,10 @@ BENCH_LAWS = --runs 1-300 --gates 1-30
 .PHONY: bench-laws
 bench-laws: all
 	$(srcdir)/%D%/rounds.py ./ordeal$(EXEEXT) $(BENCH_LAWS)
+
+# 'make bench-busy [BENCH_BUSY="--runs 1-20"]': generated services on an idle
+# and on a busy host.  Run it again to resume.
+BENCH_BUSY = --runs 1-60
+.PHONY: bench-busy
+bench-busy: all
+	$(srcdir)/%D%/busy.py ./ordeal$(EXEEXT) $(BENCH_BUSY)
