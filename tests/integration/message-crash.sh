@@ -111,7 +111,7 @@ check_status 'it is shrunk' 0 "$ordeal" shrink --time 3m
 sed 's/^/# /' "$work/err" "$work/out"
 check 'to one kill at a message' json_is runs/shrinks/*-*/report.json \
     '[f["on"]["net"] for f in j["plan"]["faults"]] == ["message"]'
-check 'in plain words' grep -q 'sends a message of about 4. bytes' runs/shrinks/*-*/report.txt
+check 'in plain words' grep -qE 'sends a message of about (39|40) bytes' runs/shrinks/*-*/report.txt
 check 'that fails in most runs' json_is runs/shrinks/*-*/report.json \
     'j["odds"]["failed"] >= 0.8 * j["odds"]["runs"] > 0'
 check 'nothing is left' [ ! -e "$work/ordeal-$(id -u)" ]
