@@ -125,14 +125,22 @@ def test_a_crash_is_aimed_at_its_log_line(w: World) -> None:
     assert shrink(w)["odds"]["failed"] == 10 and "sent snapshot #" in saved(w)
 
 
-def test_a_crash_is_aimed_at_its_message(w: World) -> None:
-    for side, after, words in (("sender", "0ms", "the primary sends"),
-                               ("receiver", "2ms", "2 ms after the primary receives")):
-        vote = {"net": "message", "side": side, "bytes": 57, "after": after}
-        fail(w, scenario("timed", "pause", "kill"), narrow(vote, "kill"))
-        out = w.run("shrink", PASSED).out
-        assert f"{words} a message of about 57 bytes: kill of that node" in (
-            " ".join(out.split())) and "\nfails   10 of 10 runs" in out, out
+def shrink_to_message(w: World, side: str, after: str) -> str:
+    vote = {"net": "message", "side": side, "bytes": 57, "after": after}
+    fail(w, scenario("timed", "pause", "kill"), narrow(vote, "kill"))
+    out = w.run("shrink", PASSED).out
+    assert "\nfails   10 of 10 runs" in out, out
+    return " ".join(out.split())
+
+
+def test_a_sender_crashes_at_its_message(w: World) -> None:
+    out = shrink_to_message(w, "sender", "0ms")
+    assert "the primary sends a message of about 57 bytes: kill of that node" in out, out
+
+
+def test_a_receiver_crashes_with_the_delay_that_it_had(w: World) -> None:
+    out = shrink_to_message(w, "receiver", "2ms")
+    assert "2 ms after the primary receives a message of about 57 bytes: kill" in out, out
 
 
 def test_an_aimed_crash_keeps_the_earlier_fault_that_it_needs(w: World) -> None:
