@@ -143,6 +143,17 @@ def test_a_receiver_crashes_with_the_delay_that_it_had(w: World) -> None:
     assert "2 ms after the primary receives a message of about 57 bytes: kill" in out, out
 
 
+def test_full_load_brings_a_late_crash_point_sooner(w: World) -> None:
+    point = {"crash_point": "rename *.wal"}
+    plan = scenario("late", "pause", "kill", window_s=60)
+    plan["workload"]["rate"] = 20
+    plan["nemesis"]["faults"][1] = {"fault": "kill", "target": "event", "duration": "1ms",
+                                    "on": point}
+    fail(w, plan, bug(LOST, "kill") | {"moment": point})
+    w.keys["bugs"][0]["without"] = {"aimed": 0, "full_load": 0}
+    assert shrink(w)["needs"] == ["kill"] and "rate: 0" in saved(w), saved(w)
+
+
 def test_an_aimed_crash_keeps_the_earlier_fault_that_it_needs(w: World) -> None:
     fail(w, scenario("timed", "pause", "pause", "stop", "pause", "kill"),
          narrow(UNLINK, "stop", "kill"))

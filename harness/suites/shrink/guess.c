@@ -12,7 +12,7 @@ static const struct guess_row {
     unsigned lasts; /* so many of the last faults; 0: a single one */
     unsigned burst; /* enum strength */
     unsigned aim;   /* from 1 */
-    bool suspect, loose, plain;
+    bool suspect, loose, plain, load;
 } guess_rows[GUESS_COUNT] = {
     [GUESS_AIM] = {.aim = 1},
     [GUESS_SECOND_AIM] = {.aim = 2},
@@ -20,6 +20,7 @@ static const struct guess_row {
     [GUESS_AIM_BURST] = {.aim = 1, .burst = STRENGTH_BURST},
     [GUESS_AIM_AFTER_FEW] = {.aim = 1, .lasts = 3},
     [GUESS_ALONE] = {.plain = true},
+    [GUESS_FULL_LOAD] = {.plain = true, .load = true},
     [GUESS_EARLY_ACK] = {.plain = true, .burst = STRENGTH_EARLY_ACK},
     [GUESS_BURST] = {.plain = true, .burst = STRENGTH_BURST},
     [GUESS_SUSPECT] = {.suspect = true},
@@ -73,7 +74,8 @@ guess_alone(const struct guess_row *row, const struct search_fault *faults,
 {
     const struct search_fault *culprit = guess_culprit(faults, count);
 
-    if (culprit == NULL || (row->burst & ~culprit->bursts) != 0)
+    if (culprit == NULL || (row->burst & ~culprit->bursts) != 0 ||
+        (row->load && !culprit->loads))
         return false;
     /* A plan with one fault is simpler than its burst. */
     if (count == 1 && !culprit->of_walk && row->burst != STRENGTH_EARLY_ACK)
@@ -81,7 +83,7 @@ guess_alone(const struct guess_row *row, const struct search_fault *faults,
     for (size_t i = 0; i < count; i++)
         c->ms[i] *= &faults[i] == culprit;
     guess_cut_lead(faults, count, c);
-    c->strengths = row->burst;
+    c->strengths = row->load ? STRENGTH_FULL_LOAD : row->burst;
     c->form = row->burst != 0    ? FORM_TIMED
               : culprit->of_walk ? FORM_AIMED
                                  : FORM_PLANNED;

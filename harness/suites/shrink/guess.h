@@ -20,7 +20,10 @@ enum guess {
     GUESS_THIRD_AIM,
     GUESS_AIM_BURST, /* only some of its events may do harm */
     GUESS_AIM_AFTER_FEW,
-    GUESS_ALONE,     /* the culprit */
+    GUESS_ALONE, /* the culprit */
+    /* Its crash point may come only after many writes, as in a compaction.
+     * Formats before 7 lack that strength. */
+    GUESS_FULL_LOAD,
     GUESS_EARLY_ACK, /* where it applies, it fails more often than a burst */
     GUESS_BURST,     /* again and again, for a race that it seldom wins */
     /* The others include the faults that were active meanwhile. */

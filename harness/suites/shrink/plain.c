@@ -13,6 +13,8 @@
 #define PLAIN_BURST_OPERATIONS 20 /* between two of its faults */
 /* An event may come so much later than it did in the run. */
 #define PLAIN_PATIENCE_NS (2 * NS_PER_S)
+/* And so much later still if the load must first bring it about. */
+#define PLAIN_LOAD_NS (8 * NS_PER_S)
 /* A fault that is late by more than its duration would miss the window. */
 #define PLAIN_SLACK_MS 1000
 
@@ -70,14 +72,15 @@ plain_trigger(json_t *on)
 
 /* An aimed fault listens from the start of the fault before it. */
 static void
-plain_aim(struct plan *plan, struct plan_entry *e, json_t *on)
+plain_aim(struct plan *plan, struct plan_entry *e, json_t *on, bool loads)
 {
     int64_t begun_ns = e->at_ns;
 
     if (e > plan->entries)
         e->at_ns = e[-1].at_ns;
     e->on = plain_trigger(on);
-    e->until_ns = begun_ns + (begun_ns - e->at_ns) / 2 + PLAIN_PATIENCE_NS;
+    e->until_ns = begun_ns + (begun_ns - e->at_ns) / 2 + PLAIN_PATIENCE_NS +
+                  (loads ? PLAIN_LOAD_NS : 0);
 }
 
 /* Acknowledgements pace it, so a slow system has time to recover. */
@@ -143,7 +146,7 @@ plain_append(struct plan *plan, const struct happened *h, size_t index,
         plain_take_aim(plan, e, &h->aims[c->aim - 1],
                        c->strengths & STRENGTH_BURST);
     else if (c->form == FORM_AIMED && plain_is_aimed(planned))
-        plain_aim(plan, e, planned->on);
+        plain_aim(plan, e, planned->on, c->strengths & STRENGTH_FULL_LOAD);
     else if (time->target[0] != '\0')
         snprintf(e->target, sizeof(e->target), "%s", time->target);
     return e;

@@ -114,6 +114,7 @@ struct search_fault {
     int64_t begun_ms, healed_ms;  /* in the window */
     bool lingers; /* an episode that brings the crash points of later crashes */
     bool of_walk, aimed; /* FORM_AIMED changes it, and so does FORM_TIMED */
+    bool loads;          /* STRENGTH_FULL_LOAD may bring its event sooner */
     unsigned bursts;     /* those of STRENGTH_BURSTS that suit it */
     /* A bit for each aim that it has, and for those that need a restart. */
     unsigned aims, restart_aims;

@@ -133,20 +133,22 @@ state_describe_faults(struct search *search, const struct shrink_state *s)
         xcalloc(plan->entry_count + 1, sizeof(*all));
     bool tight = plan->window_ns <= SHRINK_TIGHT_NS, repeatable = true;
     bool walks = smaller_walks(plan);
+    bool loads = strengths_mask(s->strengths) & STRENGTH_FULL_LOAD;
 
     for (size_t i = 0; i < plan->entry_count; i++) {
         const struct plan_entry *e = &plan->entries[i];
         size_t later = i + 1 + (size_t)json_get_int(e->on, "warm_up");
 
-        all[i] = (struct search_fault){.control = e->ops->control,
-                                       .walks = smaller_at_crash_point(e) ||
-                                                smaller_in_episode(e),
-                                       .of_walk = walks && e->on != NULL,
-                                       .aimed = plain_is_aimed(e),
-                                       .bursts = state_bursts(s, e),
-                                       .suspect = h->times[i].suspect,
-                                       .begun_ms = h->times[i].begun_ms,
-                                       .healed_ms = h->times[i].healed_ms};
+        all[i] = (struct search_fault){
+            .control = e->ops->control,
+            .walks = smaller_at_crash_point(e) || smaller_in_episode(e),
+            .of_walk = walks && e->on != NULL,
+            .aimed = plain_is_aimed(e),
+            .loads = loads && smaller_at_crash_point(e),
+            .bursts = state_bursts(s, e),
+            .suspect = h->times[i].suspect,
+            .begun_ms = h->times[i].begun_ms,
+            .healed_ms = h->times[i].healed_ms};
         while (plan->entries[all[i].kind].ops != e->ops)
             all[i].kind++;
         /* The last runs of an episode bring the crash points of any crash. */

@@ -30,6 +30,7 @@ static const struct {
     {"repeats", "repeated faults"},
     {"burst", "the fault in quick succession"},
     {"early_ack", "the fault at each early acknowledgement"},
+    {"full_load", "full load"},
 };
 
 struct strength_finder {
@@ -112,10 +113,13 @@ strength_find_writes(struct strength_finder *f, const struct workload *w)
             json_pack("{s:O}", "cas", json_object_get(mix, "write")));
     if (w->reader_percent > 0)
         strength_propose(f, STRENGTH_WRITES, "reader_percent", json_integer(0));
-    if (f->scenario->rate > 0)
-        strength_add(
-            f, STRENGTH_WRITES,
-            json_pack("{s:{s:f}}", "workload", "rate", 2 * f->scenario->rate));
+    if (f->scenario->rate <= 0)
+        return;
+    strength_add(
+        f, STRENGTH_WRITES,
+        json_pack("{s:{s:f}}", "workload", "rate", 2 * f->scenario->rate));
+    strength_add(f, STRENGTH_FULL_LOAD,
+                 json_pack("{s:{s:i}}", "workload", "rate", 0));
 }
 
 /* A longer fault or a silent client may let a lock expire, as the system

@@ -25,6 +25,7 @@ enum strength {
      * does not wait for the disk. */
     STRENGTH_BURST = 1 << 7,
     STRENGTH_EARLY_ACK = 1 << 8,
+    STRENGTH_FULL_LOAD = 1 << 9, /* no limit on the rate */
 };
 
 #define STRENGTH_BURSTS (STRENGTH_BURST | STRENGTH_EARLY_ACK)
