@@ -299,6 +299,22 @@ def test_the_printed_commands_lead_from_a_finding_to_its_fix(w: World) -> None:
     gate(w, RELEASE + " --output 'my runs'", PASSED, "fixed")
 
 
+def test_a_shortened_scenario_demands_only_evidence_that_fits(w: World) -> None:
+    w.keys["bugs"] = [bug(STALE, "kill") | {"code": "BUG"}]
+    w.write("one.yaml", scenario("one", "kill", "pause", "pause", "pause", window_s=40) | {
+        "evidence": {"operations": 100, "faults": 4}})
+    for subject in "base", "BUG":
+        commit(w, subject)
+    out = w.run("gate ./one.yaml --system ./kv --time 4s", VIOLATION).out
+    fitting = {"operations": 10, "faults": 1}
+    assert w.load("runs/gates/*/finding-*.yaml")["evidence"] == fitting
+    w.run(f"bisect {w.last('runs/one/2*')}", PASSED)
+    assert w.load("runs/bisects/*/scenario.yaml")["evidence"] == fitting
+    (w.home / "kv/server").write_text("fixed\n")
+    commit(w, "fix")
+    assert re.search(f"^fixed +{STALE}", paste(w, out, "retest", PASSED), re.M)
+
+
 def test_each_command_adds_its_runs_whatever_the_knobs(w: World) -> None:
     suites(w)
     w.append("kv/system.yaml", "knobs: {mode: [a, b]}\nenv: {MODE: '{mode}'}\n")

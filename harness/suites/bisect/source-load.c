@@ -13,6 +13,7 @@
 #include "harness/scenario/system-path.h"
 #include "harness/suites/bisect/repository.h"
 #include "harness/suites/bisect/state.h"
+#include "harness/suites/findings/scenarios.h"
 #include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/state.h"
 #include "systems/knobs.h"
@@ -92,7 +93,7 @@ source_fold_plan(const json_t *scenario, const char *bundle,
  * one can become the retest of a finding. */
 static json_t *
 source_fold_bundle(const char *bundle, const char *file, const json_t *manifest,
-                   struct error *err)
+                   struct ledger_trial failure, struct error *err)
 {
     json_auto_t *scenario = yaml_load_file(file, err);
     json_auto_t *knobs = knobs_from_words(json_object_get(manifest, "options"));
@@ -106,6 +107,9 @@ source_fold_bundle(const char *bundle, const char *file, const json_t *manifest,
         return NULL;
     json_object_del(scenario, FAILURE_RATE_KEY);
     shrink_fold_load(scenario, manifest);
+    if (duration_parse(bundle_option(manifest, "window") ?: "",
+                       &failure.window_ns))
+        stored_scenario_fit_evidence(scenario, &failure);
     json_object_update_new(
         scenario,
         json_pack("{s:s*}", "window", bundle_option(manifest, "window")));
@@ -148,9 +152,9 @@ source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
         strings_append(&s->options, "--bug");
         strings_append(&s->options, bundle_option(manifest, "bug"));
     }
-    return source_set_scenario(s,
-                               source_fold_bundle(inputs, file, manifest, err),
-                               file, o->target.system, err);
+    return source_set_scenario(
+        s, source_fold_bundle(inputs, file, manifest, t, err), file,
+        o->target.system, err);
 }
 
 int

@@ -2,7 +2,9 @@
 #include "config.h"
 
 #include <string.h>
+#include <sys/param.h>
 
+#include "base/clock.h"
 #include "base/json-get.h"
 #include "harness/scenario/failure-rate.h"
 #include "harness/scenario/steps.h"
@@ -19,6 +21,7 @@ stored_digest(const json_t *scenario, int64_t window_ns)
     if (json_object_size(system) == 0)
         json_object_del(copy, "system");
     json_object_del(copy, "description");
+    json_object_del(copy, "evidence");
     /* Steps take their own time. */
     if (json_object_get(copy, STEPS_KEY) == NULL)
         json_object_set_new(copy, "window", json_integer(window_ns));
@@ -91,4 +94,29 @@ stored_scenario_complete(json_t *scenario, const char *provider,
     if (node_count > 0)
         json_object_set_new(scenario, "nodes",
                             json_integer((json_int_t)node_count));
+}
+
+void
+stored_scenario_fit_evidence(json_t *scenario,
+                             const struct ledger_trial *failure)
+{
+    json_t *evidence = json_object_get(scenario, "evidence"), *value;
+    int64_t whole_ns, confirmed = 0;
+    const char *name;
+
+    if (!duration_parse(json_get_text(scenario, "window"), &whole_ns) ||
+        failure->window_ns <= 0 || failure->window_ns >= whole_ns)
+        return;
+    for (size_t i = 0; i < failure->fault_count; i++)
+        confirmed += failure->faults[i].confirmed;
+    json_object_foreach (evidence, name, value) {
+        json_int_t least =
+            (json_int_t)(json_number_value(value) * (double)failure->window_ns /
+                         (double)whole_ns);
+
+        if (string_is(name, "faults"))
+            least = MIN(least, confirmed);
+        if (json_integer_value(value) > 0)
+            json_integer_set(value, MAX(least, 1));
+    }
 }

@@ -2,7 +2,8 @@
 /*
  * Recognises the scenarios that have failed on record, wherever their files
  * lie. Two are the same experiment if they differ only in the path of their
- * system, their description and their stated failure rate.
+ * system, their description, their minimum of evidence and their stated failure
+ * rate.
  *
  * Threads: one.
  */
@@ -36,5 +37,10 @@ const char *stored_scenarios_find(const struct stored_scenarios *all,
  * are options of its run, or NULL and 0. */
 void stored_scenario_complete(json_t *scenario, const char *provider,
                               uint64_t node_count);
+
+/* Lowers its minimum of evidence if that failed run had a shorter window. A
+ * violation needs no evidence, but the passes that show its fix do. */
+void stored_scenario_fit_evidence(json_t *scenario,
+                                  const struct ledger_trial *failure);
 
 #endif

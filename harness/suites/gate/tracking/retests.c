@@ -50,7 +50,7 @@ retests_load(const struct retests *r, const struct life *life,
     const struct night_source source = r->source(r->ctx);
     CLEANUP_FREE char *system = tracker_find_system(&source, life->system);
 
-    return tracker_load_scenario(r->tracker, s->key, system);
+    return tracker_load_scenario(r->tracker, s, system);
 }
 
 /* A stray may belong to another system that shares the record. */

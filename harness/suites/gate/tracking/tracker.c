@@ -10,6 +10,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "harness/scenario/system-path.h"
+#include "harness/suites/findings/scenarios.h"
 #include "harness/suites/gate/page/commit.h"
 #include "harness/suites/gate/tracking/next-steps.h"
 #include "harness/suites/gate/tracking/sample.h"
@@ -146,15 +147,17 @@ tracker_scenario(const struct tracker *t, const struct life *life)
 }
 
 json_t *
-tracker_load_scenario(struct tracker *t, const char *key, const char *system)
+tracker_load_scenario(struct tracker *t, const struct life_scenario *s,
+                      const char *system)
 {
-    json_t *scenario = json_deep_copy(night_store_get_file(&t->store, key));
+    json_t *scenario = json_deep_copy(night_store_get_file(&t->store, s->key));
     json_t *own = json_object_get(scenario, "system");
 
     if (system != NULL)
         json_object_set_new(json_is_object(own) ? own : scenario,
                             json_is_object(own) ? "name" : "system",
                             system_path_pinned(system));
+    stored_scenario_fit_evidence(scenario, s->failure);
     return scenario;
 }
 
@@ -190,7 +193,7 @@ tracker_write_scenario(struct tracker *t, const struct night_source *source,
     CLEANUP_FREE char *system = tracker_find_system(source, f->system);
     CLEANUP_FREE char *path =
         xasprintf("%s/finding-%s.yaml", source->dir, f->id);
-    json_auto_t *scenario = tracker_load_scenario(t, s->key, system);
+    json_auto_t *scenario = tracker_load_scenario(t, s, system);
     struct error err = {0};
 
     if (scenario == NULL)

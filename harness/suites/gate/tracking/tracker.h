@@ -49,7 +49,7 @@ const struct life_scenario *tracker_scenario(const struct tracker *t,
                                              const struct life *life);
 /* Returns a new copy of a stored scenario, or NULL. It tests 'system' unless
  * that is NULL. */
-json_t *tracker_load_scenario(struct tracker *t, const char *key,
+json_t *tracker_load_scenario(struct tracker *t, const struct life_scenario *s,
                               const char *system);
 
 /* Returns the name or path under which the source tests that system, or NULL.
