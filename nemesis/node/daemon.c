@@ -497,7 +497,13 @@ daemon_restart_node(void *ctx, unsigned i, struct error *err)
     if (earlier.returning != 0 && !w->network_gone)
         signals_poll(w->clock, clock_now_ns(w->clock) + DAEMON_ORDER_TIMEOUT_NS,
                      DAEMON_POLL_NS, daemon_all_serve, &earlier);
-    return system_start_down(&n, err);
+    if (system_start_down(&n, err) < 0)
+        return -1;
+    /* The time until here was Ordeal's, unless the node has waited for others.
+     */
+    if (w->starting != NULL && earlier.returning == 0)
+        w->starting(w->ctx, i);
+    return 0;
 }
 
 int

@@ -359,6 +359,29 @@ test_kill_sees_a_daemon_restarted_behind_its_back(void)
     teardown(&f);
 }
 
+static bool ran_at_last_start;
+
+static void
+note_start(void *ctx, unsigned node)
+{
+    ran_at_last_start = ((struct fixture *)ctx)->fake->nodes[node].running;
+}
+
+/* An outage counts from the last note, and a busy host delays the start. */
+static void
+test_a_heal_notes_the_start_once_the_daemon_runs(void)
+{
+    struct fixture f;
+
+    setup(&f, "kill", "{}", 1);
+    f.fake->world.starting = note_start;
+    f.fake->world.ctx = &f;
+    inject(&f);
+    CHECK_OK(fault_heal(&f.fault, &f.err), &f.err);
+    CHECK(ran_at_last_start);
+    teardown(&f);
+}
+
 /* The pid is used again, by the daemon itself: still another process. */
 static void
 test_kill_tells_a_reused_pid_by_its_start(void)
@@ -1160,6 +1183,7 @@ main(void)
     RUN(test_kill_looks_for_itself);
     RUN(test_kill_of_a_dead_daemon_fails);
     RUN(test_kill_sees_a_daemon_restarted_behind_its_back);
+    RUN(test_a_heal_notes_the_start_once_the_daemon_runs);
     RUN(test_kill_tells_a_reused_pid_by_its_start);
     RUN(test_kill_waits_for_the_process_to_end);
     RUN(test_kill_is_healed_when_what_it_started_hangs);
