@@ -17,7 +17,8 @@ CREATE TABLE IF NOT EXISTS campaign(path TEXT PRIMARY KEY, stamp TEXT, kind TEXT
  system TEXT, suite TEXT, provider TEXT, bug TEXT, part INTEGER, created TEXT,
  knobs TEXT, failed INTEGER);
 CREATE TABLE IF NOT EXISTS attempt(campaign TEXT REFERENCES campaign(path) ON
- DELETE CASCADE, scenario TEXT, name TEXT, status TEXT, canary INTEGER);
-CREATE INDEX IF NOT EXISTS attempt_run ON attempt(scenario, name);
+ DELETE CASCADE, scenario TEXT, name TEXT, status TEXT, canary INTEGER, commit_id TEXT);
+CREATE INDEX IF NOT EXISTS attempt_run ON attempt(name, scenario);
+CREATE TABLE IF NOT EXISTS finding(id TEXT, signature TEXT, PRIMARY KEY(id, signature));
 CREATE VIEW IF NOT EXISTS canary AS SELECT scenario, name, status FROM attempt WHERE canary;
 CREATE INDEX IF NOT EXISTS campaign_series ON campaign(system, kind, suite, created);

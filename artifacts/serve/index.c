@@ -28,7 +28,7 @@
 #include "base/file.h"
 #include "base/log.h"
 
-#define INDEX_VERSION 4 /* of the tables; part of the file's name */
+#define INDEX_VERSION 5 /* of the tables; part of the file's name */
 #define INDEX_BUSY_MS 30000
 #define MANIFEST_BYTES_MAX (64u << 20)
 /* A larger bundle would hold up a page while its history is read. */
@@ -56,6 +56,12 @@ struct scan {
 static const char index_add_damaged[] =
     "INSERT INTO run(path, stamp, status, reason) VALUES(?1, ?2, 'damaged',"
     " 'its manifest cannot be read')";
+
+/* ?3 is a gate.json or hunt.json. An id outlives the campaign that names it. */
+static const char index_add_findings[] =
+    "INSERT OR IGNORE INTO finding SELECT json_extract(f.value, '$.id'),"
+    " s.value FROM json_each(?3, '$.tracked') AS f,"
+    " json_each(f.value, '$.signatures') AS s";
 
 /* ---- statements ---- */
 
@@ -349,7 +355,8 @@ index_add_campaign(struct runs_index *x, const struct found *f,
     struct error damaged = {0};
 
     if (index_do(x, part_campaign_sql, texts, 4, &damaged) == 0 &&
-        index_do(x, part_attempts_sql, texts, 3, &damaged) == 0)
+        index_do(x, part_attempts_sql, texts, 3, &damaged) == 0 &&
+        index_do(x, index_add_findings, texts, 3, &damaged) == 0)
         return 0;
     texts[2] = NULL;
     if (index_remove(x, f->path, err) < 0)

@@ -115,7 +115,7 @@ list_form(struct view *v)
                 " ORDER BY 1");
     list_input(v, "night", "type=\"date\"");
     list_input(v, "text",
-               "type=\"search\" placeholder=\"finding, fault, seed\"");
+               "type=\"search\" placeholder=\"finding, fault, commit\"");
     buf_puts(v->out, "<button>Filter</button> <a href=\"/?from=0\">all runs</a>"
                      "</form>\n");
 }

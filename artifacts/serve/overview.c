@@ -40,6 +40,16 @@ struct system_series {
     LIST_OF(struct series);
 };
 
+static void
+system_series_release(struct system_series *all)
+{
+    FOR_EACH (series, *all) {
+        series_release(series);
+        free(series);
+    }
+    list_release(&all->list);
+}
+
 /* ---- findings ---- */
 
 /* Returns the findings as the campaign's build and commit have them now. An
@@ -237,6 +247,16 @@ overview_series(struct view *v, const struct series *series,
     buf_puts(v->out, "</div></div>\n");
 }
 
+static void
+overview_all_series(struct view *v, const struct system_series *all,
+                    const struct campaign *newest)
+{
+    for (int hunts = 0; hunts < 2; hunts++)
+        FOR_EACH (series, *all)
+            if (series->campaigns->hunt == hunts)
+                overview_series(v, series, newest);
+}
+
 /* ---- plain runs ---- */
 
 /* Returns when the newest build was first tested. A plain run records no build,
@@ -360,6 +380,29 @@ overview_answer_findings(const struct tracked *tracked)
                : ANSWER_NO_RELEASE_SUITE;
 }
 
+/* Returns whether a campaign that has no verdict no longer matters: it tested
+ * another build, or it is one scenario that lacked only evidence, and a whole
+ * gate of its build has passed since. 'passed' is that gate, or NULL. */
+static bool
+overview_is_superseded(const struct campaign *s, const struct campaign *newest,
+                       const struct campaign *passed)
+{
+    if (campaign_compare_builds(s, newest) == BUILD_OTHER)
+        return true;
+    return passed != NULL && !s->hunt &&
+           string_is(campaign_status(s), "insufficient") &&
+           !json_get_bool(s->state, "release") &&
+           json_array_size(json_object_get(s->state, "rows")) == 1 &&
+           campaign_compare_builds(s, passed) == BUILD_SAME;
+}
+
+static bool
+overview_is_whole_pass(const struct campaign *s)
+{
+    return !s->hunt && string_is(campaign_status(s), "passed") &&
+           !campaign_is_part(s) && json_get_string(s->state, "only") == NULL;
+}
+
 /* The record says what became of earlier violations. It has no suspects. */
 static enum answer
 overview_answer(const struct series *series, const struct campaign *newest)
@@ -454,7 +497,7 @@ overview_system(struct view *v, const char *system, const char *knobs)
     enum answer answer = ANSWER_NO_RELEASE_SUITE;
     const struct campaign *newest = NULL; /* of those with a known build */
     const struct campaign *gate = NULL; /* the most telling one of that build */
-    const struct campaign *failed = NULL;
+    const struct campaign *failed = NULL, *passed = NULL;
     CLEANUP(tracked_release) struct tracked tracked = {0};
     struct system_series all = {0};
 
@@ -468,6 +511,11 @@ overview_system(struct view *v, const char *system, const char *knobs)
             campaign_compare_builds(newest, newest) == BUILD_UNKNOWN)
             newest = series->campaigns;
         own = overview_answer(series, newest);
+        if (own == ANSWER_NO_VERDICT &&
+            overview_is_superseded(series->campaigns, newest, passed))
+            continue;
+        if (passed == NULL && overview_is_whole_pass(series->campaigns))
+            passed = series->campaigns;
         if (own == ANSWER_YES &&
             overview_precedes_unreadable(v, series->campaigns->path))
             own = ANSWER_UNREADABLE;
@@ -500,16 +548,9 @@ overview_system(struct view *v, const char *system, const char *knobs)
     overview_findings(v, gate ?: newest, &tracked);
     buf_puts(v->out, "</div>\n");
     overview_runs(v, runs);
-    for (int hunts = 0; hunts < 2; hunts++)
-        FOR_EACH (series, all)
-            if (series->campaigns->hunt == hunts)
-                overview_series(v, series, newest);
+    overview_all_series(v, &all, newest);
     buf_puts(v->out, "</article>\n");
-    FOR_EACH (series, all) {
-        series_release(series);
-        free(series);
-    }
-    list_release(&all.list);
+    system_series_release(&all);
 }
 
 bool

@@ -105,20 +105,26 @@ serve_problem(struct MHD_Connection *c, unsigned status, struct view *v,
     return serve_page(c, status, v);
 }
 
+static enum MHD_Result
+serve_redirect(struct MHD_Connection *c, const char *to)
+{
+    struct MHD_Response *response =
+        MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
+
+    if (response != NULL)
+        MHD_add_response_header(response, MHD_HTTP_HEADER_LOCATION, to);
+    return serve_send(c, MHD_HTTP_FOUND, "text/plain", serve_policy, response);
+}
+
 /* 'url' is known to lack only its final slash. */
 static enum MHD_Result
 serve_add_slash(struct MHD_Connection *c, const char *url)
 {
     CLEANUP(buf_release) struct buf to = {.max = VIEW_BYTES_MAX};
-    struct MHD_Response *response =
-        MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
 
     view_link(&to, url);
     buf_puts(&to, "/");
-    if (response != NULL)
-        MHD_add_response_header(response, MHD_HTTP_HEADER_LOCATION,
-                                buf_text(&to));
-    return serve_send(c, MHD_HTTP_FOUND, "text/plain", serve_policy, response);
+    return serve_redirect(c, buf_text(&to));
 }
 
 /* ---- files ---- */
@@ -238,11 +244,15 @@ serve_run(struct serve *s, struct MHD_Connection *c, struct view *v,
           const char *rest)
 {
     CLEANUP_FREE char *path = xstrdup(rest);
+    CLEANUP(buf_release) struct buf campaign = {.max = VIEW_BYTES_MAX};
     enum MHD_Result result;
     char *file = path;
     json_t *files;
     bool finished;
 
+    /* A bundle's own report.html links to that of its gate or hunt. */
+    if (view_put_page_url(v, rest, &campaign))
+        return serve_redirect(c, buf_text(&campaign));
     do {
         file = strchr(file, '/');
         if (file == NULL)

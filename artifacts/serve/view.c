@@ -159,6 +159,22 @@ view_campaign_link(struct view *v, const struct campaign *s)
     buf_puts(v->out, "\">");
 }
 
+bool
+view_put_page_url(struct view *v, const char *file, struct buf *url)
+{
+    sqlite3_stmt *row = runs_index_prepare(
+        v->index,
+        "SELECT kind, path FROM campaign WHERE path || '/" PAGE_FILE "' = ?1",
+        &file, 1);
+    bool found = sqlite3_step(row) == SQLITE_ROW;
+
+    if (found)
+        view_campaign_url(url, string_is(runs_index_text(row, 0), "hunt"),
+                          runs_index_text(row, 1));
+    sqlite3_finalize(row);
+    return found;
+}
+
 /* Appends the address of a file of a run, if the server gives it out. */
 static void
 view_run_url(struct view *v, const char *run, const char *file, struct buf *url)

@@ -45,13 +45,19 @@ struct view {
  * A condition for SQL on the table 'run' and its parameters.  Names of the
  * query: scenario (a pattern), status ('failed': all that is finished and did
  * not pass), system, checker (one that found something), night (a UTC date),
- * text (each word is in its path, reason, findings, seed or bug; '_' and '-'
- * count as spaces).
+ * text (each word is in its path, reason, findings, their ids, seed, bug or its
+ * gate's commit; '_' and '-' count as spaces, and a plural finds the singular).
  */
 #define RESULT_SQL "coalesce(canary, status)"
 #define WORDS_SQL(text) "lower(replace(replace(" text ", '_', ' '), '-', ' '))"
 #define FILTER_WORDS_SQL                                                       \
-    WORDS_SQL("printf('%s %s %s %s %s', run.path, reason, words, seed, bug)")
+    WORDS_SQL(                                                                 \
+        "printf('%s %s %s %s %s %s %s', run.path, reason, words, seed,"        \
+        " bug, (SELECT group_concat(f.id) FROM finding AS f WHERE instr("      \
+        "char(10) || words || char(10), char(10) || f.signature || "           \
+        "char(10))),"                                                          \
+        " (SELECT a.commit_id FROM attempt AS a"                               \
+        "  WHERE a.name = substr(run.path, -21)))")
 #define FILTER_TERMS_SQL                                                       \
     "json_each('[' || replace(json_quote(" WORDS_SQL(                          \
         "?6") "), ' ', '\",\"') || ']')"
@@ -65,7 +71,8 @@ struct view {
     "      AND verdict = 'invalid'))"                                          \
     " AND (?5 IS NULL OR substr(started, 1, 10) = ?5)"                         \
     " AND (?6 IS NULL OR NOT EXISTS (SELECT 1 FROM " FILTER_TERMS_SQL          \
-    " WHERE instr(" FILTER_WORDS_SQL ", value) = 0))"
+    " WHERE instr(" FILTER_WORDS_SQL ", CASE WHEN value GLOB '????*s'"         \
+    "  THEN substr(value, 1, length(value) - 1) ELSE value END) = 0))"
 void filter_texts(const struct query *q, const char *ret[static FILTER_TEXTS]);
 
 /* ---- the pages ---- */
@@ -93,6 +100,9 @@ void view_head(struct view *v, const char *title);
 void view_foot(struct view *v);
 /* Opens a link to the campaign's page. */
 void view_campaign_link(struct view *v, const struct campaign *s);
+/* Appends the address of the gate or hunt that has 'file' as its report.html.
+ * Returns whether there is one. */
+bool view_put_page_url(struct view *v, const char *file, struct buf *url);
 /* Appends "4 of 10 rows passed, 6 did not run". */
 void view_row_counts(struct buf *out, const json_t *gate);
 /* Returns the report of a campaign, or NULL if it cannot be read. */

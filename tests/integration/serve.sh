@@ -93,6 +93,8 @@ for path in "/runs/$real" "/gates/$gate"; do
     check "$path needs no final slash" get 302 "$path"
     check 'and leads to its page' header "Location: $path/"
 done
+check "a bundle's own link to its gate" get 302 "/runs/gates/$gate/report.html"
+check 'leads to the page of the gate' header "Location: /gates/$gate/"
 check 'one run' get 200 "/runs/$real/"
 check 'has its files' has "/runs/$real/history.ordeal"
 check 'but none that the manifest does not name' has_not added.txt

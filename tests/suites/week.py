@@ -14,7 +14,7 @@ import sys
 from pathlib import Path
 from typing import Iterator
 
-from simulated import PROGRAM, ROWS, World, attempt, bug, print_point, scenario
+from simulated import INSUFFICIENT, PROGRAM, ROWS, World, attempt, bug, git, print_point, scenario
 
 DAY_NS = 86400 * 10**9
 STALE = bug("linearizable: register, stale read", "pause")
@@ -273,6 +273,37 @@ def what_has_no_row_is_named(w: World) -> None:
         expect(w, "Not yet", says=line)
 
 
+def a_later_pass_replaces_too_little_evidence(w: World) -> None:
+    w.run("gate ./kv --budget 70s", INSUFFICIENT, lanes=1)
+    expect(w, "Not yet", says="has no verdict")
+    w.suite(scenario("one", "kill"))
+    w.run(ROWS, 0)
+    expect(w, "Not yet", says="has no verdict")
+    w.rebuild()
+    w.run(ROWS, 0)
+    expect(w, "Not yet", says="no release suite has passed")
+    blocked = scenario("all-down", "kill")
+    blocked["nemesis"]["faults"][0]["target"] = "all"
+    w.write("other.yaml", {"id": "other", "runs": [{"scenario": blocked}]})
+    w.run("gate ./other.yaml --system ./kv", INSUFFICIENT)
+    expect(w, "Not yet", says="too little evidence for a pass")
+    w.run(ROWS, 0)
+    assert "too little evidence" not in expect(w, "Not yet", says="no release suite has passed")
+
+
+def the_filter_knows_plurals_ids_and_commits(w: World) -> None:
+    git(w, "init")
+    git(w, "add", "kv")
+    git(w, "commit", "-m", "base")
+    w.suite(scenario("one", "kill"))
+    w.run(ROWS, 1, bugs=[LOST])
+    gate = w.load("runs/gates/*/gate.json")
+    run = Path(gate["rows"][0]["attempts"][0]["bundle"]).name
+    for text in "lost+writes", gate["tracked"][0]["id"], gate["commit"][:12], "stale+reads":
+        listed = fetch(w.home / "runs", f"/?text={text}").split('class="filter"')[1]
+        assert (run in listed) == (text != "stale+reads"), text
+
+
 def main() -> int:
     tests = [a_finding_is_open_until_another_build_passes_its_retests,
              a_hunt_without_retests_closes_nothing,
@@ -283,7 +314,8 @@ def main() -> int:
              pages_and_terminal_agree_on_what_was_not_tested, an_unfinished_shrink_says_so,
              other_knobs_get_their_own_answer, a_plain_run_withdraws_a_yes,
              a_whole_gate_inherits_findings, a_filter_is_shown_and_hides_no_whole_gate,
-             what_has_no_row_is_named]
+             what_has_no_row_is_named, a_later_pass_replaces_too_little_evidence,
+             the_filter_knows_plurals_ids_and_commits]
     failed = False
     for number, test in enumerate(tests, 1):
         problems = attempt(test, 1)
