@@ -13,6 +13,7 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/junit.h"
 #include "artifacts/report.h"
+#include "artifacts/untested.h"
 #include "base/clock.h"
 #include "base/host/version.h"
 #include "base/json-get.h"
@@ -148,7 +149,10 @@ junit_render(const struct run_report *r, struct buf *out)
     started[19] = '\0'; /* the schema knows no zone */
     junit_run(&j, r);
     json_array_foreach ((json_t *)r->checkers, i, checker)
-        junit_checker(&j, r, checker);
+        if (!untested_was_found(r->analysis,
+                                json_object_get(r->analysis, "diagnosis"),
+                                checker))
+            junit_checker(&j, r, checker);
     junit_limits(&j, r);
     for (i = 0; i < r->evidence_count; i++)
         junit_evidence(&j, &r->evidence[i]);

@@ -8,8 +8,10 @@
 #include "artifacts/outage-table.h"
 
 #define OUTAGE_LEGEND                                                          \
-    "Median and worst are of each fault's longest outage, up to the next "     \
-    "fault. While a fault keeps a majority of the nodes down, no time counts."
+    "Median and worst are of each fault's longest outage. It counts up to "    \
+    "the next fault or the end of the load, so it may have lasted longer. If " \
+    "faults hit at least half of the nodes, it counts from when the heal "     \
+    "gives them back, so their start-up is part of it."
 
 #define SCHEMA_OF struct outage_row
 const struct schema outage_row_schema = SCHEMA(

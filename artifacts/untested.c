@@ -28,6 +28,20 @@ untested_put_filter(struct buf *out, const char *before, const json_t *gate)
         buf_append(out, *c == '|' ? "," : c, 1);
 }
 
+bool
+untested_was_found(const json_t *result, const json_t *diagnosis,
+                   const json_t *checker)
+{
+    CLEANUP_FREE char *words = xstrdup(json_get_text(checker, "checker"));
+
+    for (char *c = words; (c = strchr(c, '_')) != NULL;)
+        *c = ' ';
+    return json_get_is(checker, "verdict", "not_applicable") &&
+           (json_get_is(diagnosis, "anomaly", words) ||
+            json_array_find(json_object_get(result, "findings"), "anomaly",
+                            words) != NULL);
+}
+
 static struct buf *
 untested_add(struct doc *list, unsigned media)
 {
@@ -172,9 +186,9 @@ untested_report(struct doc *parent, const json_t *result)
     untested_add_promises(list, result);
     held_report_untested(list, UNTESTED_LABEL,
                          json_object_get(result, "properties"), false);
-    untested_put_names(untested_add(list, DOC_ALL), "the faults ",
+    untested_put_names(untested_add(list, DOC_ALL), "",
                        json_object_get(result, "unused_faults"),
-                       ": the rows ended before their turn");
+                       ": planned, but no row ran long enough to inject it");
     return doc_weigh(list, 2, false);
 }
 

@@ -20,6 +20,12 @@
 struct doc *untested_report(struct doc *parent, const json_t *result);
 void untested_add_assertions(struct doc *list, const struct strings *unmet);
 
+/* Returns whether a checker that did not apply is named after an anomaly that
+ * a model has found. 'result' is an analysis or a manifest; that of an old
+ * release lacks the diagnosis. */
+bool untested_was_found(const json_t *result, const json_t *diagnosis,
+                        const json_t *checker);
+
 /* Appends 'before' and the option that chose a gate's rows, if it had one. */
 void untested_put_filter(struct buf *out, const char *before,
                          const json_t *gate);

@@ -16,17 +16,6 @@
 
 /* ---- what was not tested ---- */
 
-/* Returns whether a model has found the anomaly that names this checker. */
-static bool
-details_was_found(const struct page *p, const json_t *checker)
-{
-    CLEANUP_FREE char *words = xstrdup(json_get_text(checker, "checker"));
-
-    for (char *c = words; (c = strchr(c, '_')) != NULL;)
-        *c = ' ';
-    return json_get_is(p->diagnosis, "anomaly", words);
-}
-
 static void
 details_add_fault_gaps(struct doc *list, const struct page *p)
 {
@@ -161,7 +150,7 @@ details_add_checkers(struct doc *d, const struct page *p)
         bool applies = !json_get_is(item, "verdict", "not_applicable");
         struct doc *row;
 
-        if (!applies && details_was_found(p, item))
+        if (untested_was_found(p->manifest, p->diagnosis, item))
             continue;
         row = doc_row(table);
         doc_cell(row, "%s", json_get_text(item, "checker"));

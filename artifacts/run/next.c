@@ -3,6 +3,7 @@
 
 #include <glob.h>
 #include <inttypes.h>
+#include <string.h>
 
 #include "artifacts/bundle.h"
 #include "artifacts/run/sections.h"
@@ -84,8 +85,10 @@ next_add_logs(struct doc *line, const struct page *p)
 
     strings_append(&names, BUNDLE_LOGS);
     dir_glob(p->dir, "nodes/*/*.log", &found);
+    /* A disk's recording is binary, and hunts and shrinks delete it later. */
     for (size_t i = 0; i < found.gl_pathc; i++)
-        strings_append(&names, found.gl_pathv[i] + strlen(p->dir) + 1);
+        if (!string_is(strrchr(found.gl_pathv[i], '/'), "/disk.log"))
+            strings_append(&names, found.gl_pathv[i] + strlen(p->dir) + 1);
     globfree(&found);
     doc_link_files(line, p->dir, (const char *const *)names.items, names.count);
 }

@@ -38,7 +38,8 @@ tracked_explain(const struct tracked_finding *f)
 
     if (f->state == TRACKED_FIXED) {
         buf_printf(&text,
-                   "last seen %.10s; %" PRId64 " passes showed the fix%s",
+                   "last seen %.10s; in its scenario, %" PRId64
+                   " passes showed the fix%s",
                    f->last_seen, f->passed,
                    f->link == NULL ? "" : "; remove its known entry");
     } else {
@@ -212,8 +213,8 @@ tracked_report(struct doc *parent, const struct tracked *t, bool of_gate)
     if (t->findings.count > 0)
         doc_only(doc_add(legend, DOC_PLAIN,
                          " A box is a gate or hunt, oldest first: \u2717 "
-                         "failed, a number counts passed retests, \u00b7 not "
-                         "seen."),
+                         "failed, a number counts the passes of all scenarios "
+                         "that showed it, \u00b7 not seen."),
                  DOC_PAGE);
     return all;
 }
@@ -252,8 +253,9 @@ tracked_report_next(struct doc *parent, const struct tracked_finding *f)
 {
     if (f == NULL || f->retest == NULL)
         return;
-    tracked_add_step(parent, "shrink", f->shrink,
-                     "finds the faults that it needs");
+    tracked_add_step(
+        parent, "shrink", f->shrink,
+        "finds the faults that it needs, from its shortest failure");
     tracked_add_step(parent, "bisect", f->bisect,
                      "finds the commit that brought it");
     doc_add(tracked_add_step(parent, "retest", f->retest,

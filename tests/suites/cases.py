@@ -85,11 +85,11 @@ def control_rows_ask_for_no_fault(w: World) -> None:
 
 @case
 def a_short_row_names_the_fault_that_it_never_had(w: World) -> None:
-    assert "not tested: the faults" not in w.run("gate ./kv --only *-crash", PASSED).out
+    assert "long enough to inject" not in w.run("gate ./kv --only *-crash", PASSED).out
     path = w.last("kv/system.yaml")
     path.write_text(path.read_text().replace("[crash,", "[network, crash,"))
     assert_has(w.run("gate ./kv --only *-network", PASSED).out,
-               "^not tested: the faults .*net-loss")
+               "^not tested: .*net-loss.*long enough to inject")
 
 
 @case

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """One report: all formats of a gate or a hunt have the same figures, and the same first lines."""
 import html
+import json
 import re
 import shlex
 import sys
@@ -196,8 +197,33 @@ def test_the_commits_since_the_row_last_passed(w: World) -> None:
         git(w, "commit", "-m", subject)
         w.run(f"gate ./kv {words}", int(fails), bugs=[bug(STALE, "pause")] * fails)
     page = shown(w.last("runs/gates/*"), "")["HTML"]
-    assert re.search(r"this row last passed \S+ at \w+ revert commits since \w+ again last pass",
-                     page), page
+    assert re.search(r"this row last passed \S+ at \w+ revert commits since it passed \w+ again "
+                     "last pass", page), page
+
+
+def test_only_a_pass_that_exists_is_called_luck(w: World) -> None:
+    git(w, "init")
+    for subject, fails in ("base", False), ("culprit", True):
+        w.rebuild()
+        git(w, "add", "kv")
+        git(w, "commit", "-m", subject)
+        w.run("gate ./kv", int(fails), bugs=[bug(STALE, "pause")] * fails)
+    page = shown(w.last("runs/gates/*"), "")["HTML"]
+    assert "commits since" in page and "luck" not in page, page
+
+
+def test_a_gate_counts_and_names_all_its_retests(w: World) -> None:
+    w.suite(scenario("a", "pause"))
+    out = w.run(f"{ROWS} --repeat 5", VIOLATION, bugs=[bug(STALE, "pause")]).out
+    w.rebuild()
+    out = w.run(re.findall("^retest +ordeal (.*)", out, re.M)[0], PASSED).out
+    directory = next(d for d in w.paths("runs/gates/*") if f"{d.name}/report.html" in out)
+    retests = [t for t in map(json.loads, (directory / "ledger.jsonl").read_text().splitlines())
+               if (t.get("purpose"), t.get("state")) == ("retest", "finished")]
+    assert len(retests) > 1
+    assert_all_have(shown(directory, out), f"retests {len(retests)} runs")
+    page = (directory / "report.html").read_text()
+    assert all(f'{Path(t["bundle"]).name}/report.html' in page for t in retests), retests
 
 
 if __name__ == "__main__":

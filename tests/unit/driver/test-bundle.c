@@ -250,6 +250,20 @@ check_render(void (*render)(const struct run_report *, struct buf *),
 }
 
 static void
+test_junit_skips_nothing_that_was_found(void)
+{
+    struct run_report r = violation_report();
+    json_auto_t *analysis =
+        json_pack("{s:[{s:s}]}", "findings", "anomaly", "lost write");
+    CLEANUP(buf_release) struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
+
+    r.analysis = analysis;
+    junit_render(&r, &out);
+    report_release(&r);
+    CHECK(strstr(buf_text(&out), "<skipped") == NULL);
+}
+
+static void
 test_junit(void)
 {
     struct run_report r = violation_report();
@@ -1094,6 +1108,7 @@ main(void)
     RUN(test_status_table);
     RUN(test_quoting);
     RUN(test_junit);
+    RUN(test_junit_skips_nothing_that_was_found);
     RUN(test_summary_calls_no_found_anomaly_inapplicable);
     RUN(test_summary);
     RUN(test_summary_of_little);

@@ -243,7 +243,7 @@ test_what_a_budget_leaves_out(void)
     end_all(state);
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     fixture_print(&out, "dir", 0);
-    CHECK(strstr(buf_text(&out), "budget   left out redis-") != NULL);
+    CHECK(strstr(buf_text(&out), " left out") != NULL);
     CHECK(strstr(buf_text(&out), "raise --budget; never ran: ") != NULL);
     budget_reopen(state);
     end_all(state);

@@ -24,6 +24,7 @@
 struct last_pass {
     char *dir;
     struct gate_state *state; /* NULL: there is none */
+    bool has_later;           /* a pass that an open finding puts in doubt */
 };
 
 static void
@@ -112,9 +113,16 @@ last_pass_find(const struct gate_report *r, struct last_pass *ret_of_row)
         one.state = gate_state_load(one.dir, &(struct error){0});
         if (ret_of_row->state == NULL && last_pass_has_lead(one.state, r))
             *ret_of_row = (struct last_pass){
-                xstrdup(one.dir), gate_state_load(one.dir, &(struct error){0})};
-        if (!last_pass_fits(one.state, r->state))
+                .dir = xstrdup(one.dir),
+                .state = gate_state_load(one.dir, &(struct error){0})};
+        if (!last_pass_fits(one.state, r->state)) {
+            last.has_later |=
+                last.state == NULL && one.state != NULL &&
+                gate_outcome_is(one.state->outcome, STATUS_PASSED) &&
+                strcmp(one.state->started_at ?: "",
+                       r->state->started_at ?: "") < 0;
             continue;
+        }
         same_suite = string_is(one.state->plan.suite, r->state->plan.suite);
         if (same_suite || last.state == NULL) {
             last_pass_release(&last);
@@ -271,13 +279,14 @@ candidate_add_changes(const struct gate_report *r, struct doc *parent,
 /* Returns the fact. 'dir' may be NULL: a CI job keeps the record of findings,
  * but no gates. */
 static struct doc *
-candidate_add_pass(const struct gate_report *r, struct doc *parent,
-                   const char *label, const char *dir, const char *started_at,
+candidate_add_pass(const struct gate_report *r, struct doc *parent, bool of_row,
+                   const char *dir, const char *started_at,
                    const struct gate_commit *commit)
 {
     CLEANUP(strings_release)
     struct strings commits = commit_log_since(&r->state->plan, commit->id);
-    struct doc *fact = doc_fact(parent, label, NULL);
+    struct doc *fact =
+        doc_fact(parent, of_row ? "this row last passed" : "last pass", NULL);
 
     report_link(fact, dir, started_at);
     if (commit->id != NULL) {
@@ -285,8 +294,9 @@ candidate_add_pass(const struct gate_report *r, struct doc *parent,
         candidate_add_commit(fact, commit);
     }
     candidate_add_list(parent,
-                       commits.count < COMMIT_LOG_MAX ? "commits since"
-                                                      : "newest commits",
+                       commits.count >= COMMIT_LOG_MAX ? "newest commits"
+                       : of_row ? "commits since it passed"
+                                : "commits since",
                        &commits);
     return fact;
 }
@@ -311,17 +321,15 @@ report_add_candidate(const struct gate_report *r)
         candidate_add_commit(fact, &r->state->plan.commit);
     candidate_add_builds(doc_mark(s, "candidate", NULL), &now);
     if (of_row.state != NULL && !string_is(of_row.dir, last.dir))
-        candidate_add_pass(r, s, "this row last passed", of_row.dir,
-                           of_row.state->started_at,
+        candidate_add_pass(r, s, true, of_row.dir, of_row.state->started_at,
                            &of_row.state->plan.commit);
     if (last.state != NULL) {
-        pass = candidate_add_pass(r, s, "last pass", last.dir,
-                                  last.state->started_at,
+        pass = candidate_add_pass(r, s, false, last.dir, last.state->started_at,
                                   &last.state->plan.commit);
         candidate_add_changes(r, s, &last, &now);
     } else if (open != NULL && open->good_at != NULL) {
         pass =
-            candidate_add_pass(r, s, "last pass", NULL, open->good_at,
+            candidate_add_pass(r, s, false, NULL, open->good_at,
                                &(struct gate_commit){.id = open->good_commit});
     } else {
         doc_fact(s, "last pass",
@@ -329,6 +337,6 @@ report_add_candidate(const struct gate_report *r)
                  open != NULL ? "before the open finding"
                               : "in this output directory");
     }
-    if (pass != NULL && open != NULL)
-        doc_add(pass, DOC_DIM, " (later passes may have been luck)");
+    if (pass != NULL && open != NULL && (last.has_later || last.state == NULL))
+        doc_add(pass, DOC_DIM, " (any later pass may have been luck)");
 }

@@ -16,8 +16,6 @@
 #include "harness/suites/gate/report/report.h"
 #include "harness/suites/gate/tracking/leftovers.h"
 
-#define REPORT_LEFT_OUT_MAX 5u
-
 struct doc *
 report_link(struct doc *parent, const char *dir, const char *text)
 {
@@ -65,20 +63,34 @@ report_add_counts(struct doc *parent, const char *label,
     buf_puts(line, line->len > 0 ? after : "");
 }
 
-/* Names the rows that the budget left out, as far as one line goes. */
+/* All retests of a scenario share a row, which links to only one of them. */
 static void
-report_add_left_out(struct doc *parent, const struct gate_state *state)
+report_add_retests(const struct gate_report *r, struct doc *parent)
 {
-    struct buf *line = &doc_fact(parent, "budget", NULL)->text;
-    size_t count = 0;
+    const struct ledger *l = r->source->ledger;
+    struct doc *fact = doc_fact(parent, "retests", NULL);
+    struct doc *fold =
+        doc_only(doc_add(parent, DOC_FOLD, "Each retest"), DOC_FILES);
+    CLEANUP(arena_release) struct arena a = {0};
+    int64_t count = 0;
 
-    FOR_EACH (row, state->rows)
-        if (row->skipped == SKIP_LEFT_OUT && count++ < REPORT_LEFT_OUT_MAX)
-            buf_printf(line, "%s%s", line->len == 0 ? "left out " : ", ",
-                       row->scenario);
-    if (count > REPORT_LEFT_OUT_MAX)
-        buf_printf(line, " and %zu more (see the report)",
-                   count - REPORT_LEFT_OUT_MAX);
+    for (size_t i = 0; i < l->count; i++) {
+        const struct ledger_trial *t = l->trials[i];
+        const char *bundle;
+
+        if (!ledger_trial_is_retest(t) || t->state != LEDGER_FINISHED)
+            continue;
+        count += t->alike > 0 ? t->alike : 1;
+        bundle = leftovers_locate(r->source->dir, t->bundle, &a);
+        if (bundle != NULL && path_exists(bundle))
+            report_link_path(r, doc_item(fold, NULL, NULL), bundle);
+    }
+    if (count > 0)
+        buf_printf(
+            &fact->text,
+            "%" PRId64
+            " run%s for earlier findings, shown as one row for each scenario",
+            count, count == 1 ? "" : "s");
 }
 
 static void
@@ -95,7 +107,6 @@ report_add_totals(const struct gate_report *r, struct doc *parent)
                                   STEPS_EXCUSED_EVIDENCE) > 0)
             doc_fact(parent, "note", "%s: %s", row->scenario,
                      gate_row_reason(row));
-    report_add_left_out(parent, r->state);
 }
 
 static void
@@ -209,6 +220,7 @@ report_add_end(const struct gate_report *r)
                              hunt->directory);
     }
     s = doc_weigh(doc_add(r->root, DOC_SECTION, NULL), 2, false);
+    report_add_retests(r, s);
     report_add_notes(r, s);
     report_add_files(r,
                      doc_only(doc_add(r->root, DOC_SECTION, NULL), DOC_FILES));
