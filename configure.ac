@@ -9,6 +9,15 @@ AM_INIT_AUTOMAKE([1.16 foreign subdir-objects tar-pax no-dist-gzip dist-xz
 AM_SILENT_RULES([yes])
 AC_USE_SYSTEM_EXTENSIONS
 AC_PROG_CC
+AC_MSG_CHECKING([whether $CC is GCC 16 or Clang 22, or later])
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[
+#if __GNUC__ < 16 && __clang_major__ < 22
+#error too old
+#endif
+]])], [AC_MSG_RESULT([yes])],
+  [AC_MSG_RESULT([no])
+   AC_MSG_ERROR([Ordeal is written in C23, and needs GCC 16 or later.
+  Put it first in PATH, or name it: CC=gcc-16 (docs/INSTALL.md)])])
 AM_PROG_AR
 AR_FLAGS=cr
 AC_SUBST([AR_FLAGS])
@@ -76,7 +85,7 @@ AC_ARG_ENABLE([werror],
 AC_ARG_ENABLE([sanitizers],
   [AS_HELP_STRING([--enable-sanitizers], [build with ASan and UBSan])],
   [], [enable_sanitizers=no])
-ORDEAL_CFLAGS="-std=gnu11 -Wall -Wextra -Wshadow -Wstrict-prototypes \
+ORDEAL_CFLAGS="-std=gnu23 -Wall -Wextra -Wshadow \
 -Wmissing-prototypes -Wpointer-arith -Wwrite-strings -Wformat=2 -Wvla \
 -Wno-unused-parameter -fstack-protector-strong"
 AS_IF([test "x$enable_werror" = xyes],

@@ -9,8 +9,6 @@
 #ifndef ORDEAL_ANALYZER_CHECKERS_H
 #define ORDEAL_ANALYZER_CHECKERS_H
 
-#include <stdbool.h>
-
 #define CHECKERS_MAX 64
 
 /* The name under which a model with a sequential specification reports. */

@@ -10,7 +10,6 @@
 #ifndef ORDEAL_ANALYZER_JOB_RESPONSES_H
 #define ORDEAL_ANALYZER_JOB_RESPONSES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

@@ -13,7 +13,6 @@
 #define ORDEAL_ANALYZER_OBLIGATIONS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

@@ -10,7 +10,6 @@
 #define ORDEAL_ANALYZER_PROMISES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Keys of the meta that no run writes. */
 #define PROMISES_EXPORTED "exported"

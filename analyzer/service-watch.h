@@ -8,7 +8,6 @@
 #ifndef ORDEAL_ANALYZER_SERVICE_WATCH_H
 #define ORDEAL_ANALYZER_SERVICE_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Returns when writes were acknowledged again under the first fault, in that

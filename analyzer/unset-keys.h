@@ -17,7 +17,6 @@
 #define ORDEAL_ANALYZER_UNSET_KEYS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/clock.h"
 

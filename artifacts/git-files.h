@@ -4,7 +4,6 @@
 #define ORDEAL_ARTIFACTS_GIT_FILES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 

@@ -63,20 +63,4 @@ PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/timeline.js \
 	%D%/page/resources.js \
 	%D%/page/overview.js %D%/page/run.js \
 	%D%/page/cycle.js %D%/page/uPlot.iife.js %D%/page/uPlot.min.css
-%D%/page/parts.h: $(PAGE_PARTS) %D%/page/embed.sh
-	$(AM_V_GEN)$(MKDIR_P) %D%/page && \
-	$(SHELL) $(srcdir)/%D%/page/embed.sh \
-		cycle_js=$(srcdir)/%D%/page/cycle.js \
-		overview_js=$(srcdir)/%D%/page/overview.js \
-		page_css=$(srcdir)/%D%/page/page.css \
-		page_js=$(srcdir)/%D%/page/page.js \
-		resources_js=$(srcdir)/%D%/page/resources.js \
-		run_js=$(srcdir)/%D%/page/run.js \
-		timeline_js=$(srcdir)/%D%/page/timeline.js \
-		uplot_css=$(srcdir)/%D%/page/uPlot.min.css \
-		uplot_js=$(srcdir)/%D%/page/uPlot.iife.js >$@.new && mv $@.new $@
-%D%/page/libordeal_artifacts_a-page.$(OBJEXT): %D%/page/parts.h
-BUILT_SOURCES += %D%/page/parts.h
-CLEANFILES += %D%/page/parts.h
-EXTRA_DIST += $(PAGE_PARTS) %D%/page/embed.sh \
-	%D%/page/uPlot.LICENSE
+EXTRA_DIST += $(PAGE_PARTS) %D%/page/uPlot.LICENSE

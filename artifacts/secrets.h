@@ -3,7 +3,6 @@
 #ifndef ORDEAL_ARTIFACTS_SECRETS_H
 #define ORDEAL_ARTIFACTS_SECRETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Bytes that two successive pieces of a file must share for secrets_key. */

@@ -7,7 +7,6 @@
 #define ORDEAL_ARTIFACTS_STATE_RECORD_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define STATE_DIR "state" /* in a bundle, with: */
 #define STATE_ARCHIVE "data.tar.gz"

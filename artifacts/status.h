@@ -6,8 +6,6 @@
 #ifndef ORDEAL_ARTIFACTS_STATUS_H
 #define ORDEAL_ARTIFACTS_STATUS_H
 
-#include <stdbool.h>
-
 /* From best to worst: the worst that applies is the run's status. */
 enum run_status {
     STATUS_PASSED,

@@ -5,7 +5,6 @@
 #define ORDEAL_ARTIFACTS_UNMET_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/buf.h"
 

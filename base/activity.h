@@ -14,8 +14,6 @@
 #ifndef ORDEAL_BASE_ACTIVITY_H
 #define ORDEAL_BASE_ACTIVITY_H
 
-#include <stdbool.h>
-
 #include "base/cleanup.h"
 #include "base/clock.h"
 

@@ -20,10 +20,10 @@
 struct arena_chunk {
     struct arena_chunk *next;
     size_t size, used;
-    _Alignas(ARENA_ALIGN) unsigned char bytes[];
+    alignas(ARENA_ALIGN) unsigned char bytes[];
 };
 
-_Noreturn void
+[[noreturn]] void
 arena_out_of_memory(size_t size)
 {
     fprintf(stderr, "ordeal: out of memory asking for %zu bytes\n", size);

@@ -34,7 +34,7 @@ char *arena_strndup(struct arena *a, const char *s, size_t len);
 char *arena_printf(struct arena *a, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* What running out of memory does, for who asks the kernel itself. */
-_Noreturn void arena_out_of_memory(size_t size);
+[[noreturn]] void arena_out_of_memory(size_t size);
 
 /* malloc family for the rest of the program: never NULL. */
 void *xcalloc(size_t count, size_t size);

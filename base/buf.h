@@ -7,7 +7,6 @@
 #ifndef ORDEAL_BASE_BUF_H
 #define ORDEAL_BASE_BUF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/cleanup.h"

@@ -21,7 +21,7 @@
 /* Hands the pointer over and leaves NULL behind. */
 #define TAKE(p)                                                                \
     __extension__({                                                            \
-        __typeof__(p) take_tmp_ = (p);                                         \
+        typeof(p) take_tmp_ = (p);                                             \
         (p) = NULL;                                                            \
         take_tmp_;                                                             \
     })

@@ -6,7 +6,6 @@
 #ifndef ORDEAL_BASE_CLOCK_H
 #define ORDEAL_BASE_CLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define NS_PER_US INT64_C(1000)

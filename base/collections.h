@@ -17,14 +17,13 @@
 #define ORDEAL_BASE_COLLECTIONS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/arena.h"
 
 /* Declares 'item'. The body must not add or remove items. */
 #define FOR_EACH(item, c)                                                      \
-    for (__typeof__(**(c).items) **item##_at_ = (c).items, *item;              \
+    for (typeof(**(c).items) **item##_at_ = (c).items, *item;                  \
          item##_at_ != NULL && (item = *item##_at_) != NULL; item##_at_++)
 
 /* ---- lists ---- */
@@ -46,7 +45,7 @@ struct list {
 /* Each appends an item and returns it. LIST_NEW allocates a zeroed one. */
 #define LIST_ADD(l, item)                                                      \
     __extension__({                                                            \
-        __typeof__(*(l).items) added_ = (item);                                \
+        typeof(*(l).items) added_ = (item);                                    \
         list_append(&(l).list, added_);                                        \
         added_;                                                                \
     })
@@ -77,10 +76,10 @@ struct dict {
         };                                                                     \
     }
 
-/* Gives a row its type. cppcheck cannot parse a cast with __typeof__. */
+/* Gives a row its type. cppcheck cannot parse a cast with typeof. */
 #define DICT_ROW(d, row)                                                       \
     __extension__({                                                            \
-        __typeof__(*(d).items) row_ = (row);                                   \
+        typeof(*(d).items) row_ = (row);                                       \
         row_;                                                                  \
     })
 

@@ -23,7 +23,7 @@
                                                                                \
         return (keys) ? order : 0;                                             \
     }                                                                          \
-    _Static_assert(1, "takes the semicolon")
+    static_assert(1, "takes the semicolon")
 #define ASC(key) (a->key != b->key && (order = a->key < b->key ? -1 : 1))
 #define DESC(key) (a->key != b->key && (order = a->key > b->key ? -1 : 1))
 
@@ -40,7 +40,7 @@
             else                                                               \
                 high_ = i;                                                     \
         }                                                                      \
-        (__typeof__(count))low_;                                               \
+        (typeof(count))low_;                                                   \
     })
 
 static inline int

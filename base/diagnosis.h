@@ -3,8 +3,6 @@
 #ifndef ORDEAL_BASE_DIAGNOSIS_H
 #define ORDEAL_BASE_DIAGNOSIS_H
 
-#include <stdbool.h>
-
 #include "base/cleanup.h"
 
 struct diagnosis {

@@ -12,7 +12,6 @@
 #define ORDEAL_BASE_ERROR_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 
 #include "base/cleanup.h"
 

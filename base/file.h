@@ -4,7 +4,6 @@
 #define ORDEAL_BASE_FILE_H
 
 #include <glob.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -7,7 +7,6 @@
 #ifndef ORDEAL_BASE_HEAP_H
 #define ORDEAL_BASE_HEAP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 #ifndef ORDEAL_BASE_ID128_H
 #define ORDEAL_BASE_ID128_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct id128 {

@@ -8,7 +8,6 @@
 #define ORDEAL_BASE_JSON_GET_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -9,7 +9,6 @@
 #ifndef ORDEAL_BASE_LOG_TEMPLATE_H
 #define ORDEAL_BASE_LOG_TEMPLATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define LOG_TEMPLATE_MAX 200 /* bytes, with the NUL */

@@ -12,7 +12,6 @@
 #ifndef ORDEAL_BASE_OPTIONS_H
 #define ORDEAL_BASE_OPTIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum option_type {

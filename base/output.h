@@ -3,8 +3,6 @@
 #ifndef ORDEAL_BASE_OUTPUT_H
 #define ORDEAL_BASE_OUTPUT_H
 
-#include <stdbool.h>
-
 /* 'given' may be NULL.  Borrowed from it, the environment, or static. */
 const char *output_directory(const char *given);
 

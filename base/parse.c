@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -144,8 +145,7 @@ parse_integer(const char *text, size_t len, int64_t *ret)
     for (; i < len; i++) {
         unsigned digit = (unsigned char)text[i] - (unsigned)'0';
 
-        if (digit > 9 || __builtin_mul_overflow(n, 10, &n) ||
-            __builtin_add_overflow(n, digit, &n))
+        if (digit > 9 || ckd_mul(&n, n, 10) || ckd_add(&n, n, digit))
             return false;
     }
     if (n > (uint64_t)INT64_MAX + negative)

@@ -10,7 +10,6 @@
 #define ORDEAL_BASE_PROCESS_H
 
 #include <spawn.h>
-#include <stdbool.h>
 
 #include "base/buf.h"
 #include "base/clock.h"

@@ -7,7 +7,6 @@
 #ifndef ORDEAL_BASE_RNG_H
 #define ORDEAL_BASE_RNG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct rng {

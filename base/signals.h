@@ -14,7 +14,6 @@
 #define ORDEAL_BASE_SIGNALS_H
 
 #include <signal.h>
-#include <stdbool.h>
 
 #include "base/clock.h"
 

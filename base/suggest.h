@@ -10,7 +10,6 @@
 #define ORDEAL_BASE_SUGGEST_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define SUGGEST_WORD_MAX 80 /* longer words get no suggestion */
 

@@ -9,7 +9,6 @@
 #ifndef ORDEAL_BASE_TREE_H
 #define ORDEAL_BASE_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -11,7 +11,6 @@
 #define ORDEAL_BASE_VALUE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -48,7 +48,7 @@ struct carriers {
 };
 
 /* A remote's given_up() takes no argument. */
-static _Thread_local const struct carriers *carriers_of_thread;
+static thread_local const struct carriers *carriers_of_thread;
 
 static bool
 carriers_are_stopping(void)

@@ -7,8 +7,6 @@
 #ifndef ORDEAL_KUBEVIRT_CONTAINER_H
 #define ORDEAL_KUBEVIRT_CONTAINER_H
 
-#include <stdbool.h>
-
 #include "base/error.h"
 
 struct container_push {

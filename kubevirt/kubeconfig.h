@@ -14,7 +14,6 @@
 #define ORDEAL_KUBEVIRT_KUBECONFIG_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 

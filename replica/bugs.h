@@ -6,7 +6,6 @@
 #ifndef ORDEAL_REPLICA_BUGS_H
 #define ORDEAL_REPLICA_BUGS_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 enum bug {

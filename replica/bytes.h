@@ -7,7 +7,6 @@
 #ifndef ORDEAL_REPLICA_BYTES_H
 #define ORDEAL_REPLICA_BYTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -10,7 +10,6 @@
 #define ORDEAL_REPLICA_COMMAND_PLAIN_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

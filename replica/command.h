@@ -18,7 +18,6 @@
 #ifndef ORDEAL_REPLICA_COMMAND_H
 #define ORDEAL_REPLICA_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #define ORDEAL_REPLICA_CRASH_POINT_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

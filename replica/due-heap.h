@@ -6,7 +6,6 @@
 #ifndef ORDEAL_REPLICA_DUE_HEAP_H
 #define ORDEAL_REPLICA_DUE_HEAP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/id128.h"

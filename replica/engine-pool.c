@@ -13,6 +13,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/arena.h"
@@ -185,8 +186,8 @@ pool_grants(struct pool_engine *e, const struct pool *p, uint64_t quantity)
     uint64_t sum;
 
     return engine_grants_refusal(&e->plain.s, BUG_OVERCOMMIT) &&
-           !__builtin_add_overflow(p->held, quantity, &sum) &&
-           !__builtin_add_overflow(p->consumed, sum, &sum);
+           !ckd_add(&sum, p->held, quantity) &&
+           !ckd_add(&sum, p->consumed, sum);
 }
 
 static void
@@ -336,7 +337,7 @@ pool_sums_agree(const struct pool_engine *e)
     for (uint32_t i = 0; i < e->due.count; i++) {
         const struct hold *h = &e->holds[e->due.items[i].row];
 
-        if (__builtin_add_overflow(held[h->pool], h->quantity, &held[h->pool]))
+        if (ckd_add(&held[h->pool], held[h->pool], h->quantity))
             return false;
     }
     for (uint32_t i = 0; i < e->pool_map.count; i++)

@@ -9,6 +9,7 @@
  */
 #include "config.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/arena.h"
@@ -85,8 +86,8 @@ bucket_refill(struct bucket *b, uint64_t slot)
 {
     uint64_t more, sum;
 
-    if (__builtin_mul_overflow(slot - b->since, b->refill, &more) ||
-        __builtin_add_overflow(b->balance, more, &sum) || sum > b->limit)
+    if (ckd_mul(&more, slot - b->since, b->refill) ||
+        ckd_add(&sum, b->balance, more) || sum > b->limit)
         sum = b->limit;
     b->balance = sum;
     b->since = slot;

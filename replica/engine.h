@@ -16,7 +16,6 @@
 #define ORDEAL_REPLICA_ENGINE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

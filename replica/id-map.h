@@ -9,7 +9,6 @@
 #ifndef ORDEAL_REPLICA_ID_MAP_H
 #define ORDEAL_REPLICA_ID_MAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

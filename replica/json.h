@@ -4,7 +4,6 @@
 #define ORDEAL_REPLICA_JSON_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

@@ -3,7 +3,6 @@
 #ifndef ORDEAL_REPLICA_OPTIONS_H
 #define ORDEAL_REPLICA_OPTIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

@@ -11,7 +11,6 @@
 #ifndef ORDEAL_REPLICA_SNAPSHOT_H
 #define ORDEAL_REPLICA_SNAPSHOT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

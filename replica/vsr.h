@@ -82,7 +82,6 @@
 #ifndef ORDEAL_REPLICA_VSR_H
 #define ORDEAL_REPLICA_VSR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

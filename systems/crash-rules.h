@@ -10,7 +10,6 @@
 #define ORDEAL_SYSTEMS_CRASH_RULES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 

@@ -10,7 +10,6 @@
 #define ORDEAL_SYSTEMS_DATABASES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 

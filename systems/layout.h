@@ -8,7 +8,6 @@
 
 #include <assert.h>
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/limits.h"

@@ -74,7 +74,7 @@ CLEANFILES += tests-results.json *.trs %D%/*.trs %D%/*/*.trs test-logs/*/*.log
 sanitized:
 	$(MKDIR_P) sanitizers
 	test -e sanitizers/config.status || (cd sanitizers && \
-		$(abs_top_srcdir)/configure -q CC=clang CFLAGS='-g1 -O0' \
+		$(abs_top_srcdir)/configure -q CC=clang-22 CFLAGS='-g1 -O0' \
 		--enable-werror --enable-sanitizers)
 	$(MAKE) $(AM_MAKEFLAGS) -C sanitizers all
 	$(MAKE) $(AM_MAKEFLAGS) -C sanitizers ordeal-sim

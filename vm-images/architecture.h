@@ -7,7 +7,6 @@
 #ifndef ORDEAL_VM_IMAGES_ARCHITECTURE_H
 #define ORDEAL_VM_IMAGES_ARCHITECTURE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/error.h"

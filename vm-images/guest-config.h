@@ -11,7 +11,6 @@
 #define ORDEAL_VM_IMAGES_GUEST_CONFIG_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -61,7 +61,7 @@ link_run(const struct buf *message, struct process_result *ret,
     return 0;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 link_serve_exec(int fd)
 {
     struct buf message = {.max = HOST_MESSAGE_BYTES_MAX};

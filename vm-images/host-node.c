@@ -92,7 +92,7 @@ node_end(int parent_dir)
         dir_remove(HOST_DIRECTORY, &ignored);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 node_main(const char *name, int parent_dir, int ready_fd)
 {
     static struct supervisor supervisor;

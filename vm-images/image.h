@@ -11,7 +11,6 @@
 #ifndef ORDEAL_VM_IMAGES_IMAGE_H
 #define ORDEAL_VM_IMAGES_IMAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #ifndef ORDEAL_VM_IMAGES_INIT_H
 #define ORDEAL_VM_IMAGES_INIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

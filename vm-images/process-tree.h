@@ -12,7 +12,6 @@
 #ifndef ORDEAL_VM_IMAGES_PROCESS_TREE_H
 #define ORDEAL_VM_IMAGES_PROCESS_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

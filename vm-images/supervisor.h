@@ -23,7 +23,6 @@
 #define ORDEAL_VM_IMAGES_SUPERVISOR_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -17,7 +17,6 @@
 #define ORDEAL_ANALYZER_CALLS_TXN_LEVEL_H
 
 #include <assert.h>
-#include <stdbool.h>
 
 #include "analyzer/anomaly.h"
 

@@ -20,7 +20,6 @@
 #define ORDEAL_ANALYZER_CHECKERS_FAILURE_OUTCOME_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* What a node that was hit did. */
 struct failure_node {

@@ -8,7 +8,6 @@
 #ifndef ORDEAL_ANALYZER_CHECKERS_ORDER_H
 #define ORDEAL_ANALYZER_CHECKERS_ORDER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

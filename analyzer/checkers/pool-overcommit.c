@@ -10,6 +10,7 @@
  */
 #include "config.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #include "analyzer/checkers/checker.h"
@@ -135,8 +136,7 @@ pool_check(struct checker_run *run, const struct hold_facts *holds,
             if (active[k] != list[i].hold &&
                 !pool_takes(t, h, list[i].index, slot))
                 continue;
-            if (__builtin_add_overflow(sum, operation_amount(t, h->placed),
-                                       &sum))
+            if (ckd_add(&sum, sum, operation_amount(t, h->placed)))
                 sum = INT64_MAX;
             active[kept++] = active[k];
         }

@@ -8,6 +8,7 @@
  */
 #include "config.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #include "analyzer/checkers/checker.h"
@@ -62,8 +63,8 @@ quota_refill(int64_t rest, int64_t slots, int64_t refill, int64_t limit)
 {
     int64_t more, sum;
 
-    if (__builtin_mul_overflow(slots, refill, &more) ||
-        __builtin_add_overflow(rest, more, &sum) || sum > limit)
+    if (ckd_mul(&more, slots, refill) || ckd_add(&sum, rest, more) ||
+        sum > limit)
         return limit;
     return sum;
 }

@@ -10,7 +10,6 @@
 #define ORDEAL_ANALYZER_CLI_BUNDLE_LOOK_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "analyzer/result.h"

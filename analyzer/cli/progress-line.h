@@ -4,7 +4,6 @@
 #define ORDEAL_ANALYZER_CLI_PROGRESS_LINE_H
 
 #include <pthread.h>
-#include <stdbool.h>
 
 #include "analyzer/progress.h"
 

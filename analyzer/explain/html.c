@@ -9,9 +9,15 @@
 
 #include "analyzer/explain/explain.h"
 #include "analyzer/explain/html.h"
-#include "analyzer/explain/parts.h"
 #include "analyzer/explain/words.h"
 #include "base/text/quote.h"
+
+static const char part_timeline_head[] = {
+#embed "timeline-head.html"
+    , 0};
+static const char part_html_css[] = {
+#embed "html.css"
+    , 0};
 
 #define PAGE_EDGES_MAX 64u
 

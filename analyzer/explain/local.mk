@@ -23,12 +23,4 @@ CLEANFILES += ordeal-verify
 ordeal-verify: %D%/ordeal-verify Makefile
 	$(AM_V_GEN)sed 's/@[V]ERSION@/$(VERSION)/' $< >$@ && chmod 755 $@
 
-%D%/parts.h: %D%/html.css %D%/timeline-head.html artifacts/page/embed.sh
-	$(AM_V_GEN)$(MKDIR_P) %D% && \
-	$(SHELL) $(srcdir)/artifacts/page/embed.sh \
-		timeline_head=$(srcdir)/%D%/timeline-head.html \
-		html_css=$(srcdir)/%D%/html.css >$@.new && mv $@.new $@
-%D%/libordeal_analyzer_a-html.$(OBJEXT): %D%/parts.h
-BUILT_SOURCES += %D%/parts.h
-CLEANFILES += %D%/parts.h
 EXTRA_DIST += %D%/html.css %D%/timeline-head.html

@@ -9,6 +9,8 @@
  */
 #include "config.h"
 
+#include <stdckdint.h>
+
 #include "analyzer/formats/formats.h"
 
 static unsigned
@@ -27,7 +29,7 @@ allocator_jsonl_sniff(const char *bytes, size_t len, const char *path)
 static void
 allocator_jsonl_adjust(struct record *r)
 {
-    if (__builtin_mul_overflow(r->time_ns, 1000, &r->time_ns) || r->time_ns < 0)
+    if (ckd_mul(&r->time_ns, r->time_ns, 1000) || r->time_ns < 0)
         r->time_ns = -1;
 }
 

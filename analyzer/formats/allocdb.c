@@ -21,6 +21,7 @@
  */
 #include "config.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 #include "analyzer/formats/formats.h"
@@ -362,7 +363,7 @@ allocdb_line(struct allocdb *a, struct input *in, char *line, uint64_t number,
     parse_begin(&a->parse, "", 0, true);
     a->r = (struct record){.time_ns = -1, .line = number};
     if (time == NULL || !parse_integer(time, strlen(time), &a->r.time_ns) ||
-        __builtin_mul_overflow(a->r.time_ns, 1000000, &a->r.time_ns))
+        ckd_mul(&a->r.time_ns, a->r.time_ns, 1000000))
         a->r.time_ns = -1;
     if (strcmp(operation, "get_resource") == 0 ||
         strcmp(operation, "get_reservation") == 0)

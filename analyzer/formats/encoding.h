@@ -11,7 +11,6 @@
 #define ORDEAL_ANALYZER_FORMATS_ENCODING_H
 
 #include <iconv.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 enum encoding {

@@ -15,7 +15,6 @@
 #ifndef ORDEAL_ANALYZER_FORMATS_INPUT_H
 #define ORDEAL_ANALYZER_FORMATS_INPUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

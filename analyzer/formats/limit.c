@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -17,7 +18,7 @@ read_limit_start(struct read_limit *l)
 {
     int64_t now_ns = clock_now_ns(clock_monotonic());
 
-    if (__builtin_add_overflow(now_ns, l->duration_ns, &l->deadline_ns))
+    if (ckd_add(&l->deadline_ns, now_ns, l->duration_ns))
         l->deadline_ns = INT64_MAX;
     l->resident_bytes = 0;
     l->reached = NULL;

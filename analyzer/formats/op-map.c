@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,8 +26,7 @@ op_map_u64(const struct tree *t, uint64_t *ret)
     for (uint32_t i = 0; i < t->count; i++) {
         unsigned digit = (unsigned char)t->text[i] - (unsigned)'0';
 
-        if (digit > 9 || __builtin_mul_overflow(n, 10, &n) ||
-            __builtin_add_overflow(n, digit, &n))
+        if (digit > 9 || ckd_mul(&n, n, 10) || ckd_add(&n, n, digit))
             return false;
     }
     *ret = n;

@@ -74,7 +74,7 @@ struct operations {
 static bool
 is_named(const char *names, const char *text)
 {
-    static _Thread_local struct {
+    static thread_local struct {
         const char *names;
         char text[23];
         bool found;

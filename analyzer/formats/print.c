@@ -95,7 +95,7 @@ edn_print(struct buf *b, const struct tree *t)
             buf_append(b, t->text, t->count);
             return;
         }
-        __attribute__((fallthrough));
+        [[fallthrough]];
     case TREE_STRING:
         json_print_text(b, t->text, t->count);
         return;
@@ -179,7 +179,7 @@ json_print(struct buf *b, const struct tree *t)
             buf_append(b, t->text, t->count);
             return true;
         }
-        __attribute__((fallthrough));
+        [[fallthrough]];
     case TREE_STRING:
         json_print_text(b, t->text, t->count);
         return true;

@@ -11,7 +11,6 @@
 #ifndef ORDEAL_ANALYZER_FORMATS_VERSION_H
 #define ORDEAL_ANALYZER_FORMATS_VERSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* On each side of the point, without leading and trailing zeros. */

@@ -34,6 +34,7 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #include "analyzer/engines/engine.h"
@@ -345,7 +346,7 @@ kernel_deadline(const struct calls *c, uint32_t call,
     if (told >= 0) {
         return told;
     }
-    return ttl < 0 || __builtin_add_overflow(now, ttl, &sum) ? INT64_MAX : sum;
+    return ttl < 0 || ckd_add(&sum, now, ttl) ? INT64_MAX : sum;
 }
 
 static bool

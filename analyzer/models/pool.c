@@ -16,6 +16,7 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #include "analyzer/calls/decode.h"
@@ -249,7 +250,7 @@ pool_sum(int64_t a, int64_t b)
 {
     int64_t sum;
 
-    return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
+    return ckd_add(&sum, a, b) ? INT64_MAX : sum;
 }
 
 /* The least and the most of the pool that is taken; 'slot' -1: not known. */

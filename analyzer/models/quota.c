@@ -21,6 +21,7 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #include "analyzer/calls/decode.h"
@@ -182,8 +183,8 @@ quota_refilled(const struct quota *q, int64_t from, int64_t slots)
 {
     int64_t more, sum;
 
-    if (__builtin_mul_overflow(slots, q->refill, &more) ||
-        __builtin_add_overflow(from, more, &sum) || sum > q->limit) {
+    if (ckd_mul(&more, slots, q->refill) || ckd_add(&sum, from, more) ||
+        sum > q->limit) {
         return q->limit;
     }
     return sum;

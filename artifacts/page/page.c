@@ -16,8 +16,33 @@
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 
-/* Made from page.css, the scripts and uPlot's files by the build. */
-#include "artifacts/page/parts.h"
+static const char part_cycle_js[] = {
+#embed "cycle.js"
+    , 0};
+static const char part_overview_js[] = {
+#embed "overview.js"
+    , 0};
+static const char part_page_css[] = {
+#embed "page.css"
+    , 0};
+static const char part_page_js[] = {
+#embed "page.js"
+    , 0};
+static const char part_resources_js[] = {
+#embed "resources.js"
+    , 0};
+static const char part_run_js[] = {
+#embed "run.js"
+    , 0};
+static const char part_timeline_js[] = {
+#embed "timeline.js"
+    , 0};
+static const char part_uplot_css[] = {
+#embed "uPlot.min.css"
+    , 0};
+static const char part_uplot_js[] = {
+#embed "uPlot.iife.js"
+    , 0};
 
 const struct page_parts page_parts = {part_uplot_css, part_uplot_js,
                                       part_page_css};

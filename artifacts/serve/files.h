@@ -10,7 +10,6 @@
 #define ORDEAL_ARTIFACTS_SERVE_FILES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/error.h"

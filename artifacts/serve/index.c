@@ -19,7 +19,6 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/page/page.h"
-#include "artifacts/serve/index-sql.h"
 #include "artifacts/serve/index.h"
 #include "base/arena.h"
 #include "base/array.h"
@@ -27,6 +26,28 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/log.h"
+
+static const char part_tables_sql[] = {
+#embed "index-tables.sql"
+    , 0};
+static const char part_checkers_sql[] = {
+#embed "index-checkers.sql"
+    , 0};
+static const char part_unfinished_sql[] = {
+#embed "index-unfinished.sql"
+    , 0};
+static const char part_campaign_sql[] = {
+#embed "index-campaign.sql"
+    , 0};
+static const char part_attempts_sql[] = {
+#embed "index-attempts.sql"
+    , 0};
+static const char part_mark_sql[] = {
+#embed "index-mark.sql"
+    , 0};
+static const char part_add_sql[] = {
+#embed "index-add.sql"
+    , 0};
 
 #define INDEX_VERSION 5 /* of the tables; part of the file's name */
 #define INDEX_BUSY_MS 30000

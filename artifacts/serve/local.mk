@@ -20,26 +20,7 @@ ORDEAL_SERVE_LIBS = libordeal-serve.a $(ORDEAL_ARTIFACTS_LIBS) \
 	$(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS) \
 	$(MHD_LIBS) $(SQLITE_LIBS) $(ARCHIVE_LIBS)
 
-%D%/parts.h: %D%/serve.css %D%/serve.js artifacts/page/embed.sh
-	$(AM_V_GEN)$(MKDIR_P) %D% && \
-	$(SHELL) $(srcdir)/artifacts/page/embed.sh \
-		serve_css=$(srcdir)/%D%/serve.css \
-		serve_js=$(srcdir)/%D%/serve.js >$@.new && mv $@.new $@
-%D%/libordeal_serve_a-serve.$(OBJEXT): %D%/parts.h
 INDEX_SQL = %D%/index-tables.sql %D%/index-add.sql %D%/index-checkers.sql \
 	%D%/index-unfinished.sql %D%/index-campaign.sql %D%/index-attempts.sql \
 	%D%/index-mark.sql
-%D%/index-sql.h: $(INDEX_SQL) artifacts/page/embed.sh
-	$(AM_V_GEN)$(MKDIR_P) %D% && \
-	$(SHELL) $(srcdir)/artifacts/page/embed.sh \
-		tables_sql=$(srcdir)/%D%/index-tables.sql \
-		checkers_sql=$(srcdir)/%D%/index-checkers.sql \
-		unfinished_sql=$(srcdir)/%D%/index-unfinished.sql \
-		campaign_sql=$(srcdir)/%D%/index-campaign.sql \
-		attempts_sql=$(srcdir)/%D%/index-attempts.sql \
-		mark_sql=$(srcdir)/%D%/index-mark.sql \
-		add_sql=$(srcdir)/%D%/index-add.sql >$@.new && mv $@.new $@
-%D%/libordeal_serve_a-index.$(OBJEXT): %D%/index-sql.h
-BUILT_SOURCES += %D%/parts.h %D%/index-sql.h
-CLEANFILES += %D%/parts.h %D%/index-sql.h
 EXTRA_DIST += %D%/serve.css %D%/serve.js $(INDEX_SQL)

@@ -12,7 +12,6 @@
 #define ORDEAL_ARTIFACTS_SERVE_PRUNE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "artifacts/serve/index.h"

@@ -24,11 +24,15 @@
 #include "artifacts/serve/view.h"
 #include "base/arena.h"
 #include "base/clock.h"
+#include "base/json-get.h"
 #include "base/log.h"
 
-/* Made from serve.css and serve.js by the build. */
-#include "artifacts/serve/parts.h"
-#include "base/json-get.h"
+static const char part_serve_css[] = {
+#embed "serve.css"
+    , 0};
+static const char part_serve_js[] = {
+#embed "serve.js"
+    , 0};
 
 #define SERVE_CONNECTIONS_MAX 64u
 #define SERVE_IDLE_S 30u

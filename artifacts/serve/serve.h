@@ -14,7 +14,6 @@
 #ifndef ORDEAL_ARTIFACTS_SERVE_SERVE_H
 #define ORDEAL_ARTIFACTS_SERVE_SERVE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "artifacts/tracked/tracked.h"

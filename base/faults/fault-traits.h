@@ -16,8 +16,6 @@
 #ifndef ORDEAL_BASE_FAULT_TRAITS_H
 #define ORDEAL_BASE_FAULT_TRAITS_H
 
-#include <stdbool.h>
-
 enum fault_trait {
     FAULT_DOES_NOTHING = 1 << 0,
     FAULT_ONLY_DELAYS = 1 << 1, /* every message and write still arrives */

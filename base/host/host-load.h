@@ -14,7 +14,6 @@
 #ifndef ORDEAL_BASE_HOST_LOAD_H
 #define ORDEAL_BASE_HOST_LOAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define HOST_UNKNOWN (-1)

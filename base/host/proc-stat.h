@@ -8,7 +8,6 @@
 #ifndef ORDEAL_BASE_PROC_STAT_H
 #define ORDEAL_BASE_PROC_STAT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

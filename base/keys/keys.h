@@ -10,7 +10,6 @@
 #define ORDEAL_BASE_KEYS_KEYS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

@@ -37,7 +37,6 @@
 #define ORDEAL_BASE_PROGRAM_DOWNSTREAM_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/history.h"

@@ -10,7 +10,6 @@
 #define ORDEAL_BASE_PROGRAM_REMEMBERS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

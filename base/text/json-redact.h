@@ -4,7 +4,6 @@
 #define ORDEAL_BASE_TEXT_JSON_REDACT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Masks its strings in place. Returns whether one had a secret. */
 bool json_redact(json_t *json);

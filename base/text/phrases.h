@@ -9,8 +9,6 @@
 #ifndef ORDEAL_BASE_TEXT_PHRASES_H
 #define ORDEAL_BASE_TEXT_PHRASES_H
 
-#include <stdbool.h>
-
 /* Returns whether one of the phrases begins at a word of the text's first 1,000
  * bytes. A phrase that ends with a space also ends with a word. The list ends
  * with NULL. */

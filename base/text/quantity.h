@@ -4,7 +4,6 @@
 #define ORDEAL_BASE_TEXT_QUANTITY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Reads a duration with a unit and an optional sign: "-1m30s". */

@@ -10,7 +10,6 @@
 #ifndef ORDEAL_BASE_TEXT_REDACT_H
 #define ORDEAL_BASE_TEXT_REDACT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define REDACT_SECRET_MIN                                                      \

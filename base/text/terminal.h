@@ -8,7 +8,6 @@
 #ifndef ORDEAL_BASE_TEXT_TERMINAL_H
 #define ORDEAL_BASE_TEXT_TERMINAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

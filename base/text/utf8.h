@@ -7,7 +7,6 @@
 #ifndef ORDEAL_BASE_TEXT_UTF8_H
 #define ORDEAL_BASE_TEXT_UTF8_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns whether the byte continues a character. */

@@ -6,7 +6,6 @@
 #ifndef ORDEAL_HARNESS_DEPLOYMENT_CLUSTERS_H
 #define ORDEAL_HARNESS_DEPLOYMENT_CLUSTERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/error.h"

@@ -16,7 +16,6 @@
 #define ORDEAL_HARNESS_DEPLOYMENT_INPUTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/arena.h"
 

@@ -18,7 +18,6 @@
 #define ORDEAL_HARNESS_DEPLOYMENT_LOSS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "harness/nodes/provider/provider.h"

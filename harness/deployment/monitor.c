@@ -307,7 +307,7 @@ monitor_line(void *ctx, unsigned node, enum node_logs_event event,
     case NODE_LOGS_FLOOD:
         if (m->flood == NULL)
             m->flood = xasprintf("%s: %s", note.node, text);
-        __attribute__((fallthrough));
+        [[fallthrough]];
     case NODE_LOGS_UNREAD:
         note.name = "log_unread";
         note_text(&note, "text", text);

@@ -9,7 +9,6 @@
 #define ORDEAL_HARNESS_DEPLOYMENT_READINESS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "harness/nodes/provider/provider.h"
 

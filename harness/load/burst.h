@@ -14,7 +14,6 @@
 #define ORDEAL_HARNESS_LOAD_BURST_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct delivery;

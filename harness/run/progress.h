@@ -8,7 +8,6 @@
 #ifndef ORDEAL_HARNESS_RUN_PROGRESS_H
 #define ORDEAL_HARNESS_RUN_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/clock.h"

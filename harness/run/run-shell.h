@@ -7,7 +7,6 @@
 #ifndef ORDEAL_HARNESS_RUN_RUN_SHELL_H
 #define ORDEAL_HARNESS_RUN_RUN_SHELL_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 #include <termios.h>
 

@@ -2,7 +2,6 @@
 #include "config.h"
 
 #include <fnmatch.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/arena.h"

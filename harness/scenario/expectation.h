@@ -16,7 +16,6 @@
 #define ORDEAL_HARNESS_SCENARIO_EXPECTATION_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 

@@ -14,7 +14,6 @@
 #define ORDEAL_HARNESS_SCENARIO_SCENARIO_COMPOSE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 

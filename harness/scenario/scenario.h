@@ -9,7 +9,6 @@
 #define ORDEAL_HARNESS_SCENARIO_SCENARIO_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

@@ -18,7 +18,6 @@
 #define ORDEAL_HARNESS_SCENARIO_SYSTEM_PATH_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 

@@ -3,8 +3,6 @@
 #ifndef ORDEAL_HARNESS_TRIAL_TRIAL_RESTART_H
 #define ORDEAL_HARNESS_TRIAL_TRIAL_RESTART_H
 
-#include <stdbool.h>
-
 #define TRIAL_CALIBRATION "calibration" /* the id of its scenario */
 #define TRIAL_PHASE_RESTART "warm-restart"
 

@@ -33,7 +33,6 @@
 #ifndef ORDEAL_NEMESIS_HARM_FOLLOW_H
 #define ORDEAL_NEMESIS_HARM_FOLLOW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -66,7 +66,7 @@ const struct harm_kind harm_freeze = {
 };
 
 /* What it cannot write it writes when it can, and then ends. */
-static _Noreturn void
+[[noreturn]] static void
 freeze_write(const char *dir)
 {
     char path[HARM_PATH_MAX];

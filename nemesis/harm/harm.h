@@ -32,7 +32,6 @@
 #ifndef ORDEAL_NEMESIS_HARM_HARM_H
 #define ORDEAL_NEMESIS_HARM_HARM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"

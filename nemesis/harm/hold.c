@@ -137,7 +137,7 @@ harm_detach(void)
     hold_protect();
 }
 
-static _Noreturn void
+[[noreturn]] static void
 hold_run(const char *name, const struct harm_kind *kind, struct harm *h,
          int ready_fd)
 {

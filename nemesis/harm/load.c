@@ -113,7 +113,7 @@ static void
 load_burn(int64_t unused)
 {
     (void)unused;
-    for (volatile uint64_t n = 0;; n++)
+    for (;;)
         ;
 }
 

@@ -129,7 +129,7 @@ relay_step(struct relay *r)
         relay_greet(r);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 relay_run(struct relay *r)
 {
     int64_t pinged_ns = clock_now_ns(clock_monotonic()), now_ns = pinged_ns;

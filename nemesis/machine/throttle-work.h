@@ -15,8 +15,6 @@
 #ifndef ORDEAL_NEMESIS_MACHINE_THROTTLE_WORK_H
 #define ORDEAL_NEMESIS_MACHINE_THROTTLE_WORK_H
 
-#include <stdbool.h>
-
 #include "nemesis/fault/fault.h"
 
 struct throttle_work {

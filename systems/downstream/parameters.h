@@ -10,7 +10,6 @@
 #define ORDEAL_SYSTEMS_DOWNSTREAM_PARAMETERS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/arena.h"

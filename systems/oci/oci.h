@@ -14,7 +14,6 @@
 #define ORDEAL_SYSTEMS_OCI_OCI_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 

@@ -9,7 +9,6 @@
 #define ORDEAL_SYSTEMS_OCI_SOURCE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

@@ -9,7 +9,6 @@
 #define ORDEAL_SYSTEMS_PROGRAM_REQUESTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Returns the requests by workload and function, or NULL for other clients. */
 json_t *requests_declared(const json_t *params);

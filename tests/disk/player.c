@@ -12,7 +12,6 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -84,7 +83,7 @@ open_file(const struct step *s)
 static int
 play_on_file(const struct step *s, int fd, char letter)
 {
-    static _Alignas(4096) char data[SEQUENCE_FILE_BYTES];
+    static alignas(4096) char data[SEQUENCE_FILE_BYTES];
     off_t offset = s->offset * SEQUENCE_UNIT, size = s->length * SEQUENCE_UNIT;
 
     memset(data, letter, sizeof(data));

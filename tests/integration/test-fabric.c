@@ -481,7 +481,7 @@ struct owner_report {
 };
 
 /* In a child: makes ports and waits to be killed. */
-_Noreturn static void
+[[noreturn]] static void
 own_ports(int report_fd)
 {
     for (unsigned i = 0; i < PORTS; i++) {

@@ -9,7 +9,6 @@
 #ifndef ORDEAL_TESTS_HOST_H
 #define ORDEAL_TESTS_HOST_H
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,7 +16,7 @@
 #include "tests/lib/tap.h"
 
 /* Ends a test whose fixture cannot be set up, as a failure. */
-_Noreturn static inline void
+[[noreturn]] static inline void
 bail_out(const char *reason)
 {
     printf("Bail out! %s\n", reason);

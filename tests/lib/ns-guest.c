@@ -26,7 +26,7 @@
 /* ---- programs ---- */
 
 /* In a child: becomes argv in the namespace; 127 when there is none such. */
-_Noreturn static void
+[[noreturn]] static void
 ns_become(int ns_fd, const char *const argv[], const int stdio[3])
 {
     if (setns(ns_fd, CLONE_NEWNET) < 0)

@@ -8,7 +8,6 @@
 #define ORDEAL_TESTS_PORTS_H
 
 #include <arpa/inet.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 #include <unistd.h>

@@ -8,7 +8,6 @@
 #define ORDEAL_TESTS_REPLICA_CLUSTER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -8,7 +8,6 @@
 #define ORDEAL_TESTS_SEED_H
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -8,7 +8,6 @@
 #ifndef ORDEAL_TESTS_SIMULATION_TOY_H
 #define ORDEAL_TESTS_SIMULATION_TOY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/vsr.h"

@@ -24,7 +24,7 @@
 
 #define SIM_EPOCH_NS (1767225600 * NS_PER_S) /* 2026-01-01 */
 
-#define WRAP(name) __typeof__(name) __real_##name, __wrap_##name
+#define WRAP(name) typeof(name) __real_##name, __wrap_##name
 WRAP(clock_wall_ns);
 WRAP(rng_fresh_seed);
 WRAP(default_seed);

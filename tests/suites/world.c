@@ -14,7 +14,7 @@
 #include "tests/suites/world.h"
 
 struct world world;
-_Thread_local bool world_in_command;
+thread_local bool world_in_command;
 
 static double
 world_number(const json_t *object, const char *key, double otherwise)

@@ -78,7 +78,7 @@ extern struct world {
 } world;
 
 /* Mishaps hit only the command's own writes, not those of the simulation. */
-extern _Thread_local bool world_in_command;
+extern thread_local bool world_in_command;
 
 int world_open(const char *path, struct error *err);
 

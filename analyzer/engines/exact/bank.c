@@ -7,6 +7,7 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 
 #include "analyzer/calls/functions.h"
 #include "analyzer/engines/exact.h"
@@ -30,7 +31,7 @@ bank_total(const struct calls *c, uint32_t call, int64_t *ret,
             continue;
         }
         if (!value_to_int(c, list[i + 1], &balance) ||
-            __builtin_add_overflow(*ret, balance, ret)) {
+            ckd_add(ret, *ret, balance)) {
             exact_unknown(d,
                           "a balance of account %s does not fit into 64 bits",
                           account.text);

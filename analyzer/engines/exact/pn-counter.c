@@ -14,6 +14,7 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #include "analyzer/calls/functions.h"
@@ -71,7 +72,7 @@ pn_counter_add(struct pn_counter *k, uint32_t call)
     uint32_t end = k->c->complete[call] == CALL_OPEN ? k->c->invoke[call]
                                                      : k->c->complete[call];
     k->quiet = end > k->quiet ? end : k->quiet;
-    return !__builtin_add_overflow(*to, n, to);
+    return !ckd_add(to, *to, n);
 }
 
 static bool
@@ -123,7 +124,7 @@ pn_counter_sums(struct pn_counter *k, struct sums *s)
         value_to_int(k->c, k->c->a[call], &n);
         sums_shift(s, n < 0 ? 0 - (uint64_t)n : (uint64_t)n);
     }
-    if (__builtin_add_overflow(k->sure, k->low, &s->base)) {
+    if (ckd_add(&s->base, k->sure, k->low)) {
         exact_unknown(k->d, "the sum leaves 64 bits");
         return false;
     }

@@ -9,7 +9,6 @@
 #ifndef ORDEAL_HARNESS_CLI_KUBEVIRT_JOBS_H
 #define ORDEAL_HARNESS_CLI_KUBEVIRT_JOBS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

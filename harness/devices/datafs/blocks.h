@@ -8,7 +8,6 @@
 #ifndef ORDEAL_DATAFS_BLOCKS_H
 #define ORDEAL_DATAFS_BLOCKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "harness/devices/datafs/ranges.h"

@@ -14,7 +14,6 @@
 #ifndef ORDEAL_DATAFS_DATAFS_H
 #define ORDEAL_DATAFS_DATAFS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/error.h"

@@ -26,7 +26,7 @@
 #define DISK_LOG_SIZE_MAX (16u << 20) /* of one event's contents */
 
 struct disk_log_begin {
-    char magic[8];
+    [[gnu::nonstring]] char magic[8];
     uint32_t version, end;
     int64_t zero_ns;
 };
@@ -42,8 +42,8 @@ struct disk_event_header {
     int64_t mtime_s, mtime_ns; /* not in version 1 */
 };
 
-_Static_assert(sizeof(struct disk_event_header) == 88, "the format has 88");
-_Static_assert(__BYTE_ORDER == __LITTLE_ENDIAN, "the format is little-endian");
+static_assert(sizeof(struct disk_event_header) == 88, "the format has 88");
+static_assert(__BYTE_ORDER == __LITTLE_ENDIAN, "the format is little-endian");
 
 struct disk_log {
     pthread_mutex_t lock;

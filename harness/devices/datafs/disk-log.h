@@ -18,7 +18,6 @@
 #ifndef ORDEAL_DATAFS_DISK_LOG_H
 #define ORDEAL_DATAFS_DISK_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>

@@ -8,8 +8,6 @@
 #ifndef ORDEAL_DATAFS_OPERATION_H
 #define ORDEAL_DATAFS_OPERATION_H
 
-#include <stdbool.h>
-
 #define FILE_PATTERN_MAX 200 /* bytes of a glob, with its NUL */
 
 enum file_operation {

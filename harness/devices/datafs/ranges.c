@@ -2,7 +2,6 @@
 #include "config.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/arena.h"

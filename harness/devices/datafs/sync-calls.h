@@ -11,7 +11,6 @@
 #ifndef ORDEAL_DATAFS_SYNC_CALLS_H
 #define ORDEAL_DATAFS_SYNC_CALLS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/ioctl.h>
 

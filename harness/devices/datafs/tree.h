@@ -36,7 +36,6 @@
 
 #include <limits.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #include "harness/devices/datafs/blocks.h"

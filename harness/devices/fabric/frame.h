@@ -12,7 +12,6 @@
 #ifndef ORDEAL_FABRIC_FRAME_H
 #define ORDEAL_FABRIC_FRAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

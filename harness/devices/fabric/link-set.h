@@ -7,7 +7,6 @@
 #define ORDEAL_FABRIC_LINK_SET_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SWITCH_PORT_COUNT_MAX 36 /* NODE_COUNT_MAX and room for clients */

@@ -53,7 +53,7 @@ inside_reply(int code, const char *step, int fd)
     (void)!sendmsg(NAMESPACE_WIRE_FD, &m, MSG_NOSIGNAL);
 }
 
-_Noreturn static void
+[[noreturn]] static void
 inside_fail(int code, const char *step)
 {
     inside_reply(code, step, -1);

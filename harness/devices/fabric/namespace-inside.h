@@ -12,8 +12,6 @@
 #ifndef ORDEAL_FABRIC_NAMESPACE_INSIDE_H
 #define ORDEAL_FABRIC_NAMESPACE_INSIDE_H
 
-#include <stdbool.h>
-
 #include "harness/devices/fabric/namespace-wire.h"
 
 /* Takes the driver's setup.  Ends the program when no driver started it. */

@@ -7,7 +7,6 @@
 #define ORDEAL_FABRIC_NETLINK_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 
 #include "harness/devices/fabric/frame.h"
 

@@ -11,7 +11,6 @@
 #ifndef ORDEAL_FABRIC_RING_H
 #define ORDEAL_FABRIC_RING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

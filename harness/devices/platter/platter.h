@@ -23,7 +23,6 @@
 #define ORDEAL_PLATTER_PLATTER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -18,7 +18,6 @@
 #ifndef ORDEAL_PLATTER_RULES_H
 #define ORDEAL_PLATTER_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/rng.h"

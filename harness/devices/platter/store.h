@@ -23,7 +23,6 @@
 #ifndef ORDEAL_PLATTER_STORE_H
 #define ORDEAL_PLATTER_STORE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

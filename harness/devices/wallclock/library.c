@@ -13,7 +13,6 @@
 #include <mqueue.h>
 #include <pthread.h>
 #include <semaphore.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -31,7 +30,7 @@
         static void *_Atomic next;                                             \
         if (next == NULL)                                                      \
             next = dlsym(RTLD_NEXT, #name);                                    \
-        (__typeof__(name) *)next;                                              \
+        (typeof(name) *)next;                                                  \
     })
 
 /* A condition variable does not tell its clock, but a deadline does: no host is

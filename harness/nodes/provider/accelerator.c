@@ -16,7 +16,6 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -7,7 +7,6 @@
 #ifndef ORDEAL_PROVIDER_ACCELERATOR_H
 #define ORDEAL_PROVIDER_ACCELERATOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/error.h"

@@ -7,8 +7,6 @@
 #ifndef ORDEAL_PROVIDER_CLUSTER_H
 #define ORDEAL_PROVIDER_CLUSTER_H
 
-#include <stdbool.h>
-
 #include "harness/nodes/provider/provider.h"
 
 struct cluster_file {

@@ -6,7 +6,6 @@
 #ifndef ORDEAL_PROVIDER_GUEST_FILES_H
 #define ORDEAL_PROVIDER_GUEST_FILES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

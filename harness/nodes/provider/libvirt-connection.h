@@ -16,7 +16,6 @@
 #include <libvirt/libvirt.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 #include "harness/nodes/provider/runtime-dir.h"

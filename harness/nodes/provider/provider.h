@@ -22,7 +22,6 @@
 #define ORDEAL_PROVIDER_PROVIDER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

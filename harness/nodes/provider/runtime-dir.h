@@ -13,7 +13,6 @@
 #ifndef ORDEAL_PROVIDER_RUNTIME_DIR_H
 #define ORDEAL_PROVIDER_RUNTIME_DIR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/error.h"

@@ -7,7 +7,6 @@
 #ifndef ORDEAL_REMOTE_LOCAL_H
 #define ORDEAL_REMOTE_LOCAL_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "harness/nodes/remote/remote.h"

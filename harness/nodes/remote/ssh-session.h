@@ -35,7 +35,7 @@ int ssh_wait(struct ssh *s, int64_t deadline_ns);
 /* The same for calls that return a pointer. */
 #define SSH_AWAIT_POINTER(s, deadline_ns, call)                                \
     __extension__({                                                            \
-        __typeof__(call) p_;                                                   \
+        typeof(call) p_;                                                       \
         while ((p_ = (call)) == NULL &&                                        \
                libssh2_session_last_errno((s)->session) ==                     \
                    LIBSSH2_ERROR_EAGAIN &&                                     \

@@ -19,7 +19,6 @@
 #define ORDEAL_HARNESS_GATE_GATE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <jansson.h>

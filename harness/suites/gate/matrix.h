@@ -9,7 +9,6 @@
 #define ORDEAL_HARNESS_GATE_MATRIX_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

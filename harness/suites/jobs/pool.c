@@ -28,7 +28,7 @@
 #define POOL_MACHINE_TRIALS 16
 
 #define POOL_EACH_LANE(p, l)                                                   \
-    for (__auto_type l = &(p)->lanes[0]; l < (p)->lanes + LANES_MAX; l++)
+    for (auto l = &(p)->lanes[0]; l < (p)->lanes + LANES_MAX; l++)
 
 void
 pool_init(struct pool *p, struct runner *runner)

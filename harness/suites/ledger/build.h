@@ -14,7 +14,6 @@
 #define ORDEAL_HARNESS_LEDGER_BUILD_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/collections.h"

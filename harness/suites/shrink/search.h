@@ -40,7 +40,6 @@
 #ifndef ORDEAL_HARNESS_SHRINK_SEARCH_H
 #define ORDEAL_HARNESS_SHRINK_SEARCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -18,7 +18,6 @@
 #ifndef ORDEAL_HARNESS_SHRINK_SHRINK_H
 #define ORDEAL_HARNESS_SHRINK_SHRINK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "artifacts/status.h"

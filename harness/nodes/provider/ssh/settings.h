@@ -8,7 +8,6 @@
 #define ORDEAL_PROVIDER_SSH_SETTINGS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 #include "base/limits.h"

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <fcntl.h>
+#include <stdckdint.h>
 #include <string.h>
 #include <time.h>
 
@@ -97,7 +98,7 @@ leftovers_parse_utc(const char *text)
     int64_t ns;
 
     if (text == NULL || strptime(text, "%Y-%m-%dT%H:%M:%SZ", &tm) == NULL ||
-        __builtin_mul_overflow(timegm(&tm), NS_PER_S, &ns))
+        ckd_mul(&ns, timegm(&tm), NS_PER_S))
         return 0;
     return ns;
 }

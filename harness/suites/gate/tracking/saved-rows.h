@@ -9,7 +9,6 @@
 #define ORDEAL_HARNESS_GATE_TRACKING_SAVED_ROWS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/error.h"
 
