@@ -68,7 +68,6 @@ locked_register: {promise: no update under a lock is lost}
 lock:
   promise: mutual exclusion
   exempt:
-    pause: a lock with a TTL can expire while its grant is delayed
     disk: a lock with a TTL can expire while its grant is delayed
     clock: a lock with a TTL depends on the clock
   canary:

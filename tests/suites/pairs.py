@@ -74,7 +74,7 @@ def ten_minutes_on_etcd_cover_the_basic_pairs(w: World) -> None:
     assert missing == [("episode stall", "workload lock")], missing  # it is exempt from slow disks
     for t in w.trials():
         if any(one["name"] == "lock" for one in t["workloads"]):
-            assert not any(re.match("pause|clock|disk|io", f["fault"]) for f in t["faults"])
+            assert not any(re.match("clock|disk|io", f["fault"]) for f in t["faults"])
     check = subprocess.run([sys.executable, HERE / "../bench/bench-pairs", hunt["directory"]],
                            capture_output=True, text=True)
     assert check.returncode == 0, check.stdout + check.stderr

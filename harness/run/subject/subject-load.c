@@ -137,8 +137,7 @@ subject_shares_disks(const struct subject *s)
     return shares;
 }
 
-/* A paused machine's clocks may stop, which breaks a correct lease. What the
- * relay drops or loses comes late, as the responses of a paused node do. */
+/* A paused machine's clocks may stop, which breaks a correct lease. */
 bool
 subject_may_choose(const struct subject *s, const char *family,
                    const char *fault)
@@ -149,10 +148,6 @@ subject_may_choose(const struct subject *s, const char *family,
         (!system_tolerates(s->system, "clock") ||
          (family != NULL &&
           json_get_path(s->families, family, "exempt", "clock") != NULL)))
-        return false;
-    if ((s->provider->traits & NODE_RELAYED) != 0 && family != NULL &&
-        (ops == &fault_net_drop_ops || ops == &fault_net_loss_ops) &&
-        json_get_path(s->families, family, "exempt", "pause") != NULL)
         return false;
     return ops != &fault_vm_migrate_ops || subject_shares_disks(s);
 }

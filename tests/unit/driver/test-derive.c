@@ -163,7 +163,8 @@ static void
 test_tolerates_and_exemptions(void)
 {
     CLEANUP_FREE char *path = xasprintf("%s/cache.yaml", dir);
-    const char *text = "name: zookeeper\ntolerates: [pause, partition]\n";
+    const char *text =
+        "name: zookeeper\ntolerates: [pause, partition, clock]\n";
     const char *wrong = "name: zookeeper\ntolerates: [crashes]\n";
     CLEANUP(subject_release) struct subject s = {0};
     CLEANUP(gate_state_free_p) struct gate_state *state = NULL;
@@ -174,7 +175,8 @@ test_tolerates_and_exemptions(void)
     CHECK(row_named(state, "zookeeper-set-pause") != NULL);
     CHECK(row_named(state, "zookeeper-set-power") == NULL);
     CHECK(row_named(state, "zookeeper-lock-partition") != NULL);
-    CHECK(row_named(state, "zookeeper-lock-pause") == NULL);
+    CHECK(row_named(state, "zookeeper-lock-pause") != NULL);
+    CHECK(row_named(state, "zookeeper-lock-clock") == NULL);
     CHECK_OK(file_write_atomic(path, wrong, strlen(wrong), 0600, &err), &err);
     CHECK(subject_open(&s, &(struct target){.system = path}, &err) < 0);
     CHECK(strstr(err.text, "crash, partition") != NULL);
