@@ -398,6 +398,8 @@ audit(struct world *w)
         if (repeats == AUDIT_REPEATS)
             break;
         w->now_ns += repeats > 1 ? NS_PER_S : 0;
+        /* The audit cycles slots for a time. */
+        w->now_ns += w->traits & SLOTS ? 10 * NS_PER_MS : 0;
         send_attempt(w, state.client, step.op, true);
     }
     fields_set_bool(&w->arena, &note.fields, "stalled",
