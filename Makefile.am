@@ -4,6 +4,8 @@
 ACLOCAL_AMFLAGS = -I build-aux
 AM_CPPFLAGS = -I$(top_srcdir) -I$(top_builddir)
 AM_CFLAGS = $(ORDEAL_CFLAGS)
+# Results of tests name their programs by build id.  Not every GCC adds one.
+AM_LDFLAGS = -Wl,--build-id
 ARFLAGS = cr
 
 bin_PROGRAMS =

@@ -88,6 +88,9 @@ AC_ARG_ENABLE([sanitizers],
 ORDEAL_CFLAGS="-std=gnu23 -Wall -Wextra -Wshadow \
 -Wmissing-prototypes -Wpointer-arith -Wwrite-strings -Wformat=2 -Wvla \
 -Wno-unused-parameter -fstack-protector-strong"
+dnl An initializer must clear all of a union, as it does with Clang.
+AC_CHECK_DECL([__clang__], [],
+  [ORDEAL_CFLAGS="$ORDEAL_CFLAGS -fzero-init-padding-bits=all"])
 AS_IF([test "x$enable_werror" = xyes],
   [ORDEAL_CFLAGS="$ORDEAL_CFLAGS -Werror"])
 PKG_CHECK_EXISTS([jansson >= 2.14], [],

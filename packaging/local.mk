@@ -20,7 +20,7 @@ dist-hook:
 check_PROGRAMS += ordeal-light
 ordeal_light_SOURCES = harness/nodes/provider/libvirt-absent.c
 ordeal_light_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
-ordeal_light_LDFLAGS = -Wl,--as-needed
+ordeal_light_LDFLAGS = $(AM_LDFLAGS) -Wl,--as-needed
 ordeal_light_LDADD = $(ordeal_OBJECTS) $(ordeal_LDADD)
 ordeal_light_DEPENDENCIES = ordeal$(EXEEXT)
 

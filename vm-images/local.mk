@@ -49,7 +49,8 @@ GUESTS_ARM64 = $(GUESTS_AMD64:%D%/amd64/%=%D%/arm64/%)
 %D%/amd64/ordeal-harm %D%/arm64/ordeal-harm: $(ordeal_harm_SOURCES)
 $(GUESTS_AMD64) $(GUESTS_ARM64): config.h
 	$(AM_V_CCLD)$(MKDIR_P) $(@D) && $(GUEST_CC_$(notdir $(@D))) \
-		-I$(top_srcdir) -I$(top_builddir) $(GUEST_COMPILE) -O2 \
+		-I$(top_srcdir) -I$(top_builddir) -O2 \
+		$(filter-out -fzero-init-%,$(GUEST_COMPILE)) \
 		$(GUEST_LINK) -o $@ $(filter %.c,$^)
 guests-amd64: $(GUESTS_AMD64)
 guests-arm64: $(GUESTS_ARM64)

@@ -28,4 +28,4 @@ ordeal_platter_so_SOURCES = \
 	base/error.c base/rng.c
 ordeal_platter_so_CPPFLAGS = $(AM_CPPFLAGS) $(NBDKIT_CFLAGS)
 ordeal_platter_so_CFLAGS = $(ORDEAL_PLAIN_CFLAGS) -fPIC -fvisibility=hidden
-ordeal_platter_so_LDFLAGS = -shared
+ordeal_platter_so_LDFLAGS = $(AM_LDFLAGS) -shared
