@@ -221,6 +221,12 @@ bench-hunt: all
 	$(srcdir)/%D%/bench-hunt ./ordeal$(EXEEXT) $(BENCH_HUNT)
 EXTRA_DIST += %D%/bench-hunt
 
+# 'make bench-catch [BENCH_CATCH="--release OTHER/ordeal --piece 60"]': the share of bugs caught by each minute.
+.PHONY: bench-catch
+bench-catch: all
+	$(srcdir)/%D%/bench-catch ./ordeal$(EXEEXT) $(BENCH_CATCH)
+EXTRA_DIST += %D%/bench-catch
+
 # 'make bench-pairs': whether a hunt on etcd covers its basic pairs; ten minutes.
 .PHONY: bench-pairs
 bench-pairs: all
