@@ -81,6 +81,8 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/state.c %D%/suites/gate/state.h \
 	%D%/suites/gate/reboots.c %D%/suites/gate/reboots.h \
 	%D%/suites/gate/roles.c %D%/suites/gate/roles.h \
+	%D%/suites/gate/row-order.c %D%/suites/gate/row-order.h \
+	%D%/suites/gate/sharing.c %D%/suites/gate/sharing.h \
 	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
 	%D%/suites/gate/test-results-file.c \
 	%D%/suites/gate/test-results.h \
@@ -135,6 +137,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/build-load.c \
 	%D%/suites/ledger/build.c %D%/suites/ledger/build.h \
 	%D%/suites/ledger/builds.c %D%/suites/ledger/builds.h \
+	%D%/suites/ledger/shares.c %D%/suites/ledger/shares.h \
 	%D%/suites/ledger/unproven.c %D%/suites/ledger/unproven.h \
 	%D%/suites/ledger/gaps-file.c \
 	%D%/suites/ledger/gaps.c %D%/suites/ledger/gaps.h \
@@ -243,6 +246,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-load.c \
 	%D%/trial/trial-network.c \
 	%D%/trial/trial-overtime.c %D%/trial/trial-overtime.h \
+	%D%/trial/trial-pace.c %D%/trial/trial-pace.h \
 	%D%/trial/trial-own.c \
 	%D%/trial/trial-primaries.c \
 	%D%/trial/trial-audit.c \

@@ -174,6 +174,8 @@ struct nemesis {
     int64_t recovering_ns;     /* since when the plan waits for service, or 0 */
     int64_t served_for_ns;     /* the due time of a fault that need not wait */
     int64_t look_ns;           /* the next look at the service is not earlier */
+    uint64_t calm_changes;     /* 'changes' when the current gap began */
+    int64_t calm_look_ns;      /* the next look at that gap's evidence */
     node_set returned;         /* from the latest outage */
     node_set suspect;          /* durable state broken, not proven whole */
     uint64_t floor[NODE_COUNT_MAX]; /* of a suspect: proven at this commit */
@@ -221,7 +223,8 @@ void nemesis_sweep(struct nemesis *n);
 
 /* ---- nemesis-pace.c ---- */
 
-/* Postpones the plan during a slow restart. Returns when to look again. */
+/* Postpones the plan during a slow restart, and advances it on evidence.
+ * Returns when to look again. */
 int64_t nemesis_pace(struct nemesis *n);
 /* Notes how long the heal took that is now proven. */
 void nemesis_pace_measure(struct nemesis *n, const struct nemesis_active *a);

@@ -12,6 +12,11 @@
  * After a step of an upgrade it waits for any stall, as an operator would: the
  * next step would replace the broken node.
  *
+ * With 'has_evidence', a gap between faults also ends early, and so does the
+ * window after the last one. Part of each gap stays, because replicas catch up
+ * unseen, and the plan has scaled its gaps to the system. A plan with triggers
+ * keeps its times.
+ *
  * Failure modes: after a restart that exceeds the system's recovery time, the
  * plan waits for none. The checkers decide about that node. A VM also gets
  * the time that its provider allows for a boot.
@@ -31,6 +36,8 @@
 /* A look at the service reads the whole history. Routine ones get at most this
  * part of the time. */
 #define PACE_LOOK_PARTS 20
+#define PACE_GAP_PARTS 4 /* one of them stays */
+#define PACE_EVIDENCE_POLL_NS (50 * NS_PER_MS)
 
 static bool
 pace_is_restart(const struct nemesis_active *a)
@@ -287,10 +294,72 @@ pace_await_service(struct nemesis *n)
     return INT64_MAX;
 }
 
+static bool
+pace_is_calm(const struct nemesis *n)
+{
+    for (unsigned i = 0; i < n->active_count; i++)
+        if (!n->active[i]->gone)
+            return false;
+    return n->changes > 0 && n->pending_count == 0;
+}
+
+static bool
+pace_has_evidence(struct nemesis *n, bool first)
+{
+    bool has;
+
+    pthread_mutex_unlock(&n->state);
+    has = n->options.has_evidence(n->options.recovering_ctx, first);
+    pthread_mutex_lock(&n->state);
+    return has;
+}
+
+/* Returns when the next fault is due, or else when the window ends. */
+static int64_t
+pace_gap_end_ns(const struct nemesis *n)
+{
+    return MIN(pace_next_fault_ns(n, nemesis_now_ns(n)),
+               n->start_ns + n->options.plan->window_ns);
+}
+
+static int64_t
+pace_advance(struct nemesis *n)
+{
+    int64_t now_ns = nemesis_now_ns(n), gain_ns;
+
+    if (n->options.has_evidence == NULL || n->chain_count > 0 ||
+        !pace_is_calm(n))
+        return INT64_MAX;
+    if (n->calm_changes != n->changes) {
+        n->calm_changes = n->changes;
+        n->calm_look_ns =
+            now_ns + (pace_gap_end_ns(n) - now_ns) / PACE_GAP_PARTS;
+        pace_has_evidence(n, true);
+    }
+    if (now_ns < n->calm_look_ns)
+        return n->calm_look_ns;
+    if (!pace_has_evidence(n, false) ||
+        (n->restarting != 0 && !pace_nodes_respond(n))) {
+        n->calm_look_ns = nemesis_now_ns(n) + PACE_EVIDENCE_POLL_NS +
+                          PACE_GAP_PARTS * (nemesis_now_ns(n) - now_ns);
+        return n->calm_look_ns;
+    }
+    gain_ns = MAX(pace_gap_end_ns(n) - nemesis_now_ns(n), 0);
+    pthread_mutex_lock(&n->lock);
+    n->start_ns -= gain_ns;
+    n->summary.advanced_ns += gain_ns;
+    pthread_mutex_unlock(&n->lock);
+    n->restarting = 0;
+    n->calm_look_ns = INT64_MAX;
+    n->served_for_ns = pace_gap_end_ns(n);
+    return 0;
+}
+
 int64_t
 nemesis_pace(struct nemesis *n)
 {
     int64_t next_ns = pace_await_restart(n);
 
+    next_ns = nemesis_min(next_ns, pace_advance(n));
     return nemesis_min(next_ns, pace_await_service(n));
 }

@@ -211,7 +211,8 @@ nemesis_turn(struct nemesis *n)
     nemesis_sweep(n);
     next_ns = nemesis_min(next_ns, nemesis_due(n));
     next_ns = nemesis_min(next_ns, nemesis_walk_tick(n));
-    if (n->active_count == 0 && nemesis_due_is_done(n))
+    if (n->active_count == 0 && nemesis_due_is_done(n) &&
+        n->options.has_evidence == NULL)
         return false;
     nemesis_wait(n, nemesis_min(next_ns, end_ns));
     return true;

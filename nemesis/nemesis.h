@@ -64,7 +64,11 @@ struct nemesis_options {
      * after a step of an upgrade. It is called without a lock. NULL: it does
      * not wait. */
     bool (*is_recovering)(void *ctx, bool at_once);
-    void *recovering_ctx;
+    /* The rest of the plan moves forward once this is true after a fault.
+     * 'first' is set in the first call after each heal. It is called without a
+     * lock. NULL: the plan keeps its gaps. */
+    bool (*has_evidence)(void *ctx, bool first);
+    void *recovering_ctx; /* of both */
     const json_t
         *skipped_points; /* names or operations of crash points; or NULL */
     /* What came of a fault of the plan, for people, as soon as that is known:
@@ -87,6 +91,7 @@ struct nemesis_summary {
 
     int64_t slow_restart_ns; /* the longest; 0: none was slow */
     int64_t postponed_ns;    /* restarts have extended the window by so much */
+    int64_t advanced_ns;     /* evidence has shortened it by so much */
 };
 
 /*

@@ -307,6 +307,8 @@ run_main(const struct command *self, int argc, char **argv)
         {"stop-on-violation", 0, OPTION_FLAG, &o->stop, NULL,
          "check while clients run, and pause all nodes at the first "
          "violation; --keep leaves them paused for inspection"},
+        {"end-on-violation", 0, OPTION_FLAG, &o->end_on_violation, NULL,
+         "end a window with faults soon after a wrong response"},
         {"keep-memory", 0, OPTION_FLAG, &o->keep_memory, NULL,
          "with --stop-on-violation: also save the memory of virtual machines"},
         {"keep", 'k', OPTION_FLAG, &o->keep, NULL,

@@ -67,6 +67,7 @@ load_run_step(struct load_client *c, const struct workload_step *step)
     if (ending == ENDING_RECORDED) {
         latency_add(&l->latency, load_now(l) - c->due_ns);
         atomic_fetch_add(&l->operations, 1);
+        atomic_fetch_add(&l->writes, step->op.mutation);
     } else if (ending == ENDING_REFUSED) {
         atomic_fetch_add(&l->refused, 1);
     } else if (step->op.mutation) {

@@ -127,7 +127,7 @@ struct load {
     _Atomic int primary;
     struct memory *memory; /* how long the system remembers ids */
     _Atomic uint64_t attempts[EVENT_KIND_COUNT];
-    _Atomic uint64_t operations, refused, retries, duplicates, given_up,
+    _Atomic uint64_t operations, writes, refused, retries, duplicates, given_up,
         resolved, open_dropped, leader_changes, term;
     _Atomic unsigned open_count;
     struct burst burst;

@@ -441,6 +441,7 @@ load_stats(struct load *l, struct load_stats *ret)
     for (unsigned i = 0; i < EVENT_KIND_COUNT; i++)
         ret->attempts[i] = atomic_load(&l->attempts[i]);
     ret->operations = atomic_load(&l->operations);
+    ret->writes = atomic_load(&l->writes);
     ret->refused = atomic_load(&l->refused);
     ret->retries = atomic_load(&l->retries);
     ret->duplicates = atomic_load(&l->duplicates);

@@ -82,6 +82,7 @@ struct load_options {
 struct load_stats {
     uint64_t attempts[EVENT_KIND_COUNT]; /* by outcome: EVENT_OK, ... */
     uint64_t operations; /* ended with a recorded answer, reads included */
+    uint64_t writes;     /* of those, the mutations of client threads */
     uint64_t refused;    /* ended with nothing but failed attempts */
     uint64_t retries;    /* attempts after an operation's first */
     uint64_t duplicates; /* answered operations sent again on purpose */

@@ -99,6 +99,7 @@ run_apply_options(struct run *r, struct error *err)
         .bug = o->bug,
         .record_disks = o->record_disks,
         .stop = o->stop,
+        .end_on_violation = o->end_on_violation,
         .keep_memory = o->keep_memory,
         .ctx = r,
         .gate = o->gate,

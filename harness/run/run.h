@@ -55,7 +55,8 @@ struct run_options {
     const char *gate;   /* the directory of the gate that ordered it, or NULL */
     bool keep;          /* leave the cluster up */
     bool stop;          /* at the first violation all nodes stand still */
-    bool keep_memory;   /* of machines that stand still */
+    bool end_on_violation;  /* the window does, and the run goes on as usual */
+    bool keep_memory;       /* of machines that stand still */
     const char *liveness;   /* "healed", "quorum"; NULL: the scenario's */
     const char *disk_model; /* NULL: the scenario's */
     bool record_disks;      /* for 'ordeal crash-states' */

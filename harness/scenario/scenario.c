@@ -780,6 +780,7 @@ scenario_read(struct scenario *s, json_t *root, const char *file,
     s->window_ns = scenario_take_duration(&r, "window", s->window_ns);
     s->backpressure = scenario_take_flag(&r, "backpressure");
     s->await_restarts = scenario_take_flag(&r, "await_restarts");
+    s->paced = scenario_take_flag(&r, SCENARIO_PACED_KEY);
     s->skip_crash_points = scenario_take(&r, "skip_crash_points");
     if (s->skip_crash_points != NULL && !json_is_array(s->skip_crash_points))
         scenario_reader_fail(&r, "skip_crash_points", "a list of names");

@@ -17,6 +17,8 @@
 /* The system of a scenario, or of a planted bug, that names none. */
 #define SCENARIO_SYSTEM_DEFAULT "replica"
 
+#define SCENARIO_PACED_KEY "paced"
+
 /* Least evidence for 'passed', for the scenario's own window. */
 struct scenario_evidence {
     uint64_t operations;        /* ended with a recorded answer */
@@ -66,6 +68,7 @@ struct scenario {
     int64_t window_ns;
     bool backpressure;    /* a backlog of jobs lowers the rate */
     bool await_restarts;  /* slow restarts extend the window */
+    bool paced;           /* evidence shortens the gaps between its faults */
     bool quorum_liveness; /* a majority must make progress before the heal */
     enum scenario_capture capture;
     struct scenario_links links;

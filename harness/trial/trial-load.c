@@ -22,6 +22,7 @@
 #include "harness/trial/trial-exchange.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
+#include "harness/trial/trial-pace.h"
 #include "harness/trial/trial-responses.h"
 #include "nemesis/node/fanout.h"
 #include "systems/program/program.h"
@@ -314,6 +315,8 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
     if (t->spec.scenario->await_restarts)
         options.await_restarts_ns = trial_recovery_ns(t) + patience_grace_ns(t);
     options.is_recovering = trial_is_recovering;
+    if (t->spec.scenario->paced && !t->spec.manual)
+        options.has_evidence = trial_pace_has_evidence;
     options.recovering_ctx = t;
     options.journal = t->records.journal;
     options.history = t->records.history;
@@ -465,21 +468,39 @@ trial_end_still(struct trial *t)
 
 /* Operations are required in proportion to the time; faults are in full. */
 static void
-trial_end_early(struct trial *t, int64_t elapsed_ns)
+trial_scale_minimum(struct trial *t, int64_t elapsed_ns)
 {
     struct scenario_evidence *m = &t->verdict.minimum;
     const struct scenario_evidence part =
         scenario_evidence_for(t->spec.scenario, elapsed_ns);
 
-    trial_cancel_loads(t);
-    nemesis_stop(t->nemesis);
     m->operations = MIN(m->operations, part.operations);
     m->window_operations = MIN(m->window_operations, part.window_operations);
+}
+
+static void
+trial_end_early(struct trial *t, int64_t elapsed_ns)
+{
+    trial_cancel_loads(t);
+    nemesis_stop(t->nemesis);
+    trial_scale_minimum(t, elapsed_ns);
     trial_remark(t, "the plan ended the window after %.1f s",
                  (double)elapsed_ns / 1e9);
 }
 
-/* Returns the window's end: the planned one, plus the waits for restarts. */
+/* If the violation does not stand, or is a known one, the run must not pass
+ * without the rest of its faults. */
+static void
+trial_end_at_violation(struct trial *t, int64_t elapsed_ns)
+{
+    nemesis_stop(t->nemesis);
+    t->verdict.minimum.faults =
+        MAX(t->verdict.minimum.faults, plan_fault_count(&t->plan));
+    trial_remark(t, "a violation ended the window after %.1f s",
+                 (double)elapsed_ns / 1e9);
+}
+
+/* Returns the window's end: the planned one, as the nemesis has moved it. */
 static int64_t
 trial_extend_window(struct trial *t, int64_t planned_ns)
 {
@@ -488,7 +509,11 @@ trial_extend_window(struct trial *t, int64_t planned_ns)
 
     if (t->nemesis != NULL)
         nemesis_summary(t->nemesis, &faults);
-    deadline_ns = planned_ns + faults.postponed_ns;
+    deadline_ns = planned_ns + faults.postponed_ns - faults.advanced_ns;
+    trial_pace_note_advance(&t->pace,
+                            clock_now_ns(clock_monotonic()) - planned_ns +
+                                t->spec.window_ns,
+                            faults.advanced_ns);
     pthread_mutex_lock(&t->progress.lock);
     t->progress.phase_deadline_ns = deadline_ns;
     pthread_mutex_unlock(&t->progress.lock);
@@ -519,10 +544,34 @@ trial_load_goes_on(struct trial *t)
            !atomic_load(&t->window_ended);
 }
 
+/* Returns the window's end, once that has come or the load cannot go on. */
+static int64_t
+trial_await_window(struct trial *t, int64_t planned_ns)
+{
+    int64_t began_ns = planned_ns - t->spec.window_ns;
+    char shown[NEMESIS_CURRENT_MAX] = "";
+
+    for (;;) {
+        bool violated = trial_pace_sees_violation(t);
+        int64_t deadline_ns = trial_extend_window(t, planned_ns);
+        int64_t now_ns = clock_now_ns(clock_monotonic());
+
+        if (now_ns >= deadline_ns || !trial_load_goes_on(t))
+            return deadline_ns;
+        if (violated) {
+            trial_end_at_violation(t, now_ns - began_ns);
+            return now_ns;
+        }
+        trial_show_fault(t, shown);
+        clock_sleep_ns(clock_monotonic(),
+                       MIN(deadline_ns - now_ns, TRIAL_POLL_NS));
+        trial_network_poll(t);
+    }
+}
+
 int
 trial_phase_load(struct trial *t, struct error *err)
 {
-    char shown[NEMESIS_CURRENT_MAX] = "";
     int64_t planned_ns, deadline;
 
     if (session_begin_load(trial_system(t), trial_cluster(t), err) < 0)
@@ -544,21 +593,14 @@ trial_phase_load(struct trial *t, struct error *err)
         trial_run_each(t, trial_join_load, &(struct error){0});
         return -1;
     }
-    while (clock_now_ns(clock_monotonic()) < deadline &&
-           trial_load_goes_on(t)) {
-        int64_t left_ns = deadline - clock_now_ns(clock_monotonic());
-
-        trial_show_fault(t, shown);
-        clock_sleep_ns(clock_monotonic(),
-                       left_ns < TRIAL_POLL_NS ? left_ns : TRIAL_POLL_NS);
-        trial_network_poll(t);
-        deadline = trial_extend_window(t, planned_ns);
-    }
+    deadline = trial_await_window(t, planned_ns);
     trial_overtime(t);
     for (struct trial *m = t; m != NULL; m = m->next)
         load_extend(m->load, deadline);
     if (!trial_can_load(t))
         trial_cancel_loads(t);
+    if (deadline < planned_ns)
+        trial_scale_minimum(t, deadline - planned_ns + t->spec.window_ns);
     if (deadline > planned_ns)
         trial_remark(t, "slow restarts extended the window by %.1f s",
                      (double)(deadline - planned_ns) / 1e9);

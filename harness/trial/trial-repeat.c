@@ -17,6 +17,7 @@
 #include "base/yaml.h"
 #include "harness/scenario/failure-rate.h"
 #include "harness/trial/trial-internal.h"
+#include "harness/trial/trial-pace.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/plan/budget.h"
 
@@ -130,6 +131,9 @@ trial_plan_repeat(struct trial *t)
     for (size_t i = 0; stalls != NULL && i < v->phase_count; i++) {
         int64_t zero_ns = v->phases[i].start_ns;
 
+        /* The repeat has a trigger, so it keeps the times of its plan. */
+        zero_ns -= trial_pace_ahead_ns(
+            &t->pace, stalls->items[0]->from_ns.value - zero_ns);
         if (string_is(v->phases[i].name, "load") &&
             trial_save_repeat(t, stalls->items[0]->from_ns.value - zero_ns,
                               stalls->items[stalls->count - 1]->to_ns.value -

@@ -18,6 +18,7 @@
 #include "harness/deployment/monitor.h"
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
+#include "harness/trial/trial-pace.h"
 #include "harness/trial/trial-restart.h"
 #include "systems/downstream/service.h"
 #include "workloads/catalog.h"
@@ -167,6 +168,7 @@ trial_free(struct trial *t)
     trial_free_companions(t);
     if (t->workload != NULL)
         t->workload->ops->free(t->workload);
+    trial_pace_release(&t->pace);
     plan_release(&t->plan);
     arena_release(&t->verdict.arena);
     analysis_free(t->verdict.analysis);

@@ -50,8 +50,9 @@ struct trial_spec {
     const char *bug;    /* planted in the reference replica, or NULL */
     bool record_disks;  /* for 'ordeal crash-states'; needs new nodes */
     bool stop;          /* all nodes freeze at the first violation */
-    bool keep_memory;   /* of frozen machines, in the bundle */
-    bool quiet;         /* faults are not logged as they happen */
+    bool end_on_violation; /* the window does (trial-pace.h) */
+    bool keep_memory;      /* of frozen machines, in the bundle */
+    bool quiet;            /* faults are not logged as they happen */
     /* Called while the nodes are frozen; 'event' shows the violation. May be
      * NULL. */
     void (*frozen)(struct trial *t, uint64_t event);
@@ -120,6 +121,18 @@ struct trial_progress {
     atomic_bool needs_rest; /* of other lanes, which delay a wait */
 };
 
+struct trial_advance {
+    int64_t at_ns, ahead_ns;
+};
+
+/* What may end the load ahead of its plan (trial-pace.h). */
+struct trial_pace {
+    uint64_t operations, writes; /* by the last heal; the nemesis thread's */
+    int64_t look_ns;             /* the next check of the history */
+    /* How far the plan was ahead of the window, from each moment on. */
+    LIST_OF(struct trial_advance) advances;
+};
+
 struct trial {
     struct trial_spec spec;
     struct deployment *deployment;
@@ -144,6 +157,7 @@ struct trial {
     struct trial_records records;
     struct trial_verdict verdict;
     struct trial_ending ending;
+    struct trial_pace pace;
     struct trial_progress progress;
 
     /* Parts that run beside the phases; NULL: not running. */

@@ -13,8 +13,11 @@
 # nodes. A sparse suite aims only the classes with 'each_role' at each role, and
 # begins a row with the entries under 'sparse_start', for faults whose turn would not
 # come. The row of a class with 'minority' never takes more nodes down.
+# On local nodes, the rows of a class with 'small_knobs' have the least value of each
+# knob, so that its faults meet snapshots and compactions.
 # base/faults/fault-traits.c has each fault's class.
 crash:
+  small_knobs: true
   each_role: true
   sparse_start:
     - {fault: stop, target: all, timeout: 2s, duration: 100ms}
@@ -25,6 +28,7 @@ crash:
     - {fault: kill, target: majority, duration: 1s, min_nodes: 3}
     - {fault: stop, target: one, timeout: 60s, duration: 1s}
 partition:
+  small_knobs: true
   each_role: true
   between_nodes: true
   background: true
@@ -50,6 +54,7 @@ pause:
     - {fault: vm-pause, target: one}
     - {fault: vm-migrate, target: one, duration: 1s}
 power:
+  small_knobs: true
   hint: on SSH hosts, set 'power_off' and 'power_on' in $ORDEAL_SSH, and add 'power' to 'allow'
   faults:
     - {fault: power-cut, target: all, policy: drop, duration: 1s}

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The suites that are derived for a system (docs/CI.md). A row has 'rounds'
-# of all faults of its class (0: the first two faults), and at least 'window'.
+# of all faults of its class (0: the first two faults). One that needs time lasts
+# at least 'window': on machines, with jobs or a test command, and a release's soak.
 # With 'sparse', only the first workload has a row for each class. With 'vary',
 # the duration of each fault is drawn, also from below the failover time.
 # With 'walk', the first workload has a crash walk of at most that long.
@@ -13,14 +14,14 @@ smoke:
   description: Each workload under each kind of fault, once. For a change under review.
   rounds: 1
 nightly:
-  description: Each workload under each class of faults, for some minutes.
+  description: Each workload under each kind of fault three times, and all directed trials.
   rounds: 3
   window: 2m
   walk: 10m
   vary: true
   directed: true
 release-gate:
-  description: Each workload under each class of faults, for ten minutes or more.
+  description: Each workload under each kind of fault ten times, and a soak.
   rounds: 10
   window: 10m
   walk: 30m

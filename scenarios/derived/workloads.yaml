@@ -7,6 +7,7 @@
 # Its 'workload' overrides parameters. 'weak_canary' replaces it for a system
 # that names its isolation level. A hunt shares its trials by 'weight' (1),
 # and draws no rate above 'rate_max'. In one with 'lasting', no later write hides a loss.
+# One with 'timed' waits for TTLs, so its rows keep the gaps between their faults.
 register:
   weight: 3
   promise: linearizable reads, writes and CAS
@@ -63,9 +64,10 @@ jobs:
   canary:
     does: reported accepted jobs as refused
     tamper: {function: submit, how: refuse}
-reservation_contention: {promise: a resource has one lease}
-locked_register: {promise: no update under a lock is lost}
+reservation_contention: {promise: a resource has one lease, timed: true}
+locked_register: {promise: no update under a lock is lost, timed: true}
 lock:
+  timed: true
   promise: mutual exclusion
   exempt:
     disk: a lock with a TTL can expire while its grant is delayed
@@ -75,6 +77,7 @@ lock:
     tamper: {function: acquire, how: replay}
     workload: {clients: 4, work_ms: 300}
 lease:
+  timed: true
   promise: a lease lasts for its TTL
   workload: {name: lease, clients: 12, keys: 6, ttl_ms: 4000, renew_ms: 200, work_ms: 6000, late_percent: 30}
   exempt:

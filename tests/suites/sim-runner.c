@@ -85,6 +85,7 @@ sim_parse_run(struct sim_process *p, const char *const *words)
         {"time", 0, OPTION_DURATION, &(int64_t){0}, "", ""},
         {"quiet", 0, OPTION_FLAG, &o->quiet, NULL, ""},
         {"stop-on-violation", 0, OPTION_FLAG, &o->stop, NULL, ""},
+        {"end-on-violation", 0, OPTION_FLAG, &o->end_on_violation, NULL, ""},
     };
     char *argv[SIM_WORDS_MAX + 1] = {0};
     int argc = 0, count, status;

@@ -71,7 +71,7 @@ struct sim_trial {
     /* On machines; the provision precedes zero. */
     int64_t boot_ns, provision_ns, postponed_ns, booted_ns;
     bool has_new_machines;
-    bool interrupted, loses_node, driver_dies, excused, stalled;
+    bool interrupted, ended_early, loses_node, driver_dies, excused, stalled;
     char *build; /* the text of the world's program */
     json_t *findings;
     json_t *episodes; /* when each ends */
@@ -557,7 +557,8 @@ sim_record(struct sim_trial *t, const struct sim_moment *m)
                       "checker", m->signature, strcspn(m->signature, ":"),
                       "anomaly", m->anomaly ?: m->signature, "text",
                       m->signature, "time_ns", (json_int_t)m->at_ns));
-        if (t->options.stop)
+        t->ended_early |= t->options.end_on_violation;
+        if (t->options.stop || t->options.end_on_violation)
             t->load_end_ns = m->at_ns;
         break;
     }
@@ -710,6 +711,8 @@ sim_reasons(const struct sim_trial *t, bool died, json_t *list)
         {t->excused, STATUS_INFRA, CAUSE_CHECKER, "the host was starved"},
         {t->stalled && world.stall_hides_death, STATUS_UNKNOWN, CAUSE_CHECKER,
          "no fault ended it"},
+        {t->ended_early, STATUS_INSUFFICIENT, CAUSE_EVIDENCE,
+         "faults are missing"},
         {t->interrupted, STATUS_INSUFFICIENT, CAUSE_INTERRUPTED,
          "interrupted by a signal"},
     };
@@ -776,7 +779,7 @@ sim_triggers(const struct sim_trial *t, const json_t *property)
 
 /* A finding violates the first property, and leaves the others undecided. */
 static json_t *
-sim_properties(const struct sim_trial *t)
+sim_properties(const struct sim_trial *t, bool fails)
 {
     json_t *list = json_array(), *needs;
     bool cuts_power = false;
@@ -801,7 +804,7 @@ sim_properties(const struct sim_trial *t)
                                 : "progress"))
             state = "unknown";
         /* Another checker decides about crashes. */
-        if (json_array_size(t->findings) > 0 && !string_is(name, "crash"))
+        if (fails && !string_is(name, "crash"))
             state = json_array_size(list) == 0 ? "violated" : "unknown";
         json_array_append_new(
             list,
@@ -820,19 +823,26 @@ static void
 sim_describe_workloads(const struct sim_trial *t, json_t *manifest)
 {
     const char *leading = t->leading ?: t->workloads.items[0];
-    json_t *list = json_array();
+    json_t *list = json_array(), *properties = json_array(), *item;
+    size_t i;
 
     FOR_EACH (name, t->workloads) {
         bool leads = string_is(name, leading);
         bool fails = leads && json_array_size(t->findings) > 0;
+        json_auto_t *own = sim_properties(t, fails);
 
+        json_array_foreach (own, i, item)
+            if (t->workloads.count > 1)
+                json_object_set_new(item, "workload", json_string(name));
+        json_array_extend(properties, own);
         json_array_insert_new(list, leads ? 0 : json_array_size(list),
                               json_pack("{s:s, s:s, s:i}", "name", name,
                                         "verdict", fails ? "invalid" : "valid",
                                         "window_operations", 1));
     }
-    json_object_update_new(manifest, json_pack("{s:s, s:o}", "workload",
-                                               leading, "workloads", list));
+    json_object_update_new(manifest, json_pack("{s:s, s:o, s:o}", "workload",
+                                               leading, "workloads", list,
+                                               "properties", properties));
 }
 
 static json_t *
@@ -945,7 +955,6 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
                                         "infra", true));
     if (t->stalled)
         json_object_set_new(manifest, "suspects", sim_stall_suspects());
-    json_object_set_new(manifest, "properties", sim_properties(t));
     json_object_set_new(manifest, "service", sim_service(t));
     sim_describe_workloads(t, manifest);
     if (records->faults_file != NULL)

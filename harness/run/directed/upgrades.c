@@ -446,23 +446,6 @@ steps_follow_path(struct steps *s)
 
 /* ---- the scenario ---- */
 
-/* Small thresholds cause snapshots, also in systems without an action for them.
- */
-static void
-upgrades_lower_knobs(const struct subject *s, json_t *scenario)
-{
-    json_auto_t *knobs = subject_varied_knobs(s);
-    const char *name;
-    json_t *values;
-
-    json_object_foreach (knobs, name, values) {
-        size_t least = knobs_choose_small(values, 0);
-
-        if (least > 0 && json_is_number(json_array_get(values, least)))
-            sketch_set_knob(scenario, name, json_array_get(values, least));
-    }
-}
-
 /* Other keys are soon written again, which hides a lost tombstone. */
 static void
 upgrades_keep_deleted(const struct system *system, json_t *workload)
@@ -521,7 +504,7 @@ upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
                           json_object_get(scenario, "workload"));
     if (spec->rng == NULL &&
         (spec->path == UPGRADE_FULL_STOP || spec->path == UPGRADE_ROLLING))
-        upgrades_lower_knobs(spec->subject, scenario);
+        sketch_lower_thresholds(scenario, spec->subject);
 }
 
 /* ---- the trial ---- */

@@ -91,6 +91,27 @@ sketch_shrink_knobs(json_t *scenario, const struct subject *s, double limit)
 }
 
 void
+sketch_lower_thresholds(json_t *scenario, const struct subject *s)
+{
+    json_auto_t *knobs = subject_varied_knobs(s);
+    const char *name;
+    json_t *values, *value;
+    size_t i;
+
+    json_object_foreach (knobs, name, values) {
+        json_t *least = json_array_get(values, 0);
+
+        json_array_foreach (values, i, value)
+            if (json_number_value(value) > 0 &&
+                json_number_value(value) <
+                    (json_number_value(least) ?: INFINITY))
+                least = value;
+        if (least != json_array_get(values, 0))
+            sketch_set_knob(scenario, name, least);
+    }
+}
+
+void
 sketch_start_schedule(json_t *scenario, int64_t wait_ms)
 {
     json_object_set_new(scenario, "nemesis",

@@ -31,6 +31,10 @@ void sketch_set_knob(json_t *scenario, const char *name, json_t *value);
 void sketch_shrink_knobs(json_t *scenario, const struct subject *s,
                          double limit);
 
+/* Gives each numeric knob its least value, so that snapshots and compactions
+ * come often. It avoids 0, which mostly turns them off. */
+void sketch_lower_thresholds(json_t *scenario, const struct subject *s);
+
 /* Gives it an empty schedule whose faults are optional, and may overlap. */
 void sketch_start_schedule(json_t *scenario, int64_t wait_ms);
 

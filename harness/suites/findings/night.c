@@ -63,7 +63,7 @@ const struct schema night_schema = SCHEMA(
     MEMBER_SPARSE(shallow), MEMBER_SPARSE(unmerged),
     MEMBER_SPARSE(branch_files), MEMBER_SPARSE(entries), MEMBER(known),
     MEMBER_LIST(runs, runs_schema), MEMBER_SPARSE(unfit),
-    MEMBER_SPARSE(outages_ms));
+    MEMBER_SPARSE(left_out), MEMBER_SPARSE(outages_ms));
 #undef SCHEMA_OF
 
 void

@@ -74,6 +74,7 @@ struct night {
     char *known; /* the key of those of its last start, or NULL */
     LIST_OF(struct night_runs) runs;
     struct strings unfit; /* scenarios of strays that its system cannot run */
+    struct strings left_out; /* directed rows that its budget had no time for */
     struct counts outages_ms; /* the medians of ledger/outages.h */
 };
 

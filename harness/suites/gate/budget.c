@@ -7,7 +7,8 @@
 #include "base/clock.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/reboots.h"
-#include "harness/suites/gate/state.h"
+#include "harness/suites/gate/row-order.h"
+#include "harness/suites/gate/sharing.h"
 #include "harness/suites/jobs/lanes-auto.h"
 
 #define BUDGET_OVERHEAD_NS (10 * NS_PER_S) /* before anything is known */
@@ -40,6 +41,8 @@ void
 budget_calibrate(struct gate_state *state, const struct subjects *all)
 {
     state->plan.calibration = subjects_calibration(all);
+    for (size_t i = 0; i < all->count; i++)
+        sharing_form_groups(state, &all->items[i], &all->calibrations[i]);
     FOR_EACH (row, state->rows)
         for (size_t i = 0; i < all->count; i++)
             if ((all->items[i].provider->traits & NODE_MACHINE) != 0 &&
@@ -103,7 +106,7 @@ budget_share(const struct gate_state *state, const struct budget_time *t)
     FOR_EACH (row, state->rows) {
         int64_t least_ns = budget_extended_ns(row, budget_min_ns(row));
 
-        if (row->state != ROW_WAITING)
+        if (row->state != ROW_WAITING || sharing_is_guest(row))
             continue;
         if (provider == NULL || !string_is(row->provider, provider))
             setup_ns = budget_setup_ns(state, row);
@@ -164,9 +167,12 @@ int64_t
 budget_simulate(struct gate_state *state, int64_t budget_ns, unsigned lanes)
 {
     int64_t ends_ns[LANES_MAX] = {0}, last_ns = 0;
+    const struct row_order order = {lanes, budget_ns > 0, NULL};
     struct gate_row *row;
 
-    while ((row = gate_state_next(state)) != NULL) {
+    while ((row = row_order_next(state, &order)) != NULL) {
+        CLEANUP(gate_rows_release)
+        struct gate_rows rows = sharing_find_rows(state, row);
         struct budget_time t = {.lanes = lanes};
         int64_t *free_ns = ends_ns;
 
@@ -179,7 +185,9 @@ budget_simulate(struct gate_state *state, int64_t budget_ns, unsigned lanes)
             continue;
         *free_ns += budget_row_ns(state, row);
         last_ns = *free_ns > last_ns ? *free_ns : last_ns;
-        row->state = ROW_RUNNING;
+        sharing_copy_window(&rows);
+        FOR_EACH (one, rows)
+            one->state = ROW_RUNNING;
     }
     FOR_EACH (started, state->rows)
         if (started->state == ROW_RUNNING)

@@ -20,8 +20,8 @@ struct budget_time {
     unsigned lanes;
 };
 
-/* Gives a new state of a derived suite its calibration, and each row on
- * machines its own times. */
+/* Gives a new state of a derived suite its calibration, its groups of rows
+ * that share a run, and each row on machines its own times. */
 void budget_calibrate(struct gate_state *state, const struct subjects *all);
 
 /* What a run takes beside its window and its boots: of the runs so far, else

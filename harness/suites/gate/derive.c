@@ -3,6 +3,9 @@
  * A row takes the faults of its class in turn, one each period. A fault lasts
  * longer than a failover, and the rest of the period is for the recovery.
  *
+ * On local nodes a row has a count of faults, and is paced by its evidence. So
+ * a release has one soak for the bugs that need time.
+ *
  * On machines, boots and the set-up around a row test nothing. So the rows of
  * classes get load in proportion to both.
  */
@@ -15,14 +18,17 @@
 #include "base/yaml.h"
 #include "harness/run/aimed.h"
 #include "harness/run/directed/table.h"
+#include "harness/run/subject/sketch.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/matrix.h"
 #include "harness/suites/gate/reboots.h"
 #include "harness/suites/gate/roles.h"
+#include "harness/suites/ledger/outages.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
 #include "systems/release.h"
+#include "workloads/catalog.h"
 
 #define DERIVE_TABLE "scenarios/derived/suites.yaml"
 #define DERIVE_QUIET_NS (2 * NS_PER_S)
@@ -38,6 +44,8 @@
  * Other suites serve for as long as they boot. */
 #define DERIVE_SERVICE_RATIO 2
 
+enum derive_form { FORM_USUAL, FORM_DEFAULTS, FORM_SOAK };
+
 struct derive {
     const struct subject *subject;
     const struct calibration *calibration;
@@ -47,6 +55,7 @@ struct derive {
     int64_t hold_ns, period_ns; /* of a fault */
     int64_t service_ns;         /* that a row owes for each boot */
     int64_t class_row_count;    /* so far; these last window_ns at least */
+    enum derive_form form;      /* of the row that is being added */
     bool roles_reached;
     bool everything; /* also the rows that the suite leaves out */
     const struct kinds *kinds;
@@ -135,6 +144,47 @@ derive_window(int64_t period_ns, int64_t fault_count)
                                 PLAN_HEAL_RESERVE_NS);
 }
 
+static bool
+derive_is_local(const struct derive *d)
+{
+    return (d->subject->provider->traits & NODE_MACHINE) == 0;
+}
+
+/* Returns whether the row lasts for the suite's window at least. Jobs wait for
+ * leases and schedules, and a test command takes as long as it likes. */
+static bool
+derive_needs_window(const struct derive *d, const char *family)
+{
+    return d->form == FORM_SOAK || !derive_is_local(d) ||
+           subject_is_command(d->subject, family) ||
+           workload_has_effects(d->subject->system, family);
+}
+
+/* Clients cannot see when a TTL has run out, or when an operator or a new
+ * member is done. A limit for outages assumes that all replicas are ready. */
+static bool
+derive_is_paced(const struct derive *d, const char *family, const char *class)
+{
+    const struct subject *s = d->subject;
+
+    return !derive_needs_window(d, family) && s->system->keeper == NULL &&
+           json_object_get(s->system->params, OUTAGE_LIMIT) == NULL &&
+           !json_is_true(json_get_path(s->families, family, "timed")) &&
+           !json_is_true(json_get_path(s->classes, class, "alone"));
+}
+
+/* Emulated machines may not keep up with so many snapshots. */
+static bool
+derive_has_small_knobs(const struct derive *d, const char *class)
+{
+    json_auto_t *probe = json_object();
+
+    if (d->form == FORM_USUAL && derive_is_local(d) &&
+        json_is_true(json_get_path(d->subject->classes, class, "small_knobs")))
+        sketch_lower_thresholds(probe, d->subject);
+    return json_object_size(probe) > 0;
+}
+
 /* Takes 'schedule'. Returns the row's minimum of evidence. */
 static json_t *
 derive_add_faults(struct derive *d, const char *family, const char *class,
@@ -147,11 +197,13 @@ derive_add_faults(struct derive *d, const char *family, const char *class,
         MAX(MIN(rounds, 1) * pace->round_count,
             rounds * pace->round_count * (pace->period_ns - pace->service_ns) /
                 pace->period_ns);
-    int64_t planned =
-        MAX(MAX(count_min, wanted), d->window_ns / pace->period_ns);
-    int64_t window_ns =
-        MAX(derive_window(pace->period_ns, planned), d->window_ns);
-    json_t *row = derive_add(d, family, class, window_ns, planned);
+    int64_t least_ns = derive_needs_window(d, family) ? d->window_ns : 0;
+    int64_t planned = MAX(MAX(count_min, wanted), least_ns / pace->period_ns);
+    int64_t window_ns = MAX(derive_window(pace->period_ns, planned), least_ns);
+    CLEANUP_FREE char *name =
+        xasprintf("%s%s", d->form == FORM_SOAK ? "soak" : class,
+                  d->form == FORM_DEFAULTS ? "-defaults" : "");
+    json_t *row = derive_add(d, family, name, window_ns, planned);
     json_t *evidence = json_get_path(row, "scenario", "evidence");
 
     /* A budget had better keep one reboot than lose the row. */
@@ -163,6 +215,11 @@ derive_add_faults(struct derive *d, const char *family, const char *class,
     json_object_set_new(json_object_get(row, "scenario"), "nemesis", schedule);
     json_object_set_new(json_object_get(row, "scenario"), "await_restarts",
                         json_true());
+    if (derive_has_small_knobs(d, class))
+        sketch_lower_thresholds(json_object_get(row, "scenario"), d->subject);
+    if (derive_is_paced(d, family, class))
+        json_object_set_new(json_object_get(row, "scenario"),
+                            SCENARIO_PACED_KEY, json_true());
     json_object_set_new(row, "class", json_string(class));
     json_object_set_new(
         row, "min_window",
@@ -536,6 +593,41 @@ derive_combined(struct derive *d, const char *family)
     return true;
 }
 
+/* A small value can mask a bug of the default, which is what users run. */
+static void
+derive_defaults(struct derive *d, const char *family)
+{
+    const char *name;
+    json_t *unused;
+
+    json_object_foreach (d->subject->classes, name, unused) {
+        if (!json_get_bool(d->spec, "release") ||
+            !derive_has_small_knobs(d, name))
+            continue;
+        d->form = FORM_DEFAULTS;
+        derive_class(d, family, name);
+        d->form = FORM_USUAL;
+    }
+}
+
+/* It has the combined faults, or else those of the first class. */
+static void
+derive_soak(struct derive *d, const char *family)
+{
+    size_t count = json_array_size(d->runs);
+    const char *name;
+    json_t *class;
+
+    if (!json_get_bool(d->spec, "release") || derive_needs_window(d, family))
+        return;
+    d->form = FORM_SOAK;
+    derive_combined(d, family);
+    json_object_foreach (d->subject->classes, name, class)
+        if (json_array_size(d->runs) == count && !json_get_bool(class, "alone"))
+            derive_class(d, family, name);
+    d->form = FORM_USUAL;
+}
+
 /* It needs no crash point to pass: a system may write no file. */
 static void
 derive_walk(struct derive *d, const char *family)
@@ -667,6 +759,9 @@ derive_rows(struct derive *d)
     derive_calm(d, first);
     derive_further_trials(d, false);
     derive_walk(d, first);
+    derive_soak(d, first);
+    json_object_foreach (d->subject->families, name, item)
+        derive_defaults(d, name);
     for (size_t k = 0, count = json_array_size(classes); k < count; k++)
         json_array_foreach (later, i, item)
             derive_class(

@@ -20,9 +20,10 @@ struct gate {
     struct gate_state *state;
     struct known known;
     struct tracker tracker;
-    int64_t opened_ns; /* wall clock */
-    int64_t saved_ns;  /* by the pool's clock */
-    bool unsaved;      /* the ledger has news that the state's view lacks */
+    struct counts nights_left_out; /* in a row, by scenario (row-order.h) */
+    int64_t opened_ns;             /* wall clock */
+    int64_t saved_ns;              /* by the pool's clock */
+    bool unsaved; /* the ledger has news that the state's view lacks */
     struct gate_live live;
     bool told_of_signal, reported_early, checked_system;
     bool only_reevaluates; /* it had finished, and no row needs a run */

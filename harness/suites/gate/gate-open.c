@@ -87,7 +87,14 @@ gate_derive_state(struct gate *g, const struct gate_options *o,
                   const struct subjects *all, struct error *err)
 {
     json_auto_t *suite = subjects_derive_for(all, o->suite, o->only, err);
+    json_t *run;
+    size_t i;
 
+    /* The user's window is not shortened. */
+    json_array_foreach (json_object_get(suite, "runs"), i, run)
+        if (o->window_ns > 0)
+            json_object_del(json_object_get(run, "scenario"),
+                            SCENARIO_PACED_KEY);
     if (suite == NULL || gate_make_state(g, o, suite, err) < 0)
         return -1;
     budget_calibrate(g->state, all);

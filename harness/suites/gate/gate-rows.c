@@ -12,15 +12,26 @@
 
 #include "base/buf.h"
 #include "base/faults/fault-traits.h"
+#include "base/json-get.h"
 #include "base/log.h"
 #include "base/signals.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/results.h"
+#include "harness/suites/gate/row-order.h"
+#include "harness/suites/gate/sharing.h"
+#include "harness/suites/ledger/shares.h"
 
 /* Each row beyond these lets a save wait longer, by 100 times what it costs. */
 #define GATE_SAVE_AT_ONCE_ROWS 100
 #define GATE_SAVE_DELAY_ROW_NS (10 * NS_PER_MS)
+/* A shorter row gains little from ending at its violation, and its later faults
+ * may show other bugs. */
+#define GATE_END_EARLY_WINDOW_NS (30 * NS_PER_S)
+
+struct gate_trials {
+    LIST_OF(const struct ledger_trial);
+};
 
 static void
 gate_save_soon(struct gate *g)
@@ -36,9 +47,13 @@ gate_save_soon(struct gate *g)
 static struct gate_row *
 gate_waiting_row(struct gate *g)
 {
+    const struct row_order order = {.lanes = g->pool.allowed,
+                                    .has_budget = g->pool.budget_ns > 0,
+                                    .nights_left_out = &g->nights_left_out};
+
     if (g->unsaved && gate_state_next(g->state) == NULL)
         gate_save(g);
-    return gate_state_next(g->state);
+    return row_order_next(g->state, &order);
 }
 
 /* ---- progress ---- */
@@ -63,6 +78,10 @@ gate_announce_duration(struct gate *g)
     FOR_EACH (row, g->state->rows) {
         if (row->state != ROW_WAITING)
             continue;
+        if (sharing_is_guest(row)) {
+            count--;
+            continue;
+        }
         sum_ns += row->window_ns;
         whole_ns += budget_row_ns(g->state, row);
     }
@@ -150,6 +169,17 @@ gate_doubt_of(const struct doubts *doubts, const struct gate_row *row)
                : NULL;
 }
 
+/* A run cannot tell a known finding from a new one. A row that is repeated may
+ * have ended at a violation that did not stand. */
+static bool
+gate_ends_on_violation(const struct gate *g, const struct gate_row *row)
+{
+    return json_get_bool(row->definition, SCENARIO_PACED_KEY) &&
+           row->must == NULL && row->window_ns >= GATE_END_EARLY_WINDOW_NS &&
+           g->known.count == 0 && gate_row_is_untried(row) &&
+           pool_further_trials(provider_find(row->provider)) == 0;
+}
+
 static struct job
 gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
 {
@@ -167,10 +197,74 @@ gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
         .output = g->options->output,
         .seed = arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
         .bug = row->bug,
+        .end_on_violation = gate_ends_on_violation(g, row),
         .window_ns = row->window_ns,
         .target = gate_row_target(g->state, row, g->options->target.uri),
         .further_trials = pool_further_trials(provider_find(row->provider)),
         .ctx = row};
+}
+
+/* Writes the scenarios of the rows, and makes the job that of them all. */
+static int
+gate_prepare_rows(const struct gate *g, const struct gate_rows *rows,
+                  struct job *job, struct arena *a, struct error *err)
+{
+    sharing_copy_window(rows);
+    /* A shortened window must be in the plan before its trial can count. */
+    if (rows->items[0]->shortened && gate_state_save(g->dir, g->state, err) < 0)
+        return -1;
+    FOR_EACH (row, *rows)
+        if (row->definition != NULL &&
+            target_save_scenario(&job->target, row->definition,
+                                 arena_printf(a, "%s/row-%03" PRId64 ".yaml",
+                                              g->dir, row->number),
+                                 err) < 0)
+            return -1;
+    if (rows->count == 1)
+        return 0;
+    job->shares = arena_alloc(a, rows->count * sizeof(*job->shares));
+    FOR_EACH (row, *rows)
+        job->shares[job->share_count++] =
+            (struct job_share){row->number, row->scenario, row->workload};
+    return 0;
+}
+
+/* Returns the records of the lane's run, one for each of its rows. */
+static struct gate_trials
+gate_find_trials(const struct gate *g, const struct lane *l)
+{
+    const struct ledger *ledger = &g->pool.ledger;
+    struct gate_trials all = {0};
+
+    LIST_ADD(all, l->trial);
+    for (size_t i = 0; l->trial->share != NULL && i < ledger->count; i++)
+        if (ledger->trials[i] != l->trial &&
+            shares_have_same_run(ledger->trials[i], l->trial))
+            LIST_ADD(all, ledger->trials[i]);
+    return all;
+}
+
+static void
+gate_trials_release(struct gate_trials *all)
+{
+    list_release(&all->list);
+}
+
+static void
+gate_note_start(struct gate *g, const struct lane *l)
+{
+    CLEANUP(gate_trials_release)
+    struct gate_trials trials = gate_find_trials(g, l);
+
+    FOR_EACH (t, trials) {
+        struct gate_row *row = gate_state_row(g->state, t->row);
+
+        gate_row_add_attempt(row, t)->log = xasprintf("%s.log", l->stem);
+        row->state = ROW_RUNNING;
+    }
+    gate_save_soon(g);
+    FOR_EACH (t, trials)
+        gate_announce_begin(g, gate_state_row(g->state, t->row), l);
 }
 
 /* ---- the pool's callbacks ---- */
@@ -185,40 +279,33 @@ gate_start(void *ctx)
     struct doubts doubts = doubts_find(&g->pool.ledger, &g->known);
     const struct ledger_trial *doubt;
     json_auto_t *repeat = NULL;
+    CLEANUP(gate_rows_release) struct gate_rows rows = {0};
+    json_auto_t *joint = NULL;
     struct error err = {0};
     const struct lane *lane;
     struct job job;
 
     if (row == NULL)
         return false;
-    /* A shortened window must be in the plan before its trial can count. */
-    if (row->shortened && gate_state_save(g->dir, g->state, &err) < 0) {
-        pool_fail(&g->pool, &err);
-        return false;
-    }
-    job = gate_job(g, row, &a);
-    if (job.definition != NULL &&
-        target_save_scenario(
-            &job.target, job.definition,
-            arena_printf(&a, "%s/row-%03" PRId64 ".yaml", g->dir, row->number),
-            &err) < 0) {
-        pool_fail(&g->pool, &err);
-        return false;
-    }
     doubt = gate_doubt_of(&doubts, row);
+    if (doubt == NULL)
+        rows = sharing_find_rows(g->state, row);
+    else
+        LIST_ADD(rows, row);
+    job = gate_job(g, row, &a);
+    job.definition = joint = sharing_join_scenarios(&rows);
+    if (gate_prepare_rows(g, &rows, &job, &a, &err) < 0) {
+        pool_fail(&g->pool, &err);
+        return false;
+    }
     if (doubt != NULL) {
         repeat = job_repeat(&job, doubt);
         job.scenario = arena_printf(&a, "%s/%s.in", g->dir, job.stem);
     }
     lane = pool_start(&g->pool, &job);
-    if (lane == NULL)
-        return false;
-    gate_row_add_attempt(row, lane->trial)->log =
-        xasprintf("%s.log", lane->stem);
-    row->state = ROW_RUNNING;
-    gate_save_soon(g);
-    gate_announce_begin(g, row, lane);
-    return true;
+    if (lane != NULL)
+        gate_note_start(g, lane);
+    return lane != NULL;
 }
 
 /* The machines may be why a trial has no verdict. And a reset only deletes
@@ -238,15 +325,24 @@ static void
 gate_finished(void *ctx, const struct lane *l, const json_t *manifest)
 {
     struct gate *g = ctx;
+    CLEANUP(gate_trials_release)
+    struct gate_trials trials = gate_find_trials(g, l);
+    bool passed = true;
 
     (void)manifest;
     if (!gate_trusts_machines(l->trial))
         pool_retire(&g->pool, l);
-    if (gate_show_pass(l->ctx, l->trial))
+    FOR_EACH (t, trials)
+        passed &= gate_show_pass(gate_state_row(g->state, t->row), t);
+    if (passed)
         gate_save_soon(g);
     else
         gate_save(g);
-    gate_announce_end(g, l->ctx, gate_row_attempt_of(l->ctx, l->trial));
+    FOR_EACH (t, trials) {
+        const struct gate_row *row = gate_state_row(g->state, t->row);
+
+        gate_announce_end(g, row, gate_row_attempt_of(row, t));
+    }
 }
 
 static void

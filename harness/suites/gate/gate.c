@@ -51,6 +51,7 @@ gate_close(struct gate *g)
     tracker_release(&g->tracker);
     gate_state_free_p(&g->state);
     known_release(&g->known);
+    counts_release(&g->nights_left_out);
     pool_release(&g->pool);
     free(g->dir);
 }

@@ -10,6 +10,7 @@
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/results.h"
+#include "harness/suites/ledger/shares.h"
 #include "harness/suites/ledger/suspects.h"
 
 /* ---- the plan ---- */
@@ -193,7 +194,9 @@ results_end_attempt(struct gate_row *row, const struct verdict_row *planned,
     if (t->state == LEDGER_INTERRUPTED && came.status != STATUS_VIOLATION &&
         came.expected != EXPECTED_FALSE_ALARM) {
         a->outcome.interrupted = true;
-        string_set(&a->text, "the gate was interrupted");
+        string_set(&a->text, shares_is_void(t)
+                                 ? "its shared run gave it no verdict"
+                                 : "the gate was interrupted");
         return;
     }
     if (came.status == STATUS_PASSED)

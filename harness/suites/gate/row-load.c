@@ -23,6 +23,8 @@ gate_attempt_load(struct gate_attempt *a, const struct ledger_trial *t)
 {
     json_auto_t *manifest = bundle_manifest(t->bundle);
     json_auto_t *record = ledger_trial_to_json(t);
+    bool leads =
+        t->share == NULL || json_get_is(manifest, "workload", t->share);
     const char *message;
     json_t *item;
     size_t i;
@@ -35,12 +37,18 @@ gate_attempt_load(struct gate_attempt *a, const struct ledger_trial *t)
     if (t->status == STATUS_VIOLATION && manifest != NULL &&
         !json_get_is(manifest, "status", "violation") && t->finding_count > 0)
         string_set(&a->text, t->findings[t->finding_count - 1].text);
+    /* The diagnosis of a shared run is about its leading workload. */
+    if (!leads && t->finding_count > 0)
+        string_set(&a->text, t->findings[0].text);
     row_copy(&a->manifest.findings, json_object_get(record, "findings"));
     row_copy(&a->manifest.evidence, json_object_get(manifest, "evidence"));
-    row_copy(&a->manifest.reasons, json_object_get(manifest, "reasons"));
     row_copy(&a->manifest.ambiguous, json_object_get(manifest, "ambiguous"));
     row_copy(&a->manifest.resolved, json_object_get(manifest, "resolved"));
-    row_copy(&a->manifest.diagnosis, json_object_get(manifest, "diagnosis"));
+    row_copy(&a->manifest.reasons,
+             json_object_get(leads ? manifest : record, "reasons"));
+    if (leads)
+        row_copy(&a->manifest.diagnosis,
+                 json_object_get(manifest, "diagnosis"));
     json_object_foreach (json_object_get(manifest, "sometimes"), message, item)
         counts_add(&a->sometimes, message, json_is_true(item));
     json_array_foreach (json_object_get(manifest, "checkers"), i, item) {

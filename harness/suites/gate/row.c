@@ -63,6 +63,15 @@ gate_row_add_attempt(struct gate_row *row, const struct ledger_trial *t)
 }
 
 bool
+gate_row_is_untried(const struct gate_row *row)
+{
+    FOR_EACH (a, row->attempts)
+        if (!a->outcome.interrupted)
+            return false;
+    return true;
+}
+
+bool
 gate_row_is_known(const struct gate_row *row)
 {
     return row->known && gate_outcome_is(row->outcome, STATUS_PASSED);

@@ -58,6 +58,7 @@ struct gate_row {
     /* On machines (budget.h): the calibrated set-up, and the wait for boots
      * with the shortest window and for each second more. */
     int64_t setup_ns, boots_ns, boots_per_s_ns;
+    int64_t group; /* the first row that may share its run (sharing.h), or 0 */
     bool faults, blocking, shortened;
     bool doubled;      /* its window, for want of evidence */
     bool no_retry;     /* the budget has no time for one */
@@ -102,6 +103,9 @@ struct gate_attempt *gate_row_add_attempt(struct gate_row *row,
 /* Returns the attempt for the trial, or NULL. */
 struct gate_attempt *gate_row_attempt_of(const struct gate_row *row,
                                          const struct ledger_trial *t);
+
+/* Returns whether none of its attempts has had a result. */
+bool gate_row_is_untried(const struct gate_row *row);
 
 /* Returns whether the row has passed only because its findings are known. */
 bool gate_row_is_known(const struct gate_row *row);

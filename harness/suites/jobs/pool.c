@@ -20,6 +20,7 @@
 #include "harness/run/order.h"
 #include "harness/suites/jobs/settle.h"
 #include "harness/suites/jobs/work-dir.h"
+#include "harness/suites/ledger/shares.h"
 #include "systems/knobs.h"
 
 #define POOL_ID_SIZE 17
@@ -192,6 +193,25 @@ pool_record(struct pool *p, const struct ledger_trial *t)
     pool_append(p, *t, NULL);
 }
 
+/* Returns the record of the job's own row. */
+static const struct ledger_trial *
+pool_append_start(struct pool *p, const struct job *job, struct ledger_trial t)
+{
+    const struct ledger_trial *own = NULL;
+
+    for (size_t i = 0; i < job->share_count; i++) {
+        const struct job_share *share = &job->shares[i];
+        const struct ledger_trial *added;
+
+        t.row = share->row;
+        t.scenario = share->scenario;
+        t.share = t.workload = share->workload;
+        added = pool_append(p, t, own == NULL ? job->definition : NULL);
+        own = own ?: added;
+    }
+    return own ?: pool_append(p, t, job->definition);
+}
+
 unsigned
 pool_further_trials(const struct provider_ops *provider)
 {
@@ -253,6 +273,8 @@ job_add_options(const struct job *job, json_t *words)
         json_array_append_new(words, json_string("--record-disks"));
     if (job->stop)
         json_array_append_new(words, json_string("--stop-on-violation"));
+    if (job->end_on_violation)
+        json_array_append_new(words, json_string("--end-on-violation"));
 }
 
 static json_t *
@@ -327,8 +349,8 @@ pool_start(struct pool *p, const struct job *job)
         pool_fail(p, &err);
         return NULL;
     }
-    l->trial = pool_append(
-        p,
+    l->trial = pool_append_start(
+        p, job,
         (struct ledger_trial){.purpose = job->purpose,
                               .row = job->row,
                               .option = job->option,
@@ -343,8 +365,7 @@ pool_start(struct pool *p, const struct job *job)
                               .pid = l->pid,
                               .start_ticks = (int64_t)l->start_ticks,
                               .stem = job->body == NULL ? name : NULL,
-                              .offset = l->offset},
-        job->definition);
+                              .offset = l->offset});
     l->started_ns = pool_now_ns(p);
     l->ctx = job->ctx;
     l->weight = 1;
@@ -397,6 +418,14 @@ pool_end_trial(struct pool *p, struct lane *l, bool ended,
     json_auto_t *manifest =
         settle_trial(p, l->trial, l->bundle, l->signalled, ended ? l : NULL);
 
+    for (size_t i = 0; l->trial->share != NULL && i < p->ledger.count; i++) {
+        const struct ledger_trial *t = p->ledger.trials[i];
+
+        if (t->state == LEDGER_STARTED && t != l->trial &&
+            shares_have_same_run(t, l->trial))
+            json_decref(
+                settle_trial(p, t, l->bundle, l->signalled, ended ? l : NULL));
+    }
     l->trial = ledger_find(&p->ledger, l->trial->id);
     /* Without its last record, the files lead the next process to the bundle.
      */

@@ -44,6 +44,12 @@ struct pool {
  * not boot, so neither are reused. */
 unsigned pool_further_trials(const struct provider_ops *provider);
 
+/* A row of a gate whose workload runs beside others (ledger/shares.h). */
+struct job_share {
+    int64_t row;
+    const char *scenario, *workload;
+};
+
 /* One trial. Texts may be NULL, and are not needed after pool_start(). With
  * PURPOSE_STATES it is 'ordeal crash-states', and its scenario a recording. */
 struct job {
@@ -62,7 +68,11 @@ struct job {
     struct target target;
     const json_t *options; /* a list of further words, or NULL */
     bool stop;             /* on a violation */
+    bool end_on_violation;
     bool record_disks;
+    /* Each gets a record of its own, the job's own row first. */
+    struct job_share *shares;
+    size_t share_count;
     bool tied; /* it does not outlive a pool that is killed */
     /* Later jobs with the same options may reuse its process and its nodes. If
      * they have a stem, they may differ as orders do (harness/run/order.h). */

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "harness/deployment/readiness.h"
 #include "harness/suites/jobs/settle.h"
+#include "harness/suites/ledger/shares.h"
 
 /* A run that was asked to end still heals, reads, collects and checks. */
 #define SETTLE_TIMEOUT_NS (600 * NS_PER_S)
@@ -111,7 +112,8 @@ settle_trial(struct pool *p, const struct ledger_trial *started,
     }
     /* A run that passed was not cut short, whatever it was asked. */
     t.state = (signalled && t.status != STATUS_PASSED) ||
-                      ledger_trial_has_cause(&t, CAUSE_INTERRUPTED)
+                      ledger_trial_has_cause(&t, CAUSE_INTERRUPTED) ||
+                      shares_is_void(&t)
                   ? LEDGER_INTERRUPTED
                   : LEDGER_FINISHED;
     pool_record(p, &t);

@@ -123,6 +123,10 @@ struct ledger_trial {
     const char *stored;  /* the key of its scenario in the record of findings */
     const char *repeats; /* the id of the trial whose doubt it is to settle */
 
+    /* Its run serves several rows, and the record has the results of this
+     * workload (shares.h). NULL: the run is its own. */
+    const char *share;
+
     /* Where to look for a trial that has not ended. */
     int64_t pid, start_ticks;
     const char *stem; /* of the process's files, in the ledger's directory */

@@ -69,6 +69,7 @@ static const struct record_field record_trial[] = {
     TRIAL(stored, RECORD_TEXT),
     TRIAL(repeats, RECORD_TEXT),
     TRIAL(window_ns, RECORD_NUMBER),
+    TRIAL(share, RECORD_TEXT),
     TRIAL(pid, RECORD_NUMBER),
     TRIAL(start_ticks, RECORD_NUMBER),
     TRIAL(stem, RECORD_TEXT),

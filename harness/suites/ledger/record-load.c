@@ -11,6 +11,7 @@
 #include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 #include "base/yaml.h"
+#include "harness/suites/ledger/shares.h"
 #include "harness/suites/ledger/suspects.h"
 #include "nemesis/plan/fault-names.h"
 
@@ -268,12 +269,14 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
     CLEANUP(result_free_p)
     struct workload_result *result =
         analyzer_bundle_result(t->bundle, manifest);
+    bool shares = shares_is_in_run(t, manifest);
     json_t *item;
     size_t i;
 
     t->status = STATUS_INTERNAL;
     run_status_parse(json_get_text(manifest, "status"), &t->status);
-    t->scenario = json_get_string_or(manifest, "scenario", t->scenario);
+    if (t->share == NULL)
+        t->scenario = json_get_string_or(manifest, "scenario", t->scenario);
     t->workload = json_get_string_or(manifest, "workload", t->workload);
     t->seed = json_get_string_or(manifest, "seed", t->seed);
     json_array_foreach (json_object_get(manifest, "evidence"), i, item) {
@@ -281,6 +284,8 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
             t->operations = json_get_int(item, "value");
     }
     t->starved = json_get_path(result->evidence, "host", "starved") != NULL;
+    if (shares)
+        shares_narrow(t, result);
     bundle_read_findings(t, result, a);
     bundle_read_suspects(t, result, a);
     bundle_read_reasons(t, manifest, a);
@@ -293,6 +298,8 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
         build_load_reported(&t->build, t->bundle, t->started_ns, t->ended_ns,
                             a);
     outages_read(t, result, manifest, a);
+    if (shares)
+        shares_complete(t, a);
     if (t->option != NULL)
         suspects_demote_optional(t, a);
     if (t->bundle != NULL && ledger_trial_is_excused(t))

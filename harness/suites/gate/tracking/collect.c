@@ -10,8 +10,10 @@
 #include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/scenario/failure-rate.h"
+#include "harness/scenario/more-workloads.h"
 #include "harness/suites/findings/scenarios.h"
 #include "harness/suites/gate/results.h"
+#include "harness/suites/gate/row-order.h"
 #include "harness/suites/gate/tracking/collect.h"
 #include "harness/suites/gate/tracking/leftovers.h"
 #include "harness/suites/ledger/builds.h"
@@ -69,8 +71,13 @@ collect_gate_header(struct night *n, const struct gate_state *gate)
     /* A resumed gate may have moved on to the fix of its failures. */
     if (n->commit == NULL)
         string_set(&n->commit, gate->plan.commit.id);
-    FOR_EACH (row, gate->rows)
+    strings_release(&n->left_out);
+    FOR_EACH (row, gate->rows) {
         strings_add(&n->systems, row->system);
+        if (row->skipped == SKIP_LEFT_OUT && row_order_is_depth(row) &&
+            gate->outcome.ended && gate->plan.only == NULL)
+            strings_add(&n->left_out, row->scenario);
+    }
 }
 
 static void
@@ -169,7 +176,8 @@ collect_row_scenario(const struct gate_row *row)
                                       &(struct error){0});
 }
 
-/* Returns the scenario that a gate's trial has run, or NULL. */
+/* Returns the scenario that a gate's trial has run, or NULL. That of a share
+ * has only its own workload. */
 static json_t *
 collect_load_scenario(struct collection *c, const struct ledger_trial *t,
                       const struct gate_row *row)
@@ -183,6 +191,11 @@ collect_load_scenario(struct collection *c, const struct ledger_trial *t,
         scenario =
             yaml_load_file(arena_printf(&c->arena, "%s/scenario.yaml", bundle),
                            &(struct error){0});
+    if (scenario != NULL && t->share != NULL) {
+        more_workloads_put_first(scenario, t->share);
+        json_object_del(scenario, MORE_WORKLOADS_KEY);
+        json_object_set_new(scenario, "id", json_string(t->scenario));
+    }
     scenario = scenario ?: collect_row_scenario(row);
     stored_scenario_complete(scenario, target.provider, target.node_count);
     return scenario;

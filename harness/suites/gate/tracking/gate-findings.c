@@ -40,15 +40,38 @@ gate_learn_outages(struct gate_state *state, const struct lives *lives)
     }
 }
 
+/* Nights that left nothing out, such as those with --only, change no turn. */
+static void
+gate_learn_left_out(struct gate *g)
+{
+    const struct lives *lives = &g->tracker.lives;
+    int64_t count = 0;
+
+    for (size_t i = lives->place; i-- > lives->lineage.foreign_count;) {
+        const struct night *n = lives->lineage.nights.items[i];
+
+        if (n->kind != NIGHT_GATE || n->left_out.count == 0 ||
+            !string_is(n->suite, g->state->plan.suite))
+            continue;
+        FOR_EACH (scenario, n->left_out)
+            if (counts_get(&g->nights_left_out, scenario) == count)
+                counts_add(&g->nights_left_out, scenario, 1);
+        count++;
+    }
+}
+
 void
 gate_track(struct gate *g, enum tracker_step step)
 {
     const struct night_source source = gate_source(g);
+    bool first = g->tracker.output == NULL;
 
-    if (g->tracker.output == NULL)
+    if (first)
         tracker_open(&g->tracker, g->dir, g->options->output,
                      commit_find_checkout(&g->state->plan));
     tracker_advance(&g->tracker, &source, step, &g->state->tracked);
+    if (first)
+        gate_learn_left_out(g);
     if (step == TRACK_ALL)
         gate_learn_outages(g->state, &g->tracker.lives);
     if (g->tracker.store.failure.kind != ERROR_NONE)

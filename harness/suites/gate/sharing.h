@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Rows of a derived suite that differ only in their workload share one run, and
+ * so its faults. Each workload keeps the clients and the rate that it would
+ * have alone, so a group ends where the system could not carry more.
+ *
+ * The rows stay what they are. Whichever of a group starts first is the host,
+ * and takes the others that wait along as guests. Each gets its own record
+ * (ledger/shares.h). Retries run alone, and so does a row that two shared runs
+ * have left without a verdict.
+ *
+ * Threads: one.
+ */
+#ifndef ORDEAL_HARNESS_GATE_SHARING_H
+#define ORDEAL_HARNESS_GATE_SHARING_H
+
+#include "harness/suites/gate/state.h"
+
+/* Sets 'group' in the rows on the subject's provider. */
+void sharing_form_groups(struct gate_state *state, const struct subject *s,
+                         const struct calibration *c);
+
+struct gate_rows {
+    LIST_OF(struct gate_row); /* borrowed */
+};
+
+/* Returns the rows that would run with the host, itself first. */
+struct gate_rows sharing_find_rows(const struct gate_state *state,
+                                   struct gate_row *host);
+void gate_rows_release(struct gate_rows *rows);
+
+/* Returns whether the row will most likely cost no run of its own. */
+bool sharing_is_guest(const struct gate_row *row);
+
+/* Gives the guests the host's window. */
+void sharing_copy_window(const struct gate_rows *rows);
+
+/* Returns the scenario of their run, a new reference. */
+json_t *sharing_join_scenarios(const struct gate_rows *rows);
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Ends parts of the load on evidence, ahead of the plan.
+ *
+ * In a scenario with 'paced', a fault has had its opportunities once each
+ * workload has read and written since the heal, and nothing that has worked
+ * before is still failing. The nemesis then ends the gap (nemesis-pace.c). A
+ * system that does not recover keeps the whole gap, so its outage shows as it
+ * would otherwise.
+ *
+ * With 'end_on_violation', the histories are checked in a small part of the
+ * time. Only the check after the run decides the verdict.
+ *
+ * Threads: the nemesis asks for evidence; the rest is the owner's.
+ */
+#ifndef ORDEAL_HARNESS_TRIAL_TRIAL_PACE_H
+#define ORDEAL_HARNESS_TRIAL_TRIAL_PACE_H
+
+#include "harness/trial/trial.h"
+
+/* For nemesis_options.has_evidence. */
+bool trial_pace_has_evidence(void *trial, bool first);
+
+/* Returns whether the window should end because a response was wrong. */
+bool trial_pace_sees_violation(struct trial *t);
+
+/* Notes how far the plan is ahead at this moment of the window. */
+void trial_pace_note_advance(struct trial_pace *p, int64_t at_ns,
+                             int64_t ahead_ns);
+/* Returns how far it was ahead then. */
+int64_t trial_pace_ahead_ns(const struct trial_pace *p, int64_t at_ns);
+
+void trial_pace_release(struct trial_pace *p);
+
+#endif

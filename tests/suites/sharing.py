@@ -1,0 +1,137 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""How a derived gate spends its time: shared runs, counts of faults, knobs, the order of rows."""
+import json
+import sys
+
+sys.dont_write_bytecode = True
+from simulated import INFRA, KILLED, PASSED, VIOLATION, Json, World, bug, run_tests  # noqa: E402
+
+WORKLOADS = ("register", "set", "counter")
+LOST = [bug("set-full: lost", "pause") | {"workload": "set"}]
+SMOKE = "gate ./kv smoke --format json"
+
+
+def offer_workloads(w: World, promises: str = "promises: [independent_workloads]\n") -> None:
+    system = w.last("kv/system.yaml")
+    system.write_text(system.read_text().replace("[register]", f"[{', '.join(WORKLOADS)}]")
+                      + promises)
+
+
+def runs_of(w: World, fault_class: str) -> list[set[str]]:
+    return [{one["name"] for one in trial["workloads"]} for trial in w.trials()
+            if trial["scenario"].endswith(f"-{fault_class}")]
+
+
+def cells(gate: Json, fault_class: str) -> dict[str, str]:
+    return {one["workload"]: one["cells"][fault_class]["state"] for one in gate["promises"]}
+
+
+def rows(gate: Json) -> dict[str, Json]:
+    return {row["scenario"]: row for row in gate["rows"]}
+
+
+def test_workloads_share_a_run_and_keep_their_rows(w: World) -> None:
+    offer_workloads(w)
+    gate = w.run(SMOKE, PASSED, at_risk={"stale_read": {}}).json
+    assert runs_of(w, "pause") == [{*WORKLOADS}], runs_of(w, "pause")
+    assert cells(gate, "pause") == dict.fromkeys(WORKLOADS, "proven")
+    junit = w.last("runs/gates/smoke-*/junit.xml").read_text()
+    assert all(f"kv-{name}-pause #" in junit for name in WORKLOADS)
+    assert len({one["opportunities"] for one in gate["properties"]}) == 1, gate["properties"]
+    w.run(f"{SMOKE} --only kv-set-pause", PASSED)
+    assert runs_of(w, "pause")[1:] == [{"set"}]
+
+
+def test_without_the_promise_each_runs_alone(w: World) -> None:
+    offer_workloads(w, "")
+    w.run(SMOKE, PASSED)
+    assert [len(one) for one in runs_of(w, "pause")] == [1, 1, 1]
+
+
+def test_a_limit_for_outages_is_held_against_each_workload(w: World) -> None:
+    offer_workloads(w, "promises: [independent_workloads]\nmax_outage: 20s\n")
+    gate = w.run(SMOKE, PASSED).json
+    assert [len(one) for one in runs_of(w, "pause")] == [1, 1, 1]
+    assert not any("paced" in row["definition"] for row in gate["rows"])
+
+
+def test_a_finding_belongs_to_the_workload_that_failed(w: World) -> None:
+    offer_workloads(w)
+    gate = w.run(f"{SMOKE} --only '*-pause'", VIOLATION, bugs=LOST).json
+    assert {name: row["status"] for name, row in rows(gate).items()} == {
+        "kv-register-pause": "passed", "kv-set-pause": "violation", "kv-counter-pause": "passed"}
+    (stored,) = w.paths("runs/findings/files/*.yaml")
+    text = stored.read_text()
+    assert "kv-set-pause" in text and "more_workloads" not in text and "register" not in text, text
+
+
+def test_a_broken_workload_leaves_the_others_their_verdict(w: World) -> None:
+    offer_workloads(w)
+    gate = w.run(f"{SMOKE} --only '*-pause'", INFRA, broken_workload="set").json
+    assert {name: row["status"] for name, row in rows(gate).items()} == {
+        "kv-register-pause": "passed", "kv-set-pause": "infra", "kv-counter-pause": "passed"}
+
+
+def test_no_kill_loses_a_share(w: World) -> None:
+    offer_workloads(w)
+    words = "gate ./kv smoke --only '*-pause'"
+    for after in range(1, w.run(words, VIOLATION, bugs=LOST).writes + 1):
+        if w.run(f"{words} --output {after}", VIOLATION, KILLED, bugs=LOST, mishap="kill",
+                 after=after).status == KILLED and w.paths(f"{after}/gates/*/gate.json"):
+            gate = w.run(f"gate --resume {w.last(f'{after}/gates/smoke-*')} --output {after} "
+                         "--format json", VIOLATION, bugs=LOST).json
+            assert {row["workload"]: row["status"] for row in gate["rows"]} == {
+                "register": "passed", "set": "violation", "counter": "passed"}
+
+
+def test_a_release_has_counts_a_soak_and_both_values_of_knobs(w: World) -> None:
+    w.append("kv/system.yaml", "knobs: {snapshot: [1000, 10, 5000]}\n")
+    gate = w.run("gate ./kv release-gate --format json", PASSED).json
+    found = {name: (row["definition"].get("paced", False), row["window_ns"] >= 600e9,
+                    row["definition"].get("system")) for name, row in rows(gate).items()}
+    assert found["kv-register-crash"] == (True, False, {"knobs": {"snapshot": 10}}), found
+    assert found["kv-register-crash-defaults"] == found["kv-register-pause"] == (True, False, None)
+    assert found["kv-register-soak"] == (False, True, None)
+    (crash,) = (one for one in w.trials() if one["scenario"] == "kv-register-crash")
+    assert len(crash["faults"]) >= 10 * 5 and crash["knobs"]["snapshot"][0] == 10
+
+
+def test_an_explicit_window_is_not_paced(w: World) -> None:
+    gate = w.run("gate ./kv nightly --only '*-pause' --window 3m --format json", PASSED).json
+    (row,) = gate["rows"]
+    assert row["window_ns"] == 180e9 and "paced" not in row["definition"]
+
+
+def test_a_row_ends_at_its_violation_unless_findings_are_known(w: World) -> None:
+    words = "gate ./kv release-gate --only '*-pause' --format json"
+    bugs = [bug("linearizable: stale read", "pause")]
+    w.run(words, VIOLATION, bugs=bugs)
+    assert len(w.trials()[-1]["faults"]) == 1
+    w.write("kv/known-findings.yaml", [{"signature": bugs[0]["signature"], "link": "x"}])
+    w.run(f"gate --resume {w.last('runs/gates/release-gate-*')}", PASSED, bugs=bugs)
+    assert len(w.trials()[-1]["faults"]) >= 30
+
+
+def test_long_rows_do_not_start_last(w: World) -> None:
+    def seconds(lanes: int) -> float:
+        return w.run(f"gate ./kv release-gate --lanes {lanes} --output {lanes}", PASSED).seconds
+
+    alone, parallel = seconds(1), seconds(2)
+    longest = max(row["window_ns"] for row in w.load("1/gates/*/gate.json")["rows"]) / 1e9
+    assert parallel < 1.05 * max(alone / 2, longest), (alone, parallel, longest)
+
+
+def test_short_nights_take_turns_through_the_directed_rows(w: World) -> None:
+    offer_workloads(w, "")
+    missing: set[str] | None = None
+    for _ in range(4):
+        gate = w.run("gate ./kv nightly --budget 11m --lanes 1 --format json", PASSED).json
+        left_out = {name for name, row in rows(gate).items() if row["state"] == "skipped"}
+        assert left_out
+        missing = left_out if missing is None else missing & left_out
+    assert not missing, json.dumps(sorted(missing))
+
+
+if __name__ == "__main__":
+    sys.exit(run_tests(globals()))
