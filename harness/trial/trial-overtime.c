@@ -8,6 +8,7 @@
 #include "harness/deployment/monitor.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
+#include "harness/trial/trial-pace.h"
 
 #define OVERTIME_POLL_NS (100 * NS_PER_MS)
 /* The load goes on for so long after the last excuse has expired. */
@@ -141,8 +142,10 @@ static void
 overtime_await_calm(struct trial *t)
 {
     int64_t began_ns = clock_now_ns(clock_monotonic()), left_ns;
+    int64_t window_ns =
+        t->spec.window_ns - trial_pace_ahead_ns(&t->pace, INT64_MAX);
     double usual = (double)overtime_count_served(t) * OVERTIME_CALM_NS /
-                   (double)MAX(t->spec.window_ns, 1);
+                   (double)MAX(window_ns, 1);
 
     if (overtime_find_calm_ns(t) <= 0 || !overtime_heal(t))
         return;

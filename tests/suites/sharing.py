@@ -5,7 +5,8 @@ import json
 import sys
 
 sys.dont_write_bytecode = True
-from simulated import INFRA, KILLED, PASSED, VIOLATION, Json, World, bug, run_tests  # noqa: E402
+from simulated import (INFRA, INSUFFICIENT, KILLED, PASSED, VIOLATION, Json, World,  # noqa: E402
+                       bug, run_tests)
 
 WORKLOADS = ("register", "set", "counter")
 LOST = [bug("set-full: lost", "pause") | {"workload": "set"}]
@@ -71,6 +72,32 @@ def test_a_broken_workload_leaves_the_others_their_verdict(w: World) -> None:
     gate = w.run(f"{SMOKE} --only '*-pause'", INFRA, broken_workload="set").json
     assert {name: row["status"] for name, row in rows(gate).items()} == {
         "kv-register-pause": "passed", "kv-set-pause": "infra", "kv-counter-pause": "passed"}
+
+
+def test_no_workload_passes_on_the_evidence_of_others(w: World) -> None:
+    offer_workloads(w)
+    for idle in ("register", "set"):
+        gate = w.run(f"{SMOKE} --only '*-pause'", INSUFFICIENT, idle_workload=idle).json
+        assert {row["workload"]: row["status"] for row in gate["rows"]} == {
+            name: "insufficient" if name == idle else "passed" for name in WORKLOADS}
+        assert cells(gate, "pause")[idle] == "untested"
+
+
+def test_a_doubt_in_a_shared_run_is_repeated_with_all_its_workloads(w: World) -> None:
+    offer_workloads(w)
+    gate = w.run(f"{SMOKE} --only '*-crash' --lanes 1", PASSED, stalled_trials=[1]).json
+    assert {row["status"] for row in gate["rows"]} == {"passed"}
+    assert runs_of(w, "crash").count({*WORKLOADS}) == 1 + 3, runs_of(w, "crash")
+    w.run(f"{SMOKE} --only '*-crash' --lanes 1", VIOLATION, stalled_trials=[1],
+          bugs=[bug("availability: no-progress", "kill", "pause") | {"workload": "set"}])
+
+
+def test_each_part_counts_the_runs_that_it_has(w: World) -> None:
+    offer_workloads(w)
+    for part in (1, 2, 3):
+        before = len(w.trials()) if part > 1 else 0
+        said = w.run(f"gate ./kv smoke --part {part}/3", PASSED).err
+        assert f"{len(w.trials()) - before - 1} runs over" in said, said
 
 
 def test_no_kill_loses_a_share(w: World) -> None:

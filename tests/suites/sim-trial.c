@@ -711,6 +711,9 @@ sim_reasons(const struct sim_trial *t, bool died, json_t *list)
         {t->excused, STATUS_INFRA, CAUSE_CHECKER, "the host was starved"},
         {t->stalled && world.stall_hides_death, STATUS_UNKNOWN, CAUSE_CHECKER,
          "no fault ended it"},
+        {t->workloads.count == 1 &&
+             strings_have(&t->workloads, world.idle_workload),
+         STATUS_INSUFFICIENT, CAUSE_EVIDENCE, "changes: 0, at least 1 needed"},
         {t->ended_early, STATUS_INSUFFICIENT, CAUSE_EVIDENCE,
          "faults are missing"},
         {t->interrupted, STATUS_INSUFFICIENT, CAUSE_INTERRUPTED,
@@ -820,7 +823,21 @@ sim_properties(const struct sim_trial *t, bool fails)
 }
 
 static void
-sim_describe_workloads(const struct sim_trial *t, json_t *manifest)
+sim_write_workload(struct sim_trial *t, const char *name, bool fails)
+{
+    CLEANUP_FREE char *file = xasprintf("workloads/%s/analysis.json", name);
+
+    sim_write(t, file,
+              json_pack("{s:[{s:s, s:s}], s:{s:I}, s:{s:{s:i, s:i}}}",
+                        "checkers", "checker", "simulated", "verdict",
+                        fails ? "invalid" : "valid", "operations", "ok",
+                        (json_int_t)(t->load_end_ns / SIM_LATENCY_NS),
+                        "evidence", "mutations", "total", 1, "changes",
+                        !string_is(name, world.idle_workload)));
+}
+
+static void
+sim_describe_workloads(struct sim_trial *t, json_t *manifest)
 {
     const char *leading = t->leading ?: t->workloads.items[0];
     json_t *list = json_array(), *properties = json_array(), *item;
@@ -835,6 +852,8 @@ sim_describe_workloads(const struct sim_trial *t, json_t *manifest)
             if (t->workloads.count > 1)
                 json_object_set_new(item, "workload", json_string(name));
         json_array_extend(properties, own);
+        if (t->workloads.count > 1)
+            sim_write_workload(t, name, fails);
         json_array_insert_new(list, leads ? 0 : json_array_size(list),
                               json_pack("{s:s, s:s, s:i}", "name", name,
                                         "verdict", fails ? "invalid" : "valid",
@@ -982,10 +1001,12 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
             sim_phase("load", SIM_DEPLOY_NS, t->load_end_ns - SIM_DEPLOY_NS),
             sim_phase("collect", t->load_end_ns, SIM_COLLECT_NS)));
     sim_describe_machines(t, manifest);
-    json_object_set_new(
-        manifest, "evidence",
-        json_pack("[{s:s, s:I, s:b}]", "name", "operations", "value",
-                  (json_int_t)(t->load_end_ns / SIM_LATENCY_NS), "ok", true));
+    json_object_set_new(manifest, "evidence",
+                        json_pack("[{s:s, s:I, s:b}, {s:s, s:i, s:i, s:b}]",
+                                  "name", "operations", "value",
+                                  (json_int_t)(t->load_end_ns / SIM_LATENCY_NS),
+                                  "ok", true, "name", "changes", "value", 1,
+                                  "minimum", 1, "ok", true));
     return manifest;
 }
 

@@ -59,6 +59,7 @@ extern struct world {
     int64_t boot_ms, setup_ms; /* of machines; the set-up includes a boot */
     int64_t episode_ms;        /* 0: no episode begins */
     const json_t *failing_sizes, *harmless_faults;
+    const char *idle_workload;   /* its writes change nothing; or NULL */
     const char *broken_workload; /* its trials lose a node; or NULL */
     bool names_primary;
     const json_t *at_risk;

@@ -106,7 +106,7 @@ budget_share(const struct gate_state *state, const struct budget_time *t)
     FOR_EACH (row, state->rows) {
         int64_t least_ns = budget_extended_ns(row, budget_min_ns(row));
 
-        if (row->state != ROW_WAITING || sharing_is_guest(row))
+        if (row->state != ROW_WAITING || sharing_is_guest(state, row))
             continue;
         if (provider == NULL || !string_is(row->provider, provider))
             setup_ns = budget_setup_ns(state, row);

@@ -78,7 +78,7 @@ gate_announce_duration(struct gate *g)
     FOR_EACH (row, g->state->rows) {
         if (row->state != ROW_WAITING)
             continue;
-        if (sharing_is_guest(row)) {
+        if (sharing_is_guest(g->state, row)) {
             count--;
             continue;
         }

@@ -40,7 +40,7 @@ order_for_lanes(const struct gate_state *state, unsigned lanes)
     int64_t sum_ns = 0;
 
     FOR_EACH (row, state->rows) {
-        if (row->state != ROW_WAITING || sharing_is_guest(row))
+        if (row->state != ROW_WAITING || sharing_is_guest(state, row))
             continue;
         sum_ns += row->window_ns;
         longest = row->window_ns > longest->window_ns ? row : longest;

@@ -133,10 +133,14 @@ gate_rows_release(struct gate_rows *rows)
 }
 
 bool
-sharing_is_guest(const struct gate_row *row)
+sharing_is_guest(const struct gate_state *state, const struct gate_row *row)
 {
-    return sharing_is_ready(row) && row->attempts.count == 0 &&
-           row->group != row->number;
+    if (!sharing_is_ready(row))
+        return false;
+    FOR_EACH (other, state->rows)
+        if (other->group == row->group && sharing_is_ready(other))
+            return other != row;
+    return false;
 }
 
 void

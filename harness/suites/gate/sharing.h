@@ -29,8 +29,9 @@ struct gate_rows sharing_find_rows(const struct gate_state *state,
                                    struct gate_row *host);
 void gate_rows_release(struct gate_rows *rows);
 
-/* Returns whether the row will most likely cost no run of its own. */
-bool sharing_is_guest(const struct gate_row *row);
+/* Returns whether an earlier row that waits will take this one along. */
+bool sharing_is_guest(const struct gate_state *state,
+                      const struct gate_row *row);
 
 /* Gives the guests the host's window. */
 void sharing_copy_window(const struct gate_rows *rows);

@@ -135,7 +135,23 @@ settle_process_is_gone(void *ctx)
     return !old->runner->signal(old->runner, old->process, 0);
 }
 
-/* Asks all at once, so they end in parallel. Sets "alive" in each that was. */
+/* Returns the first item of the same process: shares have one in common. */
+static const json_t *
+settle_find_process(const json_t *processes, const json_t *wanted)
+{
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (processes, i, item)
+        if (json_get_int(item, "pid") == json_get_int(wanted, "pid") &&
+            json_get_int(item, "start_ticks") ==
+                json_get_int(wanted, "start_ticks"))
+            return item;
+    return wanted;
+}
+
+/* Asks all at once, so they end in parallel. Sets "alive" in each that was.
+ * Each gets one signal, because a second makes a run skip its last phases. */
 static int
 settle_processes(struct runner *r, json_t *processes, struct error *err)
 {
@@ -151,10 +167,15 @@ settle_processes(struct runner *r, json_t *processes, struct error *err)
                 {pid < 0 || pid > INT32_MAX ? 0 : (pid_t)pid,
                  (uint64_t)json_get_int(item, "start_ticks")}};
 
-            if (!waits)
+            if (!waits) {
+                const json_t *first = settle_find_process(processes, item);
+
                 json_object_set_new(
                     item, "alive",
-                    json_boolean(r->signal(r, old.process, SIGTERM)));
+                    json_boolean(first == item
+                                     ? r->signal(r, old.process, SIGTERM)
+                                     : json_get_bool(first, "alive")));
+            }
             if (waits && !clock_poll(r->clock, deadline_ns, r->poll_ns,
                                      settle_process_is_gone, &old))
                 return error_set(err, ERROR_ENVIRONMENT,

@@ -269,7 +269,8 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
     CLEANUP(result_free_p)
     struct workload_result *result =
         analyzer_bundle_result(t->bundle, manifest);
-    bool shares = shares_is_in_run(t, manifest);
+    CLEANUP(result_free_p)
+    struct workload_result *own = shares_load_result(t, manifest);
     json_t *item;
     size_t i;
 
@@ -284,8 +285,8 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
             t->operations = json_get_int(item, "value");
     }
     t->starved = json_get_path(result->evidence, "host", "starved") != NULL;
-    if (shares)
-        shares_narrow(t, result);
+    if (own != NULL)
+        shares_narrow(t, own, result);
     bundle_read_findings(t, result, a);
     bundle_read_suspects(t, result, a);
     bundle_read_reasons(t, manifest, a);
@@ -298,8 +299,8 @@ ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
         build_load_reported(&t->build, t->bundle, t->started_ns, t->ended_ns,
                             a);
     outages_read(t, result, manifest, a);
-    if (shares)
-        shares_complete(t, a);
+    if (own != NULL)
+        shares_complete(t, own, manifest, a);
     if (t->option != NULL)
         suspects_demote_optional(t, a);
     if (t->bundle != NULL && ledger_trial_is_excused(t))

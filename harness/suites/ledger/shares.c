@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <inttypes.h>
+
 #include "analyzer/workloads.h"
 #include "base/json-get.h"
 #include "harness/suites/ledger/shares.h"
@@ -11,6 +13,22 @@ shares_leads(const struct ledger_trial *t)
     return string_is(t->share, t->workload);
 }
 
+struct workload_result *
+shares_load_result(const struct ledger_trial *t, const json_t *manifest)
+{
+    CLEANUP_FREE char *path = NULL;
+    json_auto_t *saved = NULL;
+
+    if (t->share == NULL ||
+        json_array_find(json_object_get(manifest, ANALYZER_WORKLOADS), "name",
+                        t->share) == NULL)
+        return NULL;
+    path = xasprintf("%s/" ANALYZER_WORKLOADS "/%s/analysis.json",
+                     t->bundle ?: "", t->share);
+    saved = json_load_file(path, 0, NULL) ?: json_object();
+    return result_load(saved);
+}
+
 /* The joint result lists a signature once, under the first workload with it. */
 static bool
 shares_has_finding(const struct ledger_trial *t,
@@ -18,28 +36,13 @@ shares_has_finding(const struct ledger_trial *t,
                    const struct result_finding *f)
 {
     return string_is(f->workload ?: t->workload, t->share) ||
-           (own != NULL &&
-            result_finding(&own->findings, f->signature) != NULL);
-}
-
-bool
-shares_is_in_run(const struct ledger_trial *t, const json_t *manifest)
-{
-    return t->share != NULL &&
-           json_array_find(json_object_get(manifest, ANALYZER_WORKLOADS),
-                           "name", t->share) != NULL;
+           result_finding(&own->findings, f->signature) != NULL;
 }
 
 void
-shares_narrow(struct ledger_trial *t, struct workload_result *joint)
+shares_narrow(struct ledger_trial *t, const struct workload_result *own,
+              struct workload_result *joint)
 {
-    CLEANUP_FREE char *path =
-        xasprintf("%s/" ANALYZER_WORKLOADS "/%s/analysis.json", t->bundle ?: "",
-                  t->share);
-    json_auto_t *saved = json_load_file(path, 0, NULL);
-    CLEANUP(result_free_p)
-    struct workload_result *own = saved == NULL ? NULL : result_load(saved);
-
     for (size_t i = joint->findings.count; i-- > 0;)
         if (!shares_has_finding(t, own, joint->findings.items[i]))
             schema_free(&result_finding_schema,
@@ -58,18 +61,52 @@ shares_narrow(struct ledger_trial *t, struct workload_result *joint)
                     list_remove(&joint->checkers.list, 0));
 }
 
-void
-shares_complete(struct ledger_trial *t, struct arena *a)
+/* The run has compared only the sum of all workloads with its minimum. */
+static void
+shares_require(struct ledger_trial *t, const json_t *manifest, const char *name,
+               int64_t value, struct arena *a)
 {
+    const json_t *item =
+        json_array_find(json_object_get(manifest, "evidence"), "name", name);
+    int64_t minimum = json_get_int(item, "minimum");
+    struct report_reason *reasons;
+
+    if (value >= minimum || !json_get_bool(item, "ok"))
+        return;
+    reasons = arena_alloc(a, (t->reason_count + 1) * sizeof(*reasons));
+    for (size_t i = 0; i < t->reason_count; i++)
+        reasons[i] = t->reasons[i];
+    reasons[t->reason_count++] = (struct report_reason){
+        .status = STATUS_INSUFFICIENT,
+        .cause = CAUSE_EVIDENCE,
+        .name = name,
+        .text = arena_printf(a, "%s: %" PRId64 ", at least %" PRId64 " needed",
+                             name, value, minimum)};
+    t->reasons = reasons;
+    t->status = run_status_worst(t->status, STATUS_INSUFFICIENT);
+}
+
+void
+shares_complete(struct ledger_trial *t, const struct workload_result *own,
+                const json_t *manifest, struct arena *a)
+{
+    const json_t *mutations = json_object_get(own->evidence, "mutations");
     bool leads = shares_leads(t);
 
     t->workload = t->share;
+    t->operations = own->operations.ok;
+    shares_require(t, manifest, "operations", t->operations, a);
+    shares_require(t, manifest, "window_operations",
+                   json_get_int(own->evidence, "window_operations"), a);
+    if (json_get_int(mutations, "total") > 0)
+        shares_require(t, manifest, "changes",
+                       json_get_int(mutations, "changes"), a);
     if (leads)
         return;
     t->suspect_count = t->outage_count = 0;
     t->class_faults.count = 0;
-    t->operations = 0;
-    if (t->finding_count == 0 && t->reason_count > 0)
+    if (t->finding_count == 0 &&
+        (t->reason_count > 0 || result_verdict(own) != VERDICT_VALID))
         ledger_trial_fail(t, STATUS_INSUFFICIENT,
                           "its shared run gave it no verdict", a);
 }

@@ -8,7 +8,7 @@
  * concerns the whole cluster: outages, suspects and the host's excuses. Any
  * other share has its own findings and properties. Without a finding, it passes
  * only if nothing else was wrong with the run. Otherwise it is void, and its
- * row runs again.
+ * row runs again. So is a share that lacks the least evidence by itself.
  *
  * Threads: one.
  */
@@ -18,16 +18,20 @@
 #include "analyzer/result.h"
 #include "harness/suites/ledger/ledger.h"
 
-/* Returns whether the record is a share that the manifest has a result for.
- * Any other record gets the result of the whole run. */
-bool shares_is_in_run(const struct ledger_trial *t, const json_t *manifest);
+/* Returns the result of a share's workload; it is undecided if its file is
+ * gone. NULL: the record is no share, or the run has not analysed its workload.
+ * It then gets the result of the whole run. */
+struct workload_result *shares_load_result(const struct ledger_trial *t,
+                                           const json_t *manifest);
 
 /* Removes what belongs to other shares from the joint result of the record's
  * run. 't->workload' is still the leading one. */
-void shares_narrow(struct ledger_trial *t, struct workload_result *joint);
+void shares_narrow(struct ledger_trial *t, const struct workload_result *own,
+                   struct workload_result *joint);
 
 /* Completes a share that was read from that result. */
-void shares_complete(struct ledger_trial *t, struct arena *a);
+void shares_complete(struct ledger_trial *t, const struct workload_result *own,
+                     const json_t *manifest, struct arena *a);
 
 /* Returns whether the record is a share that says nothing about its row. */
 bool shares_is_void(const struct ledger_trial *t);

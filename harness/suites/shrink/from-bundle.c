@@ -165,7 +165,7 @@ shrink_bundle_scenario(const char *bundle, const json_t *manifest,
     json_t *scenario = shrink_scenario(bundle, manifest, options, err);
 
     shrink_set_knobs(scenario, manifest);
-    json_object_del(scenario, STEPS_KEY); /* callers add a schedule */
+    json_object_del(scenario, STEPS_KEY);          /* callers add a schedule */
     json_object_del(scenario, SCENARIO_PACED_KEY); /* with exact times */
     return scenario;
 }
