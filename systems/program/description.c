@@ -78,7 +78,7 @@ program_check_command(const json_t *params, const json_t *map, const char *key,
     const json_t *command = json_object_get(map, key);
     CLEANUP(buf_release) struct buf ignored = {.max = WORDS_COMMAND_MAX};
     CLEANUP_FREE char *where = xasprintf("'%s'", key);
-    struct cluster none;
+    struct cluster none = {};
     struct words_place place = program_place(&none, 0, params);
 
     words_place_any(&place, &none);
