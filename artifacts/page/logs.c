@@ -75,8 +75,8 @@ logs_add_line(struct timeline *t, struct map *templates, char *line)
         m->kind = MOMENT_PROCESS;
 }
 
-/* A node calls the main service's log daemon.log; a bundle names it after the
- * system. Returns the latter name, if the bundle has such a file. */
+/* In the nodes.log of an older release, the main service's log is daemon.log.
+ * Returns its name in the bundle, if that has such a file. */
 static const char *
 logs_daemon_name(struct timeline *t)
 {

@@ -449,8 +449,8 @@ monitor_start_threads(struct monitor *m, const char *logs_path,
     m->host = host_watch_start(d->runtime_dir,
                                json_get_is(facts, "accelerator", "tcg"),
                                monitor_record, m);
-    m->logs = node_logs_start(&d->provider, logs_path, d->harm_path, clock,
-                              monitor_line, m);
+    m->logs = node_logs_start(&d->provider, d->spec.system, logs_path,
+                              d->harm_path, clock, monitor_line, m);
 }
 
 /* Also records the reports that were still being read. */

@@ -80,6 +80,7 @@ struct logs_node {
     struct node_logs *all;
     unsigned index;
     const char *name;
+    const struct system *part;
     struct remote remote;
     struct follower follower;
     struct sampler sampler;
@@ -261,8 +262,16 @@ logs_end_file(struct logs_file *f)
 static void
 logs_name_file(struct logs_file *f, const char *name)
 {
+    const struct system *part = f->node->part;
+    CLEANUP_FREE char *collected = NULL;
+
+    /* A bundle names the log of a service after that service. */
+    for (unsigned i = 0; i < part->service_count; i++)
+        if (collected == NULL &&
+            strcmp(basename(part->services[i].log), name) == 0)
+            collected = xasprintf("%s.log", part->services[i].name);
     f->name = xstrdup(name);
-    f->label = xasprintf("s  %-4s %-16s ", f->node->name, name);
+    f->label = xasprintf("s  %-4s %-16s ", f->node->name, collected ?: name);
 }
 
 /* A space would end the name in nodes.log. */
@@ -666,9 +675,9 @@ logs_start_thread(pthread_t *thread, void *(*body)(void *), void *arg)
 }
 
 struct node_logs *
-node_logs_start(struct provider *provider, const char *path,
-                const char *program, struct clock *clock, node_logs_sink *sink,
-                void *ctx)
+node_logs_start(struct provider *provider, const struct system *system,
+                const char *path, const char *program, struct clock *clock,
+                node_logs_sink *sink, void *ctx)
 {
     struct node_logs *l = xcalloc(1, sizeof(*l));
 
@@ -688,6 +697,7 @@ node_logs_start(struct provider *provider, const char *path,
         n->all = l;
         n->index = i;
         n->name = provider->cluster.nodes[i].name;
+        n->part = system_at(system, i);
         n->assertions =
             (struct logs_file){.node = n, .event = NODE_LOGS_ASSERTION};
         n->console = (struct logs_file){.node = n, .event = NODE_LOGS_CONSOLE};

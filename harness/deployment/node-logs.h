@@ -20,6 +20,7 @@
 
 #include "artifacts/bundle.h"
 #include "harness/nodes/provider/provider.h"
+#include "systems/system.h"
 
 struct node_logs;
 
@@ -41,7 +42,8 @@ typedef void node_logs_sink(void *ctx, unsigned node,
 
 /* 'clock' tells the time of lines; 'program' is ordeal-harm on this host.
  * Borrows all.  The sink gets its lines even if 'path' cannot be written. */
-struct node_logs *node_logs_start(struct provider *provider, const char *path,
+struct node_logs *node_logs_start(struct provider *provider,
+                                  const struct system *system, const char *path,
                                   const char *program, struct clock *clock,
                                   node_logs_sink *sink, void *ctx);
 void node_logs_stop(struct node_logs *l); /* NULL is fine */

@@ -34,6 +34,7 @@ effects() { json_is runs/latest/manifest.json "[f.get('effect') == 'confirmed' f
 scenario '{name: ./kv, knobs: {size: 10}}' mark refuse
 "$ordeal" run ./s.yaml >said 2>&1
 check 'a knob has the chosen value, the others their first' grep 'size=10 mode=fast' runs/latest/nodes/n1/kv.log
+check 'nodes.log calls that log by the same name' grep ' n1  *kv.log .*size=10' runs/latest/nodes.log
 check 'an action runs on its target' grep -x 'marked n2 at 10' runs/latest/nodes/n2/marks.log
 check 'only an action that succeeds is confirmed' effects '[True, False]'
 check 'the failure is quoted' grep 'not now' runs/latest/faults.jsonl

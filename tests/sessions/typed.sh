@@ -236,7 +236,7 @@ case_newcomer() {
     check 'a terminal gets the request as text' said 'ms) POST /sets/7/5 -> 200'
     for view in plain named; do
         check "the $view watch goes on to the bundle" soon shows 'session  ok [1-9]' "$view"
-        check 'and shows the logs' soon shows ' n1  *daemon.log ' "$view"
+        check 'and shows the logs' soon shows ' n1  *lists.log ' "$view"
     done
     types 'put 7 5'
     check 'a set refuses a repeated value' said 'sent before'
