@@ -18,7 +18,7 @@ const struct schema outage_row_schema = SCHEMA(
     MEMBER(class, .never_null = true), MEMBER(faults), MEMBER(outages),
     MEMBER(starved), MEMBER(median_ns), MEMBER(worst_ns),
     MEMBER_SPARSE(worst_row), MEMBER_SPARSE(limit_ns), MEMBER_SPARSE(usual_ns),
-    MEMBER_SPARSE(over_limit), MEMBER_SPARSE(risen));
+    MEMBER_SPARSE(over_limit), MEMBER_SPARSE(risen), MEMBER_SPARSE(unfinished));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct outage_table
@@ -36,8 +36,10 @@ outage_table_add(struct outage_table *t, const struct class_downtime *c)
                                .outages = (int64_t)c->times.count,
                                .median_ns = c->median_ns,
                                .worst_ns = c->worst_ns};
-    FOR_EACH (time, c->times)
+    FOR_EACH (time, c->times) {
         row->starved += time->starved;
+        row->unfinished |= time->unfinished;
+    }
     return row;
 }
 
@@ -48,22 +50,15 @@ outage_table_release(struct outage_table *t)
     *t = (struct outage_table){0};
 }
 
-/* Appends nothing for 0. */
-static void
-outage_put_seconds(struct buf *out, int64_t ns)
-{
-    if (ns > 0)
-        buf_printf(out, "%.1f s", (double)ns / 1e9);
-}
-
 /* Its cell stays empty for 0. */
-static struct doc *
-outage_add_time(struct doc *row, int64_t ns, const char *page)
+static void
+outage_add_time(struct doc *row, int64_t ns, bool at_least, const char *page)
 {
-    struct doc *cell = doc_cell(row, NULL);
+    struct doc *link = doc_link(doc_cell(row, NULL), page, NULL);
 
-    outage_put_seconds(&doc_link(cell, page, NULL)->text, ns);
-    return cell;
+    if (ns > 0)
+        buf_printf(&link->text, "%s%.1f s", at_least ? "at least " : "",
+                   (double)ns / 1e9);
 }
 
 static void
@@ -76,10 +71,10 @@ outage_add_row(struct doc *table, const struct outage_row *o, int64_t scale_ns,
     doc_cell(row, "%" PRId64, o->faults);
     doc_cell(row, "%" PRId64, o->outages);
     doc_cell(row, "%.0" PRId64, o->starved);
-    outage_add_time(row, o->median_ns, NULL);
-    outage_add_time(row, o->worst_ns, page);
-    outage_add_time(row, o->usual_ns, NULL);
-    outage_add_time(row, o->limit_ns, NULL);
+    outage_add_time(row, o->median_ns, o->unfinished && o->outages == 1, NULL);
+    outage_add_time(row, o->worst_ns, o->unfinished, page);
+    outage_add_time(row, o->usual_ns, false, NULL);
+    outage_add_time(row, o->limit_ns, false, NULL);
     cell = doc_cell(row, NULL);
     if (o->over_limit)
         doc_mark(doc_add(cell, DOC_TAG, "over the limit"), NULL, "violated");
@@ -95,9 +90,12 @@ outage_add_row(struct doc *table, const struct outage_row *o, int64_t scale_ns,
 static void
 outage_put_brief(struct buf *line, const struct outage_row *o)
 {
-    buf_printf(line, "%s%s %.1f/%.1f s",
-               line->len == 0 ? "median/worst: " : ", ", o->class,
-               (double)o->median_ns / 1e9, (double)o->worst_ns / 1e9);
+    buf_printf(line, "%s%s ", line->len == 0 ? "median/worst: " : ", ",
+               o->class);
+    if (!o->unfinished || o->outages > 1)
+        buf_printf(line, "%.1f/", (double)o->median_ns / 1e9);
+    buf_printf(line, "%s%.1f s", o->unfinished ? "at least " : "",
+               (double)o->worst_ns / 1e9);
     if (o->risen)
         buf_printf(line, " (usually %.1f s)", (double)o->usual_ns / 1e9);
     else if (o->starved > 0)

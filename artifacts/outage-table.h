@@ -21,6 +21,8 @@ struct outage_row {
     int64_t limit_ns;  /* 0: none is declared */
     int64_t usual_ns;  /* in earlier nights; 0: not known */
     bool over_limit, risen;
+    bool unfinished; /* the load ended during one, so the worst is a lower bound
+                      */
 };
 
 struct outage_table {

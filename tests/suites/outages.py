@@ -4,6 +4,7 @@
 import json
 import os
 import random
+import re
 import statistics
 import sys
 
@@ -55,6 +56,27 @@ def test_all_reports_have_the_table(w: World) -> None:
             "metrics.prom": f'_worst_seconds{{suite="rows",system="kv",class="{name}"}} '
                             f'{worst:.3f}\n'}.items():
         assert wanted in w.last("runs/gates/*/" + file).read_text(), wanted
+
+
+def test_an_unfinished_outage_stays_a_lower_bound(w: World) -> None:
+    w.suite(scenario("once", "kill"), scenario("twice", "pause", "pause"))
+    for part in 1, 2:
+        w.run(f"{ROWS} --part {part}/2 --output part{part}", PASSED, unfinished_outages=True)
+    for command in ROWS, "merge part1 part2":
+        out = w.run(command, PASSED, unfinished_outages=True).out
+        assert re.search(r"crash at least [\d.]+ s", out), out
+        assert re.search(r"pause [\d.]+/at least [\d.]+ s", out), out
+        for file in "summary.md", "report.html":
+            text = w.last(f"runs/gates/*/{file}").read_text()
+            assert len(re.findall(r"at least [\d.]+ s", text)) == 3, text
+    assert "at least" not in w.run(ROWS, PASSED).out
+
+
+def test_a_slow_failover_names_its_fault_by_kind_and_time(w: World) -> None:
+    w.suite(scenario("once", "kill"))
+    w.append("kv/system.yaml", "max_outage: 8s\n")
+    out = w.run(ROWS, VIOLATION, failover_ms=20_000).out
+    assert re.match(r".* s after the kill of the primary at \d+\.\d s; max_outage", out), out
 
 
 def test_a_limit_is_enforced_for_its_class(w: World) -> None:

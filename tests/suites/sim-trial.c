@@ -906,6 +906,7 @@ sim_service(const struct sim_trial *t)
             continue;
         time.id = m->fault->id;
         time.starved = rng_chance(&rng, world.starved_outages);
+        time.unfinished = world.unfinished_outages;
         do
             time.ns += (int64_t)(world.failover_ms *
                                  (700000 + rng_below(&rng, 700000)));

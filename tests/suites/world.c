@@ -33,6 +33,7 @@ static const char *const world_keys[] = {"seed",
                                          "lost_node",
                                          "starved_above",
                                          "starved_outages",
+                                         "unfinished_outages",
                                          "stalled_trials",
                                          "stall_ends_daemon",
                                          "stall_hides_death",
@@ -100,6 +101,7 @@ world_read(const json_t *file, struct error *err)
     world.state_bug = json_get_string(file, "state_bug");
     world.starved_above = json_get_int(file, "starved_above");
     world.starved_outages = json_get_number(file, "starved_outages");
+    world.unfinished_outages = json_get_bool(file, "unfinished_outages");
     world.stalled_trials = json_object_get(file, "stalled_trials");
     world.stall_ends_daemon = json_get_bool(file, "stall_ends_daemon");
     world.stall_hides_death = json_get_bool(file, "stall_hides_death");

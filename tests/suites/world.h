@@ -66,6 +66,7 @@ extern struct world {
     const char *state_bug;  /* the signature that state sweeps find, or NULL */
     int64_t starved_above;  /* so many running trials; 0: never */
     double starved_outages; /* the probability for each */
+    bool unfinished_outages;
     const json_t *stalled_trials; /* their numbers in the command, from 1 */
     bool stall_ends_daemon, stall_hides_death;
     double lost_node, dead_driver; /* probabilities for each trial */

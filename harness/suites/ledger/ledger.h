@@ -82,6 +82,7 @@ struct ledger_outage {
     int64_t nodes; /* that the fault hit */
     int64_t ns;
     bool primary, starved, over_limit;
+    bool unfinished; /* the load ended first, so 'ns' is a lower bound */
 };
 
 struct ledger_counts {

@@ -2,11 +2,11 @@
 /* Reads a trial's outages from its bundle, and holds them against the limit. */
 #include "config.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "analyzer/checkers.h"
 #include "analyzer/result.h"
+#include "artifacts/faults.h"
 #include "artifacts/issue/issue.h"
 #include "base/json-get.h"
 #include "base/text/quantity.h"
@@ -62,15 +62,15 @@ outages_find_fault(const json_t *manifest, int64_t id)
 
 static const char *
 outages_describe(const struct ledger_outage *o, const json_t *fault,
-                 bool unfinished, int64_t limit_ns, struct arena *a)
+                 int64_t limit_ns, struct arena *a)
 {
-    return arena_printf(a,
-                        "no service for %s%.2f s after fault %" PRId64
-                        " (%s%s); " OUTAGE_LIMIT " is %g s",
-                        unfinished ? "at least " : "", (double)o->ns / 1e9,
-                        json_get_int(fault, "id"), o->fault,
-                        o->primary ? " of the primary" : "",
-                        (double)limit_ns / 1e9);
+    return arena_printf(
+        a,
+        "no service for %s%.2f s after the %s%s at %.1f s; " OUTAGE_LIMIT
+        " is %g s",
+        o->unfinished ? "at least " : "", (double)o->ns / 1e9, o->fault,
+        o->primary ? " of the primary" : "",
+        (double)faults_began_ns(fault) / 1e9, (double)limit_ns / 1e9);
 }
 
 static void
@@ -141,12 +141,13 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
             .primary = json_get_bool(fault, "primary"),
             .ns = time->ns,
             .starved = time->starved,
+            .unfinished = time->unfinished,
             .over_limit =
                 limit_ns > 0 && outages_own_ns(time->ns, time->lost_ns,
                                                time->starved) > limit_ns};
         if (limit_ns == 0 || (o->ns <= limit_ns && !time->unfinished))
             continue;
-        text = outages_describe(o, fault, time->unfinished, limit_ns, a);
+        text = outages_describe(o, fault, limit_ns, a);
         if (o->ns <= limit_ns) {
             outages_add_reason(
                 t, STATUS_INSUFFICIENT,

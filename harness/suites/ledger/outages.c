@@ -69,7 +69,7 @@ struct outage_sums {
     struct arena arena;
 };
 
-static void
+static struct downtime *
 outage_add_time(struct outage_sums *s, struct class_downtime *c, int64_t ns,
                 bool starved)
 {
@@ -77,6 +77,7 @@ outage_add_time(struct outage_sums *s, struct class_downtime *c, int64_t ns,
 
     *time = (struct downtime){.ns = ns, .starved = starved};
     LIST_ADD(c->times, time);
+    return time;
 }
 
 static void
@@ -91,7 +92,7 @@ outage_add(struct outage_sums *s, const struct verdict_row *row,
         s->norms == NULL ? NULL : DICT_GET(*s->norms, name);
     struct outage_case *same;
 
-    outage_add_time(s, &c->all, o->ns, o->starved);
+    outage_add_time(s, &c->all, o->ns, o->starved)->unfinished = o->unfinished;
     if (c->worst == NULL || o->ns > c->all.worst_ns) {
         c->all.worst_ns = o->ns;
         c->worst = t;

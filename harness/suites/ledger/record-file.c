@@ -132,10 +132,15 @@ static const struct record_field record_fault[] = {
     FAULT(begun_ns, RECORD_NUMBER), {0},
 };
 static const struct record_field record_outage[] = {
-    OUTAGE(class, RECORD_NAME),      OUTAGE(fault, RECORD_TEXT),
-    OUTAGE(nodes, RECORD_NUMBER),    OUTAGE(primary, RECORD_FLAG),
-    OUTAGE(ns, RECORD_NUMBER),       OUTAGE(starved, RECORD_FLAG),
-    OUTAGE(over_limit, RECORD_FLAG), {0},
+    OUTAGE(class, RECORD_NAME),
+    OUTAGE(fault, RECORD_TEXT),
+    OUTAGE(nodes, RECORD_NUMBER),
+    OUTAGE(primary, RECORD_FLAG),
+    OUTAGE(ns, RECORD_NUMBER),
+    OUTAGE(starved, RECORD_FLAG),
+    OUTAGE(over_limit, RECORD_FLAG),
+    OUTAGE(unfinished, RECORD_FLAG),
+    {0},
 };
 static const struct record_field record_trigger[] = {
     FIELD(bug_trigger, moment, RECORD_WORD, bug_moment_names),
