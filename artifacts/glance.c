@@ -223,6 +223,7 @@ glance_choose_cut(const struct glance_part *parts,
         return most;
     for (size_t i = 0; i < count; i++)
         if (parts[i].weight > 0 && lines[i].shown > 0 &&
+            parts[i].rest_label == NULL &&
             (most == count || parts[i].weight <= parts[most].weight))
             most = i;
     return most;
@@ -241,6 +242,24 @@ glance_put_lines(struct buf *out, const struct glance_lines *lines,
 
         buf_printf(out, "%s\n", is_cut ? cut : lines->all.items[i]);
     }
+}
+
+/* The further rows of an entry are indented. */
+static void
+glance_put_entries(struct buf *out, const struct glance_lines *lines,
+                   const char *label)
+{
+    size_t kept = lines->shown - 1, rest = 0;
+
+    while (kept > 0 && lines->all.items[kept][0] == ' ')
+        kept--;
+    for (size_t i = 0; i < lines->all.count; i++)
+        if (i < kept)
+            buf_printf(out, "%s\n", lines->all.items[i]);
+        else
+            rest += lines->all.items[i][0] != ' ';
+    buf_printf(out, "%s see the report for %zu %s%s\n", label, rest,
+               kept > 0 ? "more " : "", rest == 1 ? "entry" : "entries");
 }
 
 /* Appends the rows of the text from 'start' up to 'end'. */
@@ -284,7 +303,10 @@ glance_fit(struct buf *out, const struct glance_part *parts, size_t count,
                 glance_count_rows(lines[i].all.items[--lines[i].shown], width);
         while (lines[i].shown > 0 && lines[i].shown < lines[i].whole);
     for (i = 0; i < count; i++) {
-        glance_put_lines(out, &lines[i], width);
+        if (parts[i].rest_label != NULL && lines[i].shown < lines[i].all.count)
+            glance_put_entries(out, &lines[i], parts[i].rest_label);
+        else
+            glance_put_lines(out, &lines[i], width);
         strings_release(&lines[i].all);
     }
 }

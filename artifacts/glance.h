@@ -31,6 +31,9 @@ struct glance_part {
     size_t whole_len; /* so many bytes, whole lines, stay or go together */
     unsigned weight;
     bool optional; /* it is shown only if all parts fit */
+    /* Not NULL: the part is a list that loses only whole entries, and a line
+     * with this label counts them. That line always stays. */
+    const char *rest_label;
 };
 
 /* Appends the parts, wrapped and cut to GLANCE_ROWS. A part that is cut ends

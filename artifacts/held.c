@@ -13,7 +13,7 @@
 #include "base/text/quote.h"
 
 #define HELD_PAGE_COLUMNS 120
-/* The checks are cut only when all other parts are down to one line. */
+/* The checks give way last. */
 #define HELD_SCREEN_WEIGHT 100
 #define HELD_OBSCURED_REMEDY "fix that bug, or test without those faults"
 
@@ -174,6 +174,19 @@ held_is_gap(const json_t *properties, const json_t *item)
            !held_is_anywhere(properties, item, "held");
 }
 
+bool
+held_lists_untested(const json_t *properties, const char *property)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (properties, i, item)
+        if (json_get_is(item, "property", property) &&
+            json_get_bool(item, "promised") && held_is_gap(properties, item))
+            return true;
+    return false;
+}
+
 /* Lists the item once for all workloads with its reason. It names them, unless
  * they are all that have the property. */
 static void
@@ -263,7 +276,10 @@ held_report(struct doc *parent, const json_t *properties,
     glance = doc_only(doc_add(parent, DOC_LINES, "anomalies\n"), DOC_SCREEN);
     glance_put_anomalies(&doc_weigh(glance, HELD_SCREEN_WEIGHT, false)->text, r,
                          layout.width);
-    glance_put_others(&glance->text, r, layout.width, (int)layout.indent);
+    glance->whole = true;
+    glance = doc_only(doc_add(parent, DOC_LINES, NULL), DOC_SCREEN);
+    glance_put_others(&doc_weigh(glance, HELD_SCREEN_WEIGHT, false)->text, r,
+                      layout.width, (int)layout.indent);
     held_put_claims(&claims, properties, "\n");
     doc_items(doc_only(doc_add(parent, DOC_SECTION, NULL), DOC_LOG), "held",
               buf_text(&claims));

@@ -16,6 +16,8 @@ void held_put_claims(struct buf *out, const json_t *properties,
 /* Appends lines that begin with 'prefix'. Minor properties need 'all'. */
 void held_put_untested(struct buf *out, const json_t *properties, bool all,
                        const char *prefix);
+/* Returns whether those lines have the property with that id. */
+bool held_lists_untested(const json_t *properties, const char *property);
 
 /* Adds a fact with the violated properties, and returns it. */
 struct doc *held_report_broken(struct doc *parent, const json_t *properties);

@@ -45,7 +45,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/held.c %D%/held.h \
 	%D%/outage-table.c %D%/outage-table.h \
 	%D%/phases.c %D%/phases.h \
-	%D%/never-ran.c %D%/never-ran.h \
+	%D%/caveats.c %D%/caveats.h \
 	%D%/suspects.c %D%/suspects.h \
 	%D%/state-record.c %D%/state-record.h \
 	%D%/status.c %D%/status.h \

@@ -2,30 +2,35 @@
 #include "config.h"
 
 #include "artifacts/held.h"
-#include "artifacts/never-ran.h"
 #include "artifacts/untested.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
 #define UNTESTED_ASSERTIONS_SHOWN 3
+/* Enough for all classes of faults. The rest is counted. */
+#define UNTESTED_NAMES_MAX 14
+#define UNTESTED_NO_FAULT "no fault was tested to a verdict"
+
+struct untested_entry {
+    const char *name; /* the reason */
+    struct strings things;
+};
+
+struct untested {
+    DICT_OF(struct untested_entry) entries;
+    struct strings named; /* in any entry */
+};
 
 void
 untested_put_filter(struct buf *out, const char *before, const json_t *gate)
 {
-    const char *only = json_get_string(gate, "only");
-    const size_t head = strlen(UNTESTED_NEMESIS_PATTERN "|");
+    const char *nemesis = json_get_string(gate, "nemesis");
+    const char *word = nemesis ?: json_get_string(gate, "only");
 
-    if (only == NULL)
+    if (word == NULL)
         return;
-    buf_puts(out, before);
-    if (strncmp(only, UNTESTED_NEMESIS_PATTERN "|", head) != 0) {
-        buf_puts(out, "--only ");
-        text_shell_word(out, only);
-        return;
-    }
-    buf_puts(out, "--nemesis ");
-    for (const char *c = only + head; *c != '\0' && *c != ')'; c++)
-        buf_append(out, *c == '|' ? "," : c, 1);
+    buf_printf(out, "%s%s ", before, nemesis != NULL ? "--nemesis" : "--only");
+    text_shell_word(out, word);
 }
 
 bool
@@ -42,166 +47,283 @@ untested_was_found(const json_t *result, const json_t *diagnosis,
                             words) != NULL);
 }
 
-static struct buf *
-untested_add(struct doc *list, unsigned media)
+/* This explains why there is no pass, so it disregards the faults of a
+ * calibration or a state sweep, which may have caused a violation. */
+static bool
+untested_lacks_faults(const json_t *result)
 {
-    return &doc_only(doc_item(list, UNTESTED_LABEL, NULL), media)->text;
+    return json_get_bool(result, "no_fault_tested") &&
+           !json_get_is(result, "status", "violation");
 }
 
-/* Appends nothing without names. */
-static void
-untested_put_names(struct buf *line, const char *before, const json_t *names,
-                   const char *after)
+const json_t *
+untested_list_parts(const json_t *result)
 {
-    const json_t *name;
+    const json_t *parts = json_object_get(result, "parts");
+
+    return json_get_bool(parts, "incomplete") ? json_object_get(parts, "notes")
+                                              : NULL;
+}
+
+char *
+untested_find_cause(const json_t *result)
+{
+    const json_t *gaps = json_object_get(result, "gaps");
+    const json_t *note = json_array_get(untested_list_parts(result), 0);
+    const json_t *gap =
+        json_array_find(gaps, "gap", "promise") ?: json_array_get(gaps, 0);
+    const char *name = json_get_string(gap, "name");
+    size_t count = 0;
+
+    if (json_get_string(result, "stale") != NULL)
+        return xstrdup(json_get_string(result, "stale"));
+    if (note != NULL || (gap != NULL && name == NULL))
+        return xstrdup(json_get_text(note ?: gap, "text"));
+    if (gap == NULL)
+        return untested_lacks_faults(result) ? xstrdup(UNTESTED_NO_FAULT)
+                                             : NULL;
+    for (size_t i = 0; i < json_array_size(gaps); i++)
+        count += json_get_string(json_array_get(gaps, i), "name") != NULL;
+    return xasprintf("%s %s not tested", name,
+                     count == 1 ? "was" : "and further promises were");
+}
+
+/* ---- the entries ---- */
+
+/* Without a thing, the reason is a sentence by itself. */
+static void
+untested_note(struct untested *u, const char *thing, const char *reason)
+{
+    struct untested_entry *entry;
+
+    if (reason == NULL || (thing != NULL && !strings_add(&u->named, thing)))
+        return;
+    entry = DICT_PUT(u->entries, reason);
+    if (thing != NULL)
+        strings_append(&entry->things, thing);
+}
+
+static void
+untested_note_all(struct untested *u, const json_t *things, const char *reason)
+{
+    for (size_t i = 0; i < json_array_size(things); i++)
+        untested_note(u, json_string_value(json_array_get(things, i)), reason);
+}
+
+static char *
+untested_explain_part(const json_t *note)
+{
+    const char *dir = json_get_text(note, "directory");
+
+    return xasprintf("%s%s%s", json_get_text(note, "text"),
+                     *dir == '\0' ? "" : ": ", dir);
+}
+
+void
+untested_add_other_parts(struct doc *parent, const json_t *result)
+{
+    const json_t *note;
     size_t i;
 
-    json_array_foreach (names, i, name)
-        buf_printf(line, "%s%s", i == 0 ? before : ", ",
-                   json_string_value(name) ?: "");
-    if (i > 0)
-        buf_puts(line, after);
+    if (untested_list_parts(result) != NULL)
+        return;
+    json_array_foreach (json_get_path(result, "parts", "notes"), i, note) {
+        CLEANUP_FREE char *text = untested_explain_part(note);
+
+        doc_fact(parent, "parts", "%s", text);
+    }
 }
 
 static void
-untested_add_once(json_t *lists, const char *key, const char *name)
+untested_note_gaps(struct untested *u, const json_t *result)
 {
-    if (json_object_get(lists, key) == NULL)
-        json_object_set_new(lists, key, json_array());
-    if (!json_array_has(json_object_get(lists, key), name))
-        json_array_append_new(json_object_get(lists, key), json_string(name));
+    const json_t *item;
+    size_t i;
+
+    untested_note(u, NULL, json_get_string(result, "stale"));
+    json_array_foreach (untested_list_parts(result), i, item) {
+        CLEANUP_FREE char *text = untested_explain_part(item);
+
+        untested_note(u, NULL, text);
+    }
+    json_array_foreach (json_object_get(result, "gaps"), i, item)
+        if (!held_lists_untested(json_object_get(result, "properties"),
+                                 json_get_text(item, "property")))
+            untested_note(
+                u, json_get_string(item, "name"),
+                json_get_string_or(item, "why", json_get_text(item, "text")));
+    if (untested_lacks_faults(result))
+        untested_note(u, NULL, UNTESTED_NO_FAULT);
 }
 
-/* Returns whether a row of the gate has the workload and the class. */
-static bool
-untested_has_row(const json_t *gate, const json_t *promise, const char *class)
+/* A class stands for its rows if none of them has run. */
+static void
+untested_note_rows(struct untested *u, const json_t *gate)
 {
     const json_t *row;
     size_t i;
 
-    json_array_foreach (json_object_get(gate, "rows"), i, row)
-        if (json_get_is(row, "class", class) &&
-            json_get_is(row, "workload", json_get_text(promise, "workload")))
+    json_array_foreach (json_object_get(gate, "rows"), i, row) {
+        const char *class = json_get_text(row, "class");
+
+        if (json_get_string(row, "status") == NULL)
+            untested_note(
+                u,
+                json_array_has(json_object_get(gate, "never_ran"), class)
+                    ? class
+                    : json_get_text(row, "scenario"),
+                json_get_is(row, "skipped", "left out")
+                    ? UNTESTED_NO_BUDGET
+                    : json_get_string_or(row, "blocked", "not run so far"));
+    }
+}
+
+/* Returns why the workload's finished rows show nothing about the class: "" if
+ * they do, and NULL if it has none. */
+static const char *
+untested_explain_cell(const json_t *promise, const char *class)
+{
+    const json_t *cell = json_get_path(promise, "cells", class);
+
+    return json_array_size(json_object_get(cell, "rows")) == 0
+               ? NULL
+               : json_get_text(cell, "why");
+}
+
+/* Names the workloads only if their results differ. */
+static void
+untested_note_class(struct untested *u, const json_t *promises,
+                    const char *class)
+{
+    const char *name =
+        string_is(class, "none") ? "a run without faults" : class;
+    CLEANUP(strings_release) struct strings results = {0};
+    const json_t *promise;
+    size_t i;
+
+    json_array_foreach (promises, i, promise)
+        if (untested_explain_cell(promise, class) != NULL)
+            strings_add(&results, untested_explain_cell(promise, class));
+    json_array_foreach (promises, i, promise) {
+        const char *why = untested_explain_cell(promise, class) ?: "";
+        CLEANUP_FREE char *own =
+            xasprintf("%s (%s)", name, json_get_text(promise, "workload"));
+
+        if (why[0] != '\0')
+            untested_note(u, results.count == 1 ? name : own, why);
+    }
+}
+
+/* A promised class that no row can test is among the gaps. */
+static bool
+untested_lacks_row(const json_t *gate, const char *class)
+{
+    const json_t *promise;
+    size_t i;
+
+    if (string_is(class, "none") ||
+        json_array_find(json_object_get(gate, "rows"), "class", class) != NULL)
+        return false;
+    json_array_foreach (json_object_get(gate, "promises"), i, promise)
+        if (json_get_string(json_get_path(promise, "cells", class),
+                            "untestable") == NULL)
             return true;
     return false;
 }
 
-/* Notes the class under the reasons of its rows, if no workload has a result
- * for it. A promised class that no row can test is among the gate's gaps. */
 static void
-untested_note_class(json_t *by_reason, const json_t *gate, const char *class)
+untested_note_promises(struct untested *u, const json_t *gate)
 {
     const json_t *promises = json_object_get(gate, "promises"), *promise;
-    const char *name =
-        string_is(class, "none") ? "a run without faults" : class;
-    CLEANUP(buf_release) struct buf why = {.max = DOC_BYTES_MAX};
-    const char *rowless = NULL;
-    bool has_row = false;
+    CLEANUP(buf_release) struct buf rowless = {.max = DOC_BYTES_MAX};
+    CLEANUP(buf_release) struct buf others = {.max = DOC_BYTES_MAX};
+    const char *class;
+    json_t *cell;
     size_t i;
 
-    json_array_foreach (promises, i, promise)
-        if (!json_get_is(json_get_path(promise, "cells", class), "state",
-                         "untested"))
-            return;
-    json_array_foreach (promises, i, promise) {
-        const json_t *cell = json_get_path(promise, "cells", class);
-
-        if (untested_has_row(gate, promise, class)) {
-            untested_add_once(by_reason, json_get_text(cell, "why"), name);
-            has_row = true;
-        } else if (json_get_string(cell, "untestable") == NULL) {
-            rowless = json_get_text(cell, "why");
-        }
-    }
-    if (has_row || rowless == NULL || string_is(class, "none"))
-        return;
-    buf_puts(&why, rowless);
-    untested_put_filter(&why, " with ", gate);
-    untested_add_once(by_reason, buf_text(&why), name);
-}
-
-static void
-untested_add_promises(struct doc *list, const json_t *gate)
-{
-    const json_t *promises = json_object_get(gate, "promises"), *promise;
-    json_auto_t *by_reason = json_object(), *rowless = json_array();
-    const char *key;
-    json_t *value;
-    size_t i;
-
+    buf_puts(&rowless, "no row tests it");
+    untested_put_filter(&rowless, " with ", gate);
     json_object_foreach (json_object_get(json_array_get(promises, 0), "cells"),
-                         key, value)
-        untested_note_class(by_reason, gate, key);
-    json_object_foreach (by_reason, key, value) {
-        CLEANUP_FREE char *reason = xasprintf(": %s", key);
-
-        untested_put_names(untested_add(list, DOC_ALL), "", value, reason);
+                         class, cell) {
+        untested_note_class(u, promises, class);
+        if (untested_lacks_row(gate, class))
+            untested_note(u, class, buf_text(&rowless));
     }
+    untested_put_filter(&others, "rows outside ", gate);
+    if (others.len > 0 && DICT_GET(u->entries, buf_text(&rowless)) == NULL)
+        untested_note(u, NULL, buf_text(&others));
     json_array_foreach (promises, i, promise) {
         const char *workload = json_get_text(promise, "workload");
 
-        if (json_array_find(json_object_get(gate, "rows"), "workload",
-                            workload) == NULL)
-            json_array_append_new(rowless, json_string(workload));
-        else if (json_get_string(promise, "omits") != NULL)
-            doc_item(list, UNTESTED_LABEL, "%s: %s", workload,
-                     json_get_text(promise, "omits"));
+        untested_note(u, workload,
+                      json_array_find(json_object_get(gate, "rows"), "workload",
+                                      workload) == NULL
+                          ? "no row has the workload"
+                          : json_get_string(promise, "omits"));
     }
-    untested_put_names(untested_add(list, DOC_ALL), "", rowless,
-                       ": no row has the workload");
 }
 
-/* Terminals have these in the last line. */
-static void
-untested_add_gaps(struct doc *list, const json_t *result)
+/* ---- the list ---- */
+
+bool
+untested_leads(const json_t *result)
 {
-    const size_t len = strlen(UNTESTED_LABEL " ");
-    const json_t *item;
-    size_t i;
+    return json_get_is(result, "status", "insufficient");
+}
 
-    buf_puts(untested_add(list, DOC_FILES), json_get_text(result, "stale"));
-    if (never_ran_lacks_faults(result))
-        buf_puts(untested_add(list, DOC_FILES),
-                 "no fault was tested to a verdict");
-    json_array_foreach (json_object_get(result, "gaps"), i, item) {
-        const char *text = json_get_text(item, "text");
+/* Adds the entries and removes them, but remembers their names. */
+static void
+untested_flush(struct untested *u, struct doc *list)
+{
+    FOR_EACH (entry, u->entries) {
+        struct buf *line = &doc_item(list, UNTESTED_LABEL, NULL)->text;
+        size_t count = entry->things.count;
 
-        buf_puts(untested_add(list, DOC_FILES),
-                 text +
-                     (strncmp(text, UNTESTED_LABEL " ", len) == 0 ? len : 0));
+        for (size_t i = 0; i < count && i < UNTESTED_NAMES_MAX; i++)
+            buf_printf(line, "%s%s", i == 0 ? "" : ", ",
+                       entry->things.items[i]);
+        if (count > UNTESTED_NAMES_MAX)
+            buf_printf(line, " and %zu more", count - UNTESTED_NAMES_MAX);
+        buf_printf(line, "%s%s", count > 0 ? ": " : "", entry->name);
+        strings_release(&entry->things);
     }
-    json_array_foreach (json_get_path(result, "parts", "notes"), i, item)
-        buf_puts(untested_add(list, DOC_FILES), json_get_text(item, "text"));
-    untested_put_names(untested_add(list, DOC_FILES),
-                       "never ran: ", json_object_get(result, "never_ran"), "");
+    dict_release(&u->entries.dict);
 }
 
 struct doc *
 untested_report(struct doc *parent, const json_t *result)
 {
     struct doc *list = doc_add(parent, DOC_SECTION, "Not tested");
+    struct untested u = {0};
 
-    untested_add_gaps(list, result);
-    untested_put_filter(untested_add(list, DOC_FILES), "rows outside ", result);
-    untested_add_promises(list, result);
+    untested_note_gaps(&u, result);
+    untested_note_rows(&u, result);
+    untested_note_promises(&u, result);
+    untested_note_all(&u, json_object_get(result, "never_ran"), "never ran");
+    untested_flush(&u, list);
     held_report_untested(list, UNTESTED_LABEL,
                          json_object_get(result, "properties"), false);
-    untested_put_names(untested_add(list, DOC_ALL), "",
-                       json_object_get(result, "unused_faults"),
-                       ": planned, but no row ran long enough to inject it");
-    return doc_weigh(list, 2, false);
+    untested_note_all(&u, json_object_get(result, "unused_faults"),
+                      "planned, but no row ran long enough to inject it");
+    untested_flush(&u, list);
+    strings_release(&u.named);
+    FOR_EACH (item, list->parts)
+        doc_only(item, DOC_ALL);
+    list->rest_label = UNTESTED_LABEL;
+    return doc_weigh(list, untested_leads(result) ? 12 : 2, false);
 }
 
 void
 untested_add_assertions(struct doc *list, const struct strings *unmet)
 {
     for (size_t i = 0; i < unmet->count; i++)
-        buf_printf(untested_add(list, i < UNTESTED_ASSERTIONS_SHOWN
-                                          ? DOC_ALL
-                                          : DOC_FILES),
-                   "no run met the sometimes assertion '%s'", unmet->items[i]);
+        doc_only(doc_item(list, UNTESTED_LABEL,
+                          "no run met the sometimes assertion '%s'",
+                          unmet->items[i]),
+                 i < UNTESTED_ASSERTIONS_SHOWN ? DOC_ALL : DOC_FILES);
     if (unmet->count > UNTESTED_ASSERTIONS_SHOWN)
-        buf_printf(untested_add(list, DOC_TEXT),
-                   "%zu more sometimes assertions (see the report)",
-                   unmet->count - UNTESTED_ASSERTIONS_SHOWN);
+        doc_only(doc_item(list, UNTESTED_LABEL,
+                          "%zu more sometimes assertions (see the report)",
+                          unmet->count - UNTESTED_ASSERTIONS_SHOWN),
+                 DOC_TEXT);
 }

@@ -73,7 +73,8 @@ struct doc {
     char *id, *class, *tooltip;
     /* How a block of the root gives way on a screen (struct glance_part). */
     unsigned weight;
-    bool optional;
+    bool optional, whole;
+    const char *rest_label; /* borrowed */
 };
 
 /* Returns a root: a section whose line is the report's title. */

@@ -156,9 +156,10 @@ doc_write_text(struct buf *out, const struct doc *root,
 
         parts[i] = (struct glance_part){.text.max = DOC_BYTES_MAX,
                                         .weight = block->weight,
-                                        .optional = block->optional};
+                                        .optional = block->optional,
+                                        .rest_label = block->rest_label};
         text_put_block(&w, block, 0);
-        parts[i].whole_len = w.commands_end;
+        parts[i].whole_len = block->whole ? w.out->len : w.commands_end;
     }
     if (layout.medium == DOC_SCREEN)
         glance_fit(out, parts, blocks.count, layout.width, layout.indent);

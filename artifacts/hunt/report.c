@@ -7,15 +7,16 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/caveats.h"
 #include "artifacts/held.h"
 #include "artifacts/hunt/pair-table.h"
 #include "artifacts/hunt/pictures.h"
 #include "artifacts/hunt/report.h"
 #include "artifacts/junit.h"
-#include "artifacts/never-ran.h"
 #include "artifacts/page/page.h"
 #include "artifacts/suspects.h"
 #include "artifacts/tracked/tracked.h"
+#include "artifacts/untested.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
@@ -123,22 +124,24 @@ hunt_report_add_findings(struct doc *parent, const json_t *hunt,
 
 /* ---- the whole ---- */
 
-/* Returns why a hunt without a finding has not passed, or NULL. */
-static const char *
+/* Returns why a hunt without a finding has not passed, or NULL. The caller
+ * frees. */
+static char *
 hunt_find_cause(const json_t *hunt)
 {
     const json_t *problem = json_array_find(json_object_get(hunt, "problems"),
                                             "status", hunt_report_status(hunt));
 
-    return json_get_string(problem, "text") ?: never_ran_find_cause(hunt);
+    return xstrdup_or_null(json_get_string(problem, "text"))
+               ?: untested_find_cause(hunt);
 }
 
 void
 hunt_report_put_sentence(const json_t *hunt, struct buf *out)
 {
     const json_t *lead = hunt_report_lead(hunt);
-    const char *status = hunt_report_status(hunt),
-               *cause = hunt_find_cause(hunt);
+    const char *status = hunt_report_status(hunt);
+    CLEANUP_FREE char *cause = hunt_find_cause(hunt);
 
     if (lead != NULL) {
         buf_printf(
@@ -186,7 +189,7 @@ hunt_add_opening(struct doc *root, const json_t *hunt, const char *dir)
                json_get_int(hunt, "spent_ms") / 1000,
                json_get_int(hunt, "budget_ms") / 1000,
                json_get_text(hunt, "provider"));
-    never_ran_put_knobs(line, hunt, " and ", NULL);
+    caveats_put_knobs(line, hunt, " and ", NULL);
     buf_printf(line, "; Ordeal %s", json_get_text(hunt, "version"));
     if (string_is(status, "interrupted"))
         text_shell_word(&doc_add(doc_fact(root, "continue", NULL), DOC_COMMAND,
@@ -224,6 +227,8 @@ hunt_report_new(const json_t *hunt, const char *dir, struct doc_layout layout)
     struct buf *last;
 
     hunt_add_opening(root, hunt, dir);
+    if (untested_leads(hunt))
+        hunt_report_add_untested(root, hunt);
     hunt_report_add_findings(root, hunt, dir);
     held_report_broken(root, properties);
     s = doc_add(root, DOC_SECTION, "Over all gates and hunts");
@@ -236,7 +241,8 @@ hunt_report_new(const json_t *hunt, const char *dir, struct doc_layout layout)
     suspects_report(root, json_object_get(hunt, "suspects"));
     hunt_add_coverage(root, hunt);
     held_report(root, properties, layout);
-    hunt_report_add_untested(root, hunt);
+    if (!untested_leads(hunt))
+        hunt_report_add_untested(root, hunt);
     pair_report_add_untried(root, hunt);
     held_report_table(root, properties);
     doc_only(doc_fact(root, "report", "%s/" PAGE_FILE, dir), DOC_TEXT);
@@ -244,7 +250,7 @@ hunt_report_new(const json_t *hunt, const char *dir, struct doc_layout layout)
     if (!string_is(status, "passed"))
         buf_printf(last, "%s: ", status);
     hunt_report_headline(hunt, last);
-    never_ran_put(last, hunt);
+    caveats_put(last, hunt);
     return root;
 }
 

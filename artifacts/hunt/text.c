@@ -261,27 +261,28 @@ hunt_report_add_untested(struct doc *parent, const json_t *hunt)
 {
     const json_t *states = json_object_get(hunt, "crash_states");
     struct doc *list = untested_report(parent, hunt);
-    struct doc *details =
-        doc_only(doc_add(list, DOC_SECTION, NULL), DOC_DETAIL);
     CLEANUP(strings_release) struct strings unmet = {0};
-    struct buf *line = &doc_item(details, UNTESTED_LABEL, NULL)->text;
+    struct buf *line = &doc_item(list, UNTESTED_LABEL, NULL)->text;
     const char *name, *value;
     json_t *runs, *values;
 
     pair_report_untried(hunt, line);
-    line = &doc_item(details, UNTESTED_LABEL, NULL)->text;
+    line = &doc_item(list, UNTESTED_LABEL, NULL)->text;
     json_object_foreach (json_object_get(hunt, "knobs"), name, values)
         json_object_foreach (values, value, runs)
             if (json_integer_value(runs) == 0)
                 buf_printf(line, "%s%s=%s",
                            line->len == 0 ? "knob values " : ", ", name, value);
-    line = &doc_item(details, UNTESTED_LABEL, NULL)->text;
+    line = &doc_item(list, UNTESTED_LABEL, NULL)->text;
     json_object_foreach (json_object_get(hunt, "focused"), name, runs)
         if (json_integer_value(runs) == 0)
-            buf_printf(line, "%s%s", line->len == 0 ? "" : "; ", name);
+            buf_printf(line, "%s%s", line->len == 0 ? "" : ", ", name);
+    if (line->len > 0)
+        buf_puts(line, ": directed trials, each a plan of faults for one kind "
+                       "of bug ('ordeal list trials'); none had a verdict");
     if (json_get_bool(states, "enabled") &&
         json_get_int(json_object_get(states, "tally"), "tried") == 0)
-        doc_item(details, UNTESTED_LABEL, "crash states");
+        doc_item(list, UNTESTED_LABEL, "crash states");
     json_object_foreach (json_object_get(hunt, "sometimes"), name, runs)
         if (!json_is_true(runs))
             strings_append(&unmet, name);
@@ -316,12 +317,7 @@ hunt_problem_facts(const json_t *hunt, struct doc *facts, struct buf *text)
                    HUNT_ADVICE_MIN +
                        2 * json_get_int(hunt, "spent_ms") / 60000);
     hunt_fact(facts, "advice", text);
-    json_array_foreach (json_get_path(hunt, "parts", "notes"), i, item) {
-        buf_puts(text, json_get_text(item, "text"));
-        if (json_get_string(item, "directory") != NULL)
-            buf_printf(text, ": %s", json_get_text(item, "directory"));
-        hunt_fact(facts, "parts", text);
-    }
+    untested_add_other_parts(facts, hunt);
 }
 
 static void

@@ -3,8 +3,8 @@
  */
 #include "config.h"
 
+#include "artifacts/caveats.h"
 #include "artifacts/hunt/report.h"
-#include "artifacts/never-ran.h"
 #include "artifacts/serve/files.h"
 #include "artifacts/serve/view.h"
 #include "artifacts/untested.h"
@@ -44,7 +44,7 @@ campaigns_list(struct view *v, const char *kind, const char *heads,
         buf_puts(v->out, "<tr><td>");
         view_campaign_link(v, &s);
         html_put(v->out, "", runs_index_text(row, 1), "</a>");
-        never_ran_put_knobs(v->out, s.state, " with ", text_xml);
+        caveats_put_knobs(v->out, s.state, " with ", text_xml);
         buf_puts(v->out, "</td><td>");
         view_status(v, campaign_result(&s));
         buf_puts(v->out, "</td><td class=\"n\">");

@@ -11,10 +11,10 @@
 #include <libgen.h>
 #include <sys/param.h>
 
+#include "artifacts/caveats.h"
 #include "artifacts/doc/writer.h"
 #include "artifacts/held.h"
 #include "artifacts/hunt/report.h"
-#include "artifacts/never-ran.h"
 #include "artifacts/page/page.h"
 #include "artifacts/serve/plain-runs.h"
 #include "artifacts/serve/view.h"
@@ -362,7 +362,7 @@ static const struct {
     {"passed", "Yes", "A release suite passed, and no finding is open."},
     {"undecided", "Not yet", "The release suite passed only an earlier build."},
     {"undecided", "Not yet",
-     "The latest gate of the release suite counts for no release."},
+     "The latest gate of that suite was not a whole release suite."},
     {"undecided", "Not yet",
      "No finding is open, but no release suite has passed:"},
 };
@@ -455,7 +455,7 @@ overview_suggest_gate(struct view *v, const char *system, const json_t *state)
     text_shell(&word, json_get_string_or(options, "system", system));
     html_put(v->out, " <code>ordeal gate release-gate --system ",
              buf_text(&word), "");
-    never_ran_put_knobs(v->out, state, " ", text_xml);
+    caveats_put_knobs(v->out, state, " ", text_xml);
     buf_puts(v->out, "</code>");
 }
 
@@ -465,7 +465,7 @@ overview_header(struct view *v, const char *system, const json_t *state,
 {
     html_put(v->out, "<header><h2>",
              *system == '\0' ? "unknown system" : system, "");
-    never_ran_put_knobs(v->out, state, " with ", text_xml);
+    caveats_put_knobs(v->out, state, " with ", text_xml);
     buf_printf(v->out, "</h2><strong class=\"answer\">%s</strong><p>%s",
                answers[answer].word, answers[answer].why);
     if (answer == ANSWER_NO_RELEASE_SUITE)

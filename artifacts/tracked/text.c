@@ -14,9 +14,16 @@
 static void
 tracked_put_progress(struct buf *out, const struct tracked_finding *f)
 {
+    int64_t last = 0;
+
+    FOR_EACH (night, f->nights)
+        last = night->failed ?: last;
+    if (last > f->failed)
+        buf_printf(out, "; %" PRId64 " run%s showed it when last seen", last,
+                   last == 1 ? "" : "s");
     if (f->runs > 0)
-        buf_printf(out,
-                   "; its scenario failed %" PRId64 " of %" PRId64 " run%s",
+        buf_printf(out, "; %s failed %" PRId64 " of %" PRId64 " run%s",
+                   last > f->failed ? "one of its scenarios" : "its scenario",
                    f->failed, f->runs, f->runs == 1 ? "" : "s");
     if (f->build_failed)
         buf_puts(out, "; this build has the bug");
@@ -64,8 +71,11 @@ tracked_explain_record(const struct tracked_record *r)
 {
     struct buf text = {.max = SIZE_MAX / 2};
 
-    buf_printf(&text, "%" PRId64 " earlier gate%s", r->earlier_gates,
-               r->earlier_gates == 1 ? "" : "s");
+    if (r->earlier_gates + r->earlier_hunts == 0)
+        buf_puts(&text, "no earlier gate or hunt in this output directory");
+    else
+        buf_printf(&text, "the results of %" PRId64 " earlier gate%s",
+                   r->earlier_gates, r->earlier_gates == 1 ? "" : "s");
     if (r->earlier_hunts > 0)
         buf_printf(&text, " and %" PRId64 " hunt%s", r->earlier_hunts,
                    r->earlier_hunts == 1 ? "" : "s");
@@ -206,7 +216,7 @@ tracked_report(struct doc *parent, const struct tracked *t, bool of_gate)
         return all;
     record = tracked_explain_record(t->record);
     if (of_gate || t->record->damaged.count > 0)
-        doc_only(doc_fact(all, "record", "%s", record),
+        doc_only(doc_fact(all, "on record:", "%s", record),
                  t->record->damaged.count > 0 ? DOC_TEXT : DOC_LOG);
     legend = doc_add(all, DOC_PARAGRAPH, "On record: %s.", record);
     doc_only(doc_mark(legend, NULL, "dim"), DOC_FILES);
@@ -251,11 +261,16 @@ tracked_add_step(struct doc *parent, const char *label, const char *command,
 void
 tracked_report_next(struct doc *parent, const struct tracked_finding *f)
 {
+    struct doc *shrink;
+
     if (f == NULL || f->retest == NULL)
         return;
-    tracked_add_step(
-        parent, "shrink", f->shrink,
-        "finds the faults that it needs, from its shortest failure");
+    shrink = tracked_add_step(parent, "shrink", f->shrink,
+                              "finds the faults that it needs");
+    if (f->shrink != NULL && f->nights.count > 0 &&
+        f->nights.items[f->nights.count - 1]->failed > 1)
+        doc_add(shrink, DOC_PARAGRAPH,
+                "that is the shortest of the runs with this finding");
     tracked_add_step(parent, "bisect", f->bisect,
                      "finds the commit that brought it");
     doc_add(tracked_add_step(parent, "retest", f->retest,

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "artifacts/untested.h"
 #include "base/activity.h"
 #include "base/json-get.h"
 #include "base/log.h"
@@ -112,11 +111,12 @@ gate_choose_classes(const struct command *self, struct gate_options *o,
             return usage_error(self, "--nemesis: no row has '%s'%s", word,
                                fault_names_suggest(word).text);
     }
-    buf_puts(only, UNTESTED_NEMESIS_PATTERN);
+    buf_puts(only, "*-@(canary");
     FOR_EACH (class, classes)
         buf_printf(only, "|%s", class);
     buf_puts(only, ")");
     o->only = buf_text(only);
+    o->nemesis = list;
     return 0;
 }
 
@@ -207,7 +207,7 @@ gate_main(const struct command *self, int argc, char **argv)
          "run the whole suite this many times, with other seeds each time "
          "(default: 1)"},
         {"only", 0, OPTION_STRING, &o.only, "PATTERN",
-         "only runs of such scenarios ('*-clock'); counts for no release"},
+         "only runs of such scenarios ('*-clock'); decides no release"},
         {"nemesis", 0, OPTION_STRING, &nemesis, "NAME,...",
          "only the rows of these classes, or of those with these faults"},
         {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",

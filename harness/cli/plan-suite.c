@@ -101,7 +101,7 @@ plan_print_text(const struct gate_state *state, const char *basis,
         printf("Those that cannot run here would add about %lld min.\n",
                (long long)(blocked_ns / NS_PER_S + 59) / 60);
     if (!state->plan.scope.release)
-        printf("\nSuite '%s' counts for no release.\n", state->plan.suite);
+        printf("\nSuite '%s' does not decide a release.\n", state->plan.suite);
 }
 
 static void
@@ -117,7 +117,8 @@ plan_warn_of_classes(const struct matrix *m, struct gate_state *state)
         if (p->obstacle == NULL || has_row)
             continue;
         text = promise_explain_obstacle(p);
-        log_warning("plan", "this gate cannot pass: %s", text);
+        log_warning("plan", "this gate cannot pass: not tested: %s: %s",
+                    p->class, text);
     }
 }
 

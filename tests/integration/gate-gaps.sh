@@ -111,10 +111,6 @@ wait
 
 # ---- the points ----
 
-last_line() {
-    tail -n 1 "$1/gate.out"
-    tail -n 1 "$1/gate.out" | grep -q "$2"
-}
 # pause_is CASE STATE: that of the promise under pauses.
 pause_is() {
     json_is "$1"/runs/gates/*/gate.json "j['promises'][0]['cells']['pause']['state'] == '$2'"
@@ -129,7 +125,7 @@ check 'and names the remedy' grep -i 'fuse.*fix:' no_fuse/gate.out
 check "the role 'leader' is the primary" exits leader/gate 0
 check 'and a fault hit it' grep '"primary": *true' leader/runs/gates/*/ledger.jsonl
 check 'a gate whose faults found no primary is insufficient' exits chief/gate 4
-check 'its last line says so' last_line chief 'no fault hit a primary'
+check 'and says so' grep '^not tested: .*no fault hit a primary' chief/gate.out
 
 check 'calibration does not pause a system that does not tolerate it' exits not_pausable/gate 0
 check 'a gate of a system with roles passes' exits each_role/gate 0

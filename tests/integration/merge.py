@@ -52,8 +52,8 @@ def test_parts_are_found_at_any_depth_and_summed() -> None:
 def test_missing_parts_are_named() -> None:
     write(Path("in/2"), 2, 5, GOOD)
     merge(4, ["missing", "missing"])
-    last = run("merge", "in", "--output", "out").stdout.splitlines()[-1]
-    assert last.endswith("; part 1/5 is missing; parts 3 to 5 of 5 are missing"), last
+    out = run("merge", "in", "--output", "out").stdout
+    assert "not tested: part 1/5 is missing\nnot tested: parts 3 to 5 of 5 are missing" in out, out
     assert xml.parse(next(Path("out").rglob("junit.xml"))).find(".//error") is not None
 
 

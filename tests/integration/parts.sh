@@ -41,7 +41,7 @@ wait $! 2>/dev/null
 check_status 'the other part passes' 0 gate two 2/2
 check 'but leaves the verdict to the merge' grep "only a part: 'ordeal merge' has the verdict" out
 check_status 'a killed part is no pass' 4 "$ordeal" merge one two --output merged
-check 'and is named' grep '^parts  *part 1/2 is unfinished: .*/one/runs/gates/' out
+check 'and is named' grep '^not tested: part 1/2 is unfinished: .*/one/runs/gates/' out
 cp -r one moved
 mv one away
 check_status 'in a checkout that has moved, it starts again' 0 gate moved 1/2

@@ -93,10 +93,10 @@ wait
 
 # ---- the points ----
 
-# never_ran STEP NAME: the last line lists the name.
+# never_ran STEP NAME: the list of what was not tested has the name.
 never_ran() {
-    tail -n 1 "$1.out"
-    tail -n 1 "$1.out" | grep -qE "never ran: (.*, )?$2\\b"
+    grep '^not tested: ' "$1.out"
+    grep -qE "^not tested: ([^:]*, )?$2[,:]" "$1.out"
 }
 # finding CASE STATE TEXT: the gate has a finding in that state with the text in its signature.
 finding() {
@@ -124,7 +124,7 @@ END
 
 check 'a gate with only a known finding passes' exits only_known/gate 0
 check 'it lists the finding' finding only_known known KeyError
-check 'and nothing that never ran' sh -c '! grep "never ran" only_known/gate.out'
+check 'and nothing that never ran' sh -c '! grep -E "never ran|not run|budget" only_known/gate.out'
 check 'a known finding does not excuse a missing test command' exits no_command/gate 2
 check 'that gate had the finding' finding no_command known KeyError
 
@@ -149,7 +149,7 @@ check 'one of another build runs its rows again' exits rebuilt_later/resume 1
 check 'a gate whose class has no fault is insufficient' exits empty_class/gate 4
 check 'which proves nothing about that class' grep 'its row has no fault' empty_class/runs/gates/*/gate.json
 check 'so is a hunt that injected no fault' exits idle_hunt/hunt 4
-check 'its last line names the class' never_ran idle_hunt/hunt first-start
+check 'it names the class' never_ran idle_hunt/hunt first-start
 
 check 'each gate has a ledger' has_ledger ./*/runs/gates/*-*/
 check 'each hunt has one' has_ledger ./*/runs/hunts/*-*/

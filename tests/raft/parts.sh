@@ -38,7 +38,7 @@ check 'the next night starts from the merge' json_is next.json \
 set -- "${1-}" parts/hunts/*
 rm -r "$3"
 check_status 'with a part deleted it is insufficient' 4 "$ordeal" merge parts --output again
-check 'and names the part' grep '^insufficient: .*part 2/4 is missing' out
+check 'and names the part' grep '^not tested: part 2/4 is missing' out
 
 if [ -n "$1" ]; then
     check_status 'one hunt passes' 0 walk --time "$((4 * seconds))s" --output whole

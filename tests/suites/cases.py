@@ -32,8 +32,8 @@ def assert_has(text: str, pattern: str) -> None:
     assert re.search(pattern, text, re.MULTILINE), f"no '{pattern}' in: {text[-1500:]}"
 
 
-def last_line(result: Result) -> str:
-    return result.out.splitlines()[-1]
+def untested(result: Result) -> str:
+    return "\n".join(re.findall("^not tested: (.*)", result.out, re.M))
 
 
 def failing_run(w: World) -> None:
@@ -59,22 +59,21 @@ def a_large_gate_saves_seldom_and_loses_nothing(w: World) -> None:
 def a_known_finding_does_not_excuse_a_gate_without_a_row(w: World) -> None:
     w.write("kv/known-findings.yaml", [{"signature": STALE, "link": "issue-1"}])
     result = w.run("gate ./kv --budget 1s", INSUFFICIENT, bugs=[bug(STALE)])
-    assert_has(last_line(result), "never ran: .*crash")
+    assert_has(untested(result), "crash.*: the budget was too short")
 
 
 @case
 def a_budget_must_not_leave_out_a_class(w: World) -> None:
     w.suite(row("crash", "kill"), row("pause", "pause", window_s=3600))
-    never_ran = last_line(w.run(f"{ROWS} --budget 5m", INSUFFICIENT)).partition("never ran:")[2]
-    assert "pause" in never_ran and "crash" not in never_ran
+    assert_has(untested(w.run(f"{ROWS} --budget 5m", INSUFFICIENT)), "^pause: the budget")
 
 
 @case
 def a_budget_must_not_leave_out_all_faults(w: World) -> None:
     w.suite(row("none"), row("crash", "kill", window_s=3600))
-    assert_has(last_line(w.run(f"{ROWS} --budget 5m", INSUFFICIENT)), "never ran: .*crash")
+    assert_has(untested(w.run(f"{ROWS} --budget 5m", INSUFFICIENT)), "^crash: the budget")
     assert_has(w.last("runs/gates/*/junit.xml").read_text(),
-               '<error message="insufficient; no fault was tested')
+               '(?s)<error message="insufficient: .*not tested: no fault was tested')
 
 
 @case
@@ -95,7 +94,7 @@ def a_short_row_names_the_fault_that_it_never_had(w: World) -> None:
 @case
 def a_system_must_fail_over_unless_it_says_otherwise(w: World) -> None:
     w.keys["failover_ms"] = 0
-    assert_has(last_line(w.run("gate ./kv", INSUFFICIENT)), "never failed over")
+    assert_has(untested(w.run("gate ./kv", INSUFFICIENT)), "never failed over")
     assert_has(w.last("runs/gates/*/summary.md").read_text(), "never failed over")
     assert w.load("runs/gates/*/gate.json")["promises"][0]["cells"]["pause"]["state"] == "untested"
     w.append("kv/system.yaml", "failover: false\n")
@@ -111,7 +110,7 @@ def a_failover_that_is_impossible_at_first_is_measured_later(w: World) -> None:
 @case
 def a_fault_must_hit_the_primary(w: World) -> None:
     result = w.run("gate ./kv", INSUFFICIENT, names_primary=False)
-    assert_has(last_line(result), "no fault hit a primary")
+    assert_has(untested(result), "no fault hit a primary")
 
 
 @case
@@ -184,7 +183,7 @@ def attempts(gate: Json) -> Json:
 def some_row_must_be_able_to_show_a_duplicate(w: World) -> None:
     at_risk(w, duplicate_execution={"scenario": "*-canary"})
     result = w.run("gate ./kv", INSUFFICIENT)
-    assert "duplicate_execution (register): as simulated" in last_line(result)
+    assert "duplicate_execution: as simulated" in untested(result)
     assert "held 1" not in result.out
     for pattern, status in ("none", INSUFFICIENT), ("*-pause", PASSED):
         at_risk(w, duplicate_execution={"scenario": pattern})
@@ -269,7 +268,7 @@ def a_written_suite_must_put_its_promises_at_risk(w: World) -> None:
     at_risk(w, compare_and_set={"window_s": 7})
     assert_has(w.run(ROWS, PASSED).out, r"^held +stale_read \(2\), compare_and_set \(1\)$")
     at_risk(w, compare_and_set={"scenario": "none"})
-    assert_has(last_line(w.run(ROWS, INSUFFICIENT)), "not tested: compare_and_set")
+    assert_has(untested(w.run(ROWS, INSUFFICIENT)), "^compare_and_set")
 
 
 @case

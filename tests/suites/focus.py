@@ -56,7 +56,7 @@ def test_a_short_hunt_has_time_for_drawn_faults(w: World) -> None:
 
 def test_a_report_names_the_sorts_that_had_no_trial(w: World) -> None:
     describe(w, changeable=["threads"], value_bytes_max=300000)
-    untried = "knobs that change at a restart; the largest values; stalled-threads"
+    untried = "knobs that change at a restart, the largest values, stalled-threads"
     assert untried in w.run("hunt ./kv --time 1m", INSUFFICIENT, lanes=1).out
     assert all(w.run(f"{HUNT} --time 3m", PASSED, lanes=4).json["focused"].values())
 

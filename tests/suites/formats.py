@@ -50,6 +50,22 @@ def junit(directory: Path) -> list[tuple[str, str]]:
             for case in ElementTree.parse(directory / "junit.xml").iter("testcase")]
 
 
+def untested(text: str) -> list[str]:
+    return [plain(entry) for entry in re.findall(r"^not tested: (.*(?:\n .*)*)", text, re.M)]
+
+
+def check_one_list(directory: Path, text: str) -> None:
+    """Each file has the entries of the pipe, and the pipe names nothing twice."""
+    section = re.search(r"^## Not tested\n\n((?:- .*\n)*)", (directory / "summary.md").read_text(),
+                        re.M)
+    entries = [plain(html.unescape(line[2:].replace("\\", "")))
+               for line in (section[1] if section else "").splitlines()]
+    assert entries == untested(text), (entries, text)
+    names = [name for entry in entries for name in entry.split(": ")[0].split(", ")]
+    assert len(names) == len(set(names)), entries
+    assert not re.search("not tested|never ran", text.splitlines()[-1]), text
+
+
 def check_common(formats: dict[str, str], state: Json, text: str) -> None:
     assert_all_have(formats, text.splitlines()[0], *re.findall("^not tested: (.*)", text, re.M),
                     *re.findall("^(?:broken|shrink|bisect|retest) .*", text, re.M))
@@ -65,6 +81,7 @@ def check_gate(w: World, text: str) -> None:
     directory = w.last("runs/gates/*")
     gate, formats = w.load("runs/gates/*/gate.json"), shown(directory, text)
     check_common(formats, gate, text)
+    check_one_list(directory, text)
     assert text.splitlines()[-1].startswith(f"{gate['status']}  gate")
     assert_all_have(formats, gate["status"])
     assert [*metric(directory, "status", "status")] == [gate["status"]]
@@ -97,6 +114,9 @@ def test_the_formats_of_gates_and_merges_agree(w: World) -> None:
     for part in 1, 2:
         w.run(f"gate ./kv --part {part}/2 --output part{part}")
     check_gate(w, w.run("merge part1 part2", VIOLATION).out)
+    w.run("gate ./kv --part 1/2 --output again")
+    out = w.run("merge part1 part2 again", VIOLATION).out
+    assert "\nparts    part 1/2 is doubled" in out and "not tested: part" not in out, out
 
 
 def test_the_formats_of_a_hunt_agree(w: World) -> None:
@@ -106,6 +126,7 @@ def test_the_formats_of_a_hunt_agree(w: World) -> None:
         directory, hunt = w.last("runs/hunts/kv-*"), w.load("runs/hunts/kv-*/hunt.json")
         formats = shown(directory, text)
         check_common(formats, hunt, text)
+        check_one_list(directory, text)
         assert_all_have(formats, f"in {hunt['trial_count']} trials")
         formats["JUnit"] = plain(html.unescape((directory / "junit.xml").read_text()))
         assert_all_have(formats, f"{hunt['operations']} successful operations",
@@ -114,6 +135,62 @@ def test_the_formats_of_a_hunt_agree(w: World) -> None:
                           for f in hunt["findings"]))
         assert junit(directory)[1:] == [(f["title"], "failure") for f in hunt["findings"]]
         assert bool(hunt["findings"]) == bool(bugs)
+
+
+def test_what_a_budget_left_out_is_named_once(w: World) -> None:
+    for terminal in False, True:
+        out = w.run("gate ./kv --budget 70s --quiet", INSUFFICIENT, lanes=1, terminal=terminal).out
+        for name, content in shown(w.last("runs/gates/*"), out).items():
+            before_rows = content.split("All rows")[0]
+            assert len(re.findall(r"(?<!-)\bcombined\b", before_rows)) == 1, (name, content)
+        assert "combined" in " ".join(out.splitlines()[:10]), out
+
+
+def test_a_screen_has_whole_entries_and_counts_the_rest(w: World) -> None:
+    w.keys |= {"at_risk": {"stale_read": {}, "lost_write": {}}, "bugs": [bug(STALE, "pause")]}
+    piped, screen = (untested(w.run(
+        f"gate ./kv --nemesis pause --quiet --output '{terminal} {'long ' * 9}'", VIOLATION,
+        terminal=terminal).out) for terminal in (False, True))
+    rest = re.fullmatch(r"see the report for (\d+) .*", screen.pop())
+    assert rest and screen == piped[:-int(rest[1])], (screen, piped)
+
+
+def test_each_workload_without_a_result_is_in_the_list(w: World) -> None:
+    path = w.home / "kv/system.yaml"
+    path.write_text(path.read_text().replace("[register]", "[register, set]"))
+    out = w.run("gate ./kv smoke", INFRA, broken_workload="set").out
+    assert any("crash (set)" in entry for entry in untested(out)), out
+
+
+def test_a_short_hunt_says_what_its_untried_trials_are(w: World) -> None:
+    out = w.run("hunt ./kv --time 20s --lanes 1", INSUFFICIENT).out
+    check_one_list(w.last("runs/hunts/kv-*"), out)
+    assert re.search("^not tested: .*burst.*: directed trials, .*list trials", out, re.M), out
+
+
+def test_the_first_lines_explain_their_words(w: World) -> None:
+    out = w.run("gate ./kv", PASSED).out
+    assert "a whole release suite does" in out.splitlines()[0] and "no release" not in out, out
+    assert "\non record: no earlier gate or hunt" in out, out
+    assert re.search(r"^register +ok .*\n\(canary ok: .* on purpose", out, re.M), out
+    out = w.run("gate ./kv", VIOLATION, bugs=[bug(STALE, "pause")]).out
+    assert re.search("^shrink .*\n +that is the shortest of the runs", out, re.M), out
+    assert "\non record: the results of 1 earlier gate\n" in out, out
+
+
+def test_a_finding_of_two_rows_has_two_runs_everywhere(w: World) -> None:
+    w.suite(scenario("a", "pause"), scenario("b", "pause", "kill"))
+    out = w.run(ROWS, VIOLATION, bugs=[bug(STALE, "pause")]).out
+    formats = shown(w.last("runs/gates/*"), out)
+    assert_all_have(formats, f"{STALE} (2 runs)")
+    assert_all_have(formats, "2 runs showed it", skip="text")
+
+
+def test_a_gate_lists_its_build_once(w: World) -> None:
+    w.run("gate ./kv", PASSED)
+    page = shown(w.last("runs/gates/*"), "")["HTML"]
+    build = re.search(r" build (\w{12}) ", page)
+    assert build and page.count(build[1]) == 1, page
 
 
 def test_the_first_lines_say_what_broke_and_what_to_run(w: World) -> None:
@@ -186,6 +263,8 @@ def test_a_filter_is_shown_as_it_was_typed(w: World) -> None:
     out = w.run("gate ./kv --nemesis pause,crash", PASSED).out
     assert_all_have(shown(w.last("runs/gates/*"), out),
                     "no row tests it with --nemesis pause,crash")
+    out = w.run("gate ./kv --only '*-@(canary|pause)'", PASSED).out
+    assert "no row tests it with --only '*-@(canary|pause)'" in out, out
 
 
 def test_the_commits_since_the_row_last_passed(w: World) -> None:

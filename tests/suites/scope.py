@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Only the user narrows what a command must test before it passes."""
+import re
 import sys
 
 sys.dont_write_bytecode = True
@@ -58,7 +59,7 @@ def test_no_budget_passes_a_server_without_fsync(w: World) -> None:
                       bugs=NO_FSYNC).status for budget in ("50s", "80s", "3m")}
     assert statuses == {INSUFFICIENT, VIOLATION}, statuses
     out = w.run("gate ./kv ci --budget 80s --lanes 1", INSUFFICIENT).out
-    assert "not tested: power (register)" in out and "raise --budget" in out, out
+    assert re.search("^not tested: .*power.*raise --budget", out, re.M), out
     w.run("gate --resume " + str(w.last("runs/gates/ci-*")) + " --budget 10m", PASSED)
     w.run("gate ./kv ci --budget 80s --lanes 1 --nemesis crash", PASSED)
 

@@ -141,6 +141,8 @@ def a_canary_is_no_violation(w: World) -> None:
     w.run("gate ci --system ./kv", 0)
     assert "status violation" not in expect(w, "Not yet", says="status canary detected")
     assert "status violation" not in fetch(w.home / "runs", "/trends")
+    assert "has no trend" in fetch(w.home / "runs", "/trends?scenario=kv-register-canary")
+    assert "claims" not in fetch(w.home / "runs", "/gates/")
     assert ">0 runs" in fetch(w.home / "runs", "/?status=failed")
     page = fetch(w.home / "runs", f"/gates/{w.last('runs/gates/ci-*').name}/")
     assert ">held<" in page and ">proven<" not in page

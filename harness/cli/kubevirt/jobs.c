@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "artifacts/untested.h"
 #include "base/activity.h"
 #include "base/file.h"
 #include "base/json-get.h"
@@ -255,9 +256,14 @@ jobs_put_gate(const json_t *gate, const char *output)
     if (state == NULL)
         return;
     if (state->outcome.ended) {
+        json_auto_t *saved = gate_state_to_json(state);
+        CLEANUP_FREE char *cause = untested_find_cause(saved);
+
         buf_reset(&line);
         buf_puts(&line, JOBS_INDENT);
         gate_last_line(&line, state);
+        if (cause != NULL)
+            buf_printf(&line, "; %s", cause);
         jobs_put_line(stdout, buf_text(&line));
     }
     jobs_put_repro(state, json_get_text(gate, "volume"), output);

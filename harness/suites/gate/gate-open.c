@@ -66,6 +66,7 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
     promises_begin_suite(g->state, &m);
     plan = &g->state->plan;
     plan->budget_ns = o->budget_ns;
+    plan->nemesis = xstrdup_or_null(o->nemesis);
     plan->scope.whole = derived != NULL;
     plan->hunts = g->state->promises.count > 0 &&
                   strcmp(o->suite, "nightly") == 0 && o->only == NULL;
@@ -134,6 +135,7 @@ gate_derive_again(struct gate *g, const struct subjects *all, struct error *err)
     const struct gate_options o = {
         .suite = pending->suite,
         .only = pending->only,
+        .nemesis = first->plan.nemesis,
         .target = gate_target_borrow(&pending->target, g->options->target.uri),
         .window_ns = pending->window_ns,
         .repeat = (uint64_t)pending->repeat,

@@ -48,6 +48,7 @@ struct gate_options {
     struct runner *runner;
     const char *suite;
     const char *only;     /* rows with such a scenario (a pattern), or NULL */
+    const char *nemesis;  /* the option that 'only' was made from, or NULL */
     const char *resume;   /* a gate's directory, "last", or NULL: a new gate */
     const char *output;   /* directory of bundles */
     struct target target; /* of every row */

@@ -4,8 +4,8 @@
 
 #include <inttypes.h>
 
+#include "artifacts/caveats.h"
 #include "artifacts/junit.h"
-#include "artifacts/never-ran.h"
 #include "artifacts/suspects.h"
 #include "harness/suites/gate/report/report.h"
 
@@ -55,15 +55,17 @@ junit_add_verdict(struct junit *j, const struct gate_report *r)
 {
     const struct gate_state *state = r->state;
     CLEANUP(buf_release) struct buf why = {.max = GATE_REPORT_BYTES_MAX};
+    CLEANUP(doc_free_p) struct doc *untested = doc_new();
 
     buf_puts(&why, gate_outcome_name(state->outcome));
-    never_ran_put(&why, r->saved);
-    buf_puts(&why, "\n");
+    caveats_put(&why, r->saved);
+    buf_puts(&why, ": ");
     report_put_sentence(&why, r);
-    if (state->plan.strict) {
-        buf_puts(&why, "\n");
+    buf_puts(&why, "\n");
+    report_add_untested(r, untested);
+    doc_write_text(&why, untested, (struct doc_layout){.medium = DOC_LOG});
+    if (state->plan.strict)
         suspects_text(&why, state->suspects, 9);
-    }
     junit_add_case(j, "verdict", JUNIT_UNTIMED, JUNIT_ERROR, buf_text(&why));
 }
 
@@ -85,7 +87,7 @@ gate_junit(struct buf *out, const struct gate_source *s)
         !gate_outcome_is(state->outcome, STATUS_PASSED))
         junit_add_verdict(&j, &r);
     buf_printf(&name, "gate %s", state->plan.suite);
-    never_ran_put_knobs(&name, r.saved, " ", buf_puts);
+    caveats_put_knobs(&name, r.saved, " ", buf_puts);
     j.name = buf_text(&name);
     junit_finish(&j, out);
 }

@@ -232,6 +232,7 @@ static const struct schema claim_schema = SCHEMA(
 static const struct schema state_schema = SCHEMA(
     MEMBER(schema), TEXT(ordeal), IN(plan, suite, .never_null = true),
     IN(plan, description), IN(plan.scope, release), IN(plan, only),
+    IN(plan, nemesis),
     IN(plan, seed, .never_null = true), TEXT(started_at),
     MEMBER_AT("state", progress, .kind = SCHEMA_WORD, .words = progress_names),
     MEMBER_LIST(rows, row_schema), MEMBER_AS("part", stored_part),

@@ -57,7 +57,8 @@ struct gate_commit {
 
 struct gate_plan {
     char *suite, *description, *seed;
-    char *only; /* the pattern of --only, or NULL */
+    char *only;    /* the pattern of --only, or NULL */
+    char *nemesis; /* the option that it was made from, or NULL */
     struct gate_target target;
     struct gate_scope scope;
     int64_t budget_ns; /* 0: none */

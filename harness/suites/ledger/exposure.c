@@ -69,12 +69,20 @@ exposure_trial_lacks(const struct ledger_trial *t, const char *class)
 }
 
 char *
+exposure_explain_why(const char *reason, const char *remedy)
+{
+    return xasprintf("%s; %s",
+                     reason ?: "the faults put no observation at risk",
+                     remedy ?: "use a longer window");
+}
+
+char *
 exposure_explain_lack(const struct ledger_property *p)
 {
-    return xasprintf("not tested: %s: %s; %s",
-                     property_subject(p->text ?: p->property),
-                     p->reason ?: "the faults put no observation at risk",
-                     p->remedy ?: "use a longer window");
+    CLEANUP_FREE char *why = exposure_explain_why(p->reason, p->remedy);
+
+    return xasprintf("not tested: %s: %s",
+                     property_subject(p->text ?: p->property), why);
 }
 
 /* ---- all trials ---- */

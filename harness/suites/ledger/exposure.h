@@ -96,6 +96,8 @@ bool exposure_trial_owes(const struct ledger_trial *t, const char *property);
 const struct ledger_property *exposure_trial_lacks(const struct ledger_trial *t,
                                                    const char *class);
 
+/* Returns "REASON; REMEDY"; each may be NULL. The caller frees. */
+char *exposure_explain_why(const char *reason, const char *remedy);
 /* Returns "not tested: TEXT: REASON; REMEDY". The caller frees. */
 char *exposure_explain_lack(const struct ledger_property *p);
 

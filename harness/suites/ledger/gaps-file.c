@@ -13,15 +13,27 @@ static const char *const gap_kinds[] = {[GAP_FAILOVER] = "failover",
                                         [GAP_HOST] = "host",
                                         [GAP_PROMISE] = "promise"};
 
+/* "text" is a whole sentence. */
+static json_t *
+gap_to_json(const struct gap *g)
+{
+    if (g->name[0] == '\0')
+        return json_pack("{s:s, s:s}", "gap", gap_kinds[g->kind], "text",
+                         g->text);
+    return json_pack("{s:s, s:o, s:s, s:s, s:s*}", "gap", gap_kinds[g->kind],
+                     "text",
+                     json_sprintf("not tested: %s: %s", g->name, g->text),
+                     "name", g->name, "why", g->text, "property",
+                     g->property[0] == '\0' ? NULL : g->property);
+}
+
 json_t *
 gaps_to_json(const struct gaps *gaps)
 {
     json_t *list = json_array();
 
-    for (const struct gap *g = gaps->items; g < gaps->items + gaps->count; g++)
-        json_array_append_new(list,
-                              json_pack("{s:s, s:s}", "gap", gap_kinds[g->kind],
-                                        "text", g->text));
+    for (size_t i = 0; i < gaps->count; i++)
+        json_array_append_new(list, gap_to_json(&gaps->items[i]));
     return list;
 }
 
@@ -38,7 +50,11 @@ gaps_from_json(const json_t *list)
         while (g->kind < GAP_PROMISE &&
                !json_get_is(item, "gap", gap_kinds[g->kind]))
             g->kind++;
-        snprintf(g->text, sizeof(g->text), "%s", json_get_text(item, "text"));
+        snprintf(g->name, sizeof(g->name), "%s", json_get_text(item, "name"));
+        snprintf(g->property, sizeof(g->property), "%s",
+                 json_get_text(item, "property"));
+        snprintf(g->text, sizeof(g->text), "%s",
+                 json_get_string_or(item, "why", json_get_text(item, "text")));
     }
     return gaps;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "analyzer/properties.h"
 #include "base/faults/fault-traits.h"
 #include "base/parse.h"
 #include "harness/suites/ledger/verdict.h"
@@ -43,42 +44,59 @@ gaps_add_hits(struct gaps_hits *h, const struct ledger_trial *t,
 }
 
 static void
-gaps_add(struct gaps *gaps, enum gap_kind kind, bool unproven, const char *text,
-         const char *name)
+gaps_copy(char *to, size_t size, const char *text)
 {
+    snprintf(to, size, "%s", text);
+    for (size_t len = strlen(to); !utf8_valid(to, len);)
+        to[--len] = '\0';
+}
+
+static struct gap *
+gaps_add(struct gaps *gaps, enum gap_kind kind, bool unproven, const char *text,
+         const char *more)
+{
+    CLEANUP_FREE char *whole = xasprintf("%s%s", text, more);
     struct gap *gap = &gaps->items[gaps->count++];
 
-    gap->kind = kind;
-    snprintf(gap->text, sizeof(gap->text), "%s%s", text, name);
-    for (size_t len = strlen(gap->text); !utf8_valid(gap->text, len);)
-        gap->text[--len] = '\0';
+    *gap = (struct gap){.kind = kind};
+    gaps_copy(gap->text, sizeof(gap->text), whole);
     gaps->unproven |= unproven;
+    return gap;
+}
+
+/* Returns NULL if there are already 'max' such gaps. */
+static struct gap *
+gaps_add_named(struct gaps *gaps, size_t max, const char *name,
+               const char *text)
+{
+    size_t listed = 0;
+    struct gap *gap;
+
+    for (size_t i = 0; i < gaps->count; i++)
+        listed += gaps->items[i].kind == GAP_PROMISE;
+    if (listed >= max)
+        return NULL;
+    gap = gaps_add(gaps, GAP_PROMISE, true, text, "");
+    gaps_copy(gap->name, sizeof(gap->name), name);
+    return gap;
 }
 
 void
 gaps_add_promise(struct gaps *gaps, const struct exposure_item *item)
 {
-    CLEANUP_FREE char *name = xasprintf("%s (%s)", item->text, item->workload);
-    const struct ledger_property lacking = {
-        .text = name, .reason = item->reason, .remedy = item->remedy};
-    CLEANUP_FREE char *line = exposure_explain_lack(&lacking);
-    size_t listed = 0;
+    CLEANUP_FREE char *name =
+        xasprintf("%s (%s)", property_subject(item->text), item->workload);
+    CLEANUP_FREE char *why = exposure_explain_why(item->reason, item->remedy);
+    struct gap *gap = gaps_add_named(gaps, GAPS_PROMISES_MAX, name, why);
 
-    for (size_t i = 0; i < gaps->count; i++)
-        listed += gaps->items[i].kind == GAP_PROMISE;
-    if (listed < GAPS_PROMISES_MAX)
-        gaps_add(gaps, GAP_PROMISE, true, line, "");
+    if (gap != NULL)
+        gaps_copy(gap->property, sizeof(gap->property), item->property);
 }
 
 void
-gaps_add_unproven(struct gaps *gaps, const char *text)
+gaps_add_unproven(struct gaps *gaps, const char *name, const char *text)
 {
-    size_t listed = 0;
-
-    for (size_t i = 0; i < gaps->count; i++)
-        listed += gaps->items[i].kind == GAP_PROMISE;
-    if (listed < GAPS_CLASSES_MAX)
-        gaps_add(gaps, GAP_PROMISE, true, text, "");
+    gaps_add_named(gaps, GAPS_CLASSES_MAX, name, text);
 }
 
 struct gaps

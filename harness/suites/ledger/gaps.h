@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What the trials of a gate or a hunt were meant to do and never did. The last
- * line names each gap. A search may miss the primary or a role by chance, so
- * these gaps keep only rows from passing.
+ * What the trials of a gate or a hunt were meant to do and never did. The list
+ * of artifacts/untested.h names each gap. A search may miss the primary or a
+ * role by chance, so these gaps keep only rows from passing.
  *
  * Threads: any.
  */
@@ -22,7 +22,9 @@ enum gap_kind { GAP_FAILOVER, GAP_PRIMARY, GAP_ROLE, GAP_HOST, GAP_PROMISE };
 
 struct gap {
     enum gap_kind kind;
-    char text[512];
+    char name[96];     /* of what was not tested, or "" */
+    char property[32]; /* the id, if that is a property */
+    char text[512];    /* why, and what to do; without a name, a sentence */
 };
 
 struct gaps {
@@ -41,8 +43,9 @@ struct gap_roles {
 struct gaps gaps_find(const struct ledger *l, const struct verdict_plan *plan,
                       const bool *counts);
 
-/* Adds a promise of the scope that was not tested, which rules out a pass. */
-void gaps_add_unproven(struct gaps *gaps, const char *text);
+/* Adds a promise of the scope that was not tested, which rules out a pass.
+ * 'name' may be "". */
+void gaps_add_unproven(struct gaps *gaps, const char *name, const char *text);
 
 /* Adds a property that was never at risk, which rules out a pass. */
 void gaps_add_promise(struct gaps *gaps, const struct exposure_item *item);

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "artifacts/untested.h"
 #include "base/faults/fault-traits.h"
 #include "harness/suites/ledger/unproven.h"
-
-/* So many names fit into a gap, beside the remedy. */
-#define UNPROVEN_NAMES_MAX 6
 
 static bool
 unproven_has_workload(const struct ledger_trial *t, const char *workload)
@@ -39,9 +37,8 @@ promise_is_tested_by(const struct promise *p, const struct ledger_trial *t)
 char *
 promise_explain_obstacle(const struct promise *p)
 {
-    return xasprintf("not tested: %s (leave it out with 'tolerates' or "
-                     "--nemesis): %s",
-                     p->class, p->obstacle);
+    return xasprintf("%s (or leave it out with 'tolerates' or --nemesis)",
+                     p->obstacle);
 }
 
 /* A row stands for its class if a known finding came before its faults, or if
@@ -118,46 +115,23 @@ unproven_has_substitute(const struct ledger_verdict *v,
     return false;
 }
 
-static void
-unproven_list_left_out(const struct ledger_verdict *v,
-                       const struct verdict_plan *plan, struct strings *names)
+static bool
+unproven_lacks_budget(const struct ledger_verdict *v,
+                      const struct verdict_plan *plan)
 {
-    for (size_t i = 0; i < plan->row_count; i++) {
-        const struct verdict_row *row = &plan->rows[i];
-        CLEANUP_FREE char *name = NULL;
-
-        if (!row->left_out || !row->blocking || v->rows[i].trial != NULL ||
-            unproven_has_substitute(v, plan, row))
-            continue;
-        name = row->class == NULL
-                   ? xstrdup(row->scenario)
-                   : xasprintf("%s (%s)", row->class, row->workload);
-        strings_add(names, name);
-    }
-}
-
-static void
-unproven_add_names(struct gaps *gaps, const struct strings *names,
-                   const char *why)
-{
-    CLEANUP(buf_release) struct buf text = {.max = ERROR_TEXT_MAX};
-
-    if (names->count == 0)
-        return;
-    for (size_t i = 0; i < names->count && i < UNPROVEN_NAMES_MAX; i++)
-        buf_printf(&text, "%s%.50s", i == 0 ? "not tested: " : ", ",
-                   names->items[i]);
-    if (names->count > UNPROVEN_NAMES_MAX)
-        buf_printf(&text, " and %zu more", names->count - UNPROVEN_NAMES_MAX);
-    buf_printf(&text, ": %s", why);
-    gaps_add_unproven(gaps, buf_text(&text));
+    for (size_t i = 0; i < plan->row_count; i++)
+        if (plan->rows[i].left_out && plan->rows[i].blocking &&
+            v->rows[i].trial == NULL &&
+            !unproven_has_substitute(v, plan, &plan->rows[i]))
+            return true;
+    return false;
 }
 
 void
 unproven_add_gaps(struct ledger_verdict *v, const struct ledger *l,
                   const struct verdict_plan *plan, const struct known *known)
 {
-    CLEANUP(strings_release) struct strings left_out = {0}, untested = {0};
+    CLEANUP(strings_release) struct strings untested = {0};
     CLEANUP(scope_release) struct scope open = {0};
 
     if (plan->partial)
@@ -173,20 +147,38 @@ unproven_add_gaps(struct ledger_verdict *v, const struct ledger *l,
             p->obstacle == NULL ? NULL : promise_explain_obstacle(p);
 
         if (text != NULL)
-            gaps_add_unproven(&v->gaps, text);
+            gaps_add_unproven(&v->gaps, p->class, text);
         else
             strings_add(&untested, unproven_name(p, l));
     }
-    unproven_list_left_out(v, plan, &left_out);
-    unproven_add_names(&v->gaps, &left_out,
-                       "the budget was too short; raise --budget");
+    if (unproven_lacks_budget(v, plan)) {
+        gaps_add_unproven(&v->gaps, "", UNTESTED_NO_BUDGET);
+        return;
+    }
     /* Otherwise the rows or the search already say what went wrong. */
-    if (left_out.count == 0 && v->status == STATUS_PASSED)
-        unproven_add_names(
-            &v->gaps, &untested,
-            plan->row_count > 0
-                ? "no row had it; add one, or change what the system promises"
-                : "no trial with a verdict had it; raise --time");
+    if (v->status == STATUS_PASSED)
+        FOR_EACH (name, untested)
+            gaps_add_unproven(
+                &v->gaps, name,
+                plan->row_count > 0
+                    ? "no row had it; add one, or change what the system "
+                      "promises"
+                    : "no trial with a verdict had it; raise --time");
+}
+
+/* Returns the first reason, with the names of all gaps that have it. */
+static const char *
+unproven_explain(const struct gaps *gaps, struct arena *a)
+{
+    const struct gap *first = &gaps->items[0];
+    const char *names = first->name;
+
+    for (size_t i = 1; i < gaps->count; i++)
+        if (string_is(gaps->items[i].text, first->text))
+            names = arena_printf(a, "%s, %s", names, gaps->items[i].name);
+    return first->name[0] == '\0'
+               ? arena_strdup(a, first->text)
+               : arena_printf(a, UNTESTED_LABEL " %s: %s", names, first->text);
 }
 
 struct report_reason
@@ -205,6 +197,6 @@ unproven_check_run(const void *ctx, const json_t *system, const char *bundle,
     if (limit.status != STATUS_PASSED || t.status != STATUS_PASSED)
         return limit;
     verdict_decide(&l, ctx, &(struct known){0}, &v);
-    return (struct report_reason){
-        .status = v.status, .text = arena_strdup(a, v.gaps.items[0].text)};
+    return (struct report_reason){.status = v.status,
+                                  .text = unproven_explain(&v.gaps, a)};
 }

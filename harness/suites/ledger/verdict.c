@@ -555,7 +555,7 @@ verdict_add_doubts(struct ledger_verdict *v, const struct verdict_plan *plan)
             continue;
         v->status = run_status_worst(v->status, d->status);
         text = doubts_describe(d);
-        gaps_add_unproven(&v->gaps, text);
+        gaps_add_unproven(&v->gaps, "", text);
     }
 }
 

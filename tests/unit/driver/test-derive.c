@@ -246,7 +246,8 @@ test_what_a_budget_leaves_out(void)
     CHECK_INT(fixture_status(), STATUS_INSUFFICIENT);
     fixture_print(&out, "dir", 0);
     CHECK(strstr(buf_text(&out), " left out") != NULL);
-    CHECK(strstr(buf_text(&out), "raise --budget; never ran: ") != NULL);
+    CHECK(strstr(buf_text(&out),
+                 ": the budget was too short; raise --budget\n") != NULL);
     budget_reopen(state);
     end_all(state);
     CHECK_INT(fixture_status(), STATUS_PASSED);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "artifacts/hunt/report.h"
-#include "artifacts/never-ran.h"
+#include "artifacts/untested.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "harness/suites/hunt/hunt-internal.h"
@@ -440,13 +440,12 @@ test_a_violation_is_a_verdict(void)
 {
     json_auto_t *state =
         json_pack("{s:s, s:b}", "status", "violation", "no_fault_tested", true);
-    CLEANUP(buf_release) struct buf line = {.max = 1024};
+    CLEANUP_FREE char *cause = untested_find_cause(state);
 
-    never_ran_put(&line, state);
-    CHECK_STR(buf_text(&line), "");
+    CHECK(cause == NULL);
     json_object_set_new(state, "status", json_string("insufficient"));
-    never_ran_put(&line, state);
-    CHECK_STR(buf_text(&line), "; no fault was tested to a verdict");
+    cause = untested_find_cause(state);
+    CHECK_STR(cause, "no fault was tested to a verdict");
 }
 
 /* The whole plan passed each time. The outcome says whether another failed. */

@@ -225,7 +225,8 @@ report_add_row(const struct gate_report *r, struct doc *parent,
             r, doc_only(doc_add(fact, DOC_PARAGRAPH, NULL), DOC_TEXT), bundle);
 }
 
-/* A suite with a table of promises needs no list of the rows that passed. */
+/* A suite with a table of promises needs no list of the rows that passed. Those
+ * that did not run are in the list of what was not tested. */
 void
 report_add_other_rows(const struct gate_report *r)
 {
@@ -239,7 +240,7 @@ report_add_other_rows(const struct gate_report *r)
     size_t shown = has_lead, hidden = 0;
 
     FOR_EACH (row, state->rows)
-        if (row != r->lead || !has_lead)
+        if (row != r->lead && row->state == ROW_DONE)
             LIST_ADD(rows, row);
     list_sort(&rows.list, failures_compare);
     FOR_EACH (row, rows) {

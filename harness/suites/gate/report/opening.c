@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "artifacts/hunt/report.h"
-#include "artifacts/never-ran.h"
+#include "artifacts/untested.h"
 #include "base/json-get.h"
 #include "base/paths.h"
 #include "base/text/quote.h"
@@ -44,31 +44,24 @@ opening_find_new(const struct gate_state *state)
     return NULL;
 }
 
-/* Returns the cause of a status that no row has, or NULL. */
-static const char *
+/* Returns the cause of a status that no row has, or NULL. The caller frees. */
+static char *
 opening_find_cause(const struct gate_report *r)
 {
     const struct gate_state *state = r->state;
-    const json_t *note =
-        json_array_get(json_get_path(r->saved, "parts", "notes"), 0);
 
-    if (state->stale != NULL)
-        return state->stale;
-    if (note != NULL)
-        return json_get_text(note, "text");
+    if (state->stale != NULL || untested_list_parts(r->saved) != NULL)
+        return untested_find_cause(r->saved);
     if (state->progress != GATE_FINISHED)
-        return "the gate was interrupted";
+        return xstrdup("the gate was interrupted");
     if (state->hunt != NULL && state->outcome.status != STATUS_INSUFFICIENT &&
         gate_outcome_is(state->hunt->outcome, state->outcome.status))
-        return state->hunt->text;
-    for (size_t i = 0; i < state->gaps.count; i++)
-        if (state->gaps.items[i].kind == GAP_PROMISE)
-            return state->gaps.items[i].text;
+        return xstrdup_or_null(state->hunt->text);
     /* A blocked row is the reason why no fault was tested. */
     if (state->gaps.count == 0 && r->lead != NULL &&
         r->lead->state == ROW_BLOCKED)
         return NULL;
-    return never_ran_find_cause(r->saved);
+    return untested_find_cause(r->saved);
 }
 
 static void
@@ -100,7 +93,7 @@ report_put_sentence(struct buf *out, const struct gate_report *r)
     const struct gate_state *state = r->state;
     const struct tracked_finding *earlier = opening_find_earlier(state);
     enum run_status status = state->outcome.status;
-    const char *cause = opening_find_cause(r);
+    CLEANUP_FREE char *cause = opening_find_cause(r);
 
     if (!state->outcome.ended && r->lead == NULL) {
         buf_puts(out, "This gate has not ended");
@@ -133,7 +126,9 @@ opening_consequence(const struct gate_state *state)
     if (state->plan.part.count > 0)
         return " This is only a part: 'ordeal merge' has the verdict.";
     if (!state->plan.scope.release)
-        return passed ? " This gate does not decide a release." : "";
+        return passed ? " This gate does not decide a release; a whole release "
+                        "suite does."
+                      : "";
     return passed ? " This build passes the release gate."
                   : " Do not release this build.";
 }

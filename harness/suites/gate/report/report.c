@@ -3,8 +3,8 @@
 
 #include <inttypes.h>
 
+#include "artifacts/caveats.h"
 #include "artifacts/held.h"
-#include "artifacts/never-ran.h"
 #include "artifacts/page/page.h"
 #include "artifacts/suspects.h"
 #include "artifacts/untested.h"
@@ -114,26 +114,13 @@ report_add_notes(const struct gate_report *r, struct doc *parent)
 {
     const struct gate_state *state = r->state;
     CLEANUP(counts_release) struct counts by_state = {0};
-    const json_t *note;
-    size_t i;
 
     FOR_EACH (claim, state->claims)
         counts_add(&by_state, claim_state_names[claim->state], 1);
     report_add_counts(
         parent, "claims", &by_state,
         r->source->claims ? "" : " (each with --claims, or in the report)");
-    json_array_foreach (json_get_path(r->saved, "parts", "notes"), i, note) {
-        const char *dir = json_get_text(note, "directory");
-
-        doc_fact(parent, "parts", "%s%s%s", json_get_text(note, "text"),
-                 dir[0] == '\0' ? "" : ": ", dir);
-    }
-    if (state->plan.part.count == 0 && !state->plan.scope.release)
-        untested_put_filter(&doc_fact(parent, "note",
-                                      "suite '%s' counts for no release",
-                                      state->plan.suite)
-                                 ->text,
-                            " with ", r->saved);
+    untested_add_other_parts(parent, r->saved);
     if (state->other_build_trials > 0)
         doc_fact(parent, "note",
                  "the system has changed: %" PRId64
@@ -184,7 +171,7 @@ gate_last_line(struct buf *out, const struct gate_state *state)
 
     buf_printf(out, "%s  gate %s  (seed %s)", gate_outcome_name(state->outcome),
                state->plan.suite, gate_state_seed(state));
-    never_ran_put(out, saved);
+    caveats_put(out, saved);
 }
 
 static void
@@ -202,7 +189,7 @@ report_add_title(const struct gate_report *r)
     if (state->plan.target.system != NULL && state->rows.count > 0)
         buf_printf(title, " of %s", state->rows.items[0]->system);
     untested_put_filter(title, " ", r->saved);
-    never_ran_put_knobs(title, r->saved, " with ", NULL);
+    caveats_put_knobs(title, r->saved, " with ", NULL);
 }
 
 static void
@@ -263,6 +250,8 @@ gate_report_new(const struct gate_source *s)
     r.root = doc_new();
     report_add_title(&r);
     report_add_opening(&r);
+    if (untested_leads(r.saved))
+        report_add_untested(&r, r.root);
     report_add_broken(&r);
     held_report_checks(r.root, properties);
     report_add_findings(&r);
@@ -276,7 +265,8 @@ gate_report_new(const struct gate_source *s)
     report_add_promises(&r);
     held_report(r.root, properties, s->layout);
     report_add_outages(&r);
-    report_add_untested(&r);
+    if (!untested_leads(r.saved))
+        report_add_untested(&r, r.root);
     if (passed)
         report_add_candidate(&r);
     report_add_all_rows(&r);

@@ -61,7 +61,7 @@ void report_add_broken(const struct gate_report *r);
 void report_add_findings(const struct gate_report *r);
 void report_add_entries(const struct gate_report *r);
 void report_add_promises(const struct gate_report *r);
-void report_add_untested(const struct gate_report *r);
+void report_add_untested(const struct gate_report *r, struct doc *parent);
 void report_add_all_rows(const struct gate_report *r);
 void report_add_claims(const struct gate_report *r);
 

@@ -8,6 +8,7 @@
 #include "artifacts/suspects.h"
 #include "artifacts/untested.h"
 #include "base/clock.h"
+#include "harness/run/directed/table.h"
 #include "harness/suites/gate/findings.h"
 #include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/report/report.h"
@@ -186,7 +187,16 @@ results_add_cell(const struct gate_report *r, struct doc *row,
     report_link_rows(r, doc_only(doc_add(d, DOC_DIM, NULL), DOC_FILES), &shown);
 }
 
-/* Lists each class and reason once, also for what the system lacks. */
+static bool
+results_is_in_scope(const struct gate_state *state, const char *class)
+{
+    FOR_EACH (p, state->plan.promises)
+        if (string_is(p->class, class))
+            return true;
+    return false;
+}
+
+/* Lists what needs a feature that the system lacks, and so is no promise. */
 static void
 results_add_reasons(struct doc *parent, const struct gate_state *state)
 {
@@ -203,7 +213,8 @@ results_add_reasons(struct doc *parent, const struct gate_state *state)
             struct buf **workloads;
             struct doc *row;
 
-            if (cell->state != CELL_UNTESTED)
+            if (cell->state != CELL_UNTESTED || cell->untestable == NULL ||
+                results_is_in_scope(state, cell->name))
                 continue;
             workloads = &DICT_PUT(reasons, key)->workloads;
             if (*workloads != NULL) {
@@ -215,9 +226,11 @@ results_add_reasons(struct doc *parent, const struct gate_state *state)
             *workloads = &doc_cell(row, "%s", p->workload)->text;
         }
     FOR_EACH (item, state->plan.not_tested) {
-        struct doc *row = doc_row(table);
+        struct doc *row;
 
-        doc_cell(row, "%s", item->name);
+        if (!directed_needs_feature(directed_find(item->name)))
+            continue;
+        doc_cell(row = doc_row(table), "%s", item->name);
         doc_cell(row, "%s", item->text ?: "");
         doc_cell(row, "all");
     }
@@ -233,6 +246,7 @@ report_add_promises(const struct gate_report *r)
     struct doc *table =
         doc_table(s, "promises", "PROMISE|workload|promise|canary");
     struct doc *head = doc_mark(table, "promises", NULL)->parts.items[0];
+    bool has_canary = false;
 
     doc_only(head->parts.items[0], DOC_TEXT);
     doc_only(head->parts.items[1], DOC_FILES);
@@ -246,24 +260,30 @@ report_add_promises(const struct gate_report *r)
         doc_cell(row, "%s", p->workload);
         doc_cell(row, "%s", p->promise);
         doc_add(doc_cell(row, NULL), DOC_TAG, "%s",
-                canary_state_names[p->canary]);
+                p->canary == CANARY_DETECTED ? "ok"
+                                             : canary_state_names[p->canary]);
+        has_canary |= p->canary == CANARY_DETECTED;
         FOR_EACH (class, classes)
             results_add_cell(r, row, DICT_GET(p->cells, class));
     }
+    if (has_canary)
+        doc_mark(doc_add(s, DOC_PARAGRAPH,
+                         "(canary ok: the test noticed a violation that Ordeal "
+                         "caused on purpose)"),
+                 NULL, "dim");
     results_add_reasons(
-        doc_only(
-            doc_add(s, DOC_FOLD, "Why some classes and trials have no result"),
-            DOC_FILES),
+        doc_only(doc_add(s, DOC_FOLD, "What does not apply to this system"),
+                 DOC_FILES),
         r->state);
     doc_weigh(s, 0, true);
 }
 
 void
-report_add_untested(const struct gate_report *r)
+report_add_untested(const struct gate_report *r, struct doc *parent)
 {
     CLEANUP(strings_release) struct strings unmet = findings_unmet(r->state);
     CLEANUP(buf_release) struct buf trials = {.max = DOC_BYTES_MAX};
-    struct doc *list = untested_report(r->root, r->saved);
+    struct doc *list = untested_report(parent, r->saved);
 
     promises_put_not_tested(&trials, r->state, "", false);
     doc_items(list, UNTESTED_LABEL, buf_text(&trials));
