@@ -280,9 +280,15 @@ help_put_inner_keys(const char *word, json_t *part, struct buf *out)
             json_get_path(inner, "properties", word), "description");
 
         if (place != NULL && text != NULL) {
+            bool of_workload = strcmp(name, "workload") == 0;
+
             buf_printf(out, "\n%s, %s: %s\n", word, place, text);
-            help_put_page(strcmp(name, "workload") == 0 ? "parameters"
-                                                        : "SCENARIO-KEYS.md",
+            if (of_workload && strcmp(word, "name") != 0)
+                buf_printf(out,
+                           "in a system.yaml: workloads: {WORKLOAD: {params: "
+                           "{%s: VALUE}}}\n",
+                           word);
+            help_put_page(of_workload ? "parameters" : "SCENARIO-KEYS.md",
                           false, out);
         }
         help_put_inner_keys(word, inner, out);

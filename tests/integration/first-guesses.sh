@@ -195,6 +195,7 @@ check 'with their limits' prints 0 '^  timeout: .*from 1s to 120s; default: 10s'
 check 'and its page' prints 0 '^manual: /.*/FAULTS.md' help net-drop
 check 'for a file' prints 0 '^manual: /.*/SYSTEM.md' help kv/system.yaml
 check 'for a key' prints 0 'in a system.yaml: The seconds' help recovery_s
+check 'for the YAML of a parameter' prints 0 'workloads: .WORKLOAD: .params: .pool_size: ' help pool_size
 check 'for the functions of a workload' prints 0 '^  cas: key expected value' help register
 check 'for a system' prints 0 '^knobs: .*snapshot-count' help etcd
 for directory in ./kv kv/ kv; do
