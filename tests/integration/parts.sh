@@ -18,10 +18,12 @@ sys.exit("\n".join(schemas.problems(sys.argv[2], schemas.load(sys.argv[3]))) or 
         "$ORDEAL_SRCDIR/tests/schemas" "$1" "$2"
 }
 released=$ORDEAL_SRCDIR/tests/released/9d9eafcd/home
+# checkout DIRECTORY [CLASS]: a release must test each class and workload that the system has.
 checkout() {
     mkdir "$1" && cp -r "$released/faulty" "$1/kv"
     chmod -R u+w "$1"
-    echo 'tolerates: []' >>"$1/kv/system.yaml"
+    sed -i "s/^tolerates: .*/tolerates: [${2-}]/; s/^capabilities: .*/capabilities: [register]/" \
+        "$1/kv/system.yaml"
     printf 'id: rows\nprovider: local\nrelease: true\nruns:\n' >"$1/suite.yaml"
     for id in first second third; do
         echo "  - scenario: {id: $id, window: 1s, workload: {name: register, clients: 1, rate: 40, keys: 1}}"
@@ -76,7 +78,7 @@ check 'the builds differ' json_is out '"other-build" in [n["problem"] for n in j
 check_status 'in words, too' 1 "$ordeal" merge bad --output merged
 check 'it says how a merge accepts the finding' grep -e '--known' out
 
-checkout short
+checkout short crash
 check_status 'a hunt that ends before its first fault is insufficient' 4 \
     "$ordeal" hunt short/kv --part 1/2 --time 1s --lanes 1 --workload register --output hunted
 check 'and says what to change' grep '^advice .* --time [0-9]*m$' out
