@@ -33,7 +33,7 @@ EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
 EXTRA_DIST += %D%/lib/seed.h %D%/lib/chance.py %D%/lib/chance.sh
 EXTRA_DIST += %D%/lib/virtual-clock.h %D%/lib/jobs.py %D%/lib/ci_services.py
 EXTRA_DIST += %D%/ci/helpers %D%/allowed-skips %D%/older-python
-EXTRA_DIST += %D%/older-javascript %D%/eslint.json %D%/lib/cppcheck-macros.h
+EXTRA_DIST += %D%/older-javascript %D%/eslint %D%/lib/cppcheck-macros.h
 EXTRA_DIST += %D%/histories/answers.txt %D%/histories/runs \
 	%D%/histories/late-retry.jsonl \
 	%D%/histories/old.fressian \
@@ -85,7 +85,7 @@ sanitized:
 ordeal-tsan:
 	$(MKDIR_P) tsan
 	test -e tsan/config.status || (cd tsan && $(abs_top_srcdir)/configure -q \
-		CC='$(CC)' CFLAGS='-g1 -O0 -fsanitize=thread')
+		CC=clang-22 CFLAGS='-g1 -O0 -fsanitize=thread')
 	$(MAKE) $(AM_MAKEFLAGS) -C tsan ordeal
 	cp -u tsan/ordeal $@
 CLEANFILES += ordeal-tsan

@@ -378,15 +378,24 @@ python_types() {
             --disable-error-code=import --no-error-summary
 }
 
-# Debian keeps ESLint's modules where only its own build of Node.js looks.
+# The build tree has a copy of tests/eslint, with the packages of its lock file.
+install_eslint() {
+    mkdir -p "$build/eslint"
+    cp -R --no-preserve=mode "$here/eslint/." "$build/eslint"
+    cmp -s "$here/eslint/package-lock.json" "$build/eslint/installed" && return
+    npm ci --prefix "$build/eslint" --include=dev --prefer-offline --no-audit --no-fund \
+        --no-update-notifier --loglevel=error >/dev/null
+    cp "$build/eslint/package-lock.json" "$build/eslint/installed"
+}
+
 javascript_lint() {
+    install_eslint
     filter -v '^#' tests/older-javascript | while read -r file; do
         [ -e "$file" ] || echo "tests/older-javascript: $file is gone; remove its line"
     done
     files | filter -E '\.[cm]?js$' | filter -v '^tests/released/.*/' |
         filter -vxFf tests/older-javascript |
-        NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs xargs -r /usr/bin/eslint \
-            --no-eslintrc --no-ignore --config "$here/eslint.json" --format unix
+        xargs -r "$build/eslint/node_modules/.bin/eslint" --config "$build/eslint/eslint.config.mjs"
 }
 
 # Only tests/lib/ prints skips, and the check installs nothing that may be missing.
@@ -401,8 +410,14 @@ format() {
     sources | xargs clang-format --dry-run 2>&1 | filter -E 'warning|error' | sort -u
 }
 
-# In batches: cppcheck's own -j leaves cores idle.
+# Debian's cppcheck stops at #embed, and silently skips a function with an [[attribute]].
+# So it reads copies with older spellings.  In batches: its own -j leaves cores idle.
 static_analysis() {
+    mkdir "$work/c11"
+    sources | xargs cp --parents --no-preserve=mode -t "$work/c11"
+    cd "$work/c11"
+    sources | xargs sed -i -E -e 's/^#embed .*/0/' \
+        -e 's/\[\[(gnu::)?([a-z_]+(\([^]]*\))?)\]\]/__attribute__((\2))/g'
     sources | grep '\.c$' | xargs -n 10 -P "$(nproc)" cppcheck -q --std=c11 \
         --enable=warning,portability --inline-suppr \
         --suppress=missingInclude --suppress=missingIncludeSystem \
@@ -435,7 +450,7 @@ point 'the map of the tests is whole' test_map
 point 'tests skip only after a probe of the host' skips
 tool_point /usr/bin/flake8 'new Python passes flake8' python_lint
 tool_point /usr/bin/mypy 'new Python outside tests passes mypy' python_types
-tool_point /usr/bin/eslint 'new JavaScript passes ESLint' javascript_lint
+tool_point npm 'new JavaScript passes ESLint' javascript_lint
 tool_point shellcheck 'scripts pass shellcheck' scripts
 tool_point clang-format 'sources are formatted by clang-format' format
 tool_point cppcheck 'cppcheck has no complaint' static_analysis

@@ -45,13 +45,16 @@ check 'the quick check runs the checks without a linter, and lint the others' \
     sh -c 'ORDEAL_TIDY=quick "$1" columns format | grep -c "^ok" | grep -x 1 &&
         ORDEAL_TIDY=lint "$1" columns format | grep "^ok 1 .*clang-format"' sh "$tidy"
 
-if have 'ESLint' /usr/bin/eslint; then
+if have 'ESLint' npm; then
     echo old.js >tests/older-javascript
     echo 'undeclared();' >old.js
-    echo 'document.title = `${window.name}`;' >new.js
+    echo 'document.title = `${window.opener?.name ?? 1_000}`;' >new.js
+    echo 'require(process.argv[2]);' >tests/server.js
     check 'older JavaScript is exempt, and correct new JavaScript passes' "$tidy" javascript_lint
     cp old.js new.js
-    check 'an undeclared name in new JavaScript fails' finds 'new.js:1:1: .*no-undef' javascript_lint
+    check 'an undeclared name in new JavaScript fails' finds "1:1 .*'undeclared'.*no-undef" javascript_lint
+    mv tests/server.js new.js
+    check 'so does a name of Node.js in a page' finds "'process'.*no-undef" javascript_lint
     rm old.js new.js
     check 'an exemption of deleted JavaScript fails' finds 'old.js is gone' javascript_lint
 fi
@@ -125,7 +128,10 @@ if have 'cppcheck and ShellCheck' cppcheck shellcheck; then
         json_array_foreach (all, i, one) if (g(one)) a[2] = 0; }'
     check "an overrun in one of jansson's loops fails" \
         with_file base/b.c "$loop" finds 'b.c:2: arrayIndexOutOfBounds' static_analysis
-    check 'so does one that is planted in a file of the product' with_overrun analyzer/judge/claims.c
+    check 'so does one that is planted in a file of the product, after an #embed' with_overrun analyzer/explain/html.c
+    check 'and a null pointer in C23' with_file base/b.c \
+        '[[nodiscard]] int f(void) { constexpr int n = 1; int *p = nullptr; return *p + n; }' \
+        finds 'b.c:1: nullPointer' static_analysis
     check 'a file that cppcheck cannot parse fails' \
         with_file base/b.c 'void f(void) { EACH (a, b) h(); }' finds 'b.c:1:' static_analysis
     check 'a script without #! is checked' with_file base/s.sh 'rm $1' finds 's.sh:1:.*SC2086' scripts

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // orders.js MIDDLEWARE: order numbers and counters in Redis, behind an idempotency middleware.
-/* eslint-env node, es2020 */
 'use strict';
 const express = require('express');
 const {createClient} = require('redis');

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 // What the applications share: an HTTP front end, and a call to the provider.
 const http = require('http');
 

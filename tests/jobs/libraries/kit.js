@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 // What the applications share: their HTTP front end, and the call to the downstream service.
 'use strict';
 const http = require('http');

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 // Exits with 1 if a BullMQ worker takes no more jobs after Redis has stalled and then lost power.
 // An argument sets 'keepAlive' in ms, which avoids that. It needs redis-tools and iproute2:
 //   npm install bullmq ioredis && NODE_PATH=node_modules node bullmq-half-open.js

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 // Exits with 1 if Graphile Worker ends the process when its database goes away during a job,
 // although the application handles every error that it is given. It needs an empty database:
 //   npm install graphile-worker && NODE_PATH=node_modules pg_virtualenv node graphile-worker-exit.js

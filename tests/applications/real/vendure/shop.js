@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 // A Vendure shop without products. 'node shop.js populate' creates its tables and settings.
 // It allocates stock at the payment, as is the default. With ALLOCATE=early, it does so before.
 'use strict';

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 const db = require('./db'), express = require('express'), jwt = require('jsonwebtoken');
 const app = express().use(express.json());
 app.get('/healthz', async (req, res) => { await db.query('SELECT 1'); res.json({ok: true}); });

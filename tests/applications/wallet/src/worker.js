@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 const db = require('./db'), {setTimeout: sleep} = require('timers/promises');
 const sendReceipt = () => sleep(5);
 async function work(job) {

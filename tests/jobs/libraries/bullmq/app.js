@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 'use strict';
 const {Queue, Worker} = require('bullmq'), {serve, charge, log} = require('/data/opt/kit.js');
 const connection = {host: 'db'}, retries = {attempts: 1000, backoff: 500};

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 'use strict';
 const {run, makeWorkerUtils} = require('graphile-worker'), {serve, charge, persist} = require('/data/opt/kit.js');
 const connectionString = 'postgres://postgres@db/postgres';

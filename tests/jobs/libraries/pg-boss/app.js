@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 'use strict';
 const {PgBoss} = require('pg-boss'), {serve, charge, log, persist} = require('/data/opt/kit.js');
 const isApi = process.argv[2] === 'api';

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 'use strict';
 const {serve, charge, persist} = require('/data/opt/kit.js');
 const address = 'db:7233', taskQueue = 'jobs', codePath = `${__dirname}/bundle.js`;

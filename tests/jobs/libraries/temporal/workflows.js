@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 'use strict';
 const {charge} = require('@temporalio/workflow').proxyActivities({startToCloseTimeout: '5s', retry: {maximumInterval: '2s'}});
 

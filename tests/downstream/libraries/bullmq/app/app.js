@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 const bullmq = require(process.env.VERSION), {serve, charge, log} = require('./kit.js');
 const connection = {host: 'db', keepAlive: 5000};   // or any version may hang after a power cut
 if (process.argv[2] === 'api') {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 process.env.DBOS__VMID = process.env.NODE_NAME;   // each process recovers only its own workflows
 const {DBOS} = require(process.env.VERSION), {serve, charge, exitOnError} = require('./kit.js');
 exitOnError();

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 const {run, makeWorkerUtils} = require(process.env.VERSION), {serve, charge, exitOnError} = require('./kit.js');
 exitOnError();
 const connectionString = process.env.DATABASE_URL;

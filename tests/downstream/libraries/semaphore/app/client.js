@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/* eslint-env node */
 // The library runs in the client. `renew` is the call that the library's own timer would make.
 const {Mutex} = require(process.argv[2]), Redis = require('ioredis'), held = new Map();
 let redis;
