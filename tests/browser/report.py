@@ -26,9 +26,9 @@ BUILD = os.path.abspath(os.environ.get("ORDEAL_BUILDDIR",
                                        os.path.join(HERE, "../../build")))
 ORDEAL = os.path.join(BUILD, "ordeal")
 SHOTS = os.path.join(BUILD, "browser-shots")
-AXE = "axe-core@4.10.2"
+AXE = "axe-core@4.14.2"
 AXE_FILE = "package/axe.min.js"
-AXE_SHA256 = "b511cd9dec01c76f4b2ad1723b66b6db37d4c2eb4ed199076e1829d9ee7b75e3"
+AXE_SHA256 = "4f9b0b180ddb9182920e95d5ae9cf1c4d55b71b9ceacf1d1cf42b06b13de7e34"
 MILLION = 1_000_000
 # Whatever the history's size.  tests/bench/bench-report has the times.
 PAGE_BYTES_MAX = 4 << 20
