@@ -48,12 +48,27 @@ case_compose() {
     check 'they ran from their image' json_is runs/latest/manifest.json 'j["host"]["system_images"]'
 }
 
+# has_no_own_rpath DIRECTORY: its programs look for libraries only beside themselves, and on nodes.
+has_no_own_rpath() {
+    find "$1" -type f -exec readelf -d {} + 2>/dev/null | sed -n 's/.*PATH).*\[\(.*\)\]/\1/p' |
+        tr : '\n' | { ! grep -vE '^\$ORIGIN/|^/run/ordeal/lib$'; }
+}
+
+# As from a compiler that points programs to its own libraries.
+pack_with_rpath() {
+    mkdir -p tree/bin tree/lib && echo 'int main(void) {}' |
+        cc -x c -o tree/bin/ordeal -Wl,-rpath,/opt/compiler/lib - &&
+        "$ORDEAL_SRCDIR/packaging/make-tarball" tree tree/lib small && has_no_own_rpath tree
+}
+
 case_tarball() {
     need local-nodes patchelf
     check 'the tarball is made' make -s -C "$ORDEAL_BUILDDIR" tarball TARBALL=offered
     mv "$ORDEAL_BUILDDIR/offered.tar.gz" . || bail_out 'no tarball'
     tar -xf offered.tar.gz
     check 'it names its build' grep -F "$("$ordeal" --version)" offered/README
+    check 'it has no RPATH of this host' has_no_own_rpath offered
+    check 'even if the compiler adds one' pack_with_rpath
     ordeal=$work/offered/bin/ordeal
     check 'it has the example' "$ordeal" system new kv
     survives ./kv register kill

@@ -23,10 +23,11 @@ make_root() {
         echo "127.0.0.1 localhost" >/etc/hosts' && use_uutils "$root"
 }
 
-# With the libraries of this host that the root lacks.
+# With the libraries of this host that the root lacks: Debian's, not a compiler's own.
 install_ordeal() {
     make -s -C "$ORDEAL_BUILDDIR" install prefix=/usr/local DESTDIR="$root/opt/ordeal" &&
-        ldd "$ordeal" "$ordeal-datafs" "$ordeal-replica" | awk '/=> \// { print $3 }' | sort -u |
+        LD_LIBRARY_PATH=/usr/lib/x86_64-linux-gnu ldd "$ordeal" "$ordeal-datafs" "$ordeal-replica" |
+        awk '/=> \// { print $3 }' | sort -u |
         while read -r library; do
             [ -e "$root$library" ] || cp "$library" "$root$library" || exit
         done && cp -R "$image" "$root/opt/image" &&
