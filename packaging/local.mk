@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # 'make tarball' and 'make container': Ordeal for local nodes, ready to run.
-EXTRA_DIST += %D%/dnf-packages
+EXTRA_DIST += %D%/dnf-packages %D%/install-gcc
 
 # The commit is in one object of one program, and replaces base/host/version.c there.
 EXTRA_DIST += %D%/commit %D%/find-commit .gitattributes

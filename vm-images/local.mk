@@ -36,9 +36,10 @@ pkglibexec_PROGRAMS += %D%/ordeal-init %D%/ordeal-svc %D%/ordeal-node \
 %C%_ordeal_svc_LDFLAGS = $(GUEST_LINK)
 
 # What runs in guests, for those of another architecture than this host's, by
-# Debian's cross compilers: 'make guests-arm64' (vm-images/README.md).
-GUEST_CC_amd64 = x86_64-linux-gnu-gcc
-GUEST_CC_arm64 = aarch64-linux-gnu-gcc
+# Clang: 'make guests-arm64' (vm-images/README.md).  Debian's cross GCC is too
+# old for C23, and only supplies the linker and the libraries.
+GUEST_CC_amd64 = clang-22 --target=x86_64-linux-gnu
+GUEST_CC_arm64 = clang-22 --target=aarch64-linux-gnu
 GUESTS_AMD64 = %D%/amd64/ordeal-init %D%/amd64/ordeal-svc \
 	%D%/amd64/ordeal-guest %D%/amd64/ordeal-host %D%/amd64/ordeal-harm
 GUESTS_ARM64 = $(GUESTS_AMD64:%D%/amd64/%=%D%/arm64/%)

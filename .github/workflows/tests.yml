@@ -53,10 +53,15 @@ jobs:
         with:
           fetch-depth: 0 # some tests clone the checkout
           persist-credentials: false
-      # Tests fetch the servers that Debian lacks with it, and would otherwise skip.
+      # It fetches the tools and the servers that Debian lacks.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - name: Install GCC 16 and Node.js 26
+        run: |
+          packaging/install-gcc /usr/local
+          micromamba create -y -q -p /usr/local/lib/node-26 -c conda-forge --override-channels nodejs=26
+          ln -s /usr/local/lib/node-26/bin/node /usr/local/lib/node-26/bin/npm /usr/local/bin
       - name: Run
         run: |
           case $SHARD in

@@ -40,6 +40,18 @@ asks() {
 }
 no_files() { ! find sbin run -type f | grep .; }
 
+# refuses PROGRAM OUTPUT STATUS PART STEP: with that fake, it installs nothing, and names the step.
+refuses() {
+    printf '#!/bin/sh\necho %s\nexit %s\n' "$2" "$3" >"bin/$1" && chmod +x "bin/$1"
+    bootstrap "$4" 2>said
+    rm "bin/$1"
+    grep -F "$5" said && [ ! -e asked ]
+}
+unset CC
+check 'an older GCC is refused at once' refuses gcc '15 __clang_major__' 0 build packaging/install-gcc
+check 'so is an older Clang' refuses gcc '4 21' 0 build packaging/install-gcc
+check 'and an older Node.js, for the linters' refuses node '' 1 fast nodejs=26
+
 check 'build installs what local nodes need' asks build gcc
 check 'and nothing of virtual machines' sh -c '! grep -E "virt|qemu|nbd" asked'
 check 'tarball adds its tool' asks tarball 'gcc patchelf'

@@ -11,7 +11,7 @@
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 
-need root debootstrap git unshare
+need root debootstrap micromamba git unshare
 # shellcheck source=tests/lib/bare-root.sh
 . "$ORDEAL_SRCDIR/tests/lib/bare-root.sh"
 
@@ -19,7 +19,7 @@ need root debootstrap git unshare
 bare() {
     rm -rf "$work/build"
     bare_root "$1" "$work/bare" &&
-        cp -a "$work/bare" "$work/build" &&
+        cp -a "$work/bare" "$work/build" && add_gcc "$work/build" &&
         git clone -q --no-hardlinks "$ORDEAL_SRCDIR" "$work/build/root/ordeal"
 }
 build() {

@@ -12,7 +12,7 @@
 export ORDEAL_GUEST_ARCH=arm64
 need qemu-system-aarch64
 if [ "$(uname -m)" != aarch64 ]; then
-    need aarch64-linux-gnu-gcc qemu-aarch64
+    need clang-22 aarch64-linux-gnu-gcc qemu-aarch64
     check 'the guest programs are built' \
         env MAKEFLAGS= make -s -C "$ORDEAL_BUILDDIR" guests-arm64
 fi

@@ -9,7 +9,7 @@
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 
-need root debootstrap git unshare
+need root debootstrap micromamba git unshare
 # shellcheck source=tests/lib/bare-root.sh
 . "$ORDEAL_SRCDIR/tests/lib/bare-root.sh"
 builder=$work/builder twelve=$work/twelve image=$work/image
@@ -24,9 +24,9 @@ inside() {
 said() { grep -E "$1" "$work/said"; }
 note_verdict() { note "$(grep -E '^passed' "$work/said")"; }
 
-# stage NUMBER: the RUN commands of that stage of the Containerfile.
+# stage NAME: the RUN commands of that stage of the Containerfile.
 stage() {
-    awk -v wanted="$1" '/^FROM / { stage++ } stage == wanted && /^(RUN| )/' \
+    awk -v wanted="$1" '/^FROM / { stage = $4 } stage == wanted && /^(RUN| )/' \
         "$ORDEAL_SRCDIR/packaging/Containerfile" | sed 's/^RUN //'
 }
 
@@ -35,6 +35,7 @@ stage() {
 check 'a minimal Debian 12' bare_root bookworm "$builder"
 cp -a "$builder" "$twelve"
 minimal=$(packages_of "$builder")
+check 'GCC 16 is installed' add_gcc "$builder"
 git clone -q "file://$ORDEAL_SRCDIR" "$builder/src" || bail_out 'git clone'
 readme=$(awk '/^.\/bootstrap build/ { found = 1 } found && /^```/ { exit } found' \
     "$builder/src/README.md")
@@ -50,7 +51,7 @@ check_status 'an image cannot be built' 3 enter "$builder" root /src/build/ordea
 check 'it says how to get there' grep -F './bootstrap image' "$work/err"
 
 ln -s src/build "$builder/build"
-check "the Containerfile's first stage makes the tarball" inside "$builder" root "$(stage 1)"
+check "the Containerfile makes the tarball" inside "$builder" root "$(stage build)"
 tarball=$(echo "$builder"/src/build/ordeal-*.tar.gz)
 unlicensed() {
     for library in "$builder"/opt/ordeal/lib/ordeal/bundled/*; do
@@ -67,7 +68,7 @@ check 'each bundled library has its licence' [ -z "$(unlicensed)" ]
 from_tarball() {
     before=$(packages_of "$2")
     check "$1: the image's packages are installed" \
-        inside "$2" root "$(stage 2); useradd -m tester"
+        inside "$2" root "$(stage image); useradd -m tester"
     added=$(($(packages_of "$2") - before))
     check "$1: they are at most 80 ($added)" [ "$added" -le 80 ]
     check "$1: there is no compiler" test ! -e "$2/usr/bin/cc"

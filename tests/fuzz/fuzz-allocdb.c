@@ -5,7 +5,7 @@
  * whole, for what one ends with may not end before or after; and of a log, what
  * is whole stays whole when its end is lost.
  *
- * With libFuzzer:  clang -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
+ * With libFuzzer: clang-22 -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
  * As a test:       mutates messages of its own, from a fixed seed, for
  *                  ORDEAL_FUZZ_SECONDS (default 2).
  */

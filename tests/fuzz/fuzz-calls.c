@@ -3,7 +3,7 @@
  * Whatever a call to the downstream service holds, its fields are bounded UTF-8
  * and its response is JSON. A job is found at each kind of place.
  *
- * With libFuzzer:  clang -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
+ * With libFuzzer: clang-22 -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
  * As a test:       the cases below and their mutations, from a seed.
  */
 #include "config.h"

@@ -5,7 +5,7 @@
  * within it, and a flip with its checksum fixed touches the payload by one bit
  * and the checksum only. Connection tracking forges only well-formed segments.
  *
- * With libFuzzer:  clang -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
+ * With libFuzzer: clang-22 -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
  * As a test:       mutates frames of its own, from a fixed seed, for
  *                  ORDEAL_FUZZ_SECONDS (default 2).
  */

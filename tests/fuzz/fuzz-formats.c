@@ -8,7 +8,7 @@
  *
  * The first byte of an input chooses the format, the rest is the file.
  *
- * With libFuzzer:  clang -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
+ * With libFuzzer: clang-22 -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
  * As a test:       mutates seeds of its own, from a fixed seed, for
  *                  ORDEAL_FUZZ_SECONDS (default 5).
  */

@@ -7,7 +7,7 @@
  * A mutated file fails its checksums, so that only the outer shell would be
  * tried: inputs that begin with a byte of FUZZ_REPAIR get theirs repaired.
  *
- * With libFuzzer:  clang -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
+ * With libFuzzer: clang-22 -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
  * As a test:       mutates files it writes itself, from a fixed seed, for
  *                  ORDEAL_FUZZ_SECONDS (default 5).
  */

@@ -4,7 +4,7 @@
  * split, and keeps the limit of the body. A well-formed response gives its body
  * back, and no proper prefix of it is taken as complete.
  *
- * With libFuzzer:  clang -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
+ * With libFuzzer: clang-22 -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
  * As a test:       responses of its own and their mutations, from a fixed seed.
  */
 #include "config.h"

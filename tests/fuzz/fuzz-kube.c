@@ -8,7 +8,7 @@
  *
  * The first byte of an input chooses the parser, the rest is what it reads.
  *
- * With libFuzzer:  clang -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
+ * With libFuzzer: clang-22 -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
  * As a test:       mutates seeds of its own, from a fixed seed, for
  *                  ORDEAL_FUZZ_SECONDS (default 3).
  */

@@ -9,7 +9,7 @@
  *   'S'  a snapshot image, checksum made good: an error, or an engine whose
  *        state saves and loads to the same digest
  *
- * With libFuzzer:  clang -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
+ * With libFuzzer: clang-22 -fsanitize=fuzzer,address,undefined -DFUZZ_LIBFUZZER
  * As a test:       mutates inputs it makes itself, from a fixed seed, for
  *                  ORDEAL_FUZZ_SECONDS (default 3).
  */

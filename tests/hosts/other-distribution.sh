@@ -7,7 +7,7 @@
 #   other-distribution.sh [TEST...]     these instead of the tier check
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-need root debootstrap git unshare
+need root debootstrap micromamba git unshare
 # shellcheck source=tests/lib/bare-root.sh
 . "$ORDEAL_SRCDIR/tests/lib/bare-root.sh"
 root=$work/root
@@ -28,7 +28,7 @@ imitate() {
         echo "127.0.0.1 localhost $(hostname)" >/etc/hosts
         useradd -m -d /srv/tester tester
         echo "tester ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/tester' sh "$packages" &&
-        use_uutils "$root" &&
+        use_uutils "$root" && add_gcc "$root" &&
         git clone -q --depth 1 "file://$ORDEAL_SRCDIR" "$root/srv/tester/ordeal" &&
         enter "$root" root chown -R tester: /srv/tester
 }

@@ -13,6 +13,11 @@ bare_root() {
     fi
 }
 
+# add_gcc TREE: GCC 16, which Debian 12 and 13 lack.
+add_gcc() {
+    CONDA_PKGS_DIRS=$work/packages "$ORDEAL_SRCDIR/packaging/install-gcc" "$1/usr/local"
+}
+
 # use_uutils TREE: its package rust-coreutils replaces GNU's programs, as on Ubuntu.
 use_uutils() {
     for program in "$1"/usr/lib/cargo/bin/coreutils/*; do
