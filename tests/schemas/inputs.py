@@ -282,7 +282,9 @@ def check_scenario_keys() -> None:
         return set(re.findall(r'scenario_take\w*\(&?r,\s*"(\w+)"', "".join(bodies)))
 
     sizes = in_source("harness/nodes/provider/provider.h", r"#define NODE_SIZE_KEYS")
-    check("scenario", lambda more: scenario(**more), taken=taken_by("read", r"take_\w+") | sizes)
+    paced = in_source("harness/scenario/scenario.h", r"#define SCENARIO_PACED_KEY \S+")
+    check("scenario", lambda more: scenario(**more),
+          taken=taken_by("read", r"take_\w+") | sizes | paced)
     check("evidence", lambda more: scenario(evidence=more), taken=taken_by("read_evidence"))
     check("links", lambda more: scenario(links=more), taken=taken_by("read_links"))
     parameters = {key for path in glob.glob("workloads/**/*.[ch]", root_dir=SOURCE, recursive=True)
