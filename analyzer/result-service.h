@@ -12,6 +12,10 @@
 
 #define RESULT_OUTAGES_MAX 10
 
+/* The key of system.yaml that limits outages, and the checker of its findings.
+ */
+#define OUTAGE_LIMIT "max_outage"
+
 /* The class of an outage that began under faults of several classes. */
 #define SERVICE_CLASS_COMBINED "combined"
 

@@ -116,10 +116,14 @@ run_shorten_path(const struct run *r, const char *path)
 static bool
 run_is_in_doubt(const struct run *r)
 {
+    const struct trial_verdict *v = &r->trial->verdict;
     bool doubt = false;
 
     FOR_EACH (entry, trial_result(r->trial)->checkers)
         doubt |= entry->infra && entry->stalls.count > 0;
+    for (size_t i = 0; i < v->reason_count; i++)
+        doubt |= v->reasons[i].status == STATUS_INFRA &&
+                 string_is(v->reasons[i].name, OUTAGE_LIMIT);
     return doubt;
 }
 

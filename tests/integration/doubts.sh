@@ -74,6 +74,16 @@ part_repeat() {
     check 'before its second run' statuses_are repeat/repeats/*/ledger.jsonl infra violation passed
 }
 
-[ $# != 0 ] || set -- run gate repeat
+part_outage() {
+    cp -R kv limited
+    sed -i 's/> 3:/> 300:/' limited/server.py
+    sed -i 's/^recovery_s: .*/max_outage: 2s/' limited/system.yaml
+    sed 's|\./kv|./limited|' calm.yaml >limited.yaml
+    check_status 'the stall leaves an outage above the limit in doubt' 3 stalled outage run ./limited.yaml
+    next=$(sed -n 's/^next  *//p' out)
+    check 'the next command repeats that run' test "${next##*/}" = repro.sh
+}
+
+[ $# != 0 ] || set -- run gate repeat outage
 for part; do "part_$part"; done
 done_testing

@@ -104,6 +104,15 @@ def test_a_starved_host_explains_only_an_exceeded_limit(w: World) -> None:
     assert [row["status"] for row in state["rows"]] == ["infra", "passed"]
 
 
+def test_a_doubt_about_the_limit_is_repeated_without_a_pause(w: World) -> None:
+    w.suite(scenario("a", "kill"))
+    w.append("kv/system.yaml", "max_outage: {crash: 8s}\n")
+    gate(w, INFRA, failover_ms=20_000, starved_outages=1)
+    doubt, *repeats = w.trials()
+    assert [one["seed"] for one in repeats] == [doubt["seed"]] * 2, repeats
+    assert {fault["fault"] for one in repeats for fault in one["faults"]} == {"kill"}
+
+
 def test_a_starved_retest_shows_no_fix(w: World) -> None:
     suite(w)
     w.append("kv/system.yaml", "max_outage: {crash: 8s}\n")

@@ -91,22 +91,46 @@ outages_add_reason(struct ledger_trial *t, enum run_status status,
 }
 
 static void
-outages_add_finding(struct ledger_trial *t, const char *class, const char *text,
-                    int64_t time_ns, struct arena *a)
+outages_append(struct ledger_trial *t, struct ledger_finding f, struct arena *a)
 {
     struct ledger_finding *grown =
         arena_alloc(a, (t->finding_count + 1) * sizeof(*grown));
 
     memcpy(grown, t->findings, t->finding_count * sizeof(*grown));
-    grown[t->finding_count++] = (struct ledger_finding){
-        .signature = arena_printf(a, OUTAGE_LIMIT ": %s", class),
-        .checker = OUTAGE_LIMIT,
-        .anomaly = "slow failover",
-        .setting = OUTAGE_LIMIT,
-        .text = text,
-        .time_ns = time_ns};
+    grown[t->finding_count++] = f;
     t->findings = grown;
+}
+
+static void
+outages_add_finding(struct ledger_trial *t, const char *class, const char *text,
+                    int64_t time_ns, struct arena *a)
+{
+    outages_append(t,
+                   (struct ledger_finding){
+                       .signature = arena_printf(a, OUTAGE_LIMIT ": %s", class),
+                       .checker = OUTAGE_LIMIT,
+                       .anomaly = "slow failover",
+                       .setting = OUTAGE_LIMIT,
+                       .text = text,
+                       .time_ns = time_ns},
+                   a);
     t->status = STATUS_VIOLATION;
+}
+
+/* Its repeats get no planned pause, which would cut the outage short. */
+static void
+outages_add_doubt(struct ledger_trial *t, const char *outage, struct arena *a)
+{
+    const char *text =
+        arena_printf(a, "the host was starved, which can explain: %s", outage);
+
+    outages_add_reason(t, STATUS_INFRA, text, a);
+    outages_append(t,
+                   (struct ledger_finding){.signature = OUTAGE_LIMIT,
+                                           .checker = OUTAGE_LIMIT,
+                                           .text = text,
+                                           .excused = true},
+                   a);
 }
 
 /* Returns the part of an outage that was the system's own time. Older bundles
@@ -224,13 +248,8 @@ outages_read(struct ledger_trial *t, const struct workload_result *r,
         if (text != NULL)
             excused = text;
     }
-    /* The trial has no verdict, as after any finding that the host explains. */
     if (excused != NULL && t->finding_count == 0)
-        outages_add_reason(
-            t, STATUS_INFRA,
-            arena_printf(a, "the host was starved, which can explain: %s",
-                         excused),
-            a);
+        outages_add_doubt(t, excused, a);
 }
 
 struct report_reason
@@ -243,7 +262,8 @@ outages_check_limit(const json_t *system, const char *bundle,
         return (struct report_reason){.status = STATUS_PASSED};
     ledger_trial_read(&t, manifest, a);
     for (size_t i = 0; i < t.finding_count; i++)
-        if (string_is(t.findings[i].checker, OUTAGE_LIMIT))
+        if (string_is(t.findings[i].checker, OUTAGE_LIMIT) &&
+            !t.findings[i].excused)
             return (struct report_reason){STATUS_VIOLATION, t.findings[i].text,
                                           CAUSE_CHECKER, OUTAGE_LIMIT};
     for (size_t i = 0; i < t.reason_count; i++)

@@ -3,7 +3,7 @@
  * The time without service of a gate's rows: its sum by class of faults, the
  * declared limit, and its rise against earlier nights. An outage that a starved
  * host may explain is listed, and decides nothing: above the limit it leaves
- * its trial without a verdict, and a limit that met only such outages is not
+ * its trial in doubt (doubts.h), and a limit that met only such outages is not
  * tested.
  *
  * An outage above the limit is a finding of its trial, so it can be known, is
@@ -26,11 +26,9 @@
 #ifndef ORDEAL_HARNESS_LEDGER_OUTAGES_H
 #define ORDEAL_HARNESS_LEDGER_OUTAGES_H
 
+#include "analyzer/result-service.h"
 #include "artifacts/outage-table.h"
 #include "harness/suites/ledger/known.h"
-
-/* The key of system.yaml, and the checker of its findings. */
-#define OUTAGE_LIMIT "max_outage"
 
 /* A case is compared with its last nights, if it has enough. */
 #define OUTAGE_NIGHTS_MIN 3
