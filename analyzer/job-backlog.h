@@ -8,11 +8,14 @@
 #ifndef ORDEAL_ANALYZER_JOB_BACKLOG_H
 #define ORDEAL_ANALYZER_JOB_BACKLOG_H
 
+#include "base/clock.h"
 #include "base/collections.h"
 #include "base/error.h"
 
 #define JOB_BACKLOG_NOTE "backlog"
 #define JOB_BACKLOG_NAMES_MAX 200
+/* The longest lease or interval of ticks for which a run waits. */
+#define JOB_BACKLOG_WAIT_MAX_NS (120 * NS_PER_S)
 
 struct job_backlog {
     bool applies;         /* the history has jobs or a schedule */

@@ -171,13 +171,20 @@ struct nemesis {
     int64_t restarting_since_ns;
     int64_t restarting_due_ns; /* when the fault of that restart was due */
     bool has_stepped;          /* a node has changed its release */
-    int64_t recovering_ns;     /* since when the plan waits for service, or 0 */
-    int64_t served_for_ns;     /* the due time of a fault that need not wait */
-    int64_t look_ns;           /* the next look at the service is not earlier */
-    uint64_t calm_changes;     /* 'changes' when the current gap began */
-    int64_t calm_look_ns;      /* the next look at that gap's evidence */
-    node_set returned;         /* from the latest outage */
-    node_set suspect;          /* durable state broken, not proven whole */
+    /* options.lost_ns() in the last turn, and before the restart that began at
+     * 'lost_since_ns'. */
+    int64_t lost_ns, lost_before_ns, lost_since_ns;
+    int64_t heal_due_ns;        /* of the last fault, by the plan */
+    int64_t healed_ns;          /* when that heal was proven */
+    atomic_bool awaits_workers; /* triggers on requests do not listen */
+    int64_t workers_look_ns;    /* the next look at them */
+    bool recovering;            /* the plan waits for service */
+    int64_t served_for_ns;      /* the due time of a fault that need not wait */
+    int64_t look_ns;       /* the next look at the service is not earlier */
+    uint64_t calm_changes; /* 'changes' when the current gap began */
+    int64_t calm_look_ns;  /* the next look at that gap's evidence */
+    node_set returned;     /* from the latest outage */
+    node_set suspect;      /* durable state broken, not proven whole */
     uint64_t floor[NODE_COUNT_MAX]; /* of a suspect: proven at this commit */
     node_set healed;                /* suspects whose fault is healed */
     /* By hand: entries and undo records of all, by id - 1. */
@@ -226,6 +233,8 @@ void nemesis_sweep(struct nemesis *n);
 /* Postpones the plan during a slow restart, and advances it on evidence.
  * Returns when to look again. */
 int64_t nemesis_pace(struct nemesis *n);
+/* Notes that a fault's heal begins. */
+void nemesis_pace_heal(struct nemesis *n, const struct nemesis_active *a);
 /* Notes how long the heal took that is now proven. */
 void nemesis_pace_measure(struct nemesis *n, const struct nemesis_active *a);
 

@@ -6,9 +6,12 @@
  * A control that began after that restart was due, such as a silence, gets its
  * whole duration afterwards.
  *
- * A fault also waits for a long stall that has outlasted an earlier fault,
- * until the clients are served again or the recovery time is over. Otherwise
- * nobody could tell a stuck system from one whose recovery each fault restarts.
+ * A fault also waits for a stall that the last one has left behind, until the
+ * clients are served and the workers call again, or the recovery time is over.
+ * Otherwise it could revive a stuck system, or restart a slow recovery. Only a
+ * fault that is planned to follow a heal at once does not wait.
+ * A trigger cannot wait once it has fired. In a system with workers, those on
+ * requests therefore do not listen from each heal until the stall is over.
  * After a step of an upgrade it waits for any stall, as an operator would: the
  * next step would replace the broken node.
  *
@@ -19,7 +22,8 @@
  *
  * Failure modes: after a restart that exceeds the system's recovery time, the
  * plan waits for none. The checkers decide about that node. A VM also gets
- * the time that its provider allows for a boot.
+ * the time that its provider allows for a boot. The time that a busy host
+ * withholds extends each wait.
  */
 #include "config.h"
 
@@ -33,6 +37,8 @@
 
 #define PACE_SERVE_NS (2 * NS_PER_S)
 #define PACE_POLL_NS (200 * NS_PER_MS)
+/* A shorter gap has no room for requests, and then for a look at them. */
+#define PACE_GAP_MIN_NS (2 * PACE_POLL_NS)
 /* A look at the service reads the whole history. Routine ones get at most this
  * part of the time. */
 #define PACE_LOOK_PARTS 20
@@ -62,9 +68,30 @@ pace_note_duration(struct nemesis *n, int64_t took_ns)
     pthread_mutex_unlock(&n->lock);
 }
 
+static bool
+pace_awaits_service(const struct nemesis *n)
+{
+    return n->start_ns != NEMESIS_NOT_OPEN_NS &&
+           n->options.is_recovering != NULL &&
+           n->options.await_restarts_ns != 0;
+}
+
+void
+nemesis_pace_heal(struct nemesis *n, const struct nemesis_active *a)
+{
+    if (n->options.has_workers && pace_awaits_service(n) &&
+        !a->entry->ops->control && nemesis_listens(n, &trigger_source_event) &&
+        nemesis_triggers_wait(n))
+        atomic_store(&n->awaits_workers, true);
+}
+
 void
 nemesis_pace_measure(struct nemesis *n, const struct nemesis_active *a)
 {
+    if (!a->entry->ops->control) {
+        n->heal_due_ns = MIN(a->heal_ns, a->start_ns + a->entry->duration_ns);
+        n->healed_ns = nemesis_now_ns(n);
+    }
     if (!pace_is_restart(a))
         return;
     pace_note_duration(n, nemesis_now_ns(n) - a->heal_ns);
@@ -179,15 +206,8 @@ pace_holds_control(const struct nemesis *n, const struct nemesis_active *a)
 }
 
 static void
-pace_postpone(struct nemesis *n)
+pace_delay(struct nemesis *n, int64_t delay_ns)
 {
-    int64_t now_ns = nemesis_now_ns(n);
-    int64_t delay_ns =
-        MAX(now_ns + PACE_SERVE_NS - pace_next_fault_ns(n, now_ns), 0);
-
-    for (unsigned i = 0; i < n->active_count; i++)
-        if (pace_holds_control(n, n->active[i]))
-            delay_ns = MAX(delay_ns, now_ns - n->active[i]->start_ns);
     for (unsigned i = 0; i < n->active_count; i++) {
         if (!pace_holds_control(n, n->active[i]))
             continue;
@@ -203,6 +223,20 @@ pace_postpone(struct nemesis *n)
     pthread_mutex_unlock(&n->lock);
 }
 
+/* Moves the plan back, so that its next fault is at least 'ahead_ns' away. */
+static void
+pace_postpone(struct nemesis *n, int64_t ahead_ns)
+{
+    int64_t now_ns = nemesis_now_ns(n);
+    int64_t delay_ns =
+        MAX(now_ns + ahead_ns - pace_next_fault_ns(n, now_ns), 0);
+
+    for (unsigned i = 0; i < n->active_count; i++)
+        if (pace_holds_control(n, n->active[i]))
+            delay_ns = MAX(delay_ns, now_ns - n->active[i]->start_ns);
+    pace_delay(n, delay_ns);
+}
+
 /* Returns the most starts that the heal of an active fault may need. */
 static int64_t
 pace_count_starts(const struct nemesis *n)
@@ -215,13 +249,27 @@ pace_count_starts(const struct nemesis *n)
     return 1 + crashes;
 }
 
+/* Returns the time that the host has withheld during the current restart. */
+static int64_t
+pace_follow_host(struct nemesis *n)
+{
+    if (n->lost_since_ns != n->restarting_since_ns) {
+        n->lost_since_ns = n->restarting_since_ns;
+        n->lost_before_ns = n->lost_ns;
+    }
+    if (n->options.lost_ns != NULL)
+        n->lost_ns = n->options.lost_ns(n->options.recovering_ctx);
+    return MIN(MAX(n->lost_ns - n->lost_before_ns, 0), n->options.extension_ns);
+}
+
 static int64_t
 pace_await_restart(struct nemesis *n)
 {
     bool healing = pace_follow_faults(n);
-    int64_t since_ns, took_ns;
+    int64_t since_ns, took_ns, lost_ns;
 
     pace_follow_operator(n);
+    lost_ns = pace_follow_host(n);
     since_ns = n->restarting_since_ns;
     if (!n->parallel || n->start_ns == NEMESIS_NOT_OPEN_NS ||
         (!healing && n->restarting == 0))
@@ -236,40 +284,61 @@ pace_await_restart(struct nemesis *n)
     }
     pace_note_duration(n, took_ns);
     if (n->options.await_restarts_ns == 0 ||
-        took_ns > n->options.await_restarts_ns * pace_count_starts(n) +
-                      (n->restarting_machine ? boot_timeout_ns(&n->world) : 0))
+        took_ns - lost_ns >
+            n->options.await_restarts_ns * pace_count_starts(n) +
+                (n->restarting_machine ? boot_timeout_ns(&n->world) : 0))
         n->options.await_restarts_ns = 0;
     else
-        pace_postpone(n);
+        pace_postpone(n, PACE_SERVE_NS);
     return nemesis_now_ns(n) + PACE_POLL_NS;
 }
 
-/* A routine look must not delay a fault that closely follows a heal. */
 static bool
-pace_is_recovering(struct nemesis *n, int64_t now_ns, int64_t next_ns)
+pace_is_recovering(struct nemesis *n)
 {
+    int64_t began_ns = nemesis_now_ns(n);
     bool at_once = n->has_stepped, recovering;
 
-    if (!at_once && n->recovering_ns == 0 &&
-        (now_ns < n->look_ns || next_ns - now_ns < PACE_POLL_NS / 2))
-        return false;
     pthread_mutex_unlock(&n->state);
     recovering = n->options.is_recovering(n->options.recovering_ctx, at_once);
     pthread_mutex_lock(&n->state);
-    n->look_ns = now_ns + PACE_LOOK_PARTS * (nemesis_now_ns(n) - now_ns);
+    n->look_ns = began_ns + PACE_LOOK_PARTS * (nemesis_now_ns(n) - began_ns);
     return recovering;
 }
 
-/* Starvation extends the recovery time, to at most twice its length. After a
- * wait in vain, the plan waits no more. */
+/* No stall shows while another fault is active. */
+static int64_t
+pace_await_workers(struct nemesis *n)
+{
+    int64_t now_ns = nemesis_now_ns(n), due_ns;
+    bool calm = pace_awaits_service(n);
+
+    if (!atomic_load(&n->awaits_workers))
+        return INT64_MAX;
+    for (unsigned i = 0; i < n->active_count; i++) {
+        if (!n->active[i]->gone && n->active[i]->heal_ns != 0)
+            return INT64_MAX;
+        calm &= n->active[i]->gone;
+    }
+    due_ns = MAX(n->healed_ns + PACE_POLL_NS, n->workers_look_ns);
+    if (calm && now_ns < due_ns)
+        return due_ns;
+    if (!calm || !pace_is_recovering(n)) {
+        atomic_store(&n->awaits_workers, false);
+        return INT64_MAX;
+    }
+    n->workers_look_ns = MIN(MAX(n->look_ns, nemesis_now_ns(n) + PACE_POLL_NS),
+                             nemesis_now_ns(n) + PACE_SERVE_NS);
+    pace_delay(n, n->workers_look_ns - now_ns);
+    return n->workers_look_ns;
+}
+
 static int64_t
 pace_await_service(struct nemesis *n)
 {
-    int64_t now_ns = nemesis_now_ns(n), next_ns, waited_ns;
-    bool recovering;
+    int64_t now_ns = nemesis_now_ns(n), next_ns;
 
-    if (n->start_ns == NEMESIS_NOT_OPEN_NS ||
-        n->options.is_recovering == NULL || n->options.await_restarts_ns == 0)
+    if (!pace_awaits_service(n))
         return INT64_MAX;
     for (unsigned i = 0; i < n->active_count; i++)
         if (!n->active[i]->gone)
@@ -279,17 +348,19 @@ pace_await_service(struct nemesis *n)
         return INT64_MAX;
     if (now_ns < next_ns - PACE_POLL_NS)
         return next_ns - PACE_POLL_NS;
-    recovering = pace_is_recovering(n, now_ns, next_ns);
-    n->recovering_ns = n->recovering_ns ?: now_ns;
-    waited_ns = now_ns - n->recovering_ns;
-    if (recovering &&
-        waited_ns < 2 * (n->options.await_restarts_ns + PACE_SERVE_NS)) {
-        pace_postpone(n);
+    if (n->has_stepped || n->recovering ||
+        (now_ns >= n->look_ns && next_ns - n->heal_due_ns >= PACE_GAP_MIN_NS)) {
+        /* A late heal has used up the gap. */
+        if (now_ns < n->healed_ns + PACE_POLL_NS) {
+            pace_postpone(n, n->healed_ns + PACE_GAP_MIN_NS - now_ns);
+            return n->healed_ns + PACE_POLL_NS;
+        }
+        n->recovering = pace_is_recovering(n);
+    }
+    if (n->recovering) {
+        pace_postpone(n, PACE_SERVE_NS);
         return nemesis_now_ns(n) + PACE_SERVE_NS - PACE_POLL_NS;
     }
-    if (waited_ns > n->options.await_restarts_ns)
-        n->options.is_recovering = NULL;
-    n->recovering_ns = 0;
     n->served_for_ns = next_ns;
     return INT64_MAX;
 }
@@ -361,5 +432,6 @@ nemesis_pace(struct nemesis *n)
     int64_t next_ns = pace_await_restart(n);
 
     next_ns = nemesis_min(next_ns, pace_advance(n));
+    next_ns = nemesis_min(next_ns, pace_await_workers(n));
     return nemesis_min(next_ns, pace_await_service(n));
 }

@@ -388,6 +388,7 @@ step_heal(struct nemesis *n, struct nemesis_active *a)
 
     if (a->heal_ns == 0) {
         a->heal_ns = nemesis_now_ns(n);
+        nemesis_pace_heal(n, a);
         nemesis_wake(n);
     }
     if (!step_heal_and_prove(n, a)) {

@@ -230,13 +230,17 @@ triggers_is_open(const struct nemesis *n, const struct nemesis_trigger *t,
                n->options.plan->entries[t->entries[0]].until_ns;
 }
 
-/* Whether its time has come. */
+/* Whether its time has come. One that begins with a request is meant for a
+ * system that serves, so it also waits for the workers. */
 static bool
 triggers_has_begun(const struct nemesis *n, const struct nemesis_trigger *t,
                    int64_t now_ns)
 {
     const struct plan_entry *e = &n->options.plan->entries[t->entries[0]];
 
+    if (atomic_load(&n->awaits_workers) &&
+        t->cursor.chain->trigger.links[0].source == &trigger_source_event)
+        return false;
     return now_ns - n->start_ns >= e->at_ns || t->cursor.chain->first_start;
 }
 

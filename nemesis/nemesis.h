@@ -64,11 +64,16 @@ struct nemesis_options {
      * after a step of an upgrade. It is called without a lock. NULL: it does
      * not wait. */
     bool (*is_recovering)(void *ctx, bool at_once);
+    bool has_workers; /* a client's response does not show that all is back */
+    /* Returns the time that the host has withheld from the system so far. It
+     * extends the wait for a restart, by up to 'extension_ns'. NULL: none. */
+    int64_t (*lost_ns)(void *ctx);
+    int64_t extension_ns;
     /* The rest of the plan moves forward once this is true after a fault.
      * 'first' is set in the first call after each heal. It is called without a
      * lock. NULL: the plan keeps its gaps. */
     bool (*has_evidence)(void *ctx, bool first);
-    void *recovering_ctx; /* of both */
+    void *recovering_ctx; /* of all three */
     const json_t
         *skipped_points; /* names or operations of crash points; or NULL */
     /* What came of a fault of the plan, for people, as soon as that is known:

@@ -5,6 +5,7 @@
 #include <fnmatch.h>
 #include <math.h>
 
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/errors.h"
 #include "analyzer/table/service.h"
 #include "base/collections.h"
@@ -123,6 +124,24 @@ stalls_wider_ns(const struct service_timeline *s,
     return ns;
 }
 
+/* Measures what no wider lane explains. Workers and ticks have no lane. */
+static struct service_stall
+stalls_measure_own(const struct service_timeline *s,
+                   const struct service_lane *lane,
+                   const struct service_gap *span)
+{
+    struct service_stall one = {.proven_ns = service_gap_ns(span)};
+
+    if (lane == NULL)
+        return one;
+    one = service_measure(s, lane, span);
+    one.proven_ns -= stalls_wider_ns(
+        s, lane,
+        (struct service_gap){.from_ns = span->from_ns,
+                             .to_ns = span->from_ns + one.proven_ns});
+    return one;
+}
+
 static void
 stalls_add(struct service_sum *sum, struct service_stall one, bool explained)
 {
@@ -151,23 +170,63 @@ service_add_up(const struct service_timeline *s,
          i < calm->count && calm->items[i].from_ns < gap->to_ns; i++) {
         const struct service_gap *period = &calm->items[i];
         struct service_gap span = service_overlap(gap, period);
-        struct service_stall one = {.proven_ns = service_gap_ns(&span)};
 
-        if (lane != NULL) {
-            one = service_measure(s, lane, &span);
-            one.proven_ns -= stalls_wider_ns(
-                s, lane,
-                (struct service_gap){.from_ns = span.from_ns,
-                                     .to_ns = span.from_ns + one.proven_ns});
-        }
         stalls_add(
-            &sum, one,
+            &sum, stalls_measure_own(s, lane, &span),
             period == last || period->at_work ||
                 (last != NULL && string_is(period->after, last->after) &&
                  span.to_ns - period->from_ns <= gap->to_ns - last->from_ns));
         sum.lost_ns += service_lost_ns(s, &span);
     }
     return sum;
+}
+
+int64_t
+service_usual_recovery_ns(const struct service_timeline *s,
+                          const struct service_gaps *gaps)
+{
+    int64_t ns = reach_rules[REACH_CONNECTIONS].after_ns;
+
+    for (size_t i = 0; i < gaps->count; i++) {
+        const struct service_gap *gap = &gaps->items[i];
+        const struct service_gap *calm = service_gap_at(&s->calm, gap->to_ns);
+
+        if (gap->ended && calm != NULL)
+            ns = MAX(ns, gap->to_ns - MAX(gap->from_ns, calm->from_ns));
+    }
+    return ns;
+}
+
+struct service_revival
+service_find_revival(const struct service_timeline *s,
+                     const struct service_lane *lane,
+                     const struct service_gap *gap, int64_t usual_ns)
+{
+    const struct disturbance *restart;
+
+    if (!gap->ended || service_gap_ns(gap) <= usual_ns)
+        return (struct service_revival){0};
+    restart =
+        DISTURBANCE_LAST(s->table, REACH_ONSET, .traits = FAULT_MAY_LOSE_MEMORY,
+                         .to = moment_at((double)gap->to_ns));
+    for (size_t i = service_gaps_after(&s->calm, gap->from_ns);
+         restart != NULL && i < s->calm.count &&
+         s->calm.items[i].to_ns <= restart->fault->begun.time_ns;
+         i++) {
+        const struct service_gap *calm = &s->calm.items[i];
+        struct service_gap span = service_overlap(gap, calm);
+        struct service_stall stall;
+
+        if (calm->at_work || calm->from_ns == s->from_ns ||
+            span.from_ns - calm->from_ns >
+                reach_rules[REACH_CONNECTIONS].after_ns)
+            continue;
+        stall = stalls_measure_own(s, lane, &span);
+        if (stall.proven_ns - service_lost_ns(s, &span) > usual_ns &&
+            (lane == NULL || service_is_significant(lane, stall.unserved)))
+            return (struct service_revival){restart->fault, span};
+    }
+    return (struct service_revival){0};
 }
 
 /* The share of successes that a failure follows is the chance of a failure, if

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "analyzer/job-backlog.h"
 #include "analyzer/service-watch.h"
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/jobs.h"
 #include "analyzer/table/outline.h"
 #include "analyzer/table/service.h"
 
 /* A lane without requests for so long cannot show that it serves. */
 #define WATCH_SILENCE_NS (5 * NS_PER_S)
-/* The stalls of a gap are long once they add up to this part of the recovery
- * time, which is the usual interval of faults. */
-#define WATCH_LONG_PARTS 6
 /* So many writes since the last call have left some jobs to wait. */
 #define WATCH_WRITES_MIN 5
 
@@ -59,103 +58,134 @@ watch_find_gap(const struct service_timeline *s,
                : gap;
 }
 
-static bool
-watch_is_long(const struct service_timeline *s, const struct service_lane *lane,
-              const struct service_gap *gap, int64_t usual_ns)
+static int64_t
+watch_lost_ns(const struct service_timeline *s, const struct service_gap *span)
 {
-    int64_t least_ns = usual_ns + s->recovery_ns / WATCH_LONG_PARTS;
-    struct service_sum sum = service_add_up(s, lane, gap, least_ns);
-
-    return sum.stalls > 1 && sum.all.proven_ns > least_ns &&
-           (lane == NULL || service_is_significant(lane, sum.all.unserved));
+    return MIN(service_lost_ns(s, span), SERVICE_EXTENSION_NS);
 }
 
 static bool
-watch_has_backlog(const struct service_timeline *s)
+watch_has_stalled(const struct service_timeline *s,
+                  const struct service_lane *lane,
+                  const struct service_gap *gap)
+{
+    for (size_t i = service_gaps_after(&s->calm, gap->from_ns);
+         i < s->calm.count; i++) {
+        struct service_gap span = service_overlap(gap, &s->calm.items[i]);
+        struct service_stall stall = service_measure(s, lane, &span);
+
+        if (stall.proven_ns - watch_lost_ns(s, &span) >
+                s->longest_recovery_ns &&
+            service_is_significant(lane, stall.unserved))
+            return true;
+    }
+    return false;
+}
+
+/* Writes that still wait since the fault have had no time to fail. A thin load
+ * may never prove a stall, so it gets twice the recovery time. */
+static bool
+watch_is_recovering(const struct service_timeline *s,
+                    const struct service_lane *lane,
+                    const struct service_gap *gap, bool at_once)
+{
+    const struct service_gap *calm = service_gap_at(&s->calm, s->to_ns - 1);
+    struct service_gap span;
+    uint32_t unserved;
+    bool outlasts;
+
+    if (calm == NULL)
+        return false;
+    span = service_overlap(gap, calm);
+    unserved = service_measure(s, lane, &span).unserved;
+    outlasts = gap->from_ns < calm->from_ns && calm->from_ns < gap->to_ns;
+    if (unserved == 0)
+        return outlasts && lane->kind == LANE_WRITES &&
+               service_gap_ns(calm) < WATCH_SILENCE_NS;
+    return (at_once || outlasts || service_is_significant(lane, unserved)) &&
+           service_gap_ns(&span) - watch_lost_ns(s, &span) <=
+               2 * s->longest_recovery_ns;
+}
+
+/* Returns whether the workers owe a call. Those that have called since the heal
+ * may only be between two polls. The others may not have got a job yet. */
+static bool
+watch_owes_call(const struct service_timeline *s,
+                const struct service_gap *calm)
 {
     const struct table *t = s->table;
-    uint32_t writes = 0;
+    const struct service_gap *idle = &s->last_backlog;
+    bool called = idle->from_ns >= calm->from_ns;
+    uint32_t least = called ? WATCH_WRITES_MIN : 1, writes = 0;
 
+    if (called ? service_gap_ns(idle) <= s->least_ns
+               : service_gap_ns(calm) < WATCH_SILENCE_NS)
+        return !called;
     for (uint32_t at = s->end;
-         at-- > s->first && writes < WATCH_WRITES_MIN &&
-         service_time(t, t->attempts.invoke[at]) > s->last_backlog.from_ns;)
+         at-- > s->first && writes < least &&
+         service_time(t, t->attempts.invoke[at]) > idle->from_ns;)
         writes +=
             s->requests[at].writes && s->requests[at].reply == REPLY_SERVED;
-    return writes == WATCH_WRITES_MIN;
+    return writes == least;
 }
 
-/* Returns whether calls have long been missing, and may still come in time. A
- * plan cannot wait for a lease that exceeds the recovery time. */
-static bool
-watch_awaits_calls(const struct service_timeline *s,
-                   const struct service_gap *gap, int64_t every_ns)
+/* 'idle' has no calls, which are due at least each 'every_ns'. */
+static enum service_state
+watch_find_idle_state(const struct service_timeline *s,
+                      const struct service_gap *idle,
+                      const struct service_gap *calm, int64_t every_ns)
 {
-    const struct service_gap *calm =
-        service_gap_at(&s->calm_nodes, s->to_ns - 1);
     int64_t lease_ns = service_clamp(s->table->jobs->promises.lease_ns);
+    struct service_gap span = service_overlap(idle, calm);
 
-    return gap->worked && calm != NULL && lease_ns <= s->recovery_ns &&
-           every_ns <= s->recovery_ns &&
-           watch_is_long(s, NULL, gap, every_ns) &&
-           s->to_ns - calm->from_ns - WATCH_SILENCE_NS - lease_ns <=
-               s->longest_recovery_ns + 2 * every_ns;
+    if (!idle->worked || calm->from_ns == s->from_ns ||
+        service_gap_ns(idle) <= 2 * every_ns ||
+        idle->from_ns - calm->from_ns >
+            reach_rules[REACH_CONNECTIONS].after_ns + every_ns)
+        return SERVICE_SERVING;
+    span.to_ns = MIN(span.to_ns, s->to_ns);
+    return service_gap_ns(&span) - watch_lost_ns(s, &span) - WATCH_SILENCE_NS -
+                       (lease_ns <= JOB_BACKLOG_WAIT_MAX_NS ? lease_ns : 0) >
+                   s->longest_recovery_ns + 2 * every_ns
+               ? SERVICE_STALLED
+               : SERVICE_RECOVERING;
 }
 
-static bool
-watch_awaits_jobs(const struct service_timeline *s)
+/* A plan does not wait for a tick whose period exceeds the recovery time. */
+static enum service_state
+watch_find_jobs_state(const struct service_timeline *s)
 {
+    const struct service_gap *calm = service_gap_at(&s->calm, s->to_ns - 1);
+    enum service_state workers = SERVICE_SERVING, ticks = SERVICE_SERVING;
     int64_t every_ns;
 
-    if (s->table->jobs == NULL || s->lane_count == 0)
-        return false;
-    every_ns = MIN(service_clamp(s->table->jobs->promises.every_ns),
-                   SERVICE_TIME_MAX / 2);
-    return (watch_has_backlog(s) &&
-            watch_awaits_calls(s, &s->last_backlog, 0)) ||
-           (every_ns > 0 && watch_awaits_calls(s, &s->last_schedule, every_ns));
+    if (s->table->jobs == NULL || calm == NULL)
+        return SERVICE_SERVING;
+    every_ns = service_clamp(s->table->jobs->promises.every_ns);
+    if (watch_owes_call(s, calm))
+        workers = watch_find_idle_state(s, &s->last_backlog, calm, 0);
+    if (every_ns > 0 && every_ns <= MIN(s->recovery_ns, SERVICE_TIME_MAX / 2))
+        ticks = watch_find_idle_state(s, &s->last_schedule, calm, every_ns);
+    return MAX(workers, ticks);
 }
 
-enum watch_state { WATCH_SERVING, WATCH_RECOVERING, WATCH_STALLED };
-
-static enum watch_state
-watch_find_state(const char *history, bool at_once)
+enum service_state
+service_watch_state(const char *history, bool at_once)
 {
     CLEANUP(table_free_p)
     struct table *t = outline_read(history, false, &(struct error){0});
     CLEANUP(service_timeline_free_p)
     struct service_timeline *s = service_timeline_new(t);
-    bool recovering = false;
+    enum service_state state = watch_find_jobs_state(s);
 
-    for (uint32_t l = 0; l < s->lane_count; l++) {
+    for (uint32_t l = 0; l < s->lane_count && state != SERVICE_STALLED; l++) {
         const struct service_lane *lane = &s->lanes[l];
         const struct service_gap *gap = watch_find_gap(s, lane);
 
-        if (gap == NULL || !(at_once || watch_is_long(s, lane, gap, 0)))
-            continue;
-        for (size_t i = 0; i < s->calm.count; i++) {
-            struct service_gap span = service_overlap(gap, &s->calm.items[i]);
-            struct service_stall stall = service_measure(s, lane, &span);
-
-            if (stall.proven_ns - service_lost_ns(s, &span) >
-                    s->longest_recovery_ns &&
-                service_is_significant(lane, stall.unserved))
-                return WATCH_STALLED;
-            recovering |=
-                stall.unserved > 0 && s->calm.items[i].to_ns >= s->to_ns;
-        }
+        if (gap != NULL && watch_has_stalled(s, lane, gap))
+            state = SERVICE_STALLED;
+        else if (gap != NULL && watch_is_recovering(s, lane, gap, at_once))
+            state = SERVICE_RECOVERING;
     }
-    return recovering || watch_awaits_jobs(s) ? WATCH_RECOVERING
-                                              : WATCH_SERVING;
-}
-
-bool
-service_watch_is_recovering(const char *history, bool at_once)
-{
-    return watch_find_state(history, at_once) == WATCH_RECOVERING;
-}
-
-bool
-service_watch_has_stalled(const char *history)
-{
-    return watch_find_state(history, true) == WATCH_STALLED;
+    return state;
 }

@@ -247,6 +247,25 @@ struct service_sum service_add_up(const struct service_timeline *s,
                                   const struct service_gap *gap,
                                   int64_t least_ns);
 
+/* A stall that lasted from one fault until the next, and a later restart that
+ * may have ended its gap. */
+struct service_revival {
+    const struct fault_record *restart; /* NULL: the gap has no such stall */
+    struct service_gap stall;
+};
+
+/* Returns the longest of these stalls that ended by itself, and at least the
+ * time in which a fault's broken connections fail. */
+int64_t service_usual_recovery_ns(const struct service_timeline *s,
+                                  const struct service_gaps *gaps);
+
+/* The stall must be longer than 'usual_ns'. 'lane' is as for service_add_up().
+ */
+struct service_revival service_find_revival(const struct service_timeline *s,
+                                            const struct service_lane *lane,
+                                            const struct service_gap *gap,
+                                            int64_t usual_ns);
+
 /* Returns whether so many failures in a row are more than the lane's usual ones
  * explain. */
 bool service_is_significant(const struct service_lane *lane, uint32_t failures);

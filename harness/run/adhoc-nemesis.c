@@ -37,8 +37,6 @@
 #define ADHOC_AIMED_SHARE_OF_TWO 4
 #define ADHOC_AIMED_WINDOW_NS_MIN (15 * NS_PER_S)
 #define ADHOC_ROLE_PERIOD_NS_MIN (2 * NS_PER_S)
-/* Each last kill takes so long, after as much time for workers to connect. */
-#define ADHOC_LAST_KILL_NS NS_PER_S
 
 /* The phases without faults have these lengths in a window of so many seconds,
  * and shrink with it. The calm end comes before the reserve for heals. */
@@ -501,43 +499,6 @@ adhoc_standard(const struct adhoc_schedule *s, const struct adhoc *a)
     return whole;
 }
 
-/*
- * A restart revives a worker that the crash of its queue has left hanging, and
- * so hides that. Returns a last phase that kills the roles which others wait
- * for, and spares those others; or NULL. It takes its time from *window_ns.
- */
-static json_t *
-adhoc_last_kills(const struct adhoc_schedule *s, int64_t *window_ns)
-{
-    json_auto_t *kills = NULL;
-    int64_t length_ns = 0;
-    json_t *entry;
-    size_t i;
-
-    json_array_foreach (s->kinds, i, entry)
-        if (kills == NULL && json_get_is(entry, "fault", "kill"))
-            kills = adhoc_filter(
-                s, aimed_at_dependencies(s->system, entry,
-                                         fault_names_class("kill")));
-    json_array_foreach (kills, i, entry) {
-        json_object_set_new(entry, "at",
-                            quantity_of_ns(length_ns + ADHOC_LAST_KILL_NS));
-        json_object_set_new(entry, "duration",
-                            quantity_of_ns(ADHOC_LAST_KILL_NS));
-        json_object_set_new(entry, "optional", json_true());
-        length_ns += 2 * ADHOC_LAST_KILL_NS;
-    }
-    if (length_ns == 0)
-        return NULL;
-    if (*window_ns - length_ns < ADHOC_AIMED_WINDOW_NS_MIN) {
-        adhoc_drop(s, "the last kills of dependencies");
-        return NULL;
-    }
-    *window_ns -= length_ns;
-    return json_pack("{s:o, s:O}", "length", quantity_of_ns(length_ns),
-                     "faults", kills);
-}
-
 static json_t *
 adhoc_load_phase(const char *rate, int64_t length_ns)
 {
@@ -583,7 +544,7 @@ adhoc_default(json_t *root, const struct adhoc_schedule *s,
     int64_t calm_ns =
         adhoc_faultless_ns(s, left_ns, "the calm end", ADHOC_CALM_S);
     int64_t added_ns = burst_ns + calls_ns + calm_ns;
-    json_auto_t *usual = NULL, *last = NULL;
+    json_auto_t *usual = NULL;
     struct adhoc rest = *a;
     json_t *whole, *phases;
 
@@ -598,8 +559,6 @@ adhoc_default(json_t *root, const struct adhoc_schedule *s,
                             quantity_of_ns(a->window_ns + added_ns));
     else
         rest.window_ns -= added_ns;
-    if (calm_ns > 0)
-        last = adhoc_last_kills(s, &rest.window_ns);
     usual = json_array_size(s->kinds) > 0 ? adhoc_standard(s, &rest)
                                           : json_object();
     if (added_ns == 0)
@@ -616,8 +575,6 @@ adhoc_default(json_t *root, const struct adhoc_schedule *s,
     phases = json_object_get(whole, "phases");
     if (burst_ns > 0)
         json_array_insert_new(phases, 0, adhoc_load_phase("burst", burst_ns));
-    if (last != NULL)
-        json_array_append(phases, last);
     if (calm_ns > 0)
         json_array_append_new(phases, adhoc_load_phase("usual", calm_ns));
     return whole;

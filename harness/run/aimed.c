@@ -140,35 +140,6 @@ aimed_at_roles(const struct system *s, const json_t *model, const char *class,
     return entries;
 }
 
-json_t *
-aimed_at_dependencies(const struct system *s, const json_t *model,
-                      const char *class)
-{
-    const struct layout *l = &s->layout;
-    json_t *entries = json_array();
-    node_set needed = 0;
-
-    for (unsigned i = 0; i < l->role_count; i++)
-        if (!l->roles[i].helper)
-            needed |= l->roles[i].after;
-    needed &= layout_targets(l, l->node_count);
-    /* A role waits for more nodes than any role that it waits for. */
-    for (int waits = (int)l->node_count; waits >= 0; waits--)
-        for (unsigned i = 0; i < l->role_count; i++) {
-            const struct role *r = &l->roles[i];
-            json_t *entry;
-
-            if (__builtin_popcountll(r->after) != waits ||
-                (r->nodes & needed) == 0 ||
-                !system_tolerates(&s->parts[i], class))
-                continue;
-            entry = json_deep_copy(model);
-            json_object_set_new(entry, "target", aimed_target(l, r->nodes));
-            json_array_append_new(entries, entry);
-        }
-    return entries;
-}
-
 node_set
 aimed_primary_candidates(const struct system *s)
 {

@@ -31,10 +31,6 @@ json_t *aimed_early_acks(const struct system *s, const char *class);
 json_t *aimed_at_roles(const struct system *s, const json_t *model,
                        const char *class, node_set reached, unsigned most);
 
-/* The same for each role that another waits for, dependents first. */
-json_t *aimed_at_dependencies(const struct system *s, const json_t *model,
-                              const char *class);
-
 /* Returns the nodes of the roles that can name a primary. */
 node_set aimed_primary_candidates(const struct system *s);
 

@@ -11,9 +11,6 @@
 #include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 
-/* The trials of other lanes end within this time. */
-#define PATIENCE_EXTENSION_NS (240 * NS_PER_S)
-
 static int64_t
 patience_elapsed_ns(const struct patience *p)
 {
@@ -43,7 +40,7 @@ patience_enter_grace(struct patience *p)
 {
     struct trial *t = p->trial;
 
-    if (service_watch_has_stalled(t->records.history_path)) {
+    if (service_watch_state(t->records.history_path, true) == SERVICE_STALLED) {
         p->grace_ns = 0;
         return;
     }
@@ -92,7 +89,7 @@ patience_begin(struct trial *t, int64_t length_ns)
         .began_ns = clock_now_ns(clock_monotonic()),
         .length_ns = length_ns,
         .lost_ns = monitor_lost_ns(t->deployment->monitor),
-        .most_ns = MAX(PATIENCE_EXTENSION_NS, length_ns)};
+        .most_ns = MAX(SERVICE_EXTENSION_NS, length_ns)};
 }
 
 int64_t

@@ -14,6 +14,7 @@
 #include "base/json-get.h"
 #include "base/keys/keys.h"
 #include "base/log.h"
+#include "base/program/downstream.h"
 #include "base/signals.h"
 #include "harness/deployment/deploy.h"
 #include "harness/deployment/keeper.h"
@@ -278,13 +279,28 @@ trial_note_start(void *ctx, unsigned node)
         note_record(&note, t->records.history);
 }
 
+/* After a wait in vain, the plan waits no more. */
 static bool
 trial_is_recovering(void *ctx, bool at_once)
 {
-    for (const struct trial *m = ctx; m != NULL; m = m->next)
-        if (service_watch_is_recovering(m->records.history_path, at_once))
-            return true;
-    return false;
+    struct trial *t = ctx;
+    bool recovering = false;
+
+    for (const struct trial *m = t; m != NULL && !t->pace.stalled;
+         m = m->next) {
+        enum service_state state =
+            service_watch_state(m->records.history_path, at_once);
+
+        recovering |= state == SERVICE_RECOVERING;
+        t->pace.stalled = state == SERVICE_STALLED;
+    }
+    return recovering && !t->pace.stalled;
+}
+
+static int64_t
+trial_lost_ns(void *ctx)
+{
+    return monitor_lost_ns(((struct trial *)ctx)->deployment->monitor);
 }
 
 void
@@ -315,6 +331,10 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
     if (t->spec.scenario->await_restarts)
         options.await_restarts_ns = trial_recovery_ns(t) + patience_grace_ns(t);
     options.is_recovering = trial_is_recovering;
+    options.has_workers =
+        downstream_promises_of(trial_system(t)->params).declared;
+    options.lost_ns = trial_lost_ns;
+    options.extension_ns = SERVICE_EXTENSION_NS;
     if (t->spec.scenario->paced && !t->spec.manual)
         options.has_evidence = trial_pace_has_evidence;
     options.recovering_ctx = t;

@@ -34,8 +34,8 @@ trial_pace_has_evidence(void *trial, bool first)
                   stats.writes >= m->pace.writes + PACE_WRITES;
     }
     for (const struct trial *m = trial; m != NULL && enough; m = m->next)
-        enough = !service_watch_is_recovering(m->records.history_path, true) &&
-                 !service_watch_has_stalled(m->records.history_path);
+        enough = service_watch_state(m->records.history_path, true) ==
+                 SERVICE_SERVING;
     return enough;
 }
 

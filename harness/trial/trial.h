@@ -128,7 +128,8 @@ struct trial_advance {
 /* What may end the load ahead of its plan (trial-pace.h). */
 struct trial_pace {
     uint64_t operations, writes; /* by the last heal; the nemesis thread's */
-    int64_t look_ns;             /* the next check of the history */
+    bool stalled;    /* the plan has waited in vain; the same thread's */
+    int64_t look_ns; /* the next check of the history */
     /* How far the plan was ahead of the window, from each moment on. */
     LIST_OF(struct trial_advance) advances;
 };

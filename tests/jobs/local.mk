@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-EXTRA_DIST += %D%/story.py %D%/lasting.py \
+EXTRA_DIST += %D%/story.py %D%/lasting.py %D%/revived.py \
 	%D%/libraries/bullmq/app.js \
 	%D%/libraries/bullmq/package.json \
 	%D%/libraries/bullmq/system.yaml \

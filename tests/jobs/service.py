@@ -166,13 +166,55 @@ def frequent_faults() -> None:
          hit(stalled(stop=62), "pause", last=45).fault(53, "kill"), "unknown")
     case("service between the faults", hit(run(
         lambda at, *_: BROKEN if 5 <= at < 60 and (at - 5) % 8 < 7.6 else None, 70)), VALID)
-    case("stalls that add up to less than the recovery time", hit(stalled(stop=14)), VALID)
+    case("stalls that add up to less than the recovery time", hit(stalled(stop=14), "pause"),
+         VALID)
     case("a node that stops while faults hit only others",
          hit(stalled(10, node="n2"), last=45).fault(53, "kill", node="n2"), ON_NODE)
     case("unless a fault stopped it", hit(stalled(5.5, node="n2")), "unknown")
     case("or they keep the others from serving", hit(run(
         lambda at, _, node, __: BROKEN if 10 <= at < 54 and (
             node == "n2" or (at - 5) % 8 < 1) else None, 70)), "unknown")
+
+
+def revivals() -> None:
+    def revived(stop: float = 11.2, first: str = "partition", second: str = "kill",
+                **only: object) -> Story:
+        return run(down(5, stop, BROKEN, **only)).fault(5, first).fault(10, second)
+
+    for name, only in (("all writes", {}), ("a function", {"function": "read"}),
+                       ("a node", {"node": "n3"})):
+        case(f"a restart ends a stall of {name} that a fault has left", revived(**only), "unknown")
+    point("the verdict names that restart and the remedy", [
+        word in entry(revived().analyze(), "availability").get("reason", "")
+        for word in ("kill at 10.0 s", "await_restarts")], [True, True])
+    case("a stall that ends before it", revived(9.5), VALID)
+    case("or as long after it", revived(15.5), VALID)
+    case("or during a fault that restarts nothing", revived(second="pause"), VALID)
+    case("one that connections explain",
+         run(down(5, 8.7)).fault(5, "partition").fault(7.5, "kill"), VALID)
+    case("a longer one has ended by itself", run(
+        lambda at, *_: BROKEN if 5 <= at < 11.2 or 20 <= at < 26 else None).fault(
+            5, "kill").fault(10, "kill").fault(20, "kill"), VALID)
+    case("the host has withheld its time", run(down(5, 11.2, BUSY)).fault(5, "kill").fault(
+        10, "kill").note(10, "host", span_ms=4000, lost_ms=3000), VALID)
+
+    def workers(resumed: float, **keys: object) -> Story:
+        """With keys, the ticks stall, and not the jobs."""
+        story = Story(**keys).having(**RECOVERY).add(0, "note", "phase", {"name": "load"})
+        for number in range(1, 60):
+            at = number / 2
+            stalled = 5 <= at < resumed
+            story.submit(at, number)
+            story.call((resumed if stalled and not keys else at) + 0.01 + at / 1000, number,
+                       took=0.0004)
+            if keys and not stalled:
+                story.call(at + 0.1, None, took=0.0004, tick=number)
+        return end(story, 30).fault(5, "partition").fault(10, "kill").wait(25, 5)
+
+    for name, keys in ("workers", {}), ("a schedule", {"tick": "/tick", "every": "500ms"}):
+        case(f"a restart revives {name}", workers(11.2, **keys), "unknown")
+        case("but not if they were back before", workers(9.2, **keys), VALID)
+        case("or need as long after it", workers(15.5, **keys), VALID)
 
 
 def upgrades() -> None:
@@ -383,6 +425,7 @@ def figures() -> None:
         down(0, 40, ("fail", "http_503", 0.002), node="n3"), primary=True)), (0, None))
 
 
-for section in stalls, honest_systems, frequent_faults, upgrades, jobs, excuses, ends, figures:
+for section in (stalls, honest_systems, frequent_faults, revivals, upgrades, jobs, excuses, ends,
+                figures):
     section()
 plan()

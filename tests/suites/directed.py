@@ -186,17 +186,6 @@ def test_a_default_run_begins_with_a_burst_and_ends_calmly(w: World) -> None:
     assert "the burst, the calm end" in w.run("plan ./kv --time 10s", PASSED).out
 
 
-def test_no_restart_follows_the_last_kill_of_a_dependency(w: World) -> None:
-    describe(w, SYSTEMS["jobs"] | {"roles": {
-        "db": {"ports": [1]}, "api": {"ports": [2], "clients": True, "after": ["db"]},
-        "worker": {"after": ["api"]}}})
-    for time in "", "--time 60s":
-        lines = [line for line in w.run(f"plan ./kv {time}", PASSED).out.splitlines()
-                 if line.startswith(" ")]
-        assert "kill one of api" in lines[-3] and "kill one of db" in lines[-2], lines
-    assert "last kills" not in w.run("plan ./kv", PASSED).out
-
-
 def test_a_gate_of_bursts_needs_no_fault(w: World) -> None:
     describe(w, RICH)
     w.run("gate ./kv --nemesis burst", PASSED)

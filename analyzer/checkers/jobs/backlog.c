@@ -9,8 +9,6 @@
 #include "analyzer/job-backlog.h"
 #include "analyzer/table/load.h"
 
-/* The longest lease or interval of ticks for which a run waits. */
-#define BACKLOG_WAIT_MAX_NS (120 * NS_PER_S)
 /* One tick may have been queued before the schedule stopped, so a second one is
  * awaited if that is cheap. */
 #define BACKLOG_FAST_TICKS_NS (5 * NS_PER_S)
@@ -36,7 +34,7 @@ backlog_missing_ticks(const struct table *t, int64_t since_ns)
 bool
 backlog_awaits_lease(const struct jobs *j)
 {
-    return j->promises.lease_ns <= BACKLOG_WAIT_MAX_NS;
+    return j->promises.lease_ns <= JOB_BACKLOG_WAIT_MAX_NS;
 }
 
 /* One stalled job can block any other, so any cause calls for a whole lease. */
@@ -113,7 +111,7 @@ backlog_measure(const struct table *t, int64_t since_ns, struct job_backlog *b)
         if (debts[i].kind == DEBT_OPEN && b->jobs++ < JOB_BACKLOG_NAMES_MAX)
             strings_append(&b->names, jobs_word(&j->names, i).s);
     b->calls = jobs_count_calls(j);
-    if (j->promises.every_ns <= BACKLOG_WAIT_MAX_NS)
+    if (j->promises.every_ns <= JOB_BACKLOG_WAIT_MAX_NS)
         b->ticks = backlog_missing_ticks(t, since_ns);
     b->needs_job = backlog_needs_job(&c, debts);
     b->applies = jobs_apply(t) || j->promises.every_ns > 0;

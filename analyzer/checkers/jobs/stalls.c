@@ -169,6 +169,26 @@ stalls_backlog_deadline(const struct service_timeline *s,
                : span->from_ns + patience_ns;
 }
 
+static void
+stalls_check_revived_backlog(struct checker_run *run, const char *what)
+{
+    const struct service_timeline *s = run->service;
+    int64_t usual_ns =
+        service_usual_recovery_ns(s, &s->backlog) + s->shortest_wait_ns;
+    uint32_t first;
+
+    for (size_t g = 0;
+         g < s->backlog.count && run->finding.verdict == VERDICT_VALID; g++) {
+        struct service_revival r =
+            service_find_revival(s, NULL, &s->backlog.items[g], usual_ns);
+
+        if (r.restart != NULL &&
+            stalls_count_waiting(s->table, &r.stall, r.stall.to_ns, &first) >=
+                LOST_STOPPED_JOBS)
+            outages_doubt_revival(run, what, &r);
+    }
+}
+
 void
 stalls_check_backlog(struct checker_run *run)
 {
@@ -178,9 +198,11 @@ stalls_check_backlog(struct checker_run *run)
     uint32_t first = 0, waiting;
 
     if (stall.gap == NULL) {
+        static const char what[] = "jobs waited and no worker made a call";
+
         stalls_check_hidden(run, &run->service->backlog,
-                            stalls_backlog_deadline,
-                            "jobs waited and no worker made a call");
+                            stalls_backlog_deadline, what);
+        stalls_check_revived_backlog(run, what);
         return;
     }
     waiting = stalls_count_waiting(t, &stall.span, stall.span.to_ns, &first);
@@ -293,6 +315,23 @@ stalls_check_overtaken(struct checker_run *run, const struct causes *causes,
     }
 }
 
+static void
+stalls_check_revived_schedule(struct checker_run *run, const char *what)
+{
+    const struct service_timeline *s = run->service;
+    int64_t usual_ns = service_usual_recovery_ns(s, &s->schedule) +
+                       service_clamp(s->table->jobs->promises.every_ns);
+
+    for (size_t g = 0;
+         g < s->schedule.count && run->finding.verdict == VERDICT_VALID; g++) {
+        struct service_revival r =
+            service_find_revival(s, NULL, &s->schedule.items[g], usual_ns);
+
+        if (r.restart != NULL)
+            outages_doubt_revival(run, what, &r);
+    }
+}
+
 void
 stalls_check_schedule(struct checker_run *run, enum anomaly stopped)
 {
@@ -306,8 +345,11 @@ stalls_check_schedule(struct checker_run *run, enum anomaly stopped)
     stall = stalls_search(run->service, &run->service->schedule,
                           stalls_schedule_deadline);
     if (stall.gap == NULL) {
+        static const char what[] = "no tick came";
+
         stalls_check_hidden(run, &run->service->schedule,
-                            stalls_schedule_deadline, "no tick came");
+                            stalls_schedule_deadline, what);
+        stalls_check_revived_schedule(run, what);
         return;
     }
     last = stalls_last_tick(t, stall.gap->to_ns);

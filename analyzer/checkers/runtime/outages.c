@@ -6,7 +6,8 @@
  *
  * The widest lane is reported, and there a stall that starvation cannot
  * explain. If only the sum of a gap's stalls is too long, the verdict is
- * unknown, unless the faults between them cannot have prolonged it.
+ * unknown, unless the faults between them cannot have prolonged it. It is also
+ * unknown if a restart has ended a stall that an earlier fault left behind.
  */
 #include "config.h"
 
@@ -286,6 +287,36 @@ outages_check_hidden(struct checker_run *run)
     outages_doubt(run, buf_text(&what), o.gap, &sum, s->recovery_ns);
 }
 
+void
+outages_doubt_revival(struct checker_run *run, const char *what,
+                      const struct service_revival *r)
+{
+    checker_unknown(run,
+                    "%s for %.0f s from %.1f s on, after a fault was healed. "
+                    "Only the %s at %.1f s may have ended that; set "
+                    "'await_restarts', or leave more time between faults",
+                    what, (double)service_gap_ns(&r->stall) / 1e9,
+                    (double)r->stall.from_ns / 1e9, r->restart->name,
+                    (double)r->restart->begun.time_ns / 1e9);
+}
+
+static void
+outages_check_revived(struct checker_run *run, const struct service_lane *lane)
+{
+    const struct service_timeline *s = run->service;
+    int64_t usual_ns = service_usual_recovery_ns(s, &lane->gaps);
+    CLEANUP(buf_release) struct buf what = {.max = REASON_TEXT_MAX};
+    struct service_revival r = {0};
+
+    for (size_t i = 0; i < lane->gaps.count && r.restart == NULL; i++)
+        if (outages_can_count(s, lane, &lane->gaps.items[i]))
+            r = service_find_revival(s, lane, &lane->gaps.items[i], usual_ns);
+    if (r.restart == NULL)
+        return;
+    outages_put_lane(s, lane, &what);
+    outages_doubt_revival(run, buf_text(&what), &r);
+}
+
 bool
 outages_was_cut_short(const struct service_timeline *s,
                       const struct service_gap *gap,
@@ -386,5 +417,10 @@ outages_check(struct checker_run *run, enum anomaly partial)
         stalls_check_backlog(run);
     if (run->finding.verdict == VERDICT_VALID)
         outages_check_hidden(run);
+    for (uint32_t l = 0;
+         l < run->service->lane_count &&
+         run->finding.verdict == VERDICT_VALID && !checker_expired(run);
+         l++)
+        outages_check_revived(run, &run->service->lanes[l]);
     outages_excuse(run);
 }

@@ -112,6 +112,7 @@ bool exits_left_down(const struct table *t, int64_t to_ns);
 /* ---- outages.c ---- */
 
 struct service_gap;
+struct service_revival;
 struct service_sum;
 
 /* Reports a stall during the load, unless availability has a violation already.
@@ -136,6 +137,9 @@ void outages_postpone(struct checker_run *run, const struct service_gap *gap,
 void outages_doubt(struct checker_run *run, const char *what,
                    const struct service_gap *gap, const struct service_sum *sum,
                    int64_t limit_ns);
+/* The same, because only a restart may have ended a stall. */
+void outages_doubt_revival(struct checker_run *run, const char *what,
+                           const struct service_revival *r);
 
 /* ---- obstacles.c: what Ordeal itself put in the system's way ---- */
 

@@ -435,10 +435,16 @@ test_a_reset_waits_as_long_as_the_provider_allows(void)
     teardown(&f);
 }
 
-/* Returns whether the next fault waits for a step that has lasted so long. The
- * system's recovery time is 30 s. */
+static int64_t
+withheld_ns(void *lost_s)
+{
+    return *(int64_t *)lost_s * NS_PER_S;
+}
+
+/* Returns whether the next fault waits for a step that has lasted so long, of
+ * which the host has withheld 'lost_s'. The system's recovery time is 30 s. */
 static bool
-postpones(const char *fault, bool healing, int64_t lasted_s)
+postpones(const char *fault, bool healing, int64_t lasted_s, int64_t lost_s)
 {
     struct plan_entry entries[] = {{.ops = fault_find(fault)},
                                    {.at_ns = 8 * NS_PER_S}};
@@ -454,6 +460,9 @@ postpones(const char *fault, bool healing, int64_t lasted_s)
     n->world = fake->world;
     n->options = (struct nemesis_options){
         .world = &n->world, .plan = &plan, .await_restarts_ns = 30 * NS_PER_S};
+    n->options.lost_ns = withheld_ns;
+    n->options.extension_ns = 240 * NS_PER_S;
+    n->options.recovering_ctx = &lost_s;
     n->parallel = true;
     n->next = 1;
     n->active[n->active_count++] = &a;
@@ -465,11 +474,71 @@ postpones(const char *fault, bool healing, int64_t lasted_s)
 static void
 test_the_plan_waits_for_a_machine_to_boot(void)
 {
-    CHECK(postpones("vm-stop", true, 96));
-    CHECK(postpones("vm-reset", false, 69));
-    CHECK(!postpones("vm-stop", true, 331));
-    CHECK(postpones("kill", true, 20));
-    CHECK(!postpones("kill", true, 96));
+    CHECK(postpones("vm-stop", true, 96, 0));
+    CHECK(postpones("vm-reset", false, 69, 0));
+    CHECK(!postpones("vm-stop", true, 331, 0));
+    CHECK(postpones("kill", true, 20, 0));
+    CHECK(!postpones("kill", true, 96, 0));
+}
+
+static void
+test_a_restart_gets_the_time_that_the_host_withheld(void)
+{
+    CHECK(postpones("kill", true, 96, 70));
+    CHECK(!postpones("kill", true, 96, 60));
+    CHECK(!postpones("kill", true, 960, 950));
+}
+
+static bool
+is_recovering(void *recovering, bool at_once)
+{
+    (void)at_once;
+    return *(bool *)recovering;
+}
+
+/* A pause was to end at 2 s, and its heal is proven at 'healed_ms'. Returns
+ * when the next fault begins, if the service recovers at 'served_ms'. */
+static int64_t
+next_fault_ms(int64_t due_ms, int64_t healed_ms, int64_t served_ms)
+{
+    struct plan_entry entries[] = {
+        {.ops = fault_find("pause"), .duration_ns = 2 * NS_PER_S},
+        {.at_ns = due_ms * NS_PER_MS}};
+    const struct plan plan = {.entries = entries, .entry_count = 2};
+    CLEANUP_FREE struct nemesis *n = xcalloc(1, sizeof(*n));
+    struct fake *fake = fake_new(3);
+    int64_t *now_ns = &fake->clock.now_ns, next_ns;
+    bool recovering;
+
+    *now_ns = healed_ms * NS_PER_MS;
+    n->world = fake->world;
+    n->options = (struct nemesis_options){.world = &n->world,
+                                          .plan = &plan,
+                                          .await_restarts_ns = 30 * NS_PER_S,
+                                          .is_recovering = is_recovering,
+                                          .recovering_ctx = &recovering};
+    n->next = 1;
+    nemesis_pace_measure(
+        n, &(struct nemesis_active){.entry = entries, .heal_ns = *now_ns});
+    for (;; *now_ns = next_ns) {
+        recovering = *now_ns < served_ms * NS_PER_MS;
+        if ((next_ns = nemesis_pace(n)) == INT64_MAX)
+            break;
+    }
+    fake_free(fake);
+    return due_ms + n->summary.postponed_ns / NS_PER_MS;
+}
+
+static void
+test_a_fault_waits_for_the_stall_of_the_last(void)
+{
+    CHECK(next_fault_ms(3000, 2000, 2500) == 3000);
+    CHECK(next_fault_ms(3000, 2000, 4000) == 4800);
+    /* The watch knows how much time the system has got. */
+    CHECK(next_fault_ms(3000, 2000, 200000) > 200000);
+    CHECK(next_fault_ms(3000, 3500, 0) == 3900);
+    CHECK(next_fault_ms(3000, 3500, 9000) > 9000);
+    CHECK(next_fault_ms(2100, 2000, 9000) == 2100);
 }
 
 /* A kill was due at 2 s and is still healing at 9 s. Returns when a silence of
@@ -519,6 +588,8 @@ main(void)
 {
     RUN(test_an_earlier_restart_does_not_use_up_a_silence);
     RUN(test_the_plan_waits_for_a_machine_to_boot);
+    RUN(test_a_restart_gets_the_time_that_the_host_withheld);
+    RUN(test_a_fault_waits_for_the_stall_of_the_last);
     RUN(test_a_reset_waits_as_long_as_the_provider_allows);
     RUN(test_capability_is_asked);
     RUN(test_bad_params_are_refused);
