@@ -10,6 +10,7 @@
 #include "harness/deployment/note.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-jobs.h"
+#include "harness/trial/trial-overtime.h"
 #include "workloads/jobs.h"
 
 #define JOBS_PROBE_NS NS_PER_S
@@ -30,6 +31,7 @@ struct jobs_wait {
     int64_t began_ns, shrank_ns, called_ns, asked_ns, probed_ns;
     uint32_t least, calls;
     bool draining, announced;
+    bool over; /* it has applied, and no signal has cut it short */
 };
 
 static int64_t
@@ -121,32 +123,44 @@ jobs_observe(struct jobs_wait *w, const struct job_backlog *b)
     return false;
 }
 
-int
-trial_await_jobs(struct trial *t, struct error *err)
+static int
+jobs_wait(struct trial *t, struct jobs_wait *w, struct error *err)
 {
-    struct jobs_wait w = {
+    *w = (struct jobs_wait){
         .trial = t, .patience = patience_begin(t, 0), .least = UINT32_MAX};
-    struct note note = {.name = JOB_BACKLOG_NOTE};
-
-    if (!downstream_promises_of(trial_system(t)->params).declared)
-        return 0;
-    w.began_ns = w.called_ns = w.probed_ns = jobs_now(&w);
+    w->began_ns = w->called_ns = w->probed_ns = jobs_now(w);
     for (;;) {
         CLEANUP(job_backlog_release) struct job_backlog b = {0};
-        int64_t took_ns = -jobs_now(&w);
+        int64_t took_ns = -jobs_now(w);
 
         if (history_sync(t->records.history, err) < 0 ||
-            job_backlog_read(t->records.history_path, w.began_ns, &b, err) < 0)
+            job_backlog_read(t->records.history_path, w->began_ns, &b, err) < 0)
             return -1;
-        took_ns += jobs_now(&w);
-        if (!b.applies || signals_came())
+        took_ns += jobs_now(w);
+        if (!b.applies || signals_came() || (w->over = jobs_observe(w, &b)))
             return 0;
-        if (jobs_observe(&w, &b))
-            break;
         /* A long history must not take the CPU from the workers. */
         clock_sleep_ns(clock_monotonic(),
                        MIN(JOBS_POLL_NS + 4 * took_ns, JOBS_QUIET_NS));
     }
+}
+
+int
+trial_await_jobs(struct trial *t, struct error *err)
+{
+    struct note note = {.name = JOB_BACKLOG_NOTE};
+    bool resumed = false;
+    struct jobs_wait w;
+
+    if (!downstream_promises_of(trial_system(t)->params).declared)
+        return 0;
+    if (jobs_wait(t, &w, err) < 0 ||
+        (w.over && w.least == 0 &&
+         trial_overtime_resume(t, &resumed, err) < 0) ||
+        (resumed && jobs_wait(t, &w, err) < 0))
+        return -1;
+    if (!w.over)
+        return 0;
     note_int(&note, "from_ns", w.began_ns);
     note_int(&note, "waited_ns", jobs_now(&w) - w.shrank_ns);
     patience_note(&w.patience, &note);

@@ -9,6 +9,7 @@
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
 #include "harness/trial/trial-pace.h"
+#include "workloads/jobs.h"
 
 #define OVERTIME_POLL_NS (100 * NS_PER_MS)
 /* The load goes on for so long after the last excuse has expired. */
@@ -137,20 +138,14 @@ overtime_run_calm(struct trial *t, int64_t length_ns, uint64_t usual)
     return monitor_starved_ns(t->deployment->monitor) > starved_ns;
 }
 
-/* The second look knows when the last fault was healed. */
+/* Runs a calm of this length, and further ones until all excuses have expired.
+ */
 static void
-overtime_await_calm(struct trial *t)
+overtime_run_calms(struct trial *t, int64_t left_ns, uint64_t usual)
 {
-    int64_t began_ns = clock_now_ns(clock_monotonic()), left_ns;
-    int64_t window_ns =
-        t->spec.window_ns - trial_pace_ahead_ns(&t->pace, INT64_MAX);
-    double usual = (double)overtime_count_served(t) * OVERTIME_CALM_NS /
-                   (double)MAX(window_ns, 1);
+    int64_t began_ns = clock_now_ns(clock_monotonic());
 
-    if (overtime_find_calm_ns(t) <= 0 || !overtime_heal(t))
-        return;
-    for (unsigned calms = 0; (left_ns = overtime_find_calm_ns(t)) > 0;
-         calms++) {
+    for (unsigned calms = 0; left_ns > 0; calms++) {
         if (calms == OVERTIME_CALMS_MAX) {
             trial_mark(t, STATUS_INFRA,
                        "the host was starved for as long as the load went on, "
@@ -159,8 +154,9 @@ overtime_await_calm(struct trial *t)
         }
         if (calms > 0)
             atomic_store(&t->progress.needs_rest, true);
-        if (!overtime_run_calm(t, left_ns, (uint64_t)usual))
+        if (!overtime_run_calm(t, left_ns, usual))
             break;
+        left_ns = overtime_find_calm_ns(t);
     }
     trial_remark(t,
                  "the load went on for %.0f s, to see whether the anomalies "
@@ -168,14 +164,61 @@ overtime_await_calm(struct trial *t)
                  (double)(clock_now_ns(clock_monotonic()) - began_ns) / 1e9);
 }
 
+static bool
+overtime_may_need_calm(struct trial *t)
+{
+    return (plan_fault_count(&t->plan) > 0 ||
+            monitor_starved_ns(t->deployment->monitor) > 0) &&
+           trial_load_goes_on(t);
+}
+
+/* The second look knows when the last fault was healed. */
+static void
+overtime_await_calm(struct trial *t)
+{
+    int64_t window_ns =
+        t->spec.window_ns - trial_pace_ahead_ns(&t->pace, INT64_MAX);
+    double usual = (double)overtime_count_served(t) * OVERTIME_CALM_NS /
+                   (double)MAX(window_ns, 1);
+
+    if (overtime_find_calm_ns(t) > 0 && overtime_heal(t))
+        overtime_run_calms(t, overtime_find_calm_ns(t), (uint64_t)usual);
+}
+
 void
 trial_overtime(struct trial *t)
 {
-    if (json_object_get(trial_system(t)->params, "max_outage") != NULL &&
+    if (json_object_get(trial_system(t)->params, OUTAGE_LIMIT) != NULL &&
         trial_load_goes_on(t))
         overtime_await_writes(t);
-    if ((plan_fault_count(&t->plan) > 0 ||
-         monitor_starved_ns(t->deployment->monitor) > 0) &&
-        trial_load_goes_on(t))
+    if (overtime_may_need_calm(t))
         overtime_await_calm(t);
+}
+
+int
+trial_overtime_resume(struct trial *t, bool *ret_resumed, struct error *err)
+{
+    struct trial *first = t->first;
+    int64_t expiry_ns = 0, now_ns, left_ns;
+
+    if (t->workload->ops == &workload_jobs_ops && !first->spec.manual &&
+        trial_worst(first) == STATUS_PASSED && overtime_may_need_calm(first))
+        expiry_ns = excuses_find_expiry_ns(t->records.history_path);
+    now_ns = clock_now_ns(clock_monotonic());
+    left_ns = expiry_ns + OVERTIME_CALM_NS - clock_now_ns(&first->since.clock);
+    if (expiry_ns == 0 || now_ns + left_ns <= t->ending.healed_ns) {
+        *ret_resumed = false;
+        return 0;
+    }
+    if (load_start(t->load, now_ns + OVERTIME_MAX_NS, err) < 0)
+        return -1;
+    overtime_run_calms(first, MAX(left_ns, OVERTIME_CALM_NS), UINT64_MAX);
+    now_ns = clock_now_ns(clock_monotonic());
+    load_extend(t->load, now_ns);
+    if (load_join(t->load, err) < 0 ||
+        load_resolve(t->load, now_ns + trial_recovery_ns(t),
+                     &(struct load_resolve_result){0}, err) < 0)
+        return -1;
+    *ret_resumed = true;
+    return 0;
 }

@@ -21,4 +21,10 @@
  * running. */
 void trial_overtime(struct trial *t);
 
+/* Workers make calls after the load too. If one of those is excused and the
+ * load has not outlasted that excuse, the clients of this workload run again
+ * for a calm. Call it once the workers owe nothing. */
+int trial_overtime_resume(struct trial *t, bool *ret_resumed,
+                          struct error *err);
+
 #endif
