@@ -436,11 +436,13 @@ findings_workload(const struct table *t)
     return json_get_string_or(t->meta, "workload", t->model);
 }
 
-/* No wait helps a daemon that has crashed, or has logged a defect. */
+/* No wait helps a daemon that has crashed, has logged a defect, or does not run
+ * after the last heal. 't' may be NULL. */
 static void
-findings_drop_waits(struct result_findings *all)
+findings_drop_waits(struct result_findings *all, const struct table *t)
 {
-    bool crashed = false;
+    const struct remark *ready = t == NULL ? NULL : table_last_note(t, "ready");
+    bool crashed = ready != NULL && fields_get(&ready->fields, "nodes") != NULL;
 
     FOR_EACH (f, *all)
         crashed |=
@@ -458,7 +460,7 @@ findings_add(struct workload_result *result, const struct table *t)
 
     findings_add_checkers(result, workload ?: "", t);
     findings_link_effects(&result->findings);
-    findings_drop_waits(&result->findings);
+    findings_drop_waits(&result->findings, t);
 }
 
 /* Takes the finding. */

@@ -349,6 +349,15 @@ def ends() -> None:
         for name in ("disk-fill", "kill")], [VALID, "invalid"])
 
 
+def hints() -> None:
+    def settings(**fields: object) -> list[object]:
+        story = run(down(0, 0), 5).note(16, "ready", missing="n3", waited_ns=10**10, **fields)
+        return [one.get("setting") for one in story.analyze()["findings"]]
+
+    point("more time may help a daemon that runs, but not a dead one",
+          [settings(), settings(nodes="n3")], [["recovery_s"], [None]])
+
+
 def figures() -> None:
     def classes(story: Story) -> list[tuple[object, ...]]:
         return [(one["class"], one["faults"], len(one["times"]), round(one["median_ns"] / 1e9),
@@ -426,6 +435,6 @@ def figures() -> None:
 
 
 for section in (stalls, honest_systems, frequent_faults, revivals, upgrades, jobs, excuses, ends,
-                figures):
+                hints, figures):
     section()
 plan()
