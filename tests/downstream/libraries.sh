@@ -30,6 +30,8 @@ for name; do
     esac
     cp -r "$ORDEAL_SRCDIR/tests/downstream/libraries/$name" .
     cp "$ORDEAL_SRCDIR/tests/downstream/libraries/kit.js" "$name/app"
+    # Nodes look in /usr/bin first, where Debian's Node.js is.
+    ln -s "$(node -p process.execPath)" "$name/app/node"
     check "$name is installed" npm install --prefix "$name/app" --ignore-scripts --no-audit --no-fund
     check "$name: $checker finds the bug" is_found "$name" $checker
     sed -i s/buggy/fixed/ "$name/system.yaml"
