@@ -90,6 +90,8 @@ load_run_step(struct load_client *c, const struct workload_step *step)
         load_send_duplicates(&p, step->duplicates);
     if (p.read_due || (ending == ENDING_RECORDED && step->op.mutation))
         late_read_back(&p);
+    if (ending == ENDING_RECORDED)
+        last_keys_step(&p);
 }
 
 static double

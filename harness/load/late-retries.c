@@ -72,6 +72,9 @@ load_faults_observe(struct load_faults *f, const struct event *e)
         f->active &= ~bit;
     if (strcmp(stage, "journalled") == 0)
         f->crashed = late_count_crashed(e);
+    if (strcmp(stage, "injected") == 0 &&
+        fault_has(e->function, FAULT_CUTS_POWER))
+        f->power_cuts++;
 }
 
 void
@@ -159,7 +162,7 @@ late_keep(const struct delivery *p)
         kept_store(&c->kept[KEPT_OLD], p);
 }
 
-static void
+bool
 late_read_key(struct load_client *c, const struct operation *op, unsigned node)
 {
     const struct value *key = fields_get(&op->args, "key");
@@ -168,11 +171,13 @@ late_read_key(struct load_client *c, const struct operation *op, unsigned node)
         .by = c, .op = &read, .route = ROUTE_ANY, .node = node};
 
     if (read.function == NULL || key == NULL)
-        return;
+        return false;
     fields_set_string(&c->arena, &read.args, "claim", "linearizable");
     fields_set(&c->arena, &read.args, "key", *key);
-    if (load_attempt(&p) == 0)
-        load_retire_in_doubt(&p);
+    if (load_attempt(&p) < 0)
+        return false;
+    load_retire_in_doubt(&p);
+    return p.result.kind == EVENT_OK;
 }
 
 void

@@ -63,6 +63,19 @@ struct late_sample {
     struct arena arena;
 };
 
+#define LAST_KEYS_MAX 8
+
+struct key_list {
+    int64_t keys[LAST_KEYS_MAX]; /* the newest comes last */
+    unsigned count;
+};
+
+struct last_keys {
+    struct key_list written;
+    struct key_list due; /* of those at the last power cut, not yet read */
+    uint64_t power_cuts; /* that clients have noticed */
+};
+
 struct repeat_counts {
     _Atomic unsigned answered, unanswered;
 };
@@ -157,6 +170,7 @@ struct load {
     struct misreads misreads;
     struct mix mix;
     struct backlog backlog;
+    struct last_keys last_keys;
     struct late_sample sample;
     struct late_sampled
         stuck; /* was in progress at a deadline, if it has 'by' */
@@ -378,6 +392,9 @@ enum repeat_outcome provoke_repeat(struct load_client *c,
 void kept_store(struct kept *k, const struct delivery *p);
 /* Offers an acknowledged write to be kept. */
 void late_keep(const struct delivery *p);
+/* Reads the operation's key once. Returns whether that succeeded. */
+bool late_read_key(struct load_client *c, const struct operation *op,
+                   unsigned node);
 /* Reads the key of a write that only a retry got acknowledged. If its effect is
  * missing, a read after the next fault would show only a lost write. Also reads
  * that of a failed write with 'read_due'. */
@@ -387,5 +404,10 @@ bool late_step(struct load_client *c);
 /* Sends all kept mutations to each node, while no client thread runs. Returns
  * false if the key of one was still in progress at the deadline. */
 bool late_finish(struct load *l, int64_t deadline_ns);
+
+/* ---- last-keys.c ---- */
+
+/* Call it after each operation of the window that got its response. */
+void last_keys_step(const struct delivery *p);
 
 #endif

@@ -48,7 +48,7 @@
 /* The faults of a run, as far as clients time their retries by them. */
 struct load_faults {
     _Atomic uint64_t active; /* a bit for each */
-    _Atomic uint64_t ended;
+    _Atomic uint64_t ended, power_cuts;
     _Atomic size_t crashed; /* how many nodes the newest one kills */
     bool upgrades; /* the nodes change their release; set before the load */
 };

@@ -2,7 +2,7 @@
 libordeal_driver_a_SOURCES += \
 	%D%/latency.c %D%/latency.h %D%/mix.c %D%/mix.h \
 	%D%/load.c %D%/load.h %D%/spread.h \
-	%D%/load-internal.h %D%/late-retries.c \
+	%D%/load-internal.h %D%/late-retries.c %D%/last-keys.c \
 	%D%/misreads.c %D%/misreads.h \
 	%D%/backlog.c %D%/backlog.h %D%/expiry.c \
 	%D%/endpoints.c %D%/endpoints.h %D%/setup.c \

@@ -38,6 +38,10 @@
 #define ADHOC_AIMED_WINDOW_NS_MIN (15 * NS_PER_S)
 #define ADHOC_ROLE_PERIOD_NS_MIN (2 * NS_PER_S)
 
+/* The cut that drops all: writes precede it, and reads follow its restart. */
+#define ADHOC_DROP_AT_NS (NS_PER_S / 2)
+#define ADHOC_DROP_NS (3 * NS_PER_S)
+
 /* The phases without faults have these lengths in a window of so many seconds,
  * and shrink with it. The calm end comes before the reserve for heals. */
 #define ADHOC_BURST_S 8
@@ -499,6 +503,25 @@ adhoc_standard(const struct adhoc_schedule *s, const struct adhoc *a)
     return whole;
 }
 
+/*
+ * The usual cut tears unflushed data, for which a local node mostly keeps the
+ * unflushed names. Returns a phase with a cut that drops both, or NULL.
+ */
+static json_t *
+adhoc_drop_phase(const struct adhoc_schedule *s)
+{
+    json_t *cuts;
+
+    if ((s->provider->traits & NODE_FILES) == 0 ||
+        json_array_find(s->kinds, "fault", "power-cut") == NULL)
+        return NULL;
+    cuts = json_pack("[{s:s, s:s, s:s, s:o, s:s}]", "fault", "power-cut",
+                     "target", "all", "policy", "drop", "at",
+                     quantity_of_ns(ADHOC_DROP_AT_NS), "duration", "100ms");
+    return json_pack("{s:o, s:o}", "length", quantity_of_ns(ADHOC_DROP_NS),
+                     "faults", cuts);
+}
+
 static json_t *
 adhoc_load_phase(const char *rate, int64_t length_ns)
 {
@@ -525,7 +548,8 @@ adhoc_faultless_ns(const struct adhoc_schedule *s, int64_t window_ns,
  * Returns the schedule of a run without --nemesis: a burst, the faults, and a
  * calm end. That end has a control, so that a slow restart postpones it. Burst,
  * calm end and the faults for a downstream service add to the default window.
- * Of the user's window, those faults take up to half.
+ * Of the user's window, those faults take up to half. Only the default window
+ * has the cut that drops all.
  */
 static json_t *
 adhoc_default(json_t *root, const struct adhoc_schedule *s,
@@ -543,7 +567,9 @@ adhoc_default(json_t *root, const struct adhoc_schedule *s,
             : 0;
     int64_t calm_ns =
         adhoc_faultless_ns(s, left_ns, "the calm end", ADHOC_CALM_S);
-    int64_t added_ns = burst_ns + calls_ns + calm_ns;
+    json_auto_t *drop = a->window_may_grow ? adhoc_drop_phase(s) : NULL;
+    int64_t added_ns =
+        burst_ns + calls_ns + calm_ns + (drop == NULL ? 0 : ADHOC_DROP_NS);
     json_auto_t *usual = NULL;
     struct adhoc rest = *a;
     json_t *whole, *phases;
@@ -573,6 +599,10 @@ adhoc_default(json_t *root, const struct adhoc_schedule *s,
                             : json_pack("{s:{s:s}, s:[O]}", "budget",
                                         "nodes_down", "all", "phases", usual);
     phases = json_object_get(whole, "phases");
+    /* It precedes the usual faults, but not the calm start of the calls. */
+    for (size_t i = json_array_size(phases); drop != NULL && i-- > 0;)
+        if (json_array_get(phases, i) == usual)
+            json_array_insert(phases, i, drop);
     if (burst_ns > 0)
         json_array_insert_new(phases, 0, adhoc_load_phase("burst", burst_ns));
     if (calm_ns > 0)

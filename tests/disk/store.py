@@ -27,6 +27,7 @@ class Store:
             self.values = json.loads(file.read() or "{}")
         self.state = os.open(name, os.O_RDWR | (os.O_DIRECT if mode == "direct" else 0))
         self.redo = os.open("redo", os.O_RDWR)
+        self.directory = os.open(".", os.O_RDONLY)
         if mode in ("mmap", "msync"):
             self.page = mmap.mmap(self.state, SIZE)
 
@@ -45,10 +46,12 @@ class Store:
             self.flush_redo()
         elif self.mode == "syncfs":
             ctypes.CDLL(None).syncfs(self.state)
-        elif self.mode == "rename":  # No journal commit follows the rename.
+        elif self.mode in ("rename", "dirsync"):
             write_durably("new", self.page[:])
             os.rename("new", self.name)
-            self.flush_redo()
+            self.flush_redo()  # It is no journal commit.
+            if self.mode == "dirsync":
+                os.fsync(self.directory)
         elif self.mode in ("rewrite", "closed"):  # Only a close starts the write.
             os.ftruncate(self.state, 0)
             os.pwrite(self.state, self.page, 0)

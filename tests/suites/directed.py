@@ -182,6 +182,7 @@ def test_a_default_run_begins_with_a_burst_and_ends_calmly(w: World) -> None:
                  if line.startswith(" ")]
         assert "0.0 s  load rate=burst" in lines[0] and " 0.0 s" not in lines[1], lines
         assert "load rate=usual" in lines[-1], lines
+        assert time or any("power-cut all policy=drop for 0.1 s" in line for line in lines), lines
     assert all(row["scenario"].get("backpressure") for row in derived(w, "ci")["runs"])
     assert "the burst, the calm end" in w.run("plan ./kv --time 10s", PASSED).out
 
