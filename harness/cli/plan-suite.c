@@ -77,8 +77,19 @@ plan_print_row(const struct gate_row *row)
 }
 
 static void
-plan_print_text(const struct gate_state *state, const char *basis,
-                int64_t total_ns, unsigned lanes)
+plan_print_automatic(struct gate_state *state)
+{
+    unsigned lanes = lanes_auto_assume(host_cpu_count(""));
+
+    printf("A gate chooses its lanes. If this host is idle, expect about %u, "
+           "and %lld min.\n",
+           lanes,
+           (long long)(budget_simulate(state, 0, lanes) / NS_PER_S + 59) / 60);
+}
+
+static void
+plan_print_text(struct gate_state *state, const char *basis, int64_t total_ns,
+                unsigned lanes, bool automatic)
 {
     CLEANUP(buf_release) struct buf gaps = {.max = GATE_REPORT_BYTES_MAX};
     int64_t blocked_ns = 0;
@@ -94,6 +105,8 @@ plan_print_text(const struct gate_state *state, const char *basis,
     printf("\nThe rows take about %lld min in %u %s.\n",
            (long long)(total_ns / NS_PER_S + 59) / 60, lanes,
            lanes == 1 ? "lane" : "lanes");
+    if (automatic)
+        plan_print_automatic(state);
     FOR_EACH (row, state->rows)
         if (row->state == ROW_BLOCKED)
             blocked_ns += budget_row_ns(state, row) / lanes;
@@ -260,10 +273,13 @@ plan_suite(const struct plan_suite *o, struct error *err)
     CLEANUP(subjects_release) struct subjects all = {0};
     unsigned lanes = 1;
     int64_t total_ns;
+    bool automatic;
 
     if (o->lanes != NULL && lanes_parse(o->lanes, &lanes, err) < 0)
         return -1;
-    lanes = lanes == LANES_AUTO ? 1 : lanes; /* only a gate can measure it */
+    /* What fits a budget or a part must not depend on this host. */
+    automatic = (o->lanes == NULL || lanes == LANES_AUTO) && o->budget_ns == 0;
+    lanes = lanes == LANES_AUTO ? 1 : lanes;
     if (derive_applies(options.suite, &options.target) &&
         (options.derived = derived = plan_derive(o, &all, &basis, err)) == NULL)
         return -1;
@@ -280,6 +296,8 @@ plan_suite(const struct plan_suite *o, struct error *err)
     if (o->as_json)
         plan_print_json(state);
     else
-        plan_print_text(state, basis, total_ns, lanes);
+        plan_print_text(state, basis, total_ns, lanes,
+                        automatic && derived != NULL &&
+                            gate_state_is_local(state));
     return 0;
 }

@@ -380,19 +380,18 @@ gate_tick(void *ctx)
 static unsigned
 gate_lane_count(const struct gate *g)
 {
-    bool automatic = g->state->promises.count > 0;
-
     FOR_EACH (row, g->state->rows) {
         const struct provider_ops *provider =
             provider_find(gate_row_target(g->state, row, NULL).provider ?: "");
 
         if (provider != NULL && provider->host_count != NULL)
             return 1;
-        automatic &= provider != NULL && (provider->traits & NODE_MACHINE) == 0;
     }
     if (g->options->lanes != GATE_LANES_DEFAULT)
         return g->options->lanes;
-    return automatic ? LANES_AUTO : 1;
+    return g->state->promises.count > 0 && gate_state_is_local(g->state)
+               ? LANES_AUTO
+               : 1;
 }
 
 void
@@ -403,6 +402,9 @@ gate_run_rows(struct gate *g)
 
     g->pool.lanes_wanted = gate_lane_count(g);
     lanes_auto_init(&g->pool.governor, g->dir, budget_overhead_ns(g->state));
+    g->pool.governor.local = gate_state_is_local(g->state);
+    if (g->pool.governor.local)
+        g->pool.governor.allowed = MAX(g->first_lanes, 1);
     gate_live_begin(&g->live, g->options->quiet);
     g->live.label = gate_lane_label;
     gate_announce_duration(g);

@@ -99,6 +99,19 @@ gate_state_only(struct gate_state *state, const char *pattern)
     return state->rows.count;
 }
 
+bool
+gate_state_is_local(const struct gate_state *state)
+{
+    FOR_EACH (row, state->rows) {
+        const struct provider_ops *provider =
+            provider_find(gate_row_target(state, row, NULL).provider ?: "");
+
+        if (provider == NULL || (provider->traits & NODE_MACHINE) != 0)
+            return false;
+    }
+    return true;
+}
+
 struct gate_row *
 gate_state_next(const struct gate_state *state)
 {

@@ -238,4 +238,7 @@ void gate_state_clear_pending(struct gate_state *state);
 void gate_state_clear_findings(struct gate_state *state);
 void gate_state_clear_claims(struct gate_state *state);
 
+/* Returns whether no row needs machines. */
+bool gate_state_is_local(const struct gate_state *state);
+
 #endif

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A gate attributes all load to its lanes, so its estimate for one more lane
- * errs on the safe side. Greedy lanes follow their own CPU use, averaged over
- * several trials because it comes in bursts.
+ * A gate adds lanes while a quarter of the CPUs stays free. On local nodes it
+ * expects other programs to go on as they are. A machine is another program, so
+ * there it attributes all load to its lanes. Greedy lanes fill the CPUs, and
+ * average their use over several trials because it comes in bursts.
  */
 #include "config.h"
 
@@ -24,6 +25,9 @@
 #define LANES_GROWTH 1.5
 #define LANES_IO_PRESSURE_MAX 0.3
 #define LANES_MEMORY_RESERVE_BYTES (INT64_C(512) << 20)
+/* A lane's needs, before any was measured. */
+#define LANES_ASSUMED_BYTES (INT64_C(2) << 30)
+#define LANES_ASSUMED_CPUS 0.3
 #define LANES_DISK_RESERVE_BYTES (INT64_C(2) << 30)
 /* Runs on remote nodes cost this host too little to show a limit. */
 #define LANES_PER_CPU_MAX 8
@@ -71,6 +75,56 @@ lanes_fit_memory(const struct lanes_auto *l, const struct host_load *load,
         load->memory_available_bytes,
         LANES_MEMORY_RESERVE_BYTES +
             (int64_t)(1.5 * used_bytes / running * (lanes - running)));
+}
+
+/* Returns how many lanes like those that ran keep the CPUs below the target. */
+static double
+lanes_count_fitting(const struct lanes_auto *l, const struct host_load *load,
+                    double running)
+{
+    double foreign = (l->foreign.competing_s + l->foreign.background_s) /
+                     fmax((double)load->span_ns / 1e9, 0.1) / load->cpus;
+
+    return running * (LANES_BUSY_TARGET - foreign) /
+           fmax(1 - load->idle - foreign, 0.001);
+}
+
+unsigned
+lanes_auto_first(const struct lanes_auto *l, const struct host_load *load)
+{
+    /* A calibration may mostly wait, and all lanes start their nodes at once.
+     */
+    double lanes = fmin(lanes_count_fitting(l, load, 1), ceil(load->cpus));
+
+    if (load->idle < 0 || host_load_starved(load))
+        return 1;
+    lanes = fmin(lanes, (double)load->memory_available_bytes /
+                            (double)LANES_ASSUMED_BYTES);
+    return (unsigned)fmax(fmin(lanes, LANES_MAX), 1);
+}
+
+unsigned
+lanes_auto_assume(unsigned cpus)
+{
+    return (unsigned)fmin(
+        fmax(LANES_BUSY_TARGET * cpus / LANES_ASSUMED_CPUS, 1), LANES_MAX);
+}
+
+void
+lanes_auto_observe(struct lanes_auto *l, const char *dir)
+{
+    lanes_auto_init(l, dir, 0);
+    foreign_cpu_read(&l->foreign);
+}
+
+unsigned
+lanes_auto_conclude(struct lanes_auto *l)
+{
+    const struct host_load load = host_meter_read(&l->meter);
+
+    foreign_cpu_read(&l->foreign);
+    map_release(&l->foreign.ticks);
+    return lanes_auto_first(l, &load);
 }
 
 unsigned
@@ -127,7 +181,7 @@ lanes_auto_decide(const struct lanes_auto *l, const struct host_load *load,
     /* As many as fit, but at most twice as many. */
     while (lanes + 1 <= 2 * running + 0.5 && lanes + 0.5 < LANES_MAX &&
            lanes + 0.5 < load->cpus * LANES_PER_CPU_MAX &&
-           busy * (lanes + 1) / running <= LANES_BUSY_TARGET &&
+           lanes + 1 <= lanes_count_fitting(l, load, running) &&
            lanes_fit_memory(l, load, running, lanes + 1))
         lanes++;
     return lanes > running && lanes + 0.5 > l->allowed ? (unsigned)(lanes + 0.5)
@@ -141,7 +195,7 @@ lanes_auto_tick(struct lanes_auto *l, unsigned running)
     struct host_load load;
     double mean;
 
-    if (l->greedy && l->foreign.ticks.count == 0)
+    if ((l->greedy || l->local) && l->foreign.ticks.count == 0)
         foreign_cpu_read(&l->foreign);
     host_meter_tick(&l->meter);
     l->running_sum += running;
@@ -150,7 +204,7 @@ lanes_auto_tick(struct lanes_auto *l, unsigned running)
         return;
     load = host_meter_read(&l->meter);
     mean = (double)l->running_sum / l->tick_count;
-    if (l->greedy)
+    if (l->greedy || l->local)
         foreign_cpu_read(&l->foreign);
     l->allowed = l->greedy ? lanes_auto_fill(l, &load, mean)
                            : lanes_auto_decide(l, &load, mean);

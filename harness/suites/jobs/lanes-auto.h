@@ -25,6 +25,7 @@ struct lanes_auto {
     int64_t idle_memory_bytes; /* available before the first lane */
     /* Fill the CPUs: many runs matter more than the evidence of each one. */
     bool greedy;
+    bool local; /* the nodes descend from this process; greedy implies it */
     unsigned allowed;
     unsigned running_sum, tick_count; /* of this interval */
     /* If greedy: decaying sums of the lanes' own CPUs and of their number, and
@@ -44,13 +45,24 @@ int lanes_parse(const char *text, unsigned *ret, struct error *err);
  */
 void lanes_auto_init(struct lanes_auto *l, const char *dir, int64_t settle_ns);
 
+/* Measures one trial that runs alone between these two calls. The second
+ * returns the number of lanes to begin with, and releases 'l'. */
+void lanes_auto_observe(struct lanes_auto *l, const char *dir);
+unsigned lanes_auto_conclude(struct lanes_auto *l);
+
+/* Returns the lanes of a typical system on an idle host, for an estimate. */
+unsigned lanes_auto_assume(unsigned cpus);
+
 /* Call it a few times a second with the number of lanes at work. */
 void lanes_auto_tick(struct lanes_auto *l, unsigned running);
 
+/* The rule for the first lanes, after a trial with this load. */
+unsigned lanes_auto_first(const struct lanes_auto *l,
+                          const struct host_load *load);
 /* The rule: the lanes allowed after an interval with 'running' on average. */
 unsigned lanes_auto_decide(const struct lanes_auto *l,
                            const struct host_load *load, double running);
-/* The rule if it is greedy; it also reads l->foreign. */
+/* The rule if it is greedy. All three also read l->foreign. */
 unsigned lanes_auto_fill(struct lanes_auto *l, const struct host_load *load,
                          double running);
 

@@ -278,6 +278,32 @@ test_lanes_follow_the_load(void)
     CHECK_INT(lanes_auto_decide(&l, &load, 2), 2);
 }
 
+static void
+test_a_gates_lanes_follow_its_own_cpu_use(void)
+{
+    const int64_t gib = INT64_C(1) << 30;
+    struct lanes_auto l = {.allowed = 2, .idle_memory_bytes = 64 * gib};
+    struct host_load load = {.cpus = 8,
+                             .span_ns = 10 * NS_PER_S,
+                             .idle = 0.45,
+                             .memory_available_bytes = 63 * gib,
+                             .disk_free_bytes = 50 * gib};
+
+    CHECK_INT(lanes_auto_first(&l, &load), 1);
+    CHECK_INT(lanes_auto_decide(&l, &load, 2), 2);
+    l.foreign.competing_s = 40; /* so the lanes have used 0.4 CPUs */
+    CHECK_INT(lanes_auto_decide(&l, &load, 2), 4);
+    load.idle = 0.44;
+    CHECK_INT(lanes_auto_first(&l, &load), 4);
+    load.idle = 0.49;
+    CHECK_INT(lanes_auto_first(&l, &load), 8); /* one for each CPU at most */
+    load.memory_available_bytes = 5 * gib;
+    CHECK_INT(lanes_auto_first(&l, &load), 2);
+    l.foreign.competing_s = 70;
+    load.idle = 0.12;
+    CHECK_INT(lanes_auto_first(&l, &load), 1);
+}
+
 /* Returns the greedy lanes of four CPUs after ten seconds with four of them. */
 static unsigned
 fill(double own_cpus, double competing_cpus, double background_cpus,
@@ -630,6 +656,7 @@ main(void)
     RUN(test_budget);
     RUN(test_what_a_budget_leaves_out);
     RUN(test_lanes_follow_the_load);
+    RUN(test_a_gates_lanes_follow_its_own_cpu_use);
     RUN(test_greedy_lanes_follow_their_own_cpu_use);
     RUN(test_a_missed_canary_proves_nothing);
     RUN(test_a_budget_does_not_hide_a_missed_canary);
