@@ -6,10 +6,12 @@
 # the duration of each fault is drawn, also from below the failover time.
 # With 'walk', the first workload has a crash walk of at most that long.
 # With 'directed', it has all directed trials, and not only the basic ones.
+# 'sequences' names those of sequences.yaml that it has nevertheless.
 ci:
   description: Each class of faults and each workload once, briefly. For each change.
   sparse: true
   rounds: 0
+  sequences: [deposed-primary-clock, torn-writes, late-acknowledgements]
 smoke:
   description: Each workload under each kind of fault, once. For a change under review.
   rounds: 1

@@ -140,6 +140,21 @@ def test_a_row_ends_at_its_violation_unless_findings_are_known(w: World) -> None
     assert len(w.trials()[-1]["faults"]) >= 30
 
 
+def test_ci_has_short_sequences_that_a_budget_may_drop(w: World) -> None:
+    assert "late-acknowledgements" not in w.run("plan ./kv ci", PASSED).out
+    w.tolerate("crash, partition, pause, power, clock, network")
+    bugs = [bug("linearizable: stale read") | {"scenario": "kv-register-deposed-primary-clock"}]
+    whole = w.run("gate ./kv ci --lanes 1 --output whole", VIOLATION, bugs=bugs).seconds
+    gate = w.run(f"gate ./kv ci --lanes 1 --budget {whole * 0.85:.0f}s --format json", PASSED).json
+    assert {row.get("source") for row in gate["rows"] if row["state"] == "skipped"} == {"sequences"}
+
+
+def test_a_plan_estimates_the_lanes_that_a_gate_chooses(w: World) -> None:
+    assert "A gate chooses its lanes" in w.run("plan ./kv nightly", PASSED).out
+    for option in "--lanes 2", "--provider libvirt":
+        assert "chooses its lanes" not in w.run(f"plan ./kv nightly {option}", PASSED).out
+
+
 def test_long_rows_do_not_start_last(w: World) -> None:
     def seconds(lanes: int) -> float:
         return w.run(f"gate ./kv release-gate --lanes {lanes} --output {lanes}", PASSED).seconds

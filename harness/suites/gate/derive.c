@@ -13,6 +13,7 @@
 
 #include <sys/param.h>
 
+#include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/yaml.h"
@@ -464,6 +465,44 @@ derive_further_trials(struct derive *d, bool extra)
     }
 }
 
+static bool
+derive_is_tolerated(const struct derive *d, const json_t *row)
+{
+    json_t *entry;
+    size_t i;
+
+    json_array_foreach (json_get_path(row, "scenario", "nemesis", "faults"), i,
+                        entry)
+        if (!system_tolerates(d->subject->system,
+                              fault_class(json_get_text(entry, "fault"))))
+            return false;
+    return true;
+}
+
+/* A suite without all trials has a few short sequences, where they cost no
+ * boots. They aim at a primary that the nodes elect. */
+static void
+derive_sequences(struct derive *d, const char *family)
+{
+    const struct directed_context c = derive_context(d, family);
+    const struct system *s = d->subject->system;
+    CLEANUP(directed_variants_release) struct directed_variants all = {0};
+    size_t count = json_array_size(d->runs), i;
+    json_t *name;
+
+    if (d->everything || !derive_is_local(d) || s->status == NULL ||
+        s->keeper != NULL || subject_is_command(d->subject, family))
+        return;
+    directed_offer(&directed_sequences, &c, &all);
+    json_array_foreach (json_object_get(d->spec, "sequences"), i, name)
+        FOR_EACH (v, all)
+            if (json_string_is(name, v->name))
+                derive_variant(d, &directed_sequences, &c, v);
+    for (i = json_array_size(d->runs); i-- > count;)
+        if (!derive_is_tolerated(d, json_array_get(d->runs, i)))
+            json_array_remove(d->runs, i);
+}
+
 static void
 derive_note_timeouts(struct derive *d)
 {
@@ -757,6 +796,7 @@ derive_rows(struct derive *d)
         if (name != first)
             derive_basic_trials(d, name);
     derive_calm(d, first);
+    derive_sequences(d, first);
     derive_further_trials(d, false);
     derive_walk(d, first);
     derive_soak(d, first);
