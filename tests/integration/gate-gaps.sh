@@ -116,9 +116,9 @@ pause_is() {
     json_is "$1"/runs/gates/*/gate.json "j['promises'][0]['cells']['pause']['state'] == '$2'"
 }
 
-check 'without FUSE, the plan keeps its row of power cuts' json_is no_fuse/plan.out \
-    '[(r["state"], "fix:" in r["reason"]) for r in j if r.get("class") == "power"] ==
-        [("BLOCKED", True)]'
+check 'without FUSE, the plan keeps its rows of power cuts' json_is no_fuse/plan.out \
+    '{(r["state"], "fix:" in r["reason"]) for r in j if r.get("class") == "power"} ==
+        {("BLOCKED", True)}'
 check 'the gate is insufficient' exits no_fuse/gate 4
 check 'and names the remedy' grep -i 'fuse.*fix:' no_fuse/gate.out
 
