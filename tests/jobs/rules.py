@@ -69,6 +69,8 @@ def repeats() -> None:
     case("starvation shorter than any lease",
          starved(twice(again=30.1).read(30, 1, None, 1.2)), DUPLICATE)
     case("starvation with prompt answers", starved(twice()), DUPLICATE)
+    case("unless a thread waited for a CPU",
+         twice().note(33, "host", span_ms=4000, delay_ms=1200, starved="load"), VALID)
     claim("an excuse names its event", twice().fault(30.1, "kill"), DUPLICATE, "excuses",
           [{"job": "7", "cause": "kill", "event": 8}])
     raced = Story().submit(1, 7).call(6, 7).call(6.01, 7, "n4")

@@ -252,14 +252,17 @@ causes_add_break(struct causes *c, const struct disturbance *d,
     }
 }
 
+/* A worker can wait for a CPU while the server answers promptly. */
 static void
 causes_add_stall(struct causes *c, const struct disturbance *d)
 {
     uint32_t end;
     struct period p = causes_period_of(c->table, d, REACH_STALL, &end);
+    double least_s = causes_shortest_lease_s(c);
 
-    if (!host_answered_within(c->table, d->note->time_ns, p.to_s - p.from_s,
-                              causes_shortest_lease_s(c)))
+    if ((double)fields_number(&d->note->fields, "delay_ms") / 1e3 >= least_s ||
+        !host_answered_within(c->table, d->note->time_ns, p.to_s - p.from_s,
+                              least_s))
         periods_add(&c->stalls, p);
 }
 
