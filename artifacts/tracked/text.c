@@ -17,7 +17,8 @@ tracked_put_progress(struct buf *out, const struct tracked_finding *f)
     int64_t last = 0;
 
     FOR_EACH (night, f->nights)
-        last = night->failed ?: last;
+        if (night->failed > 0)
+            last = night->failed;
     if (last > f->failed)
         buf_printf(out, "; %" PRId64 " run%s showed it when last seen", last,
                    last == 1 ? "" : "s");
