@@ -230,7 +230,7 @@ def hints() -> Iterator[Point]:
         h.record("note", "log", {"kind": kind, "text": "x", "finding": True}, node="n1")
         if exits:
             h.record("note", "exit", {"service": "db", "signal": 6}, node="n1")
-        h.record("note", "ready", {"missing": "n1", "nodes": "n1"})
+        h.record("note", "ready", {"missing": "n1"} | ({"nodes": "n1"} if exits else {}))
         yield (f"the hints after {'an exit' if exits else 'a report'} ({kind})",
                {finding.get("setting") for finding in h.analyze()["findings"]}, expected)
 
