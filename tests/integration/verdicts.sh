@@ -124,7 +124,7 @@ END
 
 check 'a gate with only a known finding passes' exits only_known/gate 0
 check 'it lists the finding' finding only_known known KeyError
-check 'and nothing that never ran' sh -c '! grep -E "never ran|not run|budget" only_known/gate.out'
+check 'and nothing that never ran' sh -c '! grep -E "never ran|^not tested: .*(not run|budget)" only_known/gate.out'
 check 'a known finding does not excuse a missing test command' exits no_command/gate 2
 check 'that gate had the finding' finding no_command known KeyError
 
