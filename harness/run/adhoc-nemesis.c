@@ -548,8 +548,8 @@ adhoc_faultless_ns(const struct adhoc_schedule *s, int64_t window_ns,
  * Returns the schedule of a run without --nemesis: a burst, the faults, and a
  * calm end. That end has a control, so that a slow restart postpones it. Burst,
  * calm end and the faults for a downstream service add to the default window.
- * Of the user's window, those faults take up to half. Only the default window
- * has the cut that drops all.
+ * Those faults take up to half of a user's window. Only the default window has
+ * the cut that drops all.
  */
 static json_t *
 adhoc_default(json_t *root, const struct adhoc_schedule *s,

@@ -4,7 +4,7 @@
  * suite is in the order of importance (derive.h), with two exceptions.
  *
  * Under a budget, the rows that a pass needs precede those that only add depth.
- * Of the latter, those go first that the most nights in a row have left out, so
+ * The latter are ordered by how many consecutive nights have skipped them, so
  * short nights take turns through all of them.
  *
  * Without a budget, a long row starts as soon as the lanes would otherwise end

@@ -7,7 +7,8 @@
 #include "harness/suites/gate/sharing.h"
 #include "workloads/catalog.h"
 
-/* Of the calibrated throughput; the rest is for recoveries. */
+/* A group may use this fraction of the calibrated throughput. The rest is
+ * headroom for recoveries. */
 #define SHARING_LOAD_SHARE 0.5
 /* Databases limit their connections, often to 100. */
 #define SHARING_CLIENTS_MAX 48

@@ -19,8 +19,8 @@
 #include "harness/suites/ledger/ledger.h"
 
 /* Returns the result of a share's workload; it is undecided if its file is
- * gone. NULL: the record is no share, or the run has not analysed its workload.
- * It then gets the result of the whole run. */
+ * gone. Returns NULL if the run was not shared, or has not analysed that
+ * workload. The record then gets the result of the whole run. */
 struct workload_result *shares_load_result(const struct ledger_trial *t,
                                            const json_t *manifest);
 

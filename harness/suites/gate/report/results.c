@@ -196,7 +196,7 @@ results_is_in_scope(const struct gate_state *state, const char *class)
     return false;
 }
 
-/* Lists what needs a feature that the system lacks, and so is no promise. */
+/* Lists what is out of scope because the system lacks a feature. */
 static void
 results_add_reasons(struct doc *parent, const struct gate_state *state)
 {
