@@ -22,7 +22,9 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "base/clock.h"
 #include "base/error.h"
+#include "vm-images/process-sockets.h"
 
 /* struct pidfd_info of Linux 6.15, which older headers lack. */
 struct crash_watch_pidfd_info {
@@ -40,11 +42,19 @@ struct crash_watch_pidfd_info {
 /* The kernel may send the event after the parent has reaped the process. */
 #define CRASH_WATCH_ABSENCES_MAX 2
 
+/* A script's probe of another service holds its connection for less. */
+#define CRASH_WATCH_CONNECTED_NS (3 * NS_PER_S)
+
 struct crash_watch_entry {
     struct tree_process process;
     int pidfd;
+    uint64_t born,
+        seen;          /* its first update, and the last that found it alive */
     unsigned absences; /* updates since it was last seen */
     bool reported;
+    int64_t connected_ns; /* since when it has had a connection, or 0 */
+    bool daemon;
+    int failure; /* a daemon's wait status, until it is reported; or 0 */
 };
 
 /* Subscribes to exits with a status other than 0.  Returns -1 if it cannot. */
@@ -92,12 +102,14 @@ crash_watch_subscribe(void)
 }
 
 void
-crash_watch_init(struct crash_watch *w,
+crash_watch_init(struct crash_watch *w, pid_t main,
                  void (*report)(void *, const struct tree_process *, int),
                  void *ctx)
 {
-    *w = (struct crash_watch){
-        .report = report, .ctx = ctx, .events_fd = crash_watch_subscribe()};
+    *w = (struct crash_watch){.report = report,
+                              .ctx = ctx,
+                              .main = main,
+                              .events_fd = crash_watch_subscribe()};
 }
 
 static void
@@ -111,7 +123,69 @@ crash_watch_check(struct crash_watch *w, struct crash_watch_entry *e,
         e->reported =
             WIFSIGNALED(wait_status) && WTERMSIG(wait_status) == crashes[i];
         if (e->reported)
-            w->report(w->ctx, &e->process, crashes[i]);
+            w->report(w->ctx, &e->process, wait_status);
+    }
+    /* Shells and the JVM turn a signal that ends them into a status. */
+    if (e->daemon && !e->reported && WIFEXITED(wait_status) &&
+        WEXITSTATUS(wait_status) != 128 + SIGTERM &&
+        WEXITSTATUS(wait_status) != 128 + SIGKILL)
+        e->failure = e->failure ?: wait_status;
+}
+
+static struct crash_watch_entry *
+crash_watch_find_live(const struct crash_watch *w, pid_t pid)
+{
+    for (size_t i = 0; i < w->count; i++)
+        if (w->entries[i].process.pid == pid && w->entries[i].absences == 0)
+            return &w->entries[i];
+    return NULL;
+}
+
+static bool
+crash_watch_is_below_daemon(const struct crash_watch *w,
+                            const struct crash_watch_entry *e)
+{
+    while (e != NULL && e->process.pid != w->main) {
+        e = crash_watch_find_live(w, e->process.parent)
+                ?: crash_watch_find_live(w, w->main);
+        if (e != NULL && (e->daemon || e->connected_ns != 0))
+            return true;
+    }
+    return false;
+}
+
+void
+crash_watch_find_daemons(struct crash_watch *w)
+{
+    int64_t now_ns = clock_now_ns(clock_monotonic());
+
+    for (size_t i = 0; i < w->count && w->count > 1; i++) {
+        struct crash_watch_entry *e = &w->entries[i];
+        enum process_sockets sockets;
+
+        if (e->daemon || e->absences > 0 || crash_watch_is_below_daemon(w, e))
+            continue;
+        sockets = process_sockets_read(e->process.pid, e->pidfd);
+        e->connected_ns = sockets == SOCKETS_NONE ? 0 : e->connected_ns ?: now_ns;
+        e->daemon = sockets == SOCKETS_LISTENING ||
+                    (sockets == SOCKETS_CONNECTED &&
+                     now_ns - e->connected_ns >= CRASH_WATCH_CONNECTED_NS);
+    }
+}
+
+/* Without a restart, the failure shows as the end of the service. */
+static void
+crash_watch_check_restart(struct crash_watch *w, struct crash_watch_entry *e)
+{
+    for (size_t i = 0; i < w->count && e->failure != 0; i++) {
+        const struct tree_process *later = &w->entries[i].process;
+
+        if (w->entries[i].born <= e->seen ||
+            strcmp(later->name, e->process.name) != 0)
+            continue;
+        w->report(w->ctx, &e->process, e->failure);
+        e->reported = true;
+        e->failure = 0;
     }
 }
 
@@ -145,7 +219,8 @@ crash_watch_entry(struct crash_watch *w, const struct tree_process *p)
     if (grown == NULL)
         return NULL;
     w->entries = grown;
-    grown[w->count] = (struct crash_watch_entry){.pidfd = tree_process_open(p)};
+    grown[w->count] = (struct crash_watch_entry){.pidfd = tree_process_open(p),
+                                                 .born = w->updates};
     return &grown[w->count++];
 }
 
@@ -164,6 +239,7 @@ crash_watch_reaped_status(int pidfd)
 void
 crash_watch_update(struct crash_watch *w, const struct tree *t)
 {
+    w->updates++;
     for (size_t i = 0; i < w->count; i++)
         w->entries[i].absences++;
     for (size_t i = 0; i < t->count; i++) {
@@ -173,15 +249,18 @@ crash_watch_update(struct crash_watch *w, const struct tree *t)
             continue;
         e->process = t->processes[i];
         e->absences = 0;
+        e->seen = e->process.ended ? e->seen : w->updates;
         crash_watch_check(w, e, e->process.wait_status);
     }
     crash_watch_read_events(w);
+    crash_watch_find_daemons(w);
     for (size_t i = w->count; i > 0; i--) {
         struct crash_watch_entry *e = &w->entries[i - 1];
 
         if (e->absences > 0)
             crash_watch_check(w, e, crash_watch_reaped_status(e->pidfd));
-        if (e->absences < CRASH_WATCH_ABSENCES_MAX)
+        crash_watch_check_restart(w, e);
+        if (e->absences < CRASH_WATCH_ABSENCES_MAX || e->failure != 0)
             continue;
         if (e->pidfd >= 0)
             close(e->pidfd);
@@ -195,7 +274,8 @@ crash_watch_is_due(const struct crash_watch *w)
     for (size_t i = 0; i < w->count; i++) {
         struct pollfd p = {.fd = w->entries[i].pidfd, .events = POLLIN};
 
-        if (!w->entries[i].process.ended && poll(&p, 1, 0) != 0)
+        if (!w->entries[i].process.ended && w->entries[i].failure == 0 &&
+            poll(&p, 1, 0) != 0)
             return true;
     }
     return false;

@@ -3,6 +3,11 @@
  * Finds the processes of a tree that crashed, without tracing them.  A crash is
  * an end by SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT, SIGTRAP or SIGSYS.
  *
+ * It also finds a daemon that failed below a supervisor. A daemon is a process
+ * that listens, or that keeps a connection, while none of its ancestors does.
+ * Its exit with a status other than 0 counts once a later process has its name.
+ * Other exits are ordinary in scripts and in a server's pool of workers.
+ *
  * The wait status of a zombie is in /proc.  After the parent has reaped a
  * process, the status comes from a pidfd (Linux 6.15 and later) or from the
  * kernel's process events (root outside of containers, so virtual machines).
@@ -16,20 +21,25 @@
 #include "vm-images/process-tree.h"
 
 struct crash_watch {
-    /* Called once for each crash. */
-    void (*report)(void *ctx, const struct tree_process *p, int signo);
+    /* Called once for each crash or failure. */
+    void (*report)(void *ctx, const struct tree_process *p, int wait_status);
     void *ctx;
+    pid_t main;    /* it counts as the parent of orphans */
     int events_fd; /* -1: the kernel sends no process events */
     struct crash_watch_entry *entries;
     size_t count;
+    uint64_t updates;
 };
 
-void crash_watch_init(struct crash_watch *w,
+void crash_watch_init(struct crash_watch *w, pid_t main,
                       void (*report)(void *, const struct tree_process *, int),
                       void *ctx);
 
 /* Reports the crashes since the last update; 't' is the tree as it is now. */
 void crash_watch_update(struct crash_watch *w, const struct tree *t);
+
+/* Notes which processes have become daemons.  Call it between updates too. */
+void crash_watch_find_daemons(struct crash_watch *w);
 
 /* Whether a process has ended since the last update.  It does not read /proc.
  */

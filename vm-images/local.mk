@@ -9,6 +9,7 @@ GUEST_BASE = \
 	base/error.c base/file.c base/host/proc-stat.c
 SUPERVISOR = \
 	%D%/crash-watch.c %D%/crash-watch.h \
+	%D%/process-sockets.c %D%/process-sockets.h \
 	%D%/process-tree.c %D%/process-tree.h \
 	%D%/service-output.c %D%/service-output.h \
 	%D%/shim.c %D%/shim.h \

@@ -69,17 +69,19 @@ shim_main_ended(const struct shim_options *options, struct shim_state *state,
 }
 
 static void
-shim_report_crash(void *ctx, const struct tree_process *p, int signo)
+shim_report_crash(void *ctx, const struct tree_process *p, int wait_status)
 {
     const struct shim *s = ctx;
+    int signo = WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) : 0;
 
     /* Some helpers abort by design when the main process is gone.  A kill
      * leaves them no time for that. */
     if (p->pid == s->state->main.pid ||
         (signo == SIGABRT && s->main_ended && !s->state->killed))
         return;
-    s->options->say("service %s: pid %d (%s) ended, signal %d",
-                    s->options->name, (int)p->pid, p->name, signo);
+    s->options->say("service %s: pid %d (%s) ended, %s %d", s->options->name,
+                    (int)p->pid, p->name, signo != 0 ? "signal" : "exit status",
+                    signo ?: WEXITSTATUS(wait_status));
 }
 
 static void
@@ -188,6 +190,7 @@ shim_wait(struct shim *s)
 
         if (sigtimedwait(&set, NULL, &interval) > 0 || s->main_ended)
             return;
+        crash_watch_find_daemons(&s->watch);
         s->forked = shim_sees_fork(s);
         if (s->forked || forked_before || crash_watch_is_due(&s->watch))
             return;
@@ -235,7 +238,7 @@ shim_run(const struct shim_options *options, struct shim_state *state,
     dup2(output.done_fd, SHIM_DONE_FD);
     closefrom(SHIM_DONE_FD + 1);
     shim_protect();
-    crash_watch_init(&s.watch, shim_report_crash, &s);
+    crash_watch_init(&s.watch, pid, shim_report_crash, &s);
     s.loadavg_fd = open("/proc/loadavg", O_RDONLY);
     s.newest_pid = pid - 1;
     while (shim_step(&s))

@@ -191,7 +191,9 @@ exits_list_dependent(const struct table *t)
         log = exits_log(t, r);
         seen[status] = true;
         crashed[status] |=
-            !exits_lacked_store(t, r) || crash_is_defect(log) ||
+            (!exits_lacked_store(t, r) &&
+             fields_get(&r->fields, "process") == NULL) ||
+            crash_is_defect(log) ||
             (log != NULL && fields_flag(&log->fields, "finding"));
     }
     for (int status = 0; status <= UINT8_MAX; status++)
@@ -205,6 +207,7 @@ exits_left_down(const struct table *t, int64_t to_ns)
 {
     FOR_EACH_DISTURBANCE (d, t, REACH_EXIT)
         if (d->note->time_ns <= to_ns &&
+            fields_get(&d->note->fields, "process") == NULL &&
             exits_have_status(json_object_get(t->meta, "exits"), d->note))
             return true;
     return false;

@@ -115,7 +115,7 @@ const struct unset_key unset_keys[] = {
     {"tokens", .topic = TOPIC_TOKENS, .strict = "fencing",
      .promise = "tokens rise with each grant", .find_lenient = lenient_tokens},
     {"exits", .topic = TOPIC_STORES, .strict = "[]",
-     .promise = "no daemon exits when its store is down",
+     .promise = "no daemon exits by design",
      .find_lenient = exits_list_dependent},
     {"failover", .topic = TOPIC_PRIMARY, .strict = "true",
      .promise = "another node takes over from a lost primary",

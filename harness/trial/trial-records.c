@@ -103,8 +103,7 @@ trial_add_keys_meta(const struct trial *t, json_t *meta)
                         failover == NULL
                             ? json_string(KEY_UNDECLARED)
                             : json_boolean(!json_is_false(failover)));
-    if (json_array_size(stores) == 0 ||
-        json_object_get(s->params, "exits") != NULL)
+    if (json_object_get(s->params, "exits") != NULL)
         return;
     json_object_set(meta, META_STORES, stores);
     json_object_set_new(meta, "exits", json_string(KEY_UNDECLARED));

@@ -90,6 +90,8 @@ class Handler(BaseHTTPRequestHandler):
             except (OSError, http.client.HTTPException):
                 os._exit(1)
         else:
+            if WORD == "quits" and time.monotonic() > began + 2:
+                os._exit(3)
             with lock:
                 status, value = serve(self.command, *self.path.split("/")[1:])
             body = json.dumps({"value": value}).encode()

@@ -117,12 +117,27 @@ exits() {
     check 'with the strict line it is a crash' ends 1 'violation: unexpected_exit' "$kill"
 }
 
+supervised() {
+    set -- "$counter" 'nodes: 1' 'ports: [8080]'
+    loop="start: while :; do ${start#exec } {data}"
+    describe "$@" "$loop quits; done"
+    check 'an exit below a supervisor asks for the key' \
+        ends 2 "add 'exits: \[\]' to system.yaml if .*, or else 'exits: \[3\]'"
+    describe "$@" "$loop quits; done" 'exits: []'
+    check 'with the strict line it is a crash' ends 1 '(python3) ended, exit status 3'
+    describe "$@" "$loop quits; done" 'exits: [3]'
+    check 'with the other one it passes' ends 0 passed
+    describe "$@" 'exits: []' \
+        "start: (while :; do timeout 1 python3 -c 'import time; time.sleep(9)'; done) & ${start#exec } {data} none"
+    check "the failed commands of a script are no crash" ends 0 passed "$kill"
+}
+
 advice() {
     check_status "'system new' writes an example" 0 "$ordeal" system new shop --example jobs
     check 'and names only the keys that it leaves unset' [ "$(grep '#' out | cut -d: -f1)" = '  exits' ]
 }
 
-[ $# != 0 ] || set -- retries dead_letters pools small_pools locks holds exits advice
+[ $# != 0 ] || set -- retries dead_letters pools small_pools locks holds exits supervised advice
 for name; do "$name"; done
 check 'nothing is left' nothing_left
 done_testing

@@ -102,8 +102,9 @@ bool exits_last_is_own(const struct table *t, const char *node);
 bool exits_last_was_starved(const struct table *t, const char *node,
                             struct buf *why);
 
-/* Returns the statuses with which daemons exited only while a fault kept them
- * from their store, and without a crash report; or NULL. */
+/* Returns the statuses with which daemons exited only below a supervisor or
+ * while a fault kept them from their store, and without a crash report; or
+ * NULL. */
 json_t *exits_list_dependent(const struct table *t);
 
 /* Whether a daemon had exited by then with a status in the meta's "exits". */
