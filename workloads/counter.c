@@ -2,6 +2,9 @@
 /*
  * Counters: what was added is there, once.  Of a system whose nodes agree only
  * after a while the last reads count alone.
+ *
+ * An indeterminate addition can hide a lost or repeated one on its key. So a
+ * new key replaces one that has both kinds, and the others stay exact.
  */
 #include "config.h"
 
@@ -13,11 +16,22 @@ enum counter_action { COUNTER_ADD, COUNTER_READ };
 static const char *const counter_actions[] = {"add", "read"};
 static const int counter_weights[] = {60, 40};
 
+enum { COUNTER_ACKNOWLEDGED = 1 << 0, COUNTER_INDETERMINATE = 1 << 1 };
+
+struct counter {
+    struct plain plain;
+    /* For each place of plain.key: the outcomes that this key has had. */
+    struct {
+        int64_t key;
+        unsigned outcomes;
+    } places[PLAIN_KEYS_MAX];
+};
+
 static struct workload *
 counter_new(const json_t *params, uint64_t seed, unsigned client_count,
             struct error *err)
 {
-    struct plain *p = xcalloc(1, sizeof(*p));
+    struct plain *p = xcalloc(1, sizeof(struct counter));
     const struct plain_words words = {counter_actions, counter_weights,
                                       ARRAY_LEN(counter_weights), NULL, 0};
 
@@ -57,6 +71,30 @@ counter_next(struct workload *base, unsigned client, struct arena *a,
     counter_add(p, client, key, number, a, ret);
 }
 
+static void
+counter_done(struct workload *w, unsigned client, const struct operation *op,
+             const struct attempt_result *r)
+{
+    struct counter *c = (struct counter *)w;
+    int64_t key = fields_number(&op->args, "key");
+
+    (void)client;
+    for (int64_t at = 0; at < c->plain.keys && op->mutation; at++) {
+        if (c->plain.key[at] != key)
+            continue;
+        if (c->places[at].key != key)
+            c->places[at].outcomes = 0;
+        c->places[at].key = key;
+        c->places[at].outcomes |= plain_accepted(r) ? COUNTER_ACKNOWLEDGED
+                                  : r->kind == EVENT_UNKNOWN
+                                      ? COUNTER_INDETERMINATE
+                                      : 0;
+        if (c->places[at].outcomes ==
+            (COUNTER_ACKNOWLEDGED | COUNTER_INDETERMINATE))
+            plain_replace_key(&c->plain, at);
+    }
+}
+
 static bool
 counter_sweep(struct workload *w, unsigned *cursor, struct arena *a,
               struct workload_step *ret)
@@ -86,7 +124,7 @@ const struct workload_ops workload_counter_ops = {
     .new_ = counter_new,
     .setup = plain_no_setup,
     .next = counter_next,
-    .done = plain_done,
+    .done = counter_done,
     .sweep = counter_sweep,
     .free = plain_free,
 };

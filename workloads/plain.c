@@ -152,17 +152,23 @@ plain_key(struct plain *p, unsigned client)
     return p->key[plain_place(p, client)];
 }
 
+void
+plain_replace_key(struct plain *p, int64_t at)
+{
+    if (p->base.keeps_keys)
+        return;
+    p->key[at] = p->key_next++;
+    p->written[at] = 0;
+}
+
 int64_t
 plain_key_to_write(struct plain *p, unsigned client, int64_t *ret)
 {
     int64_t at = plain_place(p, client), key = p->key[at];
 
     *ret = ++p->written[at];
-    if (p->key_writes > 0 && p->written[at] >= p->key_writes &&
-        !p->base.keeps_keys) {
-        p->key[at] = p->key_next++;
-        p->written[at] = 0;
-    }
+    if (p->key_writes > 0 && p->written[at] >= p->key_writes)
+        plain_replace_key(p, at);
     return key;
 }
 

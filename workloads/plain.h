@@ -73,6 +73,9 @@ int64_t plain_key(struct plain *p, unsigned client);
 /* The same, to be written; and how often it will have been. */
 int64_t plain_key_to_write(struct plain *p, unsigned client, int64_t *ret);
 
+/* Puts a new key at this place of 'key'. */
+void plain_replace_key(struct plain *p, int64_t at);
+
 /* No two of them are equal: client in the high bits, below 2^53. */
 int64_t plain_value(struct plain *p, unsigned client);
 

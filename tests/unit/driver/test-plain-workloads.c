@@ -659,6 +659,34 @@ test_readers_follow_the_writes(void)
     w->ops->free(w);
 }
 
+/* Three outages leave many additions indeterminate. */
+static void
+test_few_indeterminate_additions_share_a_key_with_acknowledged_ones(void)
+{
+    struct workload *w =
+        workload_counter_ops.new_(NULL, 1, 1, &(struct error){0});
+    unsigned acknowledged[300] = {0}, indeterminate[300] = {0}, keys = 0;
+    CLEANUP(arena_release) struct arena a = {0};
+    struct workload_step step;
+
+    for (unsigned n = 0; n < 700; n++) {
+        bool served = n / 100 % 2 == 0;
+
+        w->ops->next(w, 0, &a, &step);
+        w->ops->done(w, 0, &step.op,
+                     &(struct attempt_result){.kind = served ? EVENT_OK
+                                                             : EVENT_UNKNOWN});
+        (served ? acknowledged : indeterminate)[arg(&step.op, "key") % 300] +=
+            step.op.mutation;
+    }
+    for (size_t key = 0; key < ARRAY_LEN(acknowledged); key++) {
+        CHECK(acknowledged[key] <= 1 || indeterminate[key] <= 1);
+        keys += acknowledged[key] + indeterminate[key] > 0;
+    }
+    CHECK(keys == 3 * 7);
+    w->ops->free(w);
+}
+
 int
 main(void)
 {
@@ -669,5 +697,6 @@ main(void)
     RUN(test_some_mutations_race);
     RUN(test_a_racing_comparison_gets_a_rival);
     RUN(test_readers_follow_the_writes);
+    RUN(test_few_indeterminate_additions_share_a_key_with_acknowledged_ones);
     return tap_done();
 }
