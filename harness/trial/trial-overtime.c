@@ -9,7 +9,7 @@
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
 #include "harness/trial/trial-pace.h"
-#include "workloads/jobs.h"
+#include "workloads/catalog.h"
 
 #define OVERTIME_POLL_NS (100 * NS_PER_MS)
 /* The load goes on for so long after the last excuse has expired. */
@@ -201,8 +201,9 @@ trial_overtime_resume(struct trial *t, bool *ret_resumed, struct error *err)
     struct trial *first = t->first;
     int64_t expiry_ns = 0, now_ns, left_ns;
 
-    if (t->workload->ops == &workload_jobs_ops && !first->spec.manual &&
-        trial_worst(first) == STATUS_PASSED && overtime_may_need_calm(first))
+    if (workload_submitter(trial_system(t), t->workload->ops->name) != NULL &&
+        !first->spec.manual && trial_worst(first) == STATUS_PASSED &&
+        overtime_may_need_calm(first))
         expiry_ns = excuses_find_expiry_ns(t->records.history_path);
     now_ns = clock_now_ns(clock_monotonic());
     left_ns = expiry_ns + OVERTIME_CALM_NS - clock_now_ns(&first->since.clock);
