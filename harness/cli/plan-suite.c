@@ -19,6 +19,7 @@
 #include "harness/suites/gate/reports.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/gate/suite-file.h"
+#include "harness/suites/gate/tracking/retests.h"
 #include "harness/suites/jobs/lanes-auto.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/ledger/unproven.h"
@@ -76,15 +77,25 @@ plan_print_row(const struct gate_row *row)
            row->shortened ? "  short window" : "");
 }
 
-static void
-plan_print_automatic(struct gate_state *state)
+static long long
+plan_minutes(int64_t ns)
 {
-    unsigned lanes = lanes_auto_assume(host_cpu_count(""));
+    return (long long)(ns / NS_PER_S + 59) / 60;
+}
 
+static void
+plan_print_automatic(struct gate_state *state, int64_t retests_ns)
+{
+    struct lanes_auto l;
+
+    lanes_auto_init(&l, NULL, 0);
+    lanes_auto_begin_local(&l);
     printf("A gate chooses its lanes. If this host is idle, expect about %u, "
-           "and %lld min.\n",
-           lanes,
-           (long long)(budget_simulate(state, 0, lanes) / NS_PER_S + 59) / 60);
+           "and %lld min%s.\n",
+           l.allowed,
+           plan_minutes(budget_simulate(state, 0, l.allowed) +
+                        retests_ns / l.allowed),
+           retests_ns > 0 ? " in all" : "");
 }
 
 static void
@@ -92,7 +103,8 @@ plan_print_text(struct gate_state *state, const char *basis, int64_t total_ns,
                 unsigned lanes, bool automatic)
 {
     CLEANUP(buf_release) struct buf gaps = {.max = GATE_REPORT_BYTES_MAX};
-    int64_t blocked_ns = 0;
+    int64_t blocked_ns = 0,
+            retests_ns = retests_estimate_ns(output_directory(NULL), state);
 
     printf("%-40s %-8s %-9s %7s  %s\n", "SCENARIO", "SYSTEM", "PROVIDER",
            "WINDOW", "STATE");
@@ -102,17 +114,20 @@ plan_print_text(struct gate_state *state, const char *basis, int64_t total_ns,
     fputs(buf_text(&gaps), stdout);
     if (basis != NULL)
         printf("\n%s", basis);
-    printf("\nThe rows take about %lld min in %u %s.\n",
-           (long long)(total_ns / NS_PER_S + 59) / 60, lanes,
-           lanes == 1 ? "lane" : "lanes");
+    printf("\nThe rows take about %lld min in %u %s.\n", plan_minutes(total_ns),
+           lanes, lanes == 1 ? "lane" : "lanes");
+    if (retests_ns > 0)
+        printf("Retests of open findings add up to %lld min, but at most a "
+               "third of a budget.\n",
+               plan_minutes(retests_ns / lanes));
     if (automatic)
-        plan_print_automatic(state);
+        plan_print_automatic(state, retests_ns);
     FOR_EACH (row, state->rows)
         if (row->state == ROW_BLOCKED)
             blocked_ns += budget_row_ns(state, row) / lanes;
     if (blocked_ns > 0)
         printf("Those that cannot run here would add about %lld min.\n",
-               (long long)(blocked_ns / NS_PER_S + 59) / 60);
+               plan_minutes(blocked_ns));
     if (!state->plan.scope.release)
         printf("\nSuite '%s' does not decide a release.\n", state->plan.suite);
 }
@@ -182,7 +197,7 @@ plan_print_split(const struct plan_suite *o, struct gate_state *state,
                      "--split: the longest part takes at least %lld min. A row "
                      "is never split, and each provider after the first gets "
                      "exactly one part, which needs a row",
-                     (long long)(best_ns / NS_PER_S + 59) / 60);
+                     plan_minutes(best_ns));
 }
 
 /* The file has the rows that fit, with the windows that they got. */

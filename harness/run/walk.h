@@ -45,6 +45,10 @@ json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
 json_t *walk_schedule(const struct walk_spec *spec, const char *names,
                       struct error *err);
 
+/* Deals the usual episodes among at most so many schedules. Returns their list,
+ * which is empty if the system cannot have a walk. */
+json_t *walk_divide(const struct walk_spec *spec, size_t count_max);
+
 /* Returns whether the spec's system and kinds allow each fault of a walk. */
 bool walk_allows_schedule(const struct walk_spec *spec, const json_t *schedule);
 

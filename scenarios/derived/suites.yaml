@@ -1,17 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # The suites that are derived for a system (docs/CI.md). A row has 'rounds'
 # of all faults of its class (0: the first two faults). One that needs time lasts
-# at least 'window': on machines, with jobs or a test command, and a release's soak.
-# With 'sparse', only the first workload has a row for each class. With 'vary',
+# at least 'window': with jobs or a test command, and a release's soak.
+# With 'sparse', only the first workload has a row for each class, and it has the
+# directed trial short-walk. With 'vary',
 # the duration of each fault is drawn, also from below the failover time.
-# With 'walk', the first workload has a crash walk of at most that long.
+# With 'walk', the first workload has a crash walk of at most that long, in parts.
 # With 'directed', it has all directed trials, and not only the basic ones.
 # 'sequences' names those of sequences.yaml that it has nevertheless.
 ci:
   description: Each class of faults and each workload once, briefly. For each change.
   sparse: true
   rounds: 0
-  sequences: [deposed-primary-clock, torn-writes, late-acknowledgements]
+  sequences: [deposed-primary-clock, torn-writes, late-acknowledgements, lost-appends]
 smoke:
   description: Each workload under each kind of fault, once. For a change under review.
   rounds: 1

@@ -39,11 +39,11 @@ def test_a_budget_counts_boots_and_set_up(w: World) -> None:
         assert time["boot_share"] > 0 and time["seconds"] <= 1.2 * time["budget_s"], time
 
 
-def test_a_nightly_on_slow_machines_is_mostly_load(w: World) -> None:
+def test_a_nightly_on_slow_machines_serves_between_reboots(w: World) -> None:
     w.tolerate("crash, pause, partition, power, clock, network, disk")
     for provider in "kubevirt", "libvirt":
         time = gate_time(w, f"nightly --provider {provider}")
-        assert time["load_share"] >= 0.6, time
+        assert time["load_share"] >= 2 * time["boot_share"], time
         steps = w.last("runs/kv-register-power/*/faults.jsonl").read_text().splitlines()
         begins, ends = ([s["time_ns"] / 1e6 for s in map(json.loads, steps) if s["stage"] == stage]
                         for stage in ("injected", "proved_healed"))

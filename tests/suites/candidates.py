@@ -35,7 +35,8 @@ def test_a_further_provider_adds_the_rows_that_the_first_lacks(w: World) -> None
     alone = w.run("gate ./kv --provider ssh --format json", INSUFFICIENT).json
     both = w.run(f"{BOTH} --format json", PASSED).json
     assert providers(both) == providers(alone) | {
-        "local-kv-register-power": "local", "local-kv-register-early-ack-power": "local"}
+        "local-kv-register-power": "local", "local-kv-register-early-ack-power": "local",
+        "local-kv-register-short-walk": "local"}
     assert both["promises"][0]["cells"]["power"]["state"] == "proven"
     for row in both["rows"]:
         saved = w.load(f"runs/gates/*/row-{row['number']:03}.yaml")
@@ -47,7 +48,9 @@ def test_machines_get_the_walk_and_the_hunt_from_local_nodes(w: World) -> None:
     gate = w.run("gate ./kv nightly --provider libvirt,local --time 30s --budget 14m --format json")
     local = {row.get("source", row["class"]) for row in gate.json["rows"]
              if row["provider"] == "local"}
-    assert local == {"early-ack", "aftermath", "long-absence", "crash-points"}, local
+    assert local == {"early-ack", "short-walk", "aftermath", "long-absence", "crash-points"}, local
+    assert [row["provider"] for row in gate.json["rows"]
+            if row.get("class") == "crash-points"] == ["local"] * 2
     assert w.load("runs/hunts/*/hunt.json")["provider"] == "local"
 
 
@@ -61,7 +64,8 @@ def test_local_nodes_add_the_aimed_kills_of_an_upgrade(w: World) -> None:
     w.append("kv/system.yaml", "previous: {files: {/data/opt/server: old}}\n")
     gate = w.run("gate ./kv --provider libvirt,local --only 'local-*' --format json").json
     assert providers(gate) == {"local-kv-register-interrupted-upgrade": "local",
-                               "local-kv-register-early-ack-crash": "local"}
+                               "local-kv-register-early-ack-crash": "local",
+                               "local-kv-register-short-walk": "local"}
 
 
 def test_a_written_row_gets_the_first_provider_that_has_its_faults(w: World) -> None:

@@ -44,6 +44,47 @@ def test_workloads_share_a_run_and_keep_their_rows(w: World) -> None:
     assert runs_of(w, "pause")[1:] == [{"set"}]
 
 
+def test_canaries_share_a_run_and_each_must_notice(w: World) -> None:
+    offer_workloads(w)
+    w.run(f"{SMOKE} --only '*-canary'", PASSED)
+    assert runs_of(w, "canary") == [{*WORKLOADS}]
+    w.run(f"{SMOKE} --only '*-canary'", idle_workload="set")
+    assert runs_of(w, "canary")[1:3] == [{*WORKLOADS}, {"set"}]
+
+
+def test_many_workloads_divide_the_load_of_one_run(w: World) -> None:
+    names = [*WORKLOADS, "kv", "append", "rw", "queue", "log", "lock", "lease"]
+    offer_workloads(w)
+    system = w.last("kv/system.yaml")
+    system.write_text(system.read_text().replace(", ".join(WORKLOADS), ", ".join(names)))
+    gate = w.run(f"{SMOKE} --only '*-pause'", PASSED).json
+    assert sorted(runs_of(w, "pause"), key=len) == [{"lock", "lease"}, {*names[:8]}]
+    (run,) = (one for one in w.trials() if len(one["workloads"]) == 8)
+    scenario = w.load(f"runs/{run['scenario']}/*/scenario.yaml")
+    loads = [scenario["workload"], *scenario["more_workloads"]]
+    assert sum(one["clients"] for one in loads) <= 48
+    assert sum(one["rate"] for one in loads) <= gate["calibration"]["throughput"] / 3
+    assert rows(gate)["kv-set-pause"]["definition"]["workload"]["rate"] > loads[0]["rate"]
+
+
+def test_machines_share_runs_and_end_them_on_evidence(w: World) -> None:
+    offer_workloads(w)
+    w.tolerate("pause, power")
+    gate = w.run("gate ./kv nightly --provider libvirt --format json", PASSED, boot_ms=9000).json
+    assert runs_of(w, "pause") == runs_of(w, "power") == [{*WORKLOADS}]
+    assert [rows(gate)[f"kv-set-{name}"]["definition"].get("paced") for name in (
+        "pause", "power")] == [True, None]
+
+
+def test_lanes_share_the_episodes_of_a_walk(w: World) -> None:
+    w.keys |= {"episode_ms": 1000}
+    w.run("gate ./kv release-gate --only kv-register-crash-points", PASSED)
+    parts = [[*one["episodes"]] for one in w.trials() if one["scenario"].endswith("crash-points")]
+    names = [name for part in parts for name in part]
+    assert len(parts) == 6 and all(parts) and len(names) == len({*names}), parts
+    assert {"restart", "election", "handover", "roll-over/1000"} < {*names}, names
+
+
 def test_without_the_promise_each_runs_alone(w: World) -> None:
     offer_workloads(w, "")
     w.run(SMOKE, PASSED)
@@ -120,8 +161,10 @@ def test_a_release_has_counts_a_soak_and_both_values_of_knobs(w: World) -> None:
     assert found["kv-register-crash"] == (True, False, {"knobs": {"snapshot": 10}}), found
     assert found["kv-register-crash-defaults"] == found["kv-register-pause"] == (True, False, None)
     assert found["kv-register-soak"] == (False, True, None)
-    (crash,) = (one for one in w.trials() if one["scenario"] == "kv-register-crash")
-    assert len(crash["faults"]) >= 10 * 5 and crash["knobs"]["snapshot"][0] == 10
+    small, usual = (one for one in w.trials()
+                    if one["scenario"] in ("kv-register-crash", "kv-register-crash-defaults"))
+    assert len(small["faults"]) == len(usual["faults"]) >= 5 * 5
+    assert {one["knobs"]["snapshot"][0] for one in (small, usual)} == {10, 1000}
 
 
 def test_an_explicit_window_is_not_paced(w: World) -> None:
@@ -140,19 +183,27 @@ def test_a_row_ends_at_its_violation_unless_findings_are_known(w: World) -> None
     assert len(w.trials()[-1]["faults"]) >= 30
 
 
-def test_ci_has_short_sequences_that_a_budget_may_drop(w: World) -> None:
+def test_ci_has_short_sequences_and_a_walk_that_a_budget_may_drop(w: World) -> None:
     assert "late-acknowledgements" not in w.run("plan ./kv ci", PASSED).out
     w.tolerate("crash, partition, pause, power, clock, network")
     bugs = [bug("linearizable: stale read") | {"scenario": "kv-register-deposed-primary-clock"}]
     whole = w.run("gate ./kv ci --lanes 1 --output whole", VIOLATION, bugs=bugs).seconds
     gate = w.run(f"gate ./kv ci --lanes 1 --budget {whole * 0.85:.0f}s --format json", PASSED).json
-    assert {row.get("source") for row in gate["rows"] if row["state"] == "skipped"} == {"sequences"}
+    assert {row.get("source") for row in gate["rows"] if row["state"] == "skipped"} == {
+        "sequences", "short-walk"}
 
 
 def test_a_plan_estimates_the_lanes_that_a_gate_chooses(w: World) -> None:
     assert "A gate chooses its lanes" in w.run("plan ./kv nightly", PASSED).out
     for option in "--lanes 2", "--provider libvirt":
         assert "chooses its lanes" not in w.run(f"plan ./kv nightly {option}", PASSED).out
+
+
+def test_a_plan_counts_the_retests_of_open_findings(w: World) -> None:
+    assert "Retests" not in w.run("plan ./kv nightly", PASSED).out
+    w.run("gate ./kv --only '*-pause'", VIOLATION, bugs=[bug("linearizable: stale read", "pause")])
+    assert "Retests of open findings add up to 1" in w.run("plan ./kv nightly", PASSED).out
+    assert "Retests" not in w.run("plan ./kv ci", PASSED).out
 
 
 def test_long_rows_do_not_start_last(w: World) -> None:

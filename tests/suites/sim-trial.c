@@ -828,8 +828,9 @@ sim_write_workload(struct sim_trial *t, const char *name, bool fails)
     CLEANUP_FREE char *file = xasprintf("workloads/%s/analysis.json", name);
 
     sim_write(t, file,
-              json_pack("{s:[{s:s, s:s}], s:{s:I}, s:{s:{s:i, s:i}}}",
-                        "checkers", "checker", "simulated", "verdict",
+              json_pack("{s:O*, s:[{s:s, s:s}], s:{s:I}, s:{s:{s:i, s:i}}}",
+                        "findings", fails ? t->findings : NULL, "checkers",
+                        "checker", "simulated", "verdict",
                         fails ? "invalid" : "valid", "operations", "ok",
                         (json_int_t)(t->load_end_ns / SIM_LATENCY_NS),
                         "evidence", "mutations", "total", 1, "changes",
@@ -845,7 +846,9 @@ sim_describe_workloads(struct sim_trial *t, json_t *manifest)
 
     FOR_EACH (name, t->workloads) {
         bool leads = string_is(name, leading);
-        bool fails = leads && json_array_size(t->findings) > 0;
+        bool notices =
+            sim_is_canary(t) && !string_is(name, world.idle_workload);
+        bool fails = (leads || notices) && json_array_size(t->findings) > 0;
         json_auto_t *own = sim_properties(t, fails);
 
         json_array_foreach (own, i, item)

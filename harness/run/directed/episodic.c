@@ -14,6 +14,7 @@
 #define EPISODIC_RETURN_STEPS 12
 #define EPISODIC_ROUND_MS 2000
 #define EPISODIC_ACTION_RUNS 3 /* at least; a system may refuse some */
+#define SHORT_WALK_NS (24 * NS_PER_S)
 #define EPISODIC_RATE_MIN 16.0 /* a slower system does not reach the length */
 
 /* A thorough trial waits for its operations, even at half of the throughput. */
@@ -115,6 +116,38 @@ episodic_plan(struct directed_plan *p)
     p->elastic = p->episodic = true;
     return json_array_size(sketch_faults(p->scenario)) > 0;
 }
+
+/* ---- a short walk ---- */
+
+/* With the least values of the knobs, the usual load reaches the points of
+ * snapshots and compactions. Each crash is followed by those of a recovery. */
+static bool
+short_walk_plan(struct directed_plan *p)
+{
+    const struct directed_context *c = p->context;
+    const struct walk_spec spec = episodes_spec(c->kinds, p->scenario);
+    json_t *schedule = walk_schedule(&spec, "restart", &(struct error){0});
+
+    if (schedule == NULL)
+        return false;
+    json_object_set_new(p->scenario, "nemesis", schedule);
+    sketch_lower_thresholds(p->scenario, c->subject);
+    walk_adapt_workload(sketch_workload(p->scenario));
+    sketch_set_window(
+        p->scenario, MAX(SHORT_WALK_NS, directed_periods_ns(c, 2)) / NS_PER_MS);
+    p->elastic = p->episodic = true;
+    return true;
+}
+
+const struct directed_trial directed_short_walk = {
+    .name = "short-walk",
+    .description =
+        "a crash at each file operation of the load and of a restart",
+    .traits = DIRECTED_SINGLE | DIRECTED_OWN_KNOBS | DIRECTED_ANY_SYSTEM,
+    .kind = "kill",
+    .why_not = episodic_why_not,
+    .plan = short_walk_plan,
+};
 
 /* ---- restarts of an idle system ---- */
 

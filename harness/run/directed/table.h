@@ -18,6 +18,7 @@
     X(large_values)                                                            \
     X(stalled_threads)                                                         \
     X(moves)                                                                   \
+    X(short_walk)                                                              \
     X(idle_restart)                                                            \
     X(aftermath)                                                               \
     X(full_store)                                                              \

@@ -3,11 +3,9 @@
  * A row takes the faults of its class in turn, one each period. A fault lasts
  * longer than a failover, and the rest of the period is for the recovery.
  *
- * On local nodes a row has a count of faults, and is paced by its evidence. So
- * a release has one soak for the bugs that need time.
- *
- * On machines, boots and the set-up around a row test nothing. So the rows of
- * classes get load in proportion to both.
+ * A row has a count of faults, and is paced by its evidence. So a release has
+ * one soak for the bugs that need time. A row that reboots machines keeps its
+ * gaps, in which the system serves in proportion to a boot.
  */
 #include "config.h"
 
@@ -40,9 +38,10 @@
 #define DERIVE_COMBINED_RANKS 2
 #define DERIVE_COMBINED_FAULTS_MIN 4
 #define DERIVE_FAULTS_MIN 2
-#define DERIVE_WALK_MIN_NS (60 * NS_PER_S)
-/* The ratio of load time to boot or set-up time, in a suite with a 'window'.
- * Other suites serve for as long as they boot. */
+#define DERIVE_WALK_MIN_NS (30 * NS_PER_S) /* of a part */
+#define DERIVE_WALK_PART_NS (300 * NS_PER_S)
+/* The ratio of load time to boot time, in a suite with a 'window'. Other suites
+ * serve for as long as they boot. */
 #define DERIVE_SERVICE_RATIO 2
 
 enum derive_form { FORM_USUAL, FORM_DEFAULTS, FORM_SOAK };
@@ -55,7 +54,6 @@ struct derive {
     int64_t walk_ns;            /* the window of its crash walk; 0: none */
     int64_t hold_ns, period_ns; /* of a fault */
     int64_t service_ns;         /* that a row owes for each boot */
-    int64_t class_row_count;    /* so far; these last window_ns at least */
     enum derive_form form;      /* of the row that is being added */
     bool roles_reached;
     bool everything; /* also the rows that the suite leaves out */
@@ -156,8 +154,7 @@ derive_is_local(const struct derive *d)
 static bool
 derive_needs_window(const struct derive *d, const char *family)
 {
-    return d->form == FORM_SOAK || !derive_is_local(d) ||
-           subject_is_command(d->subject, family) ||
+    return d->form == FORM_SOAK || subject_is_command(d->subject, family) ||
            workload_has_effects(d->subject->system, family);
 }
 
@@ -180,10 +177,21 @@ derive_has_small_knobs(const struct derive *d, const char *class)
 {
     json_auto_t *probe = json_object();
 
-    if (d->form == FORM_USUAL && derive_is_local(d) &&
+    if (d->form != FORM_SOAK && derive_is_local(d) &&
         json_is_true(json_get_path(d->subject->classes, class, "small_knobs")))
         sketch_lower_thresholds(probe, d->subject);
     return json_object_size(probe) > 0;
+}
+
+/* A release gives half of a class's rounds to the defaults of the knobs. */
+static int64_t
+derive_count_rounds(const struct derive *d, const char *class)
+{
+    int64_t rounds = json_get_int(d->spec, "rounds");
+
+    return json_get_bool(d->spec, "release") && derive_has_small_knobs(d, class)
+               ? (rounds + 1) / 2
+               : rounds;
 }
 
 /* Takes 'schedule'. Returns the row's minimum of evidence. */
@@ -192,7 +200,7 @@ derive_add_faults(struct derive *d, const char *family, const char *class,
                   json_t *schedule, const struct reboots_pace *pace,
                   int64_t count_min)
 {
-    int64_t rounds = json_get_int(d->spec, "rounds");
+    int64_t rounds = derive_count_rounds(d, class);
     /* A longer period brings fewer rounds, and so no longer a row. */
     int64_t wanted =
         MAX(MIN(rounds, 1) * pace->round_count,
@@ -210,15 +218,14 @@ derive_add_faults(struct derive *d, const char *family, const char *class,
     /* A budget had better keep one reboot than lose the row. */
     if (pace->service_ns > 0 && count_min == DERIVE_FAULTS_MIN)
         count_min = 1;
-    d->class_row_count++;
     json_object_set_new(schedule, "start_after",
                         derive_duration(DERIVE_QUIET_NS + pace->service_ns));
     json_object_set_new(json_object_get(row, "scenario"), "nemesis", schedule);
     json_object_set_new(json_object_get(row, "scenario"), "await_restarts",
                         json_true());
-    if (derive_has_small_knobs(d, class))
+    if (d->form == FORM_USUAL && derive_has_small_knobs(d, class))
         sketch_lower_thresholds(json_object_get(row, "scenario"), d->subject);
-    if (derive_is_paced(d, family, class))
+    if (derive_is_paced(d, family, class) && !pace->reboots)
         json_object_set_new(json_object_get(row, "scenario"),
                             SCENARIO_PACED_KEY, json_true());
     json_object_set_new(row, "class", json_string(class));
@@ -667,7 +674,8 @@ derive_soak(struct derive *d, const char *family)
     d->form = FORM_USUAL;
 }
 
-/* It needs no crash point to pass: a system may write no file. */
+/* Lanes share the walk by its episodes. The parts have one id, so --only
+ * selects all. They need no crash point to pass: a system may write no file. */
 static void
 derive_walk(struct derive *d, const char *family)
 {
@@ -677,17 +685,24 @@ derive_walk(struct derive *d, const char *family)
         .workload = family,
         .memo = d->kinds->walks,
         .failover_ns = calibration_step_ns(d->calibration)};
-    struct error intolerant = {0};
-    json_t *schedule, *row;
+    json_auto_t *parts = NULL;
+    json_t *schedule;
+    size_t i;
 
-    if (d->walk_ns == 0 || (d->subject->provider->traits & NODE_FILES) == 0 ||
-        (schedule = walk_schedule(&spec, NULL, &intolerant)) == NULL)
+    if (d->walk_ns == 0 || (d->subject->provider->traits & NODE_FILES) == 0)
         return;
-    row = derive_add(d, family, WALK_NAME, d->walk_ns, 1);
-    json_object_set_new(json_object_get(row, "scenario"), "nemesis", schedule);
-    walk_adapt_workload(json_get_path(row, "scenario", "workload"));
-    json_object_set_new(row, "class", json_string(WALK_NAME));
-    json_object_set_new(row, "min_window", derive_duration(DERIVE_WALK_MIN_NS));
+    parts = walk_divide(&spec, (size_t)(d->walk_ns / DERIVE_WALK_PART_NS));
+    json_array_foreach (parts, i, schedule) {
+        json_t *row =
+            derive_add(d, family, WALK_NAME,
+                       d->walk_ns / (int64_t)json_array_size(parts), 1);
+
+        json_object_set(json_object_get(row, "scenario"), "nemesis", schedule);
+        walk_adapt_workload(json_get_path(row, "scenario", "workload"));
+        json_object_set_new(row, "class", json_string(WALK_NAME));
+        json_object_set_new(row, "min_window",
+                            derive_duration(DERIVE_WALK_MIN_NS));
+    }
 }
 
 static void
@@ -750,10 +765,13 @@ derive_canary(struct derive *d, const char *family)
         !subject_is_command(d->subject, family))
         json_object_set_new(json_object_get(scenario, "workload"),
                             "duplicate_percent", json_integer(0));
-    if (tamper != NULL)
+    if (tamper != NULL) {
         json_object_set(scenario, "tamper", tamper);
-    else
-        derive_rollback(d, scenario);
+        return;
+    }
+    derive_rollback(d, scenario);
+    if (derive_is_paced(d, family, CLASS_NONE))
+        json_object_set_new(scenario, SCENARIO_PACED_KEY, json_true());
 }
 
 /* ---- the order ---- */
@@ -797,6 +815,8 @@ derive_rows(struct derive *d)
             derive_basic_trials(d, name);
     derive_calm(d, first);
     derive_sequences(d, first);
+    if (json_get_bool(d->spec, "sparse") && !d->everything)
+        derive_trial(d, &directed_short_walk, first, false);
     derive_further_trials(d, false);
     derive_walk(d, first);
     derive_soak(d, first);
@@ -810,23 +830,6 @@ derive_rows(struct derive *d)
     json_array_foreach (later, i, item)
         derive_calm(d, json_string_value(item));
     derive_further_trials(d, true);
-}
-
-/* Returns the window with which the rows of classes make up for the set-up of
- * all rows. A calibration's overhead may include downloads that no row repeats.
- */
-static int64_t
-derive_window_for_setup(struct derive draft)
-{
-    const struct calibration *c = draft.calibration;
-    int64_t setup_ns = MIN(c->overhead_ns, 2 * c->boot_ns + c->start_ns);
-    json_auto_t *runs = json_array();
-
-    draft.runs = runs;
-    derive_rows(&draft);
-    return derive_whole_seconds(DERIVE_SERVICE_RATIO * setup_ns *
-                                (int64_t)json_array_size(runs) /
-                                MAX(draft.class_row_count, 1));
 }
 
 json_t *
@@ -851,8 +854,6 @@ derive_suite(const char *suite, const struct subject *s,
     d.period_ns = calibration_period_ns(
         c, d.hold_ns * (json_get_bool(d.spec, "vary") ? 4 : 3) / 3);
     d.service_ns = (d.window_ns > 0 ? DERIVE_SERVICE_RATIO : 1) * c->boot_ns;
-    if (d.window_ns > 0 && c->boot_ns > 0)
-        d.window_ns = MAX(d.window_ns, derive_window_for_setup(d));
     d.runs = json_array();
     derive_rows(&d);
     derive_note_timeouts(&d);

@@ -23,7 +23,6 @@ struct gate {
     struct counts nights_left_out; /* in a row, by scenario (row-order.h) */
     int64_t opened_ns;             /* wall clock */
     int64_t saved_ns;              /* by the pool's clock */
-    unsigned first_lanes;          /* by the calibration; 0: it had none */
     bool unsaved; /* the ledger has news that the state's view lacks */
     struct gate_live live;
     bool told_of_signal, reported_early, checked_system;

@@ -209,14 +209,11 @@ gate_calibrate(struct gate *g, struct error *err)
     CLEANUP(subjects_release) struct subjects all = {0};
     const struct target target = gate_target_borrow(
         &g->state->plan.pending->target, g->options->target.uri);
-    struct lanes_auto lanes;
     bool measured;
 
     if (subjects_open(&all, &target, err) < 0)
         return -1;
-    lanes_auto_observe(&lanes, g->dir);
     measured = gate_measure_all(g, &all, err) == 0;
-    g->first_lanes = lanes_auto_conclude(&lanes);
     if (measured && gate_derive_again(g, &all, err) == 0)
         return 0;
     pool_drain(&g->pool);

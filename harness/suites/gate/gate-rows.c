@@ -293,7 +293,7 @@ gate_start(void *ctx)
     else
         LIST_ADD(rows, row);
     job = gate_job(g, row, &a);
-    job.definition = joint = sharing_join_scenarios(&rows);
+    job.definition = joint = sharing_join_scenarios(g->state, &rows);
     if (gate_prepare_rows(g, &rows, &job, &a, &err) < 0) {
         pool_fail(&g->pool, &err);
         return false;
@@ -402,9 +402,8 @@ gate_run_rows(struct gate *g)
 
     g->pool.lanes_wanted = gate_lane_count(g);
     lanes_auto_init(&g->pool.governor, g->dir, budget_overhead_ns(g->state));
-    g->pool.governor.local = gate_state_is_local(g->state);
-    if (g->pool.governor.local)
-        g->pool.governor.allowed = MAX(g->first_lanes, 1);
+    if (gate_state_is_local(g->state))
+        lanes_auto_begin_local(&g->pool.governor);
     gate_live_begin(&g->live, g->options->quiet);
     g->live.label = gate_lane_label;
     gate_announce_duration(g);

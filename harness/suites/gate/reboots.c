@@ -24,6 +24,7 @@ reboots_space(json_t *faults, int64_t period_ns, int64_t boot_ns,
     json_array_foreach (faults, i, entry) {
         if (boot_is_needed_by(fault_find(json_get_text(entry, "fault")))) {
             owed_ns += service_ns;
+            pace.reboots = boot_ns > 0;
         } else {
             owed_ns -= period_ns;
             json_array_append(others, entry);

@@ -16,6 +16,7 @@ struct reboots_pace {
     int64_t period_ns;
     int64_t service_ns;  /* of each period, before its fault */
     int64_t round_count; /* of faults that differ */
+    bool reboots;        /* one of them needs a boot that takes time */
 };
 
 /*

@@ -6,7 +6,7 @@
 #include "harness/suites/gate/sharing.h"
 
 /* A shorter row delays the end too little to overtake more important ones. */
-#define ORDER_LONG_NS (300 * NS_PER_S)
+#define ORDER_LONG_NS (20 * NS_PER_S)
 
 bool
 row_order_is_depth(const struct gate_row *row)

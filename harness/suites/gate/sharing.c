@@ -1,40 +1,114 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "base/json-get.h"
+#include "harness/run/directed/table.h"
 #include "harness/run/subject/sketch.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/suites/gate/sharing.h"
 #include "workloads/catalog.h"
 
-/* A group may use this fraction of the calibrated throughput. The rest is
- * headroom for recoveries. */
-#define SHARING_LOAD_SHARE 0.5
+/* A run aims at this fraction of the calibrated throughput, and never exceeds
+ * the second. The rest is headroom for recoveries and for other lanes. */
+#define SHARING_LOAD_USUAL (1.0 / 3)
+#define SHARING_LOAD_MAX 0.5
 /* Databases limit their connections, often to 100. */
 #define SHARING_CLIENTS_MAX 48
+/* A workload keeps these fractions of its rate and of its clients. */
+#define SHARING_RATE_KEPT (1.0 / 3)
+#define SHARING_CLIENTS_KEPT 0.5
+/* A reader, an impatient client, and two that race. */
+#define SHARING_CLIENTS_MIN 4
 #define SHARING_ATTEMPTS_MAX 2
 
 struct sharing_group {
     const struct gate_row *first;
-    json_t *setting;
+    json_t *setting, *workloads;
     struct strings capabilities; /* workloads with the same one share keys */
-    double rate;
+};
+
+struct sharing_load {
+    double rate, rate_max; /* of all workloads, and of one */
     int64_t clients;
 };
 
+static int64_t
+sharing_count_clients(const json_t *workload)
+{
+    return json_get_int(workload, "clients") ?: SCENARIO_CLIENTS_DEFAULT;
+}
+
+static struct sharing_load
+sharing_sum_load(const json_t *workloads)
+{
+    struct sharing_load sum = {0};
+    json_t *workload;
+    size_t i;
+
+    json_array_foreach (workloads, i, workload) {
+        sum.rate += json_get_number(workload, "rate");
+        sum.rate_max = MAX(sum.rate_max, json_get_number(workload, "rate"));
+        sum.clients += sharing_count_clients(workload);
+    }
+    return sum;
+}
+
+/* Returns copies of the workloads with the load that they get in one run. Those
+ * without a rate are paced by their locks, and keep their clients. */
+static json_t *
+sharing_divide_load(const json_t *workloads, double throughput)
+{
+    const struct sharing_load sum = sharing_sum_load(workloads);
+    double rate = MAX(sum.rate_max, SHARING_LOAD_USUAL * throughput);
+    double rate_kept = MAX(rate / sum.rate, SHARING_RATE_KEPT);
+    double clients_kept = MAX((double)SHARING_CLIENTS_MAX / (double)sum.clients,
+                              SHARING_CLIENTS_KEPT);
+    json_t *copies = json_deep_copy(workloads), *w;
+    size_t i;
+
+    json_array_foreach (copies, i, w) {
+        double own = json_get_number(w, "rate");
+        int64_t clients = sharing_count_clients(w);
+
+        if (own > 0 && rate_kept < 1)
+            json_object_set_new(
+                w, "rate", json_integer((json_int_t)MAX(own * rate_kept, 1)));
+        if (own > 0 && clients_kept < 1 && clients > SHARING_CLIENTS_MIN)
+            json_object_set_new(
+                w, "clients",
+                json_integer(MAX((int64_t)((double)clients * clients_kept),
+                                 SHARING_CLIENTS_MIN)));
+    }
+    return copies;
+}
+
+/* Returns whether the row's faults mean the same beside other workloads. */
+static bool
+sharing_suits_faults(const struct gate_row *row)
+{
+    const struct directed_trial *t = directed_find(row->source);
+
+    if (row->canary != NULL)
+        return json_object_get(row->definition, "tamper") == NULL;
+    if (t != NULL)
+        return (t->traits & DIRECTED_SHARED) != 0;
+    return gate_row_is_derived(row) && row->source == NULL &&
+           row->class != NULL && row->must == NULL;
+}
+
 /* Only the leading workload's outages are measured, so a limit for them needs
- * a run for each. */
+ * a run for each. A workload without a rate or TTLs takes all throughput. */
 static bool
 sharing_is_possible(const struct gate_row *row, const struct subject *s)
 {
-    return gate_row_is_derived(row) && row->source == NULL &&
-           row->class != NULL && row->must == NULL &&
-           row->state == ROW_WAITING &&
+    return sharing_suits_faults(row) && row->state == ROW_WAITING &&
            string_is(row->provider, s->provider->name) &&
-           (s->provider->traits & NODE_MACHINE) == 0 &&
            json_object_get(s->system->params, OUTAGE_LIMIT) == NULL &&
            json_object_get(row->definition, MORE_WORKLOADS_KEY) == NULL &&
-           json_get_number(sketch_workload(row->definition), "rate") > 0 &&
+           (json_get_number(sketch_workload(row->definition), "rate") > 0 ||
+            json_is_true(json_get_path(s->families, row->workload, "timed"))) &&
            workload_check_sharing(s->system, row->workload,
                                   &(struct error){0}) == 0;
 }
@@ -49,31 +123,40 @@ sharing_setting(const struct gate_row *row)
     return setting;
 }
 
+static bool
+sharing_has_capacity(const struct sharing_group *g, const struct gate_row *row,
+                     double throughput)
+{
+    json_auto_t *all = json_copy(g->workloads), *divided = NULL;
+    struct sharing_load sum;
+
+    json_array_append(all, sketch_workload(row->definition));
+    divided = sharing_divide_load(all, throughput);
+    sum = sharing_sum_load(divided);
+    return sum.rate <= SHARING_LOAD_MAX * throughput &&
+           sum.clients <= SHARING_CLIENTS_MAX &&
+           g->capabilities.count <= MORE_WORKLOADS_MAX;
+}
+
 /* Returns whether the group has taken the row. A new one takes any. */
 static bool
 sharing_offer(struct sharing_group *g, struct gate_row *row, json_t *setting,
               const struct subject *s, const struct calibration *c)
 {
-    const json_t *workload = sketch_workload(row->definition);
     const char *capability = workload_capability(s->system, row->workload);
-    double rate = g->rate + json_get_number(workload, "rate");
-    int64_t clients = g->clients + (json_get_int(workload, "clients")
-                                        ?: SCENARIO_CLIENTS_DEFAULT);
 
     if (g->first == NULL) {
         g->first = row;
         g->setting = json_incref(setting);
-    } else if (rate > SHARING_LOAD_SHARE * c->throughput ||
-               clients > SHARING_CLIENTS_MAX ||
-               g->capabilities.count > MORE_WORKLOADS_MAX ||
-               strings_have(&g->capabilities, capability) ||
-               !string_is(g->first->class, row->class) ||
-               !json_equal(g->setting, setting)) {
+        g->workloads = json_array();
+    } else if (strings_have(&g->capabilities, capability) ||
+               !string_is(g->first->class ?: "", row->class ?: "") ||
+               !json_equal(g->setting, setting) ||
+               !sharing_has_capacity(g, row, c->throughput)) {
         return false;
     }
     strings_append(&g->capabilities, capability);
-    g->rate = rate;
-    g->clients = clients;
+    json_array_append(g->workloads, sketch_workload(row->definition));
     row->group = g->first->number;
     return true;
 }
@@ -99,6 +182,7 @@ sharing_form_groups(struct gate_state *state, const struct subject *s,
         if (g->capabilities.count == 1)
             gate_state_row(state, g->first->number)->group = 0;
         json_decref(g->setting);
+        json_decref(g->workloads);
         strings_release(&g->capabilities);
         free(g);
     }
@@ -154,14 +238,19 @@ sharing_copy_window(const struct gate_rows *rows)
 }
 
 json_t *
-sharing_join_scenarios(const struct gate_rows *rows)
+sharing_join_scenarios(const struct gate_state *state,
+                       const struct gate_rows *rows)
 {
-    json_t *scenario = json_copy(rows->items[0]->definition);
-    json_auto_t *more = json_array();
+    json_t *scenario = json_copy(rows->items[0]->definition), *divided;
+    json_auto_t *all = json_array();
 
-    for (size_t i = 1; i < rows->count; i++)
-        json_array_append(more, sketch_workload(rows->items[i]->definition));
-    if (rows->count > 1)
-        json_object_set(scenario, MORE_WORKLOADS_KEY, more);
+    if (rows->count == 1)
+        return scenario;
+    FOR_EACH (row, *rows)
+        json_array_append(all, sketch_workload(row->definition));
+    divided = sharing_divide_load(all, state->plan.calibration.throughput);
+    json_object_set(scenario, "workload", json_array_get(divided, 0));
+    json_array_remove(divided, 0);
+    json_object_set_new(scenario, MORE_WORKLOADS_KEY, divided);
     return scenario;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Rows of a derived suite that differ only in their workload share one run, and
- * so its faults. Each workload keeps the clients and the rate that it would
- * have alone, so a group ends where the system could not carry more.
+ * so its faults. A few workloads keep the clients and the rate that they would
+ * have alone. Many divide them, and a group ends where each would get too
+ * little.
  *
  * The rows stay what they are. Whichever of a group starts first is the host,
  * and takes the others that wait along as guests. Each gets its own record
@@ -37,6 +38,7 @@ bool sharing_is_guest(const struct gate_state *state,
 void sharing_copy_window(const struct gate_rows *rows);
 
 /* Returns the scenario of their run, a new reference. */
-json_t *sharing_join_scenarios(const struct gate_rows *rows);
+json_t *sharing_join_scenarios(const struct gate_state *state,
+                               const struct gate_rows *rows);
 
 #endif

@@ -2,13 +2,16 @@
 /*
  * A gate adds lanes while a quarter of the CPUs stays free. On local nodes it
  * expects other programs to go on as they are. A machine is another program, so
- * there it attributes all load to its lanes. Greedy lanes fill the CPUs, and
- * average their use over several trials because it comes in bursts.
+ * there it attributes all load to its lanes. Local rows differ in cost, so they
+ * start one by one, and a full host stops that within a second. Greedy lanes
+ * fill the CPUs, and average their use over several trials because it comes in
+ * bursts.
  */
 #include "config.h"
 
 #include <math.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "harness/suites/jobs/lanes-auto.h"
@@ -31,6 +34,9 @@
 #define LANES_DISK_RESERVE_BYTES (INT64_C(2) << 30)
 /* Runs on remote nodes cost this host too little to show a limit. */
 #define LANES_PER_CPU_MAX 8
+/* So many lanes for each CPU may start before the first has shown its load. */
+#define LANES_STARTS_PER_CPU 1.5
+#define LANES_PULSE_NS NS_PER_S
 
 int
 lanes_parse(const char *text, unsigned *ret, struct error *err)
@@ -90,41 +96,36 @@ lanes_count_fitting(const struct lanes_auto *l, const struct host_load *load,
 }
 
 unsigned
-lanes_auto_first(const struct lanes_auto *l, const struct host_load *load)
+lanes_auto_first(unsigned cpus, int64_t memory_bytes)
 {
-    /* A calibration may mostly wait, and all lanes start their nodes at once.
-     */
-    double lanes = fmin(lanes_count_fitting(l, load, 1), ceil(load->cpus));
+    double lanes = fmin(LANES_BUSY_TARGET * cpus / LANES_ASSUMED_CPUS,
+                        (double)memory_bytes / (double)LANES_ASSUMED_BYTES);
 
-    if (load->idle < 0 || host_load_starved(load))
-        return 1;
-    lanes = fmin(lanes, (double)load->memory_available_bytes /
-                            (double)LANES_ASSUMED_BYTES);
-    return (unsigned)fmax(fmin(lanes, LANES_MAX), 1);
-}
-
-unsigned
-lanes_auto_assume(unsigned cpus)
-{
-    return (unsigned)fmin(
-        fmax(LANES_BUSY_TARGET * cpus / LANES_ASSUMED_CPUS, 1), LANES_MAX);
+    return (unsigned)fmin(fmax(lanes, 1), LANES_MAX);
 }
 
 void
-lanes_auto_observe(struct lanes_auto *l, const char *dir)
+lanes_auto_begin_local(struct lanes_auto *l)
 {
-    lanes_auto_init(l, dir, 0);
-    foreign_cpu_read(&l->foreign);
+    unsigned cpus = host_cpu_count("");
+
+    l->local = true;
+    l->allowed = lanes_auto_first(cpus, l->idle_memory_bytes);
+    l->spacing_ns =
+        (int64_t)((double)l->settle_ns / (LANES_STARTS_PER_CPU * cpus));
+    l->pulse_ns = l->since_ns;
+    host_meter_init(&l->pulse, NULL, "");
 }
 
-unsigned
-lanes_auto_conclude(struct lanes_auto *l)
+bool
+lanes_auto_admit(struct lanes_auto *l, unsigned running)
 {
-    const struct host_load load = host_meter_read(&l->meter);
+    int64_t now_ns = clock_now_ns(clock_monotonic());
 
-    foreign_cpu_read(&l->foreign);
-    map_release(&l->foreign.ticks);
-    return lanes_auto_first(l, &load);
+    if (running > 0 && (l->full || now_ns - l->admitted_ns < l->spacing_ns))
+        return false;
+    l->admitted_ns = now_ns;
+    return true;
 }
 
 unsigned
@@ -174,8 +175,11 @@ lanes_auto_decide(const struct lanes_auto *l, const struct host_load *load,
         lanes_below(load->memory_available_bytes, LANES_MEMORY_RESERVE_BYTES))
         return l->allowed > 1 && running < l->allowed + 0.5 ? l->allowed - 1
                                                             : l->allowed;
-    if (running < l->allowed - 0.5 ||
-        load->io_pressure > LANES_IO_PRESSURE_MAX ||
+    /* The host has kept further lanes from starting. */
+    if (l->local && running >= 1 && running < l->allowed - 0.5 &&
+        lanes_count_fitting(l, load, running) < running)
+        return (unsigned)(running + 0.5);
+    if (load->io_pressure > LANES_IO_PRESSURE_MAX ||
         lanes_below(load->disk_free_bytes, LANES_DISK_RESERVE_BYTES))
         return l->allowed;
     /* As many as fit, but at most twice as many. */
@@ -200,6 +204,11 @@ lanes_auto_tick(struct lanes_auto *l, unsigned running)
     host_meter_tick(&l->meter);
     l->running_sum += running;
     l->tick_count++;
+    if (l->spacing_ns > 0 && now_ns - l->pulse_ns >= LANES_PULSE_NS) {
+        load = host_meter_read(&l->pulse);
+        l->full = 1 - load.idle > LANES_BUSY_MAX;
+        l->pulse_ns = now_ns;
+    }
     if (now_ns - l->since_ns < l->settle_ns)
         return;
     load = host_meter_read(&l->meter);

@@ -27,6 +27,11 @@ struct lanes_auto {
     bool greedy;
     bool local; /* the nodes descend from this process; greedy implies it */
     unsigned allowed;
+    /* After lanes_auto_begin_local(): the time between starts, the last start,
+     * and a meter of the last second. */
+    int64_t spacing_ns, admitted_ns, pulse_ns;
+    struct host_meter pulse;
+    bool full;                        /* in that second */
     unsigned running_sum, tick_count; /* of this interval */
     /* If greedy: decaying sums of the lanes' own CPUs and of their number, and
      * what limits them: "cpu", "other programs", "memory", "disk", "maximum".
@@ -45,24 +50,22 @@ int lanes_parse(const char *text, unsigned *ret, struct error *err);
  */
 void lanes_auto_init(struct lanes_auto *l, const char *dir, int64_t settle_ns);
 
-/* Measures one trial that runs alone between these two calls. The second
- * returns the number of lanes to begin with, and releases 'l'. */
-void lanes_auto_observe(struct lanes_auto *l, const char *dir);
-unsigned lanes_auto_conclude(struct lanes_auto *l);
+/* Returns the lanes of a typical system on local nodes of an idle host. */
+unsigned lanes_auto_first(unsigned cpus, int64_t memory_bytes);
 
-/* Returns the lanes of a typical system on an idle host, for an estimate. */
-unsigned lanes_auto_assume(unsigned cpus);
+/* After lanes_auto_init(): allows those lanes, and spaces the starts. */
+void lanes_auto_begin_local(struct lanes_auto *l);
+
+/* Returns whether an allowed lane may start now, and notes that it does. */
+bool lanes_auto_admit(struct lanes_auto *l, unsigned running);
 
 /* Call it a few times a second with the number of lanes at work. */
 void lanes_auto_tick(struct lanes_auto *l, unsigned running);
 
-/* The rule for the first lanes, after a trial with this load. */
-unsigned lanes_auto_first(const struct lanes_auto *l,
-                          const struct host_load *load);
 /* The rule: the lanes allowed after an interval with 'running' on average. */
 unsigned lanes_auto_decide(const struct lanes_auto *l,
                            const struct host_load *load, double running);
-/* The rule if it is greedy. All three also read l->foreign. */
+/* The rule if it is greedy. Both also read l->foreign. */
 unsigned lanes_auto_fill(struct lanes_auto *l, const struct host_load *load,
                          double running);
 

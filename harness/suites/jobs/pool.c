@@ -484,7 +484,7 @@ pool_must_rest(const struct pool *p)
 static bool
 pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
 {
-    bool alive = false;
+    bool alive = false, governed;
 
     /* Each further signal is passed on: it makes a run skip more. */
     if (signals_count() > p->signals_seen) {
@@ -498,7 +498,8 @@ pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
     }
     p->allowed =
         p->lanes_wanted == LANES_AUTO ? p->runner->lane_count : p->lanes_wanted;
-    if (p->allowed == LANES_AUTO) {
+    governed = p->allowed == LANES_AUTO;
+    if (governed) {
         lanes_auto_tick(&p->governor, pool_busy(p));
         p->allowed = p->governor.allowed;
     }
@@ -506,6 +507,7 @@ pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
         ops->tick(ctx);
     while (!p->stopping && !signals_came() && p->failure.kind == ERROR_NONE &&
            pool_busy(p) < p->allowed && pool_find_lane(p, false) != NULL &&
+           (!governed || lanes_auto_admit(&p->governor, pool_busy(p))) &&
            !pool_must_rest(p) && ops->start(ctx))
         continue;
     if (p->failure.kind != ERROR_NONE)

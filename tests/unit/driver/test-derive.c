@@ -289,19 +289,28 @@ test_a_gates_lanes_follow_its_own_cpu_use(void)
                              .memory_available_bytes = 63 * gib,
                              .disk_free_bytes = 50 * gib};
 
-    CHECK_INT(lanes_auto_first(&l, &load), 1);
     CHECK_INT(lanes_auto_decide(&l, &load, 2), 2);
     l.foreign.competing_s = 40; /* so the lanes have used 0.4 CPUs */
     CHECK_INT(lanes_auto_decide(&l, &load, 2), 4);
-    load.idle = 0.44;
-    CHECK_INT(lanes_auto_first(&l, &load), 4);
-    load.idle = 0.49;
-    CHECK_INT(lanes_auto_first(&l, &load), 8); /* one for each CPU at most */
-    load.memory_available_bytes = 5 * gib;
-    CHECK_INT(lanes_auto_first(&l, &load), 2);
-    l.foreign.competing_s = 70;
-    load.idle = 0.12;
-    CHECK_INT(lanes_auto_first(&l, &load), 1);
+    CHECK_INT(lanes_auto_first(8, 63 * gib), 20);
+    CHECK_INT(lanes_auto_first(8, 5 * gib), 2);
+    CHECK_INT(lanes_auto_first(1, gib), 1);
+}
+
+static void
+test_a_full_host_stops_further_starts(void)
+{
+    struct lanes_auto l = {.allowed = 12, .local = true, .full = true};
+    struct host_load load = {
+        .cpus = 2, .idle = 0.15, .memory_available_bytes = HOST_UNKNOWN};
+
+    CHECK_INT(lanes_auto_decide(&l, &load, 4), 4);
+    CHECK(!lanes_auto_admit(&l, 1));
+    CHECK(lanes_auto_admit(&l, 0));
+    l.full = false;
+    CHECK(lanes_auto_admit(&l, 1));
+    l.spacing_ns = 3600 * NS_PER_S;
+    CHECK(!lanes_auto_admit(&l, 2));
 }
 
 /* Returns the greedy lanes of four CPUs after ten seconds with four of them. */
@@ -657,6 +666,7 @@ main(void)
     RUN(test_what_a_budget_leaves_out);
     RUN(test_lanes_follow_the_load);
     RUN(test_a_gates_lanes_follow_its_own_cpu_use);
+    RUN(test_a_full_host_stops_further_starts);
     RUN(test_greedy_lanes_follow_their_own_cpu_use);
     RUN(test_a_missed_canary_proves_nothing);
     RUN(test_a_budget_does_not_hide_a_missed_canary);

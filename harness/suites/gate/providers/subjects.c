@@ -92,7 +92,8 @@ subjects_add_rows(json_t *runs, struct counts *seen, const struct subject *s,
                   const json_t *suite)
 {
     const char *provider = s->provider->name;
-    bool is_first = json_array_size(runs) == 0;
+    bool is_first = json_array_size(runs) == 0, adds = false;
+    CLEANUP_FREE char *last_id = NULL;
     json_t *row;
     size_t i;
 
@@ -102,7 +103,10 @@ subjects_add_rows(json_t *runs, struct counts *seen, const struct subject *s,
         size_t before = seen->count;
 
         subjects_note_faults(seen, s, id, json_object_get(scenario, "nemesis"));
-        if (!is_first && seen->count == before)
+        /* The parts of a crash walk have one id. */
+        adds = seen->count > before || (adds && string_is(id, last_id));
+        string_set(&last_id, id);
+        if (!is_first && !adds)
             continue;
         if (!is_first)
             json_object_set_new(scenario, "id",

@@ -11,11 +11,6 @@
 #include "harness/suites/gate/tracking/retests.h"
 #include "harness/suites/gate/tracking/saved-rows.h"
 
-/* The share of retests before the rows, and in all. The rest of it measures
- * what the rows have found. */
-#define GATE_RETESTS_FIRST_PERCENT 25
-#define GATE_RETESTS_PERCENT 33
-
 static struct night_source
 gate_source(void *ctx)
 {
@@ -111,7 +106,7 @@ gate_retest(struct gate *g, bool first)
         .providers = &providers,
         .uri = g->options->target.uri,
         .output = g->options->output,
-        .percent = first ? GATE_RETESTS_FIRST_PERCENT : GATE_RETESTS_PERCENT,
+        .percent = first ? RETESTS_FIRST_PERCENT : RETESTS_PERCENT,
         .overhead_ns = budget_overhead_ns(g->state),
         /* The other findings must not shorten the rows of a release. */
         .only_blocking = first && release,

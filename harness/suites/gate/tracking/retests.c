@@ -11,6 +11,7 @@
 #include "harness/run/default-seed.h"
 #include "harness/suites/findings/retest.h"
 #include "harness/suites/gate/tracking/retests.h"
+#include "harness/suites/gate/tracking/saved-rows.h"
 
 /* Without a budget, the share of a short suite would close nothing. */
 #define RETESTS_PLANNED_MIN_NS (40 * 60 * NS_PER_S)
@@ -312,4 +313,46 @@ retests_run(const struct retests *r)
             retests_scenario(&x, life) != NULL;
     counts_release(&x.windows);
     return left_out;
+}
+
+/* ---- an estimate ---- */
+
+/* Returns the latest gate or hunt of the system, or NULL. */
+static const struct night *
+retests_find_last_night(const struct night_store *store, const char *system)
+{
+    const struct night *last = NULL;
+
+    FOR_EACH (stored, store->nights)
+        if (stored->night->kind != NIGHT_SAMPLE &&
+            strings_have(&stored->night->systems, system) &&
+            (last == NULL || stored->night->started_s >= last->started_s))
+            last = stored->night;
+    return last;
+}
+
+int64_t
+retests_estimate_ns(const char *output, const struct gate_state *state)
+{
+    CLEANUP(night_store_release) struct night_store store = {0};
+    CLEANUP(known_release) struct known known = {0};
+    CLEANUP(lives_release) struct lives lives = {0};
+    int64_t needed_ns = 0, planned_ns = 0;
+    const struct night *last;
+
+    if (state->rows.count == 0 ||
+        !suite_retests(state->plan.suite, state->plan.scope.release))
+        return 0;
+    night_store_read(&store, output);
+    if ((last = retests_find_last_night(&store,
+                                        state->rows.items[0]->system)) == NULL)
+        return 0;
+    tracker_decide_stored(&store, last, &known, &lives);
+    FOR_EACH (life, lives)
+        if (life->state <= TRACKED_OPEN)
+            needed_ns += life_retest_seconds(life) * NS_PER_S;
+    FOR_EACH (row, state->rows)
+        planned_ns += row->window_ns;
+    return MIN(needed_ns,
+               MAX(planned_ns, RETESTS_PLANNED_MIN_NS) / 100 * RETESTS_PERCENT);
 }

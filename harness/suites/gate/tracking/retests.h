@@ -12,6 +12,11 @@
 #include "harness/suites/gate/live.h"
 #include "harness/suites/gate/tracking/tracker.h"
 
+/* The share of a gate's retests before its rows, and in all. The rest of it
+ * measures what the rows have found. */
+#define RETESTS_FIRST_PERCENT 25
+#define RETESTS_PERCENT 33
+
 struct retests {
     struct tracker *tracker;
     struct pool *pool;
@@ -32,6 +37,10 @@ struct retests {
     void (*finished)(void *ctx, const struct lane *l);
     void *ctx;
 };
+
+/* Returns the time in one lane that a gate may spend on the open findings of a
+ * system that are on record below 'output'. */
+int64_t retests_estimate_ns(const char *output, const struct gate_state *state);
 
 /* Returns the number of owed regression tests that it has left out. */
 unsigned retests_run(const struct retests *r);
