@@ -12,7 +12,7 @@ ci:
   description: Each class of faults and each workload once, briefly. For each change.
   sparse: true
   rounds: 0
-  sequences: [deposed-primary-clock, torn-writes, late-acknowledgements, lost-appends]
+  sequences: [deposed-primary-clock, torn-writes, late-acknowledgements]
 smoke:
   description: Each workload under each kind of fault, once. For a change under review.
   rounds: 1

@@ -289,7 +289,7 @@ assert second["earlier"] > 0 or second["round"] > first["round"], (first, second
 assert second["survived"] >= first["survived"] > 0, (first, second)'
 
 check 'the nightly has a walk' grep crash-points planned/nightly.out
-check 'the suite for each change has none' sh -c 'grep -q crash planned/ci.out && ! grep crash-points planned/ci.out'
+check 'the suite for each change has a short one' sh -c 'grep -q short-walk planned/ci.out && ! grep crash-points planned/ci.out'
 check 'an impossible situation is refused' grep "no situation 'election'.*there are: .*restart" planned/unknown.err
 check 'so are other faults' grep 'brings its own faults' planned/mixed.err
 check 'and virtual machines' grep 'needs local nodes' planned/machines.err

@@ -293,7 +293,7 @@ gate_start(void *ctx)
     else
         LIST_ADD(rows, row);
     job = gate_job(g, row, &a);
-    job.definition = joint = sharing_join_scenarios(g->state, &rows);
+    job.definition = joint = sharing_join_scenarios(&rows);
     if (gate_prepare_rows(g, &rows, &job, &a, &err) < 0) {
         pool_fail(&g->pool, &err);
         return false;

@@ -59,6 +59,7 @@ struct gate_row {
      * with the shortest window and for each second more. */
     int64_t setup_ns, boots_ns, boots_per_s_ns;
     int64_t group; /* the first row that may share its run (sharing.h), or 0 */
+    int64_t throughput; /* of its provider, which such a run divides */
     bool faults, blocking, shortened;
     bool doubled;      /* its window, for want of evidence */
     bool no_retry;     /* the budget has no time for one */

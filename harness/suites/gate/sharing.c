@@ -158,6 +158,7 @@ sharing_offer(struct sharing_group *g, struct gate_row *row, json_t *setting,
     strings_append(&g->capabilities, capability);
     json_array_append(g->workloads, sketch_workload(row->definition));
     row->group = g->first->number;
+    row->throughput = (int64_t)c->throughput;
     return true;
 }
 
@@ -238,8 +239,7 @@ sharing_copy_window(const struct gate_rows *rows)
 }
 
 json_t *
-sharing_join_scenarios(const struct gate_state *state,
-                       const struct gate_rows *rows)
+sharing_join_scenarios(const struct gate_rows *rows)
 {
     json_t *scenario = json_copy(rows->items[0]->definition), *divided;
     json_auto_t *all = json_array();
@@ -248,7 +248,7 @@ sharing_join_scenarios(const struct gate_state *state,
         return scenario;
     FOR_EACH (row, *rows)
         json_array_append(all, sketch_workload(row->definition));
-    divided = sharing_divide_load(all, state->plan.calibration.throughput);
+    divided = sharing_divide_load(all, (double)rows->items[0]->throughput);
     json_object_set(scenario, "workload", json_array_get(divided, 0));
     json_array_remove(divided, 0);
     json_object_set_new(scenario, MORE_WORKLOADS_KEY, divided);

@@ -38,7 +38,6 @@ bool sharing_is_guest(const struct gate_state *state,
 void sharing_copy_window(const struct gate_rows *rows);
 
 /* Returns the scenario of their run, a new reference. */
-json_t *sharing_join_scenarios(const struct gate_state *state,
-                               const struct gate_rows *rows);
+json_t *sharing_join_scenarios(const struct gate_rows *rows);
 
 #endif
