@@ -330,7 +330,7 @@ const struct command command_run = {
                 "       ordeal run SCENARIO... [options]",
     .summary = "test a system under load and faults, and check its history",
     .details =
-        "A SYSTEM is one that ships or the directory of yours. It runs for 72 "
+        "A SYSTEM is one that ships or the directory of yours. It runs for 75 "
         "s "
         "on local\nnodes, unless a fault needs virtual machines. Without "
         "--workload, --nemesis\nand --time, each workload of your system gets "

@@ -5,6 +5,7 @@
  */
 #include "config.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -185,10 +186,11 @@ const struct command command_runs = {
 static bool
 prune_parse_size(const char *text, int64_t *ret)
 {
-    static const char units[] = "kMGT";
+    static const char units[] = "KMGT";
     char *end;
     double value = strtod(text, &end);
-    const char *unit = *end == '\0' ? NULL : strchr(units, *end);
+    const char *unit =
+        *end == '\0' ? NULL : strchr(units, toupper((unsigned char)*end));
 
     if (end == text || !(value > 0) || (*end != '\0' && unit == NULL) ||
         (unit != NULL && end[1] != '\0' && strcmp(end + 1, "B") != 0))
@@ -295,8 +297,8 @@ prune_main(const struct command *self, int argc, char **argv)
     if (count > 1)
         return usage_error(self, "one directory, please");
     if (size != NULL && !prune_parse_size(size, &o.bytes_max))
-        return usage_error(self, "--size: '%s' is none, such as 500M or 20G",
-                           size);
+        return usage_error(
+            self, "--size: '%s' is not a size such as 500M or 20G", size);
     dir = output_directory(count == 1 ? argv[0] : NULL);
     x = runs_open(dir, &err);
     if (x == NULL)
