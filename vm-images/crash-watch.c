@@ -48,8 +48,6 @@ struct crash_watch_pidfd_info {
 struct crash_watch_entry {
     struct tree_process process;
     int pidfd;
-    uint64_t born,
-        seen;          /* its first update, and the last that found it alive */
     unsigned absences; /* updates since it was last seen */
     bool reported;
     int64_t connected_ns; /* since when it has had a connection, or 0 */
@@ -102,8 +100,7 @@ crash_watch_subscribe(void)
 }
 
 void
-crash_watch_init(struct crash_watch *w, pid_t main,
-                 void (*report)(void *, const struct tree_process *, int),
+crash_watch_init(struct crash_watch *w, pid_t main, crash_watch_report *report,
                  void *ctx)
 {
     *w = (struct crash_watch){.report = report,
@@ -123,13 +120,24 @@ crash_watch_check(struct crash_watch *w, struct crash_watch_entry *e,
         e->reported =
             WIFSIGNALED(wait_status) && WTERMSIG(wait_status) == crashes[i];
         if (e->reported)
-            w->report(w->ctx, &e->process, wait_status);
+            w->report(w->ctx, &e->process, wait_status, false);
     }
-    /* Shells and the JVM turn a signal that ends them into a status. */
-    if (e->daemon && !e->reported && WIFEXITED(wait_status) &&
-        WEXITSTATUS(wait_status) != 128 + SIGTERM &&
-        WEXITSTATUS(wait_status) != 128 + SIGKILL)
+    if (e->daemon && !e->reported)
         e->failure = e->failure ?: wait_status;
+}
+
+/* Shells and the JVM turn the signal that ends them into a status. */
+static void
+crash_watch_report_failure(struct crash_watch *w, struct crash_watch_entry *e)
+{
+    int signo = WIFEXITED(e->failure) ? WEXITSTATUS(e->failure) - 128 : 0;
+
+    w->report(w->ctx, &e->process,
+              signo == SIGTERM || signo == SIGKILL ? W_EXITCODE(0, signo)
+                                                   : e->failure,
+              true);
+    e->reported = true;
+    e->failure = 0;
 }
 
 static struct crash_watch_entry *
@@ -167,25 +175,10 @@ crash_watch_find_daemons(struct crash_watch *w)
             continue;
         sockets = process_sockets_read(e->process.pid, e->pidfd);
         e->connected_ns = sockets == SOCKETS_NONE ? 0 : e->connected_ns ?: now_ns;
+        w->listens |= sockets == SOCKETS_LISTENING;
         e->daemon = sockets == SOCKETS_LISTENING ||
-                    (sockets == SOCKETS_CONNECTED &&
+                    (sockets == SOCKETS_CONNECTED && !w->listens &&
                      now_ns - e->connected_ns >= CRASH_WATCH_CONNECTED_NS);
-    }
-}
-
-/* Without a restart, the failure shows as the end of the service. */
-static void
-crash_watch_check_restart(struct crash_watch *w, struct crash_watch_entry *e)
-{
-    for (size_t i = 0; i < w->count && e->failure != 0; i++) {
-        const struct tree_process *later = &w->entries[i].process;
-
-        if (w->entries[i].born <= e->seen ||
-            strcmp(later->name, e->process.name) != 0)
-            continue;
-        w->report(w->ctx, &e->process, e->failure);
-        e->reported = true;
-        e->failure = 0;
     }
 }
 
@@ -219,8 +212,7 @@ crash_watch_entry(struct crash_watch *w, const struct tree_process *p)
     if (grown == NULL)
         return NULL;
     w->entries = grown;
-    grown[w->count] = (struct crash_watch_entry){.pidfd = tree_process_open(p),
-                                                 .born = w->updates};
+    grown[w->count] = (struct crash_watch_entry){.pidfd = tree_process_open(p)};
     return &grown[w->count++];
 }
 
@@ -239,9 +231,11 @@ crash_watch_reaped_status(int pidfd)
 void
 crash_watch_update(struct crash_watch *w, const struct tree *t)
 {
-    w->updates++;
-    for (size_t i = 0; i < w->count; i++)
+    for (size_t i = 0; i < w->count; i++) {
         w->entries[i].absences++;
+        if (w->entries[i].failure != 0)
+            crash_watch_report_failure(w, &w->entries[i]);
+    }
     for (size_t i = 0; i < t->count; i++) {
         struct crash_watch_entry *e = crash_watch_entry(w, &t->processes[i]);
 
@@ -249,7 +243,6 @@ crash_watch_update(struct crash_watch *w, const struct tree *t)
             continue;
         e->process = t->processes[i];
         e->absences = 0;
-        e->seen = e->process.ended ? e->seen : w->updates;
         crash_watch_check(w, e, e->process.wait_status);
     }
     crash_watch_read_events(w);
@@ -259,7 +252,6 @@ crash_watch_update(struct crash_watch *w, const struct tree *t)
 
         if (e->absences > 0)
             crash_watch_check(w, e, crash_watch_reaped_status(e->pidfd));
-        crash_watch_check_restart(w, e);
         if (e->absences < CRASH_WATCH_ABSENCES_MAX || e->failure != 0)
             continue;
         if (e->pidfd >= 0)
@@ -274,8 +266,8 @@ crash_watch_is_due(const struct crash_watch *w)
     for (size_t i = 0; i < w->count; i++) {
         struct pollfd p = {.fd = w->entries[i].pidfd, .events = POLLIN};
 
-        if (!w->entries[i].process.ended && w->entries[i].failure == 0 &&
-            poll(&p, 1, 0) != 0)
+        if (w->entries[i].failure != 0 ||
+            (!w->entries[i].process.ended && poll(&p, 1, 0) != 0))
             return true;
     }
     return false;

@@ -4,9 +4,10 @@
  * an end by SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT, SIGTRAP or SIGSYS.
  *
  * It also finds a daemon that failed below a supervisor. A daemon is a process
- * that listens, or that keeps a connection, while none of its ancestors does.
- * Its exit with a status other than 0 counts once a later process has its name.
- * Other exits are ordinary in scripts and in a server's pool of workers.
+ * that listens while none of its ancestors has a socket. In a tree without one,
+ * it is enough to keep a connection. Each end of a daemon but the status 0 is a
+ * failure. Other exits are ordinary in scripts and in a server's pool of
+ * workers.
  *
  * The wait status of a zombie is in /proc.  After the parent has reaped a
  * process, the status comes from a pidfd (Linux 6.15 and later) or from the
@@ -20,20 +21,23 @@
 
 #include "vm-images/process-tree.h"
 
+/* Called once for each crash. A failure is reported one update late, so that a
+ * wrapper has had time to end with its daemon. */
+typedef void crash_watch_report(void *ctx, const struct tree_process *p,
+                                int wait_status, bool is_failure);
+
 struct crash_watch {
-    /* Called once for each crash or failure. */
-    void (*report)(void *ctx, const struct tree_process *p, int wait_status);
+    crash_watch_report *report;
     void *ctx;
     pid_t main;    /* it counts as the parent of orphans */
     int events_fd; /* -1: the kernel sends no process events */
     struct crash_watch_entry *entries;
     size_t count;
-    uint64_t updates;
+    bool listens; /* one of the processes has done so */
 };
 
 void crash_watch_init(struct crash_watch *w, pid_t main,
-                      void (*report)(void *, const struct tree_process *, int),
-                      void *ctx);
+                      crash_watch_report *report, void *ctx);
 
 /* Reports the crashes since the last update; 't' is the tree as it is now. */
 void crash_watch_update(struct crash_watch *w, const struct tree *t);

@@ -69,7 +69,8 @@ shim_main_ended(const struct shim_options *options, struct shim_state *state,
 }
 
 static void
-shim_report_crash(void *ctx, const struct tree_process *p, int wait_status)
+shim_report_crash(void *ctx, const struct tree_process *p, int wait_status,
+                  bool is_failure)
 {
     const struct shim *s = ctx;
     int signo = WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) : 0;
@@ -78,6 +79,10 @@ shim_report_crash(void *ctx, const struct tree_process *p, int wait_status)
      * leaves them no time for that. */
     if (p->pid == s->state->main.pid ||
         (signo == SIGABRT && s->main_ended && !s->state->killed))
+        return;
+    /* The end of the main process stands for these. */
+    if (is_failure &&
+        (s->main_ended || s->state->killed || s->state->stop_deadline_ns != 0))
         return;
     s->options->say("service %s: pid %d (%s) ended, %s %d", s->options->name,
                     (int)p->pid, p->name, signo != 0 ? "signal" : "exit status",

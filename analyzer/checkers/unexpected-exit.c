@@ -222,16 +222,16 @@ exits_alike(const struct remark *a, const struct remark *b)
                fields_number(&b->fields, "status");
 }
 
-/* Whether the node answered a request between the two notes. */
-static bool
+bool
 exits_served(const struct table *t, const struct remark *from,
              const struct remark *to)
 {
     const struct attempts *a = &t->attempts;
 
     for (uint32_t i = 0; i < a->count && a->invoke[i] < to->event; i++)
-        if (a->invoke[i] > from->event && a->outcome[i] == OUTCOME_OK &&
-            a->node[i] == to->node && a->complete[i] < to->event)
+        if ((from == NULL || a->invoke[i] > from->event) &&
+            a->outcome[i] == OUTCOME_OK && a->node[i] == to->node &&
+            a->complete[i] < to->event)
             return true;
     return false;
 }

@@ -92,6 +92,8 @@ class Handler(BaseHTTPRequestHandler):
         else:
             if WORD == "quits" and time.monotonic() > began + 2:
                 os._exit(3)
+            if WORD == "is-killed" and time.monotonic() > began + 2:
+                os.kill(os.getpid(), 9)
             with lock:
                 status, value = serve(self.command, *self.path.split("/")[1:])
             body = json.dumps({"value": value}).encode()

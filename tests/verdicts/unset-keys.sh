@@ -127,6 +127,12 @@ supervised() {
     check 'with the strict line it is a crash' ends 1 '(python3) ended, exit status 3'
     describe "$@" "$loop quits; done" 'exits: [3]'
     check 'with the other one it passes' ends 0 passed
+    describe "$@" "$loop is-killed; done"
+    check 'a SIGKILL below a supervisor is no pass' ends 2 'signal 9 .* no fault ended it'
+    describe "$@" "start: ${start#exec } {data} quits; $start {data} none"
+    check 'nor is an exit before a fallback' ends 2 "or else 'exits: \[3\]'"
+    describe "$@" "start: timeout 1 ${start#exec } {data} none; $start {data} none"
+    check "a temporary server's SIGTERM is part of the start" ends 0 passed "$kill"
     describe "$@" 'exits: []' \
         "start: (while :; do timeout 1 python3 -c 'import time; time.sleep(9)'; done) & ${start#exec } {data} none"
     check "the failed commands of a script are no crash" ends 0 passed "$kill"

@@ -38,24 +38,42 @@ deaths_fault_explains(const struct table *t, const struct remark *r)
     return false;
 }
 
+/* An entrypoint script stops its temporary server before the service serves. */
+static bool
+deaths_is_part_of_start(const struct table *t, const struct remark *r)
+{
+    const struct remark *last_end = NULL;
+
+    if (fields_get(&r->fields, "process") == NULL ||
+        fields_number(&r->fields, "signal") != SIGTERM)
+        return false;
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT, .node = t->names[r->node])
+        if (d->note->event < r->event && crash_ends_service(d->note, r))
+            last_end = d->note;
+    return !exits_served(t, last_end, r);
+}
+
 json_t *
 deaths_describe_one(const struct table *t, const struct remark *r)
 {
     long long signo = fields_number(&r->fields, "signal");
-    const char *node = t->names[r->node];
+    const char *node = t->names[r->node],
+               *process = fields_text(&r->fields, "process");
     struct moment now = moment_of(t, r->event);
     const struct disturbance *during =
         DISTURBANCE_LAST(t, REACH_FAULT, .node = node, .from = now, .to = now);
 
-    if (!deaths_is_silent(r) || deaths_fault_explains(t, r))
+    if (!deaths_is_silent(r) || deaths_fault_explains(t, r) ||
+        deaths_is_part_of_start(t, r))
         return NULL;
-    return json_sprintf("%s: service %s ended with %s %lld at %.1f s%s%s, and "
-                        "no fault ended it",
-                        node, fields_text(&r->fields, "service"),
-                        signo == 0 ? "exit status" : "signal", signo,
-                        runtime_seconds(0, r->time_ns),
-                        during == NULL ? "" : " during ",
-                        during == NULL ? "" : during->name);
+    return json_sprintf(
+        "%s: %s%sservice %s ended with %s %lld at %.1f s%s%s, and "
+        "no fault ended it",
+        node, process, process[0] == '\0' ? "" : " of ",
+        fields_text(&r->fields, "service"),
+        signo == 0 ? "exit status" : "signal", signo,
+        runtime_seconds(0, r->time_ns), during == NULL ? "" : " during ",
+        during == NULL ? "" : during->name);
 }
 
 json_t *

@@ -107,6 +107,11 @@ bool exits_last_was_starved(const struct table *t, const char *node,
  * NULL. */
 json_t *exits_list_dependent(const struct table *t);
 
+/* Whether the node answered a request between the two notes. 'from' may be
+ * NULL. */
+bool exits_served(const struct table *t, const struct remark *from,
+                  const struct remark *to);
+
 /* Whether a daemon had exited by then with a status in the meta's "exits". */
 bool exits_left_down(const struct table *t, int64_t to_ns);
 
