@@ -174,7 +174,10 @@ crash_watch_find_daemons(struct crash_watch *w)
         if (e->daemon || e->absences > 0 || crash_watch_is_below_daemon(w, e))
             continue;
         sockets = process_sockets_read(e->process.pid, e->pidfd);
-        e->connected_ns = sockets == SOCKETS_NONE ? 0 : e->connected_ns ?: now_ns;
+        if (sockets == SOCKETS_NONE)
+            e->connected_ns = 0;
+        else if (e->connected_ns == 0)
+            e->connected_ns = now_ns;
         w->listens |= sockets == SOCKETS_LISTENING;
         e->daemon = sockets == SOCKETS_LISTENING ||
                     (sockets == SOCKETS_CONNECTED && !w->listens &&

@@ -427,22 +427,31 @@ walk_divide(const struct walk_spec *spec, size_t count_max)
     struct error intolerant = {0};
     json_auto_t *table = walk_table(spec, &intolerant), *usual = json_object();
     json_auto_t *all = walk_episodes(spec, &intolerant);
-    json_t *schedules = json_array(), *episode;
+    json_t *parts = json_array(), *episode;
     const char *name;
     size_t count;
 
     if (all == NULL || walk_choose(all, NULL, usual, &intolerant) < 0)
-        return schedules;
+        return parts;
     count = MAX(MIN(count_max, json_object_size(usual)), 1);
     for (size_t part = 0; part < count; part++) {
         json_auto_t *chosen = json_object(), *schedule = NULL;
+        int64_t least = 0;
         size_t place = 0;
 
-        json_object_foreach (usual, name, episode)
-            if (place++ % count == part)
-                json_object_set(chosen, name, episode);
+        json_object_foreach (usual, name, episode) {
+            int64_t length = json_get_int(episode, "length");
+
+            if (place++ % count != part)
+                continue;
+            json_object_set(chosen, name, episode);
+            if (length > 0)
+                least = MIN(least ?: length, length);
+        }
         schedule = walk_assemble(spec, table, chosen);
-        json_array_append_new(schedules, json_deep_copy(schedule));
+        json_array_append_new(parts, json_pack("{s:o, s:I}", "schedule",
+                                               json_deep_copy(schedule),
+                                               "length", (json_int_t)least));
     }
-    return schedules;
+    return parts;
 }

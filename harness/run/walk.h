@@ -45,8 +45,9 @@ json_t *walk_episodes(const struct walk_spec *spec, struct error *err);
 json_t *walk_schedule(const struct walk_spec *spec, const char *names,
                       struct error *err);
 
-/* Deals the usual episodes among at most so many schedules. Returns their list,
- * which is empty if the system cannot have a walk. */
+/* Deals the usual episodes among at most so many parts. Returns a list of
+ * {"schedule", "length": the least of its episodes that have one, or 0}. It is
+ * empty if the system cannot have a walk. */
 json_t *walk_divide(const struct walk_spec *spec, size_t count_max);
 
 /* Returns whether the spec's system and kinds allow each fault of a walk. */

@@ -2,10 +2,9 @@
 # The suites that are derived for a system (docs/CI.md). A row has 'rounds'
 # of all faults of its class (0: the first two faults). One that needs time lasts
 # at least 'window': with jobs or a test command, and a release's soak.
-# With 'sparse', only the first workload has a row for each class, and it has the
-# directed trial short-walk. With 'vary',
-# the duration of each fault is drawn, also from below the failover time.
-# With 'walk', the first workload has a crash walk of at most that long, in parts.
+# With 'sparse', only the first workload has a row for each class, and the crash walk
+# is the directed trial short-walk. With 'walk', its parts take at most that long in all.
+# With 'vary', the duration of each fault is drawn, also from below the failover time.
 # With 'directed', it has all directed trials, and not only the basic ones.
 # 'sequences' names those of sequences.yaml that it has nevertheless.
 ci:

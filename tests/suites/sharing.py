@@ -85,6 +85,18 @@ def test_lanes_share_the_episodes_of_a_walk(w: World) -> None:
     assert {"restart", "election", "handover", "roll-over/1000"} < {*names}, names
 
 
+def test_a_walk_has_all_workloads_that_can_share_it_and_small_knobs(w: World) -> None:
+    offer_workloads(w)
+    w.append("kv/system.yaml", "knobs: {snapshot: [1000000, 50]}\n")
+    w.keys |= {"episode_ms": 1000}
+    w.run("gate ./kv --only '*-short-walk'", PASSED)
+    assert runs_of(w, "short-walk") == [{*WORKLOADS}]
+    w.run("gate ./kv release-gate --only '*-crash-points'", PASSED)
+    assert runs_of(w, "crash-points") == [{*WORKLOADS}] * 6
+    values = {name: one["knobs"]["snapshot"][0] for one in w.trials() for name in one["episodes"]}
+    assert values["roll-over/1000"] == 50 and 1000000 in values.values(), values
+
+
 def test_without_the_promise_each_runs_alone(w: World) -> None:
     offer_workloads(w, "")
     w.run(SMOKE, PASSED)

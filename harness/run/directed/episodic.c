@@ -119,14 +119,15 @@ episodic_plan(struct directed_plan *p)
 
 /* ---- a short walk ---- */
 
-/* With the least values of the knobs, the usual load reaches the points of
+/* A roll-over with the least values of the knobs reaches the points of
  * snapshots and compactions. Each crash is followed by those of a recovery. */
 static bool
 short_walk_plan(struct directed_plan *p)
 {
     const struct directed_context *c = p->context;
     const struct walk_spec spec = episodes_spec(c->kinds, p->scenario);
-    json_t *schedule = walk_schedule(&spec, "restart", &(struct error){0});
+    json_t *schedule =
+        walk_schedule(&spec, "roll-over+restart", &(struct error){0});
 
     if (schedule == NULL)
         return false;
@@ -141,9 +142,9 @@ short_walk_plan(struct directed_plan *p)
 
 const struct directed_trial directed_short_walk = {
     .name = "short-walk",
-    .description =
-        "a crash at each file operation of the load and of a restart",
-    .traits = DIRECTED_SINGLE | DIRECTED_OWN_KNOBS | DIRECTED_ANY_SYSTEM,
+    .description = "crashes at the file operations of snapshots and restarts",
+    .traits = DIRECTED_EACH_WORKLOAD | DIRECTED_SHARED | DIRECTED_SINGLE |
+              DIRECTED_OWN_KNOBS | DIRECTED_ANY_SYSTEM,
     .kind = "kill",
     .why_not = episodic_why_not,
     .plan = short_walk_plan,

@@ -62,13 +62,18 @@ episodes_spec(const struct kinds *k, const json_t *scenario)
 }
 
 void
+episode_shrink_knobs(json_t *scenario, const struct subject *s, int64_t length)
+{
+    sketch_shrink_knobs(scenario, s, (double)length / EPISODE_CROSSINGS);
+}
+
+void
 episode_plan(const struct episode *e, const struct kinds *k,
              const struct walk_spec *spec, bool small_knobs, json_t *scenario,
              struct rng *rng)
 {
     if (small_knobs)
-        sketch_shrink_knobs(scenario, k->subject,
-                            (double)e->length / EPISODE_CROSSINGS);
+        episode_shrink_knobs(scenario, k->subject, e->length);
     if (spec->deletes && e->workload != NULL)
         template_change_workload(k, sketch_workload(scenario), e->workload,
                                  rng);

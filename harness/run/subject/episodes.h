@@ -30,6 +30,10 @@ void episodes_release(struct episodes *e);
 /* Returns the spec of a walk with the scenario's nodes and workload. */
 struct walk_spec episodes_spec(const struct kinds *k, const json_t *scenario);
 
+/* Chooses knob values that an episode of this length crosses several times. */
+void episode_shrink_knobs(json_t *scenario, const struct subject *s,
+                          int64_t length);
+
 /* Gives the scenario the knob values, the window and the faults of an episode.
  */
 void episode_plan(const struct episode *e, const struct kinds *k,

@@ -17,12 +17,14 @@
 #include "base/yaml.h"
 #include "harness/run/aimed.h"
 #include "harness/run/directed/table.h"
+#include "harness/run/subject/episodes.h"
 #include "harness/run/subject/sketch.h"
 #include "harness/run/walk.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/matrix.h"
 #include "harness/suites/gate/reboots.h"
 #include "harness/suites/gate/roles.h"
+#include "harness/suites/gate/sharing.h"
 #include "harness/suites/ledger/outages.h"
 #include "nemesis/plan/schedule.h"
 #include "systems/knobs.h"
@@ -686,22 +688,45 @@ derive_walk(struct derive *d, const char *family)
         .memo = d->kinds->walks,
         .failover_ns = calibration_step_ns(d->calibration)};
     json_auto_t *parts = NULL;
-    json_t *schedule;
+    json_t *part;
     size_t i;
 
     if (d->walk_ns == 0 || (d->subject->provider->traits & NODE_FILES) == 0)
         return;
     parts = walk_divide(&spec, (size_t)(d->walk_ns / DERIVE_WALK_PART_NS));
-    json_array_foreach (parts, i, schedule) {
+    json_array_foreach (parts, i, part) {
         json_t *row =
             derive_add(d, family, WALK_NAME,
                        d->walk_ns / (int64_t)json_array_size(parts), 1);
+        json_t *scenario = json_object_get(row, "scenario");
 
-        json_object_set(json_object_get(row, "scenario"), "nemesis", schedule);
-        walk_adapt_workload(json_get_path(row, "scenario", "workload"));
+        json_object_set(scenario, "nemesis", json_object_get(part, "schedule"));
+        if (json_get_int(part, "length") > 0)
+            episode_shrink_knobs(scenario, d->subject,
+                                 json_get_int(part, "length"));
+        walk_adapt_workload(sketch_workload(scenario));
         json_object_set_new(row, "class", json_string(WALK_NAME));
         json_object_set_new(row, "min_window",
                             derive_duration(DERIVE_WALK_MIN_NS));
+    }
+}
+
+/* Each workload has its own data to damage. A walk is too long to repeat, so
+ * it has those that can share the run of the first. */
+static void
+derive_walks(struct derive *d, const char *first)
+{
+    const char *name;
+    json_t *family;
+
+    json_object_foreach (d->subject->families, name, family) {
+        if (name != first && (json_get_bool(family, "timed") ||
+                              !sharing_allows(d->subject, first) ||
+                              !sharing_allows(d->subject, name)))
+            continue;
+        if (json_get_bool(d->spec, "sparse") && !d->everything)
+            derive_trial(d, &directed_short_walk, name, false);
+        derive_walk(d, name);
     }
 }
 
@@ -815,10 +840,8 @@ derive_rows(struct derive *d)
             derive_basic_trials(d, name);
     derive_calm(d, first);
     derive_sequences(d, first);
-    if (json_get_bool(d->spec, "sparse") && !d->everything)
-        derive_trial(d, &directed_short_walk, first, false);
     derive_further_trials(d, false);
-    derive_walk(d, first);
+    derive_walks(d, first);
     derive_soak(d, first);
     json_object_foreach (d->subject->families, name, item)
         derive_defaults(d, name);

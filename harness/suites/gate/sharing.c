@@ -6,6 +6,7 @@
 #include "base/json-get.h"
 #include "harness/run/directed/table.h"
 #include "harness/run/subject/sketch.h"
+#include "harness/run/walk.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/suites/gate/sharing.h"
 #include "workloads/catalog.h"
@@ -94,23 +95,29 @@ sharing_suits_faults(const struct gate_row *row)
         return json_object_get(row->definition, "tamper") == NULL;
     if (t != NULL)
         return (t->traits & DIRECTED_SHARED) != 0;
-    return gate_row_is_derived(row) && row->source == NULL &&
-           row->class != NULL && row->must == NULL;
+    return (gate_row_is_derived(row) || string_is(row->class, WALK_NAME)) &&
+           row->source == NULL && row->class != NULL && row->must == NULL;
 }
 
 /* Only the leading workload's outages are measured, so a limit for them needs
- * a run for each. A workload without a rate or TTLs takes all throughput. */
+ * a run for each. */
+bool
+sharing_allows(const struct subject *s, const char *workload)
+{
+    return json_object_get(s->system->params, OUTAGE_LIMIT) == NULL &&
+           workload_check_sharing(s->system, workload, &(struct error){0}) == 0;
+}
+
+/* A workload without a rate or TTLs takes all throughput. */
 static bool
 sharing_is_possible(const struct gate_row *row, const struct subject *s)
 {
     return sharing_suits_faults(row) && row->state == ROW_WAITING &&
            string_is(row->provider, s->provider->name) &&
-           json_object_get(s->system->params, OUTAGE_LIMIT) == NULL &&
            json_object_get(row->definition, MORE_WORKLOADS_KEY) == NULL &&
            (json_get_number(sketch_workload(row->definition), "rate") > 0 ||
             json_is_true(json_get_path(s->families, row->workload, "timed"))) &&
-           workload_check_sharing(s->system, row->workload,
-                                  &(struct error){0}) == 0;
+           sharing_allows(s, row->workload);
 }
 
 static json_t *

@@ -17,6 +17,9 @@
 
 #include "harness/suites/gate/state.h"
 
+/* Returns whether the workload can run beside others on this subject. */
+bool sharing_allows(const struct subject *s, const char *workload);
+
 /* Sets 'group' in the rows on the subject's provider. */
 void sharing_form_groups(struct gate_state *state, const struct subject *s,
                          const struct calibration *c);

@@ -169,7 +169,8 @@ static const struct schema row_schema = SCHEMA(
     MEMBER_SPARSE(other_build), CUSTOM("status", outcome, outcome),
     MEMBER_SPARSE(known), MEMBER_SPARSE(decisive_attempt),
     MEMBER_SPARSE(setup_ns), MEMBER_SPARSE(boots_ns),
-    MEMBER_SPARSE(boots_per_s_ns), MEMBER_SPARSE(group), MEMBER_SPARSE(throughput));
+    MEMBER_SPARSE(boots_per_s_ns), MEMBER_SPARSE(group),
+    MEMBER_SPARSE(throughput));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct gate_pending
