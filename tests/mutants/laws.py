@@ -6,6 +6,7 @@ A law reads a sentence of Ordeal only where no key has the fact, or where the se
 import itertools
 import re
 from collections.abc import Iterator
+from pathlib import Path
 from typing import NamedTuple
 
 from cases import NO_BUG, Json
@@ -206,10 +207,13 @@ def check_gate(seen: Observation) -> Contradictions:
             yield "dropped the opportunities of red rows", item["property"]
     for promise in seen.report.get("promises", []):
         for name, cell in promise["cells"].items():
-            rows = {row["scenario"] for row in seen.report["rows"]
-                    if row["number"] in cell.get("rows", [])}
+            # A shared run has the id of the row that started it.
+            bundles = {Path(attempt["bundle"]).parent.name for row in seen.report["rows"]
+                       if row["number"] in cell.get("rows", [])
+                       for attempt in row["attempts"] if attempt.get("bundle")}
             if cell.get("state") == "proven" and name != "none" and not any(
-                    one.confirmed for one in seen.trials if one.manifest["scenario"] in rows):
+                    one.confirmed for one in seen.trials_of(promise["workload"])
+                    if one.manifest["scenario"] in bundles):
                 yield "a class held without a fault", f"{promise['workload']} under {name}"
 
 
