@@ -122,6 +122,14 @@ def patroni_words(mode: str, store: str, data: str, node: str, members: dict[str
     return ["patroni", f"{data}/patroni.json"]
 
 
+def remove_unwritten_locks(data: str) -> None:
+    """PostgreSQL refuses to start if a crash has left a lock file without its pid."""
+    for path in glob.glob(f"{data}/postgresql/postmaster.pid") + glob.glob(f"{data}/.s.*.lock"):
+        with open(path, "rb") as file:
+            if not file.read(1).isdigit():
+                os.unlink(path)
+
+
 def main() -> int:
     if sys.argv[1] == "prepare":
         return prepare(sys.argv[2])
@@ -130,6 +138,7 @@ def main() -> int:
         words = etcd_words(data, node, dict(peer.split("=") for peer in peers))
     else:
         mode, store, data, node, *peers = sys.argv[1:]
+        remove_unwritten_locks(data)
         words = patroni_words(mode, store, data, node, dict(peer.split("=") for peer in peers))
     words = as_postgres(words)
     os.execvp(words[0], words)
