@@ -9,7 +9,9 @@
  * invocation of what lent it, for its ttl less the skew (--initial, in
  * milliseconds; else a tenth of the ttl), and who takes it over does so as late
  * as when it was answered.  Without times a lease with a ttl may expire at any
- * moment; one without a ttl ends by release or an expire in the history.
+ * moment; one without a ttl ends by release or an expire in the history. An
+ * open acquisition has no response that bounds it, so the bound of the lease
+ * that it takes over stays in force for whoever comes next.
  *
  * State: the owner, or NIL; the earliest time of expiry, two words.
  */
@@ -18,6 +20,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
@@ -241,6 +244,8 @@ lease_step(const struct calls *c, uint32_t call, const struct model_state *in,
     }
     if (c->function[call] == LEASE_ACQUIRE) {
         out->words[STATE_OWNER] = mine;
+        if (c->complete[call] == CALL_OPEN && !free && !lease_same(owner, mine))
+            until = MAX(until, model_get64(in->words + STATE_UNTIL));
     }
     if (c->function[call] == LEASE_ACQUIRE ||
         c->function[call] == LEASE_RENEW) {

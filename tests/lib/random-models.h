@@ -385,10 +385,14 @@ random_lease_answer(struct random_calls *g, struct random_client *client,
 {
     struct calls *c = g->c;
     bool read = c->function[call] == LEASE_READ;
+    uint32_t *end = &c->lists[c->list[call] + 1 + LEASE_CALL_END];
+    bool legal;
 
-    model_put64(&c->lists[c->list[call] + 1 + LEASE_CALL_END],
-                (int64_t)g->rank + random_below(g, 3));
-    if (!read && g->model->ops->step(c, call, s, &g->scratch)) {
+    /* It takes effect now, and its response may come later. */
+    model_put64(end, g->rank);
+    legal = !read && g->model->ops->step(c, call, s, &g->scratch);
+    model_put64(end, (int64_t)g->rank + random_below(g, 3));
+    if (legal) {
         client->memory = c->function[call] == LEASE_ACQUIRE ||
                          c->function[call] == LEASE_RENEW;
         return true;

@@ -13,15 +13,16 @@
  *
  * INVALID is said of two holds whose zones do not fit, and of two of which one
  * certainly follows the other at once, every third one being before or behind
- * both, and may not.  VALID is said of an order of the holds that fits: of
+ * both, and may not; also of a hold that another follows although none may do
+ * so at once.  VALID is said of an order of the holds that fits: of
  * those that may be next in real time the one that was answered first, unless
  * it would keep the next such one out.  Otherwise another engine decides.
  *
- * Open calls: an acquisition is left out of an order, but may have taken over
- * anything, so nobody's following is blamed once one is under way.  A release
- * happens when it helps.  A renewal is left out when it could only prolong.
- * Left undecided: reads, expiries, calls without owner, owners who call in
- * another pattern.
+ * Open calls: an acquisition is left out of an order.  One by a former owner
+ * may have shortened its lease, so nobody's following is blamed once that is
+ * under way.  A release, or a renewal that shortens, ends its hold when that
+ * helps. Left undecided: reads, expiries, calls without owner, owners who call
+ * in another pattern.
  */
 #include "config.h"
 
@@ -32,12 +33,15 @@
 #include "analyzer/engines/exact.h"
 
 struct lease_hold {
-    uint32_t acquire, last;     /* the first and the last answered call */
-    uint32_t lent;              /* the call that lent it last */
-    uint32_t begun, done;       /* earliest answer, latest invocation */
-    uint32_t busy;              /* the owner's last call lives until */
-    uint32_t open_release;      /* or EXACT_NONE */
-    bool released, use_release; /* use_release: the open one */
+    uint32_t acquire, last; /* the first and the last answered call */
+    uint32_t lent;          /* the call that lent it last */
+    uint32_t begun, done;   /* earliest answer, latest invocation */
+    uint32_t busy;          /* the owner's last call lives until */
+    uint32_t open_release;  /* or EXACT_NONE */
+    uint32_t open_renewal;  /* the first with a ttl, or EXACT_NONE */
+    uint32_t ending; /* which of these two the order has, or EXACT_NONE */
+    bool released;
+    bool has_open_call;
     int64_t until;
 };
 
@@ -53,7 +57,7 @@ struct lease {
                          order */
     uint32_t *owners; /* by member: its hold, or EXACT_NONE */
     uint32_t count;
-    uint32_t open_acquire; /* the first invocation of one */
+    uint32_t open_acquire; /* the first invocation of one by a former owner */
     size_t bytes;
 };
 
@@ -86,6 +90,10 @@ lease_begin(struct lease *l, uint32_t call, uint32_t *slot)
 {
     uint32_t complete = l->c->complete[call], invoke = l->c->invoke[call];
 
+    if (complete == CALL_OPEN && *slot != EXACT_NONE &&
+        invoke < l->open_acquire) {
+        l->open_acquire = invoke;
+    }
     *slot = l->count;
     l->holds[l->count++] = (struct lease_hold){
         .acquire = call,
@@ -95,25 +103,29 @@ lease_begin(struct lease *l, uint32_t call, uint32_t *slot)
         .done = invoke,
         .busy = complete,
         .open_release = EXACT_NONE,
+        .open_renewal = EXACT_NONE,
+        .ending = EXACT_NONE,
         .until = lease_word(l, call, LEASE_CALL_UNTIL),
     };
-    if (complete == CALL_OPEN && invoke < l->open_acquire) {
-        l->open_acquire = invoke;
-    }
 }
 
-/* An open renewal or release; false: it may shorten the loan. */
+/* An open renewal or release; false: it ends before an earlier open renewal. */
 static bool
 lease_open(struct lease *l, uint32_t call, struct lease_hold *hold)
 {
     int64_t until = lease_word(l, call, LEASE_CALL_UNTIL);
 
-    hold->busy = CALL_OPEN;
+    hold->has_open_call = true;
     if (l->c->function[call] == LEASE_RELEASE) {
+        hold->busy = CALL_OPEN;
         hold->open_release = call;
         return true;
     }
-    return until == LEASE_UNTIL_SAME || until >= hold->until;
+    if (hold->open_renewal == EXACT_NONE && until != LEASE_UNTIL_SAME) {
+        hold->open_renewal = call;
+    }
+    return until == LEASE_UNTIL_SAME ||
+           until >= lease_word(l, hold->open_renewal, LEASE_CALL_UNTIL);
 }
 
 static bool
@@ -129,6 +141,9 @@ lease_call(struct lease *l, uint32_t member)
         return lease_pattern(l, call);
     }
     if (c->function[call] == LEASE_ACQUIRE) {
+        if (hold != NULL && hold->has_open_call) {
+            return lease_pattern(l, call);
+        }
         lease_begin(l, call, slot);
         l->owners[member] = *slot;
         return true;
@@ -215,20 +230,29 @@ lease_conflict(struct lease *l, const struct lease_hold *x,
     exact_edge(l->d, y->acquire, x->last, EDGE_REAL_TIME);
 }
 
-/* Whether y may come at once after x.  *ret_open: if x's open release does. */
+/* Whether y may come at once after x.  *ret_ending: the open call of x that it
+ * needs, which must be invoked before the rank 'before'; or EXACT_NONE. */
 static bool
 lease_may_follow(const struct lease *l, const struct lease_hold *x,
-                 const struct lease_hold *y, bool *ret_open)
+                 const struct lease_hold *y, uint32_t before,
+                 uint32_t *ret_ending)
 {
-    *ret_open = false;
+    int64_t end = lease_word(l, y->acquire, LEASE_CALL_END);
+
+    *ret_ending = EXACT_NONE;
     if (x->released || l->c->a[x->acquire] == l->c->a[y->acquire] ||
-        (x->until != LEASE_UNTIL_NEVER &&
-         lease_word(l, y->acquire, LEASE_CALL_END) >= x->until)) {
+        (x->until != LEASE_UNTIL_NEVER && end >= x->until)) {
         return true;
     }
-    *ret_open = x->open_release != EXACT_NONE &&
-                l->c->invoke[x->open_release] < y->begun;
-    return *ret_open;
+    if (x->open_release != EXACT_NONE &&
+        l->c->invoke[x->open_release] < before) {
+        *ret_ending = x->open_release;
+    } else if (x->open_renewal != EXACT_NONE &&
+               l->c->invoke[x->open_renewal] < before &&
+               end >= lease_word(l, x->open_renewal, LEASE_CALL_UNTIL)) {
+        *ret_ending = x->open_renewal;
+    }
+    return *ret_ending != EXACT_NONE;
 }
 
 static void
@@ -249,7 +273,7 @@ lease_sweep(struct lease *l, uint32_t count)
 {
     const struct lease_hold *zone = NULL; /* the last that certainly lasted */
     uint32_t before = 0;                  /* latest 'begun' of all before x */
-    bool open;
+    uint32_t ending;
 
     l->behind[count] = UINT32_MAX;
     for (uint32_t i = count; i-- > 0;) {
@@ -270,7 +294,7 @@ lease_sweep(struct lease *l, uint32_t count)
         bool alone = (i == 0 || before < x->done) && x->begun < y->done &&
                      l->behind[i + 2 < count ? i + 2 : count] > y->begun;
         if (alone && l->open_acquire > y->begun &&
-            !lease_may_follow(l, x, y, &open)) {
+            !lease_may_follow(l, x, y, y->begun, &ending)) {
             lease_too_early(l, x, y);
             return false;
         }
@@ -351,17 +375,14 @@ lease_pool_fill(const struct lease *l, struct lease_pool *pool, uint32_t at,
 /* Whether the pool's item may come after x in real time and by the lease. */
 static bool
 lease_pool_may(const struct lease *l, const struct lease_pool *pool, uint32_t i,
-               const struct lease_hold *x, bool *ret_open)
+               const struct lease_hold *x, uint32_t *ret_ending)
 {
     const struct lease_hold *y = &l->holds[pool->items[i]];
 
-    *ret_open = false;
     if (y->done > (i == pool->first ? pool->second : pool->answer)) {
         return false;
     }
-    return x == NULL ||
-           (lease_may_follow(l, x, y, ret_open) &&
-            (!*ret_open || l->c->invoke[x->open_release] < pool->answer));
+    return x == NULL || lease_may_follow(l, x, y, pool->answer, ret_ending);
 }
 
 /* The next one: that whose acquisition had to come first, unless its loan keeps
@@ -371,16 +392,16 @@ static uint32_t
 lease_pool_choose(const struct lease *l, const struct lease_pool *pool,
                   const struct lease_hold *x)
 {
-    uint32_t best = EXACT_NONE;
+    uint32_t best = EXACT_NONE, ending;
     int64_t best_end = 0;
-    bool best_good = false, open;
+    bool best_good = false;
 
     for (uint32_t i = 0; i < pool->count; i++) {
         const struct lease_hold *y = &l->holds[pool->items[i]];
         int64_t end = lease_end(l, pool->items[i]);
         int64_t other = end == pool->end ? pool->end_second : pool->end;
         bool good = y->released || y->until <= other;
-        if (lease_pool_may(l, pool, i, x, &open) &&
+        if (lease_pool_may(l, pool, i, x, &ending) &&
             (best == EXACT_NONE || good > best_good ||
              (good == best_good && end < best_end))) {
             best = i;
@@ -389,6 +410,40 @@ lease_pool_choose(const struct lease *l, const struct lease_pool *pool,
         }
     }
     return best;
+}
+
+/* Returns a hold that certainly comes after x, although none may come at once
+ * after x; or NULL. */
+static const struct lease_hold *
+lease_find_intruder(const struct lease *l, const struct lease_hold *x)
+{
+    const struct lease_hold *y = NULL, *end = l->holds + l->count;
+    uint32_t ending;
+
+    for (const struct lease_hold *h = l->holds; h < end; h++)
+        if (h != x && h->begun != CALL_OPEN && x->begun < h->done &&
+            (y == NULL || h->begun < y->begun))
+            y = h;
+    if (y == NULL || l->open_acquire < y->begun)
+        return NULL;
+    for (const struct lease_hold *h = l->holds; h < end; h++)
+        if (h != x && h->begun != CALL_OPEN &&
+            (h == y || (x->done < h->begun && h->done < y->begun)) &&
+            lease_may_follow(l, x, h, y->begun, &ending))
+            return NULL;
+    return y;
+}
+
+static void
+lease_give_up(struct lease *l, const struct lease_hold *last)
+{
+    const struct lease_hold *y =
+        last == NULL ? NULL : lease_find_intruder(l, last);
+
+    if (y != NULL)
+        lease_too_early(l, last, y);
+    else
+        exact_unknown(l->d, "the order of several holds is not known");
 }
 
 /* Puts the holds into 'behind' in an order that fits; false: none was found. */
@@ -407,11 +462,11 @@ lease_arrange(struct lease *l, uint32_t count)
         at = lease_pool_fill(l, &pool, at, count);
         uint32_t i = at == EXACT_NONE ? at : lease_pool_choose(l, &pool, x);
         if (i == EXACT_NONE) {
-            exact_unknown(l->d, "the order of several holds is not known");
+            lease_give_up(l, x);
             return false;
         }
         if (x != NULL) {
-            lease_pool_may(l, &pool, i, x, &x->use_release);
+            lease_pool_may(l, &pool, i, x, &x->ending);
         }
         l->behind[placed] = pool.items[i];
         x = &l->holds[pool.items[i]];
@@ -438,8 +493,8 @@ lease_order(struct lease *l, uint32_t count)
         uint32_t hold = l->behind[i], calls = (uint32_t)next[hold];
         next[hold] = used;
         used += calls;
-        if (l->holds[hold].use_release) {
-            order[used++] = l->holds[hold].open_release;
+        if (l->holds[hold].ending != EXACT_NONE) {
+            order[used++] = l->holds[hold].ending;
         }
     }
     for (uint32_t i = 0; i < l->p->count; i++) {

@@ -179,11 +179,14 @@ lease_fill(struct calls *c, struct rng *rng)
             o++;
         }
         count = o == count ? count + 1 : count;
-        last[o] = i;
         c->a[i] = 100 + o;
         c->function[i] = !holds[o] || rng_below(rng, 8) == 0
                              ? LEASE_ACQUIRE
                              : (uint8_t)(LEASE_RELEASE + rng_below(rng, 2));
+        /* An owner goes on after an indeterminate renewal. */
+        if (c->function[i] != LEASE_RENEW || c->complete[i] != CALL_OPEN) {
+            last[o] = i;
+        }
         holds[o] = c->function[i] != LEASE_RELEASE;
         uint32_t end =
             clock ? c->complete[i] : (uint32_t)rng_below(rng, c->rank_count);

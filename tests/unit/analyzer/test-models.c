@@ -599,6 +599,13 @@ test_lease(void)
          "0 . acquire {:owner 7}\n1 . read nil > nil"},
         {"lease", NULL, 's', "valid",
          "0 i acquire {:ttl 9000}\n1 . acquire {:ttl 9000}"},
+        /* An indeterminate acquisition excuses no early end of a lease. */
+        {"lease", "0", 's', "invalid",
+         "2 i acquire {:ttl 1000}\n0 . acquire {:ttl 9000}\n"
+         "1 . acquire {:ttl 9000}"},
+        {"lease", "0", 's', "valid",
+         "2 i acquire {:ttl 1000}\n0 . acquire {:ttl 3000}\n"
+         "1 . acquire {:ttl 9000}"},
         /* The answer of a renewal may tell the time. */
         {"lease", "0", 's', "invalid",
          "0 . acquire {:ttl_s 3}\n0 . renew nil > {:ttl_s 4}\n"
