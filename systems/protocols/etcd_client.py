@@ -30,7 +30,6 @@ DEFINITE = [
     ("requested lease not found", "lease_over", True),
     ("invalid auth token", "invalid_token", True),
 ]
-SLOTS = 64
 
 
 def text_of(kv: Message, field: str = "value") -> str:
@@ -200,10 +199,10 @@ class Protocol(WebClient):
             self.delete({"key": encode(f"s/{args['value']}")})
             return
         taken = {int(text_of(kv)) for kv in self.look(below("s")).get("kvs", [])}
-        slot = next((slot for slot in range(SLOTS) if slot not in taken), None)
-        if slot is not None:
-            self.commit([unchanged(f"s/{slot}", None)], [put(f"s/{slot}", slot)])
-            self.result["value"] = slot
+        # The pool has no end: indeterminate allocations would use one up in a long run.
+        slot = min({*range(len(taken) + 1)} - taken)
+        self.commit([unchanged(f"s/{slot}", None)], [put(f"s/{slot}", slot)])
+        self.result["value"] = slot
 
     def queue(self, function: str, args: Message) -> None:
         name = f"q{args['key']}"

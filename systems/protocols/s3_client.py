@@ -22,7 +22,6 @@ DEFINITE = {"InvalidAccessKeyId", "InvalidBucketName", "NoSuchBucket", "NotImple
             "RequestTimeTooSkewed", "SignatureDoesNotMatch", "XMinioServerNotInitialized"}
 # By header: the errors that say that its condition was false.
 UNMET = {"If-Match": {"PreconditionFailed", "NoSuchKey"}, "If-None-Match": {"PreconditionFailed"}}
-SLOTS = 64
 ETAG_FORMS = ('"{}"', "{}")  # some versions of Ceph match only an ETag without its quotes
 
 
@@ -183,10 +182,10 @@ class Protocol(WebClient):
             self.call("DELETE", f"/slots/{args['value']}")
             return {}
         self.require_conditions()
-        taken = self.listing("slots/")
-        slot = next((slot for slot in range(SLOTS) if str(slot) not in taken), None)
-        if slot is not None:
-            self.call("PUT", f"/slots/{slot}", b"x", **{"If-None-Match": "*"})
+        taken = {*self.listing("slots/")}
+        # The pool has no end: indeterminate allocations would use one up in a long run.
+        slot = next(slot for slot in range(len(taken) + 1) if str(slot) not in taken)
+        self.call("PUT", f"/slots/{slot}", b"x", **{"If-None-Match": "*"})
         return {"value": slot}
 
     def attempt(self, function: str, args: Message) -> Message:

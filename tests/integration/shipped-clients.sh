@@ -40,6 +40,14 @@ is_documented() {
 echo '{id: lock, system: etcd, workload: {name: lock, clients: 12}}' >lock.yaml
 check_rate 'etcd: its known findings accept a lock with two holders' 90 \
     is_documented etcd lock.yaml 30s
+check 'its pool of slots has room for all that clients keep' \
+    alone etcd '{name: slots, clients: 6, held_max: 16, weights: {allocate: 100, free: 0}, rate: 200}'
+"$ordeal" history convert --as jsonl runs/latest >slots.jsonl
+check 'and refuses no allocation' python3 -c '
+import json
+slots = [e["fields"].get("value") for e in map(json.loads, open("slots.jsonl"))
+         if (e.get("type"), e.get("f")) == ("ok", "allocate")]
+assert slots and None not in slots, slots'
 
 # ---- NATS ----
 
