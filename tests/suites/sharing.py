@@ -120,6 +120,15 @@ def test_a_finding_belongs_to_the_workload_that_failed(w: World) -> None:
     assert "kv-set-pause" in text and "more_workloads" not in text and "register" not in text, text
 
 
+def test_a_finding_of_all_workloads_counts_their_run_once(w: World) -> None:
+    offer_workloads(w)
+    bugs = [bug("availability: no-recovery", "pause") | {
+        "all_workloads": True, "scenario": "kv-register-pause"}]
+    gate = w.run(f"{SMOKE} --only '*-pause'", VIOLATION, bugs=bugs).json
+    (finding,) = gate["findings"]
+    assert (finding["runs"], len(finding["rows"])) == (1, len(WORKLOADS)), finding
+
+
 def test_a_broken_workload_leaves_the_others_their_verdict(w: World) -> None:
     offer_workloads(w)
     gate = w.run(f"{SMOKE} --only '*-pause'", INFRA, broken_workload="set").json
@@ -216,6 +225,23 @@ def test_a_plan_counts_the_retests_of_open_findings(w: World) -> None:
     w.run("gate ./kv --only '*-pause'", VIOLATION, bugs=[bug("linearizable: stale read", "pause")])
     assert "Retests of open findings add up to 1" in w.run("plan ./kv nightly", PASSED).out
     assert "Retests" not in w.run("plan ./kv ci", PASSED).out
+
+
+def test_retests_follow_the_rows_of_a_resumed_gate_and_get_a_third_of_its_runs(w: World) -> None:
+    offer_workloads(w)
+    w.tolerate("crash, partition, pause, power")
+    words = "gate ./kv release-gate --lanes 1"
+    writes = w.run(f"{words} --output whole", PASSED).writes
+    w.run(words, VIOLATION, bugs=LOST, mishap="interrupt", after=writes // 2)
+    before = len(w.trials())
+    gate = w.last("runs/gates/release-gate-*")
+    state = w.run(f"gate --resume {gate} --format json", VIOLATION).json
+    records = [json.loads(line) for line in (gate / "ledger.jsonl").read_text().splitlines()]
+    started = [one for one in records if one["state"] == "started"][before - len(w.trials()):]
+    assert started[0]["purpose"] == "row" and started[-1]["purpose"] == "retest"
+    runs = {row.get("group") or -row["number"]: row["window_ns"] for row in state["rows"]}
+    retests = [one["window_ns"] for one in started if one["purpose"] == "retest"]
+    assert sum(retests) <= sum(runs.values()) / 2, (sum(retests), sum(runs.values()))
 
 
 def test_long_rows_do_not_start_last(w: World) -> None:

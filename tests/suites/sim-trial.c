@@ -77,6 +77,7 @@ struct sim_trial {
     json_t *episodes; /* when each ends */
     struct strings workloads;
     const char *leading; /* the workload of its bug, or NULL */
+    bool all_fail;       /* each workload sees the bug */
 };
 
 static unsigned sim_running_count;
@@ -349,6 +350,7 @@ sim_draw_bug(struct sim_trial *t, const struct world_bug *bug)
     if (bug->workload != NULL && !strings_have(&t->workloads, bug->workload))
         return;
     t->leading = bug->workload ?: t->leading;
+    t->all_fail |= bug->all_workloads;
     do {
         size_t met = 0;
 
@@ -846,8 +848,8 @@ sim_describe_workloads(struct sim_trial *t, json_t *manifest)
 
     FOR_EACH (name, t->workloads) {
         bool leads = string_is(name, leading);
-        bool notices =
-            sim_is_canary(t) && !string_is(name, world.idle_workload);
+        bool notices = (sim_is_canary(t) || t->all_fail) &&
+                       !string_is(name, world.idle_workload);
         bool fails = (leads || notices) && json_array_size(t->findings) > 0;
         json_auto_t *own = sim_properties(t, fails);
 

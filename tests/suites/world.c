@@ -55,9 +55,9 @@ static int
 world_read(const json_t *file, struct error *err)
 {
     static const char *const bug_keys[] = {
-        "signature", "needs",    "scenario", "probability", "each_time",
-        "without",   "lasts_ms", "workload", "settings",    "anomaly",
-        "code",      "moment",   NULL};
+        "signature", "needs",    "scenario",      "probability", "each_time",
+        "without",   "lasts_ms", "workload",      "settings",    "anomaly",
+        "code",      "moment",   "all_workloads", NULL};
     static const char *const mishaps[] = {
         "none", "interrupt", "kill", "lose-host", "fill-disk", "rebuild", NULL};
     json_t *bug;
@@ -72,6 +72,7 @@ world_read(const json_t *file, struct error *err)
             .signature = json_get_text(bug, "signature"),
             .scenario = json_get_string(bug, "scenario"),
             .workload = json_get_string(bug, "workload"),
+            .all_workloads = json_get_bool(bug, "all_workloads"),
             .code = json_get_string(bug, "code"),
             .each_time = json_get_bool(bug, "each_time"),
             .without = json_object_get(bug, "without"),

@@ -22,6 +22,7 @@ struct world_bug {
     double probability;   /* in a trial that has them */
     const char *scenario; /* it shows only in those with this id; or NULL */
     const char *workload; /* the same for a workload */
+    bool all_workloads;   /* each workload of a shared run sees it */
     const char *code;     /* only builds whose server has this text; or NULL */
     bool each_time; /* the probability is for each time that it has them */
     const json_t *without;  /* a factor for each condition that a trial lacks */

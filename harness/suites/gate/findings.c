@@ -28,6 +28,17 @@ findings_add(struct gate_state *state, const char *signature,
     return f;
 }
 
+/* A shared run has a record for each of its rows. */
+static int64_t
+findings_count_runs(const struct sightings *seen)
+{
+    CLEANUP(strings_release) struct strings runs = {0};
+
+    FOR_EACH (t, seen->trials)
+        strings_add(&runs, t->share != NULL ? t->stem : t->id);
+    return (int64_t)runs.count;
+}
+
 static void
 findings_add_seen(struct gate_state *state, const struct finding_signature *s)
 {
@@ -37,7 +48,7 @@ findings_add_seen(struct gate_state *state, const struct finding_signature *s)
     json_t *kinds;
 
     f->state = findings_states[m->fit];
-    f->runs = (int64_t)s->seen.trials.count;
+    f->runs = findings_count_runs(&s->seen);
     string_set(&f->setting, s->setting);
     string_set(&f->covered_by, m->pattern);
     if (m->fit == KNOWN_OTHER_FAULTS)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <inttypes.h>
 #include <sys/param.h>
 
 #include "base/json-get.h"
@@ -234,6 +235,22 @@ sharing_is_guest(const struct gate_state *state, const struct gate_row *row)
         if (other->group == row->group && sharing_is_ready(other))
             return other != row;
     return false;
+}
+
+int64_t
+sharing_sum_windows(const struct gate_state *state)
+{
+    CLEANUP(strings_release) struct strings groups = {0};
+    int64_t sum_ns = 0;
+
+    FOR_EACH (row, state->rows) {
+        CLEANUP_FREE char *group = xasprintf("%" PRId64, row->group);
+
+        if (!row->calibration &&
+            (row->group == 0 || strings_add(&groups, group)))
+            sum_ns += row->window_ns;
+    }
+    return sum_ns;
 }
 
 void

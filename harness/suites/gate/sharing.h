@@ -37,6 +37,9 @@ void gate_rows_release(struct gate_rows *rows);
 bool sharing_is_guest(const struct gate_state *state,
                       const struct gate_row *row);
 
+/* Returns the sum of the rows' windows, in which a shared run counts once. */
+int64_t sharing_sum_windows(const struct gate_state *state);
+
 /* Gives the guests the host's window. */
 void sharing_copy_window(const struct gate_rows *rows);
 

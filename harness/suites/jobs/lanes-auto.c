@@ -11,7 +11,6 @@
 
 #include <math.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/clock.h"
 #include "harness/suites/jobs/lanes-auto.h"

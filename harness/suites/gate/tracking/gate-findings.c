@@ -8,6 +8,7 @@
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/page/commit.h"
+#include "harness/suites/gate/sharing.h"
 #include "harness/suites/gate/tracking/retests.h"
 #include "harness/suites/gate/tracking/saved-rows.h"
 
@@ -107,6 +108,7 @@ gate_retest(struct gate *g, bool first)
         .uri = g->options->target.uri,
         .output = g->options->output,
         .percent = first ? RETESTS_FIRST_PERCENT : RETESTS_PERCENT,
+        .planned_ns = sharing_sum_windows(g->state),
         .overhead_ns = budget_overhead_ns(g->state),
         /* The other findings must not shorten the rows of a release. */
         .only_blocking = first && release,
@@ -127,7 +129,9 @@ gate_retest(struct gate *g, bool first)
     }
     FOR_EACH (row, g->state->rows) {
         strings_add(&providers, row->provider);
-        r.planned_ns += row->calibration ? 0 : row->window_ns;
+        /* A resumed gate, too, measures its findings after its rows. */
+        if (first && !row->calibration && row->attempts.count > 0)
+            r.measures = false;
     }
     g->state->regressions_left_out = retests_run(&r);
 }

@@ -10,6 +10,7 @@
 #include "base/text/quote.h"
 #include "harness/run/default-seed.h"
 #include "harness/suites/findings/retest.h"
+#include "harness/suites/gate/sharing.h"
 #include "harness/suites/gate/tracking/retests.h"
 #include "harness/suites/gate/tracking/saved-rows.h"
 
@@ -337,7 +338,7 @@ retests_estimate_ns(const char *output, const struct gate_state *state)
     CLEANUP(night_store_release) struct night_store store = {0};
     CLEANUP(known_release) struct known known = {0};
     CLEANUP(lives_release) struct lives lives = {0};
-    int64_t needed_ns = 0, planned_ns = 0;
+    int64_t needed_ns = 0;
     const struct night *last;
 
     if (state->rows.count == 0 ||
@@ -351,8 +352,7 @@ retests_estimate_ns(const char *output, const struct gate_state *state)
     FOR_EACH (life, lives)
         if (life->state <= TRACKED_OPEN)
             needed_ns += life_retest_seconds(life) * NS_PER_S;
-    FOR_EACH (row, state->rows)
-        planned_ns += row->window_ns;
     return MIN(needed_ns,
-               MAX(planned_ns, RETESTS_PLANNED_MIN_NS) / 100 * RETESTS_PERCENT);
+               MAX(sharing_sum_windows(state), RETESTS_PLANNED_MIN_NS) / 100 *
+                   RETESTS_PERCENT);
 }
