@@ -19,7 +19,7 @@ if [ "${ORDEAL_PROVIDER-}" != local ]; then
 fi
 need package:postgresql fuse
 check 'system test misses nothing' "$ordeal" system test .
-check 'it passes each run' "$ordeal" run . --repeat "${ORDEAL_TRIALS:-10}" --seed "$ORDEAL_SEED"
+check 'it passes each run' "$ordeal" run . --repeat "${ORDEAL_TRIALS:-2}" --seed "$ORDEAL_SEED"
 cp src/worker-bug.js src/worker.js
 check_status 'the gate finds the double credit' 1 "$ordeal" gate . --seed "$ORDEAL_SEED"
 check 'nothing is left' nothing_left

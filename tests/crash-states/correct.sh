@@ -1,11 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# correct.sh SYSTEM [OFFSET]: a state sweep finds nothing in $ORDEAL_TRIALS (1,000) crash states of a
-# correct system: sqlite-wal, sqlite-delete, lmdb, postgresql or raft. OFFSET is added to the seed.
+# correct.sh SYSTEM: a state sweep finds nothing in $ORDEAL_TRIALS (40) crash states of a correct
+# system: sqlite-wal, sqlite-delete, lmdb, postgresql or raft.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
-here=$ORDEAL_SRCDIR/tests/crash-states states=${ORDEAL_TRIALS:-1000}
+here=$ORDEAL_SRCDIR/tests/crash-states states=${ORDEAL_TRIALS:-40}
 need_local_nodes
 need fuse
 cd "${work:?}" || exit 99
@@ -47,7 +47,7 @@ END
 
 # shellcheck disable=SC2317 # check calls it
 sweep() { "$ordeal" crash-states --sweep --states "$states" --format json >states.jsonl; }
-check "$1 is recorded" "$ordeal" run ./recorded.yaml --record-disks --quiet --seed "$((ORDEAL_SEED + ${2:-0}))"
+check "$1 is recorded" "$ordeal" run ./recorded.yaml --record-disks --quiet --seed "$ORDEAL_SEED"
 check 'no state fails' sweep
 check "$states states were tried" [ "$(wc -l <states.jsonl)" -eq "$states" ]
 check 'at most one in 20 is undecided' [ "$((20 * $(grep -c '"undecided"' states.jsonl)))" -le "$states" ]

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # From a finding to its cause: a shrink starts from what happened, its result is a
 # scenario that a person reads, and it claims no more than it has seen.
+# With the argument 'hunts': whole hunts give one finding for each bug.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -87,14 +88,23 @@ two_bugs() {
     hunt --budget 16m --nemesis crash,pause --strategy swarm --max-findings 2
 }
 
+if [ "${1-}" = hunts ]; then
+    for case in one_bug two_bugs; do
+        start "$case"
+        wait
+    done
+    check 'a server with one bug gives one finding' json_is one_bug/hunt.out \
+        '[set(f["needs"]) <= {"kill", "stop"} for f in j["findings"]] == [True]'
+    check 'a server with two bugs gives two, both shrunk' json_is two_bugs/hunt.out \
+        'sorted("pause" in f["needs"] for f in j["findings"]) == [False, True]'
+    check 'nothing is left' nothing_left
+    done_testing
+fi
+
 start shrinks
 start mended
 start unshrunk
 wait
-for case in ${ORDEAL_NIGHTLY:+one_bug two_bugs}; do
-    start "$case"
-    wait
-done
 
 # ---- the points ----
 
@@ -119,12 +129,5 @@ check 'a finding that is not shrunk says so, with the command' \
 check 'its scenario is YAML' grep '^id: ' unshrunk/runs/hunts/*-*/finding-1/scenario.yaml
 check 'a hunt says which classes and options were off' \
     grep '^not used  .*--nemesis .*clock' unshrunk/text.out
-
-if [ -n "${ORDEAL_NIGHTLY-}" ]; then
-    check 'a server with one bug gives one finding' json_is one_bug/hunt.out \
-        '[set(f["needs"]) <= {"kill", "stop"} for f in j["findings"]] == [True]'
-    check 'a server with two bugs gives two, both shrunk' json_is two_bugs/hunt.out \
-        'sorted("pause" in f["needs"] for f in j["findings"]) == [False, True]'
-fi
 check 'nothing is left' nothing_left
 done_testing

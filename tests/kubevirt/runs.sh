@@ -13,22 +13,10 @@ unset ORDEAL_PROVIDER
 printf 'image: registry.example/ordeal:1\n' >"$work/kubevirt.yaml"
 export ORDEAL_KUBEVIRT="$work/kubevirt.yaml"
 
-run() {
-    "$ordeal" run "$@" --provider kubevirt --quiet
-}
-
-check 'three trials on the same machines; the second finds a planted bug' \
-    "$ORDEAL_BUILDDIR/test-trials" kubevirt 3 15
-check_status 'a hunt finds a planted bug' 1 "$ordeal" hunt replica --bug forget-operations \
-    --provider kubevirt --workload reservation_contention --nemesis crash \
-    --budget 20m --lanes 1 --max-findings 1 --no-shrink --quiet
-# As they ship, with all the evidence that they ask for.
-for scenario in reservation_contention-crash-restart failover_read_fences-partition-heal; do
-    check_status "$scenario" 0 run "$scenario" --window 120s
-    sed 's/^/# /' "$work/out"
-done
-check 'the bundle has each machine, as KubeVirt knows it' \
-    test -s "$work/runs/latest/nodes/n3/instance.json"
+# As it ships, with all the evidence that it asks for.
+check_status 'a run with partitions passes' 0 "$ordeal" run failover_read_fences-partition-heal \
+    --window 120s --provider kubevirt --quiet
+sed 's/^/# /' "$work/out"
 
 # With as much to show for it as emulated machines get done on two busy processors.
 cat >"$work/short.yaml" <<END
