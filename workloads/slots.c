@@ -309,7 +309,8 @@ slots_audit_stage(struct slots_workload *w, struct workload_audit *audit,
     default:
         /* However full the pool may be, it is asked once. */
         left = MAX(slots_missing(w, size), w->refills++ == 0);
-        w->left = (int64_t)json_object_size(w->seen);
+        w->left =
+            (int64_t)(json_object_size(w->seen) + json_object_size(w->open));
     }
     if (left > 0)
         plain_mutation(&w->plain, audit->client, "allocate", ret);

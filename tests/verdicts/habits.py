@@ -31,6 +31,8 @@ def serve_slots(method: str, name: str) -> tuple[int, Any]:
     requests[method] += 1
     if WORD.startswith("shaky") and method == "POST" and requests[method] in range(20, 80, 5):
         return 500, None
+    if WORD == "often-shaky" and method == "POST" and requests[method] in range(20, 140, 2):
+        return 500, None
     if method == "DELETE":
         if WORD == "small-leak" and name == "slots/3":
             return 200, None

@@ -76,6 +76,8 @@ pools() {
     check 'slots that never return ask for the size' ends 2 "add 'pool_size: 300'" "$kill"
     alone shaky "$slots"
     check 'indeterminate allocations are no leak' ends 0 'held.*no pool leak'
+    alone often-shaky "$slots"
+    check 'nor are more of them than the slots in use' ends 0 'held.*no pool leak'
     alone shaky-leak "$slots"
     check 'and they hide no slow one' ends 2 "add 'pool_size: 300'"
 }
