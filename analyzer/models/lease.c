@@ -9,9 +9,9 @@
  * invocation of what lent it, for its ttl less the skew (--initial, in
  * milliseconds; else a tenth of the ttl), and who takes it over does so as late
  * as when it was answered.  Without times a lease with a ttl may expire at any
- * moment; one without a ttl ends by release or an expire in the history. An
- * open acquisition has no response that bounds it, so the bound of the lease
- * that it takes over stays in force for whoever comes next.
+ * moment; one without a ttl ends by release or an expire in the history. Time
+ * does not go back: whoever takes a lease over keeps it at least until the old
+ * one could have ended, however early it asked.
  *
  * State: the owner, or NIL; the earliest time of expiry, two words.
  */
@@ -244,7 +244,7 @@ lease_step(const struct calls *c, uint32_t call, const struct model_state *in,
     }
     if (c->function[call] == LEASE_ACQUIRE) {
         out->words[STATE_OWNER] = mine;
-        if (c->complete[call] == CALL_OPEN && !free && !lease_same(owner, mine))
+        if (!free && !lease_same(owner, mine))
             until = MAX(until, model_get64(in->words + STATE_UNTIL));
     }
     if (c->function[call] == LEASE_ACQUIRE ||

@@ -28,6 +28,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/exact.h"
@@ -43,6 +44,8 @@ struct lease_hold {
     bool released;
     bool has_open_call;
     int64_t until;
+    int64_t
+        inherited; /* in the order, the bound of the hold that it took over */
 };
 
 struct lease {
@@ -105,6 +108,7 @@ lease_begin(struct lease *l, uint32_t call, uint32_t *slot)
         .open_release = EXACT_NONE,
         .open_renewal = EXACT_NONE,
         .ending = EXACT_NONE,
+        .inherited = INT64_MIN,
         .until = lease_word(l, call, LEASE_CALL_UNTIL),
     };
 }
@@ -378,11 +382,33 @@ lease_pool_may(const struct lease *l, const struct lease_pool *pool, uint32_t i,
                const struct lease_hold *x, uint32_t *ret_ending)
 {
     const struct lease_hold *y = &l->holds[pool->items[i]];
+    struct lease_hold placed;
 
     if (y->done > (i == pool->first ? pool->second : pool->answer)) {
         return false;
     }
-    return x == NULL || lease_may_follow(l, x, y, pool->answer, ret_ending);
+    if (x == NULL) {
+        return true;
+    }
+    placed = *x;
+    placed.until = MAX(x->until, x->inherited);
+    return lease_may_follow(l, &placed, y, pool->answer, ret_ending);
+}
+
+/* y comes at once after x. */
+static void
+lease_inherit(const struct lease *l, const struct lease_hold *x,
+              struct lease_hold *y)
+{
+    if (x->released || l->c->a[x->acquire] == l->c->a[y->acquire] ||
+        y->lent != y->acquire) {
+        return;
+    }
+    if (x->ending == EXACT_NONE) {
+        y->inherited = MAX(x->until, x->inherited);
+    } else if (x->ending == x->open_renewal) {
+        y->inherited = lease_word(l, x->ending, LEASE_CALL_UNTIL);
+    }
 }
 
 /* The next one: that whose acquisition had to come first, unless its loan keeps
@@ -467,6 +493,7 @@ lease_arrange(struct lease *l, uint32_t count)
         }
         if (x != NULL) {
             lease_pool_may(l, &pool, i, x, &x->ending);
+            lease_inherit(l, x, &l->holds[pool.items[i]]);
         }
         l->behind[placed] = pool.items[i];
         x = &l->holds[pool.items[i]];

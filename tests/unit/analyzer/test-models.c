@@ -606,6 +606,10 @@ test_lease(void)
         {"lease", "0", 's', "valid",
          "2 i acquire {:ttl 1000}\n0 . acquire {:ttl 3000}\n"
          "1 . acquire {:ttl 9000}"},
+        /* Nor does a slow one. */
+        {"lease", "0", 's', "invalid",
+         "2 i acquire {:ttl 1000}\n0 . acquire {:ttl 5000}\n"
+         "1 . acquire {:ttl 9000}\n1 . release nil\n2 o acquire"},
         /* The answer of a renewal may tell the time. */
         {"lease", "0", 's', "invalid",
          "0 . acquire {:ttl_s 3}\n0 . renew nil > {:ttl_s 4}\n"
