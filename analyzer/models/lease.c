@@ -9,9 +9,9 @@
  * invocation of what lent it, for its ttl less the skew (--initial, in
  * milliseconds; else a tenth of the ttl), and who takes it over does so as late
  * as when it was answered.  Without times a lease with a ttl may expire at any
- * moment; one without a ttl ends by release or an expire in the history. Time
- * does not go back: whoever takes a lease over keeps it at least until the old
- * one could have ended, however early it asked.
+ * moment; one without a ttl ends by release or an expire in the history. A
+ * takeover is linearized after the earliest expiry of the old lease, so the new
+ * lease cannot expire before that.
  *
  * State: the owner, or NIL; the earliest time of expiry, two words.
  */

@@ -13,16 +13,17 @@
  *
  * INVALID is said of two holds whose zones do not fit, and of two of which one
  * certainly follows the other at once, every third one being before or behind
- * both, and may not; also of a hold that another follows although none may do
- * so at once.  VALID is said of an order of the holds that fits: of
- * those that may be next in real time the one that was answered first, unless
- * it would keep the next such one out.  Otherwise another engine decides.
+ * both, and may not.  The engine also returns INVALID if a hold must have a
+ * successor, and no immediate successor is legal.  It returns VALID if it finds
+ * a linearization of the holds.  It takes, of those that may be next in real
+ * time the one that was answered first, unless it would keep the next such one
+ * out.  Otherwise another engine decides.
  *
  * Open calls: an acquisition is left out of an order.  One by a former owner
- * may have shortened its lease, so nobody's following is blamed once that is
- * under way.  A release, or a renewal that shortens, ends its hold when that
- * helps. Left undecided: reads, expiries, calls without owner, owners who call
- * in another pattern.
+ * may have shortened its lease, so the engine reports no early takeover after
+ * its invocation.  A release, or a renewal that shortens, ends its hold when
+ * that helps. Left undecided: reads, expiries, calls without owner, owners who
+ * call in another pattern.
  */
 #include "config.h"
 
