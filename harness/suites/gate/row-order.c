@@ -7,6 +7,9 @@
 
 /* A shorter row delays the end too little to overtake more important ones. */
 #define ORDER_LONG_NS (20 * NS_PER_S)
+/* Directed rows may pass so much faster than their windows say: they end on
+ * evidence, and are cheap enough for more lanes. */
+#define ORDER_DIRECTED_SPEEDUP 3
 
 bool
 row_order_is_depth(const struct gate_row *row)
@@ -37,7 +40,7 @@ static struct gate_row *
 order_for_lanes(const struct gate_state *state, unsigned lanes)
 {
     struct gate_row *first = gate_state_next(state), *longest = first;
-    int64_t sum_ns = 0;
+    int64_t sum_ns = 0, others = lanes - 1;
 
     FOR_EACH (row, state->rows) {
         if (row->state != ROW_WAITING || sharing_is_guest(state, row))
@@ -45,9 +48,11 @@ order_for_lanes(const struct gate_state *state, unsigned lanes)
         sum_ns += row->window_ns;
         longest = row->window_ns > longest->window_ns ? row : longest;
     }
+    if (first != NULL && first->source != NULL)
+        others = lanes * ORDER_DIRECTED_SPEEDUP;
     /* The other lanes would be done with the rest before it ends, or soon. */
     return longest != first && longest->window_ns >= ORDER_LONG_NS &&
-                   (lanes - 1) * longest->window_ns >=
+                   others * longest->window_ns >=
                        sum_ns - longest->window_ns - first->window_ns
                ? longest
                : first;

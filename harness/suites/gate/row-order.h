@@ -8,7 +8,7 @@
  * short nights take turns through all of them.
  *
  * Without a budget, a long row starts as soon as the lanes would otherwise end
- * up waiting for it.
+ * up waiting for it. Once the directed rows are due, it starts with a margin.
  *
  * Threads: one.
  */
