@@ -5,8 +5,8 @@ import json
 import sys
 
 sys.dont_write_bytecode = True
-from simulated import (INFRA, INSUFFICIENT, KILLED, PASSED, VIOLATION, Json, World,  # noqa: E402
-                       bug, run_tests)
+from simulated import (INFRA, INSUFFICIENT, KILLED, PASSED, UNKNOWN, VIOLATION,  # noqa: E402
+                       Json, World, bug, run_tests)
 
 WORKLOADS = ("register", "set", "counter")
 LOST = [bug("set-full: lost", "pause") | {"workload": "set"}]
@@ -136,6 +136,20 @@ def test_a_broken_workload_leaves_the_others_their_verdict(w: World) -> None:
         "kv-register-pause": "passed", "kv-set-pause": "infra", "kv-counter-pause": "passed"}
 
 
+def test_an_undecided_workload_leaves_the_others_their_verdict(w: World) -> None:
+    offer_workloads(w)
+    w.write("kv/known-findings.yaml", [{"signature": LOST[0]["signature"], "link": "x"}])
+    before = 0
+    for undecided, bugs in ("register", []), ("counter", []), ("counter", LOST):
+        gate = w.run(f"{SMOKE} --only '*-pause'", UNKNOWN, undecided_workload=undecided,
+                     bugs=bugs).json
+        assert {row["workload"]: row["status"] for row in gate["rows"]} == {
+            name: "unknown" if name == undecided else "passed" for name in WORKLOADS}
+        runs = runs_of(w, "pause")
+        assert runs[before:] in ([{*WORKLOADS}], [{*WORKLOADS}, {undecided}]), runs
+        before = len(runs)
+
+
 def test_no_workload_passes_on_the_evidence_of_others(w: World) -> None:
     offer_workloads(w)
     for idle in ("register", "set"):
@@ -240,8 +254,9 @@ def test_retests_follow_the_rows_of_a_resumed_gate_and_get_a_third_of_its_runs(w
     started = [one for one in records if one["state"] == "started"][before - len(w.trials()):]
     assert started[0]["purpose"] == "row" and started[-1]["purpose"] == "retest"
     runs = {row.get("group") or -row["number"]: row["window_ns"] for row in state["rows"]}
-    retests = [one["window_ns"] for one in started if one["purpose"] == "retest"]
-    assert sum(retests) <= sum(runs.values()) / 2, (sum(retests), sum(runs.values()))
+    retests = [one["ended_ns"] - one["started_ns"] for one in records
+               if (one["purpose"], one["state"]) == ("retest", "finished")]
+    assert 0 < sum(retests) <= sum(runs.values()) / 3, (sum(retests), sum(runs.values()))
 
 
 def test_long_rows_do_not_start_last(w: World) -> None:
@@ -251,6 +266,13 @@ def test_long_rows_do_not_start_last(w: World) -> None:
     alone, parallel = seconds(1), seconds(2)
     longest = max(row["window_ns"] for row in w.load("1/gates/*/gate.json")["rows"]) / 1e9
     assert parallel < 1.05 * max(alone / 2, longest), (alone, parallel, longest)
+
+
+def test_the_soak_starts_after_the_classes_and_before_rows_that_end_early(w: World) -> None:
+    offer_workloads(w)
+    w.run("gate ./kv release-gate --lanes 2", PASSED)
+    started = [trial["scenario"].removeprefix("kv-register-") for trial in w.trials()]
+    assert started.index("pause") < started.index("soak") < started.index("crash-points"), started
 
 
 def test_short_nights_take_turns_through_the_directed_rows(w: World) -> None:

@@ -31,6 +31,7 @@
 #include "tests/suites/sim-trial.h"
 #include "tests/suites/world.h"
 
+#define SIM_CHECKER "simulated"
 #define SIM_DEPLOY_NS NS_PER_S
 #define SIM_COLLECT_NS NS_PER_S
 #define SIM_LATENCY_NS (2 * NS_PER_MS)
@@ -704,22 +705,26 @@ sim_reasons(const struct sim_trial *t, bool died, json_t *list)
         bool applies;
         enum run_status status;
         enum report_cause cause;
-        const char *text;
+        const char *text, *name;
     } all[] = {
         {json_array_size(t->findings) > 0, STATUS_VIOLATION, CAUSE_CHECKER,
-         "a simulated bug"},
-        {died, STATUS_INFRA, CAUSE_OTHER, "the driver died"},
-        {t->loses_node, STATUS_INFRA, CAUSE_OTHER, "the host of n1 is lost"},
-        {t->excused, STATUS_INFRA, CAUSE_CHECKER, "the host was starved"},
+         "a simulated bug", NULL},
+        {died, STATUS_INFRA, CAUSE_OTHER, "the driver died", NULL},
+        {t->loses_node, STATUS_INFRA, CAUSE_OTHER, "the host of n1 is lost",
+         NULL},
+        {t->excused, STATUS_INFRA, CAUSE_CHECKER, "the host was starved", NULL},
         {t->stalled && world.stall_hides_death, STATUS_UNKNOWN, CAUSE_CHECKER,
-         "no fault ended it"},
+         "no fault ended it", "unexpected_exit"},
+        {strings_have(&t->workloads, world.undecided_workload), STATUS_UNKNOWN,
+         CAUSE_CHECKER, "the time is over", SIM_CHECKER},
         {t->workloads.count == 1 &&
              strings_have(&t->workloads, world.idle_workload),
-         STATUS_INSUFFICIENT, CAUSE_EVIDENCE, "changes: 0, at least 1 needed"},
+         STATUS_INSUFFICIENT, CAUSE_EVIDENCE, "changes: 0, at least 1 needed",
+         NULL},
         {t->ended_early, STATUS_INSUFFICIENT, CAUSE_EVIDENCE,
-         "faults are missing"},
+         "faults are missing", NULL},
         {t->interrupted, STATUS_INSUFFICIENT, CAUSE_INTERRUPTED,
-         "interrupted by a signal"},
+         "interrupted by a signal", NULL},
     };
     enum run_status worst = STATUS_PASSED;
 
@@ -727,13 +732,11 @@ sim_reasons(const struct sim_trial *t, bool died, json_t *list)
         if (!all[i].applies)
             continue;
         worst = run_status_worst(worst, all[i].status);
-        json_array_append_new(
-            list, json_pack("{s:s, s:s*, s:s, s:s}", "status",
-                            run_status_name(all[i].status), "name",
-                            all[i].status == STATUS_UNKNOWN ? "unexpected_exit"
-                                                            : NULL,
-                            "cause", report_causes[all[i].cause], "text",
-                            all[i].text));
+        json_array_append_new(list, json_pack("{s:s, s:s*, s:s, s:s}", "status",
+                                              run_status_name(all[i].status),
+                                              "name", all[i].name, "cause",
+                                              report_causes[all[i].cause],
+                                              "text", all[i].text));
     }
     return worst;
 }
@@ -824,6 +827,14 @@ sim_properties(const struct sim_trial *t, bool fails)
     return list;
 }
 
+static const char *
+sim_verdict(const char *workload, bool fails)
+{
+    if (fails)
+        return "invalid";
+    return string_is(workload, world.undecided_workload) ? "unknown" : "valid";
+}
+
 static void
 sim_write_workload(struct sim_trial *t, const char *name, bool fails)
 {
@@ -832,8 +843,8 @@ sim_write_workload(struct sim_trial *t, const char *name, bool fails)
     sim_write(t, file,
               json_pack("{s:O*, s:[{s:s, s:s}], s:{s:I}, s:{s:{s:i, s:i}}}",
                         "findings", fails ? t->findings : NULL, "checkers",
-                        "checker", "simulated", "verdict",
-                        fails ? "invalid" : "valid", "operations", "ok",
+                        "checker", SIM_CHECKER, "verdict",
+                        sim_verdict(name, fails), "operations", "ok",
                         (json_int_t)(t->load_end_ns / SIM_LATENCY_NS),
                         "evidence", "mutations", "total", 1, "changes",
                         !string_is(name, world.idle_workload)));
@@ -861,7 +872,7 @@ sim_describe_workloads(struct sim_trial *t, json_t *manifest)
             sim_write_workload(t, name, fails);
         json_array_insert_new(list, leads ? 0 : json_array_size(list),
                               json_pack("{s:s, s:s, s:i}", "name", name,
-                                        "verdict", fails ? "invalid" : "valid",
+                                        "verdict", sim_verdict(name, fails),
                                         "window_operations", 1));
     }
     json_object_update_new(manifest, json_pack("{s:s, s:o, s:o}", "workload",
@@ -978,6 +989,10 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
                                             ? "unexpected_exit"
                                             : "availability",
                                         "infra", true));
+    if (strings_have(&t->workloads, world.undecided_workload))
+        json_array_append_new(checkers,
+                              json_pack("{s:s, s:s}", "checker", SIM_CHECKER,
+                                        "verdict", "unknown"));
     if (t->stalled)
         json_object_set_new(manifest, "suspects", sim_stall_suspects());
     json_object_set_new(manifest, "service", sim_service(t));

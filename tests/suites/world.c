@@ -48,6 +48,7 @@ static const char *const world_keys[] = {"seed",
                                          "failing_sizes",
                                          "broken_workload",
                                          "idle_workload",
+                                         "undecided_workload",
                                          "harmless_faults",
                                          NULL};
 
@@ -98,6 +99,7 @@ world_read(const json_t *file, struct error *err)
     world.harmless_faults = json_object_get(file, "harmless_faults");
     world.at_risk = json_object_get(file, "at_risk");
     world.idle_workload = json_get_string(file, "idle_workload");
+    world.undecided_workload = json_get_string(file, "undecided_workload");
     world.broken_workload = json_get_string(file, "broken_workload");
     world.state_bug = json_get_string(file, "state_bug");
     world.starved_above = json_get_int(file, "starved_above");

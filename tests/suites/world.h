@@ -60,8 +60,9 @@ extern struct world {
     int64_t boot_ms, setup_ms; /* of machines; the set-up includes a boot */
     int64_t episode_ms;        /* 0: no episode begins */
     const json_t *failing_sizes, *harmless_faults;
-    const char *idle_workload;   /* its writes change nothing; or NULL */
-    const char *broken_workload; /* its trials lose a node; or NULL */
+    const char *idle_workload;      /* its writes change nothing; or NULL */
+    const char *undecided_workload; /* no checker decides it; or NULL */
+    const char *broken_workload;    /* its trials lose a node; or NULL */
     bool names_primary;
     const json_t *at_risk;
     const char *state_bug;  /* the signature that state sweeps find, or NULL */

@@ -86,6 +86,38 @@ shares_require(struct ledger_trial *t, const json_t *manifest, const char *name,
     t->status = run_status_worst(t->status, STATUS_INSUFFICIENT);
 }
 
+static bool
+shares_is_decided(const struct workload_result *own)
+{
+    FOR_EACH (c, own->checkers)
+        if (c->verdict == CHECKED_UNKNOWN || c->unchecked != NULL)
+            return false;
+    return result_verdict(own) != VERDICT_UNKNOWN;
+}
+
+/* For a share whose own result is decided: what the run's checkers left
+ * undecided belongs to other shares. */
+static void
+shares_drop_undecided(struct ledger_trial *t, const json_t *manifest)
+{
+    const json_t *checkers = json_object_get(manifest, "checkers");
+    enum run_status worst = STATUS_PASSED;
+    size_t count = 0;
+
+    for (size_t i = 0; i < t->reason_count; i++) {
+        struct report_reason r = t->reasons[i];
+
+        if (r.status == STATUS_UNKNOWN && r.cause == CAUSE_CHECKER &&
+            json_array_find(checkers, "checker", r.name ?: "") != NULL)
+            continue;
+        t->reasons[count++] = r;
+        worst = run_status_worst(worst, r.status);
+    }
+    t->reason_count = count;
+    if (t->status == STATUS_UNKNOWN)
+        t->status = worst;
+}
+
 void
 shares_complete(struct ledger_trial *t, const struct workload_result *own,
                 const json_t *manifest, struct arena *a)
@@ -95,6 +127,8 @@ shares_complete(struct ledger_trial *t, const struct workload_result *own,
 
     t->workload = t->share;
     t->operations = own->operations.ok;
+    if (shares_is_decided(own))
+        shares_drop_undecided(t, manifest);
     shares_require(t, manifest, "operations", t->operations, a);
     shares_require(t, manifest, "window_operations",
                    json_get_int(own->evidence, "window_operations"), a);

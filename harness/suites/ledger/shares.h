@@ -8,7 +8,8 @@
  * concerns the whole cluster: outages, suspects and the host's excuses. Any
  * other share has its own findings and properties. Without a finding, it passes
  * only if nothing else was wrong with the run. Otherwise it is void, and its
- * row runs again. So is a share that lacks the least evidence by itself.
+ * row runs again. So is a share that lacks the least evidence by itself. A
+ * history that the checkers could not decide concerns only its own share.
  *
  * Threads: one.
  */
