@@ -80,9 +80,10 @@ class Runner:
         elif draw.mode == "run":
             command += ["--workload", service.workload, *self.run_options]
             command += draw.list_all("options")
-        command = [*draw.list_all("wrapper"), *command, *draw.list_all("gate_options")]
+        wrapper = draw.list_all("wrapper")  # it does not pass a signal on
         if not stopping.is_set():
-            launch(command, service.system(), directory, self.fail_fast)
+            launch([*wrapper, *command, *draw.list_all("gate_options")], service.system(),
+                   directory, self.fail_fast and not wrapper)
         return time.monotonic() - began
 
     def check(self, draw: Draw, seconds: float) -> Result:
