@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """How a derived gate spends its time: shared runs, counts of faults, knobs, the order of rows."""
 import json
+import re
 import sys
 
 sys.dont_write_bytecode = True
@@ -157,6 +158,20 @@ def test_no_workload_passes_on_the_evidence_of_others(w: World) -> None:
         assert {row["workload"]: row["status"] for row in gate["rows"]} == {
             name: "insufficient" if name == idle else "passed" for name in WORKLOADS}
         assert cells(gate, "pause")[idle] == "untested"
+
+
+def test_a_share_without_a_verdict_is_not_called_interrupted(w: World) -> None:
+    offer_workloads(w)
+    err = w.run(f"{SMOKE} --only '*-pause'", INSUFFICIENT, idle_workload="set").err
+    assert "kv-set-pause: insufficient: its shared run" in err and "interrupted" not in err, err
+
+
+def test_a_cell_counts_only_the_rows_that_hold_it(w: World) -> None:
+    offer_workloads(w, "")
+    out = w.run("gate ./kv nightly", harmless_faults=["pause", "stop"]).out
+    head, line = (re.split(r"  +", one) for one in out.splitlines()
+                  if one.startswith(("PROMISE", "register ")))
+    assert line[head.index("pause")] == "held 1", out  # stalled-threads
 
 
 def test_a_doubt_in_a_shared_run_is_repeated_with_all_its_workloads(w: World) -> None:

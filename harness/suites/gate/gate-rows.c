@@ -122,11 +122,12 @@ gate_announce_begin(struct gate *g, const struct gate_row *row,
 
 static void
 gate_announce_end(struct gate *g, const struct gate_row *row,
-                  const struct gate_attempt *a)
+                  const struct ledger_trial *t)
 {
-    const char *word = row->known && row->state == ROW_DONE
-                           ? gate_row_word(row)
-                           : gate_outcome_name(a->outcome);
+    const struct gate_attempt *a = gate_row_attempt_of(row, t);
+    const char *word = row->known && row->state == ROW_DONE ? gate_row_word(row)
+                       : shares_is_void(t) ? run_status_name(t->status)
+                                           : gate_outcome_name(a->outcome);
 
     gate_live_say(&g->live,
                   xasprintf("row %" PRId64 "  %s: %s%s%s\n", row->number,
@@ -338,11 +339,8 @@ gate_finished(void *ctx, const struct lane *l, const json_t *manifest)
         gate_save_soon(g);
     else
         gate_save(g);
-    FOR_EACH (t, trials) {
-        const struct gate_row *row = gate_state_row(g->state, t->row);
-
-        gate_announce_end(g, row, gate_row_attempt_of(row, t));
-    }
+    FOR_EACH (t, trials)
+        gate_announce_end(g, gate_state_row(g->state, t->row), t);
 }
 
 static void

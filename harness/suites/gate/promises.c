@@ -181,6 +181,14 @@ promises_doubt(const struct gate_state *state, const struct gate_promise *p,
     return NULL;
 }
 
+bool
+promises_row_holds(const struct gate_row *row)
+{
+    return gate_outcome_is(row->outcome, STATUS_PASSED) &&
+           (row->faults ? gate_row_attempt(row)->faults_confirmed > 0
+                        : promises_row_has_class(row, CLASS_NONE));
+}
+
 static void
 promises_update_cell(const struct gate_state *state,
                      const struct gate_promise *p, struct promise_cell *cell)
@@ -204,13 +212,12 @@ promises_update_cell(const struct gate_state *state,
         if (row->state != ROW_DONE)
             continue;
         row_numbers_add(&cell->rows, row->number);
-        if (!row->faults && strcmp(cell->name, CLASS_NONE) != 0)
+        if (promises_row_holds(row))
+            passed = true;
+        else if (!row->faults && strcmp(cell->name, CLASS_NONE) != 0)
             why = "its row has no fault";
-        else if (row->faults && gate_outcome_is(row->outcome, STATUS_PASSED) &&
-                 gate_row_attempt(row)->faults_confirmed == 0)
+        else if (gate_outcome_is(row->outcome, STATUS_PASSED))
             why = "no event set off a fault of its row";
-        else
-            passed |= gate_outcome_is(row->outcome, STATUS_PASSED);
         violated |= gate_outcome_is(row->outcome, STATUS_VIOLATION);
         known |= row->known;
     }

@@ -22,6 +22,9 @@ void promises_begin_suite(struct gate_state *state, const struct matrix *m);
 /* Fills the cells from the rows. Idempotent. */
 void promises_update(struct gate_state *state);
 
+/* Returns whether the row has passed with the faults of its class. */
+bool promises_row_holds(const struct gate_row *row);
+
 /* Appends a line for each reason why directed trials have no row. Those that
  * need a feature which the system lacks are listed only with 'all'. */
 void promises_put_not_tested(struct buf *out, const struct gate_state *state,

@@ -157,7 +157,7 @@ results_list_classes(const struct gate_state *state)
 }
 
 /* A run that passed is a sample, so people read "held" where the JSON has
- * "proven". A violated cell names only the rows that show it. */
+ * "proven". A cell that is tested names only the rows that show its state. */
 static void
 results_add_cell(const struct gate_report *r, struct doc *row,
                  const struct promise_cell *cell)
@@ -178,8 +178,10 @@ results_add_cell(const struct gate_report *r, struct doc *row,
     FOR_EACH (number, cell->rows) {
         const struct gate_row *own = gate_state_row(r->state, *number);
 
-        if (cell->state != CELL_VIOLATED || own == NULL || own->known ||
-            gate_outcome_is(own->outcome, STATUS_VIOLATION))
+        if (cell->state == CELL_UNTESTED || own == NULL || own->known ||
+            (cell->state == CELL_PROVEN
+                 ? promises_row_holds(own)
+                 : gate_outcome_is(own->outcome, STATUS_VIOLATION)))
             row_numbers_add(&shown, *number);
     }
     if (cell->state != CELL_UNTESTED)
