@@ -10,10 +10,11 @@
  * milliseconds; else a tenth of the ttl), and who takes it over does so as late
  * as when it was answered.  Without times a lease with a ttl may expire at any
  * moment; one without a ttl ends by release or an expire in the history. A
- * takeover is linearized after the earliest expiry of the old lease, so the new
- * lease cannot expire before that.
+ * takeover is linearized after the earliest expiry of the old lease, and so is
+ * each call that follows it. An owner's late call lends from no earlier than
+ * its previous one did.
  *
- * State: the owner, or NIL; the earliest time of expiry, two words.
+ * State: the owner, or NIL; its term; the last expiry that a call relied on.
  */
 #include "config.h"
 
@@ -24,9 +25,16 @@
 
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/engine.h"
+#include "analyzer/models/lease.h"
 #include "analyzer/models/registry.h"
 
-enum { STATE_OWNER, STATE_UNTIL, STATE_WORDS = 3 };
+enum {
+    STATE_OWNER,
+    STATE_UNTIL,
+    STATE_SPAN = 3,
+    STATE_EXPIRED = 5,
+    STATE_WORDS = 7
+};
 
 /* Longer ones never expire within a history; products do not overflow. */
 #define TTL_MAX_MS (INT64_C(1) << 40)
@@ -169,6 +177,12 @@ lease_decode(struct calls *c, const struct record *invoke,
     return model_plain_end(end);
 }
 
+static bool
+lease_is_timed(int64_t until)
+{
+    return until != INT64_MIN && until < LEASE_UNTIL_SAME;
+}
+
 /* A retry may get the stored response of an earlier attempt, whose TTL has been
  * running since. */
 static void
@@ -182,8 +196,32 @@ lease_fold(struct calls *c, const struct call *kept, const struct call *other)
     if (earlier < 0 || earlier >= sent)
         return;
     model_put64(words + LEASE_CALL_SENT, earlier);
-    if (until != INT64_MIN && until < LEASE_UNTIL_SAME)
+    if (lease_is_timed(until))
         model_put64(words + LEASE_CALL_UNTIL, until - (sent - earlier));
+}
+
+struct lease_term
+lease_term_of(const struct calls *c, uint32_t call)
+{
+    int64_t until = model_get64(call_list(c, call) + LEASE_CALL_UNTIL);
+    int64_t sent = model_get64(call_list(c, call) + LEASE_CALL_SENT);
+
+    return (struct lease_term){until, lease_is_timed(until) ? until - sent : 0};
+}
+
+struct lease_term
+lease_term_renew(const struct calls *c, uint32_t call, struct lease_term old)
+{
+    struct lease_term t = lease_term_of(c, call);
+    int64_t sent = model_get64(call_list(c, call) + LEASE_CALL_SENT);
+
+    if (!lease_is_timed(old.until))
+        return t.until == LEASE_UNTIL_SAME ? old : t;
+    if (t.until == LEASE_UNTIL_SAME)
+        t = (struct lease_term){sent + old.span_ns, old.span_ns};
+    if (lease_is_timed(t.until))
+        t.until = MAX(t.until, old.until - old.span_ns + t.span_ns);
+    return t;
 }
 
 static void
@@ -193,6 +231,7 @@ lease_init(const struct calls *c, uint32_t key, struct model_state *out)
     (void)key;
     model_state_resize(out, STATE_WORDS);
     out->words[STATE_OWNER] = VALUE_NIL;
+    model_put64(out->words + STATE_EXPIRED, INT64_MIN);
 }
 
 static bool
@@ -218,19 +257,24 @@ lease_step(const struct calls *c, uint32_t call, const struct model_state *in,
            struct model_state *out)
 {
     uint32_t owner = in->words[STATE_OWNER], mine = c->a[call];
-    int64_t until = model_get64(call_list(c, call) + LEASE_CALL_UNTIL);
+    struct lease_term term = {model_get64(in->words + STATE_UNTIL),
+                              model_get64(in->words + STATE_SPAN)};
+    int64_t expired = model_get64(in->words + STATE_EXPIRED);
+    uint8_t f = c->function[call];
     bool free = owner == VALUE_NIL, legal;
+    bool again = owner == mine && mine != VALUE_ABSENT;
 
     model_state_copy(out, in);
-    switch (c->function[call]) {
+    if (c->complete[call] != CALL_OPEN &&
+        model_get64(call_list(c, call) + LEASE_CALL_END) < expired)
+        return false;
+    switch (f) {
     case LEASE_ACQUIRE:
-        legal = free || lease_over(c, call, in) ||
-                (owner == mine && mine != VALUE_ABSENT);
+        legal = free || again || lease_over(c, call, in);
         break;
     case LEASE_EXPIRE:
         legal = !free && lease_same(owner, mine) &&
-                (lease_over(c, call, in) ||
-                 model_get64(in->words + STATE_UNTIL) == LEASE_UNTIL_NEVER);
+                (lease_over(c, call, in) || term.until == LEASE_UNTIL_NEVER);
         break;
     case LEASE_READ:
         return c->complete[call] == CALL_OPEN || c->result[call] == owner ||
@@ -242,20 +286,25 @@ lease_step(const struct calls *c, uint32_t call, const struct model_state *in,
     if (!legal) {
         return c->complete[call] == CALL_OPEN; /* refused */
     }
-    if (c->function[call] == LEASE_ACQUIRE) {
+    if (!free && term.until != LEASE_UNTIL_NEVER &&
+        (f == LEASE_EXPIRE || (f == LEASE_ACQUIRE && !again)))
+        expired = MAX(expired, term.until);
+    /* All later responses follow this invocation, so states need not differ. */
+    if ((f == LEASE_ACQUIRE || f == LEASE_RENEW) &&
+        model_get64(call_list(c, call) + LEASE_CALL_SENT) >= expired)
+        expired = INT64_MIN;
+    if (f == LEASE_RENEW || (f == LEASE_ACQUIRE && again)) {
+        term = lease_term_renew(c, call, term);
+    } else if (f == LEASE_ACQUIRE) {
         out->words[STATE_OWNER] = mine;
-        if (!free && !lease_same(owner, mine))
-            until = MAX(until, model_get64(in->words + STATE_UNTIL));
-    }
-    if (c->function[call] == LEASE_ACQUIRE ||
-        c->function[call] == LEASE_RENEW) {
-        if (until != LEASE_UNTIL_SAME) {
-            model_put64(out->words + STATE_UNTIL, until);
-        }
+        term = lease_term_of(c, call);
     } else {
         out->words[STATE_OWNER] = VALUE_NIL;
-        model_put64(out->words + STATE_UNTIL, 0);
+        term = (struct lease_term){0};
     }
+    model_put64(out->words + STATE_UNTIL, term.until);
+    model_put64(out->words + STATE_SPAN, term.span_ns);
+    model_put64(out->words + STATE_EXPIRED, expired);
     return true;
 }
 

@@ -12,7 +12,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/lease-kernel-apart.c \
 	%D%/lease-kernel-decode.c \
 	%D%/lease-kernel.c %D%/lease-kernel.h \
-	%D%/lease.c \
+	%D%/lease.c %D%/lease.h \
 	%D%/list-append.c \
 	%D%/lock-names.c \
 	%D%/long-fork.c \

@@ -360,6 +360,7 @@ random_lease_draw(struct random_calls *g, struct random_client *client,
     }
     model_put64(words + LEASE_CALL_END, INT64_MAX);
     model_put64(words + LEASE_CALL_UNTIL, until);
+    model_put64(words + LEASE_CALL_SENT, g->rank);
     ret->list = calls_list(g->c, words, LEASE_CALL_WORDS);
 }
 

@@ -33,18 +33,19 @@
 
 #include "analyzer/calls/decode.h"
 #include "analyzer/engines/exact.h"
+#include "analyzer/models/lease.h"
 
 struct lease_hold {
     uint32_t acquire, last; /* the first and the last answered call */
-    uint32_t lent;          /* the call that lent it last */
-    uint32_t begun, done;   /* earliest answer, latest invocation */
-    uint32_t busy;          /* the owner's last call lives until */
-    uint32_t open_release;  /* or EXACT_NONE */
-    uint32_t open_renewal;  /* the first with a ttl, or EXACT_NONE */
-    uint32_t ending; /* which of these two the order has, or EXACT_NONE */
+    uint32_t lent, timed;  /* the last call that lent it, and that with a ttl */
+    uint32_t begun, done;  /* earliest answer, latest invocation */
+    uint32_t busy;         /* the owner's last call lives until */
+    uint32_t open_release; /* or EXACT_NONE */
+    uint32_t open_renewal; /* the first with a ttl, or EXACT_NONE */
+    uint32_t ending;       /* which of these two the order has, or EXACT_NONE */
     bool released;
     bool has_open_call;
-    int64_t until;
+    struct lease_term term;
     int64_t
         inherited; /* in the order, the bound of the hold that it took over */
 };
@@ -103,6 +104,7 @@ lease_begin(struct lease *l, uint32_t call, uint32_t *slot)
         .acquire = call,
         .last = call,
         .lent = call,
+        .timed = call,
         .begun = complete,
         .done = invoke,
         .busy = complete,
@@ -110,7 +112,7 @@ lease_begin(struct lease *l, uint32_t call, uint32_t *slot)
         .open_renewal = EXACT_NONE,
         .ending = EXACT_NONE,
         .inherited = INT64_MIN,
-        .until = lease_word(l, call, LEASE_CALL_UNTIL),
+        .term = lease_term_of(l->c, call),
     };
 }
 
@@ -118,7 +120,7 @@ lease_begin(struct lease *l, uint32_t call, uint32_t *slot)
 static bool
 lease_open(struct lease *l, uint32_t call, struct lease_hold *hold)
 {
-    int64_t until = lease_word(l, call, LEASE_CALL_UNTIL);
+    struct lease_term term = lease_term_of(l->c, call), first;
 
     hold->has_open_call = true;
     if (l->c->function[call] == LEASE_RELEASE) {
@@ -126,11 +128,19 @@ lease_open(struct lease *l, uint32_t call, struct lease_hold *hold)
         hold->open_release = call;
         return true;
     }
-    if (hold->open_renewal == EXACT_NONE && until != LEASE_UNTIL_SAME) {
+    if (term.until == LEASE_UNTIL_SAME)
+        return true;
+    if (hold->open_renewal == EXACT_NONE)
         hold->open_renewal = call;
-    }
-    return until == LEASE_UNTIL_SAME ||
-           until >= lease_word(l, hold->open_renewal, LEASE_CALL_UNTIL);
+    first = lease_term_of(l->c, hold->open_renewal);
+    return term.until >= first.until && term.span_ns >= first.span_ns;
+}
+
+/* Returns the earliest expiry if the hold's open renewal comes last. */
+static int64_t
+lease_shorten(const struct lease *l, const struct lease_hold *x)
+{
+    return lease_term_renew(l->c, x->open_renewal, x->term).until;
 }
 
 static bool
@@ -164,10 +174,11 @@ lease_call(struct lease *l, uint32_t member)
     hold->done = c->invoke[call];
     hold->busy = c->complete[call];
     hold->released = c->function[call] == LEASE_RELEASE;
-    if (!hold->released &&
-        lease_word(l, call, LEASE_CALL_UNTIL) != LEASE_UNTIL_SAME) {
-        hold->until = lease_word(l, call, LEASE_CALL_UNTIL);
+    if (!hold->released) {
+        hold->term = lease_term_renew(c, call, hold->term);
         hold->lent = call;
+        if (lease_word(l, call, LEASE_CALL_UNTIL) != LEASE_UNTIL_SAME)
+            hold->timed = call;
     }
     return true;
 }
@@ -246,7 +257,8 @@ lease_may_follow(const struct lease *l, const struct lease_hold *x,
 
     *ret_ending = EXACT_NONE;
     if (x->released || l->c->a[x->acquire] == l->c->a[y->acquire] ||
-        (x->until != LEASE_UNTIL_NEVER && end >= x->until)) {
+        (x->term.until != LEASE_UNTIL_NEVER &&
+         end >= MAX(x->term.until, x->inherited))) {
         return true;
     }
     if (x->open_release != EXACT_NONE &&
@@ -254,7 +266,7 @@ lease_may_follow(const struct lease *l, const struct lease_hold *x,
         *ret_ending = x->open_release;
     } else if (x->open_renewal != EXACT_NONE &&
                l->c->invoke[x->open_renewal] < before &&
-               end >= lease_word(l, x->open_renewal, LEASE_CALL_UNTIL)) {
+               end >= lease_shorten(l, x)) {
         *ret_ending = x->open_renewal;
     }
     return *ret_ending != EXACT_NONE;
@@ -264,10 +276,11 @@ static void
 lease_too_early(struct lease *l, const struct lease_hold *x,
                 const struct lease_hold *y)
 {
-    const uint32_t core[] = {x->acquire, x->lent, y->acquire, y->last};
+    const uint32_t core[] = {x->acquire, x->timed, x->lent, y->acquire,
+                             y->last};
 
     exact_invalid(
-        l->d, core, 4, "'%s' took the lease before that of '%s' was over",
+        l->d, core, 5, "'%s' took the lease before that of '%s' was over",
         exact_call(l->c, y->acquire).text, exact_call(l->c, x->lent).text);
     exact_edge(l->d, x->acquire, y->last, EDGE_REAL_TIME);
 }
@@ -383,7 +396,6 @@ lease_pool_may(const struct lease *l, const struct lease_pool *pool, uint32_t i,
                const struct lease_hold *x, uint32_t *ret_ending)
 {
     const struct lease_hold *y = &l->holds[pool->items[i]];
-    struct lease_hold placed;
 
     if (y->done > (i == pool->first ? pool->second : pool->answer)) {
         return false;
@@ -391,9 +403,7 @@ lease_pool_may(const struct lease *l, const struct lease_pool *pool, uint32_t i,
     if (x == NULL) {
         return true;
     }
-    placed = *x;
-    placed.until = MAX(x->until, x->inherited);
-    return lease_may_follow(l, &placed, y, pool->answer, ret_ending);
+    return lease_may_follow(l, x, y, pool->answer, ret_ending);
 }
 
 /* y comes at once after x. */
@@ -406,9 +416,9 @@ lease_inherit(const struct lease *l, const struct lease_hold *x,
         return;
     }
     if (x->ending == EXACT_NONE) {
-        y->inherited = MAX(x->until, x->inherited);
+        y->inherited = MAX(x->term.until, x->inherited);
     } else if (x->ending == x->open_renewal) {
-        y->inherited = lease_word(l, x->ending, LEASE_CALL_UNTIL);
+        y->inherited = lease_shorten(l, x);
     }
 }
 
@@ -427,7 +437,7 @@ lease_pool_choose(const struct lease *l, const struct lease_pool *pool,
         const struct lease_hold *y = &l->holds[pool->items[i]];
         int64_t end = lease_end(l, pool->items[i]);
         int64_t other = end == pool->end ? pool->end_second : pool->end;
-        bool good = y->released || y->until <= other;
+        bool good = y->released || y->term.until <= other;
         if (lease_pool_may(l, pool, i, x, &ending) &&
             (best == EXACT_NONE || good > best_good ||
              (good == best_good && end < best_end))) {
@@ -462,11 +472,14 @@ lease_find_intruder(const struct lease *l, const struct lease_hold *x)
 }
 
 static void
-lease_give_up(struct lease *l, const struct lease_hold *last)
+lease_give_up(struct lease *l, struct lease_hold *last)
 {
-    const struct lease_hold *y =
-        last == NULL ? NULL : lease_find_intruder(l, last);
+    const struct lease_hold *y = NULL;
 
+    if (last != NULL) {
+        last->inherited = INT64_MIN; /* it holds only in the order so far */
+        y = lease_find_intruder(l, last);
+    }
     if (y != NULL)
         lease_too_early(l, last, y);
     else
@@ -510,6 +523,7 @@ lease_order(struct lease *l, uint32_t count)
     size_t room = (size_t)l->p->count + 1;
     uint32_t *order = xrealloc(NULL, room * sizeof(*order)), used = 0;
     uint64_t *next = l->line; /* by hold; the line has served */
+    char why[REASON_TEXT_MAX];
 
     memset(next, 0, l->count * sizeof(*next));
     for (uint32_t i = 0; i < l->p->count; i++) {
@@ -531,7 +545,13 @@ lease_order(struct lease *l, uint32_t count)
             order[next[hold]++] = problem_call(l->p, i);
         }
     }
-    exact_valid(l->d, order, used);
+    /* Times that contradict the order of the records can break it. */
+    if (problem_replay_within(l->p, order, used, l->b, why)) {
+        exact_valid(l->d, order, used);
+    } else {
+        free(order);
+        exact_unknown(l->d, "%s", why);
+    }
 }
 
 static void

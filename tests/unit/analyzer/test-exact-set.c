@@ -199,6 +199,7 @@ lease_fill(struct calls *c, struct rng *rng)
                     c->complete[i] == CALL_OPEN ? INT64_MAX : end);
         model_put64(words + LEASE_CALL_UNTIL,
                     c->function[i] == LEASE_RELEASE ? 0 : until);
+        model_put64(words + LEASE_CALL_SENT, (int64_t)c->invoke[i] - 2);
         c->list[i] = calls_list(c, words, LEASE_CALL_WORDS);
     }
 }

@@ -610,6 +610,27 @@ test_lease(void)
         {"lease", "0", 's', "invalid",
          "2 i acquire {:ttl 1000}\n0 . acquire {:ttl 5000}\n"
          "1 . acquire {:ttl 9000}\n1 . release nil\n2 o acquire"},
+        /* Nor one of the next owner, nor what that one then does. */
+        {"lease", "0", 's', "invalid",
+         "0 . acquire {:ttl 9000}\n2 i acquire {:owner 7 :ttl 9000}\n"
+         "1 . acquire {:owner 7 :ttl 9000}"},
+        {"lease", "0", 's', "invalid",
+         "0 . acquire {:ttl 9000}\n2 i acquire {:owner 7 :ttl 9000}\n"
+         "3 i release {:owner 7}\n1 . acquire {:ttl 9000}"},
+        {"lease", "0", 's', "invalid",
+         "0 . acquire {:ttl 9000}\n2 i expire nil\n1 . acquire {:ttl 9000}"},
+        /* An old call of the owner lends from 2 at the earliest. */
+        {"lease", "0", 's', "invalid",
+         "2 i acquire {:owner 7 :ttl 4000}\n0 . acquire {:owner 7 :ttl 4000}\n"
+         "1 . acquire {:ttl 9000}"},
+        {"lease", "0", 's', "valid",
+         "2 i acquire {:owner 7 :ttl 3000}\n0 . acquire {:owner 7 :ttl 9000}\n"
+         "1 . acquire {:ttl 9000}"},
+        /* A renewal without a TTL has that of the lease. */
+        {"lease", "0", 's', "invalid",
+         "0 . acquire {:ttl_s 4}\n0 . renew nil\n1 . acquire {:ttl 9000}"},
+        {"lease", "0", 's', "valid",
+         "0 . acquire {:ttl_s 3}\n0 . renew nil\n1 . acquire {:ttl 9000}"},
         /* The answer of a renewal may tell the time. */
         {"lease", "0", 's', "invalid",
          "0 . acquire {:ttl_s 3}\n0 . renew nil > {:ttl_s 4}\n"
