@@ -597,6 +597,27 @@ test_lease(void)
          "2 . release {:owner 7}\n1 . read nil > nil"},
         {"lease", NULL, 's', "invalid",
          "0 . acquire {:owner 7}\n1 . read nil > nil"},
+        /* A renewal without a TTL has that of the lease. */
+        {"lease", "0", 's', "invalid",
+         "0 . acquire {:ttl_s 4}\n0 . renew nil\n1 . acquire {:ttl 9000}"},
+        {"lease", "0", 's', "valid",
+         "0 . acquire {:ttl_s 3}\n0 . renew nil\n1 . acquire {:ttl 9000}"},
+        /* The answer of a renewal may tell the time. */
+        {"lease", "0", 's', "invalid",
+         "0 . acquire {:ttl_s 3}\n0 . renew nil > {:ttl_s 4}\n"
+         "1 . acquire {:ttl 9000}"},
+        {"lease", "0", 's', "valid",
+         "0 . acquire {:ttl_s 3}\n0 . renew nil > {:ttl_s 3}\n"
+         "1 . acquire {:ttl 9000}"},
+        {"lease", NULL, 's', "no function 'steal'", "0 . steal nil"},
+    };
+    CHECK_EXAMPLES(examples);
+}
+
+static void
+test_lease_with_late_calls(void)
+{
+    static const struct example examples[] = {
         {"lease", NULL, 's', "valid",
          "0 i acquire {:ttl 9000}\n1 . acquire {:ttl 9000}"},
         /* An indeterminate acquisition excuses no early end of a lease. */
@@ -626,19 +647,6 @@ test_lease(void)
         {"lease", "0", 's', "valid",
          "2 i acquire {:owner 7 :ttl 3000}\n0 . acquire {:owner 7 :ttl 9000}\n"
          "1 . acquire {:ttl 9000}"},
-        /* A renewal without a TTL has that of the lease. */
-        {"lease", "0", 's', "invalid",
-         "0 . acquire {:ttl_s 4}\n0 . renew nil\n1 . acquire {:ttl 9000}"},
-        {"lease", "0", 's', "valid",
-         "0 . acquire {:ttl_s 3}\n0 . renew nil\n1 . acquire {:ttl 9000}"},
-        /* The answer of a renewal may tell the time. */
-        {"lease", "0", 's', "invalid",
-         "0 . acquire {:ttl_s 3}\n0 . renew nil > {:ttl_s 4}\n"
-         "1 . acquire {:ttl 9000}"},
-        {"lease", "0", 's', "valid",
-         "0 . acquire {:ttl_s 3}\n0 . renew nil > {:ttl_s 3}\n"
-         "1 . acquire {:ttl 9000}"},
-        {"lease", NULL, 's', "no function 'steal'", "0 . steal nil"},
     };
     CHECK_EXAMPLES(examples);
 }
@@ -1154,6 +1162,7 @@ main(void)
     RUN(test_set);
     RUN(test_locks);
     RUN(test_lease);
+    RUN(test_lease_with_late_calls);
     RUN(test_counter);
     RUN(test_txn_words);
     RUN(test_columns);
