@@ -233,9 +233,9 @@ def test_a_derived_release_gate_fits_the_parts_of_its_plan(w: World) -> None:
     w.tolerate("crash, pause, partition", "github/release")
     p.suite = "{}"
     p.commit("", "Add the store")
-    p.settings |= {"BUDGET": "80m", "SPLIT": "100h"}
+    p.settings |= {"BUDGET": "60m", "SPLIT": "100h"}
     p.release(0, INSUFFICIENT)
-    p.settings["SPLIT"] = "1h"
+    p.settings["SPLIT"] = "50m"
     p.release(0, PASSED)
     assert "never split" in w.run("plan ./kv release-gate --split 1s", USAGE).err
 
