@@ -200,7 +200,7 @@ check 'also as data' json_is no_fuse/manifest.json '[f["class"] for f in j["unte
 check 'durability gets the same remedy' grep '^- durability.*fix this host' no_fuse/summary.md
 if [ -n "${ORDEAL_NIGHTLY-}" ]; then
     check 'a run without options passes' exits two_workloads/run 0
-    check 'after each workload' ls two_workloads/runs/kv-register-standard two_workloads/runs/kv-set-standard
+    check 'after each workload' ls two_workloads/runs/faulty-register-standard two_workloads/runs/faulty-set-standard
     check 'a hunt is insufficient' exits no_fuse/default 4
     check 'and says why' grep 'not tested: power.*fix: ' no_fuse/default.out
     check 'unless --nemesis leaves the class out' exits no_fuse/crash 0
