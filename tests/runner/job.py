@@ -87,7 +87,7 @@ class Job:
         record = Record(self.commit, self.sources, self.seed, bool(passed),
                         skipped and self.any_skip)
         if times := passed if passed and passed.points.passed else self.read_record():
-            record.wall_s, record.cpu_s = round(times.wall_s, 2), round(times.cpu_s, 2)
+            record.wall_s, record.cpu_s = times.wall_s, times.cpu_s
         self.record_path.parent.mkdir(parents=True, exist_ok=True)
         self.record_path.write_text(json.dumps(asdict(record)))
 
