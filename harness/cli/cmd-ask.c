@@ -66,6 +66,12 @@ ask_print_findings(FILE *to, const json_t *answer)
     }
 }
 
+static void
+ask_print_undecided(FILE *to, const char *checker, const char *reason)
+{
+    terminal_printf(to, ASK_INDENT, "undecided  %s: %s\n", checker, reason);
+}
+
 /* A terminal gets the requests and responses as lines below the result. */
 static void
 ask_print_ok(const char *node, double ms, const json_t *result)
@@ -94,6 +100,8 @@ ask_print(const struct command *self, const json_t *answer)
     const char *node = json_get_string(answer, "node");
     const json_t *result = json_object_get(answer, "result");
     const json_t *value = json_object_get(result, "value");
+    const char *checker;
+    json_t *reason;
     double ms = json_get_number(answer, "ms");
     int status = ask_status(answer);
     CLEANUP_FREE char *text =
@@ -108,6 +116,8 @@ ask_print(const struct command *self, const json_t *answer)
     else
         ask_print_ok(node, ms, result);
     ask_print_findings(stderr, answer);
+    json_object_foreach (json_object_get(answer, "withheld"), checker, reason)
+        ask_print_undecided(stderr, checker, json_string_value(reason));
 }
 
 /* What words and parameters stand for; takes nothing. */
@@ -222,8 +232,7 @@ ask_print_verdict(const struct workload_result *r, const json_t *answer,
         terminal_printf(stdout, ASK_INDENT, "undecided  %s\n", r->reason);
     FOR_EACH (c, r->checkers)
         if (!violated && c->verdict == CHECKED_UNKNOWN)
-            terminal_printf(stdout, ASK_INDENT, "undecided  %s: %s\n",
-                            c->checker, checker_result_text(c));
+            ask_print_undecided(stdout, c->checker, checker_result_text(c));
     printf("next       %s\n",
            violated
                ? "'ordeal save FILE' keeps the steps as a regression test"

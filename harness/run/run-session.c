@@ -28,6 +28,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "analyzer/analysis.h"
+#include "analyzer/unset-keys.h"
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/log.h"
@@ -70,6 +72,7 @@ struct session {
     struct recorder recorder;
     struct wrong_reads wrong_reads;
     struct live_judge *judge; /* NULL before the first operation */
+    struct strings withheld;  /* checkers whose lack of a key was reported */
 };
 
 /* ---- records ---- */
@@ -98,6 +101,7 @@ session_release(struct session *s)
     live_judge_stop(s->judge);
     recorder_release(&s->recorder);
     wrong_reads_release(&s->wrong_reads);
+    strings_release(&s->withheld);
     manual_release(&s->manual);
 }
 
@@ -253,22 +257,45 @@ session_workload_for(const struct trial *t, const char *function)
     return *w == NULL ? t->workload->ops : *w;
 }
 
-/* Checks the history now, and returns the findings that 'before' lacks. One
- * that has occurred once more is returned with "again", unless clients of the
- * load may have caused that. */
+/* Checks the history now. Returns NULL if it is empty, or cannot be checked. */
+static struct analysis *
+session_look(struct session *s)
+{
+    struct error err = {0};
+    struct analysis *analysis =
+        s->judge == NULL ? NULL : live_judge_check(s->judge, &err);
+
+    if (err.kind != ERROR_NONE)
+        log_warning("check", "%s, continuing", err.text);
+    return analysis;
+}
+
+/* Returns the checkers that withhold a violation because a key is not set, with
+ * their reasons. Each is returned once in a session. */
+static json_t *
+session_new_withheld(struct session *s, const struct workload_result *r)
+{
+    json_t *reasons = json_object();
+
+    FOR_EACH (c, r->checkers) {
+        if (json_object_get(c->details, UNSET_KEYS_DETAIL) != NULL &&
+            strings_add(&s->withheld, c->checker))
+            json_object_set_new(reasons, c->checker,
+                                json_string(checker_result_text(c)));
+    }
+    return reasons;
+}
+
+/* Returns the findings of the latest look that 'before' lacks. One that has
+ * occurred once more is returned with "again", unless clients of the load may
+ * have caused that. */
 static json_t *
 session_new_findings(struct session *s, const json_t *before)
 {
     json_t *found = json_array(), *f;
-    json_auto_t *all = NULL;
-    struct error err = {0};
+    json_auto_t *all = live_judge_findings(s->judge);
     size_t i;
 
-    if (s->judge != NULL)
-        analysis_free(live_judge_check(s->judge, &err));
-    if (err.kind != ERROR_NONE)
-        log_warning("check", "%s, continuing", err.text);
-    all = live_judge_findings(s->judge);
     json_array_foreach (all, i, f) {
         const json_t *old =
             json_array_find(before, "signature", json_get_text(f, "signature"));
@@ -314,6 +341,7 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
     const struct workload_ops *w = session_workload_for(t, function);
     json_auto_t *load = json_pack("{s:s}", "workload", w->name);
     json_auto_t *before = live_judge_findings(s->judge);
+    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
     struct manual_response r;
     const struct attempt_result *result = &r.answer.result;
     struct recorded_ask step;
@@ -328,6 +356,7 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
     from = session_event_count(s);
     if (manual_ask(&s->manual, function, args, node, &r, err) < 0)
         return NULL;
+    analysis = session_look(s);
     found = session_new_findings(s, before);
     if (!s->manual.loading)
         session_uncover(s, from, r.mutation, found);
@@ -342,12 +371,13 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
         .violation = json_array_size(found) > 0,
         .faulted = s->manual.faulted};
     recorder_ask(&s->recorder, &step);
-    return json_pack("{s:s, s:s, s:s, s:f, s:o, s:o}", "outcome",
-                     event_kind_name(result->kind), "node",
-                     trial_cluster(t)->nodes[r.answer.node].name, "error",
-                     result->error ?: "", "ms",
-                     (double)r.answer.took_ns / (double)NS_PER_MS, "result",
-                     r.result, "findings", found);
+    return json_pack(
+        "{s:s, s:s, s:s, s:f, s:o, s:o, s:o*}", "outcome",
+        event_kind_name(result->kind), "node",
+        trial_cluster(t)->nodes[r.answer.node].name, "error",
+        result->error ?: "", "ms", (double)r.answer.took_ns / (double)NS_PER_MS,
+        "result", r.result, "findings", found, "withheld",
+        analysis == NULL ? NULL : session_new_withheld(s, analysis->whole));
 }
 
 /* Returns the node of a name, or of an alias such as "former-primary". */
@@ -588,6 +618,7 @@ session_save(struct session *s, struct error *err)
         return NULL;
     copy = json_deep_copy(steps); /* the recorder shares their arguments */
     masked = json_redact(copy);
+    analysis_free(session_look(s));
     return json_pack("{s:o, s:o, s:s*, s:b}", "scenario",
                      saved_scenario(&s->t->spec, copy, false), "findings",
                      session_new_findings(s, NULL), "bug", s->t->spec.bug,

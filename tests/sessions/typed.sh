@@ -158,6 +158,7 @@ case_again() {
 # The ids of bookings differ in each run.
 case_own_double() {
     cp -r --no-preserve=mode "$ORDEAL_SRCDIR/tests/sessions/seats" .
+    echo 'workloads: {reservations: {params: {ttl_ms: 0}}}' >>seats/system.yaml
     types 'up ./seats --knob bug=fail-open'
     types 'ask reserve resource=3 holder=1'
     types "ask release resource=3 holder=1 reservation=$(grep -o 'b[0-9a-f]\{8\}' said | head -n 1)"
@@ -177,6 +178,20 @@ case_own_double() {
     sed 's/, optional: true//' seats.yaml >strict.yaml
     check_status 'a step that must succeed and fails is not a pass' 4 "$ordeal" run strict.yaml --knob bug=none
     check 'and is named' grep 'step 5 (reserve.*failed' "$work/out"
+}
+
+# The first booking may have expired, for all that system.yaml says.
+case_unset_ttl() {
+    cp -r --no-preserve=mode "$ORDEAL_SRCDIR/tests/sessions/seats" untold
+    types 'up ./untold --knob bug=fail-open'
+    types 'ask reserve resource=3 holder=1'
+    types 'fault inject partition --target n2'
+    types 'ask reserve resource=3 holder=2 --node n2'
+    check 'the response is marked as undecided' said "undecided double_allocation: add 'ttl_ms: 0'"
+    check 'and not as a violation' is_calm
+    types 'ask reserve resource=4 holder=2'
+    check 'the next one is not' [ "$(grep -c undecided said)" = 0 ]
+    check_status 'finish measures the TTL, and decides' 1 "$ordeal" finish
 }
 
 # Neither a key beyond the workload's nor a server that is still starting may hide a bug.
@@ -283,7 +298,7 @@ case_load() {
     check 'and have run the load' grep 'load 200/s: running' "$work/err"
 }
 
-[ $# != 0 ] || set -- stale retried double own_stale again own_double hidden unread newcomer loopback load
+[ $# != 0 ] || set -- stale retried double own_stale again own_double unset_ttl hidden unread newcomer loopback load
 $terminal new-session -d -s keeper cat
 for case; do
     note "$case"
