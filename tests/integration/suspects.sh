@@ -176,9 +176,9 @@ check 'and counts the errors of its clients' grep '^errors .*no such table [1-9]
 
 check 'ENOSPC in a log does not excuse SIGSEGV' exits no_space/gate 1
 check 'a gate whose excused finding does not recur passes' exits excused/gate 0
-check 'it ran the row again with the same seed' json_is excused/runs/gates/*/gate.json \
+check 'it ran the row three more times with the same seed' json_is excused/runs/gates/*/gate.json \
     '[(a["status"], a["seed"]) for a in j["rows"][0]["attempts"]] ==
-        [(s, j["rows"][0]["attempts"][0]["seed"]) for s in ("infra", "passed")]'
+        [(s, j["rows"][0]["attempts"][0]["seed"]) for s in ["infra"] + 3 * ["passed"]]'
 check 'and shows the finding as a suspect' grep '^suspect  *excused: unexpected_exit' excused/gate.out
 
 check 'a node that never serves reads again is a violation' exits no_reads/run 1
