@@ -1,8 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # The jobs of docs/ci for local nodes run as written in a repository with the
-# skeleton.  They install this build's tarball.  What they do as root is only noted, and the
-# budget is shorter.
+# skeleton.  They install this build's tarball.  What they do as root is only noted.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -23,7 +22,8 @@ printf '#!/bin/sh\necho "not the ordeal of the tarball"\nexit 1\n' >"$work/bin/o
 chmod +x "$work"/bin/*
 PATH=$work/bin:$PATH
 
-# One job runs each derived suite.  The others run this one, which takes seconds.
+# One job runs the suite of pull requests, which ends by itself.  The others run this one, since
+# a nightly gate would use its whole budget.
 short=$work/short.yaml
 echo '{id: short, runs: [{scenario: {id: row, workload: register, window: 3s}}]}' >"$short"
 
@@ -40,7 +40,7 @@ job() {
         git -c user.name=x -c user.email=x@example.org commit -qm 'Add kv' || exit 99
     {
         sed -nE "s/^( *)(SYSTEM|BUDGET)(: | = )('?[^ ']*'?).*/\\2=\\4/p" "$jobs/$1"
-        echo ": \"\$BUDGET\"; BUDGET=150s SUITE=$2"
+        echo "SUITE=$2"
         sed -nE "$3" "$jobs/$1"
     } >job.sh
     check "$1 runs" env HOME="$PWD" GITHUB_PATH=path GITHUB_STEP_SUMMARY=step.md sh -eux job.sh
@@ -66,7 +66,7 @@ job github.yml ci '/run: \|/,/^      - / s/^ {10}//p
     s/^ *run: ([^|].*)/PATH=$(cat path):$PATH; \1/p'
 check "it installs the container image's packages" asked_for_the_packages
 check 'the summary is that of the step' grep -q '^## Promises' step.md
-job gitlab.yml nightly '/^  before_script:/,/^  artifacts:/ s/^    - //p'
+job gitlab.yml "$short" '/^  before_script:/,/^  artifacts:/ s/^    - //p'
 check "it installs the container image's packages" asked_for_the_packages
 check 'JUnit is where the job looks for it' grep -q 'failures="0" errors="0"' runs/gates/*/junit.xml
 mkdir -p "$work/Jenkinsfile/runs/gates/old"
