@@ -125,7 +125,7 @@ check 'and gets no scenario' test ! -e "$(echo mended/runs/shrinks/*-*)/shrunk.y
 check 'a budget that ends before the first run proves nothing' grep '^result  not shrunk' mended/early.out
 
 check 'a finding that is not shrunk says so, with the command' \
-    grep '^  shrink  *not shrunk: ordeal shrink ./.*/finding-1/2' unshrunk/text.out
+    grep '^  shrink  *not shrunk: ordeal shrink /.*/finding-1/2' unshrunk/text.out
 check 'its scenario is YAML' grep '^id: ' unshrunk/runs/hunts/*-*/finding-1/scenario.yaml
 check 'a hunt says which classes and options were off' \
     grep '^not used  .*--nemesis .*clock' unshrunk/text.out
