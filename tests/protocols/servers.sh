@@ -23,7 +23,7 @@ wanted=" $* " pace=7
 # detected FILE WORKLOAD
 detected() {
     "${ordeal:?}" gate ci --system "$1" --only "*-$2-canary" --quiet >gate.out 2>&1
-    grep "^$2  *ok " gate.out || ! cat gate.out
+    grep -x "$2  *ok" gate.out || ! cat gate.out
 }
 
 # server NAME RELEASE WORKLOADS NEED...: RELEASE is conda-forge's package, or -.
