@@ -7,11 +7,13 @@ if [ -d "$ORDEAL_CACHE_DIR/images" ]; then
 fi
 ORDEAL_CACHE_DIR=$work/cache
 
-# image_add ROOT PROGRAM...: copies the programs and their libraries to their own paths.
+# image_add ROOT PROGRAM...: copies the programs and their libraries to their own paths, with the
+# loader's cache, without which it finds none in /usr/local.
 image_add() {
     image_root=$1
     shift
-    for image_file in "$@" $(ldd "$@" 2>/dev/null | grep -v ':$' | grep -o '/[^ ]*' | sort -u); do
+    for image_file in "$@" /etc/ld.so.cache \
+        $(ldd "$@" 2>/dev/null | grep -v ':$' | grep -o '/[^ ]*' | sort -u); do
         mkdir -p "$image_root${image_file%/*}"
         cp "$image_file" "$image_root$image_file"
     done
