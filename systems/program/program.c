@@ -255,20 +255,17 @@ program_run_setup(const struct system_node *n, const char *path,
                   struct error *err)
 {
     static const char rest[] =
-        "rm -f \"$1.ended\"\n"
         "setsid sh -c 'echo $2 2>/dev/null >/proc/self/autogroup\n"
         "    busybox renice -n $2 -p $$\n"
         "    exec sh -e \"$1\"' setup \"$1\" $nice & setup=$!\n"
         "while sleep $((nice / 2 + 1)); do\n"
         "    for name in $services; do svc status $name; done |\n"
         "        grep -q '\"state\":\"exited\"' || continue\n"
-        "    : >\"$1.ended\"\n"
         "    kill -9 -$setup\n"
         "done & watch=$!\n"
         "wait $setup\n"
         "status=$?\n"
         "kill $watch\n"
-        "[ ! -e \"$1.ended\" ] || echo 'the daemon has ended'\n"
         "exit $status\n";
     bool local = n->cluster->shared_dir[0] != '\0';
     CLEANUP(buf_release) struct buf script = {.max = WORDS_COMMAND_MAX};
@@ -280,9 +277,7 @@ program_run_setup(const struct system_node *n, const char *path,
     buf_printf(&script, "'\n%s", rest);
     if (program_exec(n, "setup", buf_text(&script), path, err) == 0)
         return 0;
-    return n->system->service_count > 1 && system_find_exited(n, exited)
-               ? error_wrap(err, "%s", exited)
-               : -1;
+    return system_find_exited(n, exited) ? error_wrap(err, "%s", exited) : -1;
 }
 
 /* Runs the setup if its file has the name 'from'. The name tells its state. */

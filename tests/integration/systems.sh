@@ -54,8 +54,8 @@ check 'what a transaction read' forgets rw 'must repeat each micro-operation'
 check 'balances' forgets bank 'must be a list of [account, balance]'
 check 'what a counter has' forgets counter "responses to 'counter' contradict"
 check 'a server that does not start' without 'no-such-server' 's/^  - exec python3.*/  - exec no-such-server/'
-check 'a setup that would wait for it for ever' without 'the daemon has ended' \
-    's/^  - exec python3.*/  - exec false/; $a setup: sleep 400'
+check 'a setup that would wait for it for ever' without 'exited; its log ends: no licence' \
+    's/^  - exec python3.*/  - echo no licence; exit 1/; $a setup: sleep 400'
 check 'a shell may stay above the server' sh -c 'rm -rf piped; cp -r kv piped
     sed -i "s/^  - exec /  - true | /" piped/system.yaml
     "$1" system test ./piped --nodes 1 >out && grep "main process is .sh., one of 2" out' sh "$ordeal"
