@@ -18,6 +18,7 @@ record() {
 }
 # shellcheck disable=SC2317 # check calls it
 sweep() { "$ordeal" crash-states --sweep "$@"; }
+has_swept() { json_is swept/hunts/*-*/hunt.json 'j["crash_states"]["tally"]["checked"] > 0'; }
 
 cat >meta.py <<'END'
 if os.path.exists(PATH + ".meta") and not os.path.getsize(PATH + ".meta"):
@@ -106,8 +107,15 @@ END
     record '/^wal = open/r meta.py' >/dev/null 2>&1
     check_status 'a hunt finds the file that is rewritten' 1 "$ordeal" hunt ./kv --lanes 1 \
         --workload register --time 5m --max-findings 1 --format json
-    check 'by a sweep' json_is out 'j["findings"][0]["of_sweep"] and "script" in j["findings"][0]["state"]'
+    check 'and saves the state' json_is out '"script" in j["findings"][0]["state"]'
     check 'and keeps no recording' test -z "$(find "$ORDEAL_OUTPUT/hunts" -name disk.log)"
+    record /^tolerates/d >/dev/null 2>&1
+    "$ordeal" hunt ./kv --lanes 1 --workload register --nemesis power-cut --output swept --quiet >out &
+    hunt=$!
+    while kill -0 $hunt && ! has_swept >/dev/null 2>&1; do sleep 2; done
+    kill $hunt
+    wait $hunt
+    check 'a hunt sweeps the states of its recordings' has_swept
 fi
 check 'nothing is left' nothing_left
 done_testing
