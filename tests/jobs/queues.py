@@ -167,9 +167,10 @@ def check_correct(promise: str) -> None:
 
 def is_found(queue: Queue) -> bool:
     """A claim race whose calls never overlap can look like retries of a rejected response."""
-    outcome = outcome_of(queue.story.analyze())
-    return BUGS[queue.bug][1] in outcome or (
-        queue.bug == "claim-race" and not queue.overlapped and outcome == "unknown")
+    analysis = queue.story.analyze()
+    return BUGS[queue.bug][1] in outcome_of(analysis) or (
+        queue.bug == "claim-race" and not queue.overlapped
+        and entry(analysis, "duplicate_effect")["verdict"] == "unknown")
 
 
 def check_bug(bug: str) -> None:
