@@ -321,8 +321,9 @@ hosts="[{host: h1, address: '2001:db8::1'}, {host: h2, address: '2001:db8::2'}]"
 check_status 'hosts can reach each other over IPv6' 0 "$ordeal" doctor --provider ssh
 
 hosts='' settings 'deny: [netem]'
-check_status 'a hunt takes one lane' 0 "$ordeal" hunt replica --budget 45s --lanes 2 \
-    --nemesis none
+check_status 'a hunt with two lanes passes' 0 "$ordeal" hunt replica --budget 45s --lanes 2 \
+    --nemesis none --workload reservation_contention
+check 'it takes one' grep '^lanes  *1\.0 .*limited by: hosts' "$work/out"
 check 'and no trial finds its hosts in use' not grep -r 'in use by' runs
 cat >suite.yaml <<END
 id: two
