@@ -244,7 +244,7 @@ nemesis_hand_heal(struct nemesis *n, uint64_t id, struct error *err)
     pthread_mutex_lock(&n->state);
     a->forced = true;
     hand_run_steps(n, a);
-    ret = hand_answer(n, a, a->gone ? PROOF_CONFIRMED : PROOF_MISMATCH);
+    ret = hand_answer(n, a, a->gone ? PROOF_CONFIRMED : a->heal);
     /* If the heal itself failed, the evidence is still that of the effect. */
     if (!a->gone && a->unhealed[0] != '\0' &&
         !json_get_is(a->fault.evidence, "error", a->unhealed))

@@ -98,6 +98,7 @@ struct nemesis_active {
     bool self_healed;   /* recorded */
     char unhealed[320]; /* the error of its last heal, or of that one's proof */
     enum proof effect, last;
+    enum proof heal;   /* of its last heal; a mismatch if that one failed */
     int64_t start_ns;  /* when it was due to start */
     int64_t inject_ns; /* when its inject began */
     int64_t due_ns;    /* heal, or try again to; INT64_MAX: not scheduled */

@@ -139,6 +139,7 @@ nemesis_admit(struct nemesis *n, struct nemesis_pending *p, node_set targets,
     *a = (struct nemesis_active){.entry = p->entry,
                                  .primary = primary,
                                  .effect = PROOF_INCONCLUSIVE,
+                                 .heal = PROOF_INCONCLUSIVE,
                                  .start_ns = p->due_ns,
                                  .due_ns = INT64_MAX,
                                  .renew_ns = INT64_MAX};
@@ -355,9 +356,9 @@ static bool
 step_heal_and_prove(struct nemesis *n, struct nemesis_active *a)
 {
     struct error err = {0};
-    enum proof proof;
 
     if (nemesis_call(n, a, fault_heal, &err) < 0) {
+        a->heal = PROOF_MISMATCH;
         if (a->unhealed[0] == '\0' || !signals_overdue())
             snprintf(a->unhealed, sizeof(a->unhealed), "%.300s", err.text);
         nemesis_step(n, a, "healed", NULL, err.text);
@@ -372,11 +373,11 @@ step_heal_and_prove(struct nemesis *n, struct nemesis_active *a)
     nemesis_step(n, a, "healed", NULL, NULL);
     step_note_self_healed(n, a);
     nemesis_wake(n);
-    proof = step_prove(n, a, FAULT_HEALED, INT64_MAX);
-    nemesis_step(n, a, "proved_healed", proof_name(proof), NULL);
+    a->heal = step_prove(n, a, FAULT_HEALED, INT64_MAX);
+    nemesis_step(n, a, "proved_healed", proof_name(a->heal), NULL);
     snprintf(a->unhealed, sizeof(a->unhealed), "%.300s",
              json_get_text(a->fault.evidence, "error"));
-    a->healed = proof == PROOF_CONFIRMED;
+    a->healed = a->heal == PROOF_CONFIRMED;
     return a->healed;
 }
 

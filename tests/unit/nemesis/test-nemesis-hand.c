@@ -3,6 +3,7 @@
  */
 #include "config.h"
 
+#include <limits.h>
 #include <string.h>
 
 #include "base/json-get.h"
@@ -11,6 +12,7 @@
 struct hand_fixture {
     struct nemesis_fixture f;
     char stages[512];
+    bool cut_off_after_heal;
 };
 
 static void
@@ -20,6 +22,11 @@ stepped(void *ctx, const char *stage)
 
     snprintf(h->stages + strlen(h->stages),
              sizeof(h->stages) - strlen(h->stages), "%s ", stage);
+    if (h->cut_off_after_heal && strcmp(stage, "healed") == 0) {
+        h->f.fake->trip = FAKE_FAIL_BEFORE;
+        h->f.fake->trip_first = h->f.fake->call_count + 1;
+        h->f.fake->trip_last = UINT_MAX;
+    }
 }
 
 /* What 'ordeal fault' has: an empty plan that forbids nothing. */
@@ -29,7 +36,7 @@ setup(struct hand_fixture *h)
     const struct fault_ops *const *all = fault_all();
     json_t *names = json_array();
 
-    h->stages[0] = '\0';
+    *h = (struct hand_fixture){};
     fixture_setup(&h->f, "{}", 3, NS_PER_S);
     for (size_t i = 0; all[i] != NULL; i++)
         json_array_append_new(names, json_string(all[i]->name));
@@ -121,6 +128,22 @@ test_a_heal_that_fails_gives_its_own_error(void)
     h.f.fake->nodes[0].read_only = false;
     check_result(nemesis_hand_heal(h.f.nemesis, 1, &h.f.err), "confirmed");
     CHECK(!h.f.fake->nodes[0].fill_file);
+    fixture_teardown(&h.f);
+}
+
+static void
+test_a_heal_whose_probe_fails_is_inconclusive(void)
+{
+    struct hand_fixture h;
+
+    setup(&h);
+    check_result(inject(&h, "pause", "n1", "{}"), "confirmed");
+    h.cut_off_after_heal = true;
+    check_result(nemesis_hand_heal(h.f.nemesis, 1, &h.f.err), "inconclusive");
+    CHECK_INT(fixture_pending(&h.f), 1);
+    h.cut_off_after_heal = false;
+    h.f.fake->trip = FAKE_NO_TRIP;
+    check_result(nemesis_hand_heal(h.f.nemesis, 1, &h.f.err), "confirmed");
     fixture_teardown(&h.f);
 }
 
@@ -231,6 +254,7 @@ main(void)
 {
     RUN(test_inject_and_heal_are_proven_and_recorded);
     RUN(test_a_heal_that_fails_gives_its_own_error);
+    RUN(test_a_heal_whose_probe_fails_is_inconclusive);
     RUN(test_each_fault_by_hand);
     RUN(test_what_cannot_be_is_refused);
     RUN(test_parameters_are_told);
