@@ -46,8 +46,9 @@ redis)
     pods_project redis redis-server /usr/bin/redis-check-rdb /usr/bin/redis-cli
     ends 'Redis with Sentinel survives the restart of a replica' 0 ./redis --workload set \
         --nemesis address-change:target=cache-2 --time 10s
+    # A Sentinel asks for replicas every 10 s, and cannot fail over before it knows one.
     ends 'an isolated primary loses writes' 1 ./redis --workload set \
-        --nemesis partition:target=primary:shape=isolate:duration=10s --time 20s
+        --nemesis partition:target=primary:shape=isolate:at=12s:duration=10s --time 30s
     ;;
 jobs)
     need package:nats-server docker-registry skopeo
