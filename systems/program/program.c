@@ -269,15 +269,12 @@ program_run_setup(const struct system_node *n, const char *path,
         "exit $status\n";
     bool local = n->cluster->shared_dir[0] != '\0';
     CLEANUP(buf_release) struct buf script = {.max = WORDS_COMMAND_MAX};
-    char exited[SYSTEM_MISSING_MAX];
 
     buf_printf(&script, "nice=%d services='", local ? 0 : 10);
     for (unsigned i = 0; i < n->system->service_count; i++)
         buf_printf(&script, " %s", n->system->services[i].name);
     buf_printf(&script, "'\n%s", rest);
-    if (program_exec(n, "setup", buf_text(&script), path, err) == 0)
-        return 0;
-    return system_find_exited(n, exited) ? error_wrap(err, "%s", exited) : -1;
+    return program_exec(n, "setup", buf_text(&script), path, err);
 }
 
 /* Runs the setup if its file has the name 'from'. The name tells its state. */
@@ -304,9 +301,11 @@ program_setup(const struct system_node *n, const char *from, struct error *err)
          i++) {
         char exited[SYSTEM_MISSING_MAX];
 
-        if (!json_get_bool(n->system->params, "restart") ||
-            i == SYSTEM_RESTARTS_MAX || !system_find_exited(n, exited))
+        if (!system_find_exited(n, exited))
             return -1;
+        if (!json_get_bool(n->system->params, "restart") ||
+            i == SYSTEM_RESTARTS_MAX)
+            return error_wrap(err, "%s", exited);
         *err = (struct error){0};
         if (service_start_selected(n, err) < 0)
             return -1;
