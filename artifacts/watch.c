@@ -258,6 +258,7 @@ watch_look(const char *bundle, const json_t *before)
         json_object_set_new(look, "attempts",
                             json_copy(json_object_get(status, "attempts")));
     json_object_set(look, "findings", json_object_get(status, "findings"));
+    json_object_set(look, "withheld", json_object_get(status, "withheld"));
     watch_rate(look, before);
     watch_nodes(look, status);
     watch_faults(bundle, faults, steps);
@@ -319,24 +320,40 @@ put_attempts(struct buf *line, const json_t *look)
                (long long)json_get_int(attempts, "unknown"));
 }
 
-static void
-put_finding(struct buf *line, const json_t *finding)
+/* Returns a line for each violation, and then for each withheld one. */
+static json_t *
+finding_lines(const json_t *look)
 {
-    CLEANUP_FREE char *text =
-        xasprintf("VIOLATION  %s: %s", json_get_text(finding, "anomaly"),
-                  json_get_text(finding, "text"));
+    json_t *lines = json_array(), *one;
+    const char *checker;
+    size_t i;
 
-    text_plain(line, text, strlen(text));
+    json_array_foreach (json_object_get(look, "findings"), i, one)
+        json_array_append_new(lines, json_sprintf("VIOLATION  %s: %s",
+                                                  json_get_text(one, "anomaly"),
+                                                  json_get_text(one, "text")));
+    json_object_foreach (json_object_get(look, "withheld"), checker, one)
+        json_array_append_new(lines,
+                              json_sprintf("undecided  %s: %s", checker,
+                                           json_string_value(one) ?: ""));
+    return lines;
+}
+
+static void
+put_finding(struct buf *line, const json_t *text)
+{
+    text_plain(line, json_string_value(text), json_string_length(text));
 }
 
 /* The first witness is wrapped at spaces, and each other gets one line. */
 static void
 put_findings(const json_t *look, unsigned width, struct buf *out)
 {
+    json_auto_t *findings = finding_lines(look);
     json_t *finding;
     size_t i;
 
-    json_array_foreach (json_object_get(look, "findings"), i, finding) {
+    json_array_foreach (findings, i, finding) {
         CLEANUP(buf_release) struct buf text = {.max = WATCH_BYTES_MAX};
         unsigned left = i == 0 ? WITNESS_LINES_MAX : 1;
         char *rest, *space;
@@ -356,7 +373,7 @@ void
 watch_render_line(const json_t *look, unsigned width, struct buf *out)
 {
     const json_t *faults = json_object_get(look, "faults"), *fault;
-    const json_t *findings = json_object_get(look, "findings");
+    json_auto_t *findings = finding_lines(look);
     bool runs = json_get_is(look, "status", "running");
     struct buf line;
     size_t i;

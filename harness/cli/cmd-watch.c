@@ -198,8 +198,9 @@ watching_tell(struct watched *run)
     CLEANUP_FREE char *faults =
         json_dumps(json_object_get(run->look, "faults"), JSON_COMPACT);
     char *now =
-        xasprintf("%s %s %zu", json_get_string(run->look, "phase"), faults,
-                  json_array_size(json_object_get(run->look, "findings")));
+        xasprintf("%s %s %zu %zu", json_get_string(run->look, "phase"), faults,
+                  json_array_size(json_object_get(run->look, "findings")),
+                  json_object_size(json_object_get(run->look, "withheld")));
     int64_t now_ns = clock_now_ns(clock_monotonic());
     struct buf line;
 

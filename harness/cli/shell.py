@@ -37,7 +37,7 @@ CLUSTER = "ORDEAL_CLUSTER"
 UNITS_S = {"us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600}
 SLEEP_MAX_S = 9e6
 WATCH_INTERVAL_S = 1
-VIOLATION = "VIOLATION  "
+VIOLATION, UNDECIDED = "VIOLATION  ", "undecided  "
 WORDS = {"undo": "heal the latest fault, or take back the last change of the load",
          "use": "CLUSTER: the following lines are about this one",
          "sleep": "DURATION: wait, in scripts",
@@ -66,6 +66,7 @@ class Look:
         self.state: dict[str, Any] = seen.get("state") or {}
         self.faults = {fault["id"]: fault for fault in self.state.get("faults", [])}
         self.findings: list[dict[str, Any]] = self.state.get("findings", [])
+        self.withheld: dict[str, str] = self.state.get("withheld", {})  # reasons by checker
         load = self.state.get("load") or {}
         at_work = bool(load.get("at_work"))
         self.load = Load(at_work, load.get("rate") or 0 if at_work else 0)
@@ -152,7 +153,7 @@ class Shell:
         self.steps: deque[int | Load] = deque(maxlen=UNDO_MAX)
         self.started: list[str] = []  # runtime directories of the clusters of its 'up' lines
         self.child: subprocess.Popen[bytes] | None = None
-        self.shown: set[tuple[str, str]] = set()  # findings, by cluster and signature
+        self.shown: set[tuple[str, str]] = set()  # by cluster, and signature or checker
         self.signal = 0
         self.waiting = self.ended = False
 
@@ -196,9 +197,11 @@ class Shell:
 
     def new_violations(self, look: Look) -> str:
         """Returns the lines of the findings that were not shown yet."""
-        lines = [plain(f"{VIOLATION}{one['anomaly']}: {one['text']}") for one in look.findings
-                 if (look.chosen, one["signature"]) not in self.shown]
-        self.shown.update((look.chosen, one["signature"]) for one in look.findings)
+        found = {one["signature"]: f"{VIOLATION}{one['anomaly']}: {one['text']}"
+                 for one in look.findings}
+        found |= {name: f"{UNDECIDED}{name}: {reason}" for name, reason in look.withheld.items()}
+        lines = [plain(line) for key, line in found.items() if (look.chosen, key) not in self.shown]
+        self.shown.update((look.chosen, key) for key in found)
         if sys.stderr.isatty():
             lines = [textwrap.fill(line, max(shutil.get_terminal_size().columns, 40),
                                    subsequent_indent=" " * len(VIOLATION)) for line in lines]

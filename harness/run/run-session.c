@@ -29,7 +29,6 @@
 #include <unistd.h>
 
 #include "analyzer/analysis.h"
-#include "analyzer/unset-keys.h"
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/log.h"
@@ -72,7 +71,6 @@ struct session {
     struct recorder recorder;
     struct wrong_reads wrong_reads;
     struct live_judge *judge; /* NULL before the first operation */
-    struct strings withheld;  /* checkers whose lack of a key was reported */
 };
 
 /* ---- records ---- */
@@ -101,7 +99,6 @@ session_release(struct session *s)
     live_judge_stop(s->judge);
     recorder_release(&s->recorder);
     wrong_reads_release(&s->wrong_reads);
-    strings_release(&s->withheld);
     manual_release(&s->manual);
 }
 
@@ -257,45 +254,34 @@ session_workload_for(const struct trial *t, const char *function)
     return *w == NULL ? t->workload->ops : *w;
 }
 
-/* Checks the history now. Returns NULL if it is empty, or cannot be checked. */
-static struct analysis *
-session_look(struct session *s)
-{
-    struct error err = {0};
-    struct analysis *analysis =
-        s->judge == NULL ? NULL : live_judge_check(s->judge, &err);
-
-    if (err.kind != ERROR_NONE)
-        log_warning("check", "%s, continuing", err.text);
-    return analysis;
-}
-
-/* Returns the checkers that withhold a violation because a key is not set, with
- * their reasons. Each is returned once in a session. */
+/* Returns the withheld violations that 'before' lacks. */
 static json_t *
-session_new_withheld(struct session *s, const struct workload_result *r)
+session_new_withheld(struct session *s, json_t *before)
 {
-    json_t *reasons = json_object();
+    json_t *withheld = live_judge_withheld(s->judge), *reason;
+    const char *checker;
 
-    FOR_EACH (c, r->checkers) {
-        if (json_object_get(c->details, UNSET_KEYS_DETAIL) != NULL &&
-            strings_add(&s->withheld, c->checker))
-            json_object_set_new(reasons, c->checker,
-                                json_string(checker_result_text(c)));
-    }
-    return reasons;
+    json_object_foreach (before, checker, reason)
+        json_object_del(withheld, checker);
+    return withheld;
 }
 
-/* Returns the findings of the latest look that 'before' lacks. One that has
- * occurred once more is returned with "again", unless clients of the load may
- * have caused that. */
+/* Checks the history now, and returns the findings that 'before' lacks. One
+ * that has occurred once more is returned with "again", unless clients of the
+ * load may have caused that. */
 static json_t *
 session_new_findings(struct session *s, const json_t *before)
 {
     json_t *found = json_array(), *f;
-    json_auto_t *all = live_judge_findings(s->judge);
+    json_auto_t *all = NULL;
+    struct error err = {0};
     size_t i;
 
+    if (s->judge != NULL)
+        analysis_free(live_judge_check(s->judge, &err));
+    if (err.kind != ERROR_NONE)
+        log_warning("check", "%s, continuing", err.text);
+    all = live_judge_findings(s->judge);
     json_array_foreach (all, i, f) {
         const json_t *old =
             json_array_find(before, "signature", json_get_text(f, "signature"));
@@ -341,7 +327,7 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
     const struct workload_ops *w = session_workload_for(t, function);
     json_auto_t *load = json_pack("{s:s}", "workload", w->name);
     json_auto_t *before = live_judge_findings(s->judge);
-    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
+    json_auto_t *withheld = live_judge_withheld(s->judge);
     struct manual_response r;
     const struct attempt_result *result = &r.answer.result;
     struct recorded_ask step;
@@ -356,7 +342,6 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
     from = session_event_count(s);
     if (manual_ask(&s->manual, function, args, node, &r, err) < 0)
         return NULL;
-    analysis = session_look(s);
     found = session_new_findings(s, before);
     if (!s->manual.loading)
         session_uncover(s, from, r.mutation, found);
@@ -371,13 +356,13 @@ session_ask_node(struct session *s, const char *function, const json_t *args,
         .violation = json_array_size(found) > 0,
         .faulted = s->manual.faulted};
     recorder_ask(&s->recorder, &step);
-    return json_pack(
-        "{s:s, s:s, s:s, s:f, s:o, s:o, s:o*}", "outcome",
-        event_kind_name(result->kind), "node",
-        trial_cluster(t)->nodes[r.answer.node].name, "error",
-        result->error ?: "", "ms", (double)r.answer.took_ns / (double)NS_PER_MS,
-        "result", r.result, "findings", found, "withheld",
-        analysis == NULL ? NULL : session_new_withheld(s, analysis->whole));
+    return json_pack("{s:s, s:s, s:s, s:f, s:o, s:o, s:o}", "outcome",
+                     event_kind_name(result->kind), "node",
+                     trial_cluster(t)->nodes[r.answer.node].name, "error",
+                     result->error ?: "", "ms",
+                     (double)r.answer.took_ns / (double)NS_PER_MS, "result",
+                     r.result, "findings", found, "withheld",
+                     session_new_withheld(s, withheld));
 }
 
 /* Returns the node of a name, or of an alias such as "former-primary". */
@@ -515,14 +500,15 @@ session_state(const struct session *s)
     const struct cluster *c = trial_cluster(t);
 
     return json_pack(
-        "{s:s, s:o, s:f, s:o, s:b, s:o, s:o, s:o}", "workload",
+        "{s:s, s:o, s:f, s:o, s:b, s:o, s:o, s:o, s:o}", "workload",
         t->workload->ops->name, "nodes",
         node_set_to_json(c, node_set_all(c->node_count)), "seconds",
         (double)clock_now_ns(&t->since.clock) / (double)NS_PER_S, "logs",
         json_string(t->records.logs_path), "stands_still",
         (int)trial_is_frozen(t), "faults",
         s->waiting ? json_array() : nemesis_hand_in_force(t->nemesis), "load",
-        session_load_facts(s), "findings", live_judge_findings(s->judge));
+        session_load_facts(s), "findings", live_judge_findings(s->judge),
+        "withheld", live_judge_withheld(s->judge));
 }
 
 /* ---- requests ---- */
@@ -618,7 +604,6 @@ session_save(struct session *s, struct error *err)
         return NULL;
     copy = json_deep_copy(steps); /* the recorder shares their arguments */
     masked = json_redact(copy);
-    analysis_free(session_look(s));
     return json_pack("{s:o, s:o, s:s*, s:b}", "scenario",
                      saved_scenario(&s->t->spec, copy, false), "findings",
                      session_new_findings(s, NULL), "bug", s->t->spec.bug,
@@ -765,13 +750,14 @@ static void
 session_publish_findings(struct session *s)
 {
     struct trial_progress *p = &s->t->progress;
-    json_auto_t *findings = live_judge_findings(s->judge);
+    json_t *findings = live_judge_findings(s->judge);
+    json_t *withheld = live_judge_withheld(s->judge);
 
-    if (json_array_size(findings) == 0 || json_equal(findings, p->findings))
-        return;
     pthread_mutex_lock(&p->lock);
     json_decref(p->findings);
-    p->findings = TAKE(findings);
+    json_decref(p->withheld);
+    p->findings = findings;
+    p->withheld = withheld;
     pthread_mutex_unlock(&p->lock);
 }
 

@@ -10,6 +10,7 @@
 
 #include "analyzer/analysis.h"
 #include "analyzer/checkers.h"
+#include "analyzer/unset-keys.h"
 #include "base/arena.h"
 #include "base/log.h"
 #include "harness/trial/live-judge.h"
@@ -27,7 +28,7 @@ struct live_judge {
     atomic_bool stopping, found;
     pthread_t thread;
     pthread_mutex_t lock; /* guards: */
-    json_t *findings;
+    json_t *findings, *withheld;
     uint64_t findings_events; /* how many the history had */
 };
 
@@ -109,6 +110,14 @@ live_keep_findings(struct live_judge *j, const struct workload_result *r,
         j->findings = TAKE(all);
         j->findings_events = events;
     }
+    FOR_EACH (c, r->checkers) {
+        if (c->verdict == CHECKED_INVALID)
+            json_object_del(j->withheld, c->checker);
+        else if (events >= j->findings_events &&
+                 json_object_get(c->details, UNSET_KEYS_DETAIL) != NULL)
+            json_object_set_new(j->withheld, c->checker,
+                                json_string(checker_result_text(c)));
+    }
     pthread_mutex_unlock(&j->lock);
 }
 
@@ -143,6 +152,19 @@ live_judge_findings(struct live_judge *j)
         pthread_mutex_unlock(&j->lock);
     }
     return copy ?: json_array();
+}
+
+json_t *
+live_judge_withheld(struct live_judge *j)
+{
+    json_t *copy = NULL;
+
+    if (j != NULL) {
+        pthread_mutex_lock(&j->lock);
+        copy = json_deep_copy(j->withheld);
+        pthread_mutex_unlock(&j->lock);
+    }
+    return copy ?: json_object();
 }
 
 /* Returns whether there is a violation to act on. */
@@ -218,6 +240,7 @@ live_judge_start(const char *path, struct history_writer *history,
     j->history = history;
     j->act = act;
     j->ctx = ctx;
+    j->withheld = json_object();
     pthread_mutex_init(&j->lock, NULL);
     if (pthread_create(&j->thread, NULL, live_main, j) != 0)
         assert(!"cannot start a thread");
@@ -242,6 +265,7 @@ live_judge_stop(struct live_judge *j)
               (double)j->violation.longest_ns / 1e6);
     pthread_mutex_destroy(&j->lock);
     json_decref(j->findings);
+    json_decref(j->withheld);
     free(j->path);
     free(j);
 }

@@ -50,6 +50,10 @@ struct analysis *live_judge_check(struct live_judge *j, struct error *err);
  * NULL. */
 json_t *live_judge_findings(struct live_judge *j);
 
+/* Returns a map from each checker that withholds a violation, because a key is
+ * not set, to its reason. New reference; j may be NULL. */
+json_t *live_judge_withheld(struct live_judge *j);
+
 void live_judge_stop(struct live_judge *j); /* NULL is fine */
 
 #endif

@@ -114,6 +114,8 @@ trial_write_status(struct trial *t, const char *state)
         json_object_set_new(status, "nodes", json_deep_copy(t->progress.nodes));
     json_object_set_new(status, "findings",
                         json_deep_copy(t->progress.findings));
+    json_object_set_new(status, "withheld",
+                        json_deep_copy(t->progress.withheld));
     if (atomic_load(&t->progress.needs_rest))
         json_object_set_new(status, "needs_rest", json_true());
     trial_status_load(t, status);

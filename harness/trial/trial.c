@@ -175,6 +175,7 @@ trial_free(struct trial *t)
     json_decref(t->verdict.manifest);
     json_decref(t->progress.nodes);
     json_decref(t->progress.findings);
+    json_decref(t->progress.withheld);
     pthread_mutex_destroy(&t->progress.lock);
     free(t);
 }

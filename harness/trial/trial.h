@@ -116,6 +116,7 @@ struct trial_progress {
     int64_t phase_deadline_ns;
     json_t *nodes;          /* the last status of each: an array, or NULL */
     json_t *findings;       /* of a session so far: an array, or NULL */
+    json_t *withheld;       /* its reasons by checker, or NULL */
     bool in_runtime_dir;    /* status.json goes there until there is a bundle */
     atomic_bool unwritten;  /* status.json could not be written: logged once */
     atomic_bool needs_rest; /* of other lanes, which delay a wait */

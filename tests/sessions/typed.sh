@@ -188,10 +188,22 @@ case_unset_ttl() {
     types 'fault inject partition --target n2'
     types 'ask reserve resource=3 holder=2 --node n2'
     check 'the response is marked as undecided' said "undecided double_allocation: add 'ttl_ms: 0'"
+    check 'only once' [ "$(grep -c '^undecided' said)" = 1 ]
     check 'and not as a violation' is_calm
+    $terminal new-session -d -s "watch-$case" -x 80 -y 24 "$ordeal watch"
+    check 'watch shows it' soon shows '^undecided  double_allocation: ' "watch-$case"
     types 'ask reserve resource=4 holder=2'
     check 'the next one is not' [ "$(grep -c undecided said)" = 0 ]
     check_status 'finish measures the TTL, and decides' 1 "$ordeal" finish
+}
+
+case_unset_ttl_load() {
+    cp -r --no-preserve=mode "$ORDEAL_SRCDIR/tests/sessions/seats" busy
+    types 'up ./busy --knob bug=fail-open'
+    types 'fault inject partition --target n2'
+    "$ordeal" load --rate 200 >/dev/null
+    check 'what the load finds shows at an idle prompt' soon shows '^undecided  double_allocation: '
+    types down
 }
 
 # Neither a key beyond the workload's nor a server that is still starting may hide a bug.
@@ -298,7 +310,7 @@ case_load() {
     check 'and have run the load' grep 'load 200/s: running' "$work/err"
 }
 
-[ $# != 0 ] || set -- stale retried double own_stale again own_double unset_ttl hidden unread newcomer loopback load
+[ $# != 0 ] || set -- stale retried double own_stale again own_double unset_ttl unset_ttl_load hidden unread newcomer loopback load
 $terminal new-session -d -s keeper cat
 for case; do
     note "$case"
