@@ -74,12 +74,12 @@ part_repeat() {
     check 'before its second run' statuses_are repeat/repeats/*/ledger.jsonl infra violation passed
 }
 
-# Writes are slow, so that the stall meets one.
+# Clients only write, and faster than the server answers, so that the stall meets a write.
 part_outage() {
     cp -R kv limited
     sed -i -e 's/> 3:/> 300:/' -e '/def write/a \        threading.Event().wait(0.1)' limited/server.py
     sed -i 's/^recovery_s: .*/max_outage: 2s/' limited/system.yaml
-    sed -e 's|\./kv|./limited|' -e 's/clients: 2/clients: 4/' calm.yaml >limited.yaml
+    sed -e 's|\./kv|./limited|' -e 's/clients: 2/&, weights: {read: 0, cas: 0, cas_old: 0}/' calm.yaml >limited.yaml
     check_status 'the stall leaves an outage above the limit in doubt' 3 stalled outage run ./limited.yaml
     next=$(sed -n 's/^next  *//p' out)
     check 'the next command repeats that run' test "${next##*/}" = repro.sh
