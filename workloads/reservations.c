@@ -225,6 +225,20 @@ reservations_defers(const struct reservations_workload *w,
 /* ---- steps ---- */
 
 static void
+reservations_add_defaults(struct workload *base, struct arena *a,
+                          struct operation *op)
+{
+    struct reservations_workload *w = (struct reservations_workload *)base;
+    bool reserves = strcmp(op->function, "reserve") == 0;
+
+    if (reserves && w->ttl_ms > 0 && fields_get(&op->args, "ttl_ms") == NULL)
+        fields_set_int(a, &op->args, "ttl_ms", w->ttl_ms);
+    if ((reserves || strcmp(op->function, "usage") == 0) && w->stock > 1 &&
+        fields_get(&op->args, "stock") == NULL)
+        fields_set_int(a, &op->args, "stock", w->stock);
+}
+
+static void
 reservations_reserve(struct reservations_workload *w, unsigned client,
                      int64_t resource, struct arena *a,
                      struct workload_step *ret)
@@ -232,10 +246,7 @@ reservations_reserve(struct reservations_workload *w, unsigned client,
     plain_mutation(&w->plain, client, "reserve", ret);
     fields_set_int(a, &ret->op.args, "resource", resource);
     fields_set_int(a, &ret->op.args, "holder", plain_value(&w->plain, client));
-    if (w->ttl_ms > 0)
-        fields_set_int(a, &ret->op.args, "ttl_ms", w->ttl_ms);
-    if (w->stock > 1)
-        fields_set_int(a, &ret->op.args, "stock", w->stock);
+    reservations_add_defaults(&w->plain.base, a, &ret->op);
 }
 
 /* Makes the confirm or the release of a reservation. */
@@ -273,13 +284,12 @@ reservations_read(int64_t resource, struct arena *a, struct workload_step *ret)
 }
 
 static void
-reservations_read_usage(const struct reservations_workload *w, int64_t resource,
+reservations_read_usage(struct reservations_workload *w, int64_t resource,
                         struct arena *a, struct workload_step *ret)
 {
     plain_read("usage", a, ret);
     fields_set_int(a, &ret->op.args, "resource", resource);
-    if (w->stock > 1)
-        fields_set_int(a, &ret->op.args, "stock", w->stock);
+    reservations_add_defaults(&w->plain.base, a, &ret->op);
 }
 
 static bool
@@ -773,5 +783,6 @@ const struct workload_ops workload_reservations_ops = {
     .sweep = reservations_sweep,
     .audit = reservations_audit,
     .hold = reservations_hold,
+    .add_defaults = reservations_add_defaults,
     .free = reservations_free,
 };

@@ -135,6 +135,10 @@ struct workload_ops {
      * a TTL; false: there is none. NULL: the workload has no such holds. */
     bool (*hold)(struct workload *w, unsigned n, struct arena *a,
                  struct workload_step *ret);
+    /* Adds the arguments that parameters set, where an operation lacks them.
+     * NULL: parameters set none that may be left out. */
+    void (*add_defaults)(struct workload *w, struct arena *a,
+                         struct operation *op);
     /* Makes a client that replaces the system's. NULL: the system's. */
     struct client *(*client_new)(struct workload *w, const struct system *s,
                                  uint64_t client_id, struct error *err);

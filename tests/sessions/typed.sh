@@ -206,6 +206,18 @@ case_unset_ttl_load() {
     types down
 }
 
+# Each node books by itself when it is cut off, so a seat has two holders, or the first has expired.
+case_declared() {
+    cp -r --no-preserve=mode "$ORDEAL_SRCDIR/tests/sessions/seats" declared
+    for param in 'stock: 2' 'ttl_ms: 500'; do
+        echo "{id: declared, system: {name: ./declared, knobs: {bug: fail-open}},
+            workload: {name: reservations, $param}, steps: [
+            {ask: reserve, args: {resource: 3, holder: 1}}, {fault: partition, target: n2},
+            {ask: reserve, args: {resource: 3, holder: 2}, node: n2, after: 1s}]}" >declared.yaml
+        check_status "a step has the workload's $param" 0 "$ordeal" run declared.yaml
+    done
+}
+
 # Neither a key beyond the workload's nor a server that is still starting may hide a bug.
 case_hidden() {
     "$ordeal" system new kv >/dev/null
@@ -310,7 +322,7 @@ case_load() {
     check 'and have run the load' grep 'load 200/s: running' "$work/err"
 }
 
-[ $# != 0 ] || set -- stale retried double own_stale again own_double unset_ttl unset_ttl_load hidden unread newcomer loopback load
+[ $# != 0 ] || set -- stale retried double own_stale again own_double unset_ttl unset_ttl_load declared hidden unread newcomer loopback load
 $terminal new-session -d -s keeper cat
 for case; do
     note "$case"

@@ -224,8 +224,11 @@ manual_ask(struct manual *m, const char *function, const json_t *args, int node,
     rng_init(&root, t->spec.seed);
     rng = rng_fork(&root, "by hand", m->asked);
     if (manual_operation(trial_system(t), t->workload->ops->name, function,
-                         args, &rng, &a, &step.op, err) < 0 ||
-        manual_reconnect(m, err) < 0 ||
+                         args, &rng, &a, &step.op, err) < 0)
+        return -1;
+    if (t->workload->ops->add_defaults != NULL)
+        t->workload->ops->add_defaults(t->workload, &a, &step.op);
+    if (manual_reconnect(m, err) < 0 ||
         manual_note_write(m, &step.op, err) < 0 ||
         (node < 0 ? load_send(t->load, &request, &ret->answer, err)
                   : load_ask(t->load, &step.op, node, &ret->answer, err)) < 0)
