@@ -258,7 +258,8 @@ watch_look(const char *bundle, const json_t *before)
         json_object_set_new(look, "attempts",
                             json_copy(json_object_get(status, "attempts")));
     json_object_set(look, "findings", json_object_get(status, "findings"));
-    json_object_set(look, "withheld", json_object_get(status, "withheld"));
+    if (json_get_is(look, "status", "running")) /* the verdict settles them */
+        json_object_set(look, "withheld", json_object_get(status, "withheld"));
     watch_rate(look, before);
     watch_nodes(look, status);
     watch_faults(bundle, faults, steps);

@@ -54,6 +54,7 @@ static void
 ttl_note(struct trial *t, const struct ttl_probe *p, bool expired)
 {
     struct note note = {.name = HOLD_TIME_NOTE};
+    size_t first = t->verdict.remark_count;
 
     note_int(&note, "held_ms", p->held_ns / NS_PER_MS);
     note_bool(&note, "expired", expired);
@@ -61,8 +62,10 @@ ttl_note(struct trial *t, const struct ttl_probe *p, bool expired)
     if (expired)
         trial_remark(t,
                      "a hold that nobody released expired after %.1f s. Set "
-                     "the workload's 'ttl_ms' to test expiry too",
+                     "the workload's 'ttl_ms' to test expiry too, or to 0 if "
+                     "none may expire",
                      (double)p->held_ns / 1e9);
+    trial_repeat_remarks(t, first);
 }
 
 /* Returns whether the measurement goes on after this response. */
