@@ -197,7 +197,8 @@ const struct key key_table[] = {
      .help = "A command that runs once on each node, before its first start."},
     {"setup", AT_NODE, KEY_COMMAND,
      .help = "A command that runs once on each node, right after its first "
-             "start. The daemon may not answer yet."},
+             "start. The daemon may not answer yet. If 'restart' brings the "
+             "daemon back meanwhile, the command begins again."},
     {"version", AT_NODE, KEY_COMMAND,
      .help = "A command that prints the system's version for the bundle. It "
              "runs on the first node after the run, for at most 10 s."},

@@ -263,7 +263,7 @@ program_run_setup(const struct system_node *n, const char *path,
         "        grep -q '\"state\":\"exited\"' || continue\n"
         "    kill -9 -$setup\n"
         "done & watch=$!\n"
-        "wait $setup\n"
+        "wait $setup 2>/dev/null\n"
         "status=$?\n"
         "kill $watch\n"
         "exit $status\n";
