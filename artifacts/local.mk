@@ -40,7 +40,6 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/run/sections.h %D%/run/verdict.c \
 	%D%/git-files.c %D%/git-files.h %D%/outbound.c %D%/outbound.h \
 	%D%/scrub.c %D%/scrub.h \
-	%D%/secrets.c %D%/secrets.h \
 	%D%/glance.c %D%/glance.h \
 	%D%/held.c %D%/held.h \
 	%D%/outage-table.c %D%/outage-table.h \

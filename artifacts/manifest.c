@@ -17,11 +17,11 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/manifest.h"
-#include "artifacts/secrets.h"
 #include "artifacts/state-record.h"
 #include "base/arena.h"
 #include "base/array.h"
 #include "base/digester.h"
+#include "base/secrets/recognize.h"
 
 #define MANIFEST_DEPTH_MAX 16
 #define MANIFEST_READ_BYTES (128u << 10)

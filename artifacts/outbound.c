@@ -13,12 +13,13 @@
 
 #include "artifacts/git-files.h"
 #include "artifacts/outbound.h"
-#include "artifacts/secrets.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/keys/keys.h"
-#include "base/keys/secrets.h"
 #include "base/output.h"
+#include "base/secrets/description.h"
+#include "base/secrets/recognize.h"
+#include "base/secrets/references.h"
 #include "base/text/redact.h"
 #include "base/yaml.h"
 
@@ -300,8 +301,9 @@ outbound_refusal(const struct outbound_place *at, const char *path, mode_t mode)
 bool
 outbound_mask(const char *path, char *data, size_t len)
 {
-    bool found = redact_urls(data, len);
+    bool found = redact_known(data, len);
 
+    found |= redact_urls(data, len);
     if (outbound_is("@(*.@(sh|bash|mk)|system.yaml)", path))
         found |= secrets_mask_settings(data, len);
     else if (outbound_is("*.@(sql|cql)", path))
@@ -309,64 +311,13 @@ outbound_mask(const char *path, char *data, size_t len)
     return found;
 }
 
-/* 'name' is the value's key or preceding word. Templates stay unmasked. */
-static void
-outbound_mask_text(const char *name, json_t *value, struct strings *found)
-{
-    const char *plain = json_string_value(value);
-    bool has_name = strpbrk(name, "/ \n") == NULL && strcmp(name, "key") != 0 &&
-                    strpbrk(plain, "{\n") == NULL;
-    CLEANUP_FREE char *setting =
-        xasprintf("%s=%c%s", has_name ? name : "",
-                  strchr(plain, '"') ? '\'' : '"', plain);
-    char *masked = setting + strlen(setting) - strlen(plain);
-
-    secrets_mask_settings(setting, strlen(setting));
-    for (size_t at = 0, len; masked[at] != '\0'; at += len ?: 1) {
-        CLEANUP_FREE char *one = NULL;
-
-        len = strspn(masked + at, "*");
-        if (strncmp(masked + at, plain + at, len) == 0)
-            continue;
-        one = xasprintf("%.*s", (int)len, plain + at);
-        strings_add(found, one);
-    }
-    json_string_set(value, masked);
-}
-
-static void
-outbound_mask_value(const char *name, json_t *value, struct strings *found)
-{
-    const char *key, *before = "";
-    json_t *inner;
-    size_t i;
-
-    if (json_is_string(value))
-        outbound_mask_text(name, value, found);
-    json_array_foreach (value, i, inner) {
-        outbound_mask_value(before[0] == '-' ? before : "", inner, found);
-        before = json_string_value(inner) ?: "";
-    }
-    /* These say where a credential is. */
-    json_object_foreach (value, key, inner)
-        if (strcmp(key, "secret") != 0 && strcmp(key, "captures") != 0)
-            outbound_mask_value(key, inner, found);
-}
-
-void
-outbound_mask_description(json_t *params, struct strings *found)
-{
-    outbound_mask_value("", params, found);
-}
-
 static bool
 outbound_description_has_credentials(const char *path)
 {
     json_auto_t *params = yaml_load_file(path, &(struct error){0});
-    CLEANUP(strings_release) struct strings found = {0};
+    json_auto_t *masked = secrets_mask_description(params);
 
-    outbound_mask_description(params, &found);
-    return found.count > 0;
+    return params != NULL && !json_equal(params, masked);
 }
 
 void
@@ -388,38 +339,22 @@ outbound_private_lines(const char *path, struct strings *lines)
     }
 }
 
-/* Keeps the ASCII of UTF-16, and returns the new length. */
-static size_t
-outbound_narrow(char *data, size_t len)
-{
-    size_t kept = 0;
-
-    if (len < 2 ||
-        (memcmp(data, "\xff\xfe", 2) != 0 && memcmp(data, "\xfe\xff", 2) != 0))
-        return len;
-    for (size_t at = 2; at < len; at++)
-        if (data[at] != '\0')
-            data[kept++] = data[at];
-    return kept;
-}
-
 /* Returns the fate of a file by its contents, which it overwrites. */
 static enum outbound_fate
 outbound_inspect(const char *path, bool dependency, char *data, size_t len)
 {
-    size_t narrow = outbound_narrow(data, len);
+    size_t narrow = secrets_narrow(data, len);
     /* Masks work only on single bytes. */
     enum outbound_fate masked =
         narrow == len ? OUTBOUND_MASKED : OUTBOUND_PRIVATE;
 
     len = narrow;
-    if (secrets_any_key(data, len) || redact_known(data, len))
+    if (secrets_any_key(data, len) || redact_declared(data, len))
         return OUTBOUND_PRIVATE;
     if (dependency && !outbound_is(OUTBOUND_INSTALLED, path))
         return OUTBOUND_LEAVES;
     if (outbound_is("system.yaml", path))
-        return redact_urls(data, len) ||
-                       outbound_description_has_credentials(path)
+        return redact(data, len) || outbound_description_has_credentials(path)
                    ? masked
                    : OUTBOUND_LEAVES;
     if (!dependency &&
@@ -432,7 +367,7 @@ outbound_inspect(const char *path, bool dependency, char *data, size_t len)
         return OUTBOUND_LEAVES;
     return secrets_file_name(basename(path)) ||
                    (secrets_is_text(data, len) &&
-                    (redact_urls(data, len) || secrets_text_key(data, len) ||
+                    (redact(data, len) || secrets_text_key(data, len) ||
                      secrets_mask_settings(data, len)))
                ? OUTBOUND_PRIVATE
                : OUTBOUND_LEAVES;

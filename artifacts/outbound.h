@@ -48,10 +48,6 @@ void outbound_release(struct outbound_list *list);
  */
 bool outbound_mask(const char *path, char *data, size_t len);
 
-/* Puts stars for the credentials that a description has as plain text, and adds
- * them to 'found'. Those in URLs are left to redact_urls(). */
-void outbound_mask_description(json_t *params, struct strings *found);
-
 /* Adds the lines by which a copy of a private file is known: those with
  * credentials, or else all. */
 void outbound_private_lines(const char *path, struct strings *lines);

@@ -14,10 +14,10 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/scrub.h"
-#include "artifacts/secrets.h"
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "base/secrets/recognize.h"
 #include "base/text/redact.h"
 
 #define SCRUB_READ_BYTES (128u << 10)
@@ -95,10 +95,9 @@ scrub_text(const FTSENT *file, char *text, size_t len)
     bool repeats = fnmatch("@(scenario.yaml|plan.json|repro.sh)",
                            file->fts_name, FNM_EXTMATCH) == 0;
     bool (*mask)(char *, size_t) =
-        repeats || strcmp(file->fts_name, "disk.log") == 0 ||
-                !secrets_is_text(text, len)
-            ? redact_known
-            : redact;
+        repeats || strcmp(file->fts_name, "disk.log") == 0 ? redact_declared
+        : secrets_is_text(text, len)                       ? redact
+                                                           : redact_known;
 
     return file->fts_level == 1 && fnmatch("*.json*", file->fts_name, 0) == 0
                ? scrub_json(text, len, mask)

@@ -28,8 +28,7 @@ libordeal_base_a_SOURCES = \
 	%D%/host/host-load.c %D%/host/host-load.h \
 	%D%/id128.c %D%/id128.h \
 	%D%/json-get.h \
-	%D%/keys/check.c %D%/keys/keys.c %D%/keys/keys.h %D%/keys/secrets.c %D%/keys/secrets.h \
-	%D%/keys/table.c \
+	%D%/keys/check.c %D%/keys/keys.c %D%/keys/keys.h %D%/keys/table.c \
 	%D%/limits.h \
 	%D%/log.c %D%/log.h \
 	%D%/log-template.c %D%/log-template.h \
@@ -53,6 +52,11 @@ libordeal_base_a_SOURCES = \
 	%D%/program/talk.c %D%/program/talk.h \
 	%D%/text/quantity.c %D%/text/quantity.h \
 	%D%/rng.c %D%/rng.h \
+	%D%/secrets/description.c %D%/secrets/description.h \
+	%D%/secrets/files.c %D%/secrets/list.c %D%/secrets/list.h %D%/secrets/parts.c \
+	%D%/secrets/recognize.c %D%/secrets/recognize.h \
+	%D%/secrets/references.c %D%/secrets/references.h \
+	%D%/secrets/spans.c %D%/secrets/urls.c %D%/secrets/values.c \
 	%D%/self.c %D%/self.h \
 	%D%/schema.c %D%/schema.h \
 	%D%/signals.c %D%/signals.h \
@@ -62,7 +66,7 @@ libordeal_base_a_SOURCES = \
 	%D%/text/quote.c %D%/text/quote.h \
 	%D%/text/history-redact.c %D%/text/history-redact.h \
 	%D%/text/json-redact.c %D%/text/json-redact.h \
-	%D%/text/redact.c %D%/text/redact.h %D%/text/redact-urls.c \
+	%D%/text/redact.c %D%/text/redact.h \
 	%D%/text/terminal.c %D%/text/terminal.h %D%/text/utf8.h \
 	%D%/text/word-set.c %D%/text/word-set.h \
 	%D%/tree.c %D%/tree.h \

@@ -29,14 +29,15 @@
 #include "artifacts/issue/issue.h"
 #include "artifacts/outbound.h"
 #include "artifacts/scrub.h"
-#include "artifacts/secrets.h"
 #include "artifacts/state-record.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/keys/keys.h"
-#include "base/keys/secrets.h"
-#include "base/paths.h"
 #include "base/process.h"
+#include "base/secrets/description.h"
+#include "base/secrets/recognize.h"
+#include "base/secrets/references.h"
+#include "base/text/json-redact.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "base/yaml.h"
@@ -53,7 +54,6 @@ struct pack {
     bool lacks_private;    /* files, which a node's disk or memory may have */
     json_t *places;        /* of the trees in the archive, by their real path */
     bool lacks_data;       /* of the saved state */
-    struct strings literals; /* credentials in the description's text */
     unsigned outside_count;
     uint64_t bytes;
     struct error *err; /* after the first error nothing more is written */
@@ -109,34 +109,6 @@ pack_entry(struct pack *p, const char *name, mode_t mode, const char *data,
     archive_entry_free(entry);
 }
 
-/* A short value or a plain word occurs by chance, so it counts only as the
- * value of a setting. */
-static bool
-pack_mask_literals(const struct pack *p, char *data, size_t len)
-{
-    CLEANUP_FREE char *masked = NULL;
-    bool found = false;
-
-    if (p->literals.count == 0 || len == 0)
-        return false;
-    masked = memcpy(xcalloc(1, len), data, len);
-    secrets_mask_settings(masked, len);
-    FOR_EACH (literal, p->literals) {
-        size_t size = strlen(literal);
-        bool is_rare = size >= REDACT_WINDOW ||
-                       (size >= REDACT_SECRET_MIN && !redact_is_name(literal));
-
-        for (char *at = data; (at = memmem(at, len - (size_t)(at - data),
-                                           literal, size)) != NULL;
-             at += size)
-            if (is_rare || masked[at - data] == '*') {
-                memset(at, '*', size);
-                found = true;
-            }
-    }
-    return found;
-}
-
 /* Returns whether a file of the run's own may go, after masking it. */
 static bool
 pack_mask_evidence(const struct pack *p, const char *name, char *data,
@@ -146,14 +118,12 @@ pack_mask_evidence(const struct pack *p, const char *name, char *data,
 
     if (strcmp(name, "bundle/" STATE_DIR "/" STATE_ARCHIVE) == 0)
         return !p->lacks_data;
-    if (secrets_key(data, len) || redact_known(data, len))
+    if (secrets_key(data, len) || redact_declared(data, len))
         return false;
-    if (is_text) {
-        redact_urls(data, len);
-        pack_mask_literals(p, data, len);
-    }
+    if (is_text)
+        redact(data, len);
     return is_text || fnmatch("bundle/nodes/*", name, 0) != 0 ||
-           !(p->lacks_private || redact_urls(data, len));
+           !(p->lacks_private || redact(data, len));
 }
 
 /* 'judged' is NULL for a file of the run's own. */
@@ -369,15 +339,14 @@ pack_relocate_program(struct pack *p, json_t *command)
 static void
 pack_yaml(struct pack *p, const char *name, const json_t *json)
 {
-    CLEANUP(strings_release) struct strings found = {0};
-    json_auto_t *copy = json_deep_copy(json);
+    json_auto_t *copy = secrets_is_shipped(p->named)
+                            ? json_deep_copy(json)
+                            : secrets_mask_description(json);
     CLEANUP_FREE char *text = NULL;
 
-    if (p->literals.count > 0)
-        outbound_mask_description(copy, &found);
+    json_redact(copy);
     text = json_dumps(copy, JSON_INDENT(2));
-    if (redact_urls(text, strlen(text)) || strstr(text, "*@") != NULL ||
-        found.count > 0)
+    if (strstr(text, "*@") != NULL || strstr(text, "***") != NULL)
         pack_caveat(p, name, PACK_MASKED);
     pack_entry(p, name, S_IFREG | 0644, text, strlen(text));
 }
@@ -471,23 +440,20 @@ pack_repro(struct pack *p)
         }
     }
     buf_puts(&text, " \"$@\"\n");
-    redact_urls(text.data, text.len);
-    pack_mask_literals(p, text.data, text.len);
+    redact(text.data, text.len);
     pack_entry(p, "repro.sh", S_IFREG | 0755, buf_text(&text), text.len);
 }
 
 /* The reader of the archive has no file of ours, and takes it from .env or from
  * the environment. */
 static void
-pack_learn_secret(struct pack *p, json_t *value)
+pack_require_secret(struct pack *p, json_t *value)
 {
     const char *variable = json_get_string(value, "secret"), *name;
     const char *secret = variable == NULL ? NULL : getenv(variable);
     json_t *inner;
 
-    if (secret != NULL)
-        redact_add(secret, strlen(secret));
-    else if (variable != NULL && p->err->kind == ERROR_NONE)
+    if (secret == NULL && variable != NULL && p->err->kind == ERROR_NONE)
         error_set(p->err, ERROR_CONFIG,
                   "set $%s as for the run: files that hold this secret "
                   "must be found and left out",
@@ -495,32 +461,32 @@ pack_learn_secret(struct pack *p, json_t *value)
     if (variable != NULL)
         json_string_set(json_object_get(value, "file"), ".env");
     json_object_foreach (value, name, inner)
-        pack_learn_secret(p, inner);
+        pack_require_secret(p, inner);
 }
 
 /* A protocol may have secrets below options whose keys the table lacks. */
 static void
-pack_learn_secrets(const struct key_value *v, void *context)
+pack_require_secrets(const struct key_value *v, void *context)
 {
     json_auto_t *below = (v->key->nested & AT_PROTOCOL) != 0
                              ? keys_protocol_secrets(v->map)
                              : NULL;
 
     for (size_t i = 0; i < json_array_size(below); i++)
-        pack_learn_secret(context, json_array_get(below, i));
+        pack_require_secret(context, json_array_get(below, i));
     if ((v->key->nested & AT_SECRET) != 0)
-        pack_learn_secret(context, v->value);
+        pack_require_secret(context, v->value);
 }
 
-/* Those of a shipped system are public. */
+/* The bundle has stars for them, and the system's other files may not. */
 static void
-pack_learn_literals(struct pack *p)
+pack_learn_literals(const struct pack *p)
 {
-    CLEANUP_FREE char *shipped = paths_data("systems");
-    json_auto_t *copy = json_deep_copy(p->named);
+    CLEANUP_FREE char *path = xasprintf("%s/system.yaml", p->directory ?: ".");
+    json_auto_t *described = yaml_load_file(path, &(struct error){0});
 
-    if (p->directory == NULL || !pack_is_below(shipped, p->directory))
-        outbound_mask_description(copy, &p->literals);
+    if (p->directory != NULL && !secrets_is_shipped(p->named))
+        secrets_add_description(described);
 }
 
 static void
@@ -633,7 +599,7 @@ pack_state(struct pack *p, json_t *system)
 static void
 pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
 {
-    keys_visit(p->issue.params, AT_TOP, pack_learn_secrets, p);
+    keys_visit(p->issue.params, AT_TOP, pack_require_secrets, p);
     if (p->err->kind != ERROR_NONE)
         return;
     pack_learn_literals(p);
@@ -647,8 +613,7 @@ pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
     pack_state(p, json_object_get(scenario, "system"));
     pack_bundle(p);
     issue_markdown(&p->issue, markdown);
-    redact_urls(markdown->data, markdown->len);
-    pack_mask_literals(p, markdown->data, markdown->len);
+    redact(markdown->data, markdown->len);
     pack_entry(p, "ISSUE.md", S_IFREG | 0644, buf_text(markdown),
                markdown->len);
 }
@@ -693,7 +658,6 @@ issue_write(const char *bundle, const json_t *manifest, const json_t *replay,
         error_errno(err, ERROR_ENVIRONMENT, archive_errno(p.tar), "%s",
                     archive);
     archive_write_free(p.tar);
-    strings_release(&p.literals);
     if (err->kind == ERROR_NONE && rename(partial, archive) < 0)
         error_errno(err, ERROR_ENVIRONMENT, errno, "%s", archive);
     if (err->kind == ERROR_NONE)

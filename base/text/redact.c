@@ -12,6 +12,7 @@
 
 #include "base/arena.h"
 #include "base/log.h"
+#include "base/secrets/recognize.h"
 #include "base/text/redact.h"
 #include "base/text/utf8.h"
 
@@ -24,6 +25,7 @@
 struct redact_window {
     struct redact_window *next;
     unsigned char len;
+    enum redact_origin origin;
     char bytes[REDACT_WINDOW];
 };
 
@@ -35,7 +37,7 @@ struct redact_kept {
     char text[];
 };
 
-static _Atomic(struct redact_kept *) redact_kept;
+static _Atomic(struct redact_kept *) redact_kept, redact_common;
 
 static size_t
 redact_bucket(const char *bytes)
@@ -48,7 +50,7 @@ redact_bucket(const char *bytes)
 
 /* Returns the longest window at the start of the text, or NULL. */
 static const struct redact_window *
-redact_match(const char *text, size_t len)
+redact_match(const char *text, size_t len, enum redact_origin least)
 {
     const struct redact_window *longest = NULL;
 
@@ -57,20 +59,21 @@ redact_match(const char *text, size_t len)
     for (const struct redact_window *w = redact_buckets[redact_bucket(text)];
          w != NULL; w = w->next)
         if ((longest == NULL || w->len > longest->len) && w->len <= len &&
-            memcmp(w->bytes, text, w->len) == 0)
+            w->origin >= least && memcmp(w->bytes, text, w->len) == 0)
             longest = w;
     return longest;
 }
 
 void
-redact_add_form(const char *secret, size_t len)
+redact_add_form(const char *secret, size_t len, enum redact_origin origin)
 {
     size_t size = MIN(len, REDACT_WINDOW);
 
     for (size_t at = 0; size >= REDACT_SECRET_MIN && at + size <= len; at++) {
         _Atomic(struct redact_window *) *head =
             &redact_buckets[redact_bucket(secret + at)];
-        const struct redact_window *known = redact_match(secret + at, size);
+        const struct redact_window *known =
+            redact_match(secret + at, size, origin);
         struct redact_window *w;
 
         if ((known != NULL && known->len == size) ||
@@ -78,6 +81,7 @@ redact_add_form(const char *secret, size_t len)
             continue;
         w = xcalloc(1, sizeof(*w));
         w->len = (unsigned char)size;
+        w->origin = origin;
         memcpy(w->bytes, secret + at, size);
         while (!atomic_compare_exchange_weak(head, &w->next, w))
             ;
@@ -96,35 +100,46 @@ redact_line_len(const char *text, size_t len)
 }
 
 void
-redact_add(const char *secret, size_t len)
+redact_add(const char *secret, size_t len, enum redact_origin origin)
 {
-    redact_add_form(secret, len);
+    redact_add_form(secret, len, origin);
     for (size_t at = 0, line; at < len; at += line + 1) {
         line = redact_line_len(secret + at, len - at);
-        redact_add_form(secret + at, line);
+        redact_add_form(secret + at, line, origin);
     }
 }
 
 bool
 redact_has_secrets(void)
 {
-    return redact_count > 0;
+    return redact_count > 0 || redact_common != NULL;
+}
+
+static void
+redact_remember(_Atomic(struct redact_kept *) *list, const char *text)
+{
+    struct redact_kept *k;
+
+    for (k = *list; k != NULL; k = k->next)
+        if (strcmp(k->text, text) == 0)
+            return;
+    k = xcalloc(1, sizeof(*k) + strlen(text) + 1);
+    memcpy(k->text, text, strlen(text));
+    while (!atomic_compare_exchange_weak(list, &k->next, k))
+        ;
 }
 
 void
 redact_keep(const char *text)
 {
-    struct redact_kept *k;
+    if (strlen(text) >= REDACT_SECRET_MIN)
+        redact_remember(&redact_kept, text);
+}
 
-    if (strlen(text) < REDACT_SECRET_MIN)
-        return;
-    for (k = redact_kept; k != NULL; k = k->next)
-        if (strcmp(k->text, text) == 0)
-            return;
-    k = xcalloc(1, sizeof(*k) + strlen(text) + 1);
-    memcpy(k->text, text, strlen(text));
-    while (!atomic_compare_exchange_weak(&redact_kept, &k->next, k))
-        ;
+void
+redact_add_common(const char *word)
+{
+    redact_remember(&redact_common, word);
 }
 
 /* Whether the match at 'at' lies within a text that is kept. */
@@ -189,7 +204,7 @@ redact_unescape(const char *text, size_t len, char *ret)
 /* Returns the length of the text that is a window once it is unescaped, or 0.
  */
 static size_t
-redact_match_unescaped(const char *text, size_t len)
+redact_match_unescaped(const char *text, size_t len, enum redact_origin least)
 {
     char bytes[REDACT_WINDOW];
     size_t ends[REDACT_WINDOW] = {0}, count = 0;
@@ -199,21 +214,21 @@ redact_match_unescaped(const char *text, size_t len)
         bytes[count] = text[at];
         at += redact_unescape(text + at, len - at, &bytes[count]) ?: 1;
     }
-    w = redact_match(bytes, count);
+    w = redact_match(bytes, count, least);
     return w == NULL ? 0 : ends[w->len - 1];
 }
 
-bool
-redact_known(char *text, size_t len)
+static bool
+redact_windows(char *text, size_t len, enum redact_origin least)
 {
     size_t until = 0; /* bytes are overwritten late, as windows overlap */
     size_t escape = 0;
     char byte;
 
-    if (!redact_has_secrets())
+    if (redact_count == 0)
         return false;
     for (size_t i = 0; i < len; i++) {
-        const struct redact_window *w = redact_match(text + i, len - i);
+        const struct redact_window *w = redact_match(text + i, len - i, least);
 
         if (w != NULL && !redact_is_kept(text, len, i, w->len))
             until = MAX(until, i + w->len);
@@ -223,7 +238,7 @@ redact_known(char *text, size_t len)
                  redact_unescape(text + escape, len - escape, &byte) == 0;)
                 escape++;
         if (escape < MIN(len, i + REDACT_WINDOW)) {
-            size_t size = redact_match_unescaped(text + i, len - i);
+            size_t size = redact_match_unescaped(text + i, len - i, least);
 
             if (size > escape - i)
                 until = MAX(until, i + size);
@@ -235,11 +250,53 @@ redact_known(char *text, size_t len)
 }
 
 bool
+redact_known(char *text, size_t len)
+{
+    return redact_windows(text, len, REDACT_FOUND);
+}
+
+bool
+redact_declared(char *text, size_t len)
+{
+    return redact_windows(text, len, REDACT_DECLARED);
+}
+
+/* Masks the word where the stars of a credential begin with it. */
+static bool
+redact_word(char *text, size_t len, const char *word, char **masked)
+{
+    const size_t size = strlen(word);
+    bool found = false;
+
+    for (char *p = text;
+         (p = memmem(p, len - (size_t)(p - text), word, size)) != NULL; p++) {
+        size_t at = (size_t)(p - text);
+
+        if ((at > 0 && isalnum((unsigned char)p[-1])) ||
+            (at + size < len && isalnum((unsigned char)p[size])))
+            continue;
+        if (*masked == NULL) {
+            *masked = memcpy(xcalloc(1, len), text, len);
+            secrets_mask_settings(*masked, len);
+        }
+        if ((*masked)[at] == '*' && (at == 0 || (*masked)[at - 1] != '*')) {
+            memset(p, '*', size);
+            found = true;
+        }
+    }
+    return found;
+}
+
+bool
 redact(char *text, size_t len)
 {
-    bool known = redact_known(text, len);
+    CLEANUP_FREE char *masked = NULL;
+    bool found = redact_known(text, len);
 
-    return redact_urls(text, len) || known;
+    for (const struct redact_kept *k = redact_common; k != NULL && len > 0;
+         k = k->next)
+        found |= redact_word(text, len, k->text, &masked);
+    return redact_urls(text, len) || found;
 }
 
 bool
@@ -279,7 +336,7 @@ redact_learn_material(const char *text, size_t len)
                 strchr("+/=", text[at + run]) == NULL)
                 break;
         if (run >= REDACT_WINDOW)
-            redact_add_form(text + at, run);
+            redact_add_form(text + at, run, REDACT_DECLARED);
         found = found || run >= REDACT_WINDOW;
     }
     return found;

@@ -18,10 +18,17 @@
 #define REDACT_WINDOW 16
 #define REDACT_NAME_CHARS "abcdefghijklmnopqrstuvwxyz_-"
 
-/* Also adds each line of the secret. */
-void redact_add(const char *secret, size_t len);
+enum redact_origin : unsigned char {
+    REDACT_FOUND,    /* a part of a secret, or plain text in the user's files */
+    REDACT_DECLARED, /* by the user, or issued by a server; or a private key */
+};
+
+/* These three are for base/secrets/list.h. The first also adds each line. */
+void redact_add(const char *secret, size_t len, enum redact_origin origin);
 /* Adds only the whole text, such as an encoding of a secret. */
-void redact_add_form(const char *secret, size_t len);
+void redact_add_form(const char *secret, size_t len, enum redact_origin origin);
+/* Adds a word that redact() masks only as the value of a credential. */
+void redact_add_common(const char *word);
 bool redact_has_secrets(void);
 
 /* Keeps this name or path whole wherever it occurs, even if a secret is a part
@@ -29,8 +36,9 @@ bool redact_has_secrets(void);
 void redact_keep(const char *text);
 
 /* Each overwrites bytes with '*', and returns whether it did: those of known
- * secrets, those of the credentials in URLs, or both. */
+ * secrets, of declared ones only, of the credentials in URLs, or all. */
 bool redact_known(char *text, size_t len);
+bool redact_declared(char *text, size_t len);
 bool redact_urls(char *text, size_t len);
 bool redact(char *text, size_t len);
 

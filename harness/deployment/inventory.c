@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "artifacts/issue/issue.h"
-#include "artifacts/secrets.h"
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/secrets/recognize.h"
 #include "harness/deployment/inputs.h"
 #include "harness/deployment/inventory.h"
 #include "systems/program/containers.h"

@@ -17,6 +17,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/program/remembers.h"
+#include "base/secrets/description.h"
 #include "base/yaml.h"
 #include "harness/deployment/inventory.h"
 #include "harness/deployment/monitor.h"
@@ -343,12 +344,13 @@ trial_add_inputs(struct trial *t, struct bundle *bundle, struct error *err)
             ? xstrdup(s->text)
             : trial_scenario_text(&t->spec);
     json_auto_t *build = scenario_build_params(s);
+    json_auto_t *masked = secrets_mask_description(s->system_params);
 
     inventory_hash(build, bundle_dir(bundle));
     if (bundle_add_json(bundle, "plan.json", plan, err) < 0 ||
         bundle_add(bundle, "scenario.yaml", text, strlen(text), err) < 0)
         return -1;
-    return bundle_add_json(bundle, "system.json", s->system_params, err);
+    return bundle_add_json(bundle, "system.json", masked, err);
 }
 
 int

@@ -2,12 +2,13 @@
 #include "config.h"
 
 #include <ctype.h>
-#include <openssl/evp.h>
 #include <string.h>
 
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/keys/keys.h"
+#include "base/secrets/description.h"
+#include "base/secrets/list.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "systems/compose/compose.h"
@@ -142,64 +143,6 @@ environment_check(const json_t *params, struct error *err)
 
 /* ---- secrets ---- */
 
-/* Python's repr() and C's quoting escape a backslash, perhaps a quote, and
- * perhaps each byte beyond ASCII. */
-static void
-environment_hide_escaped(const char *secret, const char *escaped, bool bytes)
-{
-    CLEANUP(buf_release) struct buf text = {.max = 4 * strlen(secret) + 1};
-
-    for (const char *at = secret; *at != '\0'; at++) {
-        if (bytes && (unsigned char)*at >= 0x80)
-            buf_printf(&text, "\\x%02x", (unsigned char)*at);
-        else
-            buf_printf(&text, strchr(escaped, *at) ? "\\%c" : "%c", *at);
-    }
-    redact_add_form(buf_text(&text), text.len);
-}
-
-/* Clients and structured logs print a secret as JSON, also within JSON. Only
- * some libraries escape what is not ASCII, in either case. */
-static void
-environment_hide_quoted(const json_t *secret, size_t flags, bool lower,
-                        bool again)
-{
-    CLEANUP_FREE char *quoted = json_dumps(secret, JSON_ENCODE_ANY | flags);
-    json_auto_t *inner = NULL;
-
-    if (quoted == NULL)
-        return;
-    for (char *at = quoted; lower && (at = strchr(at, '\\')) != NULL; at += 2)
-        for (int i = 2; at[1] == 'u' && i < 6; i++)
-            at[i] = (char)tolower((unsigned char)at[i]);
-    inner = json_stringn(quoted + 1, strlen(quoted) - 2);
-    redact_add_form(json_string_value(inner), json_string_length(inner));
-    if (!again)
-        return;
-    environment_hide_quoted(inner, 0, false, false);
-    environment_hide_escaped(json_string_value(inner), "\\", false);
-    environment_hide_escaped(json_string_value(inner), "\\'", true);
-}
-
-void
-environment_hide_one(const json_t *secret)
-{
-    size_t len = json_string_length(secret);
-    CLEANUP_FREE char *encoded = xcalloc(2, len + 4);
-
-    redact_add(json_string_value(secret), len);
-    EVP_EncodeBlock((unsigned char *)encoded,
-                    (const unsigned char *)json_string_value(secret), (int)len);
-    if (len >= REDACT_SECRET_MIN)
-        redact_add_form(encoded, strcspn(encoded, "="));
-    environment_hide_quoted(secret, 0, false, true);
-    environment_hide_quoted(secret, JSON_ENSURE_ASCII, false, true);
-    environment_hide_quoted(secret, JSON_ENSURE_ASCII, true, true);
-    for (int form = 0; form < 4; form++)
-        environment_hide_escaped(json_string_value(secret),
-                                 form & 1 ? "\\'" : "\\", form & 2);
-}
-
 static void
 environment_hide_all(json_t *secrets)
 {
@@ -207,7 +150,7 @@ environment_hide_all(json_t *secrets)
     json_t *secret;
 
     json_object_foreach (secrets, name, secret)
-        environment_hide_one(secret);
+        secrets_add_declared(json_string_value(secret) ?: "");
 }
 
 /* Returns {NAME: SECRET} of those that are set. */
@@ -272,28 +215,21 @@ environment_all_secrets(const json_t *params)
     return secrets;
 }
 
-/* The client of "http" sends it, and servers log their requests. */
+static const char *
+environment_option(const json_t *protocol, const char *name)
+{
+    return environment_secret(json_object_get(protocol, name))
+               ?: json_get_text(protocol, name);
+}
+
+/* The client of "http" sends it, and servers log their requests. An API key may
+ * be the user name, without a password. */
 static void
 environment_hide_login(const json_t *protocol)
 {
-    const char *password =
-        environment_secret(json_object_get(protocol, "password"));
-    const json_t *user = json_object_get(protocol, "user");
-    const char *name = json_is_string(user) ? json_string_value(user)
-                                            : environment_secret(user);
-    CLEANUP_FREE char *login = NULL, *encoded = NULL;
-
-    /* An API key may be the user name, without a password. */
-    if (password == NULL && environment_secret(user) != NULL)
-        password = json_get_text(protocol, "password");
-    if (password == NULL || name == NULL ||
-        !json_get_is(protocol, "name", "http"))
-        return;
-    login = xasprintf("%s:%s", name, password);
-    encoded = xcalloc(2, strlen(login) + 4);
-    EVP_EncodeBlock((unsigned char *)encoded, (unsigned char *)login,
-                    (int)strlen(login));
-    redact_add(encoded, strlen(encoded));
+    if (json_get_is(protocol, "name", "http"))
+        secrets_add_login(environment_option(protocol, "user"),
+                          environment_option(protocol, "password"));
 }
 
 void
@@ -310,6 +246,8 @@ environment_hide(const json_t *params)
         json_object_foreach (json_object_get(params, named[i]), name, unused)
             redact_keep(name);
     environment_hide_all(secrets);
+    secrets_add_description(params);
+    secrets_add_files(params);
     environment_hide_login(json_object_get(params, PROTOCOL_KEY));
 }
 

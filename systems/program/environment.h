@@ -10,7 +10,7 @@
 #ifndef ORDEAL_SYSTEMS_PROGRAM_ENVIRONMENT_H
 #define ORDEAL_SYSTEMS_PROGRAM_ENVIRONMENT_H
 
-#include "base/keys/secrets.h"
+#include "base/secrets/references.h"
 #include "systems/system.h"
 #include "systems/words.h"
 
@@ -24,9 +24,7 @@ int environment_check(const json_t *params, struct error *err);
 int environment_check_secret(const json_t *params, const json_t *value,
                              struct error *err);
 
-/* Masks a string, and its usual encodings. */
-void environment_hide_one(const json_t *secret);
-/* Makes the secrets known to base/text/redact.h. */
+/* Fills the list of secrets (base/secrets/list.h) with those of a system. */
 void environment_hide(const json_t *params);
 /* The same in another process, for the secrets that the cluster has got. */
 void environment_hide_saved(const struct cluster *c);

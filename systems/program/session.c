@@ -8,7 +8,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/program/exchange.h"
-#include "systems/program/environment.h"
+#include "base/secrets/list.h"
 #include "systems/program/protocol.h"
 #include "systems/program/session.h"
 
@@ -31,7 +31,7 @@ session_hide_each(const json_t *secrets)
 
     json_array_foreach (secrets, i, secret)
         if (json_is_string(secret))
-            environment_hide_one(secret);
+            secrets_add_issued(json_string_value(secret));
 }
 
 /* The file holds JSON lists, end to end. */

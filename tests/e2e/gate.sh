@@ -71,7 +71,7 @@ for f in m["files"]:
     assert h == f["sha256"], f["path"]
 assert any(f["path"] == "history.ordeal" for f in m["files"])
 END
-no_secret() { ! grep -rlE 'PRIVATE KEY' "$work/runs/"; }
+no_secret() { not_found -rlE 'PRIVATE KEY' "$work/runs/"; }
 check 'no private key is in any bundle' no_secret
 
 # These do not depend on the provider, and run-plan.sh replays a plan on machines.

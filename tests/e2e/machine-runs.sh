@@ -40,7 +40,7 @@ sampled() {
 }
 check 'memory, descriptors and disk are still sampled after it' sampled
 check_status 'a bundle judges the same again' 0 "$ordeal" check "$bundle"
-no_secret() { ! grep -rlE 'PRIVATE KEY' "$work/runs/"; }
+no_secret() { not_found -rlE 'PRIVATE KEY' "$work/runs/"; }
 check 'no private key is in any bundle' no_secret
 
 "$ordeal" doctor >"$work/doctor" 2>&1 &

@@ -219,7 +219,7 @@ project node "  db:" "    $box" '    ports: [7000]' '    hostname: db.example' \
 echo key >cluster.key && chmod 400 cluster.key
 echo 'DB_PASSWORD=correct-horse-7' >.env
 check 'a container has modes, inline configs, eth0, its host name and its secret' runs "$reach"
-check '... which no record has' sh -c '! grep -r correct-horse-7 "$ORDEAL_OUTPUT" "$ORDEAL_CACHE_DIR/imports"'
+check '... which no record has' not_found -r correct-horse-7 "$ORDEAL_OUTPUT" "$ORDEAL_CACHE_DIR/imports"
 rm -r "$ORDEAL_CACHE_DIR/imports"
 check 'without the cache, repro.sh says how to import again' \
     sh -c 'ORDEAL=$0 "$ORDEAL_OUTPUT/latest/repro.sh" 2>&1 | grep "ordeal plan COMPOSE-FILE"' "$ordeal"

@@ -52,5 +52,5 @@ check 'so does a move' after address-change 'preStop,term,init,start prepared'
 check '... to a new address' prints 0 n1 'in-image env | grep -c "^IP=10.77.0.11$"'
 check 'a power cut makes one without warning' after power-cut 'init,start prepared'
 check_status 'it goes down' 0 "$ordeal" down
-check 'only secrets.env has the password' sh -c '! grep -rl --exclude secrets.env horse runs cache/imports'
+check 'only secrets.env has the password' not_found -rl --exclude secrets.env horse runs cache/imports
 done_testing

@@ -17,7 +17,7 @@ imports() {
     [ ! -e system.yaml ] || tr -d ' \n"'\' <system.yaml >>said
     for pattern; do
         case $pattern in
-        !*) ! grep -qE -e "${pattern#!}" said ;;
+        !*) not_found -qE -e "${pattern#!}" said ;;
         *) grep -qE -e "$pattern" said ;;
         esac || ! cat said || ! echo "wrong: $pattern" || return
     done

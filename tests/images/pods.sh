@@ -39,7 +39,7 @@ nats)
     check_status 'NATS from standard input survives restarts' 0 \
         "$ordeal" run --system - --workload log --nemesis address --time 20s --rate 20 --quiet <nats.yaml
     sed 's/^/# /' ../out
-    check 'no record has the password' sh -c '! grep -r --exclude secrets.env battery-staple ../runs ../cache/imports'
+    check 'no record has the password' not_found -r --exclude secrets.env battery-staple ../runs ../cache/imports
     ;;
 redis)
     need package:redis-tools
@@ -66,8 +66,9 @@ print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
     check 'that asks for their Secret' grep '^kubectl .* create secret' err
     find registry -name data -size +1k -exec sh -c 'tar -tzf "$1" 2>/dev/null' sh {} \; >pushed
     check 'its image has their settings' grep 'ordeal-files/.*/nats.conf' pushed
-    check 'but not the password' sh -c '! grep secrets.env pushed && ! grep battery-staple nightly.yaml &&
-        ! find registry -name data -exec zgrep -al battery-staple {} + | grep .'
+    check 'but not the file of secrets' not_found secrets.env pushed
+    check 'its layers are unpacked' sh -c 'find registry -name data -exec gzip -dcf {} + >layers'
+    check 'and lack the password' not_found -al battery-staple nightly.yaml layers
     kill $!
     ;;
 machines)

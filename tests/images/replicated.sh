@@ -73,5 +73,5 @@ sed 's/^/# /' err out
 check 'the import says who plays which part' grep -z \
     'system  *primary, replica (postgres.*faults  *primary, replica.left out  *dashboard.promise  *strictly' err
 check 'the power was cut' json_is runs/latest/analysis.json 'len(j["evidence"]["faults"]) > 0'
-check 'no record has the password' sh -c "! grep -r correct-horse-7 runs cache/imports"
+check 'no record has the password' not_found -r correct-horse-7 runs cache/imports
 done_testing

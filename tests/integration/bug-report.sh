@@ -9,7 +9,7 @@ set -u
 work=${work:?} ordeal=${ordeal:?}
 
 need_local_nodes
-lacks() { ! grep -rq "$@"; }
+lacks() { not_found -rl "$@"; }
 
 mkdir "$work/mine" "$work/theirs" && cd "$work/mine" || exit 99
 "$ordeal" system new kv >/dev/null

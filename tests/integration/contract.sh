@@ -267,10 +267,10 @@ check 'and has the error' says failing_mix/run 'no such table'
 
 check "an action's error is in the history" says secret_action/history 'db://u:\*\{13\}@h'
 check 'two secrets stay two values, and the generator gets them back' exits secret_values/run 0
-check 'no bundle has a secret' sh -c '! grep -rl Zq7hunter secret_*/runs secret_*/*.out secret_*/*.err'
+check 'no bundle has a secret' not_found -rl Zq7hunter secret_*/runs secret_*/*.out secret_*/*.err
 check 'a password may be the name of the system and of a path' exits secret_word/gate 0
 check 'a secret hides no crash report' exits secret_forms/run 1
-check 'no escaped form of it is left' sh -c '! grep -rlE "TAIL[AB]|AssertionError" secret_forms/runs'
+check 'no escaped form of it is left' not_found -rlE "TAIL[AB]|AssertionError" secret_forms/runs
 check "and the bundle's JSON stays whole" json_is secret_forms/runs/latest/analysis.json \
     'j["evidence"]["attempts"]["by_function"]'
 check 'nothing is left' nothing_left

@@ -60,12 +60,14 @@ sed -i 's/^import socket/import os\n&/; s/^    timeout = /    if question["id"] 
         return {"outcome": "fail", "error": "\\x1b[2J\\x9b1m" + os.environ["TOKEN"]}\
 &/' kv/client.py
 { grep -hv -e ----- kv/k.pem made.pem | cut -c 1-20; echo 0123456789abcdef; } >secrets
-no_secret() { ! grep -rlFf secrets "$@"; }
+no_secret() { not_found -rlFf secrets "$@"; }
 no_escape() { "$@" >out 2>&1; cat out; [ -s out ] && ! LC_ALL=C grep -qP '[\x1b\x07\x9b]' out; }
 
 check "a daemon starts from the user's /data/opt/start.sh" "$ordeal" up kv
 "$ordeal" load >/dev/null
-check 'no argument of a process has the secret' sh -c '! grep -lsFf secrets /proc/[0-9]*/cmdline'
+cat /proc/[0-9]*/cmdline >arguments 2>/dev/null # a process may end meanwhile
+check 'the arguments of processes are read' grep -aq /data/opt/ arguments
+check 'and none has the secret' no_secret arguments
 check "a node's log reaches the terminal without escapes" no_escape env -u CI_TOKEN "$ordeal" logs n1
 check 'and without the secret' grep -qx 'token \**' out
 "$ordeal" exec n2 sh -c 'head -c 70000000 /dev/zero >/data/log/long.bin; echo end >>/data/log/long.bin'

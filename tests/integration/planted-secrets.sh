@@ -50,9 +50,15 @@ commit() {
     git init -q . && git remote add origin https://bot:PLANTED-remote@git.example/shop.git &&
         git add config database.yml infra
 }
-# is_clean PATH...: no file has a secret, also if it is compressed.
+# lacks PATTERN PATH...: no file has it, also if it is compressed.
+lacks() {
+    pattern=$1
+    shift
+    find -H "$@" -type f -exec gzip -dcf {} + >"$work/unpacked" &&
+        LC_ALL=C not_found -aoP "(?:$pattern).{0,40}" "$work/unpacked"
+}
 is_clean() {
-    ls "$@" >/dev/null && ! find -H "$@" -type f -exec zgrep -alP "PLANTED[-k]|P\0L\0A\0N\0T" {} + | grep .
+    lacks 'PLANTED[-k]|P\0L\0A\0N\0T' "$@"
 }
 
 # ---- images ----
@@ -146,6 +152,54 @@ END
 }
 [ "${1-}" != image ] || images
 
+# ---- a service that logs its settings, headers and parsed URLs ----
+
+"$ordeal" system new talker >/dev/null
+cd talker || exit 99
+cat >settings.py <<'END'
+import base64, html, json, os, urllib.parse
+env = dict(line.strip().split("=", 1) for line in open(os.path.dirname(__file__) + "/.env"))
+url = urllib.parse.urlsplit(os.environ["DATABASE_URL"])
+password = urllib.parse.unquote(url.password)
+print("settings:", env)
+print("connecting with", {"host": url.hostname, "user": url.username, "password": password})
+print("parts:", os.environ["DSN"].split()[2][9:], *json.loads(os.environ["ACCOUNT"]).values())
+print("mail:", *json.load(open(os.path.dirname(__file__) + "/config/mail.json"))["smtp"].values())
+for secret in password, env["STRIPE"], os.environ["API_TOKEN"], os.environ["DB_PASSWORD"]:
+    print("forms:", urllib.parse.quote_plus(secret), html.escape(secret), json.dumps(secret))
+    for user in "a", "ab", "abc":
+        for encode in base64.b64encode, base64.urlsafe_b64encode:
+            print("send: Authorization: Basic", encode(f"{user}:{secret}".encode()).decode())
+print("postgres is ready on port 8080", flush=True)
+END
+plant
+printf '%s\n' PAYMENT_SECRET_KEY=PLANTED-payment PORT=8080 DEBUG=true NODE_ENV=production \
+    POSTGRES_PASSWORD=postgres API=https://api.example.org/v1 >>.env
+sed -i '/^ADDRESS, /a import settings' server.py
+sed -i '/^files:/,+1d; /^start:/,$d' system.yaml
+cat >>system.yaml <<'END'
+nodes: 1
+binary: .
+start: exec python3 -B /data/opt/binary/server.py {address} {client_port} {data}/log {address}
+env: {DATABASE_URL: {secret: DATABASE_URL}, DSN: {secret: DSN}, ACCOUNT: {secret: ACCOUNT},
+      API_TOKEN: {secret: API_TOKEN}, DB_PASSWORD: 'PLANTED-a<b>?"~', ADMIN_PASSWORD: hunter2}
+END
+cd .. || exit 99
+export DATABASE_URL='postgres://app:PLANTED-%3F%3E@n1/app' DSN='host=n1 user=app password=PLANTED-k port=1' \
+    ACCOUNT='{"type": "service", "id": "PLANTED-17"}'
+
+check_status 'a service that logs its secrets passes' 0 \
+    "$ordeal" run ./talker --workload register --nemesis none --time 1s
+check 'no secret, part of one or literal is in its results' is_clean runs out err
+check 'nor in base64, at any alignment' lacks 'UExBTlRFRC|BMQU5URUQt|QTEFOVEVEL' runs
+check 'nor a short password' lacks hunter2 runs
+check 'a plain word is masked as a password' grep "'POSTGRES_PASSWORD': '\*\*" runs/latest/nodes.log
+check 'and nowhere else' grep 'postgres is ready on port 8080' runs/latest/nodes.log
+check 'ordinary settings stay' grep "'8080', 'DEBUG': 'true', 'NODE_ENV': 'production'.*example.org/v1" \
+    runs/latest/nodes.log
+check_status 'its repro.sh works' 0 runs/latest/repro.sh
+rm -r runs
+
 # ---- a bundle with a saved state, and its bug report ----
 
 "$ordeal" system new kv >/dev/null
@@ -173,11 +227,11 @@ binary: .
 files: {/data/opt/database.yml: database.yml, /data/opt/app: config, /data/opt/kv.conf: kv.conf,
         /data/opt/pw: secrets/pw, /data/opt/vault: vault}
 uses: [../share]
-install: cp /data/opt/database.yml {data}/live.yml; true --password LITERAL-option
+install: cp /data/opt/database.yml {data}/live.yml; true --password PLANTED-option
 start: test -s /data/opt/database.yml && exec python3 /data/opt/binary/server.py {address} {client_port} {data}/log {address}
 tolerates: [crash, power]
 env: {TOKEN: {secret: API_TOKEN}, BROKER: 'amqp://app:PLANTED-described@mq', DSN: 'app:PLANTED-go@tcp(db)/app',
-      SESSION_SECRET: LITERAL-variable}
+      SESSION_SECRET: PLANTED-variable}
 END
 echo 'workers = 4711' >kv.conf
 cat >../cut.yaml <<'END'
@@ -204,7 +258,7 @@ check 'configuration is there as a hash' grep "$(sha256sum <kv/kv.conf | cut -c1
 check_status 'its repro.sh works' 1 runs/latest/repro.sh --record-disks
 check 'its state is saved' "$ordeal" crash-states runs/latest --save
 check 'without a secret' is_clean runs/latest/state
-check 'or configuration' sh -c '! zgrep -a "workers = 4711" runs/latest/state/data.tar.gz'
+check 'or configuration' lacks 'workers = 4711' runs/latest/state/data.tar.gz
 check_status 'and still shows the loss' 1 sh runs/latest/state/restart.sh
 
 bundle=$(realpath runs/latest)
@@ -214,8 +268,6 @@ report() {
     check "a bug report $1" "$ordeal" report "$bundle" --issue --output "$1"
     tar xf "$1.tar.gz"
     check 'has no secret' is_clean "$1.md" "$1.tar.gz" "$1"
-    check_status 'nor one of the description' 1 sh -c 'find "$@" -type f -exec zgrep -al LITERAL- {} + | grep .' \
-        - "$1.md" "$1"
     check 'and the programs, with their dependencies' env -C "$1/system" ls -L server.py kv.conf users-schema.sql \
         node_modules/.bin/tool .venv/bin/python target/release/app libs/libplugin.so.1 dist/main.js
 }

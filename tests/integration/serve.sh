@@ -51,10 +51,10 @@ get() {
     got=$(curl -sS -m 30 --path-as-is -o "$work/body" -D "$work/head" \
         -w '%{http_code}' "$@" "$url$get_path")
     [ "$got" = "$get_status" ] || { echo "$get_path: $got, expected $get_status"; return 1; }
-    ! grep -q 'not for you' "$work/body" || { echo "$get_path: got out"; return 1; }
+    not_found -q 'not for you' "$work/body" || { echo "$get_path: got out"; return 1; }
 }
 has() { grep -qF -- "$1" "$work/body" || { echo "no '$1'"; return 1; }; }
-has_not() { ! grep -qF -- "$1" "$work/body" || { echo "there is '$1'"; return 1; }; }
+has_not() { not_found -qF -- "$1" "$work/body" || { echo "there is '$1'"; return 1; }; }
 header() { grep -qiF -- "$1" "$work/head" || { cat "$work/head"; return 1; }; }
 
 start
@@ -133,7 +133,8 @@ sed 's,"summary.md","../../../secret",; s,"repro.sh","link.txt",' \
 check 'a manifest that names what is outside opens nothing' get 404 "/runs/$real/../../../secret"
 check 'nor does one that names a link' get 404 "/runs/$real/link.txt"
 check 'and the archive' get 200 "/download/$real.tar.gz"
-check 'has neither' sh -c '! tar -tzf "$1" | grep -E "secret|link.txt"' sh "$work/body"
+tar -tzf "$work/body" >"$work/names" || rm "$work/names"
+check 'has neither' not_found -E 'secret|link.txt' "$work/names"
 
 check 'writing is refused' get 405 / -X POST -d x=y
 check 'deleting, too' get 405 "/runs/$real/" -X DELETE

@@ -92,6 +92,13 @@ status_is() {
     return 1
 }
 
+# not_found ARGUMENT...: grep has read all that it was given, and found nothing.  '! grep'
+# would also pass if a file is missing.
+not_found() {
+    grep "$@"
+    [ $? = 1 ]
+}
+
 # spawn COMMAND...: starts a nested case in the background, once fewer than $ORDEAL_CASES
 # of them run.  tests/run derives that number from the test's cores.
 spawn() {

@@ -51,7 +51,7 @@ judged forgets long_fork 4
 judged forgets monotonic 1
 judged forgets log 1
 check 'a bug report needs no secret in the environment' "$ordeal" report runs/latest --issue
-check 'no record has the login' sh -c "! grep -r '$(printf app:correct-horse-7 | base64)' runs"
+check 'no record has the login' not_found -r "$(printf app:correct-horse-7 | base64)" runs
 
 need fuse package:nats-server package:postgresql package:python3-psycopg2
 # To create the stream again would bring its messages back.

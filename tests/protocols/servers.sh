@@ -44,7 +44,7 @@ server() {
             --rate 40
         check "$name: the canary of $workload is detected" detected "./$name.yaml" "$workload"
     done
-    check "$name: no bundle has the password" sh -c "! grep -rlF '$TEST_PASSWORD' runs"
+    check "$name: no bundle has the password" not_found -rlF "$TEST_PASSWORD" runs
     mv runs "runs-$name"
 }
 

@@ -70,7 +70,7 @@ check 'and its guest has the secret' says 0 "^$KV_SECRET" \
     "$ordeal" replay --exec "cd '$PWD/kv' && cat token.txt && stat -c %a account.json"
 check 'and the modes of files' grep -x 600 "$work/said"
 check 'but neither cache nor bundle' \
-    sh -c "! grep -rlaF -e $KV_SECRET -e $key '$work/cache/replay' '$work/runs'"
+    not_found -rlaF -e "$KV_SECRET" -e "$key" "$work/cache/replay" "$work/runs"
 check 'a replay asks for it' says 3 'set the secret .KV_SECRET' env -u KV_SECRET "$ordeal" replay
 sed -i '$d' kv/system.yaml
 

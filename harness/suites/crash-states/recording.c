@@ -9,7 +9,7 @@
 #include "analyzer/workloads.h"
 #include "base/json-get.h"
 #include "base/params.h"
-#include "base/text/redact.h"
+#include "base/secrets/description.h"
 #include "harness/deployment/keeper.h"
 #include "harness/devices/datafs/disk-log.h"
 #include "harness/nodes/provider/runtime-dir.h"
@@ -36,23 +36,6 @@ recording_load(const struct recording *r, const char *name, struct error *err)
     if (json == NULL)
         error_set(err, ERROR_CONFIG, "%s: %s", path, why.text);
     return json;
-}
-
-/* A bundle masks the credentials in URLs. The description still has them. */
-static void
-recording_unmask(json_t *stored, const json_t *described)
-{
-    CLEANUP_FREE char *masked = xstrdup(json_string_value(described) ?: "");
-    const char *key;
-    json_t *inner;
-    size_t i;
-
-    if (redact_urls(masked, strlen(masked)) && json_string_is(stored, masked))
-        json_string_set(stored, json_string_value(described));
-    json_object_foreach (stored, key, inner)
-        recording_unmask(inner, json_object_get(described, key));
-    json_array_foreach (stored, i, inner)
-        recording_unmask(inner, json_array_get(described, i));
 }
 
 /* The system as it was installed, and under which name its data know it. */
@@ -85,7 +68,7 @@ recording_find_system(struct recording *r, const char *disk_model,
                          r->bundle);
     /* Of several workloads, only the leading one is read after a crash. */
     more_workloads_select(r->scenario, workload);
-    recording_unmask(params, r->scenario->system_params);
+    secrets_unmask(params, r->scenario->system_params);
     r->system = system_new(system, params, err);
     if (r->system == NULL)
         return -1;

@@ -11,7 +11,8 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "base/text/redact.h"
+#include "base/secrets/description.h"
+#include "base/text/json-redact.h"
 #include "base/yaml.h"
 #include "harness/deployment/inputs.h"
 #include "harness/deployment/inventory.h"
@@ -66,14 +67,15 @@ static struct build
 build_from_inputs(const char *definition, struct input_hashes hashes,
                   struct arena *a)
 {
-    char *masked = arena_strdup(a, definition);
+    json_auto_t *given = json_loads(definition, 0, NULL);
+    json_t *masked = secrets_mask_description(given);
     struct build b = {0};
     CLEANUP_FREE char *lines = xstrdup(hashes.named);
     json_auto_t *files = json_array();
     struct digest all;
 
-    redact_urls(masked, strlen(masked)); /* as a bundle has it */
-    b.parts[BUILD_DEFINITION] = build_digest(json_loads(masked, 0, NULL), a);
+    json_redact(masked); /* as a bundle has it */
+    b.parts[BUILD_DEFINITION] = build_digest(masked, a);
     for (char *rest = lines, *line;
          (line = strtok_r(rest, "\n", &rest)) != NULL;)
         if (!build_may_be_report(line, definition))

@@ -13,9 +13,9 @@
 #include <sys/mman.h>
 #include <sys/param.h>
 
-#include "artifacts/secrets.h"
 #include "base/file.h"
 #include "base/paths.h"
+#include "base/secrets/recognize.h"
 #include "base/text/redact.h"
 #include "harness/suites/saved-state/saved-internal.h"
 #include "systems/program/program.h"
@@ -93,7 +93,7 @@ data_put_file(struct data_pack *p, struct archive_entry *entry,
         return error_errno(p->err, ERROR_ENVIRONMENT, errno, "%s", name);
     if (strstr(name, PROGRAM_SCRIPTS "/") != NULL &&
         secrets_is_text(data, size)) {
-        redact_urls(data, size);
+        redact(data, size);
         secrets_mask_settings(data, size);
     }
     if (data_find_extents(entry, data, size))

@@ -10,11 +10,11 @@
 #include <sys/stat.h>
 
 #include "artifacts/outbound.h"
-#include "artifacts/secrets.h"
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/process.h"
+#include "base/secrets/recognize.h"
 #include "harness/suites/saved-state/saved-internal.h"
 #include "systems/oci/oci.h"
 #include "systems/program/program.h"

@@ -30,7 +30,7 @@ saved_write(struct saved *s, const char *name, struct buf *text, mode_t mode,
         return error_set(err, ERROR_CONFIG, "%s exceeds %u MiB", name,
                          SAVED_TEXT_BYTES_MAX >> 20);
     if (strcmp(name, STATE_SCENARIO) == 0) /* it repeats the run */
-        redact_known(text->data, text->len);
+        redact_declared(text->data, text->len);
     else
         redact(text->data, text->len);
     return file_write_atomic(arena_printf(&s->arena, "%s/%s", s->dir, name),

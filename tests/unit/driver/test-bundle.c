@@ -10,11 +10,11 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/run/run-doc.h"
-#include "artifacts/secrets.h"
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "base/secrets/recognize.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 #include "base/text/terminal.h"
@@ -799,7 +799,7 @@ test_parts_of_secrets_are_redacted(void)
     static const char secret[] = "one line\nzyxwvutsrqponmlkjihg";
     char text[] = "a one line; one lin; xwvutsrqponmlkjih!";
 
-    redact_add(secret, strlen(secret));
+    redact_add(secret, strlen(secret), REDACT_DECLARED);
     CHECK(redact(text, strlen(text)));
     CHECK_STR(text, "a ********; one lin; *****************!");
     CHECK(!redact(text, strlen(text)));
@@ -819,7 +819,7 @@ test_escaped_secrets_are_redacted(void)
     };
     char other[] = "p&amp;w&lt;&#39;/+=&quot;e %2 &#x; \\u00";
 
-    redact_add(secret, strlen(secret));
+    redact_add(secret, strlen(secret), REDACT_DECLARED);
     for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
         CLEANUP_FREE char *text = xasprintf("%%20%s&amp;", forms[i]);
 

@@ -815,7 +815,7 @@ test_secrets_are_redacted(void)
                                           "12345678", "abcdefghijklmnoé!"};
 
     for (size_t i = 0; i < ARRAY_LEN(secrets); i++)
-        redact_add(secrets[i], strlen(secrets[i]));
+        redact_add(secrets[i], strlen(secrets[i]), REDACT_DECLARED);
     check_stored(EVENT_OK, "{\"a\":[\"hunter2-A\",\"xhunter2-Bhunter2-A\"]}",
                  "{\"a\":[\"*1*******\",\"x*2****************\"]}");
     check_stored(EVENT_OK, "{\"hunter2-A\":{\"hunter2-B\":12345678}}",
@@ -864,7 +864,7 @@ test_masks_keep_equality(void)
         struct event e = {.kind = EVENT_OK, .function = "read"};
 
         if (rng_chance(&rng, 0.3)) {
-            redact_add(values[i], strlen(values[i]));
+            redact_add(values[i], strlen(values[i]), REDACT_DECLARED);
             secret[i] = true;
         }
         exposed[i] |= !secret[i];

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "artifacts/secrets.h"
+#include "base/secrets/recognize.h"
 
 #define SECRETS_BEGIN "-----BEGIN "
 #define SECRETS_KEY "PRIVATE KEY-----"
@@ -32,11 +32,12 @@
     "?(s)?(.@(txt|json|yml|yaml|toml|ini)))"
 #define SECRETS_SETTING                                                        \
     "@(*@(password|passwd|passphrase|secret|requirepass|masterauth)|"          \
-    "?(*[-_.])@(pass|pwd|token)|*@(api|access|auth)?([-_])@(key|token)|"       \
+    "?(*[-_.])@(pass|pwd|pw|token)|*erlang?([-_])cookie|*@(api|access|auth)?(" \
+    "[-_])@(key|token)|"                                                       \
     "*secret?([-_])key*|?(*[-_.])authorization)"
 /* Short values of these are names. */
 #define SECRETS_LONG_SETTING                                                   \
-    "@(*key|*token|?(*[-_.])@(auth|salt)|*credential?(s))"
+    "@(*key|*token|?(*[-_.])@(auth|salt|cookie)|*credential?(s))"
 /* A switch, a number, a version, a path, or a reference to the real value. */
 #define SECRETS_NO_VALUE                                                       \
     "@(|true|false|yes|no|on|off|null|nil|none|[0-9]?([0-9])?([0-9])|"         \
@@ -87,7 +88,7 @@ secrets_armour_end(const char *p, const char *end)
 
 /* Whether there is armour; with 'material', armour with a key behind it. */
 static bool
-secrets_find(const void *data, size_t len, bool material)
+secrets_find_armour(const void *data, size_t len, bool material)
 {
     const char *p = data, *end = p + len, *body;
 
@@ -109,14 +110,14 @@ secrets_find(const void *data, size_t len, bool material)
 bool
 secrets_marker(const void *data, size_t len)
 {
-    return secrets_find(data, len, false) ||
+    return secrets_find_armour(data, len, false) ||
            memmem(data, len, SECRETS_OPENSSH, strlen(SECRETS_OPENSSH)) != NULL;
 }
 
 bool
 secrets_key(const void *data, size_t len)
 {
-    return secrets_find(data, len, true);
+    return secrets_find_armour(data, len, true);
 }
 
 /* ---- users' files ---- */
@@ -276,8 +277,9 @@ secrets_skip_to_value(char *p, const char *end)
 static bool
 secrets_may_be_setting(const char *name, size_t len)
 {
-    static const char *const stems[] = {"pass", "pwd",  "secret", "token",
-                                        "key",  "auth", "salt",   "credential"};
+    static const char *const stems[] = {"pass",  "pw",     "secret",
+                                        "token", "cookie", "key",
+                                        "auth",  "salt",   "credential"};
     char word[SECRETS_WORD_MAX + 1] = "";
 
     memcpy(word, name, MIN(len, SECRETS_WORD_MAX));
@@ -287,15 +289,94 @@ secrets_may_be_setting(const char *name, size_t len)
     return false;
 }
 
+/* One in 64 random keys begins as a path does. */
+static bool
+secrets_is_no_value(const char *value, size_t len)
+{
+    char word[SECRETS_WORD_MAX + 1] = "";
+
+    memcpy(word, value, MIN(len, SECRETS_WORD_MAX));
+    return secrets_match(SECRETS_NO_VALUE, value, len) &&
+           !(word[0] == '/' && strpbrk(word, "._-") == NULL &&
+             secrets_looks_random(word));
+}
+
+static bool
+secrets_names_value(const char *name, size_t name_len, size_t len)
+{
+    return secrets_match(SECRETS_SETTING, name, name_len) ||
+           (len >= SECRETS_MATERIAL_MIN &&
+            secrets_match(SECRETS_LONG_SETTING, name, name_len));
+}
+
+/* {node} and ${secret:NAME} do, and {{ is a brace. */
+static bool
+secrets_has_template(const char *value)
+{
+    for (const char *at = value; (at = strchr(at, '{')) != NULL; at++) {
+        size_t len = strspn(at + 1, "abcdefghijklmnopqrstuvwxyz0123456789_.");
+
+        if (at[1] == '{')
+            at++;
+        else if ((len > 0 && secrets_is_among(at[1 + len], "}|:")) ||
+                 (at > value && at[-1] == '$'))
+            return true;
+    }
+    return false;
+}
+
+bool
+secrets_is_credential(const char *name, const char *value)
+{
+    return secrets_may_be_setting(name, strlen(name)) &&
+           secrets_names_value(name, strlen(name), strlen(value)) &&
+           !secrets_is_no_value(value, strlen(value)) &&
+           !secrets_has_template(value);
+}
+
+static char *
+secrets_after_scheme(const char *name, size_t name_len, char *value,
+                     const char *end)
+{
+    static const char *const schemes[] = {"bearer", "basic", "token"};
+
+    if (secrets_match("*authorization", name, name_len))
+        for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++)
+            value = secrets_skip_word(value, end, schemes[i]);
+    return value;
+}
+
+const char *
+secrets_skip_scheme(const char *name, const char *value)
+{
+    return secrets_may_be_setting(name, strlen(name))
+               ? secrets_after_scheme(name, strlen(name), (char *)value,
+                                      value + strlen(value))
+               : value;
+}
+
+size_t
+secrets_narrow(char *data, size_t len)
+{
+    size_t kept = 0;
+
+    if (len < 2 ||
+        (memcmp(data, "\xff\xfe", 2) != 0 && memcmp(data, "\xfe\xff", 2) != 0))
+        return len;
+    for (size_t at = 2; at < len; at++)
+        if (data[at] != '\0')
+            data[kept++] = data[at];
+    return kept;
+}
+
 /* Masks the value that follows the name, which ends at 'p'. Only after the
  * first word of a line, or after an option, is a space a separator. */
 static bool
 secrets_mask_value(const char *name, char *p, const char *end, bool is_first)
 {
-    static const char *const schemes[] = {"bearer", "basic", "token"};
     size_t name_len = (size_t)(p - name), len = 0;
     char *mark = secrets_skip(
-        secrets_skip(secrets_skip_to_value(p, end), end, "\"'"), end, " \t");
+        secrets_skip(secrets_skip_to_value(p, end), end, "\\\"'"), end, " \t");
     bool is_make = end - mark > 1 && memcmp(mark, "?=", 2) == 0;
     char *value =
         secrets_skip(secrets_skip(mark + is_make, end, ":=>"), end, " \t");
@@ -305,25 +386,23 @@ secrets_mask_value(const char *name, char *p, const char *end, bool is_first)
 
     if (is_bare && (value == p || !(is_first || name[0] == '-')))
         return false;
+    value = secrets_skip(value, end, "\\"); /* JSON within JSON */
     quoted = value < end && secrets_is_among(*value, "\"'");
     value += quoted;
     quote = value[-1];
-    if (secrets_match("*authorization", name, name_len))
-        for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++)
-            value = secrets_skip_word(value, end, schemes[i]);
+    value = secrets_after_scheme(name, name_len, value, end);
     while (value + len < end && value[len] != '\n' &&
            (quoted ? value[len] != quote
                    : !secrets_is_among(value[len], " \t\r<")))
         len++;
+    while (quoted && len > 0 && value[len - 1] == '\\')
+        len--;
     rest = secrets_skip(value + len, end, "\"' \t\r");
     if (is_bare && name[0] != '-' && rest < end &&
         !secrets_is_among(*rest, "\n#"))
         return false; /* a sentence */
-    if (secrets_match(SECRETS_NO_VALUE, value,
-                      len - (len > 0 && value[len - 1] == ',')) ||
-        !(secrets_match(SECRETS_SETTING, name, name_len) ||
-          (len >= SECRETS_MATERIAL_MIN &&
-           secrets_match(SECRETS_LONG_SETTING, name, name_len))))
+    if (secrets_is_no_value(value, len - (len > 0 && value[len - 1] == ',')) ||
+        !secrets_names_value(name, name_len, len))
         return false;
     memset(value, '*', len);
     return true;

@@ -5,10 +5,9 @@
 #include <string.h>
 
 #include "base/json-get.h"
-#include "base/keys/secrets.h"
+#include "base/secrets/references.h"
 
-/* A request's body may have a field of this name too. */
-static bool
+bool
 secrets_is_reference(const json_t *value)
 {
     const char *name = json_get_text(value, "secret");
