@@ -78,22 +78,3 @@ include analyzer/formats/local.mk
 include analyzer/models/local.mk
 include analyzer/engines/local.mk
 include analyzer/explain/local.mk
-
-# Its command line also reads bundles.
-noinst_LIBRARIES += libordeal-check.a
-libordeal_check_a_SOURCES = \
-	%D%/cli/bundle-look.c %D%/cli/bundle-look.h \
-	%D%/cli/cli.c \
-	%D%/cli/history-tool.c \
-	%D%/cli/join.c %D%/cli/join.h \
-	%D%/cli/progress-line.c %D%/cli/progress-line.h \
-	%D%/cli/rewrite.c \
-	%D%/cli/runs.c %D%/cli/runs.h \
-	%D%/cli/sources.c %D%/cli/sources.h
-libordeal_check_a_CPPFLAGS = $(libordeal_analyzer_a_CPPFLAGS)
-ORDEAL_CHECK_LIBS = libordeal-check.a $(ORDEAL_ARTIFACTS_LIBS)
-
-# 'ordeal check' alone, for people who only judge.
-bin_PROGRAMS += ordeal-check
-ordeal_check_SOURCES = analyzer/cli/ordeal-check.c
-ordeal_check_LDADD = $(ORDEAL_CHECK_LIBS)

@@ -10,43 +10,11 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/crash-states/state-sweep.c %D%/suites/crash-states/state-sweep.h \
 	%D%/suites/crash-states/state-sweep-file.c %D%/suites/crash-states/recording-file.c \
 	%D%/suites/crash-states/crash-states.c %D%/suites/crash-states/crash-states.h \
-	%D%/deployment/clusters.c %D%/deployment/clusters.h \
-	%D%/deployment/control.c %D%/deployment/control.h \
-	%D%/deployment/deploy.c %D%/deployment/deploy.h \
-	%D%/deployment/inventory.c %D%/deployment/inventory.h \
-	%D%/deployment/deployment.c %D%/deployment/deployment.h \
-	%D%/deployment/digests.c %D%/deployment/digests.h \
-	%D%/deployment/host-watch.c %D%/deployment/host-watch.h \
-	%D%/deployment/keeper.c %D%/deployment/keeper.h \
-	%D%/deployment/logs/assertions.c %D%/deployment/logs/assertions.h \
-	%D%/deployment/logs/crashes.c %D%/deployment/logs/crashes.h \
-	%D%/deployment/logs/exceptions.c \
-	%D%/deployment/logs/last-error.c %D%/deployment/logs/last-error.h \
-	%D%/deployment/logs/panics.c \
-	%D%/deployment/logs/levels.c \
-	%D%/deployment/logs/scan.c %D%/deployment/logs/scan.h \
-	%D%/deployment/logs/follower.c %D%/deployment/logs/follower.h \
-	%D%/deployment/logs/stream.c %D%/deployment/logs/stream.h \
-	%D%/deployment/logs/syntax.h \
-	%D%/deployment/loss.c %D%/deployment/loss.h \
-	%D%/deployment/monitor.c %D%/deployment/monitor.h \
-	%D%/deployment/node-logs.c %D%/deployment/node-logs.h \
-	%D%/deployment/sampler.c %D%/deployment/sampler.h \
-	%D%/deployment/note.c %D%/deployment/note.h \
-	%D%/deployment/order.c %D%/deployment/order.h \
-	%D%/deployment/unsupported.c %D%/deployment/unsupported.h \
-	%D%/deployment/hash-cache.c %D%/deployment/hash-cache.h \
-	%D%/deployment/inputs.c %D%/deployment/inputs.h \
-	%D%/deployment/libraries.c %D%/deployment/libraries.h \
-	%D%/deployment/same-releases.c %D%/deployment/same-releases.h \
-	%D%/deployment/readiness.c %D%/deployment/readiness.h \
-	%D%/deployment/restarter.c %D%/deployment/restarter.h \
-	%D%/deployment/starts.c %D%/deployment/starts.h \
-	%D%/deployment/run-delay.c %D%/deployment/run-delay.h \
+	%D%/run/readiness.c %D%/run/readiness.h \
 	%D%/suites/gate/budget.c %D%/suites/gate/budget.h \
 	%D%/suites/gate/build-id.c %D%/suites/gate/build-id.h \
-	%D%/suites/gate/calibration-file.c \
-	%D%/suites/gate/calibration.c %D%/suites/gate/calibration.h \
+	%D%/suites/campaign/calibration-file.c \
+	%D%/suites/campaign/calibration.c %D%/suites/campaign/calibration.h \
 	%D%/suites/gate/claims.c %D%/suites/gate/claims.h \
 	%D%/suites/gate/derive.c %D%/suites/gate/derive.h \
 	%D%/suites/gate/findings.c %D%/suites/gate/findings.h \
@@ -59,7 +27,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/gate.c %D%/suites/gate/gate.h \
 	%D%/suites/gate/import.c \
 	%D%/suites/gate/junit.c \
-	%D%/suites/gate/live.c %D%/suites/gate/live.h \
+	%D%/suites/campaign/live.c %D%/suites/campaign/live.h \
 	%D%/suites/gate/matrix-load.c \
 	%D%/suites/gate/matrix.h \
 	%D%/suites/gate/metrics.c \
@@ -70,8 +38,8 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/providers/list.c %D%/suites/gate/providers/list.h \
 	%D%/suites/gate/providers/subjects.c \
 	%D%/suites/gate/providers/subjects.h \
-	%D%/suites/gate/part-file.c \
-	%D%/suites/gate/part.c %D%/suites/gate/part.h \
+	%D%/suites/campaign/part-file.c \
+	%D%/suites/campaign/part.c %D%/suites/campaign/part.h \
 	%D%/suites/gate/promises.c %D%/suites/gate/promises.h \
 	%D%/suites/gate/reports.h \
 	%D%/suites/gate/results.c %D%/suites/gate/results.h \
@@ -80,7 +48,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/state-file.c \
 	%D%/suites/gate/state.c %D%/suites/gate/state.h \
 	%D%/suites/gate/reboots.c %D%/suites/gate/reboots.h \
-	%D%/suites/gate/roles.c %D%/suites/gate/roles.h \
+	%D%/suites/campaign/roles.c %D%/suites/campaign/roles.h \
 	%D%/suites/gate/row-order.c %D%/suites/gate/row-order.h \
 	%D%/suites/gate/sharing.c %D%/suites/gate/sharing.h \
 	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
@@ -501,9 +469,9 @@ zshdir = $(datadir)/zsh/site-functions
 nobase_dist_doc_DATA = \
 	analyzer/checkers/README.md analyzer/checkers/jobs/README.md \
 	analyzer/engines/README.md analyzer/formats/README.md analyzer/imports/README.md \
-	analyzer/models/README.md artifacts/README.md harness/devices/datafs/README.md \
-	harness/devices/fabric/README.md harness/devices/platter/README.md \
-	harness/load/README.md harness/nodes/provider/README.md harness/replay/README.md \
+	analyzer/models/README.md artifacts/README.md devices/datafs/README.md \
+	devices/fabric/README.md devices/platter/README.md \
+	harness/load/README.md nodes/README.md harness/replay/README.md \
 	harness/suites/README.md harness/suites/findings/README.md \
 	harness/suites/gate/README.md kubevirt/README.md nemesis/README.md \
 	packaging/README.md replica/ALLOCATOR.md replica/API.md replica/README.md \

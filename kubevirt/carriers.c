@@ -10,8 +10,8 @@
 #include "base/arena.h"
 #include "base/limits.h"
 #include "base/log.h"
-#include "harness/nodes/remote/ssh-forward.h"
 #include "kubevirt/carriers.h"
+#include "remote/ssh-forward.h"
 
 #define CARRIER_LOGIN_NS (30 * NS_PER_S)
 #define CARRIER_RETRY_NS (5 * NS_PER_S) /* after a failed login */

@@ -14,7 +14,7 @@
 #ifndef ORDEAL_KUBEVIRT_CARRIERS_H
 #define ORDEAL_KUBEVIRT_CARRIERS_H
 
-#include "harness/nodes/remote/remote.h"
+#include "remote/remote.h"
 
 #define CARRIERS_PER_NODE_MAX 8 /* each is a process in a small guest */
 

@@ -23,12 +23,12 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/signals.h"
-#include "harness/devices/fabric/relay.h"
-#include "harness/nodes/provider/cluster.h"
-#include "harness/nodes/provider/guest-files.h"
-#include "harness/nodes/provider/runtime-dir.h"
+#include "devices/fabric/relay.h"
 #include "kubevirt/container.h"
 #include "kubevirt/kubevirt.h"
+#include "nodes/cluster.h"
+#include "nodes/guest-files.h"
+#include "nodes/runtime-dir.h"
 #include "vm-images/image.h"
 
 #define KUBEVIRT_START_NS (300 * NS_PER_S) /* images are pulled */

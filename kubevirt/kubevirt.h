@@ -22,12 +22,12 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "harness/nodes/provider/machine.h"
-#include "harness/nodes/remote/keys.h"
 #include "kubevirt/carriers.h"
 #include "kubevirt/client.h"
 #include "kubevirt/objects.h"
 #include "kubevirt/tunnel.h"
+#include "nodes/machine.h"
+#include "remote/keys.h"
 
 #define KUBEVIRT_ADDRESS_SIZE 64
 #define SSH_PORT 22

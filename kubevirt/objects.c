@@ -11,8 +11,8 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "harness/nodes/provider/guest-files.h"
 #include "kubevirt/objects.h"
+#include "nodes/guest-files.h"
 
 static json_t *
 object_metadata(const struct object_run *r, const char *name)

@@ -7,7 +7,7 @@
 #ifndef ORDEAL_KUBEVIRT_SETTINGS_H
 #define ORDEAL_KUBEVIRT_SETTINGS_H
 
-#include "harness/nodes/provider/provider.h"
+#include "nodes/provider.h"
 #include "vm-images/architecture.h"
 
 enum kubevirt_way { WAY_PORTFORWARD, WAY_DIRECT, WAY_COMMAND, WAY_SERVICE };

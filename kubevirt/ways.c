@@ -18,7 +18,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/process.h"
-#include "harness/devices/fabric/relay.h"
+#include "devices/fabric/relay.h"
 #include "kubevirt/kubevirt.h"
 
 static const struct dial_answer ways_silence = {

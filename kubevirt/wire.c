@@ -20,8 +20,8 @@
 
 #include "base/arena.h"
 #include "base/log.h"
-#include "harness/nodes/provider/guest-files.h"
 #include "kubevirt/kubevirt.h"
+#include "nodes/guest-files.h"
 
 #define WIRE_ID 77
 /* With its headers in any pod's network. */

@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "nemesis/background.h"
 
 #define BACKGROUND_PAUSE_MIN_NS (150 * NS_PER_MS)

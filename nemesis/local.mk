@@ -87,4 +87,3 @@ libordeal_nemesis_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 ORDEAL_NEMESIS_LIBS = libordeal-nemesis.a libordeal-fabric.a \
 	libordeal-systems.a libordeal-provider.a libordeal-platter.a \
 	libordeal-datafs.a $(ARCHIVE_LIBS) $(MHD_LIBS) $(ORDEAL_YAML_LIBS)
-include nemesis/harm/local.mk

@@ -3,7 +3,7 @@
  * The crash walk: the triggers "crash_point" and "episode".
  *
  * A crash point is a class of file operation, with what preceded it
- * (harness/devices/datafs/board.h) and the state of its node. The trigger fires
+ * (devices/datafs/board.h) and the state of its node. The trigger fires
  * once for each point, unless it has "revisit". So a restarted node gets one
  * operation further each time. The moment after an operation, before its call
  * returns, is a point of its own: "fsync wal (done)".
@@ -36,7 +36,7 @@
 #include "base/log-template.h"
 #include "base/log.h"
 #include "base/rng.h"
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "nemesis/background.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"

@@ -18,7 +18,7 @@ dist-hook:
 # ordeal without libvirt, which cannot be bundled: it loads the host's drivers.
 # The provider's stand-in comes first, so the linker leaves the real one out.
 check_PROGRAMS += ordeal-light
-ordeal_light_SOURCES = harness/nodes/provider/libvirt-absent.c
+ordeal_light_SOURCES = nodes/libvirt-absent.c
 ordeal_light_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 ordeal_light_LDFLAGS = $(AM_LDFLAGS) -Wl,--as-needed
 ordeal_light_LDADD = $(ordeal_OBJECTS) $(ordeal_LDADD)

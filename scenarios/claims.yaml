@@ -12,7 +12,7 @@ claims:
     closes: reservation_contention-crash-restart with its full window
     levels:
       L0: [test-engine-lease, test-checkers]
-      L2: [tests/integration/test-local-runs.sh]
+      L2: [tests/replica/test-local-runs.sh]
       L3:
         checkers: [double_allocation, linearizable]
         scenarios: ["reservation_contention-*"]
@@ -23,7 +23,7 @@ claims:
     closes: ambiguous_write_retry-mixed-failover with its full window
     levels:
       L0: [test-engine-lease, test-load]
-      L2: [tests/integration/test-local-runs.sh]
+      L2: [tests/replica/test-local-runs.sh]
       L3:
         checkers: [duplicate_execution, position_conflict]
         scenarios: ["ambiguous_write_retry-*"]

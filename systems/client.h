@@ -11,7 +11,7 @@
 #include "base/arena.h"
 #include "base/history.h"
 
-struct node; /* harness/nodes/provider/provider.h */
+struct node; /* nodes/provider.h */
 
 /* One logical command, the same over all its attempts. */
 struct operation {

@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "harness/nodes/provider/provider.h"
+#include "nodes/provider.h"
 #include "systems/http-parser.h"
 
 /* The largest reply of a system's API: a tick with 64 expired bundles. */

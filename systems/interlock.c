@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "systems/interlock.h"
 
 bool

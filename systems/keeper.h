@@ -2,7 +2,7 @@
 /*
  * A system that needs an operator: somebody who sees that it does not serve,
  * and then does what its makers tell people to do.  The driver has a thread for
- * that (harness/deployment/keeper.h).
+ * that (deployment/keeper.h).
  */
 #ifndef ORDEAL_SYSTEMS_KEEPER_H
 #define ORDEAL_SYSTEMS_KEEPER_H

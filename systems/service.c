@@ -11,7 +11,7 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "systems/service.h"
 
 #define SERVICE_TAIL_TIMEOUT_NS (120 * NS_PER_S)

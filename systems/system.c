@@ -9,7 +9,7 @@
 #include "base/json-get.h"
 #include "base/keys/keys.h"
 #include "base/log.h"
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "systems/crash-rules.h"
 #include "systems/interlock.h"
 #include "systems/release.h"

@@ -19,7 +19,7 @@
 #ifndef ORDEAL_SYSTEMS_SYSTEM_H
 #define ORDEAL_SYSTEMS_SYSTEM_H
 
-#include "harness/nodes/provider/provider.h"
+#include "nodes/provider.h"
 #include "systems/client.h"
 #include "systems/layout.h"
 #include "systems/memory.h"

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agent/relay.h"
 #include "base/json-get.h"
 #include "base/keys/keys.h"
-#include "nemesis/harm/relay.h"
 #include "systems/databases.h"
 #include "systems/knobs.h"
 #include "systems/service.h"

@@ -14,7 +14,7 @@
 #include <jansson.h>
 
 #include "base/buf.h"
-#include "harness/nodes/provider/provider.h"
+#include "nodes/provider.h"
 #include "systems/layout.h"
 
 /* Of one word, with everything filled in. */

@@ -1,34 +1,45 @@
 # SPDX-License-Identifier: Apache-2.0
 include tests/unit/local.mk
-include tests/integration/local.mk
-include tests/simulation/local.mk
-include tests/e2e/local.mk
-include tests/fuzz/local.mk
+include tests/applications/local.mk
 include tests/bench/local.mk
 include tests/browser/local.mk
 include tests/corpora/local.mk
-include tests/diagnosis/local.mk
-include tests/disk/local.mk
-include tests/examples/local.mk
-include tests/images/local.mk
-include tests/upgrades/local.mk
-include tests/applications/local.mk
-include tests/dedupe/local.mk
-include tests/downstream/local.mk
-include tests/focus/local.mk
-include tests/load/local.mk
-include tests/jobs/local.mk
-include tests/mutants/local.mk
-include tests/protocols/local.mk
 include tests/crash-states/local.mk
+include tests/dedupe/local.mk
+include tests/diagnosis/local.mk
+include tests/directed/local.mk
+include tests/disk/local.mk
+include tests/downstream/local.mk
+include tests/examples/local.mk
+include tests/faults/local.mk
+include tests/gates/local.mk
+include tests/hunts/local.mk
+include tests/images/local.mk
+include tests/jobs/local.mk
+include tests/kubevirt/local.mk
+include tests/lib/local.mk
+include tests/load/local.mk
+include tests/machines/local.mk
+include tests/nodes/local.mk
+include tests/parsers/local.mk
+include tests/protocols/local.mk
 include tests/raft/local.mk
 include tests/real-bugs/local.mk
-include tests/replay/local.mk
 include tests/released/local.mk
+include tests/replay/local.mk
+include tests/replica/local.mk
+include tests/retries/local.mk
+include tests/roles/local.mk
+include tests/runs/local.mk
 include tests/schemas/local.mk
+include tests/services/local.mk
+include tests/sessions/local.mk
 include tests/ssh/local.mk
 include tests/suites/local.mk
-include tests/kubevirt/local.mk
+include tests/systems/local.mk
+include tests/upgrades/local.mk
+include tests/verdicts/local.mk
+include tests/workloads/local.mk
 EXTRA_DIST += %D%/lib/tap.h %D%/lib/host.h %D%/lib/host.py %D%/lib/probe
 EXTRA_DIST += %D%/lib/seed.h %D%/lib/chance.py %D%/lib/chance.sh
 EXTRA_DIST += %D%/lib/virtual-clock.h %D%/lib/jobs.py %D%/lib/ci_services.py
@@ -100,6 +111,6 @@ EXTRA_DIST += %D%/hosts/nested-host.sh %D%/hosts/nested-init.sh \
 	%D%/hosts/server.py %D%/hosts/slow-clock.c %D%/hosts/stock-limits.c
 EXTRA_DIST += %D%/verdicts/depot.py %D%/verdicts/habits.py
 EXTRA_DIST += %D%/addresses/server.py %D%/addresses/system.yaml
-EXTRA_DIST += %D%/erlang/store.erl %D%/erlang/system.yaml
+EXTRA_DIST += %D%/crashes/erlang/store.erl %D%/crashes/erlang/system.yaml
 EXTRA_DIST += %D%/stalls/server.py %D%/stalls/system.yaml
 EXTRA_DIST += %D%/retries/client.py %D%/retries/service.py

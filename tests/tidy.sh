@@ -98,30 +98,43 @@ unfinished() {
     sources | search -nP '\b((?<!"# )TODO|TODO(?!")|FIXME|XXX)\b'
 }
 
-# The layers, lowest first; docs/dev/ARCHITECTURE.md draws the same.  A folder
-# includes itself and folders of lower lines, never those beside it.
-layer_order() {
+# The layers of the top level, lowest first; docs/dev/ARCHITECTURE.md draws the same.
+# A folder includes itself and folders of lower lines, never those beside it.
+top_order() {
     cat <<'END'
 base
-harness/nodes/remote harness/devices/fabric harness/devices/platter harness/devices/wallclock analyzer replica
-harness/devices/datafs artifacts nemesis/harm
-vm-images analyzer/cli
-harness/nodes/provider
-systems kubevirt harness/scenario
-workloads nemesis/fault harness/deployment
-harness/load nemesis/plan nemesis/node
-nemesis/process nemesis/net nemesis/disk nemesis/machine
-nemesis
+devices remote analyzer replica
+vm-images agent artifacts
+nodes
+systems kubevirt
+nemesis workloads deployment
+harness
+END
+}
+
+harness_order() {
+    cat <<'END'
+harness/scenario harness/load harness/check
 harness/trial
 harness/run harness/suites/crash-states
 harness/suites/ledger
 harness/suites/jobs harness/suites/findings
+harness/suites/campaign
 harness/suites/gate
 harness/suites/shrink
 harness/suites/pin harness/suites/saved-state
 harness/suites/hunt harness/suites/bisect
 harness/suites/merge harness/replay
 harness/cli
+END
+}
+
+nemesis_order() {
+    cat <<'END'
+nemesis/fault
+nemesis/plan nemesis/node
+nemesis/process nemesis/net nemesis/disk nemesis/machine
+nemesis
 END
 }
 
@@ -138,7 +151,6 @@ analyzer/explain analyzer/opportunities
 analyzer/checkers
 analyzer/own analyzer/imports
 analyzer/judge
-analyzer/cli
 END
 }
 
@@ -186,17 +198,21 @@ upward() {
 }
 
 layers() {
-    sources | grep -v '^tests/' | includes | upward layer_order
-    files | filter '\.py$' | filter -vE '^(tests|docs)/' | imports | upward layer_order
-    sources | filter '^analyzer/' | includes | upward analyzer_order
-    # Faults and workloads know neither each other nor the analyzer.
+    {
+        sources | grep -v '^tests/' | includes
+        files | filter '\.py$' | filter -vE '^(tests|docs)/' | imports
+    } >"$work/uses"
+    upward top_order <"$work/uses"
+    for folder in harness nemesis analyzer; do
+        filter "^$folder/" "$work/uses" | upward "${folder}_order"
+    done
+    # Faults and workloads do not know the analyzer.
     sources | filter -E '^(nemesis|workloads)/' | search -nE '#include "(analyzer|artifacts)/'
-    sources | filter '^nemesis/' | search -n '#include "workloads/'
 }
 
 # Diagnoses and reports may also read the analyzer's table, and never open a history.
 public_headers() {
-    sources | grep -vE '^(analyzer|tests)/' | search -nE '#include "analyzer/.*/' |
+    sources | grep -vE '^(analyzer|harness/check|tests)/' | search -nE '#include "analyzer/.*/' |
         filter -vE '^artifacts/.*"analyzer/(table|losses)/'
     sources | filter '^artifacts/' | search -n 'history_reader_open('
 }
@@ -215,7 +231,7 @@ fault_names() {
     compound=$(grep -e - <<<"$all" | paste -sd'|')
     simple=$(grep -ve - <<<"$all" | paste -sd'|')
     prefixes=$(sed -n 's/-.*/-/p' <<<"$all" | sort | uniq -d | paste -sd'|')
-    sources | grep -E '^(analyzer|harness/suites/ledger|artifacts/diagnosis)/' |
+    sources | grep -E '^(analyzer|harness/check|harness/suites/ledger|artifacts/diagnosis)/' |
         search -nE -e "\"(([a-z-]+,? )*($compound)(,? [a-z-]*)*|$prefixes|kill|pause|partition)\"" \
             -e "(fault|kind|function|name)\"?\)?, \"($simple)\"" |
         filter -vE '^[^:]*:[0-9]+: *(\*|/\*|\[AT_FAULT_[A-Z_]+\] = )'
@@ -223,7 +239,8 @@ fault_names() {
 
 # They ask analyzer/table/disturbances.h.  The evidence only lists faults and the host's samples.
 disturbances() {
-    sources | grep '^analyzer/' | grep -vE '^analyzer/(table/|cli/history-tool\.c|checkers/evidence\.c)' |
+    sources | grep -E '^(analyzer|harness/check)/' |
+        grep -vE '^analyzer/(table/|checkers/evidence\.c)|^harness/check/history-tool\.c' |
         search -nE -e '\b(t|table)->(faults|remarks?|disturbances?)(_count)?\b|fault_timeline' \
             -e '(FOR_EACH_NOTE |table_last_note)\(.*("(host|exit|no_space|unsupported|dial_failed)"|DOWNSTREAM_(LINK|OBSTACLE))'
 }
@@ -236,7 +253,9 @@ drawn() {
 }
 
 picture() {
-    drawn '## Layers' layer_order
+    drawn '# Architecture' top_order
+    drawn '### Inside the harness' harness_order
+    drawn '### Inside the nemesis' nemesis_order
     drawn '### Inside the analyzer' analyzer_order
 }
 
@@ -262,12 +281,12 @@ seam() {
 seams() {
     seam 'a checker' 'retired[_-]vs[_-]not[_-]found|RETIRED_VS' 'analyzer/checkers/retired-vs-not-found.c|scenarios/'
     seam 'a system' 'systems/etcd|%D%/etcd|system_etcd|^## .etcd' systems/etcd/
-    seam 'a provider' 'provider_local_ops|%D%/local-node\.h|^## .local`' 'harness/nodes/provider/local(-node)?\.[ch]'
+    seam 'a provider' 'provider_local_ops|%D%/local-node\.h|^## .local`' 'nodes/local(-node)?\.[ch]'
 }
 
 # Who stands above the providers names none of their tools.
 above_providers() {
-    sources | grep -E '^(harness/(cli|deployment|load|run|scenario|suites/(crash-states|gate|shrink)|trial)/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
+    sources | grep -E '^(harness/(check|cli|load|run|scenario|suites/(campaign|crash-states|gate|shrink|tracking)|trial)/|deployment/|agent/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
         search -niE 'libvirt|qemu|bwrap'
 }
 
@@ -298,7 +317,7 @@ pages() {
         case $page in */*) dir=${page%/*} ;; *) dir=. ;; esac
         [ -e "$dir/${link#??}" ] || echo "$page: no page ${link#??}"
     done
-    files | grep -v '^tests/released/' | search -ohIE '\b(analyzer|artifacts|docs|harness|kubevirt|nemesis|packaging|replica|systems|tests|vm-images)/[A-Za-z/-]+\.md' |
+    files | grep -v '^tests/released/' | search -ohIE '\b(agent|analyzer|artifacts|deployment|devices|docs|harness|kubevirt|nemesis|nodes|packaging|remote|replica|systems|tests|vm-images)/[A-Za-z/-]+\.md' |
         sort -u |
         while read -r page; do
             [ -e "$page" ] || echo "$page is named somewhere, and is not there"
@@ -330,13 +349,17 @@ table() {
     comm -23 "$work/listed" "$work/tests" | sed 's,$, is listed but is no test of the tree,'
 }
 
-# The map has each layer in its first column, each folder of tests/, and only paths that exist.
+# The map has each folder of the top level and of tests/, and only paths that exist.
+# A unit test lies in the folder of its source.
 test_map() {
-    layer_order | xargs -n 1 | while read -r folder; do
-        grep -qE "^\|[^|]*\`$folder\`" tests/README.md || echo "tests/README.md: no row for $folder"
+    top_order | xargs -n 1 | while read -r folder; do
+        grep -qE "^\|[^|]*\`${folder}[\`/]" tests/README.md || echo "tests/README.md: no row for $folder"
     done
-    files | sed -nE 's,^tests/((unit/)?[^/]*)/.*,\1,p' | filter -vx unit | sort -u | while read -r folder; do
+    files | sed -nE 's,^tests/([^/]*)/.*,\1,p' | sort -u | while read -r folder; do
         grep -qE "\`${folder}[\`/]" tests/README.md || echo "tests/README.md does not name $folder"
+    done
+    files | sed -nE 's,^tests/unit/(.*)/[^/]*$,\1,p' | sort -u | while read -r folder; do
+        [ -d "$folder" ] || echo "tests/unit/$folder: the source has no such folder"
     done
     awk -F'|' '/^\|/ { for (i = 2; i <= 3; i++) {
         n = split($i, word, "`"); for (j = 2; j < n; j += 2) print (i == 2 ? "" : "tests/") word[j] } }' tests/README.md |

@@ -18,7 +18,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "harness/nodes/remote/mux.h"
+#include "remote/mux.h"
 #include "vm-images/host-wire.h"
 #include "vm-images/host.h"
 

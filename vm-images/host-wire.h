@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The protocol between the provider ssh and 'ordeal-host link'.  The link
- * prints HOST_HELLO, and then serves a multiplexer (harness/nodes/remote/mux.h)
+ * prints HOST_HELLO, and then serves a multiplexer (remote/mux.h)
  * whose ports are the TCP ports of the node.  A stream to HOST_EXEC_PORT runs
  * one program: a request, its end of file, and a reply.  Both sides are of one
  * build, and all supported architectures are little-endian.

@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 
 #include "base/file.h"
-#include "harness/nodes/remote/local.h"
+#include "remote/local.h"
 #include "vm-images/host.h"
 
 int

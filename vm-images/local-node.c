@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * ordeal-node: the first process of a local node, which is processes of this
- * host in namespaces of their own (harness/nodes/provider/local-node.h).  It
+ * host in namespaces of their own (nodes/local-node.h).  It
  * does for them what init does for a guest: directories, the cluster network,
  * svc.
  *
@@ -25,9 +25,9 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "harness/devices/datafs/mount.h"
-#include "harness/devices/datafs/sync-calls.h"
-#include "harness/devices/fabric/namespace-inside.h"
+#include "devices/datafs/mount.h"
+#include "devices/datafs/sync-calls.h"
+#include "devices/fabric/namespace-inside.h"
 #include "vm-images/init.h"
 #include "vm-images/serve.h"
 #include "vm-images/svc-wire.h"
@@ -57,7 +57,7 @@ boot_id_make(void)
                : 0;
 }
 
-/* The driver has another process serve what it holds (harness/devices/datafs/).
+/* The driver has another process serve what it holds (devices/datafs/).
  */
 static void
 data_mount(void)
@@ -157,7 +157,7 @@ put_append(int fd)
 }
 
 /* "ordeal-put PART FIRST MODE PATH" does what the script of copy_put_piece()
- * does (harness/nodes/remote/copy.c). */
+ * does (remote/copy.c). */
 static int
 put_main(const char *part, const char *first, const char *mode,
          const char *path)

@@ -77,7 +77,7 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 	%D%/serve.c %D%/serve.h \
 	$(SUPERVISOR) \
 	%D%/svc-wire.h \
-	base/process.c harness/nodes/remote/mux.c \
+	base/process.c remote/mux.c \
 	$(GUEST_BASE)
 %C%_ordeal_host_CFLAGS = $(GUEST_COMPILE)
 %C%_ordeal_host_LDFLAGS = $(GUEST_LINK)
@@ -88,11 +88,11 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 	%D%/serve.c %D%/serve.h \
 	$(SUPERVISOR) \
 	%D%/svc-wire.h \
-	harness/devices/fabric/namespace-inside.c harness/devices/fabric/namespace-inside.h \
-	harness/devices/fabric/netlink.c harness/devices/fabric/netlink.h \
-	harness/devices/fabric/ring.c harness/devices/fabric/ring.h \
-	harness/devices/datafs/mount.c harness/devices/datafs/mount.h \
-	harness/devices/datafs/sync-calls.c harness/devices/datafs/sync-calls.h \
+	devices/fabric/namespace-inside.c devices/fabric/namespace-inside.h \
+	devices/fabric/netlink.c devices/fabric/netlink.h \
+	devices/fabric/ring.c devices/fabric/ring.h \
+	devices/datafs/mount.c devices/datafs/mount.h \
+	devices/datafs/sync-calls.c devices/datafs/sync-calls.h \
 	$(GUEST_BASE)
 
 # The first process of a deterministic run's guest.

@@ -20,9 +20,9 @@
 #include "base/print.h"
 #include "base/program/exchange.h"
 #include "base/text/terminal.h"
+#include "deployment/clusters.h"
+#include "deployment/control.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/clusters.h"
-#include "harness/deployment/control.h"
 
 /* Beyond what a verdict's statuses say: an answer is no verdict. */
 #define ASK_EXIT_REFUSED 1

@@ -19,11 +19,11 @@
 #include "base/file.h"
 #include "base/output.h"
 #include "base/signals.h"
+#include "deployment/clusters.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
-#include "harness/deployment/clusters.h"
-#include "harness/nodes/provider/supervise.h"
 #include "harness/run/run.h"
+#include "nodes/supervise.h"
 #include "workloads/catalog.h"
 
 /* It may have clients, whose history is sealed and judged. */

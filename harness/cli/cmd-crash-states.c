@@ -14,11 +14,11 @@
 #include "base/print.h"
 #include "base/signals.h"
 #include "harness/cli/commands.h"
-#include "harness/nodes/provider/supervise.h"
 #include "harness/suites/crash-states/crash-start.h"
 #include "harness/suites/crash-states/state-sweep.h"
 #include "harness/suites/saved-state/live-kill.h"
 #include "harness/suites/saved-state/saved-state.h"
+#include "nodes/supervise.h"
 
 #define CRASH_STATES_DEFAULT 20
 #define CRASH_MOMENTS_MAX 10000

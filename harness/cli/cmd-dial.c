@@ -16,7 +16,7 @@
 
 #include "base/file.h"
 #include "harness/cli/commands.h"
-#include "harness/nodes/provider/cluster.h"
+#include "nodes/cluster.h"
 
 #define DIAL_TIMEOUT_NS (10 * NS_PER_S)
 #define DIAL_CHUNK_BYTES 65536

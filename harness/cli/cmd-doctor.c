@@ -12,12 +12,12 @@
 #include "base/print.h"
 #include "base/program/python.h"
 #include "base/text/terminal.h"
+#include "deployment/deployment.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/deployment.h"
-#include "harness/deployment/readiness.h"
-#include "harness/nodes/provider/accelerator.h"
-#include "harness/nodes/provider/supervise.h"
 #include "harness/run/guest.h"
+#include "harness/run/readiness.h"
+#include "nodes/accelerator.h"
+#include "nodes/supervise.h"
 
 struct doctor_options {
     const struct command *self;

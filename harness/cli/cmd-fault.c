@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * 'ordeal fault': faults by hand on the cluster of 'ordeal up'.  The process
- * that holds it does the work (harness/deployment/control.h); this one asks and
+ * that holds it does the work (deployment/control.h); this one asks and
  * prints.
  */
 #include "config.h"
@@ -16,9 +16,9 @@
 #include "base/json-get.h"
 #include "base/print.h"
 #include "base/text/terminal.h"
+#include "deployment/clusters.h"
+#include "deployment/control.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/clusters.h"
-#include "harness/deployment/control.h"
 #include "harness/run/run.h"
 #include "nemesis/fault/fault.h"
 

@@ -18,9 +18,9 @@
 #include "base/json-get.h"
 #include "base/print.h"
 #include "base/text/terminal.h"
+#include "deployment/clusters.h"
+#include "deployment/control.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/clusters.h"
-#include "harness/deployment/control.h"
 
 #define FINISH_POLL_MS 300
 

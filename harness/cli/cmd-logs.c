@@ -2,7 +2,7 @@
 /*
  * 'ordeal logs': what one daemon wrote, from its node; or what all nodes say,
  * from the file that the holder of the cluster writes
- * (harness/deployment/node-logs.h).
+ * (deployment/node-logs.h).
  */
 #include "config.h"
 
@@ -18,7 +18,7 @@
 #include "base/json-get.h"
 #include "base/text/redact.h"
 #include "harness/cli/commands.h"
-#include "harness/nodes/provider/cluster.h"
+#include "nodes/cluster.h"
 #include "systems/program/environment.h"
 #include "systems/system.h"
 

@@ -19,11 +19,11 @@
 #include "base/print.h"
 #include "base/self.h"
 #include "base/text/quote.h"
+#include "deployment/clusters.h"
+#include "deployment/control.h"
+#include "deployment/deploy.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/clusters.h"
-#include "harness/deployment/control.h"
-#include "harness/deployment/deploy.h"
-#include "harness/nodes/provider/cluster.h"
+#include "nodes/cluster.h"
 #include "systems/system.h"
 
 /* What a shell on a node takes; the kernel's bound for one word is higher. */

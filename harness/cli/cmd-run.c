@@ -17,11 +17,11 @@
 #include "harness/cli/adhoc-options.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
-#include "harness/nodes/provider/supervise.h"
 #include "harness/run/run.h"
 #include "harness/suites/ledger/suspects.h"
 #include "harness/suites/ledger/unproven.h"
 #include "harness/suites/shrink/repeat.h"
+#include "nodes/supervise.h"
 
 struct run_command {
     const struct command *self;

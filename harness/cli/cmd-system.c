@@ -18,11 +18,11 @@
 #include "harness/cli/help.h"
 #include "harness/cli/import.h"
 #include "harness/cli/target-options.h"
-#include "harness/nodes/provider/accelerator.h"
 #include "harness/run/key-advice.h"
 #include "harness/run/parts.h"
 #include "harness/run/starter.h"
 #include "harness/run/system-test.h"
+#include "nodes/accelerator.h"
 #include "systems/program/containers.h"
 
 /* Returns the system in the directory, with its description checked. */

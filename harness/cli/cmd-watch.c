@@ -22,8 +22,8 @@
 #include "base/print.h"
 #include "base/signals.h"
 #include "base/text/terminal.h"
+#include "deployment/clusters.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/clusters.h"
 
 #define WATCH_RUNS_MAX 64u /* as many as a gate has lanes */
 #define WATCH_INTERVAL_NS NS_PER_S

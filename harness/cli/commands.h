@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "base/options.h"
-#include "harness/nodes/provider/provider.h"
-#include "harness/nodes/provider/runtime-dir.h"
+#include "nodes/provider.h"
+#include "nodes/runtime-dir.h"
 
 /* In the order of 'ordeal --help'. COMMAND(x) is 'command_x' of a cmd-*.c. */
 /* clang-format off */

@@ -7,12 +7,12 @@
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "deployment/deployment.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/import.h"
 #include "harness/cli/target-options.h"
-#include "harness/deployment/deployment.h"
-#include "harness/nodes/provider/accelerator.h"
 #include "harness/run/parts.h"
+#include "nodes/accelerator.h"
 #include "systems/knobs.h"
 
 struct target

@@ -9,7 +9,7 @@
 
 #include "base/log-template.h"
 #include "base/program/wrote.h"
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/load/load-internal.h"
 #include "systems/own.h"
 

@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/program/exchange.h"
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/load/load-internal.h"
 
 /* An impatient attempt is not meant to see the end of its job. A refused login

@@ -4,7 +4,7 @@
  */
 #include "config.h"
 
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/load/load-internal.h"
 
 void

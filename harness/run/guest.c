@@ -14,8 +14,8 @@
 #include "base/program/python.h"
 #include "base/self.h"
 #include "base/signals.h"
-#include "harness/nodes/provider/local-node.h"
 #include "harness/run/guest.h"
+#include "nodes/local-node.h"
 #include "systems/program/environment.h"
 
 #define GUEST_PROGRAM "harness/replay/main.py"

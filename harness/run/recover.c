@@ -24,12 +24,12 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/process.h"
-#include "harness/deployment/deploy.h"
-#include "harness/nodes/provider/cluster.h"
-#include "harness/nodes/provider/machine.h"
-#include "harness/nodes/provider/runtime-dir.h"
+#include "deployment/deploy.h"
 #include "harness/run/run.h"
 #include "harness/trial/trial.h"
+#include "nodes/cluster.h"
+#include "nodes/machine.h"
+#include "nodes/runtime-dir.h"
 
 #define RECOVER_OPEN_TIMEOUT_NS (5 * NS_PER_S)
 #define RECOVER_REASONS_MAX 32

@@ -2,7 +2,7 @@
 /*
  * The part of a run in which commands say what happens: 'ordeal fault', 'load'
  * and 'finish' ask the process that holds the cluster, by
- * harness/deployment/control.h. That of 'up' comes in the place of load and
+ * deployment/control.h. That of 'up' comes in the place of load and
  * nemesis; after 'run --keep' it follows the verdict, and nothing more is
  * judged.
  *
@@ -35,9 +35,8 @@
 #include "base/output.h"
 #include "base/signals.h"
 #include "base/text/json-redact.h"
-#include "harness/deployment/clusters.h"
-#include "harness/deployment/control.h"
-#include "harness/nodes/provider/cluster.h"
+#include "deployment/clusters.h"
+#include "deployment/control.h"
 #include "harness/run/parts.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
@@ -51,6 +50,7 @@
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"
 #include "nemesis/node/fanout.h"
+#include "nodes/cluster.h"
 #include "workloads/by-hand.h"
 #include "workloads/catalog.h"
 

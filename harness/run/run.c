@@ -10,12 +10,12 @@
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/signals.h"
-#include "harness/nodes/provider/machine.h"
 #include "harness/run/default-seed.h"
 #include "harness/run/order.h"
 #include "harness/run/progress.h"
 #include "harness/run/run-internal.h"
 #include "harness/run/session/playback.h"
+#include "nodes/machine.h"
 #include "systems/knobs.h"
 
 static void

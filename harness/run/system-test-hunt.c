@@ -11,7 +11,7 @@
 #include "base/json-get.h"
 #include "base/keys/keys.h"
 #include "base/signals.h"
-#include "harness/deployment/keeper.h"
+#include "deployment/keeper.h"
 #include "harness/run/system-test-internal.h"
 #include "systems/knobs.h"
 

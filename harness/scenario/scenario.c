@@ -19,7 +19,6 @@
 #include "base/paths.h"
 #include "base/suggest.h"
 #include "base/yaml.h"
-#include "harness/nodes/provider/provider.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/failure-rate.h"
 #include "harness/scenario/more-workloads.h"
@@ -28,6 +27,7 @@
 #include "harness/scenario/steps.h"
 #include "harness/scenario/system-path.h"
 #include "harness/scenario/yaml-line.h"
+#include "nodes/provider.h"
 
 #define SCENARIO_CHANGES_MAX 8
 #define SCENARIO_KEYS_MAX 40 /* of one map */

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
-#include "harness/devices/datafs/disk-model.h"
+#include "devices/datafs/disk-model.h"
 
 /* The system of a scenario, or of a planted bug, that names none. */
 #define SCENARIO_SYSTEM_DEFAULT "replica"

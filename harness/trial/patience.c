@@ -7,7 +7,7 @@
 #include "analyzer/unset-keys.h"
 #include "base/log.h"
 #include "base/signals.h"
-#include "harness/deployment/monitor.h"
+#include "deployment/monitor.h"
 #include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 

@@ -13,7 +13,7 @@
 #include "base/activity.h"
 #include "base/faults/fault-traits.h"
 #include "base/signals.h"
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/trial/trial-internal.h"
 
 #define AUDIT_PAUSE_NS (50 * NS_PER_MS)

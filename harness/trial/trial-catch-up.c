@@ -12,8 +12,8 @@
 #include "config.h"
 
 #include "base/signals.h"
-#include "harness/deployment/monitor.h"
-#include "harness/deployment/note.h"
+#include "deployment/monitor.h"
+#include "deployment/note.h"
 #include "harness/trial/trial-internal.h"
 
 #define CATCH_UP_ASK_TIMEOUT_NS (2 * NS_PER_S)

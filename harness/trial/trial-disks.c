@@ -3,8 +3,8 @@
  * their file operations. */
 #include "config.h"
 
-#include "harness/deployment/note.h"
-#include "harness/devices/datafs/board.h"
+#include "deployment/note.h"
+#include "devices/datafs/board.h"
 #include "harness/trial/trial-internal.h"
 #include "vm-images/svc-wire.h"
 

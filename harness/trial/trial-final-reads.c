@@ -19,8 +19,8 @@
 
 #include "base/json-get.h"
 #include "base/signals.h"
-#include "harness/deployment/digests.h"
-#include "harness/deployment/note.h"
+#include "deployment/digests.h"
+#include "deployment/note.h"
 #include "harness/load/misreads.h"
 #include "harness/trial/model.h"
 #include "harness/trial/trial-internal.h"

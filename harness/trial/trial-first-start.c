@@ -12,8 +12,8 @@
 #include "config.h"
 
 #include "base/signals.h"
-#include "harness/deployment/deploy.h"
-#include "harness/deployment/note.h"
+#include "deployment/deploy.h"
+#include "deployment/note.h"
 #include "harness/trial/trial-internal.h"
 
 #define FIRST_START_POLL_NS (20 * NS_PER_MS)

@@ -4,7 +4,7 @@
 #define ORDEAL_HARNESS_TRIAL_TRIAL_INTERNAL_H
 
 #include "analyzer/analyzer.h"
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/trial/patience.h"
 #include "harness/trial/trial.h"
 

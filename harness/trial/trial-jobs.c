@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/program/downstream.h"
 #include "base/signals.h"
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-jobs.h"
 #include "harness/trial/trial-overtime.h"

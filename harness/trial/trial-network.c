@@ -16,12 +16,12 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/log.h"
-#include "harness/deployment/loss.h"
-#include "harness/deployment/note.h"
-#include "harness/devices/fabric/switch.h"
-#include "harness/nodes/provider/runtime-dir.h"
+#include "deployment/loss.h"
+#include "deployment/note.h"
+#include "devices/fabric/switch.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/fault.h"
+#include "nodes/runtime-dir.h"
 
 /* One in so many: the kernel's table of sockets is read each time. */
 #define TRIAL_LOSS_LOOK_NS NS_PER_S

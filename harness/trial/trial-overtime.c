@@ -5,7 +5,7 @@
 
 #include "analyzer/excuses.h"
 #include "analyzer/service-watch.h"
-#include "harness/deployment/monitor.h"
+#include "deployment/monitor.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
 #include "harness/trial/trial-pace.h"

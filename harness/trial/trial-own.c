@@ -5,7 +5,7 @@
 #include "analyzer/analyzer.h"
 #include "base/json-get.h"
 #include "base/params.h"
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/trial/trial-internal.h"
 #include "systems/own.h"
 #include "systems/program/environment.h"

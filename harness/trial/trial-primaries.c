@@ -19,7 +19,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/trial/trial-internal.h"
 
 #define PRIMARIES_FAST_NS (50 * NS_PER_MS)

@@ -16,8 +16,8 @@
 #include <sys/param.h>
 
 #include "base/signals.h"
-#include "harness/deployment/monitor.h"
-#include "harness/deployment/note.h"
+#include "deployment/monitor.h"
+#include "deployment/note.h"
 #include "harness/load/endpoints.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"

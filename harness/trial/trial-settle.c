@@ -11,7 +11,7 @@
 #include <sys/param.h>
 
 #include "base/signals.h"
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/trial/model.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/fault/target.h"

@@ -17,11 +17,11 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "harness/deployment/note.h"
-#include "harness/nodes/provider/machine.h"
-#include "harness/nodes/provider/standstill.h"
+#include "deployment/note.h"
 #include "harness/trial/live-judge.h"
 #include "harness/trial/trial-internal.h"
+#include "nodes/machine.h"
+#include "nodes/standstill.h"
 
 #define STOP_COPY_TIMEOUT_NS (120 * NS_PER_S)
 

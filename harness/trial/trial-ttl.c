@@ -15,7 +15,7 @@
 #include "analyzer/unset-keys.h"
 #include "base/activity.h"
 #include "base/signals.h"
-#include "harness/deployment/note.h"
+#include "deployment/note.h"
 #include "harness/trial/trial-internal.h"
 #include "workloads/plain.h"
 

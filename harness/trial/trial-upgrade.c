@@ -7,8 +7,8 @@
  */
 #include "config.h"
 
-#include "harness/deployment/note.h"
-#include "harness/deployment/same-releases.h"
+#include "deployment/note.h"
+#include "deployment/same-releases.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/node/fanout.h"
 #include "systems/release.h"

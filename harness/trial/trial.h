@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A trial is a fault plan, a load, a history and a verdict. It runs on a
- * deployment (harness/deployment/deployment.h), which outlives it.
+ * deployment (deployment/deployment.h), which outlives it.
  *
  *   trial_new -> open_bundle -> deploy -> exercise -> finish -> trial_free
  *
@@ -28,7 +28,7 @@
 #include "analyzer/analysis.h"
 #include "artifacts/bundle.h"
 #include "base/clock-since.h"
-#include "harness/deployment/deployment.h"
+#include "deployment/deployment.h"
 #include "harness/load/load.h"
 #include "harness/scenario/scenario.h"
 #include "nemesis/nemesis.h"

@@ -25,11 +25,11 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "harness/nodes/provider/machine.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/guest.h"
+#include "nodes/machine.h"
 
 #define CONTENTS_PROBE_FILE "/data/.ordeal-block"
 #define CONTENTS_PATH_MAX 256

@@ -17,13 +17,13 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "harness/devices/platter/platter.h"
-#include "harness/nodes/provider/machine.h"
+#include "devices/platter/platter.h"
 #include "nemesis/disk/disk.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
+#include "nodes/machine.h"
 
 #define DISK_ORDER_TIMEOUT_NS (10 * NS_PER_S)
 /* A disk that was stalled has a queue to work off. */

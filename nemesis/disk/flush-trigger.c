@@ -23,10 +23,10 @@
 #include "base/log.h"
 #include "base/params.h"
 #include "base/signals.h"
-#include "harness/devices/platter/platter.h"
-#include "harness/nodes/provider/machine.h"
+#include "devices/platter/platter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/source.h"
+#include "nodes/machine.h"
 
 #define FLUSH_POLL_NS (5 * NS_PER_MS)
 #define FLUSH_COMMAND_NS (30 * NS_PER_S)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * io-error and io-delay: file operations of local nodes fail or wait. Each is a
- * rule on the node's board (harness/devices/datafs/board.h).
+ * rule on the node's board (devices/datafs/board.h).
  *
  * Happy path: the rule counts the calls that it hit, which proves the effect.
  * The heal removes it. After an I/O error it also restarts the daemon, as an

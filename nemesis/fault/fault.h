@@ -33,7 +33,7 @@ enum proof proof_merge(enum proof a, enum proof b);
 
 enum fault_phase { FAULT_EFFECT, FAULT_HEALED };
 
-struct fabric_switch; /* harness/devices/fabric/switch.h */
+struct fabric_switch; /* devices/fabric/switch.h */
 struct others;        /* nemesis/fault/others.h */
 struct trigger_call;  /* nemesis/fault/source.h */
 struct view;          /* nemesis/fault/view.h */

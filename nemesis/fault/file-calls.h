@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Triggers that hold a call in a local node's data file system
- * (harness/devices/datafs/board.h) until their fault is active: a file
+ * (devices/datafs/board.h) until their fault is active: a file
  * operation, or the write of a log line.
  */
 #ifndef ORDEAL_NEMESIS_FAULT_FILE_CALLS_H
 #define ORDEAL_NEMESIS_FAULT_FILE_CALLS_H
 
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "nemesis/fault/source.h"
 
 /* Reads the keys "file" and "operation", which triggers and faults share. */

@@ -21,13 +21,13 @@
 
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/devices/datafs/coverage.h"
-#include "harness/devices/platter/platter.h"
-#include "harness/nodes/provider/machine.h"
+#include "devices/datafs/coverage.h"
+#include "devices/platter/platter.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
+#include "nodes/machine.h"
 
 #define CUT_TIMEOUT_NS (10 * NS_PER_S)
 /* So long flushes are slowed down before the cut, to have some under way. */

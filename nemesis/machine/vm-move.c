@@ -14,11 +14,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/probe.h"
+#include "nodes/machine.h"
 
 #define MOVE_POLL_NS (200 * NS_PER_MS)
 

@@ -19,11 +19,11 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
+#include "nodes/machine.h"
 
 #define POWER_COPY_NS (60 * NS_PER_S)
 #define POWER_ARCHIVE "/data/installed.tar"

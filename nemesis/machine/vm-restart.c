@@ -19,11 +19,11 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/signals.h"
-#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
+#include "nodes/machine.h"
 
 #define RESTART_PANIC_NS (5 * NS_PER_S)
 #define RESTART_POLL_NS (100 * NS_PER_MS)

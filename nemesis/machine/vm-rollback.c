@@ -27,13 +27,13 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/signals.h"
-#include "harness/devices/platter/platter.h"
-#include "harness/nodes/provider/machine.h"
+#include "devices/platter/platter.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
+#include "nodes/machine.h"
 
 #define ROLLBACK_TIMEOUT_NS (10 * NS_PER_S)
 #define ROLLBACK_COPY_BYTES (1u << 20)

@@ -18,13 +18,13 @@
 #include <string.h>
 
 #include "base/arena.h"
-#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
 #include "nemesis/node/probe.h"
+#include "nodes/machine.h"
 
 #define VM_POLL_NS (200 * NS_PER_MS)
 #define VM_STATE_NS (5 * NS_PER_S)

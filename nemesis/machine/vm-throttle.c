@@ -20,7 +20,6 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
@@ -28,6 +27,7 @@
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
+#include "nodes/machine.h"
 
 #define THROTTLE_PERCENT_MAX 60
 /* The work of an emulated guest takes about as many ms as there are rounds for

@@ -17,12 +17,12 @@
 #include <signal.h>
 #include <string.h>
 
-#include "harness/nodes/provider/addresses.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/probe.h"
+#include "nodes/addresses.h"
 
 #define MOVE_POLL_NS (200 * NS_PER_MS)
 

@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "base/arena.h"
-#include "harness/devices/fabric/switch.h"
+#include "devices/fabric/switch.h"
 #include "nemesis/net/message-log.h"
 
 #define MESSAGE_KEPT 256   /* of one node */

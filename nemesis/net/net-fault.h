@@ -9,8 +9,8 @@
 #ifndef ORDEAL_NEMESIS_NET_FAULT_H
 #define ORDEAL_NEMESIS_NET_FAULT_H
 
-#include "harness/devices/fabric/shape.h"
-#include "harness/devices/fabric/switch.h"
+#include "devices/fabric/shape.h"
+#include "devices/fabric/switch.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/node/probe.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Where a rule lies: on the switch, or else in the relay between clients and
- * nodes (harness/devices/fabric/relay.h), whose only links are those of one
+ * nodes (devices/fabric/relay.h), whose only links are those of one
  * host of clients.
  */
 #include "config.h"
@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/json-get.h"
-#include "harness/devices/fabric/relay.h"
+#include "devices/fabric/relay.h"
 #include "nemesis/net/net-fault.h"
 
 /* Longer than the relay's first retransmission timeout. */

@@ -13,7 +13,7 @@
 
 #include "base/arena.h"
 #include "base/params.h"
-#include "harness/devices/fabric/switch.h"
+#include "devices/fabric/switch.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/source.h"
 #include "nemesis/net/message-log.h"

@@ -11,7 +11,7 @@
  *             targets is dropped; "out": what comes from them)
  *   one, minority, majority, majorities-ring, bridge, isolate-primary, one-way,
  *   random    of all nodes, drawn from the seed
- * (harness/devices/fabric/shape.h)
+ * (devices/fabric/shape.h)
  *
  * A pair that is cut in both directions has one owner, which drops what it
  * sends and what it receives; the owners are the smaller side, so that one
@@ -37,7 +37,7 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
-#include "harness/devices/fabric/shape.h"
+#include "devices/fabric/shape.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/fault/target.h"

@@ -16,12 +16,12 @@
 #include <stdio.h>
 
 #include "base/arena.h"
-#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/probe.h"
+#include "nodes/machine.h"
 
 #define POLICY_TIMEOUT_NS (20 * NS_PER_S)
 #define POLICY_POLL_NS (200 * NS_PER_MS)

@@ -11,11 +11,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/probe.h"
+#include "nodes/machine.h"
 
 #define UNPLUG_DIAL_NS (2 * NS_PER_S)
 #define UNPLUG_TIMEOUT_NS (10 * NS_PER_S)

@@ -13,11 +13,11 @@
 
 #include "base/arena.h"
 #include "base/signals.h"
-#include "harness/nodes/provider/machine.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/node/boot.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
+#include "nodes/machine.h"
 
 #define BOOT_POLL_NS (200 * NS_PER_MS)
 

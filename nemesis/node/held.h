@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Faults that a process in the guest holds (nemesis/harm/harm.h): it acts,
+ * Faults that a process in the guest holds (agent/harm.h): it acts,
  * keeps at it, and undoes what it did when asked, or when its lease runs out.
  *
  * Each fault is held under its own name.  The program is put into the guest by

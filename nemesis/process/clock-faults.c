@@ -24,7 +24,7 @@
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/text/quantity.h"
-#include "harness/devices/wallclock/wallclock.h"
+#include "devices/wallclock/wallclock.h"
 #include "nemesis/fault/others.h"
 #include "nemesis/fault/parameter.h"
 #include "nemesis/fault/registry.h"

@@ -6,7 +6,7 @@
 
 #include "base/json-get.h"
 #include "base/signals.h"
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "nemesis/node/daemon.h"
 #include "nemesis/process/start-crashes.h"
 

@@ -3,7 +3,7 @@
  * thread-stall: one thread of the daemon at a time is stopped for a moment
  * while the others run, as after a page fault or a preemption.
  *
- * Happy path: ordeal-harm traces the threads (nemesis/harm/stall.c). The proof
+ * Happy path: ordeal-harm traces the threads (agent/stall.c). The proof
  * finds one in a tracing stop in /proc, and none after the heal.
  *
  * Failure modes: the inject fails where ptrace is forbidden. A daemon that dies

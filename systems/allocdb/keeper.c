@@ -33,7 +33,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/allocdb/codec.h"
 

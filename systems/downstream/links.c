@@ -14,11 +14,11 @@
 #include <pthread.h>
 #include <string.h>
 
+#include "agent/harm.h"
+#include "agent/relay.h"
 #include "base/file.h"
 #include "base/rng.h"
-#include "harness/nodes/remote/mux.h"
-#include "nemesis/harm/harm.h"
-#include "nemesis/harm/relay.h"
+#include "remote/mux.h"
 #include "systems/downstream/http.h"
 #include "systems/downstream/links.h"
 

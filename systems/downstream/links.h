@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The driver's links to the relays of a cluster (nemesis/harm/relay.h). They
+ * The driver's links to the relays of a cluster (agent/relay.h). They
  * need only dial() and a remote, so every provider has them.
  *
  *   open -> (start_relay, before each start of a daemon)* -> close

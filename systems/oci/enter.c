@@ -25,7 +25,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "harness/devices/wallclock/wallclock.h"
+#include "devices/wallclock/wallclock.h"
 #include "systems/oci/enter.h"
 #include "systems/oci/in-root.h"
 

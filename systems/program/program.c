@@ -21,7 +21,7 @@
 #include "base/program/remembers.h"
 #include "base/text/quantity.h"
 #include "base/text/redact.h"
-#include "harness/devices/wallclock/wallclock.h"
+#include "devices/wallclock/wallclock.h"
 #include "systems/downstream/links.h"
 #include "systems/interlock.h"
 #include "systems/knobs.h"

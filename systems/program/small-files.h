@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "harness/nodes/remote/remote.h"
+#include "remote/remote.h"
 
 /* Copies files of the directory 'from' into the host's directory 'to'. The keys
  * of 'wanted' are their names. It deletes the key of each file that arrived, so

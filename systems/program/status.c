@@ -19,7 +19,7 @@
 #include <string.h>
 
 #include "base/program/talk.h"
-#include "harness/nodes/provider/cluster.h"
+#include "nodes/cluster.h"
 #include "systems/program/program.h"
 
 /* How old a program must be for that. */

@@ -27,7 +27,7 @@
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "harness/devices/fabric/switch.h"
+#include "devices/fabric/switch.h"
 
 #define STATIONS 5
 #define BATCH 64

@@ -9,8 +9,8 @@
 #include <stdatomic.h>
 #include <sys/resource.h>
 
-#include "harness/nodes/provider/cluster.h"
-#include "harness/nodes/provider/runtime-dir.h"
+#include "nodes/cluster.h"
+#include "nodes/runtime-dir.h"
 #include "tests/lib/kube-guests.h"
 
 #define NODES 3

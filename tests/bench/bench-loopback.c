@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "harness/load/load.h"
-#include "harness/nodes/provider/forwards.h"
+#include "nodes/forwards.h"
 #include "systems/etcd/etcd.h"
 
 static int

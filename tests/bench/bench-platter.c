@@ -21,7 +21,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/rng.h"
-#include "harness/devices/platter/platter.h"
+#include "devices/platter/platter.h"
 
 #define BENCH_BLOCK 4096
 #define BENCH_DISK_BYTES (256 << 20)

@@ -98,7 +98,7 @@ check 'an import of a lower layer passes' with_file base/low.py '' \
     with_file harness/cli/high.py 'import os, low' "$tidy" layers
 for code in 'import os, high' 'from high import name' 'import harness.cli.high'; do
     check "$code fails in a lower layer" with_file harness/cli/high.py '' \
-        with_file base/low.py "$code" finds 'harness/cli is not below base' layers
+        with_file base/low.py "$code" finds 'harness is not below base' layers
 done
 check 'Python outside the layers fails' with_file new/n.py '' finds 'n.py: .* in no layer' layers
 check 'the page as it is passes' with_page '' "$tidy" picture

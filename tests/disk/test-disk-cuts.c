@@ -16,7 +16,7 @@
 #include "base/crc32c.h"
 #include "base/file.h"
 #include "base/rng.h"
-#include "harness/devices/datafs/tree.h"
+#include "devices/datafs/tree.h"
 #include "tests/lib/tap.h"
 
 #define TRIALS 200

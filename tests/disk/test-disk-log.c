@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/rng.h"
-#include "harness/devices/datafs/remake.h"
+#include "devices/datafs/remake.h"
 #include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 

@@ -44,7 +44,7 @@ example() {
     printf '%s\n' "install: printf '\\0\\0\\0\\0%s\\n' 7 >{data}/log" >>"torn-$language/system.yaml"
     check "$language: it drops a record whose first sector was lost" \
         "$ordeal" run "./torn-$language" --nemesis none --window 2s
-    if [ "$language" = python ]; then # tests/integration/own-gate.sh runs its gate
+    if [ "$language" = python ]; then # tests/gates/own-gate.sh runs its gate
         check "raft's scenario passes" "$ordeal" run ./cluster/failover.yaml
     elif [ -n "${ORDEAL_NIGHTLY-}" ] && have "$language: the gate" fuse; then
         check "$language: it passes the gate" "$ordeal" gate "./kv-$language"

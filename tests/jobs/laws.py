@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
-"""laws.py [HISTORIES]: laws 1, 6 to 8 and 10 of tests/mutants/README.md on generated histories.
+"""laws.py [HISTORIES]: laws 1, 6 to 8 and 10 of tests/services/README.md on generated histories.
 
 Each seed gives a service with a bug, and variants that differ from it in one respect."""
 import itertools

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # What KubeVirt and the cluster do to machines, each seen by the machine's status,
-# in the guest and by its peers (tests/e2e/test-fault-machine.c); the API server
+# in the guest and by its peers (tests/faults/test-fault-machine.c); the API server
 # and the guests are real.  With arguments only these faults.
 set -u
 # shellcheck source=tests/lib/tap.sh

@@ -16,7 +16,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "harness/nodes/provider/accelerator.h"
+#include "nodes/accelerator.h"
 #include "tests/kubevirt/sim.h"
 
 #define SIM_ROUND_NS (100 * NS_PER_MS)

@@ -22,3 +22,14 @@ kubevirt_sim_SOURCES = %D%/kubevirt-sim.c %D%/sim.h %D%/sim-api.c \
 kubevirt_sim_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(CURL_CFLAGS) \
 	$(CRYPTO_CFLAGS)
 kubevirt_sim_LDADD = $(ORDEAL_PROVIDER_LIBS) -lssl
+
+check_PROGRAMS += test-provider-kubevirt
+test_provider_kubevirt_SOURCES = %D%/test-provider-kubevirt.c \
+	tests/lib/kube-guests.h tests/lib/sshd.h
+test_provider_kubevirt_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
+test_provider_kubevirt_LDADD = $(ORDEAL_PROVIDER_LIBS)
+
+check_PROGRAMS += test-kubevirt-forwards
+test_kubevirt_forwards_SOURCES = %D%/test-kubevirt-forwards.c
+test_kubevirt_forwards_CPPFLAGS = $(libordeal_kube_a_CPPFLAGS)
+test_kubevirt_forwards_LDADD = $(ORDEAL_PROVIDER_LIBS)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "harness/devices/fabric/frame.h"
+#include "devices/fabric/frame.h"
 
 /* RFC 1071 over 'len' bytes, on top of 'sum'. */
 static inline uint32_t

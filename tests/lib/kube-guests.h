@@ -13,8 +13,8 @@
 #include <string.h>
 
 #include "base/process.h"
-#include "harness/nodes/provider/guest-files.h"
 #include "kubevirt/kubevirt.h"
+#include "nodes/guest-files.h"
 #include "tests/lib/sshd.h"
 #include "tests/lib/tap.h"
 

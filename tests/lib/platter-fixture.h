@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/orphans.h"
-#include "harness/devices/platter/platter.h"
+#include "devices/platter/platter.h"
 #include "tests/lib/tap.h"
 
 #define BLOCK 4096u

@@ -9,7 +9,7 @@
 #define ORDEAL_TESTS_SCRIPTED_NODE_H
 
 #include "base/file.h"
-#include "harness/nodes/provider/forwards.h"
+#include "nodes/forwards.h"
 #include "systems/replica/replica.h"
 #include "tests/lib/tap.h"
 

@@ -22,9 +22,9 @@
 
 #include "base/arena.h"
 #include "base/file.h"
-#include "harness/nodes/provider/forwards.h"
-#include "harness/nodes/remote/keys.h"
-#include "harness/nodes/remote/remote.h"
+#include "nodes/forwards.h"
+#include "remote/keys.h"
+#include "remote/remote.h"
 
 #define SSHD_NODE_PORT 22
 #define SSHD_PROGRAM "/usr/sbin/sshd"

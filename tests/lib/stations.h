@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "harness/devices/fabric/switch.h"
+#include "devices/fabric/switch.h"
 #include "tests/lib/frames.h"
 #include "tests/lib/tap.h"
 

@@ -27,9 +27,9 @@ trap 'exit 130' INT TERM
 export ORDEAL_OUTPUT="$work/runs" TMPDIR="$work"
 unset XDG_RUNTIME_DIR ORDEAL_CLUSTER
 # The crash or the timeout that a test plants is a violation on a loaded host too.
-# tests/integration/false-verdicts.sh tests the default, on a calm and a starved host.
+# tests/verdicts/false-verdicts.sh tests the default, on a calm and a starved host.
 export ORDEAL_IGNORE_STARVATION=1
-# Tests match the details. tests/integration/output.sh tests the default.
+# Tests match the details. tests/commands/output.sh tests the default.
 export ORDEAL_VERBOSE=1
 
 # have NAME NEED...: whether the host meets these needs (tests/lib/probe).  If it

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A store of two shards behind a gateway, for tests/integration/roles.sh.
+# A store of two shards behind a gateway, for tests/roles/roles.sh.
 name: shop
 client: python3 -S client.py
 capabilities: [register]

@@ -217,7 +217,7 @@ def differences(described: Iterable[str], *places: Place,
 def in_source(path: str, pattern: str) -> set[str]:
     """The strings in each match, with macros expanded."""
     text = " ".join(re.findall(pattern, read(path), re.S))
-    parts = "base/program", "systems", "harness/nodes/provider"
+    parts = "base/program", "systems", "nodes"
     headers = "".join(read(header) for part in parts for header in
                       glob.glob(part + "/**/*.h", root_dir=SOURCE, recursive=True))
     for macro in re.findall(r"\b[A-Z]+_[A-Z_]+\b", text):
@@ -281,7 +281,7 @@ def check_scenario_keys() -> None:
                             read("harness/scenario/scenario.c"), re.S | re.M)
         return set(re.findall(r'scenario_take\w*\(&?r,\s*"(\w+)"', "".join(bodies)))
 
-    sizes = in_source("harness/nodes/provider/provider.h", r"#define NODE_SIZE_KEYS")
+    sizes = in_source("nodes/provider.h", r"#define NODE_SIZE_KEYS")
     paced = in_source("harness/scenario/scenario.h", r"#define SCENARIO_PACED_KEY \S+")
     check("scenario", lambda more: scenario(**more),
           taken=taken_by("read", r"take_\w+") | sizes | paced)
@@ -308,7 +308,7 @@ def check_scenario_keys() -> None:
         key: parts["trigger"]["properties"][key].get("enum", ["x"])[0], **more})
         for key in sources[1].split(", ")))
     found = compare(parts["provider"]["properties"]["name"]["enum"], re.findall(
-        r"&provider_(\w+)_ops", read("harness/nodes/provider/registry.c")))
+        r"&provider_(\w+)_ops", read("nodes/registry.c")))
     for name in parts["provider"]["properties"]["name"]["enum"]:
         found += differences([*branch(parts["provider"], "name", name)["properties"],
                               *without(parts["provider"]["properties"], "name")],

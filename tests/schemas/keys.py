@@ -20,7 +20,8 @@ SCHEMA = subprocess.check_output([BUILD / "write-schema"], text=True)
 PLACES = json.loads(SCHEMA)["definitions"]
 KEYS = {key for place in PLACES.values() for key in place.get("properties", ())}
 CODE = "".join(path.read_text("utf-8") for top in (
-    "analyzer", "artifacts", "base", "harness", "kubevirt", "nemesis", "systems", "workloads")
+    "agent", "analyzer", "artifacts", "base", "deployment", "devices", "harness", "kubevirt",
+    "nemesis", "nodes", "remote", "systems", "workloads")
     for path in (SOURCE / top).rglob("*")
     if path.suffix in (".c", ".h", ".py") and path != SOURCE / "base/keys/table.c")
 

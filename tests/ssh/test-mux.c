@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 
 #include "base/rng.h"
-#include "harness/nodes/remote/mux.h"
+#include "remote/mux.h"
 #include "tests/lib/seed.h"
 #include "tests/lib/tap.h"
 

@@ -402,7 +402,7 @@ def a_seed_repeats_a_hunt_exactly(w: World) -> None:
 
 @case
 def twelve_faults_shrink_to_the_two_that_a_bug_needs(w: World) -> None:
-    text = (HERE / "../e2e/twelve-faults.yaml").read_text()
+    text = (HERE / "../machines/twelve-faults.yaml").read_text()
     w.append("twelve.yaml", text.replace("reservation_contention", "register"))
     for seed in 2, 3:
         w.run(f"run twelve.yaml --system ./kv --provider local --seed {seed}", VIOLATION,

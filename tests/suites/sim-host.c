@@ -16,8 +16,8 @@
 
 #include "artifacts/status.h"
 #include "harness/cli/commands.h"
-#include "harness/deployment/readiness.h"
 #include "harness/run/default-seed.h"
+#include "harness/run/readiness.h"
 #include "nemesis/plan/schedule.h"
 #include "tests/suites/sim-trial.h"
 #include "tests/suites/world.h"

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "harness/devices/datafs/disk-log.h"
+#include "devices/datafs/disk-log.h"
 #include "harness/run/run-internal.h"
 #include "harness/suites/saved-state/saved-internal.h"
 #include "tests/suites/sim-trial.h"

@@ -10,7 +10,7 @@ need_local_nodes
 need fuse
 cp -r "$ORDEAL_SRCDIR/tests/upgrades/etcd" . && chmod u+w etcd
 # Both releases have this prefix.
-sed 's|/v3/|/v3beta/|' "$ORDEAL_SRCDIR/tests/integration/own-etcd/client.py" >etcd/client.py
+sed 's|/v3/|/v3beta/|' "$ORDEAL_SRCDIR/tests/systems/own-etcd/client.py" >etcd/client.py
 for version in 3.3 3.4; do
     need_release "etcd=$version"
     ln -s "${release:?}" "etcd/$version"

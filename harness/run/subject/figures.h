@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The times and the throughput of a subject, with which plans scale. Gates and
- * hunts measure them (harness/suites/gate/calibration.h); a run assumes them.
+ * hunts measure them (harness/suites/campaign/calibration.h); a run assumes
+ * them.
  *
  * Threads: any.
  */

@@ -2,7 +2,7 @@
 /*
  * Chooses the moments of a run at which a power cut is worth trying: just
  * before an fsync, and just after any other file operation. Each class of
- * operation (harness/devices/datafs/operation.h) gets its turn, however rare it
+ * operation (devices/datafs/operation.h) gets its turn, however rare it
  * is.
  */
 #ifndef ORDEAL_HARNESS_CRASH_STATES_CRASH_MOMENTS_H

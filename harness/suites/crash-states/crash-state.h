@@ -12,8 +12,8 @@
 #define ORDEAL_HARNESS_CRASH_STATES_CRASH_STATE_H
 
 #include "base/buf.h"
-#include "harness/devices/datafs/operation.h"
-#include "harness/devices/platter/cut.h"
+#include "devices/datafs/operation.h"
+#include "devices/platter/cut.h"
 #include "systems/system.h"
 
 /* A plain kill, a crash of that restart, and a crash of its recovery. */

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/map.h"
-#include "harness/devices/datafs/disk-log.h"
+#include "devices/datafs/disk-log.h"
 #include "harness/suites/crash-states/disk-files.h"
 
 #define FILES_SECTOR_BYTES 512

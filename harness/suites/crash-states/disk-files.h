@@ -2,7 +2,7 @@
 /*
  * Reads a disk log as the daemon's file operations, and follows the names and
  * sizes of its files. This only guides the choice of crash states: the disk
- * model (harness/devices/datafs/tree.h) alone decides what a crash leaves.
+ * model (devices/datafs/tree.h) alone decides what a crash leaves.
  *
  * Threads: one.
  */
@@ -10,7 +10,7 @@
 #define ORDEAL_HARNESS_CRASH_STATES_DISK_FILES_H
 
 #include "base/collections.h"
-#include "harness/devices/datafs/ranges.h"
+#include "devices/datafs/ranges.h"
 #include "harness/suites/crash-states/crash-state.h"
 
 #define DISK_DIRTY_MAX 8

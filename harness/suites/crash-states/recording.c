@@ -10,12 +10,12 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/secrets/description.h"
-#include "harness/deployment/keeper.h"
-#include "harness/devices/datafs/disk-log.h"
-#include "harness/nodes/provider/runtime-dir.h"
+#include "deployment/keeper.h"
+#include "devices/datafs/disk-log.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/suites/crash-states/crash-state.h"
 #include "harness/trial/trial.h"
+#include "nodes/runtime-dir.h"
 #include "systems/knobs.h"
 
 #define RECORDING_READS_MAX 2000

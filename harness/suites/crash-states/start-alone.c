@@ -21,10 +21,10 @@
 #include "base/host/proc-stat.h"
 #include "base/log-template.h"
 #include "base/signals.h"
-#include "harness/deployment/deployment.h"
-#include "harness/deployment/logs/scan.h"
-#include "harness/nodes/remote/local.h"
+#include "deployment/deployment.h"
+#include "deployment/logs/scan.h"
 #include "harness/suites/crash-states/crash-start.h"
+#include "remote/local.h"
 
 #define ALONE_TIMEOUT_NS (45 * NS_PER_S)
 #define ALONE_POLL_NS (50 * NS_PER_MS)

@@ -10,7 +10,7 @@
 #ifndef ORDEAL_HARNESS_GATE_DERIVE_H
 #define ORDEAL_HARNESS_GATE_DERIVE_H
 
-#include "harness/suites/gate/calibration.h"
+#include "harness/suites/campaign/calibration.h"
 
 /* Whether the suite of that name (may be NULL) is derived for the target. */
 bool derive_applies(const char *suite, const struct target *target);

@@ -4,7 +4,7 @@
 
 #include "base/keys/keys.h"
 #include "base/log.h"
-#include "harness/deployment/same-releases.h"
+#include "deployment/same-releases.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/page/commit.h"
 #include "harness/suites/gate/providers/list.h"

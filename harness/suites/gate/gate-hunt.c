@@ -13,12 +13,12 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/signals.h"
-#include "harness/nodes/provider/provider.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/providers/list.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/jobs/work-dir.h"
+#include "nodes/provider.h"
 
 /* A hunt needs time for its calibration and a few trials. */
 #define GATE_HUNT_MIN_NS (60 * NS_PER_S)

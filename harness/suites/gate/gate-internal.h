@@ -5,8 +5,8 @@
 
 #include <inttypes.h>
 
+#include "harness/suites/campaign/live.h"
 #include "harness/suites/gate/gate.h"
-#include "harness/suites/gate/live.h"
 #include "harness/suites/gate/state.h"
 #include "harness/suites/gate/tracking/tracker.h"
 

@@ -26,7 +26,7 @@
 #include "artifacts/status.h"
 #include "base/error.h"
 #include "harness/run/target.h"
-#include "harness/suites/gate/part.h"
+#include "harness/suites/campaign/part.h"
 #include "harness/suites/jobs/lanes-auto.h"
 
 #define GATE_SEED_ANY UINT64_MAX

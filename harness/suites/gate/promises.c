@@ -5,10 +5,10 @@
 #include "base/text/quote.h"
 #include "harness/run/directed/table.h"
 #include "harness/run/walk.h"
+#include "harness/suites/campaign/roles.h"
 #include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/providers/subjects.h"
-#include "harness/suites/gate/roles.h"
 #include "systems/release.h"
 
 static bool

@@ -13,9 +13,9 @@
 
 #include "artifacts/tracked/tracked.h"
 #include "harness/run/subject/scope.h"
-#include "harness/suites/gate/calibration.h"
+#include "harness/suites/campaign/calibration.h"
+#include "harness/suites/campaign/part.h"
 #include "harness/suites/gate/matrix.h"
-#include "harness/suites/gate/part.h"
 #include "harness/suites/gate/row.h"
 #include "harness/suites/ledger/gaps.h"
 #include "harness/suites/ledger/outages.h"

@@ -12,8 +12,8 @@
 #define ORDEAL_HARNESS_HUNT_HUNT_INTERNAL_H
 
 #include "artifacts/hunt/report.h"
-#include "harness/suites/gate/live.h"
-#include "harness/suites/gate/roles.h"
+#include "harness/suites/campaign/live.h"
+#include "harness/suites/campaign/roles.h"
 #include "harness/suites/gate/tracking/tracker.h"
 #include "harness/suites/hunt/focus/focus.h"
 #include "harness/suites/hunt/pairs.h"

@@ -23,7 +23,7 @@
 
 #include "artifacts/status.h"
 #include "harness/run/target.h"
-#include "harness/suites/gate/part.h"
+#include "harness/suites/campaign/part.h"
 
 /* Each stage includes those before it. */
 #define HUNT_STRATEGIES "swarm", "aimed"

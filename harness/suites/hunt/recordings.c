@@ -10,7 +10,7 @@
 
 #include "base/file.h"
 #include "base/process.h"
-#include "harness/devices/datafs/copy.h"
+#include "devices/datafs/copy.h"
 #include "harness/suites/hunt/hunt-internal.h"
 
 #define RECORDINGS_DIR "recordings"

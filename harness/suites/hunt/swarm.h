@@ -13,7 +13,7 @@
 #include "base/rng.h"
 #include "harness/run/directed/upgrades.h"
 #include "harness/run/subject/scope.h"
-#include "harness/suites/gate/calibration.h"
+#include "harness/suites/campaign/calibration.h"
 #include "harness/suites/hunt/draft.h"
 #include "harness/suites/hunt/tables.h"
 

@@ -8,7 +8,7 @@
 #ifndef ORDEAL_HARNESS_HUNT_WALK_PROGRESS_H
 #define ORDEAL_HARNESS_HUNT_WALK_PROGRESS_H
 
-#include "harness/suites/gate/part.h"
+#include "harness/suites/campaign/part.h"
 #include "harness/suites/hunt/bundle-load.h"
 #include "harness/suites/hunt/draft.h"
 

@@ -16,7 +16,7 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "harness/run/walk.h"
 #include "harness/suites/hunt/hunt-internal.h"
 #include "harness/suites/hunt/swarm-internal.h"

@@ -16,11 +16,11 @@
 #include "base/rng.h"
 #include "base/signals.h"
 #include "base/text/redact.h"
-#include "harness/nodes/provider/provider.h"
 #include "harness/run/order.h"
 #include "harness/suites/jobs/settle.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/ledger/shares.h"
+#include "nodes/provider.h"
 #include "systems/knobs.h"
 
 #define POOL_ID_SIZE 17

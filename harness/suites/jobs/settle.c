@@ -13,7 +13,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
-#include "harness/deployment/readiness.h"
+#include "harness/run/readiness.h"
 #include "harness/suites/jobs/settle.h"
 #include "harness/suites/ledger/shares.h"
 

@@ -14,8 +14,8 @@
 #include "base/secrets/description.h"
 #include "base/text/json-redact.h"
 #include "base/yaml.h"
-#include "harness/deployment/inputs.h"
-#include "harness/deployment/inventory.h"
+#include "deployment/inputs.h"
+#include "deployment/inventory.h"
 #include "harness/suites/ledger/ledger.h"
 
 /* A ledger keeps the hashes of about 30,000 inputs. A change among more is

@@ -32,7 +32,7 @@ struct build {
      * has a newest build for each subject. */
     const char *subject;
     const char *parts[BUILD_PART_COUNT]; /* NULL: not learned */
-    /* A line for each input (harness/deployment/inputs.h), or NULL. It only
+    /* A line for each input (deployment/inputs.h), or NULL. It only
      * serves to name a change. */
     const char *hashes;
 };

@@ -2,7 +2,8 @@
 /*
  * The verdict of a run, a gate, a hunt or a merge: a pure function of the
  * ledger, the plan and the known findings. The order of the records does not
- * matter. tests/unit/driver/test-verdict.c holds it to these laws:
+ * matter. tests/unit/harness/suites/ledger/test-verdict.c holds it to these
+ * laws:
  *
  * 1. A finding that is not known makes it a violation, whatever else the ledger
  *    has, and even if its trial was interrupted, retried or of another build.

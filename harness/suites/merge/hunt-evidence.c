@@ -10,7 +10,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
-#include "harness/devices/datafs/copy.h"
+#include "devices/datafs/copy.h"
 #include "harness/suites/merge/hunts.h"
 
 /* The findings of all parts, before those of one bug have become one. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Joins the parts of a gate or a hunt (harness/suites/gate/part.h) in a new
+ * Joins the parts of a gate or a hunt (harness/suites/campaign/part.h) in a new
  * directory, whose ledger is then judged like any other. Parts are only read.
  *
  * The plan that most parts have is the merge's. A violation counts in every

@@ -10,7 +10,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/program/exchange.h"
-#include "harness/deployment/logs/last-error.h"
+#include "deployment/logs/last-error.h"
 #include "harness/suites/saved-state/saved-internal.h"
 
 #define FAILURE_NEEDLE_MIN 6

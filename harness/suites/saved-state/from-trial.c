@@ -9,7 +9,7 @@
 #include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/devices/datafs/disk-log.h"
+#include "devices/datafs/disk-log.h"
 #include "harness/suites/saved-state/saved-internal.h"
 
 /* Returns the last crash of one of the nodes that began before the time. */

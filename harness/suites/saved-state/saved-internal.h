@@ -5,7 +5,7 @@
 
 #include "artifacts/state-record.h"
 #include "base/collections.h"
-#include "harness/deployment/logs/scan.h"
+#include "deployment/logs/scan.h"
 #include "harness/suites/saved-state/saved-state.h"
 #include "nemesis/plan/schedule.h"
 

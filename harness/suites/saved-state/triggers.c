@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#include "harness/devices/datafs/tree.h"
+#include "devices/datafs/tree.h"
 #include "harness/suites/crash-states/disk-files.h"
 #include "harness/suites/saved-state/saved-internal.h"
 

@@ -14,7 +14,6 @@
 #include "base/log.h"
 #include "base/print.h"
 #include "base/text/terminal.h"
-#include "harness/nodes/provider/supervise.h"
 #include "harness/suites/gate/tracking/sample.h"
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/jobs/work-dir.h"
@@ -23,6 +22,7 @@
 #include "harness/suites/shrink/repeat.h"
 #include "harness/suites/shrink/report.h"
 #include "nemesis/fault/registry.h"
+#include "nodes/supervise.h"
 
 /* ---- the summary ---- */
 

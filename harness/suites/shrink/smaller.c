@@ -12,7 +12,7 @@
 #include "base/arena.h"
 #include "base/cleanup.h"
 #include "base/json-get.h"
-#include "harness/devices/datafs/board.h"
+#include "devices/datafs/board.h"
 #include "harness/suites/shrink/smaller.h"
 
 #define SMALLER_OPERATIONS 20

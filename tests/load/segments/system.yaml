@@ -7,7 +7,7 @@ tolerates: [crash, pause]
 recovery_s: 15
 packages: [python3]
 ports: [8000]
-files: {/data/opt/server.py: ../../focus/store/server.py, /data/opt/store.py: store.py}
+files: {/data/opt/server.py: ../../directed/store/server.py, /data/opt/store.py: store.py}
 knobs: {bug: [none], quota: [1000000, 2000000], delay_s: [0]}
 start: exec /usr/bin/python3 -BS /data/opt/server.py {client_port} {data} bug={bug} quota={quota} delay_s={delay_s}
 actions:

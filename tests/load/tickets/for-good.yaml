@@ -7,7 +7,7 @@ tolerates: [pause]
 recovery_s: 10
 packages: [python3]
 ports: [8000]
-files: {/data/opt/server.py: ../../focus/store/server.py, /data/opt/store.py: store.py}
+files: {/data/opt/server.py: ../../directed/store/server.py, /data/opt/store.py: store.py}
 knobs: {bug: [none]}
 start: exec /usr/bin/python3 -BS /data/opt/server.py {client_port} {data} bug={bug}
 workloads:

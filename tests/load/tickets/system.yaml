@@ -6,7 +6,7 @@ failover: false
 tolerates: [pause]
 packages: [python3]
 ports: [8000]
-files: {/data/opt/server.py: ../../focus/store/server.py, /data/opt/store.py: store.py}
+files: {/data/opt/server.py: ../../directed/store/server.py, /data/opt/store.py: store.py}
 knobs: {bug: [none]}
 start: exec /usr/bin/python3 -BS /data/opt/server.py {client_port} {data} bug={bug}
 remembers: {for: forever, functions: [release]}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""RocksDB through its C API, for tests/focus/store/server.py. Settings are its options."""
+"""RocksDB through its C API, for tests/directed/store/server.py. Settings are its options."""
 from ctypes import CDLL, byref, c_char_p, c_size_t, c_ubyte, c_void_p, string_at
 from typing import Any
 

@@ -8,7 +8,7 @@ tolerates: [crash, power, pause, disk]
 recovery_s: 15
 packages: [python3]
 ports: [8000]
-files: {/data/opt/server.py: ../../focus/store/server.py, /data/opt/store.py: store.py}
+files: {/data/opt/server.py: ../../directed/store/server.py, /data/opt/store.py: store.py}
 knobs:
   write_buffer_size: [67108864, 65536]
   level0_file_num_compaction_trigger: [4, 2]

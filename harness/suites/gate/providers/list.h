@@ -14,9 +14,9 @@
 #ifndef ORDEAL_HARNESS_GATE_PROVIDERS_LIST_H
 #define ORDEAL_HARNESS_GATE_PROVIDERS_LIST_H
 
-#include "harness/nodes/provider/provider.h"
 #include "harness/run/target.h"
-#include "harness/suites/gate/part.h"
+#include "harness/suites/campaign/part.h"
+#include "nodes/provider.h"
 
 #define PROVIDER_LIST_MAX 4
 

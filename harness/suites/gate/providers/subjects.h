@@ -8,7 +8,7 @@
 #ifndef ORDEAL_HARNESS_GATE_PROVIDERS_SUBJECTS_H
 #define ORDEAL_HARNESS_GATE_PROVIDERS_SUBJECTS_H
 
-#include "harness/suites/gate/calibration.h"
+#include "harness/suites/campaign/calibration.h"
 #include "harness/suites/gate/providers/list.h"
 
 struct subjects {

@@ -11,7 +11,7 @@
 #include "artifacts/bundle.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "harness/suites/gate/calibration.h"
+#include "harness/suites/campaign/calibration.h"
 #include "harness/suites/gate/tracking/leftovers.h"
 
 const char *

@@ -9,7 +9,7 @@
 #ifndef ORDEAL_HARNESS_GATE_TRACKING_RETESTS_H
 #define ORDEAL_HARNESS_GATE_TRACKING_RETESTS_H
 
-#include "harness/suites/gate/live.h"
+#include "harness/suites/campaign/live.h"
 #include "harness/suites/gate/tracking/tracker.h"
 
 /* The share of a gate's retests before its rows, and in all. The rest of it
