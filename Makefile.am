@@ -37,6 +37,9 @@ include devices/datafs/local.mk
 include devices/wallclock/local.mk
 include nodes/local.mk
 include harness/suites/findings/local.mk
+include harness/suites/campaign/local.mk
+include harness/suites/rows/local.mk
+include harness/suites/tracking/local.mk
 include deployment/local.mk
 include agent/local.mk
 include nemesis/local.mk

@@ -13,47 +13,25 @@ libordeal_driver_a_SOURCES = \
 	%D%/run/readiness.c %D%/run/readiness.h \
 	%D%/suites/gate/budget.c %D%/suites/gate/budget.h \
 	%D%/suites/gate/build-id.c %D%/suites/gate/build-id.h \
-	%D%/suites/campaign/calibration-file.c \
-	%D%/suites/campaign/calibration.c %D%/suites/campaign/calibration.h \
 	%D%/suites/gate/claims.c %D%/suites/gate/claims.h \
-	%D%/suites/gate/derive.c %D%/suites/gate/derive.h \
-	%D%/suites/gate/findings.c %D%/suites/gate/findings.h \
 	%D%/suites/gate/gate-builds.c \
+	%D%/suites/gate/gate-findings.c \
 	%D%/suites/gate/gate-hunt.c \
 	%D%/suites/gate/gate-internal.h \
 	%D%/suites/gate/gate-open.c \
 	%D%/suites/gate/gate-rows.c \
 	%D%/suites/gate/gate-share.c %D%/suites/gate/gate-sources.c \
 	%D%/suites/gate/gate.c %D%/suites/gate/gate.h \
-	%D%/suites/gate/import.c \
 	%D%/suites/gate/junit.c \
-	%D%/suites/campaign/live.c %D%/suites/campaign/live.h \
-	%D%/suites/gate/matrix-load.c \
-	%D%/suites/gate/matrix.h \
 	%D%/suites/gate/metrics.c \
 	%D%/suites/gate/report/candidate.c %D%/suites/gate/report/failures.c \
-	%D%/suites/gate/page/commit.c %D%/suites/gate/page/commit.h \
 	%D%/suites/gate/report/opening.c %D%/suites/gate/report/results.c \
 	%D%/suites/gate/report/report.c %D%/suites/gate/report/report.h \
-	%D%/suites/gate/providers/list.c %D%/suites/gate/providers/list.h \
-	%D%/suites/gate/providers/subjects.c \
-	%D%/suites/gate/providers/subjects.h \
-	%D%/suites/campaign/part-file.c \
-	%D%/suites/campaign/part.c %D%/suites/campaign/part.h \
-	%D%/suites/gate/promises.c %D%/suites/gate/promises.h \
 	%D%/suites/gate/reports.h \
-	%D%/suites/gate/results.c %D%/suites/gate/results.h \
-	%D%/suites/gate/row-load.c \
-	%D%/suites/gate/row.c %D%/suites/gate/row.h \
-	%D%/suites/gate/state-file.c \
-	%D%/suites/gate/state.c %D%/suites/gate/state.h \
-	%D%/suites/gate/reboots.c %D%/suites/gate/reboots.h \
-	%D%/suites/campaign/roles.c %D%/suites/campaign/roles.h \
-	%D%/suites/gate/row-order.c %D%/suites/gate/row-order.h \
-	%D%/suites/gate/sharing.c %D%/suites/gate/sharing.h \
 	%D%/suites/gate/suite-file.c %D%/suites/gate/suite-file.h \
 	%D%/suites/gate/test-results-file.c \
 	%D%/suites/gate/test-results.h \
+	%D%/suites/hunt/tracking/hunt-findings.c \
 	%D%/suites/hunt/aim.c \
 	%D%/suites/hunt/bundle-load.c %D%/suites/hunt/bundle-load.h \
 	%D%/suites/hunt/catalogue-file.c \

@@ -120,8 +120,9 @@ harness/run harness/suites/crash-states
 harness/suites/ledger
 harness/suites/jobs harness/suites/findings
 harness/suites/campaign
-harness/suites/gate
-harness/suites/shrink
+harness/suites/rows
+harness/suites/tracking
+harness/suites/gate harness/suites/shrink
 harness/suites/pin harness/suites/saved-state
 harness/suites/hunt harness/suites/bisect
 harness/suites/merge harness/replay
@@ -286,7 +287,7 @@ seams() {
 
 # Who stands above the providers names none of their tools.
 above_providers() {
-    sources | grep -E '^(harness/(check|cli|load|run|scenario|suites/(campaign|crash-states|gate|shrink|tracking)|trial)/|deployment/|agent/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
+    sources | grep -E '^(harness/(check|cli|load|run|scenario|suites/(campaign|crash-states|gate|rows|shrink|tracking)|trial)/|deployment/|agent/|nemesis/|workloads/|systems/|analyzer/|artifacts/)' |
         search -niE 'libvirt|qemu|bwrap'
 }
 

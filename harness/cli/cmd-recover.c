@@ -10,7 +10,7 @@
 #include "harness/cli/commands.h"
 #include "harness/run/run.h"
 #include "harness/suites/bisect/bisect.h"
-#include "harness/suites/gate/tracking/collect.h"
+#include "harness/suites/tracking/collect.h"
 
 /* A CI job keeps only the record, so no later gate could add these findings. */
 static int

@@ -19,7 +19,7 @@
 #include "base/text/quote.h"
 #include "base/text/terminal.h"
 #include "harness/cli/commands.h"
-#include "harness/suites/gate/tracking/open-findings.h"
+#include "harness/suites/tracking/open-findings.h"
 
 #define RUNS_LINE_MAX (1u << 20)
 

@@ -10,7 +10,7 @@
 #include "base/signals.h"
 #include "harness/cli/commands.h"
 #include "harness/suites/gate/reports.h"
-#include "harness/suites/gate/tracking/tracker.h"
+#include "harness/suites/tracking/tracker.h"
 
 #define SERVE_PORT 7420
 #define SERVE_POLL_NS (200 * NS_PER_MS)

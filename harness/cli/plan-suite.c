@@ -12,17 +12,17 @@
 #include "harness/cli/plan-suite.h"
 #include "harness/scenario/system-path.h"
 #include "harness/suites/gate/budget.h"
-#include "harness/suites/gate/derive.h"
-#include "harness/suites/gate/promises.h"
-#include "harness/suites/gate/providers/list.h"
-#include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/gate/reports.h"
-#include "harness/suites/gate/state.h"
 #include "harness/suites/gate/suite-file.h"
-#include "harness/suites/gate/tracking/retests.h"
 #include "harness/suites/jobs/lanes-auto.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/ledger/unproven.h"
+#include "harness/suites/rows/derive.h"
+#include "harness/suites/rows/promises.h"
+#include "harness/suites/rows/providers/list.h"
+#include "harness/suites/rows/providers/subjects.h"
+#include "harness/suites/rows/state.h"
+#include "harness/suites/tracking/retests.h"
 
 static const char *
 plan_row_state(const struct gate_row *row)

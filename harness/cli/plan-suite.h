@@ -3,7 +3,7 @@
 #ifndef ORDEAL_HARNESS_CLI_PLAN_SUITE_H
 #define ORDEAL_HARNESS_CLI_PLAN_SUITE_H
 
-#include "harness/suites/gate/matrix.h"
+#include "harness/suites/rows/matrix.h"
 
 struct plan_suite {
     struct matrix_options matrix;

@@ -5,7 +5,7 @@ description: >-
   with windows of 20 s, and a planted bug.  For each change; never counts as
   evidence for a release.
 # So short a window holds two or three faults.  With this seed each plan that
-# has to hit the primary does (tests/unit/harness/suites/gate/test-matrix.c).
+# has to hit the primary does (tests/unit/harness/suites/rows/test-matrix.c).
 seed: 23
 runs:
   - scenario: reservation_contention-power-cut

@@ -8,8 +8,8 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "harness/suites/gate/reports.h"
-#include "harness/suites/gate/results.h"
-#include "harness/suites/gate/state.h"
+#include "harness/suites/rows/results.h"
+#include "harness/suites/rows/state.h"
 #include "tests/lib/tap.h"
 
 static struct {

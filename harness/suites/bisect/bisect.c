@@ -20,12 +20,12 @@
 #include "harness/suites/bisect/report.h"
 #include "harness/suites/bisect/repository.h"
 #include "harness/suites/bisect/worktree.h"
-#include "harness/suites/gate/tracking/sample.h"
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/ledger/fix-check.h"
 #include "harness/suites/shrink/report.h"
 #include "harness/suites/shrink/settings.h"
+#include "harness/suites/tracking/sample.h"
 
 /* So many runs miss a bug that shows in 5 % of runs less than once in 100. */
 #define BISECT_PATIENCE_RUNS 100u

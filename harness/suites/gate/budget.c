@@ -6,10 +6,10 @@
 
 #include "base/clock.h"
 #include "harness/suites/gate/budget.h"
-#include "harness/suites/gate/reboots.h"
-#include "harness/suites/gate/row-order.h"
-#include "harness/suites/gate/sharing.h"
 #include "harness/suites/jobs/lanes-auto.h"
+#include "harness/suites/rows/reboots.h"
+#include "harness/suites/rows/row-order.h"
+#include "harness/suites/rows/sharing.h"
 
 #define BUDGET_OVERHEAD_NS (10 * NS_PER_S) /* before anything is known */
 

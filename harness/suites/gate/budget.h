@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Fits the rows of a gate (harness/suites/gate/state.h) into a time. Each
+ * Fits the rows of a gate (harness/suites/rows/state.h) into a time. Each
  * window is decided when its row starts, so the fit follows the lanes that the
  * host carries. All windows shrink alike, down to each row's "min_window_ns"; a
  * row that does not fit then is skipped. A row takes its window, the boots that
@@ -11,8 +11,8 @@
 #ifndef ORDEAL_HARNESS_GATE_BUDGET_H
 #define ORDEAL_HARNESS_GATE_BUDGET_H
 
-#include "harness/suites/gate/providers/subjects.h"
-#include "harness/suites/gate/state.h"
+#include "harness/suites/rows/providers/subjects.h"
+#include "harness/suites/rows/state.h"
 
 struct budget_time {
     int64_t left_ns;   /* until the end of the budget */

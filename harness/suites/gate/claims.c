@@ -12,8 +12,8 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "harness/suites/gate/claims.h"
-#include "harness/suites/gate/state.h"
 #include "harness/suites/gate/test-results.h"
+#include "harness/suites/rows/state.h"
 
 /* What there is for one claim at one level. */
 struct claim_level {

@@ -18,7 +18,7 @@
 #include <jansson.h>
 
 #include "harness/scenario/claims.h"
-#include "harness/suites/gate/state.h"
+#include "harness/suites/rows/state.h"
 
 /*
  * Results of the tests that the claims name

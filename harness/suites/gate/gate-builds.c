@@ -6,9 +6,9 @@
 #include "base/log.h"
 #include "deployment/same-releases.h"
 #include "harness/suites/gate/gate-internal.h"
-#include "harness/suites/gate/page/commit.h"
-#include "harness/suites/gate/providers/list.h"
 #include "harness/suites/ledger/builds.h"
+#include "harness/suites/rows/providers/list.h"
+#include "harness/suites/tracking/commit.h"
 
 struct checkout {
     const char *name;

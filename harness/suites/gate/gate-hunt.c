@@ -15,23 +15,14 @@
 #include "base/signals.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/gate-internal.h"
-#include "harness/suites/gate/providers/list.h"
-#include "harness/suites/gate/state.h"
 #include "harness/suites/jobs/work-dir.h"
+#include "harness/suites/rows/providers/list.h"
+#include "harness/suites/rows/state.h"
 #include "nodes/provider.h"
 
 /* A hunt needs time for its calibration and a few trials. */
 #define GATE_HUNT_MIN_NS (60 * NS_PER_S)
 #define GATE_HUNT_OVERHEADS_MIN 6
-
-json_t *
-gate_hunt_load(const struct gate_hunt *record)
-{
-    CLEANUP_FREE char *path =
-        xasprintf("%s/" HUNT_FILE, record->directory ?: "");
-
-    return json_load_file(path, 0, NULL);
-}
 
 /* Records a hunt that could not run as one trial without a verdict. */
 static void

@@ -3,15 +3,10 @@
 #ifndef ORDEAL_HARNESS_GATE_GATE_INTERNAL_H
 #define ORDEAL_HARNESS_GATE_GATE_INTERNAL_H
 
-#include <inttypes.h>
-
 #include "harness/suites/campaign/live.h"
 #include "harness/suites/gate/gate.h"
-#include "harness/suites/gate/state.h"
-#include "harness/suites/gate/tracking/tracker.h"
-
-/* The files of an attempt: the row's number, and the attempt's from 1. */
-#define GATE_STEM_FORMAT "row-%03" PRId64 "-%zu"
+#include "harness/suites/rows/state.h"
+#include "harness/suites/tracking/tracker.h"
 
 struct gate {
     const struct gate_options *options;
@@ -38,13 +33,6 @@ void gate_track(struct gate *g, enum tracker_step step);
 
 /* Retests findings before or after the rows, if the suite is one that does. */
 void gate_retest(struct gate *g, bool first);
-/* Returns whether its only row has a failure_rate. It then retests the findings
- * of that scenario, and they decide its status. */
-bool gate_tests_fix(const struct gate_state *state);
-
-/* Adds a record for each attempt that the ledger lacks, and for a finished hunt
- * that had no ledger. */
-void gate_import(struct gate *g);
 
 /* Brings the state up to date with ledger and clock, and writes gate.json. */
 void gate_save(struct gate *g);
@@ -77,8 +65,6 @@ int gate_keep_share(struct gate *g, const struct gate_options *o,
 
 /* Hunts with the spare budget, if the suite is one that does. */
 void gate_hunt(struct gate *g);
-/* Returns the hunt's hunt.json, or NULL. New reference. */
-json_t *gate_hunt_load(const struct gate_hunt *hunt);
 /* Sets the hunt's text and bundles from that file. */
 void gate_hunt_describe(struct gate_hunt *hunt, const struct error *failure);
 

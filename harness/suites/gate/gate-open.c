@@ -12,12 +12,12 @@
 #include "harness/run/default-seed.h"
 #include "harness/run/readiness.h"
 #include "harness/suites/gate/budget.h"
-#include "harness/suites/gate/derive.h"
 #include "harness/suites/gate/gate-internal.h"
-#include "harness/suites/gate/page/commit.h"
-#include "harness/suites/gate/promises.h"
-#include "harness/suites/gate/providers/subjects.h"
 #include "harness/suites/jobs/work-dir.h"
+#include "harness/suites/rows/derive.h"
+#include "harness/suites/rows/promises.h"
+#include "harness/suites/rows/providers/subjects.h"
+#include "harness/suites/tracking/commit.h"
 
 static uint64_t
 gate_seed(const struct gate_options *o, const struct matrix *m)
@@ -258,7 +258,7 @@ gate_open_old(struct gate *g, const char *resume, int64_t budget_ns,
         (g->state = gate_state_load(g->dir, err)) == NULL ||
         gate_load_known(g, err) < 0)
         return -1;
-    gate_import(g);
+    gate_import(g->dir, g->state, &g->pool);
     if (pool_resume(&g->pool, NULL, o->output, err) < 0)
         return -1;
     if (budget_ns > 0) {

@@ -17,10 +17,10 @@
 #include "base/signals.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/gate-internal.h"
-#include "harness/suites/gate/results.h"
-#include "harness/suites/gate/row-order.h"
-#include "harness/suites/gate/sharing.h"
 #include "harness/suites/ledger/shares.h"
+#include "harness/suites/rows/results.h"
+#include "harness/suites/rows/row-order.h"
+#include "harness/suites/rows/sharing.h"
 
 /* Each row beyond these lets a save wait longer, by 100 times what it costs. */
 #define GATE_SAVE_AT_ONCE_ROWS 100

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "harness/suites/gate/gate-internal.h"
-#include "harness/suites/gate/providers/list.h"
+#include "harness/suites/rows/providers/list.h"
 
 /* Stored parts have the digest of this list, so its form must not change. */
 static json_t *

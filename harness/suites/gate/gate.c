@@ -13,7 +13,7 @@
 #include "harness/suites/gate/claims.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/reports.h"
-#include "harness/suites/gate/results.h"
+#include "harness/suites/rows/results.h"
 
 static enum run_status
 gate_update(struct gate *g, enum tracker_step step)

@@ -10,7 +10,7 @@
 #define ORDEAL_HARNESS_GATE_REPORTS_H
 
 #include "artifacts/doc/doc.h"
-#include "harness/suites/gate/state.h"
+#include "harness/suites/rows/state.h"
 
 /* Two thousand rows with their reasons. */
 #define GATE_REPORT_BYTES_MAX (8u << 20)

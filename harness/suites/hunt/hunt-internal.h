@@ -14,11 +14,11 @@
 #include "artifacts/hunt/report.h"
 #include "harness/suites/campaign/live.h"
 #include "harness/suites/campaign/roles.h"
-#include "harness/suites/gate/tracking/tracker.h"
 #include "harness/suites/hunt/focus/focus.h"
 #include "harness/suites/hunt/pairs.h"
 #include "harness/suites/hunt/state.h"
 #include "harness/suites/ledger/groups.h"
+#include "harness/suites/tracking/tracker.h"
 
 struct hunt {
     const struct hunt_options *options;

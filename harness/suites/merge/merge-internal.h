@@ -7,11 +7,11 @@
 #ifndef ORDEAL_HARNESS_MERGE_MERGE_INTERNAL_H
 #define ORDEAL_HARNESS_MERGE_MERGE_INTERNAL_H
 
-#include "harness/suites/gate/state.h"
-#include "harness/suites/gate/tracking/leftovers.h"
-#include "harness/suites/gate/tracking/tracker.h"
 #include "harness/suites/ledger/builds.h"
 #include "harness/suites/merge/merge.h"
+#include "harness/suites/rows/state.h"
+#include "harness/suites/tracking/leftovers.h"
+#include "harness/suites/tracking/tracker.h"
 
 /* A violation in a part whose state may not name its bundle. */
 struct merge_violation {

@@ -6,9 +6,9 @@
 
 #include "artifacts/hunt/report.h"
 #include "base/file.h"
-#include "harness/suites/gate/page/commit.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/merge/merge-internal.h"
+#include "harness/suites/tracking/commit.h"
 
 static void
 merge_release(struct merge *m)

@@ -15,8 +15,8 @@
 #include <sys/param.h>
 
 #include "base/array.h"
-#include "harness/suites/gate/results.h"
 #include "harness/suites/merge/read-ahead.h"
+#include "harness/suites/rows/results.h"
 
 struct subject_alias {
     const char *name, *shared;

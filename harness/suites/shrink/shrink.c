@@ -24,7 +24,6 @@
 #include "base/text/terminal.h"
 #include "harness/run/default-seed.h"
 #include "harness/suites/crash-states/crash-state.h"
-#include "harness/suites/gate/tracking/sample.h"
 #include "harness/suites/jobs/pool.h"
 #include "harness/suites/jobs/work-dir.h"
 #include "harness/suites/shrink/halving.h"
@@ -34,6 +33,7 @@
 #include "harness/suites/shrink/shrink.h"
 #include "harness/suites/shrink/state.h"
 #include "harness/suites/shrink/strength.h"
+#include "harness/suites/tracking/sample.h"
 #include "systems/system.h"
 
 /* Runs of one case without a verdict, before it counts as one that cannot be

@@ -12,9 +12,9 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "harness/suites/gate/page/commit.h"
 #include "harness/suites/gate/report/report.h"
 #include "harness/suites/ledger/builds.h"
+#include "harness/suites/tracking/commit.h"
 
 #define CANDIDATE_DIGEST_LEN 12
 #define CANDIDATE_LINES_SHOWN 5 /* of a list; the rest is folded */

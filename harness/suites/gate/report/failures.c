@@ -12,9 +12,9 @@
 #include "base/json-get.h"
 #include "base/paths.h"
 #include "base/text/quote.h"
-#include "harness/suites/gate/findings.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/report/report.h"
+#include "harness/suites/rows/findings.h"
 
 /* Further failures get no picture, which keeps the page small. */
 #define FAILURES_PICTURES_MAX 20

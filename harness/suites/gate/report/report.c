@@ -14,7 +14,7 @@
 #include "harness/scenario/steps.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/report/report.h"
-#include "harness/suites/gate/tracking/leftovers.h"
+#include "harness/suites/tracking/leftovers.h"
 
 struct doc *
 report_link(struct doc *parent, const char *dir, const char *text)

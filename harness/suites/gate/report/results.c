@@ -9,9 +9,9 @@
 #include "artifacts/untested.h"
 #include "base/clock.h"
 #include "harness/run/directed/table.h"
-#include "harness/suites/gate/findings.h"
-#include "harness/suites/gate/promises.h"
 #include "harness/suites/gate/report/report.h"
+#include "harness/suites/rows/findings.h"
+#include "harness/suites/rows/promises.h"
 
 /* ---- findings ---- */
 

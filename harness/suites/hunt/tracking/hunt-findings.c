@@ -2,9 +2,9 @@
 /* A hunt's use of the record of findings. One for a planted bug has none. */
 #include "config.h"
 
-#include "harness/suites/gate/page/commit.h"
-#include "harness/suites/gate/tracking/retests.h"
 #include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/tracking/commit.h"
+#include "harness/suites/tracking/retests.h"
 
 #define HUNT_RETESTS_PERCENT 25
 

@@ -10,7 +10,7 @@
 #include "analyzer/checkers/failure-outcome.h"
 #include "harness/scenario/failure.h"
 #include "harness/scenario/scenario.h"
-#include "harness/suites/gate/matrix.h"
+#include "harness/suites/rows/matrix.h"
 #include "tests/lib/tap.h"
 
 static const struct failure_node nodes[] = {

@@ -19,8 +19,8 @@
 #include "harness/suites/gate/build-id.h"
 #include "harness/suites/gate/claims.h"
 #include "harness/suites/gate/reports.h"
-#include "harness/suites/gate/state.h"
 #include "harness/suites/gate/test-results.h"
+#include "harness/suites/rows/state.h"
 #include "tests/lib/gate-fixture.h"
 #include "tests/lib/tap.h"
 
