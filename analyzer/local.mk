@@ -35,6 +35,7 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/judge/doubts.c %D%/judge/doubts.h \
 	%D%/judge/findings.c %D%/judge/findings.h \
 	%D%/judge/pages.c %D%/judge/pages.h \
+	%D%/judge/passes.c %D%/judge/passes.h \
 	%D%/judge/excuses.c %D%/excuses.h \
 	%D%/judge/recheck.c %D%/judge/recheck.h \
 	%D%/judge/unset-keys.c %D%/unset-keys.h \

@@ -16,15 +16,13 @@
 
 #include "analyzer/analysis.h"
 #include "analyzer/checkers/report.h"
-#include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/formats/formats.h"
 #include "analyzer/imports/import.h"
 #include "analyzer/judge/claims.h"
-#include "analyzer/judge/doubts.h"
 #include "analyzer/judge/findings.h"
 #include "analyzer/judge/judge-import.h"
 #include "analyzer/judge/pages.h"
-#include "analyzer/judge/recheck.h"
+#include "analyzer/judge/passes.h"
 #include "analyzer/judge/suspects.h"
 #include "analyzer/own/own.h"
 #include "analyzer/table/load.h"
@@ -60,8 +58,7 @@ work_check(const struct checker_ops *ops, struct checker_run *run)
     CLEANUP(buf_release) struct buf names = {.max = REASON_TEXT_MAX};
 
     ops->check(run);
-    host_review(run);
-    obstacles_review(ops, run);
+    passes_run(PASS_AFTER_CHECK, &(struct review){.ops = ops, .run = run});
     if (work_has_data(run->table, ops->needs))
         return;
     for (unsigned f = 0; f < FUNCTION_COUNT; f++)
@@ -163,14 +160,6 @@ choose(struct work *w, const struct analyzer_options *options,
     return 0;
 }
 
-/* What is not judged to its end cannot be valid. */
-static void
-apply_cut(struct checker_run *run)
-{
-    if (run->table->cut != NULL && run->finding.verdict == VERDICT_VALID)
-        checker_unknown(run, "%s", run->table->cut);
-}
-
 /* 'l' has the model's calls, or is NULL. */
 static int
 run_checkers(const struct table *t, const struct load *l,
@@ -209,8 +198,9 @@ run_checkers(const struct table *t, const struct load *l,
     *ret = report_new(t);
     (*ret)->service = service_summarize(service);
     for (unsigned i = 0; i < w->count; i++) {
-        recheck_unset_keys(w->ops[i], &w->runs[i], work_check);
-        apply_cut(&w->runs[i]);
+        passes_run(PASS_AFTER_CHECKER, &(struct review){.ops = w->ops[i],
+                                                        .run = &w->runs[i],
+                                                        .check = work_check});
         report_add(*ret, w->ops[i], &w->runs[i].finding);
     }
     facts_release(&facts);
@@ -399,8 +389,8 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     CLEANUP(opportunities_free_p) struct opportunities *o = NULL;
     CLEANUP(load_release) struct load l = {.limit = options->limit};
     CLEANUP_FREE char *history = analyzer_history_path(path);
-    bool asked, by_model, doubted;
-    uint32_t page_size;
+    bool asked, by_model;
+    struct review review;
     const struct table *t;
     struct workload_result *result = NULL;
 
@@ -432,15 +422,15 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     }
     if (run_checkers(t, &l, options, &result, err) < 0)
         return -1;
-    page_size = pages_find_size(t, l.calls);
+    review = (struct review){
+        .table = t, .result = result, .page_size = pages_find_size(t, l.calls)};
     if (by_model && run_ask_model(history, &l, options, result, err) < 0) {
         result_free(result);
         return -1;
     }
-    pages_review(result, page_size);
+    passes_run(PASS_AFTER_MODEL, &review);
     own_check(history, t, options, result);
-    doubted = doubts_review(t, result);
-    host_review_final_reads(t, result);
+    passes_run(PASS_AFTER_ALL, &review);
     run_expect_checker(result);
     if (options->origin == ORIGIN_RUN ||
         (options->origin == ORIGIN_FROM_META && t->promises.run))
@@ -449,7 +439,7 @@ analyzer_run(const char *path, const struct analyzer_options *given,
         result_verdict(result) == VERDICT_INVALID && result->core == NULL)
         run_add_core(history, t, options, result);
     findings_add(result, t);
-    if (!options->growing && page_size == 0 && !doubted)
+    if (!options->growing && !review.reads_doubted)
         findings_add_loss(result, t, history);
     if (t->promises.run)
         suspects_add(result, t);
