@@ -17,6 +17,7 @@ system:
     - each: --peer {node}={address}
     - {each: '{address}', by: ','}
   stop: mydb drain
+  grace_period: 20s
   packages: [python3]
   binary: /bin/true
   other_binary: /usr/bin/true
