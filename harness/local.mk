@@ -34,7 +34,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/hunt/tracking/hunt-findings.c \
 	%D%/suites/hunt/aim.c \
 	%D%/suites/hunt/bundle-load.c %D%/suites/hunt/bundle-load.h \
-	%D%/suites/hunt/catalogue-file.c \
+	%D%/suites/hunt/catalogue-file.c %D%/suites/hunt/catalogue-join.c \
 	%D%/suites/hunt/catalogue.c %D%/suites/hunt/catalogue.h \
 	%D%/suites/hunt/conclusion.c \
 	%D%/suites/hunt/differences.c \
@@ -46,20 +46,34 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/hunt/log-events.c \
 	%D%/suites/hunt/moves.c \
 	%D%/suites/hunt/open.c \
-	%D%/suites/hunt/pair-space.c %D%/suites/hunt/pair-trials.c \
+	%D%/suites/hunt/pair-space.c \
 	%D%/suites/hunt/pairs.c %D%/suites/hunt/pairs.h \
 	%D%/suites/hunt/focus/focus.c %D%/suites/hunt/focus/focus.h \
 	%D%/suites/hunt/focus/optional.c \
 	%D%/suites/hunt/focus/sorts.c %D%/suites/hunt/focus/sorts.h \
 	%D%/suites/hunt/places.c \
 	%D%/suites/hunt/recordings.c %D%/suites/hunt/saved-states.c \
-	%D%/suites/hunt/state-sweeps.c \
 	%D%/suites/hunt/results.c \
 	%D%/suites/hunt/save.c \
 	%D%/suites/hunt/scenario-file.c \
 	%D%/suites/hunt/sequences.c \
 	%D%/suites/hunt/shrinks.c \
 	%D%/suites/hunt/sizes.c \
+	%D%/suites/hunt/sources/blackout.c \
+	%D%/suites/hunt/sources/calls.c \
+	%D%/suites/hunt/sources/control.c \
+	%D%/suites/hunt/sources/pair-trials.c \
+	%D%/suites/hunt/sources/phases.c \
+	%D%/suites/hunt/sources/promise.c \
+	%D%/suites/hunt/sources/retry.c \
+	%D%/suites/hunt/sources/scheduler.c \
+	%D%/suites/hunt/sources/scheduler.h \
+	%D%/suites/hunt/sources/search.c \
+	%D%/suites/hunt/sources/source.h \
+	%D%/suites/hunt/sources/state-sweeps.c \
+	%D%/suites/hunt/sources/table.h \
+	%D%/suites/hunt/sources/upgrade.c \
+	%D%/suites/hunt/sources/walk-rounds.c \
 	%D%/suites/hunt/state-file.c \
 	%D%/suites/hunt/state.h \
 	%D%/suites/hunt/swarm-internal.h \
@@ -69,16 +83,13 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/hunt/swarm.c %D%/suites/hunt/swarm.h \
 	%D%/suites/hunt/tables-load.c \
 	%D%/suites/hunt/tables.h \
-	%D%/suites/hunt/turns.c \
 	%D%/suites/hunt/walk-progress.c %D%/suites/hunt/walk-progress.h \
-	%D%/suites/hunt/walk-rounds.c \
 	%D%/suites/jobs/lane.c %D%/suites/jobs/lane.h \
 	%D%/suites/jobs/lanes-auto.c %D%/suites/jobs/lanes-auto.h \
 	%D%/suites/jobs/foreign-cpu.c %D%/suites/jobs/foreign-cpu.h \
 	%D%/suites/jobs/pool.c %D%/suites/jobs/pool.h \
 	%D%/suites/jobs/runner.c %D%/suites/jobs/runner.h \
 	%D%/suites/jobs/settle.c %D%/suites/jobs/settle.h \
-	%D%/suites/jobs/share.c %D%/suites/jobs/share.h \
 	%D%/suites/jobs/work-dir.c %D%/suites/jobs/work-dir.h \
 	%D%/suites/ledger/build-load.c \
 	%D%/suites/ledger/build.c %D%/suites/ledger/build.h \
@@ -103,7 +114,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/outages-load.c \
 	%D%/suites/ledger/verdict.c %D%/suites/ledger/verdict.h \
 	%D%/suites/merge/admit.c %D%/suites/merge/gates.c \
-	%D%/suites/merge/hunt-catalogue.c %D%/suites/merge/hunt-evidence.c \
+	%D%/suites/merge/hunt-evidence.c \
 	%D%/suites/merge/hunts.c %D%/suites/merge/hunts.h \
 	%D%/suites/merge/merge.c %D%/suites/merge/merge.h %D%/suites/merge/merge-internal.h \
 	%D%/suites/merge/read-ahead.c %D%/suites/merge/read-ahead.h \

@@ -91,6 +91,13 @@ void system_events_read_logs(struct system_events *seen,
 struct draft *catalogue_aim(struct catalogue *c, const struct swarm *s,
                             struct rng *rng);
 
+/* ---- catalogue-join.c ---- */
+
+/* Adds the events of a part. 'counts' is from catalogue_load_counts(); triggers
+ * and plans are loaded from 'dir' only if the merge lacks some. */
+void catalogue_join(struct catalogue *all, const struct catalogue *counts,
+                    const char *dir);
+
 /* ---- catalogue-file.c ---- */
 
 enum schema_result catalogue_load(struct catalogue *c, const char *dir);

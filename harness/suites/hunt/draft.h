@@ -12,6 +12,8 @@
 #include "base/schema.h"
 #include "harness/run/subject/sketch.h"
 
+struct source;
+
 struct draft {
     json_t *scenario;
     char *family; /* its workload */
@@ -24,14 +26,12 @@ struct draft {
     /* A leg of the crash walk has these. */
     char *episode, *leg;
     int64_t round;
-    bool of_walk;   /* it is no leg, but has the faults of one */
-    bool for_sweep; /* an episode without crashes; a copy is not */
+    bool of_walk; /* it is no leg, but has the faults of one */
 
-    bool searches;       /* a copy does not */
-    bool for_basic_pair; /* a copy is not */
-    bool focused;        /* a copy is not */
-    const char *source;  /* for the ledger; a copy has none */
-    const char *option;  /* that asks for its optional check; a copy has none */
+    /* A copy has none of these. */
+    const struct source *origin; /* the scheduler sets it */
+    const char *source;          /* its name in the ledger */
+    const char *option;          /* that asks for its optional check */
 
     /* Its trials set these. */
     char *failed_point;    /* a node did not recover from this crash point */

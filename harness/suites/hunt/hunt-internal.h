@@ -2,11 +2,11 @@
 /*
  * What the files of a hunt share with each other and with the merge.
  *
- *   turns.c draws a draft -> the pool runs it -> results.c counts it
- *        ^                                          |            |
- *        +------ swarm, catalogue, crash walk <-----+       findings.c
- *                                                                |
- *                                                            shrinks.c
+ *   scheduler.c gets a draft -> the pool runs it -> results.c counts it
+ *        ^                                              |            |
+ *        +------------- the sources learn <-------------+       findings.c
+ *                                                                    |
+ *                                                                shrinks.c
  */
 #ifndef ORDEAL_HARNESS_HUNT_HUNT_INTERNAL_H
 #define ORDEAL_HARNESS_HUNT_HUNT_INTERNAL_H
@@ -16,6 +16,7 @@
 #include "harness/suites/campaign/roles.h"
 #include "harness/suites/hunt/focus/focus.h"
 #include "harness/suites/hunt/pairs.h"
+#include "harness/suites/hunt/sources/scheduler.h"
 #include "harness/suites/hunt/state.h"
 #include "harness/suites/ledger/groups.h"
 #include "harness/suites/tracking/tracker.h"
@@ -31,33 +32,21 @@ struct hunt {
     struct swarm swarm;
     struct rng rng;
 
+    struct scheduler scheduler;
+    /* The state that sources share with other files. */
     struct drafts retries; /* of an earlier hunt's findings */
+    unsigned searches;     /* turns of the search */
     struct {
-        unsigned drafts;   /* all but retries */
-        unsigned controls; /* trials without faults */
-        unsigned searches;
-        unsigned blackouts;
-        unsigned upgrades;
-        struct counts owed; /* drafts for each untested promise */
-        unsigned calls;     /* turns of the directed trial 'calls' */
-        struct share share; /* of searches */
-    } turns;
-    struct {
-        struct share share; /* of the basic pairs */
-        struct build build; /* that the covered pairs have tested */
-    } pairs;
-    struct {
-        struct share share;
         bool ended_a_round;     /* in this process */
         struct strings divided; /* the episodes that parts divide */
     } walk;
     struct {
         struct state_sweep memory; /* only its features and symptoms */
-        struct share share;
-        bool all_begun; /* the episodes of this round */
+        bool all_begun;            /* the episodes of this round */
         unsigned skip_streak;
     } sweeps;
     struct focus focus;
+
     bool records_disks;
     int64_t overtime_end_ns; /* of saves after the budget; 0: none has begun */
     struct lane *saving;     /* saves the state of a finding; or NULL */
@@ -75,9 +64,18 @@ struct hunt {
 /* A trial that has ended. */
 struct hunt_trial {
     const struct ledger_trial *record;
+    enum run_status status; /* a known finding is no violation */
     struct trial_bundle bundle;
     struct draft *draft; /* NULL unless it has just finished in this process */
 };
+
+/* Returns whether it has a draft, and a verdict on what that draft chose. */
+static inline bool
+hunt_trial_has_tested(const struct hunt_trial *t)
+{
+    return t->draft != NULL &&
+           (t->status == STATUS_PASSED || ledger_trial_violates(t->record));
+}
 
 /* Returns the draft that the lane runs and owns, or NULL. */
 static inline struct draft *
@@ -105,37 +103,24 @@ void hunt_save_all(struct hunt *h); /* also the catalogue and the reports */
 void hunt_write(struct hunt *h, const char *name, const char *text);
 void hunt_progress_line(struct hunt *h, struct buf *out);
 
-/* ---- turns.c ---- */
+/* ---- sources/search.c ---- */
 
-bool hunt_walks(const struct hunt *h); /* as far as its options say */
-/* Returns whether the hunt's first sequences still have priority. */
-bool hunt_is_opening(const struct hunt *h);
-void hunt_turns_tick(struct hunt *h);
-/* Returns the next trial that would end within 'left_ns', or NULL. */
-struct draft *hunt_next_fitting_draft(struct hunt *h, int64_t left_ns);
+/* Returns whether some of its first turns are still to come. */
+bool hunt_has_first_searches(const struct hunt *h);
 
-/* ---- pair-trials.c ---- */
+/* ---- sources/pair-trials.c ---- */
 
 /* Returns a trial for the most needed pair, or NULL. */
-struct draft *hunt_next_pair(struct hunt *h, int64_t left_ns);
-/* Returns one for a basic pair, or NULL if it is not their turn. */
-struct draft *hunt_next_basic_pair(struct hunt *h, int64_t left_ns);
-unsigned hunt_basic_pairs_running(const struct hunt *h);
-void hunt_pairs_tick(struct hunt *h);
+struct draft *hunt_next_pair(struct hunt *h, int64_t left_ms);
 
-/* ---- walk-rounds.c ---- */
+/* ---- sources/walk-rounds.c ---- */
 
-/* Returns a trial of the crash walk, or NULL if it is not the walk's turn. */
-struct draft *hunt_walk_next(struct hunt *h, int64_t left_ns);
-void hunt_walk_tick(struct hunt *h);
+bool hunt_walks(const struct hunt *h); /* as far as its options say */
 /* Makes the draft the next focused leg, unless none is left for its size. In an
  * episode that maintains files, each crash gets its aftermath. The other
  * episodes run only on a size that the walk does not usually have. */
 bool hunt_walk_plan_focused(struct hunt *h, struct draft *draft,
                             int64_t left_ms);
-/* Returns the number of new crash points. 'draft' may be NULL. */
-unsigned hunt_walk_learn(struct hunt *h, struct draft *draft,
-                         const struct trial_bundle *b);
 
 #define HUNT_EPISODE_MIN_MS 6000 /* of its window */
 struct walk_spec hunt_walk_spec(const struct hunt *h,
@@ -146,19 +131,13 @@ void hunt_plan_episode(struct hunt *h, struct draft *draft,
                        const struct episode *episode, bool small_knobs,
                        int64_t left_ms);
 
-/* ---- state-sweeps.c ---- */
+/* ---- sources/state-sweeps.c ---- */
 
 bool hunt_sweeps_states(const struct hunt *h);
 /* Returns whether the first round's episodes may still have novel states. */
 bool hunt_sweeps_come_first(const struct hunt *h);
-/* Returns an episode to record, or NULL if it is not the sweeps' turn. */
-struct draft *hunt_next_episode(struct hunt *h, int64_t left_ns);
-/* Starts a state sweep if one is due, and returns whether it did. */
-bool hunt_start_sweep(struct hunt *h);
 /* Fails the hunt if a sweep found a violation, but left no bundle. */
 void hunt_check_sweep(struct hunt *h, const struct lane *l);
-void hunt_count_sweep(struct hunt *h, const struct ledger_trial *t);
-void hunt_sweeps_tick(struct hunt *h);
 void hunt_skip_recording(struct hunt *h, const char *problem);
 
 /* ---- recordings.c ---- */

@@ -55,7 +55,7 @@ hunt_start_trial(struct hunt *h, struct draft *draft)
 
     job.purpose = draft->option != NULL ? PURPOSE_OPTIONAL : PURPOSE_SEARCH;
     job.option = draft->option;
-    job.source = draft->source ?: "retry";
+    job.source = draft->source;
     job.definition = draft->scenario;
     job.further_trials = pool_further_trials(h->subject.provider);
     job.record_disks = h->records_disks;
@@ -110,10 +110,10 @@ hunt_start(void *ctx)
     if (h->spent)
         return hunt_start_shrink(h);
     if (hunt_start_repeat(h) || hunt_start_shrink(h) || hunt_start_size(h) ||
-        (!focus_is_opening(h) && hunt_start_sweep(h)))
+        sources_start(h))
         return true;
-    draft = hunt_next_fitting_draft(
-        h, hunt_has_searched(h) ? pool_left_ns(&h->pool) : INT64_MAX);
+    draft = sources_next(h, hunt_has_searched(h) ? pool_left_ns(&h->pool)
+                                                 : INT64_MAX);
     h->spent = draft == NULL || !hunt_start_trial(h, draft);
     return !h->spent || hunt_start_shrink(h);
 }
@@ -189,14 +189,7 @@ hunt_tick(void *ctx)
     if (hunt_wants_host(h) && !h->spent)
         h->pool.allowed = 1;
     hunt_count_lanes(h);
-    hunt_turns_tick(h);
-    focus_tick(h);
-    /* They would make up for the opening at the cost of the searches. */
-    if (!focus_is_opening(h)) {
-        hunt_pairs_tick(h);
-        hunt_walk_tick(h);
-        hunt_sweeps_tick(h);
-    }
+    sources_tick(h);
     hunt_watch_size(h);
     hunt_watch_saving(h);
     if (due)
@@ -215,7 +208,7 @@ hunt_search(struct hunt *h)
                                         .exited = hunt_exited,
                                         .tick = hunt_tick};
 
-    focus_init(h);
+    sources_begin(h);
     h->pool.lanes_wanted = hunt_has_one_cluster(h) ? 1 : h->options->lanes;
     lanes_auto_init(&h->pool.governor, h->pool.dir,
                     h->swarm.calibration.overhead_ns);
@@ -224,7 +217,6 @@ hunt_search(struct hunt *h)
     h->pool.governor.allowed += h->pool.governor.greedy;
     hunt_retest(h);
     pool_run(&h->pool, &ops, h);
-    focus_release(&h->focus);
 }
 
 static int

@@ -294,11 +294,9 @@ hunt_open(struct hunt *h, struct error *err)
     hunt_mark_running(h);
     catalogue_attach(&h->catalogue, &h->swarm);
     h->records_disks = h->swarm.can_walk;
-    h->state.crash_states.enabled |= hunt_sweeps_states(h);
-    schema_load_file(&state_sweep_schema, h->pool.dir, STATE_SWEEP_FILE,
-                     &h->sweeps.memory);
     pairs_attach(&h->swarm, &h->state.pairs, &h->state.sizes,
                  h->swarm.can_walk && hunt_walks(h));
+    sources_open(h);
     h->pool.zero_ns = pool_now_ns(&h->pool) - h->state.spent_ms * NS_PER_MS;
     h->pool.budget_ns = h->state.budget_ms * NS_PER_MS;
     hunt_save_all(h);
@@ -308,13 +306,10 @@ hunt_open(struct hunt *h, struct error *err)
 void
 hunt_close(struct hunt *h)
 {
+    sources_release(h);
     tracker_release(&h->tracker);
     hunt_close_subject(h);
     catalogue_release(&h->catalogue);
-    state_sweep_release(&h->sweeps.memory);
-    counts_release(&h->turns.owed);
-    drafts_release(&h->retries);
-    strings_release(&h->walk.divided);
     json_decref(h->saved);
     pool_release(&h->pool);
 }

@@ -68,9 +68,10 @@ hunt_add_recording(struct hunt *h, const struct hunt_trial *t)
     r = (struct hunt_recording){
         .kills = hunt_may_crash(h, t->draft, "kill"),
         .power_cuts = hunt_may_crash(h, t->draft, "power-cut"),
-        .of_episode = t->draft->for_sweep,
-        .novelty = t->draft->for_sweep ? RECORDINGS_EPISODE_NOVELTY
-                                       : RECORDINGS_TRIAL_NOVELTY,
+        .of_episode = t->draft->origin == &source_sweeps,
+        .novelty = t->draft->origin == &source_sweeps
+                       ? RECORDINGS_EPISODE_NOVELTY
+                       : RECORDINGS_TRIAL_NOVELTY,
         .bytes = recording_bytes(t->bundle.dir)};
     if (r.bytes == 0)
         hunt_skip_recording(

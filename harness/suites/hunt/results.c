@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Adds each trial of the ledger to the state, once: the state's cursor is saved
- * together with its sums. The search then learns from the trial.
+ * together with its sums. The sources then learn from the trial.
  */
 #include "config.h"
 
 #include <string.h>
-#include <sys/param.h>
 
 #include "artifacts/bundle.h"
 #include "base/file.h"
-#include "base/json-get.h"
 #include "base/log-template.h"
 #include "harness/suites/hunt/hunt-internal.h"
 
@@ -88,54 +86,6 @@ hunt_count_coverage(struct hunt_state *s, const struct hunt_trial *t)
     }
 }
 
-/* Tells the search what a trial has reached. */
-static void
-hunt_learn(struct hunt *h, const struct hunt_trial *t, enum run_status status)
-{
-    bool fruitful = hunt_walk_learn(h, t->draft, &t->bundle) > 0;
-
-    if (t->draft == NULL)
-        return;
-    h->state.aimed_faults +=
-        catalogue_count_hits(&h->catalogue, t->draft, &t->bundle);
-    swarm_record_sharing(&h->swarm, t->draft,
-                         status == STATUS_PASSED || status == STATUS_VIOLATION);
-    if (status != STATUS_PASSED && !ledger_trial_violates(t->record))
-        return;
-    if (status == STATUS_VIOLATION)
-        string_set(&t->draft->failed_workload, t->record->workload);
-    pairs_cover(&h->swarm, t->draft, &t->bundle);
-    swarm_record_knobs(&h->swarm, t->draft, &h->state.knobs);
-    swarm_record(&h->swarm, t->draft, status == STATUS_VIOLATION);
-    /* The plan of a new finding would lead aimed trials to it again. That of an
-     * upgrade would aim them at the previous release. */
-    if (status != STATUS_VIOLATION && !draft_changes_release(t->draft))
-        fruitful |=
-            catalogue_learn(&h->catalogue, t->draft, &t->bundle, &h->rng) > 0;
-    if (fruitful)
-        h->state.events.last_new_trial = h->state.trial_count;
-}
-
-/* A workload with its own settings of the system has another build. */
-static bool
-hunt_has_usual_build(const struct hunt *h, const struct ledger_trial *t)
-{
-    return t->build.subject != NULL &&
-           json_get_path(h->subject.families, t->workload ?: "", "system") ==
-               NULL;
-}
-
-/* Pairs count as covered only for the build that the last record has. */
-static void
-hunt_note_build(struct hunt *h, const struct ledger_trial *record)
-{
-    if (!hunt_has_usual_build(h, record))
-        return;
-    if (build_differs(&h->pairs.build, &record->build))
-        pair_table_age(&h->state.pairs);
-    h->pairs.build = record->build;
-}
-
 /* A calibration or an interrupted trial counts only if it has a finding. */
 static void
 hunt_count_trial(struct hunt *h, const struct ledger_trial *record,
@@ -145,11 +95,10 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *record,
     bool found = ledger_trial_violates(record);
     bool whole =
         record->purpose == PURPOSE_SEARCH && record->state == LEDGER_FINISHED;
-    struct hunt_trial t = {.record = record, .draft = whole ? draft : NULL};
+    struct hunt_trial t = {
+        .record = record, .status = status, .draft = whole ? draft : NULL};
 
-    hunt_count_sweep(h, record);
-    hunt_note_build(h, record);
-    focus_count(h, record, draft);
+    sources_ended(h, record, draft);
     if (!whole && !found)
         return;
     trial_bundle_load(&t.bundle, record->bundle);
@@ -159,8 +108,10 @@ hunt_count_trial(struct hunt *h, const struct ledger_trial *record,
     /* The history of a crash state was counted with its recording. */
     if (record->purpose != PURPOSE_STATES)
         hunt_count_coverage(&h->state, &t);
-    hunt_add_recording(h, &t);
-    hunt_learn(h, &t, status);
+    if (t.draft != NULL && status == STATUS_VIOLATION)
+        string_set(&t.draft->failed_workload, record->workload);
+    if (sources_learn(h, &t))
+        h->state.events.last_new_trial = h->state.trial_count;
     if (found)
         hunt_regroup(h, &t);
     if (found && t.bundle.dir != NULL)
@@ -263,11 +214,6 @@ hunt_each_leftover(struct hunt *h, void (*visit)(struct hunt *, const char *))
 void
 hunt_count_leftovers(struct hunt *h)
 {
-    const struct ledger *l = &h->pool.ledger;
-
-    for (size_t i = 0; i < MIN(l->count, (size_t)h->state.ledger->read); i++)
-        if (hunt_has_usual_build(h, l->trials[i]))
-            h->pairs.build = l->trials[i]->build;
     hunt_each_leftover(h, hunt_record_leftover);
     hunt_count_trials(h, NULL);
     hunt_each_leftover(h, hunt_move_to_place);

@@ -45,7 +45,8 @@ hunt_start_size(struct hunt *h)
     int64_t larger =
         (int64_t)h->state.sizes.count - (DICT_GET(h->state.sizes, "1") != NULL);
 
-    if (h->sizing != NULL || (larger > 0 && hunt_is_opening(h)) ||
+    if (h->sizing != NULL ||
+        (larger > 0 && hunt_in_phase(h, PHASE_FIRST_SEARCHES)) ||
         pool_left_ns(&h->pool) < 2 * sizes_patience_ns(h) ||
         h->state.trial_count <= SIZES_TRIALS_APART * larger)
         return false;

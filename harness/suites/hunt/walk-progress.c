@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/compare.h"
+#include "harness/suites/hunt/sources/table.h"
 #include "harness/suites/hunt/walk-progress.h"
 
 static void
@@ -32,7 +33,8 @@ walk_learn(struct walk_progress *w, struct draft *draft,
            const struct trial_bundle *b)
 {
     size_t before = w->points.count;
-    const char *suffix = draft != NULL && draft->focused ? WALK_FOCUSED : "";
+    const char *suffix =
+        draft != NULL && draft->origin == &source_focus ? WALK_FOCUSED : "";
 
     FOR_EACH (seen, b->points) {
         CLEANUP_FREE char *name = xasprintf("%s%s", seen->name, suffix);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * How far the crash walk of a system has come. It is part of the catalogue, so
- * the next hunt goes on from there. walk-rounds.c chooses the trials.
+ * the next hunt goes on from there. sources/walk-rounds.c chooses the
+ * trials.
  *
  * Threads: one.
  */

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "harness/suites/hunt/sources/source.h"
 #include "harness/suites/merge/hunts.h"
 
 /* Moves what all parts agree on from the model's state. */
@@ -39,23 +40,12 @@ merge_add_sums(struct hunt_state *all, const struct merge_part *p,
     FOR_EACH (promise, own->scope)
         scope_put(&all->scope, promise->workload, promise->class,
                   promise->obstacle);
-    crash_tally_join(&all->crash_states.tally, &own->crash_states.tally);
-    all->crash_states.enabled |= own->crash_states.enabled;
-    all->crash_states.skipped += own->crash_states.skipped;
-    if (own->crash_states.problem != NULL)
-        string_set(&all->crash_states.problem, own->crash_states.problem);
     counts_add_all(&all->trials, &own->trials);
     counts_add_all(&all->workloads, &own->workloads);
     counts_add_all(&all->faults, &own->faults);
     counts_add_all(&all->errors, &own->errors);
-    counts_add_all(&all->optional, &own->optional);
-    counts_add_all(&all->focused, &own->focused);
     counts_add_all(&all->sizes, &own->sizes);
     counts_add_all(&all->sometimes, &own->sometimes);
-    pair_table_join(&all->pairs, &own->pairs);
-    FOR_EACH (knob, own->knobs)
-        counts_add_all(&DICT_PUT(all->knobs, knob->name)->by_value,
-                       &knob->by_value);
     FOR_EACH (problem, own->problems) {
         struct hunt_problem *added = hunt_add_problem(all, problem);
 
@@ -95,6 +85,23 @@ merge_intersect_gaps(struct hunt_state *all, const struct hunt_state *own,
             free(list_remove(&all->never_ran.list, i));
 }
 
+/* Returns false if the part is damaged. It may have no catalogue. */
+static bool
+merge_join_sources(struct hunt *h, const struct merge_part *p,
+                   const struct hunt_state *own, bool whole)
+{
+    CLEANUP(catalogue_release) struct catalogue catalogue = {0};
+    enum schema_result result = catalogue_load_counts(&catalogue, p->dir);
+    const struct source_part part = {
+        .dir = p->dir,
+        .part = &p->part,
+        .state = own,
+        .catalogue = whole && result == SCHEMA_WHOLE ? &catalogue : NULL};
+
+    sources_join(h, &part);
+    return whole && (result == SCHEMA_WHOLE || result == SCHEMA_UNREADABLE);
+}
+
 static void
 merge_join_states(struct merge *m, struct hunt *h)
 {
@@ -116,7 +123,7 @@ merge_join_states(struct merge *m, struct hunt *h)
         if (own.stage != HUNT_RUNNING)
             merge_intersect_gaps(&h->state, &own, stopped++ == 0);
         unfinished += !p->finished;
-        if (!whole || !merge_catalogue(&h->catalogue, p))
+        if (!merge_join_sources(h, p, &own, whole))
             merge_refuse_damaged(m, p);
     }
     if (!m->summary.incomplete)

@@ -6,11 +6,6 @@
 #include "harness/suites/hunt/hunt-internal.h"
 #include "harness/suites/merge/merge-internal.h"
 
-/* ---- hunt-catalogue.c ---- */
-
-/* Returns false if the part's catalogue is damaged. It may have none. */
-bool merge_catalogue(struct catalogue *all, const struct merge_part *p);
-
 /* ---- hunt-evidence.c ---- */
 
 /* Returns the path of a place if it exists inside the part, or NULL. To free.

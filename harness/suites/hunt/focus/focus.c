@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which sort of focused trial comes next, and when. */
+/* Which sort of focused trial comes next. */
 #include "config.h"
 
 #include <math.h>
 
 #include "base/log.h"
 #include "harness/suites/hunt/focus/sorts.h"
+#include "harness/suites/hunt/sources/source.h"
 
-/* Of the lanes' time. Without peers, sequences and moves have little to do. */
-#define FOCUS_SHARE 0.17
-#define FOCUS_STANDALONE_SHARE 0.4
-#define FOCUS_OPENING_SHARE 0.5 /* of the budget */
-#define FOCUS_WALK_WEIGHT 3     /* it has many points to visit */
+#define FOCUS_WALK_WEIGHT 3 /* it has many points to visit */
 #define FOCUS_OPTIONAL_WEIGHT 2
 
 /* Returns the key of the trial's count in hunt.json. */
@@ -44,7 +41,6 @@ focus_draw_checked(struct focus_turn *t)
         draft_window_ms(draft) > t->left_ms ||
         kinds_check(&t->swarm->kinds, draft->scenario, &(struct error){0}) < 0)
         return NULL;
-    draft->focused = true;
     draft->source = t->sort->name;
     return TAKE(draft);
 }
@@ -81,14 +77,6 @@ focus_add_openers(struct hunt *h, struct focus_sort *sort, unsigned *dealt)
     }
 }
 
-bool
-focus_is_opening(const struct hunt *h)
-{
-    return h->focus.opening.count > 0 &&
-           (double)pool_spent_ns(&h->pool) <
-               FOCUS_OPENING_SHARE * (double)h->pool.budget_ns;
-}
-
 /* Removes the cheapest one, and returns its draft if it fits. */
 static struct draft *
 focus_next_opener(struct hunt *h, int64_t left_ms)
@@ -119,8 +107,8 @@ focus_add_sort(struct focus *f, const char *name, focus_draw *draw,
     return sort;
 }
 
-void
-focus_init(struct hunt *h)
+static void
+focus_add_sorts(struct hunt *h, void *state)
 {
     unsigned dealt = 0;
 
@@ -149,9 +137,11 @@ focus_init(struct hunt *h)
                    FOCUS_OPTIONAL_WEIGHT);
 }
 
-void
-focus_release(struct focus *f)
+static void
+focus_release(struct hunt *h, void *state)
 {
+    struct focus *f = &h->focus;
+
     FOR_EACH (opener, f->opening)
         free(opener);
     list_release(&f->opening.list);
@@ -160,49 +150,15 @@ focus_release(struct focus *f)
     dict_release(&f->sorts.dict);
 }
 
-static double
-focus_share(const struct hunt *h)
+static void
+focus_tick(struct hunt *h, void *state)
 {
-    return h->subject.target.node_count == 1 ? FOCUS_STANDALONE_SHARE
-                                             : FOCUS_SHARE;
-}
-
-static unsigned
-focus_running(const struct hunt *h)
-{
-    unsigned count = 0;
-
     for (size_t i = 0; i < LANES_MAX; i++) {
         const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
 
-        count += draft != NULL && draft->focused;
-    }
-    return count;
-}
-
-void
-focus_tick(struct hunt *h)
-{
-    if (!focus_is_opening(h))
-        share_tick(&h->focus.share, &h->pool, focus_share(h), focus_running(h));
-    for (size_t i = 0; i < LANES_MAX; i++) {
-        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
-
-        if (draft != NULL && draft->focused)
+        if (draft != NULL && draft->origin == &source_focus)
             DICT_GET(h->focus.sorts, draft->source)->time++;
     }
-}
-
-/* They wait until it is known whether a single node starts. */
-static bool
-focus_has_lane(const struct hunt *h)
-{
-    if (h->state.trial_count == 0 ||
-        (h->sizing != NULL && h->state.sizes.count == 0))
-        return false;
-    return focus_is_opening(h) ||
-           focus_running(h) <
-               share_lanes(&h->focus.share, &h->pool, focus_share(h));
 }
 
 /* Returns the sort that is furthest behind and not among 'tried', or NULL. The
@@ -230,15 +186,17 @@ focus_choose(const struct hunt *h, const struct strings *tried)
     return best;
 }
 
-struct draft *
-focus_next(struct hunt *h, int64_t left_ns)
+static struct draft *
+focus_next(struct hunt *h, void *state, const struct source_turn *offer)
 {
-    int64_t left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS;
+    int64_t left_ms = offer->window_max_ms;
     CLEANUP(strings_release) struct strings tried = {0};
     struct draft *draft = NULL;
     struct focus_sort *sort;
 
-    if (left_ms < HUNT_EPISODE_MIN_MS || !focus_has_lane(h))
+    /* They wait until it is known whether a single node starts. */
+    if (left_ms < HUNT_EPISODE_MIN_MS || h->state.trial_count == 0 ||
+        (h->sizing != NULL && h->state.sizes.count == 0))
         return NULL;
     while (draft == NULL && h->focus.opening.count > 0)
         draft = focus_next_opener(h, left_ms);
@@ -288,8 +246,8 @@ focus_count_stalls(struct hunt *h, const struct ledger_trial *t)
     }
 }
 
-void
-focus_count(struct hunt *h, const struct ledger_trial *t,
+static void
+focus_ended(struct hunt *h, void *state, const struct ledger_trial *t,
             const struct draft *draft)
 {
     const struct directed_trial *trial = directed_find(t->source);
@@ -299,7 +257,7 @@ focus_count(struct hunt *h, const struct ledger_trial *t,
         return;
     if (t->option != NULL)
         focus_count_optional(h, t, draft);
-    if (t->option != NULL || draft == NULL || !draft->focused)
+    if (t->option != NULL || draft == NULL || draft->origin != &source_focus)
         return;
     if (trial != NULL)
         counts_add(&h->state.focused, focus_key(trial), decided);
@@ -311,3 +269,20 @@ focus_count(struct hunt *h, const struct ledger_trial *t,
     if (draft_node_count(draft) == 1)
         h->focus.needs_peers |= !decided;
 }
+
+static void
+focus_join(struct hunt *all, void *state, const struct source_part *p)
+{
+    counts_add_all(&all->state.optional, &p->state->optional);
+    counts_add_all(&all->state.focused, &p->state->focused);
+}
+
+const struct source source_focus = {
+    .name = "focus",
+    .next = focus_next,
+    .ended = focus_ended,
+    .join = focus_join,
+    .begin = focus_add_sorts,
+    .tick = focus_tick,
+    .release = focus_release,
+};

@@ -4,9 +4,8 @@
  * walk on a single node, and the optional checks.
  *
  * A hunt opens with each directed trial in its default setting, the cheapest
- * first. Only the searches keep their share meanwhile. After that, or after
- * half of the budget, focused trials get a fixed share of the lanes' time. The
- * sort that has had the least time for its weight comes next, in a drawn
+ * first. After that, the sorts divide this source's share (sources/table.h):
+ * the one that has had the least time for its weight comes next, in a drawn
  * setting. So cheap sorts run often, and one that the system cannot have leaves
  * its time to the others.
  *
@@ -21,10 +20,8 @@
 
 #include "harness/run/directed/table.h"
 #include "harness/suites/hunt/draft.h"
-#include "harness/suites/jobs/share.h"
 
 struct hunt;
-struct ledger_trial;
 struct focus_turn;
 
 /* Returns the sort's next draft, or NULL if the hunt cannot have one. */
@@ -50,27 +47,16 @@ struct focus_opener {
 struct focus {
     DICT_OF(struct focus_sort) sorts;
     LIST_OF(struct focus_opener) opening; /* those that have not started */
-    struct share share;
     unsigned optional_turns; /* also of the checks that were impossible */
     unsigned first_optional;
     int64_t unfired; /* trials in which no trigger fired */
     bool needs_peers;
 };
 
-void focus_init(struct hunt *h);
-void focus_release(struct focus *f);
-/* Returns whether the sweeps and the walk still wait for the opening. */
-bool focus_is_opening(const struct hunt *h);
-/* Returns a checked draft, or NULL if it is not their turn. */
-struct draft *focus_next(struct hunt *h, int64_t left_ns);
-/* Returns a turn of a trial that the searches mix in, or NULL if it does not
+/* Returns a turn of a trial that has its own source, or NULL if it does not
  * apply. Its variants together fit 'round_ns'. */
 struct draft *focus_draw_mixed_in(struct hunt *h,
                                   const struct directed_trial *trial,
                                   unsigned number, int64_t round_ns);
-void focus_tick(struct hunt *h);
-/* Learns from any trial that has ended. 'draft' may be NULL. */
-void focus_count(struct hunt *h, const struct ledger_trial *t,
-                 const struct draft *draft);
 
 #endif

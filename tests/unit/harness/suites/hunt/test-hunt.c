@@ -2,13 +2,15 @@
 /* What a hunt draws, learns and aims at, without a node. */
 #include "config.h"
 
+#include <math.h>
+
 #include "artifacts/bundle.h"
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/tally.h"
 #include "harness/run/parts.h"
 #include "harness/run/walk.h"
-#include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/hunt/sources/source.h"
 #include "harness/suites/hunt/swarm-internal.h"
 #include "nemesis/fault/fault.h"
 #include "tests/lib/tap.h"
@@ -350,13 +352,16 @@ load_bundle(struct trial_bundle *b)
     CHECK(trial_bundle_load(b, dir));
 }
 
+static const struct source_turn an_hour = {.left_ns = 3600 * NS_PER_S,
+                                           .window_max_ms = 3600000};
+
 /* Ends a leg of the walk with this point. Returns the next leg. */
 static struct draft *
 walk_leg(struct hunt *h, struct draft *draft, const char *name,
          const char *operation, const char *result)
 {
-    CLEANUP(trial_bundle_release) struct trial_bundle b = {0};
     CLEANUP_DRAFT struct draft *ended = draft;
+    struct hunt_trial t = {.draft = ended};
     json_auto_t *file =
         json_pack("{s:{s:s}, s:{s:{s:s, s:s, s:s}}}", "episodes",
                   draft->episode, "finished", "points", name, "operation",
@@ -364,9 +369,10 @@ walk_leg(struct hunt *h, struct draft *draft, const char *name,
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_CRASH_POINTS, dir);
 
     CHECK_INT(json_dump_file(file, path, 0), 0);
-    load_bundle(&b);
-    hunt_walk_learn(h, ended, &b);
-    return hunt_walk_next(h, 3600 * NS_PER_S);
+    load_bundle(&t.bundle);
+    source_walk.learn(h, NULL, &t);
+    trial_bundle_release(&t.bundle);
+    return source_walk.next(h, NULL, &an_hour);
 }
 
 static bool
@@ -384,8 +390,7 @@ test_the_walk_begins_with_what_needs_live_peers(void)
 
     setup(&f, "etcd", "local", "kill,isolate");
     f.h.swarm.can_walk = true; /* also without FUSE */
-    f.h.pool.allowed = 2;
-    draft = hunt_walk_next(&f.h, 3600 * NS_PER_S);
+    draft = source_walk.next(&f.h, NULL, &an_hour);
     CHECK_STR(draft->episode, "handover");
     draft = walk_leg(&f.h, draft, "restart: write a", "write a", "survived");
     CHECK_INT(json_get_int(draft_knobs(draft), "snapshot-count"), 10);
@@ -437,8 +442,7 @@ count_controls(const char *system)
     setup(&f, system, "local", "kill");
     CHECK(f.h.swarm.families.count > 4);
     for (unsigned i = 0; i < 20; i++) {
-        CLEANUP_DRAFT struct draft *draft =
-            hunt_next_fitting_draft(&f.h, INT64_MAX);
+        CLEANUP_DRAFT struct draft *draft = sources_next(&f.h, INT64_MAX);
 
         count += json_array_size(draft_faults(draft)) == 0;
     }
@@ -518,11 +522,59 @@ test_a_long_draft_does_not_end_the_hunt(void)
     setup(&f, "etcd", "local", "kill");
     draft_set_window(LIST_ADD(f.h.retries, draw(&f, SWARM_INDEPENDENT)),
                      1000000);
-    fits = hunt_next_fitting_draft(&f.h, 500 * NS_PER_S);
+    fits = sources_next(&f.h, 500 * NS_PER_S);
     CHECK(fits != NULL);
     CHECK(draft_window_ms(fits) < 500000);
-    CHECK(hunt_next_fitting_draft(&f.h, NS_PER_S) == NULL);
+    CHECK(sources_next(&f.h, NS_PER_S) == NULL);
     teardown(&f);
+}
+
+/* Fills all lanes for many ticks, with as many trials of the source as its
+ * share allows. Returns its percentage of their time. */
+static long
+percent_of_greedy(struct hunt *h, const struct source *s, unsigned lanes)
+{
+    constexpr unsigned ticks = 1000;
+    struct ledger_trial trial = {.purpose = PURPOSE_SEARCH};
+    struct draft own = {.origin = s}, other = {.origin = &source_retry};
+    unsigned had = 0;
+
+    h->pool.allowed = lanes;
+    for (unsigned tick = 0; tick < ticks; tick++) {
+        for (unsigned i = 0; i < lanes; i++) {
+            h->pool.lanes[i].ctx = source_has_lane(h, s, false) ? &own : &other;
+            h->pool.lanes[i].trial = &trial;
+        }
+        had += source_running(h, s).drafts;
+        sources_tick(h);
+        for (unsigned i = 0; i < lanes; i++)
+            h->pool.lanes[i].trial = NULL;
+    }
+    return lround(100.0 * had / (ticks * lanes));
+}
+
+static void
+test_a_source_gets_its_share_of_any_number_of_lanes(void)
+{
+    for (unsigned lanes = 1; lanes <= 7; lanes += 2) {
+        struct fixture f;
+        long sweeps;
+
+        setup(&f, "etcd", "local", "kill");
+        CHECK_INT(percent_of_greedy(&f.h, &source_walk, lanes),
+                  lround(100 * SHARE_WALK));
+        /* The others have left their time unused, and may make up for it. */
+        CHECK(source_is_behind(&f.h, &source_search));
+        CHECK(!hunt_in_phase(&f.h, PHASE_BEHIND_IN_SWEEPS));
+        f.h.state.trial_count = 10;
+        strings_add(&f.h.state.crash_states.episodes, "restart");
+        CHECK(hunt_in_phase(&f.h, PHASE_BEHIND_IN_SWEEPS));
+        /* The unused time of later sweeps expires, also a part of a tick. */
+        sweeps = percent_of_greedy(&f.h, &source_sweeps, lanes);
+        CHECK(sweeps > 0 && sweeps <= lround(100 * SHARE_LATER_SWEEPS));
+        CHECK_INT(percent_of_greedy(&f.h, &source_control, lanes), 100);
+        teardown(&f);
+    }
 }
 
 /* Learns a trial with these lines of nodes.log. */
@@ -628,6 +680,7 @@ main(void)
     RUN(test_each_kind_is_recognized_from_its_fault);
     RUN(test_the_last_untried_pair_comes_next);
     RUN(test_a_long_draft_does_not_end_the_hunt);
+    RUN(test_a_source_gets_its_share_of_any_number_of_lanes);
     RUN(test_rare_events_come_first_with_their_plan);
     RUN(test_a_walk_is_adopted_only_with_its_faults);
     RUN(test_log_noise_is_no_event);

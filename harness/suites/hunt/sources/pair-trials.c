@@ -4,19 +4,18 @@
  * episode is a tour: it runs several episodes in a row, for all workloads that
  * can share it.
  *
- * The basic pairs come first, and have a share of the lanes until each is
- * covered: a workload with an episode, and a cluster size with a kill or a
- * power cut. The parts of a hunt divide them by episode and size.
+ * This source covers the basic pairs: a workload with an episode, and a cluster
+ * size with a kill or a power cut. The parts of a hunt divide them by episode
+ * and size. The other pairs get turns of the search.
  */
 #include "config.h"
 
 #include <sys/param.h>
 
 #include "base/json-get.h"
-#include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/hunt/sources/source.h"
 #include "harness/suites/hunt/swarm-internal.h"
 
-#define BASIC_SHARE 0.25 /* of the lanes' time */
 /* After so many trials, a basic pair that is still untried loses priority. */
 #define BASIC_TRIES_MAX 3
 /* This scales the need for a pair of another part. */
@@ -275,12 +274,11 @@ pair_draw_crashes(struct hunt *h, struct setting *set)
     return swarm_draw_in_turn(&h->swarm, set, SWARM_HEAVY, &h->rng);
 }
 
-/* ---- turns ---- */
+/* ---- the source ---- */
 
 static struct draft *
-pair_draw(struct hunt *h, bool basic, int64_t left_ns)
+pair_draw(struct hunt *h, bool basic, int64_t left_ms)
 {
-    int64_t left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS;
     CLEANUP(setting_release) struct setting set = pair_next(h, basic);
     CLEANUP(setting_release) struct setting planned = {0};
     CLEANUP_DRAFT struct draft *draft = NULL;
@@ -300,41 +298,77 @@ pair_draw(struct hunt *h, bool basic, int64_t left_ns)
         pairs_count_try(&h->swarm, &set);
         return NULL;
     }
-    draft->for_basic_pair = basic;
     return TAKE(draft);
 }
 
 struct draft *
-hunt_next_pair(struct hunt *h, int64_t left_ns)
+hunt_next_pair(struct hunt *h, int64_t left_ms)
 {
-    return pair_draw(h, false, left_ns);
+    return pair_draw(h, false, left_ms);
 }
 
-unsigned
-hunt_basic_pairs_running(const struct hunt *h)
+static struct draft *
+pair_next_basic(struct hunt *h, void *state, const struct source_turn *turn)
 {
-    unsigned count = 0;
-
-    for (size_t i = 0; i < LANES_MAX; i++) {
-        const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
-
-        count += draft != NULL && draft->for_basic_pair;
-    }
-    return count;
+    return h->state.options.strategy == HUNT_SWARM
+               ? NULL
+               : pair_draw(h, true, turn->window_max_ms);
 }
 
-void
-hunt_pairs_tick(struct hunt *h)
+/* A workload with its own settings of the system has another build. */
+static bool
+pair_has_usual_build(const struct hunt *h, const struct ledger_trial *t)
 {
-    share_tick(&h->pairs.share, &h->pool, BASIC_SHARE,
-               hunt_basic_pairs_running(h));
+    return t->build.subject != NULL &&
+           json_get_path(h->subject.families, t->workload ?: "", "system") ==
+               NULL;
 }
 
-struct draft *
-hunt_next_basic_pair(struct hunt *h, int64_t left_ns)
+static void
+pair_open(struct hunt *h, void *state)
 {
-    if (hunt_basic_pairs_running(h) >=
-        share_lanes(&h->pairs.share, &h->pool, BASIC_SHARE))
-        return NULL;
-    return pair_draw(h, true, left_ns);
+    const struct ledger *l = &h->pool.ledger;
+    struct build *tested = state;
+
+    for (size_t i = 0; i < MIN(l->count, (size_t)h->state.ledger->read); i++)
+        if (pair_has_usual_build(h, l->trials[i]))
+            *tested = l->trials[i]->build;
 }
+
+/* Pairs count as covered only for the build that the last record has. */
+static void
+pair_ended(struct hunt *h, void *state, const struct ledger_trial *t,
+           const struct draft *draft)
+{
+    struct build *tested = state;
+
+    if (!pair_has_usual_build(h, t))
+        return;
+    if (build_differs(tested, &t->build))
+        pair_table_age(&h->state.pairs);
+    *tested = t->build;
+}
+
+static bool
+pair_learn(struct hunt *h, void *state, const struct hunt_trial *t)
+{
+    if (hunt_trial_has_tested(t))
+        pairs_cover(&h->swarm, t->draft, &t->bundle);
+    return false;
+}
+
+static void
+pair_join(struct hunt *all, void *state, const struct source_part *p)
+{
+    pair_table_join(&all->state.pairs, &p->state->pairs);
+}
+
+const struct source source_pairs = {
+    .name = "pair",
+    .state_size = sizeof(struct build),
+    .next = pair_next_basic,
+    .learn = pair_learn,
+    .ended = pair_ended,
+    .join = pair_join,
+    .open = pair_open,
+};

@@ -15,14 +15,8 @@
 #include <sys/param.h>
 #include <sys/wait.h>
 
-#include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/hunt/sources/source.h"
 
-/* The share of the lanes' time for episodes and sweeps. */
-#define SWEEPS_FIRST_SHARE 0.5
-#define SWEEPS_LATER_SHARE 0.2
-/* A sweep never waits for a timer, so it costs the CPU time of so many trials.
- * The later share allows for that. */
-#define SWEEPS_LANE_COST 2
 /* After so long, a more novel recording may be waiting. */
 #define SWEEPS_TRIAL_NS (30 * NS_PER_S)
 /* A sweep begins with a control, so a slow system gets the time of so many
@@ -54,27 +48,6 @@ hunt_skip_recording(struct hunt *h, const char *problem)
     string_set(&h->state.crash_states.problem, problem);
 }
 
-/* ---- the share of the lanes ---- */
-
-struct sweeps_running {
-    unsigned sweeps, episodes;
-};
-
-static struct sweeps_running
-sweeps_running(const struct hunt *h)
-{
-    struct sweeps_running running = {0};
-
-    for (const struct lane *l = h->pool.lanes; l < h->pool.lanes + LANES_MAX;
-         l++) {
-        running.sweeps +=
-            l->trial != NULL && l->trial->purpose == PURPOSE_STATES;
-        running.episodes +=
-            hunt_draft_of(l) != NULL && hunt_draft_of(l)->for_sweep;
-    }
-    return running;
-}
-
 bool
 hunt_sweeps_come_first(const struct hunt *h)
 {
@@ -83,42 +56,7 @@ hunt_sweeps_come_first(const struct hunt *h)
     FOR_EACH (r, h->state.crash_states.recordings)
         if (r->of_episode && r->novelty >= SWEEPS_EARLY_NOVELTY)
             return true;
-    return !h->sweeps.all_begun || sweeps_running(h).episodes > 0;
-}
-
-static double
-sweeps_share(const struct hunt *h)
-{
-    return hunt_sweeps_come_first(h) ? SWEEPS_FIRST_SHARE : SWEEPS_LATER_SHARE;
-}
-
-/* Sweeps cannot save up what they leave of their first share. */
-void
-hunt_sweeps_tick(struct hunt *h)
-{
-    struct sweeps_running running = sweeps_running(h);
-    unsigned extra = 0;
-
-    if (!hunt_sweeps_come_first(h)) {
-        extra = (SWEEPS_LANE_COST - 1) * running.sweeps;
-        h->sweeps.share.debt = fmax(h->sweeps.share.debt, 0);
-    }
-    share_tick(&h->sweeps.share, &h->pool, sweeps_share(h),
-               running.sweeps + running.episodes +
-                   (1 - sweeps_share(h)) * extra);
-}
-
-static bool
-sweeps_have_lane(const struct hunt *h, bool ignore_debt)
-{
-    struct sweeps_running running = sweeps_running(h);
-    double lanes = sweeps_share(h) * h->pool.allowed;
-    double least = hunt_sweeps_come_first(h) ? lanes : lanes / SWEEPS_LANE_COST;
-
-    return hunt_sweeps_states(h) &&
-           running.sweeps + running.episodes <
-               (h->sweeps.share.debt > 0 && !ignore_debt ? floor(least)
-                                                         : ceil(lanes));
+    return !h->sweeps.all_begun || source_running(h, &source_sweeps).drafts > 0;
 }
 
 /* Returns the time for sweeps. The last state may need the whole cluster. */
@@ -168,17 +106,17 @@ sweeps_end_round_if_done(struct hunt *h)
     FOR_EACH (r, s->recordings)
         if (r->of_episode)
             return;
-    if (!h->sweeps.all_begun || sweeps_running(h).episodes > 0)
+    if (!h->sweeps.all_begun || source_running(h, &source_sweeps).drafts > 0)
         return;
     s->round++;
     strings_release(&s->episodes);
     h->sweeps.all_begun = false;
 }
 
-struct draft *
-hunt_next_episode(struct hunt *h, int64_t left_ns)
+static struct draft *
+sweeps_next_episode(struct hunt *h, void *state, const struct source_turn *turn)
 {
-    int64_t max_ms = sweeps_episode_max_ms(h, left_ns);
+    int64_t max_ms = sweeps_episode_max_ms(h, turn->left_ns);
     struct hunt_crash_states *s = &h->state.crash_states;
     CLEANUP(episodes_release) struct episodes all = {0};
     CLEANUP_DRAFT struct draft *draft = NULL;
@@ -187,7 +125,7 @@ hunt_next_episode(struct hunt *h, int64_t left_ns)
     size_t knob = 0;
     json_t *rate;
 
-    if (!sweeps_have_lane(h, false) || max_ms < HUNT_EPISODE_MIN_MS)
+    if (!hunt_sweeps_states(h) || max_ms < HUNT_EPISODE_MIN_MS)
         return NULL;
     sweeps_end_round_if_done(h);
     draft = swarm_draw_walk(&h->swarm, s->round > 1, &h->rng);
@@ -212,7 +150,7 @@ hunt_next_episode(struct hunt *h, int64_t left_ns)
         json_object_set_new(
             draft_workload(draft), "rate",
             json_integer(MAX(json_integer_value(rate), SWEEPS_RATE_MIN)));
-    draft->of_walk = draft->for_sweep = true;
+    draft->of_walk = true;
     return TAKE(draft);
 }
 
@@ -250,8 +188,8 @@ sweeps_start(struct hunt *h, struct hunt_recording *r, int64_t novelty_min,
     return true;
 }
 
-bool
-hunt_start_sweep(struct hunt *h)
+static bool
+sweeps_start_best(struct hunt *h, void *state)
 {
     int64_t left_ns = sweeps_left_ns(h, pool_left_ns(&h->pool));
     bool all_begun =
@@ -264,9 +202,9 @@ hunt_start_sweep(struct hunt *h)
     struct hunt_recording *best = NULL;
 
     /* Sweeps side by side try the same features, and each fills a CPU. */
-    if (left_ns < NS_PER_S ||
-        sweeps_running(h).sweeps >=
-            MAX(1, floor(sweeps_share(h) * h->pool.allowed / 2)))
+    if (!hunt_sweeps_states(h) || left_ns < NS_PER_S ||
+        source_running(h, &source_sweeps).jobs >=
+            MAX(1, floor(source_lanes(h, &source_sweeps) / 2)))
         return false;
     FOR_EACH (r, h->state.crash_states.recordings)
         if (r->trial == NULL && (r->of_episode || all_begun) &&
@@ -275,12 +213,13 @@ hunt_start_sweep(struct hunt *h)
     /* An episode is wasted if the hunt ends before its first sweep. So the debt
      * delays the next episode instead. */
     return best != NULL &&
-           sweeps_have_lane(h, best->of_episode && best->sweeps == 0) &&
+           source_has_lane(h, &source_sweeps,
+                           best->of_episode && best->sweeps == 0) &&
            sweeps_start(h, best, novelty_min, MIN(left_ns, trial_ns));
 }
 
 static void
-sweeps_join(struct counts *all, const struct counts *more)
+sweeps_remember(struct counts *all, const struct counts *more)
 {
     FOR_EACH (row, *more) {
         struct named_count *own = DICT_PUT(*all, row->name);
@@ -290,7 +229,7 @@ sweeps_join(struct counts *all, const struct counts *more)
 }
 
 static void
-sweeps_learn(struct hunt *h, struct hunt_recording *r,
+sweeps_count(struct hunt *h, struct hunt_recording *r,
              const struct ledger_trial *t)
 {
     CLEANUP(state_sweep_release) struct state_sweep sweep = {0};
@@ -305,8 +244,8 @@ sweeps_learn(struct hunt *h, struct hunt_recording *r,
     else if (sweep.tally.tried > 0)
         h->sweeps.skip_streak = 0;
     if (sweep.tally.tried > 0) {
-        sweeps_join(&h->sweeps.memory.features, &sweep.features);
-        sweeps_join(&h->sweeps.memory.symptoms, &sweep.symptoms);
+        sweeps_remember(&h->sweeps.memory.features, &sweep.features);
+        sweeps_remember(&h->sweeps.memory.symptoms, &sweep.symptoms);
         /* Without the file, a resumed hunt only tries some states again. */
         state_sweep_save(&h->sweeps.memory, h->pool.dir, &(struct error){0});
     }
@@ -332,10 +271,59 @@ hunt_check_sweep(struct hunt *h, const struct lane *l)
     pool_fail(&h->pool, &err);
 }
 
-void
-hunt_count_sweep(struct hunt *h, const struct ledger_trial *t)
+/* ---- the source ---- */
+
+static void
+sweeps_ended(struct hunt *h, void *state, const struct ledger_trial *t,
+             const struct draft *draft)
 {
     FOR_EACH (r, h->state.crash_states.recordings)
         if (string_is(r->trial, t->id))
-            sweeps_learn(h, r, t);
+            sweeps_count(h, r, t);
 }
+
+static bool
+sweeps_learn(struct hunt *h, void *state, const struct hunt_trial *t)
+{
+    hunt_add_recording(h, t);
+    return false;
+}
+
+static void
+sweeps_join(struct hunt *all, void *state, const struct source_part *p)
+{
+    const struct hunt_crash_states *own = &p->state->crash_states;
+    struct hunt_crash_states *s = &all->state.crash_states;
+
+    crash_tally_join(&s->tally, &own->tally);
+    s->enabled |= own->enabled;
+    s->skipped += own->skipped;
+    if (own->problem != NULL)
+        string_set(&s->problem, own->problem);
+}
+
+static void
+sweeps_open(struct hunt *h, void *state)
+{
+    h->state.crash_states.enabled |= hunt_sweeps_states(h);
+    schema_load_file(&state_sweep_schema, h->pool.dir, STATE_SWEEP_FILE,
+                     &h->sweeps.memory);
+}
+
+static void
+sweeps_release(struct hunt *h, void *state)
+{
+    state_sweep_release(&h->sweeps.memory);
+}
+
+const struct source source_sweeps = {
+    .name = "recording",
+    .next = sweeps_next_episode,
+    .learn = sweeps_learn,
+    .ended = sweeps_ended,
+    .join = sweeps_join,
+    .start = sweeps_start_best,
+    .job_purpose = PURPOSE_STATES,
+    .open = sweeps_open,
+    .release = sweeps_release,
+};

@@ -18,11 +18,10 @@
 #include "base/json-get.h"
 #include "devices/datafs/board.h"
 #include "harness/run/walk.h"
-#include "harness/suites/hunt/hunt-internal.h"
+#include "harness/suites/hunt/sources/source.h"
 #include "harness/suites/hunt/swarm-internal.h"
 
 #define ROUNDS_TRIES_MAX 4
-#define ROUNDS_SHARE 0.25 /* of the lanes' time */
 
 enum rounds_pass {
     ROUNDS_FOLLOW_UP, /* only those episodes: no state sweep covers them */
@@ -135,7 +134,7 @@ rounds_leg(const struct hunt *h, const char *episode, enum rounds_pass pass)
     return *leg;
 }
 
-/* Counts the lanes that run this leg; NULL: any but the focused ones. */
+/* Counts the lanes that run this leg. */
 static unsigned
 rounds_running(const struct hunt *h, const char *leg)
 {
@@ -144,8 +143,7 @@ rounds_running(const struct hunt *h, const char *leg)
     for (size_t i = 0; i < LANES_MAX; i++) {
         const struct draft *draft = hunt_draft_of(&h->pool.lanes[i]);
 
-        count += draft != NULL && draft->leg != NULL &&
-                 (leg == NULL ? !draft->focused : strcmp(draft->leg, leg) == 0);
+        count += draft != NULL && string_is(draft->leg, leg);
     }
     return count;
 }
@@ -343,37 +341,22 @@ hunt_walk_plan_focused(struct hunt *h, struct draft *draft, int64_t left_ms)
     return true;
 }
 
-/* ---- the walk's share of the lanes ---- */
+/* ---- the source ---- */
 
-/* The first sweeps and the basic pairs run episodes too. Without a part of the
- * walk's share, they would leave no lane to the other trials. */
-static double
-rounds_share(const struct hunt *h)
+bool
+hunt_walks(const struct hunt *h)
 {
-    if (h->swarm.kinds.enabled.count == 0)
-        return 1;
-    return hunt_sweeps_come_first(h) || hunt_basic_pairs_running(h) > 0
-               ? ROUNDS_SHARE / 2
-               : ROUNDS_SHARE;
+    return h->swarm.whole_walk || h->state.options.strategy != HUNT_SWARM;
 }
 
-/* Shrinks have a share of their own. */
-void
-hunt_walk_tick(struct hunt *h)
+static struct draft *
+rounds_next(struct hunt *h, void *state, const struct source_turn *turn)
 {
-    share_tick(&h->walk.share, &h->pool, rounds_share(h),
-               rounds_running(h, NULL));
-}
-
-struct draft *
-hunt_walk_next(struct hunt *h, int64_t left_ns)
-{
-    int64_t left_ms = (left_ns - h->swarm.calibration.overhead_ns) / NS_PER_MS;
+    int64_t left_ms = turn->window_max_ms;
     struct walk_position *at = &h->catalogue.walk.at;
-    unsigned running = rounds_running(h, NULL);
+    unsigned running = source_running(h, &source_walk).drafts;
 
-    if (left_ms < HUNT_EPISODE_MIN_MS ||
-        running >= share_lanes(&h->walk.share, &h->pool, rounds_share(h)))
+    if (!hunt_walks(h) || left_ms < HUNT_EPISODE_MIN_MS)
         return NULL;
     if (h->state.part.count > 1 && h->walk.divided.count == 0)
         rounds_list_divided(h);
@@ -393,11 +376,11 @@ hunt_walk_next(struct hunt *h, int64_t left_ns)
     return NULL;
 }
 
-unsigned
-hunt_walk_learn(struct hunt *h, struct draft *draft,
-                const struct trial_bundle *b)
+static bool
+rounds_learn(struct hunt *h, void *state, const struct hunt_trial *t)
 {
-    unsigned new_count = walk_learn(&h->catalogue.walk, draft, b);
+    const struct trial_bundle *b = &t->bundle;
+    unsigned new_count = walk_learn(&h->catalogue.walk, t->draft, b);
 
     FOR_EACH (point, b->points)
         h->state.aimed_faults += point->node != NULL;
@@ -405,5 +388,26 @@ hunt_walk_learn(struct hunt *h, struct draft *draft,
     if (b->walked && h->walk.ended_a_round &&
         h->catalogue.walk.points.count == 0)
         h->swarm.can_walk = false;
-    return new_count;
+    return new_count > 0;
 }
+
+static void
+rounds_join(struct hunt *all, void *state, const struct source_part *p)
+{
+    if (p->catalogue != NULL)
+        walk_join(&all->catalogue.walk, &p->catalogue->walk, p->part);
+}
+
+static void
+rounds_release(struct hunt *h, void *state)
+{
+    strings_release(&h->walk.divided);
+}
+
+const struct source source_walk = {
+    .name = "walk",
+    .next = rounds_next,
+    .learn = rounds_learn,
+    .join = rounds_join,
+    .release = rounds_release,
+};

@@ -8,7 +8,7 @@
 
 #include <sys/param.h>
 
-#include "harness/suites/merge/hunts.h"
+#include "harness/suites/hunt/catalogue.h"
 
 /* Returns whether the merge lacks a trigger or a plan that the part has. */
 static bool
@@ -55,20 +55,15 @@ merge_triggers_and_plans(struct catalogue *all, const char *dir)
     }
 }
 
-bool
-merge_catalogue(struct catalogue *all, const struct merge_part *p)
+void
+catalogue_join(struct catalogue *all, const struct catalogue *counts,
+               const char *dir)
 {
-    CLEANUP(catalogue_release) struct catalogue own = {0};
-    enum schema_result result = catalogue_load_counts(&own, p->dir);
     bool lacks = false;
 
-    if (result != SCHEMA_WHOLE)
-        return result == SCHEMA_UNREADABLE;
-    all->trials = MAX(all->trials, own.trials);
-    FOR_EACH (event, own.events)
+    all->trials = MAX(all->trials, counts->trials);
+    FOR_EACH (event, counts->events)
         lacks |= merge_event_counts(all, event);
     if (lacks)
-        merge_triggers_and_plans(all, p->dir);
-    walk_join(&all->walk, &own.walk, &p->part);
-    return true;
+        merge_triggers_and_plans(all, dir);
 }
