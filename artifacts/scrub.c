@@ -18,6 +18,7 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "base/secrets/recognize.h"
+#include "base/secrets/seal.h"
 #include "base/text/redact.h"
 
 #define SCRUB_READ_BYTES (128u << 10)
@@ -88,20 +89,31 @@ scrub_json(char *text, size_t len, bool (*mask)(char *, size_t))
     return found;
 }
 
-/* URLs stay in data, and in what repeats the run. */
+/* What repeats the run has stars only where it can get the text back. */
 static bool
 scrub_text(const FTSENT *file, char *text, size_t len)
 {
     bool repeats = fnmatch("@(scenario.yaml|plan.json|repro.sh)",
                            file->fts_name, FNM_EXTMATCH) == 0;
-    bool (*mask)(char *, size_t) =
-        repeats || strcmp(file->fts_name, "disk.log") == 0 ? redact_declared
-        : secrets_is_text(text, len)                       ? redact
-                                                           : redact_known;
+    bool (*mask)(char *, size_t) = repeats ? redact_declared : redact;
 
     return file->fts_level == 1 && fnmatch("*.json*", file->fts_name, 0) == 0
                ? scrub_json(text, len, mask)
                : mask(text, len);
+}
+
+/* Returns 1 if a recording must be withheld. A sweep needs its exact bytes, and
+ * would not know the tokens that a server has issued. */
+static int
+scrub_recording(const char *path, char *text, size_t len, struct error *err)
+{
+    if (redact_declared(text, len))
+        return 1;
+    if (!redact(text, len))
+        return 0;
+    return seal_write(path, text, len, &(struct error){0}) < 0
+               ? 1
+               : file_write_atomic(path, text, len, 0644, err);
 }
 
 /* Returns 1 if the file must be withheld. 'learn': only reads it. */
@@ -119,12 +131,14 @@ scrub_plain(const FTSENT *file, bool learn, struct error *err)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s", file->fts_path);
     if (learn)
         redact_learn_keys(text, len, &state);
+    else if (strcmp(file->fts_name, "disk.log") == 0)
+        result = redact_has_secrets()
+                     ? scrub_recording(file->fts_path, text, len, err)
+                     : 0;
     else if ((redact_has_secrets() || secrets_is_text(text, len)) &&
              !secrets_key(text, len) && scrub_text(file, text, len))
-        result = strcmp(file->fts_name, "disk.log") == 0
-                     ? 1
-                     : file_write_atomic(file->fts_path, text, len,
-                                         file->fts_statp->st_mode & 0777, err);
+        result = file_write_atomic(file->fts_path, text, len,
+                                   file->fts_statp->st_mode & 0777, err);
     munmap(text, len);
     return result;
 }
@@ -133,7 +147,8 @@ static int
 scrub_file(const FTSENT *file, bool learn, struct error *err)
 {
     if (file->fts_info != FTS_F || file->fts_statp->st_size == 0 ||
-        strcmp(file->fts_name, BUNDLE_HISTORY) == 0)
+        strcmp(file->fts_name, BUNDLE_HISTORY) == 0 ||
+        fnmatch("*" SEAL_SUFFIX, file->fts_name, 0) == 0)
         return 0;
     if (fnmatch("*.gz", file->fts_name, 0) == 0)
         return !learn && scrub_archive_has_secret(file->fts_path, redact_known);

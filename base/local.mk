@@ -56,6 +56,7 @@ libordeal_base_a_SOURCES = \
 	%D%/secrets/files.c %D%/secrets/list.c %D%/secrets/list.h %D%/secrets/parts.c \
 	%D%/secrets/recognize.c %D%/secrets/recognize.h \
 	%D%/secrets/references.c %D%/secrets/references.h \
+	%D%/secrets/seal.c %D%/secrets/seal.h \
 	%D%/secrets/spans.c %D%/secrets/urls.c %D%/secrets/values.c \
 	%D%/self.c %D%/self.h \
 	%D%/schema.c %D%/schema.h \

@@ -150,6 +150,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/scenario/expectation.c %D%/scenario/expectation.h \
 	%D%/scenario/failure.c %D%/scenario/failure.h \
 	%D%/scenario/system-path.c %D%/scenario/system-path.h \
+	%D%/scenario/system-secrets.c %D%/scenario/system-secrets.h \
 	%D%/scenario/more-workloads.c %D%/scenario/more-workloads.h \
 	%D%/scenario/readable.c %D%/scenario/readable.h \
 	%D%/scenario/scenario-compose.c %D%/scenario/scenario-compose.h \
@@ -171,7 +172,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/saved-state/saved-state.c \
 	%D%/suites/saved-state/saved-state.h \
 	%D%/suites/saved-state/script.c \
-	%D%/suites/saved-state/story.c \
+	%D%/suites/saved-state/stand-ins.c %D%/suites/saved-state/story.c \
 	%D%/suites/saved-state/triggers.c \
 	%D%/suites/ledger/fix-check.c %D%/suites/ledger/fix-check.h \
 	%D%/suites/ledger/git.c %D%/suites/ledger/git.h \

@@ -3,9 +3,11 @@
 
 #include <string.h>
 
+#include "base/text/redact.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/databases.h"
 #include "systems/etcd/etcd.h"
+#include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
 #include "systems/registry.h"
@@ -39,6 +41,8 @@ system_new(const char *name, const json_t *params, struct error *err)
         error_set(err, ERROR_CONFIG, "no system '%s'", name);
         return NULL;
     }
+    redact_keep(name);
+    environment_hide(params);
     s = xcalloc(1, sizeof(*s));
     if (!described)
         *s = *builtin;

@@ -170,6 +170,9 @@ const struct key key_table[] = {
      .flags = KEY_OWN_CHECK,
      .help = "Where the system's files are. Ordeal sets it to this file's "
              "directory."},
+    {"secrets_in", AT_TOP, KEY_PATH, .build = KEY_BUILD_CREDENTIAL,
+     .help = "In a scenario that Ordeal has saved: your file with the "
+             "passwords for which it has stars."},
     {"memory_mib", AT_TOP, KEY_WHOLE, .min = 64, .max = 65536,
      .fallback = "192", .help = "The memory of a virtual machine, in MiB."},
     {"vcpus", AT_TOP, KEY_WHOLE, .min = 1, .max = 64, .fallback = "1",

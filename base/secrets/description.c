@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/arena.h"
-#include "base/collections.h"
+#include "base/buf.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/keys/keys.h"
@@ -118,7 +118,6 @@ description_mask(struct description *d, const char *name, const json_t *value)
         before = json_string_value(inner) ?: "";
     }
     json_object_foreach ((json_t *)value, key, inner) {
-        /* "secret" is also a field of requests, but then it has neighbours. */
         bool is_place =
             fnmatch(DESCRIPTION_PLACES, key, FNM_EXTMATCH) == 0 &&
             (strcmp(key, "secret") != 0 || secrets_is_reference(value));
@@ -168,6 +167,7 @@ secrets_mask_description(const json_t *params)
     return description_walk(&(struct description){0}, params);
 }
 
+/* A password may have changed since, or have become a declared secret. */
 static bool
 description_is_mask_of(const char *stored, const json_t *original)
 {
@@ -175,13 +175,20 @@ description_is_mask_of(const char *stored, const json_t *original)
                                     ? json_dumps(original, JSON_ENCODE_ANY)
                                     : NULL;
     const char *text = number ?: json_string_value(original);
+    CLEANUP(buf_release) struct buf pattern = {.max = SIZE_MAX / 2};
 
-    if (stored == NULL || text == NULL || strlen(stored) != strlen(text))
+    if (stored != NULL && secrets_is_reference(original))
+        return stored[0] == '*' && stored[strspn(stored, "*")] == '\0';
+    if (stored == NULL || text == NULL || strchr(stored, '*') == NULL)
         return false;
-    for (size_t i = 0; text[i] != '\0'; i++)
-        if (stored[i] != text[i] && stored[i] != '*')
-            return false;
-    return true;
+    for (size_t len; *stored != '\0'; stored += len ?: 1) {
+        len = strspn(stored, "*");
+        if (len == 0)
+            buf_printf(&pattern, "\\%c", *stored);
+        else
+            buf_puts(&pattern, len > 2 ? "*" : len == 2 ? "??" : "?");
+    }
+    return fnmatch(buf_text(&pattern), text, 0) == 0;
 }
 
 void
@@ -195,7 +202,7 @@ secrets_unmask(json_t *stored, const json_t *original)
         json_t *other = json_object_get(original, key);
 
         if (description_is_mask_of(json_string_value(inner), other))
-            json_object_set_new(stored, key, json_copy(other));
+            json_object_set_new(stored, key, json_deep_copy(other));
         else
             secrets_unmask(inner, other);
     }
@@ -203,7 +210,7 @@ secrets_unmask(json_t *stored, const json_t *original)
         json_t *other = json_array_get(original, i);
 
         if (description_is_mask_of(json_string_value(inner), other))
-            json_array_set_new(stored, i, json_copy(other));
+            json_array_set_new(stored, i, json_deep_copy(other));
         else
             secrets_unmask(inner, other);
     }

@@ -32,12 +32,14 @@ static constexpr size_t FILES_BYTES_MAX = 256 << 10;
     "include|doc|docs|man|locale?(s)|i18n|test?(s)|testdata|fixtures|runs)"
 #define FILES_SETTINGS                                                         \
     "@(.*rc|.git-credentials|*settings*.py|*.@(yaml|yml|toml|ini|conf|cnf|"    \
-    "cfg|config|properties|json|json5|jsonc|xml|hcl|edn|acl))"
+    "cfg|config|properties|json|json5|jsonc|xml|hcl|edn|acl|sql|cql))"
+#define FILES_CODE "*.@(py|js|mjs|cjs|ts|go|rb|rs|c|h|java|kt|php|ex)"
 #define FILES_PRIVATE_DIRECTORY "?(.)@(secret|credential)?(s)"
 
 struct files {
     const char *home; /* or NULL */
     const char *open; /* the description without its credentials */
+    bool is_copied;   /* the current path is one of "files" */
 };
 
 static bool
@@ -62,9 +64,10 @@ files_is_new(const char *path, int depth)
     return is_new;
 }
 
-/* A file with one word, such as master.key, is that secret. */
+/* A file with one word, such as master.key, is that secret. Under any other
+ * name it may be a version. */
 static void
-files_add_word(char *text)
+files_add_word(char *text, bool is_private)
 {
     size_t len = strcspn(text, " \t\r\n"), name = strcspn(text, "=:");
 
@@ -72,22 +75,24 @@ files_add_word(char *text)
         (name < len && name + strspn(text + name, "=") < len))
         return;
     text[len] = '\0';
-    secrets_add_found(text);
+    if (is_private || !secrets_is_ordinary(text))
+        secrets_add_found(text);
 }
 
 static void
 files_read(const struct files *f, const char *path, bool in_private)
 {
     const char *name = basename(path);
-    bool is_private = in_private || secrets_file_name(name);
+    bool is_private =
+        (in_private || secrets_file_name(name)) && !files_is(FILES_CODE, name);
+    bool may_be_word = f->is_copied && strchr(name, '.') == NULL;
     CLEANUP_FREE char *text = NULL;
     size_t len = 0;
     struct stat st;
 
-    if ((!is_private && !files_is(FILES_SETTINGS, name)) ||
-        files_is("@(system.yaml|*.@(py|js|mjs|ts|go|rb|rs|c|h))", name) >
-            files_is("*settings*.py", name) ||
-        stat(path, &st) < 0 || !S_ISREG(st.st_mode))
+    if ((!is_private && !may_be_word && !files_is(FILES_SETTINGS, name)) ||
+        strcmp(name, "system.yaml") == 0 || stat(path, &st) < 0 ||
+        !S_ISREG(st.st_mode))
         return;
     text = file_read(path, FILES_BYTES_MAX, &len, &(struct error){0});
     if (text == NULL)
@@ -96,12 +101,12 @@ files_read(const struct files *f, const char *path, bool in_private)
     text[len] = '\0';
     if (!secrets_is_text(text, len))
         return;
-    if (is_private) {
+    if (is_private || secrets_text_key(text, len))
         secrets_add_values(text, f->open);
-        files_add_word(text);
-    } else {
+    else
         secrets_add_credentials(text);
-    }
+    if (is_private || may_be_word)
+        files_add_word(text, is_private);
 }
 
 static bool
@@ -117,7 +122,7 @@ static void
 files_walk(const struct files *f, const char *path, int depth)
 {
     CLEANUP_FREE char *root = realpath(path, NULL);
-    FTS *tree = root == NULL || !files_is_new(root, depth)
+    FTS *tree = root == NULL || !files_is_new(root, depth + f->is_copied)
                     ? NULL
                     : fts_open((char *[]){root, NULL},
                                FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT, NULL);
@@ -144,11 +149,12 @@ files_walk(const struct files *f, const char *path, int depth)
 static void
 files_visit(const struct key_value *v, void *context)
 {
-    const struct files *f = context;
+    struct files *f = context;
     const char *given = json_string_value(v->value) ?: "";
     CLEANUP_FREE char *path =
         xasprintf("%s/%s", given[0] == '/' ? "" : f->home ?: ".", given);
 
+    f->is_copied = strcmp(v->key->name, "files") == 0;
     if (given[0] != '\0' &&
         ((v->key->type & KEY_PATH) != 0 || v->key->build == KEY_BUILD_USED))
         files_walk(f, path, FILES_DEPTH_MAX);
@@ -159,7 +165,8 @@ secrets_add_files(const json_t *params)
 {
     json_auto_t *masked = secrets_mask_description(params);
     CLEANUP_FREE char *open = json_dumps(masked, JSON_COMPACT);
-    struct files f = {json_get_string(params, "directory"), open ?: ""};
+    struct files f = {.home = json_get_string(params, "directory"),
+                      .open = open ?: ""};
 
     if (f.home != NULL && !secrets_is_shipped(params))
         files_walk(&f, f.home, 1);

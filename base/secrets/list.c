@@ -111,6 +111,18 @@ list_add_texts(const char *secret, enum redact_origin origin)
         list_add_escaped(secret, form & 1 ? "\\'" : "\\", form & 2, origin);
 }
 
+/* Files from Windows and the memory of a JVM or .NET have UTF-16. */
+static void
+list_add_wide(const char *secret)
+{
+    size_t len = strlen(secret);
+    CLEANUP_FREE char *wide = xcalloc(2, len);
+
+    for (size_t i = 0; i < len; i++)
+        wide[2 * i] = secret[i];
+    redact_add_form(wide, 2 * len, REDACT_FOUND);
+}
+
 void
 secrets_add_found(const char *value)
 {
@@ -123,6 +135,7 @@ secrets_add_found(const char *value)
         list_add_each_base64(login, REDACT_FOUND);
     } else {
         list_add_texts(value, REDACT_FOUND);
+        list_add_wide(value);
     }
     list_add_each_base64(value, REDACT_FOUND);
 }

@@ -63,6 +63,10 @@ void secrets_find(const char *text, secrets_found_fn *found, void *context);
 void secrets_find_in_private(const char *text, secrets_found_fn *found,
                              void *context);
 
+/* Whether a variable should travel as a secret, where a needless one costs
+ * little. One of a private file also does unless its value is ordinary. */
+bool secrets_may_hold(const char *name, const char *value, bool is_private);
+
 /* ---- values.c ---- */
 
 /* Whether it is so short or so plain a word that it occurs by chance. */

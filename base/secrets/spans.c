@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <fnmatch.h>
 #include <pthread.h>
 #include <regex.h>
 #include <string.h>
@@ -11,6 +12,8 @@
 #include "base/secrets/recognize.h"
 #include "base/text/redact.h"
 
+#define SPANS_VARIABLE                                                         \
+    "@(*@(pass|secret|token|key|credential)*|?(*_)@(pwd|auth)|*pw)"
 #define SPANS_WORD "([^[:space:]\"']+)"
 #define SPANS_QUOTED "[\"']([^\"'\n]+)[\"']"
 
@@ -66,6 +69,18 @@ void
 secrets_find(const char *text, secrets_found_fn *found, void *context)
 {
     spans_report(text, spans_mask_all, found, context);
+}
+
+bool
+secrets_may_hold(const char *name, const char *value, bool is_private)
+{
+    CLEANUP_FREE char *copy = xstrdup(value);
+
+    return fnmatch(SPANS_VARIABLE, name, FNM_EXTMATCH | FNM_CASEFOLD) == 0 ||
+           secrets_is_credential(name, value) ||
+           spans_mask_all(copy, strlen(copy)) ||
+           (is_private &&
+            (!secrets_is_ordinary(value) || secrets_looks_random(value)));
 }
 
 void

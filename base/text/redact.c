@@ -18,6 +18,7 @@
 
 #define REDACT_BUCKET_BITS 16
 #define REDACT_WINDOWS_MAX (1u << 20) /* 600 RSA keys, in 48 MiB */
+#define REDACT_CONTEXT_BYTES 96u /* in which the name of a setting begins */
 #define REDACT_KEY_ARMOUR "PRIVATE KEY-----"
 /* Lines without key material that end a key: encrypted ones have headers. */
 #define REDACT_KEY_GAP_LINES 4u
@@ -64,6 +65,23 @@ redact_match(const char *text, size_t len, enum redact_origin least)
     return longest;
 }
 
+/* Large private files leave room for the tokens of a run. */
+static bool
+redact_has_room(enum redact_origin origin)
+{
+    static atomic_bool warned[2];
+
+    if (redact_count < REDACT_WINDOWS_MAX / (origin == REDACT_FOUND ? 2 : 1))
+        return true;
+    if (!atomic_exchange(&warned[origin], true))
+        log_warning("secrets",
+                    "there are too many to remember, so further %s are not "
+                    "masked",
+                    origin == REDACT_FOUND ? "values of private files"
+                                           : "tokens and cookies");
+    return false;
+}
+
 void
 redact_add_form(const char *secret, size_t len, enum redact_origin origin)
 {
@@ -76,18 +94,17 @@ redact_add_form(const char *secret, size_t len, enum redact_origin origin)
             redact_match(secret + at, size, origin);
         struct redact_window *w;
 
-        if ((known != NULL && known->len == size) ||
-            redact_count >= REDACT_WINDOWS_MAX)
+        if (known != NULL && known->len == size)
             continue;
+        if (!redact_has_room(origin))
+            return;
         w = xcalloc(1, sizeof(*w));
         w->len = (unsigned char)size;
         w->origin = origin;
         memcpy(w->bytes, secret + at, size);
         while (!atomic_compare_exchange_weak(head, &w->next, w))
             ;
-        if (++redact_count == REDACT_WINDOWS_MAX)
-            log_warning("secrets", "there are too many to remember, so further "
-                                   "tokens and cookies are not masked");
+        redact_count++;
     }
 }
 
@@ -261,9 +278,21 @@ redact_declared(char *text, size_t len)
     return redact_windows(text, len, REDACT_DECLARED);
 }
 
-/* Masks the word where the stars of a credential begin with it. */
+/* Returns whether the value of a credential begins at 'at'. */
 static bool
-redact_word(char *text, size_t len, const char *word, char **masked)
+redact_is_credential_at(const char *text, size_t len, size_t at)
+{
+    char around[2 * REDACT_CONTEXT_BYTES];
+    size_t before = MIN(at, REDACT_CONTEXT_BYTES);
+    size_t size = MIN(len - at + before, sizeof(around));
+
+    memcpy(around, text + at - before, size);
+    return before > 0 && secrets_mask_settings(around, size) &&
+           around[before] == '*' && around[before - 1] != '*';
+}
+
+static bool
+redact_word(char *text, size_t len, const char *word)
 {
     const size_t size = strlen(word);
     bool found = false;
@@ -272,14 +301,9 @@ redact_word(char *text, size_t len, const char *word, char **masked)
          (p = memmem(p, len - (size_t)(p - text), word, size)) != NULL; p++) {
         size_t at = (size_t)(p - text);
 
-        if ((at > 0 && isalnum((unsigned char)p[-1])) ||
-            (at + size < len && isalnum((unsigned char)p[size])))
-            continue;
-        if (*masked == NULL) {
-            *masked = memcpy(xcalloc(1, len), text, len);
-            secrets_mask_settings(*masked, len);
-        }
-        if ((*masked)[at] == '*' && (at == 0 || (*masked)[at - 1] != '*')) {
+        if (at > 0 && p[-1] != '\0' && strchr("=:>\"' \t", p[-1]) != NULL &&
+            (at + size == len || !isalnum((unsigned char)p[size])) &&
+            redact_is_credential_at(text, len, at)) {
             memset(p, '*', size);
             found = true;
         }
@@ -290,12 +314,11 @@ redact_word(char *text, size_t len, const char *word, char **masked)
 bool
 redact(char *text, size_t len)
 {
-    CLEANUP_FREE char *masked = NULL;
     bool found = redact_known(text, len);
 
     for (const struct redact_kept *k = redact_common; k != NULL && len > 0;
          k = k->next)
-        found |= redact_word(text, len, k->text, &masked);
+        found |= redact_word(text, len, k->text);
     return redact_urls(text, len) || found;
 }
 

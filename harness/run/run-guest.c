@@ -19,6 +19,7 @@
 #include "base/signals.h"
 #include "harness/run/guest.h"
 #include "harness/run/run-internal.h"
+#include "harness/scenario/system-secrets.h"
 #include "harness/trial/trial-internal.h"
 #include "systems/oci/oci.h"
 #include "systems/program/environment.h"
@@ -103,6 +104,8 @@ guest_describe_system(const struct scenario *s, const struct system *system,
                          json_get_string(s->system_params, "directory"), images,
                          err) < 0)
         return NULL;
+    json_array_append(json_object_get(needs, "credentials"),
+                      json_object_get(s->named_system, SYSTEM_SECRETS_KEY));
     for (const char *const *p = system->packages; p != NULL && *p; p++)
         json_array_append_new(packages, json_string(*p));
     return json_pack("{s:O, s:O, s:O, s:O}", "params", s->system_params,

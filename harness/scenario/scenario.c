@@ -26,6 +26,7 @@
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/steps.h"
 #include "harness/scenario/system-path.h"
+#include "harness/scenario/system-secrets.h"
 #include "harness/scenario/yaml-line.h"
 #include "nodes/provider.h"
 
@@ -765,6 +766,8 @@ scenario_read(struct scenario *s, json_t *root, const char *file,
     if (err->kind == ERROR_NONE)
         system_paths_resolve(json_object_get(root, "system"), file, err);
     s->named_system = json_deep_copy(json_object_get(root, "system"));
+    if (err->kind == ERROR_NONE)
+        system_secrets_restore(json_object_get(root, "system"), err);
     s->system = scenario_take_named(&r, "system", SCENARIO_SYSTEM_DEFAULT,
                                     &s->system_params);
     if (s->system != NULL && err->kind == ERROR_NONE)
@@ -817,16 +820,6 @@ scenario_file(const char *dir, const char *name)
     return paths_data(relative);
 }
 
-/* Reads the file at s->path into s->text. */
-static json_t *
-scenario_load_file(struct scenario *s, struct error *err)
-{
-    size_t len;
-
-    s->text = file_read(s->path, SCENARIO_BYTES_MAX, &len, err);
-    return s->text == NULL ? NULL : yaml_load_text(s->path, s->text, len, err);
-}
-
 /* What a file would say: JSON is YAML. */
 static char *
 scenario_write(const char *comment, const json_t *root)
@@ -834,6 +827,22 @@ scenario_write(const char *comment, const json_t *root)
     CLEANUP_FREE char *json = json_dumps(root, JSON_INDENT(2));
 
     return xasprintf("%s%s\n", comment, json);
+}
+
+/* Reads the file at s->path into s->text. */
+static json_t *
+scenario_load_file(struct scenario *s, struct error *err)
+{
+    json_t *root;
+    size_t len;
+
+    s->text = file_read(s->path, SCENARIO_BYTES_MAX, &len, err);
+    root = s->text == NULL ? NULL : yaml_load_text(s->path, s->text, len, err);
+    if (system_secrets_hide(root, s->path)) {
+        free(s->text);
+        s->text = scenario_write("", root);
+    }
+    return root;
 }
 
 static json_t *
@@ -1029,5 +1038,10 @@ suite_load(const char *name, struct error *err)
         json_decref(suite);
         return NULL;
     }
+    for (size_t i = 0; i < json_array_size(json_object_get(suite, "runs")); i++)
+        system_secrets_hide(
+            json_object_get(json_array_get(json_object_get(suite, "runs"), i),
+                            "scenario"),
+            path);
     return suite;
 }

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/system-path.h"
+#include "harness/scenario/system-secrets.h"
 
 #define PATH_PORTABLE ".../"
 #define PATH_PIN "/./"
@@ -51,6 +52,16 @@ path_list(json_t *system)
                                         : json_object_get(system, "name"));
 
     path_add_values(all, system, AT_TOP, KEY_PATH);
+    return all;
+}
+
+/* Adds the file with its passwords, which is no part of another commit. */
+static json_t *
+path_list_to_save(json_t *system)
+{
+    json_t *all = path_list(system);
+
+    json_array_append(all, json_object_get(system, SYSTEM_SECRETS_KEY));
     return all;
 }
 
@@ -258,7 +269,7 @@ int
 system_paths_resolve(json_t *system, const char *file, struct error *err)
 {
     CLEANUP(arena_release) struct arena a = {0};
-    json_auto_t *paths = path_list(system);
+    json_auto_t *paths = path_list_to_save(system);
     struct system_path p;
 
     for (size_t i = 0; i < json_array_size(paths); i++) {
@@ -373,7 +384,7 @@ system_paths_pin(json_t *system)
 {
     CLEANUP(arena_release) struct arena a = {0};
     CLEANUP_FREE char *cwd = get_current_dir_name();
-    json_auto_t *paths = path_list(system);
+    json_auto_t *paths = path_list_to_save(system);
     struct system_path p;
 
     for (size_t i = 0; cwd != NULL && i < json_array_size(paths); i++) {
@@ -477,7 +488,7 @@ system_paths_make_portable(json_t *system, const char *file, bool in_output)
 {
     CLEANUP(arena_release) struct arena a = {0};
     const char *noted = NULL;
-    json_auto_t *paths = path_list(system);
+    json_auto_t *paths = path_list_to_save(system);
     struct system_path p;
 
     for (size_t i = 0; i < json_array_size(paths); i++) {

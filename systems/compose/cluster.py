@@ -18,7 +18,7 @@ from caller import Refusal
 from objects import OWN_FILE, WRITTEN, at, maps, name_of
 from project import (CHANGED, REFUSED, WARNING, Json, Project, Service, is_true, mapping, sequence,
                      text)
-from values import SECRET_MIN, Values, credentials_in, literal
+from values import SECRET_MIN, Values, literal
 
 # In a text, what only a run knows stands between two such marks: a template, or a secret's name.
 MARK = "\0"
@@ -88,16 +88,11 @@ class Secrets(Values):
             f'{key}="{value}"\n'.replace("\r", "\\r") for key, value in self.used.items())
         return {"secret": name, "file": self.project.relative(self.path)}
 
-    def declare(self, service: Service, name: str) -> Json:
-        """Returns its reference. The credentials in it become secrets of the role too."""
-        inner = credentials_in(self.values[name])
-        for number, value in enumerate(inner, 1):
-            if len(value) >= SECRET_MIN:
-                part = self.mark(f"{name.removeprefix('SECRET_')}_{number}", value).strip(MARK)
-                service.role.setdefault("env", {})[part] = self.reference(part)
-        if min(map(len, [self.values[name], *inner])) < SECRET_MIN:
+    def declare(self, name: str) -> Json:
+        """Returns its reference, and warns of a short value."""
+        if len(self.values[name]) < SECRET_MIN:
             self.project.note(WARNING, f"Secret: a value of fewer than {SECRET_MIN} characters is "
-                              "not masked in logs and bundles", name)
+                              "masked in logs only after a name such as 'password'", name)
         return self.reference(name)
 
     def named(self, marked: str) -> str:
@@ -116,7 +111,7 @@ class Secrets(Values):
             if index % 2 == 0:
                 result += literal(part)
             elif part in self.values:
-                service.role.setdefault("env", {})[part] = self.declare(service, part)
+                service.role.setdefault("env", {})[part] = self.declare(part)
                 result += f"${{secret:{part}}}"
             else:
                 result += "{" * result.endswith("{") + part
@@ -124,7 +119,7 @@ class Secrets(Values):
 
     def variable(self, service: Service, name: str, value: str) -> Any:
         if value[1:-1] in self.values and value[0] == MARK and re.fullmatch(r"[A-Za-z_]\w*", name):
-            return self.declare(service, value[1:-1])
+            return self.declare(value[1:-1])
         return self.template(service, value)
 
     def option(self, service: Service, value: str, name: str = "") -> Any:

@@ -11,6 +11,7 @@
 #include "base/keys/keys.h"
 #include "base/limits.h"
 #include "base/program/python.h"
+#include "base/secrets/recognize.h"
 #include "base/signals.h"
 #include "base/yaml.h"
 #include "systems/compose/compose.h"
@@ -136,6 +137,10 @@ import_answer(json_t *question, struct error *err)
     if (json_get_is(question, "ask", "image_path"))
         return json_stringn(r.reference,
                             oci_path_length(r.reference, r.directory));
+    if (json_get_is(question, "ask", "secret"))
+        return json_boolean(secrets_may_hold(
+            json_get_text(question, "name"), json_get_text(question, "value"),
+            json_get_bool(question, "private")));
     if (!json_get_is(question, "ask", "image"))
         return import_answer_variables(question, err);
     return oci_open(&r, &image, err) < 0

@@ -236,8 +236,7 @@ def describe(project: Project, choice: clients.Choice, images: list[str]) -> Jso
     if "isolation" not in system:
         system.update(clients.weaker_isolation(choice, system.get("protocol")))
     if isinstance(mapping(system.get("protocol")).get("password"), str):
-        project.note(CHANGED, "password: the project has it in clear text, and so do system.yaml "
-                     "and bundles")
+        project.note(CHANGED, "password: the project has it in clear text, and so does system.yaml")
     answered = "protocol" in system or "client" in system or given["has_client"]
     if "protocol" not in system:
         system.setdefault("client", "python3 client.py")

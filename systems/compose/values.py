@@ -4,26 +4,11 @@ fixed addresses replaced."""
 
 import re
 from typing import Any
-from urllib.parse import unquote
 
+from caller import ask
 from project import CHANGED, REFUSED, SOURCES, WARNING, Json, Project, Service, mapping, mentions
 
 SECRET_MIN = 8  # a shorter one cannot be told from other text
-SECRET_NAMES = "PASS|SECRET|TOKEN|KEY|CREDENTIAL|(^|_)(PWD|AUTH)$|PW$"
-URL_LOGIN = r"://[^/\s:]*:[^/\s]+@"
-QUOTED = r""""((?:\\.|[^"\\\n])*)"|'([^'\n]*)'"""
-NAMED = (r"(?:pass(?:word|wd|phrase)?|secret|token|key|credentials?|cookie|pwd|pw|auth)"
-         r"""["']?(?:[ \t]*[=:][ \t]*|[ \t]+)""")
-CREDENTIALS = [  # one of the groups has it
-    rf"""{NAMED}(?:{QUOTED}|([^\s"'{{\[]\S*)(?=[ \t]*$|[ \t]+(?:#|-|\w+=)))""",
-    rf"""{NAMED}([^\s"'{{\[,;&}}]+)[,;&}}]""",  # among others on its line
-    r"""^[ \t]*[\w.-]*pass(?:word|phrase) *[=:] *([^\s"'{\[].*\S)""",  # with spaces
-    rf"(?:identified (?:with \w+ )?by |\buser_\w+=)(?:{QUOTED})",  # SQL, JAAS
-    r"://[^/\s:]*:([^/\s]+)@", r"<\w*(?:password|secret|token|key)>([^<\n]+)<",
-    r"(?:auth-pass \S+|\bbearer|\bbasic) ([\w+/=.~-]+)", r"(?<= )>([^\s>&/]+)(?= [~&+>]|$)",  # ACL
-    r'^"[^"\n]+" +"([^"\n]+)"', r"^(?:[^\s:]+:){4}(\S+)$", r"^\w+:([^\s/:]{8,})$"]  # lists of users
-NO_CREDENTIAL = (r"|true|false|yes|no|on|off|null|none|(en|dis)abled|[|>]-?|\$\{?\w+\}?"
-                 r"|(/[\w.-]+){2,}")
 REFERENCE = re.compile(r"\$\{secret:(\w+)\}")
 DOWNSTREAM = re.compile(r"\{(\{downstream\.(?:url|address|port)\})")  # as literal() leaves it
 SWARM = re.compile(r"\{\{ *\.((?:Task|Service|Node)\.[\w.]+) *\}\}")
@@ -31,26 +16,14 @@ SWARM_NAMES = {"Task.Slot": "{role_number}", "Task.Name": "{host}", "Service.Nam
                "Node.Hostname": "{host}"}
 
 
-def is_secret(name: str, value: str, settings: str) -> bool:
-    """By its name, as a URL with a password, or by the place where it is used."""
-    return bool(value and (re.search(SECRET_NAMES, name, re.I) or re.search(URL_LOGIN, value)
-                           or stands_as_secret(value, settings)))
+def is_secret(name: str, value: str = "", private: bool = False) -> bool:
+    """By its name or its value (base/secrets/recognize.h)."""
+    return bool(ask("secret", name=name, value=value, private=private))
 
 
 def stands_as_secret(value: str, text: str) -> bool:
     return bool(re.search(rf"((pass\w*|secret|token|auth|pwd|_key)[ =:'\"]+|://[^/\s]*:(?=\S*@))"
                           rf"{re.escape(value)}(?![\w-])", text, re.I))
-
-
-def credentials_in(text: str) -> list[str]:
-    """Returns those in the text of a file or a variable, which a program may log by themselves."""
-    found = [text.strip()] if len(text.split()) == 1 else []
-    for pattern in CREDENTIALS:
-        for one in re.finditer(pattern, text, re.I | re.M):
-            value = next(filter(None, one.groups()), "")
-            if not re.fullmatch(NO_CREDENTIAL, value, re.I):
-                found += [value, unquote(value)]
-    return [one for one in dict.fromkeys(found) if one != text and one.isprintable()]
 
 
 def literal(text: str) -> str:
@@ -71,14 +44,15 @@ class Values:
         settings = "\n".join(one.settings for one in project.services)
         # Of several variables with one value, that with a secret's name stands for it.
         for name, value, path in sorted(project.given["secrets"],
-                                        key=lambda one: not re.search(SECRET_NAMES, one[0], re.I)):
-            if name == "PWD" or not is_secret(name, value, settings):
+                                        key=lambda one: not is_secret(one[0])):
+            if name == "PWD" or not value or not (is_secret(name, value, bool(path))
+                                                  or stands_as_secret(value, settings)):
                 continue
             if len(value) >= SECRET_MIN and value in written or not re.fullmatch(r"\w+", name):
                 continue  # the compose file has it for all to read
             if len(value) < SECRET_MIN and not path:
                 project.note(WARNING, f"${name}: it has fewer than {SECRET_MIN} characters, so "
-                             "system.yaml and bundles have it in clear text")
+                             "system.yaml has it in clear text")
             elif names.setdefault(name, value) != value:
                 project.note(CHANGED, f"${name}: it has several values, so system.yaml has all but "
                              "the first in clear text")
@@ -92,10 +66,10 @@ class Values:
         variable = mapping(service.keys.get(SOURCES)).get(name, name)
         secret = self.by_variable.get((variable, value)) or self.secrets.get(value)
         if secret and len(value) < SECRET_MIN:
-            if not re.search(f"{SECRET_NAMES}|^$", name, re.I):
+            if name and not is_secret(name):
                 return None
             self.project.note(WARNING, f"${secret['secret']}: it has fewer than {SECRET_MIN} "
-                              "characters, so logs are not redacted")
+                              "characters, so logs mask it only after a name such as 'password'")
         return secret
 
     def option(self, service: Service, value: str, name: str = "") -> Any:

@@ -256,8 +256,12 @@ environment_hide_saved(const struct cluster *c)
 {
     CLEANUP_FREE char *path =
         xasprintf("%s/" ENVIRONMENT_SAVED, c->runtime_dir);
+    CLEANUP_FREE char *described =
+        xasprintf("%s/" SYSTEM_PARAMS_FILE, c->runtime_dir);
     json_auto_t *secrets = json_load_file(path, 0, NULL);
+    json_auto_t *params = json_load_file(described, 0, NULL);
 
+    environment_hide(params);
     environment_hide_all(secrets);
     session_hide_saved(c);
 }

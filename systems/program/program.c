@@ -20,7 +20,6 @@
 #include "base/log.h"
 #include "base/program/remembers.h"
 #include "base/text/quantity.h"
-#include "base/text/redact.h"
 #include "devices/wallclock/wallclock.h"
 #include "systems/downstream/links.h"
 #include "systems/interlock.h"
@@ -539,8 +538,6 @@ program_describe(struct system *s, const char *name)
     struct system_exits *exits = arena_alloc(&s->arena, sizeof(*exits));
     unsigned nodes = program_number(params, "nodes");
 
-    redact_keep(name);
-    environment_hide(params);
     layout_read(params, &s->layout);
     s->ops = &program_ops;
     s->name = arena_strdup(&s->arena, name);

@@ -104,17 +104,8 @@ spec:
   volumes: [{name: c, configMap: {name: c}}, {name: s, secret: {secretName: s}}, {name: e, emptyDir: {}}]
 END
 }
-declares() {
-    imports 0 '!battery' '!^warning Secret' <pod.yaml || return
-    for value; do
-        name=$(sed -n "s/=\"$value\"\$//p" ordeal-files/secrets.env | grep -x 'SECRET_[A-Z0-9_]*')
-        grep -q "secret: ${name:-?}," system.yaml || ! echo "not declared: $value" || return
-    done
-}
-pod redis '' true 'user=x\npassword=battery-1\nurl: db://a:battery-2@db/x\n{\"token\":\"battery 3\"}\nrequirepass battery-4'
-check 'the credentials inside a Secret are secrets too' declares battery-1 battery-2 'battery 3' battery-4
 pod redis '' true short
-check 'a Secret that is too short to mask is named' imports 0 '^warning Secret .SECRET_S_LOGIN.: .*not masked' <pod.yaml
+check 'a Secret that is too short to mask is named' imports 0 '^warning Secret .SECRET_S_LOGIN.: .*only after a name' <pod.yaml
 check 'a Secret in a path stays out of system.yaml' edited nats 's|mountPath: /data|&, subPathExpr: $(PASSWORD)|' 0 \
     '!battery' '^changed subPathExpr'
 for script in 'sed s/BLANK/$LOGIN/' 'sed "s|BLANK|$(cat /secret/login)|"' \

@@ -256,6 +256,7 @@ check 'a URL in a log has stars' grep 'smtp://app:\*\**@mx' runs/latest/nodes.lo
 check 'configuration is there as a hash' grep "$(sha256sum <kv/kv.conf | cut -c1-64)" \
     runs/latest/nodes/n1/configuration.sha256
 check_status 'its repro.sh works' 1 runs/latest/repro.sh --record-disks
+check 'also a recording of its disks has no secret' is_clean runs/latest/nodes/n1/disk.log
 check 'its state is saved' "$ordeal" crash-states runs/latest --save
 check 'without a secret' is_clean runs/latest/state
 check 'or configuration' lacks 'workers = 4711' runs/latest/state/data.tar.gz
@@ -284,6 +285,23 @@ mkdir -p with-git/system/secrets
 echo theirs >with-git/system/secrets/pw
 echo 'url: theirs' >with-git/system/database.yml
 check_status 'with that, it repeats the run' 1 with-git/repro.sh
+
+# ---- a scenario that spells out the password, which its system needs ----
+
+sum=$(echo PLANTED-inline | cksum)
+sed "s/^id: .*/id: inline/; s|^system: .*|system:\\
+  name: ./kv\\
+  env: {SESSION_SECRET: PLANTED-inline}\\
+  start: test \"\$(echo \"\$SESSION_SECRET\" \| cksum)\" = '$sum' \&\&\\
+    exec python3 /data/opt/binary/server.py {address} {client_port} {data}/log {address}|" cut.yaml >inline.yaml
+check_status 'a scenario with a password loses writes' 1 "$ordeal" run ./inline.yaml
+check_status 'its repro.sh has the password' 1 runs/latest/repro.sh --record-disks
+check 'and so has a sweep' "$ordeal" crash-states runs/latest --save
+check_status 'and the script of its state' 1 sh runs/latest/state/restart.sh
+check 'but no result' is_clean runs/inline
+mv inline.yaml moved.yaml
+check_status 'without the file, repro.sh does not run' 64 runs/latest/repro.sh
+check 'and names it' grep "stars for passwords.*inline.yaml" err
 
 sed -i 's|^install: .*|install: echo "id 1 $(cat /data/opt/pw)" >{data}/derived.conf|' kv/system.yaml
 check_status 'a node writes a private line into its data' 1 "$ordeal" run ./cut.yaml --record-disks

@@ -11,6 +11,7 @@
 #include "harness/scenario/failure-rate.h"
 #include "harness/scenario/steps.h"
 #include "harness/scenario/system-path.h"
+#include "harness/scenario/system-secrets.h"
 #include "harness/suites/bisect/repository.h"
 #include "harness/suites/bisect/state.h"
 #include "harness/suites/findings/scenarios.h"
@@ -157,6 +158,15 @@ source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
         o->target.system, err);
 }
 
+static json_t *
+source_load_file(const char *file, struct error *err)
+{
+    json_t *scenario = yaml_load_file(file, err);
+
+    system_secrets_hide(scenario, file);
+    return scenario;
+}
+
 int
 bisect_state_new(struct bisect_state *s, const struct bisect_options *o,
                  struct error *err)
@@ -174,8 +184,8 @@ bisect_state_new(struct bisect_state *s, const struct bisect_options *o,
                          o->source);
     if (S_ISDIR(st.st_mode)
             ? source_load_bundle(s, o, err) < 0
-            : source_set_scenario(s, yaml_load_file(o->source, err), o->source,
-                                  o->target.system, err) < 0)
+            : source_set_scenario(s, source_load_file(o->source, err),
+                                  o->source, o->target.system, err) < 0)
         return -1;
     if (o->signature != NULL)
         strings_add(&s->signatures, o->signature);

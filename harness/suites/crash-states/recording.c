@@ -10,6 +10,7 @@
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/secrets/description.h"
+#include "base/secrets/seal.h"
 #include "deployment/keeper.h"
 #include "devices/datafs/disk-log.h"
 #include "harness/scenario/more-workloads.h"
@@ -203,14 +204,15 @@ recording_explain_missing(const struct recording *r, const char *log,
 static int
 recording_scan_log(struct recording *r, unsigned node, struct error *err)
 {
-    const char *log =
-        arena_printf(&r->arena, "%s/nodes/n%u/disk.log", r->bundle, node + 1);
-    struct disk_reader *reader = disk_reader_open(log);
+    const char *log = seal_restore(
+        arena_printf(&r->arena, "%s/nodes/n%u/disk.log", r->bundle, node + 1),
+        arena_printf(&r->arena, "%s/recorded-n%u.log", r->dir, node + 1), err);
+    struct disk_reader *reader = log == NULL ? NULL : disk_reader_open(log);
     struct recording_boot *boot = NULL;
     struct disk_event e;
 
     if (reader == NULL)
-        return recording_explain_missing(r, log, errno, err);
+        return log == NULL ? -1 : recording_explain_missing(r, log, errno, err);
     r->logs[node] = log;
     while (disk_reader_next(reader, &e)) {
         if (e.kind == DISK_BOOT) {
@@ -255,12 +257,13 @@ recording_open(const char *bundle, const char *disk_model, struct error *err)
     r->reads = arena_alloc(&r->arena, RECORDING_READS_MAX * sizeof(*r->reads));
     r->intact_ns = r->operated_ns = INT64_MAX;
     if (recording_find_system(r, disk_model, err) < 0 ||
-        recording_read_history(r, err) < 0)
+        recording_read_history(r, err) < 0 ||
+        runtime_dir_create("crash-states", r->dir, err) < 0)
         return NULL;
     for (unsigned i = 0; i < r->node_count; i++)
         if (recording_scan_log(r, i, err) < 0)
             return NULL;
-    return runtime_dir_create("crash-states", r->dir, err) < 0 ? NULL : TAKE(r);
+    return TAKE(r);
 }
 
 void

@@ -16,6 +16,7 @@
 #include "base/yaml.h"
 #include "deployment/inputs.h"
 #include "deployment/inventory.h"
+#include "harness/scenario/system-secrets.h"
 #include "harness/suites/ledger/ledger.h"
 
 /* A ledger keeps the hashes of about 30,000 inputs. A change among more is
@@ -38,10 +39,11 @@ build_digest(json_t *value, struct arena *a)
 const char *
 build_subject(const json_t *system, struct arena *a)
 {
-    return build_digest(json_is_object(system)
-                            ? json_deep_copy(system)
-                            : json_pack("{s:O?}", "name", system),
-                        a);
+    json_t *copy = json_is_object(system) ? json_deep_copy(system)
+                                          : json_pack("{s:O?}", "name", system);
+
+    json_object_del(copy, SYSTEM_SECRETS_KEY);
+    return build_digest(copy, a);
 }
 
 /* BUILD_FILES is compared with stored records, so this rule must not change. It

@@ -20,6 +20,25 @@ finish() {
 }
 trap 'finish 2 "UNCLEAR: the setup failed"' EXIT
 
+# take_secret NAME BYTES FILE TEXT: the password that follows the text in the file.
+take_secret() {
+    value=$(printenv "$1" || TEXT=$4 LC_ALL=C awk -v bytes="$2" '(at = index($0, ENVIRON["TEXT"])) {
+        print substr($0, at + length(ENVIRON["TEXT"]), bytes); exit }' "$3") || return 0
+    [ -z "$value" ] || export "$1=$value"
+}
+
+# Replaces each {MASKED_N} by the variable MASKED_N. Without one, the name is the password.
+fill_secrets() {
+    awk '{
+        while (match($0, /[{]MASKED_[0-9]+[}]/)) {
+            name = substr($0, RSTART + 1, RLENGTH - 2)
+            printf "%s%s", substr($0, 1, RSTART - 1), (name in ENVIRON ? ENVIRON[name] : name)
+            $0 = substr($0, RSTART + RLENGTH)
+        }
+        print
+    }'
+}
+
 # The environment overrides these settings.
 #@ sandbox
 
@@ -58,7 +77,7 @@ ip link set lo up || finish 2 'UNCLEAR: install iproute2'
 
 # start NODE SERVICE <COMMAND: runs a daemon with its node's files and network.
 start() {
-    command=$(cat)
+    command=$(fill_secrets)
     mkdir -p "$1/tmp" "$1/run/ordeal" "$1/data/log"
     (
         set +e
@@ -128,8 +147,8 @@ expect_exit() {
 ask() {
     while keep_waiting; do
         for request; do
-            response=$(cd "$CLIENT_DIR" && printf '%s\n' "$greeting" "$request" |
-                timeout 30 sh -c "$client" | tail -n 1)
+            response=$(cd "$CLIENT_DIR" && printf '%s\n' "$greeting" "$request" | fill_secrets |
+                timeout 30 sh -c "$(printf '%s\n' "$client" | fill_secrets)" | tail -n 1)
             compact=$(printf %s "$response" | tr -d ' ')
             case $compact in *'"outcome":"ok"'*)
                 printf '> %s\n%s\n' "$request" "$response"

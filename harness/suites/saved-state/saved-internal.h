@@ -121,6 +121,9 @@ void saved_load_faults(struct saved *s);
 int saved_find_programs(struct saved *s, struct error *err);
 int saved_write_archive(struct saved *s, struct error *err);
 int saved_write_script(struct saved *s, struct error *err);
+/* Replaces the secrets after 'place', and says there where they come from. */
+void saved_put_stand_ins(const struct saved *s, struct buf *script,
+                         size_t place);
 int saved_write_scenario(struct saved *s, struct error *err);
 /* Writes the README and the record. */
 int saved_write_story(struct saved *s, struct error *err);

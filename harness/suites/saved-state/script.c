@@ -35,6 +35,7 @@ struct script {
     struct cluster cluster; /* names and addresses */
     int64_t timeout_s;
     struct buf *out;
+    size_t settings_end; /* in 'out' */
 };
 
 static void
@@ -84,6 +85,7 @@ script_put_sandbox(struct script *c)
         buf_printf(c->out, "[ \"${%s-}\" ] || %s=", p->variable, p->variable);
         script_put_word(c, "", p->path, "\n");
     }
+    c->settings_end = c->out->len;
     script_put_part(c, "sandbox");
     FOR_EACH (p, c->saved->programs) {
         const char *v = p->variable;
@@ -344,6 +346,7 @@ script_write(struct script *c, enum saved_symptom symptom, struct error *err)
     } else {
         script_put_part(c, "shell");
     }
+    saved_put_stand_ins(c->saved, c->out, c->settings_end);
     return saved_write(c->saved, STATE_SCRIPT, c->out, 0755, err);
 }
 
