@@ -436,9 +436,8 @@ dist_nemeses_DATA = \
 	scenarios/nemesis/upgrade.yaml \
 	scenarios/nemesis/power-cut.yaml
 deriveddir = $(pkgdatadir)/scenarios/derived
-dist_derived_DATA = scenarios/derived/fault-classes.yaml \
+dist_derived_DATA = scenarios/derived/presets.yaml \
 	scenarios/derived/aimed.yaml \
-	scenarios/derived/fault-names.yaml \
 	scenarios/derived/hunt.yaml scenarios/derived/sequences.yaml \
 	scenarios/derived/walk.yaml scenarios/derived/moves.yaml \
 	scenarios/derived/suites.yaml scenarios/derived/workloads.yaml

@@ -47,6 +47,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/fault/view.c %D%/fault/view.h \
 	%D%/plan/budget.c %D%/plan/budget.h \
 	%D%/plan/fault-names.c %D%/plan/fault-names.h \
+	%D%/plan/presets.c %D%/plan/presets.h \
 	%D%/plan/overlap.c \
 	%D%/net/netem.c \
 	%D%/fault/null.c \

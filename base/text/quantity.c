@@ -20,9 +20,13 @@ quantity_duration(const json_t *value, int64_t *ret_ns)
 }
 
 json_t *
-quantity_of_ns(int64_t ns)
+quantity_format(int64_t ns, enum quantity_style style)
 {
-    return json_sprintf("%lldms", (long long)(ns / NS_PER_MS));
+    long long ms = ns / NS_PER_MS;
+
+    return style == QUANTITY_SHORT && ms % 1000 == 0
+               ? json_sprintf("%llds", ms / 1000)
+               : json_sprintf("%lldms", ms);
 }
 
 bool

@@ -9,8 +9,19 @@
 /* Reads a duration with a unit and an optional sign: "-1m30s". */
 bool quantity_duration(const json_t *value, int64_t *ret_ns);
 
-/* Returns a duration in whole milliseconds: "1500ms". */
-json_t *quantity_of_ns(int64_t ns);
+enum quantity_style : uint8_t {
+    QUANTITY_MS,    /* "2000ms" */
+    QUANTITY_SHORT, /* "2s", but "1500ms" */
+};
+
+/* Returns a duration as scenarios have it, cut to whole milliseconds. */
+[[nodiscard]] json_t *quantity_format(int64_t ns, enum quantity_style style);
+
+[[nodiscard]] static inline json_t *
+quantity_of_ns(int64_t ns)
+{
+    return quantity_format(ns, QUANTITY_MS);
+}
 
 /* Reads an integer. If the key ends in "_s" or "_ms", a duration that is a
  * whole number of these units will do. */

@@ -117,9 +117,10 @@ adhoc_field(const char *word, struct adhoc *a, struct target *target)
 static const char *
 adhoc_guess_option(const char *word)
 {
-    json_auto_t *faults = fault_names_load(&(struct error){0});
+    CLEANUP_FREE char *first =
+        xasprintf("%.*s", (int)strcspn(word, ",:"), word);
 
-    if (json_object_getn(faults, word, strcspn(word, ",:")) != NULL)
+    if (fault_names_resolve(first) != NULL)
         return "nemesis";
     if (strchr(word, '=') != NULL)
         return "knob";

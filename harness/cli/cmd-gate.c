@@ -64,20 +64,20 @@ gate_check(const struct command *self, struct gate_options *o, char **argv,
 /* Adds the subject's classes that the word names, or that have its faults.
  * Returns whether there is one. */
 static bool
-gate_add_classes(const struct subject *s, json_t *names, const char *word,
+gate_add_classes(const struct subject *s, const char *word,
                  struct strings *classes)
 {
-    const json_t *exact = json_object_get(s->classes, word);
-    const char *class, *fault;
-    json_t *row, *unused;
+    const struct subject_class *exact = DICT_GET(s->classes, word);
+    const struct fault_name *name = fault_names_resolve(word);
     bool found = false;
 
-    json_object_foreach (s->classes, class, row)
-        json_object_foreach (json_object_get(names, word), fault, unused)
-            if ((exact == NULL || exact == row) &&
-                !json_object_get(row, "untested") &&
-                json_get_path(names, class, fault)) {
-                strings_add(classes, class);
+    if (name == NULL)
+        return false;
+    FOR_EACH (class, s->classes)
+        FOR_EACH (fault, name->faults)
+            if ((exact == NULL || exact == class) && class->untested == NULL &&
+                fault_names_include(class->name, fault)) {
+                strings_add(classes, class->name);
                 found = true;
             }
     return found;
@@ -89,10 +89,9 @@ static int
 gate_choose_classes(const struct command *self, struct gate_options *o,
                     const char *list, struct buf *only)
 {
-    json_auto_t *names = fault_names_load(&(struct error){0});
     CLEANUP(subjects_release) struct subjects all = {0};
     CLEANUP(strings_release) struct strings classes = {0};
-    CLEANUP_FREE char *words = fault_names_translate(list, "hunt");
+    CLEANUP_FREE char *words = fault_names_translate(list, FAULT_NAMES_SUITE);
     struct error err = {0};
 
     if (o->only != NULL || !derive_applies(o->suite, &o->target))
@@ -106,7 +105,7 @@ gate_choose_classes(const struct command *self, struct gate_options *o,
         if (found)
             strings_add(&classes, word);
         for (size_t i = 0; i < all.count; i++)
-            found |= gate_add_classes(&all.items[i], names, word, &classes);
+            found |= gate_add_classes(&all.items[i], word, &classes);
         if (!found && !subjects_find_trial(&all, word, &classes))
             return usage_error(self, "--nemesis: no row has '%s'%s", word,
                                fault_names_suggest(word).text);

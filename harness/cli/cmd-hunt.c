@@ -29,7 +29,9 @@ hunt_command(const struct command *self, struct hunt_options *o,
     enum run_status status = STATUS_INTERNAL;
     unsigned stage = HUNT_AIMED, unused = 0;
     CLEANUP_FREE char *nemesis =
-        o->nemesis == NULL ? NULL : fault_names_translate(o->nemesis, "hunt");
+        o->nemesis == NULL
+            ? NULL
+            : fault_names_translate(o->nemesis, FAULT_NAMES_SUITE);
     json_auto_t *emulator = NULL;
     struct error err = {0};
 

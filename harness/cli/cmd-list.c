@@ -108,17 +108,15 @@ list_faults(struct listing *l)
 static void
 list_classes(struct listing *l)
 {
-    json_auto_t *names = fault_names_load(&(struct error){0});
-    const char *name, *fault;
-    json_t *faults, *unused;
+    const struct fault_names *all = fault_names_all();
 
-    json_object_foreach (names, name, faults) {
+    FOR_EACH (name, *all) {
         CLEANUP(buf_release) struct buf text = {.max = ERROR_TEXT_MAX};
 
-        json_object_foreach (faults, fault, unused)
+        FOR_EACH (fault, name->faults)
             buf_printf(&text, "%s%s", text.len == 0 ? "" : ", ", fault);
-        if (strcmp(buf_text(&text), name) != 0)
-            list_add(l, name, buf_text(&text));
+        if (strcmp(buf_text(&text), name->name) != 0)
+            list_add(l, name->name, buf_text(&text));
     }
 }
 

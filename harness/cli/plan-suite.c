@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/output.h"
 #include "base/print.h"
+#include "base/text/quantity.h"
 #include "harness/cli/plan-suite.h"
 #include "harness/scenario/system-path.h"
 #include "harness/suites/gate/budget.h"
@@ -214,11 +215,8 @@ plan_write(const char *path, const struct matrix *m,
         if (row->skipped == SKIP_LEFT_OUT)
             json_array_remove(runs, i);
         else if (ns != m->rows[i].full_window_ns)
-            json_object_set_new(
-                json_array_get(runs, i), "window",
-                ns % NS_PER_S == 0
-                    ? json_sprintf("%llds", (long long)(ns / NS_PER_S))
-                    : json_sprintf("%lldms", (long long)(ns / NS_PER_MS)));
+            json_object_set_new(json_array_get(runs, i), "window",
+                                quantity_format(ns, QUANTITY_SHORT));
     }
     system_paths_make_portable(json_object_get(m->object, "system"), path,
                                false);

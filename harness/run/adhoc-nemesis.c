@@ -49,22 +49,8 @@
 #define ADHOC_FAULTLESS_WINDOW_S 60
 #define ADHOC_FAULTLESS_WINDOW_S_MIN 24
 
-/* The faults of a run without --nemesis, and of "all". */
-static const struct {
-    const char *kind;
-    bool standard;
-} adhoc_usual[] = {
-    {"kill", true},
-    {"partition", true},
-    {"pause", true},
-    {"power-cut", true},
-    {"address-change", true},
-    {"clock-bump", false},
-    {"member-replace", false},
-    {"downstream-drop-response", false},
-};
-
 struct adhoc_schedule {
+    const struct presets *presets;
     const struct system *system;
     const struct provider_ops *provider;
     unsigned node_count;
@@ -131,92 +117,91 @@ adhoc_try_entry(struct adhoc_schedule *s, json_t *entry, struct error *lack)
            json_array_append(s->kinds, entry) == 0;
 }
 
-/* Machines whose disks Ordeal does not serve lose their power in other ways. */
 static bool
-adhoc_try_machine_power(struct adhoc_schedule *s)
+adhoc_try_stand_in(struct adhoc_schedule *s, const struct preset_class *class)
 {
-    static const char *const kinds[] = {"vm-kill", "vm-reset"};
+    FOR_EACH (turn, class->turns) {
+        json_auto_t *entry = json_deep_copy(turn->entry);
 
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        json_auto_t *entry = json_pack("{s:s, s:s, s:s}", "fault", kinds[i],
-                                       "target", "all", "duration", "1s");
-
-        if (adhoc_try_entry(s, entry, NULL))
+        if (turn->stand_in && adhoc_try_entry(s, entry, NULL))
             return true;
     }
     return false;
 }
 
 static void
-adhoc_add_supported(struct adhoc_schedule *s, bool all)
+adhoc_add_main_kind(struct adhoc_schedule *s, const struct preset_class *class,
+                    const struct preset_turn *turn)
 {
-    for (size_t i = 0; i < ARRAY_LEN(adhoc_usual); i++) {
-        json_auto_t *entry = fault_names_entry(adhoc_usual[i].kind);
-        const char *class = fault_names_class(adhoc_usual[i].kind);
-        struct error lack = {0};
+    json_auto_t *entry = presets_main_entry(s->presets, turn);
+    struct error lack = {0};
 
-        if ((all || adhoc_usual[i].standard) &&
-            system_tolerates(s->system, class) &&
-            json_object_get(s->exempt, class) == NULL)
-            adhoc_try_entry(s, entry, &lack);
-        if (lack.kind != ERROR_NONE &&
-            !(string_is(class, "power") && adhoc_try_machine_power(s)))
-            json_array_append_new(
-                s->untested,
-                json_pack("{s:s, s:s, s:s, s:s}", "fault", adhoc_usual[i].kind,
-                          "class", class, "reason", lack.text, "remedy",
-                          lack.kind == ERROR_ENVIRONMENT
-                              ? "fix this host, or use another --provider"
-                              : "use another --provider"));
+    adhoc_try_entry(s, entry, &lack);
+    if (lack.kind != ERROR_NONE && !adhoc_try_stand_in(s, class))
+        json_array_append_new(
+            s->untested,
+            json_pack("{s:s, s:s, s:s, s:s}", "fault",
+                      json_get_text(entry, "fault"), "class", class->name,
+                      "reason", lack.text, "remedy",
+                      lack.kind == ERROR_ENVIRONMENT
+                          ? "fix this host, or use another --provider"
+                          : "use another --provider"));
+}
+
+/* Adds the main kinds of those classes that the workload must survive. */
+static void
+adhoc_add_main_kinds(struct adhoc_schedule *s, const struct strings *classes)
+{
+    FOR_EACH (name, *classes) {
+        const struct preset_class *class = DICT_GET(s->presets->classes, name);
+
+        if (!system_tolerates(s->system, name) ||
+            json_object_get(s->exempt, name) != NULL)
+            continue;
+        FOR_EACH (turn, class->turns)
+            if (turn->main)
+                adhoc_add_main_kind(s, class, turn);
     }
 }
 
-/* Adds each variant of a hunt's template, with the first of each choice. */
+/* Adds the possible variants of a template. Returns whether there is one. */
 static bool
-adhoc_try_template(struct adhoc_schedule *s, json_t *template)
+adhoc_try_variants(struct adhoc_schedule *s, const json_t *template)
 {
-    json_auto_t *entry = fault_names_entry(json_get_text(template, "fault"));
+    json_auto_t *variants = presets_variants(s->presets, template);
     bool added = false;
-    const char *key;
-    json_t *value;
+    json_t *entry;
     size_t i;
 
-    json_array_foreach (template, i, value)
-        added |= adhoc_try_template(s, value);
-    json_object_foreach (template, key, value) {
-        if (json_object_get(entry, key) == NULL && !json_is_object(value))
-            json_object_set(entry, key,
-                            json_is_array(value) ? json_array_get(value, 0)
-                                                 : value);
-    }
-    return json_is_object(template) ? adhoc_try_entry(s, entry, NULL) : added;
+    json_array_foreach (variants, i, entry)
+        added |= adhoc_try_entry(s, entry, NULL);
+    return added;
 }
 
-/* Adds the faults of a class or of a hunt's kind; else the word is unknown. */
+static void
+adhoc_add_fault(struct adhoc_schedule *s, const char *fault)
+{
+    json_array_append_new(s->kinds, presets_entry(s->presets, fault));
+}
+
+/* Adds the faults of a class or a kind; else the word is unknown. */
 static int
 adhoc_add_class(struct adhoc_schedule *s, const char *word, struct error *err)
 {
-    json_auto_t *hunt = fault_names_load_kinds(err);
-    size_t before = json_array_size(s->kinds);
+    const struct fault_name *name = fault_names_resolve(word);
     struct suggestion close = fault_names_suggest(word);
-    bool known = strcmp(word, RELEASE_CLASS_ROLLBACK) == 0; /* has no kind */
-    const char *name;
-    json_t *kind;
+    bool added = false;
 
-    json_object_foreach (json_object_get(hunt, "kinds"), name, kind) {
-        if (strcmp(name, word) != 0 && !json_get_is(kind, "class", word))
-            continue;
-        known = true;
-        if (!adhoc_try_template(s, json_object_get(kind, "entry")))
-            adhoc_try_template(s, json_object_get(kind, "fallback"));
+    if (name != NULL) {
+        FOR_EACH (kind, name->kinds)
+            added |= adhoc_try_variants(s, kind->entry) ||
+                     adhoc_try_variants(s, kind->fallback);
+        return added ? 0
+                     : error_set(err, ERROR_CONFIG,
+                                 "no fault of '%s' applies to this system on "
+                                 "provider '%s' ('ordeal list classes')",
+                                 word, s->provider->name);
     }
-    if (known)
-        return json_array_size(s->kinds) > before
-                   ? 0
-                   : error_set(err, ERROR_CONFIG,
-                               "no fault of '%s' applies to this system on "
-                               "provider '%s' ('ordeal list classes')",
-                               word, s->provider->name);
     if (directed_find(word) != NULL)
         return error_set(err, ERROR_CONFIG,
                          "the directed trial '%s' brings its own faults; name "
@@ -236,7 +221,7 @@ static int
 adhoc_add_word(struct adhoc_schedule *s, char *params, struct error *err)
 {
     CLEANUP_FREE char *word =
-        fault_names_translate(strsep(&params, ":"), "run");
+        fault_names_translate(strsep(&params, ":"), FAULT_NAMES_RUN);
     size_t at = json_array_size(s->kinds);
     struct error none = {0};
     json_auto_t *block = NULL;
@@ -247,17 +232,18 @@ adhoc_add_word(struct adhoc_schedule *s, char *params, struct error *err)
                          "' brings its own faults; name no other");
     buf_printf(&s->id, "-%s", word);
     if (release_declares(s->system, word)) {
-        json_array_append_new(s->kinds, fault_names_entry("release-upgrade"));
+        adhoc_add_fault(s, "release-upgrade");
         if (strcmp(word, RELEASE_CLASS_ROLLBACK) == 0)
-            json_array_append_new(s->kinds,
-                                  fault_names_entry("release-rollback"));
-    } else if (fault_find(word) != NULL)
-        json_array_append_new(s->kinds, fault_names_entry(word));
-    else if (strcmp(word, "all") == 0)
-        adhoc_add_supported(s, true);
-    else if ((block = scenario_nemesis(word, &none)) == NULL &&
-             adhoc_add_class(s, word, err) < 0)
+            adhoc_add_fault(s, "release-rollback");
+    } else if (fault_find(word) != NULL) {
+        adhoc_add_fault(s, word);
+    } else if (strcmp(word, "all") == 0) {
+        adhoc_add_main_kinds(s, &s->presets->run.standard);
+        adhoc_add_main_kinds(s, &s->presets->run.further);
+    } else if ((block = scenario_nemesis(word, &none)) == NULL &&
+               adhoc_add_class(s, word, err) < 0) {
         return -1;
+    }
     if (json_array_size(s->kinds) == at + 1 && strcmp(word, "all") != 0)
         return adhoc_set_params(json_array_get(s->kinds, at), params, err);
     if (params != NULL)
@@ -658,20 +644,29 @@ adhoc_add_nemesis(json_t *root, const struct adhoc *a,
     json_auto_t *kinds = json_array(), *blocks = json_array();
     json_auto_t *table = yaml_load_data(ADHOC_WORKLOADS, &(struct error){0});
     CLEANUP(buf_release) struct buf dropped = {.max = ERROR_TEXT_MAX};
-    struct adhoc_schedule s = {
-        system,   provider, node_count,
-        kinds,    blocks,   {.max = ERROR_TEXT_MAX},
-        untested, &dropped, json_get_path(table, a->workload, "exempt")};
+    struct adhoc_schedule s = {.presets = presets_get(err),
+                               .system = system,
+                               .provider = provider,
+                               .node_count = node_count,
+                               .kinds = kinds,
+                               .blocks = blocks,
+                               .id = {.max = ERROR_TEXT_MAX},
+                               .untested = untested,
+                               .dropped = &dropped,
+                               .exempt =
+                                   json_get_path(table, a->workload, "exempt")};
     CLEANUP_FREE char *words = a->nemesis == NULL ? NULL : xstrdup(a->nemesis);
     char *rest = words, *word = NULL;
     int result = 0;
 
+    if (s.presets == NULL)
+        return -1;
     if (adhoc_walks(a))
         return adhoc_set_walk(root, &s, a, err);
     buf_puts(&s.id, json_get_string(root, "id"));
     if (words == NULL) {
         buf_puts(&s.id, "-standard");
-        adhoc_add_supported(&s, false);
+        adhoc_add_main_kinds(&s, &s.presets->run.standard);
     } else if ((word = adhoc_next_word(&rest)) == NULL) {
         result = error_set(err, ERROR_CONFIG, "name a fault, or 'none'");
     }

@@ -155,11 +155,10 @@ adhoc_trial_choose(struct adhoc_trial *d, const struct adhoc *a,
 static bool
 adhoc_trial_is_shadowed(const char *given)
 {
-    CLEANUP_FREE char *word = fault_names_translate(given, "run");
-    json_auto_t *names = fault_names_load(&(struct error){0});
+    CLEANUP_FREE char *word = fault_names_translate(given, FAULT_NAMES_RUN);
     json_auto_t *shipped = scenario_nemesis(word, &(struct error){0});
 
-    return shipped != NULL || json_object_get(names, word) != NULL;
+    return shipped != NULL || fault_names_resolve(word) != NULL;
 }
 
 /* Faults and shipped nemeses keep their names. But those that are named after

@@ -5,6 +5,7 @@
 
 #include "base/faults/fault-traits.h"
 #include "base/json-get.h"
+#include "base/text/quantity.h"
 #include "base/yaml.h"
 #include "harness/run/adhoc.h"
 #include "harness/run/parts.h"
@@ -92,9 +93,8 @@ adhoc_root(const char *workload, const char *system, int64_t window_ns)
                      params != NULL ? json_incref(params)
                                     : json_pack("{s:s, s:i}", "name", workload,
                                                 "rate", ADHOC_RATE),
-                     "window",
-                     json_sprintf("%lldms", (long long)(window_ns / NS_PER_MS)),
-                     "evidence", "operations",
+                     "window", quantity_of_ns(window_ns), "evidence",
+                     "operations",
                      (json_int_t)(1 + window_ns / ADHOC_OPERATION_NS));
 }
 

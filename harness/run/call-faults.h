@@ -25,7 +25,7 @@
 #define CALL_SILENCE_OVERLAP_NS (3 * NS_PER_S)
 
 struct call_fault {
-    char *kind; /* of hunt.yaml */
+    char *kind; /* of presets.yaml */
     const char *class;
     json_t *entry; /* of a schedule; it has "on", or else "at" */
     int64_t period_ns;

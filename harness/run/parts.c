@@ -9,7 +9,6 @@
 #include "base/file.h"
 #include "base/suggest.h"
 #include "base/text/quantity.h"
-#include "base/yaml.h"
 #include "harness/load/tamper.h"
 #include "harness/run/parts.h"
 #include "harness/run/session/playback.h"
@@ -17,6 +16,7 @@
 #include "harness/scenario/more-workloads.h"
 #include "harness/scenario/yaml-line.h"
 #include "harness/trial/model.h"
+#include "nemesis/plan/presets.h"
 #include "nodes/provider.h"
 #include "systems/registry.h"
 #include "workloads/catalog.h"
@@ -235,7 +235,7 @@ parts_check_tolerates(const json_t *keys, struct error *err)
 {
     json_t *list = json_object_get(keys, "tolerates"), *item;
     CLEANUP(buf_release) struct buf names = {.max = ERROR_TEXT_MAX};
-    json_auto_t *classes = NULL;
+    const struct presets *presets;
     const char *name;
     size_t i;
 
@@ -248,14 +248,14 @@ parts_check_tolerates(const json_t *keys, struct error *err)
     }
     if (list == NULL)
         return 0;
-    classes = yaml_load_data("scenarios/derived/fault-classes.yaml", err);
-    if (classes == NULL)
+    presets = presets_get(err);
+    if (presets == NULL)
         return -1;
-    json_object_foreach (classes, name, item)
-        buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ", name);
+    FOR_EACH (class, presets->classes)
+        buf_printf(&names, "%s%s", names.len == 0 ? "" : ", ", class->name);
     json_array_foreach (list, i, item) {
         name = json_string_value(item) ?: "";
-        if (json_object_get(classes, name) == NULL) {
+        if (DICT_GET(presets->classes, name) == NULL) {
             error_key(err, name,
                       "tolerates: no fault class '%.64s'; there are %s", name,
                       buf_text(&names));
@@ -274,24 +274,23 @@ static int
 parts_check_max_outage(const json_t *keys, struct error *err)
 {
     json_t *limits = json_object_get(keys, "max_outage"), *value;
-    json_auto_t *classes = NULL;
+    const struct presets *presets;
     const char *name;
 
     if (json_object_size(limits) == 0)
         return 0;
-    classes = yaml_load_data("scenarios/derived/fault-classes.yaml", err);
-    if (classes == NULL)
+    presets = presets_get(err);
+    if (presets == NULL)
         return -1;
-    json_object_set_new(classes, SERVICE_CLASS_COMBINED, json_object());
     json_object_foreach (limits, name, value) {
         struct suggestion close = {.word = name};
-        const char *class;
-        json_t *unused;
         int64_t ns;
 
-        json_object_foreach (classes, class, unused)
-            suggest_consider(&close, class);
-        if (json_object_get(classes, name) == NULL)
+        FOR_EACH (class, presets->classes)
+            suggest_consider(&close, class->name);
+        suggest_consider(&close, SERVICE_CLASS_COMBINED);
+        if (DICT_GET(presets->classes, name) == NULL &&
+            !string_is(name, SERVICE_CLASS_COMBINED))
             error_key(err, name, "max_outage: no fault class '%.64s'%s", name,
                       close.text);
         else if (!quantity_duration(value, &ns) || ns <= 0)

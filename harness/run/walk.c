@@ -4,7 +4,9 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
+#include "base/text/quantity.h"
 #include "base/yaml.h"
+#include "harness/run/subject/template.h"
 #include "harness/run/walk.h"
 #include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/schedule.h"
@@ -26,14 +28,8 @@ walk_table(const struct walk_spec *spec, struct error *err)
     return table;
 }
 
-static json_t *
-walk_duration(int64_t ms)
-{
-    return json_sprintf("%lldms", (long long)ms);
-}
-
-/* Returns a copy with each "$NAME" and "6T" replaced. A key whose "$NAME" has
- * no value is left out. */
+/* Returns a copy with each "$NAME" and exact scaled time replaced. A key whose
+ * "$NAME" has no value is left out. */
 static json_t *
 walk_expand(const struct walk_spec *spec, json_t *template,
             const json_t *values)
@@ -41,15 +37,14 @@ walk_expand(const struct walk_spec *spec, json_t *template,
     const char *text =
                    json_is_string(template) ? json_string_value(template) : "",
                *key;
-    json_t *copy, *item;
-    char *unit;
-    long count = strtol(text, &unit, 10);
+    json_t *copy = template_scale_time(template, spec->failover_ns, NULL),
+           *item;
     size_t i;
 
     if (text[0] == '$')
         return json_incref(json_object_get(values, text + 1));
-    if (strcmp(unit, "T") == 0)
-        return walk_duration(count * spec->failover_ns / NS_PER_MS);
+    if (copy != NULL)
+        return copy;
     copy = json_copy(template);
     json_object_foreach (template, key, item) {
         if (json_object_set_new(copy, key, walk_expand(spec, item, values)) < 0)
@@ -224,8 +219,9 @@ walk_add_episode(const struct walk_spec *spec, const json_t *table,
         json_object_set_new(taken, *label,
                             json_sprintf("%s%zu", *label, number));
     json_object_update_new(
-        taken, json_pack("{s:o, s:s*}", "patience", walk_duration(patience_ms),
-                         "delete", spec->deletes ? "delete" : NULL));
+        taken, json_pack("{s:o, s:s*}", "patience",
+                         quantity_of_ns(patience_ms * NS_PER_MS), "delete",
+                         spec->deletes ? "delete" : NULL));
     if (!spec->no_crashes)
         json_object_set_new(taken, "crashes", json_true());
     steps = walk_expand(spec, json_object_get(row, "steps"), taken);

@@ -9,11 +9,11 @@
  */
 #include "config.h"
 
-#include <inttypes.h>
 #include <sys/param.h>
 
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/text/quantity.h"
 #include "base/yaml.h"
 #include "harness/scenario/failure-rate.h"
 #include "harness/trial/trial-internal.h"
@@ -27,7 +27,7 @@
 static json_t *
 repeat_duration(int64_t ns)
 {
-    return json_sprintf("%" PRId64 "ms", (int64_t)howmany(ns, NS_PER_MS));
+    return quantity_of_ns(roundup(ns, NS_PER_MS));
 }
 
 /* A fault that stays to the end would never leave its nodes to the pause. */

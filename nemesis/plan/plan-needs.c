@@ -6,7 +6,6 @@
  */
 #include "config.h"
 
-#include <pthread.h>
 #include <string.h>
 
 #include "base/json-get.h"
@@ -85,23 +84,12 @@ plan_part_has(const struct plan_entry *e, const struct system *part)
             json_object_get(actions, json_get_text(e->params, "name")) != NULL);
 }
 
-static json_t *plan_fault_names;
-
-static void
-plan_load_fault_names(void)
-{
-    struct error ignored = {0}; /* then no role is spared */
-
-    plan_fault_names = fault_names_load(&ignored);
-}
-
 /* A role with its own "tolerates" is spared the other classes, unless the
  * target names it. */
 static bool
 plan_spares(const struct plan_entry *e, const struct system *s,
             const struct role *r)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
     json_t *list = json_get_path(s->params, ROLES_KEY, r->name, "tolerates");
     json_t *class;
     size_t i;
@@ -117,11 +105,8 @@ plan_spares(const struct plan_entry *e, const struct system *s,
                system_tolerates(s, SYSTEM_CLASS_ADDRESS) &&
                !system_tolerates(system_at(s, node_set_at(r->nodes, 0)),
                                  SYSTEM_CLASS_ADDRESS);
-    pthread_once(&once, plan_load_fault_names);
     json_array_foreach (list, i, class) {
-        if (json_is_string(class) &&
-            json_get_path(plan_fault_names, json_string_value(class),
-                          e->ops->name) != NULL)
+        if (fault_names_include(json_string_value(class), e->ops->name))
             return false;
     }
     return true;

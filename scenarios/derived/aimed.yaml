@@ -23,7 +23,7 @@ commit_kills:
     - {fault: kill, service: all, target: event, duration: 10ms, optional: true, on: [{event: ok, nth: 15}, {file: '*', operation: fsync, when: after, during: serving, limit: 12}]}
 
 # For a system with a downstream service (harness/run/call-faults.h), the most
-# important first. 'kind' is one of hunt.yaml. 'period' includes the recovery. A short
+# important first. 'kind' is one of presets.yaml. 'period' includes the recovery. A short
 # run keeps those with a 'short' period before all others, and shortens them to it.
 calls:
   - {kind: downstream-drop-response, period: 3s, short: 1500ms, entry: {fault: downstream-drop-response, at: 0s, duration: 2s}}

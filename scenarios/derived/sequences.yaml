@@ -3,7 +3,7 @@
 # no log lines or file names, so they apply to any system. A sequence is
 # listed only if moves.yaml and the crash walk rarely or never produce it.
 #
-# A step is an entry of a schedule, written as in hunt.yaml. It is one of its
+# A step is an entry of a schedule, written as in presets.yaml. It is one of its
 # 'kinds', which may name a class; 'then' is a second trigger after 'on'. The
 # next sequence starts after 'length' failover times, plus the time for
 # 'restarts' in a row. One with 'last' ends a trial, because later faults or

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The crash walk (docs/HUNT.md#crash-at-every-file-operation). Steps are entries of a schedule.
-# "6T" is six failover times. $a to $d are labels of one episode.
+# {T: 6} is six failover times, as in presets.yaml. $a to $d are labels of one episode.
 
 # A walk uses a fault if the system tolerates its class; in a hunt, if the hunt has its kind.
 faults:
@@ -67,34 +67,34 @@ episodes:
     only: recorded
     each_knob: true
     min_nodes: 3
-    steps: [{fault: io-delay, operation: fsync, target: one-backup, duration: 3T, until: {event: ok, nth: 60}, on: {episode: $episode, repeats: 3}}]
+    steps: [{fault: io-delay, operation: fsync, target: one-backup, duration: {T: 3}, until: {event: ok, nth: 60}, on: {episode: $episode, repeats: 3}}]
   # The peers restart while a node is away, and forget the backlog that they kept in memory
   # for it. So it needs a state transfer after few operations.
   lost-backlog:
     only: recorded
     min_nodes: 3
     steps:
-      - {fault: kill, label: $a, target: one-backup, duration: 16T, until: [{fault: $b, step: proved_healed}, {event: ok, nth: 5}], on: {episode: $episode}}
-      - {fault: kill, label: $b, target: others, duration: 10ms, on: {fault: $a, after: 4T}}
+      - {fault: kill, label: $a, target: one-backup, duration: {T: 16}, until: [{fault: $b, step: proved_healed}, {event: ok, nth: 5}], on: {episode: $episode}}
+      - {fault: kill, label: $b, target: others, duration: 10ms, on: {fault: $a, after: {T: 4}}}
   restart:
     steps: [{fault: kill, duration: 10ms, on: {episode: $episode}}]
   short-absence:
     min_nodes: 3
-    steps: [{fault: kill, duration: 4T, until: {event: ok, nth: 20}, on: {episode: $episode}}]
+    steps: [{fault: kill, duration: {T: 4}, until: {event: ok, nth: 20}, on: {episode: $episode}}]
   # The deposed primary returns with a log suffix to truncate, if a write reached it in time.
   election:
     min_nodes: 3
     steps:
-      - {fault: net-drop, target: primary, duration: 6T, until: [{status: primary, node: others}, {event: ok, nth: 5}], on: {episode: $episode, crash: all, repeats: 3}}
+      - {fault: net-drop, target: primary, duration: {T: 6}, until: [{status: primary, node: others}, {event: ok, nth: 5}], on: {episode: $episode, crash: all, repeats: 3}}
   # A catch-up without a restart.
   partition:
     min_nodes: 2
-    steps: [{fault: net-drop, duration: 2T, on: {episode: $episode}}]
+    steps: [{fault: net-drop, duration: {T: 2}, on: {episode: $episode}}]
   # Right after an acknowledgement, which may have come before its fsync.
   power-loss:
     only: live
     steps:
-      - {fault: load, label: $a, rate: usual, duration: 2T, until: {event: ok, nth: 5}, on: {episode: $episode, crash: all, repeats: 4}}
+      - {fault: load, label: $a, rate: usual, duration: {T: 2}, until: {event: ok, nth: 5}, on: {episode: $episode, crash: all, repeats: 4}}
       - {fault: power-cut, target: all, policy: drop, duration: 10ms, on: {fault: $a, step: healed}}
   # A backup catches up in the only quorum and crashes once. The primary goes, and
   # the backup forms the only quorum with the node that was away meanwhile.
@@ -103,9 +103,9 @@ episodes:
     min_nodes: 3
     max_nodes: 3
     steps:
-      - {fault: kill, label: $a, target: one-backup, duration: 6T, until: {fault: $b}, on: {episode: $episode, crashes: 1}}
-      - {fault: kill, label: $b, target: one-backup, duration: 5T, until: {fault: crash, step: proved}, on: [{fault: $a}, {event: ok, nth: 20}]}
-      - {fault: kill, duration: 6T, until: [{status: primary}, {event: ok, nth: 10}], on: [{fault: $b}, {fault: crash, step: journalled}]}
+      - {fault: kill, label: $a, target: one-backup, duration: {T: 6}, until: {fault: $b}, on: {episode: $episode, crashes: 1}}
+      - {fault: kill, label: $b, target: one-backup, duration: {T: 5}, until: {fault: crash, step: proved}, on: [{fault: $a}, {event: ok, nth: 20}]}
+      - {fault: kill, duration: {T: 6}, until: [{status: primary}, {event: ok, nth: 10}], on: [{fault: $b}, {fault: crash, step: journalled}]}
   # Snapshots, new segments and compactions, with uncommitted entries in the log. The
   # warm-up completes a cycle: early crashes would keep the old log from being deleted.
   roll-over:
@@ -134,15 +134,15 @@ episodes:
     actions: true
     workload: {clients: 1, rate: 40, reader_percent: 0, impatient_percent: 0, weights: {read: 20, write: 60, delete: 20}}
     steps:
-      - {fault: load, label: $a, rate: usual, duration: 6T, until: [{event: ok, after: 300ms}, {event: ok, function: $delete}], on: {episode: $episode, crash: all, repeats: 6}}
-      - {fault: load, label: $b, rate: none, duration: 4T, until: {fault: $c, step: proved_healed}, on: {fault: $a, step: healed}}
+      - {fault: load, label: $a, rate: usual, duration: {T: 6}, until: [{event: ok, after: 300ms}, {event: ok, function: $delete}], on: {episode: $episode, crash: all, repeats: 6}}
+      - {fault: load, label: $b, rate: none, duration: {T: 4}, until: {fault: $c, step: proved_healed}, on: {fault: $a, step: healed}}
       - {fault: action, label: $d, name: $action, target: $target, duration: 1ms, on: {fault: $b, after: 100ms}}
       - {fault: kill, label: $c, target: all, duration: 10ms, on: {fault: $d, step: proved, after: 20ms}}
   # The new member is in its first start, so only its peers crash.
   member-change:
     only: live
     min_nodes: 3
-    steps: [{fault: member-replace, duration: 1T, on: {episode: $episode, crash: others}}]
+    steps: [{fault: member-replace, duration: {T: 1}, on: {episode: $episode, crash: others}}]
   # As long-absence, but a living process with its open clients gets the state transfer. A crash
   # would end that process, so a hunt runs these apart from its walk. 'absence' is their kind.
   # The heavy load ends before the node returns: a second snapshot would repair what the first did.
@@ -152,15 +152,15 @@ episodes:
     min_nodes: 3
     lengths: [500, 8000]
     steps:
-      - {fault: net-drop, label: $a, duration: $patience, until: {fault: $b, step: healed, after: 1T}, on: {episode: $episode}}
+      - {fault: net-drop, label: $a, duration: $patience, until: {fault: $b, step: healed, after: {T: 1}}, on: {episode: $episode}}
       - {fault: load, label: $b, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {fault: $a}}
-      - {fault: load, rate: usual, duration: 3T, on: {fault: $a, step: proved_healed}}
+      - {fault: load, rate: usual, duration: {T: 3}, on: {fault: $a, step: proved_healed}}
   long-pause:
     opt_in: true
     absence: pause
     min_nodes: 3
     lengths: [500, 8000]
     steps:
-      - {fault: pause, label: $a, duration: $patience, until: {fault: $b, step: healed, after: 1T}, on: {episode: $episode}}
+      - {fault: pause, label: $a, duration: $patience, until: {fault: $b, step: healed, after: {T: 1}}, on: {episode: $episode}}
       - {fault: load, label: $b, rate: max, duration: $patience, until: {event: ok, nth: $length}, on: {fault: $a}}
-      - {fault: load, rate: usual, duration: 3T, on: {fault: $a, step: proved_healed}}
+      - {fault: load, rate: usual, duration: {T: 3}, on: {fault: $a, step: proved_healed}}

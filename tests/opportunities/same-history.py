@@ -12,7 +12,6 @@ from worlds import STAGES, History, Json, World
 
 SEED = int(os.environ.get("ORDEAL_SEED", "1"))
 TABLE = Path(__file__).resolve().parent / "../../base/faults/fault-traits.c"
-CLASSES = TABLE.parent / "../../scenarios/derived/fault-classes.yaml"
 Point = tuple[str, Any, Any]  # what is claimed, the result, the right result
 
 
@@ -107,15 +106,6 @@ def results(fault: str, names: list[str]) -> Iterator[str]:
         yield re.sub(rf"(?<![\w-])({'|'.join(names)})(?![\w-])", "FAULT", text)
 
 
-def classes() -> Iterator[Point]:
-    owner = dict(re.findall(r'\{"([\w-]+)",\s+"([\w-]+)",', TABLE.read_text()))
-    first: dict[str, str] = {}
-    for name, entries in re.findall(r"^(\w+):\n((?: .*\n)+)", CLASSES.read_text(), re.M):
-        first = dict.fromkeys(re.findall(r"\{fault: ([\w-]+)", entries), name) | first
-    yield "gates inject a fault first in its own class", (first["kill"], {
-        fault: name for fault, name in first.items() if owner[fault] != name}), ("crash", {})
-
-
 def law() -> Iterator[Point]:
     alike = {"no row": ["meteor", "vm-meteor", "clock-meteor", "net-meteor", "disk-meteor"]}
     for name, traits in re.findall(r'\{"([\w-]+)",\s+"[\w-]+",\s+([^,]+),', TABLE.read_text()):
@@ -128,7 +118,7 @@ def law() -> Iterator[Point]:
                    [name for name in names[1:] if list(results(name, names)) != first], [])
 
 
-POINTS = [*examples(), *classes(), *law()]
+POINTS = [*examples(), *law()]
 for n, (claim, got, wanted) in enumerate(POINTS, 1):
     print(f"ok {n} - {claim}" if got == wanted else f"not ok {n} - {claim}\n# seed {SEED}: {got}")
 print(f"1..{len(POINTS)}")

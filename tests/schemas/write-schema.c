@@ -44,13 +44,13 @@ static json_t *
 listed_words(const struct key *k)
 {
     json_auto_t *protocols = load(PROTOCOLS);
-    json_auto_t *classes = load("scenarios/derived/fault-classes.yaml");
+    json_auto_t *presets = load("scenarios/derived/presets.yaml");
     json_auto_t *databases = load("systems/databases.yaml");
     json_t *words = json_array(), *one;
     const char *name;
 
     if (k == key_row(AT_TOP, "tolerates"))
-        add_names(words, classes);
+        add_names(words, json_object_get(presets, "classes"));
     if (k == key_row(AT_ROLE, "database"))
         add_names(words, databases);
     if (k == key_row(AT_TOP, "protocol") || k == key_row(AT_PROTOCOL, "name"))

@@ -58,14 +58,13 @@ static void
 calls_variants(const struct directed_context *c, struct directed_variants *all)
 {
     CLEANUP(call_faults_release) struct call_faults faults = calls_choose(c);
-    const char *class;
-    json_t *unused;
 
     if (c->round_ns > 0) {
         calls_add_single_faults(c, &faults, all);
         return;
     }
-    json_object_foreach (c->subject->classes, class, unused) {
+    FOR_EACH (own, c->subject->classes) {
+        const char *class = own->name;
         CLEANUP_FREE char *name = xasprintf("calls-%s", class);
 
         if (calls_length_ns(&faults, class) > 0 &&

@@ -140,7 +140,7 @@ directed_class(const struct directed_plan *p)
     FOR_EACH (name, p->kinds) {
         const char *own = kinds_get(p->context->kinds, name)->class;
 
-        if (json_object_get(p->context->subject->classes, own ?: "") != NULL)
+        if (DICT_GET(p->context->subject->classes, own) != NULL)
             class = own;
     }
     return p->variant->class ?: class;

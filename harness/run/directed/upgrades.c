@@ -105,8 +105,7 @@ upgrades_allow(const struct subject *s, enum upgrade_path path)
                (rollback == ROLLBACK_MIXED && upgrades_can_mix(s));
     if (path == UPGRADE_POWER_CUT)
         return system_tolerates(s->system, "crash") &&
-               subject_untested(s, "", "power") == NULL &&
-               json_get_path(s->classes, "power", "blocked") == NULL;
+               subject_obstacle(s, "power") == NULL;
     return (path == UPGRADE_FULL_STOP && upgrades_can_stop(s)) ||
            (path == UPGRADE_ROLLING && upgrades_can_mix(s)) ||
            (path == UPGRADE_INTERRUPTED &&
@@ -198,12 +197,12 @@ steps_fill(struct steps *s)
 static json_t *
 steps_class(const struct steps *s, const char *name)
 {
-    const json_t *class = json_object_get(s->subject->classes, name);
+    const struct subject_class *class = DICT_GET(s->subject->classes, name);
 
-    return json_get_bool(class, "alone") || json_get_bool(class, "blocked") ||
+    return class->preset->alone || class->lack != NULL ||
                    subject_untested(s->subject, s->spec->family, name) != NULL
                ? NULL
-               : json_object_get(class, "faults");
+               : class->faults;
 }
 
 static bool
@@ -217,14 +216,10 @@ steps_allow(const struct steps *s, const json_t *entry)
 static void
 steps_list_faults(struct steps *s)
 {
-    for (size_t rank = 0; rank <= json_array_size(s->faults); rank++) {
-        const char *name;
-        json_t *unused;
-
-        json_object_foreach (s->subject->classes, name, unused)
-            json_array_append(s->faults,
-                              json_array_get(steps_class(s, name), rank));
-    }
+    for (size_t rank = 0; rank <= json_array_size(s->faults); rank++)
+        FOR_EACH (class, s->subject->classes)
+            json_array_append(
+                s->faults, json_array_get(steps_class(s, class->name), rank));
 }
 
 /* The node is the only one of its role with its release. After an outage, it
@@ -488,7 +483,8 @@ upgrades_plan(const struct upgrade_spec *spec, json_t *scenario)
     json_object_update_new(
         scenario,
         json_pack("{s:o, s:b, s:{s:I}, s:{s:s, s:{s:s}, s:O}}", "window",
-                  json_sprintf("%llds", (long long)(window_ns / NS_PER_S + 1)),
+                  quantity_format((window_ns / NS_PER_S + 1) * NS_PER_S,
+                                  QUANTITY_SHORT),
                   "await_restarts", true, "evidence", "window_operations",
                   (json_int_t)subject_window_operations(
                       spec->subject, spec->family, s.at_ns - s.idle_ns),

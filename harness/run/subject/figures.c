@@ -32,11 +32,10 @@ calibration_fault(const struct subject *s)
 
     if (!calibration_can_fail_over(s) || s->system->process == NULL)
         return NULL;
-    if (s->system->keeper != NULL &&
-        json_get_path(s->classes, "crash", "untested") == NULL)
+    if (s->system->keeper != NULL && subject_untested(s, "", "crash") == NULL)
         return "kill";
     for (size_t i = s->system->keeper != NULL; i < ARRAY_LEN(faults); i++)
-        if (json_get_path(s->classes, faults[i][0], "untested") == NULL)
+        if (subject_untested(s, "", faults[i][0]) == NULL)
             return faults[i][1];
     return NULL;
 }

@@ -9,23 +9,17 @@
 #include "base/yaml.h"
 #include "harness/run/subject/kinds.h"
 #include "nemesis/fault/fault.h"
-#include "nemesis/plan/fault-names.h"
 #include "systems/knobs.h"
 
+#define KINDS_HUNT "scenarios/derived/hunt.yaml"
 #define KINDS_SEQUENCES "scenarios/derived/sequences.yaml"
 #define KINDS_FAULT_WEIGHT 4 /* that of a typical kind */
 #define KINDS_ACTION_WEIGHT 4
 
-#define SCHEMA_OF struct kind
-static const struct schema kind_schema =
-    SCHEMA(MEMBER(class), MEMBER(weight), MEMBER(min_nodes), MEMBER(alone),
-           MEMBER(targets), MEMBER(except), MEMBER(entry), MEMBER(fallback));
-#undef SCHEMA_OF
-
 #define SCHEMA_OF struct kinds
 static const struct schema kinds_schema =
-    SCHEMA(MEMBER_AT("kinds", all, .kind = SCHEMA_DICT, .schema = &kind_schema),
-           MEMBER_DICT(loads, kind_schema), MEMBER(targets));
+    SCHEMA(MEMBER_DICT(all, kind_schema), MEMBER_DICT(loads, kind_schema),
+           MEMBER(targets));
 #undef SCHEMA_OF
 
 bool
@@ -124,7 +118,7 @@ static bool
 kinds_is_promised(const struct kinds *k, const char *class)
 {
     return strcmp(class, KINDS_ACTION_CLASS) == 0 ||
-           (json_object_get(k->subject->classes, class) != NULL &&
+           (DICT_GET(k->subject->classes, class) != NULL &&
             system_tolerates(k->subject->system, class));
 }
 
@@ -155,7 +149,7 @@ kinds_choose_kind(struct kinds *k, struct kind *kind)
 }
 
 static void
-kinds_enable(struct kinds *k, const char *wanted)
+kinds_enable(struct kinds *k, const struct presets *presets, const char *wanted)
 {
     FOR_EACH (kind, k->all) {
         if (kind->fallback != NULL && !kinds_can_draw(k, kind->entry))
@@ -180,7 +174,7 @@ kinds_enable(struct kinds *k, const char *wanted)
             kinds_narrow_kind(k,
                               kinds_define_kind(k, name, name,
                                                 KINDS_FAULT_WEIGHT,
-                                                fault_names_entry(name)),
+                                                presets_entry(presets, name)),
                               wanted);
     }
 }
@@ -223,23 +217,28 @@ kinds_open(struct kinds *k, const struct subject *subject,
            const struct calibration *c, const char *wanted, struct error *err)
 {
     json_auto_t *point = json_pack("{s:s}", "crash_point", "*");
+    const struct presets *presets = presets_get(err);
 
     *k = (struct kinds){.subject = subject,
                         .calibration = c,
                         .walks = json_object(),
-                        .table = fault_names_load_kinds(err)};
-    if (k->table == NULL ||
+                        .table = yaml_load_data(KINDS_HUNT, err)};
+    if (presets == NULL || k->table == NULL ||
         json_object_update_new(k->table, yaml_load_data(KINDS_SEQUENCES, err)) <
             0)
         return -1;
-    if (schema_load(&kinds_schema, k->table, k) == SCHEMA_UNREADABLE ||
-        k->all.count == 0)
-        return error_set(err, ERROR_CONFIG,
-                         FAULT_NAMES_KINDS ": no kinds of fault");
+    if (schema_load(&kinds_schema, k->table, k) == SCHEMA_UNREADABLE)
+        return error_set(err, ERROR_CONFIG, KINDS_HUNT " is not readable");
+    /* The subject narrows its own copies. */
+    FOR_EACH (kind, presets->kinds) {
+        json_auto_t *saved = schema_save(&kind_schema, kind);
+
+        schema_load(&kind_schema, saved, DICT_PUT(k->all, kind->name));
+    }
     k->crash_points = kinds_can_trigger(k, point);
     kinds_find_targets(k);
     kinds_define_actions(k);
-    kinds_enable(k, wanted);
+    kinds_enable(k, presets, wanted);
     return 0;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The kinds of fault that plans for a subject may use. A kind is a template
- * from scenarios/derived/hunt.yaml, or an action of the system. So a plan asks
+ * The kinds of fault that plans for a subject may use. A kind is a preset
+ * (nemesis/plan/presets.h), or an action of the system. So a plan asks
  * for "isolate", and gets the fault that does this on the subject's provider.
  *
  * Threads: one. Nothing is started.
@@ -14,17 +14,6 @@
 
 #define KINDS_DEFAULT "default" /* all that the system promises to survive */
 #define KINDS_ACTION_CLASS "actions"
-
-struct kind {
-    const char *name;
-    char *class;
-    double weight;
-    int64_t min_nodes;
-    bool alone; /* no other fault may overlap it */
-    struct strings targets;
-    struct strings except; /* workloads */
-    json_t *entry, *fallback;
-};
 
 struct kinds {
     const struct subject *subject;

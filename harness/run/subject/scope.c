@@ -41,10 +41,11 @@ scope_add(struct scope *scope, const struct subject *s,
     json_object_foreach (s->families, name, unused)
         if (workloads == NULL || strings_have(workloads, name))
             strings_append(&chosen, name);
-    json_object_foreach (s->classes, name, unused)
+    FOR_EACH (class, s->classes)
         FOR_EACH (workload, chosen)
-            if (subject_promises(s, workload, name))
-                scope_put(scope, NULL, name, subject_obstacle(s, name));
+            if (subject_promises(s, workload, class->name))
+                scope_put(scope, NULL, class->name,
+                          subject_obstacle(s, class->name));
     FOR_EACH (workload, chosen)
         scope_put(scope, workload, NULL, NULL);
 }

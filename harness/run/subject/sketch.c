@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include <inttypes.h>
 #include <math.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/json-get.h"
+#include "base/text/quantity.h"
 #include "harness/run/subject/sketch.h"
 #include "harness/scenario/more-workloads.h"
 #include "nemesis/plan/schedule.h"
@@ -137,11 +138,11 @@ sketch_set_rate(json_t *workload, const struct subject *s, double rate)
 json_t *
 sketch_duration(int64_t ms)
 {
-    return json_sprintf("%" PRId64 "ms", ms < 1 ? 1 : ms);
+    return quantity_of_ns(MAX(ms, 1) * NS_PER_MS);
 }
 
 json_t *
 sketch_seconds(int64_t ns)
 {
-    return json_sprintf("%llds", (long long)((ns + NS_PER_S - 1) / NS_PER_S));
+    return quantity_format(roundup(ns, NS_PER_S), QUANTITY_SHORT);
 }

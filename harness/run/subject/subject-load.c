@@ -156,13 +156,8 @@ int
 subject_check_entry(const struct subject *s, json_t *entry, struct error *err)
 {
     CLEANUP(plan_release) struct plan plan = {0};
-    int64_t node_count_min = json_get_int(entry, "min_nodes");
     struct error lack = {0};
 
-    if (subject_node_count(s) < node_count_min)
-        return error_set(err, ERROR_CONFIG, "it needs at least %d nodes",
-                         (int)node_count_min);
-    json_object_del(entry, "min_nodes");
     if (plan_probe(s->system, entry, (unsigned)s->target.node_count, &plan,
                    err) < 0)
         return -1;
@@ -201,59 +196,76 @@ subject_declares(const struct subject *s, const char *class)
 
 /* Returns whether the system could have the entry on any provider. */
 static bool
-subject_suits_entry(const struct subject *s, const json_t *given)
+subject_suits_entry(const struct subject *s, json_t *entry)
 {
-    json_auto_t *entry = json_deep_copy(given);
     CLEANUP(plan_release) struct plan plan = {0};
     struct error ignored = {0};
 
-    json_object_del(entry, "min_nodes");
-    return subject_node_count(s) >= json_get_int(given, "min_nodes") &&
-           plan_probe(s->system, entry, (unsigned)s->target.node_count, &plan,
+    return plan_probe(s->system, entry, (unsigned)s->target.node_count, &plan,
                       &ignored) == 0 &&
            plan_check_system(&plan, s->system, &ignored) == 0;
 }
 
-/* The first entry that needs no primary gives the reason for an empty class. */
-static void
-subject_filter_class(const struct subject *s, const char *name, json_t *class)
+static bool
+subject_has_turn(const struct subject *s, const char *class,
+                 const struct preset_turn *turn)
 {
-    json_t *faults = json_object_get(class, "faults");
+    return turn->gate == PRESET_ALWAYS ||
+           (turn->gate == PRESET_IF_DECLARED && subject_declares(s, class)) ||
+           (turn->gate == PRESET_IF_RELAYED &&
+            (s->provider->traits & NODE_RELAYED) != 0);
+}
+
+/* Puts the turn's entry first in the class, if some host can inject it. */
+static int
+subject_prepend_turn(const struct subject *s, struct subject_class *class,
+                     const struct preset_turn *turn, struct error *err)
+{
+    json_auto_t *entry = json_deep_copy(turn->entry);
+
+    if (subject_node_count(s) < turn->min_nodes)
+        return error_set(err, ERROR_CONFIG, "it needs at least %d nodes",
+                         (int)turn->min_nodes);
+    class->applies = class->applies || subject_suits_entry(s, entry);
+    if (subject_check_entry(s, entry, err) < 0) {
+        if (err->kind != ERROR_ENVIRONMENT ||
+            !system_tolerates(s->system, class->name))
+            return -1;
+        string_set(&class->lack, err->text);
+    }
+    return json_array_insert(class->faults, 0, entry);
+}
+
+/* The first turn that needs neither a primary nor more nodes gives the reason
+ * for an empty class. */
+static void
+subject_add_class(struct subject *s, const struct preset_class *preset)
+{
+    struct subject_class *class = DICT_PUT(s->classes, preset->name);
     struct error why = {0};
 
-    for (size_t i = json_array_size(faults); i-- > 0;) {
-        json_t *entry = json_array_get(faults, i);
+    class->preset = preset;
+    class->faults = json_array();
+    for (size_t i = preset->turns.count; i-- > 0;) {
+        const struct preset_turn *turn = preset->turns.items[i];
         struct error err = {0};
 
-        if (!json_get_bool(class, "applies") && subject_suits_entry(s, entry))
-            json_object_set_new(class, "applies", json_true());
-        if (subject_check_entry(s, entry, &err) == 0)
-            continue;
-        if (err.kind == ERROR_ENVIRONMENT &&
-            system_tolerates(s->system, name)) {
-            json_object_set_new(class, "blocked", json_true());
-            json_object_set_new(class, "lack", json_string(err.text));
-            continue;
-        }
-        if (why.kind == ERROR_NONE ||
-            (!json_get_is(entry, "target", "primary") &&
-             json_object_get(entry, "min_nodes") == NULL))
+        if (subject_has_turn(s, class->name, turn) &&
+            subject_prepend_turn(s, class, turn, &err) < 0 &&
+            (why.kind == ERROR_NONE ||
+             (!json_get_is(turn->entry, "target", "primary") &&
+              subject_node_count(s) >= turn->min_nodes)))
             why = err;
-        json_array_remove(faults, i);
     }
-    if (json_get_string(class, "hint") != NULL) {
-        size_t len = strlen(why.text);
-
-        snprintf(why.text + len, sizeof(why.text) - len, "; %s",
-                 json_get_text(class, "hint"));
+    if (!system_tolerates(s->system, class->name)) {
+        json_array_clear(class->faults);
+        class->untested =
+            xstrdup("'" SUBJECT_TOLERATES "' of the system does not list it");
+    } else if (json_array_size(class->faults) == 0) {
+        class->untested = preset->hint == NULL
+                              ? xstrdup(why.text)
+                              : xasprintf("%s; %s", why.text, preset->hint);
     }
-    if (!system_tolerates(s->system, name)) {
-        json_array_clear(faults);
-        snprintf(why.text, sizeof(why.text),
-                 "'" SUBJECT_TOLERATES "' of the system does not list it");
-    }
-    if (json_array_size(faults) == 0)
-        json_object_set_new(class, "untested", json_string(why.text));
 }
 
 /* A fault that meets no call could not be proven. */
@@ -273,57 +285,53 @@ subject_exempt_from_calls(struct subject *s)
     }
 }
 
+/* Some classes need a feature of the system, or else are not even listed. */
+static bool
+subject_lists_class(const struct subject *s, const char *class)
+{
+    if (string_is(class, RELEASE_CLASS_ROLLBACK))
+        return s->system->releases != NULL || subject_declares(s, class);
+    if (string_is(class, CALL_FAULTS_CLASS))
+        return downstream_promises_of(s->system->params).declared ||
+               subject_declares(s, class);
+    return !string_is(class, SYSTEM_CLASS_ADDRESS) ||
+           system_tolerates(s->system, class);
+}
+
 static int
 subject_find_faults(struct subject *s, struct error *err)
 {
-    const char *name;
-    json_t *class;
+    const struct presets *presets = presets_get(err);
 
-    s->classes = subject_table("derived/fault-classes", err);
-    if (s->classes == NULL)
+    if (presets == NULL)
         return -1;
-    if (s->system->releases == NULL &&
-        !subject_declares(s, RELEASE_CLASS_ROLLBACK))
-        json_object_del(s->classes, RELEASE_CLASS_ROLLBACK);
-    if (!system_tolerates(s->system, SYSTEM_CLASS_ADDRESS))
-        json_object_del(s->classes, SYSTEM_CLASS_ADDRESS);
     if (downstream_promises_of(s->system->params).declared)
         subject_exempt_from_calls(s);
-    else if (!subject_declares(s, CALL_FAULTS_CLASS))
-        json_object_del(s->classes, CALL_FAULTS_CLASS);
-    json_object_foreach (s->classes, name, class) {
-        if (subject_declares(s, name))
-            json_array_extend(json_object_get(class, "faults"),
-                              json_object_get(class, "if_declared"));
-        if ((s->provider->traits & NODE_RELAYED) != 0)
-            json_array_extend(json_object_get(class, "faults"),
-                              json_object_get(class, "if_relayed"));
-        subject_filter_class(s, name, class);
-    }
+    FOR_EACH (class, presets->classes)
+        if (subject_lists_class(s, class->name))
+            subject_add_class(s, class);
     return 0;
 }
 
 const char *
 subject_obstacle(const struct subject *s, const char *class)
 {
-    const json_t *own = json_object_get(s->classes, class);
+    const struct subject_class *own = DICT_GET(s->classes, class);
 
-    return json_get_string(own, "untested") ?: json_get_string(own, "lack");
+    return own == NULL ? NULL : own->untested ?: own->lack;
 }
 
 bool
 subject_promises(const struct subject *s, const char *family, const char *class)
 {
-    const json_t *own = json_object_get(s->classes, class);
+    const struct subject_class *own = DICT_GET(s->classes, class);
 
-    if (!system_tolerates(s->system, class) ||
+    if (own == NULL || !system_tolerates(s->system, class) ||
         json_get_path(s->families, family, "exempt", class) != NULL ||
-        (s->target.node_count == 1 && json_get_bool(own, "between_nodes")))
+        (s->target.node_count == 1 && own->preset->between_nodes))
         return false;
-    if (subject_declares(s, class) || json_object_get(own, "untested") == NULL)
-        return true;
-    return json_get_bool(own, "applies") &&
-           json_object_get(own, "if_declared") == NULL;
+    return subject_declares(s, class) || own->untested == NULL ||
+           (own->applies && !own->preset->optional);
 }
 
 json_t *
@@ -404,7 +412,12 @@ subject_release(struct subject *s)
 {
     system_free(s->system);
     json_decref(s->families);
-    json_decref(s->classes);
+    FOR_EACH (class, s->classes) {
+        json_decref(class->faults);
+        free(class->untested);
+        free(class->lack);
+    }
+    dict_release(&s->classes.dict);
     json_decref(s->knobs);
     json_decref(s->provider_params);
     *s = (struct subject){0};
@@ -438,12 +451,12 @@ subject_has_canary(const struct subject *s, const char *family)
 const char *
 subject_untested(const struct subject *s, const char *family, const char *class)
 {
-    const char *why =
-        json_string_value(json_get_path(s->classes, class, "untested"));
+    const struct subject_class *own = DICT_GET(s->classes, class);
 
-    return why != NULL ? why
-                       : json_string_value(json_get_path(s->families, family,
-                                                         "exempt", class));
+    return own != NULL && own->untested != NULL
+               ? own->untested
+               : json_string_value(
+                     json_get_path(s->families, family, "exempt", class));
 }
 
 json_t *

@@ -2,7 +2,7 @@
 /*
  * A subject is a system on the nodes of a provider, with what it can be tested
  * with: its workloads, and the faults that its promises must survive. The
- * tables are scenarios/derived/workloads.yaml and fault-classes.yaml.
+ * tables are scenarios/derived/workloads.yaml and presets.yaml.
  *
  * Threads: one. Nothing is started.
  */
@@ -11,12 +11,25 @@
 
 #include "base/collections.h"
 #include "harness/run/target.h"
+#include "nemesis/plan/presets.h"
 #include "systems/system.h"
 
 /* Optional key of system.yaml: the fault classes that the system survives. */
 #define SUBJECT_TOLERATES "tolerates"
 /* With false, no node takes over from a primary that is gone. */
 #define SUBJECT_FAILOVER "failover"
+
+/* A class of faults, as these nodes can have it. */
+struct subject_class {
+    const char *name;
+    const struct preset_class *preset;
+    /* The entries of its possible turns. Each fits the budget "nodes_down":
+     * "all", and lacks a "duration" that depends on the failover time. */
+    json_t *faults;
+    char *untested; /* why it has no entries, or NULL */
+    char *lack;     /* why only this host cannot inject them, or NULL */
+    bool applies;   /* the system has what one of the class's faults needs */
+};
 
 struct subject {
     struct target target; /* with provider and node count filled in */
@@ -28,15 +41,7 @@ struct subject {
      * "promise": TEXT, "exempt": {CLASS: why it need not survive that}}.
      */
     json_t *families;
-    /*
-     * By name: {"faults": [entries of a schedule], "alone": BOOL}. An entry has
-     * "fault", "target" and parameters, and "duration" where that does not
-     * depend on the failover time. Each fits the budget "nodes_down": "all".
-     * A class without entries has "untested": the reason. One that only this
-     * host cannot inject keeps its entries, and has "blocked". With
-     * "applies", the system has what one of the class's faults needs.
-     */
-    json_t *classes;
+    DICT_OF(struct subject_class) classes;
     json_t *knobs; /* values for all of its scenarios, or NULL */
 };
 

@@ -15,26 +15,36 @@ template_between(struct rng *rng, double low, double high)
     return low * pow(high / low, rng_unit(rng));
 }
 
-int64_t
-template_time_ms(const struct kinds *k, struct rng *rng, double low,
-                 double high)
+static int64_t
+template_draw_ms(int64_t unit_ns, struct rng *rng, double low, double high)
 {
-    double unit_ms = (double)k->calibration->scale_ns / (double)NS_PER_MS;
+    double unit_ms = (double)unit_ns / (double)NS_PER_MS;
 
     return (int64_t)ceil(unit_ms * template_between(rng, low, high));
 }
 
-static json_t *
-template_fill_time(const struct kinds *k, const json_t *template,
-                   struct rng *rng)
+int64_t
+template_time_ms(const struct kinds *k, struct rng *rng, double low,
+                 double high)
 {
-    const json_t *range = json_object_get(template, "T");
-    int64_t ms =
-        template_time_ms(k, rng, json_number_value(json_array_get(range, 0)),
-                         json_number_value(json_array_get(range, 1)));
-    int64_t min = json_get_int(template, "min"),
-            max = json_get_int(template, "max");
+    return template_draw_ms(k->calibration->scale_ns, rng, low, high);
+}
 
+json_t *
+template_scale_time(const json_t *template, int64_t unit_ns, struct rng *rng)
+{
+    const json_t *factor = json_object_get(template, "T");
+    int64_t min = json_get_int(template, "min"),
+            max = json_get_int(template, "max"), ms;
+
+    if (factor == NULL)
+        return NULL;
+    if (json_is_array(factor))
+        ms = template_draw_ms(unit_ns, rng,
+                              json_number_value(json_array_get(factor, 0)),
+                              json_number_value(json_array_get(factor, 1)));
+    else
+        ms = llround(json_number_value(factor) * (double)unit_ns) / NS_PER_MS;
     ms = ms < min ? min : max > 0 && ms > max ? max : ms;
     if (json_get_is(template, "unit", "number"))
         return json_integer(json_get_bool(template, "negative") ? -ms : ms);
@@ -54,8 +64,9 @@ template_fill(const struct kinds *k, const json_t *template, struct rng *rng)
             rng);
     if (!json_is_object(template))
         return json_deep_copy(template);
-    if (json_object_get(template, "T") != NULL)
-        return template_fill_time(k, template, rng);
+    filled = template_scale_time(template, k->calibration->scale_ns, rng);
+    if (filled != NULL)
+        return filled;
     filled = json_object();
     json_object_foreach ((json_t *)template, key, value)
         json_object_set_new(filled, key, template_fill(k, value, rng));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A template is a piece of a scenario with choices: of a list one item is
- * drawn, and {T: [a, b]} is a time (scenarios/derived/hunt.yaml).
+ * drawn, and {T: [a, b]} is a scaled time (scenarios/derived/presets.yaml).
  *
  * Threads: one.
  */
@@ -16,6 +16,11 @@ struct workload;
 double template_between(struct rng *rng, double low, double high);
 int64_t template_time_ms(const struct kinds *k, struct rng *rng, double low,
                          double high);
+
+/* Returns the new value of a scaled time in which T is 'unit_ns', or NULL if
+ * the template is none. Only a range needs the generator. */
+[[nodiscard]] json_t *template_scale_time(const json_t *template,
+                                          int64_t unit_ns, struct rng *rng);
 
 /* Returns a new value with every choice of the template made. */
 json_t *template_fill(const struct kinds *k, const json_t *template,

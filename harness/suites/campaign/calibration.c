@@ -17,6 +17,7 @@
 #include "base/rng.h"
 #include "base/signals.h"
 #include "deployment/keeper.h"
+#include "harness/run/subject/sketch.h"
 #include "harness/suites/campaign/calibration.h"
 #include "harness/trial/trial-restart.h"
 
@@ -128,15 +129,16 @@ calibration_scenario(const struct subject *s, bool again)
                             json_integer(CALIBRATION_TIMEOUT_MS));
     json_object_set_new(
         scenario, "window",
-        json_sprintf("%ds", calm_s + (pauses ? CALIBRATION_PAUSE_S + 3 : 0)));
+        sketch_seconds((calm_s + (pauses ? CALIBRATION_PAUSE_S + 3 : 0)) *
+                       NS_PER_S));
     if (pauses)
         json_object_set_new(
             scenario, "nemesis",
             json_pack("{s:{s:s}, s:[{s:s, s:s, s:o, s:o}]}", "budget",
                       "nodes_down", "all", "faults", "fault", fault, "target",
                       s->system->status == NULL ? "one" : "primary", "at",
-                      json_sprintf("%ds", calm_s), "duration",
-                      json_sprintf("%ds", CALIBRATION_PAUSE_S)));
+                      sketch_seconds(calm_s * NS_PER_S), "duration",
+                      sketch_seconds(CALIBRATION_PAUSE_S * NS_PER_S)));
     return scenario;
 }
 

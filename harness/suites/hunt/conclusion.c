@@ -92,15 +92,15 @@ hunt_set_scope(struct hunt *h)
 
 /* Kinds of fault are named as --nemesis has them, or else by their class. */
 static struct strings
-hunt_list_asked(const struct hunt *h, const json_t *fault_names)
+hunt_list_asked(const struct hunt *h)
 {
     const struct swarm *s = &h->swarm;
     const char *wanted = s->options->nemesis;
     struct strings asked = {0};
 
     FOR_EACH (kind, s->kinds.enabled) {
-        bool named = kinds_listed(wanted, kind) &&
-                     json_object_get(fault_names, kind) != NULL;
+        bool named =
+            kinds_listed(wanted, kind) && fault_names_resolve(kind) != NULL;
 
         strings_add(&asked, named ? kind : DICT_GET(s->kinds.all, kind)->class);
     }
@@ -121,9 +121,7 @@ hunt_list_asked(const struct hunt *h, const json_t *fault_names)
 static void
 hunt_note_never_ran(struct hunt *h, const struct ledger_verdict *v)
 {
-    struct error ignored = {0}; /* the swarm has read the same tables */
-    json_auto_t *fault_names = fault_names_load(&ignored);
-    struct strings asked = hunt_list_asked(h, fault_names);
+    struct strings asked = hunt_list_asked(h);
     struct strings tested = hunt_list_tested(h, v);
 
     strings_release(&h->state.never_ran);
@@ -131,7 +129,7 @@ hunt_note_never_ran(struct hunt *h, const struct ledger_verdict *v)
         bool ran = strings_have(&tested, name);
 
         FOR_EACH (fault, tested)
-            ran |= json_get_path(fault_names, name, fault) != NULL;
+            ran |= fault_names_include(name, fault);
         if (!ran)
             strings_append(&h->state.never_ran, name);
     }

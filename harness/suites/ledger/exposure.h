@@ -12,7 +12,7 @@
 #include "base/schema.h"
 #include "harness/suites/ledger/ledger.h"
 
-/* The classes of rows beside those of fault-classes.yaml. */
+/* The classes of rows beside those of presets.yaml. */
 #define CLASS_NONE "none"
 #define CLASS_COMBINED "combined"
 /* The class that puts durability at risk. */

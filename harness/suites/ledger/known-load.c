@@ -79,8 +79,7 @@ known_read_signatures(const json_t *entry, struct known_entry *e,
 
 /* Adds an item of 'faults': a name, or a list of which any one will do. */
 static int
-known_add_fault(json_t *item, const json_t *names, struct known_entry *e,
-                struct error *err)
+known_add_fault(json_t *item, struct known_entry *e, struct error *err)
 {
     json_auto_t *words =
         json_array_size(item) > 0 ? json_incref(item) : json_pack("[O]", item);
@@ -89,24 +88,25 @@ known_add_fault(json_t *item, const json_t *names, struct known_entry *e,
 
     for (size_t i = 0; i < json_array_size(words); i++) {
         const char *word = json_string_value(json_array_get(words, i));
+        const struct fault_name *found = fault_names_resolve(word);
 
         if (word == NULL)
             return error_set(err, ERROR_CONFIG,
                              "'faults' must list faults or their classes, such "
                              "as [kill, partition]");
-        if (json_object_update(kinds, json_object_get(names, word)) < 0)
+        if (found == NULL)
             return error_set(err, ERROR_CONFIG,
                              "'faults': no fault or class '%.60s'%s", word,
                              fault_names_suggest(word).text);
+        FOR_EACH (fault, found->faults)
+            json_object_set_new(kinds, fault, json_true());
         buf_printf(&name, "%s%s", i == 0 ? "" : " or ", word);
     }
     return json_object_set(e->faults, buf_text(&name), kinds);
 }
 
-/* '*names' is loaded when the first entry needs it. */
 static int
-known_read_faults(const json_t *entry, json_t **names, struct known_entry *e,
-                  struct error *err)
+known_read_faults(const json_t *entry, struct known_entry *e, struct error *err)
 {
     json_auto_t *faults = known_list(entry, "faults");
     json_t *item;
@@ -114,16 +114,15 @@ known_read_faults(const json_t *entry, json_t **names, struct known_entry *e,
 
     e->faults = json_object();
     json_array_foreach (faults, i, item) {
-        if ((*names == NULL && (*names = fault_names_load(err)) == NULL) ||
-            known_add_fault(item, *names, e, err) < 0)
+        if (presets_get(err) == NULL || known_add_fault(item, e, err) < 0)
             return -1;
     }
     return 0;
 }
 
 static int
-known_read_entry(const json_t *entry, json_t **names, int64_t wall_ns,
-                 struct known_entry *e, struct error *err)
+known_read_entry(const json_t *entry, int64_t wall_ns, struct known_entry *e,
+                 struct error *err)
 {
     static const char *const keys[] = {"signature", "signatures", "faults",
                                        "link",      "expires",    "note",
@@ -135,7 +134,7 @@ known_read_entry(const json_t *entry, json_t **names, int64_t wall_ns,
                          "must be a map with 'signature' and 'link'");
     if (params_check_keys(entry, keys, err) < 0 ||
         known_read_signatures(entry, e, err) < 0 ||
-        known_read_faults(entry, names, e, err) < 0)
+        known_read_faults(entry, e, err) < 0)
         return -1;
     if (json_object_get(entry, "exact") != NULL &&
         !json_is_boolean(json_object_get(entry, "exact")))
@@ -176,7 +175,6 @@ int
 known_from_json(struct known *k, json_t *list, const char *path,
                 int64_t wall_ns, struct error *err)
 {
-    json_auto_t *names = NULL;
     json_t *entry;
     size_t i;
 
@@ -187,8 +185,7 @@ known_from_json(struct known *k, json_t *list, const char *path,
             "%s: must be a list; begin each finding with '- signature:'", path);
     k->entries = xcalloc(json_array_size(k->file) + 1, sizeof(*k->entries));
     json_array_foreach (k->file, i, entry) {
-        if (known_read_entry(entry, &names, wall_ns, &k->entries[k->count++],
-                             err) < 0)
+        if (known_read_entry(entry, wall_ns, &k->entries[k->count++], err) < 0)
             return error_wrap(err, "%s: finding %zu", path, i + 1);
     }
     return 0;

@@ -14,6 +14,7 @@
 #include "base/faults/fault-traits.h"
 #include "base/json-get.h"
 #include "base/params.h"
+#include "base/text/quantity.h"
 #include "base/yaml.h"
 #include "harness/run/aimed.h"
 #include "harness/run/directed/table.h"
@@ -83,10 +84,7 @@ derive_applies(const char *suite, const struct target *target)
 static json_t *
 derive_duration(int64_t ns)
 {
-    long long tenths = (ns + 100 * NS_PER_MS - 1) / (100 * NS_PER_MS);
-
-    return tenths % 10 == 0 ? json_sprintf("%llds", tenths / 10)
-                            : json_sprintf("%lld00ms", tenths);
+    return quantity_format(roundup(ns, 100 * NS_PER_MS), QUANTITY_SHORT);
 }
 
 static int64_t
@@ -166,21 +164,23 @@ static bool
 derive_is_paced(const struct derive *d, const char *family, const char *class)
 {
     const struct subject *s = d->subject;
+    const struct subject_class *own = DICT_GET(s->classes, class);
 
     return !derive_needs_window(d, family) && s->system->keeper == NULL &&
            json_object_get(s->system->params, OUTAGE_LIMIT) == NULL &&
            !json_is_true(json_get_path(s->families, family, "timed")) &&
-           !json_is_true(json_get_path(s->classes, class, "alone"));
+           (own == NULL || !own->preset->alone);
 }
 
 /* Emulated machines may not keep up with so many snapshots. */
 static bool
 derive_has_small_knobs(const struct derive *d, const char *class)
 {
+    const struct subject_class *own = DICT_GET(d->subject->classes, class);
     json_auto_t *probe = json_object();
 
-    if (d->form != FORM_SOAK && derive_is_local(d) &&
-        json_is_true(json_get_path(d->subject->classes, class, "small_knobs")))
+    if (d->form != FORM_SOAK && derive_is_local(d) && own != NULL &&
+        own->preset->small_knobs)
         sketch_lower_thresholds(probe, d->subject);
     return json_object_size(probe) > 0;
 }
@@ -286,12 +286,11 @@ derive_reach_roles(struct derive *d, json_t *faults)
 {
     const struct gap_roles roles = subject_roles(d->subject);
     const json_t *model = NULL;
-    const char *name;
     json_t *item;
     size_t i;
 
-    json_object_foreach (d->subject->classes, name, item)
-        d->roles_reached |= derive_aims(json_object_get(item, "faults"), "all");
+    FOR_EACH (class, d->subject->classes)
+        d->roles_reached |= derive_aims(class->faults, "all");
     json_array_foreach (faults, i, item)
         model =
             model == NULL && json_get_is(item, "target", "one") ? item : model;
@@ -310,7 +309,8 @@ derive_reach_roles(struct derive *d, json_t *faults)
 /* Aims the first fault on any one node at each role, so early that even the
  * shortest row has them all. Returns the number of faults in that row. */
 static size_t
-derive_spread(const struct derive *d, const char *class, json_t *faults)
+derive_spread(const struct derive *d, const struct preset_class *class,
+              json_t *faults)
 {
     const struct system *s = d->subject->system;
     bool sparse = json_get_bool(d->spec, "sparse");
@@ -321,11 +321,10 @@ derive_spread(const struct derive *d, const char *class, json_t *faults)
     while ((entry = json_array_get(faults, at)) != NULL &&
            !json_get_is(entry, "target", "one"))
         at++;
-    if (entry == NULL || (sparse && json_get_path(d->subject->classes, class,
-                                                  "each_role") == NULL))
+    if (entry == NULL || (sparse && !class->each_role))
         return DERIVE_FAULTS_MIN;
     each = aimed_at_roles(
-        s, entry, class,
+        s, entry, class->name,
         derive_aims(faults, "primary") ? aimed_primary_candidates(s) : 0,
         sparse ? AIMED_ROLE_FAULTS_MAX : NODE_COUNT_MAX);
     if (json_array_size(subject_filter_entries(d->subject, each)) == 0)
@@ -535,14 +534,19 @@ derive_note_timeouts(struct derive *d)
 
 /* Puts the first faults of a sparse row in front, and returns their number. */
 static size_t
-derive_start(const struct derive *d, const json_t *class, json_t *faults)
+derive_start(const struct derive *d, const struct preset_class *class,
+             json_t *faults)
 {
-    json_auto_t *first = json_deep_copy(json_object_get(class, "sparse_start"));
+    json_auto_t *first = json_array();
     json_t *entry;
     size_t i;
 
     if (!json_get_bool(d->spec, "sparse"))
         return 0;
+    FOR_EACH (turn, class->turns)
+        if (turn->gate == PRESET_SPARSE_START &&
+            subject_node_count(d->subject) >= turn->min_nodes)
+            json_array_append_new(first, json_deep_copy(turn->entry));
     subject_filter_entries(d->subject, first);
     json_array_foreach (first, i, entry)
         json_array_insert(faults, i, entry);
@@ -554,7 +558,7 @@ derive_start(const struct derive *d, const json_t *class, json_t *faults)
 static void
 derive_class(struct derive *d, const char *family, const char *name)
 {
-    const json_t *class = json_object_get(d->subject->classes, name);
+    const struct subject_class *class = DICT_GET(d->subject->classes, name);
     json_auto_t *faults = json_array();
     json_t *entry, *schedule, *evidence;
     struct reboots_pace pace;
@@ -565,25 +569,25 @@ derive_class(struct derive *d, const char *family, const char *name)
     derive_upgrades(d, family, name, SIZE_MAX);
     if (release_declares(d->subject->system, name))
         return;
-    json_array_foreach (json_object_get(class, "faults"), i, entry)
+    json_array_foreach (class->faults, i, entry)
         if (subject_may_choose(d->subject, family,
                                json_get_text(entry, "fault")))
             json_array_append_new(faults, derive_entry(d, entry));
     i = json_array_size(faults);
-    if (!json_get_bool(class, "alone"))
+    if (!class->preset->alone)
         derive_reach_roles(d, faults);
     count_min = DERIVE_FAULTS_MIN + json_array_size(faults) - i;
-    if (!json_get_bool(class, "minority") && count_min == DERIVE_FAULTS_MIN)
-        count_min = derive_spread(d, name, faults);
-    count_min += derive_start(d, class, faults);
+    if (!class->preset->minority && count_min == DERIVE_FAULTS_MIN)
+        count_min = derive_spread(d, class->preset, faults);
+    count_min += derive_start(d, class->preset, faults);
     pace = derive_pace(d, faults);
     schedule = derive_track(faults, pace.period_ns);
-    if (!json_get_bool(class, "minority") || subject_node_count(d->subject) < 3)
+    if (!class->preset->minority || subject_node_count(d->subject) < 3)
         json_object_set_new(schedule, "budget",
                             json_pack("{s:s}", "nodes_down", "all"));
     evidence =
         derive_add_faults(d, family, name, schedule, &pace, (int64_t)count_min);
-    if (derive_aims(json_object_get(class, "faults"), "primary"))
+    if (derive_aims(class->faults, "primary"))
         json_object_set_new(evidence, "primary_hits", json_integer(1));
 }
 
@@ -592,20 +596,15 @@ static void
 derive_deal(const struct derive *d, const char *family, size_t rank,
             json_t *const tracks[2], json_t *kinds)
 {
-    const char *name;
-    json_t *class;
+    FOR_EACH (class, d->subject->classes) {
+        const json_t *entry = json_array_get(class->faults, rank);
 
-    json_object_foreach (d->subject->classes, name, class) {
-        const json_t *entry =
-            json_array_get(json_object_get(class, "faults"), rank);
-
-        if (entry == NULL || json_get_bool(class, "alone") ||
-            json_get_bool(class, "blocked") ||
+        if (entry == NULL || class->preset->alone || class->lack != NULL ||
             !subject_may_choose(d->subject, family,
                                 json_get_text(entry, "fault")) ||
-            subject_untested(d->subject, family, name) != NULL)
+            subject_untested(d->subject, family, class->name) != NULL)
             continue;
-        json_array_append_new(tracks[json_get_bool(class, "background")],
+        json_array_append_new(tracks[class->preset->background],
                               derive_entry(d, entry));
         json_object_set_new(kinds, json_get_text(entry, "fault"), json_true());
     }
@@ -645,15 +644,12 @@ derive_combined(struct derive *d, const char *family)
 static void
 derive_defaults(struct derive *d, const char *family)
 {
-    const char *name;
-    json_t *unused;
-
-    json_object_foreach (d->subject->classes, name, unused) {
+    FOR_EACH (class, d->subject->classes) {
         if (!json_get_bool(d->spec, "release") ||
-            !derive_has_small_knobs(d, name))
+            !derive_has_small_knobs(d, class->name))
             continue;
         d->form = FORM_DEFAULTS;
-        derive_class(d, family, name);
+        derive_class(d, family, class->name);
         d->form = FORM_USUAL;
     }
 }
@@ -663,16 +659,14 @@ static void
 derive_soak(struct derive *d, const char *family)
 {
     size_t count = json_array_size(d->runs);
-    const char *name;
-    json_t *class;
 
     if (!json_get_bool(d->spec, "release") || derive_needs_window(d, family))
         return;
     d->form = FORM_SOAK;
     derive_combined(d, family);
-    json_object_foreach (d->subject->classes, name, class)
-        if (json_array_size(d->runs) == count && !json_get_bool(class, "alone"))
-            derive_class(d, family, name);
+    FOR_EACH (class, d->subject->classes)
+        if (json_array_size(d->runs) == count && !class->preset->alone)
+            derive_class(d, family, class->name);
     d->form = FORM_USUAL;
 }
 
@@ -819,10 +813,10 @@ derive_rows(struct derive *d)
 
     if (subject_has_canary(d->subject, first))
         derive_canary(d, first);
-    json_object_foreach (d->subject->classes, name, item) {
-        if (json_object_get(item, "untested") == NULL)
-            json_array_append_new(classes, json_string(name));
-        derive_class(d, first, name);
+    FOR_EACH (class, d->subject->classes) {
+        if (class->untested == NULL)
+            json_array_append_new(classes, json_string(class->name));
+        derive_class(d, first, class->name);
     }
     derive_basic_trials(d, first);
     json_object_foreach (d->subject->families, name, item) {

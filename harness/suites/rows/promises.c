@@ -27,8 +27,8 @@ promises_add_cell(struct gate_promise *p, const char *class,
 void
 promises_begin(struct gate_state *state, const struct subject *s)
 {
-    const char *name, *class;
-    json_t *family, *unused;
+    const char *name;
+    json_t *family;
     bool walks = false;
 
     FOR_EACH (row, state->rows)
@@ -41,8 +41,9 @@ promises_begin(struct gate_state *state, const struct subject *s)
         string_set(&p->omits, json_get_string(family, "omits"));
         p->canary = subject_has_canary(s, name) ? CANARY_NOT_RUN : CANARY_NONE;
         promises_add_cell(p, CLASS_NONE, NULL);
-        json_object_foreach (s->classes, class, unused)
-            promises_add_cell(p, class, subject_untested(s, name, class));
+        FOR_EACH (class, s->classes)
+            promises_add_cell(p, class->name,
+                              subject_untested(s, name, class->name));
         promises_add_cell(p, CLASS_COMBINED, NULL);
         if (walks)
             promises_add_cell(p, WALK_NAME, NULL);

@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "base/text/quantity.h"
 #include "devices/datafs/tree.h"
 #include "harness/suites/crash-states/disk-files.h"
 #include "harness/suites/saved-state/saved-internal.h"
@@ -182,7 +183,7 @@ aim_pass_response(const struct aim *a, int64_t load_end_ns, json_t *links,
     }
     if (operation == NULL)
         json_object_set_new(json_array_get(links, json_array_size(links) - 1),
-                            "after", json_sprintf("%lldms", delay_ms));
+                            "after", quantity_of_ns(delay_ms * NS_PER_MS));
     else
         json_array_append_new(
             links, json_pack("{s:s, s:s, s:s, s:s}", "file", glob, "operation",

@@ -5,6 +5,7 @@
 
 #include "base/compare.h"
 #include "base/json-get.h"
+#include "base/text/quantity.h"
 #include "harness/suites/shrink/happened.h"
 #include "harness/suites/shrink/smaller.h"
 #include "nemesis/net/message-log.h"
@@ -169,7 +170,7 @@ happened_trigger(const struct happened_moment *m, const struct plan_entry *e)
     if (m->side != NULL)
         return json_pack("{s:s, s:s, s:I, s:o}", "net", "message", "side",
                          m->side, "bytes", (json_int_t)m->bytes, "after",
-                         json_sprintf("%lldms", (long long)m->delay_ms));
+                         quantity_of_ns(m->delay_ms * NS_PER_MS));
     return json_pack("{s:s, s:s, s:s, s:s*}", "file", m->file, "operation",
                      m->operation, "when", undone ? "before" : "after",
                      "during", m->in_restart ? "restart" : NULL);

@@ -8,6 +8,7 @@
 #include "base/arena.h"
 #include "base/cleanup.h"
 #include "base/json-get.h"
+#include "base/text/quantity.h"
 #include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/strength.h"
 
@@ -17,10 +18,7 @@
 static json_t *
 smaller_duration(int64_t ns)
 {
-    int64_t ms = ns / NS_PER_MS;
-
-    return ms % 1000 == 0 ? json_sprintf("%llds", (long long)ms / 1000)
-                          : json_sprintf("%lldms", (long long)ms);
+    return quantity_format(ns, QUANTITY_SHORT);
 }
 
 /* Faults that wait for the same events are one entry. */
