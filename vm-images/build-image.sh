@@ -210,8 +210,9 @@ root_add_modules() {
         modules_copy "$dir" --parents
     cp "$tree/usr/lib/modules/$kernel"/modules.{order,builtin*} "$dir/$kernel/"
     depmod -b "$root" "$kernel"
-    # The guest's modprobe (busybox) reads the text files.
-    rm -f "$dir/$kernel"/modules.{*.bin,devname,softdep,order,builtin*}
+    # The guest's modprobe (busybox) reads the text files. Without
+    # modules.builtin it fails for a module that is built in, as fuse may be.
+    rm -f "$dir/$kernel"/modules.{*.bin,devname,softdep,order,builtin.*}
 }
 
 make_root_tree() {

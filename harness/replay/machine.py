@@ -100,6 +100,10 @@ def _copy_data(source: int, target: int, size: int) -> None:
             start += os.sendfile(target, source, start, end - start)
 
 
+class QemuEnded(Failure):
+    """QEMU ended, and the guest's console gives no reason."""
+
+
 class Machine:
     """Starts stopped: before its boot, or where the snapshot was taken. Jobs need a snapshot."""
 
@@ -184,7 +188,7 @@ class Machine:
         if "Kernel panic" in console:
             return Failure("the guest's kernel panicked: " + " / ".join(console.splitlines()[:3]))
         said = [line for line in errors.splitlines() if "warning" not in line]
-        return Failure("QEMU ended: " + (" / ".join(said[-3:]) or "it was killed"))
+        return QemuEnded("QEMU ended: " + (" / ".join(said[-3:]) or "it was killed"))
 
     def _receive(self, timeout_s: float) -> Optional[Json]:
         while b"\n" not in self.unread:

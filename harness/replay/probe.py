@@ -14,7 +14,7 @@ import jobs
 import needs
 import shared
 from common import Failure, Json, Progress, memory_file
-from machine import CPU, ICOUNT, Hardware, Machine, describe_qemu, find_qemu
+from machine import CPU, ICOUNT, Hardware, Machine, QemuEnded, describe_qemu, find_qemu
 
 JOB = jobs.pack({"/ordeal/job/start": b"""python3 -IS -c '
 import os, time
@@ -23,6 +23,10 @@ for _ in range(16000):
 print(time.monotonic_ns(), os.urandom(8).hex())'
 """})
 HALF_TICKS = 100
+
+
+class Divergence(Failure):
+    """The guest works, but two of its runs differ."""
 
 
 def _key(hardware: Hardware) -> str:
@@ -63,9 +67,9 @@ def test(hardware: Hardware, progress: Progress) -> None:
             disturbed = _result(restored)
     if straight != disturbed or not records:
         cache.remove(_key(hardware), "probe")
-        raise Failure(f"QEMU {hardware.identity['qemu']['version']} is not deterministic: "
-                      + ("it ignores rr=record" if straight == disturbed else
-                         "the guest's clock differed between two runs of the same probe"))
+        raise Divergence(f"QEMU {hardware.identity['qemu']['version']} is not deterministic: "
+                         + ("it ignores rr=record" if straight == disturbed else
+                            "the guest's clock differed between two runs of the same probe"))
     with cache.store(_key(hardware), "probe") as passed:
         passed.write(b"passed\n")
 
@@ -93,10 +97,15 @@ def doctor(request: Json, progress: Progress) -> list[Json]:
         nodes = {"count": 1, "memory_mib": 0, "data_disk_mib": 0, "rate_is_limited": True}
         hardware, _ = equip.for_run(request["places"], needs.Needs({}, set()), nodes, progress)
         rows.append({"check": check, "ok": True, "found": hardware.image, "fix": ""})
-        check, fix = "determinism", "use the QEMU of Debian 12 or 13"
+        check, fix = "boot", ("run 'ordeal image build' or update the package ordeal-vm; if the "
+                              "guest still fails, report it as a bug of Ordeal")
         test(hardware, progress)
-        rows.append({"check": check, "ok": True, "fix": "",
+        rows.append({"check": "determinism", "ok": True, "fix": "",
                      "found": "two runs of a probe were the same, one across a snapshot"})
     except Failure as failure:
+        if isinstance(failure, Divergence):
+            check, fix = "determinism", "use the QEMU of Debian 12 or 13"
+        elif isinstance(failure, QemuEnded):
+            check, fix = "qemu", "check the host's free memory, or use the QEMU of Debian 12 or 13"
         rows.append({"check": check, "ok": False, "found": str(failure), "fix": fix})
     return rows

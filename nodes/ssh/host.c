@@ -63,7 +63,8 @@ static const char ssh_probe[] =
     "[ -z \"$lacks\" ] ||\n"
     "  fail \"it lacks$lacks; fix on Debian or Ubuntu: apt-get install$fix\"\n"
     "netem=1; modprobe -n sch_netem >/dev/null 2>&1 ||\n"
-    "  grep -qs sch_netem \"/lib/modules/$(uname -r)/modules.dep\" || netem=0\n"
+    "  grep -qs sch_netem \"/lib/modules/$(uname -r)\"/modules.dep \\\n"
+    "    \"/lib/modules/$(uname -r)\"/modules.builtin || netem=0\n"
     "set -- $SSH_CONNECTION\n"
     "echo; echo \"ordeal-probe $netem $(uname -m) $(uname -r) ${3:-unknown}"
     " $(getconf GNU_LIBC_VERSION || echo an unknown C library)\"\n";
