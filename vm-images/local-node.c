@@ -28,6 +28,7 @@
 #include "devices/datafs/mount.h"
 #include "devices/datafs/sync-calls.h"
 #include "devices/fabric/namespace-inside.h"
+#include "vm-images/host-settings.h"
 #include "vm-images/init.h"
 #include "vm-images/serve.h"
 #include "vm-images/svc-wire.h"
@@ -212,6 +213,7 @@ main(int argc, char **argv)
     if (strcmp(program_invocation_short_name, "ordeal-put") == 0 && argc == 5)
         return put_main(argv[1], argv[2], argv[3], argv[4]);
     inside_begin(&setup);
+    inside_need(host_settings_protect(), "protecting the host's settings");
     if (setup.has_extra != 0)
         data_mount();
     inside_need(symlink("ordeal-node", NODE_SYNC) < 0 ? errno : 0, NODE_SYNC);

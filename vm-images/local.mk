@@ -84,6 +84,7 @@ CLEANFILES += $(GUESTS_AMD64) $(GUESTS_ARM64)
 
 # The first process of a local node: it runs beside this host's libraries.
 %C%_ordeal_node_SOURCES = \
+	%D%/host-settings.c %D%/host-settings.h \
 	%D%/init.h %D%/init-process.c %D%/local-node.c \
 	%D%/serve.c %D%/serve.h \
 	$(SUPERVISOR) \

@@ -407,12 +407,8 @@ enter_parse(struct enter *e, int argc, char **argv)
 static void
 enter_allow_low_ports(void)
 {
-    CLEANUP_CLOSE int fd = -1;
+    CLEANUP_CLOSE int fd = open(ENTER_LOW_PORTS, O_WRONLY | O_CLOEXEC);
 
-    /* A local node's sandbox may cover /proc/sys with a read-only mount. */
-    if (access(ENTER_LOW_PORTS, W_OK) < 0)
-        umount2("/proc/sys", MNT_DETACH);
-    fd = open(ENTER_LOW_PORTS, O_WRONLY | O_CLOEXEC);
     (void)!write(fd, "0", 1);
 }
 

@@ -40,6 +40,7 @@ def main() -> None:
         "bwrap", "--unshare-user", "--unshare-pid", "--die-with-parent",
         *mounts(root, "", ("/dev", "/etc", "/proc", "/tmp")), *etc,
         "--ro-bind", "/etc/hosts", "/etc/hosts", "--dev", "/dev", "--proc", "/proc",
+        "--ro-bind", "/proc/sys", "/proc/sys",
         "--tmpfs", "/tmp", "--chdir", config.get("WorkingDir") or "/",
         "--", "/bin/sh", "-c", command], variables)
 

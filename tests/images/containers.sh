@@ -82,6 +82,8 @@ check "a volume begins with the image's files, on the data disk" \
     "$ordeal" exec n1 grep seed /data/db/db-main-srv-state/seed
 check 'a file is mounted read-only' sees n1 image setting \
     '(: >/etc/app/app.conf) 2>/dev/null; cat /etc/app/app.conf'
+check "a container opens its network's settings for writing, and not the host's" sees n1 side net \
+    'cd /proc/sys; for f in net/core/somaxconn vm/max_map_count; do (: >>$f) 2>/dev/null && echo ${f%%/*}; done'
 check 'a job ran after the service that it waits for' sees n2 image 5:6 'cat /srv/state/migrated'
 check 'a further service has a container of its own' sees n1 side '0 side /logs/side.log' \
     'echo $(id -u) $A $(ls /etc/starts /logs/side.log 2>/dev/null)'

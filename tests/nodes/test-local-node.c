@@ -95,6 +95,36 @@ shell(unsigned node, const char *script)
 
 /* ---- what a system finds ---- */
 
+/* The host's files are only opened, and never written. */
+static void
+test_the_hosts_kernel_settings_stay(void)
+{
+    static const char *const attempts[] = {
+        "true",
+        "for m in /proc/sys /proc/sysrq-trigger /proc /sys; do\n"
+        "mount -o remount,bind,rw $m; umount -l $m && mount -t proc p /proc\n"
+        "done",
+        "mkdir -p /tmp/proc /tmp/sys; R=/tmp; mount --bind /proc /tmp/proc\n"
+        "mount -t proc p /tmp/proc; mount -t sysfs s /tmp/sys"};
+
+    setup();
+    for (size_t i = 0; i < ARRAY_LEN(attempts); i++) {
+        CLEANUP_FREE char *script = xasprintf(
+            "unshare -m sh -c '%s\n"
+            "for f in proc/sys/vm/max_map_count proc/sys/kernel/core_pattern "
+            "proc/sysrq-trigger proc/irq/default_smp_affinity "
+            "sys/kernel/mm/transparent_hugepage/enabled; do\n"
+            "[ -e $R/$f ] && true >>$R/$f && echo $f; done; echo end'",
+            attempts[i]);
+
+        CHECK_STR(shell(0, script), "0:end\n");
+    }
+    CHECK_STR(shell(0, "cd /proc/sys && echo 77 >net/core/somaxconn && "
+                       "cat net/core/somaxconn"),
+              "0:77\n");
+    teardown();
+}
+
 static void
 test_the_host_stays_read_only(void)
 {
@@ -675,6 +705,7 @@ main(void)
     if (!host_has("local-nodes", "all"))
         return tap_done();
     RUN(test_the_host_stays_read_only);
+    RUN(test_the_hosts_kernel_settings_stay);
     RUN(test_a_node_is_as_a_guest_is);
     RUN(test_files_go_into_the_node);
     RUN(test_dials_tell_the_truth);

@@ -55,7 +55,8 @@ if [ "${1-}" != --in-sandbox ]; then
     done
 #@ enter
     set -- bwrap --unshare-all --die-with-parent --uid 0 --gid 0 --cap-add ALL \
-        --dev /dev --proc /proc --dir /data --dir /root --dir /run/ordeal --chdir /saved \
+        --proc /proc --ro-bind /proc/sys /proc/sys --bind /proc/sys/net /proc/sys/net \
+        --dev /dev --dir /data --dir /root --dir /run/ordeal --chdir /saved \
         --ro-bind "$(dirname "$0")/data.tar.gz" /saved/data.tar.gz \
         --ro-bind "$0" /saved/restart.sh --setenv TMPDIR /saved "$@"
     "$@" unshare --net true || {
