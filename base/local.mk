@@ -36,6 +36,7 @@ libordeal_base_a_SOURCES = \
 	%D%/options.c %D%/options.h \
 	%D%/orphans.c %D%/orphans.h \
 	%D%/output.c %D%/output.h \
+	%D%/own-processes.c %D%/own-processes.h \
 	%D%/params.c %D%/params.h \
 	%D%/program/remembers.c %D%/program/remembers.h \
 	%D%/program/locks.h %D%/program/wrote.h \

@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 
 #include "base/host/host-load.h"
+#include "base/own-processes.h"
 #include "deployment/host-watch.h"
 #include "deployment/run-delay.h"
 
@@ -30,6 +31,7 @@ struct host_watch {
     double runnable_max;
     bool strict; /* the host never counts as starved */
     void (*record)(void *ctx, struct note *n);
+    host_watch_fail_fn *fail;
     void *ctx;
     _Atomic int64_t lost_ns;
     _Atomic int64_t due_ns; /* the end of the current sample */
@@ -180,6 +182,15 @@ watch_is_full(const char *dir)
            fs.f_bavail * fs.f_frsize < (uint64_t)HOST_FULL_BYTES;
 }
 
+static void
+watch_pass_failure(struct host_watch *w)
+{
+    struct own_failure failure;
+
+    if (own_failure_take(&failure))
+        w->fail(w->ctx, &failure);
+}
+
 /* A disk can be full for less than a second, so that ends a sample early. */
 static struct watch_sample
 watch_measure(struct host_watch *w, bool was_full)
@@ -195,6 +206,8 @@ watch_measure(struct host_watch *w, bool was_full)
         clock->sleep_until_ns(clock, due_ns);
         s.late_ns += clock_now_ns(clock) - due_ns;
         host_meter_tick(&w->meter);
+        own_processes_look();
+        watch_pass_failure(w);
     } while (clock_now_ns(clock) < end_ns && !atomic_load(&w->stopping) &&
              (was_full || !watch_is_full(w->meter.dir)));
     s.load = host_meter_read(&w->meter);
@@ -226,7 +239,8 @@ watch_main(void *arg)
 
 struct host_watch *
 host_watch_start(const char *dir, bool emulated,
-                 void (*record)(void *ctx, struct note *n), void *ctx)
+                 void (*record)(void *ctx, struct note *n),
+                 host_watch_fail_fn *fail, void *ctx)
 {
     struct host_watch *w = xcalloc(1, sizeof(*w));
     const char *strict = getenv("ORDEAL_IGNORE_STARVATION");
@@ -236,8 +250,12 @@ host_watch_start(const char *dir, bool emulated,
         emulated ? WATCH_STARVED_RUNNABLE_EMULATED : HOST_STARVED_RUNNABLE;
     w->strict = strict != NULL && strcmp(strict, "1") == 0;
     w->record = record;
+    w->fail = fail;
     w->ctx = ctx;
     w->due_ns = INT64_MAX;
+    /* A reset has replaced a process that failed before this trial. */
+    own_processes_look();
+    own_failure_take(&(struct own_failure){0});
     if (pthread_create(&w->thread, NULL, watch_main, w) != 0)
         assert(!"cannot start a thread");
     return w;
@@ -263,6 +281,8 @@ host_watch_stop(struct host_watch *w)
         return;
     atomic_store(&w->stopping, true);
     pthread_join(w->thread, NULL);
+    own_processes_settle();
+    watch_pass_failure(w);
     run_delay_release(&w->delay);
     free(w);
 }

@@ -28,8 +28,10 @@
 #include "deployment/starts.h"
 #include "deployment/unsupported.h"
 #include "nodes/machine.h"
+#include "vm-images/svc-wire.h"
 
 #define MONITOR_LATE_MIN_NS NS_PER_S /* a shorter delay is not recorded */
+#define MONITOR_LOSS_MARGIN_NS NS_PER_S
 
 struct monitor_node {
     json_t *exits; /* console line: how often it was recorded */
@@ -59,7 +61,7 @@ struct monitor {
     struct assertions assertions;
     monitor_tap_fn *tap;
     void *tap_ctx;
-    char *flood; /* the first; it is set once */
+    char *flood, *failure; /* the first of each; they are set once */
     struct monitor_node nodes[NODE_COUNT_MAX];
 };
 
@@ -68,6 +70,47 @@ monitor_note(const struct monitor *m, const char *name, unsigned node)
 {
     return (struct note){
         .name = name, .node = m->deployment->provider.cluster.nodes[node].name};
+}
+
+/* ---- Ordeal's own failure ---- */
+
+/* The caller has the lock. */
+static void
+monitor_note_failure(struct monitor *m, const char *text, int64_t since_ns)
+{
+    struct note note = {.name = OWN_FAILURE_NOTE};
+
+    if (m->failure != NULL)
+        return;
+    m->failure = xstrdup(text);
+    note_text(&note, "text", text);
+    note_int(&note, "since_ns", since_ns);
+    note_record(&note, m->history);
+}
+
+static void
+monitor_fail(void *ctx, const struct own_failure *failure)
+{
+    struct monitor *m = ctx;
+    int64_t now_ns = clock_now_ns(m->clock);
+    int64_t ago_ns = clock_now_ns(clock_monotonic()) - failure->since_ns;
+
+    pthread_mutex_lock(&m->lock);
+    monitor_note_failure(m, failure->text, now_ns - ago_ns);
+    pthread_mutex_unlock(&m->lock);
+}
+
+const char *
+monitor_own_failure(struct monitor *m)
+{
+    const char *failure;
+
+    if (m == NULL)
+        return NULL;
+    pthread_mutex_lock(&m->lock);
+    failure = m->failure;
+    pthread_mutex_unlock(&m->lock);
+    return failure;
 }
 
 /* ---- failed starts ---- */
@@ -181,19 +224,44 @@ monitor_restart(struct monitor *m, unsigned node, const struct fields *ended)
             (int)fields_number(ended, "pid"));
 }
 
-/* A node's own copy of its console can lose a line of any age, in a power cut
- * or on a full disk. */
+/* Returns the earliest time of a new line. A node's own copy of its console can
+ * lose a line of any age, in a power cut or on a full disk. */
+static int64_t
+monitor_line_since_ns(const struct monitor *m, unsigned node, bool collected)
+{
+    return collected && !machine_can(&m->deployment->provider, MACHINE_CONSOLE)
+               ? m->begun_ns
+               : m->nodes[node].previous_read_ns;
+}
+
 static void
 monitor_note_delay(const struct monitor *m, unsigned node, bool collected,
                    struct note *note)
 {
-    bool lost =
-        collected && !machine_can(&m->deployment->provider, MACHINE_CONSOLE);
-    int64_t late_ns = clock_now_ns(m->clock) -
-                      (lost ? m->begun_ns : m->nodes[node].previous_read_ns);
+    int64_t late_ns =
+        clock_now_ns(m->clock) - monitor_line_since_ns(m, node, collected);
 
     if (late_ns >= MONITOR_LATE_MIN_NS)
         note_int(note, "late_ns", late_ns);
+}
+
+/* Parses "service NAME: lost its PART". The service may notice that before the
+ * node's init does. */
+static void
+monitor_follow_loss(struct monitor *m, unsigned node, const char *line,
+                    bool collected)
+{
+    CLEANUP_FREE char *text = NULL;
+    char service[64], part[32];
+
+    if (sscanf(line, "service %63[^:]: " SVC_LOST "%31[a-z ]", service, part) <
+        2)
+        return;
+    text = xasprintf("the %s of %s on %s ended", part, service,
+                     m->deployment->provider.cluster.nodes[node].name);
+    monitor_note_failure(m, text,
+                         monitor_line_since_ns(m, node, collected) -
+                             MONITOR_LOSS_MARGIN_NS);
 }
 
 static bool
@@ -214,6 +282,7 @@ monitor_console_line(struct monitor *m, unsigned node, const char *line,
     line = strstr(line, "service ");
     if (line == NULL)
         return;
+    monitor_follow_loss(m, node, line, collected);
     recorded = json_get_int(exits, line);
     if (collected && recorded > 0) {
         json_object_set_new_nocheck(exits, line, json_integer(recorded - 1));
@@ -448,7 +517,7 @@ monitor_start_threads(struct monitor *m, const char *logs_path,
         m->restarter = restarter_start(&d->provider, d->spec.system);
     m->host = host_watch_start(d->runtime_dir,
                                json_get_is(facts, "accelerator", "tcg"),
-                               monitor_record, m);
+                               monitor_record, monitor_fail, m);
     m->logs = node_logs_start(&d->provider, d->spec.system, logs_path,
                               d->harm_path, clock, monitor_line, m);
 }
@@ -553,5 +622,6 @@ monitor_free(struct monitor *m)
     }
     pthread_mutex_destroy(&m->lock);
     free(m->flood);
+    free(m->failure);
     free(m);
 }

@@ -40,6 +40,10 @@ void monitor_end_start(struct monitor *m);
 /* note_record() into the current history, from any thread. */
 void monitor_add_note(struct monitor *m, struct note *note);
 
+/* Returns which of Ordeal's own processes has failed, or NULL. 'm' may be NULL.
+ */
+const char *monitor_own_failure(struct monitor *m);
+
 /* Returns which node's logs exceed which limit, or NULL. 'm' may be NULL. */
 const char *monitor_flood(struct monitor *m);
 /* Pauses all services for good, so that their logs grow no further. */

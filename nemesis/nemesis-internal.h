@@ -88,6 +88,7 @@ struct nemesis_active {
 
     bool begun;    /* its undo is in the journal */
     bool injected; /* inject said so */
+    bool starved;  /* the host withheld most of the time of its inject */
     bool ending;   /* the proof before the heal is taken */
     bool healed;   /* heal said so, and the proof of that runs */
     bool gone;     /* healed and proven, or skipped */
@@ -135,6 +136,7 @@ struct nemesis_worker {
 struct nemesis_outcome {
     bool injected;
     bool failed; /* its inject ran, and returned an error */
+    bool starved;
     char *why_not;
 };
 

@@ -131,6 +131,21 @@ nemesis_check_injected(const struct nemesis *n, struct error *err)
     return 0;
 }
 
+int
+nemesis_check_starved(const struct nemesis *n, struct error *err)
+{
+    const struct plan *plan = n->options.plan;
+
+    for (size_t i = 0; i < plan->entry_count; i++)
+        if (n->outcomes[i].starved)
+            return error_set(err, ERROR_ENVIRONMENT,
+                             "the host was starved, so fault %" PRIu64
+                             " (%s) was not injected: %.300s",
+                             plan->entries[i].id, plan->entries[i].ops->name,
+                             n->outcomes[i].why_not);
+    return 0;
+}
+
 json_t *
 nemesis_summary_to_json(const struct nemesis_summary *s)
 {
@@ -401,6 +416,7 @@ nemesis_record_outcome(struct nemesis *n, const struct nemesis_step *s)
     o = &n->outcomes[s->entry - n->options.plan->entries];
     o->injected = s->error == NULL;
     o->failed = !o->injected && strcmp(s->stage, "injected") == 0;
+    o->starved = o->failed && s->active->starved;
     o->why_not = o->injected ? NULL : xstrdup(s->error);
 }
 

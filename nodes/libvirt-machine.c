@@ -29,6 +29,7 @@
 #include "base/host/proc-stat.h"
 #include "base/json-get.h"
 #include "base/orphans.h"
+#include "base/own-processes.h"
 #include "nodes/libvirt-connection.h"
 #include "nodes/libvirt-machine.h"
 
@@ -129,6 +130,7 @@ libvirt_machine_kill(struct provider *p, unsigned node, struct error *err)
     struct pollfd pfd = {.fd = fd, .events = POLLIN};
     bool ended;
 
+    own_process_release(m->pid);
     if (fd < 0)
         return fd == ORPHAN_NONE ? 0 : -1;
     syscall(SYS_pidfd_send_signal, fd, SIGKILL, NULL, 0);

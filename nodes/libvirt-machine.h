@@ -26,6 +26,7 @@ struct libvirt_machine {
     virDomainPtr domain;    /* NULL: off */
     const char *name;       /* libvirt's name of it; borrowed */
     const char *disk;       /* the image under the platter; borrowed */
+    int pid;                /* of its QEMU, when that started */
     unsigned memory_mib;    /* without a balloon */
     struct platter platter; /* pid 0: none */
     struct libvirt_throttle throttle;

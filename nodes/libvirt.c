@@ -35,6 +35,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/orphans.h"
+#include "base/own-processes.h"
 #include "base/params.h"
 #include "base/self.h"
 #include "devices/fabric/namespace-port.h"
@@ -387,6 +388,12 @@ libvirt_start_domain(struct libvirt *l, unsigned index, struct error *err)
     n->machine.domain = virDomainCreateXML(l->connection.conn, n->xml, 0);
     if (n->machine.domain == NULL)
         return libvirt_fail(err, "starting the virtual machine");
+    CLEANUP_CLOSE int qemu = orphans_open_machine(
+        n->machine.name, &n->machine.pid, &(struct error){0});
+
+    if (qemu >= 0)
+        own_process_add(n->machine.pid, OWN_NEEDED, "the QEMU of %s",
+                        l->cluster->nodes[index].name);
     return 0;
 }
 
@@ -560,6 +567,7 @@ libvirt_stop_domain(struct libvirt_node *n, struct error *err)
     int rc = 0;
 
     libvirt_machine_unthrottle(&n->machine);
+    own_process_release(n->machine.pid);
     if (n->machine.domain == NULL)
         return 0;
     if (virDomainDestroy(n->machine.domain) < 0 &&

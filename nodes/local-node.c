@@ -26,6 +26,7 @@
 #include "agent/harm.h"
 #include "base/arena.h"
 #include "base/file.h"
+#include "base/own-processes.h"
 #include "base/process.h"
 #include "base/self.h"
 #include "devices/wallclock/wallclock.h"
@@ -341,8 +342,10 @@ local_node_start(const struct local_node_config *c, struct error *err)
     CLEANUP_FREE char *console = xasprintf("%s/" LOCAL_NODE_CONSOLE, c->dir);
     CLEANUP_FREE char *data = xasprintf("%s/data", c->dir);
     CLEANUP_FREE char *kept = xasprintf("%s/kept", c->dir);
+    CLEANUP_FREE char *owner = xasprintf("the init of %s", c->name);
     struct sandbox *s = xcalloc(1, sizeof(*s));
     struct namespace_port_config p = {.command = s->outer.list,
+                                      .owner = owner,
                                       .log = console,
                                       .extra = c->data_socket,
                                       .interface = "cluster",
@@ -378,6 +381,7 @@ local_node_kill(struct namespace_port *node)
 {
     if (node == NULL)
         return;
+    own_process_release(namespace_port_pid(node));
     kill(namespace_port_pid(node), SIGKILL);
     namespace_port_free(node);
 }

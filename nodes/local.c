@@ -108,19 +108,6 @@ local_socket(struct local *l, unsigned node, struct error *err)
                : fd;
 }
 
-/* Then what its programs make of their disk is no fault of theirs. */
-static bool
-local_lost_data(struct local *l, unsigned node)
-{
-    bool lost;
-
-    pthread_mutex_lock(&l->lock);
-    lost =
-        l->created && l->nodes[node] != NULL && datafs_has_died(&l->data[node]);
-    pthread_mutex_unlock(&l->lock);
-    return lost;
-}
-
 static int
 local_dial(struct dialer *d, unsigned node, uint16_t port, int from,
            int64_t timeout_ns, struct dial_answer *ret, struct error *err)
@@ -129,10 +116,6 @@ local_dial(struct dialer *d, unsigned node, uint16_t port, int from,
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(port)};
     int fd;
 
-    if (local_lost_data(l, node))
-        return error_set(err, ERROR_ENVIRONMENT,
-                         "node n%u: the process that serves its data has ended",
-                         node + 1);
     if (from != DIAL_FROM_DRIVER && l->clients == NULL)
         return error_set(err, ERROR_ENVIRONMENT,
                          "only the process that made this cluster can dial "

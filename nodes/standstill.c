@@ -14,6 +14,7 @@
 #include "base/arena.h"
 #include "base/host/proc-stat.h"
 #include "base/log.h"
+#include "base/own-processes.h"
 #include "nodes/machine.h"
 #include "nodes/standstill.h"
 #include "remote/local.h"
@@ -179,6 +180,7 @@ standstill_begin(struct provider *p, struct error *err)
     s->node_count = p->cluster.node_count;
     for (unsigned i = 0; i < s->node_count; i++)
         s->nodes[i] = (struct standstill_node){.provider = p, .index = i};
+    own_processes_allow_stops(true);
     standstill_all(s, standstill_begin_node);
     for (unsigned i = 0; i < s->node_count; i++) {
         if (s->nodes[i].result == 0)
@@ -196,5 +198,6 @@ standstill_end(struct standstill *s)
     if (s == NULL)
         return;
     standstill_all(s, standstill_end_node);
+    own_processes_allow_stops(false);
     free(s);
 }

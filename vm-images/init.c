@@ -272,6 +272,7 @@ end(struct init *init, int how)
     struct error err;
 
     init_say("%s", how == RB_AUTOBOOT ? "reboot" : "power off");
+    init->supervisor.ending = true;
     kill(-1, SIGTERM);
     kill(-1, SIGCONT);
     wait_for_children(init, now_ns() + END_GRACE_NS);

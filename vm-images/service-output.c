@@ -39,7 +39,7 @@ output_copy(const char *log, int from, int done)
 }
 
 int
-service_output_open(const char *log, struct service_output *ret)
+service_output_open(const char *log, struct service_output *ret, pid_t *ret_pid)
 {
     int data[2], done[2], status = 0;
     pid_t middle;
@@ -52,6 +52,7 @@ service_output_open(const char *log, struct service_output *ret)
 
         if (copier == 0)
             output_copy(log, data[0], done[1]);
+        *ret_pid = copier;
         _exit(copier < 0 ? errno : 0);
     }
     close(data[0]);

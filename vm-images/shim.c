@@ -231,7 +231,7 @@ shim_run(const struct shim_options *options, struct shim_state *state,
     sigfillset(&set);
     sigprocmask(SIG_SETMASK, &set, NULL);
     setsid();
-    if (service_output_open(options->log, &output) < 0 ||
+    if (service_output_open(options->log, &output, &state->output) < 0 ||
         prctl(PR_SET_CHILD_SUBREAPER, 1) < 0 || (pid = fork()) < 0)
         _exit(errno);
     if (pid == 0)

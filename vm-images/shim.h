@@ -21,6 +21,7 @@
 struct shim_state {
     /* The shim writes these. */
     struct tree_process main;
+    pid_t output;            /* the log forwarder, which the supervisor reaps */
     _Atomic int wait_status; /* of the main process; -1 until it has ended */
     /* The supervisor writes these. */
     _Atomic bool killed;

@@ -81,7 +81,7 @@ boot_id_read(char ret[static 40])
 /*
  * Every boot would give out the same few pids, so a stale pid file would name a
  * living process, and PostgreSQL for one then refuses to start. A child does
- * it, because a local node's sandbox covers /proc/sys with a read-only mount.
+ * it, because a node on an SSH host covers /proc/sys with a read-only mount.
  */
 static void
 supervisor_skip_pids(void)
@@ -826,9 +826,17 @@ supervisor_ended(struct supervisor *s, pid_t pid, int wait_status)
         const struct shim_options options = {.name = service->name,
                                              .say = s->say};
         struct shim_state *state = service->state;
+        bool is_shim = service->running && service->shim == pid;
 
-        if (!service->running || service->shim != pid)
+        if (!is_shim && state->output != pid)
             continue;
+        if (wait_status != 0 && !s->ending)
+            s->say("service %s: " SVC_LOST "%s", service->name,
+                   is_shim ? "shim" : "log forwarder");
+        if (!is_shim) {
+            state->output = 0;
+            return true;
+        }
         service->running = false;
         /* The shim was killed.  Orphans can no longer be found. */
         if (state->wait_status < 0) {

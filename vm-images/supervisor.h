@@ -75,6 +75,7 @@ struct supervisor {
     int listen_fd;
     const char *log_dir; /* borrowed; logs go to DIR/NAME.log */
     char boot_id[40];
+    bool ending; /* the owner is killing all processes */
     void (*say)(const char *fmt, ...) PRINTF_LIKE(1, 2);
     struct service services[SERVICE_COUNT_MAX];
     unsigned service_count;

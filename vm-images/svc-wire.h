@@ -18,6 +18,9 @@
  * Only then can a trigger hold a daemon at the write of a line. */
 #define SVC_DIRECT_LOG "/data/.ordeal-direct-log"
 
+/* On the console, "service NAME: lost its shim" or "... its log forwarder". */
+#define SVC_LOST "lost its "
+
 /* A command line of a daemon; far above any, below a socket's buffer. */
 #define SVC_REQUEST_BYTES_MAX 65536
 #define SVC_REPLY_BYTES_MAX 16384

@@ -50,6 +50,19 @@ pass_final_reads(struct review *r)
     host_review_final_reads(r->table, r->result);
 }
 
+static void
+pass_own_failure(struct review *r)
+{
+    FOR_EACH (entry, r->result->checkers) {
+        if (!r->table->own_failure || entry->infra ||
+            (entry->verdict != CHECKED_VALID &&
+             entry->verdict != CHECKED_UNKNOWN))
+            continue;
+        entry->verdict = CHECKED_UNKNOWN;
+        string_set(&entry->reason, r->table->cut);
+    }
+}
+
 /* The first pass that withdraws a finding gives the reason that users read. */
 static const struct {
     enum pass_stage stage;
@@ -69,6 +82,10 @@ static const struct {
     /* A first page explains missing elements. It needs the model's findings,
      * and precedes the user's checkers, whose anomalies it does not know. */
     {PASS_AFTER_MODEL, pass_pages},
+    /* The table ends where Ordeal failed (load_rewind()). That is the reason
+     * for all that is undecided, and the model's verdict is not final either.
+     */
+    {PASS_AFTER_ALL, pass_own_failure},
     /* A false success can explain any wrong data, so it follows the narrower
      * explanation by pages, and covers the user's checkers too. */
     {PASS_AFTER_ALL, pass_doubted_responses},

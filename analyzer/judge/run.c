@@ -312,7 +312,8 @@ run_ask_model(const char *path, struct load *l,
     own.explained =
         options->model == NULL && options->initial == NULL &&
         result_checker_is(result, CHECKER_LINEARIZABLE, CHECKED_VALID);
-    if (t->cut != NULL && !asked) {
+    /* Without the calls, the model would read the whole file. */
+    if (t->own_failure ? l->calls == NULL : t->cut != NULL && !asked) {
         result_add_unknown(result, CHECKER_LINEARIZABLE, t->cut);
         return 0;
     }
@@ -381,6 +382,29 @@ run_add_core(const char *path, const struct table *t,
     result_free(judged);
 }
 
+static int
+run_load(const char *path, struct load *l, struct analyzer_options *options,
+         bool *ret_by_model, struct error *err)
+{
+    bool asked;
+
+    if (load_open(l, path, options->origin == ORIGIN_RUN, err) < 0 ||
+        run_settle_options(path, l, options, err) < 0)
+        return -1;
+    asked = run_asks_model(options);
+    *ret_by_model =
+        l->table != NULL && (asked || run_needs_model(l->table, options));
+    if (l->table == NULL)
+        return 0;
+    if (*ret_by_model || run_checkers_need_calls(l->table)) {
+        struct analyzer_options own = run_model_options(l->table, options);
+
+        l->calls = judge_calls_new(&own);
+    }
+    load_events(l, asked);
+    return 0;
+}
+
 int
 analyzer_run(const char *path, const struct analyzer_options *given,
              struct analysis **ret, struct error *err)
@@ -389,23 +413,14 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     CLEANUP(opportunities_free_p) struct opportunities *o = NULL;
     CLEANUP(load_release) struct load l = {.limit = options->limit};
     CLEANUP_FREE char *history = analyzer_history_path(path);
-    bool asked, by_model;
+    bool by_model;
     struct review review;
     const struct table *t;
     struct workload_result *result = NULL;
 
-    if (load_open(&l, path, options->origin == ORIGIN_RUN, err) < 0 ||
-        run_settle_options(path, &l, options, err) < 0)
+    if (run_load(path, &l, options, &by_model, err) < 0 ||
+        (load_rewind(&l) && run_load(path, &l, options, &by_model, err) < 0))
         return -1;
-    asked = run_asks_model(options);
-    by_model = l.table != NULL && (asked || run_needs_model(l.table, options));
-    if (by_model || (l.table != NULL && run_checkers_need_calls(l.table))) {
-        struct analyzer_options own = run_model_options(l.table, options);
-
-        l.calls = judge_calls_new(&own);
-    }
-    if (l.table != NULL)
-        load_events(&l, asked);
     t = l.table;
     options->opportunities = o = opportunities_new(t);
     if (t == NULL && options->program != NULL)
@@ -435,11 +450,11 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     if (options->origin == ORIGIN_RUN ||
         (options->origin == ORIGIN_FROM_META && t->promises.run))
         run_expect_success(t, result);
-    if (options->core_wanted && !t->promises.no_model &&
+    if (options->core_wanted && !t->promises.no_model && !t->own_failure &&
         result_verdict(result) == VERDICT_INVALID && result->core == NULL)
         run_add_core(history, t, options, result);
     findings_add(result, t);
-    if (!options->growing && !review.reads_doubted)
+    if (!options->growing && !review.reads_doubted && !t->own_failure)
         findings_add_loss(result, t, history);
     if (t->promises.run)
         suspects_add(result, t);

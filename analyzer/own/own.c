@@ -65,7 +65,11 @@ own_check(const char *history, const struct table *t,
 {
     const struct remark *broken = table_last_note(t, "workload_broken");
 
-    if (options->program != NULL)
+    /* A user's program may need the end of a history, such as its final reads.
+     */
+    if (options->program != NULL && t->own_failure)
+        own_conclude(t, OWN_CHECKER, NULL, result);
+    else if (options->program != NULL)
         own_check_program(history, t, options, result);
     if (options->checkers != NULL)
         return;

@@ -6,13 +6,16 @@
 #include "config.h"
 
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "analyzer/analyzer.h"
 #include "analyzer/formats/formats.h"
 #include "analyzer/formats/ordeal/typed.h"
 #include "analyzer/table/load.h"
+#include "analyzer/table/notes.h"
 #include "base/json-get.h"
+#include "base/own-processes.h"
 
 #define BUNDLE_HISTORY "history.ordeal"
 
@@ -86,7 +89,8 @@ load_events(struct load *l, bool by_model)
         l->calls->from_empty = file.from_empty;
         l->calls->binary = l->format != &format_ordeal_jsonl;
     }
-    while ((got = history_next(l->reader, &event, &damage)) == 1) {
+    while ((got = history_next(l->reader, &event, &damage)) == 1 &&
+           (l->own_failure == NULL || event.time_ns < l->until_ns)) {
         bool tells = !l->sure && (by_model || t->attempts.count == 0);
 
         table_add(t, &event);
@@ -101,17 +105,38 @@ load_events(struct load *l, bool by_model)
             (got = read_limit_check(l->limit, &damage)) < 0)
             break;
     }
-    table_finish(t, history_reader_sealed(l->reader),
+    table_finish(t, got <= 0 && history_reader_sealed(l->reader),
                  history_reader_dropped_bytes(l->reader),
                  got < 0 ? damage.text : NULL);
+    t->own_failure = l->own_failure != NULL;
+    if (t->own_failure)
+        table_cut(t, "Ordeal itself failed: %s", l->own_failure);
     history_reader_free(TAKE(l->reader));
     if (l->calls != NULL && (got < 0 || calls_finish(l->calls, &damage) < 0))
         calls_free(TAKE(l->calls));
 }
 
+bool
+load_rewind(struct load *l)
+{
+    const struct remark *note =
+        l->table == NULL || l->own_failure != NULL
+            ? NULL
+            : NOTES_NEXT(l->table, NULL, OWN_FAILURE_NOTE);
+
+    if (note == NULL)
+        return false;
+    l->own_failure = xstrdup(fields_text(&note->fields, "text"));
+    l->until_ns = MIN(fields_number(&note->fields, "since_ns"), note->time_ns);
+    table_free(TAKE(l->table));
+    calls_free(TAKE(l->calls));
+    return true;
+}
+
 void
 load_release(struct load *l)
 {
+    free(l->own_failure);
     history_reader_free(l->reader);
     table_free(l->table);
     calls_free(l->calls);

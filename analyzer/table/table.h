@@ -372,7 +372,8 @@ struct table {
     int64_t first_ns, last_ns;
     bool sealed;
     uint64_t dropped_bytes;
-    const char *cut; /* why judging ends before the file does; NULL: no cut */
+    const char *cut;  /* why judging ends before the file does; NULL: no cut */
+    bool own_failure; /* it is cut where a process of Ordeal failed */
 
     /* While building. */
     struct index id_index, operation_index;

@@ -14,12 +14,14 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "base/own-processes.h"
 #include "base/process.h"
 #include "base/self.h"
 #include "devices/datafs/board.h"
@@ -89,8 +91,11 @@ datafs_launch(struct datafs *d, const struct datafs_record *record, int theirs,
     posix_spawn_file_actions_adddup2(&actions, theirs, DATAFS_WIRE_FD);
     rc = process_launch(argv, NULL, &actions, &d->pid);
     posix_spawn_file_actions_destroy(&actions);
-    if (rc == 0)
+    if (rc == 0) {
+        own_process_add(d->pid, OWN_NEEDED, "the file system of %s",
+                        basename(d->dir));
         return 0;
+    }
     d->pid = 0;
     return error_errno(err, ERROR_ENVIRONMENT, rc, "'%s'", program);
 }
@@ -122,19 +127,12 @@ datafs_start(struct datafs *ret, const char *dir,
     return -1;
 }
 
-bool
-datafs_has_died(const struct datafs *d)
-{
-    uint64_t ignored;
-
-    return d->pid > 0 && !process_start_ticks(d->pid, &ignored);
-}
-
 void
 datafs_stop(struct datafs *d)
 {
     if (d->dir == NULL)
         return;
+    own_process_release(d->pid);
     close(d->socket);
     if (d->pid > 0) {
         kill(d->pid, SIGKILL);
@@ -154,10 +152,12 @@ datafs_order(struct datafs *d, const struct datafs_request *r,
     if (d->dir == NULL)
         return error_set(err, ERROR_ENVIRONMENT, "the node's data are off");
     if (send(d->socket, r, sizeof(*r), MSG_NOSIGNAL) != (ssize_t)sizeof(*r) ||
-        recv(d->socket, ret, sizeof(*ret), 0) != (ssize_t)sizeof(*ret))
-        return error_set(err, ERROR_ENVIRONMENT,
-                         "the process that serves '%s' does not answer",
-                         d->dir);
+        recv(d->socket, ret, sizeof(*ret), 0) != (ssize_t)sizeof(*ret)) {
+        error_set(err, ERROR_ENVIRONMENT,
+                  "the file system of %s does not answer", basename(d->dir));
+        own_failure_report(err->text);
+        return -1;
+    }
     return ret->code == 0 ? 0
                           : error_errno(err, ERROR_ENVIRONMENT, ret->code,
                                         "'%s/" DATAFS_DATA "'", d->dir);
@@ -176,6 +176,7 @@ datafs_slow_flushes(struct datafs *d, int64_t latency_ns, struct error *err)
 void
 datafs_power_off(struct datafs *d)
 {
+    own_process_release(d->pid);
     if (d->board != NULL)
         d->board->power_off = true;
 }

@@ -59,9 +59,6 @@ void datafs_power_off(struct datafs *d);
 int datafs_cut(struct datafs *d, const struct cut_spec *spec, const char *list,
                struct cut_result *ret, struct error *err);
 
-/* Whether the process ended by itself. */
-bool datafs_has_died(const struct datafs *d);
-
 /* What was written stays, flushed or not.  Stopped is fine. */
 void datafs_stop(struct datafs *d);
 

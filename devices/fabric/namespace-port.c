@@ -23,6 +23,7 @@
 
 #include "base/arena.h"
 #include "base/clock.h"
+#include "base/own-processes.h"
 #include "base/process.h"
 #include "devices/fabric/namespace-wire.h"
 
@@ -219,11 +220,15 @@ namespace_port_new(const struct namespace_port_config *config,
 {
     const char *const alone[] = {config->program, NULL};
     struct namespace_wire_setup setup;
+    struct namespace_port *p;
 
     namespace_fill(&setup, config);
-    return namespace_port_make(config->command == NULL ? alone
-                                                       : config->command,
-                               config->log, config->extra, &setup, err);
+    p = namespace_port_make(config->command == NULL ? alone : config->command,
+                            config->log, config->extra, &setup, err);
+    if (p != NULL)
+        own_process_add(p->helper, OWN_NEEDED, "%s",
+                        config->owner ?: "the network of the clients");
+    return p;
 }
 
 struct namespace_port *
@@ -269,6 +274,7 @@ namespace_port_free(struct namespace_port *p)
 {
     if (p == NULL)
         return;
+    own_process_release(p->helper);
     if (p->packet >= 0)
         close(p->packet);
     if (p->control >= 0)

@@ -52,8 +52,9 @@ struct namespace_port_config {
     /* NULL-terminated; instead of 'program': starts another one that does the
      * helper's part (namespace-inside.h) in namespaces that are made for it. */
     const char *const *command;
-    int extra;       /* a descriptor for the command; 0: none */
-    const char *log; /* file to which its output is added; NULL: nowhere */
+    const char *owner; /* the command's name for users; NULL: a client host's */
+    int extra;         /* a descriptor for the command; 0: none */
+    const char *log;   /* file to which its output is added; NULL: nowhere */
     const char *interface; /* its name in the namespace; NULL: cl0 */
     uint8_t mac[FRAME_MAC_BYTES];
     unsigned prefix_bits, mtu;

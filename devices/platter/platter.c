@@ -31,6 +31,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/orphans.h"
+#include "base/own-processes.h"
 #include "base/process.h"
 #include "base/self.h"
 #include "devices/platter/platter.h"
@@ -191,6 +192,7 @@ platter_start(struct platter *ret, const struct platter_config *c,
         platter_stop(&p, &ignored);
         return -1;
     }
+    own_process_add(p.pid, OWN_NEEDED, "the disk %s (nbdkit)", c->name);
     *ret = p;
     return 0;
 }
@@ -377,6 +379,7 @@ platter_stop(struct platter *p, struct error *err)
     bool ended = p->pid == 0;
 
     if (!ended) {
+        own_process_release(p->pid);
         kill(p->pid, SIGTERM);
         ended = clock_poll(clock, clock_now_ns(clock) + PLATTER_TERM_NS,
                            PLATTER_LOOK_AGAIN_NS, platter_has_ended, p);

@@ -167,7 +167,8 @@ run_add_next(struct doc *d, const struct run *r, const char *bundle)
     } else if (status == STATUS_INFRA && run_is_in_doubt(r)) {
         run_put_repeat(out, r, bundle);
     } else if (status == STATUS_INFRA &&
-               (own == NULL || !r->deployment.has_nodes)) {
+               (own == NULL || !r->deployment.has_nodes ||
+                r->trial->verdict.own_failure)) {
         buf_printf(out, "ordeal doctor --provider %s",
                    r->deployment.spec.provider->name);
     } else if (status == STATUS_INFRA || status == STATUS_PASSED) {

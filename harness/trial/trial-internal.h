@@ -27,6 +27,9 @@ int trial_name_workload(const struct trial *t, struct error *err);
 /* Replaces verdict.analysis by the joint result of all workloads. */
 int trial_join_companions(struct trial *t, struct error *err);
 
+/* Makes the trial infra, once, if a process of Ordeal has failed. */
+void trial_check_own_failure(struct trial *t);
+
 void trial_write_status(struct trial *t, const char *state);
 void trial_status_stop(struct trial *t);
 

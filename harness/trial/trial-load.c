@@ -547,7 +547,8 @@ trial_can_load(const struct trial *t)
 {
     bool any = false;
 
-    if (monitor_flood(t->deployment->monitor) != NULL)
+    if (monitor_flood(t->deployment->monitor) != NULL ||
+        monitor_own_failure(t->deployment->monitor) != NULL)
         return false;
     for (; t != NULL; t = t->next) {
         if (load_failed(t->load))
@@ -771,19 +772,32 @@ static void
 trial_check_required(struct trial *t)
 {
     size_t remark = t->verdict.remark_count;
-    bool each = t->spec.scenario->evidence.faults == 0;
+    bool each = t->spec.scenario->evidence.faults == 0, missing;
+    bool due =
+        !t->verdict.cut_short && !t->verdict.own_failure && !signals_came();
     struct nemesis_summary faults;
     struct error err = {0};
 
     nemesis_summary(t->nemesis, &faults);
-    if (!t->verdict.cut_short && !signals_came() &&
-        (nemesis_check_required(t->nemesis, each, &err) < 0 ||
-         (each && faults.injected == 0 &&
-          nemesis_check_injected(t->nemesis, &err) < 0)))
+    missing = due && (nemesis_check_required(t->nemesis, each, &err) < 0 ||
+                      (each && faults.injected == 0 &&
+                       nemesis_check_injected(t->nemesis, &err) < 0));
+    if ((missing || (due && faults.confirmed < t->verdict.minimum.faults)) &&
+        nemesis_check_starved(t->nemesis, &err) < 0)
+        trial_mark(t, STATUS_INFRA, "%s", err.text);
+    else if (missing)
         trial_mark_insufficient(t, CAUSE_FAULT, "%s", err.text);
     else if (nemesis_check_injected(t->nemesis, &err) < 0)
         trial_remark(t, "%s", err.text);
     trial_repeat_remarks(t, remark);
+}
+
+/* Nodes that have lost a part of Ordeal may never heal. They need not, if they
+ * end with this trial. */
+static bool
+trial_abandons_nodes(const struct trial *t)
+{
+    return t->verdict.own_failure && fault_nodes_end_with_driver(&t->world);
 }
 
 int
@@ -799,8 +813,12 @@ trial_phase_heal(struct trial *t, struct error *err)
         int healed;
 
         nemesis_stop(t->nemesis);
+        trial_check_own_failure(t);
         trial_check_required(t);
+        if (trial_abandons_nodes(t))
+            return 0;
         healed = nemesis_heal_all(t->nemesis, deadline, &heal_err);
+        trial_check_own_failure(t);
         nemesis_summary(t->nemesis, &faults);
         if (faults.record_failed || faults.journal_failed)
             trial_mark(t, STATUS_INFRA, "faults could not be recorded");
@@ -809,7 +827,7 @@ trial_phase_heal(struct trial *t, struct error *err)
                 t, CAUSE_INTERRUPTED,
                 "interrupted by a signal: %s; " TRIAL_JOURNAL " keeps it",
                 heal_err.text);
-        else if (healed < 0)
+        else if (healed < 0 && !trial_abandons_nodes(t))
             trial_mark(t, STATUS_DIRTY, "%s", heal_err.text);
         for (unsigned i = 0; healed < 0 && i < trial_cluster(t)->node_count;
              i++)
@@ -817,7 +835,7 @@ trial_phase_heal(struct trial *t, struct error *err)
         if (healed < 0)
             return 0;
     }
-    if (t->verdict.flooded)
+    if (t->verdict.flooded || t->verdict.own_failure)
         return 0;
     trial_await_recovery(t);
     trial_end_upgrade(t);

@@ -143,6 +143,7 @@ trial_phase_collect(struct trial *t, struct error *err)
     trial_disks_note_spared(t);
     result = d->monitor == NULL ? deployment_collect(d, nodes, err)
                                 : monitor_finish(d->monitor, nodes, err);
+    trial_check_own_failure(t);
     monitor_free(TAKE(d->monitor));
     trial_network_collect(t);
     if ((trial_is_session(t) && trial_collect_session_logs(t, &ignored) < 0) ||
@@ -208,7 +209,7 @@ trial_phase_analyse(struct trial *t, struct error *err)
         .core_wanted = true,
     };
     json_auto_t *saved = NULL;
-    bool infra = false;
+    bool infra = t->verdict.own_failure;
 
     if (trial_analyse(t, options, err) < 0)
         return -1;
@@ -379,6 +380,22 @@ trial_explain_slow_restarts(struct trial *t)
             (int64_t)(enough_ns / NS_PER_S / 10 + 1) * 10);
         return;
     }
+}
+
+/* All that is undecided or untested then has this one cause. */
+static void
+trial_explain_own_failure(struct trial *t)
+{
+    struct trial_verdict *v = &t->verdict;
+    size_t kept = 0;
+
+    if (!v->own_failure || trial_worst(t) < STATUS_INFRA)
+        return;
+    for (size_t i = 0; i < v->reason_count; i++)
+        if (v->reasons[i].status >= STATUS_INFRA ||
+            v->reasons[i].cause == CAUSE_INTERRUPTED)
+            v->reasons[kept++] = v->reasons[i];
+    v->reason_count = kept;
 }
 
 static json_t *
@@ -572,6 +589,7 @@ trial_phase_report(struct trial *t, struct error *err)
     v->reason_count +=
         report_judge(&report, &v->arena, v->reasons + v->reason_count,
                      TRIAL_REASONS_MAX - v->reason_count);
+    trial_explain_own_failure(t);
     trial_explain_slow_restarts(t);
     report.reason_count = v->reason_count;
     trial_weigh_limit(t, &report);

@@ -302,6 +302,19 @@ trial_check_flood(struct trial *t)
     trial_mark(t, STATUS_INFRA, "%s", flood);
 }
 
+/* The nodes are not used again. */
+void
+trial_check_own_failure(struct trial *t)
+{
+    const char *failure = monitor_own_failure(t->deployment->monitor);
+
+    if (failure == NULL || t->verdict.own_failure)
+        return;
+    t->verdict.failed = t->verdict.own_failure = true;
+    t->deployment->dirty = true;
+    trial_mark(t, STATUS_INFRA, "Ordeal itself failed: %s", failure);
+}
+
 void
 trial_run_phase(struct trial *t, const struct trial_phase *phase)
 {
@@ -312,6 +325,7 @@ trial_run_phase(struct trial *t, const struct trial_phase *phase)
     bool ok;
 
     trial_check_flood(t);
+    trial_check_own_failure(t);
     if (signals_hurry() && t->load != NULL && !v->hurried && !phase->always)
         trial_mark_insufficient(
             t, CAUSE_INTERRUPTED,
@@ -329,6 +343,7 @@ trial_run_phase(struct trial *t, const struct trial_phase *phase)
     }
     trial_enter(t, phase);
     ok = phase->run(t, &err) == 0;
+    trial_check_own_failure(t);
     assert(v->phase_count < TRIAL_PHASES_MAX);
     v->phases[v->phase_count++] = (struct report_phase){
         phase->name, start_ns, clock_now_ns(&t->since.clock) - start_ns,

@@ -84,6 +84,7 @@ struct trial_verdict {
     bool serves;               /* clients could be served after the last heal */
     bool failed;               /* a phase did */
     bool hurried;              /* a signal has made it skip phases */
+    bool own_failure;          /* a process of Ordeal ended or stalled */
     bool flooded;              /* a node's logs exceeded a limit */
     bool cut_short;            /* the rest of the evidence is not needed */
     const char *exchange;      /* what went wrong before the load, or NULL */

@@ -27,6 +27,7 @@
 
 #include "base/arena.h"
 #include "base/json-get.h"
+#include "base/own-processes.h"
 #include "systems/program/workers.h"
 
 #define WORKERS_FORK_TIMEOUT_NS (60 * NS_PER_S) /* with Python's start */
@@ -103,6 +104,7 @@ workers_pair(int type, int ret[2], struct error *err)
 static void
 workers_end_server(struct workers *all)
 {
+    own_process_release(all->server.pid);
     talk_end(&all->server);
     if (all->requests >= 0)
         close(all->requests);
@@ -125,6 +127,9 @@ workers_need_server(struct workers *all, struct error *err)
                     (const char *const[]){"sh", "-c", all->command, NULL},
                     all->directory[0] == '\0' ? NULL : all->directory, 0, err);
     close(ends[1]);
+    if (rc == 0)
+        own_process_add(all->server.pid, OWN_REPLACED,
+                        "the fork server of the clients");
     return rc;
 }
 

@@ -21,6 +21,8 @@ struct nemesis_fixture {
     FILE *faults;
     struct nemesis *nemesis;
     unsigned harm_count, unjournalled_count, down_max;
+    int64_t (*lost_ns)(void *fixture);
+    void (*stepped)(void *fixture, const char *stage);
     struct error err;
 };
 
@@ -98,6 +100,10 @@ fixture_open(struct nemesis_fixture *f)
         .journal = f->journal,
         .history = f->history,
         .faults = f->faults,
+        .lost_ns = f->lost_ns,
+        .recovering_ctx = f,
+        .stepped = f->stepped,
+        .ctx = f,
     });
 }
 

@@ -16,6 +16,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "base/own-processes.h"
 #include "base/process.h"
 #include "devices/datafs/board.h"
 #include "devices/fabric/switch.h"
@@ -422,18 +423,21 @@ kill_data_processes(void)
 static void
 test_the_end_of_a_data_process_is_told(void)
 {
-    struct dial_answer answer;
-    struct dialer *d;
+    const struct cut_spec spec = {.policy = CUT_DROP, .unit_bytes = 512};
+    struct own_failure failure = {0};
+    struct cut_result result;
 
     setup();
-    d = f.provider.cluster.dialer;
-    listen_on(0);
-    CHECK_INT(try_dial(d, LISTEN_PORT, CLIENT, NULL), DIAL_CONNECTED);
+    own_failure_take(&failure);
+    CHECK_OK(machine_cut(&f.provider, 0, &spec, &result, &f.err), &f.err);
+    CHECK_OK(provider_power_off(&f.provider, 1, &f.err), &f.err);
+    CHECK_OK(provider_power_on(&f.provider, 0, &f.err), &f.err);
+    own_processes_settle();
+    CHECK(!own_failure_take(&failure));
     kill_data_processes();
-    clock_sleep_ns(clock_monotonic(), SHORT_NS);
-    CHECK(dial(d, 0, LISTEN_PORT, CLIENT, SHORT_NS, &answer, &f.err) < 0);
-    CHECK(dial_check(d, &f.err) < 0);
-    CHECK(strstr(f.err.text, "serves its data has ended") != NULL);
+    while (!own_failure_take(&failure))
+        own_processes_settle();
+    CHECK_STR(failure.text, "the file system of n1 ended");
     teardown();
 }
 

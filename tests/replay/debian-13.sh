@@ -1,19 +1,22 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# Exact replay starts with a guest of Debian 13, whose kernel has fuse built in. It downloads
-# some 100 MB.
+# Exact replay starts on the kernel of Debian 13, which has fuse built in. The guest's other
+# packages are those of this host, whose programs run there. It downloads some 100 MB.
 # shellcheck source=tests/lib/tap.sh
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
 # shellcheck source=tests/replay/lib.sh
 . "$ORDEAL_SRCDIR/tests/replay/lib.sh"
 
-# The host's apt, with the lists of Debian 13 from its own mirror.
+# shellcheck disable=SC2016 # apt expands it
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
-mkdir -p apt/lists/partial apt/none
-echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >apt/sources.list
+mkdir -p apt/lists/partial
+cat /etc/apt/sources.list >apt/sources.list 2>/dev/null
+grep -qx VERSION_CODENAME=trixie /etc/os-release ||
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >>apt/sources.list
+printf 'Package: %s\nPin: release n=trixie\nPin-Priority: %s\n\n' 'linux-image-*' 990 '*' 1 >apt/preferences
 cat >apt/apt.conf <<END
 Dir::Etc::sourcelist "$work/apt/sources.list";
-Dir::Etc::sourceparts "$work/apt/none";
+Dir::Etc::preferences "$work/apt/preferences";
 Dir::State::lists "$work/apt/lists";
 Dir::Cache "$work/apt";
 APT::Sandbox::User "root";
@@ -22,9 +25,9 @@ END
 export APT_CONFIG="$work/apt/apt.conf" ORDEAL_CACHE_DIR="$work/trixie"
 unset ORDEAL_IMAGE
 
-check 'apt has the lists of Debian 13' apt-get -qq --error-on=any update
+check 'apt has the lists of Debian 13' apt-get -qq update
 check 'the probe passes' says 0 'ok +determinism' "$ordeal" doctor --provider deterministic
-check "on that release's kernel" grep -rq deb13 --include=manifest.json trixie/images
+check "on that release's kernel" grep -r 'linux-image.*deb13' --include=manifest.json trixie/images
 
 # QEMU is sound, and its guest has no init.
 mkdir panics

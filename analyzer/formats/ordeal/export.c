@@ -18,7 +18,7 @@
 /* Checkers of operations read these. The other notes are about the nodes. */
 #define EXPORT_NOTES                                                           \
     "phase control converged ready audit unresolvable forbidden "              \
-    "workload_broken host dial_failed unsupported doubt"
+    "workload_broken host dial_failed unsupported doubt own_failure"
 
 /* ---- writing ---- */
 

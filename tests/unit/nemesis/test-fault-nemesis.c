@@ -149,6 +149,47 @@ test_same_seed_same_run(void)
     free(texts[1]);
 }
 
+static int64_t
+lose_all_time(void *fixture)
+{
+    return ((struct nemesis_fixture *)fixture)->fake->clock.now_ns;
+}
+
+static int64_t inject_ns;
+
+static void
+fail_each_inject(void *fixture, const char *stage)
+{
+    struct fake *fake = ((struct nemesis_fixture *)fixture)->fake;
+    bool injects = strcmp(stage, "journalled") == 0;
+
+    fake->trip = injects ? FAKE_FAIL_BEFORE : FAKE_NO_TRIP;
+    fake->slow_ns = injects * inject_ns;
+    fake->trip_first = fake->call_count;
+    fake->trip_last = ~0u;
+}
+
+static void
+test_a_starved_host_explains_a_slow_failure_to_inject(void)
+{
+    for (int slow = 0; slow < 2; slow++) {
+        for (int starved = 0; starved < 2; starved++) {
+            struct nemesis_fixture f;
+
+            fixture_setup(&f, kills, 3, WINDOW_NS);
+            f.lost_ns = starved ? lose_all_time : NULL;
+            inject_ns = slow * 5 * NS_PER_S;
+            f.stepped = fail_each_inject;
+            fixture_open(&f);
+            nemesis_run(f.nemesis);
+            CHECK(nemesis_check_injected(f.nemesis, &f.err) < 0);
+            CHECK_INT(nemesis_check_starved(f.nemesis, &f.err),
+                      -(slow && starved));
+            fixture_teardown(&f);
+        }
+    }
+}
+
 /* Overlapping faults: never more nodes down than the budget says. */
 static void
 test_budget_holds_when_faults_overlap(void)
@@ -664,6 +705,7 @@ main(void)
     RUN(test_unproven_heal_is_dirty_until_it_is_proven);
     RUN(test_without_a_journal_nothing_is_harmed);
     RUN(test_without_a_record_nothing_is_harmed);
+    RUN(test_a_starved_host_explains_a_slow_failure_to_inject);
     RUN(test_stop_heals_at_once);
     RUN(test_check_says_what_does_not_work);
     RUN(test_empty_plan_ends_at_once);
