@@ -4,7 +4,6 @@
 A slip is fatal if no correct server could pass the workload, or if a pass would mean nothing.
 """
 
-import difflib
 import itertools
 import json
 import re
@@ -77,8 +76,7 @@ def in_step(request: Request, step: Request, slip: Slip) -> Slip:
         text=f"request {at + 1}: {slip.text}", path=(str(at), *slip.path))
 
 
-def check_known(request: Request, known: list[str], taken: set[str],
-                fatal: bool) -> Iterator[Slip]:
+def check_known(request: Request, known: list[str], taken: set[str]) -> Iterator[Slip]:
     """A request of a list also knows what earlier ones have captured."""
     for step in request.steps:
         usable = [word for word in known if step is request or word != "version"]
@@ -88,7 +86,7 @@ def check_known(request: Request, known: list[str], taken: set[str],
             key = next(key for key in (*SENT, "poll")
                        if "{" + word in json.dumps(step.declared.get(key), ensure_ascii=False))
             yield in_step(request, step, Slip(f"{{{word}}} is no argument; {suggest(word, usable)}",
-                                              fatal).below(key))
+                                              True).below(key))
         for word in sorted(step.captures.keys() & taken):
             yield in_step(request, step, Slip(
                 f"the name '{word}' is taken; choose another", True).below("captures"))
@@ -110,13 +108,12 @@ def check_placeholders(name: str, function: Message, requests: dict[str, Request
              *["version"] * (name == "cas" or not function.get("reads") and has_version(requests)),
              *(word for word, each in captured.items() if each in ("", *args, *BUILT_IN))]
     sent |= {captured[word] for word in sent & captured.keys()}
-    unknown = list(check_known(request, known, {*args, *BUILT_IN, "version"},
-                               not function.get("optional")))
+    unknown = list(check_known(request, known, {*args, *BUILT_IN, "version"}))
     yield from unknown
     for word, (source, field) in sources.items():
         if word in request.sends and not has_field(requests.get(source), field):
             yield Slip(f"{{{word}}} is never known; '{source}' must say where its response has "
-                       f"the {field}", not function.get("optional"))
+                       f"the {field}", True)
     if unknown:  # the request is never sent
         return
     for word in [*args, *BUILT_IN]:
@@ -156,9 +153,6 @@ def check_response(function: Message, request: Request, mutation: bool) -> Itera
         if key in declared and not (key == "absent" and {"value", "removes"} & set(function)):
             yield Slip(f"'{key}' has no meaning for this function, so such a response is "
                        "indeterminate; list it under 'fail' if nothing happened", path=(key,))
-    if "refused" in declared and function.get("own", "none") not in ("none", "reservations"):
-        yield Slip(f"'refused' gives the outcome ok, which the model {function['own']} may take "
-                   "for a success; list it under 'fail' if nothing happened", path=("refused",))
     rules = [rule for rule in request.rules
              if rule[0] != "ok" and (mutation or rule[0] not in RETRIES)]
     successes = [one.status for key, one in request.rules if key == "ok" and not one.places]
@@ -341,11 +335,10 @@ class Description:
                                          for name in one.get("captures", {})}
         if not generated:
             for word in sorted(self.shared - known):
-                yield Slip(f"headers: {{{word}}} is no argument, so it is sent as it stands; "
+                yield Slip(f"headers: {{{word}}} is no argument; "
                            + (f"a secret is ${{secret:{word}}}"
                               if f"${{{word}}}" in json.dumps(self.headers) else
-                              suggest(word, sorted(known))), path=("headers",),
-                           unsent="".join(difflib.get_close_matches(word, ["operation"])))
+                              suggest(word, sorted(known))), True, path=("headers",))
         for word in sorted(known):
             if why := misspelling({"headers": self.headers}, word):
                 yield why._replace(unsent=word)

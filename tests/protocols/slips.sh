@@ -96,6 +96,10 @@ slip 64 17 "field '/value'; did you mean 'value'" '/^nodes/a remembers: {same: [
 slip 64 15 'workloads: slots: [^s]' 's/^workloads: {/&slots: {params: {poolsize: 8}}, /'
 slip 64 10 'never sends {holder}' "11,12d; s|slots:|reservations: {reserve: {@, refused: 409}, \
 release: {@}, read: {@, value: /v}}|; s|@|path: '/{resource}'|g" reservations
+slip 64 4 'a secret is .{secret:KEY}' "s|text/plain|'Bearer \${KEY}'|"
+slip 64 14 "did you mean 'order'" 's/{order}/{ordre}/' shop
+slip 64 12 'free: path: {id} is no argument' '11s|value: /id|value: /slot, result: {id: /id}|; 12s/{value}/{id}/' slots
+slip 64 10 '{token} is never known' "11,12d; s|slots:|lock: {acquire: {path: '/{owner}'}, release: {path: '/{token}'}}|" lock
 slip 64 7 ':key is no placeholder' 's/{key}/:key/; 10,15d'
 for command in run gate hunt 'system test'; do
     # shellcheck disable=SC2086 # one command has two words
@@ -104,14 +108,11 @@ done
 
 # A correct server passes with these.
 slip 0 9 "no function 'compare-and-set'" s/cas:/compare-and-set:/
-slip 0 4 'a secret is .{secret:KEY}' "s|text/plain|'Bearer \${KEY}'|"
 slip 0 10 "did you mean 'slots'" s/slots:/slot:/
 slip 0 11 "allocate: it must have" 's|, value: /id||'
 slip 0 11 'the pool is exhausted' 's|value: /id|&, fail: [409]|' slots
-slip 0 14 "did you mean 'order'" 's/{order}/{ordre}/' shop
 slip 0 8 "'absent' has no meaning" 's/PUT,/& absent: [404],/'
 slip 0 8 'key contains {node}' "s|text/plain|'{node}-{operation}'|; $remembers"
-slip 0 14 'may take for a success' 's/none/unique-ids/; s/pay:/generate:/; s|/pay,|& refused: 402,|'
 slip 0 8 'never sends {operation}' "$remembers"
 
 need_local_nodes
