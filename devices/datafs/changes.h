@@ -81,6 +81,8 @@ int writeback_range(struct tree *t, struct tree_file *f, struct range r,
 int writeback_replacement(struct tree *t, struct tree_file *f);
 
 void undo_release(const struct tree *t, const struct tree_change *c);
+/* An fstat() without the traces of undo links. */
+int undo_stat(const struct tree_file *f, struct stat *ret);
 /* Gives a file whose creation is pending a stable inode. */
 void file_make_stable(struct tree_file *f);
 

@@ -133,9 +133,7 @@ tree_stat(struct tree *t, const struct tree_file *f, struct stat *ret)
     int rc;
 
     pthread_mutex_lock(&t->lock);
-    rc = fstat(f->live, ret) < 0 ? -errno : 0;
-    if (rc == 0)
-        ret->st_nlink -= f->undo_links;
+    rc = undo_stat(f, ret);
     pthread_mutex_unlock(&t->lock);
     return rc;
 }

@@ -68,6 +68,8 @@ struct tree_file {
     int live;               /* descriptor */
     struct stable_file stable;
     nlink_t undo_links; /* its names in the undo directory */
+    /* The ctime that the removal of such a name left, and the one before. */
+    struct timespec undo_ctime, ctime;
     uint64_t references;
     /* Since the last flush; a file with some refers to itself. */
     struct ranges dirty;

@@ -44,16 +44,37 @@ undo_keep(struct tree *t, struct tree_change *c, const struct tree_file *parent,
     return 0;
 }
 
+int
+undo_stat(const struct tree_file *f, struct stat *ret)
+{
+    if (fstat(f->live, ret) < 0)
+        return -errno;
+    ret->st_nlink -= f->undo_links;
+    if (ret->st_ctim.tv_sec == f->undo_ctime.tv_sec &&
+        ret->st_ctim.tv_nsec == f->undo_ctime.tv_nsec)
+        ret->st_ctim = f->ctime;
+    return 0;
+}
+
+/* The file may have another name, under which tar would see it change. */
 void
 undo_release(const struct tree *t, const struct tree_change *c)
 {
     char kept[UNDO_NAME_SIZE];
+    struct stat before, after;
+    bool named;
 
     if (c->undo_link == 0)
         return;
     undo_name(c->undo_link, kept);
-    if (unlinkat(t->undo, kept, 0) == 0)
-        c->old->undo_links--;
+    named = undo_stat(c->old, &before) == 0 && before.st_nlink > 0;
+    if (unlinkat(t->undo, kept, 0) < 0)
+        return;
+    c->old->undo_links--;
+    if (named && fstat(c->old->live, &after) == 0) {
+        c->old->undo_ctime = after.st_ctim;
+        c->old->ctime = before.st_ctim;
+    }
 }
 
 static int

@@ -397,6 +397,33 @@ test_cuts_leave_what_the_rules_say(void)
             try_cut(policies[i], seed);
 }
 
+/* PostgreSQL 13 renames its WAL segments in this way. */
+static void
+test_a_commit_changes_no_ctime(void)
+{
+    struct tree_file *file = NULL;
+    struct stat before, after;
+    struct timespec now;
+
+    open_tree();
+    CHECK_INT(
+        tree_make(&f.tree, f.tree.root, "old", S_IFREG | 0600, NULL, &file), 0);
+    CHECK_INT(tree_link(&f.tree, file, f.tree.root, "new"), 0);
+    CHECK_INT(tree_remove(&f.tree, f.tree.root, "old", false), 0);
+    CHECK_INT(tree_stat(&f.tree, file, &before), 0);
+    do
+        clock_gettime(CLOCK_REALTIME_COARSE, &now);
+    while (now.tv_sec == before.st_ctim.tv_sec
+               ? now.tv_nsec <= before.st_ctim.tv_nsec
+               : now.tv_sec < before.st_ctim.tv_sec);
+    CHECK_INT(tree_sync(&f.tree, NULL), 0);
+    CHECK_INT(tree_stat(&f.tree, file, &after), 0);
+    CHECK_INT(after.st_nlink, 1);
+    CHECK_INT(after.st_ctim.tv_nsec, before.st_ctim.tv_nsec);
+    tree_forget(&f.tree, file, 1);
+    close_tree();
+}
+
 int
 main(void)
 {
@@ -407,6 +434,7 @@ main(void)
     if (mkdtemp(f.dir) == NULL)
         return 1;
     RUN(test_cuts_leave_what_the_rules_say);
+    RUN(test_a_commit_changes_no_ctime);
     rmdir(f.dir);
     return tap_done();
 }
