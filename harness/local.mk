@@ -142,6 +142,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/run/system-test-hunt.c \
 	%D%/run/system-test-internal.h \
 	%D%/run/system-test-output.c \
+	%D%/run/system-test-refusal.c \
 	%D%/run/system-test-status.c \
 	%D%/run/starter.c %D%/run/starter.h \
 	%D%/run/target.c %D%/run/target.h \

@@ -33,12 +33,13 @@ struct attempt_result {
     bool again;
     /* Of FAIL: no new operation id fits into the system's memory. */
     bool memory_full;
-    bool forbidden;  /* the client says that this error must never occur */
-    bool duplicate;  /* the system says that it has seen this key before */
-    bool misread;    /* the response does not fit the declared request */
-    bool transient;  /* of a misread: an outage can cause it */
-    bool vanished;   /* the workload's table or queue no longer exists */
-    int http_status; /* of the last response; 0: none */
+    bool forbidden; /* the client says that this error must never occur */
+    bool duplicate; /* the system says that it has seen this key before */
+    bool misread;   /* the response does not fit the declared request */
+    bool transient; /* of a misread: an outage can cause it */
+    bool vanished;  /* the workload's table or queue no longer exists */
+    const char *complaint; /* what was wrong with a client program's line */
+    int http_status;       /* of the last response; 0: none */
     struct fields fields;
     struct position position;
     /* Leadership in which it was answered, growing with each new leader; 0: not

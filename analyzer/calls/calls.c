@@ -35,10 +35,12 @@
 #include "analyzer/calls/unused.h"
 #include "analyzer/calls/versions.h"
 #include "analyzer/formats/names.h"
+#include "analyzer/formats/print.h"
 #include "analyzer/formats/values.h"
 #include "base/array.h"
 #include "base/compare.h"
 #include "base/map.h"
+#include "base/text/utf8.h"
 
 /* No function of any model. */
 #define FUNCTION_NONE UINT8_MAX
@@ -320,6 +322,8 @@ calls_free(struct calls *c)
     free(c->mismatch);
     free(c->wording);
     map_release(&c->clients);
+    map_release(&c->rests);
+    buf_release(&c->rest_texts);
     values_free(c->values);
     building_free(c->building);
     free(c);
@@ -952,6 +956,36 @@ attempt_note_change(struct calls *c, const struct record *invoke,
         c->change_open = true;
 }
 
+/* Beyond these sizes, a witness has only a part of such fields, or none. */
+#define REST_BYTES_MAX 200
+#define REST_TEXTS_BYTES_MAX (64u << 20)
+
+__attribute__((noinline)) static void
+attempt_keep_rest(struct calls *c, const struct record *ok)
+{
+    CLEANUP(buf_release) struct buf text = {.max = REST_BYTES_MAX};
+
+    if (c->rest_texts.len + 2 * REST_BYTES_MAX > REST_TEXTS_BYTES_MAX)
+        return;
+    edn_print(&text, ok->rest);
+    *map_put(&c->rests, map_key(ok->line)) = (uint32_t)c->rest_texts.len;
+    c->rest_texts.max = REST_TEXTS_BYTES_MAX;
+    buf_printf(&c->rest_texts, "%.*s%s%c",
+               (int)utf8_cut(buf_text(&text), text.len, REST_BYTES_MAX - 8),
+               buf_text(&text), text.len > REST_BYTES_MAX - 8 ? "..." : "",
+               '\0');
+}
+
+const char *
+call_rest(const struct calls *c, uint32_t call)
+{
+    uint32_t at = c->rests.count == 0 || c->complete[call] == CALL_OPEN
+                      ? MAP_NONE
+                      : map_get(&c->rests, map_key(c->end_line[call]));
+
+    return at == MAP_NONE ? NULL : c->rest_texts.data + at;
+}
+
 /* What the model makes of an attempt that ended with 'end', or never. */
 static int
 attempt_end(struct calls *c, struct slot *s, const struct record *end,
@@ -993,6 +1027,8 @@ attempt_end(struct calls *c, struct slot *s, const struct record *end,
         (ok != NULL || o.decoded != DECODED_DROP))
         unused_look(&c->building->unused, c, &s->invoke, ok, &o.call,
                     c->invoke[s->row]);
+    if (ok != NULL && ok->rest != NULL)
+        attempt_keep_rest(c, ok);
     if (ok != NULL)
         echo_compare(&c->building->echoes, c, invoke, ok, &o.call);
     if (invoke->final)

@@ -27,6 +27,7 @@
 #include "analyzer/formats/format.h"
 #include "analyzer/formats/values.h"
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/map.h"
 
 #define CALL_OPEN UINT32_MAX
@@ -115,7 +116,10 @@ struct calls {
      * operation id.  Two ranks' lines and words; NULL: none. */
     const char *contradiction;
     uint32_t contradiction_lines[2];
-    struct map clients;        /* of processes that have another number */
+    struct map clients; /* of processes that have another number */
+    /* By 'end_line': the place in 'rest_texts' of record.rest. */
+    struct map rests;
+    struct buf rest_texts;
     struct values *values;     /* values.c */
     struct building *building; /* calls.c; NULL once finished */
 };
@@ -190,6 +194,9 @@ struct calls *calls_read(const struct calls_options *options, const char *path,
 uint32_t calls_failed(const struct calls *c, uint32_t key, uint32_t value);
 uint32_t calls_failed_since(const struct calls *c, uint32_t key, uint32_t value,
                             uint32_t line);
+
+/* Returns the fields of the call's result beside its value, or NULL. */
+const char *call_rest(const struct calls *c, uint32_t call);
 
 /* Returns the number that reports give the call's client. A client of a run
  * keeps it when it continues as a new process. */

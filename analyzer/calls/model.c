@@ -66,16 +66,12 @@ model_function(const struct model_ops *m, const char *name)
     return -1;
 }
 
-void
-model_describe(const struct calls *c, uint32_t call, struct buf *out)
+static void
+model_describe_plainly(const struct calls *c, uint32_t call, struct buf *out)
 {
     const struct model_ops *m = c->model;
     char text[64];
 
-    if (m->describe != NULL) {
-        m->describe(c, call, out);
-        return;
-    }
     buf_puts(out, m->functions[c->function[call]]);
     const uint32_t numbers[] = {c->key[call], c->a[call], c->b[call]};
     for (uint32_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
@@ -85,6 +81,16 @@ model_describe(const struct calls *c, uint32_t call, struct buf *out)
         }
     }
     model_words_result(c, call, out);
+}
+
+void
+model_describe(const struct calls *c, uint32_t call, struct buf *out)
+{
+    const char *rest = call_rest(c, call);
+
+    (c->model->describe ?: model_describe_plainly)(c, call, out);
+    if (rest != NULL)
+        buf_printf(out, " %s", rest);
 }
 
 /* ---- decoding ---- */

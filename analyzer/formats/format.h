@@ -40,6 +40,7 @@ struct record {
     const struct tree *key;   /* of key-value formats, or NULL */
     const struct tree *error; /* or NULL */
     const struct tree *map;   /* all its fields as the file has them, or NULL */
+    const struct tree *rest;  /* a result's fields beside its value, or NULL */
     /* Stable over retries; which of the two, if any, is the format's choice. */
     const char *operation_id; /* or NULL */
     struct id128 operation;   /* or zero */

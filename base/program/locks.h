@@ -6,4 +6,7 @@
 /* The error of a success that proves nothing (harness/load/expiry.c). */
 #define LOCK_ANSWERED_LATE "answered_after_ttl"
 
+/* The default of the workloads' 'ttl_ms'. */
+#define LOCK_TTL_MS 4000
+
 #endif

@@ -21,7 +21,8 @@ struct system_test {
     struct {
         char name[40];
         unsigned asked, answered, ok;
-        char last[256]; /* why the last one had no answer */
+        char last[256];      /* why the last one had no answer */
+        char complaint[256]; /* about the client's first invalid response */
     } functions[SYSTEM_FUNCTIONS];
     unsigned function_count;
     /* The digests of one node after writes, until one differs. */
@@ -56,6 +57,16 @@ void system_awaits(struct system_test *t, const char *fmt, ...)
 /* Starts it on empty nodes. If the system is sound, a workload runs there. */
 int system_try_variant(struct system_test *t, const struct system *variant,
                        struct error *err);
+
+/* Keeps the first complaint about the responses to a function. */
+void system_note_complaint(struct system_test *t, const char *function,
+                           const struct attempt_result *r);
+
+/* ---- system-test-refusal.c ---- */
+
+/* Lets two client programs ask for one lock or resource, outside the history.
+ */
+void system_provoke_refusal(struct system_test *t, const char *capability);
 
 /* ---- system-test-status.c ---- */
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
+#include "analyzer/unset-keys.h"
 #include "base/json-get.h"
 #include "base/process.h"
 #include "base/signals.h"
@@ -220,23 +221,44 @@ system_look_process(struct system_test *t, unsigned role)
 
 /* ---- what clients ask ---- */
 
+static unsigned
+system_find_function(struct system_test *t, const char *function)
+{
+    unsigned i = 0;
+
+    while (i < t->function_count && strcmp(t->functions[i].name, function) != 0)
+        i++;
+    if (i == t->function_count && i < SYSTEM_FUNCTIONS) {
+        snprintf(t->functions[i].name, sizeof(t->functions[i].name), "%s",
+                 function);
+        t->function_count++;
+    }
+    return i;
+}
+
+void
+system_note_complaint(struct system_test *t, const char *function,
+                      const struct attempt_result *r)
+{
+    unsigned i = r->complaint == NULL ? SYSTEM_FUNCTIONS
+                                      : system_find_function(t, function);
+
+    if (i < SYSTEM_FUNCTIONS && t->functions[i].complaint[0] == '\0')
+        snprintf(t->functions[i].complaint, sizeof(t->functions[i].complaint),
+                 "%s", r->complaint);
+}
+
 static void
 system_count(struct system_test *t, const char *function, unsigned node,
              const struct attempt_result *r)
 {
     const struct role *role = layout_role(&t->system->layout, node);
-    unsigned i = 0;
+    unsigned i = system_find_function(t, function);
     bool answered;
 
-    while (i < t->function_count && strcmp(t->functions[i].name, function) != 0)
-        i++;
     if (i == SYSTEM_FUNCTIONS)
         return;
-    if (i == t->function_count) {
-        snprintf(t->functions[i].name, sizeof(t->functions[i].name), "%s",
-                 function);
-        t->function_count++;
-    }
+    system_note_complaint(t, function, r);
     /* One that is refused for good, as a transfer without funds, is answered.
      */
     answered = r->kind == EVENT_OK || (r->kind == EVENT_FAIL && !r->again);
@@ -465,8 +487,9 @@ system_report_violation(struct system_test *t, const struct trial *trial,
            "an eventually consistent one 'promises: [eventual]'\n");
 }
 
-/* Reports the verdicts of the user's programs, trouble with jobs, and a model
- * that cannot read the operations. Returns whether the violation is among them.
+/* Reports the verdicts of the user's programs, trouble with jobs, the keys that
+ * a verdict needs, and a model that cannot read the operations. Returns whether
+ * the violation is among them.
  */
 static bool
 system_report_own(struct system_test *t, const struct trial *trial)
@@ -480,6 +503,7 @@ system_report_own(struct system_test *t, const struct trial *trial)
         const char *why = checker_result_text(c);
 
         if (!checker_is_users(name) &&
+            json_object_get(c->details, UNSET_KEYS_DETAIL) == NULL &&
             !(checker_is_of_jobs(name) &&
               (invalid || c->verdict == CHECKED_UNKNOWN)) &&
             (trial->workload->own == NULL || c->verdict != CHECKED_UNKNOWN))
@@ -619,6 +643,8 @@ system_try_workload(struct system_test *t, const char *name,
             return -1;
     }
     t->used = true;
+    if (!t->troubled && workload_own(t->system, name) == NULL)
+        system_provoke_refusal(t, capability);
     return 0;
 }
 
@@ -655,7 +681,10 @@ system_tell_function(struct system_test *t, unsigned i)
     unsigned asked = t->functions[i].asked, ok = t->functions[i].ok;
     unsigned answered = t->functions[i].answered;
 
-    if (ok == 0 && answered == asked && strcmp(name, "cas") == 0)
+    if (t->functions[i].complaint[0] != '\0')
+        system_point(t, false, "'%s': the client's response is invalid: %s",
+                     name, t->functions[i].complaint);
+    else if (ok == 0 && answered == asked && strcmp(name, "cas") == 0)
         system_point(t, true, "'%s': always refused (%s), runs do without it",
                      name, last);
     else if (ok > 0 && (asked - answered) * SYSTEM_LATE_MAX <= asked)

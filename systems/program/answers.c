@@ -6,6 +6,10 @@
  *
  * Models pass over a read without a value, so a client that forgets it would
  * test nothing.  Such an answer means "empty", or is refused.
+ *
+ * The code "refused" says in every workload that the system declined, and that
+ * nothing happened. A result that may say so in other words is an error of the
+ * client, because a workload would take it for a grant.
  */
 #include "config.h"
 
@@ -13,6 +17,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json-get.h"
+#include "base/text/redact.h"
+#include "systems/functions.h"
 #include "systems/own.h"
 #include "systems/program/program.h"
 
@@ -133,6 +140,98 @@ answers_all_counters(struct arena *a, const struct value *read, int64_t count)
     }
     return (struct value){.type = VALUE_LIST,
                           .list = {.items = items, .count = all}};
+}
+
+/* Returns the field by which a mutation's result says that it failed, or NULL.
+ */
+static const char *
+answers_find_denial(const struct fields *result)
+{
+    static const char *const affirming[] = {
+        "value",    "ok",      "success",  "succeeded", "granted",
+        "acquired", "locked",  "renewed",  "reserved",  "allocated",
+        "accepted", "swapped", "confirmed"};
+
+    for (size_t i = 0; i < ARRAY_LEN(affirming); i++) {
+        const struct value *v = fields_get(result, affirming[i]);
+
+        if (v != NULL && v->type == VALUE_BOOL && !v->boolean)
+            return affirming[i];
+    }
+    return fields_flag(result, "refused")            ? "refused"
+           : fields_text(result, "error")[0] != '\0' ? "error"
+                                                     : NULL;
+}
+
+/* A function that has no result for a refusal fails, for good. */
+static void
+answers_refuse(const json_t *function, struct arena *a,
+               struct attempt_result *r)
+{
+    if (json_get_bool(function, "exhausts")) {
+        fields_set(a, &r->fields, "value", (struct value){.type = VALUE_NULL});
+    } else if (!json_get_is(function, "refusal", "refused") &&
+               !json_get_bool(function, "refusable")) {
+        r->kind = EVENT_FAIL;
+        r->error = "declined";
+        r->again = r->duplicate = false;
+        r->fields = (struct fields){0};
+    }
+}
+
+/* The reference replica's API has its own codes, and so may a user's workload
+ * without a model. */
+static bool
+answers_have_stock_codes(const char *capability, const json_t *own)
+{
+    const char *name = own != NULL ? own_model(own) : capability;
+
+    return name != NULL && (json_object_get(functions_stock(), name) != NULL ||
+                            (own != NULL && functions_of(name) == NULL));
+}
+
+const char *
+program_take_code(const char *capability, const json_t *own,
+                  const struct operation *op, struct arena *a,
+                  struct attempt_result *r)
+{
+    const json_t *function;
+    const char *code = "ok", *denial;
+    bool compares;
+
+    if (!answers_have_stock_codes(capability, own))
+        return NULL;
+    function = json_get_path(functions_stock(), capability, op->function);
+    compares = own != NULL || json_get_is(function, "refusal", "mismatch");
+    if (fields_get(&r->fields, "code") != NULL &&
+        fields_get(&r->fields, "code")->type != VALUE_NULL &&
+        !fields_string(&r->fields, "code", &code))
+        return "its 'code' must be a string, such as 'ok' or 'refused'";
+    if (strcmp(code, "refused") == 0) {
+        if (own == NULL)
+            answers_refuse(function, a, r);
+        return NULL;
+    }
+    if (compares && strcmp(code, "value_mismatch") == 0)
+        return NULL;
+    if (strcmp(code, "ok") != 0) {
+        char *shown = arena_strdup(a, code);
+
+        redact_value(shown, strlen(shown));
+        return arena_printf(a,
+                            "'%s' has no code '%.60s'; return 'ok'%s or "
+                            "'refused'",
+                            op->function, shown,
+                            compares ? ", 'value_mismatch'" : "");
+    }
+    denial =
+        own == NULL && op->mutation ? answers_find_denial(&r->fields) : NULL;
+    return denial == NULL
+               ? NULL
+               : arena_printf(a,
+                              "its result's '%s' contradicts the outcome 'ok'; "
+                              "a refusal is {\"code\": \"refused\"}",
+                              denial);
 }
 
 const char *

@@ -608,8 +608,10 @@ program_doubt(struct program_client *pc, enum talk_outcome outcome,
     program_end(pc);
     talk_note(&pc->talk, "question %" PRIu64 " has no answer: %s%s%s",
               pc->asked, what, why == NULL ? "" : ": ", why == NULL ? "" : why);
-    *ret = (struct attempt_result){
-        .kind = EVENT_UNKNOWN, .error = names[outcome], .redirect = -1};
+    *ret = (struct attempt_result){.kind = EVENT_UNKNOWN,
+                                   .error = names[outcome],
+                                   .complaint = why,
+                                   .redirect = -1};
 }
 
 /* A large value may come back with holes, which the checkers must see. */
@@ -662,6 +664,8 @@ program_attempt(struct client *c, const struct operation *op, unsigned node,
                   ? "a number does not fit in 64 bits with a sign; send it as "
                     "a string"
                   : program_take_answer(pc, json, a, ret);
+        if (why == NULL && ret->kind == EVENT_OK)
+            why = program_take_code(pc->capability, pc->own, op, a, ret);
         if (why == NULL && ret->kind == EVENT_OK)
             why = pc->own != NULL
                       ? program_check_own_value(pc->own, op, &ret->fields)

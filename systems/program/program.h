@@ -147,6 +147,13 @@ extern const char program_which[];
 uint16_t program_port(const json_t *params);
 uint16_t program_peer_port(const json_t *params);
 
+/* Turns an 'ok' that is a refusal into the form that its workload expects.
+ * 'own' is the declaration of a user's workload, or NULL. Returns NULL, or why
+ * the result is neither a success nor a refusal. */
+const char *program_take_code(const char *capability, const json_t *own,
+                              const struct operation *op, struct arena *a,
+                              struct attempt_result *r);
+
 /* Makes the 'value' of an 'ok' what models expect.  NULL, or what is wrong. */
 const char *program_take_value(const char *capability,
                                const struct operation *op, struct arena *a,

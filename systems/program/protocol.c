@@ -124,6 +124,31 @@ protocol_add_declared(json_t *defaults, const json_t *options)
         protocol_http_status(json_object_get(options, "status")));
 }
 
+/* A replica without clients must give the digest that its group is asked for.
+ */
+static void
+protocol_ask_replicas(json_t *params, const json_t *request)
+{
+    const char *name, *other_name;
+    json_t *roles = json_object_get(params, ROLES_KEY), *role, *other;
+
+    if (json_object_get(request, "digest") == NULL)
+        return;
+    json_object_foreach (roles, name, role) {
+        json_object_foreach (roles, other_name, other) {
+            if (json_object_get(role, "status") == NULL &&
+                json_array_size(json_object_get(role, "ports")
+                                    ?: json_object_get(params, "ports")) > 0 &&
+                !role_is_helper(role) &&
+                json_equal(json_object_get(role, "group"),
+                           json_object_get(other, "group")) &&
+                !json_is_false(json_object_get(other, "status")))
+                json_object_set(role, "status",
+                                json_object_get(other, "status"));
+        }
+    }
+}
+
 /* Ports and status belong to the roles that get operations. */
 static void
 protocol_add_to_roles(json_t *params, json_t *defaults, const json_t *options)
@@ -154,6 +179,8 @@ protocol_add_to_roles(json_t *params, json_t *defaults, const json_t *options)
                 json_object_set(role, keys[i],
                                 json_object_get(defaults, keys[i]));
     }
+    if (json_object_get(params, "status") == NULL)
+        protocol_ask_replicas(params, json_object_get(options, "status"));
     for (size_t i = 0; roles != NULL && i < ARRAY_LEN(keys); i++)
         json_object_del(defaults, keys[i]);
 }

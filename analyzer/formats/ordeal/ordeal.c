@@ -189,7 +189,7 @@ ordeal_record(struct parse *ps, const struct event *e, struct typed *t,
     r->client = 0;
     r->function = record_function(e->function);
     r->function_number = e->function_number;
-    r->value = r->key = r->error = r->map = NULL;
+    r->value = r->key = r->error = r->map = r->rest = NULL;
     r->operation_id = r->version = NULL;
     r->operation = e->operation;
     r->unremembered = !t->promises.remembers;

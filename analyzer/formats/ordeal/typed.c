@@ -312,6 +312,41 @@ typed_register(struct parse *ps, const struct tree *fields, struct typed *t,
 
 /* ---- runs that only a model judges ---- */
 
+static void
+typed_code(struct typed *t, struct record *r)
+{
+    const struct tree *code = tree_get(&t->value, "code");
+
+    if (code == NULL || !tree_is_text(code) || tree_is(code, "ok"))
+        return;
+    r->attempt_only =
+        tree_is(code, "refused") || tree_is(code, "value_mismatch");
+    r->type = r->attempt_only ? RECORD_FAIL : RECORD_INFO;
+    t->error = *code;
+    r->error = &t->error;
+}
+
+/* Keeps the fields of a result that no model reads, for witnesses. */
+static void
+typed_rest(struct parse *ps, struct typed *t, struct record *r)
+{
+    struct tree *items = NULL;
+
+    t->rest = (struct tree){.kind = TREE_MAP};
+    for (uint32_t i = 0; i < t->value.count; i++) {
+        const struct tree *key = &t->value.items[2 * i];
+
+        if (tree_is(key, "value") || tree_is(key, "shard") ||
+            (tree_is(key, "code") && tree_is(key + 1, "ok")))
+            continue;
+        items = items ?: parse_alloc(ps, 2 * t->value.count * sizeof(*items));
+        items[2 * t->rest.count] = key[0];
+        items[2 * t->rest.count++ + 1] = key[1];
+    }
+    t->rest.items = items;
+    r->rest = items == NULL ? NULL : &t->rest;
+}
+
 /* Locks are named, and their answers have tokens, or the time of a lease. */
 static void
 typed_modeled(struct typed *t, const struct record *r)
@@ -376,8 +411,13 @@ typed_fields(struct parse *ps, const struct tree *fields, struct typed *t,
                    : typed_wrong(ps, "'edn' is not one EDN value");
     t->value = (struct tree){.kind = TREE_MAP, .count = count};
     t->value.items = kept;
-    if (t->promises.modeled && !t->promises.reservations)
+    if (t->promises.modeled && !t->promises.reservations) {
+        if (t->promises.run && r->type == RECORD_OK) {
+            typed_rest(ps, t, r);
+            typed_code(t, r);
+        }
         typed_modeled(t, r);
+    }
     if (t->promises.registers) {
         struct tree all = t->value;
 

@@ -29,7 +29,8 @@
  *
  * In other runs that only a model judges, a field "value" is the record's value
  * whatever stands beside it, and an answer without one has none.  "client" is
- * left out: who does something is the process.
+ * left out: who does something is the process.  An "ok" with the "code" of a
+ * refusal has failed, and one with any other code but "ok" is indeterminate.
  *
  * Threads: pure functions.
  */
@@ -49,7 +50,7 @@ struct typed {
     /* A set that is filled at least once may list an element again, once a
      * fault has begun. */
     bool redelivers, drops_repeats;
-    struct tree value, key, error, beside;
+    struct tree value, key, error, beside, rest;
 };
 
 /* Whether the model has nothing to do with this function. */

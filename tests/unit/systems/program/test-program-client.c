@@ -357,6 +357,51 @@ test_a_read_needs_its_value(void)
     }
 }
 
+static void
+test_only_a_success_is_a_grant(void)
+{
+    enum { KEPT, FAILED, INVALID };
+    static const struct {
+        const char *capability, *function, *result;
+        int expected;
+    } cases[] = {
+        {"lock", "acquire", "{\"code\":\"ok\",\"cached\":false}", KEPT},
+        {"lock", "acquire", "{\"code\":\"refused\"}", FAILED},
+        {"lease", "renew", "{\"code\":\"refused\"}", FAILED},
+        {"set", "add", "{\"code\":\"refused\"}", FAILED},
+        {"register", "cas", "{\"code\":\"refused\"}", FAILED},
+        {"bank", "transfer", "{\"code\":\"refused\"}", KEPT},
+        {"reservations", "reserve", "{\"code\":\"refused\"}", KEPT},
+        {"slots", "allocate", "{\"code\":\"refused\",\"value\":0}", KEPT},
+        {"register", "cas", "{\"code\":\"value_mismatch\"}", KEPT},
+        {"register", "write", "{\"code\":\"value_mismatch\"}", INVALID},
+        {"lease", "acquire", "{\"code\":\"busy\"}", INVALID},
+        {"reservations", "reserve", "{\"code\":409}", INVALID},
+        {"reservations", "reserve", "{\"granted\":false}", INVALID},
+        {"lock", "acquire", "{\"error\":\"held\"}", INVALID},
+        {"allocator", "reserve", "{\"code\":\"resource_busy\"}", KEPT},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        json_auto_t *json = json_loads(cases[i].result, 0, NULL);
+        const struct operation op = {.function = cases[i].function,
+                                     .mutation = true};
+        CLEANUP(arena_release) struct arena a = {0};
+        struct attempt_result r = {.kind = EVENT_OK};
+        struct error err = {0};
+        const char *why;
+
+        CHECK_OK(fields_from_json(&a, json, &r.fields, &err), &err);
+        why = program_take_code(cases[i].capability, NULL, &op, &a, &r);
+        CHECK_INT(why != NULL            ? INVALID
+                  : r.kind == EVENT_FAIL ? FAILED
+                                         : KEPT,
+                  cases[i].expected);
+        if (strcmp(op.function, "allocate") == 0)
+            CHECK_INT(fields_get(&r.fields, "value")->type, VALUE_NULL);
+    }
+}
+
 /* ---- the status of nodes ---- */
 
 #define STATUS_OK "echo '{\"id\":'$asked',\"outcome\":\"ok\"}'"
@@ -494,6 +539,7 @@ main(void)
     RUN(test_answers_are_taken_over);
     RUN(test_texts_of_numbers_are_numbers);
     RUN(test_a_read_needs_its_value);
+    RUN(test_only_a_success_is_a_grant);
     RUN(test_a_question_says_all);
     RUN(test_misbehaviour_costs_an_attempt);
     RUN(test_an_answer_too_many);
