@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The keys of system.yaml that tell a bug from the habit of a correct system.
- * None has a default, and an unset one never decides a verdict.
+ * An unset one never decides a verdict; a default only says how long to wait.
  *
  * A checker reads such a key from the meta, and takes an unset one as strict.
  * Only if it finds an anomaly does judge/recheck.c check again, with the
@@ -60,13 +60,16 @@ struct unset_key {
     const char *name;
     const char *map;      /* that has it; NULL: the top level */
     const char *workload; /* whose parameter it is, or NULL */
-    unsigned topic;       /* 0: Ordeal measures it */
+    unsigned topic;       /* 0: 'system test' does not suggest it */
     bool timed;           /* it decides only whether something took too long */
     const char *strict;   /* as YAML; NULL: find_strict() has it */
     const char *promise;  /* what the strict value says */
     json_t *(*find_strict)(const struct table *t);
     /* Returns the lenient value that fits the history, or NULL if none does. */
     json_t *(*find_lenient)(const struct table *t);
+    /* For a time, of which the system may have any: a second value, which
+     * excuses what the first does not. Either function may be NULL. */
+    json_t *(*find_other)(const struct table *t);
 };
 
 /* A row without a name ends it. */

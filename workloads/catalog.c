@@ -99,9 +99,14 @@ catalog_stock_new(const struct workload_ops *stock, const struct own_spec *spec,
         return NULL;
     }
     w = stock->new_(all, spec->seed, spec->client_count, err);
-    if (w != NULL)
-        w->keys_stated = json_object_get(declared, "keys") != NULL ||
-                         json_object_get(spec->params, "keys") != NULL;
+    if (w == NULL)
+        return NULL;
+    w->keys_stated = json_object_get(declared, "keys") != NULL ||
+                     json_object_get(spec->params, "keys") != NULL;
+    w->system_params = s->params;
+    if (stock->chooses_ttl != NULL && stock->chooses_ttl(w) &&
+        json_object_get(all, "ttl_ms") == NULL)
+        w->unset_param = "ttl_ms";
     return w;
 }
 

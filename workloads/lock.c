@@ -115,7 +115,7 @@ lock_begin(const struct workload_ops *ops, const json_t *params, uint64_t seed,
     w->plain.blocks = true;
     /* Who waits for a lock is patient. */
     w->plain.attempt_timeout_ms = w->plain.give_up_ms = 15000;
-    w->ttl_ms = 4000;
+    w->ttl_ms = LOCK_TTL_MS;
     w->work_ms = 1000;
     w->renew_ms = 300;
     w->fenced = 1;
@@ -170,15 +170,14 @@ lock_first_key(const struct workload *w)
     return w->ops == &workload_lease_ops ? LOCK_KEY_RANGE : 2 * LOCK_KEY_RANGE;
 }
 
-/* Returns false if the system is known not to get the TTL. */
 static bool
-lock_sends_ttl(const struct workload *w)
+lock_chooses_ttl(const struct workload *w)
 {
     const json_t *requests = json_object_get(
         requests_declared(w->system_params), w->ops->capability);
 
-    return requests == NULL ||
-           requests_mention(json_object_get(requests, "acquire"), "ttl_ms");
+    return requests != NULL &&
+           !requests_mention(json_object_get(requests, "acquire"), "ttl_ms");
 }
 
 /* Up to work_ms; who is late works on until the lease must have ended. */
@@ -190,7 +189,7 @@ lock_work_ns(struct lock_workload *w, unsigned client)
 
     if (w->holds_long &&
         ++w->work_count % LOCK_LONG_SHARE == LOCK_LONG_SHARE / 2 &&
-        lock_sends_ttl(&w->plain.base))
+        !lock_chooses_ttl(&w->plain.base))
         ms = w->ttl_ms / 2;
     w->clients[client].late = (int64_t)rng_below(rng, 100) < w->late_percent;
     if (w->clients[client].late)
@@ -393,7 +392,8 @@ static bool
 lock_must_expire(const struct workload *w)
 {
     return w->ops == &workload_lease_ops ||
-           (requests_declared(w->system_params) != NULL && lock_sends_ttl(w));
+           (requests_declared(w->system_params) != NULL &&
+            !lock_chooses_ttl(w));
 }
 
 /* Client 0 acquires and releases each lock that was granted before. A system
@@ -527,6 +527,7 @@ const struct workload_ops workload_lock_ops = {
     .model = "mutex",
     .checkers = lock_checkers,
     .new_ = lock_new,
+    .chooses_ttl = lock_chooses_ttl,
     .setup = plain_no_setup,
     .next = lock_next,
     .leave = lock_leave,
@@ -543,6 +544,7 @@ const struct workload_ops workload_lease_ops = {
     .model = "lease",
     .checkers = lock_checkers,
     .new_ = lock_new_lease,
+    .chooses_ttl = lock_chooses_ttl,
     .setup = plain_no_setup,
     .next = lock_next,
     .leave = lock_leave,

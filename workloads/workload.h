@@ -97,6 +97,9 @@ struct workload_ops {
     json_t *(*infer_params)(const json_t *requests);
     struct workload *(*new_)(const json_t *params, uint64_t seed,
                              unsigned client_count, struct error *err);
+    /* Returns whether the system never gets the 'ttl_ms' on which the verdict
+     * depends. May be NULL. */
+    bool (*chooses_ttl)(const struct workload *w);
     /* Lowers 'resources', before 'setup'. NULL: the workload has none. */
     void (*limit_resources)(struct workload *w, int64_t count);
     /* Operations that must be recorded before clients start; false: done. */
@@ -177,7 +180,7 @@ struct workload {
     const json_t *system_params;
     int64_t value_bytes; /* of its largest values; 0: they are not padded */
     int64_t resources;   /* the values of the argument "resource", from 0 */
-    /* The parameter that Ordeal measures, unless the user has set it. */
+    /* The parameter that the user has not set (analyzer/unset-keys.h). */
     const char *unset_param;
     bool keys_stated; /* the user has set "keys" */
     bool one_key;     /* all operations use the same object */

@@ -59,6 +59,7 @@ struct finding {
     uint32_t open_rule; /* 1 + the other rule that gets events; 0: the first */
     /* INVALID only because something took too long in this span. */
     bool timed;
+    bool recovered; /* and no slow recovery can be the reason */
     int64_t from_ns, to_ns;
     int64_t excess_ns; /* the host explains it if it has withheld more time */
     /* What the checker adds to its entry itself; report_add takes it. */

@@ -45,9 +45,15 @@ pass_doubted_responses(struct review *r)
 }
 
 static void
+pass_lock_ttl(struct review *r)
+{
+    recheck_lock_ttl(r->table, r->result);
+}
+
+static void
 pass_final_reads(struct review *r)
 {
-    host_review_final_reads(r->table, r->result);
+    host_review_final_reads(r->table, r->growing, r->result);
 }
 
 static void
@@ -82,6 +88,8 @@ static const struct {
     /* A first page explains missing elements. It needs the model's findings,
      * and precedes the user's checkers, whose anomalies it does not know. */
     {PASS_AFTER_MODEL, pass_pages},
+    /* The one unset key on which a model's findings depend. */
+    {PASS_AFTER_MODEL, pass_lock_ttl},
     /* The table ends where Ordeal failed (load_rewind()). That is the reason
      * for all that is undecided, and the model's verdict is not final either.
      */

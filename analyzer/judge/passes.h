@@ -29,6 +29,7 @@ struct review {
     /* For the last two. */
     const struct table *table;
     struct workload_result *result;
+    bool growing;       /* the run is not over */
     uint32_t page_size; /* of pages_find_size() */
     bool reads_doubted; /* passes set it: what reads lack may not be lost */
 };

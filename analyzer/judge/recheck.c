@@ -2,12 +2,17 @@
 #include "config.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
+#include "analyzer/checkers.h"
+#include "analyzer/checkers/report.h"
 #include "analyzer/checkers/runtime/runtime.h"
 #include "analyzer/judge/recheck.h"
 #include "analyzer/table/jobs.h"
 #include "analyzer/table/service.h"
 #include "analyzer/unset-keys.h"
+#include "base/json-get.h"
+#include "base/program/locks.h"
 
 struct recheck {
     const struct checker_ops *ops;
@@ -60,6 +65,10 @@ recheck_run(const struct recheck *r)
     struct table view = *run.table;
     struct service_timeline service = *run.service;
     struct jobs jobs;
+    int64_t recovery_ns =
+        json_get_is(r->strict->table->meta, RECOVERY_KEY, KEY_UNDECLARED)
+            ? json_get_int(meta, RECOVERY_KEY) * NS_PER_S
+            : 0;
 
     view.meta = meta;
     if (view.jobs != NULL) {
@@ -67,16 +76,20 @@ recheck_run(const struct recheck *r)
         jobs.promises = downstream_promises_of(meta);
         view.jobs = &jobs;
     }
-    if (json_is_integer(json_object_get(meta, RECOVERY_KEY)))
-        service.recovery_ns = service.longest_recovery_ns;
+    if (recovery_ns > 0)
+        service.recovery_ns = MAX(service.longest_recovery_ns, recovery_ns);
     run.service = &service;
     run.table = &view;
     run.opportunities = uncounted = opportunities_new(&view);
     run.finding = (struct finding){0};
     if (checker_judges(r->ops, &view))
         r->check(r->ops, &run);
-    /* With 'exits', the run would have restarted what it then waited for. */
-    if (run.finding.timed && exits_left_down(&view, run.finding.to_ns)) {
+    /* With 'exits', the run would have restarted what it then waited for. With
+     * a longer recovery time, it would have waited for longer. */
+    if (run.finding.timed &&
+        (exits_left_down(&view, run.finding.to_ns) ||
+         (recovery_ns > service.longest_recovery_ns && !run.finding.recovered &&
+          run.finding.to_ns - run.finding.from_ns < recovery_ns))) {
         finding_release(&run.finding);
         run.finding = (struct finding){0};
     }
@@ -124,7 +137,10 @@ recheck_name_key(const struct recheck *r, const struct unset_key *k,
         buf_printf(reason, "'%s'", k->map);
     else
         buf_puts(reason, "system.yaml");
-    buf_printf(reason, " if %s, or else '%s'; ", k->promise,
+    buf_printf(reason, " if %s, or else %s'%s'; ", k->promise,
+               k->find_lenient != NULL && k->find_other != NULL
+                   ? "its real value, such as "
+                   : "",
                json_string_value(lenient));
     return json_pack("{s:s, s:o, s:o}", "key", k->name, "strict", strict,
                      "lenient", lenient);
@@ -163,30 +179,91 @@ recheck_replace(struct finding *strict, struct finding *lenient)
     *lenient = (struct finding){0};
 }
 
+/* Gives each open key its first lenient value, or its other one. Returns
+ * whether that has changed any. */
+static bool
+recheck_choose(struct recheck *r, bool other)
+{
+    const struct table *t = r->strict->table;
+    bool changed = false;
+
+    for (const struct unset_key *k = unset_keys; k->name != NULL; k++) {
+        auto find = other ? k->find_other : k->find_lenient;
+        json_t *value = find != NULL && unset_key_is_open(k, t->meta) &&
+                                (!k->timed || r->strict->finding.timed)
+                            ? find(t)
+                            : NULL;
+
+        if (value == NULL)
+            continue;
+        json_decref(r->lenient[k - unset_keys]);
+        r->lenient[k - unset_keys] = value;
+        changed = true;
+    }
+    return changed;
+}
+
 void
 recheck_unset_keys(const struct checker_ops *ops, struct checker_run *run,
                    recheck_check *check)
 {
     CLEANUP(recheck_release) struct recheck r = {ops, run, check, {0}};
-    CLEANUP(finding_release) struct finding lenient = {0};
-    bool any = false;
+    CLEANUP(finding_release) struct finding least = {0};
 
     if (!finding_has_anomaly(&run->finding))
         return;
-    for (const struct unset_key *k = unset_keys; k->name != NULL; k++) {
-        if (unset_key_is_open(k, run->table->meta) &&
-            (!k->timed || run->finding.timed))
-            r.lenient[k - unset_keys] = k->find_lenient(run->table);
-        any |= r.lenient[k - unset_keys] != NULL;
+    for (int other = 0; other <= 1; other++) {
+        CLEANUP(finding_release) struct finding f = {0};
+
+        if (!recheck_choose(&r, other))
+            continue;
+        f = recheck_run(&r);
+        if (!finding_has_anomaly(&f)) {
+            if (!checker_expired_now(run))
+                recheck_minimize(&r);
+            recheck_withhold(&r, &run->finding);
+            return;
+        }
+        if (!finding_has_anomaly(&least) || f.count <= least.count) {
+            finding_release(&least);
+            least = f;
+            f = (struct finding){0};
+        }
     }
-    if (!any)
+    if (finding_has_anomaly(&least))
+        recheck_replace(&run->finding, &least);
+}
+
+/* ---- locks ---- */
+
+static bool
+recheck_needs_lock_ttl(const struct checker_result *entry, const char *anomaly)
+{
+    return string_is(entry->checker, CHECKER_LINEARIZABLE) ||
+           string_is(entry->checker, "lost_lease") ||
+           string_is(entry->checker, "pool_leak");
+}
+
+void
+recheck_lock_ttl(const struct table *t, struct workload_result *result)
+{
+    if (!json_get_is(t->meta, "ttl_ms", KEY_UNDECLARED) ||
+        t->promises.reservations)
         return;
-    lenient = recheck_run(&r);
-    if (finding_has_anomaly(&lenient)) {
-        recheck_replace(&run->finding, &lenient);
-    } else {
-        if (!checker_expired_now(run))
-            recheck_minimize(&r);
-        recheck_withhold(&r, &run->finding);
+    FOR_EACH (entry, result->checkers) {
+        json_auto_t *line = json_sprintf("ttl_ms: %d", LOCK_TTL_MS);
+        CLEANUP_FREE char *reason = xasprintf(
+            "add '%s' to the 'params' of the workload '%s' if its locks last "
+            "so long, or else their real TTL; that decides whether this is a "
+            "violation: %s",
+            json_string_value(line), json_get_text(t->meta, "workload"),
+            checker_result_text(entry));
+
+        if (!report_withdraw(result, entry, recheck_needs_lock_ttl, reason))
+            continue;
+        entry->details = entry->details ?: json_object();
+        json_object_set_new(entry->details, UNSET_KEYS_DETAIL,
+                            json_pack("[{s:s, s:O, s:s}]", "key", "ttl_ms",
+                                      "strict", line, "lenient", "ttl_ms: 1"));
     }
 }

@@ -21,4 +21,9 @@ typedef void recheck_check(const struct checker_ops *ops,
 void recheck_unset_keys(const struct checker_ops *ops, struct checker_run *run,
                         recheck_check *check);
 
+/* The clients of locks act on their TTL, so no other value can be tried
+ * afterwards. If the system never got it and the user has not set it, this
+ * makes the violations that depend on it unknown. */
+void recheck_lock_ttl(const struct table *t, struct workload_result *result);
+
 #endif

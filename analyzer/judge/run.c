@@ -437,8 +437,10 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     }
     if (run_checkers(t, &l, options, &result, err) < 0)
         return -1;
-    review = (struct review){
-        .table = t, .result = result, .page_size = pages_find_size(t, l.calls)};
+    review = (struct review){.table = t,
+                             .result = result,
+                             .growing = options->growing,
+                             .page_size = pages_find_size(t, l.calls)};
     if (by_model && run_ask_model(history, &l, options, result, err) < 0) {
         result_free(result);
         return -1;

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "analyzer/checkers/jobs/rules.h"
 #include "analyzer/checkers/pools/reservations.h"
 #include "analyzer/checkers/runtime/runtime.h"
+#include "analyzer/job-backlog.h"
 #include "analyzer/table/disturbances.h"
 #include "analyzer/table/tokens.h"
 #include "analyzer/unset-keys.h"
@@ -32,6 +35,53 @@ lenient_resume(const struct table *t)
     return c.silence_s > 0 ? json_sprintf("%.0fs", ceil(c.silence_s)) : NULL;
 }
 
+/* A lease that each call outlasts explains a repeat without a fault. */
+static json_t *
+short_lease(const struct table *t)
+{
+    int64_t least_ns = INT64_MAX;
+
+    for (uint32_t i = 0; t->jobs != NULL && i < t->jobs->call_count; i++) {
+        const struct job_call *c = &t->jobs->calls[i];
+
+        if (c->end < t->event_count && !job_call_failed(c))
+            least_ns =
+                MIN(least_ns, table_time(t, c->end) - table_time(t, c->begin));
+    }
+    return least_ns == INT64_MAX
+               ? NULL
+               : json_sprintf("%lldms",
+                              (long long)MAX((least_ns - 1) / NS_PER_MS, 1));
+}
+
+/* One that outlasts the run explains a job that has not come again. */
+static json_t *
+long_lease(const struct table *t)
+{
+    int64_t ns = MAX(t->last_ns, JOB_BACKLOG_WAIT_MAX_NS);
+
+    return json_sprintf("%lldm", (long long)(ns / (60 * NS_PER_S) + 1));
+}
+
+/* A system that declares a lease or dead letters redelivers its jobs, and so
+ * does one that has repeated an effect. */
+static json_t *
+lenient_promise(const struct table *t)
+{
+    const json_t *map = json_object_get(t->meta, DOWNSTREAM_KEY);
+    uint64_t effects = 0, steps = 0;
+
+    if (t->jobs == NULL || json_object_get(map, "lease") != NULL ||
+        json_object_get(map, "dead_letters") != NULL)
+        return NULL;
+    for (uint32_t i = 0; i < t->jobs->call_count; i++)
+        effects += t->jobs->calls[i].result == DOWNSTREAM_EFFECT &&
+                   t->jobs->calls[i].job != TABLE_NONE;
+    for (uint32_t i = 0; i < t->jobs->count; i++)
+        steps += t->jobs->items[i].steps;
+    return effects > steps ? NULL : json_string("at_most_once");
+}
+
 static json_t *
 lenient_tokens(const struct table *t)
 {
@@ -57,7 +107,19 @@ strict_ttl(const struct table *t)
 static json_t *
 lenient_ttl(const struct table *t)
 {
-    return json_integer(reservations_least_ttl_ms(t));
+    return t->promises.reservations ? json_integer(reservations_least_ttl_ms(t))
+                                    : NULL;
+}
+
+/* A service whose holds expire may sweep them long after their TTL. */
+static json_t *
+shortest_ttl(const struct table *t)
+{
+    const struct remark *note = table_last_note(t, HOLD_TIME_NOTE);
+
+    return note != NULL && fields_flag(&note->fields, "expired")
+               ? json_integer(1)
+               : NULL;
 }
 
 static json_t *
@@ -88,7 +150,7 @@ strict_recovery(const struct table *t)
     return json_integer(keys_whole(NULL, AT_TOP, RECOVERY_KEY));
 }
 
-/* The run has waited for so long. What takes longer counts as never. */
+/* The run has waited for so long. */
 static json_t *
 lenient_recovery(const struct table *t)
 {
@@ -96,6 +158,13 @@ lenient_recovery(const struct table *t)
                         RECOVERY_GRACE_NS / NS_PER_S);
 }
 
+static json_t *
+longest_recovery(const struct table *t)
+{
+    return json_integer(key_row(AT_TOP, RECOVERY_KEY)->max);
+}
+
+/* Of the keys that could each clear a history, the verdict names the first. */
 const struct unset_key unset_keys[] = {
     {"dead_letters", DOWNSTREAM_KEY, .topic = TOPIC_OWED_JOBS,
      .strict = "false", .promise = "no job is ever given up",
@@ -112,6 +181,11 @@ const struct unset_key unset_keys[] = {
     {"rebalances", DOWNSTREAM_KEY, .topic = TOPIC_JOBS, .strict = "false",
      .promise = "a worker that ends disturbs only its own jobs",
      .find_lenient = lenient_true},
+    {"lease", DOWNSTREAM_KEY, .topic = TOPIC_JOBS, .strict = "30s",
+     .promise = "a silent worker keeps its job for so long",
+     .find_lenient = short_lease, .find_other = long_lease},
+    {"promise", DOWNSTREAM_KEY, .strict = "at_least_once",
+     .promise = "no fault may lose a job", .find_other = lenient_promise},
     {"tokens", .topic = TOPIC_TOKENS, .strict = "fencing",
      .promise = "tokens rise with each grant", .find_lenient = lenient_tokens},
     {"exits", .topic = TOPIC_STORES, .strict = "[]",
@@ -122,13 +196,14 @@ const struct unset_key unset_keys[] = {
      .find_lenient = lenient_failover},
     {"ttl_ms", .workload = "reservations",
      .promise = "holds last so long (0: for ever)", .find_strict = strict_ttl,
-     .find_lenient = lenient_ttl},
+     .find_lenient = lenient_ttl, .find_other = shortest_ttl},
     {"pool_size", .workload = "slots",
      .promise = "all slots can be held at once",
      .find_strict = strict_pool_size, .find_lenient = lenient_pool_size},
     {RECOVERY_KEY, .timed = true,
      .promise = "a recovery takes at most so many seconds",
-     .find_strict = strict_recovery, .find_lenient = lenient_recovery},
+     .find_strict = strict_recovery, .find_lenient = lenient_recovery,
+     .find_other = longest_recovery},
     {0},
 };
 static_assert(ARRAY_LEN(unset_keys) <= UNSET_KEYS_MAX, "raise UNSET_KEYS_MAX");

@@ -124,8 +124,8 @@ const struct key key_table[] = {
     {"recovery_s", AT_TOP, KEY_WHOLE, .min = 1, .max = 600, .fallback = "45",
      .help = "The seconds that nodes may take to accept a write after the last "
              "heal. The first start may take as long, and in a run at least "
-             "120 s. While it is unset, a run waits for 135 s, and asks for it "
-             "if a recovery needs more than 45."},
+             "120 s. While it is unset, a run waits for 135 s, and a recovery "
+             "that needs more than 45 makes it 'unknown'."},
     {"max_outage", AT_TOP, KEY_DURATION | KEY_MAP,
      .example = "5s or {crash: 3s, partition: 10s}",
      .help = "The longest time without service that a gate accepts after a "
@@ -297,7 +297,8 @@ const struct key key_table[] = {
              "all its nodes: pg1, pg2, and so on. Roles may share a name."},
     {"group", AT_ROLE, KEY_TEXT,
      .help = "Roles with the same group replicate one another, and have one "
-             "primary."},
+             "primary. An HTTP 'status' with a 'digest' goes to all of them "
+             "that have ports."},
     {"init", AT_ROLE, KEY_COMMAND,
      .help = "A command that runs once, on the role's first node, when its "
              "nodes accept connections."},
@@ -427,7 +428,9 @@ const struct key key_table[] = {
              "'at_least_once', 'at_most_once' or 'exactly_once'."},
     {"lease", AT_DOWNSTREAM, KEY_DURATION, .fallback = "30s",
      .help = "How long the system takes to redeliver the job of a silent "
-             "worker. Short leases make short runs."},
+             "worker. Short leases make short runs. While it is unset, a run "
+             "waits for the default, and is 'unknown' if another value would "
+             "make an anomaly legal."},
     {"resume", AT_DOWNSTREAM, KEY_DURATION | KEY_WORD, .words = WORDS("0s"),
      .help = "How long workers may be away after a fault has ended, if the "
              "system does not keep the jobs that it accepts meanwhile."},
@@ -594,12 +597,10 @@ const struct key key_table[] = {
      .help = "The responses to a compare-and-set that did not swap. The word "
              "'missing' matches a response with nothing at 'succeeded'."},
     {"refused", AT_REQUEST | AT_POLL, HTTP_RESPONSES,
-     .help = "The responses with which the service declines a 'transfer', "
-             "'allocate', "
-             "'reserve', 'confirm' or 'release', as when a seat is taken. In "
-             "your own workload, their outcome is 'ok', with the result "
-             "'{code: refused}'. For other functions, such as 'acquire', it "
-             "is the same as 'fail'."},
+     .help = "The responses with which the service declines a request, as when "
+             "a seat or a lock is taken. Nothing has happened. In your own "
+             "workload, their outcome is 'ok', with the result "
+             "'{code: refused}'."},
     {"value", AT_REQUEST, HTTP_PLACE,
      .help = "The place of the result: a JSON pointer, body, or header:NAME."},
     {"decode", AT_REQUEST, HTTP_VALUE(KEY_WORD), .words = WORDS("base64"),

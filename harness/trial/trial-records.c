@@ -93,7 +93,8 @@ trial_add_keys_meta(const struct trial *t, json_t *meta)
 
     json_object_set_new(meta, "tokens",
                         json_string(s->promises.tokens ?: KEY_UNDECLARED));
-    if (t->workload->unset_param != NULL)
+    /* A canary's lies would spoil the measurement. */
+    if (t->workload->unset_param != NULL && t->spec.scenario->tamper == NULL)
         json_object_set_new(meta, t->workload->unset_param,
                             json_string(KEY_UNDECLARED));
     if (json_object_get(s->params, "client") == NULL)

@@ -79,7 +79,7 @@ lock:
 lease:
   timed: true
   promise: a lease lasts for its TTL
-  workload: {name: lease, clients: 12, keys: 6, ttl_ms: 4000, renew_ms: 200, work_ms: 6000, late_percent: 30}
+  workload: {name: lease, clients: 12, keys: 6, renew_ms: 200, work_ms: 6000, late_percent: 30}
   exempt:
     clock: a lease depends on the clock
   canary:

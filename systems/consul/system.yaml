@@ -32,6 +32,7 @@ protocol:
 capabilities: [register, set]
 deletes: true
 ports: [8500]
+recovery_s: 45
 peer_port: 8300
 status: true
 data: [raft/raft.db]

@@ -21,6 +21,7 @@ files:
   /data/opt/wsrep_sst_ordeal: state.pl
 deletes: false
 ports: [3306]
+recovery_s: 90
 peer_port: 4567
 prepare: sh /data/opt/start-galera prepare {data}
 knobs:

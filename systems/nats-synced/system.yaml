@@ -10,6 +10,7 @@ capabilities: [set]
 packages: [nats-server]
 files: {/data/opt/start-nats: ../nats/start.sh}
 ports: [4222]
+recovery_s: 45
 peer_port: 6222
 data: ['jetstream/$G/streams/r/msgs/*.blk']
 install: sh /data/opt/start-nats need 2.10.27

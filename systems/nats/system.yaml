@@ -8,6 +8,7 @@ capabilities: [register, set, log]
 packages: [nats-server]
 files: {/data/opt/start-nats: start.sh}
 ports: [4222]
+recovery_s: 45
 peer_port: 6222
 data: ['jetstream/$G/streams/r/msgs/*.blk']
 start:

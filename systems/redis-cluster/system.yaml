@@ -10,6 +10,7 @@ files: {/data/opt/migrate-slots: ../valkey-cluster/migrate-slots.sh}
 roles:
   server: {count: 6}
 ports: [6379]
+recovery_s: 45
 peer_port: 16379
 status: true
 data: [appendonlydir/*]

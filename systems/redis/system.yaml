@@ -11,6 +11,7 @@ deletes: true
 packages: [redis-tools]  # has the server, too; redis-server would start one here
 files: {/data/opt/start-redis: start.sh}
 ports: [6379]
+recovery_s: 45
 status: true
 promises: [one_primary]
 data: [appendonlydir/*]

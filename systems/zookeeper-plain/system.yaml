@@ -9,6 +9,7 @@ packages: [libzookeeper-java, libslf4j-java, openjdk-17-jre-headless]
 memory_mib: 384
 files: {/data/opt/start-zookeeper: ../zookeeper/start.sh}
 ports: [2181]
+recovery_s: 90
 peer_port: 2888
 data: ['version-2/log.*']
 knobs:

@@ -423,6 +423,36 @@ def claims() -> None:
     case("a malformed call", Story().job(1, 7).call(2, 7, result="perhaps"), "unknown")
 
 
+def unset_leases() -> None:
+    def needs(name: str, story: Story, *lines: str) -> None:
+        analysis = story.analyze()
+        point(name, (analysis["verdict"], asked(analysis)), ("unknown", list(lines)))
+
+    def missing(**keys: Any) -> Story:
+        return Story(**{"lease": None} | keys).job(1, 1).submit(2, 7).job(3, 2)
+
+    needs("a job that has not come again", missing().fault(2, "kill").wait(),
+          "lease: 30s", "lease: 3m")
+    case("is lost with the strict line", missing(lease="30s").fault(2, "kill").wait(), LOST)
+    case("also without 'recovery_s'",
+         missing(lease="30s").having(recovery_s="undeclared", recovery_ns=45 * 10**9)
+         .fault(2, "kill").wait(), LOST)
+    case("and is not with a longer lease", missing(lease="5m").fault(2, "kill").wait(), VALID)
+    case("no lease explains a loss without a cause", missing().wait(), LOST)
+    needs("a job that is done before its call may run at most once",
+          missing(dead_letters=None).fault(2, "kill").read(9, 7, "done").wait(),
+          "promise: at_least_once", "promise: at_most_once")
+    needs("a call may have outlasted the lease",
+          Story(lease=None).job(5, 1, took=2).job(30, 7, took=2).call(34, 7, "n4", took=2),
+          "lease: 30s", "lease: 1999ms")
+    case("no lease allows a second effect under exactly_once",
+         Story(lease=None, promise="exactly_once").job(5, 1).job(30, 7).call(34, 7, "n4"),
+         DUPLICATE)
+    case("nor two workers that begin together",
+         Story(lease=None, promise="exactly_once").job(5, 1).job(30, 7).call(
+             30.02, 7, "n4", result="in_progress"), SHARED)
+
+
 def exports() -> None:
     for story, expected in (twice(), DUPLICATE), (twice().note(30.5, "exit", status=0), VALID):
         with tempfile.TemporaryDirectory() as work:
@@ -437,6 +467,6 @@ def exports() -> None:
 
 for group in (repeats, buffers, bystanders, paths, overlaps, exclusive_workers,
               dead_letters, queued_jobs, losses, absences, submissions, states, schedules, claims,
-              exports):
+              unset_leases, exports):
     group()
 plan()

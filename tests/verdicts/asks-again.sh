@@ -74,12 +74,12 @@ relapse() {
 
 slow() {
     describe starts-in-50 '' 5s "$last_kill"
-    check 'a slow recovery asks for the key' ends 2 "add 'recovery_s: 45' to system.yaml if .*, or else 'recovery_s: 135'"
+    check 'a slow recovery asks for the key' ends 2 "add 'recovery_s: 45' to system.yaml if .*, or else .*'recovery_s: 135'"
 }
 
 never() {
     describe starts-in-9999 '' 5s "$last_kill"
-    check 'none at all needs no key' ends 1 'does not serve after 135 s'
+    check 'so does one that outlasts the wait' ends 2 "'recovery_s: 600'.*does not serve after 135 s"
     describe starts-in-50 'recovery_s: 45' 5s "$last_kill"
     check 'with the strict line, a slow one is a violation' ends 1 'does not serve after 45 s'
 }

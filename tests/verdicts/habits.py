@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""habits.py DATA WORD: a small durable HTTP service for unset-keys.sh and asks-again.sh.
+"""habits.py DATA WORD: a small durable HTTP service for the scripts beside it.
 
 The word names its bug or its habit. With 'front', DATA is the address of its store.
 """
@@ -15,7 +15,7 @@ from typing import Any
 
 DATA, WORD = sys.argv[1:]
 POOL_SIZE, PORT = 8 if WORD.startswith("small") else 300, 8080
-TTL_S = {"fixed-ttl": 1.5, "short-locks": 1.3, "locks": 4}.get(WORD, float("inf"))
+TTL_S = {"fixed-ttl": 1.5, "short-ttl": 0.3, "short-locks": 1.3, "locks": 4}.get(WORD, float("inf"))
 lock = threading.Lock()
 data: dict[str, Any] = {}
 requests: Counter[str] = Counter()
@@ -66,6 +66,12 @@ def serve(method: str, kind: str, key: str = "", argument: str = "",
     name = f"{kind}/{key}"
     if WORD == "relapses" and restarted and time.monotonic() > began + 6:
         return 500, None
+    if kind == "status":
+        return 200, {"primary": WORD == "one", "commit": 1, "digest": WORD}
+    if kind == "tags" and method == "POST":  # reads show an element 200 ms later
+        put(name, [*data.get(name, []), [int(argument), time.monotonic() + 0.2]])
+    if kind == "tags":
+        return 200, [tag for tag, due in data.get(name, []) if due <= time.monotonic()]
     if kind == "slots":
         return serve_slots(method, name)
     if kind == "seats":

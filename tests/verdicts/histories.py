@@ -126,8 +126,8 @@ def takeovers() -> Iterator[Point]:
 
 
 def recoveries() -> Iterator[Point]:
-    def waited(*notes: tuple[str, Json]) -> History:
-        h = History("counter", recovery_s="undeclared", recovery_ns=45 * 10**9)
+    def waited(*notes: tuple[str, Json], **meta: Any) -> History:
+        h = History("counter", **{"recovery_s": "undeclared", "recovery_ns": 45 * 10**9} | meta)
         add(h, 1, 1, "ok")
         h.ms += 135000
         for name, fields in notes:
@@ -137,11 +137,14 @@ def recoveries() -> Iterator[Point]:
     late: tuple[str, Json] = "late", {"text": "all nodes served"}
     ready: tuple[str, Json] = "ready", {"serves": True}
     yield "a late recovery", outcome(waited(late, ready)), ("unknown", ["recovery_s: 135"])
-    yield "none", outcome(waited(("ready", {"missing": "n1"}))), ("invalid", [])
+    longest: tuple[str, list[str]] = "unknown", ["recovery_s: 600"]
+    missing: tuple[str, Json] = "ready", {"missing": "n1"}
+    yield "none while the run waits", outcome(waited(missing)), longest
+    yield "none, with the key", outcome(waited(missing, recovery_s=None)), ("invalid", [])
     yield "a late start, and then no write", outcome(
-        waited(late, ready, ("progress", {"stalled": True}))), ("invalid", [])
+        waited(late, ready, ("progress", {"stalled": True}))), longest
     for seconds, expected in ((40, ("valid", [])), (60, ("unknown", ["recovery_s: 135"])),
-                              (140, ("invalid", []))):
+                              (140, longest), (610, ("invalid", []))):
         h = History("counter", recovery_s="undeclared", recovery_ns=45 * 10**9)
         h.record("note", "phase", {"name": "load"})
         for number in range(seconds + 100):
@@ -150,6 +153,53 @@ def recoveries() -> Iterator[Point]:
         h.record("note", "phase", {"name": "heal"})
         h.record("note", *ready)
         yield f"a stall of {seconds} s during the load", outcome(h), expected
+
+
+def holds() -> Iterator[Point]:
+    def taken_over(after_ms: int, refused_ms: int = 0, **meta: Any) -> History:
+        """A hold of another resource is defended for 'refused_ms'."""
+        h = History("reservations", **{"ttl_ms": "undeclared"} | meta)
+        h.done("reserve", {"resource": 1, "holder": 1})
+        h.ms += refused_ms
+        h.done("reserve", {"resource": 1, "holder": 2}, {"code": "refused"})
+        h.done("reserve", {"resource": 0, "holder": 3})
+        h.ms += after_ms
+        h.done("reserve", {"resource": 0, "holder": 4})
+        return h
+
+    violation: tuple[str, list[str]] = "invalid", []
+    yield "a hold of 300 ms", outcome(taken_over(300, 279)), ("unknown", ["ttl_ms: 140"])
+    yield "nothing shows that holds last", outcome(taken_over(5)), ("unknown", ["ttl_ms: 1"])
+    yield "another hold has lasted much longer", outcome(taken_over(5, 279)), violation
+    yield "the TTL is set", outcome(taken_over(300, 279, ttl_ms=2000)), violation
+    for expired, expected in (False, violation), (True, ("unknown", ["ttl_ms: 1"])):
+        h = taken_over(100)
+        h.record("note", "hold_time", {"held_ms": 2000, "expired": expired})
+        yield f"a measured hold that has expired: {expired}", outcome(h), expected
+    for model in "mutex", "lease":
+        for ttl, verdict in ("undeclared", "unknown"), (None, "invalid"):
+            h = History(model, ttl_ms=ttl)
+            for owner in 1, 2:
+                h.done("acquire", {"lock": 0, "owner": owner, "ttl_ms": 4000})
+                h.ms += 500
+            yield f"two holders of a {model} whose TTL is {ttl}", outcome(h)[0], verdict
+
+
+def codes() -> Iterator[Point]:
+    def rivals(model: str, result: Json) -> Json:
+        h = History(model)
+        h.done("acquire", {"lock": 0, "owner": 1, "ttl_ms": 4000})
+        h.done("acquire", {"lock": 0, "owner": 2, "ttl_ms": 4000}, result)
+        h.done("release", {"lock": 0, "owner": 1})
+        return h.analyze()
+
+    for model in "mutex", "lease":
+        yield f"only the code ok grants a {model}", [
+            rivals(model, {"code": code})["verdict"] for code in ("ok", "refused", "busy")], [
+            "invalid", "valid", "valid"]
+        yield "a witness has the whole result", [
+            one["text"] for one in rivals(model, {"queued_behind": 1})["core"]
+            if "by 2" in one["text"]], ['acquire 0 by 2: ok {"queued_behind" 1}']
 
 
 def stock() -> Iterator[Point]:
@@ -418,7 +468,7 @@ def main() -> None:
     points = [*tokens(), *exits(), *takeovers(), *liveness(), *hints(), *accusations(),
               *redeliveries(), *leases(), *real_numbers(), *hidden_duplicates(), *stock(),
               *fitting_retries(), *lost_leases(), *failovers(), *overwritten_losses(),
-              *lost_retries(), *recoveries()]
+              *lost_retries(), *recoveries(), *holds(), *codes()]
     for number, (name, result, expected) in enumerate(points, 1):
         print(f"{'ok' if result == expected else 'not ok'} {number} - {name}")
         if result != expected:

@@ -97,6 +97,8 @@ locks() {
     check 'a lock lasts for its TTL' ends 0 'held.*mutual exclusion'
     alone short-locks "$locks"
     check 'one that lasts for a third of it does not pass' ends 1 'violation'
+    alone short-ttl "$(echo "$locks" | sed 's|/{ttl_ms}||')"
+    check 'one whose request has no TTL asks for it' ends 2 "add 'ttl_ms: 4000' to the 'params' of the workload 'lock'"
     window=
 }
 
@@ -104,6 +106,8 @@ holds() {
     window=8s
     alone fixed-ttl "$seats"
     check 'a fixed TTL is measured' ends 0 'expired after [01]\.[0-9] s'
+    alone short-ttl "$seats"
+    check 'a very short one asks for the key' ends 2 "add 'ttl_ms: 0' to the 'params' of the workload 'reservations'"
     alone forgets-holds "$seats"
     check 'holds that a restart loses have none' ends 1 'violation: double_allocation' "$kill"
     window=

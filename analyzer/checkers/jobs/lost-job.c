@@ -169,6 +169,7 @@ lost_report(struct checker_run *run, const struct job_losses *l,
         buf_printf(&fate, "; the backlog did not shrink in the last %.0f s",
                    (double)fields_number(&note->fields, "waited_ns") / 1e9);
         checker_waited(run, note);
+        run->finding.recovered = l->ignored < LOST_STOPPED_JOBS;
         if (job->state != JOB_FAILED)
             run->finding.entry.setting = xstrdup("lease");
     }

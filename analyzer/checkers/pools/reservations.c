@@ -13,7 +13,8 @@
  * least by this, for deadlines that are stored in whole seconds. It must last
  * half of its TTL, or a short one would promise nothing. */
 #define RESERVATION_SKEW_MIN_NS NS_PER_S
-/* Nobody is suspected of a TTL below this. */
+/* A hold that ends sooner may be lost by a bug, so only the user can say that
+ * it has expired. */
 #define RESERVATION_TTL_MIN_NS (400 * NS_PER_MS)
 /* In place of a holder: the service has reused the id, as SQLite does. */
 #define RESERVATION_SEVERAL (MAP_NONE - 1)
@@ -33,7 +34,6 @@ operation_accepted(const struct table *t, uint32_t op)
     return first == TABLE_NONE ? NULL : &t->answers[first];
 }
 
-/* A hold that the driver could not keep for so long shows a bug, and no TTL. */
 int64_t
 reservations_measured_ttl_ms(const struct table *t)
 {
@@ -47,17 +47,59 @@ reservations_measured_ttl_ms(const struct table *t)
                : 0;
 }
 
-/* A service that sweeps its expired holds may keep one for twice its TTL. Each
- * lasts for half of it. */
+/* Returns the longest time for which a refusal shows that an unconfirmed hold
+ * has lasted. */
+static int64_t
+reservations_longest_hold_ns(const struct table *t)
+{
+    const struct operations *o = &t->operations;
+    CLEANUP(reservations_release) struct reservations r;
+    /* By resource: the last grant, and the end of the last confirmed hold. */
+    CLEANUP_FREE struct {
+        uint32_t granted, confirmed_until;
+    } *last = xcalloc(t->id_count + 1ul, sizeof(*last));
+    int64_t longest_ns = 0;
+    uint32_t next = 0;
+
+    reservations_init(&r, t);
+    for (uint32_t op = 0; op < o->count; op++) {
+        if (o->function[op] != FUNCTION_RESERVE ||
+            o->outcome[op] != OUTCOME_OK || operation_accepted(t, op) != NULL)
+            continue;
+        for (; next < r.count && o->invoke[r.all[next].reserve] < o->end[op];
+             next++) {
+            const struct reservation *v = &r.all[next];
+            auto l = &last[v->resource];
+
+            l->granted = MAX(l->granted, v->granted);
+            if (v->confirm != TABLE_NONE)
+                l->confirmed_until = MAX(l->confirmed_until, v->gone);
+        }
+        auto l = &last[operation_resource(t, op)];
+
+        if (l->granted != 0 &&
+            MAX(l->granted, l->confirmed_until) < o->invoke[op])
+            longest_ns = MAX(longest_ns, table_time(t, o->invoke[op]) -
+                                             table_time(t, l->granted));
+    }
+    return longest_ns;
+}
+
+/* A service that sweeps its expired holds may keep one for twice its TTL. A
+ * refusal under load may have other reasons, so it proves only a short one. */
 int64_t
 reservations_least_ttl_ms(const struct table *t)
 {
     const struct remark *note = table_last_note(t, HOLD_TIME_NOTE);
-    int64_t least_ms = 2 * RESERVATION_TTL_MIN_NS / NS_PER_MS;
+    int64_t held_ms =
+        note == NULL ? 0 : fields_number(&note->fields, "held_ms");
+    int64_t seen_ms = MAX(reservations_longest_hold_ns(t) / NS_PER_MS, held_ms);
+    int64_t least_ms =
+        MIN(MAX(seen_ms / 2, 1), 2 * RESERVATION_TTL_MIN_NS / NS_PER_MS);
 
     return note == NULL || fields_flag(&note->fields, "expired")
                ? least_ms
-               : MAX(least_ms, fields_number(&note->fields, "held_ms") / 2);
+               : MAX(least_ms, held_ms / 2);
 }
 
 bool

@@ -124,7 +124,8 @@ operation_stock(const struct table *t, uint32_t op)
 }
 
 /* For a workload without 'ttl_ms'. The first returns the TTL that the driver
- * has measured, or 0. The second returns the shortest that is plausible. */
+ * has measured, or 0. The second returns the shortest that fits the history.
+ */
 int64_t reservations_measured_ttl_ms(const struct table *t);
 int64_t reservations_least_ttl_ms(const struct table *t);
 

@@ -267,11 +267,16 @@ host_needs_convergence(const struct checker_result *entry, const char *anomaly)
 }
 
 void
-host_review_final_reads(const struct table *t, struct workload_result *result)
+host_review_final_reads(const struct table *t, bool growing,
+                        struct workload_result *result)
 {
     const struct checker_result *agreement =
         result_checker(result, "agreement");
 
+    if (growing && json_get_bool(t->meta, "stale_reads"))
+        FOR_EACH (entry, result->checkers)
+            report_withdraw(result, entry, host_needs_convergence,
+                            "reads may lag until the final ones");
     if (agreement == NULL || !agreement->infra)
         return;
     FOR_EACH (entry, result->checkers)

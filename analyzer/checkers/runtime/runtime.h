@@ -183,9 +183,9 @@ bool host_answered_within(const struct table *t, int64_t to_ns, double span_s,
  */
 void host_review(struct checker_run *run);
 
-/* If it withdrew 'agreement': withdraws what models found in the final reads.
- */
-void host_review_final_reads(const struct table *t,
+/* Withdraws what models found in the last reads, if the nodes need not have
+ * converged: the load still runs, or 'agreement' was withdrawn. */
+void host_review_final_reads(const struct table *t, bool growing,
                              struct workload_result *result);
 
 #endif

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The shipped replica set, with knobs that keep majority writes durable.
 name: mongodb
+recovery_s: 45
 knobs:
   syncdelay: [60, 5, 1]
   journalCommitInterval: [100, 500, 1]

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 name: webdis
+recovery_s: 45
 description: an HTTP interface to Redis
 packages: [webdis]
 roles:

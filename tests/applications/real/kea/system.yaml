@@ -4,6 +4,7 @@
 name: kea
 binary: app
 nodes: 1
+recovery_s: 45
 files: {/data/opt/agent.conf: agent.conf, /data/opt/dhcp4.conf: dhcp4.conf}
 env:
   LD_LIBRARY_PATH: /data/opt/binary/lib
