@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The filter has no state. Where a write ends inside an escape sequence, the
- * rest of it appears as plain text. */
+/* Where the caller flushes inside an escape sequence, the rest of it appears as
+ * plain text. A line that stdio's buffer cuts is filtered whole. */
 #include "config.h"
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdio_ext.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text/redact.h"
@@ -24,6 +26,7 @@ struct terminal_stream {
     int fd;
     FILE *raw, *filtered;
     _Atomic int64_t written_ns;
+    struct buf pending; /* the stream's lock guards it */
 };
 
 static struct terminal_stream terminal_out = {.fd = STDOUT_FILENO};
@@ -70,16 +73,62 @@ terminal_strip(char *text, size_t len)
     return kept;
 }
 
+/* Writes the first 'len' pending bytes. */
+static int
+terminal_emit(struct terminal_stream *stream, size_t len)
+{
+    struct buf *pending = &stream->pending;
+    size_t kept;
+    int status;
+
+    if (len == 0)
+        return 0;
+    kept = terminal_strip(pending->data, len);
+    redact(pending->data, kept);
+    status = file_write_all(stream->fd, pending->data, kept);
+    pending->len -= len;
+    memmove(pending->data, pending->data + len, pending->len + 1);
+    return status;
+}
+
+/* stdio passes on whole blocks when its buffer is full. The last line of those
+ * waits for its end, since a cut secret or control would not be recognized. */
 static ssize_t
 terminal_write(void *cookie, const char *data, size_t len)
 {
     struct terminal_stream *stream = cookie;
-    CLEANUP_FREE char *copy = memcpy(xcalloc(1, len + 1), data, len);
-    size_t kept = terminal_strip(copy, len);
+    struct buf *pending = &stream->pending;
+    size_t ready;
 
     stream->written_ns = clock_now_ns(clock_monotonic());
-    redact(copy, kept);
-    return file_write_all(stream->fd, copy, kept) < 0 ? 0 : (ssize_t)len;
+    buf_append(pending, data, len);
+    ready = pending->len;
+    if (len % BUFSIZ == 0) {
+        const char *end = memrchr(data, '\n', len);
+
+        ready = end == NULL ? 0 : ready - (size_t)(data + len - end - 1);
+    }
+    return terminal_emit(stream, ready) < 0 ? 0 : (ssize_t)len;
+}
+
+static void
+terminal_flush(struct terminal_stream *stream)
+{
+    if (stream->filtered == NULL)
+        return;
+    flockfile(stream->filtered);
+    fflush(stream->filtered);
+    terminal_emit(stream, stream->pending.len);
+    funlockfile(stream->filtered);
+}
+
+[[gnu::destructor]] static void
+terminal_flush_at_exit(void)
+{
+    if (terminal_out.pending.len > 0 || __fpending(stdout) > 0)
+        terminal_flush(&terminal_out);
+    if (terminal_err.pending.len > 0)
+        terminal_flush(&terminal_err);
 }
 
 static FILE *
@@ -87,8 +136,10 @@ terminal_switch(struct terminal_stream *stream, FILE *now, bool on,
                 int buffering)
 {
     fflush(now);
+    terminal_flush(stream);
     if (stream->raw == NULL) {
         stream->raw = now;
+        stream->pending.max = SIZE_MAX / 2;
         stream->written_ns = clock_now_ns(clock_monotonic());
         stream->filtered = fopencookie(
             stream, "w", (cookie_io_functions_t){.write = terminal_write});
@@ -110,6 +161,7 @@ FILE *
 terminal_unfiltered(void)
 {
     fflush(stdout);
+    terminal_flush(&terminal_out);
     return terminal_out.raw != NULL ? terminal_out.raw : stdout;
 }
 

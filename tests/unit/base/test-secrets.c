@@ -3,6 +3,8 @@
 #include "config.h"
 
 #include <openssl/evp.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "base/arena.h"
 #include "base/buf.h"
@@ -11,6 +13,7 @@
 #include "base/secrets/list.h"
 #include "base/secrets/seal.h"
 #include "base/text/redact.h"
+#include "base/text/terminal.h"
 #include "tests/lib/tap.h"
 
 static bool
@@ -184,6 +187,37 @@ test_any_text_is_taken_apart(void)
     }
 }
 
+/* Returns what the filter of standard output makes of the text. */
+static char *
+filter_output(const char *text)
+{
+    CLEANUP_CLOSE int saved = dup(STDOUT_FILENO);
+    CLEANUP_CLOSE int file = memfd_create("output", 0);
+    char *written = xcalloc(1, strlen(text) + 1);
+
+    terminal_filter(true);
+    dup2(file, STDOUT_FILENO);
+    for (const char *c = text; *c != '\0'; c++)
+        putchar(*c);
+    terminal_filter(false);
+    dup2(saved, STDOUT_FILENO);
+    CHECK(pread(file, written, strlen(text), 0) > 0);
+    return written;
+}
+
+static void
+test_a_full_buffer_cuts_no_secret(void)
+{
+    secrets_add_declared("Cut-in-two");
+    for (int before = BUFSIZ - 16; before <= BUFSIZ; before++) {
+        CLEANUP_FREE char *text =
+            xasprintf("%*sCut-in-two\xc2\x9b!", before, "\n");
+        CLEANUP_FREE char *written = filter_output(text);
+
+        CHECK_STR(written + before, "**********!");
+    }
+}
+
 int
 main(void)
 {
@@ -193,6 +227,7 @@ main(void)
     RUN(test_base64_at_any_place);
     RUN(test_a_description_gets_stars_and_back);
     RUN(test_a_seal_opens_only_with_its_key);
+    RUN(test_a_full_buffer_cuts_no_secret);
     RUN(test_any_text_is_taken_apart);
     return tap_done();
 }
