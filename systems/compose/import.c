@@ -117,6 +117,22 @@ import_answer_variables(json_t *question, struct error *err)
                               secrets, "unset", unset);
 }
 
+static void
+import_add_credential(const char *text, size_t at, size_t len, void *list)
+{
+    json_array_append_new(list, json_stringn(text + at, len));
+}
+
+static json_t *
+import_answer_credentials(const char *text)
+{
+    json_t *list = json_array();
+
+    secrets_find(text, import_add_credential, list);
+    secrets_find_in_private(text, import_add_credential, list);
+    return list;
+}
+
 static json_t *
 import_answer(json_t *question, struct error *err)
 {
@@ -137,6 +153,8 @@ import_answer(json_t *question, struct error *err)
     if (json_get_is(question, "ask", "image_path"))
         return json_stringn(r.reference,
                             oci_path_length(r.reference, r.directory));
+    if (json_get_is(question, "ask", "credentials"))
+        return import_answer_credentials(json_get_text(question, "text"));
     if (json_get_is(question, "ask", "secret"))
         return json_boolean(secrets_may_hold(
             json_get_text(question, "name"), json_get_text(question, "value"),

@@ -22,8 +22,9 @@ def is_secret(name: str, value: str = "", private: bool = False) -> bool:
 
 
 def stands_as_secret(value: str, text: str) -> bool:
-    return bool(re.search(rf"((pass\w*|secret|token|auth|pwd|_key)[ =:'\"]+|://[^/\s]*:(?=\S*@))"
-                          rf"{re.escape(value)}(?![\w-])", text, re.I))
+    """Whether the text has the value as a credential (base/secrets/recognize.h)."""
+    whole = re.compile(rf"(?<![\w-]){re.escape(value)}(?![\w-])")
+    return value in text and any(map(whole.search, ask("credentials", text=text)))
 
 
 def literal(text: str) -> str:
