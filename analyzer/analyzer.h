@@ -106,13 +106,13 @@ int analyzer_judge(const struct table *t,
                    struct analysis **ret, struct error *err);
 
 /*
- * Returns the result in a bundle's manifest, with one finding for each
- * distinct signature. A manifest of an older release has
- * none, so the history is checked again; 'bundle' may be NULL if it is gone.
- * Each checker that the manifest has as invalid gives at least one finding.
+ * Gives a stored result that lists no findings one for each distinct signature,
+ * and at least one for each invalid checker. It checks the history again;
+ * 'bundle' may be NULL if that is gone. 'start_ns' is the start of the run's
+ * first phase.
  */
-struct workload_result *analyzer_bundle_result(const char *bundle,
-                                               const json_t *manifest);
+void analyzer_add_findings(struct workload_result *stored, const char *bundle,
+                           const char *workload, int64_t start_ns);
 
 /* The checker of a scenario's row of the failure matrix. */
 #define FAILURE_CHECKER "failure_outcome"

@@ -6,21 +6,6 @@
 #include "base/json-get.h"
 
 static void
-optional_load(const json_t *json, void *into)
-{
-    *(struct optional_int *)into =
-        (struct optional_int){json_is_integer(json), json_integer_value(json)};
-}
-
-static json_t *
-optional_save(const void *from)
-{
-    const struct optional_int *n = from;
-
-    return n->present ? json_integer(n->value) : NULL;
-}
-
-static void
 events_load(const json_t *json, void *into)
 {
     struct event_list *l = into;
@@ -55,7 +40,6 @@ events_release(void *value)
 }
 
 #define MEMBER_TEXT(m) MEMBER(m, .never_null = true)
-#define MEMBER_OPTIONAL(m) MEMBER_CUSTOM(m, optional_load, optional_save)
 #define MEMBER_EVENTS(m, to)                                                   \
     MEMBER_AT(#m, m, .kind = SCHEMA_CUSTOM, .load = events_load, .save = (to), \
               .release = events_release)
@@ -71,8 +55,7 @@ const struct schema result_witness_schema = SCHEMA(
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct result_span
-static const struct schema span_schema =
-    SCHEMA(MEMBER_OPTIONAL(from_ns), MEMBER_OPTIONAL(to_ns));
+static const struct schema span_schema = SCHEMA(MEMBER(from_ns), MEMBER(to_ns));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct checker_result
@@ -97,14 +80,14 @@ const struct schema result_finding_schema =
     SCHEMA(MEMBER_TEXT(signature), MEMBER(former), MEMBER_TEXT(checker),
            MEMBER(anomaly), MEMBER(key), MEMBER(nodes),
            MEMBER_EVENTS(events, events_save), MEMBER(text), MEMBER(setting),
-           MEMBER_OPTIONAL(time_ns), MEMBER(workload), MEMBER_SPARSE(accused));
+           MEMBER(time_ns), MEMBER(workload), MEMBER_SPARSE(accused));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct result_suspect
 const struct schema result_suspect_schema =
     SCHEMA(MEMBER_TEXT(signature), MEMBER(former), MEMBER_TEXT(kind),
            MEMBER(count), MEMBER(nodes), MEMBER_EVENTS(events, events_save),
-           MEMBER_OPTIONAL(time_ns), MEMBER_TEXT(text), MEMBER_SPARSE(serious),
+           MEMBER(time_ns), MEMBER_TEXT(text), MEMBER_SPARSE(serious),
            MEMBER_POINTER(quote, strings_schema), MEMBER(workload),
            MEMBER_SPARSE(runs), MEMBER(bundle));
 #undef SCHEMA_OF
@@ -122,7 +105,7 @@ const struct schema result_property_schema = SCHEMA(
 
 #define SCHEMA_OF struct result_operations
 static const struct schema operations_schema =
-    SCHEMA(MEMBER(total), MEMBER(ok), MEMBER_OPTIONAL(fail), MEMBER(unknown),
+    SCHEMA(MEMBER(total), MEMBER(ok), MEMBER(fail), MEMBER(unknown),
            MEMBER(by_function));
 #undef SCHEMA_OF
 
@@ -190,11 +173,11 @@ static const struct schema timings_schema =
 #define SCHEMA_OF struct model_result
 static const struct schema model_schema =
     SCHEMA(MEMBER_TEXT(format), MEMBER_TEXT(semantics), MEMBER(engine),
-           MEMBER(confirmed_by), MEMBER_OPTIONAL(decided_prefix),
-           MEMBER_OPTIONAL(open_undecided), MEMBER_STRUCT(parts, parts_schema),
-           MEMBER(engine_peak_bytes), MEMBER_STRUCT(timings, timings_schema),
-           MEMBER(memory_bytes), MEMBER(remark), MEMBER_OPTIONAL(only_process),
-           MEMBER(unjudged_fields), MEMBER(explanation), MEMBER(run_settings));
+           MEMBER(confirmed_by), MEMBER(decided_prefix), MEMBER(open_undecided),
+           MEMBER_STRUCT(parts, parts_schema), MEMBER(engine_peak_bytes),
+           MEMBER_STRUCT(timings, timings_schema), MEMBER(memory_bytes),
+           MEMBER(remark), MEMBER(only_process), MEMBER(unjudged_fields),
+           MEMBER(explanation), MEMBER(run_settings));
 #undef SCHEMA_OF
 
 static void
@@ -220,7 +203,7 @@ result_save(const struct workload_result *r)
     return json;
 }
 
-/* Picks the schema's keys first, because a manifest has many others. */
+/* Picks the schema's keys first, because an analysis has many others. */
 static void *
 result_load_part(const struct schema *schema, const json_t *json)
 {

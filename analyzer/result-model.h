@@ -5,17 +5,6 @@
 
 #include "base/schema.h"
 
-struct optional_int {
-    bool present;
-    int64_t value;
-};
-
-static inline struct optional_int
-optional_int_of(int64_t value)
-{
-    return (struct optional_int){true, value};
-}
-
 /* Returns a copy of a text for a result, or NULL for NULL. Bytes that are not
  * UTF-8, such as those of a truncated character, become question marks. */
 char *result_text(const char *text);

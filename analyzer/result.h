@@ -198,7 +198,7 @@ extern const struct schema result_witness_schema, checker_result_schema,
 
 json_t *result_save(const struct workload_result *r);
 
-/* Reads an analysis.json or a manifest of any release. 'json' may be NULL. What
+/* Reads an analysis.json of any release. 'json' may be NULL. What
  * is missing or damaged loads as empty or unknown. */
 struct workload_result *result_load(const json_t *json);
 

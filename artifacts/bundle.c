@@ -354,7 +354,7 @@ bundle_render(struct bundle *b, const struct run_report *report,
 /* A page that is cut off would still begin with the verdict. */
 static int
 bundle_write_page(const char *dir, const struct run_doc *d,
-                  const json_t *manifest, struct error *err)
+                  const struct manifest *manifest, struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" PAGE_FILE, dir);
     CLEANUP(buf_release) struct buf text = {.max = PAGE_BYTES_MAX};
@@ -367,19 +367,21 @@ static int
 bundle_render_doc(struct bundle *b, const struct run_report *report,
                   struct error *err)
 {
-    json_auto_t *manifest = report_to_json(report);
+    json_auto_t *json = report_to_json(report);
+    CLEANUP(manifest_release) struct manifest manifest = {0};
     CLEANUP(buf_release) struct buf text = {.max = REPORT_TEXT_BYTES_MAX};
     CLEANUP(run_doc_release) struct run_doc d = {0};
 
     /* Markdown and HTML would escape a secret beyond recognition. */
-    json_redact(manifest);
+    json_redact(json);
     json_redact((json_t *)report->analysis);
+    manifest = manifest_from_json(json);
     d = run_doc_with_parent((struct run_source){
-        .dir = b->dir, .manifest = manifest, .analysis = report->analysis});
+        .dir = b->dir, .manifest = &manifest, .analysis = report->analysis});
     run_write_summary(&text, &d, b->dir);
     if (bundle_put(b, RUN_SUMMARY, buf_text(&text), text.len, 0644, err) < 0)
         return -1;
-    return bundle_write_page(b->dir, &d, manifest, err);
+    return bundle_write_page(b->dir, &d, &manifest, err);
 }
 
 static int
@@ -504,27 +506,6 @@ bundle_has_driver(const json_t *status)
     return process_is_alive(pid, then);
 }
 
-json_t *
-bundle_manifest(const char *dir)
-{
-    CLEANUP_FREE char *path =
-        dir == NULL ? NULL : xasprintf("%s/" BUNDLE_MANIFEST, dir);
-
-    return path == NULL ? NULL : json_load_file(path, 0, NULL);
-}
-
-const char *
-bundle_option(const json_t *manifest, const char *name)
-{
-    CLEANUP_FREE char *option = xasprintf("--%s", name);
-    const json_t *words = json_object_get(manifest, "options");
-
-    for (size_t i = 0; i < json_array_size(words); i += 2)
-        if (json_string_is(json_array_get(words, i), option))
-            return json_string_value(json_array_get(words, i + 1));
-    return NULL;
-}
-
 char *
 bundle_inputs(const char *dir)
 {
@@ -554,114 +535,6 @@ bundle_state(const char *dir, char **ret_phase)
     return ret;
 }
 
-static void
-bundle_differs(json_t *differences, const char *path, const char *what)
-{
-    json_array_append_new(differences,
-                          json_pack("{s:s, s:s}", "path",
-                                    path == NULL ? "?" : path, "what", what));
-}
-
-static void
-bundle_compare_file(json_t *differences, const json_t *listed,
-                    const json_t *found)
-{
-    const char *path = json_get_string(found, "path");
-    json_int_t is = json_get_int(found, "size");
-    json_int_t was = json_get_int(listed, "size");
-    char what[80];
-
-    if (json_equal(json_object_get(listed, "sha256"),
-                   json_object_get(found, "sha256")) &&
-        is == was)
-        return;
-    snprintf(what, sizeof(what), "changed");
-    if (is != was)
-        snprintf(what, sizeof(what),
-                 "has %" JSON_INTEGER_FORMAT " bytes instead of "
-                 "%" JSON_INTEGER_FORMAT,
-                 is, was);
-    bundle_differs(differences, path, what);
-}
-
-/* Both are sorted by path: one merge finds every difference. */
-static json_t *
-bundle_compare(const json_t *listed, const json_t *found)
-{
-    json_t *ret = json_array();
-    size_t i = 0, k = 0;
-
-    while (i < json_array_size(listed) || k < json_array_size(found)) {
-        const json_t *a = json_array_get(listed, i);
-        const json_t *b = json_array_get(found, k);
-        const char *x = json_get_string(a, "path");
-        const char *y = json_get_string(b, "path");
-        int order = a == NULL   ? 1
-                    : b == NULL ? -1
-                                : strcmp(x == NULL ? "" : x, y);
-
-        if (order < 0)
-            bundle_differs(ret, x, "missing");
-        else if (order > 0)
-            bundle_differs(ret, y, "not in the manifest");
-        else
-            bundle_compare_file(ret, a, b);
-        i += order <= 0;
-        k += order >= 0;
-    }
-    return ret;
-}
-
-/* NULL: there is none that could be compared with, and 'what' says why. */
-static json_t *
-bundle_load_manifest(const char *dir, char what[static ERROR_TEXT_MAX])
-{
-    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, dir);
-    json_error_t why;
-    json_t *manifest;
-
-    if (!path_exists(path)) {
-        snprintf(what, ERROR_TEXT_MAX, "missing");
-        return NULL;
-    }
-    manifest = json_load_file(path, JSON_REJECT_DUPLICATES, &why);
-    if (manifest == NULL) {
-        snprintf(what, ERROR_TEXT_MAX, "cannot be read: line %d: %s", why.line,
-                 why.text);
-        return NULL;
-    }
-    if (json_is_array(json_object_get(manifest, "files")) &&
-        json_get_int(manifest, "schema") == BUNDLE_SCHEMA_VERSION)
-        return manifest;
-    snprintf(what, ERROR_TEXT_MAX, "not a manifest of schema %d",
-             BUNDLE_SCHEMA_VERSION);
-    json_decref(manifest);
-    return NULL;
-}
-
-json_t *
-bundle_differences(const char *dir, json_t **ret_manifest, struct error *err)
-{
-    char what[ERROR_TEXT_MAX];
-    json_t *manifest = bundle_load_manifest(dir, what), *found, *ret;
-
-    *ret_manifest = manifest;
-    if (manifest == NULL) {
-        ret = json_array();
-        bundle_differs(ret, BUNDLE_MANIFEST, what);
-        return ret;
-    }
-    found = manifest_scan(dir, NULL, err);
-    if (found == NULL) {
-        json_decref(manifest);
-        *ret_manifest = NULL;
-        return NULL;
-    }
-    ret = bundle_compare(json_object_get(manifest, "files"), found);
-    json_decref(found);
-    return ret;
-}
-
 /* ---- the report, made again ---- */
 
 /* Whatever else was changed would be covered up by a new manifest. */
@@ -669,7 +542,7 @@ static int
 bundle_only_page_differs(const char *dir, json_t **ret_manifest,
                          struct error *err)
 {
-    json_t *differences = bundle_differences(dir, ret_manifest, err), *item;
+    json_t *differences = manifest_differences(dir, ret_manifest, err), *item;
     int status = differences == NULL ? -1 : 0;
     size_t i;
 
@@ -697,15 +570,17 @@ bundle_renew_page(const char *dir, struct error *err)
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, dir);
     CLEANUP_FREE char *text = NULL;
     CLEANUP(run_doc_release) struct run_doc d = {0};
+    CLEANUP(manifest_release) struct manifest loaded = {0};
     json_t *manifest, *files = NULL;
     int status = -1;
 
     if (bundle_only_page_differs(dir, &manifest, err) < 0)
         return -1;
+    loaded = manifest_from_json(manifest);
     d = run_doc_with_parent(
-        (struct run_source){.dir = dir, .manifest = manifest});
+        (struct run_source){.dir = dir, .manifest = &loaded});
     json_object_set_new(manifest, "figures", figures_to_json(d.figures));
-    if (bundle_write_page(dir, &d, manifest, err) == 0)
+    if (bundle_write_page(dir, &d, &loaded, err) == 0)
         files = manifest_scan(dir, NULL, err);
     if (files != NULL) {
         json_object_set_new(manifest, "files", files);

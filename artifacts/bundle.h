@@ -25,7 +25,7 @@
 #ifndef ORDEAL_ARTIFACTS_BUNDLE_H
 #define ORDEAL_ARTIFACTS_BUNDLE_H
 
-#include "artifacts/report.h"
+#include "artifacts/manifest.h"
 #include "base/error.h"
 #include "base/history.h"
 
@@ -87,10 +87,6 @@ void bundle_discard(struct bundle *b);
 
 /* ---- looking at a bundle again ---- */
 
-/* Returns its manifest as a new reference, or NULL. 'dir' may be NULL. */
-json_t *bundle_manifest(const char *dir);
-/* Returns the value of the run's option --NAME, or NULL. */
-const char *bundle_option(const json_t *manifest, const char *name);
 /* Returns the directory whose scenario.yaml and plan.json repeat what the run
  * met: its BUNDLE_REPEAT, or else itself. The caller frees. */
 char *bundle_inputs(const char *dir);
@@ -104,17 +100,6 @@ enum bundle_state {
 
 /* *ret_phase: a copy of the phase that status.json names, to free, or NULL. */
 enum bundle_state bundle_state(const char *dir, char **ret_phase);
-
-/*
- * Compares a finished bundle with its manifest: every file is there, none is
- * changed, none was added.  A new array, by path:
- *   [{"path":"summary.md","what":"changed"}, ...]
- * A manifest that is missing or cannot be read is such a difference, too, and
- * *ret_manifest then NULL; else it is a new reference.  NULL and err: a file
- * cannot be read.
- */
-json_t *bundle_differences(const char *dir, json_t **ret_manifest,
-                           struct error *err);
 
 /*
  * Writes report.html of a finished bundle anew, or for the first time, and the

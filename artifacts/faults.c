@@ -5,154 +5,232 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/faults.h"
-#include "base/arena.h"
-#include "base/buf.h"
-#include "base/json-get.h"
 
-static json_t *
-faults_by_id(json_t *faults, json_t *id)
-{
-    size_t i;
-    json_t *fault;
+#define MEMBER_TEXT(m) MEMBER(m, .never_null = true)
 
-    json_array_foreach (faults, i, fault) {
-        if (json_equal(json_object_get(fault, "id"), id))
-            return fault;
-    }
-    fault = json_object();
-    json_object_set(fault, "id", id);
-    json_array_append_new(faults, fault);
-    return fault;
-}
+#define SCHEMA_OF struct bundle_fault
+const struct schema bundle_fault_schema =
+    SCHEMA(MEMBER_INT(id), MEMBER_TEXT(fault), MEMBER(nodes), MEMBER(primary),
+           MEMBER(service), MEMBER(role), MEMBER(shard), MEMBER(begun_ns),
+           MEMBER(injected_ns), MEMBER_WORD(effect, fault_result_names),
+           MEMBER(healed_ns), MEMBER_WORD(heal, fault_result_names));
+#undef SCHEMA_OF
 
-static const char *const faults_place_keys[] = {"service", "role", "shard"};
+#define SCHEMA_OF struct bundle_faults
+const struct schema bundle_faults_schema =
+    SCHEMA(MEMBER_AT("", list, .kind = SCHEMA_LIST,
+                     .schema = &bundle_fault_schema, .bare = true));
+#undef SCHEMA_OF
 
-char *
-faults_place(const json_t *fault)
-{
-    CLEANUP(buf_release) struct buf text = {.max = 1024};
+#define SCHEMA_OF struct fault_call
+static const struct schema call_schema =
+    SCHEMA(MEMBER_TEXT(node), MEMBER_TEXT(operation), MEMBER_TEXT(file),
+           MEMBER_TEXT(during), MEMBER_INT(ago_us), MEMBER_INT(count));
+#undef SCHEMA_OF
 
-    for (size_t i = 0; i < ARRAY_LEN(faults_place_keys); i++) {
-        const char *key = faults_place_keys[i];
+#define SCHEMA_OF struct fault_message
+static const struct schema message_schema =
+    SCHEMA(MEMBER_TEXT(node), MEMBER_TEXT(side), MEMBER_INT(bytes),
+           MEMBER_INT(ago_us), MEMBER_INT(count));
+#undef SCHEMA_OF
 
-        if (json_get_string(fault, key) != NULL)
-            buf_printf(&text, "%s%s %.200s", text.len == 0 ? " (" : ", ", key,
-                       json_get_string(fault, key));
-    }
-    return xasprintf("%s%s", buf_text(&text), text.len == 0 ? "" : ")");
-}
+#define SCHEMA_OF struct fault_prelude
+static const struct schema prelude_schema = SCHEMA(
+    MEMBER_LIST(calls, call_schema), MEMBER_LIST(messages, message_schema));
+#undef SCHEMA_OF
 
-void
-faults_put_nodes(struct buf *out, const json_t *fault)
-{
-    CLEANUP_FREE char *place = faults_place(fault);
-    const json_t *node;
-    size_t i;
+/* ---- loading ---- */
 
-    json_array_foreach (json_object_get(fault, "nodes"), i, node)
-        buf_printf(out, "%s%s", i > 0 ? ", " : "",
-                   json_string_value(node) ?: "?");
-    buf_printf(out, "%s%s", place,
-               json_get_bool(fault, "primary") ? ", the primary then" : "");
-}
-
-int64_t
-faults_began_ns(const json_t *fault)
-{
-    const json_t *injected = json_object_get(fault, "injected_ns");
-
-    return json_is_integer(injected)
-               ? json_integer_value(json_object_get(fault, "begun_ns")
-                                        ?: injected)
-               : -1;
-}
-
-static void
-faults_set_time(json_t *fault, const char *key, const struct fault_step *s)
-{
-    if (s->event != FAULT_NEVER)
-        json_object_set_new(fault, key, json_integer(s->time_ns));
-}
-
-static const struct fault_record *
-faults_add_stage(struct fault_timeline *t, const json_t *line)
-{
-    CLEANUP(arena_release) struct arena a = {0};
-    struct event e = {.index = t->last_event + 1,
-                      .time_ns = json_get_int(line, "time_ns"),
-                      .function = json_get_text(line, "fault")};
-
-    if (json_get_string(line, "stage") == NULL)
-        return NULL;
-    fields_set_int(&a, &e.fields, "id", json_get_int(line, "id"));
-    fields_set_string(&a, &e.fields, "stage", json_get_text(line, "stage"));
-    fields_set_string(&a, &e.fields, "result", json_get_text(line, "result"));
-    return fault_timeline_add(t, &e);
-}
-
-static json_t *
-faults_fold_line(json_t *faults, struct fault_timeline *t, const json_t *line)
-{
-    const struct fault_record *f = faults_add_stage(t, line);
-    json_t *result = json_object_get(line, "result"), *fault;
-
-    if (f == NULL || json_get_is(line, "stage", "journalled"))
-        return NULL;
-    fault = faults_by_id(faults, json_object_get(line, "id"));
-    json_object_set(fault, "fault", json_object_get(line, "fault"));
-    json_object_set(fault, "nodes", json_object_get(line, "nodes"));
-    json_object_set(fault, "primary", json_object_get(line, "primary"));
-    for (size_t i = 0; i < ARRAY_LEN(faults_place_keys); i++)
-        json_object_set(fault, faults_place_keys[i],
-                        json_object_get(line, faults_place_keys[i]));
-    if (f->begun.event != f->injected.event)
-        faults_set_time(fault, "begun_ns", &f->begun);
-    faults_set_time(fault, "injected_ns", &f->injected);
-    faults_set_time(fault, "healed_ns", &f->healed);
-    if (f->recovered.event == t->last_event)
-        json_object_set(fault, "heal", result);
-    else if (f->proved.event == t->last_event ||
-             json_get_is(fault, "effect", "confirmed"))
-        json_object_set(fault, "effect", result);
-    return fault;
-}
-
-static json_t *
-faults_read(const char *bundle_dir, struct fault_timeline *t,
-            faults_visitor *visit, void *arg)
+struct fault_lines
+faults_load_lines(const char *bundle_dir)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_FAULTS, bundle_dir);
     CLEANUP_FREE char *text = NULL;
-    json_t *faults = json_array();
+    struct fault_lines lines = {0};
     FILE *in = fopen(path, "re");
     size_t cap = 0;
 
     if (in == NULL)
-        return faults;
-    while (getline(&text, &cap, in) > 0) {
-        json_auto_t *line = json_loads(text, 0, NULL);
-        json_t *fault = faults_fold_line(faults, t, line);
-
-        if (line != NULL && visit != NULL)
-            visit(arg, line, fault);
-    }
+        return lines;
+    while (getline(&text, &cap, in) > 0)
+        fault_lines_parse(&lines, text);
     fclose(in);
-    return faults;
+    return lines;
+}
+
+static void
+faults_fold_place(struct bundle_fault *f, const struct fault_line *line)
+{
+    string_set(&f->fault, line->fault ?: f->fault ?: "");
+    string_set(&f->service, line->service ?: f->service);
+    string_set(&f->role, line->role ?: f->role);
+    string_set(&f->shard, line->shard ?: f->shard);
+    /* The undo journal does not know who was primary. */
+    if (line->stage != FAULT_STAGE_RECOVERED)
+        f->primary = line->primary;
+    if (line->nodes == NULL)
+        return;
+    strings_release(&f->nodes);
+    strings_add_all(&f->nodes, line->nodes);
+}
+
+static void
+faults_fold_stage(struct bundle_fault *f, const struct fault_line *line)
+{
+    switch (line->stage) {
+    case FAULT_STAGE_INJECTED:
+        if (!f->injected_ns.present)
+            f->injected_ns = optional_int_of(line->time_ns);
+        break;
+    case FAULT_STAGE_PROVED:
+        f->proved_ns = line->time_ns;
+        json_decref(f->evidence);
+        f->evidence = json_incref(line->evidence);
+        break;
+    case FAULT_STAGE_PROVED_BEFORE_HEAL:
+        f->proved_before_heal_ns = line->time_ns;
+        break;
+    case FAULT_STAGE_SELF_HEALED:
+        f->self_healed = true;
+        break;
+    case FAULT_STAGE_HEALED:
+        f->healed_ns = optional_int_of(line->time_ns);
+        break;
+    case FAULT_STAGE_PROVED_HEALED:
+        f->proved_healed_ns = line->time_ns;
+        break;
+    default:
+        break;
+    }
+    if (line->result == FAULT_RESULT_NONE)
+        return;
+    if (line->stage == FAULT_STAGE_PROVED_HEALED)
+        f->heal = line->result;
+    else if (line->stage == FAULT_STAGE_PROVED ||
+             f->effect == FAULT_RESULT_CONFIRMED)
+        f->effect = line->result;
+}
+
+struct bundle_faults
+faults_fold(const struct fault_lines *lines)
+{
+    struct bundle_faults all = {0}, journalled = {0};
+
+    FOR_EACH (line, *lines) {
+        struct bundle_fault *f;
+
+        if (line->stage < FAULT_STAGE_JOURNALLED)
+            continue;
+        f = faults_find(&all, line->id);
+        if (f == NULL) {
+            f = faults_find(&journalled, line->id) ?: LIST_NEW(journalled);
+            f->id = line->id;
+            if (!f->begun_ns.present && line->stage != FAULT_STAGE_INJECTED)
+                f->begun_ns = optional_int_of(line->time_ns);
+            if (line->stage == FAULT_STAGE_JOURNALLED)
+                continue;
+            for (size_t i = journalled.count; i-- > 0;)
+                if (journalled.items[i] == f)
+                    LIST_ADD(all, list_remove(&journalled.list, i));
+        }
+        faults_fold_place(f, line);
+        faults_fold_stage(f, line);
+    }
+    faults_release(&journalled);
+    return all;
+}
+
+struct bundle_faults
+faults_load(const char *bundle_dir)
+{
+    CLEANUP(fault_lines_release)
+    struct fault_lines lines = faults_load_lines(bundle_dir);
+
+    return faults_fold(&lines);
 }
 
 json_t *
-faults_fold(const char *bundle_dir, faults_visitor *visit, void *arg)
+faults_save(const struct bundle_faults *faults)
 {
-    CLEANUP(fault_timeline_release) struct fault_timeline t = {0};
-
-    return faults_read(bundle_dir, &t, visit, arg);
+    return schema_save(&bundle_faults_schema, faults);
 }
 
-struct fault_timeline
-faults_timeline(const char *bundle_dir, faults_visitor *visit, void *arg)
+void
+faults_release(struct bundle_faults *faults)
 {
-    struct fault_timeline t = {0};
+    FOR_EACH (f, *faults) {
+        free(f->label);
+        json_decref(f->params);
+        json_decref(f->evidence);
+    }
+    schema_release(&bundle_faults_schema, faults);
+}
 
-    json_decref(faults_read(bundle_dir, &t, visit, arg));
-    return t;
+struct fault_prelude
+faults_load_prelude(const struct fault_line *injected)
+{
+    json_auto_t *lists =
+        json_pack("{s:O*, s:O*}", "calls", injected->last_calls, "messages",
+                  injected->last_messages);
+    struct fault_prelude prelude = {0};
+
+    schema_load(&prelude_schema, lists, &prelude);
+    return prelude;
+}
+
+void
+fault_prelude_release(struct fault_prelude *prelude)
+{
+    schema_release(&prelude_schema, prelude);
+}
+
+/* ---- asking ---- */
+
+/* The lines of a fault follow soon after its first one. */
+struct bundle_fault *
+faults_find(const struct bundle_faults *faults, int64_t id)
+{
+    for (size_t i = faults->count; i-- > 0;)
+        if (faults->items[i]->id == id)
+            return faults->items[i];
+    return NULL;
+}
+
+int64_t
+faults_began_ns(const struct bundle_fault *fault)
+{
+    return !fault->injected_ns.present ? -1
+           : fault->begun_ns.present   ? fault->begun_ns.value
+                                       : fault->injected_ns.value;
+}
+
+int64_t
+faults_ended_ns(const struct bundle_fault *fault)
+{
+    return fault->healed_ns.present ? fault->healed_ns.value : INT64_MAX;
+}
+
+char *
+faults_place(const struct bundle_fault *fault)
+{
+    const char *const parts[][2] = {{"service", fault->service},
+                                    {"role", fault->role},
+                                    {"shard", fault->shard}};
+    CLEANUP(buf_release) struct buf text = {.max = 1024};
+
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+        if (parts[i][1] != NULL)
+            buf_printf(&text, "%s%s %.200s", text.len == 0 ? " (" : ", ",
+                       parts[i][0], parts[i][1]);
+    return xasprintf("%s%s", buf_text(&text), text.len == 0 ? "" : ")");
+}
+
+void
+faults_put_nodes(struct buf *out, const struct bundle_fault *fault)
+{
+    CLEANUP_FREE char *place = faults_place(fault);
+
+    for (size_t i = 0; i < fault->nodes.count; i++)
+        buf_printf(out, "%s%s", i > 0 ? ", " : "", fault->nodes.items[i]);
+    buf_printf(out, "%s%s", place, fault->primary ? ", the primary then" : "");
 }

@@ -149,7 +149,7 @@ junit_render(const struct run_report *r, struct buf *out)
     started[19] = '\0'; /* the schema knows no zone */
     junit_run(&j, r);
     json_array_foreach ((json_t *)r->checkers, i, checker)
-        if (!untested_was_found(r->analysis,
+        if (!untested_was_found(json_object_get(r->analysis, "findings"),
                                 json_object_get(r->analysis, "diagnosis"),
                                 checker))
             junit_checker(&j, r, checker);

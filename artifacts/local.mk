@@ -19,7 +19,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/issue/archive.c %D%/issue/issue.h %D%/issue/markdown.c \
 	%D%/junit.c %D%/junit.h %D%/junit-run.c \
 	%D%/log-trim.c %D%/log-trim.h \
-	%D%/manifest.c %D%/manifest.h \
+	%D%/manifest.c %D%/manifest.h %D%/manifest-load.c \
 	%D%/page/cycle.c \
 	%D%/page/excerpt.c \
 	%D%/page/fault-moments.c \
@@ -50,6 +50,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/status.c %D%/status.h \
 	%D%/tracked/text.c \
 	%D%/tracked/tracked.c %D%/tracked/tracked.h \
+	%D%/trial-bundle.c %D%/trial-bundle.h \
 	%D%/unmet.c %D%/unmet.h \
 	%D%/untested.c %D%/untested.h \
 	%D%/watch.c %D%/watch.h

@@ -12,6 +12,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -21,6 +22,8 @@
 #include "base/arena.h"
 #include "base/array.h"
 #include "base/digester.h"
+#include "base/file.h"
+#include "base/json-get.h"
 #include "base/secrets/recognize.h"
 
 #define MANIFEST_DEPTH_MAX 16
@@ -104,7 +107,7 @@ manifest_compare(const void *a, const void *b)
 
 /* ---- hashing ---- */
 
-struct manifest_file {
+struct manifest_hashed {
     uint64_t size;
     struct digest sha256;
     bool secret;
@@ -112,7 +115,7 @@ struct manifest_file {
 
 static int
 manifest_read(struct manifest_scan *s, int fd, struct digester *d,
-              struct manifest_file *ret)
+              struct manifest_hashed *ret)
 {
     size_t kept = 0;
 
@@ -136,7 +139,7 @@ manifest_read(struct manifest_scan *s, int fd, struct digester *d,
 
 static int
 manifest_hash(struct manifest_scan *s, const char *path,
-              struct manifest_file *ret, struct error *err)
+              struct manifest_hashed *ret, struct error *err)
 {
     CLEANUP_FREE char *full = xasprintf("%s/%s", s->dir, path);
     CLEANUP_CLOSE int fd = open(full, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
@@ -171,7 +174,7 @@ static int
 manifest_add(struct manifest_scan *s, const char *path, json_t *withheld,
              json_t *ret, struct error *err)
 {
-    struct manifest_file file;
+    struct manifest_hashed file;
 
     if (manifest_hash(s, path, &file, err) < 0)
         return -1;
@@ -206,4 +209,133 @@ manifest_scan(const char *dir, json_t *withheld, struct error *err)
         return files;
     json_decref(files);
     return NULL;
+}
+
+/* ---- comparing ---- */
+
+static void
+manifest_differs(json_t *differences, const char *path, const char *what)
+{
+    json_array_append_new(differences,
+                          json_pack("{s:s, s:s}", "path",
+                                    path == NULL ? "?" : path, "what", what));
+}
+
+static void
+manifest_compare_file(json_t *differences, const json_t *listed,
+                      const json_t *found)
+{
+    const char *path = json_get_string(found, "path");
+    json_int_t is = json_get_int(found, "size");
+    json_int_t was = json_get_int(listed, "size");
+    char what[80];
+
+    if (json_equal(json_object_get(listed, "sha256"),
+                   json_object_get(found, "sha256")) &&
+        is == was)
+        return;
+    snprintf(what, sizeof(what), "changed");
+    if (is != was)
+        snprintf(what, sizeof(what),
+                 "has %" JSON_INTEGER_FORMAT " bytes instead of "
+                 "%" JSON_INTEGER_FORMAT,
+                 is, was);
+    manifest_differs(differences, path, what);
+}
+
+/* Both are sorted by path: one merge finds every difference. */
+static json_t *
+manifest_compare_lists(const json_t *listed, const json_t *found)
+{
+    json_t *ret = json_array();
+    size_t i = 0, k = 0;
+
+    while (i < json_array_size(listed) || k < json_array_size(found)) {
+        const json_t *a = json_array_get(listed, i);
+        const json_t *b = json_array_get(found, k);
+        const char *x = json_get_string(a, "path");
+        const char *y = json_get_string(b, "path");
+        int order = a == NULL   ? 1
+                    : b == NULL ? -1
+                                : strcmp(x == NULL ? "" : x, y);
+
+        if (order < 0)
+            manifest_differs(ret, x, "missing");
+        else if (order > 0)
+            manifest_differs(ret, y, "not in the manifest");
+        else
+            manifest_compare_file(ret, a, b);
+        i += order <= 0;
+        k += order >= 0;
+    }
+    return ret;
+}
+
+/* NULL: there is none that could be compared with, and 'what' says why. */
+static json_t *
+manifest_load_strictly(const char *dir, char what[static ERROR_TEXT_MAX])
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, dir);
+    json_error_t why;
+    json_t *json;
+
+    if (!path_exists(path)) {
+        snprintf(what, ERROR_TEXT_MAX, "missing");
+        return NULL;
+    }
+    json = json_load_file(path, JSON_REJECT_DUPLICATES, &why);
+    if (json == NULL) {
+        snprintf(what, ERROR_TEXT_MAX, "cannot be read: line %d: %s", why.line,
+                 why.text);
+        return NULL;
+    }
+    if (json_is_array(json_object_get(json, "files")) &&
+        json_get_int(json, "schema") == BUNDLE_SCHEMA_VERSION)
+        return json;
+    snprintf(what, ERROR_TEXT_MAX, "not a manifest of schema %d",
+             BUNDLE_SCHEMA_VERSION);
+    json_decref(json);
+    return NULL;
+}
+
+json_t *
+manifest_differences(const char *dir, json_t **ret_json, struct error *err)
+{
+    char what[ERROR_TEXT_MAX];
+    json_t *json = manifest_load_strictly(dir, what), *found, *ret;
+
+    *ret_json = json;
+    if (json == NULL) {
+        ret = json_array();
+        manifest_differs(ret, BUNDLE_MANIFEST, what);
+        return ret;
+    }
+    found = manifest_scan(dir, NULL, err);
+    if (found == NULL) {
+        json_decref(json);
+        *ret_json = NULL;
+        return NULL;
+    }
+    ret = manifest_compare_lists(json_object_get(json, "files"), found);
+    json_decref(found);
+    return ret;
+}
+
+int
+manifest_unlist(const char *dir, const char *pattern, struct error *err)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, dir);
+    json_auto_t *json = json_load_file(path, 0, NULL);
+    json_t *files = json_object_get(json, "files");
+    size_t listed = json_array_size(files);
+    CLEANUP_FREE char *text = NULL;
+
+    for (size_t i = listed; i-- > 0;)
+        if (fnmatch(pattern, json_get_text(json_array_get(files, i), "path"),
+                    FNM_PATHNAME) == 0)
+            json_array_remove(files, i);
+    if (json_array_size(files) == listed)
+        return 0;
+    text = json_dumps(json, JSON_INDENT(2));
+    return file_write_atomic(path, text, strlen(text), 0644, err);
 }

@@ -14,6 +14,7 @@
 #include "analyzer/workloads.h"
 #include "artifacts/bundle.h"
 #include "artifacts/diagnosis/diagnosis.h"
+#include "artifacts/faults.h"
 #include "artifacts/report.h"
 #include "base/arena.h"
 #include "base/clock.h"
@@ -357,7 +358,8 @@ report_to_json(const struct run_report *r)
             json_object_set(m, "sometimes",
                             json_object_get(checker, "sometimes"));
     }
-    json_object_set_new(m, "faults", report_borrowed(r->faults));
+    json_object_set_new(
+        m, "faults", r->faults == NULL ? json_null() : faults_save(r->faults));
     json_object_set(m, "untested_faults", (json_t *)r->untested_faults);
     if (r->claims != NULL)
         json_object_set_new(m, "claims", report_borrowed(r->claims));

@@ -13,11 +13,6 @@
  *               "reason":"...","count":1,
  *               "witness":{"text":"...","events":[12,19]}}, ...]
  *             verdict: valid, invalid, unknown, or not_applicable
- *   faults    [{"id":1,"fault":"kill","nodes":["n1"],"primary":true,
- *               "injected_ns":1200000000,"healed_ns":4100000000,
- *               "effect":"confirmed","heal":"confirmed"}, ...]
- *             times since the start of the run; effect and heal: confirmed,
- *             mismatch, inconclusive
  *   claims    [{"id":"no_stale_read","claim":"A read ...","shown":"held",
  *               "text":""}], shown: held, violated, not shown
  *   host      any object (kernel, accelerator, versions)
@@ -57,13 +52,15 @@ struct report_reason {
 };
 
 struct arena;
+struct bundle_faults;
+struct manifest;
 
 /* Holds a trial against the limits in its system's keys, and the promises of
  * its command. Returns the reason that they add to its verdict, or one with
  * STATUS_PASSED. */
 typedef struct report_reason report_limit(const void *ctx, const json_t *system,
                                           const char *bundle,
-                                          const json_t *manifest,
+                                          const struct manifest *manifest,
                                           struct arena *a);
 
 struct report_limits {
@@ -116,7 +113,8 @@ struct run_report {
     size_t note_count;
     bool scenario_has_system;      /* the bundle's scenario replaces --system */
     const json_t *untested_faults; /* docs/schemas/manifest.json, or NULL */
-    const json_t *checkers, *faults, *host; /* shapes above, or NULL */
+    const struct bundle_faults *faults; /* or NULL */
+    const json_t *checkers, *host;      /* shapes above, or NULL */
     const json_t *claims;   /* of the system, that the run is about, or NULL */
     const json_t *analysis; /* analysis.json, for its core, or NULL */
 };

@@ -6,10 +6,9 @@
 #include "base/json-get.h"
 
 bool
-state_is_swept(const json_t *manifest)
+state_is_swept(const struct manifest *manifest)
 {
-    return json_array_find(json_object_get(manifest, "phases"), "phase",
-                           STATE_PHASE) != NULL;
+    return manifest_phase(manifest, STATE_PHASE) != NULL;
 }
 
 json_t *

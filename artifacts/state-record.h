@@ -8,6 +8,8 @@
 
 #include <jansson.h>
 
+#include "artifacts/manifest.h"
+
 #define STATE_DIR "state" /* in a bundle, with: */
 #define STATE_ARCHIVE "data.tar.gz"
 #define STATE_SCRIPT "restart.sh"
@@ -23,7 +25,7 @@
 #define STATE_FORMAT 1
 
 /* Returns whether a state sweep made the bundle, saved state or not. */
-bool state_is_swept(const json_t *manifest);
+bool state_is_swept(const struct manifest *manifest);
 
 /* Returns STATE_RECORD as a new reference, or NULL. 'bundle' may be NULL. */
 json_t *state_record_load(const char *bundle);

@@ -34,7 +34,7 @@ untested_put_filter(struct buf *out, const char *before, const json_t *gate)
 }
 
 bool
-untested_was_found(const json_t *result, const json_t *diagnosis,
+untested_was_found(const json_t *findings, const json_t *diagnosis,
                    const json_t *checker)
 {
     CLEANUP_FREE char *words = xstrdup(json_get_text(checker, "checker"));
@@ -43,8 +43,7 @@ untested_was_found(const json_t *result, const json_t *diagnosis,
         *c = ' ';
     return json_get_is(checker, "verdict", "not_applicable") &&
            (json_get_is(diagnosis, "anomaly", words) ||
-            json_array_find(json_object_get(result, "findings"), "anomaly",
-                            words) != NULL);
+            json_array_find(findings, "anomaly", words) != NULL);
 }
 
 /* This explains why there is no pass, so it disregards the faults of a

@@ -34,9 +34,8 @@ const json_t *untested_list_parts(const json_t *result);
 void untested_add_other_parts(struct doc *parent, const json_t *result);
 
 /* Returns whether a checker that did not apply is named after an anomaly that
- * a model has found. 'result' is an analysis or a manifest; that of an old
- * release lacks the diagnosis. */
-bool untested_was_found(const json_t *result, const json_t *diagnosis,
+ * a model has found. Each argument is a part of an analysis, or NULL. */
+bool untested_was_found(const json_t *findings, const json_t *diagnosis,
                         const json_t *checker);
 
 /* Appends 'before' and the option that chose a gate's rows, if it had one. */

@@ -47,60 +47,54 @@ watch_add_event(json_t *events, double seconds, const char *text)
 
 /* "fault 1 kill n2: proved, confirmed" */
 static void
-watch_tell_stage(void *events, const json_t *line, json_t *fault)
+watch_tell_stage(json_t *events, const struct fault_line *line)
 {
-    const char *result = json_get_text(line, "result");
-    struct buf text;
-    json_t *node;
-    size_t i;
+    CLEANUP(buf_release) struct buf text = {.max = WATCH_BYTES_MAX};
 
-    if (json_get_is(line, "stage", "self_healed"))
-        json_object_set_new(fault, "self_healed", json_true());
-    if (json_get_string(line, "fault") == NULL ||
-        json_get_is(line, "stage", "planned") ||
-        json_get_is(line, "stage", "journalled"))
+    if (line->fault == NULL || line->stage == FAULT_STAGE_PLANNED ||
+        line->stage == FAULT_STAGE_JOURNALLED)
         return;
-    buf_init(&text, WATCH_BYTES_MAX);
-    buf_printf(&text, "fault %lld %s", (long long)json_get_int(line, "id"),
-               json_get_text(line, "fault"));
-    json_array_foreach (json_object_get(line, "nodes"), i, node) {
-        buf_printf(&text, " %s", json_string_value(node));
-    }
-    buf_printf(&text, ": %s%s%s%s%s", json_get_text(line, "stage"),
-               *result == '\0' ? "" : ", ", result,
-               *json_get_text(line, "error") == '\0' ? "" : ": ",
-               json_get_text(line, "error"));
+    buf_printf(&text, "fault %lld %s", (long long)line->id, line->fault);
+    if (line->nodes != NULL)
+        FOR_EACH (node, *line->nodes)
+            buf_printf(&text, " %s", node);
+    buf_printf(&text, ": %s", fault_stage_names[line->stage]);
+    if (line->result != FAULT_RESULT_NONE)
+        buf_printf(&text, ", %s", fault_result_names[line->result]);
+    if (line->error != NULL && line->error[0] != '\0')
+        buf_printf(&text, ": %s", line->error);
     for (char *c = text.data; *c != '\0'; c++)
         *c = *c == '_' ? ' ' : *c;
-    watch_add_event(events, watch_seconds(line, "time_ns"), buf_text(&text));
-    buf_release(&text);
+    watch_add_event(events, (double)line->time_ns / (double)NS_PER_S,
+                    buf_text(&text));
 }
 
 /* A fault is active from its injection until its heal is proven. */
 static void
 watch_faults(const char *bundle, json_t *active, json_t *events)
 {
-    json_auto_t *faults = faults_fold(bundle, watch_tell_stage, events);
-    json_t *f;
-    size_t i;
+    CLEANUP(fault_lines_release)
+    struct fault_lines lines = faults_load_lines(bundle);
+    CLEANUP(faults_release) struct bundle_faults faults = faults_fold(&lines);
 
-    json_array_foreach (faults, i, f) {
+    FOR_EACH (line, lines)
+        watch_tell_stage(events, line);
+    FOR_EACH (f, faults) {
         const char *proof =
-            json_object_get(f, "healed_ns") != NULL
-                ? json_get_string_or(f, "heal", "heal not proven yet")
-                : json_get_string_or(f, "effect", "not proven yet");
+            f->healed_ns.present
+                ? fault_result_or(f->heal, "heal not proven yet")
+                : fault_result_or(f->effect, "not proven yet");
 
-        if (json_object_get(f, "injected_ns") == NULL ||
-            json_get_bool(f, "self_healed") ||
-            json_get_is(f, "heal", "confirmed"))
+        if (!f->injected_ns.present || f->self_healed ||
+            f->heal == FAULT_RESULT_CONFIRMED)
             continue;
         json_array_append_new(
-            active, json_pack("{s:O, s:O, s:f, s:s, s:O*, s:O*}", "id",
-                              json_object_get(f, "id"), "fault",
-                              json_object_get(f, "fault"), "since",
-                              watch_seconds(f, "injected_ns"), "proof", proof,
-                              "nodes", json_object_get(f, "nodes"), "primary",
-                              json_object_get(f, "primary")));
+            active,
+            json_pack("{s:I, s:s, s:f, s:s, s:o, s:b}", "id", (json_int_t)f->id,
+                      "fault", f->fault, "since",
+                      (double)f->injected_ns.value / (double)NS_PER_S, "proof",
+                      proof, "nodes", strings_to_json(&f->nodes), "primary",
+                      f->primary));
     }
 }
 
@@ -223,17 +217,15 @@ watch_status(const char *bundle)
         [BUNDLE_ABANDONED] = "abandoned",
         [BUNDLE_FINISHED] = "damaged",
     };
-    CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, bundle);
     CLEANUP_FREE char *phase = NULL;
     enum bundle_state state = bundle_state(bundle, &phase);
-    json_t *manifest =
-        state == BUNDLE_FINISHED ? json_load_file(path, 0, NULL) : NULL;
-    json_t *ret = json_incref(json_object_get(manifest, "status"));
+    CLEANUP(manifest_release)
+    struct manifest manifest =
+        manifest_load(state == BUNDLE_FINISHED ? bundle : NULL);
 
-    if (state == BUNDLE_FINISHED && manifest == NULL)
+    if (state == BUNDLE_FINISHED && !manifest.found)
         state = BUNDLE_ABANDONED;
-    json_decref(manifest);
-    return json_is_string(ret) ? ret : json_string(states[state]);
+    return json_string(manifest.status_name ?: states[state]);
 }
 
 json_t *

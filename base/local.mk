@@ -15,6 +15,8 @@ libordeal_base_a_SOURCES = \
 	%D%/dial.c %D%/dial.h \
 	%D%/digest.c %D%/digest.h %D%/digester.h \
 	%D%/error.c %D%/error.h \
+	%D%/faults/fault-log.c %D%/faults/fault-log.h \
+	%D%/faults/fault-stage.c %D%/faults/fault-stage.h \
 	%D%/faults/fault-timeline.c %D%/faults/fault-timeline.h \
 	%D%/faults/fault-traits.c %D%/faults/fault-traits.h \
 	%D%/file.c %D%/file.h \

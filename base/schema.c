@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <assert.h>
+
 #include "base/file.h"
 #include "base/parse.h"
 #include "base/schema.h"
@@ -106,12 +108,34 @@ schema_load_map(const struct schema_field *f, const struct tree *t, void *at)
     return ok;
 }
 
-static bool
-schema_load_word(const char *const *words, const struct tree *t, unsigned *into)
+/* An enum has the size of its fixed type, or else that of an int. */
+static void
+schema_set_enum(const struct schema_field *f, void *at, unsigned value)
 {
-    for (unsigned i = 0; words[i] != NULL; i++) {
-        if (tree_is(t, words[i])) {
-            *into = i;
+    assert(f->size <= sizeof(value));
+    if (f->size == sizeof(uint8_t))
+        *(uint8_t *)at = (uint8_t)value;
+    else if (f->size == sizeof(uint16_t))
+        *(uint16_t *)at = (uint16_t)value;
+    else
+        *(unsigned *)at = value;
+}
+
+static unsigned
+schema_get_enum(const struct schema_field *f, const void *at)
+{
+    assert(f->size <= sizeof(unsigned));
+    return f->size == sizeof(uint8_t)    ? *(const uint8_t *)at
+           : f->size == sizeof(uint16_t) ? *(const uint16_t *)at
+                                         : *(const unsigned *)at;
+}
+
+static bool
+schema_load_word(const struct schema_field *f, const struct tree *t, void *at)
+{
+    for (unsigned i = 0; f->words[i] != NULL; i++) {
+        if (tree_is(t, f->words[i])) {
+            schema_set_enum(f, at, i);
             return true;
         }
     }
@@ -126,6 +150,13 @@ schema_load_one(const struct schema_field *f, const struct tree *t, void *at)
     switch (f->kind) {
     case SCHEMA_COUNT:
         return schema_load_count(t, at);
+    case SCHEMA_INT:
+        *(int64_t *)at = t->kind == TREE_INT ? t->integer : 0;
+        return t->kind == TREE_INT;
+    case SCHEMA_OPTIONAL:
+        if (t->kind == TREE_INT)
+            *(struct optional_int *)at = optional_int_of(t->integer);
+        return t->kind == TREE_INT;
     case SCHEMA_REAL:
         if (t->kind != TREE_REAL && t->kind != TREE_INT)
             return false;
@@ -154,7 +185,7 @@ schema_load_one(const struct schema_field *f, const struct tree *t, void *at)
         *(void **)at = xcalloc(1, f->schema->size);
         return schema_load_tree(f->schema, t, *(void **)at);
     case SCHEMA_WORD:
-        return schema_load_word(f->words, t, at);
+        return schema_load_word(f, t, at);
     case SCHEMA_CUSTOM:
         json = schema_tree_to_json(t);
         f->load(json, at);
@@ -200,7 +231,7 @@ schema_load_tree(const struct schema *schema, const struct tree *t, void *into)
     return ok;
 }
 
-static enum schema_result
+enum schema_result
 schema_load_text(const struct schema *schema, const char *text, void *into)
 {
     CLEANUP(parse_release) struct parse ps;
@@ -253,12 +284,17 @@ strings_to_json(const struct strings *s)
 static json_t *
 schema_save_one(const struct schema_field *f, const void *at)
 {
+    const struct optional_int *optional;
     const char *word;
     json_t *json;
 
     switch (f->kind) {
     case SCHEMA_COUNT:
+    case SCHEMA_INT:
         return json_integer(*(const int64_t *)at);
+    case SCHEMA_OPTIONAL:
+        optional = at;
+        return optional->present ? json_integer(optional->value) : NULL;
     case SCHEMA_REAL:
         return json_real(*(const double *)at);
     case SCHEMA_BOOL:
@@ -277,7 +313,7 @@ schema_save_one(const struct schema_field *f, const void *at)
                                             : json_integer(row->value));
         return json;
     case SCHEMA_WORD:
-        word = f->words[*(const unsigned *)at];
+        word = f->words[schema_get_enum(f, at)];
         return word[0] == '\0' ? NULL : json_string(word);
     case SCHEMA_CUSTOM:
         return f->save(at);
@@ -348,6 +384,8 @@ schema_release_one(const struct schema_field *f, void *at)
 {
     switch (f->kind) {
     case SCHEMA_COUNT:
+    case SCHEMA_INT:
+    case SCHEMA_OPTIONAL:
     case SCHEMA_REAL:
     case SCHEMA_BOOL:
     case SCHEMA_WORD:

@@ -9,8 +9,9 @@
  *   #undef SCHEMA_OF
  *
  * A key is its member's name, and the member's type selects the conversion:
- * int64_t, double, bool, char *, json_t *, struct strings or struct counts. The
- * struct owns them all. NULL is not saved, and an absent key loads as zero.
+ * int64_t, struct optional_int, double, bool, char *, json_t *, struct strings
+ * or struct counts. The struct owns them all. NULL is not saved, and an absent
+ * key loads as zero.
  *
  * Threads: any.
  */
@@ -22,8 +23,21 @@
 /* An integer is a count from 0 to this, so that sums cannot overflow. */
 #define SCHEMA_COUNT_MAX (INT64_C(1) << 48)
 
+struct optional_int {
+    bool present;
+    int64_t value;
+};
+
+static inline struct optional_int
+optional_int_of(int64_t value)
+{
+    return (struct optional_int){true, value};
+}
+
 enum schema_kind {
     SCHEMA_COUNT,
+    SCHEMA_INT,
+    SCHEMA_OPTIONAL,
     SCHEMA_REAL,
     SCHEMA_BOOL,
     SCHEMA_STRING,
@@ -40,7 +54,7 @@ enum schema_kind {
 
 struct schema_field {
     const char *key;
-    size_t offset;
+    size_t offset, size;
     enum schema_kind kind;
     const struct schema *schema; /* of a struct, or of a collection's items */
     const char *const *words;    /* of an enum, to NULL; "" is not saved */
@@ -64,15 +78,19 @@ struct schema {
 #define SCHEMA(...) \
     {sizeof(SCHEMA_OF), (const struct schema_field[]){__VA_ARGS__, {0}}}
 #define MEMBER_AT(name, member, ...) \
-    {.key = name, .offset = offsetof(SCHEMA_OF, member), __VA_ARGS__}
+    {.key = name, .offset = offsetof(SCHEMA_OF, member), \
+     .size = sizeof(typeof(((SCHEMA_OF *)0)->member)), __VA_ARGS__}
 #define MEMBER_AS(name, member, ...) \
     MEMBER_AT(name, member, .kind = _Generic(((SCHEMA_OF *)0)->member, \
         int64_t: SCHEMA_COUNT, double: SCHEMA_REAL, bool: SCHEMA_BOOL, \
+        struct optional_int: SCHEMA_OPTIONAL, \
         char *: SCHEMA_STRING, json_t *: SCHEMA_JSON, \
         struct strings: SCHEMA_STRINGS, struct counts: SCHEMA_COUNTS), \
         __VA_ARGS__)
 #define MEMBER(m, ...) MEMBER_AS(#m, m, __VA_ARGS__)
 #define MEMBER_SPARSE(m) MEMBER(m, .sparse = true)
+/* An int64_t that is no count: any value is valid. */
+#define MEMBER_INT(m) MEMBER_AT(#m, m, .kind = SCHEMA_INT)
 #define MEMBER_STRUCT(m, of) \
     MEMBER_AT(#m, m, .kind = SCHEMA_STRUCT, .schema = &(of))
 #define MEMBER_POINTER(m, of) \
@@ -101,9 +119,11 @@ enum schema_result {
 /* For a pointer to struct strings, and for rows of struct named_text. */
 extern const struct schema strings_schema, named_text_schema;
 
-/* Each fills a zeroed struct. 'json' may be NULL. */
+/* Each fills a zeroed struct. 'json' and 'text' may be NULL. */
 enum schema_result schema_load(const struct schema *schema, const json_t *json,
                                void *into);
+enum schema_result schema_load_text(const struct schema *schema,
+                                    const char *text, void *into);
 enum schema_result schema_load_file(const struct schema *schema,
                                     const char *dir, const char *name,
                                     void *into);

@@ -33,7 +33,6 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/test-results.h \
 	%D%/suites/hunt/tracking/hunt-findings.c \
 	%D%/suites/hunt/aim.c \
-	%D%/suites/hunt/bundle-load.c %D%/suites/hunt/bundle-load.h \
 	%D%/suites/hunt/catalogue-file.c %D%/suites/hunt/catalogue-join.c \
 	%D%/suites/hunt/catalogue.c %D%/suites/hunt/catalogue.h \
 	%D%/suites/hunt/conclusion.c \

@@ -58,7 +58,7 @@ due_take_shot(struct nemesis *n, struct nemesis_pending *ret)
     pthread_mutex_unlock(&n->lock);
     if (found)
         nemesis_record(n, &(struct nemesis_step){.entry = ret->entry,
-                                                 .stage = "triggered",
+                                                 .stage = FAULT_STAGE_TRIGGERED,
                                                  .cause = ret->cause});
     return found;
 }

@@ -364,11 +364,9 @@ nemesis_hand_schedule(const struct nemesis *n, int64_t from_ns, int64_t to_ns)
 }
 
 void
-nemesis_hand_record_to(struct nemesis *n, struct history_writer *history,
-                       FILE *faults)
+nemesis_hand_record_to(struct nemesis *n, struct history_writer *history)
 {
     n->options.history = history;
-    n->options.faults = faults;
 }
 
 json_t *

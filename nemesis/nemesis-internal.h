@@ -291,7 +291,7 @@ nemesis_step_fn *nemesis_next_step(struct nemesis *n, struct nemesis_active *a,
                                    int64_t *ret_ns);
 /* Takes a proof of effect: its interval begins or goes on. */
 enum proof nemesis_prove(struct nemesis *n, struct nemesis_active *a,
-                         const char *stage, int64_t due_ns);
+                         enum fault_stage stage, int64_t due_ns);
 /* Calls fault_inject(), fault_heal(), ... without 'state'. */
 int nemesis_call(struct nemesis *n, struct nemesis_active *a,
                  int (*call)(struct fault *f, struct error *err),
@@ -324,18 +324,19 @@ void nemesis_show(struct nemesis *n);
 /* Fills a->roles and a->shards. */
 void nemesis_name_parts(struct nemesis *n, struct nemesis_active *a);
 
-/* What one line says; members that do not apply are NULL. */
+/* What one line says; members that do not apply are zero. */
 struct nemesis_step {
     const struct plan_entry *entry;
-    const char *stage;
+    enum fault_stage stage;
     const struct nemesis_active *active;
-    const char *result;
+    enum fault_result result;
     const char *error;
     const char *cause; /* the event that set it off */
 };
 void nemesis_record(struct nemesis *n, const struct nemesis_step *s);
 void nemesis_step(struct nemesis *n, const struct nemesis_active *a,
-                  const char *stage, const char *result, const char *error);
+                  enum fault_stage stage, enum fault_result result,
+                  const char *error);
 void nemesis_skip(struct nemesis *n, const struct plan_entry *e,
                   const char *reason);
 /* Tells people.  'a' NULL: it never began; 'reason' may be NULL. */

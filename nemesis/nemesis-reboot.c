@@ -50,7 +50,7 @@ void
 nemesis_reboot_before(struct nemesis *n, struct nemesis_active *a)
 {
     a->interrupted = a->settled = true;
-    nemesis_prove(n, a, "proved_before_reboot", 0);
+    nemesis_prove(n, a, FAULT_STAGE_PROVED_BEFORE_REBOOT, 0);
 }
 
 /* What is left of it elsewhere is undone first; the undo on disk is the same.
@@ -85,20 +85,21 @@ nemesis_reboot_after(struct nemesis *n, struct nemesis_active *a)
     struct error err = {0};
 
     a->interrupted = a->settled = false;
-    if (nemesis_prove(n, a, "proved_after_reboot", 0) == PROOF_CONFIRMED ||
+    if (nemesis_prove(n, a, FAULT_STAGE_PROVED_AFTER_REBOOT, 0) ==
+            PROOF_CONFIRMED ||
         atomic_load(&n->stopping))
         return;
     if (reboot_inject(n, a, &err) < 0) {
-        nemesis_step(n, a, "reinjected", NULL, err.text);
+        nemesis_step(n, a, FAULT_STAGE_REINJECTED, FAULT_RESULT_NONE, err.text);
         a->effect = proof_merge(a->effect, PROOF_MISMATCH);
         a->injected = false; /* there is nothing to prove before the heal */
         a->due_ns = nemesis_now_ns(n);
         return;
     }
     nemesis_start_lease(n, a);
-    nemesis_step(n, a, "reinjected", NULL, NULL);
-    a->effect =
-        proof_merge(a->effect, nemesis_prove(n, a, "proved", a->due_ns));
+    nemesis_step(n, a, FAULT_STAGE_REINJECTED, FAULT_RESULT_NONE, NULL);
+    a->effect = proof_merge(a->effect,
+                            nemesis_prove(n, a, FAULT_STAGE_PROVED, a->due_ns));
 }
 
 void

@@ -313,10 +313,10 @@ nemesis_record_history(struct nemesis *n, const struct nemesis_step *s,
         return 0;
     }
     fields_set_int(&a, &event.fields, "id", (int64_t)s->entry->id);
-    fields_set_string(&a, &event.fields, "stage", s->stage);
+    fault_stage_set(&a, &event.fields, s->stage);
     if (s->active != NULL)
         nemesis_record_nodes(n, &a, &event.fields, s->active);
-    if (s->active != NULL && strcmp(s->stage, "journalled") == 0) {
+    if (s->active != NULL && s->stage == FAULT_STAGE_JOURNALLED) {
         const struct nemesis_hold *hold = s->active->hold;
 
         nemesis_record_may_exit(&a, &event.fields, &s->active->fault);
@@ -324,11 +324,13 @@ nemesis_record_history(struct nemesis *n, const struct nemesis_step *s,
             fields_set_bool(&a, &event.fields,
                             hold->call.wait->source->held_flag, true);
     }
-    if (s->result != NULL)
-        fields_set_string(&a, &event.fields, "result", s->result);
-    if (s->active != NULL && strcmp(s->stage, "proved") == 0)
+    if (s->result != FAULT_RESULT_NONE)
+        fields_set_string(&a, &event.fields, "result",
+                          fault_result_names[s->result]);
+    if (s->active != NULL && s->stage == FAULT_STAGE_PROVED)
         nemesis_record_coverage(&a, &event.fields, s->active->fault.evidence);
-    if (s->active != NULL && s->active->ending && s->result != NULL)
+    if (s->active != NULL && s->active->ending &&
+        s->result != FAULT_RESULT_NONE)
         fields_set_int(&a, &event.fields, "proven_ms",
                        s->active->proven_ns / NS_PER_MS);
     if (s->cause != NULL)
@@ -341,63 +343,51 @@ nemesis_record_history(struct nemesis *n, const struct nemesis_step *s,
     return 0;
 }
 
+/* The line borrows its texts. */
 static int
 nemesis_record_line(struct nemesis *n, const struct nemesis_step *s,
                     int64_t time_ns, struct error *err)
 {
-    CLEANUP_FREE char *text = NULL;
+    const struct cluster *c = n->options.world->cluster;
     const struct nemesis_active *a = s->active;
-    json_t *line =
-        json_pack("{s:I, s:I, s:s, s:s}", "time_ns", (json_int_t)time_ns, "id",
-                  (json_int_t)s->entry->id, "fault", s->entry->ops->name,
-                  "stage", s->stage);
+    CLEANUP(strings_release) struct strings nodes = {0};
+    json_auto_t *calls = NULL, *messages = NULL;
+    struct fault_line line = {.time_ns = time_ns,
+                              .id = (int64_t)s->entry->id,
+                              .fault = (char *)s->entry->ops->name,
+                              .stage = s->stage,
+                              .result = s->result,
+                              .cause = (char *)s->cause,
+                              .error = (char *)s->error};
 
     if (a == NULL) {
-        json_object_set_new(line, "target", json_string(s->entry->target));
-        json_object_set(line, "params", s->entry->params);
-    } else {
-        json_object_set_new(
-            line, "nodes",
-            node_set_to_json(n->options.world->cluster, a->fault.targets));
-        json_object_set_new(line, "primary", json_boolean(a->primary));
-        if (a->roles[0] != '\0')
-            json_object_set_new(line, "role", json_string(a->roles));
-        if (a->shards[0] != '\0')
-            json_object_set_new(line, "shard", json_string(a->shards));
-        if (plan_service(s->entry) != NULL)
-            json_object_set_new(line, FAULT_SERVICE,
-                                json_string(plan_service(s->entry)));
+        line.target = (char *)s->entry->target;
+        line.params = s->entry->params;
+        return fault_log_append(n->options.faults, &line, err);
     }
-    if (s->result != NULL) {
-        json_object_set_new(line, "result", json_string(s->result));
-        json_object_set(line, "evidence", a->fault.evidence);
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (a->fault.targets >> i & 1)
+            strings_append(&nodes, c->nodes[i].name);
+    line.nodes = &nodes;
+    line.primary = a->primary;
+    line.role = a->roles[0] == '\0' ? NULL : (char *)a->roles;
+    line.shard = a->shards[0] == '\0' ? NULL : (char *)a->shards;
+    line.service = (char *)plan_service(s->entry);
+    if (s->result != FAULT_RESULT_NONE)
+        line.evidence = a->fault.evidence;
+    if (s->result != FAULT_RESULT_NONE && a->ending)
+        line.proven_ms = optional_int_of(a->proven_ns / NS_PER_MS);
+    if (s->stage == FAULT_STAGE_INJECTED && n->entry_count > 0)
+        line.late_us =
+            optional_int_of((nemesis_now_ns(n) - a->start_ns) / NS_PER_US);
+    if (s->stage == FAULT_STAGE_INJECTED && a->injected &&
+        fault_has(line.fault, FAULT_CRASHES)) {
+        line.last_calls = calls =
+            file_calls_last(n->options.world, a->fault.targets);
+        line.last_messages = messages =
+            message_log_last(n->messages, a->fault.targets, a->inject_ns);
     }
-    if (a != NULL && a->ending && s->result != NULL)
-        json_object_set_new(line, "proven_ms",
-                            json_integer(a->proven_ns / NS_PER_MS));
-    if (a != NULL && n->entry_count > 0 && strcmp(s->stage, "injected") == 0)
-        json_object_set_new(
-            line, "late_us",
-            json_integer((nemesis_now_ns(n) - a->start_ns) / NS_PER_US));
-    if (a != NULL && a->injected && strcmp(s->stage, "injected") == 0 &&
-        fault_has(s->entry->ops->name, FAULT_CRASHES)) {
-        json_object_set_new(
-            line, "last_calls",
-            file_calls_last(n->options.world, a->fault.targets));
-        json_object_set_new(
-            line, "last_messages",
-            message_log_last(n->messages, a->fault.targets, a->inject_ns));
-    }
-    if (s->cause != NULL)
-        json_object_set_new(line, "cause", json_string(s->cause));
-    if (s->error != NULL)
-        json_object_set_new(line, "error", json_string(s->error));
-    text = json_dumps(line, JSON_COMPACT);
-    json_decref(line);
-    if (text == NULL || fprintf(n->options.faults, "%s\n", text) < 0 ||
-        fflush(n->options.faults) != 0)
-        return error_set(err, ERROR_ENVIRONMENT, "faults.jsonl: write failed");
-    return 0;
+    return fault_log_append(n->options.faults, &line, err);
 }
 
 /* Notes whether an entry was injected, and if not, why. */
@@ -406,7 +396,7 @@ nemesis_record_outcome(struct nemesis *n, const struct nemesis_step *s)
 {
     struct nemesis_outcome *o;
 
-    if (strcmp(s->stage, "injected") != 0 && strcmp(s->stage, "skipped") != 0)
+    if (s->stage != FAULT_STAGE_INJECTED && s->stage != FAULT_STAGE_SKIPPED)
         return;
     if (n->entry_count == 0) {
         if (s->error != NULL)
@@ -415,7 +405,7 @@ nemesis_record_outcome(struct nemesis *n, const struct nemesis_step *s)
     }
     o = &n->outcomes[s->entry - n->options.plan->entries];
     o->injected = s->error == NULL;
-    o->failed = !o->injected && strcmp(s->stage, "injected") == 0;
+    o->failed = !o->injected && s->stage == FAULT_STAGE_INJECTED;
     o->starved = o->failed && s->active->starved;
     o->why_not = o->injected ? NULL : xstrdup(s->error);
 }
@@ -430,7 +420,7 @@ nemesis_record_event(struct nemesis *n, const struct nemesis_step *s)
         .name = s->entry->ops->name,
         .label = s->entry->label,
         .trigger = s->entry->trigger,
-        .detail = s->stage};
+        .detail = fault_stage_names[s->stage]};
 
     if (s->error == NULL || s->active == NULL)
         nemesis_note_event(n, &e);
@@ -442,18 +432,18 @@ static int
 nemesis_record_control(struct nemesis *n, const struct nemesis_step *s,
                        struct error *err)
 {
-    bool ends = strcmp(s->stage, "proved_before_heal") == 0;
+    bool ends = s->stage == FAULT_STAGE_PROVED_BEFORE_HEAL;
     CLEANUP(arena_release) struct arena a = {0};
     struct event note = {.process = HISTORY_PROCESS_NONE,
                          .kind = EVENT_NOTE,
                          .function = "control"};
 
     if (n->options.history == NULL ||
-        (!ends && strcmp(s->stage, "injected") != 0))
+        (!ends && s->stage != FAULT_STAGE_INJECTED))
         return 0;
     fields_set_int(&a, &note.fields, "id", (int64_t)s->entry->id);
     fields_set_string(&a, &note.fields, "name", s->entry->ops->name);
-    fields_set_string(&a, &note.fields, "stage", ends ? "healed" : s->stage);
+    fault_stage_set(&a, &note.fields, ends ? FAULT_STAGE_HEALED : s->stage);
     return history_append(n->options.history, &note, HISTORY_BUFFERED, err);
 }
 
@@ -476,14 +466,16 @@ nemesis_record(struct nemesis *n, const struct nemesis_step *s)
     if (n->options.stepped != NULL)
         n->options.stepped(n->options.ctx, s->stage);
     log_debug("nemesis", "fault %" PRIu64 " %s: %s%s%s%s%s", s->entry->id,
-              s->entry->ops->name, s->stage, s->result == NULL ? "" : " ",
-              s->result == NULL ? "" : s->result, s->error == NULL ? "" : ": ",
+              s->entry->ops->name, fault_stage_names[s->stage],
+              s->result == FAULT_RESULT_NONE ? "" : " ",
+              fault_result_names[s->result], s->error == NULL ? "" : ": ",
               s->error == NULL ? "" : s->error);
 }
 
 void
 nemesis_step(struct nemesis *n, const struct nemesis_active *a,
-             const char *stage, const char *result, const char *error)
+             enum fault_stage stage, enum fault_result result,
+             const char *error)
 {
     nemesis_record(n, &(struct nemesis_step){.entry = a->entry,
                                              .stage = stage,
@@ -527,6 +519,7 @@ nemesis_skip(struct nemesis *n, const struct plan_entry *e, const char *reason)
     /* An optional trigger may have many entries to spare. */
     if (e->on == NULL || e->required)
         nemesis_mark(n, e, NULL, "skipped", reason);
-    nemesis_record(n, &(struct nemesis_step){
-                          .entry = e, .stage = "skipped", .error = reason});
+    nemesis_record(n, &(struct nemesis_step){.entry = e,
+                                             .stage = FAULT_STAGE_SKIPPED,
+                                             .error = reason});
 }

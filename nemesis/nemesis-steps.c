@@ -76,8 +76,8 @@ step_prove(struct nemesis *n, struct nemesis_active *a, enum fault_phase phase,
 }
 
 enum proof
-nemesis_prove(struct nemesis *n, struct nemesis_active *a, const char *stage,
-              int64_t due_ns)
+nemesis_prove(struct nemesis *n, struct nemesis_active *a,
+              enum fault_stage stage, int64_t due_ns)
 {
     int64_t now_ns;
 
@@ -91,7 +91,7 @@ nemesis_prove(struct nemesis *n, struct nemesis_active *a, const char *stage,
         a->proven_ns += now_ns - a->proven_since_ns;
         a->proven_since_ns = 0;
     }
-    nemesis_step(n, a, stage, proof_name(a->last), NULL);
+    nemesis_step(n, a, stage, proof_result(a->last), NULL);
     return a->last;
 }
 
@@ -244,7 +244,8 @@ step_inject(struct nemesis *n, struct nemesis_active *a)
     else
         log_warning("nemesis", "fault %" PRIu64 " was not injected: %s",
                     a->entry->id, err.text);
-    nemesis_step(n, a, "injected", NULL, a->injected ? NULL : err.text);
+    nemesis_step(n, a, FAULT_STAGE_INJECTED, FAULT_RESULT_NONE,
+                 a->injected ? NULL : err.text);
 }
 
 /* Sets when the fault ends; its effect began at 'from_ns'. */
@@ -281,7 +282,7 @@ step_begin(struct nemesis *n, struct nemesis_active *a)
     a->begun = true;
     nemesis_show(n);
     nemesis_aim_broken(n, a);
-    nemesis_step(n, a, "journalled", NULL, NULL);
+    nemesis_step(n, a, FAULT_STAGE_JOURNALLED, FAULT_RESULT_NONE, NULL);
     begun_ns = nemesis_now_ns(n);
     step_inject(n, a);
     step_set_due(n, a, nemesis_min(nemesis_now_ns(n), begun_ns + STEP_SLOW_NS));
@@ -289,7 +290,8 @@ step_begin(struct nemesis *n, struct nemesis_active *a)
         return;
     nemesis_start_lease(n, a);
     begun_ns = nemesis_now_ns(n);
-    a->effect = nemesis_prove(n, a, "proved", a->forced ? 0 : a->due_ns);
+    a->effect =
+        nemesis_prove(n, a, FAULT_STAGE_PROVED, a->forced ? 0 : a->due_ns);
     took_ns = nemesis_now_ns(n) - begun_ns;
     a->settled = a->effect == PROOF_CONFIRMED && took_ns > STEP_SLOW_NS &&
                  nemesis_now_ns(n) >= a->due_ns;
@@ -314,7 +316,7 @@ step_note_self_healed(struct nemesis *n, struct nemesis_active *a)
     nemesis_count(n, &n->summary.self_healed);
     if (!a->ending)
         a->effect = proof_merge(a->effect, PROOF_MISMATCH);
-    nemesis_step(n, a, "self_healed", NULL, NULL);
+    nemesis_step(n, a, FAULT_STAGE_SELF_HEALED, FAULT_RESULT_NONE, NULL);
 }
 
 /* A renewal that fails is tried again long before the lease is over. */
@@ -344,9 +346,11 @@ step_conclude(struct nemesis *n, struct nemesis_active *a)
     if (!a->injected)
         a->last = PROOF_INCONCLUSIVE;
     else if (a->settled)
-        nemesis_step(n, a, "proved_before_heal", proof_name(a->last), NULL);
+        nemesis_step(n, a, FAULT_STAGE_PROVED_BEFORE_HEAL,
+                     proof_result(a->last), NULL);
     else
-        nemesis_prove(n, a, "proved_before_heal", a->forced ? 0 : a->due_ns);
+        nemesis_prove(n, a, FAULT_STAGE_PROVED_BEFORE_HEAL,
+                      a->forced ? 0 : a->due_ns);
     a->effect = proof_merge(a->effect, a->last);
     nemesis_mark(n, a->entry, a, proof_name(a->effect),
                  json_get_string(a->fault.evidence, "error"));
@@ -375,7 +379,7 @@ step_heal_and_prove(struct nemesis *n, struct nemesis_active *a)
         a->heal = PROOF_MISMATCH;
         if (a->unhealed[0] == '\0' || !signals_overdue())
             snprintf(a->unhealed, sizeof(a->unhealed), "%.300s", err.text);
-        nemesis_step(n, a, "healed", NULL, err.text);
+        nemesis_step(n, a, FAULT_STAGE_HEALED, FAULT_RESULT_NONE, err.text);
         return false;
     }
     a->healed = true;
@@ -384,11 +388,11 @@ step_heal_and_prove(struct nemesis *n, struct nemesis_active *a)
     if (a->entry->ops->takes_nodes_down && a->injected)
         n->returned = a->fault.targets;
     view_refresh(n->world.view, a->fault.targets);
-    nemesis_step(n, a, "healed", NULL, NULL);
+    nemesis_step(n, a, FAULT_STAGE_HEALED, FAULT_RESULT_NONE, NULL);
     step_note_self_healed(n, a);
     nemesis_wake(n);
     a->heal = step_prove(n, a, FAULT_HEALED, INT64_MAX);
-    nemesis_step(n, a, "proved_healed", proof_name(a->heal), NULL);
+    nemesis_step(n, a, FAULT_STAGE_PROVED_HEALED, proof_result(a->heal), NULL);
     snprintf(a->unhealed, sizeof(a->unhealed), "%.300s",
              json_get_text(a->fault.evidence, "error"));
     a->healed = a->heal == PROOF_CONFIRMED;

@@ -405,8 +405,8 @@ walk_step_node(struct nemesis *n, const struct nemesis_step *s, unsigned index)
 {
     struct walk_node *node = &n->walk->nodes[index];
     const struct nemesis_active *a = s->active;
-    bool begins = strcmp(s->stage, "journalled") == 0;
-    bool ends = strcmp(s->stage, "proved") == 0 || s->error != NULL;
+    bool begins = s->stage == FAULT_STAGE_JOURNALLED;
+    bool ends = s->stage == FAULT_STAGE_PROVED || s->error != NULL;
     bool kills = a != NULL && node_set_has(a->fault.targets, index) &&
                  (s->entry->ops->hides & FAULT_HOLDS_DAEMON) != 0;
 
@@ -471,9 +471,9 @@ nemesis_walk_step(struct nemesis *n, const struct nemesis_step *s)
     for (unsigned i = 0; i < n->world.cluster->node_count; i++)
         walk_step_node(n, s, i);
     if (w->spec != NULL && s->entry->trigger == w->turn + 1) {
-        if (strcmp(s->stage, "journalled") == 0)
+        if (s->stage == FAULT_STAGE_JOURNALLED)
             walk_enter(n, s->active);
-        w->injected |= strcmp(s->stage, "proved") == 0;
+        w->injected |= s->stage == FAULT_STAGE_PROVED;
     }
     if (s->active != NULL && s->active->fault.exited != 0)
         walk_end(n);

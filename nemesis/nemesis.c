@@ -229,8 +229,9 @@ nemesis_main(void *ctx)
     pthread_mutex_lock(&n->state);
     for (size_t i = 0; i < plan->entry_count; i++)
         if (n->walk == NULL || plan->entries[i].on == NULL)
-            nemesis_record(n, &(struct nemesis_step){.entry = &plan->entries[i],
-                                                     .stage = "planned"});
+            nemesis_record(
+                n, &(struct nemesis_step){.entry = &plan->entries[i],
+                                          .stage = FAULT_STAGE_PLANNED});
     if (!n->options.early)
         n->start_ns = nemesis_now_ns(n);
     atomic_store(&n->armed, true);

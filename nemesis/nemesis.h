@@ -34,6 +34,7 @@
 #ifndef ORDEAL_NEMESIS_NEMESIS_H
 #define ORDEAL_NEMESIS_NEMESIS_H
 
+#include "base/faults/fault-log.h"
 #include "base/history.h"
 #include "nemesis/journal.h"
 #include "nemesis/plan/schedule.h"
@@ -54,7 +55,7 @@ struct nemesis_options {
     const struct plan *plan;
     struct journal *journal;
     struct history_writer *history; /* NULL: none */
-    FILE *faults;                   /* faults.jsonl; NULL: none */
+    struct fault_log *faults;       /* faults.jsonl; NULL: none */
     /* The window opens with nemesis_open_window(). Until then only triggers on
      * the first start fire. */
     bool early;
@@ -79,8 +80,8 @@ struct nemesis_options {
     /* What came of a fault of the plan, for people, as soon as that is known:
      * "7 kill n2 (primary): confirmed".  One thread at a time.  NULL: none. */
     void (*marked)(void *ctx, const char *text);
-    /* After each step of a fault is recorded ("journalled", ...).  NULL. */
-    void (*stepped)(void *ctx, const char *stage);
+    /* After each step of a fault is recorded.  NULL. */
+    void (*stepped)(void *ctx, enum fault_stage stage);
     void *ctx;
 };
 
@@ -194,9 +195,8 @@ json_t *nemesis_hand_facts(struct nemesis *n);
  */
 json_t *nemesis_hand_schedule(const struct nemesis *n, int64_t from_ns,
                               int64_t to_ns);
-/* From now on it is recorded there. */
-void nemesis_hand_record_to(struct nemesis *n, struct history_writer *history,
-                            FILE *faults);
+/* From now on its events go to this history. */
+void nemesis_hand_record_to(struct nemesis *n, struct history_writer *history);
 /* Renews leases; to be called every few seconds. */
 void nemesis_hand_tend(struct nemesis *n);
 

@@ -246,6 +246,28 @@ disturbances() {
             -e '(FOR_EACH_NOTE |table_last_note)\(.*("(host|exit|no_space|unsupported|dial_failed)"|DOWNSTREAM_(LINK|OBSTACLE))'
 }
 
+# They ask artifacts/manifest.h, artifacts/faults.h and base/faults/.  A trigger's "step" is a
+# word of scenarios.
+bundle_keys() {
+    sources | filter -E '^(analyzer|artifacts|base|deployment|harness|nemesis|workloads)/' |
+        filter -vE '^(artifacts/(manifest|manifest-load|faults|report|bundle)\.[ch]$|base/faults/)' \
+            >"$work/readers"
+    search -nE -e '\bjson(_auto)?_t \*+manifest\b' -e '\bjson_[a-z_]+\([^,()]*\bmanifest[,)]' \
+        -e '(get|_is|fields_)[a-z_]*\(.*"stage"|"((begun|injected|healed)_ns|last_(calls|messages))"' \
+        -e '"(journalled|reinjected|proved_[a-z_]+)"' \
+        -e '(strcmp|_is)\(.*"(planned|triggered|injected|proved|self_healed)"' <"$work/readers" |
+        filter -vE '^[^:]*:[0-9]+: *(\*|/\*)|"step", "'
+    xargs -r awk '
+        FNR == 1 || /^\{/ { names = parses = other = 0 }
+        /BUNDLE_(MANIFEST|FAULTS)|(manifest\.json|faults\.jsonl)"/ { names = FNR }
+        /(json_load[a-z_]*|schema_load[a-z_]*|_load_json|recording_load|getline)\(/ { parses = 1 }
+        /manifest_from_|BUNDLE_STATUS/ { other = 1 }
+        /^\}/ && names && parses && !other { print FILENAME ":" names ": parses this file itself"; names = 0 }
+        ' <"$work/readers"
+    files | filter -E '^harness/replay/.*\.py$' | filter -v '/bundles\.py$' |
+        search -nE '(loads|read_json)\(.*MANIFEST|faults\.jsonl'
+}
+
 # drawn HEADING ORDER
 drawn() {
     lines=$(sed -n "/^$1\$/,/^#/p" docs/dev/ARCHITECTURE.md | sed -n '/^```/,/^```/p' |
@@ -460,6 +482,7 @@ point 'the analyzer is used through its public headers' public_headers
 point 'no code tests for the name of the replica' replica_name
 point 'the analyzer and the ledger name no fault' fault_names
 point 'no checker scans faults or notes' disturbances
+point 'only their loaders know the keys of manifests and fault records' bundle_keys
 point 'the manual draws these layers' picture
 point 'no folder has more than 35 .c files' crowded
 point 'every source file is built' built

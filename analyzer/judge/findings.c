@@ -506,12 +506,10 @@ findings_add_excused(struct workload_result *result, const struct table *t)
 /* Older histories have no "zero_ns": their first event began the first phase.
  */
 static void
-findings_shift(const char *bundle, const json_t *manifest,
+findings_shift(const char *bundle, int64_t start_ns,
                struct result_findings *all)
 {
     CLEANUP_FREE char *history = analyzer_history_path(bundle);
-    const json_t *phase =
-        json_array_get(json_object_get(manifest, "phases"), 0);
     struct error ignored = {0};
     struct history_reader *r = history_reader_open(history, &ignored);
     struct event first;
@@ -523,29 +521,25 @@ findings_shift(const char *bundle, const json_t *manifest,
             if (finding->time_ns.present)
                 finding->time_ns.value =
                     (int64_t)((uint64_t)finding->time_ns.value -
-                              (uint64_t)first.time_ns +
-                              (uint64_t)json_get_int(phase, "start_ns"));
+                              (uint64_t)first.time_ns + (uint64_t)start_ns);
     }
     history_reader_free(r);
 }
 
-struct workload_result *
-analyzer_bundle_result(const char *bundle, const json_t *manifest)
+void
+analyzer_add_findings(struct workload_result *stored, const char *bundle,
+                      const char *workload, int64_t start_ns)
 {
-    struct workload_result *stored = result_load(manifest);
     const struct analyzer_options options = {.origin = ORIGIN_RUN,
                                              .recorded = stored};
     CLEANUP(analysis_free_p) struct analysis *again = NULL;
     struct error ignored = {0};
 
-    if (json_is_array(json_object_get(manifest, "findings")))
-        return stored;
     if (bundle != NULL && result_verdict(stored) == VERDICT_INVALID &&
         analyzer_run(bundle, &options, &again, &ignored) == 0) {
         stored->findings = again->whole->findings;
         again->whole->findings = (struct result_findings){0};
-        findings_shift(bundle, manifest, &stored->findings);
+        findings_shift(bundle, start_ns, &stored->findings);
     }
-    findings_add_checkers(stored, json_get_text(manifest, "workload"), NULL);
-    return stored;
+    findings_add_checkers(stored, workload, NULL);
 }

@@ -12,7 +12,7 @@ struct fault_span {
     const char **nodes;
     size_t node_count;
     enum destroys destroys;
-    const json_t *json; /* its entry in a manifest, or NULL */
+    const struct bundle_fault *ran; /* artifacts/faults.h, or NULL */
 };
 
 struct fault_spans {

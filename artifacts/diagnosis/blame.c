@@ -9,28 +9,22 @@
 #include "artifacts/diagnosis/inquiry.h"
 #include "artifacts/faults.h"
 #include "base/faults/fault-traits.h"
-#include "base/json-get.h"
 
 /* A headline names so many faults. Of more, it names the kinds. */
 #define BLAME_NAMED_MAX 3
 #define BLAME_STEPS_MAX 8
 
 struct fault_span
-blame_span(struct arena *arena, const json_t *fault)
+blame_span(const struct bundle_fault *fault)
 {
-    const json_t *nodes = json_object_get(fault, "nodes");
-    const json_t *healed = json_object_get(fault, "healed_ns");
-    struct fault_span f = {.json = fault};
-
-    f.from_ns = json_get_int(fault, "injected_ns");
-    f.begun_ns = faults_began_ns(fault);
-    f.to_ns = json_is_integer(healed) ? json_integer_value(healed) : INT64_MAX;
-    f.node_count = json_array_size(nodes);
-    f.nodes = arena_alloc(arena, (f.node_count + 1) * sizeof(*f.nodes));
-    for (size_t i = 0; i < f.node_count; i++)
-        f.nodes[i] = json_string_value(json_array_get(nodes, i)) ?: "";
-    f.destroys = fault_destroys(fault_traits(json_get_text(fault, "fault")));
-    return f;
+    return (struct fault_span){.begun_ns = faults_began_ns(fault),
+                               .from_ns = fault->injected_ns.value,
+                               .to_ns = faults_ended_ns(fault),
+                               .nodes = (const char **)fault->nodes.items,
+                               .node_count = fault->nodes.count,
+                               .destroys =
+                                   fault_destroys(fault_traits(fault->fault)),
+                               .ran = fault};
 }
 
 static bool
@@ -91,22 +85,16 @@ blame_name(const struct diagnosis *d)
 void
 blame_put_fault(const struct fault_span *f, const char *node, struct buf *out)
 {
-    json_t *nodes = json_object_get(f->json, "nodes"), *name;
     bool own = node != NULL && f->node_count == 1 && fault_span_hits(f, node);
-    CLEANUP_FREE char *place = faults_place(f->json);
-    size_t i;
+    CLEANUP_FREE char *place = faults_place(f->ran);
 
-    if (fault_has(json_get_text(f->json, "fault"), FAULT_OF_DOWNSTREAM)) {
-        buf_printf(out, "the %s", json_get_text(f->json, "fault"));
+    if (fault_has(f->ran->fault, FAULT_OF_DOWNSTREAM)) {
+        buf_printf(out, "the %s", f->ran->fault);
         return;
     }
-    buf_printf(out, "%s %s", own ? "its" : "the",
-               json_get_text(f->json, "fault"));
-    json_array_foreach (nodes, i, name) {
-        if (!own && json_is_string(name))
-            buf_printf(out, "%s%s", i == 0 ? " of " : ", ",
-                       json_string_value(name));
-    }
+    buf_printf(out, "%s %s", own ? "its" : "the", f->ran->fault);
+    for (size_t i = 0; !own && i < f->node_count; i++)
+        buf_printf(out, "%s%s", i == 0 ? " of " : ", ", f->nodes[i]);
     buf_puts(out, place);
 }
 
@@ -126,7 +114,7 @@ blame_put_kinds(struct diagnosis *d)
     CLEANUP(strings_release) struct strings kinds = {0};
 
     FOR_EACH (f, d->faults)
-        strings_add(&kinds, json_get_text(f->json, "fault"));
+        strings_add(&kinds, f->ran->fault);
     buf_printf(&d->headline, "first seen after %zu faults", d->faults.count);
     for (size_t i = 0; i < kinds.count; i++)
         buf_printf(&d->headline, "%s%s", i == 0 ? " (" : ", ", kinds.items[i]);

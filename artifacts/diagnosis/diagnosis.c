@@ -20,18 +20,23 @@ diagnosis_has_core(const json_t *analysis, const json_t *checker)
             json_get_is(analysis, "model", name));
 }
 
+int64_t
+diagnosis_fault_id(const json_t *diagnosis)
+{
+    return json_get_int(json_object_get(diagnosis, "fault"), "id");
+}
+
 bool
-diagnosis_lists_fault(const json_t *diagnosis, const json_t *fault)
+diagnosis_lists_fault(const json_t *diagnosis, const struct bundle_fault *fault)
 {
     const json_t *ids = json_object_get(diagnosis, "faults"), *id;
     size_t i;
 
     json_array_foreach (ids, i, id)
-        if (json_equal(id, json_object_get(fault, "id")))
+        if (json_integer_value(id) == fault->id)
             return true;
     /* Older releases name only one. */
-    return ids == NULL && json_equal(json_object_get(fault, "id"),
-                                     json_get_path(diagnosis, "fault", "id"));
+    return ids == NULL && fault->id == diagnosis_fault_id(diagnosis);
 }
 
 const char *
@@ -56,16 +61,18 @@ diagnosis_to_json(struct diagnosis *d)
     json_t *ids = json_array();
 
     FOR_EACH (f, d->faults)
-        json_array_append(ids, json_object_get(f->json, "id"));
+        json_array_append_new(ids, json_integer(f->ran->id));
     return json_pack(
-        "{s:o, s:o, s:s, s:I, s:o?, s:s?, s:O?, s:o?, s:o, s:o*, s:o*, s:o*, "
+        "{s:o, s:o, s:s, s:I, s:o?, s:s?, s:o?, s:o?, s:o, s:o*, s:o*, s:o*, "
         "s:o*, s:o*, s:o*, s:s, s:o}",
         "anomaly", diagnosis_line(d->anomaly), "headline",
         diagnosis_line(buf_text(&d->headline)), "checker",
         json_get_text(d->checker, "checker"), "count", (json_int_t)d->count,
         "time_ns", d->time_ns < 0 ? NULL : json_integer(d->time_ns), "node",
-        d->node, "fault", d->fault == NULL ? NULL : d->fault->json, "event",
-        d->event < 0 ? NULL : json_integer(d->event), "witness",
+        d->node, "fault",
+        d->fault == NULL ? NULL
+                         : schema_save(&bundle_fault_schema, d->fault->ran),
+        "event", d->event < 0 ? NULL : json_integer(d->event), "witness",
         diagnosis_line(d->witness), "steps", TAKE(d->steps), "possible_faults",
         d->faults.count > 1 ? json_integer((json_int_t)d->faults.count) : NULL,
         "agreed_position", TAKE(d->agreed_position), "witness_events",
@@ -75,21 +82,15 @@ diagnosis_to_json(struct diagnosis *d)
 }
 
 static void
-diagnosis_open(struct inquiry *q, const json_t *faults)
+diagnosis_open(struct inquiry *q, const struct bundle_faults *faults)
 {
-    json_t *fault;
-    size_t i;
-
     arena_init(&q->arena);
     q->recall = recall_new(q->history, q->zero_ns);
     q->model = q->recall->model;
-    q->faults.items =
-        xcalloc(json_array_size(faults) + 1, sizeof(*q->faults.items));
-    json_array_foreach ((json_t *)faults, i, fault) {
-        if (json_is_integer(json_object_get(fault, "injected_ns")) &&
-            !fault_has(json_get_text(fault, "fault"), FAULT_DOES_NOTHING))
-            q->faults.items[q->faults.count++] = blame_span(&q->arena, fault);
-    }
+    q->faults.items = xcalloc(faults->count + 1, sizeof(*q->faults.items));
+    FOR_EACH (f, *faults)
+        if (f->injected_ns.present && !fault_has(f->fault, FAULT_DOES_NOTHING))
+            q->faults.items[q->faults.count++] = blame_span(f);
 }
 
 /* A split brain explains all else that the same response breaks. */
@@ -138,7 +139,7 @@ diagnosis_examine(struct inquiry *q, const json_t *checker,
 
 json_t *
 diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
-              const json_t *analysis, const json_t *faults)
+              const json_t *analysis, const struct bundle_faults *faults)
 {
     struct inquiry q = {
         .history = history, .zero_ns = zero_ns, .analysis = analysis};
@@ -153,7 +154,7 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
             json_object_get(checker, "workload") != NULL)
             continue;
         if (q.recall == NULL)
-            diagnosis_open(&q, faults);
+            diagnosis_open(&q, faults ?: &(struct bundle_faults){0});
         json_array_append_new(all, diagnosis_examine(&q, checker, &d));
         if (best.checker == NULL || diagnosis_leads(&d, &best)) {
             best = d;
@@ -173,7 +174,8 @@ diagnosis_new(const char *history, int64_t zero_ns, const json_t *checkers,
 }
 
 void
-diagnosis_attach(json_t *analysis, const char *bundle_dir, const json_t *faults)
+diagnosis_attach(json_t *analysis, const char *bundle_dir,
+                 const struct bundle_faults *faults)
 {
     CLEANUP_FREE char *history = xasprintf("%s/" HISTORY_FILE_NAME, bundle_dir);
     json_t *diagnosis = diagnosis_new(
@@ -202,11 +204,10 @@ diagnosis_of_finding(const json_t *diagnosis, const json_t *finding,
 }
 
 const char *
-diagnosis_anomaly(const json_t *manifest, const json_t *finding)
+diagnosis_anomaly(const json_t *diagnosis, const json_t *finding)
 {
-    const json_t *own =
-        diagnosis_of_finding(json_object_get(manifest, "diagnosis"), finding,
-                             json_get_text(finding, "checker"));
+    const json_t *own = diagnosis_of_finding(diagnosis, finding,
+                                             json_get_text(finding, "checker"));
 
     return json_get_string_or(json_object_get(own, "steps") == NULL ? finding
                                                                     : own,

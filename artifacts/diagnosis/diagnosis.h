@@ -15,6 +15,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
+#include "artifacts/faults.h"
 #include "base/arena.h"
 #include "base/buf.h"
 
@@ -22,11 +23,11 @@
  * 'faults' may be NULL. A damaged history gives fewer keys. */
 json_t *diagnosis_new(const char *history, int64_t zero_ns,
                       const json_t *checkers, const json_t *analysis,
-                      const json_t *faults);
+                      const struct bundle_faults *faults);
 
 /* Adds "diagnosis" to a run's analysis, where its report looks for it. */
 void diagnosis_attach(json_t *analysis, const char *bundle_dir,
-                      const json_t *faults);
+                      const struct bundle_faults *faults);
 
 /* Returns the diagnosis itself or the one of its "others" that belongs to the
  * checker, or NULL. */
@@ -39,10 +40,14 @@ const json_t *diagnosis_of_finding(const json_t *diagnosis,
 
 /* Returns the name of a finding's anomaly. A checker calls a loss by the read
  * that shows it; the diagnosis knows whether it lasted. */
-const char *diagnosis_anomaly(const json_t *manifest, const json_t *finding);
+const char *diagnosis_anomaly(const json_t *diagnosis, const json_t *finding);
 
 /* Returns whether a fault of the manifest lies within the witness. */
-bool diagnosis_lists_fault(const json_t *diagnosis, const json_t *fault);
+bool diagnosis_lists_fault(const json_t *diagnosis,
+                           const struct bundle_fault *fault);
+
+/* Returns the id of the fault that it names first, or 0. */
+int64_t diagnosis_fault_id(const json_t *diagnosis);
 
 /* Returns whether the analysis has the whole core of this checker. */
 bool diagnosis_has_core(const json_t *analysis, const json_t *checker);

@@ -91,7 +91,7 @@ json_t *diagnosis_find_exchange(const struct inquiry *q,
 
 /* ---- blame.c ---- */
 
-struct fault_span blame_span(struct arena *arena, const json_t *fault);
+struct fault_span blame_span(const struct bundle_fault *fault);
 
 /* Returns how many faults were under way in the span. */
 unsigned blame_count(const struct inquiry *q, int64_t from_ns, int64_t to_ns);

@@ -214,7 +214,7 @@ story_add_messages(struct story *s)
 static bool
 story_is_of_downstream(const struct fault_span *f)
 {
-    return fault_has(json_get_text(f->json, "fault"), FAULT_OF_DOWNSTREAM);
+    return fault_has(f->ran->fault, FAULT_OF_DOWNSTREAM);
 }
 
 static void
@@ -228,9 +228,8 @@ story_add_fault(struct story *s, const struct fault_span *f, bool heals)
                json_pack("{s:o*, s:s+, s:I}", "nodes",
                          story_is_of_downstream(f)
                              ? json_pack("[s]", DOWNSTREAM_KEY)
-                             : json_incref(json_object_get(f->json, "nodes")),
-                         "label", json_get_text(f->json, "fault"),
-                         heals ? " healed" : "", "span",
+                             : strings_to_json(&f->ran->nodes),
+                         "label", f->ran->fault, heals ? " healed" : "", "span",
                          (json_int_t)(s->q->faults.items - f - 1)));
 }
 

@@ -272,7 +272,7 @@ hunt_draw_coverage(const json_t *hunt, struct buf *out)
 struct finding_timeline {
     const json_t *diagnosis;
     const json_t *proof; /* has the time and the node of the mark */
-    LIST_OF(const json_t) faults;
+    LIST_OF(const struct bundle_fault) faults;
     struct strings nodes;
     struct axis axis;
 };
@@ -286,7 +286,7 @@ timeline_seconds(const json_t *object, const char *key, double otherwise)
 }
 
 static double
-timeline_began_s(const json_t *fault)
+timeline_began_s(const struct bundle_fault *fault)
 {
     return (double)faults_began_ns(fault) / 1e9;
 }
@@ -314,21 +314,18 @@ timeline_compare_nodes(const void *a, const void *b)
 
 /* Chooses the faults, nodes and times that lead up to the violation. */
 static void
-timeline_select(struct finding_timeline *t, const json_t *manifest)
+timeline_select(struct finding_timeline *t, const struct manifest *manifest)
 {
     struct phase_span load = figures_phase(manifest, "load");
     double end_s =
         timeline_seconds(t->proof, "time_ns", (double)load.to_ns / 1e9);
     double from_s = MIN((double)load.from_ns / 1e9, MAX(end_s - 1, 0));
-    const json_t *item;
-    size_t i;
 
     /* The losses of earlier releases have no steps. */
-    json_array_foreach (json_object_get(manifest, "faults"), i, item)
-        if (json_equal(json_object_get(item, "id"),
-                       json_get_path(t->diagnosis, "fault", "id")))
+    FOR_EACH (item, manifest->faults)
+        if (item->id == diagnosis_fault_id(t->diagnosis))
             end_s = MAX(end_s, timeline_began_s(item));
-    json_array_foreach (json_object_get(manifest, "faults"), i, item) {
+    FOR_EACH (item, manifest->faults) {
         double at_s = timeline_began_s(item);
 
         if (at_s < 0 || at_s > end_s + (end_s - from_s) / 8)
@@ -339,8 +336,7 @@ timeline_select(struct finding_timeline *t, const json_t *manifest)
             from_s = timeline_began_s(list_remove(&t->faults.list, 0));
     }
     FOR_EACH (fault, t->faults)
-        json_array_foreach (json_object_get(fault, "nodes"), i, item)
-            strings_add(&t->nodes, json_string_value(item) ?: "?");
+        strings_add_all(&t->nodes, &fault->nodes);
     if (*json_get_text(t->proof, "node") != '\0')
         strings_add(&t->nodes, json_get_text(t->proof, "node"));
     list_sort(&t->nodes.list, timeline_compare_nodes);
@@ -361,16 +357,18 @@ timeline_draw_node(struct buf *out, const struct finding_timeline *t,
     picture_bar(out, PICTURE_LEFT, y,
                 t->axis.width - PICTURE_MARGIN - PICTURE_LEFT, "lane", node);
     FOR_EACH (fault, t->faults) {
-        const char *name = json_get_text(fault, "fault");
+        const char *name = fault->fault;
         double x = axis_x(t->axis, timeline_began_s(fault));
         double end_x =
-            axis_x(t->axis, timeline_seconds(fault, "healed_ns", t->axis.to_s));
+            axis_x(t->axis, fault->healed_ns.present
+                                ? (double)fault->healed_ns.value / 1e9
+                                : t->axis.to_s);
         double width = 8 + PICTURE_LETTER * (double)strlen(name);
         double name_x = end_x - x >= width ? x : end_x;
         bool blamed = diagnosis_lists_fault(t->diagnosis, fault);
         unsigned row = 0;
 
-        if (!json_array_has(json_object_get(fault, "nodes"), node))
+        if (!strings_have(&fault->nodes, node))
             continue;
         if (name_x + width > t->axis.width)
             name_x = x - width;
@@ -421,14 +419,14 @@ timeline_draw(struct buf *out, struct finding_timeline *t, int width)
 
 /* The page runs no script, so its style chooses between two widths. */
 void
-picture_draw_finding(const json_t *manifest, const char *signature,
+picture_draw_finding(const struct manifest *manifest, const char *signature,
                      const char *checker, const char *caption, struct buf *out)
 {
-    const json_t *lead = json_array_find(json_object_get(manifest, "findings"),
-                                         "signature", signature);
+    const json_t *lead =
+        json_array_find(manifest->analysis.findings, "signature", signature);
     struct finding_timeline t = {
-        .diagnosis = diagnosis_of_finding(
-            json_object_get(manifest, "diagnosis"), lead, checker)};
+        .diagnosis =
+            diagnosis_of_finding(manifest->analysis.diagnosis, lead, checker)};
 
     if (t.diagnosis == NULL)
         t.diagnosis = lead;

@@ -10,13 +10,14 @@
 
 #include <jansson.h>
 
+#include "artifacts/manifest.h"
 #include "base/buf.h"
 
 void hunt_draw_crash_points(const json_t *hunt, struct buf *out);
 void hunt_draw_coverage(const json_t *hunt, struct buf *out);
 /* Draws the faults and the violation of the trial that has this manifest. */
-void picture_draw_finding(const json_t *manifest, const char *signature,
-                          const char *checker, const char *caption,
-                          struct buf *out);
+void picture_draw_finding(const struct manifest *manifest,
+                          const char *signature, const char *checker,
+                          const char *caption, struct buf *out);
 
 #endif

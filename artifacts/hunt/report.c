@@ -36,14 +36,6 @@ hunt_report_bundle(const char *dir, const json_t *finding)
                : NULL;
 }
 
-json_t *
-hunt_report_manifest(const char *dir, const json_t *finding)
-{
-    CLEANUP_FREE char *path = hunt_report_bundle(dir, finding);
-
-    return bundle_manifest(path);
-}
-
 void
 hunt_report_link_files(struct doc *parent, const char *bundle)
 {
@@ -77,7 +69,7 @@ hunt_add_finding(struct doc *parent, const json_t *hunt, const json_t *finding,
     CLEANUP_FREE char *id = xasprintf("finding-%" PRId64, number);
     CLEANUP_FREE char *bundle = hunt_report_bundle(dir, finding);
     CLEANUP_FREE char *page = xasprintf("%s/" PAGE_FILE, bundle ?: "");
-    json_auto_t *manifest = bundle_manifest(bundle);
+    CLEANUP(manifest_release) struct manifest manifest = manifest_load(bundle);
     struct doc *card = doc_add(parent, DOC_CARD, "%sfinding %" PRId64 ": %s",
                                known != NULL ? "known " : "", number,
                                json_get_text(finding, "title"));
@@ -98,7 +90,7 @@ hunt_add_finding(struct doc *parent, const json_t *hunt, const json_t *finding,
     for (size_t i = first; !leads && i < card->parts.count; i++)
         doc_only(card->parts.items[i], known != NULL ? DOC_FILES : DOC_DETAIL);
     picture_draw_finding(
-        manifest, json_get_text(finding, "lead"),
+        &manifest, json_get_text(finding, "lead"),
         json_get_text(finding, "checker"),
         "The faults of the trial that found it, before shrinking.",
         doc_buf(card, DOC_FIGURE));

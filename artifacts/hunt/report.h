@@ -43,8 +43,6 @@ void hunt_report_put_sentence(const json_t *hunt, struct buf *out);
 
 /* Returns the path of a finding's bundle, or NULL. The caller frees. */
 char *hunt_report_bundle(const char *dir, const json_t *finding);
-/* Loads the manifest of that bundle, or returns NULL. */
-json_t *hunt_report_manifest(const char *dir, const json_t *finding);
 
 /* Each adds to a report. A card for each finding, the new ones first: */
 void hunt_report_add_findings(struct doc *parent, const json_t *hunt,

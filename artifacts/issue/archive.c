@@ -403,8 +403,7 @@ pack_system(struct pack *p)
 {
     json_auto_t *params = json_deep_copy(p->issue.params);
 
-    json_object_set(params, "name",
-                    json_object_get(p->issue.manifest, "system"));
+    json_object_set_new(params, "name", json_string(p->issue.manifest->system));
     json_object_del(params, "directory");
     if (p->directory != NULL)
         pack_tree(p, p->directory, "system");
@@ -418,25 +417,25 @@ pack_system(struct pack *p)
 static void
 pack_repro(struct pack *p)
 {
-    const json_t *options = json_object_get(p->issue.manifest, "options");
+    const struct strings *options = &p->issue.manifest->options;
     CLEANUP(buf_release) struct buf text = {.max = REPORT_TEXT_BYTES_MAX};
 
     buf_puts(&text, "#!/bin/sh\n"
                     "# Repeats the run; further options go to 'ordeal run'.\n"
                     "cd \"$(dirname \"$0\")\" || exit\n"
                     "exec \"${ORDEAL:-ordeal}\" run ./scenario.yaml --seed ");
-    text_shell(&text, json_get_text(p->issue.manifest, "seed"));
-    for (size_t i = 0; i < json_array_size(options); i++) {
-        const json_t *word = json_array_get(options, i);
+    text_shell(&text, p->issue.manifest->seed ?: "");
+    for (size_t i = 0; i < options->count; i++) {
+        const char *word = options->items[i];
 
-        if (json_string_is(word, "--system")) {
+        if (string_is(word, "--system")) {
             i++; /* the scenario names it */
-        } else if (json_string_is(word, "--plan")) {
+        } else if (string_is(word, "--plan")) {
             buf_puts(&text, " --plan bundle/plan.json");
             i++;
-        } else if (json_is_string(word)) {
+        } else {
             buf_puts(&text, " ");
-            text_shell(&text, json_string_value(word));
+            text_shell(&text, word);
         }
     }
     buf_puts(&text, " \"$@\"\n");
@@ -619,8 +618,9 @@ pack_all(struct pack *p, json_t *scenario, struct buf *markdown)
 }
 
 int
-issue_write(const char *bundle, const json_t *manifest, const json_t *replay,
-            const char *prefix, json_t *caveats, struct error *err)
+issue_write(const char *bundle, const struct manifest *manifest,
+            const json_t *replay, const char *prefix, json_t *caveats,
+            struct error *err)
 {
     CLEANUP_FREE char *from = xasprintf("%s/scenario.yaml", bundle);
     CLEANUP_FREE char *system = issue_read(bundle, "system.json");

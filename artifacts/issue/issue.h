@@ -8,6 +8,7 @@
 
 #include <jansson.h>
 
+#include "artifacts/manifest.h"
 #include "base/buf.h"
 #include "base/error.h"
 
@@ -24,7 +25,7 @@
 struct issue {
     const char *bundle;
     const char *name; /* of the archive, and of the directory in it */
-    const json_t *manifest;
+    const struct manifest *manifest;
     const json_t *params; /* system.json */
     const json_t *replay; /* see issue_write() */
     json_t *caveats;      /* sentences about what the archive lacks */
@@ -40,7 +41,7 @@ void issue_markdown(const struct issue *issue, struct buf *out);
 /* Writes PREFIX.tar.gz and PREFIX.md, and appends to 'caveats'. 'replay' is
  * NULL unless the run was deterministic: {"path" of the layer with its files or
  * null, "private_files"}. */
-int issue_write(const char *bundle, const json_t *manifest,
+int issue_write(const char *bundle, const struct manifest *manifest,
                 const json_t *replay, const char *prefix, json_t *caveats,
                 struct error *err);
 

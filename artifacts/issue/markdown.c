@@ -72,12 +72,12 @@ markdown_file(const struct issue *issue, const char *title, const char *name,
 }
 
 static const json_t *
-markdown_failed_checker(const json_t *manifest, const char *name)
+markdown_failed_checker(const struct manifest *manifest, const char *name)
 {
     json_t *checker;
     size_t i;
 
-    json_array_foreach (json_object_get(manifest, "checkers"), i, checker)
+    json_array_foreach (manifest->analysis.checkers, i, checker)
         if (json_get_is(checker, "verdict", "invalid") &&
             (name == NULL || json_get_is(checker, "checker", name)))
             return checker;
@@ -87,20 +87,18 @@ markdown_failed_checker(const json_t *manifest, const char *name)
 static void
 markdown_environment(const struct issue *issue, struct buf *out)
 {
-    const json_t *m = issue->manifest, *host = json_object_get(m, "host");
+    const struct manifest *m = issue->manifest;
+    const json_t *host = m->host;
 
-    markdown_put(out,
-                 "\n## Environment\n\n* System: ", json_get_text(m, "system"),
-                 "\n");
+    markdown_put(out, "\n## Environment\n\n* System: ", m->system ?: "", "\n");
     markdown_put(out, "* Version: ",
                  json_get_string_or(host, "system_version", "not recorded"),
                  "\n");
-    markdown_put(out, "* Nodes: ", json_get_text(m, "provider"), "");
+    markdown_put(out, "* Nodes: ", m->provider ?: "", "");
     markdown_put(out, ", on a host with Linux ",
                  json_get_string_or(host, "kernel", "?"), " ");
     markdown_put(out, "", json_get_text(host, "machine"), "\n");
-    markdown_put(out, "* Tested with Ordeal ", json_get_text(m, "ordeal"),
-                 "\n");
+    markdown_put(out, "* Tested with Ordeal ", m->ordeal ?: "", "\n");
     markdown_file(issue, "SHA-256 of the system's files", ISSUE_HASHES, out);
     markdown_file(issue, "Command lines of n1", "nodes/n1/" ISSUE_COMMANDS,
                   out);
@@ -109,33 +107,30 @@ markdown_environment(const struct issue *issue, struct buf *out)
 }
 
 static void
-markdown_faults(const json_t *faults, struct buf *out)
+markdown_faults(const struct bundle_faults *faults, struct buf *out)
 {
-    json_t *fault, *node;
-    size_t i, n;
-
-    json_array_foreach ((json_t *)faults, i, fault) {
-        if (i == MARKDOWN_ROWS_MAX) {
-            buf_printf(out, "* %zu more in `bundle/faults.jsonl`\n",
-                       json_array_size(faults) - i);
-            return;
-        }
+    for (size_t i = 0; i < faults->count; i++) {
+        const struct bundle_fault *fault = faults->items[i];
         CLEANUP_FREE char *place = faults_place(fault);
 
-        if (json_get_int(fault, "injected_ns") <= 0)
+        if (i == MARKDOWN_ROWS_MAX) {
+            buf_printf(out, "* %zu more in `bundle/faults.jsonl`\n",
+                       faults->count - i);
+            return;
+        }
+        if (fault->injected_ns.value <= 0)
             continue;
         buf_printf(out,
                    "* %.2f s: ", (double)faults_began_ns(fault) / NS_PER_S);
-        markdown_put(out, "", json_get_text(fault, "fault"), " on");
-        json_array_foreach (json_object_get(fault, "nodes"), n, node)
-            if (json_is_string(node))
-                markdown_put(out, " ", json_string_value(node), "");
+        markdown_put(out, "", fault->fault, " on");
+        FOR_EACH (node, fault->nodes)
+            markdown_put(out, " ", node, "");
         markdown_put(out, "", place, "");
-        if (json_get_bool(fault, "primary"))
+        if (fault->primary)
             buf_puts(out, " (the primary)");
-        if (json_get_int(fault, "healed_ns") > 0)
+        if (fault->healed_ns.value > 0)
             buf_printf(out, ", healed at %.2f s",
-                       json_get_number(fault, "healed_ns") / NS_PER_S);
+                       (double)fault->healed_ns.value / NS_PER_S);
         buf_puts(out, "\n");
     }
 }
@@ -159,7 +154,7 @@ markdown_secrets(const json_t *keys, struct buf *out)
 static void
 markdown_steps(const struct issue *issue, struct buf *out)
 {
-    const json_t *faults = json_object_get(issue->manifest, "faults");
+    const struct bundle_faults *faults = &issue->manifest->faults;
 
     buf_puts(out, "\n## Steps to reproduce\n\nWith `ordeal` in PATH and the "
                   "attached archive:\n\n");
@@ -170,9 +165,9 @@ markdown_steps(const struct issue *issue, struct buf *out)
                issue->name);
     markdown_secrets(issue->params, out);
     markdown_put(out, "This starts a cluster and runs the workload ",
-                 json_get_text(issue->manifest, "workload"),
-                 json_array_size(faults) == 0 ? " without faults.\n"
-                                              : " under these faults:\n\n");
+                 issue->manifest->workload ?: "",
+                 faults->count == 0 ? " without faults.\n"
+                                    : " under these faults:\n\n");
     markdown_faults(faults, out);
 }
 
@@ -210,8 +205,7 @@ markdown_expected(const struct issue *issue, struct buf *out)
     size_t i;
 
     buf_puts(out, "\n## Expected behaviour\n\n");
-    json_array_foreach (json_object_get(issue->manifest, "checkers"), i,
-                        checker) {
+    json_array_foreach (issue->manifest->analysis.checkers, i, checker) {
         const char *name = json_get_text(checker, "checker");
         const char *promise = checker_expects(name);
 
@@ -224,7 +218,7 @@ markdown_expected(const struct issue *issue, struct buf *out)
     }
     /* The steps of a loss may be about another write than the core. */
     if (due != NULL &&
-        json_get_path(issue->manifest, "diagnosis", "steps") == NULL)
+        json_object_get(issue->manifest->analysis.diagnosis, "steps") == NULL)
         markdown_put(out, "* Expected in place of the wrong response: ", due,
                      "\n");
 }
@@ -308,17 +302,16 @@ markdown_observed(const struct issue *issue, const json_t *checker,
                   struct buf *out)
 {
     CLEANUP(buf_release) struct buf lines = {.max = REPORT_TEXT_BYTES_MAX};
-    const json_t *diagnosis =
-        diagnosis_of(json_object_get(issue->manifest, "diagnosis"),
-                     json_get_text(checker, "checker"));
+    const json_t *diagnosis = diagnosis_of(issue->manifest->analysis.diagnosis,
+                                           json_get_text(checker, "checker"));
     json_auto_t *events = json_array();
-    json_t *reason, *step;
+    json_t *step;
     size_t i;
 
     buf_puts(out, "\n## Observed behaviour\n\n");
-    json_array_foreach (json_object_get(issue->manifest, "reasons"), i, reason)
-        if (i < MARKDOWN_ROWS_MAX)
-            markdown_put(out, "* ", json_get_text(reason, "text"), "\n");
+    for (i = 0; i < issue->manifest->reasons.count && i < MARKDOWN_ROWS_MAX;
+         i++)
+        markdown_put(out, "* ", issue->manifest->reasons.items[i]->text, "\n");
     if (json_object_get(checker, "crashes") != NULL)
         buf_puts(out, "\nFrom the log:\n\n");
     report_quote(checker, "    ", out);
@@ -338,9 +331,19 @@ markdown_observed(const struct issue *issue, const json_t *checker,
 }
 
 static bool
-markdown_same(const json_t *a, const json_t *b)
+markdown_same_test(const struct manifest *a, const struct manifest *b)
 {
-    return a == b || json_equal(a, b);
+    const char *const pairs[][2] = {
+        {a->scenario, b->scenario},
+        {a->system, b->system},
+        {a->bug, b->bug},
+        {json_get_string(a->host, "system_sha256"),
+         json_get_string(b->host, "system_sha256")}};
+
+    for (size_t i = 0; i < ARRAY_LEN(pairs); i++)
+        if (!string_is(pairs[i][0] ?: "", pairs[i][1] ?: ""))
+            return false;
+    return strings_compare(&a->options, &b->options) == 0;
 }
 
 /* Counts the bundles beside this one that tested the same thing. */
@@ -348,28 +351,20 @@ static void
 markdown_frequency(const struct issue *issue, const char *checker,
                    struct buf *out)
 {
-    static const char *const keys[] = {"scenario", "system", "bug", "options"};
     CLEANUP_FREE char *parent = xasprintf("%s/..", issue->bundle);
     DIR *dir = opendir(parent);
     unsigned runs = 0, failed = 0;
 
     for (struct dirent *e; dir != NULL && (e = readdir(dir)) != NULL;) {
-        CLEANUP_FREE char *path =
-            xasprintf("%s/%s/" BUNDLE_MANIFEST, parent, e->d_name);
-        json_auto_t *m = json_load_file(path, 0, NULL);
-        bool same = e->d_type != DT_LNK &&
-                    (json_get_is(m, "status", "passed") ||
-                     json_get_is(m, "status", "violation")) &&
-                    markdown_same(json_get_path(m, "host", "system_sha256"),
-                                  json_get_path(issue->manifest, "host",
-                                                "system_sha256"));
+        CLEANUP_FREE char *path = xasprintf("%s/%s", parent, e->d_name);
+        CLEANUP(manifest_release) struct manifest m = manifest_load(path);
+        bool same =
+            e->d_type != DT_LNK &&
+            (m.status == STATUS_PASSED || m.status == STATUS_VIOLATION) &&
+            markdown_same_test(&m, issue->manifest);
 
-        for (size_t i = 0; i < ARRAY_LEN(keys); i++)
-            same = same &&
-                   markdown_same(json_object_get(m, keys[i]),
-                                 json_object_get(issue->manifest, keys[i]));
         runs += same;
-        failed += same && markdown_failed_checker(m, checker) != NULL;
+        failed += same && markdown_failed_checker(&m, checker) != NULL;
     }
     if (dir != NULL)
         closedir(dir);
@@ -386,16 +381,15 @@ markdown_frequency(const struct issue *issue, const char *checker,
 void
 issue_markdown(const struct issue *issue, struct buf *out)
 {
-    const json_t *m = issue->manifest;
+    const struct manifest *m = issue->manifest;
     const json_t *checker = markdown_failed_checker(m, NULL);
-    const json_t *reason = json_array_get(json_object_get(m, "reasons"), 0);
+    const char *reason = m->reasons.count == 0 ? "" : m->reasons.items[0]->text;
     json_t *caveat;
     size_t i;
 
-    markdown_put(out, "# ", json_get_text(m, "system"), ": ");
+    markdown_put(out, "# ", m->system ?: "", ": ");
     markdown_put(out, "",
-                 json_get_string_or(json_object_get(m, "diagnosis"), "headline",
-                                    json_get_text(reason, "text")),
+                 json_get_string_or(m->analysis.diagnosis, "headline", reason),
                  "\n");
     markdown_environment(issue, out);
     markdown_state(issue, out);

@@ -100,7 +100,7 @@ excerpt_choose(const struct timeline *t, enum moment_kind only,
     json_auto_t *nodes = json_object(), *kinds = json_object(),
                 *templates = json_object();
     CLEANUP(buf_release) struct buf quote = {.max = REPORT_TEXT_BYTES_MAX};
-    const json_t *checkers = json_object_get(t->page->manifest, "checkers");
+    const json_t *checkers = t->page->manifest->analysis.checkers;
     size_t count = 0;
     int64_t late_ns;
 

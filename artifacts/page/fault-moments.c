@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <math.h>
 
+#include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
 #include "artifacts/page/timeline.h"
 #include "base/faults/fault-traits.h"
@@ -20,9 +21,9 @@
  * set of "links" ("n1>n2") that a proof names. Probes come last: they tell no
  * direction. */
 static void
-timeline_see_stage(void *by_id, const json_t *line, json_t *fault)
+timeline_see_stage(json_t *by_id, const struct fault_line *line)
 {
-    json_t *evidence = json_object_get(line, "evidence"), *value;
+    json_t *evidence = line->evidence, *value;
     json_auto_t *links = json_object(), *seen = NULL;
     char id[24], a[16], way[8], b[16], link[32];
     const char *key;
@@ -38,11 +39,10 @@ timeline_see_stage(void *by_id, const json_t *line, json_t *fault)
         json_object_foreach (json_object_get(evidence, "probes"), key, value)
             if (json_string_is(value, "cut"))
                 json_object_set(links, key, value);
-    snprintf(id, sizeof(id), "%" PRId64, json_get_int(line, "id"));
-    seen = json_pack("{s:O*, s:O*, s:O*, s:O*}", "params",
-                     json_object_get(line, "params"), "cause",
-                     json_object_get(line, "cause"), "evidence", evidence,
-                     "links", json_object_size(links) > 0 ? links : NULL);
+    snprintf(id, sizeof(id), "%" PRId64, line->id);
+    seen = json_pack("{s:O*, s:s*, s:O*, s:O*}", "params", line->params,
+                     "cause", line->cause, "evidence", evidence, "links",
+                     json_object_size(links) > 0 ? links : NULL);
     json_object_update(seen, json_object_get(by_id, id));
     json_object_set(by_id, id, seen);
 }
@@ -105,21 +105,20 @@ timeline_links(struct timeline *t, json_t *links, struct buf *words)
 }
 
 static void
-timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
+timeline_add_fault(struct timeline *t, const struct bundle_fault *fault,
+                   json_t *by_id)
 {
     CLEANUP(buf_release) struct buf words = {.max = PAGE_WORDS_MAX};
     CLEANUP_FREE char *place = faults_place(fault);
-    json_t *nodes = json_object_get(fault, "nodes"), *node, *links;
-    json_t *healed = json_object_get(fault, "healed_ns");
-    const char *name = json_get_string_or(fault, "fault", "?"), *key;
-    const json_t *seen = json_object_get(
-        by_id, arena_printf(&t->arena, "%" PRId64, json_get_int(fault, "id")));
+    json_t *node, *links;
+    const char *name = fault->fault, *key;
+    const json_t *seen =
+        json_object_get(by_id, arena_printf(&t->arena, "%" PRId64, fault->id));
     struct moment *m;
-    size_t i;
 
     buf_printf(&words, "%s of", name);
-    json_array_foreach (nodes, i, node)
-        buf_printf(&words, " %s", json_string_value(node) ?: "?");
+    FOR_EACH (one, fault->nodes)
+        buf_printf(&words, " %s", one);
     buf_puts(&words, place);
     json_object_foreach (json_object_get(seen, "params"), key, node) {
         CLEANUP_FREE char *map =
@@ -132,31 +131,30 @@ timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
         else if (json_is_string(node))
             buf_printf(&words, " %s=%.40s", key, json_string_value(node));
     }
-    if (json_is_integer(healed))
-        buf_printf(&words, " until %.3f s", json_number_value(healed) / 1e9);
+    if (fault->healed_ns.present)
+        buf_printf(&words, " until %.3f s",
+                   (double)fault->healed_ns.value / 1e9);
     links = timeline_links(t, json_object_get(seen, "links"), &words);
     if (json_get_string(seen, "cause") != NULL)
         buf_printf(&words, ", triggered by '%s'", json_get_text(seen, "cause"));
-    json_array_foreach (nodes, i, node) {
-        const char *one = json_string_value(node) ?: "?";
-
+    FOR_EACH (one, fault->nodes)
         timeline_unflushed(t, one, json_get_path(seen, "evidence", one, "cut"),
                            &words);
-    }
     m = timeline_add(t, MOMENT_FAULT, faults_began_ns(fault), "",
                      arena_strdup(&t->arena, buf_text(&words)));
-    m->more = json_pack("{s:s, s:O?, s:O?, s:o, s:b, s:b}", "fault", name, "to",
-                        healed, "nodes", nodes, "links", links, "cut",
-                        fault_has(name, FAULT_PARTITIONS), "off",
-                        fault_has(name, FAULT_CUTS_POWER));
-    json_object_set(m->more, "injected", json_object_get(fault, "injected_ns"));
-    if (fault_has(name, FAULT_STOPS) &&
-        json_object_get(fault, "service") == NULL)
+    m->more = json_pack(
+        "{s:s, s:o?, s:o, s:o, s:b, s:b}", "fault", name, "to",
+        fault->healed_ns.present ? json_integer(fault->healed_ns.value) : NULL,
+        "nodes", strings_to_json(&fault->nodes), "links", links, "cut",
+        fault_has(name, FAULT_PARTITIONS), "off",
+        fault_has(name, FAULT_CUTS_POWER));
+    json_object_set_new(m->more, "injected",
+                        json_integer(fault->injected_ns.value));
+    if (fault_has(name, FAULT_STOPS) && fault->service == NULL)
         json_object_set_new(m->more, "stops", json_true());
     if (page_fault_covers(fault, t->anchors_ns[0], t->until_ns))
         m->cost = fmin(m->cost, 0.001);
-    if (json_equal(json_object_get(fault, "id"),
-                   json_get_path(t->page->diagnosis, "fault", "id")))
+    if (fault->id == diagnosis_fault_id(t->page->diagnosis))
         m->cost = 0;
     m->far = m->cost > 2 * TIMELINE_NEAR_S;
 }
@@ -164,12 +162,13 @@ timeline_add_fault(struct timeline *t, const json_t *fault, json_t *by_id)
 void
 timeline_add_faults(struct timeline *t)
 {
+    CLEANUP(fault_lines_release)
+    struct fault_lines lines = faults_load_lines(t->page->dir);
     json_auto_t *by_id = json_object();
-    json_t *fault;
-    size_t i;
 
-    json_decref(faults_fold(t->page->dir, timeline_see_stage, by_id));
-    json_array_foreach (json_object_get(t->page->manifest, "faults"), i, fault)
-        if (json_is_integer(json_object_get(fault, "injected_ns")))
+    FOR_EACH (line, lines)
+        timeline_see_stage(by_id, line);
+    FOR_EACH (fault, t->page->manifest->faults)
+        if (fault->injected_ns.present)
             timeline_add_fault(t, fault, by_id);
 }

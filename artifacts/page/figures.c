@@ -6,23 +6,22 @@
 
 #include "analyzer/table/service.h"
 #include "artifacts/page/figures.h"
-#include "base/json-get.h"
 
 struct recovery {
-    const json_t *fault; /* of the manifest; NULL ends an array */
+    const struct bundle_fault *fault; /* NULL ends an array */
     enum { RECOVERY_DONE, RECOVERY_NEXT_FAULT, RECOVERY_NEVER } end;
     int64_t duration_ns;
 };
 
 struct phase_span
-figures_phase(const json_t *manifest, const char *name)
+figures_phase(const struct manifest *manifest, const char *name)
 {
-    const json_t *phase =
-        json_array_find(json_object_get(manifest, "phases"), "phase", name);
-    int64_t from_ns = json_get_int(phase, "start_ns");
+    const struct manifest_phase *phase = manifest_phase(manifest, name);
 
-    return (struct phase_span){from_ns,
-                               from_ns + json_get_int(phase, "duration_ns")};
+    if (phase == NULL)
+        return (struct phase_span){0};
+    return (struct phase_span){phase->start_ns,
+                               phase->start_ns + phase->duration_ns};
 }
 
 /* Returns the first start of an unsuccessful attempt after the given time. */
@@ -54,23 +53,22 @@ figures_next_fault(const struct phase_span *faults, size_t count,
 /* Returns an item for each healed fault. The caller frees the array. */
 static struct recovery *
 figures_recoveries(const struct recall *r, const struct service_timeline *s,
-                   const json_t *manifest)
+                   const struct manifest *manifest)
 {
-    const json_t *faults = json_object_get(manifest, "faults"), *fault;
-    size_t i, count = 0, max = json_array_size(faults) + 1;
+    size_t count = 0, max = manifest->faults.count + 1;
     struct recovery *all = xcalloc(max, sizeof(*all));
     CLEANUP_FREE struct phase_span *spans = xcalloc(max, sizeof(*spans));
     int64_t zero_ns = service_clamp(r->zero_ns);
     int64_t ready_ns = figures_phase(manifest, "heal").to_ns;
     int64_t failure_ns = figures_next_failure(r, ready_ns);
 
-    json_array_foreach (faults, i, fault) {
-        spans[count].from_ns = json_get_int(fault, "injected_ns");
-        spans[count].to_ns = json_get_int(fault, "healed_ns");
+    FOR_EACH (fault, manifest->faults) {
+        spans[count].from_ns = fault->injected_ns.value;
+        spans[count].to_ns = fault->healed_ns.value;
         if (spans[count].from_ns > 0 && spans[count].to_ns > 0)
             all[count++].fault = fault;
     }
-    for (i = 0; i < count; i++) {
+    for (size_t i = 0; i < count; i++) {
         int64_t healed_ns = spans[i].to_ns;
         int64_t resumed_ns =
             service_resumed_ns(s, service_clamp(healed_ns) + zero_ns);
@@ -90,7 +88,8 @@ figures_recoveries(const struct recall *r, const struct service_timeline *s,
 
 struct run_figures
 figures_measure(const struct recall *r, const struct service_timeline *s,
-                const struct result_service *service, const json_t *manifest)
+                const struct result_service *service,
+                const struct manifest *manifest)
 {
     CLEANUP_FREE struct recovery *all = figures_recoveries(r, s, manifest);
     struct phase_span load = figures_phase(manifest, "load");

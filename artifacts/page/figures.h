@@ -15,6 +15,7 @@
 #include <jansson.h>
 
 #include "analyzer/table/recall.h"
+#include "artifacts/manifest.h"
 
 struct result_service;
 struct service_timeline;
@@ -31,12 +32,13 @@ struct phase_span {
 };
 
 /* Returns zeros if the run never had the phase. */
-struct phase_span figures_phase(const json_t *manifest, const char *name);
+struct phase_span figures_phase(const struct manifest *manifest,
+                                const char *name);
 
 struct run_figures figures_measure(const struct recall *r,
                                    const struct service_timeline *s,
                                    const struct result_service *service,
-                                   const json_t *manifest);
+                                   const struct manifest *manifest);
 
 /* Returns the manifest's "figures". New reference. */
 json_t *figures_to_json(struct run_figures f);

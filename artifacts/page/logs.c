@@ -14,7 +14,6 @@
 #include "artifacts/bundle.h"
 #include "artifacts/page/timeline.h"
 #include "base/file.h"
-#include "base/json-get.h"
 #include "base/log-template.h"
 #include "base/map.h"
 #include "base/text/redact.h"
@@ -80,8 +79,8 @@ logs_add_line(struct timeline *t, struct map *templates, char *line)
 static const char *
 logs_daemon_name(struct timeline *t)
 {
-    const char *name = arena_printf(&t->arena, "%s.log",
-                                    json_get_text(t->page->manifest, "system"));
+    const char *name =
+        arena_printf(&t->arena, "%s.log", t->page->manifest->system ?: "");
 
     return path_exists(
                arena_printf(&t->arena, "%s/nodes/n1/%s", t->page->dir, name))

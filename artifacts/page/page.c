@@ -127,15 +127,11 @@ page_end(struct buf *out)
 /* Histories tell their zero; of earlier ones it is that of the manifest, whose
  * phases are in the history, too. */
 static int64_t
-page_zero(const json_t *manifest, const struct table *t)
+page_zero(const struct manifest *manifest, const struct table *t)
 {
-    const json_t *phase =
-        json_array_get(json_object_get(manifest, "phases"), 0);
-
     if (json_is_integer(json_object_get(t->meta, "zero_ns")))
         return json_get_int(t->meta, "zero_ns");
-    return t->event_count == 0 ? 0
-                               : t->first_ns - json_get_int(phase, "start_ns");
+    return t->event_count == 0 ? 0 : t->first_ns - manifest_start_ns(manifest);
 }
 
 static void
@@ -154,7 +150,7 @@ void
 page_init(struct page *p, const struct run_source *source)
 {
     CLEANUP_FREE char *analysis = xasprintf("%s/analysis.json", source->dir);
-    const json_t *m = source->manifest;
+    const struct manifest *m = source->manifest;
     bool files = source->terminal == NULL;
 
     *p = (struct page){
@@ -163,18 +159,23 @@ page_init(struct page *p, const struct run_source *source)
         .manifest = m,
         .analysis = json_incref((json_t *)source->analysis)
                         ?: json_load_file(analysis, 0, NULL),
-        .diagnosis = json_incref(json_object_get(m, "diagnosis")),
+        .diagnosis = json_incref(m->analysis.diagnosis),
         .findings = json_array(),
     };
-    p->properties = json_object_get(m, "properties")
-                        ?: json_object_get(p->analysis, "properties");
+    p->properties =
+        m->analysis.properties ?: json_object_get(p->analysis, "properties");
     if (!files && p->diagnosis == NULL)
         return;
     page_read_history(p);
     if (p->diagnosis == NULL) /* the bundle of an earlier release */
-        p->diagnosis = diagnosis_new(p->history, p->zero_ns,
-                                     json_object_get(m, "checkers"),
-                                     p->analysis, json_object_get(m, "faults"));
+        p->diagnosis =
+            diagnosis_new(p->history, p->zero_ns, m->analysis.checkers,
+                          p->analysis, &m->faults);
+    if (json_is_object(json_object_get(p->diagnosis, "fault"))) {
+        p->blamed = xcalloc(1, sizeof(*p->blamed));
+        schema_load(&bundle_fault_schema,
+                    json_object_get(p->diagnosis, "fault"), p->blamed);
+    }
     page_find_lead(p);
     if (files)
         page_read_service(p);
@@ -188,6 +189,7 @@ page_release(struct page *p)
     if (p->timeline != NULL)
         timeline_release(p->timeline);
     free(p->timeline);
+    schema_free(&bundle_fault_schema, p->blamed);
     ladder_free_p(&p->lead.ladder);
     schema_free(&result_service_schema, p->service);
     service_timeline_free(p->served);
@@ -199,7 +201,7 @@ page_release(struct page *p)
 }
 
 void
-page_excerpt(const char *dir, const json_t *manifest, struct buf *out)
+page_excerpt(const char *dir, const struct manifest *manifest, struct buf *out)
 {
     const struct run_source source = {.dir = dir, .manifest = manifest};
     CLEANUP(page_release) struct page p;
@@ -216,7 +218,7 @@ page_figures(const struct page *p)
 }
 
 struct run_figures
-page_measure(const char *dir, const json_t *manifest)
+page_measure(const char *dir, const struct manifest *manifest)
 {
     CLEANUP(page_release) struct page p = {.dir = dir, .manifest = manifest};
 

@@ -26,11 +26,13 @@
     "show that the checkers notice. A violation is expected."
 
 /* Reads the bundle's history. */
-struct run_figures page_measure(const char *dir, const json_t *manifest);
+struct run_figures page_measure(const char *dir,
+                                const struct manifest *manifest);
 
 /* Appends the timeline up to the violation as at most 20 lines of plain text;
  * nothing if there is none. */
-void page_excerpt(const char *dir, const json_t *manifest, struct buf *out);
+void page_excerpt(const char *dir, const struct manifest *manifest,
+                  struct buf *out);
 
 /* What the page brings along, for other pages that look like it. */
 struct page_parts {
@@ -66,9 +68,10 @@ struct page {
     const struct run_source *source;
     const char *dir;
     char *history;
-    const json_t *manifest;
-    json_t *analysis;  /* or NULL */
-    json_t *diagnosis; /* or NULL */
+    const struct manifest *manifest;
+    json_t *analysis;            /* or NULL */
+    json_t *diagnosis;           /* or NULL */
+    struct bundle_fault *blamed; /* the one that it names first, or NULL */
     const json_t *properties;
     struct recall *recall;
     int64_t zero_ns;          /* of the run, on the history's clock */
@@ -111,7 +114,8 @@ int64_t page_client(const struct page_finding *f,
 void page_operation_words(struct buf *out, const struct page_finding *f,
                           const struct ladder_operation *o);
 /* Whether the fault was in force at any moment of that time. */
-bool page_fault_covers(const json_t *fault, int64_t from_ns, int64_t to_ns);
+bool page_fault_covers(const struct bundle_fault *fault, int64_t from_ns,
+                       int64_t to_ns);
 
 /* The log position of the response of a step, such as " @2/41", or "". */
 const char *page_step_position(const struct page_finding *f,

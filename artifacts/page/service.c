@@ -12,7 +12,6 @@
 #include "artifacts/page/page.h"
 #include "base/clock.h"
 #include "base/compare.h"
-#include "base/json-get.h"
 
 /* More faults than this, or more time, no timeline can show at once. */
 #define LONG_RUN_FAULTS 30u
@@ -22,11 +21,11 @@
 void
 page_read_service(struct page *p)
 {
-    CLEANUP(result_free_p) struct workload_result *r = result_load(p->manifest);
+    CLEANUP(result_free_p)
+    struct workload_result *r = manifest_result(p->manifest);
 
     p->is_long = p->recall->end_ns > LONG_RUN_NS ||
-                 json_array_size(json_object_get(p->manifest, "faults")) >
-                     LONG_RUN_FAULTS;
+                 p->manifest->faults.count > LONG_RUN_FAULTS;
     p->served = service_timeline_new(p->recall->table);
     /* The bundle of an earlier release has only the history. */
     p->service = TAKE(r->service) ?: service_summarize(p->served);
@@ -74,13 +73,9 @@ service_put_duration(struct buf *out, int64_t ns)
 static bool
 service_hit_primary(const struct page *p, int64_t id)
 {
-    const json_t *fault;
-    size_t i;
+    const struct bundle_fault *fault = faults_find(&p->manifest->faults, id);
 
-    json_array_foreach (json_object_get(p->manifest, "faults"), i, fault)
-        if (json_get_int(fault, "id") == id)
-            return json_get_bool(fault, "primary");
-    return false;
+    return fault != NULL && fault->primary;
 }
 
 /* Returns "kill of n1 (primary) and pause of n2, n3". The caller frees. */
@@ -212,10 +207,11 @@ page_service(struct doc *d, const struct page *p)
 void
 page_service_lines(struct doc *d, const struct page *p)
 {
-    CLEANUP(result_free_p) struct workload_result *r = result_load(p->manifest);
+    CLEANUP(result_free_p)
+    struct workload_result *r = manifest_result(p->manifest);
     struct doc *s = doc_weigh(doc_add(d, DOC_SECTION, NULL), 3, false), *line;
 
-    if (r->service == NULL || !json_get_is(p->manifest, "status", "passed"))
+    if (r->service == NULL || p->manifest->status != STATUS_PASSED)
         return;
     line = doc_fact(s, "service", NULL);
     result_service_put_failures(&line->text, r->service);

@@ -60,8 +60,9 @@ timeline_anchors(struct timeline *t)
     for (i = 0; i < t->anchor_count; i++)
         if (t->anchors_ns[i] > t->until_ns)
             t->until_ns = t->anchors_ns[i];
-    if (p->lead.ladder->count == 0)
-        timeline_anchor(t, json_get_path(p->diagnosis, "fault", "healed_ns"));
+    if (p->lead.ladder->count == 0 && p->blamed != NULL &&
+        p->blamed->healed_ns.present && t->anchor_count < TIMELINE_ANCHORS_MAX)
+        t->anchors_ns[t->anchor_count++] = p->blamed->healed_ns.value;
     for (i = 0; p->diagnosis == NULL && i < p->worst_count; i++) {
         t->anchors_ns[t->anchor_count++] = p->worst[i].from_ns;
         t->anchors_ns[t->anchor_count++] = p->worst[i].to_ns;

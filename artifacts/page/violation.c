@@ -100,13 +100,13 @@ page_step_position(const struct page_finding *f, const json_t *step)
 }
 
 bool
-page_fault_covers(const json_t *fault, int64_t from_ns, int64_t to_ns)
+page_fault_covers(const struct bundle_fault *fault, int64_t from_ns,
+                  int64_t to_ns)
 {
     int64_t began_ns = faults_began_ns(fault);
-    const json_t *healed = json_object_get(fault, "healed_ns");
 
     return began_ns >= 0 && began_ns <= to_ns &&
-           (!json_is_integer(healed) || json_integer_value(healed) >= from_ns);
+           faults_ended_ns(fault) >= from_ns;
 }
 
 /* ---- the operations of a finding ---- */
@@ -212,8 +212,8 @@ void
 page_find_lead(struct page *p)
 {
     const char *name = json_get_string(p->diagnosis, "checker");
-    json_t *lead = json_array_find(json_object_get(p->manifest, "checkers"),
-                                   "checker", name);
+    json_t *lead =
+        json_array_find(p->manifest->analysis.checkers, "checker", name);
 
     finding_make(p, lead, true, &p->lead);
 }
@@ -308,43 +308,40 @@ violation_why(struct doc *d, const struct page *p)
 }
 
 static void
-violation_add_fault(struct doc *d, const json_t *fault)
+violation_add_fault(struct doc *d, const struct bundle_fault *fault)
 {
-    const json_t *healed = json_object_get(fault, "healed_ns");
     struct doc *line = doc_item(d, NULL, NULL);
     struct buf *words;
 
-    doc_add(line, DOC_STRONG, "%s", json_get_string_or(fault, "fault", "?"));
+    doc_add(line, DOC_STRONG, "%s", fault->fault);
     words = &doc_add(line, DOC_PLAIN, " on ")->text;
     faults_put_nodes(words, fault);
     buf_puts(words, ", from ");
     page_time(words, faults_began_ns(fault));
-    if (json_is_integer(healed)) {
+    if (fault->healed_ns.present) {
         buf_puts(words, " to ");
-        page_time(words, json_integer_value(healed));
+        page_time(words, fault->healed_ns.value);
     }
     buf_printf(words, " (effect %s)",
-               json_get_string_or(fault, "effect", "not proven"));
+               fault_result_or(fault->effect, "not proven"));
 }
 
 static void
 violation_list_faults(struct doc *d, const struct page *p)
 {
-    const json_t *last = json_object_get(p->diagnosis, "fault"), *fault;
     int64_t total = json_get_int(p->diagnosis, "possible_faults");
     struct doc *list = violation_row(
-        d, "fault", json_is_object(last) ? "first seen after" : "fault");
-    size_t i;
+        d, "fault", p->blamed != NULL ? "first seen after" : "fault");
 
     if (total > CARD_FAULT_LINES)
         list = doc_add(list, DOC_FOLD, "%" PRId64 " faults", total);
-    json_array_foreach (json_object_get(p->manifest, "faults"), i, fault)
+    FOR_EACH (fault, p->manifest->faults)
         if (diagnosis_lists_fault(p->diagnosis, fault))
             violation_add_fault(list, fault);
-    if (!json_is_object(last))
+    if (p->blamed == NULL)
         buf_puts(&list->text, "none that can have caused it");
     else if (list->parts.count == 0)
-        violation_add_fault(list, last);
+        violation_add_fault(list, p->blamed);
 }
 
 static void
@@ -518,7 +515,7 @@ finding_other(struct doc *d, struct page *p, const json_t *checker)
 void
 page_findings(struct doc *d, struct page *p)
 {
-    const json_t *checkers = json_object_get(p->manifest, "checkers"), *checker;
+    const json_t *checkers = p->manifest->analysis.checkers, *checker;
     const struct page_finding *f = &p->lead;
     struct doc *others;
     size_t i;

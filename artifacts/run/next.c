@@ -33,7 +33,7 @@ next_add_command(struct doc *line, const struct page *p, const char *before,
 static bool
 next_is_exact(const struct page *p)
 {
-    return json_get_is(p->manifest, "provider", REPORT_DETERMINISTIC);
+    return manifest_is_deterministic(p->manifest);
 }
 
 /* Sessions and steps have no plan to shrink. */
@@ -43,7 +43,7 @@ next_can_shrink(const struct page *p)
     CLEANUP_FREE char *path = xasprintf("%s/plan.json", p->dir);
     json_auto_t *plan = json_load_file(path, 0, NULL);
 
-    return json_is_object(json_object_get(p->diagnosis, "fault")) &&
+    return p->blamed != NULL &&
            json_array_size(json_object_get(plan, "faults")) > 0;
 }
 
@@ -105,7 +105,7 @@ next_add_section(struct doc *root, const struct page *p)
     if (next_is_exact(p)) {
         next_add_command(doc_fact(s, "replay it", NULL), p, "ordeal replay ",
                          "");
-    } else if (json_get_string(p->manifest, "seed") != NULL) {
+    } else if (p->manifest->seed != NULL) {
         struct doc *again = doc_fact(s, "run it again", NULL);
 
         next_add_command(again, p, "", "/repro.sh");
@@ -129,9 +129,8 @@ next_add_parent(struct doc *root, const struct page *p)
     const json_t *state = p->source->parent_state;
 
     doc_only(line, DOC_PAGE);
-    buf_printf(&line->text, "%s \u00b7 run %s",
-               json_get_string_or(p->manifest, "scenario", "?"),
-               json_get_string_or(p->manifest, "run", "?"));
+    buf_printf(&line->text, "%s \u00b7 run %s", p->manifest->scenario ?: "?",
+               p->manifest->run ?: "?");
     if (state == NULL)
         return;
     buf_puts(&line->text, " \u00b7 of ");

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <libgen.h>
+#include <string.h>
 
 #include "artifacts/held.h"
 #include "artifacts/hunt/report.h"
@@ -9,7 +10,6 @@
 #include "artifacts/run/sections.h"
 #include "artifacts/suspects.h"
 #include "artifacts/untested.h"
-#include "base/json-get.h"
 #include "base/paths.h"
 #include "base/text/quote.h"
 
@@ -20,7 +20,7 @@ run_add_untested(struct doc *root, const struct page *p)
     struct doc *list = doc_add(root, DOC_SECTION, "Not tested");
     bool files = p->source->terminal == NULL;
 
-    if (files || json_get_is(p->manifest, "status", "passed"))
+    if (files || p->manifest->status == STATUS_PASSED)
         held_report_untested(list, UNTESTED_LABEL, p->properties,
                              files || p->source->verbose);
     if (files)
@@ -31,14 +31,9 @@ run_add_untested(struct doc *root, const struct page *p)
 static void
 run_add_untested_faults(struct doc *list, const struct page *p)
 {
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach (json_object_get(p->manifest, "untested_faults"), i,
-                        item)
-        doc_item(list, "note", "%s was not tested (%s): %s",
-                 json_get_text(item, "fault"), json_get_text(item, "remedy"),
-                 json_get_text(item, "reason"));
+    FOR_EACH (item, p->manifest->untested_faults)
+        doc_item(list, "note", "%s was not tested (%s): %s", item->fault,
+                 item->remedy, item->reason);
 }
 
 static void
@@ -94,8 +89,7 @@ run_doc_new(const struct run_source *source)
     run_add_untested_faults(d.untested, &p);
     d.notes = doc_weigh(doc_add(d.root, DOC_SECTION, NULL), 3, false);
     verdict_add_hints(d.notes, &p);
-    suspects_report(d.root, source->suspects
-                                ?: json_object_get(p.manifest, "suspects"));
+    suspects_report(d.root, source->suspects ?: p.manifest->analysis.suspects);
     if (files) {
         run_add_plots(d.root, &p);
         details_add_errors(d.root, &p);
@@ -119,7 +113,7 @@ run_doc_release(struct run_doc *d)
 struct run_doc
 run_doc_with_parent(struct run_source source)
 {
-    const char *gate = json_get_string(source.manifest, "gate");
+    const char *gate = source.manifest->gate;
     CLEANUP_FREE char *dir = xasprintf("%s/%s", source.dir, gate ?: "../..");
     CLEANUP_FREE char *path =
         xasprintf("%s/%s", dir, gate != NULL ? "gate.json" : HUNT_FILE);
@@ -150,11 +144,10 @@ run_relative_url(void *from, const char *path)
 }
 
 char *
-run_title(const json_t *manifest)
+run_title(const struct manifest *manifest)
 {
-    return xasprintf("%s: %s",
-                     json_get_string_or(manifest, "status", "unfinished"),
-                     json_get_string_or(manifest, "scenario", "?"));
+    return xasprintf("%s: %s", manifest_status_word(manifest),
+                     manifest->scenario ?: "?");
 }
 
 void
@@ -165,8 +158,8 @@ run_write_summary(struct buf *out, const struct run_doc *d, const char *dir)
 }
 
 void
-run_write_page(struct buf *out, const struct run_doc *d, const json_t *manifest,
-               const char *dir)
+run_write_page(struct buf *out, const struct run_doc *d,
+               const struct manifest *manifest, const char *dir)
 {
     CLEANUP_FREE char *title = run_title(manifest);
 

@@ -19,8 +19,9 @@
 #define RUN_SUMMARY "summary.md"
 
 struct run_source {
-    const char *dir;        /* of the bundle; what it lacks, the report lacks */
-    const json_t *manifest; /* the bundle's, or what it is going to be */
+    const char *dir; /* of the bundle; what it lacks, the report lacks */
+    /* The bundle's, or what it is going to be. */
+    const struct manifest *manifest;
     const json_t *analysis; /* NULL: that of the bundle */
     const json_t *suspects; /* NULL: those of the manifest */
     /* How commands name the bundle. NULL suits a file inside it, which may be
@@ -47,12 +48,12 @@ struct run_doc run_doc_with_parent(struct run_source source);
 void run_doc_release(struct run_doc *d);
 
 /* Returns "violation: SCENARIO". The caller frees. */
-char *run_title(const json_t *manifest);
+char *run_title(const struct manifest *manifest);
 
 /* Each writes a file that lies in 'dir'. The page needs no other file. */
 void run_write_summary(struct buf *out, const struct run_doc *d,
                        const char *dir);
 void run_write_page(struct buf *out, const struct run_doc *d,
-                    const json_t *manifest, const char *dir);
+                    const struct manifest *manifest, const char *dir);
 
 #endif

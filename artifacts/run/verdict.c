@@ -26,7 +26,7 @@
 static const char *
 verdict_status(const struct page *p)
 {
-    return json_get_string_or(p->manifest, "status", "unfinished");
+    return manifest_status_word(p->manifest);
 }
 
 /* Returns the width to which lines are cut, or 0. */
@@ -49,7 +49,7 @@ verdict_is_canary(const struct page *p)
     CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", p->dir);
     json_auto_t *scenario = NULL;
 
-    if (strstr(json_get_text(p->manifest, "scenario"), "-canary") == NULL)
+    if (strstr(p->manifest->scenario ?: "", "-canary") == NULL)
         return false;
     scenario = json_load_file(path, 0, NULL);
     return json_object_get(scenario, "tamper") != NULL ||
@@ -59,7 +59,7 @@ verdict_is_canary(const struct page *p)
 static void
 verdict_add_heading(struct doc *root, const struct page *p)
 {
-    const char *scenario = json_get_string_or(p->manifest, "scenario", "?");
+    const char *scenario = p->manifest->scenario ?: "?";
     const char *anomaly = json_get_string(p->diagnosis, "anomaly");
     CLEANUP_FREE char *class = xasprintf("badge %s", verdict_status(p));
 
@@ -68,26 +68,24 @@ verdict_add_heading(struct doc *root, const struct page *p)
     doc_only(doc_add(root, DOC_PLAIN, " %s",
                      json_get_string_or(p->diagnosis, "headline", scenario)),
              DOC_PAGE);
-    doc_only(anomaly == NULL
-                 ? doc_add(root, DOC_PLAIN, ": %s", scenario)
-                 : doc_add(root, DOC_PLAIN, ": %s in %s", anomaly,
-                           json_get_string_or(p->manifest, "system", scenario)),
+    doc_only(anomaly == NULL ? doc_add(root, DOC_PLAIN, ": %s", scenario)
+                             : doc_add(root, DOC_PLAIN, ": %s in %s", anomaly,
+                                       p->manifest->system ?: scenario),
              DOC_MARKDOWN);
 }
 
 void
 verdict_add_title(struct doc *root, const struct page *p)
 {
-    const json_t *m = p->manifest;
+    const struct manifest *m = p->manifest;
 
     verdict_add_heading(root, p);
     doc_only(doc_fact(root, verdict_status(p), "%s  (seed %s)",
-                      json_get_text(m, "scenario"), json_get_text(m, "seed")),
+                      m->scenario ?: "", m->seed ?: ""),
              DOC_TEXT);
-    if (json_get_string(m, "bug") != NULL)
+    if (m->bug != NULL)
         doc_only(doc_add(root, DOC_PARAGRAPH,
-                         "This run has the planted bug %s.",
-                         json_get_text(m, "bug")),
+                         "This run has the planted bug %s.", m->bug),
                  DOC_FILES);
     if (verdict_is_canary(p))
         doc_only(doc_add(root, DOC_PARAGRAPH, PAGE_CANARY), DOC_FILES);
@@ -98,12 +96,13 @@ verdict_add_title(struct doc *root, const struct page *p)
 static void
 verdict_add_checks(struct doc *root, const struct page *p)
 {
-    CLEANUP(result_free_p) struct workload_result *r = result_load(p->manifest);
+    CLEANUP(result_free_p)
+    struct workload_result *r = manifest_result(p->manifest);
     struct doc *lines = doc_only(doc_add(root, DOC_LINES, NULL), DOC_SCREEN);
-    bool passed = string_is(verdict_status(p), "passed");
+    bool passed = p->manifest->status == STATUS_PASSED;
 
     if (r->properties.count == 0 || verdict_width(p) == 0 ||
-        !(passed || string_is(verdict_status(p), "violation")))
+        !(passed || p->manifest->status == STATUS_VIOLATION))
         return;
     glance_put_anomalies(&lines->text, r, verdict_width(p));
     if (passed)
@@ -168,11 +167,10 @@ verdict_put_load(struct buf *out, const struct page *p)
     json_auto_t *counts = json_object();
     const char *kind, *before = " under";
     json_t *item;
-    size_t i;
 
-    json_array_foreach (json_object_get(p->manifest, "faults"), i, item)
-        if (json_get_is(item, "effect", "confirmed"))
-            tally_add(counts, json_get_text(item, "fault"), 1);
+    FOR_EACH (f, p->manifest->faults)
+        if (f->effect == FAULT_RESULT_CONFIRMED)
+            tally_add(counts, f->fault, 1);
     buf_printf(out, "%" PRId64 " successful operations%s",
                json_get_int(json_object_get(p->analysis, "operations"), "ok"),
                json_object_size(counts) == 0 ? " under no fault" : "");
@@ -190,7 +188,7 @@ verdict_add_held(struct doc *root, const struct page *p)
 
     if (p->lead.checker == NULL)
         held_report_checks(root, p->properties);
-    if (!string_is(verdict_status(p), "passed"))
+    if (p->manifest->status != STATUS_PASSED)
         return;
     held_put_claims(&claims, p->properties, "\n");
     buf_puts(&claims, "; ");
@@ -208,37 +206,36 @@ verdict_add_held(struct doc *root, const struct page *p)
 static bool
 verdict_shows_evidence(const struct page *p)
 {
-    return p->source->verbose || !string_is(verdict_status(p), "infra") ||
-           json_array_find(json_object_get(p->manifest, "phases"), "problem",
-                           "failed") == NULL;
+    bool failed = false;
+
+    FOR_EACH (phase, p->manifest->phases)
+        failed |= string_is(phase->problem, "failed");
+    return p->source->verbose || p->manifest->status != STATUS_INFRA || !failed;
 }
 
 /* A page has the findings in full, and a screen only the leading one. */
 static unsigned
-verdict_reason_media(const struct page *p, const json_t *reason)
+verdict_reason_media(const struct page *p, const struct manifest_reason *reason)
 {
-    const json_t *own =
-        diagnosis_of(p->diagnosis, json_get_text(reason, "name"));
-    const char *cause = json_get_string_or(reason, "cause", "checker");
+    const json_t *own = diagnosis_of(p->diagnosis, reason->name ?: "");
 
-    if (string_is(cause, "evidence") && !verdict_shows_evidence(p))
+    if (reason->cause == CAUSE_EVIDENCE && !verdict_shows_evidence(p))
         return DOC_FILES;
-    if (!json_get_is(reason, "status", "violation") ||
-        !string_is(cause, "checker"))
+    if (reason->status != STATUS_VIOLATION || reason->cause != CAUSE_CHECKER)
         return DOC_ALL;
     return DOC_LOG | DOC_MARKDOWN |
            (own == NULL || own == p->diagnosis ? DOC_SCREEN : 0);
 }
 
 static void
-verdict_add_reason(struct doc *d, const struct page *p, const json_t *reason)
+verdict_add_reason(struct doc *d, const struct page *p,
+                   const struct manifest_reason *reason)
 {
-    const char *text = json_get_text(reason, "text");
+    const char *text = reason->text;
     size_t line = strcspn(text, "\n");
     size_t head = utf8_cut(text, line, VERDICT_REASON_BYTES);
-    struct doc *why =
-        doc_fact(d, "why", "%s: %.*s",
-                 json_get_string_or(reason, "status", "?"), (int)head, text);
+    struct doc *why = doc_fact(
+        d, "why", "%s: %.*s", run_status_name(reason->status), (int)head, text);
 
     doc_only(why, verdict_reason_media(p, reason));
     doc_only(doc_add(why, DOC_PLAIN, "%.*s", (int)(line - head), text + head),
@@ -246,9 +243,9 @@ verdict_add_reason(struct doc *d, const struct page *p, const json_t *reason)
     doc_only(doc_add(why, DOC_PLAIN, "%s", head < line ? " ..." : ""),
              DOC_SCREEN | DOC_MARKDOWN);
     doc_add(why, DOC_LINES, "%s", text + line + (text[line] == '\n'));
-    if (json_get_is(reason, "cause", "checker"))
-        report_quote(json_array_find(json_object_get(p->manifest, "checkers"),
-                                     "checker", json_get_text(reason, "name")),
+    if (reason->cause == CAUSE_CHECKER)
+        report_quote(json_array_find(p->manifest->analysis.checkers, "checker",
+                                     reason->name ?: ""),
                      "| ", doc_buf(why, DOC_LINES));
 }
 
@@ -256,10 +253,8 @@ void
 verdict_add_reasons(struct doc *root, const struct page *p)
 {
     struct doc *all = doc_weigh(doc_add(root, DOC_SECTION, NULL), 4, false);
-    const json_t *reason;
-    size_t i;
 
-    json_array_foreach (json_object_get(p->manifest, "reasons"), i, reason)
+    FOR_EACH (reason, p->manifest->reasons)
         verdict_add_reason(all, p, reason);
 }
 
@@ -357,7 +352,7 @@ verdict_add_hints(struct doc *d, const struct page *p)
     const json_t *finding;
     size_t i;
 
-    json_array_foreach (json_object_get(p->manifest, "findings"), i, finding) {
+    json_array_foreach (p->manifest->analysis.findings, i, finding) {
         const char *hint =
             suspects_setting_hint(json_get_string(finding, "setting"));
 
@@ -375,14 +370,11 @@ verdict_add_evidence(struct doc *root, const struct page *p)
     const json_t *item;
     size_t i;
 
-    json_array_foreach (json_object_get(p->manifest, "evidence"), i, item)
-        if (verbose ||
-            (!json_get_bool(item, "ok") && verdict_shows_evidence(p)))
+    FOR_EACH (e, p->manifest->evidence)
+        if (verbose || (!e->ok && verdict_shows_evidence(p)))
             doc_fact(all, "", "%-20s %8" PRId64 "  (at least %" PRId64 ")%s",
-                     json_get_text(item, "name"), json_get_int(item, "value"),
-                     json_get_int(item, "minimum"),
-                     json_get_bool(item, "ok") ? "" : "  TOO FEW");
-    json_array_foreach (json_object_get(p->manifest, "checkers"), i, item)
+                     e->name, e->value, e->minimum, e->ok ? "" : "  TOO FEW");
+    json_array_foreach (p->manifest->analysis.checkers, i, item)
         if (verbose && json_get_is(item, "verdict", "not_applicable"))
             doc_fact(all, "skipped", "%s is not applicable: %s",
                      json_get_text(item, "checker"),

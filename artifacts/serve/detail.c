@@ -136,24 +136,27 @@ detail_report(struct view *v, const char *path, const json_t *files)
     CLEANUP_FREE char *parent_dir = NULL, *title = NULL;
     CLEANUP(campaign_release) struct campaign parent = {0};
     CLEANUP(run_doc_release) struct run_doc d = {0};
-    json_auto_t *manifest = NULL;
+    CLEANUP(manifest_release) struct manifest manifest = {0};
 
     if (json_get_int(json_array_find(files, "path", BUNDLE_HISTORY), "size") >
             DETAIL_HISTORY_BYTES_MAX ||
-        !files_are_plain(dir) || (manifest = bundle_manifest(dir)) == NULL)
+        !files_are_plain(dir))
+        return false;
+    manifest = manifest_load(dir);
+    if (!manifest.found)
         return false;
     detail_find_parent(v, path, &parent);
     parent_dir = xasprintf("%s/%s", top, parent.path ?: "");
     d = run_doc_new(&(struct run_source){.dir = dir,
-                                         .manifest = manifest,
+                                         .manifest = &manifest,
                                          .path = dir,
                                          .parent = parent_dir,
                                          .parent_state = parent.state});
-    title = run_title(manifest);
+    title = run_title(&manifest);
     view_begin(v, title);
     view_report(v, d.root);
     detail_files(v, path, files);
-    detail_links(v, path, json_get_text(manifest, "scenario"), files);
+    detail_links(v, path, manifest.scenario ?: "", files);
     buf_puts(v->out, "<script src=\"/report.js\"></script>\n");
     view_foot(v);
     return true;

@@ -116,19 +116,22 @@ files_list(int dir, const char *bundle, bool *ret_finished)
     };
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_MANIFEST, bundle);
     CLEANUP_CLOSE int fd = files_open(dir, path);
-    json_t *manifest = fd < 0 ? NULL : json_loadfd(fd, 0, NULL);
-    json_t *files = json_object_get(manifest, "files");
+    json_auto_t *json = fd < 0 ? NULL : json_loadfd(fd, 0, NULL);
+    CLEANUP(manifest_release)
+    struct manifest manifest = manifest_from_json(json);
     json_t *ret = json_array();
 
-    *ret_finished = json_is_array(files);
+    *ret_finished = manifest.files.count > 0;
     if (*ret_finished) {
         files_add(ret, dir, bundle, BUNDLE_MANIFEST);
-        json_array_extend(ret, files);
+        FOR_EACH (file, manifest.files)
+            json_array_append_new(ret,
+                                  json_pack("{s:s, s:I}", "path", file->path,
+                                            "size", (json_int_t)file->size));
     } else {
         for (size_t i = 0; i < ARRAY_LEN(own); i++)
             files_add(ret, dir, bundle, own[i]);
     }
-    json_decref(manifest);
     return ret;
 }
 

@@ -2,9 +2,8 @@
 /*
  * A refresh walks the directories, sorts what it found by path, and merges it
  * with the rows: a row whose manifest has another stamp (time, size, inode) is
- * read again, one without a bundle goes.  SQLite itself takes the manifest
- * apart.  A run without a manifest is looked at each time: its driver may have
- * died without touching a file.
+ * read again, one without a bundle goes.  A run without a manifest is looked at
+ * each time: its driver may have died without touching a file.
  *
  * Where no cache can be written the tables are in memory, and last as long as
  * the process.
@@ -19,6 +18,7 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/page/page.h"
+#include "artifacts/serve/index-row.h"
 #include "artifacts/serve/index.h"
 #include "base/arena.h"
 #include "base/array.h"
@@ -29,9 +29,6 @@
 
 static const char part_tables_sql[] = {
 #embed "index-tables.sql"
-    , 0};
-static const char part_checkers_sql[] = {
-#embed "index-checkers.sql"
     , 0};
 static const char part_unfinished_sql[] = {
 #embed "index-unfinished.sql"
@@ -45,10 +42,6 @@ static const char part_attempts_sql[] = {
 static const char part_mark_sql[] = {
 #embed "index-mark.sql"
     , 0};
-static const char part_add_sql[] = {
-#embed "index-add.sql"
-    , 0};
-
 #define INDEX_VERSION 5 /* of the tables; part of the file's name */
 #define INDEX_BUSY_MS 30000
 #define MANIFEST_BYTES_MAX (64u << 20)
@@ -317,22 +310,15 @@ scan_release(struct scan *s)
 
 static int
 index_add_manifest(struct runs_index *x, const struct found *f,
-                   const char *manifest, struct error *err)
+                   const char *text, struct error *err)
 {
-    const char *run[] = {f->path, f->stamp, manifest};
-    const char *checkers[] = {f->path, manifest};
-    struct error damaged = {0};
+    CLEANUP(manifest_release) struct manifest m = manifest_from_text(text);
+    const char *texts[] = {f->path, f->stamp};
 
-    if (index_do(x, part_add_sql, run, 3, &damaged) == 0 &&
-        index_do(x, part_checkers_sql, checkers, 2, &damaged) == 0)
-        return 0;
-    if (damaged.code != SQLITE_ERROR) { /* of SQLite, not of the manifest */
-        *err = damaged;
-        return -1;
-    }
-    if (index_do(x, "DELETE FROM run WHERE path = ?1", run, 1, err) < 0)
-        return -1;
-    return index_do(x, index_add_damaged, run, 2, err);
+    if (!m.found)
+        return index_do(x, index_add_damaged, texts, 2, err);
+    return index_row_add(x->db, f->path, f->stamp, &m) ? 0
+                                                       : index_failed(x, err);
 }
 
 static int
@@ -502,8 +488,8 @@ static void
 index_measure_run(struct runs_index *x, const char *path)
 {
     CLEANUP_FREE char *dir = xasprintf("%s/%s", x->dir, path);
-    json_auto_t *manifest = bundle_manifest(dir);
-    struct run_figures f = page_measure(dir, manifest);
+    CLEANUP(manifest_release) struct manifest manifest = manifest_load(dir);
+    struct run_figures f = page_measure(dir, &manifest);
     sqlite3_stmt *s = runs_index_prepare(
         x,
         "UPDATE run SET measured = 1, throughput = nullif(?2, -1),"

@@ -6,6 +6,7 @@ libordeal_serve_a_SOURCES = \
 	%D%/detail.c \
 	%D%/files.c %D%/files.h \
 	%D%/index.c %D%/index.h \
+	%D%/index-row.c %D%/index-row.h \
 	%D%/list.c \
 	%D%/overview.c \
 	%D%/plain-runs.c %D%/plain-runs.h \
@@ -20,7 +21,7 @@ ORDEAL_SERVE_LIBS = libordeal-serve.a $(ORDEAL_ARTIFACTS_LIBS) \
 	$(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS) \
 	$(MHD_LIBS) $(SQLITE_LIBS) $(ARCHIVE_LIBS)
 
-INDEX_SQL = %D%/index-tables.sql %D%/index-add.sql %D%/index-checkers.sql \
+INDEX_SQL = %D%/index-tables.sql %D%/index-add.sql \
 	%D%/index-unfinished.sql %D%/index-campaign.sql %D%/index-attempts.sql \
 	%D%/index-mark.sql
 EXTRA_DIST += %D%/serve.css %D%/serve.js $(INDEX_SQL)

@@ -43,14 +43,13 @@ plain_runs_find_violations(struct runs_index *x, const char *system,
     while (sqlite3_step(row) == SQLITE_ROW) {
         CLEANUP_FREE char *dir =
             xasprintf("%s/%s", runs_index_dir(x), runs_index_text(row, 0));
-        json_auto_t *manifest = NULL;
+        CLEANUP(manifest_release) struct manifest manifest = {0};
         json_t *run;
 
         if (plain_runs_meant_to_fail(dir))
             continue;
-        manifest = bundle_manifest(dir);
-        run = json_pack("{s:O?}", "findings",
-                        json_object_get(manifest, "findings"));
+        manifest = manifest_load(dir);
+        run = json_pack("{s:O?}", "findings", manifest.analysis.findings);
         /* A path need not be UTF-8. */
         for (size_t i = 0; i < ARRAY_LEN(keys); i++)
             json_object_set_new(

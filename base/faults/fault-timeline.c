@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/faults/fault-stage.h"
 #include "base/faults/fault-timeline.h"
 
 void
@@ -15,16 +16,10 @@ fault_timeline_release(struct fault_timeline *t)
     arena_release(&t->arena);
 }
 
-static bool
-timeline_is(const struct fault_step *s, const char *stage)
-{
-    return strcmp(fields_text(&s->fields, "stage"), stage) == 0;
-}
-
 bool
 fault_step_confirms(const struct fault_step *s)
 {
-    return strcmp(fields_text(&s->fields, "result"), "confirmed") == 0;
+    return fault_result_of(&s->fields) == FAULT_RESULT_CONFIRMED;
 }
 
 static struct fault_record *
@@ -84,11 +79,12 @@ const struct fault_record *
 fault_timeline_add(struct fault_timeline *t, const struct event *e)
 {
     struct fault_step s = {(uint32_t)e->index, e->time_ns, e->fields};
+    enum fault_stage stage = fault_stage_of(&e->fields);
     struct fault_record *f;
 
     t->last_event = s.event;
-    if (timeline_is(&s, "planned") || timeline_is(&s, "triggered") ||
-        timeline_is(&s, "skipped"))
+    if (stage == FAULT_STAGE_PLANNED || stage == FAULT_STAGE_TRIGGERED ||
+        stage == FAULT_STAGE_SKIPPED)
         return NULL;
     s.fields = fields_copy(&t->arena, &e->fields);
     f = timeline_find(t, e->function, &s);
@@ -96,26 +92,26 @@ fault_timeline_add(struct fault_timeline *t, const struct event *e)
     fields_bool(&s.fields, "primary", &f->primary);
     if (f->injected.event == FAULT_NEVER || f->nodes == NULL)
         timeline_set_nodes(t, f, fields_get(&s.fields, "nodes"));
-    if (timeline_is(&s, "injected") && f->injected.event == FAULT_NEVER) {
+    if (stage == FAULT_STAGE_INJECTED && f->injected.event == FAULT_NEVER) {
         f->injected = s;
-    } else if (timeline_is(&s, "proved")) {
+    } else if (stage == FAULT_STAGE_PROVED) {
         f->proved = s;
         f->doubted |= !fault_step_confirms(&s);
         timeline_add_proof(t, f, &s, true);
-    } else if (timeline_is(&s, "proved_before_heal")) {
+    } else if (stage == FAULT_STAGE_PROVED_BEFORE_HEAL) {
         f->reproved = s;
         f->doubted |= !fault_step_confirms(&s);
         timeline_add_proof(t, f, &s, false);
-    } else if (timeline_is(&s, "proved_before_reboot")) {
+    } else if (stage == FAULT_STAGE_PROVED_BEFORE_REBOOT) {
         timeline_add_proof(t, f, &s, false);
-    } else if (timeline_is(&s, "proved_after_reboot")) {
+    } else if (stage == FAULT_STAGE_PROVED_AFTER_REBOOT) {
         timeline_add_proof(t, f, &s, true);
-    } else if (timeline_is(&s, "self_healed")) {
+    } else if (stage == FAULT_STAGE_SELF_HEALED) {
         f->doubted |= f->healed.event == FAULT_NEVER;
         f->proven_since_ns = INT64_MAX;
-    } else if (timeline_is(&s, "healed")) {
+    } else if (stage == FAULT_STAGE_HEALED) {
         f->healed = s;
-    } else if (timeline_is(&s, "proved_healed")) {
+    } else if (stage == FAULT_STAGE_PROVED_HEALED) {
         f->recovered = s;
     }
     return f;

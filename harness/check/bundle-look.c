@@ -22,15 +22,18 @@ look_compare(struct bundle_look *look, const char *dir)
 {
     struct error err = {0};
     CLEANUP_FREE char *path = xasprintf("%s/" LOOK_ANALYSIS, dir);
-    json_auto_t *manifest = NULL;
-    json_t *differences = bundle_differences(dir, &manifest, &err);
+    json_auto_t *json = NULL, *saved = NULL;
+    CLEANUP(manifest_release) struct manifest manifest = {0};
+    json_t *differences = manifest_differences(dir, &json, &err);
 
     if (differences == NULL)
         differences = json_pack("[{s:s, s:s}]", "path", ".", "what", err.text);
     json_object_set_new(look->found, "differences", differences);
-    if (manifest == NULL)
-        manifest = json_load_file(path, 0, NULL);
-    look->recorded = result_load(manifest);
+    manifest = manifest_from_json(json);
+    if (!manifest.found)
+        saved = json_load_file(path, 0, NULL);
+    look->recorded =
+        manifest.found ? manifest_result(&manifest) : result_load(saved);
 }
 
 void

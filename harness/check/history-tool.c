@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/array.h"
 #include "base/buf.h"
+#include "base/faults/fault-stage.h"
 #include "base/json-get.h"
 #include "base/map.h"
 #include "base/print.h"
@@ -338,11 +339,11 @@ struct stat_state {
 };
 
 /* What is counted of faults' lives. */
-static const char *const stat_fault_stages[4] = {
-    "injected",
-    "proved",
-    "healed",
-    "proved_healed",
+static const enum fault_stage stat_fault_stages[] = {
+    FAULT_STAGE_INJECTED,
+    FAULT_STAGE_PROVED,
+    FAULT_STAGE_HEALED,
+    FAULT_STAGE_PROVED_HEALED,
 };
 
 static struct stat_row *
@@ -401,8 +402,6 @@ stat_add_operation(struct stat_state *s, const struct event *e)
 static void
 stat_add(struct stat_state *s, const struct event *e)
 {
-    const char *stage = NULL;
-
     if (s->event_count++ == 0)
         s->first_ns = e->time_ns;
     s->last_ns = e->time_ns;
@@ -411,10 +410,8 @@ stat_add(struct stat_state *s, const struct event *e)
     if (e->kind == EVENT_FAULT) {
         struct stat_row *row = stat_row(&s->faults, e->function);
 
-        if (!fields_string(&e->fields, "stage", &stage))
-            return;
         for (unsigned i = 0; i < ARRAY_LEN(stat_fault_stages); i++)
-            if (strcmp(stage, stat_fault_stages[i]) == 0)
+            if (fault_stage_of(&e->fields) == stat_fault_stages[i])
                 row->counts[i]++;
         return;
     }
@@ -564,7 +561,7 @@ stat_faults_json(const struct stat_state *s)
 
         for (unsigned k = 0; k < ARRAY_LEN(stat_fault_stages); k++)
             json_object_set_new(
-                stages, stat_fault_stages[k],
+                stages, fault_stage_names[stat_fault_stages[k]],
                 json_integer((json_int_t)s->faults.rows[i].counts[k]));
         json_object_set_new(all, s->faults.rows[i].name, stages);
     }

@@ -23,16 +23,20 @@
 #include "harness/run/guest.h"
 #include "systems/program/environment.h"
 
-/* What is known of a run without a manifest. */
-static json_t *
-report_unfinished(const char *dir)
+/* Without a manifest, status.json has a little of the same. */
+static struct manifest
+report_load_manifest(const char *dir)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_STATUS, dir);
-    json_auto_t *status = json_load_file(path, 0, NULL);
+    struct manifest m = manifest_load(dir);
+    json_auto_t *status = NULL;
 
-    return json_pack("{s:s, s:O*, s:O*}", "status", "unfinished", "scenario",
-                     json_object_get(status, "scenario"), "system",
-                     json_object_get(status, "system"));
+    if (m.found)
+        return m;
+    status = json_load_file(path, 0, NULL);
+    string_set(&m.scenario, json_get_string(status, "scenario"));
+    string_set(&m.system, json_get_string(status, "system"));
+    return m;
 }
 
 /* "-": standard output. */
@@ -40,13 +44,14 @@ static int
 report_elsewhere(const char *dir, const char *to, struct error *err)
 {
     CLEANUP_FREE char *path = realpath(dir, NULL), *file = xstrdup(to);
-    json_auto_t *manifest = bundle_manifest(dir) ?: report_unfinished(dir);
+    CLEANUP(manifest_release)
+    struct manifest manifest = report_load_manifest(dir);
     CLEANUP(buf_release) struct buf text = {.max = PAGE_BYTES_MAX};
     CLEANUP(run_doc_release)
     struct run_doc d = run_doc_with_parent((struct run_source){
-        .dir = dir, .manifest = manifest, .path = path ?: dir});
+        .dir = dir, .manifest = &manifest, .path = path ?: dir});
 
-    run_write_page(&text, &d, manifest, dirname(file));
+    run_write_page(&text, &d, &manifest, dirname(file));
     if (strcmp(to, "-") != 0)
         return file_write_atomic(to, buf_text(&text), text.len, 0644, err);
     fputs(buf_text(&text), stdout);
@@ -58,11 +63,10 @@ report_issue(const struct command *self, const char *dir, const char *to)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
                                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-    CLEANUP_FREE char *text = issue_read(dir, BUNDLE_MANIFEST);
-    json_auto_t *manifest = json_loads(text, 0, NULL), *caveats = json_array();
+    CLEANUP(manifest_release) struct manifest manifest = manifest_load(dir);
+    json_auto_t *caveats = json_array();
     CLEANUP_FREE char *usual =
-        xasprintf("issue-%s-%s", json_get_text(manifest, "system"),
-                  json_get_text(manifest, "run"));
+        xasprintf("issue-%s-%s", manifest.system ?: "", manifest.run ?: "");
     const char *prefix = to == NULL ? usual : to;
     const char *slash = strrchr(prefix, '/');
     const char *name = to == NULL || slash == NULL ? prefix : slash + 1;
@@ -72,21 +76,20 @@ report_issue(const struct command *self, const char *dir, const char *to)
     json_t *caveat;
     size_t i;
 
-    if (!json_get_is(manifest, "status", "violation"))
-        return usage_error(
-            self,
-            "--issue needs a finished run with a violation; "
-            "'%s' is %s",
-            dir, json_get_string_or(manifest, "status", "unfinished"));
+    if (manifest.status != STATUS_VIOLATION)
+        return usage_error(self,
+                           "--issue needs a finished run with a violation; "
+                           "'%s' is %s",
+                           dir, manifest_status_word(&manifest));
     if (!isalnum((unsigned char)name[0]) || name[strspn(name, allowed)] != '\0')
         return usage_error(self, "with --issue, --output must end in a name of "
                                  "letters, digits, '.', '_' and '-'");
     environment_hide(params); /* it reads the secrets that files have */
-    if (json_get_is(manifest, "provider", REPORT_DETERMINISTIC) &&
+    if (manifest_is_deterministic(&manifest) &&
         (replay = guest_call("files", json_pack("{s:s}", "bundle", dir),
                              &err)) == NULL)
         return command_failed(self, &err);
-    if (issue_write(dir, manifest, replay, prefix, caveats, &err) < 0)
+    if (issue_write(dir, &manifest, replay, prefix, caveats, &err) < 0)
         return command_failed(self, &err);
     json_array_foreach (caveats, i, caveat)
         fprintf(stderr, "note: %s\n", json_string_value(caveat));

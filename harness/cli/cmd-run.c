@@ -43,7 +43,7 @@ run_command_status(const struct run_command *c, const struct run_result *result)
 /* In a run, known findings silence suspects and change nothing else. */
 static json_t *
 run_command_suspects(const struct run_options *o, const char *system,
-                     const json_t *manifest)
+                     const struct manifest *manifest)
 {
     CLEANUP(known_release) struct known known = {0};
     CLEANUP(ledger_release) struct ledger l = {0};
@@ -54,7 +54,7 @@ run_command_suspects(const struct run_options *o, const char *system,
     json_t *list, *item;
     size_t i;
 
-    if (json_array_size(json_object_get(manifest, "suspects")) == 0)
+    if (json_array_size(manifest->analysis.suspects) == 0)
         return NULL;
     if (known_load(&known, o->known, system, clock_wall_ns(), &err) < 0) {
         log_warning("run", "%s, continuing", err.text);

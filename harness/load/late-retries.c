@@ -18,6 +18,7 @@
 
 #include <string.h>
 
+#include "base/faults/fault-stage.h"
 #include "base/faults/fault-traits.h"
 #include "harness/load/load-internal.h"
 
@@ -57,22 +58,22 @@ late_count_crashed(const struct event *e)
 void
 load_faults_observe(struct load_faults *f, const struct event *e)
 {
-    const char *stage;
+    enum fault_stage stage;
     uint64_t bit;
 
     if (e->kind != EVENT_FAULT)
         return;
-    stage = fields_text(&e->fields, "stage");
+    stage = fault_stage_of(&e->fields);
     bit = UINT64_C(1) << ((uint64_t)fields_number(&e->fields, "id") % 64);
-    if (strcmp(stage, "journalled") == 0)
+    if (stage == FAULT_STAGE_JOURNALLED)
         f->active |= bit;
-    if (strcmp(stage, "proved_healed") == 0)
+    if (stage == FAULT_STAGE_PROVED_HEALED)
         f->ended++;
-    if (strcmp(stage, "proved_healed") == 0 || strcmp(stage, "skipped") == 0)
+    if (stage == FAULT_STAGE_PROVED_HEALED || stage == FAULT_STAGE_SKIPPED)
         f->active &= ~bit;
-    if (strcmp(stage, "journalled") == 0)
+    if (stage == FAULT_STAGE_JOURNALLED)
         f->crashed = late_count_crashed(e);
-    if (strcmp(stage, "injected") == 0 &&
+    if (stage == FAULT_STAGE_INJECTED &&
         fault_has(e->function, FAULT_CUTS_POWER))
         f->power_cuts++;
 }

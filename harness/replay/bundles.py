@@ -4,7 +4,7 @@ import json
 import os
 import re
 import tarfile
-from typing import Any
+from typing import Any, NamedTuple, Optional
 
 import jobs
 import shared
@@ -45,6 +45,16 @@ def clock_of(machine: Machine, files: Files) -> Json:
     tick = machine.box[shared.TICK]
     return {"start_ns": started_ns - machine.box[shared.WALL_NS], "ticks": tick,
             "digests": "".join(f"{digest:08x}" for digest in machine.box.digests(tick))}
+
+
+class Verdict(NamedTuple):
+    status: str
+    headline: Optional[str]
+
+
+def verdict_of(files: Files) -> Verdict:
+    manifest = json.loads(files[MANIFEST][0])
+    return Verdict(manifest["status"], manifest.get("diagnosis", {}).get("headline"))
 
 
 def add_record(files: Files, text: bytes) -> None:
@@ -92,6 +102,18 @@ def listed(bundle: str) -> dict[str, str]:
         return {entry["path"]: entry["sha256"] for entry in read_json(bundle, MANIFEST)["files"]}
     except (KeyError, TypeError):
         raise Refusal(f"{bundle}/{MANIFEST} is damaged: it lists no files")
+
+
+class Violation(NamedTuple):
+    event: Optional[int]  # of the diagnosis
+    times_ns: list[int]  # of the findings that have one
+
+
+def read_violation(bundle: str) -> Violation:
+    manifest = read_json(bundle, MANIFEST)
+    event = manifest.get("diagnosis", {}).get("event")
+    times = [finding["time_ns"] for finding in manifest["findings"] if finding.get("time_ns")]
+    return Violation(event if isinstance(event, int) else None, times)
 
 
 def damaged(bundle: str) -> list[str]:

@@ -44,10 +44,8 @@ class Timeline:
             if int(anchor.lstrip("#")) >= len(self.times):
                 raise Refusal(f"--until: the last event is {len(self.times) - 1}")
             return self.times[int(anchor.lstrip("#"))]
-        manifest = bundles.read_json(self.bundle, bundles.MANIFEST)
-        event = manifest.get("diagnosis", {}).get("event")
-        times = [finding["time_ns"] for finding in manifest["findings"] if finding.get("time_ns")]
-        if isinstance(event, int) and event < len(self.times):
+        event, times = bundles.read_violation(self.bundle)
+        if event is not None and event < len(self.times):
             return self.times[event]
         if not times:
             raise Refusal("this run has no violation at a known time; give --until a time such "

@@ -79,20 +79,19 @@ def replay(request: Json, progress: Progress) -> int:
         files = bundles.of_guest(machine)
     progress.clear()
     bundles.add_record(files, bundles.read(bundle, bundles.RECORD))
-    manifest, differing = json.loads(files[bundles.MANIFEST][0]), _differing(bundle, files)
+    (status, headline), differing = bundles.verdict_of(files), _differing(bundle, files)
     program = request["places"]["program"]
     first = _first_difference(program, bundle, differing[0], files) if differing else None
     if request["json"]:
         print(json.dumps({"identical": not differing, "files": len(files), "differing": differing,
-                          "first_difference": first, "status": manifest["status"]}))
+                          "first_difference": first, "status": status}))
     elif differing:
         print(plain(f"differs  {len(differing)} of {len(files)} files: {some(differing)}\n"
                     f"first    {first}\n"
-                    f"This was no replay. The new run's status is '{manifest['status']}'."))
+                    f"This was no replay. The new run's status is '{status}'."))
     else:
-        headline = manifest.get("diagnosis", {}).get("headline")
         print(plain(f"replayed all {len(files)} files are identical\n"
-                    f"status   {manifest['status']}" + (f": {headline}" if headline else "")))
+                    f"status   {status}" + (f": {headline}" if headline else "")))
     return EXIT_UNKNOWN if differing else 0
 
 

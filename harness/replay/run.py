@@ -87,7 +87,7 @@ def run(request: Json, progress: Progress) -> None:
                   "job": job, "clock": bundles.clock_of(machine, files), "recipe": recipe}
     bundles.add_record(files, json.dumps(record, indent=1, sort_keys=True).encode() + b"\n")
     bundles.write(files, request["bundle"])
-    if json.loads(files[bundles.MANIFEST][0])["status"] == "infra":
+    if bundles.verdict_of(files).status == "infra":
         if left_out := found.left_out():
             progress.warn(f"guest: it did not get {some(sorted(map(os.path.relpath, left_out)))}")
         progress.warn("guest: if it lacks a package or a file of this host, add that to 'uses' in "

@@ -97,7 +97,9 @@ recover_tell(const struct recover_run *run, const struct nemesis_recovery *r)
                  json_get_bool(fault, "undone") ? "undone" : "NOT undone",
                  recover_word(fault), seen == NULL ? "" : ": ",
                  seen == NULL ? "" : seen);
-        json_object_set_new(fault, "stage", json_string("recovered"));
+        json_object_set_new(
+            fault, "stage",
+            json_string(fault_stage_names[FAULT_STAGE_RECOVERED]));
         line = json_dumps(fault, JSON_COMPACT);
         if (out == NULL || line == NULL || fprintf(out, "%s\n", line) < 0)
             log_warning("recover", "%s: not written, continuing", path);
@@ -268,7 +270,7 @@ recover_finish(struct recover_run *run, struct bundle *bundle,
     CLEANUP_FREE char *died = recover_reason(run);
     CLEANUP(analysis_free_p) struct analysis *a = recover_analyse(bundle);
     json_t *analysis = analysis_save(a);
-    json_auto_t *faults = faults_fold(run->dir, NULL, NULL);
+    CLEANUP(faults_release) struct bundle_faults faults = faults_load(run->dir);
     struct report_reason reasons[RECOVER_REASONS_MAX] = {
         {.status = STATUS_INFRA, .text = died}};
     struct report_function functions[RECOVER_LIST_MAX];
@@ -293,13 +295,13 @@ recover_finish(struct recover_run *run, struct bundle *bundle,
         .function_count =
             report_functions(analysis, functions, RECOVER_LIST_MAX),
         .checkers = json_object_get(analysis, "checkers"),
-        .faults = faults,
+        .faults = &faults,
         .analysis = analysis,
     };
     struct arena arena;
     int result;
 
-    diagnosis_attach(analysis, run->dir, faults);
+    diagnosis_attach(analysis, run->dir, &faults);
     arena_init(&arena);
     report.reason_count +=
         report_judge(&report, &arena, reasons + 1, RECOVER_REASONS_MAX - 1);

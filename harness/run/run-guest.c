@@ -148,24 +148,16 @@ run_guest_adopt(struct trial *t)
     const char *dir = bundle_dir(t->records.bundle);
     json_auto_t *saved = json_load_file(
         arena_printf(&v->arena, "%s/analysis.json", dir), 0, NULL);
-    struct error unknown = {0};
-    json_t *item;
-    size_t i;
 
-    v->manifest = bundle_manifest(dir);
+    v->manifest = manifest_load(dir);
     v->analysis = analysis_new(result_load(saved));
-    json_array_foreach (json_object_get(v->manifest, "reasons"), i, item) {
-        struct report_reason reason = {STATUS_INTERNAL,
-                                       json_get_text(item, "text"),
-                                       .name = json_get_string(item, "name")};
-        unsigned cause = 0;
+    FOR_EACH (reason, v->manifest.reasons) {
+        struct report_reason own = manifest_reason(reason);
 
-        run_status_parse(json_get_text(item, "status"), &reason.status);
-        params_word("cause", json_get_string(item, "cause"), report_causes,
-                    &cause, &unknown);
-        reason.cause = cause;
+        own.text = arena_strdup(&v->arena, own.text);
+        own.name = own.name == NULL ? NULL : arena_strdup(&v->arena, own.name);
         if (v->reason_count < TRIAL_REASONS_MAX)
-            v->reasons[v->reason_count++] = reason;
+            v->reasons[v->reason_count++] = own;
     }
 }
 

@@ -77,11 +77,11 @@ struct session {
 
 /* For tests of recovery: the driver is gone, right after this step. */
 static void
-session_stepped(void *ctx, const char *stage)
+session_stepped(void *ctx, enum fault_stage stage)
 {
     const struct session *s = ctx;
 
-    if (strcmp(s->die_after, stage) == 0)
+    if (strcmp(s->die_after, fault_stage_names[stage]) == 0)
         raise(SIGKILL);
 }
 

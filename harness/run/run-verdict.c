@@ -25,8 +25,7 @@ static void
 run_compare_expectation(struct doc *d, const struct run *r)
 {
     const json_t *must = json_object_get(r->expectation, "must");
-    const json_t *checkers =
-        json_object_get(r->trial->verdict.manifest, "checkers");
+    const json_t *checkers = r->trial->verdict.manifest.analysis.checkers;
     size_t i;
     json_t *item;
 
@@ -181,7 +180,7 @@ run_add_next(struct doc *d, const struct run *r, const char *bundle)
 static void
 run_add_end(struct doc *d, const struct run *r, const struct run_source *source)
 {
-    bool found = json_object_get(source->manifest, "diagnosis") != NULL;
+    bool found = source->manifest->analysis.diagnosis != NULL;
 
     if (r->options->strict && json_array_size(source->suspects) > 0 &&
         trial_worst(r->trial) != STATUS_VIOLATION)
@@ -194,22 +193,19 @@ run_add_end(struct doc *d, const struct run *r, const struct run_source *source)
     run_add_next(d, r, source->dir);
 }
 
-/* Reasons may follow the manifest, and a run may have none. New reference. */
-static json_t *
+/* Reasons may follow the manifest, and a run may have none. */
+static const struct manifest *
 run_final_manifest(const struct run *r)
 {
-    const struct trial_verdict *v = &r->trial->verdict;
-    json_auto_t *now = report_to_json(
-        &(struct run_report){.scenario = r->scenario->id,
-                             .seed = r->spec.seed,
-                             .reasons = v->reasons,
-                             .reason_count = v->reason_count,
-                             .untested_faults = r->scenario->untested_faults});
-    json_t *manifest = json_copy(v->manifest ?: now);
+    struct trial_verdict *v = &r->trial->verdict;
 
-    json_object_set(manifest, "status", json_object_get(now, "status"));
-    json_object_set(manifest, "reasons", json_object_get(now, "reasons"));
-    return manifest;
+    if (!v->manifest.found)
+        v->manifest = manifest_from_report(&(struct run_report){
+            .scenario = r->scenario->id,
+            .seed = r->spec.seed,
+            .untested_faults = r->scenario->untested_faults});
+    manifest_set_reasons(&v->manifest, v->reasons, v->reason_count);
+    return &v->manifest;
 }
 
 static void
@@ -221,9 +217,9 @@ run_print_report(const struct run *r, const json_t *suspects)
     const struct doc_layout layout = {
         screen ? DOC_SCREEN : DOC_LOG,
         screen ? width : terminal_columns(STDOUT_FILENO), RUN_INDENT};
-    json_auto_t *manifest = run_final_manifest(r), *none = json_array();
+    json_auto_t *none = json_array();
     const struct run_source source = {.dir = dir,
-                                      .manifest = manifest,
+                                      .manifest = run_final_manifest(r),
                                       .suspects = suspects ?: none,
                                       .path = screen ? run_shorten_path(r, dir)
                                                      : dir,

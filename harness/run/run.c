@@ -86,11 +86,11 @@ static json_t *
 run_suspects(const struct run *r)
 {
     const struct run_options *o = r->options;
-    const json_t *manifest = r->trial->verdict.manifest;
+    const struct manifest *manifest = &r->trial->verdict.manifest;
     const char *dir = json_get_string(r->scenario->system_params, "directory");
 
     if (o->suspects == NULL)
-        return json_incref(json_object_get(manifest, "suspects"));
+        return json_incref(manifest->analysis.suspects);
     return o->suspects(o,
                        o->target.system != NULL ? o->target.system
                        : dir != NULL            ? dir

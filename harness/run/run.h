@@ -67,7 +67,7 @@ struct run_options {
     /* Returns the suspects of a manifest that are not known; 'system' is named
      * as by --system. NULL: all of them. */
     json_t *(*suspects)(const struct run_options *o, const char *system,
-                        const json_t *manifest);
+                        const struct manifest *manifest);
     struct report_limits limit; /* zeroed: the caller checks them */
     /* Get the bundle of each trial before its load, and its result. May be
      * NULL. */

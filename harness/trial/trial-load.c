@@ -340,7 +340,7 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
     options.recovering_ctx = t;
     options.journal = t->records.journal;
     options.history = t->records.history;
-    options.faults = t->records.faults_file;
+    options.faults = &t->records.faults;
     nemesis = nemesis_new(&options);
     pthread_mutex_lock(&t->progress.lock);
     t->nemesis = nemesis;

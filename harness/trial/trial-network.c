@@ -191,20 +191,15 @@ trial_network_poll(struct trial *t)
 
 /* Of a fault of the network, the hosts of clients as well. */
 static uint64_t
-trial_fault_stations(const struct trial *t, const json_t *fault)
+trial_fault_stations(const struct trial *t, const struct bundle_fault *fault)
 {
-    const struct fault_ops *ops = fault_find(json_get_text(fault, "fault"));
+    const struct fault_ops *ops = fault_find(fault->fault);
     const struct cluster *c = trial_cluster(t);
     uint64_t stations = 0;
-    size_t i;
-    json_t *node;
 
-    json_array_foreach (json_object_get(fault, "nodes"), i, node) {
-        for (unsigned k = 0; k < c->node_count; k++)
-            if (json_is_string(node) &&
-                strcmp(json_string_value(node), c->nodes[k].name) == 0)
-                stations |= UINT64_C(1) << k;
-    }
+    for (unsigned k = 0; k < c->node_count; k++)
+        if (strings_have(&fault->nodes, c->nodes[k].name))
+            stations |= UINT64_C(1) << k;
     if (ops != NULL && ops->nodes & NODE_SWITCHED)
         for (unsigned k = 0; k < trial_cluster(t)->client_host_count; k++)
             stations |= UINT64_C(1) << (c->node_count + k);
@@ -215,22 +210,17 @@ trial_fault_stations(const struct trial *t, const json_t *fault)
 static struct loss_fault *
 trial_loss_faults(struct trial *t, size_t *ret_count)
 {
-    json_t *faults = faults_fold(bundle_dir(t->records.bundle), NULL, NULL),
-           *fault;
-    struct loss_fault *all = xcalloc(json_array_size(faults) + 1, sizeof(*all));
-    size_t i;
+    CLEANUP(faults_release)
+    struct bundle_faults faults = faults_fold(&t->records.faults.lines);
+    struct loss_fault *all = xcalloc(faults.count + 1, sizeof(*all));
 
-    json_array_foreach (faults, i, fault) {
-        const json_t *healed = json_object_get(fault, "healed_ns");
-
-        all[i] = (struct loss_fault){
-            .id = json_get_int(fault, "id"),
-            .from_ns = json_get_int(fault, "injected_ns"),
-            .to_ns = healed == NULL ? INT64_MAX : json_integer_value(healed),
-            .stations = trial_fault_stations(t, fault)};
-    }
-    *ret_count = json_array_size(faults);
-    json_decref(faults);
+    *ret_count = 0;
+    FOR_EACH (f, faults)
+        all[(*ret_count)++] =
+            (struct loss_fault){.id = f->id,
+                                .from_ns = f->injected_ns.value,
+                                .to_ns = faults_ended_ns(f),
+                                .stations = trial_fault_stations(t, f)};
     return all;
 }
 

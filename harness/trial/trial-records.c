@@ -194,11 +194,9 @@ trial_close_records(struct trial_records *r)
 {
     history_writer_abandon(r->history);
     journal_close(r->journal);
-    if (r->faults_file != NULL)
-        fclose(r->faults_file);
+    fault_log_close(&r->faults);
     bundle_free(r->bundle);
     free(r->history_path);
-    free(r->faults_path);
     free(r->logs_path);
     *r = (struct trial_records){0};
 }
@@ -209,9 +207,9 @@ trial_open_files(struct trial *t, struct trial_records *r, const char *dir,
                  json_t *meta, struct error *err)
 {
     json_auto_t *own = meta == NULL ? trial_history_meta(t) : json_incref(meta);
+    CLEANUP_FREE char *faults = xasprintf("%s/" BUNDLE_FAULTS, dir);
 
     r->history_path = xasprintf("%s/" BUNDLE_HISTORY, dir);
-    r->faults_path = xasprintf("%s/" BUNDLE_FAULTS, dir);
     r->logs_path = xasprintf("%s/" BUNDLE_LOGS, dir);
     unlink(r->history_path);
     r->history =
@@ -220,10 +218,10 @@ trial_open_files(struct trial *t, struct trial_records *r, const char *dir,
         return -1;
     if (!t->spec.manual && t->plan.entry_count == 0)
         return 0;
-    r->faults_file = fopen(r->faults_path, "we");
-    return r->faults_file != NULL ? 0
-                                  : error_errno(err, ERROR_ENVIRONMENT, errno,
-                                                "%s", r->faults_path);
+    r->faults.file = fopen(faults, "we");
+    return r->faults.file != NULL
+               ? 0
+               : error_errno(err, ERROR_ENVIRONMENT, errno, "%s", faults);
 }
 
 static int
@@ -256,21 +254,17 @@ static int
 trial_move_records(struct trial *t, struct trial_records *to, struct error *err)
 {
     struct trial_records *from = &t->records;
-    size_t len = 0;
-    CLEANUP_FREE char *faults =
-        file_read(from->faults_path, COLLECT_FILE_BYTES_MAX, &len, err);
 
-    if (faults == NULL || history_sync(from->history, err) < 0 ||
+    if (history_sync(from->history, err) < 0 ||
         history_copy(from->history_path, to->history, NULL, NULL, err) < 0)
         return -1;
-    if (fwrite(faults, 1, len, to->faults_file) != len ||
-        fflush(to->faults_file) != 0)
-        return error_errno(err, ERROR_ENVIRONMENT, errno, "%s",
-                           to->faults_path);
+    FOR_EACH (line, from->faults.lines)
+        if (fault_log_append(&to->faults, line, err) < 0)
+            return -1;
     to->journal = TAKE(from->journal);
     free(to->logs_path);
     to->logs_path = TAKE(from->logs_path);
-    nemesis_hand_record_to(t->nemesis, to->history, to->faults_file);
+    nemesis_hand_record_to(t->nemesis, to->history);
     return 0;
 }
 

@@ -515,14 +515,14 @@ static void
 trial_weigh_limit(struct trial *t, struct run_report *report)
 {
     struct trial_verdict *v = &t->verdict;
-    json_auto_t *manifest = NULL;
+    CLEANUP(manifest_release) struct manifest manifest = {0};
 
     if (t->spec.limit.check == NULL || v->reason_count == TRIAL_REASONS_MAX)
         return;
-    manifest = report_to_json(report);
-    v->reasons[v->reason_count] =
-        t->spec.limit.check(t->spec.limit.ctx, t->spec.scenario->system_params,
-                            bundle_dir(t->records.bundle), manifest, &v->arena);
+    manifest = manifest_from_report(report);
+    v->reasons[v->reason_count] = t->spec.limit.check(
+        t->spec.limit.ctx, t->spec.scenario->system_params,
+        bundle_dir(t->records.bundle), &manifest, &v->arena);
     v->reason_count += v->reasons[v->reason_count].status != STATUS_PASSED;
     report->reason_count = v->reason_count;
 }
@@ -534,8 +534,8 @@ trial_phase_report(struct trial *t, struct error *err)
     json_auto_t *saved = analysis_save(v->analysis);
     const json_t *ambiguities = json_get_path(saved, "evidence", "ambiguities");
     json_auto_t *host = trial_host_facts(t), *claims = NULL;
-    json_auto_t *faults =
-        faults_fold(bundle_dir(t->records.bundle), NULL, NULL);
+    CLEANUP(faults_release)
+    struct bundle_faults faults = faults_fold(&t->records.faults.lines);
     CLEANUP_FREE char *gate =
         t->spec.gate == NULL
             ? NULL
@@ -545,7 +545,7 @@ trial_phase_report(struct trial *t, struct error *err)
     struct report_function functions[32];
     struct run_report report;
 
-    diagnosis_attach(saved, bundle_dir(t->records.bundle), faults);
+    diagnosis_attach(saved, bundle_dir(t->records.bundle), &faults);
     trial_weigh_evidence(t, &evidence);
     trial_weigh_bug(t, json_object_get(saved, "checkers"), &evidence);
     trial_plan_repeat(t);
@@ -581,7 +581,7 @@ trial_phase_report(struct trial *t, struct error *err)
         .evidence = evidence.items,
         .evidence_count = evidence.count,
         .checkers = json_object_get(saved, "checkers"),
-        .faults = faults,
+        .faults = &faults,
         .untested_faults = t->spec.scenario->untested_faults,
         .host = host,
         .analysis = saved,
@@ -594,7 +594,7 @@ trial_phase_report(struct trial *t, struct error *err)
     report.reason_count = v->reason_count;
     trial_weigh_limit(t, &report);
     report.claims = claims = trial_claims(t, &report);
-    v->manifest = report_to_json(&report);
+    v->manifest = manifest_from_report(&report);
     trial_write_status(t, "finished");
     return bundle_finish(t->records.bundle, &report, err);
 }

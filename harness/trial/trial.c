@@ -172,7 +172,7 @@ trial_free(struct trial *t)
     plan_release(&t->plan);
     arena_release(&t->verdict.arena);
     analysis_free(t->verdict.analysis);
-    json_decref(t->verdict.manifest);
+    manifest_release(&t->verdict.manifest);
     json_decref(t->progress.nodes);
     json_decref(t->progress.findings);
     json_decref(t->progress.withheld);

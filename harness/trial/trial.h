@@ -68,10 +68,10 @@ struct trial_spec {
 
 struct trial_records {
     struct bundle *bundle; /* NULL: they are in the runtime directory */
-    char *history_path, *faults_path, *logs_path;
+    char *history_path, *logs_path;
     struct history_writer *history;
     struct journal *journal;
-    FILE *faults_file;
+    struct fault_log faults;
 };
 
 struct trial_verdict {
@@ -95,7 +95,7 @@ struct trial_verdict {
     struct report_phase phases[TRIAL_PHASES_MAX];
     size_t reason_count, remark_count, phase_count;
     struct analysis *analysis; /* or NULL */
-    json_t *manifest;          /* without its files; NULL before the report */
+    struct manifest manifest;  /* without its files; empty before the report */
 };
 
 /* What the phases after the load know of the nodes. */

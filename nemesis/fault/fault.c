@@ -22,18 +22,18 @@
 /* How late a proof may notice that fault.due_ns was moved forward. */
 #define FAULT_DUE_POLL_NS (2 * NS_PER_MS)
 
+enum fault_result
+proof_result(enum proof proof)
+{
+    return proof == PROOF_CONFIRMED  ? FAULT_RESULT_CONFIRMED
+           : proof == PROOF_MISMATCH ? FAULT_RESULT_MISMATCH
+                                     : FAULT_RESULT_INCONCLUSIVE;
+}
+
 const char *
 proof_name(enum proof proof)
 {
-    switch (proof) {
-    case PROOF_CONFIRMED:
-        return "confirmed";
-    case PROOF_MISMATCH:
-        return "mismatch";
-    case PROOF_INCONCLUSIVE:
-        return "inconclusive";
-    }
-    return "?";
+    return fault_result_names[proof_result(proof)];
 }
 
 enum proof

@@ -21,11 +21,14 @@
 
 #include <pthread.h>
 
+#include "base/faults/fault-stage.h"
 #include "base/rng.h"
 #include "systems/system.h"
 
 enum proof { PROOF_CONFIRMED, PROOF_MISMATCH, PROOF_INCONCLUSIVE };
 const char *proof_name(enum proof proof);
+/* Returns the proof as it is recorded. */
+[[nodiscard]] enum fault_result proof_result(enum proof proof);
 
 /* Of several proofs the one that may be claimed: MISMATCH wins over
  * INCONCLUSIVE wins over CONFIRMED. */
@@ -78,7 +81,7 @@ struct fault_world {
 #define CONTROL_RATE_BURST (-1.0)
 
 /* Where in the drawing above a fault is; moved on by the wrappers. */
-enum fault_stage {
+enum fault_state {
     FAULT_NEW,
     FAULT_READY,      /* set up */
     FAULT_JOURNALLED, /* its undo is on disk */
@@ -119,7 +122,7 @@ struct fault {
     /* What the fault draws comes from here alone: the same plan, the same
      * harm. */
     uint64_t seed;
-    enum fault_stage stage;
+    enum fault_state stage;
     enum fault_phase phase; /* of the current inject, prove or heal */
     bool from_record;       /* the state before its inject is unknown */
     unsigned listed;        /* its number in world->others; 0: not there */

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "base/faults/fault-stage.h"
 #include "base/json-get.h"
 #include "base/log-template.h"
 #include "base/params.h"
@@ -79,9 +80,15 @@ const struct trigger_source trigger_source_event = {
 static int
 source_fault_check(const json_t *spec, struct error *err)
 {
-    static const char *const steps[] = {
-        "journalled", "injected",      "proved",  "proved_before_heal",
-        "healed",     "proved_healed", "skipped", NULL};
+    const char *const steps[] = {
+        fault_stage_names[FAULT_STAGE_JOURNALLED],
+        fault_stage_names[FAULT_STAGE_INJECTED],
+        fault_stage_names[FAULT_STAGE_PROVED],
+        fault_stage_names[FAULT_STAGE_PROVED_BEFORE_HEAL],
+        fault_stage_names[FAULT_STAGE_HEALED],
+        fault_stage_names[FAULT_STAGE_PROVED_HEALED],
+        fault_stage_names[FAULT_STAGE_SKIPPED],
+        NULL};
 
     if (source_check_text(spec, "fault", err) < 0)
         return -1;

@@ -225,7 +225,9 @@ soak_finish(struct bundle *b, int64_t ticks, struct error *err)
                                       .start_ns = SOAK_START * SOAK_TICK_NS,
                                       .duration_ns = ticks * SOAK_TICK_NS};
     CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
-    json_auto_t *faults = faults_fold(bundle_dir(b), NULL, NULL), *saved = NULL;
+    CLEANUP(faults_release)
+    struct bundle_faults faults = faults_load(bundle_dir(b));
+    json_auto_t *saved = NULL;
 
     if (analyzer_run(bundle_dir(b), &(struct analyzer_options){0}, &analysis,
                      err) < 0)
@@ -243,7 +245,7 @@ soak_finish(struct bundle *b, int64_t ticks, struct error *err)
                              .phase_count = 1,
                              .checkers = json_object_get(saved, "checkers"),
                              .analysis = saved,
-                             .faults = faults},
+                             .faults = &faults},
         err);
 }
 

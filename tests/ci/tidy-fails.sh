@@ -94,6 +94,17 @@ check 'a report that opens the history fails' \
 for code in 'strcmp(name, "replica")' 's == &system_replica' 'strcmp(name, SCENARIO_SYSTEM_DEFAULT)'; do
     check "$code fails" with_file harness/suites/gate/g.c "$code" finds 'g.c:1:' replica_name
 done
+for code in 'json_get_text(p->manifest, "seed")' 'const json_t *manifest' \
+    'json_get_int(f, "injected_ns")' 'strcmp(name, "proved") == 0' 'step(n, "journalled")'; do
+    check "$code fails" with_file harness/run/r.c "$code" finds 'r.c:1:' bundle_keys
+done
+check 'a second parser of manifests fails' with_file harness/run/r.c '{
+    m = json_load_file(path(BUNDLE_MANIFEST), 0, NULL);
+}' finds 'r.c:2: parses' bundle_keys
+check 'so does one in Python' with_file harness/replay/r.py 'json.loads(files[bundles.MANIFEST])' \
+    finds 'r.py:1:' bundle_keys
+check 'the loader may know the keys' \
+    with_file artifacts/faults.c 'json_get_int(f, "injected_ns")' "$tidy" bundle_keys
 check 'an import of a lower layer passes' with_file base/low.py '' \
     with_file harness/cli/high.py 'import os, low' "$tidy" layers
 for code in 'import os, high' 'from high import name' 'import harness.cli.high'; do

@@ -15,6 +15,7 @@
 #include "analyzer/analyzer.h"
 #include "analyzer/anomaly.h"
 #include "artifacts/diagnosis/diagnosis.h"
+#include "artifacts/manifest.h"
 #include "base/json-get.h"
 #include "tests/lib/saved-result.h"
 
@@ -50,10 +51,10 @@ __wrap_anomaly_say(char *out, size_t size, const char *fmt, ...)
 static json_t *
 stored(const char *bundle)
 {
-    CLEANUP_FREE char *path = xasprintf("%s/manifest.json", bundle);
-    json_auto_t *manifest = json_load_file(path, 0, NULL);
+    CLEANUP(manifest_release) struct manifest manifest = manifest_load(bundle);
     CLEANUP(result_free_p)
-    struct workload_result *r = analyzer_bundle_result(bundle, manifest);
+    struct workload_result *r =
+        manifest_result_with_findings(&manifest, bundle);
 
     return result_save(r);
 }

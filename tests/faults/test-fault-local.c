@@ -326,9 +326,9 @@ test_guests_heal_themselves(void)
 static const char *die_after;
 
 static void
-stepped(void *ctx, const char *stage)
+stepped(void *ctx, enum fault_stage stage)
 {
-    if (strcmp(stage, die_after) == 0)
+    if (strcmp(fault_stage_names[stage], die_after) == 0)
         raise(SIGKILL);
 }
 

@@ -60,6 +60,8 @@ fixture_trial(const struct gate_row *row, const json_t *manifest,
               enum ledger_state state)
 {
     CLEANUP(arena_release) struct arena a = {0};
+    CLEANUP(manifest_release)
+    struct manifest loaded = manifest_from_json(manifest);
     char bundle[] = "/tmp/ordeal-gate-XXXXXX";
     struct ledger_fault fault = {.kind = "kill",
                                  .primary = !fixture.no_primary,
@@ -81,7 +83,7 @@ fixture_trial(const struct gate_row *row, const json_t *manifest,
             json_dump_file(manifest,
                            arena_printf(&a, "%s/" BUNDLE_MANIFEST, bundle), 0),
             0);
-        ledger_trial_read(&t, manifest, &a);
+        ledger_trial_read(&t, &loaded, &a);
         t.bundle = bundle;
     }
     t.faults = &fault;

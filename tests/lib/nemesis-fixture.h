@@ -18,11 +18,11 @@ struct nemesis_fixture {
     struct plan plan;
     struct journal *journal;
     struct history_writer *history;
-    FILE *faults;
+    struct fault_log faults;
     struct nemesis *nemesis;
     unsigned harm_count, unjournalled_count, down_max;
     int64_t (*lost_ns)(void *fixture);
-    void (*stepped)(void *fixture, const char *stage);
+    void (*stepped)(void *fixture, enum fault_stage stage);
     struct error err;
 };
 
@@ -91,15 +91,15 @@ fixture_open(struct nemesis_fixture *f)
                                      &f->fake->clock.clock, &f->err);
     json_decref(meta);
     CHECK(f->history != NULL);
-    if (f->faults == NULL)
-        f->faults = fopen(f->faults_path, "we");
-    CHECK(f->faults != NULL);
+    if (f->faults.file == NULL)
+        f->faults.file = fopen(f->faults_path, "we");
+    CHECK(f->faults.file != NULL);
     f->nemesis = nemesis_new(&(struct nemesis_options){
         .world = &f->fake->world,
         .plan = &f->plan,
         .journal = f->journal,
         .history = f->history,
-        .faults = f->faults,
+        .faults = &f->faults,
         .lost_ns = f->lost_ns,
         .recovering_ctx = f,
         .stepped = f->stepped,
@@ -113,8 +113,7 @@ fixture_close(struct nemesis_fixture *f)
 {
     nemesis_free(TAKE(f->nemesis));
     journal_close(TAKE(f->journal));
-    if (f->faults != NULL)
-        fclose(TAKE(f->faults));
+    fault_log_close(&f->faults);
     if (f->history != NULL)
         CHECK_OK(history_seal(TAKE(f->history), &f->err), &f->err);
 }

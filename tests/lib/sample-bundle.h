@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/faults.h"
 #include "base/arena.h"
 #include "base/history.h"
 #include "tests/lib/virtual-clock.h"
@@ -131,6 +132,7 @@ sample_bundle(const char *runs, uint64_t attempts, bool violation,
     const char *notes[] = {SAMPLE_NASTY};
     json_t *checkers = sample_checkers(violation);
     json_t *faults = sample_faults(end_ns);
+    CLEANUP(faults_release) struct bundle_faults ran = {0};
     struct run_report report = {.scenario = "sample",
                                 .system = SAMPLE_NASTY,
                                 .phases = &load,
@@ -140,9 +142,10 @@ sample_bundle(const char *runs, uint64_t attempts, bool violation,
                                 .notes = notes,
                                 .note_count = 1,
                                 .checkers = checkers,
-                                .faults = faults};
+                                .faults = &ran};
     char *ret = NULL;
 
+    schema_load(&bundle_faults_schema, faults, &ran);
     if (path != NULL && sample_history(path, attempts, err) == 0 &&
         bundle_finish(b, &report, err) == 0)
         ret = xstrdup(bundle_dir(b));

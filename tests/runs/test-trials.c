@@ -62,7 +62,7 @@ check_bundle(const struct trial *t, bool bug)
     CLEANUP_FREE char *path = xasprintf("%s/nodes/n1/" PROVIDER_CONSOLE, dir);
     CLEANUP_FREE char *console = file_read(path, 1 << 20, NULL, &f.err);
     json_auto_t *manifest = NULL;
-    json_auto_t *differences = bundle_differences(dir, &manifest, &f.err);
+    json_auto_t *differences = manifest_differences(dir, &manifest, &f.err);
 
     CHECK(differences != NULL && json_array_size(differences) == 0);
     CHECK_STR(json_get_text(manifest, "status"), bug ? "violation" : "passed");

@@ -495,7 +495,7 @@ static void
 sim_record_stage(struct sim_trial *t, const struct sim_moment *m,
                  const char *stage)
 {
-    FILE *file = t->run.trial->records.faults_file;
+    FILE *file = t->run.trial->records.faults.file;
     const struct plan_entry *e = m->fault;
     bool primary = strstr(e->target, "backup") == NULL;
     json_t *line = json_pack(
@@ -503,7 +503,7 @@ sim_record_stage(struct sim_trial *t, const struct sim_moment *m,
         (json_int_t)m->at_ns, "id", (json_int_t)e->id, "fault", e->ops->name,
         "stage", stage, "nodes", primary ? "n1" : "n2", "primary",
         primary && world.names_primary, "result",
-        json_array_has(world.harmless_faults, e->ops->name) ? "refuted"
+        json_array_has(world.harmless_faults, e->ops->name) ? "mismatch"
                                                             : "confirmed");
 
     if (m->hits != NULL && strcmp(stage, "injected") == 0)
@@ -974,6 +974,7 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
     const struct trial_records *records = &t->run.trial->records;
     json_t *manifest = trial_describe(t->run.trial);
     json_t *checkers = json_array(), *finding;
+    CLEANUP(faults_release) struct bundle_faults faults = {0};
     char started[21];
     size_t i;
 
@@ -997,8 +998,8 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
         json_object_set_new(manifest, "suspects", sim_stall_suspects());
     json_object_set_new(manifest, "service", sim_service(t));
     sim_describe_workloads(t, manifest);
-    if (records->faults_file != NULL)
-        fflush(records->faults_file);
+    if (records->faults.file != NULL)
+        fflush(records->faults.file);
     json_object_update_new(
         manifest,
         json_pack("{s:i, s:s, s:s, s:s, s:o, s:s, s:O}", "schema",
@@ -1013,8 +1014,8 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
     json_object_set_new(manifest, "ordeal", json_string(PACKAGE_VERSION));
     json_object_set(manifest, "findings", t->findings);
     json_object_set_new(manifest, "checkers", checkers);
-    json_object_set_new(manifest, "faults",
-                        faults_fold(bundle_dir(records->bundle), NULL, NULL));
+    faults = faults_load(bundle_dir(records->bundle));
+    json_object_set_new(manifest, "faults", faults_save(&faults));
     json_object_set_new(
         manifest, "phases",
         json_pack(

@@ -274,7 +274,8 @@ bisect_explain_step(struct bisect *b)
 }
 
 static void
-bisect_finished(void *ctx, const struct lane *l, const json_t *manifest)
+bisect_finished(void *ctx, const struct lane *l,
+                const struct manifest *manifest)
 {
     struct bisect *b = ctx;
     struct bisect_commit *c = b->step.next;

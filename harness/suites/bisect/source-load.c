@@ -70,13 +70,13 @@ source_set_scenario(struct bisect_state *s, json_t *scenario, const char *file,
 /* Returns the scenario with the bundle's plan as its schedule, or NULL. */
 static json_t *
 source_fold_plan(const json_t *scenario, const char *bundle,
-                 const json_t *manifest, struct error *err)
+                 const struct manifest *manifest, struct error *err)
 {
     json_auto_t *json = shrink_load_json(bundle, "plan.json", err);
     json_t *evidence = json_object_get(scenario, "evidence"), *folded;
     const struct search_case whole = {
-        .clients = (unsigned)strtoul(bundle_option(manifest, "clients") ?: "1",
-                                     NULL, 10)};
+        .clients = (unsigned)strtoul(
+            manifest_option(manifest, "clients") ?: "1", NULL, 10)};
     CLEANUP(plan_release) struct plan plan = {0};
 
     if (json == NULL || plan_from_json(json, &plan, err) < 0)
@@ -93,30 +93,32 @@ source_fold_plan(const json_t *scenario, const char *bundle,
 /* Returns a scenario that repeats the run without options, or NULL. Only such a
  * one can become the retest of a finding. */
 static json_t *
-source_fold_bundle(const char *bundle, const char *file, const json_t *manifest,
-                   struct ledger_trial failure, struct error *err)
+source_fold_bundle(const char *bundle, const char *file,
+                   const struct manifest *manifest, struct ledger_trial failure,
+                   struct error *err)
 {
     json_auto_t *scenario = yaml_load_file(file, err);
-    json_auto_t *knobs = knobs_from_words(json_object_get(manifest, "options"));
+    json_auto_t *words = strings_to_json(&manifest->options);
+    json_auto_t *knobs = knobs_from_words(words);
     const struct target target = {
-        .provider = bundle_option(manifest, "provider"),
+        .provider = manifest_option(manifest, "provider"),
         .node_count =
-            strtoull(bundle_option(manifest, "nodes") ?: "0", NULL, 10),
+            strtoull(manifest_option(manifest, "nodes") ?: "0", NULL, 10),
         .knobs = knobs};
 
     if (scenario == NULL)
         return NULL;
     json_object_del(scenario, FAILURE_RATE_KEY);
     shrink_fold_load(scenario, manifest);
-    if (duration_parse(bundle_option(manifest, "window") ?: "",
+    if (duration_parse(manifest_option(manifest, "window") ?: "",
                        &failure.window_ns))
         stored_scenario_fit_evidence(scenario, &failure);
     json_object_update_new(
         scenario,
-        json_pack("{s:s*}", "window", bundle_option(manifest, "window")));
+        json_pack("{s:s*}", "window", manifest_option(manifest, "window")));
     source_fold_target(scenario, target);
     return json_object_get(scenario, STEPS_KEY) != NULL &&
-                   bundle_option(manifest, "plan") == NULL
+                   manifest_option(manifest, "plan") == NULL
                ? TAKE(scenario)
                : source_fold_plan(scenario, bundle, manifest, err);
 }
@@ -126,20 +128,21 @@ source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
                    struct error *err)
 {
     CLEANUP(arena_release) struct arena a = {0};
-    json_auto_t *manifest = bundle_manifest(o->source);
+    CLEANUP(manifest_release)
+    struct manifest manifest = manifest_load(o->source);
     CLEANUP_FREE char *inputs = bundle_inputs(o->source);
     const char *file = arena_printf(&a, "%s/scenario.yaml", inputs);
     struct ledger_trial t = {.bundle = o->source};
 
-    if (manifest == NULL)
+    if (!manifest.found)
         return error_set(err, ERROR_CONFIG,
                          "'%s' is not the bundle of a finished run", o->source);
-    if (state_is_swept(manifest))
+    if (state_is_swept(&manifest))
         return error_set(err, ERROR_CONFIG,
                          "%s shows a crash state, which has no fault plan; run "
                          "its repro.sh, and bisect that run",
                          o->source);
-    ledger_trial_read(&t, manifest, &a);
+    ledger_trial_read(&t, &manifest, &a);
     if (o->signature == NULL ? t.finding_count == 0
                              : !ledger_trial_suggests(&t, o->signature))
         return error_set(err, ERROR_CONFIG, "%s has no violation%s", o->source,
@@ -149,12 +152,12 @@ source_load_bundle(struct bisect_state *s, const struct bisect_options *o,
             strings_add(&s->signatures, t.findings[i].signature);
     if (o->signature == NULL && !ledger_trial_violates(&t))
         ledger_trial_list_excused(&t, &s->signatures);
-    if (bundle_option(manifest, "bug") != NULL) {
+    if (manifest_option(&manifest, "bug") != NULL) {
         strings_append(&s->options, "--bug");
-        strings_append(&s->options, bundle_option(manifest, "bug"));
+        strings_append(&s->options, manifest_option(&manifest, "bug"));
     }
     return source_set_scenario(
-        s, source_fold_bundle(inputs, file, manifest, t, err), file,
+        s, source_fold_bundle(inputs, file, &manifest, t, err), file,
         o->target.system, err);
 }
 

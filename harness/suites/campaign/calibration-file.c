@@ -35,23 +35,18 @@ calibration_from_json(const json_t *json)
 }
 
 void
-calibration_read_phases(const json_t *manifest, struct calibration *c)
+calibration_read_phases(const struct manifest *manifest, struct calibration *c)
 {
-    json_t *phase;
-    size_t i;
-
     c->overhead_ns = NS_PER_S; /* the process, and the end of its nodes */
-    c->boot_ns =
-        json_get_int(json_object_get(manifest, "host"), MACHINE_BOOT_FACT) *
-        NS_PER_MS;
-    json_array_foreach (json_object_get(manifest, "phases"), i, phase) {
-        int64_t ns = json_get_int(phase, "duration_ns");
+    c->boot_ns = json_get_int(manifest->host, MACHINE_BOOT_FACT) * NS_PER_MS;
+    FOR_EACH (phase, manifest->phases) {
+        int64_t ns = phase->duration_ns;
 
-        if (trial_phase_is_start(json_get_text(phase, "phase")))
+        if (trial_phase_is_start(phase->phase))
             c->start_ns += ns;
-        if (json_get_is(phase, "phase", TRIAL_PHASE_RESTART))
+        if (string_is(phase->phase, TRIAL_PHASE_RESTART))
             c->restart_ns = ns < c->start_ns ? ns : 0;
-        else if (!json_get_is(phase, "phase", "load"))
+        else if (!string_is(phase->phase, "load"))
             c->overhead_ns += ns;
     }
 }

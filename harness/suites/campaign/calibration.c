@@ -10,10 +10,12 @@
  */
 #include "config.h"
 
+#include <string.h>
+
 #include "analyzer/service-watch.h"
 #include "artifacts/status.h"
+#include "base/faults/fault-stage.h"
 #include "base/file.h"
-#include "base/json-get.h"
 #include "base/rng.h"
 #include "base/signals.h"
 #include "deployment/keeper.h"
@@ -52,13 +54,13 @@ calibration_scan_event(struct calibration_scan *s, const struct event *e)
     if (e->kind == EVENT_INVOKE && s->loading && s->load_ns == 0)
         s->load_ns = e->time_ns;
     if (e->kind == EVENT_FAULT &&
-        strcmp(fields_text(&e->fields, "stage"), "injected") == 0) {
+        fault_stage_of(&e->fields) == FAULT_STAGE_INJECTED) {
         s->paused_ns = e->time_ns;
         s->aimed = fields_flag(&e->fields, "primary") &&
                    fields_get(&e->fields, "error") == NULL;
     }
     s->skipped |= e->kind == EVENT_FAULT &&
-                  strcmp(fields_text(&e->fields, "stage"), "skipped") == 0;
+                  fault_stage_of(&e->fields) == FAULT_STAGE_SKIPPED;
     s->last_ns = e->time_ns;
     if (keeper_noted(e, KEEPER_FAILED) &&
         ++s->failures == CALIBRATION_FAILURES_MAX)
@@ -94,7 +96,7 @@ calibration_read_history(const char *path, struct calibration *c)
         return false;
     while (s.served_ns == 0 && history_next(reader, &e, &ignored) > 0 &&
            !(e.kind == EVENT_FAULT &&
-             strcmp(fields_text(&e.fields, "stage"), "healed") == 0))
+             fault_stage_of(&e.fields) == FAULT_STAGE_HEALED))
         calibration_scan_event(&s, &e);
     history_reader_free(reader);
     c->throughput = s.calm_end_ns <= s.load_ns
@@ -173,7 +175,8 @@ calibration_tick(void *ctx)
 }
 
 static void
-calibration_finished(void *ctx, const struct lane *l, const json_t *manifest)
+calibration_finished(void *ctx, const struct lane *l,
+                     const struct manifest *manifest)
 {
     struct calibration_run *r = ctx;
 

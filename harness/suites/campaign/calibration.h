@@ -12,6 +12,7 @@
 #ifndef ORDEAL_HARNESS_GATE_CALIBRATION_H
 #define ORDEAL_HARNESS_GATE_CALIBRATION_H
 
+#include "artifacts/manifest.h"
 #include "harness/run/subject/figures.h"
 #include "harness/suites/jobs/pool.h"
 
@@ -42,7 +43,8 @@ const struct ledger_trial *calibration_violation(const struct ledger *l);
 bool calibration_read_history(const char *path, struct calibration *c);
 
 /* Sets the times of the boot, the start, the restart and of the overhead. */
-void calibration_read_phases(const json_t *manifest, struct calibration *c);
+void calibration_read_phases(const struct manifest *manifest,
+                             struct calibration *c);
 
 json_t *calibration_to_json(const struct calibration *c); /* new reference */
 struct calibration calibration_from_json(const json_t *json);

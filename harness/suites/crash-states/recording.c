@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "analyzer/workloads.h"
+#include "base/faults/fault-stage.h"
 #include "base/json-get.h"
 #include "base/params.h"
 #include "base/secrets/description.h"
@@ -45,20 +46,21 @@ recording_find_system(struct recording *r, const char *disk_model,
                       struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", r->bundle);
-    json_auto_t *manifest = recording_load(r, BUNDLE_MANIFEST, err);
+    CLEANUP(manifest_release) struct manifest manifest = {0};
+    int loaded = manifest_require(r->bundle, &manifest, err);
     json_auto_t *params = recording_load(r, "system.json", err);
-    const char *system = json_get_string(manifest, "system");
-    const char *provider = json_get_string(manifest, "provider");
-    const char *id = json_get_string(manifest, "run");
-    const char *workload = json_get_string(manifest, "workload");
+    const char *system = manifest.system;
+    const char *provider = manifest.provider;
+    const char *id = manifest.run;
+    const char *workload = manifest.workload;
 
-    if (manifest == NULL || params == NULL)
+    if (loaded < 0 || params == NULL)
         return -1;
     r->scenario =
-        scenario_load_for(path, bundle_option(manifest, "system"), err);
+        scenario_load_for(path, manifest_option(&manifest, "system"), err);
     if (r->scenario == NULL ||
         params_word("--disk-model",
-                    disk_model ?: bundle_option(manifest, "disk-model"),
+                    disk_model ?: manifest_option(&manifest, "disk-model"),
                     DISK_MODEL_NAMES, &r->scenario->disk_model, err) < 0)
         return -1;
     r->provider = provider == NULL ? NULL : provider_find(provider);
@@ -117,7 +119,7 @@ recording_is_damage(const struct event *e)
 {
     const struct fault_ops *fault = fault_find(e->function);
 
-    return strcmp(fields_text(&e->fields, "stage"), "journalled") == 0 &&
+    return fault_stage_of(&e->fields) == FAULT_STAGE_JOURNALLED &&
            (fault == NULL || fault->breaks_durability || fault->may_exit != 0 ||
             fields_get(&e->fields, KNOBS_KEY) != NULL ||
             (fault->nodes & NODE_MOVES) != 0 ||
@@ -133,7 +135,7 @@ recording_is_intervention(const struct recording *r, const struct event *e,
     if (has_notes)
         return keeper_noted(e, KEEPER_FENCE) || keeper_noted(e, KEEPER_REPAIR);
     return r->system->keeper != NULL && e->kind == EVENT_FAULT &&
-           strcmp(fields_text(&e->fields, "stage"), "journalled") == 0;
+           fault_stage_of(&e->fields) == FAULT_STAGE_JOURNALLED;
 }
 
 static int
@@ -188,10 +190,10 @@ static int
 recording_explain_missing(const struct recording *r, const char *log,
                           int errnum, struct error *err)
 {
-    json_auto_t *manifest = bundle_manifest(r->bundle);
+    CLEANUP(manifest_release)
+    struct manifest manifest = manifest_load(r->bundle);
 
-    if (json_array_has(json_object_get(manifest, "withheld"),
-                       log + strlen(r->bundle) + 1))
+    if (strings_have(&manifest.withheld, log + strlen(r->bundle) + 1))
         return error_set(err, ERROR_CONFIG,
                          "%s was withheld, because the system wrote a secret "
                          "to its disk; record again "

@@ -16,7 +16,6 @@
 #include "artifacts/faults.h"
 #include "artifacts/state-record.h"
 #include "base/json-get.h"
-#include "base/print.h"
 #include "base/process.h"
 #include "base/signals.h"
 #include "deployment/deploy.h"
@@ -34,16 +33,16 @@
 #define CLUSTER_READ_PAUSE_NS (500 * NS_PER_MS)
 
 /* In their order. */
-static const char *const restart_stages[] = {"journalled", "injected",
-                                             "proved",     "proved_before_heal",
-                                             "healed",     "proved_healed"};
-#define RESTART_HEALED 4
+static const enum fault_stage restart_stages[] = {
+    FAULT_STAGE_JOURNALLED, FAULT_STAGE_INJECTED,
+    FAULT_STAGE_PROVED,     FAULT_STAGE_PROVED_BEFORE_HEAL,
+    FAULT_STAGE_HEALED,     FAULT_STAGE_PROVED_HEALED};
 
 struct restart_fault {
     int64_t id;
     const char *kind;
     node_set nodes;
-    size_t stage_count; /* that it has passed */
+    enum fault_stage stage; /* the last of those that it has passed */
 };
 
 struct restart {
@@ -81,67 +80,68 @@ restart_fault(struct restart *r, int64_t id, const char *kind)
     return added;
 }
 
-static void
-restart_copy_fault(void *ctx, const json_t *line, json_t *folded)
+static int
+restart_copy_line(struct restart *r, const struct fault_line *line,
+                  struct error *err)
 {
-    struct restart *r = ctx;
     const struct cluster *c = trial_cluster(r->trial);
 
-    (void)folded;
-    r->fault_id = MAX(r->fault_id, json_get_int(line, "id"));
-    if (json_get_int(line, "time_ns") > r->state->crashes[0].at_ns)
-        return;
-    print_json_line(r->trial->records.faults_file, line);
+    r->fault_id = MAX(r->fault_id, line->id);
+    if (line->time_ns > r->state->crashes[0].at_ns)
+        return 0;
     for (size_t i = 0; i < ARRAY_LEN(restart_stages); i++) {
         struct restart_fault *f;
 
-        if (!json_get_is(line, "stage", restart_stages[i]))
+        if (line->stage != restart_stages[i])
             continue;
-        f = restart_fault(r, json_get_int(line, "id"),
-                          json_get_text(line, "fault"));
-        f->stage_count = i + 1;
-        for (unsigned k = 0; k < c->node_count; k++)
-            if (json_array_has(json_object_get(line, "nodes"),
-                               c->nodes[k].name))
+        f = restart_fault(r, line->id, line->fault ?: "");
+        f->stage = line->stage;
+        for (unsigned k = 0; line->nodes != NULL && k < c->node_count; k++)
+            if (strings_have(line->nodes, c->nodes[k].name))
                 f->nodes |= (node_set)1 << k;
     }
+    return fault_log_append(&r->trial->records.faults, line, err);
 }
 
 static int
 restart_record_stage(struct restart *r, const struct restart_fault *f,
-                     const char *stage, struct error *err)
+                     enum fault_stage stage, struct error *err)
 {
-    node_set nodes = f->nodes;
     const struct cluster *c = trial_cluster(r->trial);
-    const char *result = strncmp(stage, "proved", 6) == 0 ? "confirmed" : NULL;
+    bool proves = stage == FAULT_STAGE_PROVED ||
+                  stage == FAULT_STAGE_PROVED_BEFORE_HEAL ||
+                  stage == FAULT_STAGE_PROVED_HEALED;
+    CLEANUP(strings_release) struct strings nodes = {0};
+    struct fault_line line = {.id = f->id,
+                              .fault = (char *)f->kind,
+                              .stage = stage,
+                              .nodes = &nodes,
+                              .result = proves ? FAULT_RESULT_CONFIRMED
+                                               : FAULT_RESULT_NONE};
     struct event e = {.process = HISTORY_PROCESS_NONE,
                       .kind = EVENT_FAULT,
                       .function = f->kind};
     CLEANUP(arena_release) struct arena a = {0};
     struct value names[NODE_COUNT_MAX];
-    json_auto_t *line = NULL;
 
-    for (unsigned i = 0; i < node_set_count(nodes); i++) {
-        const char *name = c->nodes[node_set_at(nodes, i)].name;
+    for (unsigned i = 0; i < node_set_count(f->nodes); i++) {
+        const char *name = c->nodes[node_set_at(f->nodes, i)].name;
 
+        strings_append(&nodes, name);
         names[i] = (struct value){.type = VALUE_STRING,
                                   .string = {name, strlen(name)}};
     }
     fields_set_int(&a, &e.fields, "id", f->id);
-    fields_set_string(&a, &e.fields, "stage", stage);
-    fields_set_list(&a, &e.fields, "nodes", names, node_set_count(nodes));
-    if (result != NULL)
-        fields_set_string(&a, &e.fields, "result", result);
+    fault_stage_set(&a, &e.fields, stage);
+    fields_set_list(&a, &e.fields, "nodes", names, nodes.count);
+    if (proves)
+        fields_set_string(&a, &e.fields, "result",
+                          fault_result_names[line.result]);
     if (history_append(r->trial->records.history, &e, HISTORY_BUFFERED, err) <
         0)
         return -1;
-    line =
-        json_pack("{s:I, s:I, s:s, s:s, s:o, s:b, s:s*}", "time_ns",
-                  (json_int_t)e.time_ns, "id", (json_int_t)f->id, "fault",
-                  f->kind, "stage", stage, "nodes", node_set_to_json(c, nodes),
-                  "primary", false, "result", result);
-    print_json_line(r->trial->records.faults_file, line);
-    return 0;
+    line.time_ns = e.time_ns;
+    return fault_log_append(&r->trial->records.faults, &line, err);
 }
 
 static void
@@ -158,14 +158,15 @@ static int
 restart_complete_faults(struct restart *r, struct error *err)
 {
     FOR_EACH (f, r->faults) {
-        size_t i =
-            f->stage_count == 0 ? 0 : MAX(f->stage_count, RESTART_HEALED);
+        for (size_t i = 0; i < ARRAY_LEN(restart_stages); i++) {
+            enum fault_stage stage = restart_stages[i];
 
-        for (; i < ARRAY_LEN(restart_stages); i++)
-            if (restart_record_stage(r, f, restart_stages[i], err) < 0)
+            if (stage > f->stage &&
+                (f->stage == FAULT_STAGE_NONE || stage >= FAULT_STAGE_HEALED) &&
+                restart_record_stage(r, f, stage, err) < 0)
                 return -1;
+        }
     }
-    fflush(r->trial->records.faults_file);
     return 0;
 }
 
@@ -179,14 +180,19 @@ restart_carry_over(struct restart *r, struct error *err)
         s->all_nodes || s->crashes[0].policy == CUT_KEEP ? all : own;
     json_auto_t *captures = session_load_captures(
         r->recording->system, r->recording->bundle, s->crashes[0].at_ns);
-    int result;
+    CLEANUP(fault_lines_release)
+    struct fault_lines lines = faults_load_lines(r->recording->bundle);
+    int result = 0;
 
-    json_decref(faults_fold(r->recording->bundle, restart_copy_fault, r));
+    FOR_EACH (line, lines)
+        if (result == 0)
+            result = restart_copy_line(r, line, err);
     restart_add_crash(r, CUT_KEEP, all & ~first);
     for (unsigned i = 0; i < s->crash_count; i++)
         restart_add_crash(r, s->crashes[i].policy, i == 0 ? first : own);
-    result = history_copy(r->recording->bundle, r->trial->records.history,
-                          restart_is_before, r, err);
+    if (result == 0)
+        result = history_copy(r->recording->bundle, r->trial->records.history,
+                              restart_is_before, r, err);
     if (result == 0)
         result = restart_complete_faults(r, err);
     if (result == 0)
@@ -417,8 +423,7 @@ restart_phase_collect(struct trial *t, struct error *err)
 {
     const char *dir = bundle_dir(t->records.bundle);
 
-    if (restart_copy(t, BUNDLE_FAULTS, dir, err) < 0 ||
-        restart_copy(t, BUNDLE_LOGS, dir, err) < 0)
+    if (restart_copy(t, BUNDLE_LOGS, dir, err) < 0)
         return -1;
     return restart_copy(t, "nodes", dir, err);
 }
@@ -434,7 +439,10 @@ restart_write_bundle(const struct restart *r, struct cluster_start *start,
         {"report", trial_phase_report, 0, true, STATUS_INTERNAL}};
     CLEANUP_FREE char *text = crash_state_text(r->state);
     struct trial *t = r->trial;
+    CLEANUP(fault_lines_release)
+    struct fault_lines lines = t->records.faults.lines;
 
+    t->records.faults.lines = (struct fault_lines){0};
     for (unsigned i = 0; i < r->recording->node_count; i++)
         provider_power_off(&t->deployment->provider, i, &(struct error){0});
     if (start->control(start->ctx, start->outcome.result, err) < 0 ||
@@ -442,6 +450,9 @@ restart_write_bundle(const struct restart *r, struct cluster_start *start,
         history_copy(t->deployment->runtime_dir, t->records.history, NULL, NULL,
                      err) < 0)
         return -1;
+    FOR_EACH (line, lines)
+        if (fault_log_append(&t->records.faults, line, err) < 0)
+            return -1;
     analysis_free(TAKE(t->verdict.analysis));
     t->verdict.cut_short = true;
     t->verdict.minimum = (struct scenario_evidence){0};

@@ -323,7 +323,7 @@ gate_trusts_machines(const struct ledger_trial *t)
 }
 
 static void
-gate_finished(void *ctx, const struct lane *l, const json_t *manifest)
+gate_finished(void *ctx, const struct lane *l, const struct manifest *manifest)
 {
     struct gate *g = ctx;
     CLEANUP(gate_trials_release)

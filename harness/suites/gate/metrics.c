@@ -163,7 +163,7 @@ row_seconds(const struct gate_row *row)
 static int64_t
 row_ambiguous(const struct gate_row *row)
 {
-    return json_integer_value(gate_row_attempt(row)->manifest.ambiguous);
+    return gate_row_attempt(row)->manifest.ambiguous.value;
 }
 
 /* ---- findings and promises ---- */

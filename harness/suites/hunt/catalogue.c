@@ -88,10 +88,10 @@ catalogue_count_hits(struct catalogue *c, const struct draft *draft,
 {
     unsigned count = 0;
 
-    FOR_EACH (fault, b->faults) {
+    FOR_EACH (fault, b->manifest.faults) {
         const struct named_text *aim = DICT_GET(draft->aimed, fault->label);
 
-        if (aim != NULL && fault->injected_ns > 0) {
+        if (aim != NULL && fault->injected_ns.value > 0) {
             DICT_GET(c->events, aim->text)->hits++;
             count++;
         }
@@ -159,7 +159,7 @@ catalogue_learn(struct catalogue *c, const struct draft *draft,
         if (event->on == NULL)
             event->on = TAKE(now->on);
         event->echo |= now->echo;
-        event->routine |= now->routine || b->faults.count == 0;
+        event->routine |= now->routine || b->manifest.faults.count == 0;
         event->seen++;
         /* Each plan that reached it is equally likely to be the one kept. */
         if (rng_below(rng, (uint64_t)event->seen) == 0) {

@@ -214,9 +214,10 @@ hunt_name_finding(struct hunt_finding *f, const struct ledger_finding *lead,
     string_set(&f->checker, lead->checker);
     string_set(&f->anomaly, lead->anomaly);
     string_set(&f->setting, lead->setting);
-    string_set(&f->text, trial_bundle_headline(b, lead));
+    string_set(&f->text, trial_bundle_headline(b, lead->signature,
+                                               lead->checker, lead->text));
     free(f->title);
-    f->title = trial_bundle_title(b, lead);
+    f->title = trial_bundle_title(b, lead->signature, lead->checker);
 }
 
 static void

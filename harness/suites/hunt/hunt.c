@@ -127,7 +127,7 @@ hunt_label_lane(const void *ctx)
 }
 
 static void
-hunt_finished(void *ctx, const struct lane *l, const json_t *manifest)
+hunt_finished(void *ctx, const struct lane *l, const struct manifest *manifest)
 {
     if (manifest == NULL)
         hunt_check_sweep(ctx, l);

@@ -49,15 +49,14 @@ events_first_fault_s(const struct trial_bundle *b, const char *node)
 {
     double first_s = INFINITY;
 
-    FOR_EACH (f, b->faults) {
-        const struct fault_ops *ops =
-            f->fault == NULL ? NULL : fault_find(f->fault);
+    FOR_EACH (f, b->manifest.faults) {
+        const struct fault_ops *ops = fault_find(f->fault);
 
-        if (ops != NULL && f->begun_ns > 0 &&
+        if (ops != NULL && f->begun_ns.value > 0 &&
             (node == NULL ||
              ((ops->takes & (FAULT_TAKES_PROCESS | FAULT_TAKES_POWER)) != 0 &&
               strings_have(&f->nodes, node))))
-            first_s = fmin(first_s, (double)f->begun_ns / 1e9);
+            first_s = fmin(first_s, (double)f->begun_ns.value / 1e9);
     }
     return first_s;
 }

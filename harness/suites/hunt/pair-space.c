@@ -168,11 +168,11 @@ space_add_events(const struct swarm *s, struct setting *set,
         if (string_is(episode->text, "finished"))
             setting_add(set,
                         pair_table_find(s->pairs, PAIR_EPISODE, episode->name));
-    FOR_EACH (f, b->faults)
-        if (string_is(f->effect, "confirmed") &&
-            f->injected_ns >= b->window->start_ns)
+    FOR_EACH (f, b->manifest.faults)
+        if (f->effect == FAULT_RESULT_CONFIRMED &&
+            f->injected_ns.value >= b->window->start_ns)
             space_add_fault(s, set, f->fault, f->params);
-    if (b->faults.count == 0)
+    if (b->manifest.faults.count == 0)
         setting_add(set, pair_table_find(s->pairs, PAIR_FAULT, PAIR_NO_FAULT));
 }
 
@@ -193,11 +193,11 @@ space_cover_setting(const struct setting *set, size_t episode_count)
 static bool
 space_was_tested(const struct trial_bundle *b, const char *name)
 {
-    FOR_EACH (w, b->workloads)
+    FOR_EACH (w, b->manifest.workloads)
         if (string_is(w->name, name))
             return w->window_operations > 0 &&
                    !string_is(w->verdict, "unknown");
-    return b->workloads.count == 0;
+    return b->manifest.workloads.count == 0;
 }
 
 void

@@ -19,8 +19,9 @@
 #ifndef ORDEAL_HARNESS_HUNT_PAIRS_H
 #define ORDEAL_HARNESS_HUNT_PAIRS_H
 
-#include "harness/suites/hunt/bundle-load.h"
+#include "artifacts/trial-bundle.h"
 #include "harness/suites/hunt/swarm.h"
+#include "harness/suites/ledger/ledger.h"
 
 /* The values of one trial. It may have several episodes, faults and workloads.
  * Zeroed: empty. */

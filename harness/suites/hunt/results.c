@@ -71,14 +71,15 @@ hunt_count_coverage(struct hunt_state *s, const struct hunt_trial *t)
 
     if (r->workload != NULL && r->purpose == PURPOSE_SEARCH)
         counts_add(&s->workloads, r->workload, 1);
-    for (size_t i = 1; i < t->bundle.workloads.count; i++)
-        counts_add(&s->workloads, t->bundle.workloads.items[i]->name, 1);
+    for (size_t i = 1; i < t->bundle.manifest.workloads.count; i++)
+        counts_add(&s->workloads, t->bundle.manifest.workloads.items[i]->name,
+                   1);
     s->operations += r->operations;
     for (size_t i = 0; i < r->fault_count; i++)
         if (r->faults[i].confirmed > 0)
             counts_add(&s->faults, r->faults[i].kind, r->faults[i].confirmed);
-    counts_add_all(&s->sometimes, &t->bundle.sometimes);
-    FOR_EACH (error, t->bundle.errors) {
+    counts_add_all(&s->sometimes, &t->bundle.manifest.sometimes);
+    FOR_EACH (error, t->bundle.manifest.errors) {
         bool listed =
             DICT_PUT_UP_TO(s->errors, error->name, HUNT_ERRORS_MAX) != NULL;
 
@@ -179,15 +180,15 @@ hunt_record_leftover(struct hunt *h, const char *bundle)
     CLEANUP(arena_release) struct arena a = {0};
     const struct ledger *l = &h->pool.ledger;
     struct ledger_trial t = {.purpose = PURPOSE_SEARCH, .bundle = bundle};
-    json_auto_t *manifest = NULL;
+    CLEANUP(manifest_release) struct manifest manifest = {0};
 
     for (size_t i = 0; i < l->count; i++)
         if (groups_same_bundle(l->trials[i]->bundle, bundle))
             return;
     if (string_is(h->state.last_run, basename(bundle)))
         return;
-    manifest = bundle_manifest(bundle);
-    ledger_trial_read(&t, manifest, &a);
+    manifest = manifest_load(bundle);
+    ledger_trial_read(&t, &manifest, &a);
     t.state = t.status == STATUS_PASSED ? LEDGER_FINISHED : LEDGER_INTERRUPTED;
     pool_record(&h->pool, &t);
 }

@@ -138,7 +138,6 @@ hunt_save_trial_scenario(struct hunt *h, struct hunt_finding *f,
         xasprintf("In one run: %s\nNot shrunk.", f->text);
     CLEANUP(buf_release) struct buf text = {.max = SCENARIO_BYTES_MAX};
     json_auto_t *scenario = yaml_load_file(path, &(struct error){0});
-    json_auto_t *manifest = json_pack("{s:O*}", "diagnosis", b->diagnosis);
     json_auto_t *lead =
         json_pack("{s:s, s:s*}", "checker", f->checker, "anomaly", f->anomaly);
     const char *workload = trial_bundle_workload(b, f->lead);
@@ -148,11 +147,12 @@ hunt_save_trial_scenario(struct hunt *h, struct hunt_finding *f,
     if (workload != NULL)
         more_workloads_put_first(scenario, workload);
     hunt_place_scenario(h, f, scenario);
-    if (!readable_scenario(scenario, diagnosis_anomaly(manifest, lead), story,
-                           &text))
+    if (!readable_scenario(
+            scenario, diagnosis_anomaly(b->manifest.analysis.diagnosis, lead),
+            story, &text))
         return;
     hunt_write_scenario(h, f, buf_text(&text));
-    hunt_describe_plan(f, scenario, NULL, b->faults.count);
+    hunt_describe_plan(f, scenario, NULL, b->manifest.faults.count);
 }
 
 /* The trial's own scenario is that of a recording, which has passed. */

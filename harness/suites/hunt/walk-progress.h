@@ -9,9 +9,10 @@
 #ifndef ORDEAL_HARNESS_HUNT_WALK_PROGRESS_H
 #define ORDEAL_HARNESS_HUNT_WALK_PROGRESS_H
 
+#include "artifacts/trial-bundle.h"
 #include "harness/suites/campaign/part.h"
-#include "harness/suites/hunt/bundle-load.h"
 #include "harness/suites/hunt/draft.h"
+#include "harness/suites/ledger/ledger.h"
 
 #define WALK_POINTS_MAX 4000
 /* Ends the names of the points of focused legs. A crash on a single node, or

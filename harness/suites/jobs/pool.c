@@ -415,23 +415,27 @@ static void
 pool_end_trial(struct pool *p, struct lane *l, bool ended,
                const struct pool_ops *ops, void *ctx)
 {
-    json_auto_t *manifest =
+    CLEANUP(manifest_release)
+    struct manifest manifest =
         settle_trial(p, l->trial, l->bundle, l->signalled, ended ? l : NULL);
 
     for (size_t i = 0; l->trial->share != NULL && i < p->ledger.count; i++) {
         const struct ledger_trial *t = p->ledger.trials[i];
 
         if (t->state == LEDGER_STARTED && t != l->trial &&
-            shares_have_same_run(t, l->trial))
-            json_decref(
-                settle_trial(p, t, l->bundle, l->signalled, ended ? l : NULL));
+            shares_have_same_run(t, l->trial)) {
+            struct manifest same =
+                settle_trial(p, t, l->bundle, l->signalled, ended ? l : NULL);
+
+            manifest_release(&same);
+        }
     }
     l->trial = ledger_find(&p->ledger, l->trial->id);
     /* Without its last record, the files lead the next process to the bundle.
      */
     l->keep_files |= p->failure.kind != ERROR_NONE;
     if (ops->finished != NULL)
-        ops->finished(ctx, l, manifest);
+        ops->finished(ctx, l, manifest.found ? &manifest : NULL);
     l->trial = NULL;
     free(TAKE(l->bundle));
     /* A process that takes no more trials is busy until its nodes are gone. */

@@ -95,7 +95,8 @@ struct pool_ops {
      * ends when it starts nothing and nothing runs. */
     bool (*start)(void *ctx);
     /* A trial has ended. 'manifest' is NULL if it left no bundle. Optional. */
-    void (*finished)(void *ctx, const struct lane *l, const json_t *manifest);
+    void (*finished)(void *ctx, const struct lane *l,
+                     const struct manifest *manifest);
     /* A command has ended; its files are still there. Optional. */
     void (*exited)(void *ctx, const struct lane *l);
     /* Called in each step, before anything starts. Optional. */

@@ -78,7 +78,7 @@ settle_status_without_bundle(const struct ledger_trial *t,
                                                  : STATUS_INFRA;
 }
 
-json_t *
+struct manifest
 settle_trial(struct pool *p, const struct ledger_trial *started,
              const char *bundle, bool signalled, const struct lane *ended)
 {
@@ -87,17 +87,17 @@ settle_trial(struct pool *p, const struct ledger_trial *started,
     CLEANUP(arena_release) struct arena a = {0};
     struct ledger_trial t = *started;
     struct error err = {0};
-    json_t *manifest;
+    struct manifest manifest;
 
     if (bundle != NULL && settle_bundle(p->runner, bundle, &err) < 0) {
         pool_fail(p, &err);
-        return NULL;
+        return manifest_load(NULL);
     }
-    manifest = bundle_manifest(bundle);
+    manifest = manifest_load(bundle);
     t.bundle = bundle;
     t.ended_ns = clock_wall_ns();
-    if (manifest != NULL)
-        ledger_trial_read(&t, manifest, &a);
+    if (manifest.found)
+        ledger_trial_read(&t, &manifest, &a);
     else if (t.purpose == PURPOSE_STATES && bundle == NULL && problem == NULL &&
              !signalled)
         t.status = STATUS_PASSED;
@@ -223,19 +223,21 @@ settle_old_trial(struct pool *p, const struct ledger_trial *t,
     CLEANUP_FREE char *bundle =
         settle_find_bundle(p, output, json_get_string(first, "bundle"));
     bool gone = bundle == NULL || !path_exists(bundle);
+    CLEANUP(manifest_release) struct manifest manifest = {0};
     struct ledger_trial told = *t;
 
     if (!gone ||
         !json_get_is(last, "status", run_status_name(STATUS_VIOLATION))) {
-        json_decref(settle_trial(
+        manifest = settle_trial(
             p, t, bundle, was_alive || !json_get_is(last, "event", "finished"),
-            NULL));
+            NULL);
         return;
     }
     /* Its bundle was deleted, but its last line still has the status. */
     told.state = LEDGER_FINISHED;
     told.ended_ns = clock_wall_ns();
-    ledger_trial_read(&told, last, &a);
+    manifest = manifest_from_json(last);
+    ledger_trial_read(&told, &manifest, &a);
     pool_record(p, &told);
 }
 

@@ -10,10 +10,11 @@
  * 'signalled': it was asked to end early. 'ended' is its lane if the process
  * has ended, else NULL. If the bundle cannot be finished, the pool fails and
  * the trial stays open. A full disk fails the pool too, and a row that it broke
- * counts as interrupted. Returns the manifest as a new reference, or NULL.
+ * counts as interrupted. Returns the manifest, which the caller releases.
  */
-json_t *settle_trial(struct pool *p, const struct ledger_trial *started,
-                     const char *bundle, bool signalled,
-                     const struct lane *ended);
+[[nodiscard]] struct manifest settle_trial(struct pool *p,
+                                           const struct ledger_trial *started,
+                                           const char *bundle, bool signalled,
+                                           const struct lane *ended);
 
 #endif

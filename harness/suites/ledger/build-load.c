@@ -104,7 +104,7 @@ build_of_checkout(const json_t *params, struct arena *a)
 }
 
 struct build
-build_load(const char *bundle, const json_t *manifest, struct arena *a)
+build_load(const char *bundle, const struct manifest *manifest, struct arena *a)
 {
     struct error absent = {0};
     CLEANUP_FREE char *definition = issue_read(bundle, "system.json");
@@ -116,7 +116,7 @@ build_load(const char *bundle, const json_t *manifest, struct arena *a)
     json_auto_t *scenario = NULL;
 
     b.subject = LEDGER_GIVEN_SYSTEM;
-    if (bundle_option(manifest, "system") != NULL)
+    if (manifest_option(manifest, "system") != NULL)
         return b;
     scenario =
         yaml_load_file(arena_printf(a, "%s/scenario.yaml", bundle), &absent);

@@ -16,6 +16,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
+#include "artifacts/manifest.h"
 #include "base/collections.h"
 
 enum build_part {
@@ -51,7 +52,7 @@ char *build_name_change(const struct build *a, const struct build *b);
 /* ---- build-load.c; texts are the arena's ---- */
 
 /* Reads the subject, and the parts that are known before a trial starts. */
-struct build build_load(const char *bundle, const json_t *manifest,
+struct build build_load(const char *bundle, const struct manifest *manifest,
                         struct arena *a);
 
 /* Adds what the nodes reported. The trial ran between these wall times. */

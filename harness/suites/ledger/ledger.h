@@ -17,7 +17,7 @@
 
 #include "analyzer/bug-triggers.h"
 #include "analyzer/properties.h"
-#include "artifacts/report.h"
+#include "artifacts/manifest.h"
 #include "base/collections.h"
 #include "base/error.h"
 #include "harness/suites/ledger/build.h"
@@ -242,7 +242,7 @@ bool ledger_trial_is_newer(const struct ledger_trial *a,
 
 /* Fills in what a manifest of any release says. 't->bundle' may be NULL. Texts
  * are borrowed from the manifest, or are the arena's. */
-void ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
+void ledger_trial_read(struct ledger_trial *t, const struct manifest *manifest,
                        struct arena *a);
 
 /* Fills in a trial that left no bundle. */

@@ -8,7 +8,6 @@
 #include "analyzer/result.h"
 #include "artifacts/faults.h"
 #include "artifacts/issue/issue.h"
-#include "base/json-get.h"
 #include "base/text/quantity.h"
 #include "harness/suites/ledger/outages.h"
 
@@ -17,13 +16,14 @@
 /* A search varies the system's timeouts, and an emulated machine is slow. A
  * planted bug or a finding of another checker explains an outage better. */
 static bool
-outages_are_limited(const struct ledger_trial *t, const json_t *manifest)
+outages_are_limited(const struct ledger_trial *t,
+                    const struct manifest *manifest)
 {
     for (size_t i = 0; i < t->finding_count; i++)
         if (checker_is(t->findings[i].checker, CHECKER_OUTAGE | CHECKER_CRASH))
             return false;
-    return t->bundle != NULL && json_get_string(manifest, "bug") == NULL &&
-           !json_get_is(manifest, "provider", REPORT_DETERMINISTIC) &&
+    return t->bundle != NULL && manifest->bug == NULL &&
+           !manifest_is_deterministic(manifest) &&
            (t->purpose == PURPOSE_ROW || t->purpose == PURPOSE_REPEAT ||
             ledger_trial_is_retest(t));
 }
@@ -48,21 +48,10 @@ outages_limit_ns(const json_t *limits, const char *class)
     return value != NULL && quantity_duration(value, &ns) && ns > 0 ? ns : 0;
 }
 
-static const json_t *
-outages_find_fault(const json_t *manifest, int64_t id)
-{
-    const json_t *fault;
-    size_t i;
-
-    json_array_foreach (json_object_get(manifest, "faults"), i, fault)
-        if (json_get_int(fault, "id") == id)
-            return fault;
-    return NULL;
-}
-
 static const char *
-outages_describe(const struct ledger_outage *o, const json_t *fault,
-                 int64_t limit_ns, struct arena *a)
+outages_describe(const struct ledger_outage *o,
+                 const struct bundle_fault *fault, int64_t limit_ns,
+                 struct arena *a)
 {
     return arena_printf(
         a,
@@ -144,8 +133,10 @@ outages_own_ns(int64_t ns, int64_t lost_ns, bool starved)
 /* Returns the text of a starved outage above the limit, or NULL. */
 static const char *
 outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
-                   const json_t *manifest, int64_t limit_ns, struct arena *a)
+                   const struct manifest *manifest, int64_t limit_ns,
+                   struct arena *a)
 {
+    static const struct bundle_fault unlisted = {.fault = (char *)""};
     const char *class = arena_strdup(a, c->class);
     const struct ledger_outage *worst = NULL;
     const char *excused = NULL, *blame = NULL;
@@ -154,15 +145,16 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
     ledger_counts_add(&t->class_faults, class, c->faults, a);
     ledger_counts_add(&t->outage_limits_ns, class, limit_ns, a);
     FOR_EACH (time, c->times) {
-        const json_t *fault = outages_find_fault(manifest, time->id);
+        const struct bundle_fault *fault =
+            faults_find(&manifest->faults, time->id) ?: &unlisted;
         struct ledger_outage *o = &t->outages[t->outage_count++];
         const char *text;
 
         *o = (struct ledger_outage){
             .class = class,
-            .fault = json_get_text(fault, "fault"),
-            .nodes = (int64_t)json_array_size(json_object_get(fault, "nodes")),
-            .primary = json_get_bool(fault, "primary"),
+            .fault = fault->fault,
+            .nodes = (int64_t)fault->nodes.count,
+            .primary = fault->primary,
             .ns = time->ns,
             .starved = time->starved,
             .unfinished = time->unfinished,
@@ -182,7 +174,7 @@ outages_read_class(struct ledger_trial *t, const struct class_downtime *c,
         } else if (worst == NULL || o->ns > worst->ns) {
             worst = o;
             blame = text;
-            blamed_ns = json_get_int(fault, "injected_ns");
+            blamed_ns = fault->injected_ns.value;
         }
     }
     if (worst != NULL)
@@ -219,7 +211,7 @@ outages_read_calm(struct ledger_trial *t, const struct result_service *s,
 
 void
 outages_read(struct ledger_trial *t, const struct workload_result *r,
-             const json_t *manifest, struct arena *a)
+             const struct manifest *manifest, struct arena *a)
 {
     json_auto_t *limits = NULL;
     const char *excused = NULL;
@@ -254,7 +246,7 @@ outages_read(struct ledger_trial *t, const struct workload_result *r,
 
 struct report_reason
 outages_check_limit(const json_t *system, const char *bundle,
-                    const json_t *manifest, struct arena *a)
+                    const struct manifest *manifest, struct arena *a)
 {
     struct ledger_trial t = {.purpose = PURPOSE_REPEAT, .bundle = bundle};
 

@@ -71,12 +71,12 @@ bool outages_show(const struct outage_table *t, const struct known_entry *e);
 /* Fills in the trial's outages, and adds a finding for each class that exceeds
  * the limit in its bundle. Its findings must have been read. */
 void outages_read(struct ledger_trial *t, const struct workload_result *r,
-                  const json_t *manifest, struct arena *a);
+                  const struct manifest *manifest, struct arena *a);
 
 /* The same for a single run, whose own bundle then has the verdict. */
 struct report_reason outages_check_limit(const json_t *system,
                                          const char *bundle,
-                                         const json_t *manifest,
+                                         const struct manifest *manifest,
                                          struct arena *a);
 
 #endif

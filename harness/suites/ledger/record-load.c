@@ -112,47 +112,15 @@ bundle_read_suspects(struct ledger_trial *t, const struct workload_result *r,
             .signature = bundle_copy(a, r->routine.items[i]), .routine = true};
 }
 
-/* Older manifests name no causes. Their last reasons are those of the evidence
- * that is not ok, in its order. */
 static void
-bundle_guess_causes(struct ledger_trial *t, const json_t *evidence)
-{
-    size_t left = t->reason_count;
-
-    for (size_t i = json_array_size(evidence); i-- > 0 && left > 0;) {
-        const json_t *item = json_array_get(evidence, i);
-
-        if (json_get_bool(item, "ok") ||
-            t->reasons[--left].status != STATUS_INSUFFICIENT)
-            continue;
-        t->reasons[left].cause = CAUSE_EVIDENCE;
-        t->reasons[left].name = json_get_text(item, "name");
-    }
-}
-
-static void
-bundle_read_reasons(struct ledger_trial *t, const json_t *manifest,
+bundle_read_reasons(struct ledger_trial *t, const struct manifest *manifest,
                     struct arena *a)
 {
-    json_t *reasons = json_object_get(manifest, "reasons"), *item;
-    size_t i;
-
     t->reasons =
-        arena_alloc(a, (json_array_size(reasons) + 1) * sizeof(*t->reasons));
-    json_array_foreach (reasons, i, item) {
-        struct report_reason r = {.status = STATUS_INTERNAL,
-                                  .text = json_get_text(item, "text"),
-                                  .name = json_get_string(item, "name")};
-
-        run_status_parse(json_get_text(item, "status"), &r.status);
-        for (unsigned k = 0; report_causes[k] != NULL; k++)
-            if (json_get_is(item, "cause", report_causes[k]))
-                r.cause = k;
-        if (r.status != STATUS_VIOLATION)
-            t->reasons[t->reason_count++] = r;
-    }
-    if (json_object_get(json_array_get(reasons, 0), "cause") == NULL)
-        bundle_guess_causes(t, json_object_get(manifest, "evidence"));
+        arena_alloc(a, (manifest->reasons.count + 1) * sizeof(*t->reasons));
+    FOR_EACH (reason, manifest->reasons)
+        if (reason->status != STATUS_VIOLATION)
+            t->reasons[t->reason_count++] = manifest_reason(reason);
     /* Likewise, any other status must have a reason. */
     if (t->reason_count == 0 && t->status != STATUS_PASSED &&
         t->status != STATUS_VIOLATION)
@@ -170,38 +138,33 @@ bundle_same_fault(const struct ledger_fault *a, const struct ledger_fault *b)
 }
 
 static void
-bundle_read_faults(struct ledger_trial *t, const json_t *manifest,
+bundle_read_faults(struct ledger_trial *t, const struct manifest *manifest,
                    struct arena *a)
 {
-    json_t *faults = json_object_get(manifest, "faults"), *item;
-    int64_t deployed_ns = 0;
-    size_t i;
+    const struct manifest_phase *deploy = manifest_phase(manifest, "deploy");
+    int64_t deployed_ns =
+        deploy == NULL ? 0 : deploy->start_ns + deploy->duration_ns;
 
-    json_array_foreach (json_object_get(manifest, "phases"), i, item) {
-        if (json_get_is(item, "phase", "deploy"))
-            deployed_ns = json_get_int(item, "start_ns") +
-                          json_get_int(item, "duration_ns");
-    }
     t->faults =
-        arena_alloc(a, (json_array_size(faults) + 1) * sizeof(*t->faults));
-    json_array_foreach (faults, i, item) {
-        int64_t begun_ns = MAX(json_get_int(item, "begun_ns"), 0);
+        arena_alloc(a, (manifest->faults.count + 1) * sizeof(*t->faults));
+    FOR_EACH (item, manifest->faults) {
+        int64_t begun_ns = MAX(item->begun_ns.value, 0);
         struct ledger_fault *f = t->faults;
 
-        if (json_object_get(item, "injected_ns") == NULL)
+        if (!item->injected_ns.present)
             continue;
         t->faults[t->fault_count] = (struct ledger_fault){
-            .kind = json_get_text(item, "fault"),
-            .role = json_get_string(item, "role"),
-            .primary = json_get_bool(item, "primary"),
+            .kind = item->fault,
+            .role = item->role,
+            .primary = item->primary,
             .begun_ns = begun_ns,
-            .first_start = json_get_int(item, "injected_ns") < deployed_ns};
+            .first_start = item->injected_ns.value < deployed_ns};
         while (!bundle_same_fault(f, &t->faults[t->fault_count]))
             f++;
         t->fault_count += f == &t->faults[t->fault_count];
         f->begun_ns = MIN(f->begun_ns, begun_ns);
         f->injected++;
-        f->confirmed += json_get_is(item, "effect", "confirmed");
+        f->confirmed += item->effect == FAULT_RESULT_CONFIRMED;
     }
 }
 
@@ -247,7 +210,7 @@ bundle_read_properties(struct ledger_trial *t, const struct workload_result *r,
 
 /* A hunt removes most bundles, so the record keeps the scenario. */
 static void
-bundle_read_doubt(struct ledger_trial *t, const json_t *manifest,
+bundle_read_doubt(struct ledger_trial *t, const struct manifest *manifest,
                   struct arena *a)
 {
     CLEANUP_FREE char *inputs = bundle_inputs(t->bundle);
@@ -257,33 +220,31 @@ bundle_read_doubt(struct ledger_trial *t, const json_t *manifest,
 
     if (string_is(inputs, t->bundle))
         json_object_set_new(scenario, "window",
-                            json_string(bundle_option(manifest, "window")));
+                            json_string(manifest_option(manifest, "window")));
     text = json_dumps(scenario, JSON_COMPACT | JSON_REAL_PRECISION(15));
     t->doubt = bundle_copy(a, text);
 }
 
 void
-ledger_trial_read(struct ledger_trial *t, const json_t *manifest,
+ledger_trial_read(struct ledger_trial *t, const struct manifest *manifest,
                   struct arena *a)
 {
     CLEANUP(result_free_p)
     struct workload_result *result =
-        analyzer_bundle_result(t->bundle, manifest);
+        manifest_result_with_findings(manifest, t->bundle);
     CLEANUP(result_free_p)
     struct workload_result *own = shares_load_result(t, manifest);
-    json_t *item;
-    size_t i;
+    const struct manifest_evidence *operations =
+        manifest_evidence(manifest, "operations");
 
-    t->status = STATUS_INTERNAL;
-    run_status_parse(json_get_text(manifest, "status"), &t->status);
+    t->status = manifest->status;
     if (t->share == NULL)
-        t->scenario = json_get_string_or(manifest, "scenario", t->scenario);
-    t->workload = json_get_string_or(manifest, "workload", t->workload);
-    t->seed = json_get_string_or(manifest, "seed", t->seed);
-    json_array_foreach (json_object_get(manifest, "evidence"), i, item) {
-        if (json_get_is(item, "name", "operations"))
-            t->operations = json_get_int(item, "value");
-    }
+        t->scenario = manifest->scenario ?: t->scenario;
+    t->workload = manifest->workload ?: t->workload;
+    t->seed = manifest->seed ?: t->seed;
+    if (operations != NULL)
+        t->operations = operations->value;
+    /* NEEDSWORK: only analysis.json has this evidence, so it is never found. */
     t->starved = json_get_path(result->evidence, "host", "starved") != NULL;
     if (own != NULL)
         shares_narrow(t, own, result);

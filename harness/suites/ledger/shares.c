@@ -14,14 +14,16 @@ shares_leads(const struct ledger_trial *t)
 }
 
 struct workload_result *
-shares_load_result(const struct ledger_trial *t, const json_t *manifest)
+shares_load_result(const struct ledger_trial *t,
+                   const struct manifest *manifest)
 {
     CLEANUP_FREE char *path = NULL;
     json_auto_t *saved = NULL;
+    bool listed = false;
 
-    if (t->share == NULL ||
-        json_array_find(json_object_get(manifest, ANALYZER_WORKLOADS), "name",
-                        t->share) == NULL)
+    FOR_EACH (w, manifest->workloads)
+        listed |= string_is(w->name, t->share);
+    if (!listed)
         return NULL;
     path = xasprintf("%s/" ANALYZER_WORKLOADS "/%s/analysis.json",
                      t->bundle ?: "", t->share);
@@ -63,15 +65,13 @@ shares_narrow(struct ledger_trial *t, const struct workload_result *own,
 
 /* The run has compared only the sum of all workloads with its minimum. */
 static void
-shares_require(struct ledger_trial *t, const json_t *manifest, const char *name,
-               int64_t value, struct arena *a)
+shares_require(struct ledger_trial *t, const struct manifest *manifest,
+               const char *name, int64_t value, struct arena *a)
 {
-    const json_t *item =
-        json_array_find(json_object_get(manifest, "evidence"), "name", name);
-    int64_t minimum = json_get_int(item, "minimum");
+    const struct manifest_evidence *item = manifest_evidence(manifest, name);
     struct report_reason *reasons;
 
-    if (value >= minimum || !json_get_bool(item, "ok"))
+    if (item == NULL || value >= item->minimum || !item->ok)
         return;
     reasons = arena_alloc(a, (t->reason_count + 1) * sizeof(*reasons));
     for (size_t i = 0; i < t->reason_count; i++)
@@ -81,7 +81,7 @@ shares_require(struct ledger_trial *t, const json_t *manifest, const char *name,
         .cause = CAUSE_EVIDENCE,
         .name = name,
         .text = arena_printf(a, "%s: %" PRId64 ", at least %" PRId64 " needed",
-                             name, value, minimum)};
+                             name, value, item->minimum)};
     t->reasons = reasons;
     t->status = run_status_worst(t->status, STATUS_INSUFFICIENT);
 }
@@ -98,9 +98,9 @@ shares_is_decided(const struct workload_result *own)
 /* For a share whose own result is decided: what the run's checkers left
  * undecided belongs to other shares. */
 static void
-shares_drop_undecided(struct ledger_trial *t, const json_t *manifest)
+shares_drop_undecided(struct ledger_trial *t, const struct manifest *manifest)
 {
-    const json_t *checkers = json_object_get(manifest, "checkers");
+    const json_t *checkers = manifest->analysis.checkers;
     enum run_status worst = STATUS_PASSED;
     size_t count = 0;
 
@@ -120,7 +120,7 @@ shares_drop_undecided(struct ledger_trial *t, const json_t *manifest)
 
 void
 shares_complete(struct ledger_trial *t, const struct workload_result *own,
-                const json_t *manifest, struct arena *a)
+                const struct manifest *manifest, struct arena *a)
 {
     const json_t *mutations = json_object_get(own->evidence, "mutations");
     bool leads = shares_leads(t);

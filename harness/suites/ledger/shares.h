@@ -23,7 +23,7 @@
  * gone. Returns NULL if the run was not shared, or has not analysed that
  * workload. The record then gets the result of the whole run. */
 struct workload_result *shares_load_result(const struct ledger_trial *t,
-                                           const json_t *manifest);
+                                           const struct manifest *manifest);
 
 /* Removes what belongs to other shares from the joint result of the record's
  * run. 't->workload' is still the leading one. */
@@ -32,7 +32,7 @@ void shares_narrow(struct ledger_trial *t, const struct workload_result *own,
 
 /* Completes a share that was read from that result. */
 void shares_complete(struct ledger_trial *t, const struct workload_result *own,
-                     const json_t *manifest, struct arena *a);
+                     const struct manifest *manifest, struct arena *a);
 
 /* Returns whether the record is a share that says nothing about its row. */
 bool shares_is_void(const struct ledger_trial *t);

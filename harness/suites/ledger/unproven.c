@@ -183,7 +183,7 @@ unproven_explain(const struct gaps *gaps, struct arena *a)
 
 struct report_reason
 unproven_check_run(const void *ctx, const json_t *system, const char *bundle,
-                   const json_t *manifest, struct arena *a)
+                   const struct manifest *manifest, struct arena *a)
 {
     const struct report_reason limit =
         outages_check_limit(system, bundle, manifest, a);

@@ -6,6 +6,7 @@
 #include <libgen.h>
 #include <sys/stat.h>
 
+#include "analyzer/result.h"
 #include "artifacts/bundle.h"
 #include "artifacts/hunt/report.h"
 #include "artifacts/state-record.h"
@@ -37,21 +38,18 @@ goals_is_bundle(struct pin_goals *g, const char *dir)
 
 static void
 goals_read_options(struct pin_goals *g, struct pin_goal *goal,
-                   const json_t *words)
+                   const struct strings *words)
 {
-    for (size_t i = 0; i + 1 < json_array_size(words); i += 2) {
-        json_t *name = json_array_get(words, i),
-               *value = json_array_get(words, i + 1);
+    for (size_t i = 0; i + 1 < words->count; i += 2) {
+        const char *name = words->items[i], *value = words->items[i + 1];
 
-        if (!json_is_string(name) || !json_is_string(value) ||
-            json_string_is(name, "--plan") ||
-            json_string_is(name, "--provider"))
+        if (string_is(name, "--plan") || string_is(name, "--provider"))
             continue;
-        if (json_string_is(name, "--bug")) {
-            goal->bug = arena_strdup(&g->arena, json_string_value(value));
+        if (string_is(name, "--bug")) {
+            goal->bug = arena_strdup(&g->arena, value);
         } else {
-            json_array_append(goal->options, name);
-            json_array_append(goal->options, value);
+            json_array_append_new(goal->options, json_string(name));
+            json_array_append_new(goal->options, json_string(value));
         }
     }
 }
@@ -59,26 +57,26 @@ goals_read_options(struct pin_goals *g, struct pin_goal *goal,
 /* A deterministic run repeats with its own seed, and a crash state has no plan.
  */
 static bool
-goals_needs_shrink(const char *bundle, const json_t *manifest)
+goals_needs_shrink(const char *bundle, const struct manifest *manifest)
 {
     json_auto_t *plan =
         shrink_load_json(bundle, "plan.json", &(struct error){0});
 
-    return !json_get_is(manifest, "provider", REPORT_DETERMINISTIC) &&
-           !state_is_swept(manifest) &&
+    return !manifest_is_deterministic(manifest) && !state_is_swept(manifest) &&
            (json_array_size(json_object_get(plan, "faults")) > 0 ||
             json_get_int(plan, "window_ms") > GOALS_SHORT_MS);
 }
 
 /* A plan would replace a scenario's steps, and lacks their operations. */
 static const char *
-goals_find_plan(struct pin_goals *g, const char *bundle, const json_t *manifest)
+goals_find_plan(struct pin_goals *g, const char *bundle,
+                const struct manifest *manifest)
 {
     json_auto_t *scenario = yaml_load_file(
         goals_path(g, bundle, "scenario.yaml"), &(struct error){0});
 
     return json_object_get(scenario, STEPS_KEY) != NULL &&
-                   bundle_option(manifest, "plan") == NULL
+                   manifest_option(manifest, "plan") == NULL
                ? NULL
                : goals_path(g, bundle, "plan.json");
 }
@@ -86,46 +84,42 @@ goals_find_plan(struct pin_goals *g, const char *bundle, const json_t *manifest)
 static int
 goals_add_bundle(struct pin_goals *g, const char *bundle, struct error *err)
 {
-    json_auto_t *manifest = NULL;
+    CLEANUP(manifest_release) struct manifest manifest = {0};
+    CLEANUP(result_free_p) struct workload_result *result = NULL;
     struct pin_goal *goal;
-    json_t *finding;
-    size_t i;
 
     if (!goals_is_bundle(g, bundle))
         return error_set(
             err, ERROR_CONFIG,
             "'%s' is not a finished bundle: it has no " BUNDLE_MANIFEST,
             bundle);
-    manifest = shrink_load_json(bundle, BUNDLE_MANIFEST, err);
-    if (manifest == NULL)
+    if (manifest_require(bundle, &manifest, err) < 0)
         return -1;
-    if (!json_get_is(manifest, "status", run_status_name(STATUS_VIOLATION)))
+    result = manifest_result(&manifest);
+    if (manifest.status != STATUS_VIOLATION)
         return error_set(err, ERROR_CONFIG,
                          "'%s' has no violation: its status is %s", bundle,
-                         json_get_string_or(manifest, "status", "missing"));
-    if (json_array_size(json_object_get(manifest, "findings")) == 0)
+                         manifest.status_name ?: "missing");
+    if (result->findings.count == 0)
         return error_set(
             err, ERROR_CONFIG,
             "'%s' names no findings; repeat its run with repro.sh first",
             bundle);
     ARRAY_GROW(g->items, g->count, g->cap, 4);
     goal = &g->items[g->count++];
-    *goal = (struct pin_goal){
-        .scenario = goals_path(g, bundle, "scenario.yaml"),
-        .plan = goals_find_plan(g, bundle, manifest),
-        .options = json_array(),
-        .signatures = json_array(),
-        .seed = strtoull(json_get_text(manifest, "seed"), NULL, 10)};
-    if (goals_needs_shrink(bundle, manifest))
+    *goal =
+        (struct pin_goal){.scenario = goals_path(g, bundle, "scenario.yaml"),
+                          .plan = goals_find_plan(g, bundle, &manifest),
+                          .options = json_array(),
+                          .signatures = json_array(),
+                          .seed = strtoull(manifest.seed ?: "", NULL, 10)};
+    if (goals_needs_shrink(bundle, &manifest))
         goal->unshrunk = arena_strdup(&g->arena, bundle);
-    goal->lead = arena_strdup(
-        &g->arena,
-        json_get_text(json_array_get(json_object_get(manifest, "findings"), 0),
-                      "signature"));
-    goals_read_options(g, goal, json_object_get(manifest, "options"));
-    json_array_foreach (json_object_get(manifest, "findings"), i, finding)
+    goal->lead = arena_strdup(&g->arena, result->findings.items[0]->signature);
+    goals_read_options(g, goal, &manifest.options);
+    FOR_EACH (finding, result->findings)
         json_array_append_new(goal->signatures,
-                              json_string(json_get_text(finding, "signature")));
+                              json_string(finding->signature));
     return 0;
 }
 

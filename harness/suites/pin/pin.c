@@ -242,7 +242,7 @@ pin_count_try(struct pin *p, const struct ledger_trial *t, struct error *err)
 }
 
 static void
-pin_finished(void *ctx, const struct lane *l, const json_t *manifest)
+pin_finished(void *ctx, const struct lane *l, const struct manifest *manifest)
 {
     const struct ledger_trial *t = l->trial;
     bool refused =
@@ -403,9 +403,10 @@ pin_run(const struct pin_options *o, enum run_status *ret, struct error *err)
         return -1;
     for (size_t i = 0; i < goals.count; i++) {
         struct pin_goal *goal = &goals.items[i];
-        json_auto_t *earlier = bundle_manifest(goal->home);
+        CLEANUP(manifest_release)
+        struct manifest earlier = manifest_load(goal->home);
         int64_t left_ns = deadline_ns - clock_now_ns(o->runner->clock);
-        bool pinned = earlier != NULL;
+        bool pinned = earlier.found;
 
         if (pinned && !o->quiet)
             fprintf(stderr, "pin: %s is pinned already\n",

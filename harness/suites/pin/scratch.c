@@ -3,11 +3,11 @@
 
 #include <errno.h>
 #include <libgen.h>
+#include <string.h>
 #include <sys/utsname.h>
 
 #include "artifacts/bundle.h"
 #include "base/file.h"
-#include "base/json-get.h"
 #include "base/log.h"
 #include "base/process.h"
 #include "harness/suites/pin/scratch.h"
@@ -43,9 +43,10 @@ scratch_clear(const char *dir, const char *output, struct arena *a,
     dir_glob(dir, "*/*/" BUNDLE_MANIFEST, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const char *bundle = dirname(found.gl_pathv[i]);
-        json_auto_t *manifest = bundle_manifest(bundle);
+        CLEANUP(manifest_release)
+        struct manifest manifest = manifest_load(bundle);
 
-        if (!json_get_is(manifest, "status", run_status_name(STATUS_VIOLATION)))
+        if (manifest.status != STATUS_VIOLATION)
             continue;
         bundle = scratch_keep(bundle, NULL, output, a, err);
         if (bundle == NULL)

@@ -34,28 +34,31 @@ import_bundle(const struct import *g, const struct gate_attempt *attempt,
 }
 
 /* Returns as much of the manifest as the attempt has. */
-static json_t *
+static struct manifest
 import_manifest(const struct gate_row *row, const struct gate_attempt *attempt)
 {
-    json_t *manifest = gate_attempt_to_json(attempt), *checkers = json_array();
+    json_auto_t *json = gate_attempt_to_json(attempt);
+    struct manifest m = manifest_from_json(json);
 
+    json_decref(m.analysis.checkers);
+    m.analysis.checkers = json_array();
     FOR_EACH (c, attempt->checkers)
-        json_array_append_new(checkers, json_pack("{s:s, s:s?}", "checker",
-                                                  c->name, "verdict", c->text));
-    json_object_set_new(manifest, "checkers", checkers);
-    json_object_set_new(manifest, "workload", json_string(row->workload));
+        json_array_append_new(
+            m.analysis.checkers,
+            json_pack("{s:s, s:s?}", "checker", c->name, "verdict", c->text));
+    string_set(&m.workload, row->workload);
     /* On a starved host, what a checker says is no finding. */
-    if (gate_outcome_is(attempt->outcome, STATUS_INFRA))
-        json_object_set_new(manifest, "findings", json_array());
-    return manifest;
+    if (gate_outcome_is(attempt->outcome, STATUS_INFRA)) {
+        json_decref(m.analysis.findings);
+        m.analysis.findings = json_array();
+    }
+    return m;
 }
 
 static void
-import_without_bundle(struct ledger_trial *t, const json_t *manifest,
-                      struct arena *a)
+import_without_bundle(struct ledger_trial *t, const struct manifest *manifest,
+                      int64_t confirmed, struct arena *a)
 {
-    int64_t confirmed = json_get_int(manifest, "faults_confirmed");
-
     t->bundle = NULL;
     ledger_trial_read(t, manifest, a);
     t->fault_count = confirmed > 0;
@@ -68,7 +71,7 @@ import_attempt(struct import *g, struct gate_row *row,
                struct gate_attempt *attempt, size_t number)
 {
     CLEANUP(arena_release) struct arena a = {0};
-    json_auto_t *manifest = NULL;
+    CLEANUP(manifest_release) struct manifest manifest = {0};
     struct ledger_trial t = {.purpose = row->calibration ? PURPOSE_CALIBRATION
                                                          : PURPOSE_ROW,
                              .row = row->number,
@@ -87,12 +90,13 @@ import_attempt(struct import *g, struct gate_row *row,
             attempt->outcome.interrupted ? LEDGER_INTERRUPTED : LEDGER_FINISHED;
         t.ended_ns = t.started_ns + attempt->seconds * NS_PER_S;
         t.bundle = import_bundle(g, attempt, t.stem, &a);
-        manifest = bundle_manifest(t.bundle);
-        if (manifest != NULL)
-            ledger_trial_read(&t, manifest, &a);
-        else
-            import_without_bundle(&t, manifest = import_manifest(row, attempt),
-                                  &a);
+        manifest = manifest_load(t.bundle);
+        if (manifest.found) {
+            ledger_trial_read(&t, &manifest, &a);
+        } else {
+            manifest = import_manifest(row, attempt);
+            import_without_bundle(&t, &manifest, attempt->faults_confirmed, &a);
+        }
     }
     pool_record(g->pool, &t);
     string_set(&attempt->trial, t.id);
@@ -104,14 +108,16 @@ import_attempt(struct import *g, struct gate_row *row,
 static void
 import_hunt(struct import *g, const struct gate_hunt *record)
 {
-    const char *status = gate_outcome_name(record->outcome),
-               *text = record->text ?: "";
+    const struct report_reason reason = {
+        .status = record->outcome.ended && !record->outcome.interrupted
+                      ? record->outcome.status
+                      : STATUS_INTERNAL,
+        .text = record->text ?: ""};
     json_auto_t *hunt = gate_hunt_load(record);
     CLEANUP(arena_release) struct arena a = {0};
-    json_auto_t *findings = json_array();
-    json_auto_t *manifest =
-        json_pack("{s:s, s:O, s:[{s:s, s:s}]}", "status", status, "findings",
-                  findings, "reasons", "status", status, "text", text);
+    json_t *findings = json_array();
+    CLEANUP(manifest_release)
+    struct manifest manifest = {.analysis.findings = findings};
     struct ledger_trial t = {.purpose = PURPOSE_SEARCH,
                              .state = LEDGER_FINISHED};
     json_t *finding, *signature;
@@ -123,7 +129,8 @@ import_hunt(struct import *g, const struct gate_hunt *record)
             json_array_append_new(findings,
                                   json_pack("{s:O}", "signature", signature));
     }
-    ledger_trial_read(&t, manifest, &a);
+    manifest_set_reasons(&manifest, &reason, 1);
+    ledger_trial_read(&t, &manifest, &a);
     pool_record(g->pool, &t);
 }
 

@@ -9,6 +9,18 @@
 #include "harness/suites/rows/row.h"
 #include "nemesis/plan/trigger.h"
 
+#define SCHEMA_OF struct gate_evidence
+const struct schema gate_evidence_schema =
+    SCHEMA(MEMBER_AT("", list, .kind = SCHEMA_LIST,
+                     .schema = &manifest_evidence_schema, .bare = true));
+#undef SCHEMA_OF
+
+#define SCHEMA_OF struct gate_reasons
+const struct schema gate_reasons_schema =
+    SCHEMA(MEMBER_AT("", list, .kind = SCHEMA_LIST,
+                     .schema = &manifest_reason_schema, .bare = true));
+#undef SCHEMA_OF
+
 static void
 row_copy(json_t **into, json_t *value)
 {
@@ -18,67 +30,90 @@ row_copy(json_t **into, json_t *value)
     *into = json_incref(value);
 }
 
-void
-gate_attempt_load(struct gate_attempt *a, const struct ledger_trial *t)
+static void
+row_copy_reasons(struct gate_attempt *a, const struct manifest *m)
 {
-    json_auto_t *manifest = bundle_manifest(t->bundle);
-    json_auto_t *record = ledger_trial_to_json(t);
-    bool leads =
-        t->share == NULL || json_get_is(manifest, "workload", t->share);
-    const char *message;
+    schema_free(&gate_reasons_schema, a->manifest.reasons);
+    a->manifest.reasons = schema_copy(
+        &gate_reasons_schema, &(struct gate_reasons){.list = m->reasons.list});
+}
+
+static void
+row_copy_manifest(struct gate_attempt *a, const struct manifest *m)
+{
     json_t *item;
     size_t i;
 
-    if (t->bundle != NULL)
-        string_set(&a->bundle, t->bundle);
-    if (manifest == NULL && t->reason_count > 0)
-        string_set(&a->text, t->reasons[0].text);
-    /* The run itself passes if it only exceeds the limit for outages. */
-    if (t->status == STATUS_VIOLATION && manifest != NULL &&
-        !json_get_is(manifest, "status", "violation") && t->finding_count > 0)
-        string_set(&a->text, t->findings[t->finding_count - 1].text);
-    /* The diagnosis of a shared run is about its leading workload. */
-    if (!leads && t->finding_count > 0)
-        string_set(&a->text, t->findings[0].text);
-    row_copy(&a->manifest.findings, json_object_get(record, "findings"));
-    row_copy(&a->manifest.evidence, json_object_get(manifest, "evidence"));
-    row_copy(&a->manifest.ambiguous, json_object_get(manifest, "ambiguous"));
-    row_copy(&a->manifest.resolved, json_object_get(manifest, "resolved"));
-    row_copy(&a->manifest.reasons,
-             json_object_get(leads ? manifest : record, "reasons"));
-    if (leads)
-        row_copy(&a->manifest.diagnosis,
-                 json_object_get(manifest, "diagnosis"));
-    json_object_foreach (json_object_get(manifest, "sometimes"), message, item)
-        counts_add(&a->sometimes, message, json_is_true(item));
-    json_array_foreach (json_object_get(manifest, "checkers"), i, item) {
+    schema_free(&gate_evidence_schema, a->manifest.evidence);
+    a->manifest.evidence =
+        schema_copy(&gate_evidence_schema,
+                    &(struct gate_evidence){.list = m->evidence.list});
+    a->manifest.ambiguous = m->ambiguous;
+    a->manifest.resolved = m->resolved;
+    counts_add_all(&a->sometimes, &m->sometimes);
+    json_array_foreach (m->analysis.checkers, i, item) {
         string_set(&DICT_PUT(a->checkers, json_get_text(item, "checker"))->text,
                    json_get_string(item, "verdict"));
         if (json_get_is(item, "checker", FAILURE_CHECKER))
             row_copy(&a->manifest.failure, item);
     }
+}
+
+void
+gate_attempt_load(struct gate_attempt *a, const struct ledger_trial *t)
+{
+    CLEANUP(manifest_release) struct manifest m = manifest_load(t->bundle);
+    json_auto_t *record = ledger_trial_to_json(t);
+    bool leads = t->share == NULL || string_is(m.workload, t->share);
+
+    if (t->bundle != NULL)
+        string_set(&a->bundle, t->bundle);
+    if (!m.found && t->reason_count > 0)
+        string_set(&a->text, t->reasons[0].text);
+    /* The run itself passes if it only exceeds the limit for outages. */
+    if (t->status == STATUS_VIOLATION && m.found &&
+        m.status != STATUS_VIOLATION && t->finding_count > 0)
+        string_set(&a->text, t->findings[t->finding_count - 1].text);
+    /* The diagnosis of a shared run is about its leading workload. */
+    if (!leads && t->finding_count > 0)
+        string_set(&a->text, t->findings[0].text);
+    row_copy(&a->manifest.findings, json_object_get(record, "findings"));
+    if (m.found)
+        row_copy_manifest(a, &m);
+    if (leads)
+        row_copy(&a->manifest.diagnosis, m.analysis.diagnosis);
+    else
+        manifest_set_reasons(&m, t->reasons, t->reason_count);
+    if (m.found || !leads)
+        row_copy_reasons(a, &m);
     a->faults_confirmed = 0;
-    for (i = 0; i < t->fault_count; i++)
+    for (size_t i = 0; i < t->fault_count; i++)
         a->faults_confirmed += t->faults[i].confirmed;
 }
 
 int64_t
 gate_attempt_evidence(const struct gate_attempt *a, const char *name)
 {
-    const json_t *item = json_array_find(a->manifest.evidence, "name", name);
-
-    return item == NULL ? -1 : json_get_int(item, "value");
+    if (a->manifest.evidence != NULL)
+        FOR_EACH (item, *a->manifest.evidence)
+            if (string_is(item->name, name))
+                return item->value;
+    return -1;
 }
 
 const char *
 gate_attempt_reason(const struct gate_attempt *a, struct gate_outcome o)
 {
-    const json_t *own =
-        json_array_find(a->manifest.reasons, "status", gate_outcome_name(o));
+    const struct gate_reasons *reasons = a->manifest.reasons;
 
     if (gate_outcome_is(o, STATUS_VIOLATION) && a->manifest.diagnosis != NULL)
         return json_get_text(a->manifest.diagnosis, "headline");
-    return json_get_text(own ?: json_array_get(a->manifest.reasons, 0), "text");
+    if (reasons == NULL || reasons->count == 0)
+        return "";
+    FOR_EACH (reason, *reasons)
+        if (gate_outcome_is(o, reason->status))
+            return reason->text;
+    return reasons->items[0]->text;
 }
 
 struct gate_failure

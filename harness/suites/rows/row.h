@@ -23,6 +23,16 @@ struct gate_outcome {
     enum run_status status;
 };
 
+struct gate_evidence {
+    LIST_OF(struct manifest_evidence);
+};
+
+struct gate_reasons {
+    LIST_OF(struct manifest_reason);
+};
+
+extern const struct schema gate_evidence_schema, gate_reasons_schema;
+
 /* One start of a row. */
 struct gate_attempt {
     char *trial; /* its id in the ledger; NULL in a gate that had no ledger */
@@ -35,10 +45,12 @@ struct gate_attempt {
     int64_t faults_confirmed;
     struct texts checkers;   /* the verdict of each */
     struct counts sometimes; /* 1 for each assertion that was met, else 0 */
-    /* Verbatim copies, which outlast the bundle. Each may be NULL. */
+    /* Copies, which outlast the bundle. Each may be absent. */
     struct {
-        json_t *findings, *evidence, *reasons, *ambiguous, *resolved;
-        json_t *diagnosis, *failure;
+        struct gate_evidence *evidence;
+        struct gate_reasons *reasons;
+        struct optional_int ambiguous, resolved;
+        json_t *findings, *diagnosis, *failure;
     } manifest;
 };
 

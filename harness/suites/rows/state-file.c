@@ -149,7 +149,11 @@ static const struct schema number_schema = {
 static const struct schema attempt_schema = SCHEMA(
     MEMBER(trial), TEXT(seed), TIME(started_ns), MEMBER(pid),
     TIME(start_ticks), MEMBER(log), MEMBER(bundle),
-    IN(manifest, findings), IN(manifest, evidence), IN(manifest, reasons),
+    IN(manifest, findings),
+    MEMBER_AT("evidence", manifest.evidence, .kind = SCHEMA_POINTER,
+              .schema = &gate_evidence_schema),
+    MEMBER_AT("reasons", manifest.reasons, .kind = SCHEMA_POINTER,
+              .schema = &gate_reasons_schema),
     IN(manifest, ambiguous), IN(manifest, resolved), IN(manifest, diagnosis),
     IN(manifest, failure), MEMBER(sometimes, .as_flags = true, .sparse = true),
     MEMBER_DICT(checkers, named_text_schema), MEMBER(faults_confirmed),

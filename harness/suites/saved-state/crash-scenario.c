@@ -53,13 +53,13 @@ rerun_choose_fault(const struct saved *s, int64_t before_ns)
     const struct saved_fault *best = NULL;
 
     FOR_EACH (f, s->faults) {
-        if (f->id < 1 || (size_t)f->id > s->plan.entry_count ||
-            f->proved_ns == 0 || f->injected_ns > before_ns ||
-            smaller_at_crash_point(&s->plan.entries[f->id - 1]))
+        if (f->ran->id < 1 || (size_t)f->ran->id > s->plan.entry_count ||
+            f->ran->proved_ns == 0 || f->ran->injected_ns.value > before_ns ||
+            smaller_at_crash_point(&s->plan.entries[f->ran->id - 1]))
             continue;
         if (best == NULL || node_set_has(f->nodes, s->story.node) ||
             !node_set_has(best->nodes, s->story.node) ||
-            best->recovered_ns < f->begun_ns)
+            best->ran->proved_healed_ns < faults_began_ns(f->ran))
             best = f;
     }
     return best;
@@ -77,16 +77,19 @@ rerun_label_anchor(struct saved *s, int64_t window_ns)
 
     if (f == NULL || rerun_needs_walk(&s->plan))
         return (struct rerun_anchor){.time_ns = window_ns};
-    own = &all[f->id - 1];
+    own = &all[f->ran->id - 1];
     for (struct plan_entry *e = all; e < all + s->plan.entry_count; e++)
         if (e->label[0] == '\0' &&
             (e == own || (e->trigger != 0 && e->trigger == own->trigger)))
             snprintf(e->label, sizeof(e->label), "prelude");
-    healing = f->healing_ns != 0 && f->healing_ns <= before_ns;
-    return (struct rerun_anchor){own->label,
-                                 healing ? "proved_before_heal" : "injected",
-                                 node_set_has(f->nodes, s->story.node),
-                                 healing ? f->healing_ns : f->injected_ns};
+    healing = f->ran->proved_before_heal_ns != 0 &&
+              f->ran->proved_before_heal_ns <= before_ns;
+    return (struct rerun_anchor){
+        own->label,
+        fault_stage_names[healing ? FAULT_STAGE_PROVED_BEFORE_HEAL
+                                  : FAULT_STAGE_INJECTED],
+        node_set_has(f->nodes, s->story.node),
+        healing ? f->ran->proved_before_heal_ns : f->ran->injected_ns.value};
 }
 
 static void
@@ -248,12 +251,14 @@ rerun_save(struct saved *s, const struct plan *plan, unsigned phases,
            struct error *err)
 {
     const struct recording *r = s->recording;
-    json_auto_t *manifest = bundle_manifest(r->bundle), *scenario = NULL;
-    json_auto_t *base = shrink_bundle_scenario(r->bundle, manifest, err);
+    CLEANUP(manifest_release)
+    struct manifest manifest = manifest_load(r->bundle);
+    json_auto_t *scenario = NULL;
+    json_auto_t *base = shrink_bundle_scenario(r->bundle, &manifest, err);
     const struct search_case c = {
         .repeats = phases,
-        .clients = (unsigned)strtoul(bundle_option(manifest, "clients") ?: "1",
-                                     NULL, 10)};
+        .clients = (unsigned)strtoul(
+            manifest_option(&manifest, "clients") ?: "1", NULL, 10)};
     CLEANUP(buf_release) struct buf story = {.max = SAVED_TEXT_BYTES_MAX};
     CLEANUP(buf_release) struct buf text = {.max = SAVED_TEXT_BYTES_MAX};
     CLEANUP(plan_release) struct plan built = {0};
@@ -315,7 +320,8 @@ saved_write_scenario(struct saved *s, struct error *err)
         /* The log of a recovery has its own clock. */
         if (i > 0)
             anchor = (struct rerun_anchor){
-                rerun_labels[i - 1], "proved", true,
+                rerun_labels[i - 1], fault_stage_names[FAULT_STAGE_PROVED],
+                true,
                 string_is(crashes[i].log, crashes[i - 1].log)
                     ? crashes[i - 1].at_ns + 1
                     : 0};

@@ -3,12 +3,13 @@
 #include "config.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "analyzer/checkers.h"
+#include "analyzer/result.h"
 #include "artifacts/bundle.h"
 #include "base/file.h"
-#include "base/json-get.h"
 #include "devices/datafs/disk-log.h"
 #include "harness/suites/saved-state/saved-internal.h"
 
@@ -19,7 +20,8 @@ live_last_crash(const struct saved *s, node_set nodes, int64_t before_ns)
     const struct saved_fault *last = NULL;
 
     FOR_EACH (f, s->faults)
-        if (f->is_crash && (f->nodes & nodes) != 0 && f->begun_ns < before_ns)
+        if (f->is_crash && (f->nodes & nodes) != 0 &&
+            faults_began_ns(f->ran) < before_ns)
             last = f;
     return last;
 }
@@ -68,7 +70,7 @@ static struct crash
 live_crash_of(struct saved *s, const struct saved_fault *f, unsigned node)
 {
     return (struct crash){.log = recording_log(s->recording, node),
-                          .at_ns = f->proved_ns,
+                          .at_ns = f->ran->proved_ns,
                           .policy = live_read_cut(s, f, node, NULL)};
 }
 
@@ -78,8 +80,8 @@ static int
 live_add_previous(struct saved *s, const struct saved_fault *last,
                   struct error *err)
 {
-    const struct saved_fault *f =
-        live_last_crash(s, (node_set)1 << s->story.node, last->begun_ns);
+    const struct saved_fault *f = live_last_crash(
+        s, (node_set)1 << s->story.node, faults_began_ns(last->ran));
     struct crash_state earlier = {.crash_count = 1};
 
     if (f == NULL || !f->at_file)
@@ -87,13 +89,13 @@ live_add_previous(struct saved *s, const struct saved_fault *last,
     earlier.crashes[0] = live_crash_of(s, f, s->story.node);
     if (crash_state_describe(&earlier, err) < 0)
         return -1;
-    if (f->recovered_ns < last->begun_ns &&
+    if (f->ran->proved_healed_ns < faults_began_ns(last->ran) &&
         !saved_share_file(&earlier.crashes[0], &s->story.crashes[0]))
         return 0;
     s->story.crashes[s->story.crash_count++] = s->story.crashes[0];
     s->story.crashes[0] = earlier.crashes[0];
     s->story.all_nodes = f->nodes == node_set_all(s->recording->node_count);
-    s->episode_ns = f->begun_ns - 1;
+    s->episode_ns = faults_began_ns(f->ran) - 1;
     return 0;
 }
 
@@ -112,7 +114,7 @@ live_take_crash(struct saved *s, const struct saved_fault *f, node_set nodes,
         return -1;
     s->state = s->story;
     s->story.all_nodes = f->nodes == node_set_all(r->node_count);
-    s->episode_ns = f->begun_ns - 1;
+    s->episode_ns = faults_began_ns(f->ran) - 1;
     remade->policy = CUT_KEEP;
     buf_init(&s->losses.list, SAVED_TEXT_BYTES_MAX);
     for (unsigned i = 0; i < r->node_count; i++) {
@@ -120,7 +122,8 @@ live_take_crash(struct saved *s, const struct saved_fault *f, node_set nodes,
 
         if (!node_set_has(nodes, i) || f->cuts[i] == 0)
             continue;
-        booted_ns = live_boot_end_ns(recording_log(r, i), f->begun_ns);
+        booted_ns =
+            live_boot_end_ns(recording_log(r, i), faults_began_ns(f->ran));
         remade->at_ns = MAX(remade->at_ns, booted_ns);
         live_read_cut(s, f, i, &s->losses.list);
     }
@@ -128,14 +131,14 @@ live_take_crash(struct saved *s, const struct saved_fault *f, node_set nodes,
 }
 
 static bool
-live_is(const json_t *finding, enum checker_kind kind)
+live_is(const struct result_finding *finding, enum checker_kind kind)
 {
-    return checker_is(json_get_text(finding, "checker"), kind);
+    return checker_is(finding->checker, kind);
 }
 
 /* A restart may fail for another reason than the trial did. */
 static bool
-live_is_repeated(struct saved *s, const json_t *finding)
+live_is_repeated(struct saved *s, const struct result_finding *finding)
 {
     return live_is(finding, CHECKER_CRASH)
                ? saved_exit_is_logged(s, s->recording->bundle)
@@ -144,17 +147,17 @@ live_is_repeated(struct saved *s, const json_t *finding)
 }
 
 static int
-live_keep(struct recording *r, const json_t *finding, struct error *err)
+live_keep(struct recording *r, const struct result_finding *finding,
+          struct error *err)
 {
     CLEANUP(saved_release) struct saved s = {.recording = r};
-    int64_t time_ns = json_get_int(finding, "time_ns") ?: r->last_ns;
+    int64_t time_ns = finding->time_ns.value ?: r->last_ns;
     node_set nodes = node_set_all(r->node_count);
     const struct saved_fault *crash;
 
     for (unsigned i = 0; i < r->node_count; i++)
         if (live_is(finding, CHECKER_CRASH) &&
-            json_array_has(json_object_get(finding, "nodes"),
-                           arena_printf(&s.arena, "n%u", i + 1)))
+            strings_have(&finding->nodes, arena_printf(&s.arena, "n%u", i + 1)))
             nodes = (node_set)1 << i;
     saved_load_faults(&s);
     crash = live_last_crash(&s, nodes, time_ns);
@@ -169,13 +172,12 @@ live_keep(struct recording *r, const json_t *finding, struct error *err)
 }
 
 /* Returns the first crash, or else the first finding about data, or NULL. */
-static const json_t *
-live_choose_finding(const json_t *manifest)
+static const struct result_finding *
+live_choose_finding(const struct workload_result *result)
 {
-    json_t *finding, *chosen = NULL;
-    size_t i;
+    const struct result_finding *chosen = NULL;
 
-    json_array_foreach (json_object_get(manifest, "findings"), i, finding) {
+    FOR_EACH (finding, result->findings) {
         if (live_is(finding, CHECKER_CRASH))
             return finding;
         if (chosen == NULL && live_is(finding, CHECKER_DATA))
@@ -187,13 +189,14 @@ live_choose_finding(const json_t *manifest)
 int
 saved_state_keep_trial(const char *bundle, struct error *err)
 {
-    json_auto_t *manifest = bundle_manifest(bundle);
+    CLEANUP(manifest_release) struct manifest manifest = manifest_load(bundle);
     json_auto_t *kept = state_record_load(bundle);
-    const json_t *finding = live_choose_finding(manifest);
+    CLEANUP(result_free_p)
+    struct workload_result *result = manifest_result(&manifest);
+    const struct result_finding *finding = live_choose_finding(result);
     CLEANUP_FREE char *log = xasprintf("%s/nodes/n1/disk.log", bundle);
     CLEANUP(recording_close_p) struct recording *r = NULL;
-    bool withheld = json_array_has(json_object_get(manifest, "withheld"),
-                                   "nodes/n1/disk.log");
+    bool withheld = strings_have(&manifest.withheld, "nodes/n1/disk.log");
 
     if (kept != NULL || finding == NULL || (!path_exists(log) && !withheld))
         return 0;

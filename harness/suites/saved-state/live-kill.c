@@ -5,7 +5,6 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/status.h"
-#include "base/json-get.h"
 #include "base/process.h"
 #include "base/signals.h"
 #include "harness/suites/saved-state/live-kill.h"
@@ -26,11 +25,12 @@ int
 live_kill_run(const struct recording *r, const char *output, struct buf *report,
               struct error *err)
 {
-    json_auto_t *manifest = bundle_manifest(r->bundle);
-    json_auto_t *scenario = shrink_bundle_scenario(r->bundle, manifest, err);
+    CLEANUP(manifest_release)
+    struct manifest manifest = manifest_load(r->bundle);
+    json_auto_t *scenario = shrink_bundle_scenario(r->bundle, &manifest, err);
     CLEANUP_FREE char *path = xasprintf("%s/kill-all.yaml", r->dir);
     CLEANUP_FREE char *latest = xasprintf("%s/latest", output);
-    json_auto_t *killed = NULL;
+    CLEANUP(manifest_release) struct manifest killed = {0};
     CLEANUP_FREE char *self = realpath("/proc/self/exe", NULL);
     const char *const argv[] = {self ?: "ordeal", "run",  path, "--quiet",
                                 "--output",       output, NULL};
@@ -55,7 +55,7 @@ live_kill_run(const struct recording *r, const char *output, struct buf *report,
         return -1;
     buf_puts(report, buf_text(result.out.len > 0 ? &result.out : &result.err));
     /* An outage above the system's limit has that exit status too. */
-    killed = bundle_manifest(latest);
+    killed = manifest_load(latest);
     return result.status == run_status_exit(STATUS_VIOLATION) &&
-           json_array_size(json_object_get(killed, "findings")) > 0;
+           json_array_size(killed.analysis.findings) > 0;
 }

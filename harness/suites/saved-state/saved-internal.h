@@ -3,6 +3,7 @@
 #ifndef ORDEAL_HARNESS_SAVED_STATE_SAVED_INTERNAL_H
 #define ORDEAL_HARNESS_SAVED_STATE_SAVED_INTERNAL_H
 
+#include "artifacts/faults.h"
 #include "artifacts/state-record.h"
 #include "base/collections.h"
 #include "deployment/logs/scan.h"
@@ -56,14 +57,13 @@ struct saved_program {
     const char *path;     /* on this host */
 };
 
-/* One injected fault of the recorded run. Times are 0 for missing steps. */
+/* What a saved state needs to know of an injected fault. */
 struct saved_fault {
-    int64_t id;
+    const struct bundle_fault *ran;
     node_set nodes;
     bool is_crash;
     bool at_file; /* a file operation triggered it */
     bool at_early_ack;
-    int64_t begun_ns, injected_ns, proved_ns, healing_ns, recovered_ns;
     int64_t cuts[NODE_COUNT_MAX]; /* the generations of a power cut */
 };
 
@@ -74,6 +74,7 @@ struct saved {
      * the state, because the recording already has their effect. */
     struct crash_state story;
     int64_t episode_ns; /* the faults that began up to then came before them */
+    struct bundle_faults ran; /* all faults of the recorded run */
     LIST_OF(struct saved_fault) faults;
     struct plan plan;
     struct crash_losses losses;

@@ -17,6 +17,7 @@ saved_release(struct saved *s)
     crash_losses_release(&s->losses);
     plan_release(&s->plan);
     list_release(&s->faults.list);
+    faults_release(&s->ran);
     dict_release(&s->programs.dict);
     strings_release(&s->withheld);
     arena_release(&s->arena);

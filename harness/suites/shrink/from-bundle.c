@@ -30,13 +30,13 @@
 
 /* Returns whether the run has findings, and the host may explain them all. */
 static bool
-shrink_is_doubt(const json_t *manifest)
+shrink_is_doubt(const struct manifest *manifest)
 {
     bool excused = false;
     json_t *checker;
     size_t i;
 
-    json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
+    json_array_foreach (manifest->analysis.checkers, i, checker) {
         if (json_get_is(checker, "verdict", "invalid"))
             return false;
         excused |= json_get_bool(checker, "infra");
@@ -47,13 +47,14 @@ shrink_is_doubt(const json_t *manifest)
 /* The checkers that found a violation, or the one of them that was asked for.
  */
 static json_t *
-shrink_checkers(const json_t *manifest, const char *only, struct error *err)
+shrink_checkers(const struct manifest *manifest, const char *only,
+                struct error *err)
 {
     json_t *names = json_array(), *checker;
     bool doubt = shrink_is_doubt(manifest);
     size_t i;
 
-    json_array_foreach (json_object_get(manifest, "checkers"), i, checker) {
+    json_array_foreach (manifest->analysis.checkers, i, checker) {
         json_t *name = json_object_get(checker, "checker");
 
         if (json_is_string(name) &&
@@ -73,7 +74,7 @@ shrink_checkers(const json_t *manifest, const char *only, struct error *err)
 
 /* What a repetition of the run needs beside plan and clients. */
 static json_t *
-shrink_options(const json_t *manifest, const struct target *target)
+shrink_options(const struct manifest *manifest, const struct target *target)
 {
     static const char *const keys[] = {"system",    "provider", "bug",
                                        "rate",      "clients",  "liveness",
@@ -82,8 +83,8 @@ shrink_options(const json_t *manifest, const struct target *target)
 
     for (size_t i = 0; i < ARRAY_LEN(keys); i++)
         json_object_set_new(options, keys[i],
-                            json_string(bundle_option(manifest, keys[i])));
-    if (json_get_is(manifest, "provider", REPORT_DETERMINISTIC))
+                            json_string(manifest_option(manifest, keys[i])));
+    if (manifest_is_deterministic(manifest))
         json_object_set_new(options, "provider", json_string(TARGET_LOCAL));
     if (target->system != NULL)
         json_object_set_new(options, "system", json_string(target->system));
@@ -93,15 +94,15 @@ shrink_options(const json_t *manifest, const struct target *target)
 }
 
 void
-shrink_fold_load(json_t *scenario, const json_t *manifest)
+shrink_fold_load(json_t *scenario, const struct manifest *manifest)
 {
-    const char *rate = bundle_option(manifest, "rate");
+    const char *rate = manifest_option(manifest, "rate");
     json_t *workload = json_object_get(scenario, "workload");
 
     json_object_update_new(
         scenario, json_pack("{s:s*, s:s*}", "liveness",
-                            bundle_option(manifest, "liveness"), "disk_model",
-                            bundle_option(manifest, "disk-model")));
+                            manifest_option(manifest, "liveness"), "disk_model",
+                            manifest_option(manifest, "disk-model")));
     if (rate == NULL)
         return;
     if (json_is_string(workload)) {
@@ -128,10 +129,10 @@ shrink_set_target(json_t *scenario, const json_t *options)
 
 /* Applies the run's --knob options. */
 static void
-shrink_set_knobs(json_t *scenario, const json_t *manifest)
+shrink_set_knobs(json_t *scenario, const struct manifest *manifest)
 {
-    json_auto_t *chosen =
-        knobs_from_words(json_object_get(manifest, "options"));
+    json_auto_t *words = strings_to_json(&manifest->options);
+    json_auto_t *chosen = knobs_from_words(words);
     json_t *system = json_object_get(scenario, "system");
 
     if (json_object_size(chosen) > 0)
@@ -143,7 +144,7 @@ shrink_set_knobs(json_t *scenario, const json_t *manifest)
 }
 
 static json_t *
-shrink_scenario(const char *bundle, const json_t *manifest,
+shrink_scenario(const char *bundle, const struct manifest *manifest,
                 const json_t *options, struct error *err)
 {
     CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", bundle);
@@ -158,7 +159,7 @@ shrink_scenario(const char *bundle, const json_t *manifest,
 }
 
 json_t *
-shrink_bundle_scenario(const char *bundle, const json_t *manifest,
+shrink_bundle_scenario(const char *bundle, const struct manifest *manifest,
                        struct error *err)
 {
     json_auto_t *options = shrink_options(manifest, &(struct target){0});
@@ -171,19 +172,20 @@ shrink_bundle_scenario(const char *bundle, const json_t *manifest,
 }
 
 /* The manifest of a finished bundle. */
-static json_t *
-shrink_manifest(const char *bundle, struct error *err)
+static int
+shrink_load_manifest(const char *bundle, struct manifest *ret,
+                     struct error *err)
 {
     CLEANUP_FREE char *phase = NULL;
     enum bundle_state state = bundle_state(bundle, &phase);
 
     if (state == BUNDLE_FINISHED)
-        return shrink_load_json(bundle, BUNDLE_MANIFEST, err);
-    error_set(err, ERROR_CONFIG,
-              state == BUNDLE_FOREIGN ? "'%s' is not a bundle"
-                                      : "the run of '%s' is not finished",
-              bundle);
-    return NULL;
+        return manifest_require(bundle, ret, err);
+    return error_set(err, ERROR_CONFIG,
+                     state == BUNDLE_FOREIGN
+                         ? "'%s' is not a bundle"
+                         : "the run of '%s' is not finished",
+                     bundle);
 }
 
 static int
@@ -206,13 +208,13 @@ shrink_plan(const struct shrink_options *o, struct plan *plan,
 
 /* Returns the findings that count. */
 static json_t *
-shrink_findings(const json_t *manifest, const char *signature,
+shrink_findings(const struct manifest *manifest, const char *signature,
                 const json_t *checkers)
 {
     json_t *findings = json_array(), *finding;
     size_t i;
 
-    json_array_foreach (json_object_get(manifest, "findings"), i, finding) {
+    json_array_foreach (manifest->analysis.findings, i, finding) {
         if (signature == NULL
                 ? json_array_has(checkers, json_get_text(finding, "checker"))
                 : json_get_is(finding, "signature", signature) ||
@@ -225,12 +227,12 @@ shrink_findings(const json_t *manifest, const char *signature,
 /* Returns the excused findings that count, as violations. They name no checker.
  */
 static json_t *
-shrink_excused(const json_t *manifest, const struct shrink_options *o)
+shrink_excused(const struct manifest *manifest, const struct shrink_options *o)
 {
     json_t *findings = json_array(), *suspect;
     size_t i;
 
-    json_array_foreach (json_object_get(manifest, "suspects"), i, suspect) {
+    json_array_foreach (manifest->analysis.suspects, i, suspect) {
         json_t *former = json_object_get(suspect, "former");
 
         if (!json_get_is(suspect, "kind", SUSPECT_EXCUSED) ||
@@ -318,7 +320,7 @@ shrink_add_aims(json_t *state, const struct happened *h)
 
 static void
 shrink_add_happened(json_t *state, const struct shrink_options *o,
-                    const json_t *manifest, const struct plan *plan)
+                    const struct manifest *manifest, const struct plan *plan)
 {
     /* The repeat of a doubt has no history, so its whole plan stays. */
     CLEANUP_FREE char *inputs = bundle_inputs(o->bundle);
@@ -329,7 +331,7 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
                               json_object_get(state, "checkers"));
     json_auto_t *others = shrink_isolate_workload(
         state, json_get_string_or(json_array_get(findings, 0), "workload",
-                                  json_get_text(manifest, "workload")));
+                                  manifest->workload ?: ""));
     CLEANUP(happened_run_release)
     struct happened_run run =
         happened_run_load(inputs, plan->entry_count, findings);
@@ -353,18 +355,19 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
     shrink_add_strengths(state, findings, &h.plan, others);
     shrink_add_settings(state, &h.plan);
     if (string_is(inputs, o->bundle))
-        before.faults = run.fault_count;
+        before.faults = (unsigned)run.faults.count;
     json_object_set_new(state, "before", shrink_size_to_json(before));
     json_object_set_new(state, "plan", plan_to_json(&h.plan));
     json_object_set_new(state, "times", times);
     json_object_set_new(
         state, "anomaly",
-        json_string(diagnosis_anomaly(
-            manifest, chosen ?: json_object_get(manifest, "diagnosis"))));
+        json_string(diagnosis_anomaly(manifest->analysis.diagnosis,
+                                      chosen ?: manifest->analysis.diagnosis)));
 }
 
 static bool
-shrink_has_signature(const struct shrink_options *o, const json_t *manifest)
+shrink_has_signature(const struct shrink_options *o,
+                     const struct manifest *manifest)
 {
     CLEANUP(arena_release) struct arena a = {0};
     struct ledger_trial t = {.bundle = o->bundle};
@@ -395,20 +398,24 @@ int
 shrink_state_from_bundle(struct shrink_state *s, const struct shrink_options *o,
                          int64_t wall_ns, struct error *err)
 {
-    json_auto_t *manifest = shrink_manifest(o->bundle, err);
+    CLEANUP(manifest_release) struct manifest loaded = {0};
+    const struct manifest *manifest = &loaded;
     json_auto_t *state = NULL, *checkers = NULL, *scenario = NULL;
-    json_auto_t *options = shrink_options(manifest, &o->target);
+    json_auto_t *options = NULL;
     CLEANUP(plan_release) struct plan plan = {0};
     CLEANUP_FREE char *path = realpath(o->bundle, NULL);
     CLEANUP_FREE char *inputs = bundle_inputs(o->bundle);
     char started[21];
 
+    if (shrink_load_manifest(o->bundle, &loaded, err) < 0)
+        return -1;
+    options = shrink_options(manifest, &o->target);
     if (state_is_swept(manifest))
         return error_set(err, ERROR_CONFIG,
                          "%s shows a crash state, which has no fault plan; run "
                          "its repro.sh, and shrink that run",
                          o->bundle);
-    if (manifest == NULL || shrink_plan(o, &plan, err) < 0 ||
+    if (shrink_plan(o, &plan, err) < 0 ||
         (checkers = shrink_checkers(manifest, o->checker, err)) == NULL ||
         (scenario = shrink_scenario(inputs, manifest, options, err)) == NULL ||
         shrink_drop_steps(scenario, err) < 0)

@@ -5,7 +5,9 @@
 #include <sys/param.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/faults.h"
+#include "base/faults/fault-timeline.h"
 #include "base/faults/fault-traits.h"
 #include "base/history.h"
 #include "base/json-get.h"
@@ -80,11 +82,9 @@ happened_read_history(struct happened_run *h, const char *bundle,
 
 /* Entry 0 takes what belongs to no entry of the plan. */
 static struct happened_entry *
-happened_entry_of(struct happened_run *h, const json_t *item)
+happened_entry_of(struct happened_run *h, int64_t id)
 {
-    size_t id = (size_t)json_get_int(item, "id");
-
-    return &h->entries[id <= h->count ? id : 0];
+    return &h->entries[(size_t)id <= h->count ? id : 0];
 }
 
 static void
@@ -96,7 +96,8 @@ happened_read_points(struct happened_run *h, const char *bundle)
     json_t *point;
 
     json_object_foreach (json_object_get(walk, "points"), name, point) {
-        struct happened_entry *e = happened_entry_of(h, point);
+        struct happened_entry *e =
+            happened_entry_of(h, json_get_int(point, "id"));
 
         h->point_count += e->crash_point == NULL;
         e->crash_point = arena_strdup(&h->arena, name);
@@ -110,30 +111,19 @@ happened_read_points(struct happened_run *h, const char *bundle)
 static void
 happened_read_faults(struct happened_run *h, const char *bundle)
 {
-    json_auto_t *faults = faults_fold(bundle, NULL, NULL);
-    json_t *fault, *node;
-    size_t i, k;
-
-    h->fault_count = (unsigned)json_array_size(faults);
-    json_array_foreach (faults, i, fault) {
-        struct happened_entry *e = happened_entry_of(h, fault);
-
-        e->primary = json_get_bool(fault, "primary");
-        e->has_role = json_get_string(fault, "role") != NULL;
-        json_array_foreach (json_object_get(fault, "nodes"), k, node)
-            e->nodes = arena_printf(&h->arena, "%s%s%s", k == 0 ? "" : e->nodes,
-                                    k == 0 ? "" : ",", json_string_value(node));
-    }
+    h->faults = faults_load(bundle);
+    FOR_EACH (fault, h->faults)
+        if (fault->nodes.count > 0)
+            happened_entry_of(h, fault->id)->ran = fault;
 }
 
 struct happened_run
 happened_run_load(const char *bundle, size_t count, const json_t *findings)
 {
-    json_auto_t *manifest = bundle_manifest(bundle);
+    CLEANUP(manifest_release) struct manifest manifest = manifest_load(bundle);
     struct happened_run h = {
         .count = count,
-        .suspect =
-            json_get_int(json_get_path(manifest, "diagnosis", "fault"), "id")};
+        .suspect = diagnosis_fault_id(manifest.analysis.diagnosis)};
 
     h.entries = arena_alloc(&h.arena, (count + 1) * sizeof(*h.entries));
     happened_read_faults(&h, bundle);
@@ -144,10 +134,9 @@ happened_run_load(const char *bundle, size_t count, const json_t *findings)
 
 /* ---- the moments of crashes ---- */
 
+/* The lines of their injections, in the order of their times. */
 struct happened_crashes {
-    struct happened_run *run;
-    bool with_files;
-    json_t *lines; /* of their injections, in the order of their times */
+    LIST_OF(const struct fault_line);
 };
 
 struct happened_template {
@@ -161,85 +150,68 @@ struct happened_log {
 };
 
 static struct happened_moment *
-happened_add_moment(struct happened_run *h, const json_t *line,
+happened_add_moment(struct happened_run *h, const struct fault_line *line,
                     const char *node)
 {
     struct happened_moment *m =
         LIST_ADD(h->moments, arena_alloc(&h->arena, sizeof(*m)));
 
     *m = (struct happened_moment){
-        .id = (size_t)(happened_entry_of(h, line) - h->entries),
+        .id = (size_t)(happened_entry_of(h, line->id) - h->entries),
         .node = arena_strdup(&h->arena, node)};
     return m;
 }
 
 static void
-happened_read_messages(struct happened_run *h, const json_t *line)
+happened_read_messages(struct happened_run *h, const struct fault_line *line,
+                       const struct fault_prelude *before)
 {
-    json_t *message;
-    size_t i;
-
-    json_array_foreach (json_object_get(line, "last_messages"), i, message) {
-        struct happened_moment *m =
-            happened_add_moment(h, line, json_get_text(message, "node"));
-        int64_t ago_ns = json_get_int(message, "ago_us") * NS_PER_US;
-        bool sent = json_get_is(message, "side", "sender");
+    FOR_EACH (message, before->messages) {
+        struct happened_moment *m = happened_add_moment(h, line, message->node);
+        int64_t ago_ns = message->ago_us * NS_PER_US;
+        bool sent = string_is(message->side, "sender");
 
         m->side = sent ? "sender" : "receiver";
-        m->bytes = json_get_int(message, "bytes");
+        m->bytes = message->bytes;
         /* A receiver needs time to act on it. A sender has acted, and a delay
          * would only add to that of a busy host. */
         m->delay_ms = sent ? 0 : MAX(ago_ns / NS_PER_MS, 1);
         m->ago_ns = ago_ns + HAPPENED_MESSAGE_LAG_NS;
-        m->count = json_get_int(message, "count");
+        m->count = message->count;
     }
 }
 
 static void
-happened_read_calls(void *arg, const json_t *line, json_t *folded)
+happened_read_calls(struct happened_run *h, const struct fault_line *line,
+                    const struct fault_prelude *before)
 {
-    struct happened_crashes *c = arg;
     const char *node = NULL;
-    json_t *call;
-    size_t i;
 
-    if (!json_get_is(line, "stage", "injected") ||
-        json_object_get(line, "error") != NULL ||
-        !fault_has(json_get_text(line, "fault"), FAULT_CRASHES))
-        return;
-    json_array_append(c->lines, (json_t *)line);
-    happened_read_messages(c->run, line);
-    if (!c->with_files)
-        return;
-    json_array_foreach (json_object_get(line, "last_calls"), i, call) {
-        struct happened_moment *m =
-            happened_add_moment(c->run, line, json_get_text(call, "node"));
+    FOR_EACH (call, before->calls) {
+        struct happened_moment *m = happened_add_moment(h, line, call->node);
 
-        m->file = arena_strdup(&c->run->arena, json_get_text(call, "file"));
-        m->operation =
-            arena_strdup(&c->run->arena, json_get_text(call, "operation"));
-        m->in_restart = json_get_is(call, "during", "restart");
+        m->file = arena_strdup(&h->arena, call->file);
+        m->operation = arena_strdup(&h->arena, call->operation);
+        m->in_restart = string_is(call->during, "restart");
         m->is_last = !string_is(node, m->node);
-        m->ago_ns =
-            json_get_int(call, "ago_us") * NS_PER_US + HAPPENED_CALL_LAG_NS;
-        m->count = json_get_int(call, "count");
+        m->ago_ns = call->ago_us * NS_PER_US + HAPPENED_CALL_LAG_NS;
+        m->count = call->count;
         node = m->node;
     }
 }
 
 static void
-happened_add_last_lines(struct happened_run *h, const json_t *crash,
+happened_add_last_lines(struct happened_run *h, const struct fault_line *crash,
                         const struct happened_log logs[static NODE_COUNT_MAX])
 {
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++) {
         const struct happened_template *t = logs[i].last;
-        int64_t ago_ns =
-            t == NULL ? INT64_MAX : json_get_int(crash, "time_ns") - t->last_ns;
+        int64_t ago_ns = t == NULL ? INT64_MAX : crash->time_ns - t->last_ns;
         CLEANUP_FREE char *node = xasprintf("n%u", i + 1);
         struct happened_moment *m;
 
-        if (ago_ns > HAPPENED_LOG_AGO_NS ||
-            !json_array_has(json_object_get(crash, "nodes"), node))
+        if (ago_ns > HAPPENED_LOG_AGO_NS || crash->nodes == NULL ||
+            !strings_have(crash->nodes, node))
             continue;
         m = happened_add_moment(h, crash, node);
         m->log = arena_strdup(&h->arena, t->name);
@@ -249,11 +221,12 @@ happened_add_last_lines(struct happened_run *h, const json_t *crash,
 }
 
 static void
-happened_read_logs(struct happened_run *h, FILE *file, const json_t *crashes)
+happened_read_logs(struct happened_run *h, FILE *file,
+                   const struct happened_crashes *crashes)
 {
     struct happened_log logs[NODE_COUNT_MAX] = {0};
     CLEANUP_FREE char *line = NULL;
-    size_t size = 0, next = 0, count = json_array_size(crashes);
+    size_t size = 0, next = 0, count = crashes->count;
 
     while (next < count && getline(&line, &size, file) > 0) {
         char name[64], template[LOG_TEMPLATE_MAX], *rest;
@@ -263,9 +236,8 @@ happened_read_logs(struct happened_run *h, FILE *file, const json_t *crashes)
         int text = 0;
 
         while (next < count &&
-               ns > json_get_int(json_array_get(crashes, next), "time_ns") +
-                        HAPPENED_LOG_LAG_NS)
-            happened_add_last_lines(h, json_array_get(crashes, next++), logs);
+               ns > crashes->items[next]->time_ns + HAPPENED_LOG_LAG_NS)
+            happened_add_last_lines(h, crashes->items[next++], logs);
         if (sscanf(rest, "s n%u %63s %n", &node, name, &text) != 2 ||
             --node >= NODE_COUNT_MAX || strcmp(name, "console.log") == 0 ||
             strlen(log_event_template(rest + text, strlen(rest + text),
@@ -276,7 +248,7 @@ happened_read_logs(struct happened_run *h, FILE *file, const json_t *crashes)
         t->last_ns = ns;
     }
     while (next < count)
-        happened_add_last_lines(h, json_array_get(crashes, next++), logs);
+        happened_add_last_lines(h, crashes->items[next++], logs);
     for (size_t i = 0; i < NODE_COUNT_MAX; i++)
         dict_release(&logs[i].templates.dict);
 }
@@ -286,20 +258,34 @@ happened_run_load_moments(struct happened_run *h, const char *bundle,
                           bool with_files)
 {
     CLEANUP_FREE char *path = xasprintf("%s/" BUNDLE_LOGS, bundle);
-    json_auto_t *lines = json_array();
+    CLEANUP(fault_lines_release)
+    struct fault_lines lines = faults_load_lines(bundle);
+    struct happened_crashes crashes = {0};
     FILE *file = fopen(path, "re");
 
-    json_decref(faults_fold(bundle, happened_read_calls,
-                            &(struct happened_crashes){h, with_files, lines}));
-    if (file == NULL)
-        return;
-    happened_read_logs(h, file, lines);
-    fclose(file);
+    FOR_EACH (line, lines) {
+        CLEANUP(fault_prelude_release) struct fault_prelude before = {0};
+
+        if (line->stage != FAULT_STAGE_INJECTED || line->error != NULL ||
+            !fault_has(line->fault ?: "", FAULT_CRASHES))
+            continue;
+        LIST_ADD(crashes, line);
+        before = faults_load_prelude(line);
+        happened_read_messages(h, line, &before);
+        if (with_files)
+            happened_read_calls(h, line, &before);
+    }
+    if (file != NULL) {
+        happened_read_logs(h, file, &crashes);
+        fclose(file);
+    }
+    list_release(&crashes.list);
 }
 
 void
 happened_run_release(struct happened_run *run)
 {
     list_release(&run->moments.list);
+    faults_release(&run->faults);
     arena_release(&run->arena);
 }

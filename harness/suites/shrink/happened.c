@@ -27,22 +27,27 @@ happened_name_nodes(const struct happened_run *h,
                     const struct happened_entry *own,
                     char ret[static TARGET_SPEC_MAX])
 {
+    const struct bundle_fault *ran = own->ran;
+    CLEANUP(buf_release) struct buf names = {.max = TARGET_SPEC_MAX};
     size_t alike = 0;
 
-    if (own->nodes == NULL)
+    if (ran == NULL)
         return;
     for (const struct happened_entry *o = h->entries + 1;
          o <= h->entries + h->count; o++)
-        alike += o->nodes != NULL && strcmp(o->nodes, own->nodes) == 0 &&
+        alike += o->ran != NULL &&
+                 strings_compare(&o->ran->nodes, &ran->nodes) == 0 &&
                  o->begun_ns <= h->anomaly_ns;
-    if (strchr(own->nodes, ',') != NULL)
-        snprintf(ret, TARGET_SPEC_MAX, "[%s]", own->nodes);
+    FOR_EACH (node, ran->nodes)
+        buf_printf(&names, "%s%s", names.len == 0 ? "" : ",", node);
+    if (ran->nodes.count > 1)
+        snprintf(ret, TARGET_SPEC_MAX, "[%s]", buf_text(&names));
     else
         snprintf(ret, TARGET_SPEC_MAX, "%s",
-                 own->has_role                  ? own->nodes
-                 : own->primary                 ? "primary"
+                 ran->role != NULL              ? buf_text(&names)
+                 : ran->primary                 ? "primary"
                  : h->has_primary && alike == 1 ? "one-backup"
-                                                : own->nodes);
+                                                : buf_text(&names));
 }
 
 static void
@@ -51,7 +56,8 @@ happened_fix_target(const struct happened_run *h,
                     struct happened_time *time)
 {
     /* It then outlasts the faults that led to its event. */
-    if (strcmp(e->target, "event") == 0 && own->primary &&
+    if (strcmp(e->target, "event") == 0 && own->ran != NULL &&
+        own->ran->primary &&
         json_get_is(trigger_last_link(e->on), "status", "primary"))
         snprintf(e->target, sizeof(e->target), "primary");
     if (strcmp(e->target, "one") == 0 || strcmp(e->target, "minority") == 0 ||
@@ -186,17 +192,18 @@ happened_aim(const struct happened_run *run, const struct happened_moment *m,
     struct happened_aim a = {index, happened_trigger(m, e), "event",
                              MAX(own->begun_ns - run->window_ns, 0) /
                                  MAX(m->count, 1) / NS_PER_MS};
-    bool several = strchr(own->nodes ?: "", ',') != NULL;
+    const struct bundle_fault *ran = own->ran ?: &(struct bundle_fault){0};
+    bool several = ran->nodes.count > 1;
 
     if (several && strcmp(e->target, "all") == 0)
         snprintf(a.target, sizeof(a.target), "all");
     else if (several)
         happened_name_nodes(run, own, a.target);
-    if (own->has_role || (several && strcmp(a.target, "all") != 0))
+    if (ran->role != NULL || (several && strcmp(a.target, "all") != 0))
         json_object_set_new(a.on, "node", json_string(m->node));
     else if (!several && run->has_primary && !m->in_restart)
         json_object_set_new(a.on, "node",
-                            json_string(own->primary ? "primary" : "backups"));
+                            json_string(ran->primary ? "primary" : "backups"));
     return a;
 }
 

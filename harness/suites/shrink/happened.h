@@ -16,6 +16,7 @@
 #ifndef ORDEAL_HARNESS_SHRINK_HAPPENED_H
 #define ORDEAL_HARNESS_SHRINK_HAPPENED_H
 
+#include "artifacts/faults.h"
 #include "base/arena.h"
 #include "base/collections.h"
 #include "nemesis/plan/schedule.h"
@@ -38,16 +39,15 @@ struct happened_moment {
 
 /* What became of one entry of a plan. */
 struct happened_entry {
-    int64_t begun_ns, healed_ns; /* in the run; 0: never */
-    const char *nodes;           /* "n1,n2"; NULL: it hit none */
-    const char *crash_point;     /* that it hit, or NULL */
-    bool primary, has_role;
+    int64_t begun_ns, healed_ns;    /* in the run; 0: never */
+    const struct bundle_fault *ran; /* NULL: it hit no node */
+    const char *crash_point;        /* that it hit, or NULL */
 };
 
 struct happened_run {
     struct happened_entry *entries; /* by id, from 1 */
     size_t count, point_count;
-    unsigned fault_count;
+    struct bundle_faults faults;
     /* When each began. Without a readable history both are 0. */
     int64_t window_ns, anomaly_ns;
     /* The id of the fault at the failed crash point, or else of the likely

@@ -339,16 +339,17 @@ repeat_record(void *ctx, const struct run_result *result)
 {
     CLEANUP(arena_release) struct arena a = {0};
     struct repeat *r = ctx;
-    json_auto_t *manifest = bundle_manifest(result->bundle);
-    struct ledger_trial t = {
-        .purpose = PURPOSE_REPEAT,
-        .state = result->interrupted ? LEDGER_INTERRUPTED : LEDGER_FINISHED,
-        .started_ns = r->started_ns,
-        .ended_ns = clock_wall_ns(),
-        .bundle = manifest == NULL ? NULL : result->bundle};
+    CLEANUP(manifest_release)
+    struct manifest manifest = manifest_load(result->bundle);
+    struct ledger_trial t = {.purpose = PURPOSE_REPEAT,
+                             .state = result->interrupted ? LEDGER_INTERRUPTED
+                                                          : LEDGER_FINISHED,
+                             .started_ns = r->started_ns,
+                             .ended_ns = clock_wall_ns(),
+                             .bundle = manifest.found ? result->bundle : NULL};
 
-    if (manifest != NULL)
-        ledger_trial_read(&t, manifest, &a);
+    if (manifest.found)
+        ledger_trial_read(&t, &manifest, &a);
     else
         ledger_trial_fail(&t, result->status, "the run left no manifest", &a);
     pool_record(&r->pool, &t);

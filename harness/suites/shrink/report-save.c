@@ -138,8 +138,8 @@ shrink_save_scenario(const struct shrink_state *s, const char *path,
 static void
 report_put_diagnosis(struct buf *out, const char *bundle)
 {
-    json_auto_t *manifest = bundle_manifest(bundle);
-    const json_t *diagnosis = json_object_get(manifest, "diagnosis");
+    CLEANUP(manifest_release) struct manifest manifest = manifest_load(bundle);
+    const json_t *diagnosis = manifest.analysis.diagnosis;
     json_t *step;
     size_t i;
 

@@ -421,7 +421,8 @@ shrink_relieve_host(struct shrink *s, const struct lane *excused)
 /* ---- the loop ---- */
 
 static void
-shrink_finished(void *ctx, const struct lane *l, const json_t *manifest)
+shrink_finished(void *ctx, const struct lane *l,
+                const struct manifest *manifest)
 {
     CLEANUP_FREE char *path = l->ctx;
     struct shrink *s = ctx;

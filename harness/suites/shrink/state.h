@@ -68,11 +68,12 @@ struct shrink_state {
 };
 
 /* Returns a bundle's scenario with the options of its run, or NULL. */
-json_t *shrink_bundle_scenario(const char *bundle, const json_t *manifest,
+json_t *shrink_bundle_scenario(const char *bundle,
+                               const struct manifest *manifest,
                                struct error *err);
 
 /* Gives a scenario the rate, liveness and disk model of that run. */
-void shrink_fold_load(json_t *scenario, const json_t *manifest);
+void shrink_fold_load(json_t *scenario, const struct manifest *manifest);
 
 /* Returns whether its file operations can be held and recorded. */
 bool shrink_sees_files(const json_t *scenario);

@@ -63,22 +63,24 @@ leftovers_settle_trial(const char *dir, struct ledger *l, struct ledger_trial t)
     int64_t offset = t.offset;
     json_auto_t *first = lane_next_line(fd, &offset);
     json_auto_t *last = lane_next_line(fd, &offset);
-    json_auto_t *manifest = NULL;
+    CLEANUP(manifest_release) struct manifest manifest = {0};
 
     t.state = LEDGER_INTERRUPTED;
     t.status = STATUS_INSUFFICIENT;
     t.ended_ns = t.started_ns;
     t.bundle = leftovers_locate(dir, json_get_string(first, "bundle"), &a);
-    manifest = bundle_manifest(t.bundle);
-    if (manifest == NULL && t.bundle != NULL)
-        manifest =
-            json_pack("{s:s, s:o}", "status", run_status_name(STATUS_VIOLATION),
-                      "findings", leftovers_find_findings(t.bundle));
-    if (manifest != NULL) {
-        ledger_trial_read(&t, manifest, &a);
+    manifest = manifest_load(t.bundle);
+    if (!manifest.found && t.bundle != NULL) {
+        manifest.analysis.findings = leftovers_find_findings(t.bundle);
+        manifest.found = manifest.analysis.findings != NULL;
+        manifest.status = STATUS_VIOLATION;
+    }
+    if (manifest.found) {
+        ledger_trial_read(&t, &manifest, &a);
     } else if (json_get_is(last, "status", run_status_name(STATUS_VIOLATION))) {
         t.bundle = NULL;
-        ledger_trial_read(&t, last, &a);
+        manifest = manifest_from_json(last);
+        ledger_trial_read(&t, &manifest, &a);
     }
     ledger_append(l, &t, NULL, &(struct error){0});
 }

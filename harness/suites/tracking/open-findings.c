@@ -5,7 +5,6 @@
 
 #include "artifacts/bundle.h"
 #include "base/file.h"
-#include "base/json-get.h"
 #include "harness/suites/tracking/open-findings.h"
 #include "harness/suites/tracking/tracker.h"
 
@@ -106,13 +105,13 @@ static bool
 open_have_bundle(const struct counts *keys, const char *bundle)
 {
     CLEANUP(arena_release) struct arena a = {0};
-    json_auto_t *manifest = bundle_manifest(bundle);
+    CLEANUP(manifest_release) struct manifest manifest = manifest_load(bundle);
     struct ledger_trial t = {.bundle = bundle};
 
-    if (manifest != NULL)
-        ledger_trial_read(&t, manifest, &a);
+    if (manifest.found)
+        ledger_trial_read(&t, &manifest, &a);
     for (size_t i = 0; i < t.finding_count; i++) {
-        const char *system = json_get_text(manifest, "system");
+        const char *system = manifest.system ?: "";
         CLEANUP_FREE char *key = open_key(system, t.findings[i].signature);
         CLEANUP_FREE char *former =
             open_key(system, t.findings[i].former ?: "");

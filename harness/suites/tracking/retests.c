@@ -275,7 +275,8 @@ retests_start(void *ctx)
 }
 
 static void
-retests_finished(void *ctx, const struct lane *l, const json_t *manifest)
+retests_finished(void *ctx, const struct lane *l,
+                 const struct manifest *manifest)
 {
     const struct retesting *x = ctx;
 

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 
 #include "artifacts/bundle.h"
+#include "artifacts/faults.h"
 #include "artifacts/run/run-doc.h"
 #include "base/arena.h"
 #include "base/clock.h"
@@ -175,6 +176,23 @@ static const char *const options[] = {"--window", "60s", "--bug",
                                       "it's double"};
 static const char *const notes[] = {"teardown: n2 had to be destroyed"};
 
+static struct bundle_faults *
+violation_faults(void)
+{
+    struct bundle_faults *faults = xcalloc(1, sizeof(*faults));
+
+    schema_load_text(
+        &bundle_faults_schema,
+        "[{\"id\": 1, \"fault\": \"kill\", \"nodes\": [\"n1\"], \"primary\": "
+        "true,"
+        " \"injected_ns\": 7500000000, \"healed_ns\": 9000000000,"
+        " \"effect\": \"confirmed\", \"heal\": \"confirmed\"},"
+        " {\"id\": 2, \"fault\": \"partition\", \"nodes\": [\"n1\", \"n2\"],"
+        " \"injected_ns\": 20000000000}]",
+        faults);
+    return faults;
+}
+
 static struct run_report
 violation_report(void)
 {
@@ -214,13 +232,7 @@ violation_report(void)
         "checker", "linearizable", "verdict", "unknown", "reason",
         "no search engine", "checker", "lost_write", "verdict",
         "not_applicable", "reason", "no sweep");
-    r.faults = json_pack(
-        "[{s:i,s:s,s:[s],s:b,s:I,s:I,s:s,s:s},{s:i,s:s,s:[s,s],s:b,s:I}]", "id",
-        1, "fault", "kill", "nodes", "n1", "primary", 1, "injected_ns",
-        (json_int_t)7500000000, "healed_ns", (json_int_t)9000000000, "effect",
-        "confirmed", "heal", "confirmed", "id", 2, "fault", "partition",
-        "nodes", "n1", "n2", "primary", 0, "injected_ns",
-        (json_int_t)20000000000);
+    r.faults = violation_faults();
     r.host = json_pack("{s:s,s:i}", "kernel", "6.1", "cpus", 2);
     return r;
 }
@@ -229,7 +241,7 @@ static void
 report_release(struct run_report *r)
 {
     json_decref((json_t *)r->checkers);
-    json_decref((json_t *)r->faults);
+    schema_free(&bundle_faults_schema, (void *)r->faults);
     json_decref((json_t *)r->host);
 }
 
@@ -324,11 +336,12 @@ test_junit(void)
 static char *
 summary_of(const struct run_report *r)
 {
-    json_auto_t *manifest = report_to_json(r);
+    CLEANUP(manifest_release)
+    struct manifest manifest = manifest_from_report(r);
     struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
     CLEANUP(run_doc_release)
     struct run_doc d = run_doc_new(&(struct run_source){
-        .dir = "no-bundle", .manifest = manifest, .analysis = r->analysis});
+        .dir = "no-bundle", .manifest = &manifest, .analysis = r->analysis});
 
     run_write_summary(&out, &d, "no-bundle");
     return buf_take(&out);
@@ -552,7 +565,8 @@ static json_t *
 manifest_of(struct fixture *f)
 {
     json_t *manifest;
-    json_t *all = bundle_differences(bundle_dir(f->bundle), &manifest, &f->err);
+    json_t *all =
+        manifest_differences(bundle_dir(f->bundle), &manifest, &f->err);
 
     CHECK(all != NULL && json_array_size(all) == 0);
     json_decref(all);
@@ -612,7 +626,8 @@ static void
 check_differences(struct fixture *f, const char *expected)
 {
     json_t *manifest, *one;
-    json_t *all = bundle_differences(bundle_dir(f->bundle), &manifest, &f->err);
+    json_t *all =
+        manifest_differences(bundle_dir(f->bundle), &manifest, &f->err);
     struct buf text;
     size_t i;
 

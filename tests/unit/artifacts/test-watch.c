@@ -125,6 +125,7 @@ test_fold_and_watch_follow_the_stages(void)
     };
     CLEANUP(buf_release) struct buf lines = {.max = 4096};
     CLEANUP_FREE char *text = NULL;
+    CLEANUP(faults_release) struct bundle_faults faults = {0};
     json_auto_t *folded = NULL;
     struct fixture f;
 
@@ -142,7 +143,8 @@ test_fold_and_watch_follow_the_stages(void)
             CHECK_STR(json_get_text(json_array_get(active, 0), "proof"),
                       rows[i].proof);
     }
-    folded = faults_fold(f.dir, NULL, NULL);
+    faults = faults_load(f.dir);
+    folded = faults_save(&faults);
     text = json_dumps(folded, JSON_COMPACT);
     CHECK_STR(text, "[{\"id\":1,\"fault\":\"kill\",\"nodes\":[\"n3\"],"
                     "\"primary\":true,\"begun_ns\":1000000000,"

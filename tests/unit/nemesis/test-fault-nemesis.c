@@ -158,10 +158,10 @@ lose_all_time(void *fixture)
 static int64_t inject_ns;
 
 static void
-fail_each_inject(void *fixture, const char *stage)
+fail_each_inject(void *fixture, enum fault_stage stage)
 {
     struct fake *fake = ((struct nemesis_fixture *)fixture)->fake;
-    bool injects = strcmp(stage, "journalled") == 0;
+    bool injects = stage == FAULT_STAGE_JOURNALLED;
 
     fake->trip = injects ? FAKE_FAIL_BEFORE : FAKE_NO_TRIP;
     fake->slow_ns = injects * inject_ns;
@@ -603,7 +603,7 @@ test_without_a_record_nothing_is_harmed(void)
     struct nemesis_fixture f;
 
     fixture_setup(&f, kills, 3, WINDOW_NS);
-    f.faults = fopen("/dev/full", "we");
+    f.faults.file = fopen("/dev/full", "we");
     fixture_open(&f);
     nemesis_run(f.nemesis);
     CHECK_INT(f.harm_count, 0);

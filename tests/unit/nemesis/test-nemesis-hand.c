@@ -16,13 +16,14 @@ struct hand_fixture {
 };
 
 static void
-stepped(void *ctx, const char *stage)
+stepped(void *ctx, enum fault_stage stage)
 {
     struct hand_fixture *h = ctx;
 
     snprintf(h->stages + strlen(h->stages),
-             sizeof(h->stages) - strlen(h->stages), "%s ", stage);
-    if (h->cut_off_after_heal && strcmp(stage, "healed") == 0) {
+             sizeof(h->stages) - strlen(h->stages), "%s ",
+             fault_stage_names[stage]);
+    if (h->cut_off_after_heal && stage == FAULT_STAGE_HEALED) {
         h->f.fake->trip = FAKE_FAIL_BEFORE;
         h->f.fake->trip_first = h->f.fake->call_count + 1;
         h->f.fake->trip_last = UINT_MAX;
@@ -50,7 +51,7 @@ setup(struct hand_fixture *h)
                                               .plan = &h->f.plan,
                                               .journal = h->f.journal,
                                               .history = h->f.history,
-                                              .faults = h->f.faults,
+                                              .faults = &h->f.faults,
                                               .stepped = stepped,
                                               .ctx = h});
 }

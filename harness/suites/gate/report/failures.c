@@ -293,7 +293,7 @@ failures_add_card(const struct gate_report *r, struct doc *parent,
     const struct ledger_finding *lead = report_lead_finding(r, row);
     struct doc *card =
         doc_add(parent, DOC_CARD, "Row %" PRId64 ": ", row->number);
-    json_auto_t *manifest = NULL;
+    CLEANUP(manifest_release) struct manifest manifest = {0};
     struct doc *fold;
 
     report_link(card, bundle, row->scenario);
@@ -313,8 +313,8 @@ failures_add_card(const struct gate_report *r, struct doc *parent,
             r, row, t);
     if (lead == NULL || !with_picture)
         return;
-    manifest = bundle_manifest(bundle);
-    picture_draw_finding(manifest, lead->signature, lead->checker,
+    manifest = manifest_load(bundle);
+    picture_draw_finding(&manifest, lead->signature, lead->checker,
                          "The faults that lead up to the violation.",
                          doc_buf(card, DOC_FIGURE));
 }

@@ -107,11 +107,13 @@ static const char *
 headline(const char *checkers, const char *faults)
 {
     json_auto_t *c = parse(checkers), *f = parse(faults);
+    CLEANUP(faults_release) struct bundle_faults ran = {0};
     struct error err = {0};
 
     CHECK(history_seal(writer, &err) == 0);
     json_decref(found);
-    found = diagnosis_new(PATH, 0, c, NULL, f);
+    schema_load(&bundle_faults_schema, f, &ran);
+    found = diagnosis_new(PATH, 0, c, NULL, &ran);
     unlink(PATH);
     return json_get_text(found, "headline");
 }

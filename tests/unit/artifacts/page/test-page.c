@@ -43,13 +43,15 @@ teardown(struct fixture *f)
 }
 
 static void
-render(const struct fixture *f, const json_t *manifest, struct buf *out)
+render(const struct fixture *f, const json_t *json, struct buf *out)
 {
+    CLEANUP(manifest_release)
+    struct manifest manifest = manifest_from_json(json);
     CLEANUP(run_doc_release)
     struct run_doc d =
-        run_doc_new(&(struct run_source){.dir = f->dir, .manifest = manifest});
+        run_doc_new(&(struct run_source){.dir = f->dir, .manifest = &manifest});
 
-    run_write_page(out, &d, manifest, f->dir);
+    run_write_page(out, &d, &manifest, f->dir);
 }
 
 static bool
@@ -107,6 +109,7 @@ test_logs(void)
     struct fixture f;
     CLEANUP_FREE char *path = NULL;
     CLEANUP_FREE char *manifest_path = NULL;
+    CLEANUP(manifest_release) struct manifest loaded = {0};
     json_t *manifest;
     struct buf out;
 
@@ -124,7 +127,8 @@ test_logs(void)
     CHECK(!says_in(&f, "logged", "much later"));
     CHECK(says(&f, "much later"));
     buf_init(&out, PAGE_BYTES_MAX);
-    page_excerpt(f.dir, manifest, &out);
+    loaded = manifest_from_json(manifest);
+    page_excerpt(f.dir, &loaded, &out);
     CHECK(strstr(buf_text(&out), "n1  | another node\n") != NULL);
     CHECK(strstr(buf_text(&out), "much later") == NULL);
     CHECK_INT((long long)count(buf_text(&out), "\n>"), 1);
@@ -177,7 +181,7 @@ test_renew(void)
     summary = xasprintf("%s/summary.md", f.dir);
     CHECK(unlink(page) == 0);
     CHECK(bundle_renew_page(f.dir, &f.err) == 0);
-    differences = bundle_differences(f.dir, &manifest, &f.err);
+    differences = manifest_differences(f.dir, &manifest, &f.err);
     CHECK_INT((long long)json_array_size(differences), 0);
     json_decref(differences);
     json_decref(manifest);
@@ -223,11 +227,13 @@ test_labels_stay_inside_a_picture(void)
                   "time_ns", (json_int_t)NS_PER_S, "fault", "id", 1, "faults",
                   "id", 1, "fault", "release-upgrade", "injected_ns",
                   (json_int_t)(60 * NS_PER_S), "nodes", "n1");
+    CLEANUP(manifest_release)
+    struct manifest loaded = manifest_from_json(manifest);
     CLEANUP(buf_release) struct buf out = {.max = 1 << 16};
     const char *label;
     double x = 0;
 
-    picture_draw_finding(manifest, "lost", "linearizable", "", &out);
+    picture_draw_finding(&loaded, "lost", "linearizable", "", &out);
     CHECK(strstr(buf_text(&out), "\"start\" class=\"failed\">lost write") !=
           NULL);
     label = strstr(buf_text(&out), "release-upgrade</title>") ?: "";
@@ -245,9 +251,11 @@ test_a_picture_marks_a_loss_at_its_proof(void)
         "  {\"time_ns\": 9000000000, \"node\": \"n2\", \"event\": 8},"
         "  {\"time_ns\": 9500000000}]}]}",
         0, NULL);
+    CLEANUP(manifest_release)
+    struct manifest loaded = manifest_from_json(manifest);
     CLEANUP(buf_release) struct buf out = {.max = 1 << 16};
 
-    picture_draw_finding(manifest, "lost", "linearizable", "", &out);
+    picture_draw_finding(&loaded, "lost", "linearizable", "", &out);
     CHECK(strstr(buf_text(&out), ">lost write on n2 at 9.0 s<") != NULL);
 }
 

@@ -94,7 +94,7 @@ start(void *ctx)
 
 /* The record is on disk before the pool's user hears of the trial. */
 static void
-finished(void *ctx, const struct lane *l, const json_t *manifest)
+finished(void *ctx, const struct lane *l, const struct manifest *manifest)
 {
     CLEANUP(ledger_release) struct ledger disk = {0};
     struct fixture *f = ctx;

@@ -33,8 +33,10 @@ put(const char *name, const char *text)
 static void
 check_signature(json_t *manifest, const char *expected)
 {
+    CLEANUP(manifest_release)
+    struct manifest loaded = manifest_from_json(manifest);
     CLEANUP(result_free_p)
-    struct workload_result *r = analyzer_bundle_result(NULL, manifest);
+    struct workload_result *r = manifest_result_with_findings(&loaded, NULL);
     json_auto_t *saved = result_save(r);
     const json_t *findings = json_object_get(saved, "findings");
 
@@ -90,8 +92,10 @@ test_each_crash_is_a_finding(void)
         "crashes", "exit", "db, signal 6", "line", "panic: index #", "frame",
         "main.apply", "exit", "db, exit status 2", "exit", "db, exit status 2",
         "checker", "availability", "verdict", "valid");
+    CLEANUP(manifest_release)
+    struct manifest loaded = manifest_from_json(manifest);
     CLEANUP(result_free_p)
-    struct workload_result *r = analyzer_bundle_result(NULL, manifest);
+    struct workload_result *r = manifest_result_with_findings(&loaded, NULL);
     json_auto_t *saved = result_save(r);
     const json_t *findings = json_object_get(saved, "findings");
 
@@ -197,12 +201,14 @@ test_a_later_fault_is_no_cause(void)
         "{\"fault\": \"kill\", \"begun_ns\": 10, \"injected_ns\": 11}]}",
         0, NULL);
     CLEANUP(arena_release) struct arena a = {0};
+    CLEANUP(manifest_release)
+    struct manifest loaded = manifest_from_json(manifest);
     struct ledger_trial read = {.id = "t", .state = LEDGER_FINISHED};
     const struct ledger_trial *t;
     json_auto_t *record = NULL;
     struct error err = {0};
 
-    ledger_trial_read(&read, manifest, &a);
+    ledger_trial_read(&read, &loaded, &a);
     record = ledger_trial_to_json(&read);
     t = ledger_trial_from_json(&a, record);
     CHECK_OK(load("- {signature: a, faults: [pause], link: a}\n", 0, &err),

@@ -414,11 +414,13 @@ test_mutated_known_findings(void)
 static const struct ledger_trial *
 record_of(const char *bundle, const json_t *manifest)
 {
+    CLEANUP(manifest_release)
+    struct manifest loaded = manifest_from_json(manifest);
     struct ledger_trial t = {
         .id = "a", .state = LEDGER_FINISHED, .bundle = bundle};
 
     ledger_release(&ledger);
-    ledger_trial_read(&t, manifest, &ledger.arena);
+    ledger_trial_read(&t, &loaded, &ledger.arena);
     CHECK_OK(ledger_append(&ledger, &t, NULL, &err), &err);
     return ledger.trials[0];
 }

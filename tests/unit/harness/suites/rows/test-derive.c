@@ -628,12 +628,14 @@ derived_after(int64_t start_ns, int64_t restart_ns)
         json_pack("{s:[{s:s, s:I}, {s:s, s:I}]}", "phases", "phase", "deploy",
                   "duration_ns", (json_int_t)start_ns, "phase", "warm-restart",
                   "duration_ns", (json_int_t)restart_ns);
+    CLEANUP(manifest_release)
+    struct manifest loaded = manifest_from_json(manifest);
     struct calibration c = {.scale_ns = NS_PER_S, .throughput = 1000};
     CLEANUP(subject_release) struct subject s = {0};
     json_auto_t *stored = NULL;
     struct error err = {0};
 
-    calibration_read_phases(manifest, &c);
+    calibration_read_phases(&loaded, &c);
     stored = calibration_to_json(&c);
     c = calibration_from_json(stored);
     CHECK_OK(subject_open(&s, &target, &err), &err);

@@ -346,13 +346,15 @@ test_repeat(void)
         json_auto_t *m = i == ARRAY_LEN(runs)
                              ? NULL
                              : manifest_of(runs[i][0], runs[i][1], runs[i][2]);
+        CLEANUP(manifest_release)
+        struct manifest loaded = manifest_from_json(m);
         struct ledger_trial t = {.id = arena_printf(&a, "%zu", i),
                                  .state = LEDGER_FINISHED};
 
         if (m == NULL)
             ledger_trial_fail(&t, STATUS_INFRA, "no bundle", &a);
         else
-            ledger_trial_read(&t, m, &a);
+            ledger_trial_read(&t, &loaded, &a);
         CHECK_OK(ledger_append(&l, &t, NULL, &err), &err);
     }
     summary = repeat_summary(&l, "s");

@@ -1,28 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What a hunt reads from a trial's bundle, beyond the ledger's record. What is
+ * A bundle's manifest with the files that a search learns from. What is
  * missing or damaged loads as zero.
  *
  * Threads: any.
  */
-#ifndef ORDEAL_HARNESS_HUNT_BUNDLE_LOAD_H
-#define ORDEAL_HARNESS_HUNT_BUNDLE_LOAD_H
+#ifndef ORDEAL_ARTIFACTS_TRIAL_BUNDLE_H
+#define ORDEAL_ARTIFACTS_TRIAL_BUNDLE_H
 
-#include "base/collections.h"
-#include "harness/suites/ledger/ledger.h"
-
-struct bundle_phase {
-    char *phase;
-    int64_t start_ns, duration_ns;
-};
-
-struct bundle_fault {
-    int64_t id;
-    char *fault, *label, *effect;
-    json_t *params;
-    struct strings nodes;
-    int64_t begun_ns, injected_ns; /* 0: it did not get so far */
-};
+#include "artifacts/manifest.h"
 
 struct bundle_point {
     const char *name;
@@ -31,21 +17,11 @@ struct bundle_point {
     char *node, *result; /* NULL: it was not visited */
 };
 
-struct bundle_workload {
-    char *name, *verdict;
-    int64_t window_operations;
-};
-
 struct trial_bundle {
-    char *dir; /* NULL: there is no manifest */
-    LIST_OF(struct bundle_phase) phases;
-    LIST_OF(struct bundle_fault) faults;
-    const struct bundle_phase *window; /* NULL: the load never began */
-    struct counts sometimes, errors;
+    char *dir;                /* NULL: there is no manifest */
+    struct manifest manifest; /* its faults have their labels and parameters */
+    const struct manifest_phase *window; /* NULL: the load never began */
     const char *diagnosed; /* the checker that leads the diagnosis, or NULL */
-    json_t *diagnosis, *checkers, *findings;
-    /* The leading one comes first. A trial with one workload may list none. */
-    LIST_OF(struct bundle_workload) workloads;
 
     bool walked;
     DICT_OF(struct bundle_point) points;
@@ -62,11 +38,12 @@ const char *trial_bundle_workload(const struct trial_bundle *b,
 
 /* Returns the name of the finding's anomaly, which is the same in every trial.
  * The caller frees. */
-char *trial_bundle_title(const struct trial_bundle *b,
-                         const struct ledger_finding *f);
-/* Returns what happened in this trial. */
+char *trial_bundle_title(const struct trial_bundle *b, const char *signature,
+                         const char *checker);
+/* Returns what happened in this trial. 'text' is the finding's, or NULL. */
 const char *trial_bundle_headline(const struct trial_bundle *b,
-                                  const struct ledger_finding *f);
+                                  const char *signature, const char *checker,
+                                  const char *text);
 
 /* Returns patterns (base/log-template.h) of the first line and of the message
  * of each crash report. */

@@ -3,19 +3,12 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/diagnosis/diagnosis.h"
+#include "artifacts/trial-bundle.h"
 #include "base/json-get.h"
 #include "base/schema.h"
-#include "harness/suites/hunt/bundle-load.h"
-
-#define SCHEMA_OF struct bundle_phase
-static const struct schema phase_schema =
-    SCHEMA(MEMBER(phase), MEMBER(start_ns), MEMBER(duration_ns));
-#undef SCHEMA_OF
 
 #define SCHEMA_OF struct bundle_fault
-static const struct schema fault_schema = SCHEMA(
-    MEMBER(id), MEMBER(fault), MEMBER(label), MEMBER(nodes), MEMBER(begun_ns),
-    MEMBER(injected_ns), MEMBER(effect), MEMBER(params));
+static const struct schema entry_schema = SCHEMA(MEMBER(label), MEMBER(params));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct bundle_point
@@ -23,23 +16,9 @@ static const struct schema point_schema =
     SCHEMA(MEMBER(operation), MEMBER(pair), MEMBER(node), MEMBER(result));
 #undef SCHEMA_OF
 
-#define SCHEMA_OF struct bundle_workload
-static const struct schema workload_schema =
-    SCHEMA(MEMBER(name, .never_null = true), MEMBER(verdict),
-           MEMBER(window_operations));
-#undef SCHEMA_OF
-
-#define SCHEMA_OF struct trial_bundle
-static const struct schema manifest_schema =
-    SCHEMA(MEMBER_LIST(phases, phase_schema), MEMBER_LIST(faults, fault_schema),
-           MEMBER(sometimes, .as_flags = true), MEMBER(errors),
-           MEMBER(diagnosis), MEMBER(checkers), MEMBER(findings),
-           MEMBER_LIST(workloads, workload_schema));
-#undef SCHEMA_OF
-
-#define SCHEMA_OF struct trial_bundle
+#define SCHEMA_OF struct manifest
 static const struct schema plan_schema =
-    SCHEMA(MEMBER_LIST(faults, fault_schema));
+    SCHEMA(MEMBER_LIST(faults, entry_schema));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct trial_bundle
@@ -63,10 +42,10 @@ static const struct schema classes_schema = SCHEMA(MEMBER_AT(
 static void
 trial_bundle_load_labels(struct trial_bundle *b)
 {
-    struct trial_bundle plan = {0};
+    struct manifest plan = {0};
 
     schema_load_file(&plan_schema, b->dir, "plan.json", &plan);
-    FOR_EACH (f, b->faults) {
+    FOR_EACH (f, b->manifest.faults) {
         if (f->id < 1 || (size_t)f->id > plan.faults.count)
             continue;
         string_set(&f->label, plan.faults.items[f->id - 1]->label);
@@ -79,14 +58,12 @@ trial_bundle_load_labels(struct trial_bundle *b)
 bool
 trial_bundle_load(struct trial_bundle *b, const char *dir)
 {
-    if (dir == NULL || schema_load_file(&manifest_schema, dir, BUNDLE_MANIFEST,
-                                        b) == SCHEMA_UNREADABLE)
+    b->manifest = manifest_load(dir);
+    if (!b->manifest.found)
         return false;
     b->dir = xstrdup(dir);
-    b->diagnosed = json_get_string(b->diagnosis, "checker");
-    FOR_EACH (phase, b->phases)
-        if (string_is(phase->phase, "load"))
-            b->window = phase;
+    b->diagnosed = json_get_string(b->manifest.analysis.diagnosis, "checker");
+    b->window = manifest_phase(&b->manifest, "load");
     trial_bundle_load_labels(b);
     b->walked = schema_load_file(&walk_schema, dir, BUNDLE_CRASH_POINTS, b) !=
                 SCHEMA_UNREADABLE;
@@ -96,7 +73,7 @@ trial_bundle_load(struct trial_bundle *b, const char *dir)
 void
 trial_bundle_release(struct trial_bundle *b)
 {
-    schema_release(&manifest_schema, b);
+    manifest_release(&b->manifest);
     schema_release(&walk_schema, b);
     free(b->dir);
     *b = (struct trial_bundle){0};
@@ -105,55 +82,59 @@ trial_bundle_release(struct trial_bundle *b)
 const char *
 trial_bundle_workload(const struct trial_bundle *b, const char *signature)
 {
-    if (b->workloads.count < 2)
+    if (b->manifest.workloads.count < 2)
         return NULL;
     return json_get_string_or(
-        json_array_find(b->findings, "signature", signature), "workload",
-        b->workloads.items[0]->name);
+        json_array_find(b->manifest.analysis.findings, "signature", signature),
+        "workload", b->manifest.workloads.items[0]->name);
 }
 
 static const json_t *
 trial_bundle_first_crash(const struct trial_bundle *b, const char *checker)
 {
     return json_array_get(
-        json_object_get(json_array_find(b->checkers, "checker", checker),
-                        "crashes"),
+        json_object_get(
+            json_array_find(b->manifest.analysis.checkers, "checker", checker),
+            "crashes"),
         0);
 }
 
 static const json_t *
-trial_bundle_diagnosis(const struct trial_bundle *b,
-                       const struct ledger_finding *f)
+trial_bundle_diagnosis(const struct trial_bundle *b, const char *signature,
+                       const char *checker)
 {
     return diagnosis_of_finding(
-        b->diagnosis, json_array_find(b->findings, "signature", f->signature),
-        f->checker);
+        b->manifest.analysis.diagnosis,
+        json_array_find(b->manifest.analysis.findings, "signature", signature),
+        checker);
 }
 
 /* The title of a crash has its masked log line. */
 char *
-trial_bundle_title(const struct trial_bundle *b, const struct ledger_finding *f)
+trial_bundle_title(const struct trial_bundle *b, const char *signature,
+                   const char *checker)
 {
-    const json_t *diagnosis = trial_bundle_diagnosis(b, f);
+    const json_t *diagnosis = trial_bundle_diagnosis(b, signature, checker);
     bool crashed =
-        diagnosis != NULL && trial_bundle_first_crash(b, f->checker) != NULL;
+        diagnosis != NULL && trial_bundle_first_crash(b, checker) != NULL;
 
     return xasprintf("%s%s",
-                     json_get_string_or(diagnosis, "anomaly", f->signature),
-                     crashed ? f->signature + strcspn(f->signature, ":") : "");
+                     json_get_string_or(diagnosis, "anomaly", signature),
+                     crashed ? signature + strcspn(signature, ":") : "");
 }
 
 /* The diagnosis describes only the first of several crashes. */
 const char *
-trial_bundle_headline(const struct trial_bundle *b,
-                      const struct ledger_finding *f)
+trial_bundle_headline(const struct trial_bundle *b, const char *signature,
+                      const char *checker, const char *text)
 {
-    const json_t *crash = trial_bundle_first_crash(b, f->checker);
-    const char *text = f->text == NULL ? "" : f->text;
+    const json_t *crash = trial_bundle_first_crash(b, checker);
 
+    text = text ?: "";
     if (crash != NULL && !json_get_is(crash, "text", text))
         return text;
-    return json_get_string_or(trial_bundle_diagnosis(b, f), "headline", text);
+    return json_get_string_or(trial_bundle_diagnosis(b, signature, checker),
+                              "headline", text);
 }
 
 struct strings
@@ -163,7 +144,7 @@ trial_bundle_crash_lines(const struct trial_bundle *b)
     json_t *checker, *crash;
     size_t i, k;
 
-    json_array_foreach (b->checkers, i, checker) {
+    json_array_foreach (b->manifest.analysis.checkers, i, checker) {
         json_array_foreach (json_object_get(checker, "crashes"), k, crash) {
             const json_t *texts[] = {
                 json_array_get(json_object_get(crash, "quote"), 0),
