@@ -2,7 +2,7 @@
 # One workflow id runs a step twice: https://github.com/dbos-inc/dbos-transact-ts/pull/1120
 name: dbos
 env: {VERSION: buggy, PROVIDER: '{downstream.url}', DATABASE_URL: '{db.url}?sslmode=disable', NODE_NAME: '{node}'}
-downstream: {promise: at_least_once, dead_letters: true, prefetch: false, rebalances: false}
+downstream: {promise: at_least_once, lease: 30s, dead_letters: true, prefetch: false, rebalances: false}
 restart: true
 exits: [75]
 roles:
