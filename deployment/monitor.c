@@ -176,38 +176,61 @@ monitor_follow_exit(struct monitor_node *n, const struct fields *ended)
 
 /* ---- exits and log lines ---- */
 
+/* Whether the line's ", ports N..." has one of those that the node declares. */
+static bool
+monitor_names_port(const struct system *part, const char *how)
+{
+    char *at = strstr((char *)how, ", ports ");
+    long port;
+
+    for (at = at == NULL ? NULL : at + strlen(", ports");
+         at != NULL && (port = strtol(at, &at, 10)) > 0;)
+        for (unsigned i = 0; i < part->port_count; i++)
+            if (part->ports[i] == port)
+                return true;
+    return false;
+}
+
 /* Parses "service NAME: pid N [(PROCESS)] ended, HOW" (vm-images/README.md).
  * Returns false for other lines, and for services that are not the system's. */
 static bool
 monitor_parse_exit(const struct monitor *m, unsigned node, const char *line,
                    struct note *ret)
 {
+    const struct system *part = m->nodes[node].part;
     const char *how = strstr(line, " ended, ");
     char service[64], process[64] = "";
-    int pid, number;
-    bool signalled;
+    int pid, number = 0;
+    bool signalled, known, harmless;
 
     if (how == NULL ||
         sscanf(line, "service %63[^:]: pid %d (%63[^)])", service, &pid,
                process) < 2 ||
-        system_service(system_at(m->deployment->spec.system, node), service) ==
-            NULL)
+        system_service(part, service) == NULL)
         return false;
     how += strlen(" ended, ");
     signalled = sscanf(how, "signal %d", &number) == 1;
-    if (!signalled && sscanf(how, "exit status %d", &number) != 1)
+    known = signalled || sscanf(how, "exit status %d", &number) == 1;
+    /* A child that may have exited with 0 matters only for the node's ports. */
+    harmless =
+        process[0] != '\0' && number == 0 && !monitor_names_port(part, how);
+    if (known ? harmless : strstr(how, "status unknown") != how)
         return false;
+    if (harmless || strstr(how, "a command") != NULL)
+        ret->name = "child_exit";
     note_text(ret, "service", service);
     note_int(ret, "pid", pid);
     if (process[0] != '\0')
         note_text(ret, "process", process);
-    note_int(ret, signalled ? "signal" : "status", number);
+    if (known)
+        note_int(ret, signalled ? "signal" : "status", number);
+    if (harmless || strstr(how, "a worker") != NULL)
+        note_bool(ret, "worker", true);
     if (strstr(how, "asked to stop") != NULL)
         note_bool(ret, "stopping", true);
-    if (crash_rules_by_design(m->rules, signalled, number) ||
-        (!m->started &&
-         json_get_bool(system_at(m->deployment->spec.system, node)->params,
-                       "restart")))
+    if ((known ? crash_rules_by_design(m->rules, signalled, number)
+               : crash_rules_has_exits(m->rules)) ||
+        (!m->started && json_get_bool(part->params, "restart")))
         note_bool(ret, "by_design", true);
     return true;
 }
@@ -287,7 +310,7 @@ monitor_console_line(struct monitor *m, unsigned node, const char *line,
     if (collected && recorded > 0) {
         json_object_set_new_nocheck(exits, line, json_integer(recorded - 1));
     } else if (monitor_parse_exit(m, node, line, &note)) {
-        if (monitor_is_local(m))
+        if (monitor_is_local(m) && strcmp(note.name, "exit") == 0)
             unsupported_check_exit(&m->deployment->provider.cluster.nodes[node],
                                    &note.fields, m->history);
         monitor_restart(m, node, &note.fields);
@@ -533,6 +556,25 @@ monitor_stop_threads(struct monitor *m)
         crashes_free(TAKE(m->nodes[i].crashes));
 }
 
+/* Adds the nodes that have several services. */
+static void
+monitor_note_shared(const struct monitor *m, struct note *note)
+{
+    const struct cluster *c = &m->deployment->provider.cluster;
+    struct value names[NODE_COUNT_MAX];
+    size_t count = 0;
+
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const char *name = c->nodes[i].name;
+
+        if (m->nodes[i].part->service_count > 1)
+            names[count++] = (struct value){.type = VALUE_STRING,
+                                            .string = {name, strlen(name)}};
+    }
+    if (count > 0)
+        fields_set_list(&note->arena, &note->fields, "shared", names, count);
+}
+
 struct monitor *
 monitor_new(struct deployment *d, struct history_writer *history,
             const char *logs_path, struct clock *clock)
@@ -558,6 +600,7 @@ monitor_new(struct deployment *d, struct history_writer *history,
         m->nodes[i].crashes = crashes_new(d->provider.cluster.nodes[i].name,
                                           m->rules, &m->history);
     }
+    monitor_note_shared(m, &note);
     note_ints(&note, "stopped", exits == NULL ? NULL : exits->stopped);
     note_ints(&note, "refusals", exits == NULL ? NULL : exits->refusals);
     note_record(&note, history);

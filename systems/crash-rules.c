@@ -20,6 +20,7 @@ struct rules_patterns {
 
 struct crash_rules {
     struct rules_patterns fatal, ignore;
+    bool has_exits;
     bool statuses[RULES_STATUS_COUNT], signals[NSIG];
 };
 
@@ -114,6 +115,7 @@ rules_read_exits(const json_t *list, struct crash_rules *r, struct error *err)
         json_int_t status = json_integer_value(item);
         int signo = rules_signal(json_string_value(item));
 
+        r->has_exits = true;
         if (signo != 0)
             r->signals[signo] = true;
         else if (json_is_integer(item) && status >= 0 &&
@@ -183,6 +185,12 @@ bool
 crash_rules_ignore(const struct crash_rules *r, const char *line)
 {
     return rules_match(&r->ignore, line);
+}
+
+bool
+crash_rules_has_exits(const struct crash_rules *r)
+{
+    return r->has_exits;
 }
 
 bool

@@ -27,6 +27,8 @@ bool crash_rules_has_key(const char *key);
 
 bool crash_rules_fatal(const struct crash_rules *r, const char *line);
 bool crash_rules_ignore(const struct crash_rules *r, const char *line);
+/* Whether any exit is by design. */
+bool crash_rules_has_exits(const struct crash_rules *r);
 /* 'number' is a signal, or an exit status. */
 bool crash_rules_by_design(const struct crash_rules *r, bool signalled,
                            int number);

@@ -112,5 +112,6 @@ EXTRA_DIST += %D%/hosts/nested-host.sh %D%/hosts/nested-init.sh \
 EXTRA_DIST += %D%/verdicts/depot.py %D%/verdicts/habits.py %D%/verdicts/try-lock.py
 EXTRA_DIST += %D%/addresses/server.py %D%/addresses/system.yaml
 EXTRA_DIST += %D%/crashes/erlang/store.erl %D%/crashes/erlang/system.yaml
+EXTRA_DIST += %D%/crashes/runtimes %D%/crashes/limited.py
 EXTRA_DIST += %D%/stalls/server.py %D%/stalls/system.yaml
 EXTRA_DIST += %D%/retries/client.py %D%/retries/service.py

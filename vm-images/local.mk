@@ -9,6 +9,8 @@ GUEST_BASE = \
 	base/error.c base/file.c base/host/proc-stat.c
 SUPERVISOR = \
 	%D%/crash-watch.c %D%/crash-watch.h \
+	%D%/exit-status.c %D%/exit-status.h \
+	%D%/process-roles.c %D%/process-roles.h \
 	%D%/process-sockets.c %D%/process-sockets.h \
 	%D%/process-tree.c %D%/process-tree.h \
 	%D%/service-output.c %D%/service-output.h \

@@ -44,6 +44,7 @@ tree_process_read(pid_t pid, struct tree_process *ret)
                                  .parent = s.parent,
                                  .group = s.group,
                                  .state = s.state,
+                                 .forked = s.forked,
                                  .start_ticks = s.start_ticks,
                                  .ended = proc_stat_has_ended(&s) &&
                                           s.thread_count <= 1};

@@ -20,6 +20,7 @@ struct tree_process {
     pid_t pid, parent, group;
     uint64_t start_ticks;
     char state;      /* of the first thread, as in proc(5) */
+    bool forked;     /* and has executed no program since */
     bool ended;      /* a zombie: all threads have ended */
     int wait_status; /* of a zombie; 0 if it cannot be read */
     char name[16];   /* printable, without parentheses and commas */

@@ -16,13 +16,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/signalfd.h>
 #include <sys/wait.h>
 
 #include "base/clock.h"
 #include "vm-images/crash-watch.h"
+#include "vm-images/exit-status.h"
 #include "vm-images/service-output.h"
 
 #define SHIM_INTERVAL_NS (200 * NS_PER_MS)
@@ -49,6 +52,7 @@ struct shim {
     bool main_ended, graceful;
     int64_t ended_ns;
     int loadavg_fd;
+    int children_fd; /* reads SIGCHLD */
     long newest_pid;
     bool forked; /* in the last interval */
     pid_t terminated[SHIM_ORPHANS_MAX];
@@ -69,24 +73,35 @@ shim_main_ended(const struct shim_options *options, struct shim_state *state,
 }
 
 static void
-shim_report_crash(void *ctx, const struct tree_process *p, int wait_status,
-                  bool is_failure)
+shim_report_end(void *ctx, const struct crash_end *end)
 {
+    static const char *const kinds[] = {[END_CRASH] = "",
+                                        [END_SERVER] = "",
+                                        [END_WORKER] = ", a worker",
+                                        [END_COMMAND] = ", a command"};
     const struct shim *s = ctx;
-    int signo = WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) : 0;
+    const struct tree_process *p = end->process;
+    char how[32] = "status unknown", ports[8 * PORTS_MAX + 8] = "";
+    int status = end->wait_status, len = 0;
 
     /* Some helpers abort by design when the main process is gone.  A kill
      * leaves them no time for that. */
     if (p->pid == s->state->main.pid ||
-        (signo == SIGABRT && s->main_ended && !s->state->killed))
+        (WTERMSIG(status) == SIGABRT && s->main_ended && !s->state->killed))
         return;
     /* The end of the main process stands for these. */
-    if (is_failure &&
+    if (end->kind != END_CRASH &&
         (s->main_ended || s->state->killed || s->state->stop_deadline_ns != 0))
         return;
-    s->options->say("service %s: pid %d (%s) ended, %s %d", s->options->name,
-                    (int)p->pid, p->name, signo != 0 ? "signal" : "exit status",
-                    signo ?: WEXITSTATUS(wait_status));
+    if (status != EXIT_STATUS_UNKNOWN)
+        snprintf(how, sizeof(how), "%s %d",
+                 WIFSIGNALED(status) ? "signal" : "exit status",
+                 WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+    for (unsigned i = 0; i < end->ports.count; i++)
+        len += snprintf(ports + len, sizeof(ports) - (size_t)len, "%s %u",
+                        i == 0 ? ", ports" : "", end->ports.items[i]);
+    s->options->say("service %s: pid %d (%s) ended, %s%s%s", s->options->name,
+                    (int)p->pid, p->name, how, kinds[end->kind], ports);
 }
 
 static void
@@ -183,22 +198,23 @@ shim_sees_fork(struct shim *s)
 static void
 shim_wait(struct shim *s)
 {
-    const struct timespec interval = {.tv_nsec = shim_must_kill(s)
-                                                     ? SHIM_KILL_INTERVAL_NS
-                                                     : SHIM_INTERVAL_NS};
-    sigset_t set;
+    int64_t interval_ns =
+        shim_must_kill(s) ? SHIM_KILL_INTERVAL_NS : SHIM_INTERVAL_NS;
+    struct signalfd_siginfo info;
 
-    sigemptyset(&set);
-    sigaddset(&set, SIGCHLD);
     for (int i = 0; i < SHIM_QUIET_INTERVALS_MAX; i++) {
         bool forked_before = s->forked;
 
-        if (sigtimedwait(&set, NULL, &interval) > 0 || s->main_ended)
+        if (crash_watch_wait(&s->watch, s->children_fd, interval_ns)) {
+            (void)!read(s->children_fd, &info, sizeof(info));
             return;
-        crash_watch_find_daemons(&s->watch);
+        }
+        if (s->main_ended)
+            return;
         s->forked = shim_sees_fork(s);
         if (s->forked || forked_before || crash_watch_is_due(&s->watch))
             return;
+        family_assign_roles(&s->watch.family);
     }
 }
 
@@ -243,7 +259,10 @@ shim_run(const struct shim_options *options, struct shim_state *state,
     dup2(output.done_fd, SHIM_DONE_FD);
     closefrom(SHIM_DONE_FD + 1);
     shim_protect();
-    crash_watch_init(&s.watch, pid, shim_report_crash, &s);
+    crash_watch_init(&s.watch, pid, shim_report_end, &s);
+    sigemptyset(&set);
+    sigaddset(&set, SIGCHLD);
+    s.children_fd = signalfd(-1, &set, SFD_NONBLOCK);
     s.loadavg_fd = open("/proc/loadavg", O_RDONLY);
     s.newest_pid = pid - 1;
     while (shim_step(&s))

@@ -6,7 +6,7 @@
  *   supervisor -- shim -+- main process -- children
  *                       +- orphans
  *
- * It logs the end of the main process and each crash of another one.  After the
+ * It logs the end of the main process and those of crash-watch.h.  After the
  * main process it ends all others, and it exits when the last one is gone.
  *
  * Threads: none.

@@ -161,11 +161,29 @@ plain_replace_key(struct plain *p, int64_t at)
     p->written[at] = 0;
 }
 
+/* No write of a key in use has so high a number. */
+#define PLAIN_LATE_NUMBERS 1000000000
+
+static bool
+plain_wants_retired_key(const struct plain *p)
+{
+    const int64_t *key = p->base.wanted_key;
+
+    for (int64_t at = 0; key != NULL && at < p->keys; at++)
+        if (p->key[at] == *key)
+            return false;
+    return key != NULL && *key < p->key_next;
+}
+
 int64_t
 plain_key_to_write(struct plain *p, unsigned client, int64_t *ret)
 {
     int64_t at = plain_place(p, client), key = p->key[at];
 
+    if (plain_wants_retired_key(p)) {
+        *ret = PLAIN_LATE_NUMBERS + ++p->late_writes;
+        return *p->base.wanted_key;
+    }
     *ret = ++p->written[at];
     if (p->key_writes > 0 && p->written[at] >= p->key_writes)
         plain_replace_key(p, at);

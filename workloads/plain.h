@@ -45,6 +45,7 @@ struct plain {
     /* Keys in use, and how often each was written: one that has had its
      * key_writes is replaced by a new one, so that no object grows for ever. */
     int64_t key[PLAIN_KEYS_MAX], written[PLAIN_KEYS_MAX], key_next;
+    int64_t late_writes;  /* to retired keys */
     json_t *further_keys; /* of plain_add_final_key(): an array, or NULL */
     struct plain_client clients[CLIENT_COUNT_MAX + 1]; /* the last is setup's */
 };

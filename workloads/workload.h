@@ -188,6 +188,8 @@ struct workload {
     bool stateless;
     /* Set by the runner while it does: no key is retired. */
     bool keeps_keys;
+    /* With that, the key that writes should go to, retired or not; or NULL. */
+    const int64_t *wanted_key;
     /* Set by the runner: it wants a write that succeeds, to test progress. */
     bool probing;
     /* Its steps neither block nor follow a clock, so they can come in rounds.

@@ -73,6 +73,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/runtime/outages.c \
 	%D%/runtime/obstacles.c \
 	%D%/runtime/runtime.h \
+	%D%/runtime/touched.c \
 	%D%/runtime/sdk-assertions.c \
 	%D%/stale-holder.c \
 	%D%/stale-read.c \

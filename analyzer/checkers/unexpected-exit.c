@@ -85,7 +85,8 @@ exits_clean(const struct remark *services, const struct remark *ended)
         return number == SIGKILL || number == SIGTERM ||
                (fields_flag(&ended->fields, "stopping") &&
                 (number == SIGINT || number == SIGQUIT));
-    if (fields_int(&ended->fields, "status", &number) && number == 0)
+    /* deaths.c checks this, and an end whose status is unknown. */
+    if (fields_number(&ended->fields, "status") == 0)
         return true;
     return fields_flag(&ended->fields, "stopping") &&
            exits_listed(services, "stopped", ended);
@@ -96,11 +97,22 @@ exits_unexpected(const struct table *t, const struct remark *services,
                  const struct remark *r)
 {
     if (exits_clean(services, r) || crash_is_provoked(t, r) ||
-        exits_have_status(json_object_get(t->meta, "exits"), r))
+        exits_have_status(json_object_get(t->meta, "exits"), r) ||
+        touched_excuses_worker(t, r))
         return false;
     /* If no client ever started, the system was set up wrong: that is infra. */
     return fields_get(&r->fields, "status") == NULL ||
            (t->attempts.count > 0 && !exits_fault_explains(t, r));
+}
+
+/* Whether the note "log" is a crash report whatever else has happened. */
+static bool
+exits_is_finding(const struct remark *log)
+{
+    return fields_flag(&log->fields, "finding") &&
+           !fields_flag(&log->fields, "ends_process") &&
+           !(fields_flag(&log->fields, "excusable") &&
+             strcmp(fields_text(&log->fields, "kind"), "panic") != 0);
 }
 
 /* Returns the seconds between a note "log" and an exit; INFINITY: unrelated. */
@@ -110,9 +122,8 @@ exits_distance(const struct remark *log, const struct remark *ended)
     double seconds = fabs(runtime_seconds(log->time_ns, ended->time_ns));
 
     return log->node == ended->node &&
-                   seconds < (fields_flag(&log->fields, "finding")
-                                  ? EXITS_FINDING_DISTANCE_S
-                                  : EXITS_LOG_DISTANCE_S)
+                   seconds < (exits_is_finding(log) ? EXITS_FINDING_DISTANCE_S
+                                                    : EXITS_LOG_DISTANCE_S)
                ? seconds
                : INFINITY;
 }
@@ -147,6 +158,7 @@ exits_cover(const struct table *t, const struct remark *log)
 
         /* No fault explains a sanitizer's report. */
         if (!exits_clean(services, r) && exits_distance(log, r) < INFINITY &&
+            !touched_excuses_worker(t, r) &&
             (!crash_is_sanitizer(log) ||
              (exits_unexpected(t, services, r) && exits_log(t, r) == log)))
             return true;
@@ -190,11 +202,10 @@ exits_list_dependent(const struct table *t)
             continue;
         log = exits_log(t, r);
         seen[status] = true;
-        crashed[status] |=
-            (!exits_lacked_store(t, r) &&
-             fields_get(&r->fields, "process") == NULL) ||
-            crash_is_defect(log) ||
-            (log != NULL && fields_flag(&log->fields, "finding"));
+        crashed[status] |= (!exits_lacked_store(t, r) &&
+                            fields_get(&r->fields, "process") == NULL) ||
+                           crash_is_defect(log) ||
+                           (log != NULL && touched_log_counts(t, log));
     }
     for (int status = 0; status <= UINT8_MAX; status++)
         if (seen[status] && !crashed[status])

@@ -69,6 +69,21 @@ suspects_is_crash_message(const struct suspects *s, const char *template)
     return false;
 }
 
+/* Peers knock while a node restarts, and a starved host is a pause. */
+static bool
+suspects_is_excused(const struct table *t, const struct remark *r)
+{
+    struct moment now = moment_of(t, r->event);
+
+    return touched_excuses_log(t, r) ||
+           (fields_flag(&r->fields, "excusable") &&
+            (DISTURBANCE_FIRST(t, REACH_WATCHDOG, .from = now, .to = now) !=
+                 NULL ||
+             (json_array_size(json_object_get(t->meta, "nodes")) > 1 &&
+              DISTURBANCE_FIRST(t, REACH_ERRORS, .from = now, .to = now) !=
+                  NULL)));
+}
+
 /* 'r' is a note "suspect" or "repeated". */
 static void
 suspects_take_log(struct suspects *s, const struct remark *r)
@@ -89,7 +104,10 @@ suspects_take_log(struct suspects *s, const struct remark *r)
     if (is_line && !repeated && r->time_ns < s->first_fault_ns &&
         strcmp(fields_text(&r->fields, "template"), FINDINGS_OVERFLOW) != 0)
         counts_add(&s->routine, signature, 1);
-    if (suspects_is_crash_message(s, fields_text(&r->fields, "template")))
+    if (suspects_is_crash_message(s, fields_text(&r->fields, "template")) ||
+        (fields_flag(&r->fields, "again") &&
+         DICT_GET(s->all, signature) != NULL) ||
+        suspects_is_excused(s->table, r))
         return;
     buf_printf(&text, "%s logged ", s->table->names[r->node]);
     crash_describe(r, &text);
@@ -99,6 +117,52 @@ suspects_take_log(struct suspects *s, const struct remark *r)
     suspect->serious |= fields_flag(&r->fields, "serious");
     if (suspect->quote == NULL)
         suspect->quote = crash_quote(r);
+}
+
+/* 'r' is a note "log". A thread that a fault has ended is still gone. */
+static void
+suspects_take_report(struct suspects *s, const struct remark *r)
+{
+    const char *line = fields_text(&r->fields, "text"),
+               *frame = fields_text(&r->fields, "frame");
+    char masked_line[LOG_TEMPLATE_MAX], masked_frame[LOG_TEMPLATE_MAX];
+    CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
+    CLEANUP_FREE char *signature = NULL;
+    struct result_suspect *suspect;
+
+    log_template(line, strlen(line), masked_line);
+    if (!fields_flag(&r->fields, "finding") ||
+        touched_log_counts(s->table, r) || crash_is_provoked(s->table, r) ||
+        suspects_is_crash_message(s, masked_line) ||
+        (fields_flag(&r->fields, "ends_process") &&
+         suspects_is_excused(s->table, r)))
+        return;
+    signature = xasprintf("logged exception: %s%s%s", masked_line,
+                          frame[0] == '\0' ? "" : " at ",
+                          log_template(frame, strlen(frame), masked_frame));
+    buf_printf(&text, "%s logged ", s->table->names[r->node]);
+    crash_describe(r, &text);
+    suspect = suspects_see(s, "exception", signature, buf_text(&text), r->event,
+                           r->node, 1);
+    suspect->serious |= !fields_flag(&r->fields, "excusable");
+    if (suspect->quote == NULL)
+        suspect->quote = crash_quote(r);
+}
+
+static void
+suspects_take_worker(struct suspects *s, const struct remark *r)
+{
+    CLEANUP_FREE char *how = crash_exit(r);
+    CLEANUP_FREE char *signature = xasprintf("worker exit: %s", how);
+    CLEANUP_FREE char *text = xasprintf(
+        "%s: the worker %s ended under a fault (%s)", s->table->names[r->node],
+        fields_text(&r->fields, "process"), how);
+
+    if (fields_flag(&r->fields, "worker") &&
+        !fields_flag(&r->fields, "by_design") &&
+        fields_get(&r->fields, "status") != NULL &&
+        touched_by_fault(s->table, r) && !crash_is_provoked(s->table, r))
+        suspects_see(s, "exit", signature, text, r->event, r->node, 1);
 }
 
 static void
@@ -289,8 +353,12 @@ suspects_add(struct workload_result *result, const struct table *t)
 
     FOR_EACH_NOTE (r, t, "suspect", "repeated")
         suspects_take_log(&s, r);
-    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT)
+    FOR_EACH_NOTE (r, t, "log")
+        suspects_take_report(&s, r);
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT) {
         suspects_take_exit(&s, d->note);
+        suspects_take_worker(&s, d->note);
+    }
     suspects_take_errors(&s);
     findings_add_excused(result, t);
     suspects_conclude(&s, result);

@@ -91,6 +91,9 @@ enum reach {
     REACH_WATCHDOG,
     REACH_EXIT_STATUS,
     REACH_STORE,
+    REACH_ERRORS,
+    REACH_SHUTDOWN,
+    REACH_PEER_EXIT,
     REACH_OBSTACLE_CRASH,
     /* Disk space and memory. */
     REACH_FAILED_WRITES,

@@ -79,6 +79,16 @@ const struct reach_rule reach_rules[REACH_COUNT] = {
      * shows only when it is used. */
     [REACH_STORE] = {DISTURBANCE_FAULT, .without = HARMLESS,
                      .to = STAGE_RECOVERED, .after_ns = 10 * NS_PER_S},
+    /* So long may a daemon meet errors of its disk, its clock or its peers. */
+    [REACH_ERRORS] = {DISTURBANCE_FAULT, .without = FAULT_DOES_NOTHING,
+                      .to = STAGE_RECOVERED, .after_ns = 10 * NS_PER_S},
+    /* Threads fail while a daemon stops. Their reports are recorded late. */
+    [REACH_SHUTDOWN] = {DISTURBANCE_FAULT, .with = FAULT_RESTARTS,
+                        .without = FAULT_CRASHES, .to = STAGE_HEALED,
+                        .after_ns = NS_PER_S},
+    /* A daemon that ends by design is away as after a kill. */
+    [REACH_PEER_EXIT] = {DISTURBANCE_EXIT, .to = STAGE_HEALED,
+                         .before_ns = NS_PER_S, .after_ns = 10 * NS_PER_S},
     /* A daemon that an obstacle brings down ends at once. */
     [REACH_OBSTACLE_CRASH] = {DISTURBANCE_OBSTACLE, .to = STAGE_HEALED,
                               .before_ns = RECORDED_LATE_NS,

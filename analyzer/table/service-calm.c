@@ -124,7 +124,9 @@ calm_add_note(struct calm *c, const struct remark *r, int64_t now_ns)
     const char *node = c->table->names[r->node];
 
     if (remark_is_note(r, "exit")) {
-        calm_add_exit(c, r, now_ns);
+        /* The end of one worker explains no stall. */
+        if (!fields_flag(&r->fields, "worker"))
+            calm_add_exit(c, r, now_ns);
     } else if (remark_is_note(r, "operator")) {
         calm_interrupt(c, now_ns, now_ns);
         if (strcmp(fields_text(&r->fields, "action"), "rejoin") == 0)

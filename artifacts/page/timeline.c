@@ -159,7 +159,10 @@ timeline_add_note(struct timeline *t, const struct remark *e)
 
     if (remark_is_note(e, "exit"))
         timeline_add(t, MOMENT_PROCESS, time_ns, node,
-                     arena_printf(&t->arena, "%s exited, %s %" PRId64,
+                     arena_printf(&t->arena,
+                                  fields_get(f, how) == NULL
+                                      ? "%s exited"
+                                      : "%s exited, %s %" PRId64,
                                   fields_text(f, whole ? "service" : "process"),
                                   how, fields_number(f, how)))
             ->more = json_boolean(whole);

@@ -17,6 +17,7 @@
 /* The flags of linux/sched.h. */
 #define STAT_PF_EXITING 0x4
 #define STAT_PF_SIGNALED 0x400
+#define STAT_PF_FORKNOEXEC 0x40
 #define STAT_PF_KTHREAD 0x200000
 
 enum {
@@ -63,6 +64,7 @@ proc_stat_parse(const char *text, struct proc_stat *ret)
         .killed = (fields[STAT_FLAGS] & STAT_PF_SIGNALED) != 0 ||
                   (fields[STAT_PENDING_SIGNALS] >> (SIGKILL - 1) & 1) != 0,
         .kernel_thread = (fields[STAT_FLAGS] & STAT_PF_KTHREAD) != 0,
+        .forked = (fields[STAT_FLAGS] & STAT_PF_FORKNOEXEC) != 0,
         .thread_count = (unsigned)fields[STAT_THREADS],
         .cpu_ticks = fields[STAT_USER_TIME] + fields[STAT_SYSTEM_TIME],
         .start_ticks = fields[STAT_START],

@@ -16,6 +16,7 @@ struct proc_stat {
     char name[64]; /* any bytes */
     char state;
     bool exiting, killed, kernel_thread;
+    bool forked; /* and has executed no program since */
     unsigned thread_count;
     uint64_t cpu_ticks;   /* user and system time */
     uint64_t start_ticks; /* tell a process from a later one with its pid */

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "analyzer/anomaly.h"
 #include "base/json-get.h"
@@ -13,6 +14,17 @@
 #include "deployment/note.h"
 
 #define CRASHES_NO_SPACE_APART_NS (5 * NS_PER_S)
+/* Beyond its limit, a report that a fault can cause is recorded this often. A
+ * suspect waits for this share of the run, if that is longer. */
+#define CRASHES_AGAIN_NS (2 * NS_PER_S)
+#define CRASHES_AGAIN_SHARE 32
+
+enum crashes_weight : uint8_t {
+    CRASHES_OTHER,
+    CRASHES_DEPENDENT, /* a finding, depending on faults and exits */
+    CRASHES_FINDING,
+    CRASHES_WEIGHTS,
+};
 
 struct crashes_file {
     struct crashes *all;
@@ -26,24 +38,44 @@ struct crashes {
     const struct crash_rules *rules;
     struct history_writer *const *history;
     struct crashes_file *files;
-    json_t *counts[2]; /* by whether they are findings: template to notes */
+    json_t *counts[CRASHES_WEIGHTS];   /* template to notes */
+    json_t *log_times, *suspect_times; /* template to its last note's time */
+    int64_t begun_ns;
     json_t
         *suspects[2]; /* by whether they are error lines: template to count */
     int64_t no_space_ns; /* when the last note was recorded; 0: never */
 };
 
+/* Returns whether the template's last note is old enough for another one. */
+static bool
+crashes_is_due(json_t *times, const char *template, int64_t apart_ns)
+{
+    int64_t now_ns = clock_now_ns(clock_monotonic());
+
+    if (json_object_get(times, template) != NULL &&
+        now_ns - json_get_int(times, template) < apart_ns)
+        return false;
+    json_object_set_new(times, template, json_integer(now_ns));
+    return true;
+}
+
 static bool
 crashes_within_limits(struct crashes *c, const struct log_report *r)
 {
-    json_t *counts = c->counts[r->finding];
+    enum crashes_weight weight = !r->finding ? CRASHES_OTHER
+                                 : r->excusable || r->ends_process
+                                     ? CRASHES_DEPENDENT
+                                     : CRASHES_FINDING;
+    json_t *counts = c->counts[weight];
     char key[LOG_TEMPLATE_MAX];
     int64_t count =
         json_get_int(counts, log_template(r->text, strlen(r->text), key));
 
-    if (count == 0 ? json_object_size(counts) == CRASHES_TEMPLATES_MAX
-                   : count == (r->finding ? CRASHES_REPEATS_MAX
-                                          : CRASHES_OTHER_REPEATS_MAX))
+    if (count == 0 && json_object_size(counts) == CRASHES_TEMPLATES_MAX)
         return false;
+    if (count == (r->finding ? CRASHES_REPEATS_MAX : CRASHES_OTHER_REPEATS_MAX))
+        return weight == CRASHES_DEPENDENT &&
+               crashes_is_due(c->log_times, key, CRASHES_AGAIN_NS);
     json_object_set_new(counts, key, json_integer(count + 1));
     return true;
 }
@@ -70,6 +102,8 @@ crashes_put(const struct crashes_file *f, const struct log_report *r,
 
     for (unsigned i = 0; i < r->quote_count; i++)
         quote[i] = crashes_quote_line(&note->arena, r->quote[i]);
+    if (r->excusable)
+        note_bool(note, "excusable", true);
     note_text(note, "file", f->name);
     note_text(note, "kind", r->kind);
     note_text(note, "text", r->text);
@@ -94,15 +128,21 @@ crashes_record_suspect(const struct crashes_file *f, const struct log_report *r,
                               json_object_size(counts) < CRASHES_SUSPECTS_MAX
                           ? template
                           : FINDINGS_OVERFLOW;
-    int64_t count;
+    int64_t run_ns = clock_now_ns(clock_monotonic()) - f->all->begun_ns, count;
 
     if (json_object_size(counts) >= 2 * CRASHES_SUSPECTS_MAX &&
         json_object_get(counts, key) == NULL)
         key = FINDINGS_OVERFLOW;
     count = json_get_int(counts, key);
     json_object_set_new(counts, key, json_integer(count + 1));
-    if (count > 0)
+    if ((count > 0 && !r->excusable) ||
+        !crashes_is_due(
+            f->all->suspect_times, key,
+            count == 0 ? 0
+                       : MAX(CRASHES_AGAIN_NS, run_ns / CRASHES_AGAIN_SHARE)))
         return;
+    if (count > 0)
+        note_bool(&note, "again", true);
     note_text(&note, "template", key);
     if (r->serious)
         note_bool(&note, "serious", true);
@@ -141,6 +181,8 @@ crashes_record(void *ctx, const struct log_report *r)
     note_bool(&note, "finding", r->finding);
     if (r->uncaught)
         note_bool(&note, "uncaught", true);
+    if (r->ends_process)
+        note_bool(&note, "ends_process", true);
     crashes_put(f, r, &note);
 }
 
@@ -200,7 +242,7 @@ crashes_line(struct crashes *c, const char *file, const char *line)
 void
 crashes_renew(struct crashes *c)
 {
-    json_object_clear(c->counts[false]);
+    json_object_clear(c->counts[CRASHES_OTHER]);
 }
 
 void
@@ -216,11 +258,15 @@ crashes_new(const char *node, const struct crash_rules *rules,
 {
     struct crashes *c = xcalloc(1, sizeof(*c));
 
-    *c = (struct crashes){.node = node,
-                          .rules = rules,
-                          .history = history,
-                          .counts = {json_object(), json_object()},
-                          .suspects = {json_object(), json_object()}};
+    *c = (struct crashes){
+        .node = node,
+        .rules = rules,
+        .history = history,
+        .counts = {json_object(), json_object(), json_object()},
+        .log_times = json_object(),
+        .suspect_times = json_object(),
+        .begun_ns = clock_now_ns(clock_monotonic()),
+        .suspects = {json_object(), json_object()}};
     return c;
 }
 
@@ -239,7 +285,10 @@ crashes_free(struct crashes *c)
         crashes_record_repeats(c, c->suspects[i],
                                i == 0 ? "exception" : "error");
         json_decref(c->suspects[i]);
-        json_decref(c->counts[i]);
     }
+    for (size_t i = 0; i < CRASHES_WEIGHTS; i++)
+        json_decref(c->counts[i]);
+    json_decref(c->log_times);
+    json_decref(c->suspect_times);
     free(c);
 }

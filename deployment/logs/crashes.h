@@ -2,7 +2,8 @@
 /*
  * Records the crash reports in the logs of one node as notes "log", and lines
  * about a full disk as notes "no_space". Each distinct suspect is a note
- * "suspect" when it first occurs, and "repeated" has its count in the end.
+ * "suspect" when it first occurs, and "repeated" has its count in the end. What
+ * a fault can cause is recorded again now and then, since that excuse expires.
  *
  * Threads: one at a time.
  */
@@ -12,8 +13,9 @@
 #include "base/history.h"
 #include "systems/crash-rules.h"
 
-/* Limits for one node: notes with the same template, and templates. Findings
- * and other reports count apart. The logs have all lines. */
+/* Limits for one node: notes with the same template, and templates. Findings,
+ * those that depend on faults and exits, and other reports count apart. The
+ * logs have all lines. */
 #define CRASHES_REPEATS_MAX 20
 #define CRASHES_OTHER_REPEATS_MAX 5
 #define CRASHES_TEMPLATES_MAX 50

@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The exceptions of Python and Java. Healthy servers log many of them under
- * faults, so the class of an exception and the line before it decide:
- *
- *   AssertionError                 always a finding
- *   a class that only bugs raise   unless it is logged as a handled warning
- *   any other class                if it is uncaught, and no fault explains it
- *
- * What is neither a finding nor explained by a fault is a suspect.
+ * The exceptions of Python, Java and Node.js. One that ended its thread or its
+ * process is a finding, and so is an AssertionError. Any other is a suspect. A
+ * fault can cause an exception, unless only bugs raise its class.
  */
 #include "config.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 
 #include "base/cleanup.h"
-#include "base/text/phrases.h"
 #include "deployment/logs/syntax.h"
 
 #define EXCEPTION_STRAY_MAX 8
@@ -24,7 +19,8 @@
 /* clang-format off */
 static const char *const exception_bugs[] = {
     "AttributeError", "IndexError", "InvalidStateError", "KeyError",
-    "NameError", "NotImplementedError", "OverflowError", "RecursionError",
+    "NameError", "NotImplementedError", "OverflowError", "RangeError",
+    "RecursionError", "ReferenceError",
     "StopIteration", "SystemError", "TypeError", "UnboundLocalError",
     "ZeroDivisionError",
     "ArithmeticException", "ArrayIndexOutOfBoundsException",
@@ -32,25 +28,6 @@ static const char *const exception_bugs[] = {
     "IndexOutOfBoundsException", "NegativeArraySizeException",
     "NullPointerException", "StackOverflowError",
     "StringIndexOutOfBoundsException", NULL};
-
-/* In the class or message of an exception that a fault or a stop causes. */
-static const char *const exception_faults[] = {
-    "connect", "disconnect", "reconnect", "socket", "timeout", "timed out",
-    "deadline", "broken pipe", "eof ", "end of stream", "incomplete read",
-    "json decode", "closed", "interrupt", "cancel", "shutdown", "shut down",
-    "system exit", "rejected execution", "io exception", "bind exception",
-    "unknown host", "unavailable", "bad file descriptor", "already in use",
-    "ssl", NULL};
-
-/* What runtimes and frameworks log before an exception that ends a thread. */
-static const char *const exception_uncaught[] = {
-    "uncaught", "unhandled", "exception in thread", "from thread",
-    "exception in callback", "never retrieved", "during processing of request",
-    "Process Process-", NULL};
-
-/* Without one of these, a line of a low level is about something else. */
-static const char *const exception_words[] = {
-    "exception", "error", "fail", "unable", "ignor", "retry", NULL};
 /* clang-format on */
 
 /* 'text' is "package.Class: message". */
@@ -68,43 +45,41 @@ exception_is(const char *text, const char *const classes[])
     return false;
 }
 
-static void
-exception_take(struct log_draft *d, const char *text)
+/* Whether the line before a stack says that a thread, a task or a worker has
+ * ended. Frameworks also call an exception uncaught when they answer with 500.
+ */
+static bool
+exception_ended_thread(const char *header)
 {
-    log_copy(d->report.text, text);
-    d->explained |=
-        log_names_fault(text) || text_has_phrase(text, exception_faults);
+    static const char *const ends[] = {"Exception in thread ",
+                                       "Exception ignored in thread ",
+                                       "Exception in worker process",
+                                       "exception was never retrieved",
+                                       " from thread",
+                                       NULL};
+
+    return log_find_any(header, ends) != NULL ||
+           fnmatch("Process *-[0-9]*:", header, 0) == 0 ||
+           fnmatch("*un@(caught|handled)*@(in|on) thread*", header,
+                   FNM_EXTMATCH | FNM_CASEFOLD) == 0;
 }
 
 static void
 exception_end(struct log_draft *d)
 {
-    static const char *const assertion[] = {"AssertionError", NULL};
-    /* Programs raise it for broken invariants, and for broken connections. */
-    static const char *const invariant[] = {"RuntimeError", NULL};
     struct log_report *r = &d->report;
-    const char *header = r->quote[0];
-    bool in_record = d->record_level != LOG_LEVEL_NONE;
-    enum log_level level = in_record ? d->record_level : log_level_of(header);
-    bool handled = level == LOG_LEVEL_WARNING ||
-                   log_starts(header, "Exception ignored") ||
-                   (level == LOG_LEVEL_INFO &&
-                    (in_record || log_has_any(header, exception_words)));
+    bool asserts = exception_is(r->text, LOG_WORDS("AssertionError"));
+    bool ended_thread = exception_ended_thread(r->quote[0]);
 
-    r->uncaught = (d->top_level && level < LOG_LEVEL_WARNING) ||
-                  log_has_any(header, exception_uncaught);
-    r->kind = exception_is(r->text, assertion) ? "assertion" : "exception";
-    r->serious = exception_is(r->text, exception_bugs);
-    if (d->unfinished) /* the process was killed while it wrote */
-        r->finding = false;
-    else if (r->serious)
-        r->finding = r->uncaught || !handled;
-    else if (!exception_is(r->text, assertion))
-        r->finding =
-            !d->explained &&
-            (r->uncaught || (!handled && exception_is(r->text, invariant)));
-    r->suspect = !d->unfinished &&
-                 (r->serious || !(d->explained || log_is_outage(r->text)));
+    r->kind = asserts ? "assertion" : "exception";
+    /* Node.js wraps the errors of fetch() in a TypeError. */
+    r->serious = exception_is(r->text, exception_bugs) && !d->caused;
+    r->excusable = !r->serious && !asserts;
+    r->uncaught = ended_thread || d->top_level;
+    r->ends_process = r->uncaught && !ended_thread && !asserts;
+    /* An unfinished report is that of a process that was killed meanwhile. */
+    r->finding = !d->unfinished && (r->uncaught || asserts);
+    r->suspect = !d->unfinished;
 }
 
 /* ---- Python ---- */
@@ -180,7 +155,7 @@ python_next(struct log_draft *d, const char *line)
         d->chained = d->unfinished = true;
     } else if (d->unfinished && !d->chained && python_is_exception(line)) {
         d->unfinished = false;
-        exception_take(d, line);
+        log_copy(d->report.text, line);
     } else {
         return boxed || (d->unfinished && d->stray++ < EXCEPTION_STRAY_MAX &&
                          !log_begins_panic(line));
@@ -188,12 +163,91 @@ python_next(struct log_draft *d, const char *line)
     return true;
 }
 
+/* A logger puts its level before a traceback, and the interpreter does not. */
+static void
+python_end(struct log_draft *d)
+{
+    d->top_level &= d->record_level == LOG_LEVEL_NONE &&
+                    log_level_of(d->report.quote[0]) < LOG_LEVEL_WARNING;
+    exception_end(d);
+}
+
 const struct log_syntax log_syntax_python = {
     .cues = {LOG_WORDS(PYTHON_TRACEBACK)},
     .begin = python_begin,
     .next = python_next,
-    .end = exception_end,
+    .end = python_end,
     .innermost_last = true};
+
+/* ---- Node.js ---- */
+
+/* "    at apply (/opt/app.js:7:15)" */
+static bool
+node_is_frame(const char *line)
+{
+    return fnmatch("    at *:+([0-9]):+([0-9])?([)])?( {)", line,
+                   FNM_EXTMATCH) == 0;
+}
+
+/* Returns where "TypeError: message" or "Error [CODE]: message" begins. */
+static const char *
+node_find_error(const char *line)
+{
+    for (const char *at = line; *at != '\0'; at += *at != '\0') {
+        const char *word = at;
+
+        at += strspn(at, EXCEPTION_NAME);
+        if ((*at == ':' || *at == '\0' || log_starts(at, " [")) &&
+            (log_starts(line, "error: ") ||
+             memmem(word, (size_t)(at - word), "Error", 5) != NULL ||
+             memmem(word, (size_t)(at - word), "Exception", 9) != NULL))
+            return word;
+    }
+    return NULL;
+}
+
+/* The properties of the error may follow its stack. The version ends the report
+ * of an uncaught one. */
+static bool
+node_next(struct log_draft *d, const char *line)
+{
+    const char *frame = log_trim(line), *file = strrchr(line, '/');
+
+    if (d->top_level)
+        return false;
+    d->top_level = log_starts(line, "Node.js v");
+    d->caused |= log_starts(frame, "[cause]: ");
+    if (d->report.frame[0] == '\0' && node_is_frame(line) && file != NULL &&
+        strstr(line, "node:") == NULL) {
+        int name =
+            strchr(frame, '(') == NULL ? 0 : (int)strcspn(frame, "(") - 3;
+
+        snprintf(d->report.frame, LOG_SCAN_LINE_MAX, "%.*s(%.*s)", name,
+                 frame + 3, (int)strcspn(file + 1, ") "), file + 1);
+    }
+    return d->top_level || frame != line || line[0] == '\0' ||
+           strcmp(line, "}") == 0;
+}
+
+static bool
+node_begin(struct log_draft *d, const char *line)
+{
+    for (unsigned i = 0; i + 1 < LOG_BEFORE_MAX && node_is_frame(line); i++) {
+        const char *text = node_find_error(log_before(d, i));
+
+        if (text == NULL)
+            continue;
+        d->context = i + 1;
+        log_copy(d->report.text, text);
+        return node_next(d, line);
+    }
+    return false;
+}
+
+const struct log_syntax log_syntax_node = {.cues = {LOG_WORDS("    at ")},
+                                           .begin = node_begin,
+                                           .next = node_next,
+                                           .end = exception_end};
 
 /* ---- Java ---- */
 
@@ -233,7 +287,7 @@ java_next(struct log_draft *d, const char *line)
     const char *frame = log_trim(line);
 
     if (log_starts(line, "Caused by: ")) {
-        exception_take(d, line + strlen("Caused by: "));
+        log_copy(d->report.text, line + strlen("Caused by: "));
         d->in_stack = false;
     } else if (java_is_frame(line) && !d->in_stack &&
                !log_starts_any(frame + 3, runtime)) {
@@ -254,7 +308,7 @@ java_begin(struct log_draft *d, const char *line)
 
     if (log_starts(line, "Exception in thread \"")) {
         text = java_find_exception(strchr(line, '"'));
-        exception_take(d, text != NULL ? text : line);
+        log_copy(d->report.text, text != NULL ? text : line);
         return true;
     }
     if (!java_is_frame(line))
@@ -272,7 +326,7 @@ java_begin(struct log_draft *d, const char *line)
     }
     if (text == NULL)
         return false;
-    exception_take(d, text);
+    log_copy(d->report.text, text);
     return java_next(d, line);
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The crash reports of C, C++, Go, Rust, Erlang and Elixir. Each has a first
- * line that no routine message resembles, so each is a finding, unless it is a
- * panic over an error that a fault causes. A doubtful line is a suspect.
+ * line that no routine message resembles, so each is a finding. A doubtful line
+ * is a suspect.
  */
 #include "config.h"
 
@@ -52,8 +52,11 @@ static void
 panic_end(struct log_draft *d)
 {
     d->report.suspect = d->doubtful;
-    d->report.finding = !d->doubtful && (strcmp(d->report.kind, "panic") != 0 ||
-                                         !log_names_fault(d->report.text));
+    d->report.finding = !d->doubtful;
+    /* Programs panic when they cannot write. */
+    d->report.excusable = !d->doubtful &&
+                          strcmp(d->report.kind, "panic") == 0 &&
+                          strstr(d->report.text, "runtime error") == NULL;
 }
 
 /* ---- C and C++, and the sanitizers of any language ---- */
@@ -394,23 +397,22 @@ log_is_erlang_detail(const char *line)
              *log_trim(rest + 1) == '\0'));
 }
 
-/* Processes crash by design when a peer, a socket or a table is gone. Only a
- * runtime error with none of these in its reason is a finding. */
+/* A process may exit with any reason by design, so only a runtime error is a
+ * finding. A failed match is also how it learns of a fault. */
 static void
 erlang_take_reason(struct log_draft *d, const char *text)
 {
     /* clang-format off */
+    static const char *const errors[] = {
+        "exception error: ", "badmatch", "badarg", "_clause", NULL};
     static const char *const bugs[] = {
-        "exception error: ", "badmatch", "badarg", "badarith", "badkey",
-        "badmap", "_clause", "{undef,", "{assert", NULL};
-    static const char *const gone[] = {
-        "{error,", "nodedown", "noproc", "noconnection", "timeout", "shutdown",
-        "closed", "killed", "badrpc", "'EXIT'", "aborted", " ets:", "{ets,",
-        "{:error,", ":ets.", NULL};
+        "badarith", "arithmetic expression", "badkey", "bad key", "badmap",
+        "bad map", "{undef,", "undefined function", "{assert", NULL};
     /* clang-format on */
 
-    d->uncaught |= log_has_any(text, bugs) || log_starts(text, "error: ");
-    d->explained |= log_has_any(text, gone);
+    d->report.serious |= log_has_any(text, bugs);
+    d->uncaught |= d->report.serious || log_has_any(text, errors) ||
+                   log_starts(text, "error: ");
 }
 
 static bool
@@ -454,8 +456,9 @@ erlang_next(struct log_draft *d, const char *line)
 static void
 erlang_end(struct log_draft *d)
 {
-    d->report.finding = d->uncaught && !d->explained;
-    d->report.suspect = !d->explained && !log_is_outage(d->report.text);
+    d->report.finding = d->uncaught;
+    d->report.suspect = true;
+    d->report.excusable = !d->report.serious;
 }
 
 const struct log_syntax log_syntax_erlang = {
@@ -473,20 +476,18 @@ elixir_begin(struct log_draft *d, const char *line)
 {
     /* clang-format off */
     static const char *const bugs[] = {
-        "(ArgumentError)", "(ArithmeticError)", "(BadArityError)",
-        "(BadBooleanError)", "(BadFunctionError)", "(BadMapError)",
-        "(BadStructError)", "ClauseError)", "(KeyError)", "(MatchError)",
-        "(Protocol.UndefinedError)", "(UndefinedFunctionError)", NULL};
+        "(ArithmeticError)", "(BadArityError)", "(BadBooleanError)",
+        "(BadFunctionError)", "(BadMapError)", "(BadStructError)",
+        "(KeyError)", "(UndefinedFunctionError)", NULL};
     /* clang-format on */
     const char *text = log_trim(line);
 
     if (!log_starts(text, "** (") || strstr(text, "Error) ") == NULL)
         return false;
     d->context = log_before(d, 0)[0] != '\0';
-    erlang_take_reason(d, text);
     d->report.serious = log_has_any(text, bugs);
-    d->uncaught = d->report.serious &&
-                  log_level_of(log_before(d, 0)) != LOG_LEVEL_WARNING;
+    d->uncaught = log_has_any(
+        log_before(d, 0), LOG_WORDS(" terminating", " raised an exception"));
     return panic_open(d, "exception", text);
 }
 

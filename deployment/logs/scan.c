@@ -40,9 +40,9 @@ struct log_scan {
 };
 
 static const struct log_syntax *const scan_syntaxes[] = {
-    &log_syntax_python, &log_syntax_java,      &log_syntax_rust,
-    &log_syntax_go,     &log_syntax_erlang,    &log_syntax_elixir,
-    &log_syntax_native, &log_syntax_supervisor};
+    &log_syntax_python, &log_syntax_node,   &log_syntax_java,
+    &log_syntax_rust,   &log_syntax_go,     &log_syntax_erlang,
+    &log_syntax_elixir, &log_syntax_native, &log_syntax_supervisor};
 
 /* A group for each syntax, by its index, and these. */
 #define SCAN_ALARMING (1u << ARRAY_LEN(scan_syntaxes))
@@ -92,22 +92,6 @@ log_starts_any(const char *text, const char *const prefixes[])
     return false;
 }
 
-bool
-log_names_fault(const char *text)
-{
-    /* clang-format off */
-    static const char *const errors[] = {
-        "input/output error", "no space left", "quota exceeded",
-        "read-only file system", "connection refused", "connection reset",
-        "connection abort", "connection closed", "connection timed out",
-        "broken pipe", "i/o timeout", "no route to host", "is unreachable",
-        "not connected", "closed network connection", "unexpected eof",
-        "UnexpectedEof", "kind: TimedOut", "context deadline exceeded", NULL};
-    /* clang-format on */
-
-    return log_has_any(text, errors);
-}
-
 static void
 scan_quote(struct log_scan *s, const char *line)
 {
@@ -149,6 +133,8 @@ scan_end(struct log_scan *s)
     r->finding = true;
     if (s->syntax->end != NULL)
         s->syntax->end(&s->draft);
+    r->excusable &= !s->fatal;
+    r->ends_process &= !s->fatal;
     r->finding = (r->finding || s->fatal) && !s->ignored;
     r->suspect &= !r->finding && !s->ignored;
     scan_report(s, r);
@@ -160,6 +146,11 @@ scan_end(struct log_scan *s)
 static void
 scan_end_error(struct log_scan *s)
 {
+    /* No outage causes these. */
+    static const char *const damage[] = {
+        "corrupt",       "checksum",        "crc",
+        "inconsisten",   "invariant",       "diverg",
+        "hash mismatch", "digest mismatch", NULL};
     CLEANUP_FREE struct log_report *r = NULL;
 
     if (s->error[0] == '\0')
@@ -167,21 +158,11 @@ scan_end_error(struct log_scan *s)
     r = xcalloc(1, sizeof(*r));
     r->kind = "error";
     r->suspect = true;
+    r->excusable = !text_has_phrase(s->error_message, damage);
     log_copy(r->text, s->error_message);
     log_copy(r->quote[r->quote_count++], s->error);
     s->error[0] = '\0';
     scan_report(s, r);
-}
-
-bool
-log_is_outage(const char *message)
-{
-    static const char *const damage[] = {
-        "corrupt",       "checksum",        "crc",
-        "inconsisten",   "invariant",       "diverg",
-        "hash mismatch", "digest mismatch", NULL};
-
-    return text_names_outage(message) && !text_has_phrase(message, damage);
 }
 
 static void
@@ -193,7 +174,7 @@ scan_error_line(struct log_scan *s, const char *line)
         return;
     scan_end_error(s);
     log_message_of(line, message);
-    if (log_is_outage(message) || crash_rules_ignore(s->rules, line))
+    if (crash_rules_ignore(s->rules, line))
         return;
     log_copy(s->error, line);
     log_copy(s->error_message, message);

@@ -2,8 +2,8 @@
 /*
  * Finds the crash reports of language runtimes in the lines of one log: panics,
  * failed assertions, sanitizer reports and exceptions with their stacks. It
- * also finds the error lines that belong to no report, and that no fault
- * explains.
+ * also finds the error lines that belong to no report. No word of a message
+ * excuses it: the analyzer knows which faults touched it.
  *
  *   log_scan_new -> (log_scan_line | log_scan_idle)* -> log_scan_free
  *
@@ -30,12 +30,14 @@ struct log_report {
     char frame[LOG_SCAN_LINE_MAX]; /* innermost outside the runtime, or "" */
     char quote[LOG_SCAN_QUOTE_MAX][LOG_SCAN_LINE_MAX];
     unsigned quote_count;
-    /* False: a fault explains it, the program handled it, or it is ignored. It
-     * can still explain an exit. */
+    /* False: the program handled it, or it is ignored. It can still explain an
+     * exit. */
     bool finding;
-    bool suspect;  /* no finding, but neither explained nor ignored */
-    bool serious;  /* a suspect that only a bug can raise */
-    bool uncaught; /* it ended a thread, a task or a process */
+    bool suspect;      /* no finding, and not ignored */
+    bool serious;      /* only a bug can raise it */
+    bool uncaught;     /* it ended a thread, a task or a process */
+    bool excusable;    /* a fault can cause it */
+    bool ends_process; /* a finding only if a process has ended with it */
 };
 
 struct log_scan;

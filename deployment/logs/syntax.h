@@ -38,10 +38,10 @@ struct log_draft {
     bool unfinished; /* more must come, however late */
     bool whole;      /* its first line is all of it */
     bool doubtful;   /* routine messages look alike, so it is a suspect */
-    bool top_level;  /* Python: its stack begins in a module */
+    bool top_level;  /* if it was uncaught, it has ended its process */
     bool chained;    /* Python: another traceback belongs to it */
     bool uncaught;   /* it ended a thread, a task or a process */
-    bool explained;  /* it names an error that faults cause */
+    bool caused;     /* Node.js: it wraps another error */
 };
 
 #define LOG_CUE_LISTS_MAX 5
@@ -60,7 +60,7 @@ struct log_syntax {
 
 extern const struct log_syntax log_syntax_native, log_syntax_go,
     log_syntax_rust, log_syntax_erlang, log_syntax_elixir, log_syntax_python,
-    log_syntax_java, log_syntax_supervisor;
+    log_syntax_java, log_syntax_node, log_syntax_supervisor;
 
 /* Whether the line begins a report of C, C++, Go, Rust or Erlang. */
 bool log_begins_panic(const char *line);
@@ -68,12 +68,6 @@ bool log_begins_panic(const char *line);
 /* Whether the line is the heading of an Erlang report, or one of its details
  * behind the logger's prefix. */
 bool log_is_erlang_detail(const char *line);
-
-/* Whether the text has an operating system error that faults cause. */
-bool log_names_fault(const char *text);
-
-/* Whether a healthy system can say this under faults. */
-bool log_is_outage(const char *message);
 
 /* Returns the rest of the line if it begins with that prefix, whatever the
  * digits are; else the line. */

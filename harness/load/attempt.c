@@ -246,6 +246,7 @@ load_attempt(struct delivery *p)
         p->discounted = true;
     }
     atomic_fetch_add(&l->attempts[kind], 1);
+    l->rate_limited += p->result.http_status == LOAD_RATE_LIMITED;
     memory_answered(l->memory, &p->result);
     load_track_spread(l, p);
     misreads_observe(p, faults_ended);

@@ -8,6 +8,7 @@
 /* The draws in which an unproven endpoint must come up, and a given one again.
  */
 #define ENDPOINTS_SEARCH_DRAWS 2000
+#define ENDPOINTS_RETIRED_DRAWS 200
 #define ENDPOINTS_PROBE_DRAWS 200000
 
 static int64_t
@@ -47,10 +48,14 @@ endpoints_observe(struct load *l, const struct operation *op,
     if (!op->mutation || !l->o.workload->stateless)
         return;
     id = endpoints_id(l, op);
-    if (r->kind == EVENT_OK)
+    if (r->kind == EVENT_OK) {
         endpoints_prove(l, id);
-    else if (l->endpoints.ids[id % ENDPOINTS_MAX] == id)
+    } else if (l->endpoints.ids[id % ENDPOINTS_MAX] == id ||
+               r->http_status == LOAD_RATE_LIMITED) {
+        l->endpoints.ids[id % ENDPOINTS_MAX] = id;
+        l->endpoints.keys[id % ENDPOINTS_MAX] = endpoints_key(l, op);
         l->endpoints.proven[id % ENDPOINTS_MAX] = 0;
+    }
 }
 
 static bool
@@ -60,17 +65,17 @@ endpoints_is_unproven(const struct load *l, uint64_t id)
            l->endpoints.proven[id % ENDPOINTS_MAX] <= load_faults_ended(l);
 }
 
-/* Draws a write of the endpoint with this id, or for 0 of any unproven
- * endpoint. */
+/* Draws a write of that endpoint, or for the id 0 of any unproven one. */
 static bool
-endpoints_draw(struct load *l, uint64_t id, struct arena *a,
-               struct workload_step *ret)
+endpoints_draw(struct load *l, const struct load_endpoint *wanted,
+               unsigned left, struct arena *a, struct workload_step *ret)
 {
     struct workload *w = l->o.workload;
-    unsigned left = id == 0 ? ENDPOINTS_SEARCH_DRAWS : ENDPOINTS_PROBE_DRAWS;
+    uint64_t id = wanted->id;
     bool found = false;
 
     w->keeps_keys = true;
+    w->wanted_key = wanted->key < 0 ? NULL : &wanted->key;
     while (!found && left-- > 0 && w->broken == NULL) {
         arena_reset(a);
         w->ops->next(w, 0, a, ret);
@@ -79,7 +84,28 @@ endpoints_draw(struct load *l, uint64_t id, struct arena *a,
                          : endpoints_id(l, &ret->op) == id);
     }
     w->keeps_keys = false;
+    w->wanted_key = NULL;
     return found;
+}
+
+/* Forgets the endpoints that the workload cannot write to again. */
+static bool
+endpoints_draw_retired(struct load *l, struct arena *a,
+                       struct workload_step *ret)
+{
+    struct endpoints *all = &l->endpoints;
+
+    for (unsigned i = 0; i < ENDPOINTS_MAX; i++) {
+        const struct load_endpoint failed = {.id = all->ids[i],
+                                             .key = all->keys[i]};
+
+        if (failed.id == 0 || all->proven[i] != 0)
+            continue;
+        if (endpoints_draw(l, &failed, ENDPOINTS_RETIRED_DRAWS, a, ret))
+            return true;
+        all->ids[i] = 0;
+    }
+    return false;
 }
 
 bool
@@ -91,7 +117,9 @@ endpoints_find_unproven(struct load *l, struct load_endpoint *ret)
 
     for (unsigned i = 0; i < ENDPOINTS_MAX && !any; i++)
         any = endpoints_is_unproven(l, l->endpoints.ids[i]);
-    if (!any || !endpoints_draw(l, 0, &a, &step))
+    if (!any || (!endpoints_draw(l, &(struct load_endpoint){.key = -1},
+                                 ENDPOINTS_SEARCH_DRAWS, &a, &step) &&
+                 !endpoints_draw_retired(l, &a, &step)))
         return false;
     ret->id = endpoints_id(l, &step.op);
     ret->key = endpoints_key(l, &step.op);
@@ -106,7 +134,7 @@ endpoints_probe(struct load *l, const struct load_endpoint *endpoint,
     CLEANUP(arena_release) struct arena a = {0};
     struct workload_step step;
 
-    if (!endpoints_draw(l, endpoint->id, &a, &step))
+    if (!endpoints_draw(l, endpoint, ENDPOINTS_PROBE_DRAWS, &a, &step))
         *ret = PROBE_NO_WRITES;
     else if (load_probe_step(l, &step, true, node, ret, err) < 0)
         return -1;

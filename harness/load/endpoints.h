@@ -2,7 +2,9 @@
 /*
  * Here, an endpoint is one mutating function on one key. An endpoint that has
  * worked must work again after the last heal: one successful write says nothing
- * about another shard or function.
+ * about another shard or function. So must one that was rate limited. Failures
+ * make a workload retire a key, so a retired key whose last write failed
+ * counts.
  *
  * Only a stateless workload can be asked for a write of a given endpoint. A
  * user's arguments mean nothing here, so those endpoints are whole functions.
@@ -19,6 +21,7 @@
 /* Starts zeroed. An endpoint replaces an older one in its slot. */
 struct endpoints {
     _Atomic uint64_t ids[ENDPOINTS_MAX];
+    _Atomic int64_t keys[ENDPOINTS_MAX];
     /* 1 + the faults that had ended at its last response; 0: it failed since.
      */
     _Atomic uint64_t proven[ENDPOINTS_MAX];
@@ -33,8 +36,9 @@ struct load_endpoint {
 void endpoints_observe(struct load *l, const struct operation *op,
                        const struct attempt_result *r);
 
-/* Finds an endpoint that is still in use, and has worked, but not since the
- * last heal or its last failure. Returns false if there is none. */
+/* Finds an endpoint that has not worked since its last failure, or that is in
+ * use and has not worked since the last heal. Returns false if there is none.
+ */
 bool endpoints_find_unproven(struct load *l, struct load_endpoint *ret);
 
 /* Does what load_probe() does, with a new write of that endpoint. */

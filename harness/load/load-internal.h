@@ -146,6 +146,7 @@ struct load {
     struct burst burst;
     struct throttle *throttle; /* or NULL */
     _Atomic uint64_t throttled;
+    _Atomic uint64_t rate_limited; /* attempts */
     struct spread readers, writers;
     struct exchange *exchange; /* sees each attempt, or NULL */
     struct endpoints endpoints;

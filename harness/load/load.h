@@ -199,6 +199,11 @@ enum load_probed {
     PROBE_NO_WRITES, /* none succeeded before, or is due: nothing was sent */
 };
 
+#define LOAD_RATE_LIMITED 429 /* the HTTP status */
+
+/* Returns how many attempts have met a rate limit so far. */
+uint64_t load_count_rate_limited(const struct load *l);
+
 /* One attempt of a new write at one node, while no client thread runs. */
 int load_probe(struct load *l, unsigned node, enum load_probed *ret,
                struct error *err);

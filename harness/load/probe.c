@@ -44,6 +44,12 @@ load_may_decline(struct load *l, const struct operation *op)
             (workload_omits(w, "free") || atomic_load(&l->wrote_by_hand)));
 }
 
+uint64_t
+load_count_rate_limited(const struct load *l)
+{
+    return l->rate_limited;
+}
+
 int
 load_probe(struct load *l, unsigned node, enum load_probed *ret,
            struct error *err)

@@ -11,6 +11,9 @@
 #include "harness/trial/patience.h"
 #include "harness/trial/trial-internal.h"
 
+#define PATIENCE_PAUSE_MIN_NS (5 * NS_PER_MS)
+#define PATIENCE_PAUSE_NS (200 * NS_PER_MS)
+
 static int64_t
 patience_elapsed_ns(const struct patience *p)
 {
@@ -64,6 +67,18 @@ patience_left_ns(struct patience *p)
     if (patience_elapsed_ns(p) > MAX(p->length_ns, counted_ns + NS_PER_S))
         atomic_store(&p->trial->first->progress.needs_rest, true);
     return p->length_ns + (p->late ? p->grace_ns : 0) - counted_ns;
+}
+
+void
+patience_pause(struct patience *p, bool rate_limited)
+{
+    int64_t most_ns = rate_limited ? patience_left_ns(p) : 0;
+
+    p->pause_ns = MIN(MAX(2 * p->pause_ns, PATIENCE_PAUSE_MIN_NS),
+                      MAX(most_ns, PATIENCE_PAUSE_NS));
+    for (int64_t left_ns = p->pause_ns; left_ns > 0 && !signals_hurry();
+         left_ns -= PATIENCE_PAUSE_NS)
+        clock_sleep_ns(clock_monotonic(), MIN(left_ns, PATIENCE_PAUSE_NS));
 }
 
 static int64_t

@@ -27,9 +27,10 @@ struct patience {
     struct trial *trial;
     const char *awaited; /* begins a sentence, as "a write succeeded" does */
     int64_t began_ns, length_ns, grace_ns;
-    int64_t lost_ns; /* the monitor's total when it began */
-    int64_t most_ns; /* by which the host can extend it */
-    bool late;       /* it has entered its grace period */
+    int64_t lost_ns;  /* the monitor's total when it began */
+    int64_t most_ns;  /* by which the host can extend it */
+    int64_t pause_ns; /* the last one */
+    bool late;        /* it has entered its grace period */
 };
 
 struct patience patience_begin(struct trial *t, int64_t length_ns);
@@ -50,6 +51,10 @@ patience_is_over(struct patience *p)
 {
     return patience_left_ns(p) == 0;
 }
+
+/* Sleeps between two tries. A rate limit may count the requests that it
+ * refuses, so after one the pauses double until the wait is over. */
+void patience_pause(struct patience *p, bool rate_limited);
 
 /* Says that what was awaited has happened. */
 void patience_met(struct patience *p);

@@ -16,6 +16,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/json-get.h"
 #include "base/signals.h"
@@ -30,8 +31,7 @@
 
 /* For a read, once the run has shown that the system is in trouble. */
 #define READS_SHORT_PATIENCE_NS (3 * NS_PER_S)
-#define READS_PAUSE_MIN_NS (5 * NS_PER_MS)
-#define READS_PAUSE_MAX_NS (200 * NS_PER_MS)
+#define READS_SHARED_PAUSE_NS NS_PER_S
 
 struct reads {
     struct trial *trial;
@@ -144,11 +144,13 @@ reader_object(struct reader *me, const struct operation *op)
 {
     struct reads *r = me->all;
     struct patience wait = reads_patience(r);
-    int64_t pause_ns = READS_PAUSE_MIN_NS;
+    int64_t answered_ns = r->answered_ns;
     node_set got = 0, before;
-    bool late;
+    bool late, limited;
 
     for (;;) {
+        uint64_t refused = load_count_rate_limited(r->trial->load);
+
         before = got;
         if (reader_round(me, op, &got) < 0)
             return -1;
@@ -158,12 +160,19 @@ reader_object(struct reader *me, const struct operation *op)
         }
         if (got != 0 && (r->required & ~got) == 0)
             return 0;
+        limited = load_count_rate_limited(r->trial->load) > refused;
+        /* The other readers may have used up a rate limit. */
+        if (limited && answered_ns != r->answered_ns) {
+            int64_t pause_ns = MIN(wait.pause_ns, READS_SHARED_PAUSE_NS);
+
+            wait = reads_patience(r);
+            wait.pause_ns = pause_ns;
+        }
+        answered_ns = r->answered_ns;
         late = patience_is_over(&wait);
         if (late || r->gave_up || signals_hurry())
             break;
-        clock_sleep_ns(clock_monotonic(), pause_ns);
-        if (pause_ns < READS_PAUSE_MAX_NS)
-            pause_ns *= 2;
+        patience_pause(&wait, limited);
     }
     if (!atomic_exchange(&r->gave_up, true))
         r->failed = wait;

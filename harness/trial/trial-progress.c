@@ -24,8 +24,6 @@
 
 /* The least time for the writes, if the sweep used up the recovery time. */
 #define PROGRESS_LEAST_NS (10 * NS_PER_S)
-#define PROGRESS_PAUSE_MIN_NS (5 * NS_PER_MS)
-#define PROGRESS_PAUSE_MAX_NS (200 * NS_PER_MS)
 /* So many declined writes in a row mean that a node is full, not stuck. */
 #define PROGRESS_DECLINED_MAX 24
 /* On a slow system, the endpoints that fit into this time are a sample. */
@@ -101,10 +99,10 @@ progress_await(struct trial *t, struct progress *p, struct patience *wait,
 {
     unsigned count = trial_cluster(t)->node_count;
     int primary = load_primary(t->load);
-    int64_t pause_ns = PROGRESS_PAUSE_MIN_NS;
 
     for (;;) {
         bool last = patience_is_over(wait);
+        uint64_t limited = load_count_rate_limited(t->load);
 
         for (unsigned i = 0; i < count && !signals_hurry(); i++) {
             unsigned node = (i + (unsigned)(primary < 0 ? 0 : primary)) % count;
@@ -119,9 +117,9 @@ progress_await(struct trial *t, struct progress *p, struct patience *wait,
             patience_met(wait);
         if (progress_wanted(p) == 0 || last)
             return 0;
-        clock_sleep_ns(clock_monotonic(), pause_ns);
-        if (pause_ns < PROGRESS_PAUSE_MAX_NS)
-            pause_ns *= 2;
+        /* The leases of faults that stay allow no long pause. */
+        patience_pause(wait, p->renew_ns == INT64_MAX &&
+                                 load_count_rate_limited(t->load) > limited);
     }
 }
 

@@ -19,5 +19,9 @@ start: exec sh /data/opt/start-rabbitmq start {data} {address}
 setup:
   - sh /data/opt/start-rabbitmq wait {data} {address}
   - each: '{address}'
+# Its processes crash by design when a peer, a socket or a table is gone, also long after a fault.
+ignore:
+  - '\{error,|nodedown|noproc|noconnection|badrpc|''EXIT''|[ {]ets[:,]'
+  - '[{,: ](timeout|shutdown|closed|killed|aborted)([},]|$)'
 status: serves # it names no primary
 recovery_s: 240 # a killed node needs minutes to start on a busy host

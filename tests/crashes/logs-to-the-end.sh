@@ -107,7 +107,7 @@ wait
 prepare honest <<'END'
 echo 'INFO auth: SAML assertion failed validation, client gets 401'
 echo 'ERROR the license file is missing'
-[ ! -e ../started ] || printf '%s\n' 'ERROR peer: connection refused' 'ERROR gap after index 7'
+[ ! -e ../started ] || printf '%s\n' 'ERROR gap after index 7'
 touch ../started
 python3 -S -c '
 import logging

@@ -40,13 +40,11 @@ nemesis: {budget: {nodes_down: all}, faults: [{fault: kill, at: 1s, duration: 20
 END
     step "$run_step" run ./killed.yaml "$@"
 }
-# One error is routine, two are explained by the fault, and two come only after it.
+# One error is routine, and two come only after the fault, which has not touched the new process.
 noisy() {
     prepare
     at_start 'print("ERROR no configuration file", flush=True)' \
         'if RESTARTED:' \
-        '    print("ERROR connection refused by peer 2", flush=True)' \
-        '    print("ERROR sync failed: No cluster leader", flush=True)' \
         '    print("ERROR index has 17 entries, the log has 19", flush=True)' \
         '    print("ERROR index has 18 entries, the log has 21", flush=True)'
     in_serve 'if RESTARTED and "told" not in counts:' '    counts["told"] = 1' \

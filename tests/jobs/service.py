@@ -349,6 +349,72 @@ def ends() -> None:
         for name in ("disk-fill", "kill")], [VALID, "invalid"])
 
 
+def touches() -> None:
+    """The notes are of n3. An excuse by the start or by a fault leaves a suspect."""
+    def calm(service: Service = down(0, 0), **fields: object) -> Story:
+        return run(service).note(0, "services", **fields)
+
+    def logs(story: Story, at: float = 20, text: str = "E: closed", **fields: object) -> Story:
+        usual = {"kind": "exception", "finding": True, "excusable": True, "text": text}
+        return story.note(at, "log", **usual | fields)
+
+    def ends(story: Story, name: str = "exit", **fields: object) -> Story:
+        return story.note(20.1, name, service="a", process="p", **fields)
+
+    def hit(name: str, at: float = 15, node: str = "n3", **fields: object) -> Story:
+        return calm(**fields).fault(at, name, node=node)
+
+    def hung_up() -> Story:
+        return calm(down(18, 18.5, ("unknown", "hung_up", 0.002)))
+
+    def script(**fields: object) -> Story:
+        return logs(calm(), ends_process=True, **fields)
+
+    for name, story, expected in (
+            ("a thread dies without a fault", logs(calm()), "invalid"),
+            ("while its peers start", logs(calm(), 0.5), VALID),
+            ("at the start of a single node", logs(calm().having(nodes=["n3"]), 0.5), "invalid"),
+            ("after the kill of a peer", logs(hit("kill", node="n1")), VALID),
+            ("long after it", logs(hit("kill", 5, "n1")), "invalid"),
+            ("before it", logs(hit("kill", 21, "n1")), "invalid"),
+            ("after its own restart", logs(hit("kill")), "invalid"),
+            ("which ends the excuse of a pause",
+             logs(hit("pause", 12).fault(15, "kill", node="n3")), "invalid"),
+            ("after that of another service", logs(hit("kill", shared=["n3"])), VALID),
+            ("while it is stopped", logs(hit("stop", 19.9)), VALID),
+            ("of a bug under a fault", logs(hit("pause"), excusable=False), "invalid"),
+            ("of a client that hung up", logs(hung_up(), text="BrokenPipeError"), VALID),
+            ("of the same without one", logs(calm(), text="BrokenPipeError"), "invalid"),
+            ("of something else with one", logs(hung_up()), "invalid"),
+            ("a panic under a partition", logs(hit("partition"), kind="panic"), "invalid"),
+            ("on a full disk", logs(hit("disk-fill", 19.5), kind="panic"), VALID),
+            ("a traceback without an end", script(excusable=False), VALID),
+            ("with that of a command", ends(script(), "child_exit", status=1), VALID),
+            ("which has a bug", ends(script(excusable=False), "child_exit", status=1), "invalid"),
+            ("with that of a worker", ends(script(), "child_exit", worker=True), "invalid"),
+            ("unless a command ended nearer to it", ends(script(), "child_exit", status=1).note(
+                22, "child_exit", worker=True), VALID),
+            ("a worker with an unknown status", ends(calm(), "child_exit", worker=True), VALID),
+            ("a server with one", ends(calm()), "unknown"),
+            ("a worker fails", ends(calm(), worker=True, status=1), "invalid"),
+            ("under a fault", ends(hit("pause"), worker=True, status=1), VALID),
+            ("with a bug", ends(logs(hit("pause"), excusable=False), worker=True, status=1),
+             "invalid")):
+        point(name, story.analyze()["verdict"], expected)
+    for checker, story in (("fatal_log", logs(hit("pause"))),
+                           ("unexpected_exit", ends(hit("pause"), worker=True, status=1))):
+        analysis = story.analyze()
+        point(f"an excuse of {checker} expires, and leaves a suspect",
+              [entry(analysis, checker)["excused_until_ns"] > 25e9, len(analysis["suspects"])],
+              [True, 1])
+    for times, expected_count in ((16,), 0), ((16, 30), 1):
+        story = hit("pause")
+        for at in times:
+            story.note(at, "suspect", kind="error", template="timeout", excusable=True,
+                       again=at > 16)
+        point(f"an error line at {times}", len(story.analyze()["suspects"]), expected_count)
+
+
 def hints() -> None:
     def settings(**fields: object) -> list[object]:
         story = run(down(0, 0), 5).note(16, "ready", missing="n3", waited_ns=10**10, **fields)
@@ -435,6 +501,6 @@ def figures() -> None:
 
 
 for section in (stalls, honest_systems, frequent_faults, revivals, upgrades, jobs, excuses, ends,
-                hints, figures):
+                touches, hints, figures):
     section()
 plan()

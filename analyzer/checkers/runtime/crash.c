@@ -99,15 +99,23 @@ crash_quote(const struct remark *log)
 }
 
 char *
+crash_how(const struct remark *ended)
+{
+    int64_t number;
+
+    if (fields_int(&ended->fields, "signal", &number))
+        return xasprintf("signal %lld", (long long)number);
+    if (fields_int(&ended->fields, "status", &number))
+        return xasprintf("exit status %lld", (long long)number);
+    return xstrdup("an unknown status");
+}
+
+char *
 crash_exit(const struct remark *ended)
 {
-    const struct fields *f = &ended->fields;
-    bool signalled = fields_get(f, "signal") != NULL;
+    CLEANUP_FREE char *how = crash_how(ended);
 
-    return xasprintf(
-        "%s, %s %lld", fields_text(f, "service"),
-        signalled ? "signal" : "exit status",
-        (long long)fields_number(f, signalled ? "signal" : "status"));
+    return xasprintf("%s, %s", fields_text(&ended->fields, "service"), how);
 }
 
 static bool

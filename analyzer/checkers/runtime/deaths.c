@@ -38,17 +38,36 @@ deaths_fault_explains(const struct table *t, const struct remark *r)
     return false;
 }
 
-/* An entrypoint script stops its temporary server before the service serves. */
 static bool
+deaths_has_clients(const struct table *t, uint16_t node)
+{
+    for (uint32_t i = 0; i < t->attempts.count; i++)
+        if (t->attempts.node[i] == node)
+            return true;
+    return false;
+}
+
+/* A node without clients does not show when its start is over. */
+bool
 deaths_is_part_of_start(const struct table *t, const struct remark *r)
 {
-    const struct remark *last_end = NULL;
+    const char *node = t->names[r->node];
+    int64_t signo = fields_number(&r->fields, "signal");
+    const struct disturbance *restart =
+        DISTURBANCE_LAST(t, REACH_ONSET, .traits = FAULT_CRASHES, .node = node,
+                         .to = moment_of(t, r->event));
+    const struct remark *last_end =
+        restart == NULL ? NULL : notes_at(t, restart->at[STAGE_BEGUN].event);
 
     if (fields_get(&r->fields, "process") == NULL ||
-        fields_number(&r->fields, "signal") != SIGTERM)
+        (signo == SIGKILL && !fields_flag(&r->fields, "worker")))
         return false;
-    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT, .node = t->names[r->node])
-        if (d->note->event < r->event && crash_ends_service(d->note, r))
+    if (!deaths_has_clients(t, r->node))
+        return signo == SIGTERM || t->attempts.count == 0 ||
+               r->event < t->attempts.invoke[0];
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT, .node = node)
+        if (d->note->event < r->event && crash_ends_service(d->note, r) &&
+            (last_end == NULL || last_end->event < d->note->event))
             last_end = d->note;
     return !exits_served(t, last_end, r);
 }
@@ -56,7 +75,7 @@ deaths_is_part_of_start(const struct table *t, const struct remark *r)
 json_t *
 deaths_describe_one(const struct table *t, const struct remark *r)
 {
-    long long signo = fields_number(&r->fields, "signal");
+    CLEANUP_FREE char *how = crash_how(r);
     const char *node = t->names[r->node],
                *process = fields_text(&r->fields, "process");
     struct moment now = moment_of(t, r->event);
@@ -64,16 +83,14 @@ deaths_describe_one(const struct table *t, const struct remark *r)
         DISTURBANCE_LAST(t, REACH_FAULT, .node = node, .from = now, .to = now);
 
     if (!deaths_is_silent(r) || deaths_fault_explains(t, r) ||
-        deaths_is_part_of_start(t, r))
+        deaths_is_part_of_start(t, r) || touched_excuses_worker(t, r))
         return NULL;
     return json_sprintf(
-        "%s: %s%sservice %s ended with %s %lld at %.1f s%s%s, and "
+        "%s: %s%sservice %s ended with %s at %.1f s%s%s, and "
         "no fault ended it",
         node, process, process[0] == '\0' ? "" : " of ",
-        fields_text(&r->fields, "service"),
-        signo == 0 ? "exit status" : "signal", signo,
-        runtime_seconds(0, r->time_ns), during == NULL ? "" : " during ",
-        during == NULL ? "" : during->name);
+        fields_text(&r->fields, "service"), how, runtime_seconds(0, r->time_ns),
+        during == NULL ? "" : " during ", during == NULL ? "" : during->name);
 }
 
 json_t *
@@ -93,6 +110,13 @@ deaths_excuse(struct checker_run *run)
 {
     const struct table *t = run->table;
 
+    FOR_EACH_DISTURBANCE (d, t, REACH_EXIT)
+        if (fields_flag(&d->note->fields, "worker") &&
+            !fields_flag(&d->note->fields, "by_design") &&
+            touched_by_fault(t, d->note)) {
+            checker_postpone(run, disturbances_expiry_ns(t, REACH_ERRORS));
+            return;
+        }
     FOR_EACH_DISTURBANCE (d, t, REACH_EXIT)
         if (deaths_is_silent(d->note) && deaths_fault_explains(t, d->note) &&
             DISTURBANCE_FIRST(t, REACH_FAULT, .traits = FAULT_MAY_END_DAEMON,
@@ -124,8 +148,12 @@ deaths_check(struct checker_run *run)
                             json_string_value(text));
             run->finding.entry.infra = true;
         } else {
-            checker_unknown(run, "%s; its log may say why",
-                            json_string_value(text));
+            checker_unknown(run, "%s; its log may say why%s",
+                            json_string_value(text),
+                            fields_get(&d->note->fields, "signal") != NULL
+                                ? ""
+                                : ". If it is by design, add its status to "
+                                  "'exits' in system.yaml");
         }
         return;
     }

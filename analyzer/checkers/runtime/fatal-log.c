@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * fatal_log: no node logs a panic, a failed assertion, a sanitizer report or an
- * uncaught exception (notes "log"). A report that ends with an exit is left to
- * unexpected_exit, so that one crash is one finding.
+ * exception that ended its thread or process (notes "log"). A report that ends
+ * with an exit is left to unexpected_exit, so that one crash is one finding.
  */
 #include "config.h"
 
@@ -36,6 +36,28 @@ fatal_log_follows_fault(const struct table *t, const struct remark *log)
                               .to = moment_of(t, log->event)) != NULL);
 }
 
+static bool
+fatal_log_may_be_timeout(const struct remark *log)
+{
+    return fields_flag(&log->fields, "excusable") &&
+           strcmp(fields_text(&log->fields, "kind"), "exception") == 0;
+}
+
+/* A thread that dies after each start looks like a victim of each next fault.
+ */
+static void
+fatal_log_excuse(struct checker_run *run)
+{
+    const struct table *t = run->table;
+
+    FOR_EACH_NOTE (r, t, "log")
+        if (fields_flag(&r->fields, "finding") && fatal_log_may_be_timeout(r) &&
+            touched_by_fault(t, r)) {
+            checker_postpone(run, disturbances_expiry_ns(t, REACH_ERRORS));
+            return;
+        }
+}
+
 static void
 fatal_log_check(struct checker_run *run)
 {
@@ -50,12 +72,14 @@ fatal_log_check(struct checker_run *run)
 
         if (checker_expired(run))
             break;
-        if (!fields_flag(&r->fields, "finding") || exits_cover(t, r) ||
+        if (!touched_log_counts(t, r) || exits_cover(t, r) ||
             fatal_log_follows_fault(t, r))
             continue;
         explained = (!crash_is_defect(r) &&
                      (crash_blames_disk(r) || crash_is_surrender(r)) &&
                      host_was_full(t, r->time_ns, r, &own)) ||
+                    (fatal_log_may_be_timeout(r) &&
+                     host_starved_exit(t, r->time_ns, &own)) ||
                     obstacles_explain_crash(
                         t, r, fields_text(&r->fields, "text"), &own);
         fatal_log_report(run, r, explained ? buf_text(&own) : NULL);
@@ -71,6 +95,8 @@ fatal_log_check(struct checker_run *run)
         checker_unknown(run, "%s: %s", t->names[unread->node],
                         fields_text(&unread->fields, "text"));
     }
+    if (run->finding.verdict == VERDICT_VALID)
+        fatal_log_excuse(run);
 }
 
 const struct checker_ops checker_fatal_log_ops = {
@@ -93,4 +119,5 @@ const struct checker_ops checker_fatal_log_ops = {
                    .name = "fatal error",
                    .rank = RANK_CAUSE}},
     .check = fatal_log_check,
+    .excuse = fatal_log_excuse,
 };

@@ -35,6 +35,10 @@ void crash_excuse(struct checker_run *run, const struct remark *log,
                   const struct remark *ended, const char *text,
                   const char *why);
 
+/* Returns "signal 6", "exit status 1" or "an unknown status". The caller frees.
+ */
+char *crash_how(const struct remark *ended);
+
 /* Returns "SERVICE, signal 6" of a note "exit". The caller frees. */
 char *crash_exit(const struct remark *ended);
 
@@ -75,7 +79,26 @@ crash_is_surrender(const struct remark *log)
     return strcmp(fields_text(&log->fields, "kind"), "supervisor") == 0;
 }
 
+/* ---- touched.c ---- */
+
+/* Whether a fault touched the process that the note is about. */
+bool touched_by_fault(const struct table *t, const struct remark *r);
+
+/* Whether a fault, an absent peer or a client that hung up can have caused a
+ * note "log" or "suspect". Only a fault that fails writes excuses a panic. */
+bool touched_excuses_log(const struct table *t, const struct remark *log);
+
+/* The same for a note "exit" of a worker. */
+bool touched_excuses_worker(const struct table *t, const struct remark *ended);
+
+/* Whether a note "log" reports a crash that nothing excuses. */
+bool touched_log_counts(const struct table *t, const struct remark *log);
+
 /* ---- deaths.c ---- */
+
+/* Whether a child ended while its node was starting, as the temporary server of
+ * an entrypoint script does. */
+bool deaths_is_part_of_start(const struct table *t, const struct remark *r);
 
 /* Returns a sentence for each daemon that ended without a crash or a fault. */
 json_t *deaths_describe(const struct table *t);

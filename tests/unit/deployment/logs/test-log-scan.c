@@ -21,8 +21,10 @@ take(void *ctx, const struct log_report *r)
 {
     last = *r;
     if (r->finding || r->suspect)
-        buf_printf(&found, ">>> %s%s | %s |%s%s\n",
-                   r->suspect ? "suspect " : "", r->kind, r->text,
+        buf_printf(&found, ">>> %s%s%s%s | %s |%s%s\n",
+                   r->excusable ? "excusable " : "",
+                   r->suspect ? "suspect " : "",
+                   r->ends_process ? "final " : "", r->kind, r->text,
                    r->frame[0] == '\0' ? "" : " ", r->frame);
 }
 
@@ -80,7 +82,7 @@ test_a_fatal_line_inside_a_traceback(void)
     CHECK_STR(scan("{\"fatal\":[\"^BUG: \"]}",
                    TRACEBACK "BUG: page 17 is torn\nKeyError: 7\n"),
               ">>> fatal | BUG: page 17 is torn |\n"
-              ">>> exception | KeyError: 7 | f (a.py:1)\n");
+              ">>> suspect exception | KeyError: 7 | f (a.py:1)\n");
 }
 
 static void
