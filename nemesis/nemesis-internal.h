@@ -133,6 +133,11 @@ struct nemesis_worker {
 };
 
 /* What became of an entry of the plan. */
+/* A moment, and the time that the host had withheld until then. */
+struct nemesis_lap {
+    int64_t at_ns, lost_ns;
+};
+
 struct nemesis_outcome {
     bool injected;
     bool failed; /* its inject ran, and returned an error */
@@ -177,6 +182,7 @@ struct nemesis {
     /* options.lost_ns() in the last turn, and before the restart that began at
      * 'lost_since_ns'. */
     int64_t lost_ns, lost_before_ns, lost_since_ns;
+    struct nemesis_lap began;   /* the plan */
     int64_t heal_due_ns;        /* of the last fault, by the plan */
     int64_t healed_ns;          /* when that heal was proven */
     atomic_bool awaits_workers; /* triggers on requests do not listen */
@@ -232,6 +238,10 @@ int64_t nemesis_run_steps(struct nemesis *n);
 void nemesis_sweep(struct nemesis *n);
 
 /* ---- nemesis-pace.c ---- */
+
+struct nemesis_lap nemesis_begin_lap(const struct nemesis *n);
+/* Returns whether the host has withheld most of the time since then. */
+bool nemesis_was_starved(const struct nemesis *n, struct nemesis_lap since);
 
 /* Postpones the plan during a slow restart, and advances it on evidence.
  * Returns when to look again. */

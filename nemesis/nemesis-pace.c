@@ -249,6 +249,26 @@ pace_count_starts(const struct nemesis *n)
     return 1 + crashes;
 }
 
+struct nemesis_lap
+nemesis_begin_lap(const struct nemesis *n)
+{
+    return (struct nemesis_lap){
+        .at_ns = nemesis_now_ns(n),
+        .lost_ns = n->options.lost_ns == NULL
+                       ? 0
+                       : n->options.lost_ns(n->options.recovering_ctx)};
+}
+
+bool
+nemesis_was_starved(const struct nemesis *n, struct nemesis_lap since)
+{
+    const struct nemesis_lap now = nemesis_begin_lap(n);
+    int64_t took_ns = now.at_ns - since.at_ns;
+
+    /* The host is measured once a second. */
+    return took_ns >= NS_PER_S && now.lost_ns - since.lost_ns >= took_ns / 2;
+}
+
 /* Returns the time that the host has withheld during the current restart. */
 static int64_t
 pace_follow_host(struct nemesis *n)
@@ -257,8 +277,7 @@ pace_follow_host(struct nemesis *n)
         n->lost_since_ns = n->restarting_since_ns;
         n->lost_before_ns = n->lost_ns;
     }
-    if (n->options.lost_ns != NULL)
-        n->lost_ns = n->options.lost_ns(n->options.recovering_ctx);
+    n->lost_ns = nemesis_begin_lap(n).lost_ns;
     return MIN(MAX(n->lost_ns - n->lost_before_ns, 0), n->options.extension_ns);
 }
 

@@ -406,7 +406,8 @@ nemesis_record_outcome(struct nemesis *n, const struct nemesis_step *s)
     o = &n->outcomes[s->entry - n->options.plan->entries];
     o->injected = s->error == NULL;
     o->failed = !o->injected && s->stage == FAULT_STAGE_INJECTED;
-    o->starved = o->failed && s->active->starved;
+    o->starved = o->failed ? s->active->starved
+                           : !o->injected && nemesis_was_starved(n, n->began);
     o->why_not = o->injected ? NULL : xstrdup(s->error);
 }
 

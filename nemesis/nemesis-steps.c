@@ -202,20 +202,12 @@ step_killed_caller(const struct nemesis *n, const struct nemesis_active *a,
             1);
 }
 
-static int64_t
-step_lost_ns(const struct nemesis *n)
-{
-    return n->options.lost_ns == NULL
-               ? 0
-               : n->options.lost_ns(n->options.recovering_ctx);
-}
-
 static void
 step_inject(struct nemesis *n, struct nemesis_active *a)
 {
     const struct fault_ops *ops = a->entry->ops;
     struct trigger_call call = {.node = 0};
-    int64_t took_ns, lost_ns;
+    struct nemesis_lap lap;
     struct error err = {0};
 
     if ((ops->takes & FAULT_TAKES_PROCESS) && !ops->signals)
@@ -228,12 +220,9 @@ step_inject(struct nemesis *n, struct nemesis_active *a)
     a->fault.missed_primary =
         view_lacks_primary(n->world.view, a->fault.targets);
     a->inject_ns = nemesis_now_ns(n);
-    lost_ns = -step_lost_ns(n);
+    lap = nemesis_begin_lap(n);
     a->injected = nemesis_call(n, a, fault_inject, &err) == 0;
-    lost_ns += step_lost_ns(n);
-    took_ns = nemesis_now_ns(n) - a->inject_ns;
-    /* The host is measured once a second. */
-    a->starved = lost_ns >= took_ns / 2 && took_ns >= NS_PER_S;
+    a->starved = nemesis_was_starved(n, lap);
     a->primary &= !a->fault.missed_primary;
     a->fault.held = NULL;
     nemesis_let_go(n, &a->hold, step_killed_caller(n, a, call.node));

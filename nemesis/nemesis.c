@@ -256,6 +256,7 @@ nemesis_run(struct nemesis *n)
 {
     struct error err = {0};
 
+    n->began = nemesis_begin_lap(n);
     if (nemesis_triggers_arm(n, &err) < 0)
         log_warning("nemesis", "%s, continuing", err.text);
     nemesis_main(n);

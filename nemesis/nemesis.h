@@ -158,7 +158,7 @@ int nemesis_check_required(const struct nemesis *n, bool all,
                            struct error *err);
 /* The same for the first fault whose inject failed, required or not. */
 int nemesis_check_injected(const struct nemesis *n, struct error *err);
-/* The same for the first whose inject failed while the host was starved. */
+/* The same for the first that failed or was skipped on a starved host. */
 int nemesis_check_starved(const struct nemesis *n, struct error *err);
 
 /* After nemesis_stop(): returns {"points", "episodes"} as crash-points.json has

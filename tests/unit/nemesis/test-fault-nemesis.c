@@ -190,6 +190,24 @@ test_a_starved_host_explains_a_slow_failure_to_inject(void)
     }
 }
 
+static void
+test_a_starved_host_explains_a_fault_without_time(void)
+{
+    for (int starved = 0; starved < 2; starved++) {
+        struct nemesis_fixture f;
+
+        fixture_setup(&f, kills, 3, WINDOW_NS);
+        f.lost_ns = starved ? lose_all_time : NULL;
+        f.fake->slow_ns = 4 * NS_PER_S;
+        fixture_open(&f);
+        nemesis_run(f.nemesis);
+        CHECK(summary(&f).skipped > 0);
+        CHECK_INT(nemesis_check_injected(f.nemesis, &f.err), 0);
+        CHECK_INT(nemesis_check_starved(f.nemesis, &f.err), -starved);
+        fixture_teardown(&f);
+    }
+}
+
 /* Overlapping faults: never more nodes down than the budget says. */
 static void
 test_budget_holds_when_faults_overlap(void)
@@ -706,6 +724,7 @@ main(void)
     RUN(test_without_a_journal_nothing_is_harmed);
     RUN(test_without_a_record_nothing_is_harmed);
     RUN(test_a_starved_host_explains_a_slow_failure_to_inject);
+    RUN(test_a_starved_host_explains_a_fault_without_time);
     RUN(test_stop_heals_at_once);
     RUN(test_check_says_what_does_not_work);
     RUN(test_empty_plan_ends_at_once);
