@@ -44,6 +44,7 @@ include deployment/local.mk
 include agent/local.mk
 include nemesis/local.mk
 include workloads/local.mk
+include systems/requests/local.mk
 include systems/local.mk
 include analyzer/local.mk
 include harness/check/local.mk

@@ -86,5 +86,6 @@ libordeal_nemesis_a_SOURCES = \
 libordeal_nemesis_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 # Of the provider only what does not need a provider: the wrappers of machine.h.
 ORDEAL_NEMESIS_LIBS = libordeal-nemesis.a libordeal-fabric.a \
-	libordeal-systems.a libordeal-provider.a libordeal-platter.a \
+	libordeal-systems.a $(ORDEAL_REQUESTS_LIBS) \
+	libordeal-provider.a libordeal-platter.a \
 	libordeal-datafs.a $(ARCHIVE_LIBS) $(MHD_LIBS) $(ORDEAL_YAML_LIBS)

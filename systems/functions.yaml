@@ -4,7 +4,7 @@
 #   args       the arguments, with their types (workloads/by-hand.c). "?": it may be absent
 #   reads      it is no mutation, and has the further argument "claim"
 #   alias      the command, "put" or "get", that stands for it
-#   value      the type of the result's value (protocols/http_values.py). "?": it may be undeclared
+#   value      the type of the result's value (requests/values.c). "?": it may be undeclared
 #   refusal    the key of a request that lists its refusals, which are results
 #   refusable  it has such refusals only if its request lists them under 'refused'
 #   exhausts   it takes from a pool, so a response under 'refused' is the value null

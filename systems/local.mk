@@ -36,6 +36,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/client.c \
 	%D%/program/container-keys.c \
 	%D%/program/containers.c %D%/program/containers.h \
+	%D%/program/declared.c %D%/program/declared.h \
 	%D%/program/description.c \
 	%D%/program/environment.c %D%/program/environment.h \
 	%D%/program/failover.c \
@@ -76,7 +77,7 @@ libordeal_systems_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 	$(CRYPTO_CFLAGS) $(ARCHIVE_CFLAGS) $(YAML_CFLAGS) $(MHD_CFLAGS)
 # Of the providers only the size of nodes.
 ORDEAL_SYSTEMS_LIBS = libordeal-systems.a libordeal-provider.a libordeal-datafs.a \
-	$(ARCHIVE_LIBS) $(MHD_LIBS) $(ORDEAL_YAML_LIBS)
+	$(ORDEAL_REQUESTS_LIBS) $(ARCHIVE_LIBS) $(MHD_LIBS) $(ORDEAL_YAML_LIBS)
 
 pkglibexec_PROGRAMS += ordeal-enter
 ordeal_enter_SOURCES = %D%/oci/enter.c %D%/oci/enter.h %D%/oci/enter-user.c \
@@ -90,19 +91,18 @@ protocolsdir = $(pkgdatadir)/systems/protocols
 dist_protocols_DATA = \
 	%D%/protocols/amqp_client.py %D%/protocols/attempt.py \
 	%D%/protocols/client.py %D%/protocols/etcd_client.py \
-	%D%/protocols/etcd_watch.py %D%/protocols/http_client.py \
+	%D%/protocols/etcd_watch.py \
 	%D%/protocols/mongodb_client.py %D%/protocols/mysql_client.py \
 	%D%/protocols/nats_client.py %D%/protocols/postgres_client.py \
 	%D%/protocols/protocols.yaml %D%/protocols/redis_client.py \
 	%D%/protocols/s3_client.py %D%/protocols/sql.py %D%/protocols/web.py \
 	%D%/protocols/http_request.py %D%/protocols/http_slips.py \
-	%D%/protocols/http_values.py %D%/protocols/workers.py \
-	%D%/protocols/http_follow.py %D%/protocols/http_session.py \
-	%D%/protocols/http_signs.py %D%/protocols/http_wire.py \
-	%D%/protocols/http_cookies.py %D%/protocols/http_steps.py \
+	%D%/protocols/workers.py \
+	%D%/protocols/http_signs.py \
+	%D%/protocols/http_cookies.py \
 	%D%/protocols/versions.py \
 	%D%/protocols/http_places.py %D%/protocols/templates.py \
-	%D%/protocols/incoming.py %D%/protocols/resp.py %D%/protocols/web_connection.py \
+	%D%/protocols/incoming.py %D%/protocols/resp.py \
 	%D%/protocols/web_messages.py %D%/protocols/zookeeper_client.py
 composedir = $(pkgdatadir)/systems/compose
 dist_compose_DATA = \

@@ -22,7 +22,7 @@
 
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* The HTTP client checks these values (systems/protocols/http_request.py). */
+/* The engine checks these values (systems/requests/request.c). */
 #define HTTP_VALUE(type) (type), .flags = KEY_OWN_CHECK
 #define HTTP_PLACE                                                             \
     HTTP_VALUE(KEY_TEXT), .words = WORDS("/id", "body", "header:ETag")
@@ -534,6 +534,9 @@ const struct key key_table[] = {
     {"reused", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
      .help = "The HTTP responses that mean that the key was used with other "
              "arguments."},
+    {"http2", AT_PROTOCOL, KEY_FLAG,
+     .help = "true: requests use HTTP/2. With 'tls', the server may choose "
+             "HTTP/1.1 instead."},
     {"requests", AT_PROTOCOL, KEY_MAP, .shape = KEY_NAMED_TWICE,
      .nested = AT_REQUEST,
      .help = "For each workload, the HTTP request of each function, or a list "

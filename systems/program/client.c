@@ -7,9 +7,8 @@
  *   -> {"id":7,"function":"read", ...}     <- {"id":7,"outcome":"ok", ...}
  *
  * The shipped protocol clients speak the same lines, from workers.h's
- * processes. Their HTTP requests and responses follow the JSON on its line,
- * each after a NUL and with PROGRAM_NEWLINE for a newline, because that text is
- * slow to parse as JSON.
+ * processes. Declared requests need no process: their engine (declared.h) gets
+ * the same messages as values, in this thread.
  *
  * Failure modes: a program that is silent past the deadline, ends, or answers
  * anything that the protocol does not allow costs this attempt, which is then
@@ -35,6 +34,7 @@
 #include "base/text/utf8.h"
 #include "systems/functions.h"
 #include "systems/own.h"
+#include "systems/program/declared.h"
 #include "systems/program/environment.h"
 #include "systems/program/padding.h"
 #include "systems/program/program.h"
@@ -52,10 +52,9 @@
 #define PROGRAM_ERROR_MAX 64       /* of the name of an error */
 #define PROGRAM_HTTP_ERROR_MAX 160 /* with the message of a web server */
 #define PROGRAM_REQUEST_MAX 1024
-/* Well below what http_wire.py passes on, so that its cut splits no secret. */
+/* Well below what the engine passes on, so that its cut splits no secret. */
 #define PROGRAM_RESPONSE_MAX 240
 #define PROGRAM_EXCHANGE_MAX 8192
-#define PROGRAM_NEWLINE '\x1e'
 
 /* Attempts of all clients. A read that is not a snapshot must overlap none. */
 static struct {
@@ -78,9 +77,11 @@ struct program_client {
     uint64_t client_id;
     int from; /* dial()'s */
     struct talk talk;
-    struct workers *workers; /* NULL: the program is a user's */
+    bool shipped;            /* the program is not a user's */
+    struct workers *workers; /* of a shipped one in Python */
     struct worker *worker;
-    char *hosts;         /* talk.hosts */
+    struct declared_client *declared; /* runs instead of a program */
+    char *hosts;                      /* talk.hosts */
     struct dial_way way; /* to the node named first, when it was started */
     bool greeted;        /* the program that runs has answered its first line */
     struct buf answer;
@@ -92,6 +93,7 @@ struct program_client {
 static void
 program_end(struct program_client *pc)
 {
+    declared_close(TAKE(pc->declared));
     if (pc->worker != NULL)
         workers_end_client(pc->workers, TAKE(pc->worker), &pc->talk);
     else
@@ -293,14 +295,21 @@ program_launch(struct program_client *pc, unsigned node, struct error *err)
         "export ANTITHESIS_SDK_LOCAL_OUTPUT=\"$1/" SYSTEM_CLIENTS_DIR
         "/" PROGRAM_ASSERTIONS "$$\"; exec sh -c \"$2\"";
 
-    if (pc->talk.pid != 0)
+    if (program_client_runs(&pc->base))
         return 0;
     if (!program_way(pc, node, &pc->way))
         return error_set(
             err, ERROR_ENVIRONMENT,
             "%s has no address that a program on this host can reach",
             pc->cluster->nodes[node].name);
-    pc->greeted = false;
+    pc->greeted = declared_applies(pc->params);
+    if (pc->greeted) {
+        json_auto_t *greeting = program_greeting(pc, program_nodes(pc, node));
+
+        pc->declared =
+            declared_open(pc->params, pc->cluster, pc->from, greeting, err);
+        return pc->declared == NULL ? -1 : 0;
+    }
     if (pc->workers != NULL) {
         /* A status must not wait for the load's clients. */
         pc->worker =
@@ -343,9 +352,9 @@ program_question(struct program_client *pc, const struct operation *op,
 
     if (r != NULL)
         json_object_set_new(question, "role", json_string(r->name));
-    if (pc->base.hangs_up && pc->workers != NULL)
+    if (pc->base.hangs_up && pc->shipped)
         json_object_set_new(question, "hang_up", json_true());
-    if (pc->base.write_at_ns > 0 && pc->workers != NULL)
+    if (pc->base.write_at_ns > 0 && pc->shipped)
         json_object_set_new(question, "write_at_ns",
                             json_integer(pc->base.write_at_ns));
     if (pc->base.value_bytes > 0)
@@ -470,57 +479,48 @@ program_shorten(struct arena *a, const char *text, size_t max)
     return copy;
 }
 
-/* Returns the length of the JSON in the last line that the program wrote. */
-static size_t
-program_json_len(const struct program_client *pc)
-{
-    return pc->workers == NULL ? pc->answer.len : strlen(buf_text(&pc->answer));
-}
-
-/* Returns the lines for the requests and responses after that JSON. They take
- * turns, and a response that never came is empty. */
+/* Returns the lines for a list of requests, each with its response if one came.
+ */
 static const char *
-program_format_exchange(struct program_client *pc, struct arena *a)
+program_format_exchange(const json_t *exchange, struct arena *a)
 {
     CLEANUP(buf_release) struct buf out = {.max = PROGRAM_EXCHANGE_MAX};
-    size_t at = program_json_len(pc) + 1;
+    json_t *record, *part;
+    size_t i, is_response;
 
-    for (unsigned i = 0; at < pc->answer.len; i++) {
-        size_t max = i % 2 == 0 ? PROGRAM_REQUEST_MAX : PROGRAM_RESPONSE_MAX;
-        char *part = pc->answer.data + at, *line;
-        size_t len = strlen(part);
+    json_array_foreach (exchange, i, record) {
+        json_array_foreach (record, is_response, part) {
+            size_t max =
+                is_response ? PROGRAM_RESPONSE_MAX : PROGRAM_REQUEST_MAX;
+            char *line = program_shorten(a, json_string_value(part) ?: "", max);
 
-        at += len + 1;
-        if (len == 0)
-            continue;
-        for (char *c = part; (c = strchr(c, PROGRAM_NEWLINE)) != NULL;)
-            *c = '\n'; /* a secret may span lines */
-        line = program_shorten(a, part, max);
-        for (char *c = line; (c = strpbrk(c, "\r\n\t")) != NULL;)
-            *c = ' ';
-        buf_puts(&out, i % 2 == 1 ? EXCHANGE_RESPONSE : i > 0 ? "\n" : "");
-        buf_puts(&out, line);
-        buf_puts(&out, len > max ? "..." : "");
+            for (char *c = line; (c = strpbrk(c, "\r\n\t\x1e")) != NULL;)
+                *c = ' ';
+            buf_puts(&out, is_response ? EXCHANGE_RESPONSE : i > 0 ? "\n" : "");
+            buf_puts(&out, line);
+            buf_puts(&out, json_string_length(part) > max ? "..." : "");
+        }
     }
     return arena_strdup(a, buf_text(&out));
 }
 
 static void
-program_record_exchange(struct program_client *pc, const json_t *json,
-                        struct arena *a, struct attempt_result *ret)
+program_record_exchange(const json_t *json, struct arena *a,
+                        struct attempt_result *ret)
 {
-    bool has_exchange = program_json_len(pc) < pc->answer.len;
+    const json_t *exchange = json_object_get(json, "exchange");
     const json_t *captures = json_object_get(json, "captures");
     const char *request = json_get_string(json, "request");
 
     ret->http_status = (int)json_get_int(json, "http_status");
     ret->misread = json_get_bool(json, "misread");
     ret->transient = ret->misread && json_get_bool(json, "transient");
-    if (has_exchange || request != NULL)
+    if (exchange != NULL || request != NULL)
         fields_set_string(
             a, &ret->fields, EXCHANGE_TEXT,
-            has_exchange ? program_format_exchange(pc, a)
-                         : program_shorten(a, request, PROGRAM_REQUEST_MAX));
+            exchange != NULL
+                ? program_format_exchange(exchange, a)
+                : program_shorten(a, request, PROGRAM_REQUEST_MAX));
     if (json_is_object(captures)) {
         CLEANUP_FREE char *text = json_dumps(captures, JSON_COMPACT);
 
@@ -534,13 +534,13 @@ static const char *
 program_take_answer(const struct program_client *pc, const json_t *json,
                     struct arena *a, struct attempt_result *ret)
 {
-    enum { SHIPPED_ONLY = 7 }; /* the first keys are not for users' programs */
+    enum { SHIPPED_ONLY = 8 }; /* the first keys are not for users' programs */
     static const char *const known[] = {
-        "http_status", "misread",   "secrets",  "captures",  "snapshot",
-        "transient",   "vanished",  "id",       "outcome",   "result",
-        "error",       "again",     "redirect", "position",  "term",
-        "request",     "served_by", "shard",    "violation", "duplicate",
-        NULL};
+        "http_status", "misread",  "secrets",   "captures", "snapshot",
+        "transient",   "vanished", "exchange",  "id",       "outcome",
+        "result",      "error",    "again",     "redirect", "position",
+        "term",        "request",  "served_by", "shard",    "violation",
+        "duplicate",   NULL};
     const json_t *result = json_object_get(json, "result");
     const json_t *again = json_object_get(json, "again");
     const char *error = json_get_string(json, "error");
@@ -548,8 +548,8 @@ program_take_answer(const struct program_client *pc, const json_t *json,
 
     if (!json_is_object(json))
         return "it is not a JSON object";
-    if (params_check_keys(
-            json, known + (pc->workers == NULL ? SHIPPED_ONLY : 0), &err) < 0)
+    if (params_check_keys(json, known + (pc->shipped ? 0 : SHIPPED_ONLY),
+                          &err) < 0)
         return arena_strdup(a, err.text);
     if ((uint64_t)json_get_int(json, "id") != pc->asked)
         return "its 'id' differs from the question's";
@@ -595,7 +595,7 @@ program_take_answer(const struct program_client *pc, const json_t *json,
 
 static void
 program_doubt(struct program_client *pc, enum talk_outcome outcome,
-              const char *why, struct attempt_result *ret)
+              const json_t *json, const char *why, struct attempt_result *ret)
 {
     static const char *const names[] = {[TALK_ANSWERED] = "client_nonsense",
                                         [TALK_SILENT] = "client_silent",
@@ -603,6 +603,13 @@ program_doubt(struct program_client *pc, enum talk_outcome outcome,
                                         [TALK_TOO_LONG] = "client_nonsense"};
     char what[200];
 
+    if (pc->declared != NULL) {
+        CLEANUP_FREE char *text =
+            json_dumps(json_object_get(json, "result"), JSON_COMPACT);
+
+        buf_reset(&pc->answer);
+        buf_puts(&pc->answer, text ?: "");
+    }
     redact(pc->answer.data, pc->answer.len);
     program_complaint(pc, outcome, what);
     program_end(pc);
@@ -614,18 +621,27 @@ program_doubt(struct program_client *pc, enum talk_outcome outcome,
                                    .redirect = -1};
 }
 
-/* A large value may come back with holes, which the checkers must see. */
-static json_t *
-program_parse_answer(const struct program_client *pc,
-                     const struct operation *op, json_error_t *syntax)
+/* Sets *ret_answer, which is NULL if the line is not JSON. Takes 'question'. */
+static enum talk_outcome
+program_ask(struct program_client *pc, json_t *question, int64_t timeout_ns,
+            json_t **ret_answer, json_error_t *syntax)
 {
-    int64_t max = pc->base.value_bytes;
-    json_t *json = json_loadb(
-        buf_text(&pc->answer), program_json_len(pc),
-        JSON_REJECT_DUPLICATES | (max > 0 ? JSON_ALLOW_NUL : 0), syntax);
+    enum talk_outcome outcome = TALK_ANSWERED;
 
-    padding_collapse(op, max, json_object_get(json, "result"));
-    return json;
+    if (pc->declared != NULL) {
+        *ret_answer = declared_answer(pc->declared, question);
+        json_decref(question);
+        return outcome;
+    }
+    outcome = program_talk(pc, question, timeout_ns);
+    /* A large value may come back with holes, which the checkers must see. */
+    if (outcome == TALK_ANSWERED)
+        *ret_answer =
+            json_loadb(buf_text(&pc->answer), pc->answer.len,
+                       JSON_REJECT_DUPLICATES |
+                           (pc->base.value_bytes > 0 ? JSON_ALLOW_NUL : 0),
+                       syntax);
+    return outcome;
 }
 
 static void
@@ -638,6 +654,8 @@ program_attempt(struct client *c, const struct operation *op, unsigned node,
     struct dial_way way;
     const char *why = NULL;
     unsigned long ended = program_mutations.ended;
+    json_auto_t *json = NULL;
+    json_error_t syntax;
 
     *ret = (struct attempt_result){.kind = EVENT_FAIL,
                                    .error = "client_not_started",
@@ -648,16 +666,15 @@ program_attempt(struct client *c, const struct operation *op, unsigned node,
     if (c->value_bytes > 0)
         pc->answer.max = pc->talk.read.max = PADDING_LINE_BYTES_MAX;
     program_mutations.begun += op->mutation;
-    outcome = program_talk(
+    outcome = program_ask(
         pc, program_question(pc, op, node, &way, timeout_ns),
         (timeout_ns > c->usual_timeout_ns ? timeout_ns : c->usual_timeout_ns) +
-            PROGRAM_GRACE_NS);
+            PROGRAM_GRACE_NS,
+        &json, &syntax);
     program_mutations.ended += op->mutation;
     *ret = (struct attempt_result){.redirect = -1};
     if (outcome == TALK_ANSWERED) {
-        json_error_t syntax;
-        json_auto_t *json = program_parse_answer(pc, op, &syntax);
-
+        padding_collapse(op, c->value_bytes, json_object_get(json, "result"));
         session_hide(pc->cluster, json_object_get(json, "secrets"));
         why = json == NULL &&
                       json_error_code(&syntax) == json_error_numeric_overflow
@@ -679,11 +696,11 @@ program_attempt(struct client *c, const struct operation *op, unsigned node,
                                                .error = "pages_conflict",
                                                .again = true,
                                                .redirect = -1};
-            program_record_exchange(pc, json, a, ret);
+            program_record_exchange(json, a, ret);
             return;
         }
     }
-    program_doubt(pc, outcome, why, ret);
+    program_doubt(pc, outcome, json, why, ret);
 }
 
 /* A program learns names and addresses when it starts. It may have a session,
@@ -785,6 +802,7 @@ program_open(const struct system *s, const struct cluster *c,
     if (capability != NULL && s->addresses != NULL)
         pc->system = s;
     program_update_hosts(pc, s);
+    pc->shipped = protocol_name(pc->params) != NULL;
     pc->workers = protocol_workers(pc->params);
     if ((id == 0 ? program_start : program_launch)(pc, node, err) == 0)
         return &pc->base;
@@ -818,7 +836,9 @@ program_status_client_new(const struct system *s, const struct cluster *c,
 bool
 program_client_runs(const struct client *c)
 {
-    return ((const struct program_client *)c)->talk.pid != 0;
+    const struct program_client *pc = (const struct program_client *)c;
+
+    return pc->talk.pid != 0 || pc->declared != NULL;
 }
 
 bool

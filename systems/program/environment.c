@@ -468,6 +468,18 @@ environment_begin(struct buf *out, const json_t *params,
     return out->truncated ? error_key(err, "env", "'env' is too long") : 0;
 }
 
+json_t *
+environment_exported_secrets(const json_t *params)
+{
+    json_t *all = json_object(), *role;
+    const char *name;
+
+    json_object_foreach (json_object_get(params, ROLES_KEY), name, role)
+        json_object_update_new(all, environment_secrets(role));
+    json_object_update_new(all, environment_secrets(params));
+    return all;
+}
+
 static void
 environment_export_secrets(struct buf *out, const json_t *keys)
 {

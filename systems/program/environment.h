@@ -52,6 +52,9 @@ int environment_fill(struct buf *out, const char *name, const json_t *value,
 int environment_begin(struct buf *out, const json_t *params,
                       const struct words_place *place, struct error *err);
 
+/* Returns the secrets of all "env" by their names there; a new object. */
+json_t *environment_exported_secrets(const json_t *params);
+
 /* Returns the script for a program on this host, which gets the secrets. */
 char *environment_command(const json_t *params, const char *command);
 

@@ -14,6 +14,7 @@
 #include "base/suggest.h"
 #include "base/text/quote.h"
 #include "base/yaml.h"
+#include "systems/program/declared.h"
 #include "systems/program/environment.h"
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
@@ -359,7 +360,7 @@ protocol_workers(const json_t *params)
 {
     CLEANUP_FREE char *own = NULL, *command = NULL;
 
-    if (protocol_name(params) == NULL)
+    if (protocol_name(params) == NULL || declared_applies(params))
         return NULL;
     own = protocol_command(params, "--fork");
     command = environment_command(params, own);
@@ -403,6 +404,8 @@ protocol_probe(const struct system *s, struct error *err)
     process_result_init(&r);
     if (protocol_name(s->params) == NULL)
         return 0;
+    if (declared_applies(s->params))
+        return declared_probe(s->params, err);
     greeting = json_pack("{s:o}", "options", protocol_options(s->params));
     line = json_dumps(greeting, JSON_COMPACT);
     if (protocol_accepts(s->params, line))

@@ -34,7 +34,7 @@ int64_t protocol_value_bytes_max(const json_t *params);
 char *protocol_python(const char *program, const char *arguments);
 
 /* Returns a reference to the client program's workers (workers.h), or NULL if
- * the description has no protocol. */
+ * the description has no protocol, or one of declared requests. */
 struct workers *protocol_workers(const json_t *params);
 
 /* Lets the client program check its driver and its options. While the caller

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The private directory in which the clients of a "protocol" share logins, the
- * results of "setup" (systems/protocols/http_session.py), and which objects
+ * results of "setup" (systems/requests/shared.c), and which objects
  * have existed (attempt.py). It lasts as long as the nodes' data, and never
  * enters a bundle.
  *

@@ -264,6 +264,4 @@ class Client:
             self.facts.pop("position", None)
         if self.sent:
             response["request"] = self.quote("; ".join(self.sent))
-        if request.get("padded") and "exchange" in self.facts:
-            self.facts["exchange"] = [[*map(self.quote, one)] for one in self.facts["exchange"]]
         return {"id": request["id"], **response, **self.facts}

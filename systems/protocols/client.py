@@ -68,15 +68,6 @@ def make_client(protocol: type[Client], requests: TextIO) -> Client:
     return protocol(greeting, reveal(greeting["options"]))
 
 
-def line_for_driver(response: dict[str, Any]) -> str:
-    """HTTP requests and responses follow the JSON as plain text (systems/program/client.c)."""
-    records = response.pop("exchange", ())
-    line = compact(response)
-    for sent, *received in records:
-        line += f"\0{sent}\0{received[0] if received else ''}"
-    return line.replace("\n", "\x1e")
-
-
 def converse(protocol: type[Client], encode: Callable[[Any], str], requests: TextIO,
              responses: TextIO, links: Links) -> None:
     client = make_client(protocol, requests)
@@ -96,7 +87,7 @@ def main() -> None:
         elif "--fork" in sys.argv:
             from workers import serve_forks
 
-            serve_forks(partial(converse, protocol, line_for_driver), protocol.SHARES_PROCESS)
+            serve_forks(partial(converse, protocol, compact), protocol.SHARES_PROCESS)
         else:
             converse(protocol, json.dumps, sys.stdin, sys.stdout, Links())
     except BadOption as error:

@@ -26,6 +26,7 @@ from contextlib import suppress
 from typing import Any
 
 from attempt import Failed, Indeterminate, Message
+from web import ERRORS
 from web_messages import encode
 
 WATCHES_MAX = 8  # of one client; the one that was read longest ago is closed
@@ -54,14 +55,9 @@ class Stream:
         threading.Thread(target=self.follow, args=(connection, response), daemon=True).start()
 
     def follow(self, connection: Any, response: Any) -> None:
-        rest = b""
-        with suppress(OSError, ValueError):
-            for piece in response.pieces() if response.status == 200 else ():
-                *lines, rest = (rest + piece).split(b"\n")
-                for line in lines:
-                    self.lines.put(line + b"\n")
-            if rest:
-                self.lines.put(rest)
+        with suppress(*ERRORS), response:
+            for line in response if response.status == 200 else ():
+                self.lines.put(line)
         connection.close()
         self.lines.put(b"")
 

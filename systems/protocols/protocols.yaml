@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The values of 'protocol' in a system.yaml (docs/CLIENTS.md). NAME_client.py is the program.
+# The values of 'protocol' in a system.yaml (docs/CLIENTS.md). NAME_client.py is the program,
+# unless systems/requests has a transport of that name.
 #   description, aliases  its line in 'ordeal list protocols', and its other names
 #   starter  what 'ordeal system new --protocol' copies, below systems/
 #   system   defaults for the keys of a system.yaml
@@ -162,4 +163,5 @@ http:
     duplicate: null
     in_progress: null
     reused: null
+    http2: false
     tls: false

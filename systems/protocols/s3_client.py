@@ -12,8 +12,7 @@ from botocore.credentials import Credentials
 
 from attempt import Failed, Indeterminate, Message
 from versions import Conflict, Versions
-from web import WebClient
-from web_messages import Headers, Response
+from web import Headers, Response, WebClient
 
 # Errors of S3's API reference that reject a request before it is executed, and MinIO's of a server
 # that is starting. SlowDown and InternalError can follow a partial write. So can AccessDenied,

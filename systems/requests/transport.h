@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "base/buf.h"
+#include "base/dial.h"
 #include "base/error.h"
 #include "systems/requests/trouble.h"
 
@@ -29,7 +30,7 @@ constexpr size_t TRANSPORT_BODY_BYTES_MAX = 64 << 20;
 #define TRANSPORT_TOO_LARGE "a response has more than 64 MiB"
 
 /* A port of a node, as clients know it. */
-struct endpoint {
+struct transport_endpoint {
     const char *node;
     const char *role; /* NULL: the system has none */
     const char *host;
@@ -40,7 +41,7 @@ struct endpoint {
 struct connector {
     /* Returns a connected, blocking stream socket, which the caller closes. It
      * need not be TCP. After -1, the trouble is TROUBLE_FAILED. */
-    int (*connect)(struct connector *c, const struct endpoint *to,
+    int (*connect)(struct connector *c, const struct transport_endpoint *to,
                    int64_t timeout_ns, struct trouble *t);
 };
 
@@ -64,7 +65,7 @@ struct transport_header {
 };
 
 struct transport_request {
-    struct endpoint to;
+    struct transport_endpoint to;
     /* The name that the certificate must have; without TLS, to.host. */
     const char *server_name;
     const char *method, *path;
@@ -136,6 +137,9 @@ const struct transport_ops *transport_find(const char *protocol);
 /* Appends a value of a header. Both are UTF-8. */
 void transport_add_header(struct transport_response *r, const char *name,
                           const char *value);
+
+/* For connectors: returns the socket of a dial, or why there is none. */
+int transport_take_socket(const struct dial_answer *answer, struct trouble *t);
 
 extern const struct transport_ops transport_http_ops;
 

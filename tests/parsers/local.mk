@@ -28,3 +28,7 @@ fuzz_calls_LDADD = libordeal-systems.a $(ORDEAL_YAML_LIBS) $(ORDEAL_BASE_LIBS)
 check_PROGRAMS += fuzz-http
 fuzz_http_SOURCES = %D%/fuzz-http.c
 fuzz_http_LDADD = libordeal-systems.a $(ORDEAL_BASE_LIBS)
+check_PROGRAMS += fuzz-requests
+fuzz_requests_SOURCES = %D%/fuzz-requests.c
+fuzz_requests_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
+fuzz_requests_LDADD = $(ORDEAL_REQUESTS_LIBS) $(ORDEAL_BASE_LIBS)

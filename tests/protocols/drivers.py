@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+from declared import COMMAND
 
 HERE = Path(__file__).resolve().parent
 PROTOCOLS = HERE.parents[1] / "systems/protocols"
@@ -33,14 +34,17 @@ class Client:
         self.worker, link = socket.socketpair(type=socket.SOCK_SEQPACKET)
         ours, channel = socket.socketpair()
         with link, channel:
-            socket.send_fds(forks, [b"0"], [link.fileno()])
-            socket.send_fds(self.worker, [b"client"], [channel.fileno(), 2])
+            if NAME == "http":
+                subprocess.Popen(COMMAND, stdin=channel.fileno(), stdout=channel.fileno())
+            else:
+                socket.send_fds(forks, [b"0"], [link.fileno()])
+                socket.send_fds(self.worker, [b"client"], [channel.fileno(), 2])
         self.lines = ours.makefile("rw")
         self.exchange({"capability": capability, "nodes": [NODE], "options": OPTIONS | options})
 
     def exchange(self, message: Any) -> Any:
         print(json.dumps(message), file=self.lines, flush=True)
-        return json.loads(self.lines.readline().partition("\0")[0])
+        return json.loads(self.lines.readline())
 
     def ask(self, function: str, request: Any = None, **args: Any) -> Any:
         response = self.exchange({"id": 1, "function": function, "args": {"key": 1, **args},
@@ -86,8 +90,9 @@ for number, python in enumerate(sys.argv[2:], 1):
     print(python, flush=True)
     requests, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
     with theirs:
-        subprocess.Popen([python, "-BXutf8", PROTOCOLS / "client.py", NAME, "--fork"],
-                         stdin=theirs.fileno(), stdout=subprocess.DEVNULL,
-                         env=os.environ | {"ORDEAL_SECOND_PYTHON": "1"})
+        if NAME != "http":
+            subprocess.Popen([python, "-BXutf8", PROTOCOLS / "client.py", NAME, "--fork"],
+                             stdin=theirs.fileno(), stdout=subprocess.DEVNULL,
+                             env=os.environ | {"ORDEAL_SECOND_PYTHON": "1"})
     use_server(requests, number)
     use_paused_server(requests)

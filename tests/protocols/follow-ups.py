@@ -3,7 +3,6 @@
 """Attempts of several HTTP requests, against scripted responses: sessions, pages, polling and
 versions. No socket is opened."""
 import gzip
-import http.client
 import json
 import os
 import random
@@ -14,34 +13,62 @@ from typing import Any
 from urllib.parse import parse_qsl
 
 sys.dont_write_bytecode = True
-sys.path[:0] = [os.environ["ORDEAL_SRCDIR"] + one for one in ("/tests/lib", "/systems/protocols")]
+sys.path.insert(0, os.environ["ORDEAL_SRCDIR"] + "/tests/lib")
 import host  # noqa: E402
-import http_client  # noqa: E402
-from attempt import Failed, Indeterminate  # noqa: E402
-from web_messages import Response  # noqa: E402
+from declared import BUILD, OPTIONS  # noqa: E402
 
+os.environ["KEY"] = "k{key}&"
 NODES = [{"node": f"n{n}", "host": f"10.77.0.1{n}", "port": 80} for n in (1, 2)]
 SET = {"read": {"value": "numbers", "grows": True}}
 points: list[bool] = []
 
 
-class Client(http_client.Protocol):
-    def __init__(self, requests: Any, greeting: Any = None, **options: Any) -> None:
-        super().__init__({"capability": "w", "nodes": NODES, **(greeting or {})}, {
-            "user": "", "headers": {}, "status": {}, "requests": {"w": requests}, **options})
+class Indeterminate(Exception):
+    """A request gets no response."""
 
-    def send(self, method: str, path: str, body: bytes | None, headers: Any) -> Response:
+
+class Failed(Indeterminate):
+    """It was not even sent."""
+
+
+class Client:
+    """The engine in scripted-requests.c, which serves one client after another."""
+
+    idle: list[Any] = []
+
+    def __init__(self, requests: Any, greeting: Any = None, **options: Any) -> None:
+        self.program = self.idle.pop() if self.idle else subprocess.Popen(
+            [f"{BUILD}/scripted-requests"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            text=True)
+        self.talk({"capability": "w", "nodes": NODES, **(greeting or {}),
+                   "options": {**OPTIONS, "requests": {"w": requests}, **options}})
+
+    def __del__(self) -> None:
+        self.program.stdin.write("\n")
+        self.idle.append(self.program)
+
+    def talk(self, message: Any) -> Any:
+        self.program.stdin.write(json.dumps(message) + "\n")
+        self.program.stdin.flush()
+        return json.loads(self.program.stdout.readline())
+
+    def reply(self, sent: Any) -> Any:
         """The last response of the script repeats."""
-        self.seen |= {**headers, "body": body, "to": self.request["node"],
-                      "paths": [*self.seen["paths"], path]}
+        self.seen |= {**sent["headers"], "body": sent["body"] and sent["body"].encode("latin-1"),
+                      "to": sent["to"], "paths": [*self.seen["paths"], sent["send"]]}
         step = self.script.pop(0) if len(self.script) > 1 else self.script[0]
         if isinstance(step, Exception):
-            raise step
+            return {"error": str(step), "definite": isinstance(step, Failed)}
         status, text, *more = step if isinstance(step, tuple) else (200, step)
-        head = http.client.HTTPMessage()
-        for name, value in dict(*more).items():
-            head[name] = value
-        return Response(status, head, text if type(text) is bytes else json.dumps(text).encode())
+        return {"status": status,  # no header with a NUL gets past a transport
+                "headers": [(name, one.replace("\0", "")) for name, one in dict(*more).items()],
+                "body": list(text if type(text) is bytes else json.dumps(text).encode())}
+
+    def respond(self, question: Any) -> Any:
+        said = self.talk(question)
+        while "send" in said:
+            said = self.talk(self.reply(said))
+        return said
 
     def ask(self, function: str, *script: Any, timeout_ms: int = 60000, **args: Any) -> Any:
         self.script, self.seen = list(script), {"paths": []}
@@ -263,7 +290,6 @@ def undeclared() -> None:
 
 
 def encodings(draw: random.Random) -> None:
-    os.environ["KEY"] = "k{key}&"
     client = Client({
         "add": {"path": "/{operation|uuid}",
                 "form": {"a": {"b": "+{value}"}, "k": "${secret:KEY}"}},

@@ -18,9 +18,9 @@ from typing import Any
 from urllib.parse import unquote_plus
 
 sys.dont_write_bytecode = True
-sys.path[:0] = [os.environ["ORDEAL_SRCDIR"] + one for one in ("/systems/protocols", "/tests/lib")]
+sys.path.insert(0, os.environ["ORDEAL_SRCDIR"] + "/tests/lib")
 import host  # noqa: E402
-import http_client  # noqa: E402
+from declared import Engine  # noqa: E402
 
 seen: list[Any] = []
 points: list[bool] = []
@@ -56,8 +56,8 @@ READ = {"path": "/kv", "value": "/n"}
 
 
 def client(request: Any, greeting: Any = None, **options: Any) -> Callable[..., Any]:
-    protocol = http_client.Protocol({"capability": "w", "nodes": [NODE], **(greeting or {})}, {
-        "user": "", "headers": {}, "status": {}, "requests": {"w": {"f": request}}, **options})
+    protocol = Engine({"capability": "w", "nodes": [NODE], **(greeting or {})},
+                      {"requests": {"w": {"f": request}}, **options})
 
     def ask(app: Any = None, **more: Any) -> Any:
         """Without 'app', the server goes on as it is. A map gives the reply to each path."""

@@ -16,6 +16,7 @@ from typing import Any
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
 import host  # noqa: E402
+from declared import COMMAND  # noqa: E402
 
 HEADER = {"header": {"revision": "7", "raft_term": "3"}}
 PROGRAM = os.environ["ORDEAL_SRCDIR"] + "/systems/protocols/client.py"
@@ -58,8 +59,9 @@ class Client:
     def __init__(self, protocol: str, capability: str, port: int = PORT, functions: Any = None,
                  **options: Any) -> None:
         self.port = port
-        self.program = subprocess.Popen([sys.executable, "-B", PROGRAM, protocol], text=True,
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        command = COMMAND if protocol == "http" else [sys.executable, "-B", PROGRAM, protocol]
+        self.program = subprocess.Popen(command, text=True, stdin=subprocess.PIPE,
+                                        stdout=subprocess.PIPE)
         self.talk({"capability": capability, "client": 3, "functions": functions or {}, "options": {
             "user": "", "password": "", "headers": {}, "status": {}, **options}})
 

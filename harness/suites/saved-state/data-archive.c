@@ -16,8 +16,10 @@
 #include "base/file.h"
 #include "base/paths.h"
 #include "base/secrets/recognize.h"
+#include "base/self.h"
 #include "base/text/redact.h"
 #include "harness/suites/saved-state/saved-internal.h"
+#include "systems/program/declared.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
 
@@ -174,8 +176,11 @@ data_put_tree(struct data_pack *p, char *from, const char *to)
 static int
 data_put_all(struct data_pack *p)
 {
-    CLEANUP_FREE char *clients = paths_data("systems/protocols");
     struct saved *s = p->saved;
+    const json_t *params = s->recording->system->params;
+    CLEANUP_FREE char *clients = declared_applies(params)
+                                     ? self_find_program(DECLARED_PROGRAM)
+                                     : paths_data("systems/protocols");
 
     SAVED_EACH_NODE (s, node) {
         const char *to = arena_printf(&s->arena, "n%u/data", node + 1);
@@ -184,9 +189,10 @@ data_put_all(struct data_pack *p)
                           to) < 0)
             return -1;
     }
-    if (saved_needs_client(s) &&
-        protocol_name(s->recording->system->params) != NULL &&
-        data_put_tree(p, clients, "protocols") < 0)
+    if (saved_needs_client(s) && protocol_name(params) != NULL &&
+        data_put_tree(p, clients,
+                      declared_applies(params) ? DECLARED_PROGRAM
+                                               : "protocols") < 0)
         return -1;
     return archive_write_close(p->tar) == ARCHIVE_OK ? 0 : data_fail(p);
 }

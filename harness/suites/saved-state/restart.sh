@@ -161,6 +161,14 @@ ask() {
     tail ./*/data/log/*.log
     finish 2 "UNCLEAR: no response within $TIMEOUT s"
 }
+#@ requests
+# The archive has the client. If it cannot run on this host, that of Ordeal may.
+for REQUESTS_CLIENT in "${REQUESTS_CLIENT-}" /saved/ordeal-requests "${installed_client-}" ''; do
+    case $("$REQUESTS_CLIENT" 2>&1) in usage:*) break ;; esac
+done
+[ "$REQUESTS_CLIENT" ] || finish 2 \
+    'UNCLEAR: install libcurl, jansson and PCRE2, or set REQUESTS_CLIENT to the ordeal-requests of an Ordeal'
+export REQUESTS_CLIENT
 #@ read
 
 # list_values RESPONSE: prints the values of its result with their paths, sorted.

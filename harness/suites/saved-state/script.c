@@ -8,12 +8,14 @@
 #include "base/json-get.h"
 #include "base/paths.h"
 #include "base/process.h"
+#include "base/self.h"
 #include "base/signals.h"
 #include "base/text/quote.h"
 #include "harness/scenario/scenario.h"
 #include "harness/suites/saved-state/saved-internal.h"
 #include "nodes/guest-files.h"
 #include "remote/local.h"
+#include "systems/program/declared.h"
 #include "systems/program/environment.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
@@ -209,6 +211,21 @@ script_name_node(const struct script *c, unsigned node)
         part->role == NULL ? NULL : json_object_get(part->params, "ports"));
 }
 
+static const char *
+script_client_command(const struct script *c)
+{
+    const json_t *params = c->system->params;
+
+    if (protocol_name(params) == NULL)
+        return json_get_text(params, "client");
+    return arena_printf(&c->saved->arena, "%s %s",
+                        declared_applies(params)
+                            ? "exec \"$REQUESTS_CLIENT\""
+                            : "PATH=/usr/bin:$PATH exec python3 -BXutf8 "
+                              "/saved/protocols/client.py",
+                        protocol_name(params));
+}
+
 static void
 script_put_client(struct script *c)
 {
@@ -216,13 +233,8 @@ script_put_client(struct script *c)
     const char *name = c->saved->recording->scenario->workload;
     const struct workload_ops *workload = workload_find(name);
     const char *capability = workload == NULL ? name : workload->capability;
-    CLEANUP_FREE char *command = environment_command(
-        params, protocol_name(params) == NULL
-                    ? json_get_text(params, "client")
-                    : arena_printf(&c->saved->arena,
-                                   "PATH=/usr/bin:$PATH exec python3 -BXutf8 "
-                                   "/saved/protocols/client.py %s",
-                                   protocol_name(params)));
+    CLEANUP_FREE char *command =
+        environment_command(params, script_client_command(c));
     json_auto_t *captures =
         session_load_captures(c->system, c->saved->recording->bundle,
                               c->saved->state.crashes[0].at_ns);
@@ -231,6 +243,12 @@ script_put_client(struct script *c)
     SAVED_EACH_NODE (c->saved, node) {
         if (system_at(c->system, node)->port_count > 0)
             json_array_append_new(nodes, script_name_node(c, node));
+    }
+    if (declared_applies(params)) {
+        CLEANUP_FREE char *installed = self_find_program(DECLARED_PROGRAM);
+
+        script_put_word(c, "installed_client=", installed, "\n");
+        script_put_part(c, "requests");
     }
     script_put_word(c, "client=", command, "\n");
     greeting = program_greeting_for(c->system, &c->cluster, capability, nodes);
