@@ -96,12 +96,8 @@ dist_protocols_DATA = \
 	%D%/protocols/nats_client.py %D%/protocols/postgres_client.py \
 	%D%/protocols/protocols.yaml %D%/protocols/redis_client.py \
 	%D%/protocols/s3_client.py %D%/protocols/sql.py %D%/protocols/web.py \
-	%D%/protocols/http_request.py %D%/protocols/http_slips.py \
 	%D%/protocols/workers.py \
-	%D%/protocols/http_signs.py \
-	%D%/protocols/http_cookies.py \
 	%D%/protocols/versions.py \
-	%D%/protocols/http_places.py %D%/protocols/templates.py \
 	%D%/protocols/incoming.py %D%/protocols/resp.py \
 	%D%/protocols/web_messages.py %D%/protocols/zookeeper_client.py
 composedir = $(pkgdatadir)/systems/compose

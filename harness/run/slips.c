@@ -5,11 +5,12 @@
 
 #include "base/json-get.h"
 #include "base/log.h"
-#include "base/program/python.h"
 #include "harness/run/slips.h"
 #include "harness/scenario/yaml-line.h"
 #include "systems/functions.h"
+#include "systems/program/protocol.h"
 #include "systems/program/requests.h"
+#include "systems/requests/slips.h"
 #include "workloads/catalog.h"
 
 /* A gate checks each of its rows, and a lane each of its trials. */
@@ -24,7 +25,7 @@ slips_ask(const json_t *params, struct error *err)
 {
     static const char *const keys[] = {"protocol", "capabilities", "promises",
                                        "remembers", OWN_KEY};
-    json_auto_t *question = json_pack("{s:O?}", "stock", functions_stock());
+    json_auto_t *question = json_object();
     json_t *answer;
 
     for (size_t i = 0; i < ARRAY_LEN(keys); i++)
@@ -35,8 +36,8 @@ slips_ask(const json_t *params, struct error *err)
         json_decref(slips.question);
         json_decref(slips.answer);
         slips.question = json_incref(question);
-        slips.answer =
-            python_call("systems/protocols/http_slips.py", question, NULL, err);
+        slips.answer = request_slips(transport_find(protocol_name(params)),
+                                     question, functions_stock(), err);
     }
     answer = json_deep_copy(slips.answer);
     pthread_mutex_unlock(&slips.lock);
@@ -86,13 +87,15 @@ slips_find(const struct scenario *s, struct error *err)
     }
     found = json_array();
     json_array_foreach (all, i, slip) {
+        const json_t *path = json_object_get(slip, "path");
         struct error located = {0};
 
         if (json_get_is(slip, "unsent", "key") &&
             slips_has_one_key(s, json_get_text(slip, "workload")))
             continue;
         error_set(&located, ERROR_CONFIG, "%s", json_get_text(slip, "text"));
-        python_add_path(slip, &located);
+        for (size_t at = json_array_size(path); at-- > 0;)
+            error_at(&located, json_string_value(json_array_get(path, at)));
         slips_locate(s, &located);
         json_object_set_new(slip, "text", json_string_nocheck(located.text));
         json_array_append(found, slip);

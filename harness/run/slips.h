@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Slips in declared HTTP requests, found before any node starts
- * (systems/protocols/http_slips.py). A slip that would make a correct server
+ * Slips in declared requests, found before any node starts
+ * (systems/requests/slips.h). A slip that would make a correct server
  * fail a workload refuses that workload. Any other is a warning.
  *
  * The scenario's system has passed parts_system(). Threads: any.

@@ -24,17 +24,6 @@ LOAD_BEGAN = "load-began"  # a file of systems/program/session.c
 class BadOption(Exception):
     """The user's options cannot work."""
 
-    def __init__(self, text: str, *path: str) -> None:
-        super().__init__(text)
-        self.path = path  # the keys that lead to the mistake
-
-    def below(self, *keys: str) -> "BadOption":
-        return BadOption(": ".join([*keys, str(self)]), *keys, *self.path)
-
-
-class Secret(str):
-    """An option's text that comes from a secret. It has no placeholders."""
-
 
 def is_secret_reference(value: Any) -> bool:
     """A request's body may have a field of this name too."""
@@ -45,9 +34,9 @@ def is_secret_reference(value: Any) -> bool:
 class Failed(Exception):
     """The attempt certainly had no effect. With again=False a retry would fail too."""
 
-    def __init__(self, error: str, again: bool = True, misread: bool = False) -> None:
+    def __init__(self, error: str, again: bool = True) -> None:
         super().__init__(error)
-        self.again, self.misread = again, misread
+        self.again = again
 
 
 class Missing(Failed):
@@ -56,14 +45,6 @@ class Missing(Failed):
 
 class Indeterminate(Exception):
     """The attempt may have taken effect, or may do so later."""
-
-
-class Misread(Indeterminate):
-    """The response does not fit what the user has declared."""
-
-
-class TransientMisread(Misread):
-    """An outage can cause such a response, as it can a 5xx."""
 
 
 class OverLimit(Indeterminate):
@@ -253,13 +234,8 @@ class Client:
                 response["again"] = False
             if isinstance(error, Missing) and self.objects.load_began():
                 response["vanished"] = True
-            if error.misread:
-                response |= {"misread": True,
-                             "transient": isinstance(error.__cause__, TransientMisread)}
         except Indeterminate as error:
             response = {"outcome": "unknown", "error": str(error)}
-            if isinstance(error, Misread):
-                response |= {"misread": True, "transient": isinstance(error, TransientMisread)}
         if "error" in response:
             self.facts.pop("position", None)
         if self.sent:

@@ -17,7 +17,7 @@ from typing import Any, TextIO
 if sys.version_info < (3, 10):  # load() may have chosen it
     sys.exit(f"it needs its driver in Python 3.10 or later, but '{sys.executable}' is older")
 
-from attempt import BadOption, Client, Links, Secret, is_secret_reference
+from attempt import BadOption, Client, Links, is_secret_reference
 from web_messages import compact
 
 # The Debian package and the PyPI project of each driver's module.
@@ -59,7 +59,7 @@ def reveal(value: Any) -> Any:
     if not isinstance(value, dict):
         return value
     if is_secret_reference(value):
-        return Secret(os.environ[value["secret"]])
+        return os.environ[value["secret"]]
     return {key: reveal(item) for key, item in value.items()}
 
 

@@ -18,6 +18,7 @@ libordeal_requests_a_SOURCES = \
 	%D%/setup.c \
 	%D%/shared.c \
 	%D%/signs.c %D%/signs.h \
+	%D%/slips.c %D%/slips.h %D%/slips-function.c %D%/slips-internal.h \
 	%D%/steps.c \
 	%D%/template.c %D%/template.h \
 	%D%/text.c %D%/text.h \
