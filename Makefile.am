@@ -45,6 +45,7 @@ include agent/local.mk
 include nemesis/local.mk
 include workloads/local.mk
 include systems/requests/local.mk
+include systems/requests/grpc/local.mk
 include systems/local.mk
 include analyzer/local.mk
 include harness/check/local.mk

@@ -102,6 +102,7 @@ dist_protocols_DATA = \
 	%D%/protocols/web_messages.py %D%/protocols/zookeeper_client.py
 composedir = $(pkgdatadir)/systems/compose
 dist_compose_DATA = \
+	%D%/compose/grpc_ports.py \
 	%D%/compose/clients.py %D%/compose/known.py %D%/compose/mounts.py \
 	%D%/compose/project.py %D%/compose/topology.py %D%/compose/translate.py \
 	%D%/compose/unread.py %D%/compose/values.py %D%/compose/load.py \

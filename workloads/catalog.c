@@ -194,14 +194,14 @@ workload_has_effects(const struct system *s, const char *name)
     return true;
 }
 
-/* Ordeal's own clients give each stock workload its own table or prefix. Under
- * 'http', the user chooses the requests. */
+/* Ordeal's own clients give each stock workload its own table or prefix. With
+ * declared requests, the user chooses. */
 static bool
 catalog_is_kept_apart(const struct system *s, const char *name)
 {
     const char *protocol = protocol_name(s->params);
 
-    return protocol != NULL && strcmp(protocol, "http") != 0 &&
+    return protocol != NULL && requests_declared(s->params) == NULL &&
            workload_own(s, name) == NULL;
 }
 

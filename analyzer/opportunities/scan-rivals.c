@@ -11,6 +11,7 @@
 #include "analyzer/models/registry.h"
 #include "analyzer/opportunities/scan.h"
 #include "base/compare.h"
+#include "base/grpc-status.h"
 
 static void
 rivals_count(struct scan *s, enum property p, uint32_t call, uint32_t rival,
@@ -183,7 +184,8 @@ rivals_renewal_was_refused(const struct opportunities *o, uint32_t event,
          a = attempt_next(t, a))
         if ((o->nodes == NULL ||
              o->nodes[served] == (uint8_t)t->attempts.node[a]) &&
-            fnmatch("http_@(5|429)*", t->names[t->attempts.error[a]],
+            fnmatch("http_@(5|429)*",
+                    grpc_error_as_http(t->names[t->attempts.error[a]]),
                     FNM_EXTMATCH) != 0)
             return true;
     return false;

@@ -6,6 +6,7 @@
 
 #include "analyzer/table/errors.h"
 #include "analyzer/verdict.h"
+#include "base/grpc-status.h"
 #include "base/json-get.h"
 
 #define ERRORS_LISTED_MAX 5
@@ -80,7 +81,8 @@ errors_is_refusal(const struct table *t, uint32_t attempt)
     static const char unserved[] =
         "@(http_@([35]|401|408|421|425|429)*|client_*|timeout|refused|reset|no_"
         "connection|in_progress)";
-    const char *error = t->names[t->attempts.error[attempt]];
+    const char *error =
+        grpc_error_as_http(t->names[t->attempts.error[attempt]]);
 
     return (t->attempts.outcome[attempt] == OUTCOME_FAIL ||
             fnmatch("http_4*", error, 0) == 0) &&

@@ -6,6 +6,7 @@
 #include "analyzer/table/errors.h"
 #include "analyzer/table/pauses.h"
 #include "base/compare.h"
+#include "base/grpc-status.h"
 
 /* A server that answers within this time is getting the CPU. */
 #define PAUSES_PROMPT_NS 5e8
@@ -14,7 +15,7 @@ static bool
 pauses_is_definite(const struct table *t, uint32_t attempt, bool failures)
 {
     const struct attempts *a = &t->attempts;
-    const char *error = t->names[a->error[attempt]];
+    const char *error = grpc_error_as_http(t->names[a->error[attempt]]);
 
     if (a->complete[attempt] == TABLE_NONE)
         return false;

@@ -7,6 +7,7 @@
 #include "analyzer/formats/names.h"
 #include "analyzer/table/errors.h"
 #include "analyzer/table/service.h"
+#include "base/grpc-status.h"
 #include "base/program/locks.h"
 #include "base/text/phrases.h"
 
@@ -35,7 +36,7 @@ replies_interpret(const struct table *t, uint32_t attempt, bool refusable,
         "read only",   "readonly",   "standby",    NULL};
     const char *error = t->names[t->attempts.error[attempt]];
     bool refusal = errors_is_refusal(t, attempt);
-    bool http = fnmatch("http_*", error, 0) == 0;
+    bool http = fnmatch("http_*", grpc_error_as_http(error), 0) == 0;
     bool declared = http && t->attempts.outcome[attempt] == OUTCOME_FAIL;
 
     if (remembers_expects_error(error) ||
@@ -45,7 +46,8 @@ replies_interpret(const struct table *t, uint32_t attempt, bool refusable,
         return REPLY_TIMED_OUT;
     if (fnmatch("client_*", error, 0) == 0 || text_names_space(error))
         return REPLY_LIMITED;
-    if (text_has_phrase(error, limits))
+    if (text_has_phrase(error, limits) ||
+        text_has_phrase(grpc_error_as_http(error), limits))
         return REPLY_THROTTLED;
     if (text_has_phrase(error, redirects))
         return REPLY_REDIRECTED;

@@ -10,6 +10,7 @@
 #include "analyzer/table/service.h"
 #include "base/collections.h"
 #include "base/compare.h"
+#include "base/grpc-status.h"
 #include "base/json-get.h"
 
 /* So many failures in a row, which chance explains less often than this. */
@@ -34,7 +35,8 @@ service_failed(const struct service_timeline *s, uint32_t attempt)
     /* A lock that is held has no other way to say so. */
     return r->reply == REPLY_FAILED && !errors_is_refusal(t, attempt) &&
            !(t->attempts.outcome[attempt] == OUTCOME_FAIL &&
-             strncmp(t->names[t->attempts.error[attempt]], "http_503", 8) == 0);
+             strncmp(grpc_error_as_http(t->names[t->attempts.error[attempt]]),
+                     "http_503", 8) == 0);
 }
 
 bool

@@ -76,6 +76,8 @@ keys_add_paths(json_t *all, json_t *above, unsigned places, unsigned entered)
         json_array_append_new(steps, json_string(k->name));
         if (k->shape == KEY_ONE_OR_LIST || k->shape == KEY_ONE_OR_NAMED)
             keys_add_paths(all, steps, k->nested, entered | places);
+        if (k->shape == KEY_ONE_OR_LIST && (k->type & KEY_PATH) != 0)
+            json_array_append_new(all, json_copy(steps));
         if (k->shape == KEY_NAMED_TWICE)
             json_array_append_new(steps, json_string("*"));
         if (k->shape != KEY_ONE)

@@ -524,37 +524,43 @@ const struct key key_table[] = {
     {"duplicate", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES,
      .flags = KEY_OWN_CHECK,
      .help =
-         "The HTTP responses that mean that a request was executed before. "
+         "The responses that mean that a request was executed before. "
          "List statuses, or a place that is set in a replayed response. If the "
          "first result is missing or was an error, the outcome is 'unknown'."},
     {"in_progress", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES,
      .flags = KEY_OWN_CHECK,
-     .help = "The HTTP responses that mean that the first request with this "
+     .help = "The responses that mean that the first request with this "
              "key is still in progress. Ordeal retries."},
     {"reused", AT_PROTOCOL | AT_REQUEST, KEY_RESPONSES, .flags = KEY_OWN_CHECK,
-     .help = "The HTTP responses that mean that the key was used with other "
+     .help = "The responses that mean that the key was used with other "
              "arguments."},
     {"http2", AT_PROTOCOL, KEY_FLAG,
      .help = "true: requests use HTTP/2. With 'tls', the server may choose "
              "HTTP/1.1 instead."},
+    {"schema", AT_PROTOCOL, KEY_PATH, .shape = KEY_ONE_OR_LIST,
+     .build = KEY_BUILD_USED,
+     .help = "The .proto files or descriptor sets of a gRPC service (default: "
+             "server reflection)."},
+    {"imports", AT_PROTOCOL, KEY_PATH, .shape = KEY_ONE_OR_LIST,
+     .build = KEY_BUILD_USED,
+     .help = "The directories with the files that those of 'schema' import."},
     {"requests", AT_PROTOCOL, KEY_MAP, .shape = KEY_NAMED_TWICE,
      .nested = AT_REQUEST,
-     .help = "For each workload, the HTTP request of each function, or a list "
+     .help = "For each workload, the request of each function, or a list "
              "of them."},
     {"status", AT_PROTOCOL, KEY_MAP, .shape = KEY_ONE_OR_NAMED,
      .nested = AT_REQUEST, .example = "{path: /health}",
-     .help =
-         "The HTTP request of the function 'status', or one for each role."},
+     .help = "The request of the function 'status', or one for each role."},
     {"login", AT_PROTOCOL, KEY_MAP, .shape = KEY_ONE_OR_LIST,
      .nested = AT_LOGIN,
-     .help = "The HTTP requests that log in. All workloads use their cookies "
+     .help = "The requests that log in. All workloads use their cookies "
              "and captures."},
     {"expired", AT_PROTOCOL, HTTP_RESPONSES,
-     .help = "The HTTP responses after which the client logs in again "
-             "(default: 401)."},
+     .help = "The responses after which the client logs in again "
+             "(default: 401, or UNAUTHENTICATED)."},
     {"setup", AT_PROTOCOL, KEY_MAP, .shape = KEY_ONE_OR_LIST,
      .nested = AT_SETUP_REQUEST,
-     .help = "HTTP requests that run once, and capture ids for the other "
+     .help = "Requests that run once, and capture ids for the other "
              "requests."},
     {"ca", AT_TLS, KEY_PATH, .build = KEY_BUILD_CREDENTIAL,
      .flags = KEY_OWN_CHECK,
@@ -572,9 +578,11 @@ const struct key key_table[] = {
              "placeholder at its start is a captured URL."},
     {"method", AT_HTTP, HTTP_VALUE(KEY_TEXT),
      .words = WORDS("GET", "POST", "PUT", "PATCH", "DELETE"),
-     .help = "The method (default: GET, or POST with a body)."},
+     .help = "The HTTP method (default: GET, or POST with a body), or the gRPC "
+             "method, such as package.Service/Method."},
     {"headers", AT_HTTP, HTTP_FIELDS,
-     .help = "The headers of this request. Those of all requests go in the "
+     .help = "The headers or gRPC metadata of this request. Those of all "
+             "requests go in the "
              "protocol's 'headers'."},
     {"query", AT_HTTP, HTTP_FIELDS,
      .help = "The query parameters, which Ordeal escapes. A nested map becomes "
@@ -583,12 +591,13 @@ const struct key key_table[] = {
      .help = "The body, as the fields of a URL-encoded form. Maps nest as in "
              "'query'."},
     {"json", AT_HTTP, HTTP_VALUE(KEY_ANY),
-     .help = "The body, as a JSON document. A placeholder that stands alone "
+     .help = "The body or the gRPC message, as JSON. A placeholder that stands "
+             "alone "
              "keeps its type; '{value|text}' sends a number as a string."},
     {"body", AT_HTTP, HTTP_VALUE(KEY_TEXT | KEY_EMPTY),
      .help = "The body, as text."},
     {"ok", AT_HTTP, HTTP_RESPONSES,
-     .help = "The responses that mean success (default: any 2xx)."},
+     .help = "The responses that mean success (default: any 2xx, or OK)."},
     {"fail", AT_REQUEST | AT_POLL, HTTP_RESPONSES,
      .help = "The responses that certainly mean that nothing happened. If one "
              "has a Location header, that host is taken as the primary. "
@@ -668,6 +677,15 @@ const struct key key_table[] = {
      .help = "The responses that have a next page."},
     {"until", AT_POLL, HTTP_RESPONSES,
      .help = "The responses that mean that the operation has succeeded."},
+    {"method", AT_POLL, HTTP_VALUE(KEY_TEXT),
+     .help = "The gRPC method that polls."},
+    {"json", AT_POLL, HTTP_VALUE(KEY_ANY),
+     .help = "The message of that method."},
+    {"until", AT_REQUEST, HTTP_RESPONSES,
+     .help = "The messages after which Ordeal ends a gRPC stream. Their values "
+             "may have placeholders."},
+    {"messages", AT_REQUEST, HTTP_VALUE(KEY_WHOLE),
+     .help = "The number of messages after which Ordeal ends a gRPC stream."},
 
     /* ---- workloads ---- */
     {"description", AT_OWN_WORKLOAD, KEY_TEXT,

@@ -8,6 +8,7 @@
 #include "harness/run/slips.h"
 #include "harness/scenario/yaml-line.h"
 #include "systems/functions.h"
+#include "systems/program/declared.h"
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
 #include "systems/requests/slips.h"
@@ -115,6 +116,10 @@ slips_check(const struct scenario *s, const char *workload, struct error *err)
             json_get_is(slip, "workload", workload))
             return error_set(err, ERROR_CONFIG, "%s",
                              json_get_text(slip, "text"));
+    }
+    if (all != NULL && declared_check_schema(s->system_params, err) < 0) {
+        slips_locate(s, err);
+        return -1;
     }
     pthread_mutex_lock(&slips.lock);
     slips.warned = slips.warned ?: json_object();

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 from urllib.parse import parse_qsl, unquote, urlsplit
 
+import grpc_ports
 import known
 import topology
 from caller import Refusal
@@ -14,7 +15,7 @@ from project import (CHANGED, WARNING, Json, Project, Service, is_true, mapping,
 from values import Values
 
 EXAMPLE = "--connect PROTOCOL://[USER@]SERVICE[:PORT][/DATABASE]"
-APPLICATION = known.Known("http", "", 0)
+DECLARED = {"http": "HTTP", "grpc": "gRPC"}  # the protocols whose requests the user declares
 COORDINATORS = ("zookeeper", "etcd", "http")
 PROMISES = {
     "amqp": "each confirmed message is delivered at least once",
@@ -33,13 +34,25 @@ def settings_of(project: Project) -> str:
     return "\n".join(f"{one.image}\n{one.settings}" for one in project.services)
 
 
-def declares_http(project: Project) -> bool:
+def declared_protocol(project: Project) -> str:
+    """Returns the protocol of the project's own requests, or ""."""
     own = mapping(project.keys.get("x-ordeal")).get("protocol")
-    return own == "http" or mapping(own).get("name") == "http" or "requests" in mapping(own)
+    name = text(own) or text(mapping(own).get("name"))
+    return name if name in DECLARED else "http" if "requests" in mapping(own) else ""
+
+
+def speak_grpc(group: list[Service], port: int | None) -> Json:
+    """Clients use the given port, or else the one that serves gRPC."""
+    protocol: Json = {"name": "grpc"}
+    for one in group:
+        if (found := grpc_ports.find(one)) and port in (None, found.port):
+            one.ports = list(dict.fromkeys([found.port, *one.ports]))
+            protocol |= {"status": found.status} if found.status else {}
+    return protocol
 
 
 def choose_api(project: Project) -> list[list[Service]]:
-    """Returns the groups that can be an application's HTTP server. Each sign narrows them, unless
+    """Returns the groups that can be an application's server. Each sign narrows them, unless
     none has it. Without an application, a store that may speak HTTP is the system."""
     def is_store(one: Service) -> bool:
         return bool(one.evidence or re.search(known.SQL_PROXIES, one.base)) or any(
@@ -48,6 +61,7 @@ def choose_api(project: Project) -> list[list[Service]]:
     groups = [group for group in project.groups() if group[0].ports and not is_store(group[0])]
     apps = [one for group in groups for one in group]
     signs: list[Callable[[Service], Any]] = [
+        lambda one: declared_protocol(project) == "grpc" and grpc_ports.find(one),
         lambda one: one.keys.get("ports"),
         lambda one: re.search(known.PROXIES, one.base) and any(map(one.uses, apps)),
         lambda one: {"api", "backend"} & set(topology.words_of(one.name)),
@@ -220,11 +234,14 @@ def follow_url(project: Project, url: str, protocols: Json, values: Values) -> C
                       "and export the variable")
     found = topology.server_of(service)
     server = found[0] if found and scheme in ("", found[0].protocol) else None
-    if not server and (scheme == "http" or (not scheme and declares_http(project))):
-        if not declares_http(project):
-            raise Refusal("--connect: HTTP needs its requests; add "
-                          f"'protocol: {{name: http, requests: ...}}' to {project.OWN}")
-        server = APPLICATION
+    declared = declared_protocol(project)
+    if not scheme and declared == "grpc":
+        scheme, server = declared, None
+    if not server and (wanted := scheme or declared) in DECLARED:
+        if declared != wanted:
+            raise Refusal(f"--connect: {DECLARED[wanted]} needs its requests; add "
+                          f"'protocol: {{name: {wanted}, requests: ...}}' to {project.OWN}")
+        server = known.Known(wanted, "", 0)
     elif scheme and not server:
         plain = [one for one in known.SERVERS if one.protocol == scheme and not one.options]
         server = [*plain, known.Known(scheme, "", protocols[scheme]["system"]["ports"][0])][0]
@@ -242,11 +259,14 @@ def follow_url(project: Project, url: str, protocols: Json, values: Values) -> C
     # A proxy has the logins of the servers behind it.
     behind = [one for one in project.services if one.protocol == server.protocol]
     protocol = describe_protocol(service.group + behind, server, values)
+    if server.protocol == "grpc":
+        protocol = speak_grpc(service.group, parts.port)
     if parts.username:
         protocol["access_key" if scheme == "s3" else "user"] = unquote(parts.username)
     if parts.path.strip("/"):
-        if server.protocol == "http":
-            raise Refusal("--connect: the path belongs in the 'path' of each request")
+        if server.protocol in DECLARED:
+            raise Refusal("--connect: the path belongs in the "
+                          f"'{'method' if server.protocol == 'grpc' else 'path'}' of each request")
         key = {"s3": "bucket", "amqp": "vhost"}.get(server.protocol, "database")
         protocol[key] = unquote(parts.path[1:])
     for key, value in parse_qsl(parts.query):
@@ -260,12 +280,12 @@ def choose(project: Project, values: Values) -> Choice:
     if given.get("connect"):
         return follow_url(project, given["connect"], given["protocols"], values)
     marked = [one for one in project.services if is_true(one.own.get("clients"))]
-    http = declares_http(project)
-    groups = [marked] if marked else choose_api(project) if http else choose_group(project)
-    if http and len(groups) != 1:
+    declared = declared_protocol(project)
+    groups = [marked] if marked else choose_api(project) if declared else choose_group(project)
+    if declared and len(groups) != 1:
         options = " or ".join(f"--connect {group[0].name}" for group in groups)
-        return Choice([], None, "name the service that gets the HTTP requests: "
-                      + (options or "--connect http://SERVICE:PORT"))
+        return Choice([], None, f"name the service that gets the {DECLARED[declared]} requests: "
+                      + (options or f"--connect {declared}://SERVICE:PORT"))
     if not groups:
         return Choice([], None, f"no service has a port; name the one that clients use: {EXAMPLE}")
     if len(groups) > 1:
@@ -273,6 +293,11 @@ def choose(project: Project, values: Values) -> Choice:
         return Choice([one for group in groups for one in group], None,
                       f"several services can be the system; choose one: {options}")
     group, found = groups[0], topology.server_of(groups[0][0])
+    if declared == "grpc":
+        return Choice(group, speak_grpc(group, None), "")
+    if not declared and not group[0].protocol and (served := grpc_ports.find(group[0])):
+        return Choice(group, None, f"{names_of(group)}: port {served.port} serves gRPC; add "
+                      f"'protocol: {{name: grpc, requests: ...}}' to {project.OWN}")
     if not found or not group[0].protocol:
         return Choice(group, None, f"Ordeal knows no protocol of {names_of(group)}; name it, or "
                       f"another service: {EXAMPLE}")

@@ -225,7 +225,8 @@ def describe(project: Project, choice: clients.Choice, images: list[str]) -> Jso
     own = own_keys(project, project.keys.get("x-ordeal"))
     if choice.protocol and (given.get("connect") or not given["has_client"]):
         system["protocol"] = choice.protocol
-        if choice.protocol != {"name": "http"} and not clients.fails_over(choice):
+        if choice.protocol != {"name": "http"} and choice.protocol["name"] != "grpc" and (
+                not clients.fails_over(choice)):
             system["failover"] = False
     if isinstance(own.get("protocol"), dict) and own["protocol"].get(
             "name", mapping(choice.protocol).get("name")) == mapping(choice.protocol).get("name"):

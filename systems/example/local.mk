@@ -9,6 +9,7 @@ nobase_dist_pkgdata_DATA = docs/schemas/scenario.json docs/schemas/system.json \
 	%D%/protocols/etcd.yaml %D%/protocols/mysql.yaml %D%/protocols/nats.yaml \
 	%D%/protocols/postgres.yaml %D%/protocols/redis.yaml \
 	%D%/go/client.go %D%/go/server.go %D%/go/system.yaml \
+	%D%/grpc/kv.proto %D%/grpc/server.py %D%/grpc/system.yaml \
 	%D%/java/Client.java %D%/java/Server.java %D%/java/system.yaml \
 	%D%/jobs/api.py %D%/jobs/db.py %D%/jobs/schema.sql %D%/jobs/system.yaml \
 	%D%/jobs/worker.py \

@@ -108,15 +108,42 @@ declared_close(struct declared_client *d)
     free(d);
 }
 
-int
-declared_probe(const json_t *params, struct error *err)
+static int
+declared_check(const json_t *params, json_t *options, struct error *err)
 {
-    json_auto_t *greeting =
-        json_pack("{s:o}", "options", protocol_options(params));
+    json_auto_t *greeting = json_pack("{s:O}", "options", options);
     struct declared_client *d =
         declared_open(params, NULL, DIAL_FROM_DRIVER, greeting, err);
     int rc = d == NULL ? -1 : engine_check(d->engine, err);
 
     declared_close(d);
-    return rc < 0 ? error_wrap(err, "protocol %s", protocol_name(params)) : 0;
+    return rc;
+}
+
+int
+declared_probe(const json_t *params, struct error *err)
+{
+    json_auto_t *options = protocol_options(params);
+
+    return declared_check(params, options, err) < 0
+               ? error_wrap(err, "protocol %s", protocol_name(params))
+               : 0;
+}
+
+int
+declared_check_schema(const json_t *params, struct error *err)
+{
+    const struct transport_ops *ops = transport_find(protocol_name(params));
+    json_auto_t *options = NULL;
+    struct error found = {0};
+
+    if (ops == NULL || ops->check == NULL)
+        return 0;
+    options = protocol_options(params);
+    json_object_del(options, "tls");
+    if (declared_check(params, options, &found) == 0 ||
+        found.kind != ERROR_CONFIG)
+        return 0;
+    *err = found;
+    return error_wrap_key(err, PROTOCOL_KEY);
 }

@@ -19,6 +19,9 @@ struct declared_client;
 bool declared_applies(const json_t *params);
 /* Checks its options and their files, and sends nothing. */
 int declared_probe(const json_t *params, struct error *err);
+/* Compares the requests with their protocol's schema, if it has one. It needs
+ * no credentials, and leaves what this host lacks to declared_probe(). */
+int declared_check_schema(const json_t *params, struct error *err);
 
 /* 'from' is that of dial(). The cluster and 'params' outlive the client. */
 struct declared_client *declared_open(const json_t *params,

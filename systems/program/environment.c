@@ -222,12 +222,12 @@ environment_option(const json_t *protocol, const char *name)
                ?: json_get_text(protocol, name);
 }
 
-/* The client of "http" sends it, and servers log their requests. An API key may
+/* Declared requests send it, and servers log their requests. An API key may
  * be the user name, without a password. */
 static void
 environment_hide_login(const json_t *protocol)
 {
-    if (json_get_is(protocol, "name", "http"))
+    if (json_object_get(protocol, "requests") != NULL)
         secrets_add_login(environment_option(protocol, "user"),
                           environment_option(protocol, "password"));
 }

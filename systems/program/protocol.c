@@ -97,7 +97,8 @@ protocol_value_bytes_max(const json_t *params)
 static json_t *
 protocol_http_status(const json_t *request)
 {
-    if (json_object_get(request, "path") == NULL)
+    if (json_get_string(request, "path") == NULL &&
+        json_get_string(request, "method") == NULL)
         return NULL;
     return json_object_get(request, "role") ||
                    json_object_get(request, "primary")
@@ -105,7 +106,7 @@ protocol_http_status(const json_t *request)
                : json_string("serves");
 }
 
-/* What the declared requests of "http" offer. */
+/* What the declared requests offer. */
 static void
 protocol_add_declared(json_t *defaults, const json_t *options)
 {
@@ -313,11 +314,11 @@ protocol_check(const json_t *params, struct error *err)
     }
     if (keys_check(given, AT_PROTOCOL, err) < 0)
         return error_wrap_key(err, PROTOCOL_KEY);
-    if (strcmp(name, "http") == 0 &&
+    if (declared_applies(params) &&
         json_object_size(json_object_get(given, "requests")) == 0)
         return error_key(err, "protocol",
-                         "protocol: 'http' needs 'requests' "
-                         "(docs/CLIENTS.md)");
+                         "protocol: '%s' needs 'requests' (docs/CLIENTS.md)",
+                         name);
     return protocol_check_secrets(params, err);
 }
 

@@ -165,3 +165,22 @@ http:
     reused: null
     http2: false
     tls: false
+grpc:
+  description: any gRPC service, with requests that you declare
+  starter: example/grpc/system.yaml
+  system: {}
+  options:
+    schema: null
+    imports: null
+    user: ''
+    password: ''
+    headers: {}
+    login: null
+    expired: null
+    setup: null
+    requests: {}
+    status: {}
+    duplicate: null
+    in_progress: null
+    reused: null
+    tls: false

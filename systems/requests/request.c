@@ -333,7 +333,8 @@ request_omit(struct mempool *p, json_t *source, const char *name)
 /* Returns a GET with those headers of a request that are not about its write.
  */
 static struct request *
-request_follow_up(const struct request *r, json_t *path, struct error *err)
+request_follow_up(const struct request *r, const json_t *poll,
+                  struct error *err)
 {
     struct request_context c = r->context;
     struct request *get = mempool_alloc(c.pool, 1, sizeof(*get));
@@ -348,7 +349,10 @@ request_follow_up(const struct request *r, json_t *path, struct error *err)
         if (strncasecmp(name, "content-", 8) != 0 &&
             strncasecmp(name, "if-", 3) != 0)
             json_object_set(headers, name, value);
-    json_object_set(declared, "path", path ?: mempool_string(c.pool, "/", 1));
+    json_object_set(declared, "path",
+                    json_object_get(poll, "path")
+                        ?: mempool_string(c.pool, "/", 1));
+    json_object_update(declared, json_object_get(poll, REQUEST_POLL_KEY));
     c.headers = c.retries = NULL;
     return request_init(get, &c, declared, err) < 0 ? NULL : get;
 }
@@ -431,7 +435,7 @@ request_parse_poll(struct request *r, json_t *given, struct error *err)
     } else if (request_parse_captures(p, given, &poll->captures, err) < 0) {
         return -1;
     }
-    poll->request = request_follow_up(r, json_object_get(given, "path"), err);
+    poll->request = request_follow_up(r, given, err);
     for (size_t i = 0; poll->request != NULL && i < ARRAY_LEN(keys); i++)
         if (request_add_rules(&r->context, given, keys[i], &poll->rules, err) <
             0)
@@ -569,6 +573,17 @@ request_init_declared(struct request *r, struct request_context c,
                       const json_t *declared, bool preparatory,
                       struct error *err)
 {
+    if (c.transport->translate == NULL &&
+        (names_has(declared, "until") || names_has(declared, "messages")))
+        return error_key(err,
+                         names_has(declared, "until") ? "until" : "messages",
+                         "only a gRPC stream has 'until' and 'messages'; a job "
+                         "has 'until' under 'poll'");
+    if (c.transport->translate == NULL &&
+        (json_get_path(declared, "poll", "method") ||
+         json_get_path(declared, "poll", "json")))
+        return error_key(err, "poll",
+                         "only gRPC polls with 'method' and 'json'");
     if (c.transport->translate != NULL &&
         (declared = mempool_json(
              c.pool, c.transport->translate(declared, err))) == NULL)

@@ -15,6 +15,9 @@
 /* The keys whose values are templates. */
 #define REQUEST_SENT_KEYS "path query headers body json form"
 
+/* In a translated 'poll': the keys of a request that is no plain GET. */
+#define REQUEST_POLL_KEY "polling-request"
+
 /* The keys that list responses. An earlier one wins a tie. */
 enum meaning : unsigned char {
     MEANING_NONE,

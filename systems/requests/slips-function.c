@@ -236,6 +236,16 @@ slips_status_name(struct slips *s, int code)
                                           : mempool_printf(s->pool, "%d", code);
 }
 
+static bool
+slips_has_status(const struct request *r, const struct condition *c, int a,
+                 int b, int other)
+{
+    int (*convert)(int) = r->context.transport->http_status;
+    int status = convert == NULL ? c->code : convert(c->code);
+
+    return status == a || status == b || status == other;
+}
+
 /* Returns whether a rule with only a status lists one that means success. */
 static bool
 slips_means_success(const struct request *r, const struct condition *c)
@@ -243,7 +253,7 @@ slips_means_success(const struct request *r, const struct condition *c)
     if (json_object_size(c->places) > 0)
         return false;
     if (!names_has(r->declared, "ok"))
-        return c->code == 200 || c->code == 201 || c->code == 204;
+        return slips_has_status(r, c, 200, 201, 204);
     REQUEST_EACH (rule, r->rules)
         if (rule->meaning == MEANING_OK &&
             json_object_size(rule->when.places) == 0 &&
@@ -319,8 +329,7 @@ slips_check_refusals(struct slips *s, const struct slips_function *f,
                   refusal);
     REQUEST_EACH (rule, r->rules)
         may_be_exhausted |= rule->meaning == MEANING_FAIL &&
-                            rule->when.code != 429 && rule->when.code != 502 &&
-                            rule->when.code != 503;
+                            !slips_has_status(r, &rule->when, 429, 502, 503);
     if (may_be_exhausted && names_has(f->declared, "exhausts") &&
         !request_declares(r, "refused") && !request_declares(r, "absent"))
         slips_add(s, false, "fail",

@@ -9,6 +9,7 @@
 
 static const struct transport_ops *const transports[] = {
     &transport_http_ops,
+    &transport_grpc_ops,
 };
 
 const struct transport_ops *

@@ -129,6 +129,8 @@ struct transport_ops {
     int (*check)(void *state, const json_t *declared, struct error *err);
     /* Returns a code's name, such as "NOT_FOUND". NULL: its number. */
     const char *(*status_name)(int code);
+    /* Returns the HTTP status with a code's meaning. NULL: the code itself. */
+    int (*http_status)(int code);
 };
 
 /* Returns the transport of a protocol, or NULL if it declares no requests. */
@@ -141,6 +143,6 @@ void transport_add_header(struct transport_response *r, const char *name,
 /* For connectors: returns the socket of a dial, or why there is none. */
 int transport_take_socket(const struct dial_answer *answer, struct trouble *t);
 
-extern const struct transport_ops transport_http_ops;
+extern const struct transport_ops transport_http_ops, transport_grpc_ops;
 
 #endif

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/tcp.h>
 #include <openssl/x509.h>
 #include <poll.h>
 #include <pthread.h>
@@ -43,7 +44,7 @@ struct wire {
     struct wire_link *link;
     struct trouble *trouble;
     int connected; /* the socket, while libcurl has its stand-in; or -1 */
-    bool may_connect, dialled, unreachable, sent;
+    bool may_connect, dialled, unreachable, sent, corked;
 };
 
 /* ---- sockets ---- */
@@ -105,6 +106,18 @@ wire_begin_tls(CURL *easy, void *context, void *wire)
     return wire_replace_stand_in(wire) ? CURLE_OK : CURLE_COULDNT_CONNECT;
 }
 
+/* A server of HTTP/2 that answers before it has the body resets the stream, and
+ * libcurl 7.88 then drops the answer. So the head and the body leave together,
+ * if the socket is TCP. */
+static void
+wire_cork(struct wire *w, bool corks)
+{
+    if (corks != w->corked)
+        setsockopt(w->link->fd, IPPROTO_TCP, TCP_CORK, &(int){corks},
+                   sizeof(int));
+    w->corked = corks;
+}
+
 /* libcurl asks before each request, also before one that it repeats. */
 static int
 wire_allow_request(void *wire, char *peer, char *own, int peer_port,
@@ -115,6 +128,7 @@ wire_allow_request(void *wire, char *peer, char *own, int peer_port,
     if (w->sent || !wire_replace_stand_in(w))
         return CURL_PREREQFUNC_ABORT;
     w->sent = true;
+    wire_cork(w, w->http2 && w->request->body_len > 0);
     return CURL_PREREQFUNC_OK;
 }
 
@@ -298,6 +312,7 @@ wire_run(struct wire *w)
     while (curl_multi_perform(w->multi, &running) == CURLM_OK && running > 0) {
         int64_t now_ns = clock_now_ns(clock_monotonic());
 
+        wire_cork(w, false);
         if (hangs_up && wire_has_left(w)) {
             deadline_ns = MIN(deadline_ns, now_ns + w->request->hang_up_ns);
             hangs_up = false;
@@ -310,6 +325,7 @@ wire_run(struct wire *w)
                 NULL) != CURLM_OK)
             break;
     }
+    wire_cork(w, false);
     done = curl_multi_info_read(w->multi, &queued);
     return done == NULL ? CURLE_RECV_ERROR : done->data.result;
 }

@@ -171,7 +171,7 @@ points 'example embedded' run sqlite
 points "'ordeal help net-drop'" net-drop
 points "'net-drop'" help net-dorp
 points "'patroni'" system new db --from postgres
-points 'client program' system new db --protocol grpc
+points 'client program' system new db --protocol kafka
 points 'leave that out' exec -it n1 -- ls
 points "'ordeal prune'" system prune --dry-run
 points 'without --yes' prune --dry-run

@@ -142,6 +142,19 @@ echo 'images: {etdc: ./etcd.tar}' >ordeal.yaml
 check 'a misspelt name in it is refused' imports 64 "no container has the image 'etdc'" <"$given/etcd.yaml"
 rm ordeal.yaml
 
+cat >grpc.yaml <<'END'
+{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: leases}, spec: {replicas: 3, template: {spec: {containers: [
+  {name: server, image: example.invalid/leases, readinessProbe: {grpc: {port: 7000, service: leases}},
+   ports: [{name: metrics, containerPort: 2112}, {name: api, containerPort: 7000}]}]}}}}
+END
+check 'a gRPC probe shows the protocol' imports 0 'port 7000 serves gRPC' <grpc.yaml
+echo "protocol: {name: grpc, requests: {counter: {add: {method: Add, json: {n: '{value}'}}}}}" >ordeal.yaml
+check '... the port of its requests, and their status' imports 0 'ports:.7000,2112' \
+    'status:.?method:grpc.health.v1.Health/Check,?json:.?service:leases' <grpc.yaml
+sed 's/readinessProbe.*//; s/name: api/name: grpc/' grpc.yaml >named.yaml
+check 'so does the name of a port' imports 0 'ports:.7000,2112' '!Health' <named.yaml
+rm ordeal.yaml
+
 mkdir -p rendered/bus/templates
 (cd rendered/bus/templates && csplit -s -b %d.yaml "$given/nats.yaml" /^---/ '{*}')
 from=rendered

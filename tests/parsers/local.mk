@@ -32,3 +32,7 @@ check_PROGRAMS += fuzz-requests
 fuzz_requests_SOURCES = %D%/fuzz-requests.c
 fuzz_requests_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 fuzz_requests_LDADD = $(ORDEAL_REQUESTS_LIBS) $(ORDEAL_BASE_LIBS)
+check_PROGRAMS += fuzz-protobuf
+fuzz_protobuf_SOURCES = %D%/fuzz-protobuf.c
+fuzz_protobuf_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
+fuzz_protobuf_LDADD = $(ORDEAL_REQUESTS_LIBS) $(ORDEAL_BASE_LIBS)

@@ -9,3 +9,4 @@ check_PROGRAMS += scripted-requests
 scripted_requests_SOURCES = %D%/scripted-requests.c
 scripted_requests_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 scripted_requests_LDADD = $(ORDEAL_REQUESTS_LIBS) $(ORDEAL_BASE_LIBS)
+EXTRA_DIST += %D%/etcd-grpc.proto %D%/etcd-grpc.yaml %D%/grpc_peer.py %D%/grpc-types.proto

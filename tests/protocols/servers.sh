@@ -8,7 +8,7 @@ set -u
 need_local_nodes
 need fuse
 cd "${work:?}" || exit 99
-cp "$ORDEAL_SRCDIR"/tests/protocols/*.yaml .
+cp "$ORDEAL_SRCDIR"/tests/protocols/*.yaml "$ORDEAL_SRCDIR"/tests/protocols/*.proto .
 for name in etcd nats postgres redis; do
     "${ordeal:?}" system new "new-$name" --protocol $name >/dev/null
     sed 's/not-a-secret/{secret: TEST_PASSWORD}/' "new-$name/system.yaml" >$name.yaml
@@ -54,6 +54,7 @@ server mysql mysql-server 'append monotonic' package:python3-pymysql
 server redis - 'register log' package:redis-tools
 server etcd - register etcd
 server etcd-gateway - register etcd
+server etcd-grpc - register etcd package:protobuf-compiler
 server consul consul register
 server mongodb mongodb set package:python3-pymongo
 server minio minio-server 'register set' package:python3-botocore
