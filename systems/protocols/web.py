@@ -48,7 +48,9 @@ class Reader(http.client.HTTPResponse):
             raise http.client.HTTPException("no single length")
 
     def read(self, amt: int | None = None) -> bytes:
-        """Returns the whole body."""
+        """The whole body has a limit."""
+        if amt is not None:
+            return super().read(amt)
         size = self.length or 0
         if size <= BODY_BYTES_MAX:
             size = len(body := super().read(BODY_BYTES_MAX + 1 if self.length is None else None))

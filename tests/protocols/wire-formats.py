@@ -11,8 +11,9 @@ import socket
 import struct
 import sys
 import threading
+import time
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import closing, suppress
 from typing import Any
 
 sys.dont_write_bytecode = True
@@ -201,6 +202,16 @@ def a_response_without_a_body_is_not_awaited() -> None:
     assert fetch(link, method)["result"] == {"body": ""}
 
 
+def a_stream_is_read_as_it_arrives() -> None:
+    link = Link(b"HTTP/1.1 200 -\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n2\r\n\nb\r\n",
+                TimeoutError)
+    (server := threading.Thread(target=play, args=(link, []))).start()
+    library.request, library.deadline, library.hang_up_s = NODE, time.monotonic() + 20, None
+    with closing(connection := library.connect()):
+        assert next(library.begin(connection, "GET", "/", None, {})) == b"a\n"
+    server.join()
+
+
 def http2_is_named() -> None:
     assert "HTTP/2" in fetch(Link(b"\0\0\6\4\0\0\0\0\0\0\5\0\0@\0", TimeoutError))["error"]
 
@@ -243,7 +254,8 @@ def main() -> int:
               requests_are_those_of_http_client, a_line_break_sends_nothing,
               a_response_without_a_body_is_not_awaited]
     laws = [*((law, by_engine) for law in (*shared, http2_is_named)),
-            *((law, by_library) for law in (*shared, replies_of_redis_are_read_in_turn,
+            *((law, by_library) for law in (*shared, a_stream_is_read_as_it_arrives,
+                                            replies_of_redis_are_read_in_turn,
                                             a_cut_reply_of_redis_ends_the_connection))]
     failed = False
     for number, (law, client) in enumerate(laws, 1):
