@@ -4,8 +4,10 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/secrets/recognize.h"
 #include "base/text/redact.h"
 
@@ -16,6 +18,7 @@
 
 /* No word of a name or a path is this long and has digits. */
 static constexpr size_t VALUES_RANDOM_MIN = 16;
+static constexpr size_t VALUES_NUMBER_MIN = 8;
 static constexpr size_t VALUES_UNIT_MAX = 3;  /* "MiB", "ms" */
 static constexpr size_t VALUES_NAME_MAX = 32; /* "transaction-events-retry" */
 
@@ -95,17 +98,43 @@ secrets_is_list(const char *value)
     return false;
 }
 
+/* Words with their punctuation, or options such as -Xmx1g. */
+static bool
+values_is_sentence(const char *value)
+{
+    CLEANUP_FREE char *copy = xstrdup(value);
+
+    for (char *rest = copy, *word; (word = strsep(&rest, " \t\n")) != NULL;)
+        if (word[0] != '-' && strchr(word, '=') == NULL &&
+            strpbrk(word, VALUES_DIGITS) != NULL && !secrets_is_ordinary(word))
+            return false;
+    return true;
+}
+
+/* Sizes and durations are round, and account numbers and PINs are not. */
+static bool
+values_is_long_number(const char *value)
+{
+    unsigned long long number = strtoull(value, NULL, 10);
+
+    return strlen(value) >= VALUES_NUMBER_MIN &&
+           values_has_only(value, VALUES_DIGITS) && number % 1000 != 0 &&
+           (number + 1) % 1024 > 1;
+}
+
 bool
 secrets_is_ordinary(const char *value)
 {
     size_t len = strlen(value), number = strspn(value, VALUES_DIGITS "._,:-");
 
-    if (secrets_is_common(value) || strpbrk(value, " \t\n") != NULL ||
-        strstr(value, "://") != NULL || strstr(value, "${") != NULL ||
-        strchr("[{", *value) != NULL || values_is_address(value))
+    if (secrets_is_common(value) || strstr(value, "://") != NULL ||
+        strstr(value, "${") != NULL || strchr("[{", *value) != NULL ||
+        values_is_address(value))
         return true;
+    if (strpbrk(value, " \t\n") != NULL)
+        return values_is_sentence(value);
     if (number > 0 && len - number <= VALUES_UNIT_MAX && len < REDACT_WINDOW)
-        return true;
+        return !values_is_long_number(value);
     /* READ_COMMITTED, order-events, us-east-1 */
     return len <= VALUES_NAME_MAX && strpbrk(value, "_-,") != NULL &&
            (values_has_only(value, VALUES_UPPER "_,") ||

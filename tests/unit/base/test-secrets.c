@@ -54,21 +54,33 @@ test_parts_of_a_declared_value(void)
 static void
 test_values_of_a_private_file(void)
 {
-    static const char *const secret[] = {"Zx81-licence", "two words 1",
-                                         "quo\"ted-pw",  "/k3J9x+Qm2LpW7vB4nRt",
-                                         "kept-by-name", "12345678901"};
-    static const char *const ordinary[] = {
-        "8080",         "true",           "production",
-        "127.0.0.1",    "localhost:6379", "/var/lib/shop",
-        "eu-central-1", "Europe/Berlin",  "READ_COMMITTED",
-        "30000000ms",   "My Little Shop", "https://api.example.org/v1",
-        "order-events", "Topic-2024-open"};
+    static const char *const secret[] = {
+        "Zx81-licence", "two words 1", "quo\"ted-pw",    "/k3J9x+Qm2LpW7vB4nRt",
+        "kept-by-name", "12345678901", "Sp ac/ed+k3y&9", "839201847561"};
+    static const char *const ordinary[] = {"8080",
+                                           "true",
+                                           "production",
+                                           "127.0.0.1",
+                                           "localhost:6379",
+                                           "/var/lib/shop",
+                                           "eu-central-1",
+                                           "Europe/Berlin",
+                                           "READ_COMMITTED",
+                                           "30000000ms",
+                                           "My Little Shop",
+                                           "https://api.example.org/v1",
+                                           "order-events",
+                                           "Topic-2024-open",
+                                           "1073741824",
+                                           "2147483647",
+                                           "-Xmx512m -Dshop.mode=2"};
     CLEANUP(buf_release) struct buf text = {.max = 4096};
 
     buf_puts(&text, "\xef\xbb\xbfLICENCE=Zx81-licence # ours\r\n"
                     "export DB_PW = 'two words 1'\r\n"
                     "PASSWORD=\"quo\\\"ted-pw\"\nSEED=/k3J9x+Qm2LpW7vB4nRt\n"
-                    "API_TOKEN=kept-by-name\nPIN_PASSWORD=12345678901\n");
+                    "API_TOKEN=kept-by-name\nPIN_PASSWORD=12345678901\n"
+                    "SEAL='Sp ac/ed+k3y&9'\nACCOUNT=839201847561\n");
     for (size_t i = 0; i < ARRAY_LEN(ordinary); i++)
         buf_printf(&text, "SETTING=%s\n", ordinary[i]);
     secrets_add_values(buf_text(&text), "path: /Topic-2024-open");
