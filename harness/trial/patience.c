@@ -76,6 +76,9 @@ patience_pause(struct patience *p, bool rate_limited)
 
     p->pause_ns = MIN(MAX(2 * p->pause_ns, PATIENCE_PAUSE_MIN_NS),
                       MAX(most_ns, PATIENCE_PAUSE_NS));
+    /* The last pause is the longest, and lasts at least half of the wait. */
+    if (3 * p->pause_ns > most_ns)
+        p->pause_ns = MAX(p->pause_ns, most_ns);
     for (int64_t left_ns = p->pause_ns; left_ns > 0 && !signals_hurry();
          left_ns -= PATIENCE_PAUSE_NS)
         clock_sleep_ns(clock_monotonic(), MIN(left_ns, PATIENCE_PAUSE_NS));
