@@ -147,7 +147,8 @@ python_exchange(FILE *link, json_t *result, const struct error *failure)
     return json_loads(line, 0, NULL);
 }
 
-void
+/* Puts the keys in the "path" of a message before the path of the error. */
+static void
 python_add_path(const json_t *message, struct error *err)
 {
     const json_t *path = json_object_get(message, "path");

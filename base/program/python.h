@@ -38,7 +38,4 @@ typedef json_t *python_answer(json_t *question, struct error *err);
 json_t *python_call(const char *program, json_t *request, python_answer *answer,
                     struct error *err);
 
-/* Puts the keys in the "path" of a message before the path of the error. */
-void python_add_path(const json_t *message, struct error *err);
-
 #endif

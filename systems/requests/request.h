@@ -54,7 +54,7 @@ struct rule {
         size_t count;                                                          \
     }
 #define REQUEST_EACH(item, list)                                               \
-    for (typeof_unqual((list).at) item = (list).at;                            \
+    for (typeof((list).at + 0) item = (list).at;                               \
          item != NULL && item < (list).at + (list).count; item++)
 
 struct header_template {

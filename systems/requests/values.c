@@ -9,7 +9,7 @@
 static bool
 values_fits(double real)
 {
-    return real > -0x1p63 && real < 0x1p63;
+    return real > (double)INT64_MIN && real < -(double)INT64_MIN;
 }
 
 /* Returns a number as an integer, or NULL if it is none. */

@@ -43,15 +43,21 @@ with_old_python() {
 printf '#!/bin/sh\necho Python 3.9.21\n' >old && chmod +x old
 with_old_python run ./plain.yaml --nemesis none
 check 'a client names the Python that it needs' grep 'Python 3.10 or later.* is 3.9' said
-with_old_python plan "$ORDEAL_SRCDIR/tests/protocols/etcd-gateway.yaml" --nemesis none
+echo 'services: {web: {image: web, ports: [80]}}' >compose.yaml
+with_old_python system import compose.yaml
 check '... and so do other programs' grep 'Python 3.10 or later.* is 3.9' said
-mkdir newer && cp /usr/bin/python3 newer
-check 'a newer one in PATH is used' \
+check 'declared requests need none' \
     with_old_python plan "$ORDEAL_SRCDIR/tests/protocols/etcd-gateway.yaml" --nemesis none
+mkdir newer && cp /usr/bin/python3 newer
+with_old_python system import compose.yaml
+check_status 'a newer one in PATH is used' 1 grep 'Python 3.10 or later' said
 
 check 'a read without a value' refused "read: 'value' must say" \
     '{name: http, requests: {register: {read: {path: /}}}}' 'ports: [80]'
 check 'a missing certificate' refused "ca: 'absent.pem'" '{name: etcd, tls: {ca: absent.pem}}'
+check '... also for declared requests' refused "ca: 'absent.pem': No such file" \
+    "{name: http, tls: {ca: absent.pem}, requests: {unique_ids: {generate: {path: /, value: body}}}}" \
+    'ports: [80]'
 mkdir hidden
 echo 'raise ModuleNotFoundError(name="kazoo")' >hidden/kazoo.py
 export PYTHONPATH="$work/hidden"

@@ -125,7 +125,7 @@ def once(name: str, peer: Peer, **options: Any) -> None:
     client = Client(peer := Peer(peer.http2, peer.context), **options)
     client.ask("put", "leave")
     peer.ended.wait(20)
-    expect(f"{name}: an idle connection that was closed costs nothing", client.ask("put"), ("ok", 1))
+    expect(f"{name}: a closed idle connection costs nothing", client.ask("put"), ("ok", 1))
 
 
 def chunks() -> None:
