@@ -58,6 +58,8 @@ def make_files(keys: Any) -> None:
         if key in ("binary", "migrations") or key == "image" and value.startswith("./"):
             Path(value).parent.mkdir(parents=True, exist_ok=True)
             Path(value).write_text("SELECT 1;\n")
+        elif key == "schema":
+            Path(value).write_text((PAGES / "../systems/example/grpc/kv.proto").read_text())
         elif key == "secret" and "file" in keys:
             Path(keys["file"]).write_text(f"{value}=long-enough\n")
         else:
@@ -85,7 +87,8 @@ def write_requests(text: str) -> list[str]:
     keys = parse(text)
     workload = ("reservations" if "reserve" in keys else
                 "set" if "next" in keys.get("read", {}) else "register")
-    return write_system(below("protocol", "name: http\n" + below(
+    name = "grpc" if "/" in keys.get("read", {}).get("method", "") else "http"
+    return write_system(below("protocol", f"name: {name}\n" + below(
         f"requests {workload}", text + rest(keys, REQUESTS[workload]))))
 
 
