@@ -53,6 +53,7 @@ libordeal_base_a_SOURCES = \
 	%D%/program/exchange.h \
 	%D%/program/python.c %D%/program/python.h \
 	%D%/program/talk.c %D%/program/talk.h \
+	%D%/program/denials.c %D%/program/denials.h \
 	%D%/text/quantity.c %D%/text/quantity.h \
 	%D%/rng.c %D%/rng.h \
 	%D%/secrets/description.c %D%/secrets/description.h \

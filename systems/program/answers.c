@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "base/json-get.h"
+#include "base/program/denials.h"
 #include "base/text/redact.h"
 #include "systems/functions.h"
 #include "systems/own.h"
@@ -145,22 +146,19 @@ answers_all_counters(struct arena *a, const struct value *read, int64_t count)
 /* Returns the field by which a mutation's result says that it failed, or NULL.
  */
 static const char *
-answers_find_denial(const struct fields *result)
+answers_find_denial(const char *function, const struct fields *result)
 {
-    static const char *const affirming[] = {
-        "value",    "ok",      "success",  "succeeded", "granted",
-        "acquired", "locked",  "renewed",  "reserved",  "allocated",
-        "accepted", "swapped", "confirmed"};
+    for (size_t i = 0; i < result->count; i++) {
+        const char *name = result->items[i].key;
+        const struct value *v = &result->items[i].value;
 
-    for (size_t i = 0; i < ARRAY_LEN(affirming); i++) {
-        const struct value *v = fields_get(result, affirming[i]);
-
-        if (v != NULL && v->type == VALUE_BOOL && !v->boolean)
-            return affirming[i];
+        if (v->type == VALUE_BOOL
+                ? denial_is_flag(function, name, v->boolean) ||
+                      (!v->boolean && strcmp(name, "value") == 0)
+                : denial_is_word(name, fields_text(result, name)))
+            return name;
     }
-    return fields_flag(result, "refused")            ? "refused"
-           : fields_text(result, "error")[0] != '\0' ? "error"
-                                                     : NULL;
+    return fields_text(result, "error")[0] != '\0' ? "error" : NULL;
 }
 
 /* A function that has no result for a refusal fails, for good. */
@@ -224,8 +222,9 @@ program_take_code(const char *capability, const json_t *own,
                             op->function, shown,
                             compares ? ", 'value_mismatch'" : "");
     }
-    denial =
-        own == NULL && op->mutation ? answers_find_denial(&r->fields) : NULL;
+    denial = own == NULL && op->mutation
+                 ? answers_find_denial(op->function, &r->fields)
+                 : NULL;
     return denial == NULL
                ? NULL
                : arena_printf(a,

@@ -255,7 +255,8 @@ interpret_doubt_success(struct engine *e, const struct request *r,
 {
     struct mempool *p = &e->now.pool;
     const char *place = request_undeclared_error(
-        r, response, names_has(e->now.question, "operation"));
+        r, response,
+        names_has(e->now.question, "operation") ? e->now.function : NULL);
 
     if (response->got.status == 202 &&
         !json_get_bool(e->greeting, "eventual") &&

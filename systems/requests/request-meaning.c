@@ -131,7 +131,7 @@ request_reads(const struct request *r, const char *place)
 
 const char *
 request_undeclared_error(const struct request *r, struct response *response,
-                         bool mutation)
+                         const char *mutation)
 {
     json_t *places = names_has(r->declared, "succeeded")
                          ? NULL

@@ -173,7 +173,8 @@ bool request_declares_success(const struct request *r,
                               struct response *response);
 /* Returns the place of an error that no key of the request reads, or NULL. */
 const char *request_undeclared_error(const struct request *r,
-                                     struct response *response, bool mutation);
+                                     struct response *response,
+                                     const char *mutation);
 
 /* Sets of names are the keys of maps. */
 static inline bool

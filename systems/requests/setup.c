@@ -68,7 +68,7 @@ setup_require_success(struct engine *e, const struct request *step,
                                ? TROUBLE_MISREAD
                                : TROUBLE_UNKNOWN,
                            "%s", response_error(r, ""));
-    if (request_undeclared_error(step, r, true) != NULL)
+    if (request_undeclared_error(step, r, "") != NULL)
         return trouble_set(&e->trouble, TROUBLE_MISREAD | TROUBLE_TRANSIENT,
                            "an error inside a %s: %s", response_status(r),
                            response_message(r));

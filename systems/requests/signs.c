@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "base/program/denials.h"
 #include "systems/requests/signs.h"
 
 constexpr unsigned SIGNS_DEPTH_MAX = 4;
@@ -67,7 +68,8 @@ signs_says(struct response *r, const struct field_sign *f, const char *words)
 }
 
 static bool
-signs_is_error(struct response *r, const struct field_sign *f, bool mutation)
+signs_is_error(struct response *r, const struct field_sign *f,
+               const char *mutation)
 {
     bool top = signs_depth(f->place) == 1;
 
@@ -77,8 +79,15 @@ signs_is_error(struct response *r, const struct field_sign *f, bool mutation)
                !signs_says(r, f, "ok none null success");
     if (top && text_is_among(f->letters, "ok success"))
         return json_is_false(f->value);
-    return top && mutation && strcmp(f->letters, "status") == 0 &&
-           signs_says(r, f, SIGNS_FAILED);
+    if (!top || mutation == NULL)
+        return false;
+    if (strcmp(f->letters, "status") == 0 && signs_says(r, f, SIGNS_FAILED))
+        return true;
+    return *mutation != '\0' &&
+           (json_is_boolean(f->value)
+                ? denial_is_flag(mutation, f->letters, json_is_true(f->value))
+                : denial_is_word(f->letters,
+                                 json_string_value(f->value) ?: ""));
 }
 
 static void
@@ -88,17 +97,21 @@ signs_add(json_t *places, const char *place)
 }
 
 json_t *
-signs_of_errors(struct response *r, bool mutation)
+signs_of_errors(struct response *r, const char *mutation)
 {
     const char *text = buf_text(&r->got.body);
     json_t *places;
 
     /* Most responses need not be parsed. */
     if (!strcasestr(text, "error") && !strcasestr(text, "fail") &&
+        !(mutation != NULL && denial_may_be_in(text)) &&
         !(strstr(text, "false") &&
           (strcasestr(text, "\"ok\"") || strcasestr(text, "\"success\""))))
         return NULL;
     places = mempool_json(&r->pool, json_array());
+    if (mutation != NULL && *mutation != '\0' &&
+        json_is_false(place_find(r, "/")))
+        signs_add(places, "/");
     SIGNS_EACH_FIELD (f, r)
         if (signs_is_error(r, f, mutation))
             signs_add(places, f->place);

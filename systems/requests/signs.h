@@ -23,8 +23,10 @@ struct field_sign {
     for (const struct field_sign *f = signs_fields(r); f != NULL; f = f->next)
 const struct field_sign *signs_fields(struct response *r);
 
-/* A read may return an object whose own status is "failed". May be NULL. */
-json_t *signs_of_errors(struct response *r, bool mutation);
+/* 'mutation' is the function, or NULL for a read, which may return an object
+ * whose own status is "failed". It is empty for a step of the setup, which may
+ * decline work that is done. May return NULL. */
+json_t *signs_of_errors(struct response *r, const char *mutation);
 /* 'count' is the number of items so far. */
 json_t *signs_of_more_pages(struct response *r, size_t count);
 

@@ -258,10 +258,12 @@ def undeclared() -> None:
     expect("... under 'ok'", add((202, {}), ok=[202]), outcome="ok", misread=None)
     expect("... of an eventual system", add((202, {}), {"eventual": True}), outcome="ok",
            misread=None)
-    for body in ({"errors": [{}]}, {"success": False}, {"status": "ERROR"},
+    for body in ({"errors": [{}]}, {"success": False}, {"status": "ERROR"}, {"granted": False},
+                 {"status": "busy"}, {"Denied": True},
                  {"data": {"pay": {"userErrors": ["x"]}}}):
         expect(f"an error: {body}", add(body), "'fail'", outcome="ok", transient=True)
-    for body in {"errors": []}, {"error": None}, {"error": "OK"}, {"job": {"error": "old"}}:
+    for body in ({"errors": []}, {"error": None}, {"error": "OK"}, {"job": {"error": "old"}},
+                 {"locked": False}, {"conflict": False}):
         expect(f"not an error: {body}", add(body), outcome="ok", misread=None)
     expect("a token outside a login", add({"accessToken": "abc"}),
            exchange=[["GET /", '200 {"accessToken": "***"}']])

@@ -378,6 +378,10 @@ test_only_a_success_is_a_grant(void)
         {"lease", "acquire", "{\"code\":\"busy\"}", INVALID},
         {"reservations", "reserve", "{\"code\":409}", INVALID},
         {"reservations", "reserve", "{\"granted\":false}", INVALID},
+        {"lock", "acquire", "{\"status\":\"denied\"}", INVALID},
+        {"lock", "acquire", "{\"locked\":false}", INVALID},
+        {"lock", "release", "{\"locked\":false}", KEPT},
+        {"reservations", "reserve", "{\"confirmed\":false}", KEPT},
         {"lock", "acquire", "{\"error\":\"held\"}", INVALID},
         {"allocator", "reserve", "{\"code\":\"resource_busy\"}", KEPT},
     };
