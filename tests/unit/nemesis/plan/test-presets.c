@@ -140,6 +140,31 @@ check_entry(json_t *entry)
     CHECK_OK(plan_probe(NULL, entry, 5, &plan, &err), &err);
 }
 
+/* Hunts also draw the further items of each list, and the kind's targets. */
+static void
+check_choices(const struct kind *kind, json_t *variant, json_t *template)
+{
+    const char *key;
+    json_t *value, *choice;
+    size_t i;
+
+    json_object_foreach (template, key, value)
+        json_array_foreach (value, i, choice) {
+            json_auto_t *entry = json_copy(variant);
+
+            json_object_set(entry, key, choice);
+            if (!json_is_object(choice))
+                check_entry(entry);
+        }
+    FOR_EACH (target, kind->targets) {
+        json_auto_t *entry = json_copy(variant);
+
+        json_object_set_new(entry, "target", json_string(target));
+        if (json_object_get(template, "target") == NULL)
+            check_entry(entry);
+    }
+}
+
 /* A plan would leave out a misspelt entry, as one that its nodes cannot have.
  */
 static void
@@ -156,9 +181,13 @@ test_each_shipped_entry_can_be_planned(void)
             check_entry(turn->entry);
     FOR_EACH (kind, p->kinds) {
         json_auto_t *variants = presets_all_variants(p, kind);
+        json_auto_t *own = presets_variants(p, kind->entry);
 
         json_array_foreach (variants, i, entry)
             check_entry(entry);
+        json_array_foreach (own, i, entry)
+            check_choices(kind, entry,
+                          json_array_get(kind->entry, i) ?: kind->entry);
     }
 }
 
