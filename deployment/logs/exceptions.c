@@ -85,6 +85,7 @@ exception_end(struct log_draft *d)
 /* ---- Python ---- */
 
 #define PYTHON_TRACEBACK "Traceback (most recent call last):"
+#define PYTHON_GROUP "  + Exception Group "
 
 static bool
 python_begin(struct log_draft *d, const char *line)
@@ -94,7 +95,8 @@ python_begin(struct log_draft *d, const char *line)
     if (at == NULL || strcmp(at, PYTHON_TRACEBACK) != 0)
         return false;
     /* With a prefix, the line is its own header. */
-    d->context = at == line && log_before(d, 0)[0] != '\0';
+    d->context = (at == line || log_starts(line, PYTHON_GROUP)) &&
+                 log_before(d, 0)[0] != '\0';
     d->unfinished = true;
     log_copy(d->report.text, PYTHON_TRACEBACK);
     return true;
