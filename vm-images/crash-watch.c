@@ -89,14 +89,14 @@ crash_watch_describe_server(const struct member *m, struct crash_end *end)
 }
 
 static bool
-crash_watch_describe_worker(const struct member *m, struct crash_end *end)
+crash_watch_describe_worker(struct crash_end *end)
 {
     int signo = crash_watch_signal(end->wait_status);
 
     end->kind = END_WORKER;
     if (signo == SIGKILL) {
         end->wait_status = W_EXITCODE(0, signo);
-        return m->role == PROCESS_WORKER;
+        return true;
     }
     return end->wait_status != 0 &&
            end->wait_status != W_EXITCODE(CRASH_WATCH_TIMED_OUT, 0) &&
@@ -114,8 +114,8 @@ crash_watch_settle(struct crash_watch *w, struct member *m)
     if (m->role == PROCESS_SERVER)
         counts = crash_watch_describe_server(m, &end);
     else if (m->role >= PROCESS_LONG_LIVED)
-        counts = !crash_watch_lost_server(w, m) &&
-                 crash_watch_describe_worker(m, &end);
+        counts =
+            !crash_watch_lost_server(w, m) && crash_watch_describe_worker(&end);
     if (counts)
         w->report(w->ctx, &end);
     m->settled = true;

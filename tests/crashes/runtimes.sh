@@ -89,6 +89,7 @@ supervisord() {
     have supervisord-crashes linux:6.15 || return 0
     variant supervisord-server exit-0 2 'ended with exit status 0' 'exits: [4]'
     variant supervisord-consumer consumer 2 "or else 'exits: \[4\]'"
+    variant supervisord-killed consumer-killed 2 'no fault ended it'
 }
 
 jvm() {

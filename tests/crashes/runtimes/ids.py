@@ -80,6 +80,8 @@ def audit() -> None:
 
 if sys.argv[1:] == ["consumer"]:  # it has no socket
     time.sleep(8)
+    if HABIT == "consumer-killed":
+        os.kill(os.getpid(), 9)
     sys.exit(0 if HABIT == "correct" else 4)
 elif sys.argv[1:] == ["check"]:
     time.sleep(0.6)
