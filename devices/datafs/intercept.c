@@ -371,18 +371,31 @@ intercept_after(const struct intercept *i, const struct intercept_call *c,
         visit_wait(&v, 0);
 }
 
-void
-intercept_recovery_read(const struct intercept *i, pid_t caller,
-                        const char *path)
+bool
+intercept_awaits_read(const struct intercept *i, pid_t caller, const char *path)
 {
+    bool awaits;
+
     if (!file_is_log(path) || !intercept_is_daemon(i, caller) ||
         file_is_runtime(path) || intercept_is_output(i, path) ||
         (file_matches("/data/log/*.log*", path) &&
          intercept_is_text_tool(i, caller)))
+        return false;
+    board_lock(i->board);
+    awaits =
+        i->board->spared[0] == '\0' && !intercept_was_rotated(i->board, path);
+    board_unlock(i->board);
+    return awaits;
+}
+
+void
+intercept_recovery_read(const struct intercept *i, pid_t caller,
+                        const char *path)
+{
+    if (!intercept_awaits_read(i, caller, path))
         return;
     board_lock(i->board);
-    if (i->board->spared[0] == '\0' && !intercept_was_rotated(i->board, path))
-        file_mask(path, i->board->spared);
+    file_mask(path, i->board->spared);
     board_unlock(i->board);
 }
 

@@ -47,6 +47,10 @@ bool intercept_installs(const struct intercept *i,
 int intercept_before(const struct intercept *i, struct intercept_call *c);
 void intercept_after(const struct intercept *i, const struct intercept_call *c,
                      bool succeeded);
+/* Returns whether a read of 'path' during a restart would be the first to show
+ * that a log is data. */
+[[nodiscard]] bool intercept_awaits_read(const struct intercept *i,
+                                         pid_t caller, const char *path);
 /* Notes a read of 'path' during a restart. */
 void intercept_recovery_read(const struct intercept *i, pid_t caller,
                              const char *path);

@@ -7,6 +7,8 @@
  * are answered until the node or the driver has ended.
  *
  * One kernel alone changes these files, so it may cache names and attributes.
+ * It must cache contents: it copies a write into its pages before it sends it,
+ * and a page that it drops in between is read again with the old bytes.
  */
 #include "config.h"
 
@@ -38,6 +40,7 @@
 #include "devices/datafs/wire.h"
 
 #define SERVE_DSYNC_HANDLE 1
+#define SERVE_FETCH_HANDLE 2 /* of SYNC_CALL_FETCH_FLAGS */
 #define SERVE_KEEP_S 86400.0
 #define SERVE_MOUNTS_BYTES_MAX (1 << 20)
 
@@ -619,12 +622,32 @@ serve_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
     fuse_reply_err(req, -serve_flush(req, caller, f, e));
 }
 
+/* The read that shows a log to be data must not end in the kernel's cache. */
+static bool
+serve_awaits_read(fuse_req_t req, const struct tree_file *f, int flags)
+{
+    char path[PATH_MAX];
+
+    if (intercept.board->phase != BOARD_RESTART ||
+        (flags & O_ACCMODE) == O_WRONLY)
+        return false;
+    tree_path(&tree, f, NULL, path);
+    return intercept_awaits_read(&intercept, fuse_req_ctx(req)->pid, path);
+}
+
 static void
 serve_open_file(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct tree_file *f = serve_file(ino);
     char path[PATH_MAX];
 
+    if ((fi->flags & SYNC_CALL_FETCH_FLAGS) == SYNC_CALL_FETCH_FLAGS) {
+        fi->fh = SERVE_FETCH_HANDLE;
+        fi->keep_cache = true;
+        fuse_reply_open(req, fi);
+        return;
+    }
+    fi->keep_cache = !serve_awaits_read(req, f, fi->flags);
     if ((fi->flags & O_DSYNC) != 0)
         fi->fh = SERVE_DSYNC_HANDLE;
     if ((fi->flags & O_ACCMODE) == O_RDWR)
@@ -640,11 +663,12 @@ serve_open_file(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 /* A node that has lost its power closes nothing. */
 static void
-serve_close(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *unused)
+serve_close(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct tree_file *f = serve_file(ino);
 
-    if (f->rewrite != REWRITE_NONE && !intercept.board->power_off)
+    if (f->rewrite != REWRITE_NONE && fi->fh != SERVE_FETCH_HANDLE &&
+        !intercept.board->power_off)
         serve_apply(f, (struct disk_event){.kind = DISK_CLOSE});
     fuse_reply_err(req, 0);
 }
@@ -652,7 +676,7 @@ serve_close(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *unused)
 /* The kernel sends its dirty mapped pages when it has to drop them. Those
  * writes need the tree's lock. */
 static void
-serve_fetch_mapped(const struct sync_call *c)
+serve_fetch_mapped(void)
 {
     CLEANUP_FREE fuse_ino_t *files = NULL;
     size_t count = 0;
@@ -660,14 +684,13 @@ serve_fetch_mapped(const struct sync_call *c)
     pthread_mutex_lock(&tree.lock);
     for (size_t i = 0; i < TREE_BUCKETS; i++)
         for (struct tree_file *f = tree.buckets[i]; f != NULL; f = f->next)
-            if (f->mappable && (c->file == 0 || c->file == f->ino)) {
+            if (f->mappable) {
                 files = xrealloc(files, (count + 1) * sizeof(*files));
                 files[count++] = (fuse_ino_t)f;
             }
     pthread_mutex_unlock(&tree.lock);
     for (size_t i = 0; i < count; i++)
-        fuse_lowlevel_notify_inval_inode(session, files[i], c->offset,
-                                         c->length);
+        fuse_lowlevel_notify_inval_inode(session, files[i], 0, 0);
 }
 
 static int
@@ -676,10 +699,11 @@ serve_sync_call(fuse_req_t req, const struct sync_call *c)
     struct tree_file *f;
     int rc;
 
-    serve_fetch_mapped(c);
-    if (c->file == 0)
+    if (c->file == 0) {
+        serve_fetch_mapped();
         return serve_flush(req, (pid_t)c->caller, tree.root,
                            (struct disk_event){0});
+    }
     f = tree_find(&tree, c->file);
     if (f == NULL)
         return 0;

@@ -66,6 +66,8 @@ sync_calls_answer(const struct seccomp_notif *n, struct seccomp_notif_resp *ret)
     if (n->data.nr == SYS_sync_file_range) {
         if ((n->data.args[3] & SYNC_FILE_RANGE_WRITE) == 0)
             return;
+        if (S_ISREG(file.st_mode))
+            close(open(path, O_RDONLY | O_CLOEXEC | SYNC_CALL_FETCH_FLAGS));
         call.file = file.st_ino;
         call.offset = (int64_t)n->data.args[1];
         call.length = (int64_t)n->data.args[2];

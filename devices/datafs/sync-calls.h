@@ -11,6 +11,7 @@
 #ifndef ORDEAL_DATAFS_SYNC_CALLS_H
 #define ORDEAL_DATAFS_SYNC_CALLS_H
 
+#include <fcntl.h>
 #include <stdint.h>
 #include <sys/ioctl.h>
 
@@ -21,6 +22,9 @@ struct sync_call {
 };
 
 #define SYNC_CALL_IOCTL _IOW('O', 0x51, struct sync_call)
+/* Marks an open that is only made for its close, at which the kernel sends the
+ * file's dirty mapped pages. The disk's model ignores both. */
+#define SYNC_CALL_FETCH_FLAGS (O_APPEND | O_ASYNC | O_NOATIME | O_NONBLOCK)
 
 /* Returns false if the host forbids such a filter, as it does below another
  * seccomp listener. */

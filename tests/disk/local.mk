@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-EXTRA_DIST += %D%/ext4.txt %D%/hold-listener.py %D%/store.py
+EXTRA_DIST += %D%/coherence.py %D%/ext4.txt %D%/hold-listener.py %D%/store.py
 
 check_PROGRAMS += disk-player test-ext4
 disk_player_SOURCES = %D%/player.c %D%/sequence.h
