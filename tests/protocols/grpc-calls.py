@@ -144,7 +144,7 @@ def mistakes(client: Client) -> None:
         deep = {"inner": deep}
     acts.clear()
     for keys, words in (
-            ({"method": "Peer/Acct"}, "no method 'Peer/Acct'; did you mean 'Peer/Act'?"),
+            ({"method": "Peer/Acct"}, "no method 'Peer/Acct'; did you mean 'Peer/Act'? (by server"),
             ({"json": {"inner": {"ttl_m": 1}}},
              "json: inner: test.Order has no field 'ttl_m'; did you mean 'ttl_ms'?"),
             ({"json": {"ttl_ms": "soon"}}, "ttl_ms: it must be an integer (int64)"),
@@ -163,6 +163,7 @@ def mistakes(client: Client) -> None:
             ({"fail": {"status": "ABORTED", "/act": "a"}}, "google.rpc.Status has no field 'act'"),
             ({"fail": [404]}, "gRPC statuses"),
             ({"poll": {"method": "Acct", "until": "/act"}}, "poll: the schema has no method"),
+            ({"method": "Check"}, "grpc.health.v1.Health/Check"),
             ({"messages": 1}, "has none"),
             ({"path": "/a"}, "'path' is for HTTP")):
         outcome, error = client.outcome({"method": "Act"} | keys)

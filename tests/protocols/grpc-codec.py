@@ -145,6 +145,7 @@ for given, same in (({"a_int32": "1e2", "a_uint64": 7.0}, {"aInt32": 100, "aUint
                     ({"a_bytes": "-_8"}, {"aBytes": base64.b64encode(b"\xfb\xff").decode()}),
                     ({"a_string": 12, "a_color": 1, "texts": None},
                      {"aString": "12", "aColor": "RED"}),
+                    ({"mask": "a,"}, {"mask": "a,"}),
                     ({"time": "2030-01-01T01:30:00+01:30"}, {"time": "2030-01-01T00:00:00Z"})):
     exchange(given, b"")
     expect(f"it accepts {given}", as_json(All.FromString(received[-1])), same)

@@ -299,7 +299,8 @@ grpc_translate(const json_t *declared, struct error *err)
     if (!names_has(request, "json"))
         json_object_set_new(request, "json", json_object());
     if (!names_has(request, "ok") &&
-        pattern_finds(PATTERN("^(?:grpc\\.health\\.v1\\.)?Health[./]Check\\z"),
+        pattern_finds(PATTERN("^(?:(?:(?:grpc\\.)?health\\.)?v1\\.)?"
+                              "Health[./]Check\\z"),
                       method))
         json_object_set_new(request, "ok",
                             json_pack("{s:s}", "/status", "SERVING"));

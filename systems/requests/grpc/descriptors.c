@@ -427,7 +427,10 @@ proto_miss_method(const struct proto_schema *s, const char *name,
     SCOPED_BUF(all);
 
     for (size_t i = 0; i < s->method_count; i++) {
-        suggest_consider(&near, proto_shorten(s->methods[i].name, name));
+        const char *part = proto_shorten(s->methods[i].name, name);
+
+        if (strcmp(part, name) != 0)
+            suggest_consider(&near, part);
         buf_printf(&all, "%s%s", i == 0 ? "; it has " : ", ",
                    s->methods[i].name);
     }
@@ -449,9 +452,9 @@ proto_find_method(const struct proto_schema *s, const char *name,
             other = NULL;
             break;
         }
-        /* A service's own Check wins over the one that all schemas have. */
+        /* The health check, which all schemas have, needs its service. */
         if (proto_is_called(proto_shorten(m->name, name), name) &&
-            (found == NULL || strcmp(m->name, PROTO_HEALTH_CHECK) != 0)) {
+            (strpbrk(name, "./") || strcmp(m->name, PROTO_HEALTH_CHECK) != 0)) {
             other = found;
             found = m;
         }

@@ -368,14 +368,13 @@ encode_parse_field_mask(const char *text)
 {
     json_t *paths = json_array();
 
-    while (*text != '\0') {
+    for (bool more = *text != '\0'; more; more = *text++ == ',') {
         SCOPED_BUF(path);
 
         for (; *text != '\0' && *text != ','; text++)
             buf_printf(&path, *text >= 'A' && *text <= 'Z' ? "_%c" : "%c",
                        isascii(*text) ? tolower(*text) : *text);
         json_array_append_new(paths, json_string(buf_text(&path)));
-        text += *text == ',';
     }
     return json_pack("{s:o}", "paths", paths);
 }

@@ -93,6 +93,7 @@ grpc_find_method(struct grpc_client *c, const struct transport_request *r,
 {
     const struct proto_method *m;
     struct error err = {0};
+    const char *hint = "";
 
     if (grpc_needs_reflection(c, r->declared)) {
         struct proto_schema **s = grpc_reflected_of(c, r->to.role ?: "");
@@ -103,11 +104,14 @@ grpc_find_method(struct grpc_client *c, const struct transport_request *r,
         if ((m = grpc_check_once(c, *s, r, &err)) == NULL)
             proto_schema_free(TAKE(*s));
         *ret_schema = *s;
+        if (m == NULL && strcmp(err.path, "method") == 0)
+            hint =
+                " (by server reflection; if that is incomplete, set 'schema')";
     } else {
         m = proto_find_method(*ret_schema = c->given, r->path + 1, &err);
     }
     if (m == NULL)
-        trouble_set(t, GRPC_MISTAKE, "%s", err.text);
+        trouble_set(t, GRPC_MISTAKE, "%s%s", err.text, hint);
     return m;
 }
 
