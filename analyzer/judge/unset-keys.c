@@ -35,15 +35,29 @@ lenient_resume(const struct table *t)
     return c.silence_s > 0 ? json_sprintf("%.0fs", ceil(c.silence_s)) : NULL;
 }
 
-/* A lease that each call outlasts explains a repeat without a fault. */
+/* Two workers that begin a job within this time did not wait for a lease. */
+constexpr int64_t LEASE_TOGETHER_NS = 100 * NS_PER_MS;
+
+/* A lease explains a repeat without a fault if each call outlasts it, and it
+ * ends before the job comes again. */
 static json_t *
 short_lease(const struct table *t)
 {
+    CLEANUP(map_release) struct map last_calls = {0}; /* by job */
     int64_t least_ns = INT64_MAX;
 
     for (uint32_t i = 0; t->jobs != NULL && i < t->jobs->call_count; i++) {
         const struct job_call *c = &t->jobs->calls[i];
+        uint32_t *last = map_put(&last_calls, map_key(c->job));
 
+        if (*last != MAP_NONE && c->job != TABLE_NONE) {
+            int64_t gap_ns = table_time(t, c->begin) -
+                             table_time(t, t->jobs->calls[*last].begin);
+
+            if (gap_ns >= LEASE_TOGETHER_NS)
+                least_ns = MIN(least_ns, gap_ns);
+        }
+        *last = i;
         if (c->end < t->event_count && !job_call_failed(c))
             least_ns =
                 MIN(least_ns, table_time(t, c->end) - table_time(t, c->begin));

@@ -445,6 +445,9 @@ def unset_leases() -> None:
     needs("a call may have outlasted the lease",
           Story(lease=None).job(5, 1, took=2).job(30, 7, took=2).call(34, 7, "n4", took=2),
           "lease: 30s", "lease: 1999ms")
+    needs("also if the job comes again before that call has ended",
+          Story(lease=None, exclusive=False).job(5, 1, took=2).job(30, 7, took=2).call(
+              31, 7, "n4", took=2), "lease: 30s", "lease: 989ms")
     case("no lease allows a second effect under exactly_once",
          Story(lease=None, promise="exactly_once").job(5, 1).job(30, 7).call(34, 7, "n4"),
          DUPLICATE)
