@@ -65,13 +65,20 @@ crash_watch_signal(int wait_status)
     return signo > 0 && signo < SIGRTMIN ? signo : 0;
 }
 
-/* A server that has ended takes its workers with it. */
+/* A server that has ended takes its workers with it. A server or a worker may
+ * also kill a helper that takes too long, which no supervisor does. */
 static bool
-crash_watch_lost_server(const struct crash_watch *w, const struct member *child)
+crash_watch_ended_by_parent(const struct crash_watch *w,
+                            const struct member *child)
 {
+    bool is_killed_helper = child->role == PROCESS_LONG_LIVED &&
+                            crash_watch_signal(child->wait_status) == SIGKILL;
+
     FOR_EACH_MEMBER (m, w)
-        if (m->process.pid == child->first_parent && m->ended)
-            return m->role == PROCESS_SERVER;
+        if (m->process.pid == child->first_parent &&
+            ((m->ended && m->role == PROCESS_SERVER) ||
+             (is_killed_helper && m->role >= PROCESS_WORKER)))
+            return true;
     return false;
 }
 
@@ -114,8 +121,8 @@ crash_watch_settle(struct crash_watch *w, struct member *m)
     if (m->role == PROCESS_SERVER)
         counts = crash_watch_describe_server(m, &end);
     else if (m->role >= PROCESS_LONG_LIVED)
-        counts =
-            !crash_watch_lost_server(w, m) && crash_watch_describe_worker(&end);
+        counts = !crash_watch_ended_by_parent(w, m) &&
+                 crash_watch_describe_worker(&end);
     if (counts)
         w->report(w->ctx, &end);
     m->settled = true;

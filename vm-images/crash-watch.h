@@ -8,7 +8,7 @@
  *                 without a listener
  *   a worker      a status other than 0, or SIGKILL. Its parent asks it to end
  *                 with the other signals.
- *   long-lived    as a worker
+ *   long-lived    as a worker, but a server or a worker may kill its own
  *   a command     status 1, which shows that its traceback was uncaught
  *
  * A pidfd tells of each end of a process that an earlier update has seen. The
