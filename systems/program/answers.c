@@ -152,6 +152,9 @@ answers_find_denial(const char *function, const struct fields *result)
         const char *name = result->items[i].key;
         const struct value *v = &result->items[i].value;
 
+        if (v->type == VALUE_INT && v->integer == 0 &&
+            denial_is_flag(function, name, false))
+            return name;
         if (v->type == VALUE_BOOL
                 ? denial_is_flag(function, name, v->boolean) ||
                       (!v->boolean && strcmp(name, "value") == 0)

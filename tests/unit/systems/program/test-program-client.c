@@ -380,6 +380,7 @@ test_only_a_success_is_a_grant(void)
         {"reservations", "reserve", "{\"granted\":false}", INVALID},
         {"lock", "acquire", "{\"status\":\"denied\"}", INVALID},
         {"lock", "acquire", "{\"locked\":false}", INVALID},
+        {"lock", "acquire", "{\"acquired\":0}", INVALID},
         {"lock", "release", "{\"locked\":false}", KEPT},
         {"reservations", "reserve", "{\"confirmed\":false}", KEPT},
         {"lock", "acquire", "{\"error\":\"held\"}", INVALID},
