@@ -39,18 +39,6 @@ secrets_is_shipped(const json_t *params)
            dir[strlen(real)] == '/';
 }
 
-static void
-description_mask_span(const char *text, size_t at, size_t len, void *context)
-{
-    struct description *d = context;
-
-    if (d->shipped != NULL &&
-        memmem(d->shipped, strlen(d->shipped), text + at, len) != NULL)
-        return;
-    memset(d->masked + at, '*', len);
-    d->found = true;
-}
-
 /* A template stands for itself with "{{". */
 static void
 description_list(const char *text, bool is_whole)
@@ -64,6 +52,22 @@ description_list(const char *text, bool is_whole)
         secrets_add_found(plain);
     }
     secrets_add_credentials(plain);
+}
+
+static void
+description_mask_span(const char *text, size_t at, size_t len, void *context)
+{
+    struct description *d = context;
+    CLEANUP_FREE char *value = xasprintf("%.*s", (int)len, text + at);
+
+    if (d->shipped != NULL &&
+        memmem(d->shipped, strlen(d->shipped), text + at, len) != NULL)
+        return;
+    /* In a file of settings it would pass for a label, as 'two words' does. */
+    if (d->lists && secrets_is_label(value))
+        description_list(value, true);
+    memset(d->masked + at, '*', len);
+    d->found = true;
 }
 
 /* 'name' is the text's key, or the option before it. Returns the masked text.
@@ -131,6 +135,51 @@ description_mask(struct description *d, const char *name, const json_t *value)
     return copy;
 }
 
+/* Returns whether 'filling' is a credential where a text has the template. */
+static bool
+description_fills(const json_t *value, const char *name, const char *template,
+                  const char *filling)
+{
+    const char *text = json_string_value(value) ?: "", *key, *before = "";
+    bool fills = false;
+    json_t *inner;
+    size_t i;
+
+    for (const char *at = text; (at = strstr(at, template)) != NULL; at++) {
+        CLEANUP_FREE char *filled = xasprintf(
+            "%.*s%s%s", (int)(at - text), text, filling, at + strlen(template));
+        json_auto_t *masked =
+            description_mask_text(&(struct description){0}, name, filled);
+
+        fills |= masked != NULL && json_string_value(masked)[at - text] == '*';
+    }
+    json_array_foreach (value, i, inner) {
+        fills |= description_fills(inner, before[0] == '-' ? before : "",
+                                   template, filling);
+        before = json_string_value(inner) ?: "";
+    }
+    json_object_foreach ((json_t *)value, key, inner)
+        fills |= description_fills(inner, key, template, filling);
+    return fills;
+}
+
+/* Masks the values of a knob that fills a place such as --password={knob}. */
+static json_t *
+description_mask_knob(struct description *d, const json_t *params,
+                      const char *template, json_t *value)
+{
+    const char *text = json_string_value(value) ?: "";
+    json_t *inner;
+    size_t i;
+
+    json_array_foreach (value, i, inner)
+        json_array_set_new(value, i,
+                           description_mask_knob(d, params, template, inner));
+    return text[0] != '\0' && description_fills(params, "", template, text)
+               ? description_mask_text(d, "password", text)
+               : json_incref(value);
+}
+
 static json_t *
 description_walk(struct description *d, const json_t *params)
 {
@@ -140,8 +189,17 @@ description_walk(struct description *d, const json_t *params)
         secrets_is_shipped(params)
             ? file_read(path, DESCRIPTION_BYTES_MAX, NULL, &(struct error){0})
             : NULL;
+    json_t *masked = description_mask(d, "", params), *values;
+    json_t *knobs = json_object_get(masked, "knobs");
+    const char *name;
 
-    return description_mask(d, "", params);
+    json_object_foreach (knobs, name, values) {
+        CLEANUP_FREE char *template = xasprintf("{%s}", name);
+
+        json_object_set_new(knobs, name,
+                            description_mask_knob(d, params, template, values));
+    }
+    return masked;
 }
 
 static void

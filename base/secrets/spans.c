@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <fnmatch.h>
 #include <pthread.h>
 #include <regex.h>
@@ -27,6 +28,25 @@ static const char *const spans_places[] = {
     "^user .* >([^[:space:]]+)", /* an ACL of Redis */
     "(\\buser_[[:alnum:]_]+=|identified with [[:alnum:]_]+ by )" SPANS_QUOTED,
     "(key|cookie|auth|credentials?)[\"']? *[=:] *" SPANS_QUOTED,
+};
+
+/* What is a password only after a certain word of a shell command. */
+static const struct spans_command {
+    const char *program; /* a pattern of fnmatch(3) */
+    const char *option;  /* likewise; NULL: the program's first argument */
+    const char *joined;  /* the option, if the value is in the same word */
+    const char *reader;  /* a program that must follow in the line */
+    bool has_user;       /* user:password */
+} spans_commands[] = {
+    {"curl", "@(-*([fsSkLiv])[uU]|--?(proxy-)user)", "-u", .has_user = true},
+    {"etcdctl", "--user", "--user=", .has_user = true},
+    {"@(mysql|mariadb)?(?(-)@(admin|dump|import|check))", "", .joined = "-p"},
+    {"@(redis|valkey|keydb)-@(cli|benchmark)", .option = "-a"},
+    {"@(mongo?(sh|dump|restore)|cqlsh)", .option = "-p"},
+    {"sshpass", "-p", .joined = "-p"},
+    {.program = "@(masterauth|requirepass)"},
+    {"@(echo|printf)", .reader = "chpasswd", .has_user = true},
+    {"chpasswd", "<<<", "<<<", .has_user = true},
 };
 
 static regex_t spans_patterns[ARRAY_LEN(spans_places)];
@@ -58,11 +78,112 @@ spans_report(const char *text, bool (*mask)(char *, size_t),
 }
 
 static bool
+spans_is(const char *pattern, const char *word, size_t len)
+{
+    CLEANUP_FREE char *copy = xasprintf("%.*s", (int)len, word);
+
+    return fnmatch(pattern, copy, FNM_EXTMATCH) == 0;
+}
+
+/* A quote that the line does not close ends a command within a command. */
+static size_t
+spans_word_len(const char *word)
+{
+    for (size_t len = 0;; len++) {
+        len += strcspn(word + len, " \t\r\n;|&)`\\\"'");
+        if (word[len] != '"' && word[len] != '\'')
+            return len;
+
+        size_t quoted = strcspn(word + len + 1, (char[]){word[len], '\n', 0});
+
+        if (word[len + 1 + quoted] != word[len] ||
+            (len > 0 && strchr(" \t;", word[len + 1]) != NULL))
+            return len;
+        len += 1 + quoted;
+    }
+}
+
+static bool
+spans_mask_argument(const struct spans_command *c, char *word, size_t len)
+{
+    char *colon = memchr(word, ':', len), *end = word + len;
+    CLEANUP_FREE char *value = NULL;
+
+    if (c->has_user && colon == NULL)
+        return false;
+    word = c->has_user ? colon + 1 : word;
+    word += word < end && strchr("\"'", *word) != NULL;
+    end -= word < end && strchr("\"'", end[-1]) != NULL;
+    if (c->reader != NULL && end - word > 2 && memcmp(end - 2, "\\n", 2) == 0)
+        end -= 2;
+    value = xasprintf("%.*s", (int)(end - word), word);
+    if (!secrets_is_credential("password", value) || strcmp(value, "%s") == 0 ||
+        (c->option == NULL && *end == ' ' && isalpha((unsigned char)end[1]) &&
+         secrets_is_common(value))) /* a sentence */
+        return false;
+    memset(word, '*', (size_t)(end - word));
+    return true;
+}
+
+/* 'at' follows the name of the program. */
+static bool
+spans_mask_command(const struct spans_command *c, char *at)
+{
+    size_t joined = strlen(c->joined ?: ""), len;
+
+    if (c->reader != NULL &&
+        memmem(at, strcspn(at, "\n;"), c->reader, strlen(c->reader)) == NULL)
+        return false;
+    for (bool is_next = c->option == NULL;; at += len) {
+        while (isblank((unsigned char)*at) || strncmp(at, "\\\n", 2) == 0)
+            at += *at == '\\' ? 2 : 1;
+        len = spans_word_len(at);
+        if (len == 0)
+            return false;
+        if (is_next && *at != '-')
+            return spans_mask_argument(c, at, len);
+        if (c->option == NULL || spans_is(c->option, at, len))
+            is_next = true;
+        else if (joined > 0 && len > joined &&
+                 strncmp(at, c->joined, joined) == 0)
+            return spans_mask_argument(c, at + joined, len - joined);
+        else
+            is_next = false;
+    }
+}
+
+/* /var/lib/mysql is no program, and a format of printf has \n before a word. */
+static bool
+spans_mask_commands(char *text)
+{
+    bool found = false;
+
+    for (size_t at = 0, len; text[at] != '\0'; at += len ?: 1) {
+        at += at > 0 && text[at - 1] == '\\' && text[at] == 'n';
+        if (text[at] == '\0')
+            break;
+        for (len = 0; isalnum((unsigned char)text[at + len]) ||
+                      text[at + len] == '-' || text[at + len] == '_';)
+            len++;
+        if (len < strlen("curl") || !isblank((unsigned char)text[at + len]) ||
+            (at > 1 && text[at - 1] == '/' &&
+             strchr("n}.", text[at - 2]) == NULL))
+            continue;
+        for (size_t i = 0; i < ARRAY_LEN(spans_commands); i++)
+            if (spans_is(spans_commands[i].program, text + at, len))
+                found |=
+                    spans_mask_command(&spans_commands[i], text + at + len);
+    }
+    return found;
+}
+
+static bool
 spans_mask_all(char *text, size_t len)
 {
-    bool in_url = redact_urls(text, len);
+    bool found = redact_urls(text, len);
 
-    return secrets_mask_settings(text, len) || in_url;
+    found |= spans_mask_commands(text);
+    return secrets_mask_settings(text, len) || found;
 }
 
 void

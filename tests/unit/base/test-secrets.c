@@ -150,6 +150,65 @@ test_a_description_gets_stars_and_back(void)
 }
 
 static void
+test_passwords_in_commands(void)
+{
+    static const char *const cases[][2] = {
+        {"curl -fsS -u admin:Curl-pw-1 n1", "Curl-pw-1"},
+        {"curl n1 \\\n --user 'admin:Curl pw;2'", "Curl pw;2"},
+        {"sh -c 'mysql -uroot -pMysql-pw-3'; echo 'x'", "Mysql-pw-3"},
+        {"/usr/bin/mysqladmin -p\"Mysql pw-4\" ping", "Mysql pw-4"},
+        {"redis-cli -p 6379 -a Redis-pw-5 ping", "Redis-pw-5"},
+        {"printf 'a 1\\nmasterauth Redis-pw-6\\nport 1\\n'", "Redis-pw-6"},
+        {"echo app:Login-pw-7 | sudo chpasswd", "Login-pw-7"},
+        {"echo \"app:Login-pw-8\"|chpasswd", "Login-pw-8"},
+        {"serve --token 'Two words-9'", "Two words-9"},
+    };
+    static const char *const harmless[] = {
+        "mkdir -p x; sort -u a:b; ls -a dir; docker run -u 1000:1000 image",
+        "mysql -P3306 -p db; mkdir -pv x",
+        "find /var/lib/mysql -print",
+        "curl n1 | sort -u a:b; curl -u \"$USER:$PW\"; curl -u app:{pw}",
+        "redis-cli ping && ls -a dir; redis-cli -a \"$PW\"",
+        "echo host:name >file; chpasswd <users",
+        "# set requirepass before you start"};
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        json_auto_t *given = json_pack("{s:s}", "start", cases[i][0]);
+        json_auto_t *masked = secrets_mask_description(given);
+        CLEANUP_FREE char *expected = xstrdup(cases[i][0]);
+
+        memset(strstr(expected, cases[i][1]), '*', strlen(cases[i][1]));
+        CHECK_STR(json_string_value(json_object_get(masked, "start")),
+                  expected);
+        CHECK(secrets_add_description(given));
+        CHECK_STR(is_masked(cases[i][1]) ? "" : cases[i][1], "");
+    }
+    for (size_t i = 0; i < ARRAY_LEN(harmless); i++) {
+        json_auto_t *given = json_pack("{s:s}", "start", harmless[i]);
+
+        CHECK_STR(secrets_add_description(given) ? harmless[i] : "", "");
+    }
+}
+
+static void
+test_a_knob_that_fills_a_password(void)
+{
+    json_auto_t *given = json_pack(
+        "{s:s, s:{s:[ss], s:[s]}}", "start", "db --password={a} --mode={b}",
+        "knobs", "a", "Knob-pw-1", "Knob-pw-2", "b", "Knob-mode-3");
+    json_auto_t *masked = secrets_mask_description(given);
+    CLEANUP_FREE char *text =
+        json_dumps(json_object_get(masked, "knobs"), JSON_COMPACT);
+
+    CHECK_STR(text,
+              "{\"a\":[\"*********\",\"*********\"],\"b\":[\"Knob-mode-3\"]}");
+    CHECK(secrets_add_description(given));
+    CHECK(is_masked("Knob-pw-2") && !is_masked("Knob-mode-3"));
+    secrets_unmask(masked, given);
+    CHECK(json_equal(masked, given));
+}
+
+static void
 test_a_seal_opens_only_with_its_key(void)
 {
     CLEANUP_FREE char *dir =
@@ -238,6 +297,8 @@ main(void)
     RUN(test_a_word_is_masked_only_as_a_credential);
     RUN(test_base64_at_any_place);
     RUN(test_a_description_gets_stars_and_back);
+    RUN(test_passwords_in_commands);
+    RUN(test_a_knob_that_fills_a_password);
     RUN(test_a_seal_opens_only_with_its_key);
     RUN(test_a_full_buffer_cuts_no_secret);
     RUN(test_any_text_is_taken_apart);
