@@ -14,6 +14,7 @@
 #include "base/faults/fault-traits.h"
 #include "base/file.h"
 #include "base/json-get.h"
+#include "base/text/json-redact.h"
 
 #define CUT_LIST_BYTES_MAX (16u << 20)
 
@@ -114,13 +115,15 @@ timeline_add_fault(struct timeline *t, const struct bundle_fault *fault,
     const char *name = fault->fault, *key;
     const json_t *seen =
         json_object_get(by_id, arena_printf(&t->arena, "%" PRId64, fault->id));
+    json_auto_t *params = json_deep_copy(json_object_get(seen, "params"));
     struct moment *m;
 
+    json_redact(params); /* a secret that is cut short is not recognized */
     buf_printf(&words, "%s of", name);
     FOR_EACH (one, fault->nodes)
         buf_printf(&words, " %s", one);
     buf_puts(&words, place);
-    json_object_foreach (json_object_get(seen, "params"), key, node) {
+    json_object_foreach (params, key, node) {
         CLEANUP_FREE char *map =
             json_is_object(node) ? json_dumps(node, JSON_COMPACT) : NULL;
 

@@ -23,6 +23,7 @@
 #include "harness/run/slips.h"
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/steps.h"
+#include "harness/scenario/system-secrets.h"
 #include "nemesis/plan/plan-machines.h"
 #include "nemesis/plan/schedule.h"
 
@@ -93,7 +94,7 @@ plan_scenario(const char *name, const struct plan_options *o, struct error *err)
         error_wrap_key(err, "nemesis");
         scenario_locate_error(s, err);
     } else if (o->as_json) {
-        json_auto_t *json = plan_to_json(&plan);
+        json_auto_t *json = plan_secrets_hide(plan_to_json(&plan));
 
         print_json(stdout, json);
     } else {

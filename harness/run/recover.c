@@ -24,8 +24,10 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/process.h"
+#include "base/yaml.h"
 #include "deployment/deploy.h"
 #include "harness/run/run.h"
+#include "harness/scenario/system-secrets.h"
 #include "harness/trial/trial.h"
 #include "nodes/cluster.h"
 #include "nodes/machine.h"
@@ -319,7 +321,11 @@ recover_mark(struct recover_run *run, struct error *failure)
 {
     struct error err = {0};
     struct bundle *bundle = bundle_open(run->dir, &err);
+    CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", run->dir);
+    json_auto_t *scenario = yaml_load_file(path, &(struct error){0});
 
+    /* This lists the passwords that the records of its faults have. */
+    scenario_secrets_restore(scenario, path, &(struct error){0});
     if (bundle == NULL || recover_finish(run, bundle, &err) < 0) {
         log_warning("recover", "%s, continuing", err.text);
         /* CONFIG: another process has finished it meanwhile. */

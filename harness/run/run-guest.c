@@ -17,6 +17,7 @@
 #include "base/keys/keys.h"
 #include "base/params.h"
 #include "base/signals.h"
+#include "base/yaml.h"
 #include "harness/run/guest.h"
 #include "harness/run/run-internal.h"
 #include "harness/scenario/system-secrets.h"
@@ -99,6 +100,10 @@ guest_describe_system(const struct scenario *s, const struct system *system,
 {
     json_auto_t *needs = run_guest_needs(s->system_params);
     json_auto_t *images = json_array(), *packages = json_array();
+    json_auto_t *stored =
+        yaml_load_text("", s->text, strlen(s->text), &(struct error){0});
+    CLEANUP_FREE char *source =
+        scenario_secrets_file(stored, s->path[0] == '\0' ? NULL : s->path);
 
     if (run_guest_images(json_object_get(needs, "images"),
                          json_get_string(s->system_params, "directory"), images,
@@ -106,6 +111,8 @@ guest_describe_system(const struct scenario *s, const struct system *system,
         return NULL;
     json_array_append(json_object_get(needs, "credentials"),
                       json_object_get(s->named_system, SYSTEM_SECRETS_KEY));
+    json_array_append_new(json_object_get(needs, "credentials"),
+                          json_string(source));
     for (const char *const *p = system->packages; p != NULL && *p; p++)
         json_array_append_new(packages, json_string(*p));
     return json_pack("{s:O, s:O, s:O, s:O}", "params", s->system_params,
@@ -119,6 +126,7 @@ run_guest_request(const struct run *r, json_t *system)
     json_auto_t *trial = trial_describe(r->trial);
     json_auto_t *params = json_copy(s->provider_params);
     CLEANUP_FREE char *text = trial_scenario_text(&r->spec);
+    json_auto_t *plan = plan_secrets_hide(json_deep_copy(r->plan));
     struct error checked_before = {0};
     struct node_size size = {0};
     json_t *request;
@@ -133,7 +141,7 @@ run_guest_request(const struct run *r, json_t *system)
                   r->spec.record_disks, "stop", r->spec.stop, "seed",
                   json_sprintf("%" PRIu64, r->spec.seed), "options",
                   json_object_get(trial, "options"), "scenario", text, "plan",
-                  r->plan, "checker", s->checker, "description", s->system_path,
+                  plan, "checker", s->checker, "description", s->system_path,
                   "nodes", "count", (json_int_t)s->node_count, "memory_mib",
                   size.memory_mib, "data_disk_mib", size.data_disk_mib, "vcpus",
                   size.vcpus, "rate_is_limited", s->rate > 0);

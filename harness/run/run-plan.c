@@ -18,6 +18,7 @@
 #include "harness/scenario/failure.h"
 #include "harness/scenario/more-workloads.h"
 #include "harness/scenario/steps.h"
+#include "harness/scenario/system-secrets.h"
 #include "nemesis/plan/plan-machines.h"
 #include "systems/own.h"
 
@@ -35,7 +36,9 @@ run_load_plan(struct run *r, struct error *err)
     if (r->plan == NULL)
         return error_set(err, ERROR_CONFIG, "--plan: %s: line %d: %s", o->plan,
                          json_error.line, json_error.text);
-    if (plan_from_json(r->plan, &plan, err) < 0)
+    if (plan_secrets_restore(r->plan, r->scenario->text, r->scenario->path,
+                             err) < 0 ||
+        plan_from_json(r->plan, &plan, err) < 0)
         return error_wrap(err, "--plan: %s", o->plan);
     if ((o->target.node_count != 0 &&
          o->target.node_count != plan.node_count) ||

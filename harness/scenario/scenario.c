@@ -759,6 +759,8 @@ scenario_read(struct scenario *s, json_t *root, const char *file,
     else if (output_name_is_reserved(s->id))
         scenario_reader_fail(
             &r, "id", "another word: the output directory uses this one");
+    if (err->kind == ERROR_NONE)
+        scenario_secrets_restore(root, file, err);
     s->description = scenario_take_string(&r, "description", "");
     s->provider = scenario_take_named(&r, "provider", PROVIDER_DEFAULT,
                                       &s->provider_params);

@@ -22,6 +22,7 @@
 #include "deployment/inventory.h"
 #include "deployment/monitor.h"
 #include "harness/scenario/system-path.h"
+#include "harness/scenario/system-secrets.h"
 #include "harness/trial/model.h"
 #include "harness/trial/trial-internal.h"
 #include "systems/downstream/service.h"
@@ -332,7 +333,7 @@ static int
 trial_add_inputs(struct trial *t, struct bundle *bundle, struct error *err)
 {
     const struct scenario *s = t->spec.scenario;
-    json_auto_t *plan = plan_to_json(&t->plan);
+    json_auto_t *plan = plan_secrets_hide(plan_to_json(&t->plan));
     /* A guest has the text from its host, and a replay compares its hash. */
     CLEANUP_FREE char *text =
         t->deployment->spec.provider == &provider_deterministic_ops

@@ -16,6 +16,7 @@
 #include "base/text/quantity.h"
 #include "base/yaml.h"
 #include "harness/scenario/failure-rate.h"
+#include "harness/scenario/system-secrets.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-pace.h"
 #include "nemesis/fault/registry.h"
@@ -101,9 +102,9 @@ trial_save_repeat(struct trial *t, int64_t from_ns, int64_t to_ns,
     if (scenario == NULL)
         return -1;
     json_object_del(scenario, FAILURE_RATE_KEY);
-    json_object_set(scenario, "nemesis", schedule);
+    json_object_set_new(scenario, "nemesis", scenario_secrets_mask(schedule));
     json_object_set_new(scenario, "window", repeat_duration(window_ns));
-    saved = plan_to_json(&plan);
+    saved = plan_secrets_hide(plan_to_json(&plan));
     trial_remark(t, "the bundle's " BUNDLE_REPEAT
                     "/scenario.yaml has that stall as a planned pause; run it "
                     "on a quiet host to settle the doubt");

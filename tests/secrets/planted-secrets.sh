@@ -303,6 +303,32 @@ mv inline.yaml moved.yaml
 check_status 'without the file, repro.sh does not run' 64 runs/latest/repro.sh
 check 'and names it' grep "stars for passwords.*inline.yaml" err
 
+# ---- and one whose faults need theirs: two commands that differ only in it ----
+
+fault="    - {fault: command, target: n1, duration: 100ms, proof: 'cat /tmp/in',"
+fault="$fault heal: 'rm -f /tmp/in; true --password PLANTED-cut-by-a-page', act:"
+sed "s/^id: .*/id: acts/; s/event: ok, nth: 30/fault: two, step: healed/; /^  faults:/a\\
+$fault 'PGPASSWORD=PLANTED-one printenv PGPASSWORD | cksum >/tmp/in', at: 0s}\\
+$fault 'PGPASSWORD=PLANTED-two printenv PGPASSWORD | cksum >/tmp/in', at: 1s, label: two}" cut.yaml >acts.yaml
+# logged_in: the proofs show that each command has got its own password.
+logged_in() {
+    tr -d '\n' <runs/latest/faults.jsonl |
+        grep -q "$(echo PLANTED-one | cksum).*$(echo PLANTED-two | cksum)"
+}
+check_status 'a scenario with passwords in its faults loses writes' 1 "$ordeal" run ./acts.yaml
+check 'its commands get them' logged_in
+acts=$(realpath runs/latest)
+check 'no result has them' is_clean runs/acts out err
+check_status 'its repro.sh works with the plan' 1 "$acts/repro.sh" --plan "$acts/plan.json"
+check 'and gets them back' logged_in
+check 'its bug report' "$ordeal" report "$acts" --issue --output acts-issue
+check 'has none' is_clean runs/acts acts-issue.md acts-issue.tar.gz
+check_status 'another scenario refuses the plan' 64 "$ordeal" run ./cut.yaml --plan "$acts/plan.json"
+check 'for its stars' grep 'stars for passwords' err
+mv acts.yaml moved.yaml
+check_status 'without the file, repro.sh refuses' 64 "$acts/repro.sh"
+check 'and names that file' grep "stars for passwords.*acts.yaml" err
+
 sed -i 's|^install: .*|install: echo "id 1 $(cat /data/opt/pw)" >{data}/derived.conf|' kv/system.yaml
 check_status 'a node writes a private line into its data' 1 "$ordeal" run ./cut.yaml --record-disks
 check 'the state is saved' "$ordeal" crash-states runs/latest --save

@@ -7,6 +7,7 @@
 #include "base/program/any-json.h"
 #include "base/signals.h"
 #include "harness/run/session/manual.h"
+#include "harness/scenario/system-secrets.h"
 #include "harness/trial/model.h"
 #include "harness/trial/trial-internal.h"
 #include "nemesis/node/fanout.h"
@@ -460,7 +461,7 @@ manual_write_plan(struct manual *m)
     if (plan_build_for(trial_system(t), schedule, t->spec.seed,
                        t->spec.window_ns, m->aliases.node_count, &plan,
                        &err) == 0)
-        json = plan_to_json(&plan);
+        json = plan_secrets_hide(plan_to_json(&plan));
     if (json == NULL ||
         bundle_add_json(t->records.bundle, "plan.json", json, &err) < 0)
         trial_remark(t, "plan.json lacks the faults: %s", err.text);

@@ -85,8 +85,8 @@ struct draft *
 swarm_adopt(const struct swarm *s, const struct draft *old)
 {
     static const char *const kept[] = {
-        "workload",          "window",        "links", "nemesis",
-        "skip_crash_points", "await_restarts"};
+        "workload",          "window",         "links",     "nemesis",
+        "skip_crash_points", "await_restarts", "secrets_in"};
     bool walks = old->leg != NULL || old->of_walk;
     CLEANUP_DRAFT struct draft *draft = NULL;
     const char *name;
