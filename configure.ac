@@ -1,6 +1,6 @@
 dnl SPDX-License-Identifier: Apache-2.0
 AC_PREREQ([2.71])
-AC_INIT([ordeal], [0.3.0], [], [ordeal])
+AC_INIT([ordeal], [0.4.0], [], [ordeal])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_SRCDIR([base/history.h])
 AC_CONFIG_HEADERS([config.h])
