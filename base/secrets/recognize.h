@@ -72,7 +72,7 @@ bool secrets_may_hold(const char *name, const char *value, bool is_private);
 /* Whether it is so short or so plain a word that it occurs by chance. */
 bool secrets_is_common(const char *value);
 
-/* Whether it is a number, a name, an address or a sentence. */
+/* Whether it is a number, a name, an address or a short title. */
 bool secrets_is_ordinary(const char *value);
 
 /* Whether it is a sentence, or a dotted name without digits. */

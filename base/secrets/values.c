@@ -19,6 +19,7 @@
 /* No word of a name or a path is this long and has digits. */
 static constexpr size_t VALUES_RANDOM_MIN = 16;
 static constexpr size_t VALUES_NUMBER_MIN = 8;
+static constexpr size_t VALUES_TITLE_WORDS_MAX = 3;
 static constexpr size_t VALUES_UNIT_MAX = 3;  /* "MiB", "ms" */
 static constexpr size_t VALUES_NAME_MAX = 32; /* "transaction-events-retry" */
 
@@ -98,16 +99,21 @@ secrets_is_list(const char *value)
     return false;
 }
 
-/* Words with their punctuation, or options such as -Xmx1g. */
+/* A title, or options such as -Xmx1g. More words may be a passphrase. */
 static bool
-values_is_sentence(const char *value)
+values_is_title(const char *value)
 {
     CLEANUP_FREE char *copy = xstrdup(value);
+    size_t words = 0;
 
-    for (char *rest = copy, *word; (word = strsep(&rest, " \t\n")) != NULL;)
-        if (word[0] != '-' && strchr(word, '=') == NULL &&
-            strpbrk(word, VALUES_DIGITS) != NULL && !secrets_is_ordinary(word))
+    for (char *rest = copy, *word; (word = strsep(&rest, " \t\n")) != NULL;) {
+        if (word[0] == '\0' || word[0] == '-' || strchr(word, '=') != NULL)
+            continue;
+        if (++words > VALUES_TITLE_WORDS_MAX ||
+            (strpbrk(word, VALUES_DIGITS) != NULL &&
+             !secrets_is_ordinary(word)))
             return false;
+    }
     return true;
 }
 
@@ -132,7 +138,7 @@ secrets_is_ordinary(const char *value)
         values_is_address(value))
         return true;
     if (strpbrk(value, " \t\n") != NULL)
-        return values_is_sentence(value);
+        return values_is_title(value);
     if (number > 0 && len - number <= VALUES_UNIT_MAX && len < REDACT_WINDOW)
         return !values_is_long_number(value);
     /* READ_COMMITTED, order-events, us-east-1 */

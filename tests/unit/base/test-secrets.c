@@ -55,8 +55,9 @@ static void
 test_values_of_a_private_file(void)
 {
     static const char *const secret[] = {
-        "Zx81-licence", "two words 1", "quo\"ted-pw",    "/k3J9x+Qm2LpW7vB4nRt",
-        "kept-by-name", "12345678901", "Sp ac/ed+k3y&9", "839201847561"};
+        "Zx81-licence",         "two words 1",  "quo\"ted-pw",
+        "/k3J9x+Qm2LpW7vB4nRt", "kept-by-name", "12345678901",
+        "Sp ac/ed+k3y&9",       "839201847561", "abcd efgh ijkl mnop"};
     static const char *const ordinary[] = {"8080",
                                            "true",
                                            "production",
@@ -80,7 +81,8 @@ test_values_of_a_private_file(void)
                     "export DB_PW = 'two words 1'\r\n"
                     "PASSWORD=\"quo\\\"ted-pw\"\nSEED=/k3J9x+Qm2LpW7vB4nRt\n"
                     "API_TOKEN=kept-by-name\nPIN_PASSWORD=12345678901\n"
-                    "SEAL='Sp ac/ed+k3y&9'\nACCOUNT=839201847561\n");
+                    "SEAL='Sp ac/ed+k3y&9'\nACCOUNT=839201847561\n"
+                    "MAIL=abcd efgh ijkl mnop\n");
     for (size_t i = 0; i < ARRAY_LEN(ordinary); i++)
         buf_printf(&text, "SETTING=%s\n", ordinary[i]);
     secrets_add_values(buf_text(&text), "path: /Topic-2024-open");
