@@ -237,6 +237,9 @@ def known_signatures(home: Home) -> list[str]:
     # The payments example has a planted race, which provoked retries find without a fault.
     for schema in glob.glob(home.path + "/shop/db.py"):
         subprocess.run(["sed", "-i", "s/key TEXT/key TEXT UNIQUE/", schema], check=True)
+    # The changelog's step for a code that no manual has shown.
+    for server in Path(home.path).glob("faulty/server.py"):
+        server.write_text(server.read_text().replace('"insufficient_funds"', '"refused"'))
     # This server must exit under load: an exit during the final reads has another signature.
     until_exit = "1m\\n      nemesis: {faults: [{fault: end-window, on: {event: fail}}]}"
     subprocess.run(["sed", "-i", f"/id: register-exit/,/window:/s/1s$/{until_exit}/",
