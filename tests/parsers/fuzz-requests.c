@@ -118,7 +118,7 @@ fuzz_response(struct mempool *p, const char *text, struct span body)
         FUZZ_NEED(
             json_equal(document, text_parse_json(p, text_of(p, document))));
     FUZZ_NEED(text_is_printable(text_span(response_error(r, ""))));
-    signs_of_errors(r, true);
+    signs_of_errors(r, "acquire");
     signs_of_more_pages(r, 1);
     response_cookies(r);
     if (document != NULL)
