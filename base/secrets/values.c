@@ -20,6 +20,7 @@
 static constexpr size_t VALUES_RANDOM_MIN = 16;
 static constexpr size_t VALUES_NUMBER_MIN = 8;
 static constexpr size_t VALUES_TITLE_WORDS_MAX = 3;
+static constexpr size_t VALUES_WORD_MIN = 3;  /* of a passphrase */
 static constexpr size_t VALUES_UNIT_MAX = 3;  /* "MiB", "ms" */
 static constexpr size_t VALUES_NAME_MAX = 32; /* "transaction-events-retry" */
 
@@ -107,7 +108,8 @@ values_is_title(const char *value)
     size_t words = 0;
 
     for (char *rest = copy, *word; (word = strsep(&rest, " \t\n")) != NULL;) {
-        if (word[0] == '\0' || word[0] == '-' || strchr(word, '=') != NULL)
+        if (strlen(word) < VALUES_WORD_MIN || word[0] == '-' ||
+            strchr(word, '=') != NULL)
             continue;
         if (++words > VALUES_TITLE_WORDS_MAX ||
             (strpbrk(word, VALUES_DIGITS) != NULL &&
