@@ -47,6 +47,7 @@ include workloads/local.mk
 include systems/requests/local.mk
 include systems/requests/grpc/local.mk
 include systems/local.mk
+include systems/api/local.mk
 include analyzer/local.mk
 include harness/check/local.mk
 include artifacts/local.mk

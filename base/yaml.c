@@ -19,7 +19,6 @@
 
 /* What all aliases of a file may stand for. */
 #define YAML_ALIASED_BYTES_MAX (8u << 20)
-#define YAML_ALIASED_DEPTH_MAX (2 * YAML_DEPTH_MAX)
 
 struct yaml_source {
     const char *name, *text;
@@ -29,10 +28,23 @@ struct yaml_source {
     size_t aliased_bytes;
     json_t *anchors; /* values by name; NULL: no foreign file */
     bool may_be_empty;
+    bool is_schema; /* a foreign file that is large, and has types */
     struct error *err;
 };
 
 static json_t *yaml_node(struct yaml_source *s, yaml_event_t *first);
+
+static unsigned
+yaml_nodes_max(const struct yaml_source *s)
+{
+    return s->is_schema ? YAML_SCHEMA_NODES_MAX : YAML_NODES_MAX;
+}
+
+static unsigned
+yaml_depth_max(const struct yaml_source *s)
+{
+    return s->is_schema ? YAML_SCHEMA_DEPTH_MAX : YAML_DEPTH_MAX;
+}
 
 static json_t *
 yaml_fail(struct yaml_source *s, const yaml_mark_t *mark, const char *what)
@@ -140,7 +152,8 @@ yaml_scalar(struct yaml_source *s, const yaml_event_t *event)
         json = yaml_plain_scalar(text);
     else
         json = json_stringn(text, len);
-    if (s->anchors != NULL && !json_is_string(json) && !json_is_null(json)) {
+    if (s->anchors != NULL && !s->is_schema && !json_is_string(json) &&
+        !json_is_null(json)) {
         json_decref(json);
         json = json_stringn(text, len);
     }
@@ -294,7 +307,7 @@ static bool
 yaml_count_copy(struct yaml_source *s, json_t *value, unsigned depth)
 {
     bool fits =
-        ++s->node_count <= YAML_NODES_MAX && depth <= YAML_ALIASED_DEPTH_MAX;
+        ++s->node_count <= yaml_nodes_max(s) && depth <= 2 * yaml_depth_max(s);
     const char *key;
     json_t *inner;
     size_t i;
@@ -321,11 +334,11 @@ yaml_alias(struct yaml_source *s, const yaml_event_t *event)
                              ? "expected a value (aliases are not supported)"
                              : "this alias has no anchor before it");
     if (!yaml_count_copy(s, known, s->depth))
-        return s->node_count > YAML_NODES_MAX
-                   ? yaml_exceed(s, event, "aliases expand to", YAML_NODES_MAX,
-                                 "values")
+        return s->node_count > yaml_nodes_max(s)
+                   ? yaml_exceed(s, event, "aliases expand to",
+                                 yaml_nodes_max(s), "values")
                    : yaml_exceed(s, event, "aliases nest to",
-                                 YAML_ALIASED_DEPTH_MAX, "levels");
+                                 2 * yaml_depth_max(s), "levels");
     if (s->aliased_bytes > YAML_ALIASED_BYTES_MAX)
         return yaml_exceed(s, event, "aliases expand to",
                            YAML_ALIASED_BYTES_MAX >> 20, "MiB of text");
@@ -349,10 +362,11 @@ yaml_node(struct yaml_source *s, yaml_event_t *first)
 {
     json_t *json;
 
-    if (++s->node_count > YAML_NODES_MAX)
-        return yaml_exceed(s, first, "the file has", YAML_NODES_MAX, "values");
-    if (s->depth >= YAML_DEPTH_MAX)
-        return yaml_exceed(s, first, "values nest to", YAML_DEPTH_MAX,
+    if (++s->node_count > yaml_nodes_max(s))
+        return yaml_exceed(s, first, "the file has", yaml_nodes_max(s),
+                           "values");
+    if (s->depth >= yaml_depth_max(s))
+        return yaml_exceed(s, first, "values nest to", yaml_depth_max(s),
                            "levels");
     s->depth++;
     switch (first->type) {
@@ -411,28 +425,50 @@ yaml_document(struct yaml_source *s)
 }
 
 static json_t *
-yaml_load(const char *name, const char *text, size_t len, json_t *anchors,
-          bool may_be_empty, struct error *err)
+yaml_parse(struct yaml_source s, struct error *err)
 {
     struct error inner = {0};
-    struct yaml_source s = {.name = name,
-                            .text = text,
-                            .len = len,
-                            .anchors = anchors,
-                            .may_be_empty = may_be_empty,
-                            .err = &inner};
     json_t *root;
 
+    s.err = &inner;
     if (!yaml_parser_initialize(&s.parser)) {
-        error_set(err, ERROR_BUG, "%s: cannot make a YAML parser", name);
+        error_set(err, ERROR_BUG, "%s: cannot make a YAML parser", s.name);
         return NULL;
     }
-    yaml_parser_set_input_string(&s.parser, (const unsigned char *)text, len);
+    yaml_parser_set_input_string(&s.parser, (const unsigned char *)s.text,
+                                 s.len);
     root = yaml_document(&s);
     yaml_parser_delete(&s.parser);
     if (root == NULL)
         *err = inner;
     return root;
+}
+
+static json_t *
+yaml_load(const char *name, const char *text, size_t len, json_t *anchors,
+          bool may_be_empty, struct error *err)
+{
+    return yaml_parse((struct yaml_source){.name = name,
+                                           .text = text,
+                                           .len = len,
+                                           .anchors = anchors,
+                                           .may_be_empty = may_be_empty},
+                      err);
+}
+
+json_t *
+yaml_load_schema(const char *name, const char *text, size_t len,
+                 struct error *err)
+{
+    json_auto_t *anchors = json_object();
+
+    return yaml_parse((struct yaml_source){.name = name,
+                                           .text = text,
+                                           .len = len,
+                                           .anchors = anchors,
+                                           .may_be_empty = true,
+                                           .is_schema = true},
+                      err);
 }
 
 json_t *

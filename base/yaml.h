@@ -15,6 +15,8 @@
 
 #define YAML_DEPTH_MAX 16
 #define YAML_NODES_MAX 20000
+#define YAML_SCHEMA_DEPTH_MAX 128
+#define YAML_SCHEMA_NODES_MAX 2000000
 
 /* New reference, or NULL with err "FILE:LINE: what is wrong". */
 json_t *yaml_load_file(const char *path, struct error *err);
@@ -33,6 +35,9 @@ json_t *yaml_load_foreign(const char *path, struct error *err);
 /* The same for one document of Kubernetes: it may be empty, and repeat keys. */
 json_t *yaml_load_manifest(const char *name, const char *text,
                            struct error *err);
+/* The same for the schema of an API, whose scalars have their types. */
+json_t *yaml_load_schema(const char *name, const char *text, size_t len,
+                         struct error *err);
 
 /* Returns whether a list or a map stands on one line. */
 typedef bool yaml_fits_line(const json_t *value);

@@ -466,7 +466,7 @@ nobase_dist_doc_DATA = \
 	packaging/README.md replica/ALLOCATOR.md replica/API.md replica/README.md \
 	systems/README.md systems/allocdb/README.md systems/compose/README.md \
 	systems/protocols/README.md tests/bench/README.md tests/real-bugs/CAUSES.md \
-	systems/requests/README.md vm-images/README.md
+	systems/api/README.md systems/requests/README.md vm-images/README.md
 install-data-local:
 	$(MKDIR_P) '$(DESTDIR)$(completiondir)' '$(DESTDIR)$(zshdir)'
 	for name in ordeal ordeal-check; do \

@@ -77,7 +77,7 @@ libordeal_systems_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 	$(CRYPTO_CFLAGS) $(ARCHIVE_CFLAGS) $(YAML_CFLAGS) $(MHD_CFLAGS)
 # Of the providers only the size of nodes.
 ORDEAL_SYSTEMS_LIBS = libordeal-systems.a libordeal-provider.a libordeal-datafs.a \
-	$(ORDEAL_REQUESTS_LIBS) $(ARCHIVE_LIBS) $(MHD_LIBS) $(ORDEAL_YAML_LIBS)
+	$(ORDEAL_REQUESTS_LIBS) $(ARCHIVE_LIBS) $(MHD_LIBS) $(ORDEAL_YAML_LIBS) -lm
 
 pkglibexec_PROGRAMS += ordeal-enter
 ordeal_enter_SOURCES = %D%/oci/enter.c %D%/oci/enter.h %D%/oci/enter-user.c \
@@ -113,5 +113,7 @@ ocidir = $(pkgdatadir)/systems/oci
 dist_oci_DATA = %D%/oci/in-image.py
 include systems/example/local.mk
 
+apidir = $(pkgdatadir)/systems/api
+dist_api_DATA = %D%/api/etcd.yaml %D%/api/nats.yaml %D%/api/redis.yaml
 etcddir = $(pkgdatadir)/systems/etcd
 dist_etcd_DATA = %D%/etcd/known.yaml

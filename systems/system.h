@@ -306,6 +306,7 @@ struct system {
     const struct service *services;
     unsigned service_count;
 
+    const char *protocol; /* of a built-in system's clients, or NULL */
     const char *const *capabilities; /* "allocator", ..., NULL */
     /* A node is started for one of them, and serves no other. */
     bool one_capability;

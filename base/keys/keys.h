@@ -44,6 +44,8 @@ enum {
     AT_NEXT = 1 << 24,
     AT_POLL = 1 << 25,
     AT_DOWNSTREAM = 1 << 26,
+    AT_API = 1 << 27,
+    AT_API_OPERATION = 1 << 28,
 };
 
 struct key_place {

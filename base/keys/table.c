@@ -44,6 +44,8 @@ const struct key_place key_places[] = {
     {AT_ACTION, "action", "in an action", NULL},
     {AT_REMEMBERS, "remembers", "in 'remembers'", NULL},
     {AT_DOWNSTREAM, "downstream", "in 'downstream'", NULL},
+    {AT_API, "api", "in 'api'", NULL},
+    {AT_API_OPERATION, "api_operation", "in an operation of 'api'", NULL},
     {AT_PROTOCOL, "protocol", "in 'protocol'", NULL},
     {AT_TLS, "tls", "in 'tls'", NULL},
     {AT_REQUEST, "request", "in a request", NULL},
@@ -103,6 +105,9 @@ const struct key key_table[] = {
      .example = "{job: /order_id}",
      .help = "An HTTP service that Ordeal plays, such as a payment provider. "
              "Nodes call it at {downstream.url}."},
+    {"api", AT_TOP, KEY_MAP, .nested = AT_API,
+     .example = "{deny: ['DELETE *']}",
+     .help = "Which operations the workload 'api' draws, and their values."},
     {"promises", AT_TOP, KEY_WORD, .shape = KEY_LIST,
      .count_max = SYSTEM_LIST_MAX,
      .words = WORDS("remembers", "positions", "one_primary", "at_least_once",
@@ -460,6 +465,77 @@ const struct key key_table[] = {
      .help = "How long a call takes without a fault. Workers overlap only if "
              "their calls do, so emulated machines need about 400ms."},
 
+    /* ---- api ---- */
+    {"allow", AT_API, KEY_TEXT, .shape = KEY_LIST, .example = "['POST /reset']",
+     .help = "Operations that are drawn although Ordeal would leave them out. "
+             "In these lists, * matches any text."},
+    {"deny", AT_API, KEY_TEXT, .shape = KEY_LIST, .example = "['* /admin/*']",
+     .help = "Operations that are never drawn. It overrides 'allow'."},
+    {"reads", AT_API, KEY_TEXT, .shape = KEY_LIST,
+     .example = "['POST /report']",
+     .help = "Operations that change nothing, whatever their names suggest."},
+    {"mutations", AT_API, KEY_TEXT, .shape = KEY_LIST,
+     .example = "['GET /ticket']",
+     .help = "Operations that change something, whatever their names suggest."},
+    {"volatile", AT_API, KEY_TEXT, .shape = KEY_LIST,
+     .example = "['* served_at']",
+     .help = "'OPERATION FIELD': fields of responses that may differ between "
+             "replicas, or after a restart."},
+    {"values", AT_API,
+     KEY_FLAG | KEY_REAL | KEY_TEXT | KEY_EMPTY | KEY_MAP | KEY_ARRAY,
+     .shape = KEY_NAMED, .example = "{currency: [EUR, USD]}",
+     .help = "What is drawn for the fields or placeholders of a name: a list "
+             "of choices."},
+    {"idempotency_key", AT_API, KEY_TEXT,
+     .help = "The field or header by which the system deduplicates mutations "
+             "(default: one whose name says so)."},
+    {"base_path", AT_API, KEY_TEXT | KEY_EMPTY,
+     .help = "What precedes the paths of 'openapi' (default: its 'basePath', "
+             "or the path of its first server)."},
+    {"fail", AT_API, KEY_RESPONSES,
+     .help = "HTTP or gRPC responses that mean that nothing happened and that "
+             "another node may serve, such as 'not leader'."},
+    {"operations", AT_API, KEY_MAP, .shape = KEY_NAMED,
+     .nested = AT_API_OPERATION,
+     .help = "Operations by name, beside those of a schema or in their place."},
+    {"path", AT_API_OPERATION, KEY_TEXT,
+     .help = "HTTP: the path, with placeholders for 'values'."},
+    {"method", AT_API_OPERATION, KEY_TEXT,
+     .help = "The method of gRPC, or of HTTP (default: POST with a body, "
+             "otherwise GET)."},
+    {"query", AT_API_OPERATION, KEY_MAP,
+     .help = "HTTP: the query's fields. A name that ends with ? is optional."},
+    {"headers", AT_API_OPERATION, KEY_MAP,
+     .help = "Its headers. {operation} is an idempotency key."},
+    {"json", AT_API_OPERATION, KEY_ANY,
+     .help = "Its body or message, as JSON."},
+    {"form", AT_API_OPERATION, KEY_MAP, .help = "HTTP: its body, as a form."},
+    {"body", AT_API_OPERATION, KEY_TEXT | KEY_EMPTY,
+     .help = "Its body, as text."},
+    {"command", AT_API_OPERATION, KEY_ARRAY,
+     .help = "Redis: the words of the command."},
+    {"unordered", AT_API_OPERATION, KEY_FLAG,
+     .help = "Redis: the order of the response's items means nothing."},
+    {"subject", AT_API_OPERATION, KEY_TEXT,
+     .help = "NATS: the subject of the request."},
+    {"ack", AT_API_OPERATION, KEY_TEXT | KEY_EMPTY,
+     .help = "NATS: the reply to a message that the request delivers, such as "
+             "+ACK."},
+    {"mutation", AT_API_OPERATION, KEY_FLAG,
+     .help = "false: it only reads (default: true, except for GET and HEAD)."},
+    {"area", AT_API_OPERATION, KEY_TEXT,
+     .help = "Operations of one area act on the same objects, and are drawn "
+             "together. Those of '*' join any area."},
+    {"creates", AT_API_OPERATION, KEY_FLAG,
+     .help = "true: it runs before the others of its area."},
+    {"deletes", AT_API_OPERATION, KEY_FLAG,
+     .help = "true: it removes an object, and is drawn less often."},
+    {"weight", AT_API_OPERATION, KEY_WHOLE, .min = 1, .max = 100,
+     .help =
+         "Its share of the calls. Above 2, it is in every mix of its area."},
+    {"left_out", AT_API_OPERATION, KEY_TEXT,
+     .help = "Why it is drawn only if 'allow' names it."},
+
     /* ---- options: protocols.yaml has each protocol's, with defaults ---- */
     {"name", AT_PROTOCOL, KEY_TEXT,
      .help =
@@ -537,6 +613,9 @@ const struct key key_table[] = {
     {"http2", AT_PROTOCOL, KEY_FLAG,
      .help = "true: requests use HTTP/2. With 'tls', the server may choose "
              "HTTP/1.1 instead."},
+    {"openapi", AT_PROTOCOL, KEY_PATH | KEY_MAP, .build = KEY_BUILD_USED,
+     .help = "The OpenAPI file from which the workload 'api' draws, or {path: "
+             "/openapi.json} if the nodes serve it."},
     {"schema", AT_PROTOCOL, KEY_PATH, .shape = KEY_ONE_OR_LIST,
      .build = KEY_BUILD_USED,
      .help = "The .proto files or descriptor sets of a gRPC service (default: "

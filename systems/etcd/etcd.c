@@ -17,6 +17,7 @@
 #include "base/json-get.h"
 #include "base/keys/keys.h"
 #include "base/params.h"
+#include "systems/api/api.h"
 #include "systems/crash-rules.h"
 #include "systems/etcd/etcd.h"
 #include "systems/http.h"
@@ -80,7 +81,8 @@ etcd_check(const struct system *s, struct error *err)
         json_t *word;
 
         if (strcmp(key, KNOBS_KEY) == 0 || strcmp(key, OWN_KEY) == 0 ||
-            strcmp(key, RELEASE_KEY) == 0 || crash_rules_has_key(key))
+            strcmp(key, RELEASE_KEY) == 0 || strcmp(key, API_KEY) == 0 ||
+            crash_rules_has_key(key))
             continue;
         if ((strcmp(key, "binary") == 0 ||
              strcmp(key, SYSTEM_OTHER_PROGRAM) == 0) &&
@@ -99,7 +101,11 @@ etcd_check(const struct system *s, struct error *err)
                 return -1;
         }
     }
-    return etcd_check_previous(s, err) < 0 ? -1 : knobs_check(s, err);
+    return etcd_check_previous(s, err) < 0 ||
+                   keys_check_one(params, AT_TOP, API_KEY, err) < 0 ||
+                   api_check(s, err) < 0
+               ? -1
+               : knobs_check(s, err);
 }
 
 char *
@@ -466,6 +472,7 @@ const struct system system_etcd = {
     .name = "etcd",
     .services = &etcd_service,
     .service_count = 1,
+    .protocol = "etcd",
     .capabilities = etcd_capabilities,
     .promises = {.tokens = "handles",
                  .positions = true,

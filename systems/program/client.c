@@ -32,6 +32,8 @@
 #include "base/program/talk.h"
 #include "base/text/redact.h"
 #include "base/text/utf8.h"
+#include "systems/api/api.h"
+#include "systems/api/call.h"
 #include "systems/functions.h"
 #include "systems/own.h"
 #include "systems/program/declared.h"
@@ -71,6 +73,7 @@ struct program_client {
     struct layout layout;
     const char *capability;
     const json_t *own; /* the workload, if the user has named its functions */
+    bool sends_calls;  /* of systems/api */
     char *session;     /* its directory */
     bool eventual;     /* the promise */
     bool retried;      /* an operation may be sent again after it took effect */
@@ -363,6 +366,11 @@ program_question(struct program_client *pc, const struct operation *op,
         id128_format(op->id, id);
         json_object_set_new(question, "operation", json_string(id));
     }
+    if (pc->sends_calls) {
+        json_auto_t *call = api_call_from_fields(&op->args);
+
+        call_put_question(pc->params, call, question);
+    }
     return question;
 }
 
@@ -555,10 +563,12 @@ program_take_answer(const struct program_client *pc, const json_t *json,
         return "its 'id' differs from the question's";
     if (!program_take_outcome(json, &ret->kind))
         return "its 'outcome' must be 'ok', 'fail' or 'unknown'";
-    if (pc->own != NULL &&
+    if (pc->sends_calls)
+        call_shorten_result((json_t *)result);
+    if ((pc->own != NULL || pc->sends_calls) &&
         any_json_to_fields(a, result, &ret->fields, &err) < 0)
         return arena_printf(a, "its 'result': %s", err.text);
-    if (pc->own == NULL && result != NULL &&
+    if (pc->own == NULL && !pc->sends_calls && result != NULL &&
         (!json_is_object(result) ||
          fields_from_json(a, result, &ret->fields, &err) < 0))
         return err.text[0] == '\0' ? "its 'result' is not an object"
@@ -584,12 +594,11 @@ program_take_answer(const struct program_client *pc, const json_t *json,
     if (ret->kind == EVENT_OK && !json_get_bool(json, "misread"))
         return NULL;
     ret->again = again == NULL || json_is_true(again);
-    ret->error = error == NULL
-                     ? "unnamed"
-                     : program_shorten(a, error,
-                                       requests_declared(pc->params) != NULL
-                                           ? PROGRAM_HTTP_ERROR_MAX
-                                           : PROGRAM_ERROR_MAX);
+    ret->error = error == NULL ? "unnamed"
+                               : program_shorten(a, error,
+                                                 declared_applies(pc->params)
+                                                     ? PROGRAM_HTTP_ERROR_MAX
+                                                     : PROGRAM_ERROR_MAX);
     return NULL;
 }
 
@@ -636,11 +645,12 @@ program_ask(struct program_client *pc, json_t *question, int64_t timeout_ns,
     outcome = program_talk(pc, question, timeout_ns);
     /* A large value may come back with holes, which the checkers must see. */
     if (outcome == TALK_ANSWERED)
-        *ret_answer =
-            json_loadb(buf_text(&pc->answer), pc->answer.len,
-                       JSON_REJECT_DUPLICATES |
-                           (pc->base.value_bytes > 0 ? JSON_ALLOW_NUL : 0),
-                       syntax);
+        *ret_answer = json_loadb(
+            buf_text(&pc->answer), pc->answer.len,
+            JSON_REJECT_DUPLICATES |
+                (pc->base.value_bytes > 0 || pc->sends_calls ? JSON_ALLOW_NUL
+                                                             : 0),
+            syntax);
     return outcome;
 }
 
@@ -663,7 +673,7 @@ program_attempt(struct client *c, const struct operation *op, unsigned node,
                                    .redirect = -1};
     if (program_start(pc, node, &err) < 0 || !program_way(pc, node, &way))
         return;
-    if (c->value_bytes > 0)
+    if (c->value_bytes > 0 || pc->sends_calls)
         pc->answer.max = pc->talk.read.max = PADDING_LINE_BYTES_MAX;
     program_mutations.begun += op->mutation;
     outcome = program_ask(
@@ -787,6 +797,8 @@ program_open(const struct system *s, const struct cluster *c,
     pc->capability = capability;
     if (own_has_functions(own_declaration(s->params, capability)))
         pc->own = own_declaration(s->params, capability);
+    pc->sends_calls =
+        pc->own == NULL && strcmp(capability ?: "", API_CAPABILITY) == 0;
     pc->client_id = id;
     pc->from = from;
     buf_init(&pc->answer, TALK_LINE_BYTES_MAX);
@@ -831,6 +843,29 @@ program_status_client_new(const struct system *s, const struct cluster *c,
         xasprintf(PROGRAM_STATUS "-%s", c->nodes[node].name);
 
     return program_open(s, c, NULL, 0, DIAL_FROM_DRIVER, node, log, err);
+}
+
+json_t *
+program_client_call(struct client *c, const json_t *call, unsigned node,
+                    int64_t timeout_ns)
+{
+    struct program_client *pc = (struct program_client *)c;
+    json_t *question, *answer = NULL;
+    struct dial_way way;
+
+    if (program_start(pc, node, &(struct error){0}) < 0 ||
+        !program_way(pc, node, &way))
+        return NULL;
+    pc->answer.max = pc->talk.read.max = PADDING_LINE_BYTES_MAX;
+    question =
+        program_question(pc, &(struct operation){.function = API_FUNCTION},
+                         node, &way, timeout_ns);
+    call_put_question(pc->params, call, question);
+    if (program_ask(pc, question, timeout_ns + PROGRAM_GRACE_NS, &answer,
+                    NULL) != TALK_ANSWERED)
+        program_end(pc);
+    session_hide(pc->cluster, json_object_get(answer, "secrets"));
+    return answer;
 }
 
 bool

@@ -12,6 +12,7 @@
 #include "base/program/downstream.h"
 #include "base/program/remembers.h"
 #include "base/suggest.h"
+#include "systems/api/api.h"
 #include "systems/downstream/request.h"
 #include "systems/functions.h"
 #include "systems/knobs.h"
@@ -309,7 +310,8 @@ program_check(const struct system *s, struct error *err)
         program_check_keys(s->params, keys, AT_TOP, err) < 0 ||
         program_check_top(s->params, err) < 0 ||
         (s->role == NULL && !s->is_previous &&
-         program_check_changeable(s->params, err) < 0) ||
+         (program_check_changeable(s->params, err) < 0 ||
+          api_check(s, err) < 0)) ||
         program_check_failover(s, err) < 0)
         return -1;
     if (has_parts)

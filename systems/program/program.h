@@ -178,6 +178,11 @@ struct client *program_status_client_new(const struct system *s,
                                          const struct cluster *c, unsigned node,
                                          struct error *err);
 
+/* Sends a call of systems/api, and returns the new answer, which may be larger
+ * than a history allows. NULL: there was none. */
+json_t *program_client_call(struct client *c, const json_t *call, unsigned node,
+                            int64_t timeout_ns);
+
 /* Whether its program has answered all that it was asked, and runs on. */
 bool program_client_runs(const struct client *c);
 

@@ -14,6 +14,7 @@
 #include "base/suggest.h"
 #include "base/text/quote.h"
 #include "base/yaml.h"
+#include "systems/api/api.h"
 #include "systems/program/declared.h"
 #include "systems/program/environment.h"
 #include "systems/program/protocol.h"
@@ -200,6 +201,20 @@ protocol_add_remembers(json_t *params)
         json_object_update_missing(stated, usual);
 }
 
+/* A description of an API implies the workload. */
+static void
+protocol_add_api(json_t *params)
+{
+    json_t *given = json_object_get(params, "capabilities"), *all;
+
+    if (!api_is_requested(params) || json_array_has(given, API_CAPABILITY) ||
+        (given != NULL && !json_is_array(given)))
+        return;
+    all = json_copy(given) ?: json_array();
+    json_array_append_new(all, json_string(API_CAPABILITY));
+    json_object_set_new(params, "capabilities", all);
+}
+
 void
 protocol_add_defaults(json_t *params)
 {
@@ -220,6 +235,7 @@ protocol_add_defaults(json_t *params)
     protocol_add_declared(defaults, options);
     protocol_add_to_roles(params, defaults, options);
     json_object_update_missing(params, defaults);
+    protocol_add_api(params);
     if (json_get_bool(options, "deduplicate"))
         protocol_add_remembers(params);
     requests_limit_retries(params);
@@ -314,10 +330,11 @@ protocol_check(const json_t *params, struct error *err)
     }
     if (keys_check(given, AT_PROTOCOL, err) < 0)
         return error_wrap_key(err, PROTOCOL_KEY);
-    if (declared_applies(params) &&
+    if (declared_applies(params) && !api_is_requested(params) &&
         json_object_size(json_object_get(given, "requests")) == 0)
         return error_key(err, "protocol",
-                         "protocol: '%s' needs 'requests' (docs/CLIENTS.md)",
+                         "protocol: '%s' needs 'requests' (docs/CLIENTS.md) or "
+                         "'openapi' (docs/API-SOURCES.md)",
                          name);
     return protocol_check_secrets(params, err);
 }

@@ -30,6 +30,7 @@ DEFINITE = [
     ("requested lease not found", "lease_over", True),
     ("invalid auth token", "invalid_token", True),
 ]
+REJECTIONS = ("auth: ", "lease ", "mvcc: ", "election: ")
 
 
 def text_of(kv: Message, field: str = "value") -> str:
@@ -333,6 +334,30 @@ class Protocol(WebClient):
             except Failed as error:
                 error.again &= str(error) != "lease_over"
                 raise
+
+    def api(self, function: str, args: Message) -> None:
+        """Sends any request (systems/api/call.h). The gateway gives some rejections the status
+        500, with the code UNKNOWN."""
+        body = args["body"].encode() if "body" in args else None
+        self.sent.append(f"{args['method']} {args['path']} {args.get('body', '')}")
+        status, _, data = self.send(args["method"], args["path"], body,
+                                    {**args["headers"], **self.headers()})
+        text = data.decode(errors="replace")
+        try:
+            self.result.update(status=status, body=json.loads(text))
+        except ValueError:
+            self.result.update(status=status, body=text)
+        if status == 200:
+            return
+        said = self.result["body"]
+        message = str(said.get("message", text) if isinstance(said, dict) else text).strip()[:140]
+        if "invalid auth token" in message or "too many requests" in message:
+            self.tokens.pop(self.request["node"], None)
+            raise Failed(message)
+        if status in (408, 429, 499) or (status >= 500 and status != 501 and not (
+                status == 500 and message.startswith(REJECTIONS))):
+            raise Indeterminate(f"http_{status}: {message}")
+        self.result["error"] = f"http_{status}: {message}"
 
     # ---- attempts ----
 

@@ -7,13 +7,15 @@ import json
 import os
 import re
 import time
-from typing import Any
+from typing import Any, NamedTuple
 
 from attempt import BadOption, Client, Failed, Indeterminate, Message, error_name, is_idle
 from versions import Conflict, Versions
 
 TOO_LARGE, WRONG_LAST_SEQUENCE, NO_MESSAGE, NO_STREAM = 10054, 10071, 10037, 10059
 IN_PROGRESS = 10158
+# No leader or no peers, an offline stream or consumer, and too many requests.
+UNAVAILABLE = (10004, 10005, 10008, 10009, 10023, 10118, 10119, IN_PROGRESS)
 REPLICAS_MAX = 5
 
 
@@ -26,7 +28,9 @@ class Connection:
         self.input = self.socket.makefile("rb")
         if not (info := self.read_line()).endswith(b"\n"):
             raise ConnectionResetError
-        self.name = json.loads(info[len("INFO"):]).get("server_name")
+        said = json.loads(info[len("INFO"):])
+        self.name = said.get("server_name")
+        self.version = list(map(int, re.findall(r"\d+", said.get("version", ""))))
         if client.tls:
             self.socket = client.secure(self.socket, client.request)
             self.input = self.socket.makefile("rb")
@@ -72,6 +76,53 @@ class Connection:
                     return {}
                 return dict(json.loads(message[int(words[-2]) if words[0] == b"HMSG" else 0:]))
         raise ConnectionResetError
+
+    def exchange(self, subject: str, text: str, headers: Message) -> "Delivery":
+        """Returns the first message for a new inbox. A consumer's has its own subject."""
+        self.count += 1
+        inbox, sid = f"{self.inbox}.any.{self.count}", b"%d" % (self.count + 1)
+        lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+        head, body = f"NATS/1.0\r\n{lines}\r\n".encode() if headers else b"", text.encode()
+        verb = f"HPUB {subject} {inbox} {len(head)}" if head else f"PUB {subject} {inbox}"
+        self.socket.sendall(b"SUB %s %s\r\nUNSUB %s 1\r\n%s %d\r\n%s\r\n" % (
+            inbox.encode(), sid, sid, verb.encode(), len(head + body), head + body))
+        while words := self.read_line().split():
+            if words[0] == b"PING":
+                self.socket.sendall(b"PONG\r\n")
+            elif words[0] in (b"MSG", b"HMSG"):
+                message = self.input.read(int(words[-1]) + 2)[:-2]
+                if len(message) != int(words[-1]):
+                    break
+                if words[2] == sid:
+                    cut = int(words[-2]) if words[0] == b"HMSG" else 0
+                    has_reply = len(words) == (6 if words[0] == b"HMSG" else 5)
+                    return Delivery(words[3].decode() if has_reply else "",
+                                    message[:cut].decode(errors="replace"),
+                                    message[cut:].decode(errors="backslashreplace"))
+        raise ConnectionResetError
+
+
+class Delivery(NamedTuple):
+    reply_to: str
+    head: str
+    text: str
+
+    def response(self) -> Message:
+        """Returns it as systems/api/api.h describes a response."""
+        first, *lines = self.head.split("\r\n")
+        if status := re.fullmatch(r"NATS/1\.0 ([3-5]\d\d) ?(.*)", first):
+            why = status[2] or "no responders"
+            return {"status": int(status[1]), "body": why, "error": f"nats_{status[1]}: {why}"}
+        if self.head or self.reply_to or not self.text.startswith("{"):
+            headers = dict(line.split(": ", 1) for line in lines if ": " in line)
+            return {"status": 200, "body": {"headers": headers, "data": self.text}}
+        body = json.loads(self.text, parse_int=lambda text: int(text) if len(text) < 19 else text)
+        if "error" not in body:
+            return {"status": 200, "body": body}
+        if code_of(body) in UNAVAILABLE:
+            raise Indeterminate(error_of(body))
+        return {"status": body["error"].get("code", 500), "body": body,
+                "error": error_of(body)[:160]}
 
 
 def code_of(reply: Message) -> Any:
@@ -189,6 +240,26 @@ class Protocol(Client):
             offset += 1
         return {"value": found}
 
+    def call(self, args: Message) -> Message:
+        """Sends any request (systems/api/call.h). Nobody responds for a consumer or a stream
+        that does not exist, so that is asked first."""
+        subject = args["subject"]
+        if re.search(r"\s", subject) or re.search(r"[\r\n]", "".join(args["headers"].values())):
+            raise Failed("invalid_request", again=False)
+        if ".CONSUMER.PAUSE." in subject and self.server.version < [2, 11]:
+            return {"status": 501, "body": None, "error": "it needs NATS 2.11"}
+        owner = subject.replace(".MSG.NEXT.", ".INFO.").replace(".DIRECT.GET.", ".STREAM.INFO.")
+        if owner != subject:
+            info = self.server.exchange(owner, "", {}).response()
+            if "error" in info:
+                return dict(info)
+        self.publishing = args["mutation"]
+        self.sent.append(f"PUB {subject} {args.get('body', '')}"[:2000])
+        delivery = self.server.exchange(subject, args.get("body", ""), args["headers"])
+        if args.get("ack") and delivery.reply_to:
+            self.server.exchange(delivery.reply_to, args["ack"], {})
+        return dict(delivery.response())
+
     def status(self, function: str, args: Message) -> Message:
         """The stream's leader responds, and says who it is."""
         stream = self.api("INFO", None)
@@ -212,6 +283,8 @@ class Protocol(Client):
                 self.server = None
             self.server = self.connections[node] = self.server or Connection(self)
             self.server.deadline = self.deadline
+            if self.capability == "api":
+                return self.call(args)
             return dict(getattr(self, self.capability or "status")(function, args))
         except (OSError, ValueError) as error:
             if node in self.connections:

@@ -164,6 +164,7 @@ http:
     in_progress: null
     reused: null
     http2: false
+    openapi: null
     tls: false
 grpc:
   description: any gRPC service, with requests that you declare

@@ -5,6 +5,7 @@ It keeps no slot map. In a cluster each attempt begins at the node that Ordeal c
 redirects, so a deposed primary gets requests for as long as it accepts them.
 """
 
+import os
 from contextlib import suppress
 from typing import Any
 
@@ -38,6 +39,19 @@ def offset_of(entry: str) -> int:
     return milliseconds * SEQUENCES + sequence
 
 
+def is_definite(reply: Any) -> bool:
+    return isinstance(reply, Refusal) and str(reply).partition(" ")[0] in {*DEFINITE, "MOVED", "ASK"}
+
+
+def plain(reply: Any) -> Any:
+    """Returns a reply for JSON. A list may have errors among its items."""
+    if isinstance(reply, dict):
+        return {key.replace("\0", "\\x00"): plain(item) for key, item in reply.items()}
+    if isinstance(reply, list):
+        return list(map(plain, reply))
+    return {"error": str(reply)} if isinstance(reply, Refusal) else reply
+
+
 class Protocol(Client):
     SHARES_PROCESS = True
 
@@ -58,6 +72,11 @@ class Protocol(Client):
             server = Connection(self.dial(node))
             if login:
                 server.call("AUTH", *login)
+            if self.capability == "api":
+                server.not_utf8 = "backslashreplace"
+                server.call("HELLO", 3)
+                if self.cluster:
+                    server.call("READONLY")
         except Refusal as error:
             raise Failed(str(error)) from error
         except OSError as error:
@@ -112,6 +131,40 @@ class Protocol(Client):
                     server.reply()
             raise Failed("not_primary")
 
+    def await_replicas(self, server: Connection) -> None:
+        if not self.options["wait"]:
+            return
+        try:
+            copies = server.call("WAIT", self.options["wait"], max(int(900 * self.left()), 1))
+        except Refusal as error:  # the write has happened
+            raise Indeterminate(self.error_name(error)) from error
+        if copies < self.options["wait"]:
+            raise Indeterminate("not_replicated")
+
+    def call(self, server: Connection, args: Message) -> Message:
+        """Sends any command (systems/api/call.h). An ECHO follows it, whose response must be the
+        second one."""
+        mark = os.urandom(8).hex()
+        self.sent.append(" ".join(args["command"]))
+        server.link.settimeout(self.left_for_write())
+        server.send(args["command"], ["ECHO", mark])
+        reply, second = server.any_reply(), server.any_reply()
+        if second != mark:
+            with suppress(OSError):  # the server may refuse the ECHO too, or answer it later
+                if not is_definite(second) and mark in (server.any_reply() for _ in range(16)):
+                    self.facts["violation"] = True
+                    raise Indeterminate("extra_response")
+            server.link.close()
+        if is_definite(reply):
+            raise reply
+        if isinstance(reply, Refusal):
+            return {"status": 400, "body": plain(reply), "error": str(reply)[:160]}
+        if args["mutation"]:
+            self.await_replicas(server)
+        if args.get("unordered") and isinstance(reply, list):
+            reply.sort(key=repr)
+        return {"status": 200, "body": plain(reply)}
+
     def execute(self, server: Connection, function: str, args: Message) -> Message:
         words = self.words(function, args)
         # A replica would respond with what it had some time ago. A read has no effect, so it need
@@ -122,13 +175,8 @@ class Protocol(Client):
         self.sent.append(" ".join(["<script>" if word is CAS else str(word) for word in words]))
         server.link.settimeout(self.left_for_write())
         reply = server.reply() if together else server.call(*words)
-        if self.options["wait"] and function not in READS:
-            try:
-                copies = server.call("WAIT", self.options["wait"], max(int(900 * self.left()), 1))
-            except Refusal as error:  # the write has happened
-                raise Indeterminate(self.error_name(error)) from error
-            if copies < self.options["wait"]:
-                raise Indeterminate("not_replicated")
+        if function not in READS:
+            self.await_replicas(server)
         if function == "cas":
             swapped = reply == str(args["expected"])
             return {"code": "ok"} if swapped else {"code": "value_mismatch", "value": reply}
@@ -165,6 +213,8 @@ class Protocol(Client):
                     return {"role": server.call("ROLE")[0]}
                 if code == "ASK":
                     server.call("ASKING")
+                if self.capability == "api":
+                    return self.call(server, args)
                 return self.execute(server, function, args)
             except Refusal as error:
                 code, target = self.error_name(error), str(error).split()[-1]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""RESP2, the protocol of Redis, on one socket. It cannot dial, so it never sends a command again,
+"""RESP, the protocol of Redis, on one socket. It cannot dial, so it never sends a command again,
 and it has no handshake that would keep a command from a paused node."""
 
 import socket
@@ -8,7 +8,7 @@ from typing import Any
 
 from incoming import Incoming
 
-DEPTH_MAX = 16
+DEPTH_MAX = 32
 
 
 class Refusal(Exception):
@@ -27,6 +27,7 @@ class Connection:
 
     def __init__(self, link: socket.socket) -> None:
         self.link, self.incoming = link, Incoming(link)
+        self.not_utf8 = "replace"
 
     def read_value(self, depth: int = 0) -> Any:
         line = self.incoming.line()
@@ -35,16 +36,24 @@ class Connection:
             return rest.decode(errors="replace")
         if kind == b"-":
             return Refusal(rest.decode(errors="replace"))
+        if kind in (b",", b"("):
+            return rest.decode()
+        if kind in (b"_", b"#"):
+            return None if kind == b"_" else rest == b"t"
         number = int(rest)
         if kind == b":":
             return number
         if kind in (b"$", b"*") and number < 0:
             return None
-        if kind == b"*" and depth < DEPTH_MAX:
-            return [self.read_value(depth + 1) for _ in range(number)]
-        if kind == b"$" and (text := self.incoming.exactly(number + 2)).endswith(b"\r\n"):
-            return text[:-2].decode(errors="replace")
-        raise ValueError("not RESP2")
+        if kind in (b"*", b"~") and depth < DEPTH_MAX:
+            items = [self.read_value(depth + 1) for _ in range(number)]
+            return items if kind == b"*" else sorted(items, key=repr)
+        if kind == b"%" and depth < DEPTH_MAX:
+            return {str(self.read_value(depth + 1)): self.read_value(depth + 1)
+                    for _ in range(number)}
+        if kind in (b"$", b"=") and (text := self.incoming.exactly(number + 2)).endswith(b"\r\n"):
+            return text[:-2].decode(errors=self.not_utf8)
+        raise ValueError("not RESP")
 
     def send(self, *commands: Sequence[Any]) -> None:
         try:
@@ -53,16 +62,19 @@ class Connection:
             self.link.close()
             raise
 
-    def reply(self) -> Any:
+    def any_reply(self) -> Any:
+        """Returns an error too."""
         try:
-            value = self.read_value()
+            return self.read_value()
         except OSError:
             self.link.close()
             raise
         except ValueError as error:
             self.link.close()
             raise ConnectionResetError from error
-        if isinstance(value, Refusal):
+
+    def reply(self) -> Any:
+        if isinstance(value := self.any_reply(), Refusal):
             raise value
         return value
 

@@ -5,6 +5,7 @@
  *   engine.c     a client and its attempts
  *   steps.c      an operation of several requests
  *   perform.c    the request that takes effect; writes by version
+ *   whole.c      a request whose result is its whole response
  *   follow.c     pages and polling
  *   interpret.c  from a response to a result
  *   setup.c      the option 'setup', and captures
@@ -105,6 +106,11 @@ json_t *perform(struct engine *e, struct request *r, json_t *values);
 [[nodiscard]] int perform_exchange(struct engine *e, const struct request *r,
                                    json_t *values, struct reply *ret);
 json_t *perform_without_key(struct engine *e, const json_t *values);
+
+/* ---- whole.c ---- */
+
+json_t *whole_exchange(struct engine *e, const struct request *r,
+                       json_t *values);
 
 /* ---- follow.c ---- */
 

@@ -268,6 +268,10 @@ engine_run(struct engine *e, struct request *r)
 {
     json_t *values = engine_values(e);
 
+    if (json_get_bool(e->now.question, "whole"))
+        return (values = setup_prepare(e, values)) == NULL
+                   ? NULL
+                   : whole_exchange(e, r, values);
     if (strcmp(e->now.function, "status") != 0 &&
         ((values = setup_prepare(e, values)) == NULL ||
          setup_require_own_object(e, r, values) < 0))

@@ -28,6 +28,7 @@ libordeal_requests_a_SOURCES = \
 	%D%/trouble.c %D%/trouble.h \
 	%D%/url.c %D%/url.h \
 	%D%/values.c %D%/values.h \
+	%D%/whole.c \
 	%D%/wire.c %D%/wire.h
 libordeal_requests_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(CRYPTO_CFLAGS) \
 	$(CURL_CFLAGS) $(PCRE2_CFLAGS) $(ZLIB_CFLAGS)

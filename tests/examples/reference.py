@@ -32,6 +32,9 @@ REQUESTS: Json = {
     "set": {"read": {"path": "/{key}", "value": "/v"},
             "add": {"path": "/{key}", "body": "{value}"}},
     "reservations": {}}
+OPENAPI: Json = {"openapi": "3.1.0", "paths": {
+    path: {"get": {}, "post": {}}
+    for path in ("/orders", "/tokens", "/billing/plans", "/report", "/ticket")}}
 
 
 def rest(given: Json, whole: Json, indent: str = "") -> str:
@@ -60,6 +63,8 @@ def make_files(keys: Any) -> None:
             Path(value).write_text("SELECT 1;\n")
         elif key == "schema":
             Path(value).write_text((PAGES / "../systems/example/grpc/kv.proto").read_text())
+        elif key == "openapi" and isinstance(value, str):
+            Path(value).write_text(json.dumps(OPENAPI))
         elif key == "secret" and "file" in keys:
             Path(keys["file"]).write_text(f"{value}=long-enough\n")
         else:
@@ -67,6 +72,8 @@ def make_files(keys: Any) -> None:
 
 
 def write_system(text: str) -> list[str]:
+    if parse(text).keys() == {"api"}:
+        text = "protocol:\n  name: http\n  openapi: openapi.json\n" + text
     keys = parse(text)
     protocol = keys.get("protocol")
     make_files(keys)

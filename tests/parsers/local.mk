@@ -36,3 +36,6 @@ check_PROGRAMS += fuzz-protobuf
 fuzz_protobuf_SOURCES = %D%/fuzz-protobuf.c
 fuzz_protobuf_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 fuzz_protobuf_LDADD = $(ORDEAL_REQUESTS_LIBS) $(ORDEAL_BASE_LIBS)
+check_PROGRAMS += fuzz-api
+fuzz_api_SOURCES = %D%/fuzz-api.c
+fuzz_api_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)

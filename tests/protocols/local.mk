@@ -10,3 +10,7 @@ scripted_requests_SOURCES = %D%/scripted-requests.c
 scripted_requests_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 scripted_requests_LDADD = $(ORDEAL_REQUESTS_LIBS) $(ORDEAL_BASE_LIBS)
 EXTRA_DIST += %D%/etcd-grpc.proto %D%/etcd-grpc.yaml %D%/grpc_peer.py %D%/grpc-types.proto
+check_PROGRAMS += api-calls
+api_calls_SOURCES = %D%/api-calls.c
+api_calls_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
+EXTRA_api_calls_DEPENDENCIES = ordeal-leash

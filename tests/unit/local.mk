@@ -290,6 +290,10 @@ test_system_custom_SOURCES = %D%/systems/custom/test-system-custom.c \
 	tests/lib/scripted-node.h
 test_system_custom_LDADD = $(ordeal_LDADD)
 
+UNIT_TESTS += test-api
+test_api_SOURCES = %D%/systems/api/test-api.c
+test_api_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)
+
 UNIT_TESTS += test-program-client test-workers
 test_program_client_SOURCES = %D%/systems/program/test-program-client.c
 test_program_client_LDADD = $(ORDEAL_SYSTEMS_LIBS) $(ORDEAL_PROVIDER_LIBS)

@@ -15,6 +15,7 @@
 #include "base/json-get.h"
 #include "systems/requests/grpc/codec.h"
 #include "systems/requests/grpc/declaration.h"
+#include "systems/requests/grpc/describe.h"
 #include "systems/requests/grpc/schemas.h"
 #include "systems/requests/request.h"
 
@@ -253,6 +254,21 @@ grpc_put_error(struct mempool *p, struct grpc_reader *r,
                                    ?: mempool_json(p, json_array()))));
 }
 
+static int
+grpc_describe(struct grpc_client *c, const struct transport_request *request,
+              struct transport_response *ret, struct trouble *t)
+{
+    struct proto_schema *s = grpc_reflect(c->wire, request, t);
+    json_auto_t *described = s == NULL ? NULL : proto_describe(s);
+
+    if (s == NULL)
+        return -1;
+    proto_schema_free(s);
+    ret->status = grpc_status_of(ret->code = GRPC_OK)->http;
+    text_put_json(&ret->body, described);
+    return 0;
+}
+
 /* ---- the contract ---- */
 
 static int
@@ -269,6 +285,8 @@ grpc_send(void *state, const struct transport_request *request,
         .count_max = (size_t)json_get_int(request->declared, "messages")};
     SCOPED_BUF(body);
 
+    if (json_get_bool(request->declared, GRPC_DESCRIBE_KEY))
+        return grpc_describe(c, request, ret, t);
     if (json_object_size(c->shared_steps) > 0)
         r.decoder.spelled =
             mempool_merge(&p, r.decoder.spelled, c->shared_steps);

@@ -3,6 +3,7 @@ libordeal_requests_a_SOURCES += \
 	%D%/call.c %D%/call.h \
 	%D%/codec.h %D%/decode.c %D%/encode.c \
 	%D%/declaration.c %D%/declaration.h \
+	%D%/describe.c %D%/describe.h \
 	%D%/descriptors.c %D%/descriptors.h %D%/standard-types.c \
 	%D%/grpc.c \
 	%D%/records.c %D%/records.h \
