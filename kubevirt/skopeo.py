@@ -14,6 +14,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 from pathlib import Path
 from typing import IO, Any, NamedTuple
 
@@ -21,6 +22,9 @@ from caller import Failure, Refusal, ask
 
 PR_SET_PDEATHSIG = 1
 HELPER_TIMEOUT_S = 60
+# The skopeo of Debian 12 retries after errors of the network, but not after these.
+SERVER_ERROR = b"unexpected HTTP status: 5"
+PAUSES_S = (0, 1, 2, 4)
 LOOPBACK = re.compile(r"(localhost|127(\.\d+){3})(:\d+)?")
 HUB, HUB_LOGIN = ("docker.io", "index.docker.io"), "https://index.docker.io/v1/"
 
@@ -82,17 +86,23 @@ def copy(to: Destination, manifest: bytes, blobs: dict[str, IO[bytes]]) -> str:
         for digest, blob in blobs.items():
             blob.flush()
             Path(image, digest.partition(":")[2]).symlink_to(f"/proc/self/fd/{blob.fileno()}")
-        command = ["skopeo", "copy", "--quiet", f"--dest-tls-verify={str(to.is_verified).lower()}",
+        # The policy is for images of others, and this one has just been written.
+        command = ["skopeo", "--insecure-policy", "copy", "--quiet", "--retry-times=3",
+                   f"--dest-tls-verify={str(to.is_verified).lower()}",
                    f"--digestfile={image}/digest"]
         if login := stored_login(to.host):
             print(json.dumps({"auths": {to.host: login}}), file=auth, flush=True)
             command.append(f"--dest-authfile=/proc/self/fd/{auth.fileno()}")
         command += [f"dir:{image}", f"docker://{to.host}/{to.name}:{to.tag}"]
-        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, check=False,
-                              pass_fds=[auth.fileno(), *(blob.fileno() for blob in blobs.values())],
-                              preexec_fn=end_with_parent)
-        if done.returncode == 0:
-            return Path(image, "digest").read_text(encoding="ascii").strip()
+        files = [auth.fileno(), *(blob.fileno() for blob in blobs.values())]
+        for pause_s in PAUSES_S:
+            time.sleep(pause_s)
+            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True,
+                                  check=False, pass_fds=files, preexec_fn=end_with_parent)
+            if done.returncode == 0:
+                return Path(image, "digest").read_text(encoding="ascii").strip()
+            if SERVER_ERROR not in done.stderr:
+                break
     reason = done.stderr.decode(errors="replace").strip().rpartition("msg=")[2]
     advice = (" (if it has no TLS, add --plain-http)" if "HTTP response to HTTPS" in reason else
               " (log in to it with 'docker login' or 'podman login')"

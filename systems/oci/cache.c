@@ -29,6 +29,7 @@
 #include "systems/oci/oci.h"
 #include "systems/oci/source.h"
 
+#define CACHE_PAUSE_S_MAX 4
 #define CACHE_TIMEOUT_NS (1800 * NS_PER_S)
 #define CACHE_KEPT "10" /* images, beside all that were used within a day */
 
@@ -161,7 +162,7 @@ static int
 cache_pull(struct cache_job *j, struct error *err)
 {
     const char *reference = j->request->reference;
-    const char *argv[7] = {"skopeo", "copy", "--quiet",
+    const char *argv[8] = {"skopeo", "copy", "--quiet", "--retry-times=3",
                            cache_registry_name(&j->arena, reference)};
     const struct process_options o = {.output_max = 65536,
                                       .given_up = j->request->given_up};
@@ -175,14 +176,23 @@ cache_pull(struct cache_job *j, struct error *err)
                          "pulling needs skopeo: apt-get install skopeo, or "
                          "name a file that 'docker save' wrote");
     j->path = arena_printf(&j->arena, "%s/pulled", j->work.scratch);
-    argv[4] = arena_printf(&j->arena, "dir:%s", j->path);
-    argv[5] = cache_is_loopback(reference) ? "--src-tls-verify=false" : NULL;
+    argv[5] = arena_printf(&j->arena, "dir:%s", j->path);
+    argv[6] = cache_is_loopback(reference) ? "--src-tls-verify=false" : NULL;
     ACTIVITY("pulling %s", reference);
     log_info("image", "pulling %s", reference);
-    if (process_run(argv, &o,
-                    clock_now_ns(clock_monotonic()) + CACHE_TIMEOUT_NS, &result,
-                    err) < 0)
-        return -1;
+    /* The skopeo of Debian 12 does not retry after an error of the server. */
+    for (int64_t pause_s = 1;; pause_s *= 2) {
+        if (process_run(argv, &o,
+                        clock_now_ns(clock_monotonic()) + CACHE_TIMEOUT_NS,
+                        &result, err) < 0)
+            return -1;
+        if (result.status == 0 || pause_s > CACHE_PAUSE_S_MAX ||
+            strstr(buf_text(&result.err), "unexpected HTTP status: 5") == NULL)
+            break;
+        process_result_release(&result);
+        process_result_init(&result);
+        clock_sleep_ns(clock_monotonic(), pause_s * NS_PER_S);
+    }
     said = strstr(buf_text(&result.err), "msg=");
     said = said == NULL ? buf_text(&result.err) : said + strlen("msg=");
     return result.status == 0
