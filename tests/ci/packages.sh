@@ -128,4 +128,15 @@ export STATUS=1
 check_status 'but a violation on machines stands' 1 with 'FAILS=run .*/runs' demo
 check_status 'without namespaces, check stops' 1 with FAILS=local-nodes check
 check "with doctor's fix" grep '^ordeal doctor' out
+
+mkdir mamba links
+cat >mamba/micromamba <<'END'
+#!/bin/sh
+mkdir -p "$5/bin" "$5/lib/gcc/a/16" && : >"$5/lib/gcc/a/16/specs"
+ln -s /bin/echo "$5/bin/$(uname -m)-conda-linux-gnu-gcc"
+END
+chmod +x mamba/micromamba
+PATH=$work/mamba:$PATH "$ORDEAL_SRCDIR/packaging/install-gcc" "$work/compiler"
+ln -s "$work/compiler/bin/cc" links/gcc
+check "the compiler of install-gcc works through a link" links/gcc
 done_testing
