@@ -17,7 +17,7 @@ jobs:
     outputs:
       shards: ${{ steps.list.outputs.shards }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: list
         name: List the shards
         shell: bash
@@ -49,12 +49,12 @@ jobs:
           apt-get install -y --no-install-recommends bzip2 ca-certificates curl git procps python3
           git config --global --add safe.directory "$PWD"
           sysctl -ew kernel.apparmor_restrict_unprivileged_userns=0
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # some tests clone the checkout
           persist-credentials: false
       # It fetches the tools and the servers that Debian lacks.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Install GCC 16 and Node.js 26
@@ -74,7 +74,7 @@ jobs:
         run: |
           tests/run --costs
           tar -czf test-logs.tar.gz -C build test-logs
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: logs-${{ strategy.job-index }}

@@ -40,7 +40,7 @@ jobs:
           getent passwd libvirt-qemu || useradd --system --user-group libvirt-qemu
           git config --global --add safe.directory "$PWD"
       - &checkout
-        uses: actions/checkout@v4
+        uses: actions/checkout@v7
         with:
           fetch-depth: 0 # a finding concerns the commits that descend from it
       # Build your system here, and add its files to candidate.tar: all parts need one build.
@@ -54,7 +54,7 @@ jobs:
             count=$(ordeal plan "$SUITE" --system "$SYSTEM" --provider libvirt,local --split "$SPLIT")
           fi
           echo "parts=[$(seq -s, "$count")]" >>"$GITHUB_OUTPUT"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: candidate
           path: candidate.tar
@@ -73,7 +73,7 @@ jobs:
     steps:
       - *install
       - *checkout
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: candidate
       - name: Gate
@@ -85,7 +85,7 @@ jobs:
         run: ordeal recover --output runs
       - if: always()
         run: python3 .ci/ordeal-ci.py pack runs.tar.gz 500
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: part-${{ matrix.part }}-${{ github.run_attempt }}
@@ -103,11 +103,11 @@ jobs:
     steps:
       - *install
       - *checkout
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           pattern: part-*
           path: ordeal-parts
-      - uses: actions/cache@v4 # only for the report's comparison with the last pass
+      - uses: actions/cache@v6 # only for the report's comparison with the last pass
         with:
           key: ordeal-gates-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: ordeal-gates-
@@ -128,7 +128,7 @@ jobs:
           ISSUES_TOKEN: ${{ github.token }}
       - if: always()
         run: cat runs/gates/*/summary.md >>"$GITHUB_STEP_SUMMARY"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: report-${{ github.run_attempt }}

@@ -25,7 +25,7 @@ jobs:
     env:
       PART: ${{ matrix.part }}/${{ strategy.job-total }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # a finding concerns the commits that descend from it
       - name: Install Ordeal
@@ -49,7 +49,7 @@ jobs:
         run: ordeal recover --output runs
       - if: always()
         run: python3 .ci/ordeal-ci.py pack runs.tar.gz 500
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: part-${{ matrix.part }}-${{ github.run_attempt }}
@@ -63,7 +63,7 @@ jobs:
       contents: write
       issues: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - name: Install Ordeal
@@ -73,7 +73,7 @@ jobs:
           mkdir "$HOME/ordeal"
           tar -xf "$HOME/ordeal.tar.gz" -C "$HOME/ordeal" --strip-components=1
           echo "$HOME/ordeal/bin" >>"$GITHUB_PATH"
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           pattern: part-*
           path: ordeal-parts
@@ -90,7 +90,7 @@ jobs:
           ISSUES_TOKEN: ${{ github.token }}
       - if: always()
         run: python3 .ci/ordeal-ci.py pack runs.tar.gz 500
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: hunt-${{ github.run_attempt }}

@@ -20,7 +20,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # a finding concerns the commits that descend from it
       - name: Install Ordeal
@@ -46,7 +46,7 @@ jobs:
         run: ordeal recover --output runs
       - if: always()
         run: python3 .ci/ordeal-ci.py pack runs.tar.gz 500
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always() && (failure() || github.event_name != 'pull_request')
         with:
           name: runs
@@ -62,8 +62,8 @@ jobs:
       contents: write
       issues: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           name: runs
       - run: tar -xf runs.tar.gz

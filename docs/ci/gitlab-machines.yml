@@ -80,6 +80,7 @@ ordeal-gate-part:
   timeout: 6h
   variables:
     RUNNER_SCRIPT_TIMEOUT: 340m # leaves time for after_script and the artifacts
+    RUNNER_AFTER_SCRIPT_TIMEOUT: 15m # 5m by default
   script:
     - ordeal gate "$SUITE" --system "$SYSTEM" --provider libvirt,local --part "${CI_NODE_INDEX:-1}/$CI_NODE_TOTAL" --budget "$BUDGET" --output runs || [ $? -le 5 ]
   after_script:

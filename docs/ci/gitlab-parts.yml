@@ -15,6 +15,7 @@
     BUDGET: 1h
     GIT_DEPTH: "0" # a finding concerns the commits that descend from it
     RUNNER_SCRIPT_TIMEOUT: 75m # leaves time for after_script and the artifacts
+    RUNNER_AFTER_SCRIPT_TIMEOUT: 10m # 5m by default
   before_script:
     - apt-get update
     # Add the packages of your system to python3.

@@ -18,6 +18,7 @@ ordeal:
     BUDGET: 90m
     GIT_DEPTH: "0" # a finding concerns the commits that descend from it
     RUNNER_SCRIPT_TIMEOUT: 105m # leaves time for after_script and the artifacts
+    RUNNER_AFTER_SCRIPT_TIMEOUT: 10m # 5m by default
   before_script:
     - apt-get update
     # Add the packages of your system to python3.

@@ -156,20 +156,21 @@ class GitHub:
         return evaluate(item["if"], names) if "if" in item else status == 0
 
     def use(self, action: str, given: dict[str, str], job: Any, work: Path) -> None:
-        if action == "actions/checkout@v4":
+        if action == "actions/checkout@v7":
             self.runner.clone(self.tag, work, deep=given.get("fetch-depth") == "0",
                               may_push=job.get("permissions", {}).get("contents") == "write")
-        elif action == "actions/upload-artifact@v4":
+        elif action == "actions/upload-artifact@v7":
             assert given["name"] not in self.artifacts
             self.artifacts[given["name"]] = [file for pattern in given["path"].split()
                                              for file in work.glob(pattern)]
-        elif action == "actions/cache@v4":
+        elif action == "actions/cache@v6":
             self.cached = given["path"].split()
             copy_matches(self.runner.cache, self.cached, work)
         else:
-            assert action == "actions/download-artifact@v4"
-            for name in fnmatch.filter(self.artifacts, given.get("pattern") or given["name"]):
-                to = work / given.get("path", "") / (name if "pattern" in given else "")
+            assert action == "actions/download-artifact@v8"
+            names = fnmatch.filter(self.artifacts, given.get("pattern") or given["name"])
+            for name in names:
+                to = work / given.get("path", "") / (name if len(names) > 1 else "")
                 to.mkdir(parents=True, exist_ok=True)
                 for file in self.artifacts[name]:
                     shutil.copy(file, to)
