@@ -94,7 +94,7 @@ static const struct schema run_schema = SCHEMA(
     MEMBER_LIST(evidence, manifest_evidence_schema),
     MEMBER_LIST(claims, claim_schema), MEMBER(notes),
     MEMBER_LIST(phases, phase_schema), MEMBER_LIST(faults, bundle_fault_schema),
-    MEMBER_LIST(untested_faults, untested_schema),
+    MEMBER_LIST(untested_faults, untested_schema), MEMBER(untested),
     MEMBER_DICT(attempts, attempts_schema), MEMBER(ambiguous), MEMBER(resolved),
     MEMBER(errors), MEMBER(sometimes, .as_flags = true),
     MEMBER_LIST(workloads, workload_schema),

@@ -85,6 +85,7 @@ struct manifest {
     LIST_OF(struct manifest_phase) phases;
     struct bundle_faults faults;
     LIST_OF(struct manifest_untested_fault) untested_faults;
+    struct strings untested; /* the system's key */
     DICT_OF(struct manifest_attempts) attempts;
     struct optional_int ambiguous, resolved;
     struct counts errors;
@@ -95,7 +96,7 @@ struct manifest {
     json_t *host; /* facts, whose names the provider chooses */
 
     LIST_OF(struct manifest_file)
-        files; /* none before the bundle is finished */
+    files; /* none before the bundle is finished */
     struct strings withheld;
 
     /* Copies from analysis.json, in the saved form that diagnoses and reports

@@ -361,6 +361,7 @@ report_to_json(const struct run_report *r)
     json_object_set_new(
         m, "faults", r->faults == NULL ? json_null() : faults_save(r->faults));
     json_object_set(m, "untested_faults", (json_t *)r->untested_faults);
+    json_object_set(m, "untested", (json_t *)r->untested);
     if (r->claims != NULL)
         json_object_set_new(m, "claims", report_borrowed(r->claims));
     json_object_set_new(m, "host", report_borrowed(r->host));

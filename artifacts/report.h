@@ -113,6 +113,7 @@ struct run_report {
     size_t note_count;
     bool scenario_has_system;      /* the bundle's scenario replaces --system */
     const json_t *untested_faults; /* docs/schemas/manifest.json, or NULL */
+    const json_t *untested;        /* the system's key, or NULL */
     const struct bundle_faults *faults; /* or NULL */
     const json_t *checkers, *host;      /* shapes above, or NULL */
     const json_t *claims;   /* of the system, that the run is about, or NULL */

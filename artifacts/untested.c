@@ -293,6 +293,7 @@ struct doc *
 untested_report(struct doc *parent, const json_t *result)
 {
     struct doc *list = doc_add(parent, DOC_SECTION, "Not tested");
+    const json_t *differences = json_object_get(result, "untested");
     struct untested u = {0};
 
     untested_note_gaps(&u, result);
@@ -304,6 +305,9 @@ untested_report(struct doc *parent, const json_t *result)
                          json_object_get(result, "properties"), false);
     untested_note_all(&u, json_object_get(result, "unused_faults"),
                       "planned, but no row ran long enough to inject it");
+    for (size_t i = 0; i < json_array_size(differences); i++)
+        untested_note(&u, NULL,
+                      json_string_value(json_array_get(differences, i)));
     untested_flush(&u, list);
     strings_release(&u.named);
     FOR_EACH (item, list->parts)

@@ -19,6 +19,7 @@
 #include "deployment/sampler.h"
 #include "devices/datafs/board.h"
 #include "systems/program/environment.h"
+#include "systems/program/pods.h"
 #include "systems/program/program.h"
 #include "systems/program/requests.h"
 #include "systems/program/responses.h"
@@ -356,9 +357,11 @@ deploy_await(struct deploy_wait *w, bool (*is_over)(void *),
              struct clock *clock, int64_t timeout_ns, struct error *err)
 {
     const char *name = w->system->name;
-    /* Of a start. A system without that key has no 'recovery_ns'. */
-    bool is_limit = is_over == deploy_is_over && w->system->recovery_ns > 0 &&
-                    timeout_ns >= w->system->recovery_ns;
+    /* Of a start. Only a described system has that key. */
+    bool is_limit = is_over == deploy_is_over &&
+                    (w->system->recovery_ns > 0 ||
+                     json_object_get(w->system->params, "client") != NULL) &&
+                    timeout_ns >= deploy_start_limit_ns(w->system);
     bool over;
 
     w->started_ns = w->polled_ns = clock_now_ns(clock_monotonic());
@@ -413,7 +416,8 @@ deploy_recovery_is_over(void *ctx)
                                    DEPLOY_STATUS_TIMEOUT_NS, w->missing))
         return true;
     activity_set_detail(w->missing);
-    if (system_may_restart(w->system) || !deploy_take_process_poll(w))
+    if (system_may_restart(w->system) ||
+        pods_find(w->system, w->cluster) != 0 || !deploy_take_process_poll(w))
         return false;
     exited = node_set_count(
         system_exited_nodes(w->system, w->cluster, w->remotes, ~(node_set)0));

@@ -28,6 +28,7 @@
 #include "deployment/starts.h"
 #include "deployment/unsupported.h"
 #include "nodes/machine.h"
+#include "systems/program/pods.h"
 #include "vm-images/svc-wire.h"
 
 #define MONITOR_LATE_MIN_NS NS_PER_S /* a shorter delay is not recorded */
@@ -207,6 +208,10 @@ monitor_parse_exit(const struct monitor *m, unsigned node, const char *line,
         sscanf(line, "service %63[^:]: pid %d (%63[^)])", service, &pid,
                process) < 2 ||
         system_service(part, service) == NULL)
+        return false;
+    /* Probes and hooks may fail and time out. */
+    if (process[0] != '\0' &&
+        pods_is_kubelet(part, system_service(part, service)))
         return false;
     how += strlen(" ended, ");
     signalled = sscanf(how, "signal %d", &number) == 1;

@@ -465,6 +465,7 @@ nobase_dist_doc_DATA = \
 	harness/suites/gate/README.md kubevirt/README.md nemesis/README.md \
 	packaging/README.md replica/ALLOCATOR.md replica/API.md replica/README.md \
 	systems/README.md systems/allocdb/README.md systems/compose/README.md \
+	systems/kubelet/README.md \
 	systems/protocols/README.md tests/bench/README.md tests/real-bugs/CAUSES.md \
 	systems/api/README.md systems/requests/README.md vm-images/README.md
 install-data-local:

@@ -48,6 +48,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/program/program.c %D%/program/program.h \
 	%D%/program/protocol.c %D%/program/protocol.h \
 	%D%/program/session.c %D%/program/session.h \
+	%D%/program/pods.c %D%/program/pods.h \
 	%D%/program/requests.c %D%/program/requests.h \
 	%D%/program/roles.c \
 	%D%/program/services.c \
@@ -85,6 +86,14 @@ ordeal_enter_SOURCES = %D%/oci/enter.c %D%/oci/enter.h %D%/oci/enter-user.c \
 ordeal_enter_CFLAGS = $(GUEST_COMPILE)
 ordeal_enter_LDFLAGS = $(GUEST_LINK)
 
+pkglibexec_PROGRAMS += ordeal-kubelet
+ordeal_kubelet_SOURCES = %D%/kubelet/containers.c %D%/kubelet/grpc.c \
+	%D%/kubelet/kubelet.h %D%/kubelet/main.c %D%/kubelet/names.c \
+	%D%/kubelet/peers.c %D%/kubelet/pod.h \
+	%D%/kubelet/task.c $(GUEST_BASE)
+ordeal_kubelet_CFLAGS = $(GUEST_COMPILE)
+ordeal_kubelet_LDFLAGS = $(GUEST_LINK)
+
 functionsdir = $(pkgdatadir)/systems
 dist_functions_DATA = %D%/databases.yaml %D%/functions.yaml
 protocolsdir = $(pkgdatadir)/systems/protocols
@@ -108,7 +117,8 @@ dist_compose_DATA = \
 	%D%/compose/unread.py %D%/compose/values.py %D%/compose/load.py \
 	%D%/compose/main.py %D%/compose/variables.py %D%/compose/cluster.py \
 	%D%/compose/kubelet.py %D%/compose/objects.py %D%/compose/pods.py \
-	%D%/compose/unfit.py
+	%D%/compose/unfit.py %D%/compose/fields.py %D%/compose/limits.py \
+	%D%/compose/names.py %D%/compose/probes.py
 ocidir = $(pkgdatadir)/systems/oci
 dist_oci_DATA = %D%/oci/in-image.py
 include systems/example/local.mk

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/json-get.h"
 #include "base/text/redact.h"
 #include "systems/allocdb/allocdb.h"
 #include "systems/databases.h"
@@ -53,6 +54,8 @@ system_new(const char *name, const json_t *params, struct error *err)
         databases_add_defaults(s->params);
         protocol_add_defaults(s->params);
         program_describe(s, name);
+        if (json_get_is(params, "client", ALLOCDB_CLIENT))
+            allocdb_lend_client(s);
     } else if (json_object_get(params, "binary") != NULL) {
         s->packages = NULL; /* the user's program replaces the package */
     }

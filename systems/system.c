@@ -12,6 +12,7 @@
 #include "devices/datafs/board.h"
 #include "systems/crash-rules.h"
 #include "systems/interlock.h"
+#include "systems/program/pods.h"
 #include "systems/release.h"
 #include "systems/system.h"
 
@@ -384,7 +385,8 @@ struct client *
 system_client_new(const struct system *s, const struct cluster *c,
                   const char *capability, uint64_t client_id, struct error *err)
 {
-    return s->ops->client_new(s, c, capability, client_id, err);
+    return pods_wrap_client(
+        s->ops->client_new(s, c, capability, client_id, err), s, c);
 }
 
 /* A daemon without a status has started when its port is open. */

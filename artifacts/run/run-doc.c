@@ -23,6 +23,9 @@ run_add_untested(struct doc *root, const struct page *p)
     if (files || p->manifest->status == STATUS_PASSED)
         held_report_untested(list, UNTESTED_LABEL, p->properties,
                              files || p->source->verbose);
+    if (files || p->manifest->status == STATUS_PASSED)
+        FOR_EACH (line, p->manifest->untested)
+            doc_item(list, UNTESTED_LABEL, "%s", line);
     if (files)
         details_add_gaps(list, p);
     return doc_weigh(doc_mark(list, "untested", NULL), 6, false);

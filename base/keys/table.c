@@ -168,6 +168,10 @@ const struct key key_table[] = {
     {"ignore", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
      .help = "Regular expressions: a crash report with a matching line is "
              "ignored."},
+    {"untested", AT_TOP, KEY_TEXT, .shape = KEY_LIST,
+     .build = KEY_BUILD_NOTHING,
+     .help = "How this description differs from production. Verdicts list each "
+             "line as not tested. An import sets it."},
     {"exits", AT_TOP, KEY_WHOLE | KEY_TEXT, .shape = KEY_LIST,
      .flags = KEY_OWN_CHECK,
      .help = "Exit statuses and signals with which the daemon ends by design."},
@@ -323,6 +327,9 @@ const struct key key_table[] = {
      .help = "The nodes on which it runs (default: all)."},
     {"hit_by_default", AT_SERVICE, KEY_FLAG,
      .help = "true: kill, stop and pause without a 'service' hit it too."},
+    {"kubelet", AT_SERVICE, KEY_FLAG,
+     .help = "true: it runs ordeal-kubelet, and clients send the node nothing "
+             "while its pod is not ready. An import of manifests sets it."},
     {"process", AT_PROCESS, KEY_TEXT,
      .help = "Instead of 'start': the name of a process that the main service "
              "starts, as 'ps -o comm' shows it."},

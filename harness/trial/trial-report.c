@@ -583,6 +583,7 @@ trial_phase_report(struct trial *t, struct error *err)
         .checkers = json_object_get(saved, "checkers"),
         .faults = &faults,
         .untested_faults = t->spec.scenario->untested_faults,
+        .untested = json_object_get(trial_system(t)->params, "untested"),
         .host = host,
         .analysis = saved,
     };

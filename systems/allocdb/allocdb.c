@@ -15,6 +15,7 @@
 
 #include "base/json-get.h"
 #include "systems/allocdb/allocdb.h"
+#include "systems/program/program.h"
 #include "systems/replica/replica.h"
 
 #define ALLOCDB_BINARY "/data/opt/allocdb"
@@ -379,3 +380,38 @@ const struct system system_allocdb = {
     .exits = &allocdb_exits,
     .memory_new = replica_memory_new,
 };
+
+/* ---- for a description ---- */
+
+static json_t *
+allocdb_default_limits(const json_t *params, const char *capability)
+{
+    json_auto_t *own =
+        json_pack("{s:{s:i}}", "layout", "core.max_bundle_size", 1);
+
+    return allocdb_limits(own, capability);
+}
+
+static int
+allocdb_reset_described(const struct cluster *c, struct error *err)
+{
+    return program_reset(c, err) < 0 ? -1 : allocdb_reset(c, err);
+}
+
+void
+allocdb_lend_client(struct system *described)
+{
+    struct system_ops *ops = arena_alloc(&described->arena, sizeof(*ops));
+
+    *ops = *described->ops;
+    ops->client_new = allocdb_open_client;
+    ops->limits = allocdb_default_limits;
+    ops->reset = allocdb_reset_described;
+    described->ops = ops;
+    described->promises = system_allocdb.promises;
+    described->memory_new = system_allocdb.memory_new;
+    described->status = system_allocdb.status;
+    for (unsigned i = 0; i < described->layout.role_count; i++)
+        if (described->parts[i].role->port == ALLOCDB_CLIENT_PORT)
+            described->parts[i].status = system_allocdb.status;
+}

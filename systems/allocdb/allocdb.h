@@ -35,6 +35,11 @@
 extern const struct system system_allocdb;
 extern const struct service allocdb_service;
 
+/* A description with this "client" starts AllocDB itself, as its manifests do.
+ * It gets the clients, their promises and the status, and no keeper. */
+#define ALLOCDB_CLIENT "ordeal:allocdb"
+void allocdb_lend_client(struct system *described);
+
 /* ---- wire.c: one connection, one request, one reply ---- */
 
 struct allocdb_call {

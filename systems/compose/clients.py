@@ -28,6 +28,7 @@ class Choice(NamedTuple):
     group: list[Service]  # the system
     protocol: Json | None
     question: str  # if there is no protocol
+    reason: str = ""  # for the group
 
 
 def settings_of(project: Project) -> str:
@@ -47,6 +48,7 @@ def speak_grpc(group: list[Service], port: int | None) -> Json:
     for one in group:
         if (found := grpc_ports.find(one)) and port in (None, found.port):
             one.ports = list(dict.fromkeys([found.port, *one.ports]))
+            one.port_reason = "it serves gRPC"
             protocol |= {"status": found.status} if found.status else {}
     return protocol
 
@@ -226,9 +228,9 @@ def follow_url(project: Project, url: str, protocols: Json, values: Values) -> C
     scheme = {"postgresql": "postgres", "mongo": "mongodb"}.get(parts.scheme, parts.scheme)
     if service is None or service.job:
         raise Refusal(f"--connect: no service '{name}'; there are {names_of(project.services)}")
-    if scheme and scheme not in protocols:
+    if scheme and scheme not in (*protocols, *known.OWN_CLIENTS):
         raise Refusal(f"--connect: no protocol '{scheme}'; there are "
-                      + ", ".join(sorted(protocols)))
+                      + ", ".join(sorted([*protocols, *known.OWN_CLIENTS])))
     if parts.password:
         raise Refusal("--connect: others can read a password there; write ?password=VARIABLE, "
                       "and export the variable")
@@ -244,13 +246,15 @@ def follow_url(project: Project, url: str, protocols: Json, values: Values) -> C
         server = known.Known(wanted, "", 0)
     elif scheme and not server:
         plain = [one for one in known.SERVERS if one.protocol == scheme and not one.options]
-        server = [*plain, known.Known(scheme, "", protocols[scheme]["system"]["ports"][0])][0]
+        server = plain[0] if plain else known.Known(scheme, "",
+                                                    protocols[scheme]["system"]["ports"][0])
     try:
         port = parts.port or (server.port if server and server.protocol != service.protocol else 0)
     except ValueError as error:
         raise Refusal(f"--connect: {error}") from error
     for one in service.group:
         one.helper, one.evidence = False, "--connect"
+        one.port_reason = "--connect implies it" if port else one.port_reason
         one.ports = list(dict.fromkeys([port or next(iter(one.ports), 0), *one.ports]))
     if service.ports[0] == 0:
         raise Refusal(f"--connect: {name} has no port; write {name}:PORT")
@@ -275,7 +279,7 @@ def follow_url(project: Project, url: str, protocols: Json, values: Values) -> C
     return Choice(with_data(service.group), protocol, "")
 
 
-def choose(project: Project, values: Values) -> Choice:
+def choose_clients(project: Project, values: Values) -> Choice:
     given = project.given
     if given.get("connect"):
         return follow_url(project, given["connect"], given["protocols"], values)
@@ -304,6 +308,23 @@ def choose(project: Project, values: Values) -> Choice:
     protocol = describe_protocol(group, found[0], values)
     warn(group, protocol)
     return Choice(group if marked else keep_joined(with_data(group), found[0]), protocol, "")
+
+
+def choose(project: Project, values: Values) -> Choice:
+    choice = choose_clients(project, values)
+    if project.given.get("connect"):
+        reason = "--connect names it"
+    elif any(is_true(one.own.get("clients")) for one in choice.group):
+        reason = f"{project.OWN} names it"
+    elif sum(any(one.ports for one in group) for group in project.groups()) == 1:
+        reason = "nothing else has ports"
+    elif declared_protocol(project):
+        reason = "it looks like the application that gets the requests"
+    elif choice.group and choice.group[0].protocol:
+        reason = "it speaks a known protocol, and is no mere store of another service"
+    else:
+        reason = "it is no mere store of another service"
+    return choice._replace(reason=reason)
 
 
 def fails_over(choice: Choice) -> bool:

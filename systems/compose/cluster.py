@@ -9,12 +9,15 @@ import math
 import os
 import re
 import uuid
+from collections import ChainMap, Counter
+from collections.abc import Mapping
 from fnmatch import fnmatch
 from fractions import Fraction
 from functools import cached_property
 from typing import Any, NamedTuple
 
 from caller import Refusal
+from fields import WORKLOADS
 from objects import OWN_FILE, WRITTEN, at, maps, name_of
 from project import (CHANGED, REFUSED, WARNING, Json, Project, Service, is_true, mapping, sequence,
                      text)
@@ -23,6 +26,12 @@ from values import SECRET_MIN, Values, literal
 # In a text, what only a run knows stands between two such marks: a template, or a secret's name.
 MARK = "\0"
 ADDRESS = f"{MARK}{{address}}{MARK}"
+POD_MARK = "@ordeal-pod@"  # five characters that each new pod gets anew (systems/oci/enter.h)
+VALUE_MAX = 128 << 10  # Linux passes no longer variable or argument
+VALUES_MAX = 1 << 20  # of one container
+ACCOUNT = "kube-api-access"  # the volume of the service account
+ACCOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount"
+LABEL = r"[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?"
 UNITS = {"": Fraction(1), "m": Fraction(1, 1000),
          **{unit: Fraction(1000 ** power) for power, unit in enumerate("kMGTP", 1)},
          **{f"{unit}i": Fraction(1024 ** power) for power, unit in enumerate("KMGTP", 1)}}
@@ -61,10 +70,48 @@ def octal(mode: Any) -> str:
     return found[1] or f"{int(found[2]):o}"
 
 
-def expand(value: str, variables: dict[str, str]) -> str:
+def expand(value: str, variables: Mapping[str, str]) -> str:
     """Replaces $(NAME) if it is defined, and $$ by $."""
-    return re.sub(r"\$\$|\$\(([^)]*)\)",
-                  lambda one: "$" if one[1] is None else variables.get(one[1], one[0]), value)
+    added = 0
+
+    def replace(found: re.Match[str]) -> str:
+        nonlocal added
+        new = "$" if found[1] is None else variables.get(found[1], found[0])
+        added += len(new) - len(found[0])
+        if added > 0 and len(value) + added > VALUE_MAX:
+            raise Refusal(f"{found[0][:64]}: a value may expand to {VALUE_MAX >> 10} KiB")
+        return new
+
+    return re.sub(r"\$\$|\$\(([^)]{0,255})\)", replace, value)
+
+
+def has_cluster_ip(service: Json) -> bool:
+    return at(service, "spec.type") != "ExternalName" and "None" not in (
+        at(service, "spec.clusterIP"), *sequence(at(service, "spec.clusterIPs")))
+
+
+def may_create(rights: list[Json], *resources: str) -> bool:
+    return any(set(resources) & set(map(text, sequence(rule.get("resources"))))
+               and {"create", "*"} & set(map(text, sequence(rule.get("verbs")))) for rule in rights)
+
+
+def guess_namespace(objects: list[Json], whole: str) -> tuple[str, str]:
+    """Returns that of the objects which state none, and the evidence. 'helm template --namespace'
+    may leave it out of the objects, and still put it into host names."""
+    def spaces(*kinds: str) -> Counter[str]:
+        return Counter(text(at(item, "metadata.namespace")) for item in objects
+                       if item["kind"] in kinds)
+
+    if (stated := spaces(*WORKLOADS)) and "" not in stated:
+        return stated.most_common(1)[0][0], "the workloads state it"
+    services = {name_of(item) for item in objects
+                if item["kind"] == "Service" and not at(item, "metadata.namespace")}
+    for found in re.finditer(rf"(?<![a-z0-9-])({LABEL})\.({LABEL})\.svc\b", whole):
+        if found[1] in services:
+            return found[2], f"the manifests name {found[0]}"
+    if len(others := set(spaces("Service", "StatefulSet", "Deployment")) - {""}) == 1:
+        return others.pop(), "a Service or a workload states it"
+    return "default", "the manifests state none"
 
 
 class Secrets(Values):
@@ -147,20 +194,24 @@ class Cluster(Project):
         self.sources = mapping(self.take("images", dict, "a map of images to their replacements"))
         self.without = sequence(self.take("without", list, "a list of names"))
         self.keep = sequence(self.take("keep", list, "a list of containers"))
+        chosen = self.take("namespace", str, "a name")
         super().__init__({**given, "name": "", "project": {"services": {}, "x-ordeal": self.own}})
         self.secrets = Secrets(self)
         self.matched: set[str] = set()  # of 'without', 'keep' and 'images'
         whole = json.dumps(given["objects"])
-        named = re.search(r"[a-z0-9)}]\.([a-z0-9-]+)\.svc\b", whole)
-        spaces = {text(at(item, "metadata.namespace")) for item in given["objects"]} - {""}
-        # 'helm template --namespace' may leave it out of the objects.
-        self.namespace = spaces.pop() if len(spaces) == 1 else named[1] if named else "default"
+        self.namespace, reason = (chosen, f"{OWN_FILE} sets it") if chosen else guess_namespace(
+            given["objects"], whole)
+        if not re.fullmatch(LABEL, self.namespace):
+            raise Refusal(f"'{self.namespace[:64]}' is no name of a namespace")
+        self.facts["names"] = f"in the namespace {self.namespace}, because {reason}" + (
+            f"; 'namespace' in {OWN_FILE} sets another" * (not chosen))
         domain = re.search(rf"\.{re.escape(self.namespace)}\.svc\.([a-z0-9.-]+\.[a-z]+)", whole)
         self.domain = domain[1] if domain else "cluster.local"
         # As with 'kubectl apply', a later object replaces an earlier one.
         self.objects = {(item["kind"], self.space_of(item), name_of(item)): item
                         for item in given["objects"]
                         if not self.omits(f"{item['kind']}/{name_of(item)}", item["kind"])}
+        self.by_kinds: dict[tuple[str, ...], list[Json]] = {}
 
     def take(self, key: str, kind: type, what: str) -> Any:
         value = self.own.pop(key, None)
@@ -188,7 +239,24 @@ class Cluster(Project):
         return text(at(item, "metadata.namespace")) or self.namespace
 
     def all(self, *kinds: str) -> list[Json]:
-        return [item for key, item in self.objects.items() if key[0] in kinds]
+        if kinds not in self.by_kinds:
+            self.by_kinds[kinds] = [item for key, item in self.objects.items() if key[0] in kinds]
+        return self.by_kinds[kinds]
+
+    def rights_of(self, account: str) -> list[Json]:
+        """Returns the rules that are bound to the service account."""
+        roles = {text(at(binding, "roleRef.name"))
+                 for binding in self.all("RoleBinding", "ClusterRoleBinding")
+                 if any(one.get("name") == account for one in maps(binding.get("subjects")))}
+        return [rule for role in self.all("Role", "ClusterRole") if name_of(role) in roles
+                for rule in maps(role.get("rules"))]
+
+    @cached_property
+    def maker_of_secrets(self) -> str:
+        """Returns the first workload that may create them, or ""."""
+        return next((f"{one['kind']} {name_of(one)}" for one in self.all("Job", "Deployment")
+                     if may_create(self.rights_of(
+                         text(at(one, "spec.template.spec.serviceAccountName"))), "secrets")), "")
 
 
 class Pod:
@@ -199,8 +267,13 @@ class Pod:
         self.namespace = cluster.space_of(workload)
         self.suffix = "" if self.kind in ("Pod", "Job") else f"-{ordinal}"
         self.name = name_of(workload) + self.suffix
-        self.hostname = text(self.spec.get("hostname")) or self.name
-        self.subdomain = text(self.spec.get("subdomain"))
+        self.own_name = self.name  # as the pod sees it
+        if self.suffix and self.kind != "StatefulSet":
+            revision = f"-{uuid.uuid5(uuid.NAMESPACE_DNS, name_of(workload)).hex[:10]}" * (
+                self.kind == "Deployment")
+            self.own_name = f"{name_of(workload)}{revision}-"[:58] + POD_MARK
+        self.hostname = text(self.spec.get("hostname")) or self.own_name
+        self.subdomain = text(self.spec.get("hostname") and self.spec.get("subdomain"))
         self.labels = dict(mapping(self.metadata.get("labels")))
         self.volumes = {text(one.get("name")): one for one in maps(self.spec.get("volumes"))}
         if self.kind == "StatefulSet":
@@ -210,7 +283,54 @@ class Pod:
             self.volumes |= {name_of(claim): {"persistentVolumeClaim": {}}
                              for claim in maps(at(workload, "spec.volumeClaimTemplates"))}
         self.containers: list[Container] = []  # in the order of their start
-        self.previous: Pod | None = None  # which must be ready before its first start
+        self.predecessors: list[Pod] = []  # they must be ready before it is created
+        self.services: list[Json] = []  # that select it
+        self.guards: dict[Pod, set[int]] = {}  # ports that it reaches only while they are ready
+        self.account = text(self.spec.get("serviceAccountName")
+                            or self.spec.get("serviceAccount")) or "default"
+        self.has_account = ACCOUNT not in self.volumes and is_true(next((
+            keys["automountServiceAccountToken"] for keys in (self.spec, cluster.objects.get(
+                ("ServiceAccount", self.namespace, self.account), {}))
+            if keys.get("automountServiceAccountToken") is not None), True))
+        if self.has_account:
+            self.volumes[ACCOUNT] = {"downwardAPI": {"items": [
+                {"path": "namespace", "fieldRef": {"fieldPath": "metadata.namespace"}}]}}
+
+    @cached_property
+    def kernel_hostname(self) -> str:
+        whole = f"{self.hostname}.{self.subdomain}.{self.namespace}.svc.{self.cluster.domain}"
+        return text(self.spec.get("hostnameOverride")) or (
+            whole if self.subdomain and is_true(self.spec.get("setHostnameAsFQDN"))
+            else self.hostname)
+
+    @cached_property
+    def links(self) -> dict[str, str]:
+        """The variables of the Services in its namespace."""
+        found: dict[str, str] = {}
+        for service in self.cluster.all("Service") if is_true(
+                self.spec.get("enableServiceLinks") or True) else ():
+            ports = maps(at(service, "spec.ports"))
+            if not ports or not has_cluster_ip(service) or (
+                    self.cluster.space_of(service) != self.namespace):
+                continue
+            stem = re.sub(r"\W", "_", name_of(service).upper(), flags=re.ASCII)
+            host = f"{name_of(service)}.{self.namespace}.svc.{self.cluster.domain}"
+            found[f"{stem}_SERVICE_HOST"] = host
+            for port in ports:
+                number, protocol = text(port.get("port")), text(port.get("protocol")) or "TCP"
+                url = f"{protocol.lower()}://{host}:{number}"
+                link = f"{stem}_PORT_{number}_{protocol}"
+                found.setdefault(f"{stem}_SERVICE_PORT", number)
+                found.setdefault(f"{stem}_PORT", url)
+                if name := text(port.get("name")).upper().replace("-", "_"):
+                    found[f"{stem}_SERVICE_PORT_{name}"] = number
+                found |= {link: url, f"{link}_PROTO": protocol.lower(), f"{link}_PORT": number,
+                          f"{link}_ADDR": host}
+        return found
+
+    def is_read_only(self, mount: Json) -> bool:
+        return is_true(mount.get("readOnly")) or is_true(
+            at(self.volumes.get(text(mount.get("name"))), "persistentVolumeClaim.readOnly"))
 
     def note(self, fate: str, what: str) -> None:
         self.cluster.note(fate, what, name_of(self.workload))
@@ -228,10 +348,10 @@ class Pod:
                 f"{key}={json.dumps(value)}" for key, value in sorted(maps_of[found[1]].items()))
         if re.fullmatch(r"status\.(pod|host)IPs?", path):
             return ADDRESS
-        fields = {"metadata.name": self.name, "metadata.namespace": self.namespace,
-                  "metadata.uid": str(uuid.uuid5(uuid.NAMESPACE_DNS, self.name)),
+        fields = {"metadata.name": self.own_name, "metadata.namespace": self.namespace,
+                  "metadata.uid": str(uuid.uuid5(uuid.NAMESPACE_DNS, self.name))[:-5] + POD_MARK,
                   "spec.nodeName": f"{MARK}{{node}}{MARK}",
-                  "spec.serviceAccountName": text(self.spec.get("serviceAccountName")) or "default"}
+                  "spec.serviceAccountName": self.account}
         if path not in fields:
             self.note(REFUSED, f"fieldRef: a pod has no field '{path}'")
         return fields.get(path, "")
@@ -251,6 +371,8 @@ class Pod:
     def downward(self, source: Json, container: str = "") -> str:
         if "resourceFieldRef" in source:
             return self.resource(mapping(source["resourceFieldRef"]), container)
+        if "fileKeyRef" in source:  # it is refused with the other fields
+            return ""
         return self.field(text(at(source, "fieldRef.fieldPath")))
 
     def data(self, kind: str, reference: Json, keys: list[str]) -> dict[str, File]:
@@ -274,8 +396,11 @@ class Pod:
             raise Refusal(f"{kind} {name}: a name or a key has more than letters, digits and -._")
         missing = [key for key in keys if key not in files]
         if (missing or not item) and not is_true(reference.get("optional")):
-            self.note(REFUSED, f"{kind} {name}: " + (f"it has no key '{missing[0]}'" if item else
-                                                     "it is not among the manifests; add it"))
+            maker = self.cluster.maker_of_secrets if kind == "Secret" else ""
+            maker = maker and f", and there is no API server in which the {maker} could make it"
+            self.note(REFUSED, f"{kind} {name}: " + (
+                f"it has no key '{missing[0]}'" if item else
+                f"it is not among the manifests{maker}; add it"))
         return {key: file._replace(content=self.cluster.secrets.mark(f"{name}_{key}", file.content))
                 if kind == "Secret" else file._replace(source=f"{self.namespace}.{name}/{key}")
                 for key, file in files.items()}
@@ -322,6 +447,9 @@ class Container(Service):
         self.pod, self.spec, self.is_init = pod, spec, is_init
         self.label = text(spec.get("name"))
         self.mounts = maps(spec.get("volumeMounts"))
+        if pod.has_account and not any(one.get("mountPath") == ACCOUNT_PATH for one in self.mounts):
+            self.mounts.append({"name": ACCOUNT, "mountPath": ACCOUNT_PATH})
+        self.size = 0  # of its variables and words
         self.variables = self.read_variables()  # with marks
         self.words: dict[str, list[str]] = {}
         for key, ours in (("command", "entrypoint"), ("args", "command")):
@@ -329,7 +457,7 @@ class Container(Service):
             if not isinstance(words, list) or not all(isinstance(word, str) for word in words):
                 raise Refusal(f"{self.label}: '{key}' must be a list of texts")
             if words:
-                self.words[ours] = [expand(word, self.variables) for word in words]
+                self.words[ours] = [self.expand(word, self.variables) for word in words]
         plain = pod.cluster.secrets.plain
         ports = sorted(maps(spec.get("ports")),
                        key=lambda port: "client" not in text(port.get("name")))
@@ -352,6 +480,14 @@ class Container(Service):
         self.job = pod.kind == "Job"
         self.runs_once = spec.get("restartPolicy") != "Always" if is_init else self.job
 
+    def expand(self, value: str, variables: dict[str, str]) -> str:
+        value = expand(value, ChainMap(variables, self.pod.links))
+        self.size += len(value)
+        if self.size > VALUES_MAX:
+            raise Refusal(f"{self.label}: its variables and arguments may expand to "
+                          f"{VALUES_MAX >> 20} MiB")
+        return value
+
     def read_variables(self) -> dict[str, str]:
         pod = self.pod
         found: dict[str, str] = {}
@@ -365,7 +501,7 @@ class Container(Service):
         for entry in maps(self.spec.get("env")):
             name, source = text(entry.get("name")), mapping(entry.get("valueFrom"))
             if not source:
-                found[name] = expand(text(entry.get("value")), found)
+                found[name] = self.expand(text(entry.get("value")), found)
             elif not (keys := [key for key in kinds if f"{key}KeyRef" in source]):
                 found[name] = pod.downward(source, self.label)
             else:
@@ -376,14 +512,6 @@ class Container(Service):
                     if file.encoded:
                         pod.note(REFUSED, f"env: the value of {name} is not text")
         return found
-
-    def add_variables(self, added: dict[str, str]) -> None:
-        """Those of a Service, which its own variables and its words may refer to."""
-        def fill(value: str) -> str:
-            return re.sub(r"\$\((\w+)\)", lambda one: added.get(one[1], one[0]), value)
-
-        self.variables = added | {name: fill(value) for name, value in self.variables.items()}
-        self.words = {key: list(map(fill, words)) for key, words in self.words.items()}
 
     def sub_path(self, mount: Json) -> str:
         path = text(mount.get("subPath")) or expand(text(mount.get("subPathExpr")), self.variables)

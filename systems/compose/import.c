@@ -2,7 +2,9 @@
 /* Calls main.py, answers its questions, and writes its result as YAML. */
 #include "config.h"
 
+#include <fcntl.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "base/arena.h"
@@ -40,18 +42,41 @@ compose_find(const char *directory)
     return NULL;
 }
 
-static bool
-import_is_manifest(const char *path)
+/* Reads the beginning without its NULs, so that a file in UTF-16, or one that
+ * is too large, is refused for that reason. Returns NULL if it is no file. */
+static char *
+import_read_head(const char *path)
 {
-    CLEANUP_FREE char *text = NULL;
-    const char *start;
+    CLEANUP_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     struct stat st;
+    size_t size, kept = 0;
+    ssize_t len;
+    char *text;
 
-    if (stat(path, &st) < 0 || !S_ISREG(st.st_mode) ||
-        !(text = file_read(path, IMPORT_MANIFESTS_BYTES_MAX, NULL,
-                           &(struct error){0})))
+    if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
+        return NULL;
+    size = MIN((size_t)st.st_size, IMPORT_MANIFESTS_BYTES_MAX);
+    text = xcalloc(size + 1, 1);
+    len = read(fd, text, size);
+    for (ssize_t i = 0; i < len; i++)
+        if (text[i] != '\0')
+            text[kept++] = text[i];
+    text[kept] = '\0';
+    return text;
+}
+
+/* 'helm template' leaves an empty file when it fails. */
+static bool
+import_is_manifest(const char *path, bool may_be_empty)
+{
+    CLEANUP_FREE char *text = import_read_head(path);
+    const char *start;
+
+    if (text == NULL)
         return false;
-    start = text + strspn(text, "\xef\xbb\xbf \t\r\n");
+    start = text + strspn(text, "\xef\xbb\xbf\xfe\xff \t\r\n");
+    if (start[0] == '\0')
+        return may_be_empty;
     return strncmp(start, "apiVersion:", strlen("apiVersion:")) == 0 ||
            strstr(start, "\napiVersion:") != NULL ||
            ((start[0] == '{' ||
@@ -64,7 +89,7 @@ compose_has_manifests(const char *path)
 {
     CLEANUP(buf_release) struct buf below = {.max = SIZE_MAX / 2};
     CLEANUP_FREE char *project = compose_find(path);
-    bool any = strcmp(path, "-") == 0 || import_is_manifest(path);
+    bool any = strcmp(path, "-") == 0 || import_is_manifest(path, false);
 
     buf_puts(&below, "");
     for (int i = 0; !any && !project && i < IMPORT_MANIFESTS_DEPTH_MAX; i++) {
@@ -73,7 +98,7 @@ compose_has_manifests(const char *path)
 
         dir_glob(path, pattern, &found);
         for (size_t f = 0; !any && f < found.gl_pathc; f++)
-            any = import_is_manifest(found.gl_pathv[f]);
+            any = import_is_manifest(found.gl_pathv[f], i == 0);
         globfree(&found);
         buf_puts(&below, "*/");
     }
@@ -91,8 +116,13 @@ import_answer_text(const char *path, struct error *err)
                   IMPORT_MANIFESTS_BYTES_MAX, &len, err);
     json_t *value = text && strlen(text) == len ? json_string(text) : NULL;
 
+    if (text == NULL && err->kind == ERROR_CONFIG)
+        error_set(err, ERROR_CONFIG,
+                  "%s: a file of manifests has at most %u MiB", path,
+                  IMPORT_MANIFESTS_BYTES_MAX >> 20);
     if (text != NULL && value == NULL)
-        error_set(err, ERROR_CONFIG, "%s: save it as UTF-8", path);
+        error_set(err, ERROR_CONFIG, "%s: %ssave it as UTF-8", path,
+                  strspn(text, "\xfe\xff") >= 2 ? "it is UTF-16; " : "");
     return value;
 }
 

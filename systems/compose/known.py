@@ -120,6 +120,8 @@ SERVERS = [
                               rf"default_pass{VALUE}",
                   "vhost": "RABBITMQ_DEFAULT_VHOST RABBITMQ_VHOST"},
           caveat="Clients use quorum queues; classic queues promise less."),
+    Known("allocdb", "allocdb", 18000, r"\ballocdb-local-cluster\b",
+          caveat="No operator runs, so nothing replaces a primary or repairs a backup."),
     Known("http", "consul", 8500, moved=rf"(?:-http-port|\bports\W+[^}}]*\bhttp){PORT}",
           replicated="join",
           options={"status": {"path": "/v1/agent/self", "role": "/Stats/raft/state"},
@@ -132,6 +134,9 @@ SERVERS = [
                                "body": "{value}", "succeeded": "body"}}}},
           caveat="Clients read with ?consistent; Consul's default reads can be stale."),
 ]
+
+# The keys of a system whose client is that of a system which ships, and no 'protocol'.
+OWN_CLIENTS = {"allocdb": {"client": "ordeal:allocdb", "capabilities": ["allocator"]}}
 
 # What keeps clients from a server: its image, settings with it, settings without it, advice.
 OBSTACLES = [
@@ -155,7 +160,7 @@ CLIENT_PORTS = {
 
 # Services of a server's image that play another part.
 FLAVORS = (r"(sentinel)|\b(mongos)\b|(--configsvr)|--replSet[ ='\"]+([\w-]+)"
-           r"|^'?(?:weed )?(master|volume|filer|s3|webdav)\b|(yb-master)")
+           r"|(?m:^)'?(?:\S*weed )?(?:-\S+ )*(master|volume|filer|s3|webdav)(?![\w.-])|(yb-master)")
 CONSUL_SERVER = r"(?<!\w)-(server|dev|bootstrap)\b|\bserver\W+true|AGENT_MODE=server"
 CONSUL_GOSSIP = 8301
 UNFORMED = r"--join|replSet|cluster-enabled\W+yes|(REDIS|VALKEY)_NODES"  # until a command forms it

@@ -7,8 +7,8 @@ import re
 import stat
 from fnmatch import fnmatch
 
-from project import (CHANGED, REFUSED, WARNING, Json, Service, is_true, mapping, sequence, text,
-                     valid_name)
+from project import (CHANGED, REFUSED, UNTESTED, WARNING, Json, Service, is_true, mapping,
+                     node_count, sequence, text, valid_name)
 from topology import ancestors
 from values import literal
 
@@ -85,12 +85,27 @@ class Mounts:
             note(CHANGED, f"volumes: {target} is a new volume instead of the host's directory" + (
                 f", without {', '.join(kept[:3])}{', ...' * (len(kept) > 3)}; mount a file by "
                 "itself to keep it" if kept else ""))
+            self.note_sharing(source, target)
             self.add("", target)
         else:
             if not read_only:
-                note(CHANGED,
+                note(UNTESTED,
                      f"volumes: {target} is a copy of the host's, which power cuts do not test")
             self.copy(source, target, read_only)
+
+    def note_sharing(self, source: str, target: str) -> None:
+        """No partition would cut a shared volume, and a copy for each node is another system."""
+        users = [one for one in self.project.services if not one.helper
+                 and any(volume.get("source") == source for volume in volumes_of(one).values())]
+        if source and node_count(users) > 1 and self.service in users and any(
+                writes_to(one, source) for one in users):
+            name = self.project.relative(source) if source.startswith("/") else source
+            if re.search(r"\blogs?\b", target):
+                self.service.note(CHANGED, f"volumes: each node has a '{name}' of its own")
+            else:
+                self.service.note(REFUSED, f"volumes: {node_count(users)} containers share "
+                                  f"'{name}', and nodes share no files; give each a volume of its "
+                                  f"own, such as '{target}' without a name")
 
     def shared_name(self, source: str) -> str:
         """Returns the name of a volume that a job fills for a service that waits for it, or ""."""
@@ -119,10 +134,7 @@ class Mounts:
                      "tested there; make it a volume")
             self.add(f"/tmp/tmpfs-{len(self.volumes) + 1}", target)
         elif kind == "volume":
-            if source and any(writes_to(one, source) and (one is not self.service or one.count > 1)
-                              for one in self.project.services):
-                note(CHANGED, f"volumes: each node has a '{source}' of its own; no partition could "
-                     "cut a shared one")
+            self.note_sharing(source, target)
             self.add(source, target, read_only)
         else:
             note(REFUSED, f"volumes: the type '{kind}' is not supported")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads rendered Kubernetes manifests into a list of objects, and the ordeal.yaml beside them."""
 
+import contextlib
 import os
 import re
 from typing import Any
@@ -11,6 +12,7 @@ from project import Json, mapping, sequence, text
 OWN_FILE = "ordeal.yaml"
 WRITTEN = "ordeal-files"  # the directory of what the import writes beside system.yaml
 FILES_MAX = 2000
+DOCUMENTS_MAX = 20000  # in a file
 PLAIN_KUSTOMIZATION = {"apiVersion", "kind", "resources"}
 
 
@@ -51,23 +53,35 @@ def files_in(directory: str) -> list[str]:
     return files
 
 
+def document(path: str, part: str, line: int) -> Any:
+    """Only an error needs the lines before the document."""
+    with contextlib.suppress(Refusal):
+        return ask("manifest", path=path, text=part)
+    try:
+        return ask("manifest", path=path, text="\n" * line + part)
+    except Refusal as error:
+        if "{{" not in part:
+            raise
+        raise Refusal(f"{error}; if it is a template, render it: helm template") from None
+
+
 def documents(path: str) -> list[Any]:
     """A schema may be too large to parse, and only its name matters."""
     found, line = [], 0
     whole = ask("text", path=path).removeprefix("\ufeff").replace("\r\n", "\n")
+    if not whole.strip():
+        raise Refusal(f"{'standard input' if path == '-' else path} is empty; if 'helm template' "
+                      "wrote it, that has failed")
     for part in re.split(r"(?m)^(?=---(?:[ \t]|$))", whole):
         if re.search(r"(?m)^kind: *\W?CustomResourceDefinition", part):
             name = re.search(r"(?m)^  name: *\W?([\w.-]+)", part)
             found.append({"kind": "CustomResourceDefinition", "apiVersion": "v1",
                           "metadata": {"name": name[1] if name else "?"}})
         elif "apiVersion" in part or re.search(r"(?m)^kind:", part):
-            try:
-                found.append(ask("manifest", path=path, text="\n" * line + part))
-            except Refusal as error:
-                if "{{" not in part:
-                    raise
-                raise Refusal(f"{error}; if it is a template, render it: helm template") from None
+            found.append(document(path, part, line))
         line += part.count("\n")
+        if len(found) > DOCUMENTS_MAX:
+            raise Refusal(f"{path}: it has more than {DOCUMENTS_MAX} documents")
     return found
 
 

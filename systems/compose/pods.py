@@ -9,16 +9,20 @@ import re
 import clients
 import known
 import kubelet
+import names
+import probes
 import topology
 import unfit
 from caller import Refusal, within
 from cluster import Cluster, Container, Pod, whole_number
+from fields import WORKLOADS
 from objects import OWN_FILE, at, maps, name_of
-from project import (CHANGED, DROPPED, REFUSED, SCRIPT, WARNING, Json, is_true, mapping,
+from project import (CHANGED, DROPPED, REFUSED, SCRIPT, UNTESTED, WARNING, Json, is_true, mapping,
                      sequence, text, valid_name)
 from translate import describe
 
 ALIASES_MAX = 32
+PODS_MAX = 256  # before those that only watch are left out
 CLASSES = ["crash", "partition", "pause", "power", "clock", "network"]
 CLASS_OF_KEY = {"members": "membership", "downstream": "downstream"}
 GENERATED = "start stop setup install prepare image services count nodes volumes".split()
@@ -74,7 +78,7 @@ def add_containers(pod: Pod) -> None:
             pod.containers.append(Container(pod, spec, is_init))
         elif not is_init and spec is not regular[0] and not re.search(ACTORS, name) and any(
                 re.fullmatch(WATCHERS, word) for word in (name, base)):
-            pod.note(DROPPED, f"container {name}: it looks like monitoring, or a reloader; "
+            pod.note(UNTESTED, f"container {name}: it looks like monitoring, or a reloader; "
                      f"'keep: [{name}]' in {OWN_FILE} keeps it")
         elif is_init and is_true(at(spec, "securityContext.privileged")) and re.search(
                 TUNING, str([name, spec.get("command"), spec.get("args")])):
@@ -117,11 +121,11 @@ def pods_of(cluster: Cluster, workload: Json) -> list[Pod]:
     if count == 0:
         cluster.note(DROPPED, "pods: 'replicas' is 0", name)
     if workload["kind"] == "DaemonSet":
-        cluster.note(CHANGED, "DaemonSet: it gets one pod", name)
+        cluster.note(UNTESTED, "DaemonSet: it gets one pod", name)
     pods = [Pod(cluster, workload, first + index) for index in range(count)]
-    for pod, previous in zip(pods, [None, *pods]):
+    for index, pod in enumerate(pods):
         if pod.kind == "StatefulSet" and spec.get("podManagementPolicy") != "Parallel":
-            pod.previous = previous
+            pod.predecessors = pods[:index]
         if pod.kind == "Pod" and pod.spec.get("restartPolicy") in ("Never", "OnFailure"):
             pod.kind = "Job"
         add_containers(pod)
@@ -129,44 +133,6 @@ def pods_of(cluster: Cluster, workload: Json) -> list[Pod]:
 
 
 # ---- names ----
-
-
-def selected(cluster: Cluster, service: Json, pods: list[Pod]) -> list[Pod]:
-    selector = mapping(at(service, "spec.selector"))
-    return [pod for pod in pods if selector and pod.namespace == cluster.space_of(service)
-            and all(pod.labels.get(key) == value for key, value in selector.items())]
-
-
-def forms(cluster: Cluster, name: str, namespace: str) -> list[str]:
-    """Returns what the search domains of a pod make equal, the whole name first."""
-    return [f"{name}.{namespace}.svc.{cluster.domain}", f"{name}.{namespace}.svc",
-            f"{name}.{namespace}", name]
-
-
-def add_hosts(cluster: Cluster, pods: list[Pod]) -> None:
-    """The main container now stands for its pod."""
-    for pod in pods:
-        main = pod.main
-        for one in pod.containers:
-            one.own_settings = one.settings
-        main.name, main.hosts = pod.name, [pod.name]
-        main.settings = "\n".join([main.settings] + [one.settings for one in pod.containers
-                                                     if one is not main])
-        main.ports = list(dict.fromkeys(main.ports + [
-            port for one in pod.containers for port in one.ports if main.ports]))
-        if pod.subdomain:
-            main.hosts += forms(cluster, f"{pod.hostname}.{pod.subdomain}", pod.namespace)
-            if not any(name_of(one) == pod.subdomain and selected(cluster, one, [pod])
-                       for one in cluster.all("Service")):
-                pod.note(WARNING, f"serviceName: no Service {pod.subdomain} selects the pods, so "
-                         "their names resolve here, but not in Kubernetes")
-    everything = "\n".join(pod.main.settings for pod in pods)
-    for service in sorted(cluster.all("Service"), key=lambda one: name_of(one) not in everything):
-        for pod in selected(cluster, service, pods):
-            pod.main.hosts += forms(cluster, name_of(service), cluster.space_of(service))
-    for pod in pods:
-        if re.search(rf"{re.escape(cluster.domain)}\.(?!\w)", everything):
-            pod.main.hosts += [f"{one}." for one in pod.main.hosts if one.endswith(cluster.domain)]
 
 
 def name_roles(cluster: Cluster, pods: list[Pod]) -> None:
@@ -194,57 +160,8 @@ def name_roles(cluster: Cluster, pods: list[Pod]) -> None:
                  if re.fullmatch(r"[\w.-]{1,253}", host, re.ASCII) and host != main.role_name]
         main.role["aliases"] = hosts[:ALIASES_MAX]
         if hosts[ALIASES_MAX:]:
-            pod.note(DROPPED, f"host name '{hosts[ALIASES_MAX]}': a node has at most "
-                     f"{ALIASES_MAX}, and no more resolve")
-
-
-def dials(pod: Pod, name: str, rest: str = r"(:\d|\.[a-z$])") -> bool:
-    """Whether its settings have the name as a host, and not as one that it advertises."""
-    settings = re.sub(r"(?i)(advertis|announce)[\w.-]*[= :'\"]+\S+", "", pod.main.settings)
-    return bool(re.search(rf"(?<![\w.-])(?<![^/]/){re.escape(name)}{rest}", settings))
-
-
-def add_services(cluster: Cluster, pods: list[Pod]) -> list[Pod]:
-    """Returns the pods that others reach at an address which Kubernetes would keep."""
-    pinned, alone = [], []
-    for service in cluster.all("Service"):
-        name, behind = name_of(service), selected(cluster, service, pods)
-        headless = at(service, "spec.clusterIP") == "None"
-        stem = name.upper().replace("-", "_") + "_SERVICE_"
-        users = [pod for pod in pods if dials(pod, name, rf"(:\d|\.{cluster.space_of(service)}\b)")
-                 or stem in pod.main.settings or (behind and pod not in behind and (
-                     pod.workload is not behind[0].workload and dials(pod, name, r"(?![\w-])")))]
-        if users and not behind:
-            cluster.note(REFUSED, f"Service {name}: it leads to no pod of the manifests; nodes "
-                         "reach only one another")
-        if sum(name_of(one) == name for one in cluster.all("Service")) > 1:
-            cluster.note(REFUSED, f"Service {name}: it is in several namespaces, which share their "
-                         "host names here")
-        if headless or not behind:
-            continue
-        ports = maps(at(service, "spec.ports"))
-        for port in ports:
-            outer = text(port.get("port"))
-            inner = max(one.port(port.get("targetPort") or outer) for one in behind[0].containers)
-            if str(inner) != outer and any(
-                    stem in pod.main.settings or not dials(pod, name, r"[\w.-]*:\d") or
-                    dials(pod, name, rf"[\w.-]*:{re.escape(outer)}\b") for pod in users):
-                cluster.note(REFUSED, f"Service {name}: nothing forwards its port {outer} to "
-                             f"{inner}; make them equal")
-        for one in (one for pod in users for one in pod.containers if stem in one.settings):
-            variables = {f"{stem}HOST": name, f"{stem}PORT": text(mapping(next(iter(ports), None)
-                                                                          ).get("port"))}
-            one.add_variables(variables)
-        alone += behind if len(behind) == 1 else []
-        # Through a Service of them all, replicas only find someone to join.
-        if any(not (pod.main.job or pod.main.helper or pod in behind) for pod in users):
-            pinned += behind
-        if users and len(behind) > 1:
-            cluster.note(CHANGED, f"Service {name}: its name resolves to all its pods, the first "
-                         "one first; nothing balances the load")
-    # Scripts put the names together if each replica has a Service of its own.
-    return pinned + [pod for pod in alone if len(pod.main.group) > 1 and all(
-        other in alone for other in pods if other.workload is pod.workload)]
+            pod.note(DROPPED, f"host name '{hosts[ALIASES_MAX]}': clients resolve at most "
+                     f"{ALIASES_MAX} of a pod")
 
 
 # ---- the system ----
@@ -258,15 +175,15 @@ def spare_addresses(cluster: Cluster, pinned: list[Pod]) -> None:
         if any(key in keys for keys in (own, *cluster.roles.values())))]
     for pod in pinned if "address" in classes else []:
         pod.main.role["tolerates"] = [name for name in classes if name != "address"]
-        pod.note(CHANGED, "pods: they keep their addresses, which stand for that of a Service")
+        pod.note(UNTESTED, "pods: they keep their addresses, which stand for that of a Service")
 
 
 def check_own(cluster: Cluster) -> None:
-    names = [name_of(one) for one in cluster.all(*unfit.WORKLOADS)]
+    workloads = [name_of(one) for one in cluster.all(*WORKLOADS)]
     for name, keys in (("", cluster.own), *cluster.roles.items()):
         place = f"{OWN_FILE}: roles: {name}" if name else OWN_FILE
-        if name and name not in names:
-            raise Refusal(f"{place}: there is no such workload; there are {', '.join(names)}")
+        if name and name not in workloads:
+            raise Refusal(f"{place}: there is no such workload; there are {', '.join(workloads)}")
         if key := next((key for key in GENERATED if key in keys), None):
             raise Refusal(f"{place}: '{key}' comes from the manifests"
                           + "; 'images' replaces an image" * (key == "image"))
@@ -276,17 +193,20 @@ def check_own(cluster: Cluster) -> None:
                               ("keep", cluster.keep, "no container is"),
                               ("without", cluster.without, "no object or container is")):
         for name in wanted:
-            if name not in cluster.matched and name not in kubelet.OPTIONAL:
+            if name not in cluster.matched and name not in probes.OPTIONAL:
                 raise Refusal(f"{OWN_FILE}: {key}: {what} '{name}'")
 
 
 def find_pods(cluster: Cluster) -> list[Pod]:
-    pods = []
-    for workload in sorted(cluster.all(*unfit.WORKLOADS), key=lambda one: (
+    pods: list[Pod] = []
+    for workload in sorted(cluster.all(*WORKLOADS), key=lambda one: (
             one["kind"] != "StatefulSet", one["kind"] == "Job",
             bool(re.search(known.VOTERS, name_of(one))))):
         with within(f"{workload['kind']} {name_of(workload)[:64]}"):
             pods += pods_of(cluster, workload)
+        if len(pods) > PODS_MAX or len(cluster.all(*WORKLOADS)) > PODS_MAX:
+            raise Refusal(f"there are more than {PODS_MAX} pods or workloads; a system has at most "
+                          f"{topology.NODES_MAX} nodes")
     if all(pod.kind == "Job" for pod in pods):
         causes = [line for line in cluster.note_lines() if line.startswith(REFUSED)]
         raise Refusal("; ".join(["the manifests have no StatefulSet, Deployment or Pod to run",
@@ -303,9 +223,10 @@ def images(given: Json) -> list[str]:
 def translate(given: Json) -> Json:
     cluster = Cluster(given)
     unfit.note_objects(cluster)
+    unfit.note_fields(cluster)
     pods = find_pods(cluster)
     check_own(cluster)
-    add_hosts(cluster, pods)
+    names.add_hosts(cluster, pods)
     cluster.services = [pod.main for pod in pods]
     topology.arrange(cluster)
     pods = [pod for pod in pods if pod.main in cluster.services]
@@ -315,11 +236,16 @@ def translate(given: Json) -> Json:
         if not pod.main.job:
             pod.main.role["after"] = [one.main.role_name for one in pods if one.main.job
                                       and "pre-install" in hooks_of(one.workload)]
-    spare_addresses(cluster, add_services(cluster, pods))
+    spare_addresses(cluster, names.add_services(cluster, pods))
+    unfit.note_shared_claims(pods)
+    if any(map(unfit.asks_dns, pods)):
+        cluster.own["packages"] = list(dict.fromkeys(
+            [*sequence(cluster.own.get("packages")), kubelet.DNS_SERVER]))
+    names_file = names.write(cluster, pods)
     choice = clients.choose(cluster, cluster.secrets)
     for pod in pods:
         with within(f"{pod.kind} {name_of(pod.workload)[:64]}"):
-            kubelet.add_role(pod, awaited=any(one.previous is pod for one in pods))
+            kubelet.add_role(pod, names_file)
             unfit.note_pod(pod)
     cluster.name = (choice.group or cluster.services)[0].workload
     return describe(cluster, choice, [one.source for pod in pods for one in pod.containers])

@@ -8,11 +8,13 @@ import shlex
 from functools import cached_property
 from typing import Any
 
+import fields
 import known
 
 Json = dict[str, Any]
 
-REFUSED = "refused"  # the system may not work without it
+REFUSED = fields.REFUSED  # the system may not work without it
+UNTESTED = fields.UNTESTED  # verdicts list it
 DROPPED = "dropped"
 CHANGED = "changed"
 WARNING = "warning"
@@ -21,6 +23,8 @@ SOURCES = "x-sources"  # for each entry of its environment, the variable that it
 WRITTEN_IMAGE = "x-written-image"  # before interpolation
 NAME_MAX = 24  # of 32, so that a suffix fits
 FILE_BYTES_MAX = 1 << 16  # of a mounted file that is searched for settings
+NOTE_NAMES_MAX = 8
+NOTES_MAX = 100  # of one fate
 FILES_MAX = 40  # of a mounted directory
 SCRIPT = r"\.(sh|bash|js|sql|py)$"
 RUN_BY_IMAGES = r"\.d/|/docker-entrypoint|^/entrypoint|/s?bin/|^/opt/bitnami/"
@@ -102,6 +106,8 @@ class Service:
         self.workload = ""  # of a pod: its StatefulSet or the like
         self.count = 1
         self.ports: list[int] = []
+        self.offered: list[int] = []  # of a pod: those of its Services with a cluster IP
+        self.port_reason = "it is the first that is listed"
         self.protocol = ""  # that it serves
         self.evidence = ""  # for the protocol
         self.flavor = ""  # the part that it plays, among services of one image
@@ -120,7 +126,9 @@ class Service:
 
     @cached_property
     def base(self) -> str:
-        return re.sub(r"\.(tar|tgz|tar\.\w+)$", "", self.repository.rsplit("/", 1)[-1]).lower()
+        """The last part of the repository, without its edition."""
+        return re.sub(r"(-enterprise|-ee|-oss|-fips|-ubi\d*)*(\.(tar|tgz|tar\.\w+))?$", "",
+                      self.repository.rsplit("/", 1)[-1].lower()[-200:])
 
     @cached_property
     def command(self) -> str:
@@ -128,6 +136,15 @@ class Service:
         parts = [self.keys.get(key) for key in ("entrypoint", "command")]
         return " ".join(part if isinstance(part, str) else shlex.join(map(text, sequence(part)))
                         for part in parts if part)
+
+    @cached_property
+    def program(self) -> str:
+        """The command, or what its 'sh -c' script ends with."""
+        script = re.fullmatch(r"(?s)\S*sh(?: -\w+)* -\w*c (['\"]?)(.*)\1", self.command)
+        if not script:
+            return self.command
+        lines = re.split(r"\n|;|&&", re.sub(r"\\\n", " ", script[2]).strip())
+        return " ".join(lines[-1].split()).removeprefix("exec ")
 
     @cached_property
     def mounted(self) -> dict[str, str]:
@@ -214,12 +231,13 @@ class Project:
         self.output: str = given["output"]
         self.images: Json = given["images"]
         self.notes: dict[str, dict[str, dict[str, None]]] = {
-            fate: {} for fate in (REFUSED, DROPPED, CHANGED, WARNING)}
+            fate: {} for fate in (REFUSED, DROPPED, CHANGED, UNTESTED, WARNING)}
         for fate, service, what in given["notes"]:
             self.note(fate, what, service)
         self.services = [Service(self, name, keys) for name, keys in self.keys["services"].items()]
         self.depends = {one.name: one.depends for one in self.services}  # also of those left out
         self.left_out: list[str] = []
+        self.facts: dict[str, str] = {}  # further rows of the summary
         self.new_files: dict[str, str] = {}  # path: text
 
     def note(self, fate: str, what: str, service: str | None = None) -> None:
@@ -251,15 +269,33 @@ class Project:
         return path.startswith("/") and (
             os.path.commonpath([path, self.directory]) != "/" or self.relative(path)[0] == ".")
 
-    def note_lines(self) -> list[str]:
+    def lines_of(self, fate: str) -> list[str]:
         lines = []
-        for fate, notes in self.notes.items():
-            for what, services in notes.items():
-                key, colon, reason = what.partition(": ")
-                names = f" ({', '.join(services)})" if services else ""
-                lines.append(f"{fate} {self.UNIT if key == 'services' else key}{names}{colon}"
-                             f"{reason}")
-        return lines
+        notes = by_reason(self.notes[fate]) if fate == UNTESTED else self.notes[fate]
+        for what, services in notes.items():
+            key, colon, reason = what.partition(": ")
+            names = f" ({', '.join(shortened(list(services), NOTE_NAMES_MAX))})" if services else ""
+            lines.append(f"{self.UNIT if key == 'services' else key}{names}{colon}{reason}")
+        return shortened(lines, NOTES_MAX)
+
+    def note_lines(self) -> list[str]:
+        return [f"{fate} {line}" for fate in self.notes for line in self.lines_of(fate)]
+
+
+def by_reason(notes: dict[str, dict[str, None]]) -> dict[str, dict[str, None]]:
+    """Joins the notes that have one reason, since each is a line of every verdict."""
+    joined: dict[str, tuple[dict[str, None], dict[str, None]]] = {}
+    for what, services in notes.items():
+        key, _, reason = what.partition(": ")
+        keys, names = joined.setdefault(reason, ({}, {}))
+        keys.update(dict.fromkeys(key.split(", ")))
+        names.update(services)
+    return {f"{', '.join(shortened(list(keys), NOTE_NAMES_MAX))}: {reason}": names
+            for reason, (keys, names) in joined.items()}
+
+
+def shortened(items: list[str], most: int) -> list[str]:
+    return items[:most] + [f"and {len(items) - most} more"] * (len(items) > most)
 
 
 def node_count(group: list[Service]) -> int:

@@ -11,7 +11,7 @@ from project import (CHANGED, DROPPED, REFUSED, WARNING, Project, Service, is_tr
                      mentions, node_count, sequence, text, valid_name)
 
 NODES_MAX = 32
-PORTS_MAX = 32  # of all roles together
+PORTS_MAX = 30  # of all roles together, beside that of a kubelet
 RESERVED = "all main console daemon install prepare setup stop init image".split()
 
 
@@ -65,16 +65,16 @@ def server_of(service: Service) -> tuple[known.Known, str] | None:
         return bool(re.match(rf"(\S*(entrypoint|tini)\S* )?(?!'?-)\S*?({programs})( |'|$)",
                              command))
 
-    if starts(service.command, known.PROXIES):
+    if starts(service.program, known.PROXIES):
         return None
     # One image may have several servers.
-    servers = [one for one in known.SERVERS if starts(service.command, one.programs)]
+    servers = [one for one in known.SERVERS if starts(service.program, one.programs)]
     for server in servers or known.SERVERS:
         if re.fullmatch(server.images, service.base):
             return server, "its image"
     for server in servers or known.SERVERS:
         if any(re.fullmatch(server.markers, name) for name in variables) or starts(
-                program.strip(), server.programs):
+                program.strip(), server.programs) or starts(service.program, server.programs):
             return server, "its program"
     if any(re.fullmatch(images, service.base) for images in known.CLIENT_PORTS) or re.search(
             known.PROXIES, service.base):
@@ -156,7 +156,7 @@ def recognise(service: Service) -> None:
         return
     server, service.evidence = found
     starts = re.finditer(rf"(?m)^\s*(exec +)?\S*{server.programs} .*", service.scripts)
-    command = "\n".join([service.command, *[start[0] for start in starts][-1:]])
+    command = "\n".join([service.command, service.program, *[start[0] for start in starts][-1:]])
     flavor = re.search(known.FLAVORS, command) or re.search("(sentinel)", service.base)
     service.flavor = flavor[flavor.lastindex or 0] if flavor else ""
     if not service.flavor and "sentinel" in words_of(service.name) + words_of(service.command):
@@ -177,7 +177,7 @@ def recognise(service: Service) -> None:
         moved = None
     port = moved or server.port
     if service.flavor in ("sentinel", "master", "volume", "webdav", "yb-master") or (
-            server.port == 8333 and not re.search(r"(^'?(weed )?| -)s3\b", service.command)):
+            server.port == 8333 and service.flavor != "s3" and not re.search(r" -s3\b", command)):
         if not service.ports and service.flavor == "sentinel":
             service.ports = [port if moved else 26379]
         return
@@ -186,6 +186,7 @@ def recognise(service: Service) -> None:
     if service.ports and not moved and port not in service.ports:
         service.note(WARNING, f"ports: {port} is not listed, but is taken for the clients' port")
     service.protocol = server.protocol
+    service.port_reason = "its settings name it" if moved else "it is the server's default"
     service.ports = [port, *(other for other in service.ports if other != port)]
 
 
@@ -385,9 +386,14 @@ def guess_ports(service: Service) -> None:
         guessed = [usual] if usual and not service.command else sorted(listening)[:1] or exposed
         service.ports = [port for port in guessed if 0 < port < 65536]
         if service.ports:
+            service.port_reason = "none is listed, and its image or its settings have this one"
             service.note(CHANGED, f"ports: none is listed, so it serves on {service.ports[0]}")
     if usual in service.ports:
         service.ports.sort(key=lambda port: port != usual)
+        service.port_reason = "it is the server's default"
+    elif service.offered and not service.protocol and service.ports[0] not in service.offered:
+        service.ports.sort(key=lambda port: port != service.offered[0])
+        service.port_reason = "a Service offers it"
 
 
 def fit_ports(project: Project) -> None:

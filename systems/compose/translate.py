@@ -8,16 +8,20 @@ import shlex
 from typing import Any
 
 import clients
+import known
+import limits
 import mounts
 import topology
 import unread
 from caller import Refusal
-from project import (CHANGED, DROPPED, REFUSED, WARNING, WRITTEN_IMAGE, Json, Project, Service,
-                     is_true, mapping, names_of, sequence, text, typed, valid_name)
+from objects import at
+from project import (CHANGED, DROPPED, REFUSED, UNTESTED, WARNING, WRITTEN_IMAGE, Json, Project,
+                     Service, is_true, mapping, names_of, sequence, text, typed, valid_name)
 from values import Values
 
 SHARING_PORT = 64999  # on which a job serves the volumes that it has filled
 HEALTH_TRIES = 120  # of a health check that no service waits for
+LINE_MAX = 1000
 IDLE = "exec sleep 100000000"
 ORDER = ("count group job helper clients after aliases ports image entrypoint command hostname env "
          "user working_dir stop_signal volumes files restart grace_period tolerates start setup "
@@ -84,6 +88,13 @@ def add_text(service: Service, values: Values) -> None:
         if address not in addresses and not address.startswith("127."):
             service.note(WARNING, f"services: it advertises {address}, which is not a node; "
                          "advertise its name")
+
+
+def add_memory_limit(service: Service) -> None:
+    if limit := limits.bytes_of(text(at(service.keys, "deploy.resources.limits.memory")
+                                     or service.keys.get("mem_limit"))):
+        service.role.setdefault("volumes", []).append(limits.volume(service, limit))
+        limits.add_variables(service, service.role.setdefault("env", {}), limit)
 
 
 def health_test(service: Service, values: Values) -> str:
@@ -179,13 +190,19 @@ def summarize(project: Project, choice: clients.Choice, protocol: Any) -> list[s
     group, services = choice.group, project.services
     name = protocol if isinstance(protocol, str) else mapping(protocol).get("name")
     user = mapping(protocol).get("user") or mapping(protocol).get("access_key")
+    name = name or next((one.protocol for one in group if one.protocol in known.OWN_CLIENTS), None)
     how = "client.py" if not name else name + (
         f", known by {group[0].evidence}" if choice.protocol == protocol and group else "")
+    served = [one for one in group if one.ports]
     rows = {
         "system": f"{names_of(group[0].group if choice.protocol else group)} ({how})"
                   if group else "",
         "clients": ", ".join(f"{one.name}:{one.ports[0]}" for one in group if one.ports)
                    + (f", as {user}" if isinstance(user, str) else ""),
+        "why": f"{served[0].workload or served[0].name}, because {choice.reason}; port "
+               f"{served[0].ports[0]}, because {served[0].port_reason}. 'clients' and 'ports' of "
+               f"a role in {project.OWN} set others" if served else "",
+        **project.facts,
         "faults": names_of([one for one in services if not one.job and not one.helper]),
         "helpers": names_of([one for one in services if one.helper]),
         "jobs": names_of([one for one in services if one.job]),
@@ -205,6 +222,7 @@ def translate(given: Json) -> Json:
         except Refusal as error:
             raise Refusal(f"services: {service.name}: {error}") from None
         mounts.add(service)
+        add_memory_limit(service)
     choice = clients.choose(project, values)
     for service in project.services:
         add_life_cycle(service, values)
@@ -213,17 +231,27 @@ def translate(given: Json) -> Json:
                     [one.image for one in project.services if one.image == one.role["image"]])
 
 
+def printable(line: str) -> str:
+    """It goes to a terminal and into a comment, which several characters end."""
+    return re.sub("[^ -~]", "?", line[:LINE_MAX])
+
+
 def describe(project: Project, choice: clients.Choice, images: list[str]) -> Json:
     """Returns the answer for import.c. 'images' are those that a run needs."""
     given = project.given
     for service in choice.group:
         if service.ports:
             service.role["clients"] = True
+            if (ports := sequence(typed(service.own.get("ports")))) and all(
+                    isinstance(port, int) for port in ports):
+                service.ports, service.port_reason = ports, f"{project.OWN} sets it"
     topology.fit_ports(project)
     name = valid_name(project.name)
     system: Json = {"name": name + project.SUFFIX * (name in given["built_in"])}
     own = own_keys(project, project.keys.get("x-ordeal"))
-    if choice.protocol and (given.get("connect") or not given["has_client"]):
+    if mapping(choice.protocol).get("name") in known.OWN_CLIENTS:
+        system.update(known.OWN_CLIENTS[mapping(choice.protocol)["name"]])
+    elif choice.protocol and (given.get("connect") or not given["has_client"]):
         system["protocol"] = choice.protocol
         if choice.protocol != {"name": "http"} and choice.protocol["name"] != "grpc" and (
                 not clients.fails_over(choice)):
@@ -242,10 +270,11 @@ def describe(project: Project, choice: clients.Choice, images: list[str]) -> Jso
     if "protocol" not in system:
         system.setdefault("client", "python3 client.py")
         system.setdefault("capabilities", ["register"])
+    if untested := sequence(own.get("untested")) + list(map(printable, project.lines_of(UNTESTED))):
+        system["untested"] = untested
     system["roles"] = {service.role_name: role_of(service) for service in project.services}
     lines = project.note_lines() + summarize(project, choice, system.get("protocol"))
-    # They go to a terminal and into comments, which several characters end.
-    notes = "".join(re.sub("[^ -~]", "?", line) + "\n" for line in lines)
+    notes = "".join(printable(line) + "\n" for line in lines)
     return {"system": system, "notes": notes, "refused": len(project.notes[REFUSED]),
-            "question": "" if answered and choice.group else re.sub("[^ -~]", "?", choice.question),
+            "question": "" if answered and choice.group else printable(choice.question),
             "files": project.new_files, "images": images}

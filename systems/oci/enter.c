@@ -32,6 +32,7 @@
 #define ENTER_RUN_DIR "/run/ordeal/containers"
 #define ENTER_DISK_DIR "/data/opt/.ordeal/changes"
 #define ENTER_ASSERTIONS "/run/ordeal-assertions"
+#define ENTER_CGROUP "/sys/fs/cgroup"
 #define ENTER_PRELOAD "/etc/ld.so.preload"
 #define ENTER_LOW_PORTS "/proc/sys/net/ipv4/ip_unprivileged_port_start"
 #define ENTER_FAILED 125
@@ -366,6 +367,21 @@ enter_forget(const char *name)
 /* ---- main ---- */
 
 static void
+enter_name_pod(struct enter *e, char **argv)
+{
+    CLEANUP_FREE char *id = NULL;
+
+    for (; *argv != NULL; argv++)
+        for (const char *at; (at = strstr(*argv, ENTER_POD_MARK)) != NULL;) {
+            id = id ?: file_read(ENTER_POD_FILE, 16, NULL, &(struct error){0});
+            if (id == NULL || strchr(id, '@') != NULL)
+                return;
+            *argv = arena_printf(&e->arena, "%.*s%s%s", (int)(at - *argv),
+                                 *argv, id, at + strlen(ENTER_POD_MARK));
+        }
+}
+
+static void
 enter_parse(struct enter *e, int argc, char **argv)
 {
     static const struct option options[] = {
@@ -457,6 +473,10 @@ enter_container(struct enter *e)
     enter_need(unshare(CLONE_NEWNS | CLONE_NEWUTS) == 0 &&
                    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0,
                "making a mount namespace");
+    /* Runtimes look for their limits at the path in /proc/self/cgroup. */
+    for (size_t i = 0; i < e->volume_count; i++)
+        if (strcmp(e->volumes[i].to, ENTER_CGROUP) == 0)
+            unshare(CLONE_NEWCGROUP);
     enter_need(e->hostname == NULL ||
                    sethostname(e->hostname, strlen(e->hostname)) == 0,
                "setting the host name");
@@ -493,6 +513,7 @@ main(int argc, char **argv)
     if (argc == 3 && strcmp(argv[1], "--forget") == 0)
         return enter_forget(argv[2]);
     umask(022);
+    enter_name_pod(&e, argv);
     enter_parse(&e, argc, argv);
     enter_container(&e);
     enter_set_env(&e, "ANTITHESIS_SDK_LOCAL_OUTPUT");

@@ -12,6 +12,9 @@
  *   --volume FROM:TO  FROM is filled from the image if it does not exist
  *   --read-only FROM:TO
  *
+ * In all arguments, the text of ENTER_POD_FILE replaces ENTER_POD_MARK. So each
+ * new pod has another name.
+ *
  * With --changes NAME alone it lists the files that the container has written
  * outside its volumes. --forget NAME removes them.
  *
@@ -22,6 +25,8 @@
 #define ORDEAL_SYSTEMS_OCI_ENTER_H
 
 #define ENTER_PROGRAM "ordeal-enter"
+#define ENTER_POD_MARK "@ordeal-pod@"
+#define ENTER_POD_FILE "/data/opt/pod.id"
 
 /* A local node has this directory of the host, which lasts until a reset. Its
  * /data cannot be the upper layer of an overlay. */

@@ -19,11 +19,13 @@
 #include "base/log.h"
 #include "base/self.h"
 #include "base/text/quote.h"
+#include "systems/kubelet/pod.h"
 #include "systems/oci/enter.h"
 #include "systems/oci/oci.h"
 #include "systems/oci/source.h"
 #include "systems/program/containers.h"
 #include "systems/program/environment.h"
+#include "systems/program/pods.h"
 #include "systems/program/previous.h"
 #include "systems/program/program.h"
 #include "systems/service.h"
@@ -472,11 +474,22 @@ container_save_record(const struct container *c, struct error *err)
     return container_save(path, record, err);
 }
 
+static int
+container_put_kubelet(const struct system_node *n, struct error *err)
+{
+    CLEANUP_FREE char *path = self_find_program(KUBELET_PROGRAM);
+
+    return remote_put(n->remote, path, PROGRAM_SCRIPTS "/" KUBELET_PROGRAM,
+                      0755, err);
+}
+
 int
 container_install(const struct system_node *n, struct error *err)
 {
     CLEANUP(container_release) struct container c = {0};
 
+    if (pods_is_kubelet(n->system, service_selected(n)))
+        return container_put_kubelet(n, err);
     if (!container_is(container_keys(n)))
         return 0;
     if (container_open(&c, n, err) < 0 || container_put_tree(&c, err) < 0 ||
@@ -490,7 +503,9 @@ container_restore(const struct system_node *n, struct error *err)
 {
     CLEANUP_FREE char *path = container_record_path(n);
 
-    return path_exists(path) ? 0 : container_install(n, err);
+    return path_exists(path) || !container_is(container_keys(n))
+               ? 0
+               : container_install(n, err);
 }
 
 int

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/json-get.h"
+#include "systems/program/pods.h"
 #include "systems/program/program.h"
 #include "systems/program/protocol.h"
 
@@ -46,6 +47,16 @@ program_may_need_tls(const struct system *s, const char *error)
            (tls == NULL || json_is_false(tls)) && strcmp(error, "reset") == 0;
 }
 
+/* S3 answers AccessDenied or InvalidAccessKeyId. */
+static bool
+program_may_need_keys(const struct system *s, const char *error)
+{
+    json_auto_t *options = protocol_options(s->params);
+
+    return json_object_get(options, "access_key") != NULL &&
+           strstr(error, "Access") != NULL;
+}
+
 static void
 program_look_status(const struct system *s, const struct cluster *c,
                     unsigned node, int64_t timeout_ns,
@@ -59,25 +70,35 @@ program_look_status(const struct system *s, const struct cluster *c,
     if (program_ask_status(s, c, node, timeout_ns, &a, &result, &err) < 0)
         snprintf(ret, SYSTEM_MISSING_MAX, "%.250s", err.text);
     else if (result.kind != EVENT_OK)
-        snprintf(ret, SYSTEM_MISSING_MAX, "its status is '%s'%s", result.error,
-                 program_may_need_tls(s, result.error)
-                     ? "; if it expects TLS, set the protocol's option 'tls'"
-                     : "");
+        snprintf(
+            ret, SYSTEM_MISSING_MAX, "its status is '%s'%s", result.error,
+            program_may_need_tls(s, result.error)
+                ? "; if it expects TLS, set the protocol's option 'tls'"
+            : program_may_need_keys(s, result.error)
+                ? "; set the protocol's options 'access_key' and 'secret_key'"
+                : "");
 }
 
-/* A further service with ports serves when the first takes connections. */
+/* A further service with ports serves when the first takes connections. A pod
+ * may become ready only through an "init", which waits for those that listen.
+ */
 static void
 program_look_services(const struct system *s, const struct cluster *c,
-                      unsigned node, int64_t timeout_ns,
-                      char ret[static SYSTEM_MISSING_MAX])
+                      unsigned node, enum system_readiness wanted,
+                      int64_t timeout_ns, char ret[static SYSTEM_MISSING_MAX])
 {
     for (unsigned i = 1; ret[0] == '\0' && i < s->service_count; i++) {
         const struct service *one = &s->services[i];
         char what[SYSTEM_MISSING_MAX] = "";
+        bool of_pod =
+            pods_is_kubelet(s, one) && (s->role == NULL || !s->role->job);
 
-        if (service_runs_on(one, node) && one->port_count > 0)
+        if (service_runs_on(one, node) && one->port_count > 0 &&
+            (!of_pod || wanted == SYSTEM_SERVES))
             program_look_port(c, node, one->ports[0], timeout_ns, what);
-        if (what[0] != '\0')
+        if (what[0] != '\0' && of_pod)
+            snprintf(ret, SYSTEM_MISSING_MAX, "the pod is not ready");
+        else if (what[0] != '\0')
             snprintf(ret, SYSTEM_MISSING_MAX, "service '%.32s': %.190s",
                      one->name, what);
     }
@@ -94,7 +115,7 @@ program_serves(const struct system *s, const struct cluster *c, unsigned node,
         program_look_status(s, c, node, timeout_ns, what);
     else if (program_port(s->params) != 0)
         program_look_port(c, node, program_port(s->params), timeout_ns, what);
-    program_look_services(s, c, node, timeout_ns, what);
+    program_look_services(s, c, node, wanted, timeout_ns, what);
     if (what[0] == '\0')
         return true;
     if (s->role == NULL)

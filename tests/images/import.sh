@@ -108,6 +108,21 @@ check "a service's own name in extra_hosts is its node" has said "^changed extra
 sed "s/SEED: web1}/&, extra_hosts: ['web1:127.0.0.1']/" chain/compose.yaml | imports loopback
 check "another's name cannot mean localhost" has said "^refused extra_hosts .web2.: .*cannot mean localhost"
 
+imports fields <<'END'
+services:
+  db:
+    image: redis
+    scale: 2
+    mem_limit: 1.5g
+    privileged: False
+    healthcheck: {test: 'true', intervall: 1s}
+    volumes: ['data:/data', 'logs:/var/log/redis']
+END
+check 'an unknown key goes into the verdict' has flat "untested:.*healthcheck.intervall"
+check 'runtimes see the memory limit' has flat 'MaxRAM=1610612736'
+check 'a volume that nodes share is refused' has said "^refused volumes .db.: 2 containers share 'data'"
+check '... unless it is for logs' [ "$(grep -c ^refused said)" = 1 ]
+
 mkdir moved
 printf 'restapi:\n  listen: 0.0.0.0:8008\npostgresql:\n  data_dir: /d\n\n  listen: 0.0.0.0:5001\n' >moved/patroni.yml
 echo 'port = 5001' >moved/postgresql.conf

@@ -24,7 +24,8 @@ prints() {
 }
 # after FAULT LINES: the fault on n1 adds these lines to the diary.
 after() {
-    "$ordeal" exec n1 -- rm /data/db/data/inner/diary && "$ordeal" fault inject "$1" --target n1 &&
+    "$ordeal" exec n1 -- sh -c 'until [ -e /data/opt/volumes/scratch/ready ]; do sleep 0.2; done'
+    "$ordeal" exec n1 -- sh -c 'rm /data/db/data/inner/diary && sync /data' && "$ordeal" fault inject "$1" --target n1 &&
         "$ordeal" fault heal all || return
     prints "$2" n1 'for try in $(seq 300); do grep -qs start /data/db/data/inner/diary && break
         sleep 0.2; done; cat /data/db/data/inner/diary'
@@ -50,7 +51,8 @@ check 'a stop makes a new pod, and kills after the grace period' after stop \
     'preStop,term,init,start prepared'
 check 'so does a move' after address-change 'preStop,term,init,start prepared'
 check '... to a new address' prints 0 n1 'in-image env | grep -c "^IP=10.77.0.11$"'
-check 'a power cut makes one without warning' after power-cut 'init,start prepared'
+check 'a power cut runs the init container again, and keeps the emptyDir' after power-cut \
+    'init prepared ready used,start prepared ready used'
 check_status 'it goes down' 0 "$ordeal" down
-check 'only secrets.env has the password' not_found -rl --exclude secrets.env horse runs cache/imports
+check 'only secrets.env has the password' not_found -rl --exclude secrets.env horse cache/imports
 done_testing

@@ -87,7 +87,7 @@ pods_project() {
     image_add_shell "$pods_name/root"
     image_add "$pods_name/root" /usr/bin/getent "$@"
     echo 'multi on' >"$pods_name/root/etc/host.conf"
-    [ "$pods_name" != redis ] || ln -s redis-check-rdb redis/root/usr/bin/redis-server
+    ln -s redis-check-rdb "$pods_name/root/usr/bin/redis-server"
     tar -C "$pods_name/root" -cf layer.tar .
     image_save "$pods_name/image.tar" "{\"Entrypoint\":[\"$pods_entrypoint\"]}" layer.tar
     rm -rf "$pods_name/root" layer.tar

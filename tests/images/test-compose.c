@@ -186,11 +186,10 @@ services(void)
     check_key("job", "entrypoint", "[]");
     check_key("debug", "image", "");
     NOTED("changed restart (db_1, db_2): ");
-    NOTED("dropped deploy.resources (main): ");
+    NOTED("refused volumes (db_1, db_2, job): 3 containers share 'v'");
     NOTED("dropped ports (db_1): 53/udp");
     NOTED("dropped services (debug): ");
-    NOTED("each node has a 'v' of its own");
-    CHECK_INT(result.refused_count, 0);
+    CHECK_INT(result.refused_count, 1);
 }
 
 static void
@@ -242,7 +241,7 @@ refusals(void)
     CHECK_INT(result.refused_count, 4);
     check_key("a", "image", "'./a.tar'");
     NOTED("refused privileged (a): ");
-    NOTED("dropped x?y (a): ");
+    NOTED("untested x?y (a): ");
     refused("web: {image: x}", "no map 'services'");
     refused("services: {a: {ports: 80}}", "a: 'ports' must be a list");
     refused("services: {a: {image: *none}}", ":1: this alias has no anchor");

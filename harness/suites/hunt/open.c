@@ -269,6 +269,9 @@ hunt_mark_running(struct hunt *h)
     strings_release(&s->off);
     s->off = swarm_unused_options(&h->swarm);
     s->roles = subject_roles(&h->subject);
+    json_decref(s->untested);
+    s->untested =
+        json_incref(json_object_get(h->subject.system->params, "untested"));
     hunt_set_scope(h);
     s->strict |= h->options->strict;
     if (h->options->budget_ns > 0)

@@ -131,6 +131,7 @@ struct hunt_state {
     struct strings off; /* options that would widen the search */
     char *not_shared;   /* why its workloads cannot share a trial */
     struct gap_roles roles;
+    json_t *untested; /* that key of the system, or NULL */
     struct part part;
     json_t *parts; /* part_summary_to_json(); NULL unless it is a merge */
     bool strict;

@@ -21,6 +21,7 @@ merge_adopt_settings(struct hunt_state *all, struct hunt_state *model)
     all->provider = TAKE(model->provider);
     all->fingerprint = TAKE(model->fingerprint);
     all->roles = model->roles;
+    all->untested = TAKE(model->untested);
     strings_add_all(&all->off, &model->off);
     all->options = model->options;
     model->options = (struct hunt_settings){0};

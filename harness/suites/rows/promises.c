@@ -49,6 +49,9 @@ promises_begin(struct gate_state *state, const struct subject *s)
             promises_add_cell(p, WALK_NAME, NULL);
     }
     state->plan.roles = subject_roles(s);
+    json_decref(state->plan.untested);
+    state->plan.untested =
+        json_incref(json_object_get(s->system->params, "untested"));
 }
 
 /* Returns the description that all rows name, or NULL. The caller frees. */

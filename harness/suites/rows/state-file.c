@@ -247,7 +247,7 @@ static const struct schema state_schema = SCHEMA(
     IN(plan.target, nodes, .sparse = true),
     MEMBER_LIST(promises, cells_schema, .sparse = true),
     CUSTOM("roles", plan.roles, roles), IN(plan.scope, whole),
-    IN(plan, hunts, .sparse = true), IN(plan, known_file),
+    IN(plan, hunts, .sparse = true), IN(plan, known_file), IN(plan, untested),
     CUSTOM("calibration", plan.calibration, calibration),
     MEMBER_AT("pending", plan.pending, .kind = SCHEMA_POINTER,
               .schema = &pending_schema),

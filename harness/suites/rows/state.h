@@ -74,6 +74,7 @@ struct gate_plan {
     struct gap_roles roles;
     struct scope promises;   /* of a derived suite, or that of a release */
     struct texts not_tested; /* what the suite has no row for, and why */
+    json_t *untested;        /* that key of the target's system, or NULL */
     char *fingerprint; /* of the target's system (ledger/builds.h), or NULL */
     char *cwd;         /* where it began, or NULL */
     struct texts sources; /* a digest for each suite or scenario file */
