@@ -12,6 +12,9 @@ libordeal_analyzer_a_SOURCES = \
 	%D%/promises.c %D%/promises.h \
 	%D%/properties.c %D%/properties.h \
 	%D%/progress.h \
+	%D%/rests.h %D%/rests/compare.c %D%/rests/judge.c \
+	%D%/rests/diff.c %D%/rests/diff.h \
+	%D%/rests/progress.h %D%/rests/record.c \
 	%D%/verdict.h \
 	%D%/calls/access.c %D%/calls/access.h \
 	%D%/calls/calls.c %D%/calls/calls.h \

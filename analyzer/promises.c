@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "analyzer/promises.h"
+#include "analyzer/rests.h"
 #include "base/cleanup.h"
 #include "base/json-get.h"
 #include "base/program/remembers.h"
@@ -36,9 +37,10 @@ promises_of(const json_t *meta)
     bool run = json_is_string(json_object_get(meta, "scenario"));
     bool imported = json_get_bool(meta, PROMISES_IMPORTED);
     bool typed = run || imported;
-    /* To the table, the functions of jobs are as opaque as a user's. */
-    bool jobs = typed && json_get_is(meta, "model", "jobs");
-    bool own = jobs || (typed && json_object_get(meta, "own") != NULL);
+    /* To the table, the functions of these are as opaque as a user's. */
+    bool opaque = typed && (json_get_is(meta, "model", "jobs") ||
+                            json_get_is(meta, "model", RESTS_MODEL));
+    bool own = opaque || (typed && json_object_get(meta, "own") != NULL);
     bool reservations = typed && json_get_is(meta, "model", "reservations");
     bool otherwise = !run || json_object_get(meta, "system") == NULL ||
                      json_get_is(meta, "system", "replica") ||
@@ -56,8 +58,8 @@ promises_of(const json_t *meta)
                      json_get_is(meta, "model", "cas-register"),
         .modeled = typed && promises_modeled(meta),
         .own = own,
-        .no_model =
-            reservations || jobs || (own && json_get_is(meta, "model", "none")),
+        .no_model = reservations || opaque ||
+                    (own && json_get_is(meta, "model", "none")),
         .allocations = reservations ||
                        (run && !own && json_get_is(meta, "model", "slots")),
         .reservations = reservations,

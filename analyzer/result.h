@@ -31,7 +31,8 @@ struct result_witness {
     struct event_list events, lines;
     struct strings accused; /* operation ids; several: at least one of them */
     int64_t first_event, first_line; /* where it first showed, or 0 */
-    /* The parts of the signature of a crash or a test. */
+    /* The parts of the signature of a crash or a test. For an anomaly,
+     * 'shape' alone replaces its words. */
     char *exit, *line, *frame, *error, *shape, *test;
     struct strings *quote;
 };

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <string.h>
+
 #include "base/log.h"
 #include "deployment/digests.h"
 #include "deployment/note.h"
@@ -75,4 +77,25 @@ digests_note(const struct system *system, const struct cluster *c,
            clock_now_ns(clock_monotonic()) < deadline_ns)
         clock_sleep_ns(clock_monotonic(), DIGESTS_POLL_NS);
     digests_record(system, c, statuses, DIGESTS_ASK_TIMEOUT_NS, history);
+}
+
+bool
+digests_find_divergence(const struct system *system, const struct cluster *c,
+                        unsigned ret_nodes[static 2])
+{
+    struct system_status all[NODE_COUNT_MAX] = {};
+
+    digests_ask_statuses(system, c, all);
+    for (unsigned i = 0; i < c->node_count; i++)
+        for (unsigned k = 0; k < i && all[i].digest.text[0] != '\0'; k++) {
+            if (!node_set_has(system_shard(system, all, c->node_count, i), k) ||
+                all[k].digest.text[0] == '\0' ||
+                all[k].digest.index != all[i].digest.index ||
+                strcmp(all[k].digest.text, all[i].digest.text) == 0)
+                continue;
+            ret_nodes[0] = k;
+            ret_nodes[1] = i;
+            return true;
+        }
+    return false;
 }

@@ -21,4 +21,10 @@ void digests_record(const struct system *system, const struct cluster *c,
 void digests_note(const struct system *system, const struct cluster *c,
                   struct history_writer *history);
 
+/* Returns whether two replicas report different digests at one position now,
+ * and then which. */
+[[nodiscard]] bool digests_find_divergence(const struct system *system,
+                                           const struct cluster *c,
+                                           unsigned ret_nodes[static 2]);
+
 #endif

@@ -207,10 +207,15 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-pace.c %D%/trial/trial-pace.h \
 	%D%/trial/trial-own.c \
 	%D%/trial/trial-primaries.c \
+	%D%/trial/api/confirm.c %D%/trial/api/episodes.c \
+	%D%/trial/api/faults.c %D%/trial/api/internal.h \
+	%D%/trial/api/script.c %D%/trial/api/shrink.c %D%/trial/api/stage.c \
+	%D%/trial/api/api.c %D%/trial/api/api.h \
 	%D%/trial/trial-audit.c \
 	%D%/trial/trial-ttl.c \
 	%D%/trial/trial-catch-up.c \
 	%D%/trial/trial-companions.c \
+	%D%/trial/trial-divergence.c %D%/trial/trial-divergence.h \
 	%D%/trial/trial-progress.c \
 	%D%/trial/trial-records.c \
 	%D%/trial/trial-remarks.c %D%/trial/trial-repeat.c \

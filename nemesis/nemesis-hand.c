@@ -22,6 +22,12 @@
  */
 #define HAND_FAULTS_MAX 10000
 
+static uint64_t
+hand_index(const struct nemesis *n, uint64_t id)
+{
+    return id - n->options.ids_used - 1;
+}
+
 static struct nemesis_active *
 hand_find(struct nemesis *n, uint64_t id)
 {
@@ -73,7 +79,7 @@ static int
 hand_entry(struct nemesis *n, const char *fault, const char *target,
            json_t *params, struct plan_entry *ret, struct error *err)
 {
-    struct plan_entry e = {.id = n->hand_count + 1,
+    struct plan_entry e = {.id = n->options.ids_used + n->hand_count + 1,
                            .ops = fault_find(fault),
                            .params = params,
                            .duration_ns = INT64_MAX / 4};
@@ -167,13 +173,13 @@ hand_inject(struct nemesis *n, const char *fault, const char *target,
         return NULL;
     }
     /* For a second heal, when nothing else is left of it. */
-    n->hand_records[e.id - 1] =
+    n->hand_records[hand_index(n, e.id)] =
         json_pack("{s:s, s:o, s:O, s:b}", "fault", fault, "nodes",
                   node_set_to_json(n->options.world->cluster, targets),
                   "params", params, "primary", (int)primary);
     if (a->injected)
         return hand_answer(n, a, a->effect);
-    n->hand[e.id - 1]->duration_ns = 0; /* nothing to do again */
+    n->hand[hand_index(n, e.id)]->duration_ns = 0; /* nothing to do again */
     error_set(err, ERROR_ENVIRONMENT, "fault %" PRIu64 ": %s%s", e.id,
               n->hand_error,
               a->gone ? "; it is healed" : "; its heal is not proven");
@@ -197,12 +203,12 @@ nemesis_hand_inject(struct nemesis *n, const char *fault, const char *target,
 static json_t *
 hand_heal_again(struct nemesis *n, uint64_t id, struct error *err)
 {
-    const struct plan_entry *e = n->hand[id - 1];
+    const struct plan_entry *e = n->hand[hand_index(n, id)];
     struct fault f;
     enum proof proof;
     json_t *ret = NULL;
 
-    if (n->hand_records[id - 1] == NULL) {
+    if (n->hand_records[hand_index(n, id)] == NULL) {
         error_set(err, ERROR_CONFIG, "there is no fault %" PRIu64, id);
         return NULL;
     }
@@ -215,8 +221,8 @@ hand_heal_again(struct nemesis *n, uint64_t id, struct error *err)
                   id, n->active[i]->entry->id, e->ops->name);
         return NULL;
     }
-    if (fault_from_record(&f, n->options.world, n->hand_records[id - 1], err) ==
-            0 &&
+    if (fault_from_record(&f, n->options.world,
+                          n->hand_records[hand_index(n, id)], err) == 0 &&
         fault_heal(&f, err) == 0) {
         struct nemesis_active a = {.entry = e, .fault = f};
 
@@ -234,13 +240,14 @@ nemesis_hand_heal(struct nemesis *n, uint64_t id, struct error *err)
     struct nemesis_active *a = hand_find(n, id);
     json_t *ret;
 
-    if (id == 0 || id > n->hand_count) {
+    if (hand_index(n, id) >= n->hand_count) {
         error_set(err, ERROR_CONFIG, "there is no fault %" PRIu64, id);
         return NULL;
     }
     if (a == NULL)
         return hand_heal_again(n, id, err);
-    n->hand[id - 1]->duration_ns = nemesis_now_ns(n) - n->hand[id - 1]->at_ns;
+    n->hand[hand_index(n, id)]->duration_ns =
+        nemesis_now_ns(n) - n->hand[hand_index(n, id)]->at_ns;
     pthread_mutex_lock(&n->state);
     a->forced = true;
     hand_run_steps(n, a);

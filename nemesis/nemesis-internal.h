@@ -196,7 +196,7 @@ struct nemesis {
     node_set suspect;      /* durable state broken, not proven whole */
     uint64_t floor[NODE_COUNT_MAX]; /* of a suspect: proven at this commit */
     node_set healed;                /* suspects whose fault is healed */
-    /* By hand: entries and undo records of all, by id - 1. */
+    /* By hand: entries and undo records of all, in order. */
     struct plan_entry **hand;
     json_t **hand_records;
     size_t hand_count;

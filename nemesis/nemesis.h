@@ -56,6 +56,7 @@ struct nemesis_options {
     struct journal *journal;
     struct history_writer *history; /* NULL: none */
     struct fault_log *faults;       /* faults.jsonl; NULL: none */
+    uint64_t ids_used;              /* faults by hand get the ids above it */
     /* The window opens with nemesis_open_window(). Until then only triggers on
      * the first start fire. */
     bool early;

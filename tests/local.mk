@@ -5,6 +5,7 @@ include tests/bench/local.mk
 include tests/browser/local.mk
 include tests/corpora/local.mk
 include tests/crash-states/local.mk
+include tests/api/local.mk
 include tests/dedupe/local.mk
 include tests/diagnosis/local.mk
 include tests/directed/local.mk

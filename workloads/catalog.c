@@ -7,6 +7,7 @@
 #include "systems/program/padding.h"
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
+#include "workloads/api.h"
 #include "workloads/catalog.h"
 #include "workloads/jobs.h"
 #include "workloads/own/own.h"
@@ -54,6 +55,13 @@ catalog_add_own(const struct system *s, bool commands, json_t *all)
         if (workload_own(s, name) != NULL && own_is_command(one) == commands)
             json_object_set_new(all, name, json_string(own_description(one)));
     }
+}
+
+bool
+workload_is_on_request(const struct system *s, const char *name)
+{
+    return workload_stock(s->params, name) == &workload_api_ops &&
+           api_is_described(s);
 }
 
 json_t *
@@ -216,6 +224,8 @@ workload_check_sharing(const struct system *s, const char *name,
         why = "the system is started for one workload";
     else if (own_is_command(workload_own(s, name)))
         why = "a test command may change any data";
+    else if (workload_stock(s->params, name) == &workload_api_ops)
+        why = "its comparisons need a system that rests";
     else if (workload_has_effects(s, name))
         why = "a downstream call does not say which workload caused it";
     else if (retries != NULL && retries->requests > 0)

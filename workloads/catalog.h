@@ -63,4 +63,8 @@ int workload_own_operation(const json_t *declaration, const char *function,
 /* Returns whether a burst changes what the workload's clients do. */
 bool workload_can_burst(const struct system *s, const char *name);
 
+/* Returns whether the system can have the workload when a user names it, even
+ * if its capabilities keep that out of default runs. */
+bool workload_is_on_request(const struct system *s, const char *name);
+
 #endif

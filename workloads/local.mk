@@ -6,6 +6,7 @@ libordeal_workloads_a_SOURCES = \
 	%D%/allocator-internal.h \
 	%D%/allocator.c \
 	%D%/allocator.h \
+	%D%/api.c %D%/api.h \
 	%D%/bank.c %D%/kv.c %D%/txn.c \
 	%D%/block-register.c \
 	%D%/by-hand.c %D%/by-hand.h \

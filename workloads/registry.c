@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "workloads/api.h"
 #include "workloads/jobs.h"
 
 const struct workload_ops *const workload_registry[] = {
@@ -34,6 +35,7 @@ const struct workload_ops *const workload_registry[] = {
     &workload_long_fork_ops,
     &workload_reservations_ops,
     &workload_jobs_ops,
+    &workload_api_ops,
     NULL,
 };
 

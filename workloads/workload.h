@@ -172,6 +172,8 @@ struct workload {
     /* The user has set that share, and so the user's checker expects several
      * responses to one operation. */
     bool checks_duplicates;
+    /* The runner must never send a mutation again that may have happened. */
+    bool retries_itself;
     /* Its clients hold locks, which end with their TTL or their program. */
     bool holds_locks;
     /* Set by the runner: the system offers "delete". */

@@ -7,6 +7,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/allocator/allocator.c %D%/allocator/allocator.h \
 	%D%/allocator/linearizable.c \
 	%D%/allocator/rules.h \
+	%D%/api/api.c \
 	%D%/availability.c \
 	%D%/block-values.c \
 	%D%/bundle-atomicity.c \

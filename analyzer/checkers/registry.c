@@ -43,6 +43,10 @@
     X(changed_retry)                                                           \
     X(job_state)                                                               \
     X(schedule)                                                                \
+    X(api_replicas)                                                            \
+    X(api_durability)                                                          \
+    X(api_retries)                                                             \
+    X(api_reach)                                                               \
     X(linearizable)                                                            \
     X(unresolved_ambiguity)                                                    \
     X(missing_operation_id)                                                    \

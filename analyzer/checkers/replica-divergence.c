@@ -51,6 +51,40 @@ require_declared(struct checker_run *run)
     map_release(&given);
 }
 
+static const char *
+describe_side(const struct remark *r, const char *key)
+{
+    const char *lines = fields_text(&r->fields, key);
+
+    return lines[0] == '\0' ? "nothing" : lines;
+}
+
+/* Adds what the replicas' states had at the end. The kind of the first line
+ * tells one bug from another. */
+static void
+add_state_diff(struct checker_run *run)
+{
+    const struct remark *r = table_last_note(run->table, "state_diff");
+    struct finding *f = &run->finding;
+    size_t len = strlen(f->text);
+    struct result_witness *w;
+
+    if (r == NULL || f->verdict != VERDICT_INVALID)
+        return;
+    snprintf(f->text + len, sizeof(f->text) - len,
+             "\n  at the end, only %s has: %s\n  and only %s has: %s",
+             run->table->names[r->node], describe_side(r, "only_here"),
+             fields_text(&r->fields, "other"), describe_side(r, "only_there"));
+    if (fields_text(&r->fields, "kind")[0] == '\0')
+        return;
+    w = LIST_ADD(f->entry.witnesses, result_witness_new("divergence", f->text));
+    w->shape = xasprintf("divergence in %s", fields_text(&r->fields, "kind"));
+    w->former = xstrdup("divergence");
+    w->events.present = true;
+    for (uint32_t i = 0; i < f->event_count; i++)
+        event_list_add(&w->events, f->events[i]);
+}
+
 static void
 replica_divergence_check(struct checker_run *run)
 {
@@ -77,6 +111,7 @@ replica_divergence_check(struct checker_run *run)
             opportunities_add(run->opportunities, run->property, 0, r->event);
         compare(run, other, r, index);
     }
+    add_state_diff(run);
     require_declared(run);
     if (!compared)
         checker_not_applicable(run, "%s",

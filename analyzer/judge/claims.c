@@ -164,8 +164,9 @@ claims_add_unmet_faults(const struct opportunities *o, enum property p,
         cut |= o->risks.power_names >> i & 1 && o->of[p].by_fault[i] > 0;
     if (durability && !cut)
         strings_append(parts, "power cuts");
-    /* Durability counts its writes only under their crashes. */
-    if (o->nodes != NULL &&
+    /* Durability counts its writes only under their crashes, and that of an API
+     * compares only across them. */
+    if (o->nodes != NULL && p != property_find("api_durability") &&
         !claims_has_met(o, durability ? PROPERTY_LOST_WRITE : p,
                         FAULT_PARTITIONS))
         strings_append(parts, PROPERTY_PARTITIONS);

@@ -8,6 +8,7 @@
  *
  *   linearizable: register, stale read
  *   list-append: G-single
+ *   api_durability: GET /orders/{id} state
  *   unexpected_exit: etcd, signal 6: tocommit(#) is out of range at commitTo
  *   unexpected_exit: db, exit status 1: bad header (empty newest log.*)
  */
@@ -296,15 +297,19 @@ findings_add_anomaly(struct findings *f, const char *id,
                                   : xstrdup(checker);
     CLEANUP_FREE char *family =
         xasprintf("%.*s", (int)strcspn(checker, ":"), checker);
+    const char *shape = witness == NULL ? NULL : witness->shape;
     CLEANUP_FREE char *whole =
-        xasprintf("%s%s%s%s", bare, joint, info->signature, suffix);
+        shape != NULL
+            ? xasprintf("%s%s%s", bare, joint, shape)
+            : xasprintf("%s%s%s%s", bare, joint, info->signature, suffix);
     CLEANUP_FREE char *former = NULL;
     enum rank rank;
 
     name.signature =
         info == anomaly_info(FOUND_NONE) || names_alike(checker, id) ? bare
                                                                      : whole;
-    name.former = info->released != NULL && names_have(info->released, family)
+    name.former = shape != NULL || (info->released != NULL &&
+                                    names_have(info->released, family))
                       ? whole
                       : bare;
     if (witness != NULL && witness->former != NULL)

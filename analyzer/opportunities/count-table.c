@@ -48,6 +48,7 @@ count_list_unchecked(struct opportunities *o)
             "this workload's checker may not notice a lost write");
     }
     if (o->table->promises.remembers ||
+        o->of[property_find("api_retries")].total > 0 ||
         o->of[PROPERTY_DUPLICATE_EXECUTION].listed)
         return;
     opportunities_list(o, PROPERTY_DUPLICATE_EXECUTION, false);

@@ -16,6 +16,7 @@
 
 #include "analyzer/calls/column.h"
 #include "analyzer/formats/values.h"
+#include "analyzer/rests.h"
 #include "analyzer/table/disturbances.h"
 #include "analyzer/table/jobs.h"
 #include "analyzer/table/results.h"
@@ -285,6 +286,8 @@ table_new(const json_t *meta)
     t->model = json_get_string(t->meta, "model");
     if (t->model == NULL)
         t->model = "allocator";
+    if (strcmp(t->model, RESTS_MODEL) == 0)
+        t->rests = rests_new();
     read_limits(json_object_get(t->meta, "limits"), &t->limits);
     remembers_read(json_object_get(t->meta, REMEMBERS_META), &t->remembers,
                    &(struct error){0});
@@ -328,6 +331,7 @@ table_free(struct table *t)
     fault_timeline_release(&t->faults);
     free(t->disturbances);
     jobs_free(t->jobs);
+    rests_free(t->rests);
     free(t->results);
     free(t->lines);
     if (t->labels != NULL)
@@ -815,7 +819,8 @@ table_add(struct table *t, const struct event *e)
         break;
     case EVENT_FAULT:
     case EVENT_NOTE:
-        add_remark(t, e);
+        if (t->rests == NULL || !rests_is_note(e))
+            add_remark(t, e);
         break;
     default:
         table_cut(t, "event %u has an unknown kind", t->event_count);
@@ -823,6 +828,8 @@ table_add(struct table *t, const struct event *e)
     add_time(t, e->time_ns);
     if (t->cut != NULL)
         return;
+    if (t->rests != NULL && !t->outline)
+        rests_add(t->rests, e);
     if (t->event_count == 0)
         t->first_ns = e->time_ns;
     t->last_ns = e->time_ns;

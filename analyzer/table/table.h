@@ -361,7 +361,8 @@ struct table {
     struct fault_timeline faults;
     struct disturbance *disturbances; /* disturbances.h */
     uint32_t disturbance_count, disturbance_cap;
-    struct jobs *jobs; /* NULL without a downstream service */
+    struct jobs *jobs;   /* NULL without a downstream service */
+    struct rests *rests; /* NULL unless the model is RESTS_MODEL */
 
     /* Of an imported history, or NULL: the line of each event, and the values
      * whose numbers are the low halves of its ids. */

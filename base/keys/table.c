@@ -163,6 +163,9 @@ const struct key key_table[] = {
     {"changeable", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .count_max = 64,
      .help = "The knobs that may get another value when a node restarts on its "
              "data, also on one node at a time. Hunts then change them."},
+    {"dump", AT_TOP, KEY_COMMAND,
+     .help = "Prints a node's state, a line for each object. If digests "
+             "differ, the finding shows the lines that do."},
     {"fatal", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,
      .help = "Regular expressions: a log line that matches is a finding."},
     {"ignore", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .flags = KEY_OWN_CHECK,

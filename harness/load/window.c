@@ -28,6 +28,7 @@ bool
 window_covers(const struct load *l, const struct operation *op)
 {
     return l->o.system->promises.remembers && op->mutation &&
+           !l->o.workload->retries_itself &&
            remembers_function(&l->remembers, l->o.workload->ops->name,
                               op->function);
 }

@@ -168,6 +168,7 @@ adhoc_trial(const struct adhoc *a, const struct target *t, json_t *untested,
             json_t **ret, struct error *err)
 {
     CLEANUP(adhoc_trial_release) struct adhoc_trial d = {0};
+    struct target named = *t;
     bool shadowed;
 
     if (a->nemesis == NULL || strpbrk(a->nemesis, ",: ") != NULL ||
@@ -176,7 +177,8 @@ adhoc_trial(const struct adhoc *a, const struct target *t, json_t *untested,
     shadowed = adhoc_trial_is_shadowed(a->nemesis);
     if (shadowed && !upgrades_have_name(a->nemesis))
         return 0;
-    if (adhoc_trial_open(&d, t, err) < 0)
+    named.workloads = a->workload;
+    if (adhoc_trial_open(&d, &named, err) < 0)
         return -1;
     if (shadowed && d.subject.system->releases == NULL)
         return 0;

@@ -224,6 +224,7 @@ adhoc_open_subject(struct subject *subject, const struct scenario *s,
 {
     t.system = t.system ?: s->system;
     t.provider = s->provider;
+    t.workloads = s->workload;
     t.node_count = s->node_count;
     return subject_open(subject, &t, err);
 }

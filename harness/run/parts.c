@@ -168,7 +168,8 @@ parts_check_served(const struct system *system, const char *name,
     const char *key;
     json_t *one;
 
-    if (json_object_get(all, name) != NULL)
+    if (json_object_get(all, name) != NULL ||
+        workload_is_on_request(system, name))
         return 0;
     if (workload == NULL)
         return parts_refuse_workload(json_object_get(system->params, OWN_KEY),

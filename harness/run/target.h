@@ -14,7 +14,8 @@ struct target {
     const char *provider; /* a name */
     const char *uri;      /* the provider's parameter 'uri' */
     uint64_t node_count;
-    json_t *knobs; /* {NAME: VALUE} of --knob */
+    json_t *knobs;         /* {NAME: VALUE} of --knob */
+    const char *workloads; /* that the user has named, with commas; or NULL */
 };
 
 /*

@@ -24,6 +24,7 @@
 #include "deployment/note.h"
 #include "harness/load/misreads.h"
 #include "harness/trial/model.h"
+#include "harness/trial/trial-divergence.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-jobs.h"
 #include "nemesis/fault/target.h"
@@ -350,7 +351,10 @@ reads_second_sweep(struct trial *t, struct error *err)
 int
 trial_phase_sweep_again(struct trial *t, struct error *err)
 {
-    return trial_run_each(t, reads_second_sweep, err);
+    if (trial_run_each(t, reads_second_sweep, err) < 0)
+        return -1;
+    trial_diff_replicas(t);
+    return 0;
 }
 
 /* A violation explains more, and stays the first reason. */

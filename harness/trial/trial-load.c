@@ -20,6 +20,7 @@
 #include "deployment/keeper.h"
 #include "deployment/monitor.h"
 #include "deployment/note.h"
+#include "harness/trial/api/api.h"
 #include "harness/trial/trial-exchange.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
@@ -210,6 +211,7 @@ trial_verify(struct trial *t, struct error *err)
         const struct load_options options = trial_load_options(m);
 
         if (trial_open_load(m, &options, err) < 0 ||
+            trial_api_open(m, err) < 0 ||
             trial_exchange(m, trial_set_up_load, err) < 0 ||
             trial_watch_responses(m, err) < 0 ||
             load_survey(m->load, err) < 0 || trial_fill(m, err) < 0)
@@ -614,8 +616,10 @@ trial_phase_load(struct trial *t, struct error *err)
         trial_run_each(t, trial_join_load, &(struct error){0});
         return -1;
     }
+    trial_api_start(t);
     deadline = trial_await_window(t, planned_ns);
     trial_overtime(t);
+    trial_api_stop(t);
     for (struct trial *m = t; m != NULL; m = m->next)
         load_extend(m->load, deadline);
     if (!trial_can_load(t))
@@ -835,7 +839,7 @@ trial_phase_heal(struct trial *t, struct error *err)
         if (healed < 0)
             return 0;
     }
-    if (t->verdict.flooded || t->verdict.own_failure)
+    if (t->verdict.flooded || t->verdict.own_failure || !trial_api_finish(t))
         return 0;
     trial_await_recovery(t);
     trial_end_upgrade(t);

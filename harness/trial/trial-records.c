@@ -150,8 +150,10 @@ trial_history_meta(const struct trial *t)
     /* Where the run began on the history's clock. */
     json_object_set_new(meta, "zero_ns", json_integer(0));
     json_object_set_new(meta, "remembers",
-                        json_boolean(trial_system(t)->promises.remembers));
-    if (trial_system(t)->promises.retries != NULL)
+                        json_boolean(trial_system(t)->promises.remembers &&
+                                     !t->workload->retries_itself));
+    if (trial_system(t)->promises.retries != NULL &&
+        !t->workload->retries_itself)
         json_object_set_new(meta, REMEMBERS_META,
                             json_deep_copy(json_object_get(
                                 trial_system(t)->params, REMEMBERS_KEY))

@@ -310,7 +310,7 @@ trial_weigh_evidence(const struct trial *t, struct trial_evidence *e)
         e, "unknown_attempts",
         (uint64_t)json_get_int(json_object_get(found, "attempts"), "unknown"),
         m->unknown_attempts);
-    if (trial_system(t)->promises.remembers)
+    if (trial_system(t)->promises.remembers && !t->workload->retries_itself)
         trial_evidence_add(e, "ambiguities_resolved",
                            (uint64_t)json_get_int(ambiguities, "resolved"),
                            t->verdict.cut_short

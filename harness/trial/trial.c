@@ -17,6 +17,7 @@
 #include "deployment/keeper.h"
 #include "deployment/monitor.h"
 #include "deployment/note.h"
+#include "harness/trial/api/api.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-pace.h"
 #include "harness/trial/trial-restart.h"
@@ -149,6 +150,7 @@ trial_free(struct trial *t)
     if (t == NULL)
         return;
     trial_stop_end(t);
+    trial_api_free(t);
     trial_end_observers(t);
     for (struct trial *m = t; m != NULL; m = m->next)
         load_free(m->load);

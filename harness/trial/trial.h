@@ -169,6 +169,7 @@ struct trial {
     struct trial_status *status;
     struct trial_primaries *primaries;
     struct trial_stop *stop;
+    struct trial_api *api;
 };
 
 struct trial_phase {

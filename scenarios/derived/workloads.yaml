@@ -64,6 +64,11 @@ jobs:
   canary:
     does: reported accepted jobs as refused
     tamper: {function: submit, how: refuse}
+api:
+  weight: 4
+  promise: replicas, restarts and retries change no response
+  workload: {name: api, clients: 2, rate: 20}
+  canary: false
 reservation_contention: {promise: a resource has one lease, timed: true}
 locked_register: {promise: no update under a lock is lost, timed: true}
 lock:

@@ -70,6 +70,9 @@ extern const struct system_address_ops program_address_ops;
 int program_check_actions(const struct system *s, struct error *err);
 int program_act(const struct system_node *n, const char *name,
                 struct error *err);
+/* Returns what the command "dump" prints on the node; the caller frees. */
+[[nodiscard]] char *program_dump(const struct system_node *n,
+                                 struct error *err);
 
 /* failover.c */
 void program_describe_failover(struct system *s);

@@ -30,6 +30,17 @@ subject_table(const char *name, struct error *err)
 
 /* ---- workloads ---- */
 
+static bool
+subject_serves(const struct subject *s, const struct workload_ops *ops)
+{
+    CLEANUP_FREE char *named = xasprintf(",%s,", s->target.workloads ?: "");
+    CLEANUP_FREE char *name = xasprintf(",%s,", ops->name);
+
+    return system_serves(s->system, ops->capability) ||
+           (strstr(named, name) != NULL &&
+            workload_is_on_request(s->system, ops->name));
+}
+
 /* A family that configures its own system suits no other. */
 static int
 subject_add_family(struct subject *s, const struct workload_ops *ops,
@@ -41,7 +52,7 @@ subject_add_family(struct subject *s, const struct workload_ops *ops,
 
     if (file == NULL)
         return -1;
-    if (!system_serves(s->system, ops->capability) ||
+    if (!subject_serves(s, ops) ||
         (json_is_object(system) &&
          !json_get_is(system, "name", s->system->name)))
         return 0;

@@ -70,6 +70,7 @@ hunt_open_subject(struct hunt *h, struct error *err)
                                   .provider = s->options.provider,
                                   .uri = s->options.uri,
                                   .knobs = s->options.knobs,
+                                  .workloads = s->options.swarm.workload,
                                   .node_count =
                                       (uint64_t)s->options.swarm.nodes};
     struct rng rng;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "analyzer/anomaly.h"
+#include "analyzer/rests.h"
 #include "artifacts/bundle.h"
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/state-record.h"
@@ -265,6 +266,27 @@ shrink_isolate_workload(json_t *state, const char *name)
     return others;
 }
 
+/* Lets the workload "api" play only the calls that the finding needs. */
+static void
+shrink_keep_calls(json_t *scenario, const struct manifest *manifest,
+                  const json_t *finding)
+{
+    const json_t *entry =
+        json_array_find(manifest->analysis.checkers, "checker",
+                        json_get_text(finding, "checker"));
+    json_t *params = json_get_path(entry, RESTS_REPLAYS,
+                                   json_get_text(finding, "signature"));
+    json_t *workload = json_object_get(scenario, "workload");
+
+    if (params == NULL)
+        return;
+    if (json_is_string(workload)) {
+        workload = json_pack("{s:O}", "name", workload);
+        json_object_set_new(scenario, "workload", workload);
+    }
+    json_object_update(workload, params);
+}
+
 bool
 shrink_sees_files(const json_t *scenario)
 {
@@ -343,6 +365,8 @@ shrink_add_happened(json_t *state, const struct shrink_options *o,
                                : NULL;
     json_t *times = json_array();
 
+    shrink_keep_calls(json_object_get(state, "scenario"), manifest,
+                      json_array_get(findings, 0));
     happened_run_load_moments(
         &run, inputs, shrink_sees_files(json_object_get(state, "scenario")));
     h = happened_of(&run, plan);
