@@ -153,7 +153,8 @@ program_names_no_primary(const json_t *params)
 bool
 program_has_status(const struct system *s)
 {
-    return s->status != NULL || program_names_no_primary(s->params);
+    return s->status == &program_status_ops ||
+           program_names_no_primary(s->params);
 }
 
 static void
