@@ -162,8 +162,11 @@ commands_add(struct api *api, const json_t *doc, const json_t *info,
     op->is.mutation =
         !json_array_has(json_array_get(info, INFO_FLAGS), "readonly");
     op->is.left_out = commands_danger(doc, info);
-    op->creates = op->is.mutation &&
-                  pattern_finds(PATTERN("(?:ADD|SET|PUSH|CREATE)\\z"), name);
+    op->creates =
+        op->is.mutation &&
+        pattern_finds(
+            PATTERN("^(?:[A-Z]{0,3}|\\w+[ .])(?:ADD|SET|PUSH|CREATE)\\z"),
+            name);
     op->weight = 2 * op->creates;
     op->deletes = pattern_finds(
         PATTERN("^(?:DEL|UNLINK|RENAME(?:NX)?)\\z|DESTROY"), name);

@@ -70,7 +70,8 @@ struct grammar_operation {
     /* The other keys. "params", if it has any, comes first, and has the values
      * of the placeholders in the path or subject. */
     struct shape *request;
-    const char *noun; /* what it acts on, such as "order" */
+    const char *noun;      /* what it acts on, such as "order" */
+    const char *last_noun; /* in its path: "item" for GET /orders/{id}/items */
     bool creates, deletes;
     unsigned weight; /* in a mix; 0: it follows from what it does */
     /* Not even 'allow' draws it, since Ordeal cannot send it. */
@@ -169,6 +170,12 @@ struct guess_clues {
     bool says_created;  /* it has a response 201, or a path below it an id */
 };
 
+/* With no more operations, guessed families would only separate what belongs
+ * together, such as accounts and transfers. */
+constexpr size_t GUESS_FAMILY_MAX = 48;
+
+/* Joins all families of a small API, and splits large ones by their nouns. */
+void guess_families(struct api *api);
 /* Sets what the operation does, and why it is left out. */
 void guess_operation(struct api *api, struct grammar_operation *op,
                      const struct guess_clues *clues);

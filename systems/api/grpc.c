@@ -9,22 +9,27 @@ grpc_read_method(struct schema_reader *r, const char *name,
                  const json_t *method, struct error *err)
 {
     struct grammar_operation *op = grammar_add(r->api, name, err);
-    const char *service = name;
+    struct mempool *p = &r->api->pool;
+    const char *service;
 
     if (op == NULL)
         return -1;
-    for (const char *c = name; *c != '\0' && *c != '/'; c++)
-        service = *c == '.' ? c + 1 : service;
     json_object_set_new(op->fixed, "method", json_string(name));
     shape_add(r->api, op->request, "json",
               schemas_shape(r, json_object_get(method, "input")));
     if (schemas_finish(r, err) < 0)
         return error_wrap(err, "%.160s", name);
-    op->is.family = mempool_copy(&r->api->pool, name, strcspn(name, "/"));
+    op->is.family = mempool_copy(p, name, strcspn(name, "/"));
+    /* Only the last word says what it serves: "kv" for RaftKvServer. */
+    service =
+        names_last_noun(p, names_split(p, op->is.family), "service server api");
     if (text_begins(name, "grpc."))
         op->is.left_out = "it is about one node";
-    guess_operation(r->api, op,
-                    &(struct guess_clues){.path = service, .id = ""});
+    guess_operation(
+        r->api, op,
+        &(struct guess_clues){.path = mempool_printf(p, "%s%s", service,
+                                                     name + strcspn(name, "/")),
+                              .id = ""});
     /* The stream of a listing ends by itself. */
     if (json_get_bool(method, "streams") && op->is.mutation)
         op->is.left_out = op->is.left_out ?: "its response is a stream";

@@ -27,6 +27,7 @@
 enum guess_scope : unsigned char {
     GUESS_ALL,
     GUESS_MUTATIONS,
+    GUESS_ONLY_READS,
     GUESS_GLOBAL, /* it names no object, or is the server's own */
     GUESS_GLOBAL_MUTATIONS,
 };
@@ -59,12 +60,14 @@ static const struct {
     {GUESS_GLOBAL_MUTATIONS,
      "config configuration settings alarm defragment " GUESS_SERVER,
      "it changes the whole server"},
-    {GUESS_ALL, "watch subscribe keepalive tail pprof websocket ws",
+    {GUESS_ONLY_READS, "watch subscribe tail pprof websocket ws",
      "it waits for events"},
+    {GUESS_GLOBAL, "watch subscribe", "it waits for events"},
+    {GUESS_ONLY_READS, "cluster raft", "it is about one node"},
     {GUESS_ALL, "random", "its response is random"},
     {GUESS_GLOBAL,
      "health healthz healthcheck ready readyz live livez ping status stats "
-     "statistics metrics telemetry version debug logs cluster raft leader "
+     "statistics metrics telemetry version debug logs leader snapshots "
      "peers members hash hashkv digest snapshot backup openapi swagger "
      "reflection whoami self time",
      "it is about one node"},
@@ -137,6 +140,10 @@ guess_creates(const struct guess *g)
     const char *method = g->clues->method ?: "POST";
     size_t len = strlen(g->last);
 
+    /* POST /carts/{id}/add changes a cart that exists. */
+    if (g->owner[0] != '\0' && len > 0 && !names_share(g->last, "create") &&
+        names_last_noun(g->pool, g->last, GUESS_VERBS)[0] == '\0')
+        return false;
     if (strcmp(method, "PUT") == 0)
         return len == 0 || names_share(g->last, GUESS_CREATES);
     return strcmp(method, "POST") == 0 &&
@@ -180,13 +187,19 @@ guess_danger(const struct guess *g, const struct grammar_operation *op)
     const char *words =
         op->deletes ? mempool_printf(g->pool, "%s delete", g->words) : g->words;
 
+    if (!op->is.mutation && is_global && words[0] == '\0')
+        return "it is about one node";
+    if (names_share(words, "token tokens") &&
+        names_share(words, "user users auth access registration refresh"))
+        return "it handles credentials";
     if (op->is.mutation && has_address &&
         names_share(words, "member members node nodes replica replicas join"))
         return "it changes the cluster's members or leader";
     for (size_t i = 0; i < ARRAY_LEN(guess_dangers); i++) {
         enum guess_scope scope = guess_dangers[i].scope;
 
-        if (((scope == GUESS_MUTATIONS || scope == GUESS_GLOBAL_MUTATIONS) &&
+        if ((scope == GUESS_ONLY_READS && op->is.mutation) ||
+            ((scope == GUESS_MUTATIONS || scope == GUESS_GLOBAL_MUTATIONS) &&
              !op->is.mutation) ||
             ((scope == GUESS_GLOBAL || scope == GUESS_GLOBAL_MUTATIONS) &&
              !is_global))
@@ -215,8 +228,35 @@ guess_operation(struct api *api, struct grammar_operation *op,
     op->noun = names_last_noun(
         &api->pool, op->creates || g.owner[0] == '\0' ? g.words : g.owner,
         GUESS_VERBS " service");
+    op->last_noun = names_last_noun(&api->pool, g.words, GUESS_VERBS);
     /* DELETE /orders/{id}/note leaves the order. */
     op->deletes &= g.owner[0] == '\0' ||
                    names_last_noun(&p, g.last, GUESS_VERBS)[0] == '\0';
     op->is.left_out = op->is.left_out ?: guess_danger(&g, op);
+}
+
+void
+guess_families(struct api *api)
+{
+    json_auto_t *sizes = json_object();
+    size_t usable = 0;
+
+    for (size_t i = 0; i < api->count; i++) {
+        const struct api_operation *op = &api->operations[i].is;
+
+        usable += op->left_out == NULL;
+        json_object_set_new(sizes, op->family,
+                            json_integer(json_get_int(sizes, op->family) + 1));
+    }
+    for (size_t i = 0; i < api->count; i++) {
+        struct grammar_operation *op = &api->operations[i];
+
+        if (usable <= GUESS_FAMILY_MAX)
+            op->is.family = "all";
+        else if ((size_t)json_get_int(sizes, op->is.family) > GUESS_FAMILY_MAX)
+            op->is.family =
+                json_object_get(api->creators, op->last_noun ?: "") != NULL
+                    ? op->last_noun
+                    : op->noun;
+    }
 }

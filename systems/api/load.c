@@ -356,6 +356,8 @@ load_finish(struct api *api, struct error *err)
         json_array_append_new(json_object_get(api->creators, op->noun),
                               json_integer((json_int_t)i));
     }
+    if (api->families_are_guessed)
+        guess_families(api);
     return mutates
                ? 0
                : error_set(err, ERROR_CONFIG,

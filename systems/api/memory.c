@@ -18,7 +18,7 @@
 #include "systems/api/grammar.h"
 
 constexpr size_t MEMORY_FACTS_MAX = 2000; /* of one prefix */
-constexpr size_t MEMORY_VISITS_MAX = 200; /* of one response */
+constexpr size_t MEMORY_VISITS_MAX = 400; /* of one response */
 constexpr size_t MEMORY_VALUE_BYTES_MAX = 256;
 constexpr size_t MEMORY_CHOICES_MAX = 16;
 
@@ -32,6 +32,7 @@ struct fact {
     struct field_name name;
     json_t *links; /* of its call: they name what the object belongs to */
     bool is_gone;
+    bool is_mentioned; /* it is of another object than the call's */
 };
 
 struct facts {
@@ -120,13 +121,16 @@ memory_add(struct learning *l, const char *key, const char *noun, json_t *value)
     name.noun = mempool_printf(p, "%s", name.noun[0] ? name.noun : noun);
     name.suffix = mempool_printf(p, "%s", name.suffix);
     ARRAY_GROW(l->facts->at, l->facts->count, l->facts->cap, 16);
-    l->facts->at[l->facts->count++] =
-        (struct fact){.n = json_get_int(l->call, "n"),
-                      .place = mempool_json(p, json_deep_copy(l->place)),
-                      .value = mempool_json(p, json_deep_copy(value)),
-                      .field = text_letters(p, key),
-                      .name = name,
-                      .links = l->links};
+    l->facts->at[l->facts->count++] = (struct fact){
+        .n = json_get_int(l->call, "n"),
+        .place = mempool_json(p, json_deep_copy(l->place)),
+        .value = mempool_json(p, json_deep_copy(value)),
+        .field = text_letters(p, key),
+        .name = name,
+        .links = l->links,
+        .is_mentioned = name.role != FIELD_REVISION &&
+                        !json_get_is(l->call, "noun", name.noun) &&
+                        json_array_size(l->place) > 2};
 }
 
 /* 'noun' is what the object that has 'key' stands for. */
@@ -149,10 +153,15 @@ memory_visit(struct learning *l, const char *key, const char *noun,
     if (json_is_object(value) && json_array_size(l->place) > 1 &&
         !text_is_among(text_letters(&l->scratch, key), MEMORY_WRAPPERS))
         noun = names_last_noun(&l->scratch, names_split(&l->scratch, key), "");
-    json_object_foreach (value, inner, item) {
-        json_array_append_new(l->place, json_string(inner));
-        memory_visit(l, inner, noun, item);
-        json_array_remove(l->place, json_array_size(l->place) - 1);
+    /* Its own fields come first, since what it contains may be large. */
+    for (int nested = 0; nested < 2; nested++) {
+        json_object_foreach (value, inner, item) {
+            if ((json_is_object(item) || json_is_array(item)) != nested)
+                continue;
+            json_array_append_new(l->place, json_string(inner));
+            memory_visit(l, inner, noun, item);
+            json_array_remove(l->place, json_array_size(l->place) - 1);
+        }
     }
 }
 
@@ -225,33 +234,64 @@ api_learn(struct api_memory *m, const json_t *call, const json_t *response)
 
 /* ---- binding ---- */
 
-/* Returns how well a fact fits a link; 0: not at all. */
+static bool
+memory_is_number(const json_t *value)
+{
+    return json_is_integer(value) ||
+           pattern_finds(PATTERN("^[0-9]{1,19}\\z"),
+                         json_string_value(value) ?: "");
+}
+
+/* A link such as {repo} or {index} does not say which field names its object.
+ */
+static unsigned
+memory_score_unsaid(const json_t *link, const struct fact *f)
+{
+    bool wants_text = !memory_is_number(json_object_get(link, "value"));
+
+    if (strcmp(f->name.suffix, "id") == 0)
+        return wants_text && memory_is_number(f->value) ? 3 : 5;
+    if (strcmp(f->field, "number") == 0 && json_get_is(link, "field", "index"))
+        return 6;
+    return strcmp(f->field, "fullname") == 0 ? 2 : 4;
+}
+
+/* Returns how well a fact fits a link; 0: not at all. A number is never taken
+ * for an object of another kind, where it may be that of another workload. */
 static unsigned
 memory_score(const json_t *link, const struct fact *f)
 {
     const char *suffix = json_get_text(link, "suffix");
-    bool is_id = strcmp(f->name.suffix, "id") == 0;
+    bool is_same = json_get_is(link, "field", f->field);
 
-    if (json_is_integer(json_object_get(link, "value")) &&
-        json_is_string(f->value) &&
-        !pattern_finds(PATTERN("^[0-9]{1,19}\\z"), json_string_value(f->value)))
-        return 0;
-    if (json_get_bool(link, "revision") != (f->name.role == FIELD_REVISION))
+    if (json_get_bool(link, "revision") != (f->name.role == FIELD_REVISION) ||
+        (json_is_integer(json_object_get(link, "value")) &&
+         !memory_is_number(f->value)))
         return 0;
     if (f->name.role == FIELD_REVISION)
-        return json_get_is(link, "field", f->field)  ? 3
-               : strcmp(suffix, f->name.suffix) == 0 ? 2
-                                                     : 1;
+        return is_same ? 3 : strcmp(suffix, f->name.suffix) == 0 ? 2 : 1;
+    if (!json_get_is(link, "noun", f->name.noun) && is_same &&
+        suffix[0] == '\0')
+        return 2;
     if (!json_get_is(link, "noun", f->name.noun))
-        return json_get_is(link, "field", f->field) && suffix[0] == '\0'
-                   ? 2
-                   : json_get_bool(link, "any") && is_id;
-    if (json_get_is(link, "field", f->field) ||
-        (suffix[0] != '\0' && strcmp(suffix, f->name.suffix) == 0))
-        return 5;
-    if (!text_is_among(suffix, "id") && suffix[0] != '\0')
-        return 0;
-    return is_id ? 4 : 3;
+        return json_get_bool(link, "any") &&
+               strcmp(f->name.suffix, "id") == 0 && !memory_is_number(f->value);
+    if (is_same || (suffix[0] != '\0' && strcmp(suffix, f->name.suffix) == 0))
+        return 7;
+    if (suffix[0] == '\0')
+        return memory_score_unsaid(link, f);
+    return strcmp(suffix, "id") == 0 ? 3 : 0;
+}
+
+/* An observer asks for deleted objects too, which must stay deleted. An object
+ * that a response only mentions, such as its user, must not be changed. */
+static bool
+memory_may_use(const json_t *call, const struct fact *f)
+{
+    return (!f->is_gone || json_get_int(call, "n") < 0) &&
+           !(f->is_mentioned && json_get_bool(call, "mutation") &&
+             !json_get_bool(call, "creates") &&
+             json_get_is(call, "noun", f->name.noun));
 }
 
 /* Returns the fact that a link has had before, in this trial or another. */
@@ -265,10 +305,11 @@ memory_recall(const struct facts *facts, const json_t *link)
     return NULL;
 }
 
-/* Counts back among the best values, each as of the call that first gave it. An
- * observer asks for deleted objects too, which must stay deleted. */
+/* Counts back among the best values, each as of the call that first gave it.
+ * With 'beside', only those of that fact's response count. */
 static const struct fact *
-memory_choose(const struct facts *facts, const json_t *link, bool observes)
+memory_choose(const struct facts *facts, const json_t *call, const json_t *link,
+              const struct fact *beside)
 {
     const struct fact *found[MEMORY_CHOICES_MAX];
     size_t count = 0;
@@ -276,7 +317,10 @@ memory_choose(const struct facts *facts, const json_t *link, bool observes)
 
     for (size_t i = 0; i < facts->count; i++) {
         const struct fact *f = &facts->at[i];
-        unsigned score = f->is_gone && !observes ? 0 : memory_score(link, f);
+        unsigned score =
+            memory_may_use(call, f) && (beside == NULL || beside->n == f->n)
+                ? memory_score(link, f)
+                : 0;
         bool is_new = score >= best;
 
         count = score > best ? 0 : count;
@@ -295,15 +339,18 @@ memory_choose(const struct facts *facts, const json_t *link, bool observes)
 
 /* In /orders/{order}/items/{item}, the order is that of the item. */
 static const struct fact *
-memory_owner(const struct facts *facts, const json_t *link,
+memory_owner(const struct facts *facts, const json_t *call, const json_t *link,
              const struct fact *owned)
 {
     const char *noun = json_get_text(link, "noun");
+    const struct fact *f;
 
-    return owned == NULL || strcmp(owned->name.noun, noun) == 0
-               ? NULL
-               : memory_recall(facts,
-                               json_array_find(owned->links, "noun", noun));
+    if (owned == NULL || strcmp(owned->name.noun, noun) == 0)
+        return NULL;
+    f = memory_recall(facts, json_array_find(owned->links, "noun", noun));
+    return f != NULL && memory_score(link, f) > 0
+               ? f
+               : memory_choose(facts, call, link, owned);
 }
 
 static json_t *
@@ -333,8 +380,8 @@ api_bind(struct api_memory *m, const json_t *call)
         bool in_path = json_string_is(json_array_get(at, 0), "params");
         const struct fact *f = memory_recall(facts, link);
 
-        f = f ?: memory_owner(facts, link, in_path ? owned : NULL);
-        f = f ?: memory_choose(facts, link, json_get_int(call, "n") < 0);
+        f = f ?: memory_owner(facts, call, link, in_path ? owned : NULL);
+        f = f ?: memory_choose(facts, call, link, NULL);
         json_object_del(link, "from");
         json_object_del(link, "place");
         call_replace_at(json_object_get(bound, "request"), at,

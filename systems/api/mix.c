@@ -2,8 +2,8 @@
 /*
  * A mix is a swarm test: it enables a random part of one or two families, so
  * that rare operations are frequent in some mix. It opens with the operations
- * that create what the others need. Its observers are the reads of all
- * families that it touches.
+ * that create what the others need. Its observers are the reads of its
+ * families, and of those objects.
  */
 #include "config.h"
 
@@ -12,11 +12,9 @@
 #include "base/arena.h"
 #include "systems/api/draw.h"
 
-/* With no more operations, guessed families would only separate what belongs
- * together, such as accounts and transfers. */
-constexpr size_t MIX_SMALL_API = 48;
 constexpr size_t MIX_MUTATIONS_MAX = 24;
-constexpr size_t MIX_READS_MAX = 40;
+constexpr size_t MIX_READS_MAX = 48;
+constexpr size_t MIX_NEEDED_READS_MAX = 8;
 constexpr size_t MIX_CREATORS_MAX = 6;
 constexpr unsigned MIX_NEEDS_DEPTH_MAX = 4;
 constexpr double MIX_READ_SHARE = 0.1;
@@ -45,7 +43,6 @@ struct mix_list {
 struct api_mix {
     struct draw_setting setting;
     char *prefix;
-    bool is_whole; /* all operations are one family */
     struct mix_list creators, mutations, reads;
 };
 
@@ -73,7 +70,7 @@ mix_sample(struct mix_list *list, size_t max, size_t *seen, struct rng *r,
 static bool
 mix_covers(const struct api_mix *mix, const struct grammar_operation *op)
 {
-    bool found = mix->is_whole || strcmp(op->is.family, API_ANY_FAMILY) == 0;
+    bool found = strcmp(op->is.family, API_ANY_FAMILY) == 0;
 
     for (size_t i = 0; i < mix->setting.family_count; i++)
         found |= strcmp(mix->setting.families[i], op->is.family) == 0;
@@ -86,13 +83,12 @@ mix_choose_families(struct api_mix *mix, struct rng *r)
 {
     struct draw_setting *s = &mix->setting;
     size_t wanted = rng_chance(r, 0.7) ? 1 : DRAW_FAMILIES_MAX;
-    size_t seen = 0, usable = 0;
+    size_t seen = 0;
     struct mix_list chosen = {0};
 
     for (size_t i = 0; i < s->api->count; i++) {
         const struct grammar_operation *op = &s->api->operations[i];
 
-        usable += op->is.left_out == NULL;
         if (op->is.left_out == NULL && op->is.mutation &&
             strcmp(op->is.family, API_ANY_FAMILY) != 0)
             mix_sample(&chosen, wanted, &seen, r, op);
@@ -100,11 +96,28 @@ mix_choose_families(struct api_mix *mix, struct rng *r)
     for (size_t i = 0; i < chosen.count; i++)
         if (i == 0 || strcmp(chosen.at[i]->is.family, s->families[0]) != 0)
             s->families[s->family_count++] = chosen.at[i]->is.family;
-    mix->is_whole = s->api->families_are_guessed && usable <= MIX_SMALL_API;
 }
 
 static void mix_add_creator(struct api_mix *mix, struct rng *r,
                             const struct grammar_operation *op, unsigned depth);
+
+/* Of a few creators, the one with the shortest name needs the least. */
+static const struct grammar_operation *
+mix_choose_creator(const struct api *api, struct rng *r, const json_t *indexes)
+{
+    const struct grammar_operation *best = NULL;
+
+    for (unsigned i = 0; i < 4; i++) {
+        const struct grammar_operation *op =
+            &api->operations[json_integer_value(json_array_get(
+                indexes, rng_below(r, json_array_size(indexes))))];
+
+        best = best == NULL || strlen(op->is.name) < strlen(best->is.name)
+                   ? op
+                   : best;
+    }
+    return best;
+}
 
 /* Adds a creator for each object that the operation names. */
 static void
@@ -125,10 +138,7 @@ mix_add_needs(struct api_mix *mix, struct rng *r,
         for (size_t k = 0; k < mix->creators.count; k++)
             is_known |= strcmp(mix->creators.at[k]->noun, noun) == 0;
         if (!is_known)
-            mix_add_creator(mix, r,
-                            &api->operations[json_integer_value(json_array_get(
-                                all, rng_below(r, json_array_size(all))))],
-                            depth + 1);
+            mix_add_creator(mix, r, mix_choose_creator(api, r, all), depth + 1);
     }
 }
 
@@ -174,23 +184,32 @@ mix_choose_mutations(struct api_mix *mix, struct rng *r)
         mix_add_creator(mix, r, creators.at[i], 0);
 }
 
+/* Of the objects that it only needs, it has a few reads. */
 static void
 mix_choose_reads(struct api_mix *mix, struct rng *r)
 {
     const struct api *api = mix->setting.api;
-    size_t seen = 0;
+    size_t seen = 0, seen_needed = 0;
+    struct mix_list needed = {0};
 
     for (size_t i = 0; i < api->count; i++) {
         const struct grammar_operation *op = &api->operations[i];
-        bool is_touched = mix_covers(mix, op);
+        bool is_needed = false;
 
+        if (op->is.mutation || op->is.left_out != NULL)
+            continue;
         for (size_t k = 0; api->families_are_guessed && k < mix->creators.count;
              k++)
-            is_touched |=
-                !strcmp(mix->creators.at[k]->is.family, op->is.family);
-        if (is_touched && !op->is.mutation && op->is.left_out == NULL)
-            mix_sample(&mix->reads, MIX_READS_MAX, &seen, r, op);
+            is_needed |= strcmp(mix->creators.at[k]->noun,
+                                op->last_noun ?: op->noun) == 0;
+        if (mix_covers(mix, op))
+            mix_sample(&mix->reads, MIX_READS_MAX - MIX_NEEDED_READS_MAX, &seen,
+                       r, op);
+        else if (is_needed)
+            mix_sample(&needed, MIX_NEEDED_READS_MAX, &seen_needed, r, op);
     }
+    for (size_t i = 0; i < needed.count; i++)
+        mix->reads.at[mix->reads.count++] = needed.at[i];
 }
 
 struct api_mix *

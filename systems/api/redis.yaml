@@ -119,6 +119,8 @@ values:
   max-deleted-id: ['{entry}']
   min-idle-time: [0, 0, 1000000000]
   ms: [0, 1000]
+  duration: [86400, 80000]
+  maxsize: [100, 1, 2]
   threshold: [2, 1, 5, 0]
   entries-added: [10, 100]
 

@@ -88,7 +88,7 @@ scalars_usual_number(const struct scalar *s, double low, double high)
     size_t at = d->order->is_tame ? 0 : rng_below(&d->rng, ARRAY_LEN(small));
     double from = low > 1 ? low - 1 : 0;
 
-    if (s->field.role == FIELD_ID)
+    if (s->field.role == FIELD_ID || s->field.role == FIELD_PARTY)
         return high - fmax(low, 0) < 1e8
                    ? high -
                          (double)(scalars_hash(d, s->pick) %
@@ -186,7 +186,7 @@ scalars_formatted(const struct scalar *s)
     if (strcmp(s->format, "google-duration") == 0 ||
         (s->field.role == FIELD_LIFETIME && s->format[0] == '\0'))
         return mempool_printf(p, "%u000s", 10 + s->pick);
-    if (strcmp(s->format, "email") == 0 || names_share(words, "email"))
+    if (strcmp(s->format, "email") == 0 || names_share(words, "email emails"))
         return mempool_printf(p, "%s@ordeal.invalid", name);
     if (strcmp(s->format, "ipv4") == 0 || names_share(words, "ip"))
         return mempool_printf(p, "192.0.2.%u", 1 + s->pick);
@@ -321,6 +321,35 @@ scalars_noun_in_path(struct drawing *d, const char *name)
     return names_last_noun(&d->pool, names_split(&d->pool, before), "");
 }
 
+/* Returns whether another placeholder follows, as in /repos/{owner}/{repo}. */
+static bool
+scalars_is_qualifier(struct drawing *d, const char *name)
+{
+    return strstr(json_get_text(d->order->op->fixed, "path"),
+                  mempool_printf(&d->pool, "{%s}/{", name)) != NULL;
+}
+
+/* A parent is of the object's own kind. "from" and "to" name what their
+ * description mentions, or else the API's first kind of object. */
+static const char *
+scalars_party(const struct scalar *s)
+{
+    const char *own = s->d->order->op->noun, *noun, *found = NULL;
+    const char *said = json_get_text(s->schema, "description");
+    json_t *unused;
+
+    if (strcmp(s->field.noun, "parent") == 0)
+        return own;
+    json_object_foreach (s->d->setting->api->creators, noun, unused) {
+        if (strcmp(noun, own) == 0 && s->d->order->op->creates)
+            continue;
+        if (strcasestr(said, noun) != NULL)
+            return noun;
+        found = found == NULL || strcmp(noun, own) == 0 ? noun : found;
+    }
+    return found ?: own;
+}
+
 /* Completes what the name says by the field's place and the API's nouns. */
 static void
 scalars_identify(struct scalar *s, bool is_text)
@@ -333,7 +362,8 @@ scalars_identify(struct scalar *s, bool is_text)
     if (strcasecmp(s->name, api->idempotency_key ?: "") == 0)
         f->role = FIELD_KEY;
     if (in_path && f->role != FIELD_REVISION) {
-        if (json_object_get(api->creators, f->noun) == NULL)
+        if (json_object_get(api->creators, f->noun) == NULL &&
+            (f->noun[0] == '\0' || !scalars_is_qualifier(s->d, s->name)))
             f->noun = scalars_noun_in_path(s->d, s->name);
         f->role = f->role == FIELD_NAME && is_text ? FIELD_NAME : FIELD_ID;
     } else if (f->role == FIELD_OTHER &&
@@ -343,8 +373,20 @@ scalars_identify(struct scalar *s, bool is_text)
     } else if (f->role == FIELD_NAME && !is_text) {
         f->role = FIELD_ID;
     }
+    if (f->role == FIELD_PARTY ||
+        (f->role == FIELD_ID &&
+         names_read_field(&s->d->pool, f->noun).role == FIELD_PARTY &&
+         json_object_get(api->creators, f->noun) == NULL)) {
+        f->noun = scalars_party(s);
+        f->role = FIELD_PARTY;
+    }
     if (f->noun[0] == '\0' && f->role != FIELD_REVISION)
         f->noun = s->d->order->op->noun;
+    /* The id in Bank/Deposit is not that of a deposit. */
+    if (f->role == FIELD_ID &&
+        json_object_get(api->creators, f->noun) == NULL &&
+        strcasecmp(s->name, "id") == 0)
+        f->noun = scalars_party(s);
 }
 
 /* Chooses among the pool, and returns how far back a link goes, or -1. */

@@ -30,7 +30,7 @@ DEFINITE = [
     ("requested lease not found", "lease_over", True),
     ("invalid auth token", "invalid_token", True),
 ]
-REJECTIONS = ("auth: ", "lease ", "mvcc: ", "election: ")
+REJECTIONS = ("etcdserver: requested lease not found", "auth: ", "lease ", "mvcc: ", "election: ")
 
 
 def text_of(kv: Message, field: str = "value") -> str:

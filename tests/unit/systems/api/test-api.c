@@ -282,6 +282,49 @@ test_links_survive_a_shorter_replay(void)
     CHECK_STR(path_of(bind_to(memory(), bound)), path_of(drawn));
 }
 
+/* Returns the body or the path of a call, after one response to another. */
+static const char *
+after(const struct api *api, const char *first, const char *response,
+      const char *name)
+{
+    struct api_memory *m = memory();
+
+    api_learn(m, json_array_get(draw(api, 1, "api1", first), 0),
+              parse(response));
+    return text(
+        mempool_json(&pool, call_arguments(json_object_get(
+                                bind_to(m, linked(api, name)), "request"))));
+}
+
+static void
+test_ids_go_to_objects_of_their_kind(void)
+{
+    struct api *api =
+        load(SHOP,
+             "{swagger: '2.0', paths: {/repos: {post: {}, get: {}}, /tags: "
+             "{post: {}},"
+             " '/repos/{owner}/{repo}': {get: {}}, '/users/{id}': {delete: {}},"
+             " /users: {post: {}}, '/repos/{id}/add': {post: {}}, "
+             "'/bump/{id}': {post: {}},"
+             " /moves: {post: {parameters: [{in: body, schema: {required: [to],"
+             " properties: {to: {type: integer}}}}]}}}}");
+    const char *repo = "body: {id: 123456789012, name: r, owner: {id: 8, "
+                       "username: me}, user: {id: 987654321098}}";
+
+    CHECK(strstr(after(api, "POST /repos", repo, "GET /repos/{owner}/{repo}"),
+                 "/repos/me/r\""));
+    CHECK(strstr(after(api, "POST /repos", repo, "POST /repos/{id}/add"),
+                 "123456789012"));
+    CHECK(strstr(after(api, "POST /repos", repo, "POST /bump/{id}"),
+                 "123456789012"));
+    CHECK(
+        strstr(after(api, "POST /repos", repo, "POST /moves"), "123456789012"));
+    CHECK(
+        !strstr(after(api, "POST /tags", repo, "POST /moves"), "123456789012"));
+    CHECK(!strstr(after(api, "POST /repos", repo, "DELETE /users/{id}"),
+                  "987654321098"));
+}
+
 static void
 test_observers_see_deleted_objects(void)
 {
@@ -504,6 +547,7 @@ main(void)
     RUN(test_requests_fit_their_schema);
     RUN(test_a_prefix_changes_only_names_and_keys);
     RUN(test_links_survive_a_shorter_replay);
+    RUN(test_ids_go_to_objects_of_their_kind);
     RUN(test_observers_see_deleted_objects);
     RUN(test_version_2_and_other_files);
     RUN(test_mistakes_name_their_cause);
