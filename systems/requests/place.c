@@ -199,8 +199,11 @@ condition_parse(struct mempool *p, const struct transport_ops *ops,
     json_object_foreach (c.places, place, wanted)
         good &= place_is_valid(place);
     if (!good)
-        return error_key(err, key, "'%s' must list %s", key,
-                         ops->conditions_hint);
+        return error_key(
+            err, key, "'%s' must list %s%s", key, ops->conditions_hint,
+            ops->status_name != NULL && json_is_string(status)
+                ? mempool_printf(p, ", not '%.40s'", json_string_value(status))
+                : "");
     *ret = c;
     return 0;
 }
@@ -217,6 +220,41 @@ condition_finds(struct response *r, const char *place, const json_t *found,
                : text_equal(text, part);
 }
 
+static bool
+condition_accepts(const struct condition *c, struct response *r,
+                  const char *place, const json_t *found)
+{
+    return found != NULL &&
+           (c->is_bare ? !place_is_false(found)
+                       : condition_finds(r, place, found,
+                                         json_object_get(c->places, place)));
+}
+
+/* Returns whether one of the items that the path's stars stand for fits. */
+static bool
+condition_accepts_item(const struct condition *c, struct response *r,
+                       const char *place, json_t *document, const char *path)
+{
+    const char *star = strstr(path, "/*"), *key;
+    json_t *items, *item;
+    size_t i;
+
+    while (star != NULL && star[2] != '/' && star[2] != '\0')
+        star = strstr(star + 2, "/*");
+    if (star == NULL)
+        return condition_accepts(c, r, place,
+                                 place_follow(&r->pool, document, path));
+    items = place_follow(&r->pool, document,
+                         mempool_copy(&r->pool, path, (size_t)(star - path)));
+    json_array_foreach (items, i, item)
+        if (condition_accepts_item(c, r, place, item, star + 2))
+            return true;
+    json_object_foreach (items, key, item)
+        if (condition_accepts_item(c, r, place, item, star + 2))
+            return true;
+    return false;
+}
+
 bool
 condition_holds(const struct condition *c, struct response *r)
 {
@@ -226,11 +264,12 @@ condition_holds(const struct condition *c, struct response *r)
     if (c->code != CONDITION_ANY_STATUS && c->code != r->got.code)
         return false;
     json_object_foreach (c->places, place, wanted) {
-        const json_t *found = place_find(r, place);
+        bool by_item =
+            place[0] == '/' && place[1] != '\0' && !json_is_array(wanted);
 
-        if (found == NULL ||
-            (c->is_bare ? place_is_false(found)
-                        : !condition_finds(r, place, found, wanted)))
+        if (by_item
+                ? !condition_accepts_item(c, r, place, place_document(r), place)
+                : !condition_accepts(c, r, place, place_find(r, place)))
             return false;
     }
     return true;

@@ -391,6 +391,9 @@ wire_transfer(struct wire *w, const struct transport_request *request,
         return wire_fail(w, result, t);
     if (result == CURLE_OPERATION_TIMEDOUT)
         return trouble_set(t, TROUBLE_UNKNOWN, "timeout");
+    /* In TLS 1.3 a server rejects a client only after the handshake. */
+    if (result == CURLE_RECV_ERROR && strstr(w->complaint, " alert ") != NULL)
+        return trouble_set(t, TROUBLE_UNKNOWN, "tls: %s", w->complaint);
     *ret = result;
     return 0;
 }

@@ -75,6 +75,7 @@ def reflect(requests: Iterator[bytes], context: Any) -> Iterator[bytes]:
 
 
 METHODS = {"/test.Peer/Act": act, "/test.Peer/Count": count, "/test.Peer/Sum": add_up,
+           "/test.Peer/Chat": lambda requests, context: requests,
            "/test.Peer/Echo": lambda requests, context: requests,
            "/grpc.health.v1.Health/Check": health}
 PLAIN = {"method": "test.Peer/Act", "json": {"ttl_ms": "{value}"}, "value": "/ttlMs"}
@@ -106,7 +107,7 @@ def calls(client: Client) -> None:
            [("unknown", f"grpc_{name}: 100% occupé") for name in names])
     for listed in ("ABORTED", "Aborted", 10, {"status": "ABORTED", "/message": "100% occupé"},
                    {"/details/0/reason": "SOLD_OUT"}, {"/details/1/value": "AQ=="},
-                   {"/details/2/ttl_ms": 3}):
+                   {"/details/2/ttl_ms": 3}, {"/details/*/reason": "SOLD_OUT"}):
         expect(f"fail: {listed}", [client.ask(order(word, fail=[listed]))["outcome"]
                                    for word in ("ABORTED", "")], ["fail", "ok"])
     expect("the deadline", client.ask(order("silence"), timeout_ms=100)["outcome"], "unknown")
@@ -119,6 +120,12 @@ def calls(client: Client) -> None:
                            "until": {"/ttl_ms": "{value}"}}, [0, 1, 2, 3, 4, 5])):
         expect(f"a stream with {keys}",
                client.outcome({"method": "Count", "value": "/*/ttlMs", **keys}),
+               ("ok", {"value": values}))
+    for keys, values in (({"json": [{"ttl_ms": 1}, {"act": "end"}, {"ttl_ms": 2}], "method": "Chat",
+                           "until": {"/act": "end"}, "value": "/*/ttl_ms"}, [1]),
+                         ({"json": [{}, {"inner": {"ttl_ms": 1}}, {}, {"inner": {"ttl_ms": 2}}],
+                           "method": "Chat", "value": "/*/inner/ttl_ms"}, [1, 2])):
+        expect(f"a message without a value is left out: {keys}", client.outcome(keys),
                ("ok", {"value": values}))
     expect("a stream that ends with an error", client.outcome(
         {"method": "Count", "json": {"ttl_ms": 2, "act": "INTERNAL"}, "value": "/*/ttlMs"}),
@@ -243,6 +250,9 @@ def resets() -> None:
             "GOAWAY": [(Unruly.GOAWAY, 0, bytes(8))], "no trailers": WHOLE[:-1],
             "half a message": [*WHOLE[:2], WHOLE[-1]], "no message": [WHOLE[0], WHOLE[-1]],
             "a proxy's error": [unruly.head(b"503", 5)],
+            "a proxy's error with a status": [(*unruly.head(b"503", 5)[:2], unruly.head(b"503")[2]
+                                               + b"\0\x0bgrpc-status\x0214")],
+            "a status before a cut body": [(*WHOLE[0][:2], WHOLE[0][2] + WHOLE[-1][2]), *WHOLE[1:-1]],
             "a message of 4 GiB": [WHOLE[0], (Unruly.DATA, 0, b"\0\xff\xff\xff\xff")]}.items():
         before = client.outcome(request)
         unruly.script, unruly.count = script, 0

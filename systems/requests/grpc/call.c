@@ -129,6 +129,8 @@ call_on_body(char *data, size_t one, size_t len, void *call)
         !text_begins(grpc_metadata(c->response, "content-type") ?: "",
                      "application/grpc"))
         return 0; /* a page of a proxy or of another server */
+    /* Only trailers can end a response that has a body. */
+    json_object_del(c->response->headers, "grpc-status");
     buf_append(&c->pending, data, len);
     while (c->flow == GRPC_MORE && c->pending.len - at >= CALL_PREFIX_SIZE) {
         const char *prefix = c->pending.data + at;
@@ -163,8 +165,9 @@ call_conclude(struct call *c, CURLcode result)
 
     if (c->flow == GRPC_TROUBLE)
         return -1;
-    if (status == NULL && c->http_status != 0 &&
-        (c->http_status != 200 || result == CURLE_WRITE_ERROR))
+    if (c->http_status != 0 &&
+        (c->http_status != 200 ||
+         (status == NULL && result == CURLE_WRITE_ERROR)))
         return trouble_set(c->trouble, TROUBLE_UNKNOWN,
                            "http_%d: the response is not gRPC", c->http_status);
     if (status == NULL)

@@ -46,6 +46,7 @@ struct grpc_reader {
     struct buf *body;
     size_t count, count_max; /* 0: no limit */
     struct rules until;
+    const char *item; /* of grpc_place_of_item() */
 };
 
 /* ---- the schema ---- */
@@ -189,17 +190,42 @@ grpc_fill_until(struct mempool *p, const struct transport_request *r,
 
 /* ---- the response ---- */
 
-static bool
-grpc_is_last(const struct grpc_reader *r, struct span json)
+/* Takes the message that begins at 'at' in the body. A heartbeat, or a marker
+ * that ends the stream, has no value, and is taken out again. */
+static enum grpc_flow
+grpc_sort_message(struct grpc_reader *r, size_t at)
 {
     CLEANUP(mempool_release) struct mempool p = {0};
+    size_t comma = r->body->data[at] == ',';
     struct response *message;
+    const json_t *value;
+    bool ends;
 
-    if (r->count == r->count_max || r->until.count == 0)
-        return r->count == r->count_max;
+    if (r->until.count == 0 && r->item == NULL)
+        return r->count == r->count_max ? GRPC_ENOUGH : GRPC_MORE;
     message = response_new(&p, &transport_grpc_ops);
-    buf_append(&message->got.body, json.text, json.len);
-    return rules_hold(&r->until, MEANING_UNTIL, message);
+    buf_append(&message->got.body, r->body->data + at + comma,
+               r->body->len - at - comma);
+    ends = rules_hold(&r->until, MEANING_UNTIL, message);
+    value = r->item == NULL ? NULL : place_find(message, r->item);
+    if (r->item != NULL && (value == NULL || (ends && place_is_empty(value))))
+        r->body->data[r->body->len = at] = '\0';
+    return ends || r->count == r->count_max ? GRPC_ENOUGH : GRPC_MORE;
+}
+
+/* Returns where each message of a stream has its value, if the request reads
+ * nothing else of them; or NULL. */
+static const char *
+grpc_place_of_item(const struct proto_method *m, const json_t *declared)
+{
+    const char *value = json_get_text(declared, "value");
+
+    return m->server_streams && text_begins(value, "/*/") &&
+                   !names_has(declared, "result") &&
+                   !names_has(declared, "position") &&
+                   !names_has(declared, "captures")
+               ? value + 2
+               : NULL;
 }
 
 static enum grpc_flow
@@ -219,14 +245,13 @@ grpc_receive(struct grpc_receiver *receiver, struct span message,
         return trouble_set(t, TROUBLE_MISREAD,
                            "malformed_reply: the message is no %s",
                            r->method->output->name);
-    buf_puts(r->body, r->count++ == 0 ? "" : ",");
     at = r->body->len;
+    r->count++;
+    buf_puts(r->body, at > 1 ? "," : "");
     text_put_json(r->body, json);
     if (r->body->truncated)
         return trouble_set(t, TROUBLE_OVER_LIMIT, TRANSPORT_TOO_LARGE);
-    return grpc_is_last(r, (struct span){r->body->data + at, r->body->len - at})
-               ? GRPC_ENOUGH
-               : GRPC_MORE;
+    return grpc_sort_message(r, at);
 }
 
 /* Details that cannot be read are left out, because the status still holds. */
@@ -294,6 +319,7 @@ grpc_send(void *state, const struct transport_request *request,
     if (r.method == NULL || grpc_encode(&p, &r, request, &body, t) < 0 ||
         grpc_fill_until(&p, request, &r.until, t) < 0)
         return -1;
+    r.item = grpc_place_of_item(r.method, request->declared);
     call.path = mempool_printf(&p, "/%s", r.method->name);
     call.body = buf_text(&body);
     call.body_len = body.len;
