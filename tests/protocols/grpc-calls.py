@@ -252,7 +252,8 @@ def resets() -> None:
             "a proxy's error": [unruly.head(b"503", 5)],
             "a proxy's error with a status": [(*unruly.head(b"503", 5)[:2], unruly.head(b"503")[2]
                                                + b"\0\x0bgrpc-status\x0214")],
-            "a status before a cut body": [(*WHOLE[0][:2], WHOLE[0][2] + WHOLE[-1][2]), *WHOLE[1:-1]],
+            "a status before a cut body": [(*WHOLE[0][:2], WHOLE[0][2] + WHOLE[-1][2]),
+                                           *WHOLE[1:-1]],
             "a message of 4 GiB": [WHOLE[0], (Unruly.DATA, 0, b"\0\xff\xff\xff\xff")]}.items():
         before = client.outcome(request)
         unruly.script, unruly.count = script, 0
