@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
+#include "base/program/downstream.h"
 #include "base/text/quantity.h"
 #include "base/yaml.h"
 #include "harness/run/adhoc.h"
@@ -41,6 +42,13 @@
 /* The cut that drops all: writes precede it, and reads follow its restart. */
 #define ADHOC_DROP_AT_NS (NS_PER_S / 2)
 #define ADHOC_DROP_NS (3 * NS_PER_S)
+
+/* A store's pause outlasts the usual timeouts of its callers, up to 10 s. */
+#define ADHOC_STORE_PAUSE_NS (11 * NS_PER_S)
+/* The clock stays behind until a tick has come, but at most so long. */
+#define ADHOC_TICK_WAIT_NS_MAX (60 * NS_PER_S)
+#define ADHOC_SLOW_GAP_NS (2 * NS_PER_S)
+#define ADHOC_SLOW_SHARE 4 /* of a user's window */
 
 /* The phases without faults have these lengths in a window of so many seconds,
  * and shrink with it. The calm end comes before the reserve for heals. */
@@ -129,11 +137,12 @@ adhoc_try_stand_in(struct adhoc_schedule *s, const struct preset_class *class)
     return false;
 }
 
+/* Takes the entry. */
 static void
 adhoc_add_main_kind(struct adhoc_schedule *s, const struct preset_class *class,
-                    const struct preset_turn *turn)
+                    json_t *taken)
 {
-    json_auto_t *entry = presets_main_entry(s->presets, turn);
+    json_auto_t *entry = taken;
     struct error lack = {0};
 
     adhoc_try_entry(s, entry, &lack);
@@ -148,6 +157,13 @@ adhoc_add_main_kind(struct adhoc_schedule *s, const struct preset_class *class,
                           : "use another --provider"));
 }
 
+static bool
+adhoc_must_survive(const struct adhoc_schedule *s, const char *class)
+{
+    return system_tolerates(s->system, class) &&
+           json_object_get(s->exempt, class) == NULL;
+}
+
 /* Adds the main kinds of those classes that the workload must survive. */
 static void
 adhoc_add_main_kinds(struct adhoc_schedule *s, const struct strings *classes)
@@ -155,12 +171,10 @@ adhoc_add_main_kinds(struct adhoc_schedule *s, const struct strings *classes)
     FOR_EACH (name, *classes) {
         const struct preset_class *class = DICT_GET(s->presets->classes, name);
 
-        if (!system_tolerates(s->system, name) ||
-            json_object_get(s->exempt, name) != NULL)
-            continue;
         FOR_EACH (turn, class->turns)
-            if (turn->main)
-                adhoc_add_main_kind(s, class, turn);
+            if (turn->main && adhoc_must_survive(s, name))
+                adhoc_add_main_kind(s, class,
+                                    presets_main_entry(s->presets, turn));
     }
 }
 
@@ -508,6 +522,62 @@ adhoc_drop_phase(const struct adhoc_schedule *s)
                      "faults", cuts);
 }
 
+/* Returns the faults that wait for a timer of the system: a pause of each
+ * store, and a step back of the clock, so that a schedule's tick comes early.
+ */
+static json_t *
+adhoc_slow_faults(const struct adhoc_schedule *s, const char *workload)
+{
+    int64_t every_ns = downstream_promises_of(s->system->params).every_ns;
+    json_auto_t *pause = json_pack("{s:s, s:o}", "fault", "pause", "duration",
+                                   quantity_of_ns(ADHOC_STORE_PAUSE_NS));
+    struct adhoc_schedule own = *s;
+
+    own.kinds =
+        adhoc_must_survive(s, "pause")
+            ? adhoc_filter(s, aimed_at_stores(s->system, pause, "pause"))
+            : json_array();
+    if (every_ns > 0 && workload_has_effects(s->system, workload) &&
+        adhoc_must_survive(s, "clock"))
+        adhoc_add_main_kind(
+            &own, DICT_GET(s->presets->classes, "clock"),
+            json_pack("{s:s, s:s, s:s, s:o}", "fault", "clock-bump", "target",
+                      "all", "step", "-1s", "duration",
+                      quantity_of_ns(MIN(every_ns, ADHOC_TICK_WAIT_NS_MAX) +
+                                     NS_PER_S)));
+    return own.kinds;
+}
+
+/* Returns a phase for each of those faults, and adds up their lengths. */
+static json_t *
+adhoc_slow_phases(const struct adhoc_schedule *s, const struct adhoc *a,
+                  int64_t *sum_ns)
+{
+    json_auto_t *faults = adhoc_slow_faults(s, a->workload);
+    json_t *phases = json_array(), *entry;
+    size_t i;
+
+    json_array_foreach (faults, i, entry) {
+        int64_t ns = 0;
+
+        quantity_duration(json_object_get(entry, "duration"), &ns);
+        ns += ADHOC_SLOW_GAP_NS;
+        if (!a->window_may_grow &&
+            *sum_ns + ns > a->window_ns / ADHOC_SLOW_SHARE) {
+            adhoc_drop(s, json_get_is(entry, "fault", "pause")
+                              ? "a long pause of a store"
+                              : "a clock fault");
+            continue;
+        }
+        *sum_ns += ns;
+        json_object_set_new(entry, "at", json_string("0s"));
+        json_array_append_new(phases,
+                              json_pack("{s:o, s:[O]}", "length",
+                                        quantity_of_ns(ns), "faults", entry));
+    }
+    return phases;
+}
+
 static json_t *
 adhoc_load_phase(const char *rate, int64_t length_ns)
 {
@@ -530,12 +600,24 @@ adhoc_faultless_ns(const struct adhoc_schedule *s, int64_t window_ns,
     return 0;
 }
 
+static void
+adhoc_insert_before(json_t *phases, const json_t *later, const json_t *early)
+{
+    size_t at = 0, i;
+    json_t *phase;
+
+    while (json_array_get(phases, at) != later)
+        at++;
+    json_array_foreach (early, i, phase)
+        json_array_insert(phases, at + i, phase);
+}
+
 /*
  * Returns the schedule of a run without --nemesis: a burst, the faults, and a
  * calm end. That end has a control, so that a slow restart postpones it. Burst,
- * calm end and the faults for a downstream service add to the default window.
- * Those faults take up to half of a user's window. Only the default window has
- * the cut that drops all.
+ * calm end, the slow faults and those for a downstream service add to the
+ * default window. The last take up to half of a user's window. Only the default
+ * window has the cut that drops all.
  */
 static json_t *
 adhoc_default(json_t *root, const struct adhoc_schedule *s,
@@ -545,8 +627,10 @@ adhoc_default(json_t *root, const struct adhoc_schedule *s,
     struct call_faults calls = call_faults_of(
         s->system, s->node_count, a->workload,
         a->window_may_grow ? CALL_FAULTS_USUAL_NS : a->window_ns / 2);
-    int64_t calls_ns = calls.count > 0 ? calls.length_ns : 0;
-    int64_t left_ns = a->window_ns - (a->window_may_grow ? 0 : calls_ns);
+    int64_t slow_ns = 0;
+    json_auto_t *early = adhoc_slow_phases(s, a, &slow_ns);
+    int64_t aimed_ns = slow_ns + (calls.count > 0 ? calls.length_ns : 0);
+    int64_t left_ns = a->window_ns - (a->window_may_grow ? 0 : aimed_ns);
     int64_t burst_ns =
         workload_can_burst(s->system, a->workload)
             ? adhoc_faultless_ns(s, left_ns, "the burst", ADHOC_BURST_S)
@@ -555,7 +639,7 @@ adhoc_default(json_t *root, const struct adhoc_schedule *s,
         adhoc_faultless_ns(s, left_ns, "the calm end", ADHOC_CALM_S);
     json_auto_t *drop = a->window_may_grow ? adhoc_drop_phase(s) : NULL;
     int64_t added_ns =
-        burst_ns + calls_ns + calm_ns + (drop == NULL ? 0 : ADHOC_DROP_NS);
+        burst_ns + aimed_ns + calm_ns + (drop == NULL ? 0 : ADHOC_DROP_NS);
     json_auto_t *usual = NULL;
     struct adhoc rest = *a;
     json_t *whole, *phases;
@@ -585,10 +669,9 @@ adhoc_default(json_t *root, const struct adhoc_schedule *s,
                             : json_pack("{s:{s:s}, s:[O]}", "budget",
                                         "nodes_down", "all", "phases", usual);
     phases = json_object_get(whole, "phases");
-    /* It precedes the usual faults, but not the calm start of the calls. */
-    for (size_t i = json_array_size(phases); drop != NULL && i-- > 0;)
-        if (json_array_get(phases, i) == usual)
-            json_array_insert(phases, i, drop);
+    /* They precede the usual faults, but not the calm start of the calls. */
+    json_array_append(early, drop);
+    adhoc_insert_before(phases, usual, early);
     if (burst_ns > 0)
         json_array_insert_new(phases, 0, adhoc_load_phase("burst", burst_ns));
     if (calm_ns > 0)

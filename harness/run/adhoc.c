@@ -270,6 +270,7 @@ adhoc_scope(const struct scenario *s, const struct target *t, bool brief,
         else if (!brief && adhoc_plans_class(s->schedule, p->class))
             scope_put(ret, NULL, p->class, NULL);
     }
+    scope_require_main_kinds(ret, &subject, NULL);
     return 0;
 }
 

@@ -140,6 +140,42 @@ aimed_at_roles(const struct system *s, const json_t *model, const char *class,
     return entries;
 }
 
+/* Takes the keys. */
+static void
+aimed_append_copy(json_t *entries, const json_t *model, json_t *keys)
+{
+    json_t *entry = json_deep_copy(model) ?: json_object();
+
+    json_object_update_new(entry, keys);
+    json_array_append_new(entries, entry);
+}
+
+json_t *
+aimed_at_stores(const struct system *s, const json_t *model, const char *class)
+{
+    const struct layout *l = &s->layout;
+    node_set seen = l->role_count == 0 ? 0 : layout_clients(l, l->node_count);
+    json_t *entries = json_array();
+
+    for (unsigned i = 0; i < l->role_count; i++) {
+        const struct role *r = &l->roles[i];
+
+        if (r->helper || r->port == 0 || (r->nodes & seen) != 0 ||
+            (class != NULL && !system_tolerates(&s->parts[i], class)))
+            continue;
+        seen |= layout_named(l, r->group);
+        aimed_append_copy(entries, model,
+                          json_pack("{s:s+}", "target", "all of ", r->group));
+    }
+    for (unsigned i = 1; l->role_count == 0 && i < s->service_count; i++)
+        if (s->services[i].port_count > 0 &&
+            (class == NULL || system_tolerates(s, class)))
+            aimed_append_copy(entries, model,
+                              json_pack("{s:s, s:s}", "target", "all",
+                                        FAULT_SERVICE, s->services[i].name));
+    return entries;
+}
+
 node_set
 aimed_primary_candidates(const struct system *s)
 {

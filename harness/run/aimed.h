@@ -31,6 +31,12 @@ json_t *aimed_early_acks(const struct system *s, const char *class);
 json_t *aimed_at_roles(const struct system *s, const json_t *model,
                        const char *class, node_set reached, unsigned most);
 
+/* Copies of 'model' that hit all of a store which tolerates the class, one for
+ * each. A store is a group or a service that has ports, and that clients do not
+ * call. With a NULL class, any store counts. */
+json_t *aimed_at_stores(const struct system *s, const json_t *model,
+                        const char *class);
+
 /* Returns the nodes of the roles that can name a primary. */
 node_set aimed_primary_candidates(const struct system *s);
 

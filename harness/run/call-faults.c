@@ -9,6 +9,7 @@
 #include "base/program/downstream.h"
 #include "base/text/quantity.h"
 #include "base/yaml.h"
+#include "harness/run/aimed.h"
 #include "harness/run/call-faults.h"
 #include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/plan-machines.h"
@@ -83,28 +84,15 @@ call_add(struct call_choice *c, const json_t *row, json_t *keys)
                             .last = json_get_bool(row, "each_store")};
 }
 
-/* A store has ports, and clients do not call it. */
 static void
 call_add_each_store(struct call_choice *c, const json_t *row)
 {
-    const struct system *s = c->system;
-    const struct layout *l = &s->layout;
-    node_set seen = layout_clients(l, c->node_count);
+    json_auto_t *stores = aimed_at_stores(c->system, NULL, "crash");
+    json_t *keys;
+    size_t i;
 
-    for (unsigned i = 0; i < l->role_count; i++) {
-        const struct role *r = &l->roles[i];
-
-        if (r->helper || r->port == 0 || (r->nodes & seen) != 0 ||
-            !system_tolerates(&s->parts[i], "crash"))
-            continue;
-        seen |= layout_named(l, r->group);
-        call_add(c, row, json_pack("{s:s+}", "target", "all of ", r->group));
-    }
-    for (unsigned i = 1; l->role_count == 0 && i < s->service_count; i++)
-        if (s->services[i].port_count > 0)
-            call_add(c, row,
-                     json_pack("{s:s, s:s}", "target", "all", FAULT_SERVICE,
-                               s->services[i].name));
+    json_array_foreach (stores, i, keys)
+        call_add(c, row, json_incref(keys));
 }
 
 /* Gives the faults their whole periods, as far as the budget allows. */

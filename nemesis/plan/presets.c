@@ -18,7 +18,7 @@ const struct schema kind_schema =
 
 static const char *const gate_words[] = {
     [PRESET_ALWAYS] = "always",      [PRESET_IF_DECLARED] = "declared",
-    [PRESET_IF_RELAYED] = "relayed", [PRESET_SPARSE_START] = "sparse",
+    [PRESET_IF_RELAYED] = "relayed", [PRESET_FIRST] = "first",
     [PRESET_NEVER] = "never",        NULL};
 
 #define SCHEMA_OF struct preset_turn
@@ -117,9 +117,25 @@ presets_main_entry(const struct presets *p, const struct preset_turn *turn)
     json_auto_t *all = presets_all_variants(p, DICT_GET(p->kinds, turn->kind));
     json_t *variant = json_array_find(all, "fault", fault);
 
+    if (turn->gate == PRESET_FIRST)
+        return json_deep_copy(turn->entry);
     return variant == NULL || string_is(turn->kind, fault)
                ? presets_entry(p, fault)
                : json_incref(variant);
+}
+
+bool
+presets_kind_has(const struct presets *p, const char *name, const char *fault)
+{
+    const struct kind *kind = DICT_GET(p->kinds, name);
+    json_auto_t *all = kind == NULL ? NULL : presets_all_variants(p, kind);
+
+    FOR_EACH (class, p->classes)
+        FOR_EACH (turn, class->turns)
+            if (string_is(turn->kind, name) &&
+                json_get_is(turn->entry, "fault", fault))
+                return true;
+    return json_array_find(all, "fault", fault) != NULL;
 }
 
 /* ---- loading ---- */
@@ -205,7 +221,7 @@ presets_load(struct presets *p, const json_t *table, struct error *err)
     if (schema_load(&presets_schema, table, p) != SCHEMA_WHOLE)
         return error_set(err, ERROR_CONFIG,
                          "a value has the wrong type, or 'gate' is none of "
-                         "always, declared, relayed, sparse and never");
+                         "always, declared, relayed, first and never");
     FOR_EACH (class, p->classes)
         if (presets_link_class(p, class, err) < 0)
             return -1;

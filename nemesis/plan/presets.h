@@ -36,7 +36,7 @@ enum preset_gate : unsigned {
     PRESET_ALWAYS,
     PRESET_IF_DECLARED,
     PRESET_IF_RELAYED,
-    PRESET_SPARSE_START,
+    PRESET_FIRST,
     PRESET_NEVER,
 };
 
@@ -91,5 +91,9 @@ void presets_release(struct presets *p); /* also after a failure */
  * A kind that is named after that fault adds nothing, as with --nemesis. */
 [[nodiscard]] json_t *presets_main_entry(const struct presets *p,
                                          const struct preset_turn *turn);
+
+/* Returns whether the fault is one of the kind's variants or turns. */
+[[nodiscard]] bool presets_kind_has(const struct presets *p, const char *kind,
+                                    const char *fault);
 
 #endif

@@ -83,12 +83,13 @@ kinds:
 # Each item is a turn. A gate injects them in this order, and leaves out those that the
 # system, its nodes or the provider cannot have. A turn's parameters change the kind's
 # first entry; with 'fault' they replace it. Without a duration it outlasts a failover.
-#   main       Runs without a list of faults inject this kind (see 'run' below).
+#   main       The class is claimed only after this kind, and runs without a list of faults
+#              inject it (see 'run' below).
 #   stand_in   They take the first possible one of these, if the provider lacks a main kind.
 #   min_nodes  The least cluster size, where the fault itself cannot tell.
 #   gate       declared: only if the system's 'tolerates' names the class.
 #              relayed: only where clients come through the relay, and no switch joins nodes.
-#              sparse: only first in a row of a sparse suite, where its turn would not come.
+#              first: it begins each row, and a run injects it as it is.
 #              never: only hunts and --nemesis have it.
 #
 # The flags of a class:
@@ -110,7 +111,7 @@ classes:
       - {kind: kill, target: one}
       - {kind: kill, target: majority, duration: 1s, min_nodes: 3}
       - {kind: stop, target: one, duration: 1s}
-      - {kind: stop, target: all, timeout: 2s, duration: 100ms, gate: sparse}
+      - {kind: stop, target: all, timeout: 2s, duration: 100ms, gate: first, main: true}
   partition:
     small_knobs: true
     each_role: true

@@ -5,8 +5,8 @@
 #include "harness/run/subject/subject.h"
 
 #define SCHEMA_OF struct promise
-const struct schema promise_schema =
-    SCHEMA(MEMBER(workload), MEMBER(class), MEMBER(obstacle));
+const struct schema promise_schema = SCHEMA(
+    MEMBER(workload), MEMBER(class), MEMBER(obstacle), MEMBER_SPARSE(kinds));
 #undef SCHEMA_OF
 
 struct promise *
@@ -48,6 +48,29 @@ scope_add(struct scope *scope, const struct subject *s,
                           subject_obstacle(s, class->name));
     FOR_EACH (workload, chosen)
         scope_put(scope, workload, NULL, NULL);
+}
+
+void
+scope_require_main_kinds(struct scope *scope, const struct subject *s,
+                         const struct strings *allowed)
+{
+    const struct presets *presets = presets_get(&(struct error){0});
+
+    FOR_EACH (p, *scope) {
+        const struct subject_class *class = DICT_GET(s->classes, p->class);
+
+        if (class == NULL || p->obstacle != NULL)
+            continue;
+        FOR_EACH (turn, class->preset->turns) {
+            json_auto_t *entry =
+                turn->main ? presets_main_entry(presets, turn) : NULL;
+
+            if (entry != NULL &&
+                (allowed == NULL || strings_have(allowed, turn->kind)) &&
+                subject_check_entry(s, entry, &(struct error){0}) == 0)
+                strings_add(&p->kinds, turn->kind);
+        }
+    }
 }
 
 void

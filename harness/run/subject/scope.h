@@ -19,9 +19,10 @@ struct subject;
 
 /* The properties of a workload hold under a class of faults. */
 struct promise {
-    char *workload; /* NULL: any workload can test it */
-    char *class;    /* NULL: any trial of the workload tests it */
-    char *obstacle; /* why these nodes cannot have the class, or NULL */
+    char *workload;       /* NULL: any workload can test it */
+    char *class;          /* NULL: any trial of the workload tests it */
+    char *obstacle;       /* why these nodes cannot have the class, or NULL */
+    struct strings kinds; /* the class is tested only after each of these */
 };
 
 struct scope {
@@ -34,6 +35,11 @@ extern const struct schema promise_schema;
  * promise keeps an obstacle only if each subject that adds it has one. */
 void scope_add(struct scope *scope, const struct subject *s,
                const struct strings *workloads);
+
+/* Lets each class ask for its main kinds, as far as the subject can have them
+ * and 'allowed' (NULL: all) lists them. */
+void scope_require_main_kinds(struct scope *scope, const struct subject *s,
+                              const struct strings *allowed);
 
 /* Returns the promise, after adding it if necessary. */
 struct promise *scope_put(struct scope *scope, const char *workload,

@@ -88,6 +88,7 @@ hunt_set_scope(struct hunt *h)
             (!by_default || p->obstacle == NULL))
             scope_remove(scope, i);
     }
+    scope_require_main_kinds(scope, &h->subject, &h->swarm.kinds.enabled);
 }
 
 /* Kinds of fault are named as --nemesis has them, or else by their class. */

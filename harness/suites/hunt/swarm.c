@@ -448,8 +448,10 @@ swarm_draw_promise(const struct swarm *s, const struct promise *p, size_t turn,
     CLEANUP(strings_release) struct strings kinds = {0};
 
     FOR_EACH (name, s->kinds.enabled)
-        if (p->class == NULL ||
-            string_is(kinds_get(&s->kinds, name)->class, p->class))
+        if (p->kinds.count > 0
+                ? strings_have(&p->kinds, name)
+                : p->class == NULL ||
+                      string_is(kinds_get(&s->kinds, name)->class, p->class))
             strings_append(&kinds, name);
     for (size_t i = 0; i < kinds.count * s->families.count; i++) {
         const char *name = kinds.items[(turn + i) % kinds.count];

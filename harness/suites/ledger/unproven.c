@@ -4,6 +4,7 @@
 #include "artifacts/untested.h"
 #include "base/faults/fault-traits.h"
 #include "harness/suites/ledger/unproven.h"
+#include "nemesis/plan/presets.h"
 
 static bool
 unproven_has_workload(const struct ledger_trial *t, const char *workload)
@@ -32,6 +33,17 @@ promise_is_tested_by(const struct promise *p, const struct ledger_trial *t)
 {
     return (p->workload == NULL || unproven_has_workload(t, p->workload)) &&
            (p->class == NULL || unproven_has_fault(t, p->class));
+}
+
+void
+promise_remove_confirmed(struct strings *kinds, const struct ledger_trial *t)
+{
+    const struct presets *presets = presets_get(&(struct error){0});
+
+    for (size_t i = 0; presets != NULL && i < t->fault_count; i++)
+        for (size_t k = kinds->count; t->faults[i].confirmed > 0 && k-- > 0;)
+            if (presets_kind_has(presets, kinds->items[k], t->faults[i].kind))
+                free(list_remove(&kinds->list, k));
 }
 
 char *
@@ -66,13 +78,20 @@ unproven_is_too_mild(const struct promise *p, const struct ledger_trial *t,
     return false;
 }
 
-static const char *
+/* Names what is missing of a class that some trial has had. The caller frees.
+ */
+static char *
 unproven_name(const struct promise *p, const struct ledger *l)
 {
-    for (size_t i = 0; string_is(p->class, CLASS_POWER) && i < l->count; i++)
-        if (unproven_has_fault(l->trials[i], CLASS_POWER))
-            return "power (all nodes, dropping unflushed data)";
-    return p->class ?: p->workload;
+    for (size_t i = 0; p->class != NULL && i < l->count; i++) {
+        if (!unproven_has_fault(l->trials[i], p->class))
+            continue;
+        if (string_is(p->class, CLASS_POWER))
+            return xstrdup("power (all nodes, dropping unflushed data)");
+        if (p->kinds.count == 1 && !string_is(p->kinds.items[0], p->class))
+            return xasprintf("%s (%s)", p->class, p->kinds.items[0]);
+    }
+    return xstrdup(p->class ?: p->workload);
 }
 
 /* Removes the promises that a trial has tested to a pass. */
@@ -89,11 +108,15 @@ unproven_remove_tested(struct scope *open, const struct ledger_trial *t,
         return;
     if (verdict_of_trial(t, row, known).status != STATUS_PASSED)
         return;
-    for (size_t i = open->count; i-- > 0;)
-        if ((promise_is_tested_by(open->items[i], t) &&
-             !unproven_is_too_mild(open->items[i], t, plan)) ||
-            unproven_row_stands_for(open->items[i], row, t))
+    for (size_t i = open->count; i-- > 0;) {
+        struct promise *p = open->items[i];
+
+        promise_remove_confirmed(&p->kinds, t);
+        if ((promise_is_tested_by(p, t) && p->kinds.count == 0 &&
+             !unproven_is_too_mild(p, t, plan)) ||
+            unproven_row_stands_for(p, row, t))
             scope_remove(open, i);
+    }
 }
 
 /* A directed trial or a repetition only adds to what another row of the same
@@ -138,18 +161,21 @@ unproven_add_gaps(struct ledger_verdict *v, const struct ledger *l,
         return;
     if (plan->scope != NULL)
         FOR_EACH (p, *plan->scope)
-            scope_put(&open, p->workload, p->class, p->obstacle);
+            strings_add_all(
+                &scope_put(&open, p->workload, p->class, p->obstacle)->kinds,
+                &p->kinds);
     for (size_t i = 0; i < l->count && open.count > 0; i++)
         if (v->counts[i])
             unproven_remove_tested(&open, l->trials[i], plan, known);
     FOR_EACH (p, open) {
         CLEANUP_FREE char *text =
             p->obstacle == NULL ? NULL : promise_explain_obstacle(p);
+        CLEANUP_FREE char *name = unproven_name(p, l);
 
         if (text != NULL)
             gaps_add_unproven(&v->gaps, p->class, text);
         else
-            strings_add(&untested, unproven_name(p, l));
+            strings_add(&untested, name);
     }
     if (unproven_lacks_budget(v, plan)) {
         gaps_add_unproven(&v->gaps, "", UNTESTED_NO_BUDGET);

@@ -16,6 +16,10 @@
 bool promise_is_tested_by(const struct promise *p,
                           const struct ledger_trial *t);
 
+/* Removes the kinds of which the trial has confirmed a fault. */
+void promise_remove_confirmed(struct strings *kinds,
+                              const struct ledger_trial *t);
+
 /* Returns the obstacle with the way around it. The caller frees. */
 char *promise_explain_obstacle(const struct promise *p);
 

@@ -39,8 +39,10 @@ merge_add_sums(struct hunt_state *all, const struct merge_part *p,
     all->no_fault_tested |= own->no_fault_tested;
     all->all_workloads |= own->all_workloads;
     FOR_EACH (promise, own->scope)
-        scope_put(&all->scope, promise->workload, promise->class,
-                  promise->obstacle);
+        strings_add_all(&scope_put(&all->scope, promise->workload,
+                                   promise->class, promise->obstacle)
+                             ->kinds,
+                        &promise->kinds);
     counts_add_all(&all->trials, &own->trials);
     counts_add_all(&all->workloads, &own->workloads);
     counts_add_all(&all->faults, &own->faults);

@@ -532,7 +532,7 @@ derive_note_timeouts(struct derive *d)
 
 /* ---- classes ---- */
 
-/* Puts the first faults of a sparse row in front, and returns their number. */
+/* Puts the first faults of a row in front, and returns their number. */
 static size_t
 derive_start(const struct derive *d, const struct preset_class *class,
              json_t *faults)
@@ -541,10 +541,8 @@ derive_start(const struct derive *d, const struct preset_class *class,
     json_t *entry;
     size_t i;
 
-    if (!json_get_bool(d->spec, "sparse"))
-        return 0;
     FOR_EACH (turn, class->turns)
-        if (turn->gate == PRESET_SPARSE_START &&
+        if (turn->gate == PRESET_FIRST &&
             subject_node_count(d->subject) >= turn->min_nodes)
             json_array_append_new(first, json_deep_copy(turn->entry));
     subject_filter_entries(d->subject, first);

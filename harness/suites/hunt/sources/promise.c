@@ -14,19 +14,24 @@ static bool
 promise_is_tried(const struct hunt *h, const struct promise *p)
 {
     CLEANUP_FREE char *workload = xasprintf("workload %s", p->workload ?: "");
+    CLEANUP(strings_release) struct strings missing = {0};
 
+    strings_add_all(&missing, &p->kinds);
     for (size_t i = 0; i < h->pool.ledger.count; i++) {
         const struct ledger_trial *t = h->pool.ledger.trials[i];
 
-        if (t->purpose == PURPOSE_SEARCH && t->state == LEDGER_FINISHED &&
-            (t->status == STATUS_PASSED || t->status == STATUS_VIOLATION) &&
-            promise_is_tested_by(p, t))
+        if (t->purpose != PURPOSE_SEARCH || t->state != LEDGER_FINISHED ||
+            (t->status != STATUS_PASSED && t->status != STATUS_VIOLATION))
+            continue;
+        promise_remove_confirmed(&missing, t);
+        if (promise_is_tested_by(p, t) && missing.count == 0)
             return true;
     }
     FOR_EACH (kind, h->swarm.kinds.all) {
         CLEANUP_FREE char *feature = xasprintf("kind %s", kind->name);
 
         if (string_is(kind->class, p->class) &&
+            (missing.count == 0 || strings_have(&missing, kind->name)) &&
             counts_get(&h->swarm.running, feature) > 0)
             return true;
     }
