@@ -14,6 +14,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/gate/budget.c %D%/suites/gate/budget.h \
 	%D%/suites/gate/build-id.c %D%/suites/gate/build-id.h \
 	%D%/suites/gate/claims.c %D%/suites/gate/claims.h \
+	%D%/suites/gate/gate-alerts.c \
 	%D%/suites/gate/gate-builds.c \
 	%D%/suites/gate/gate-findings.c \
 	%D%/suites/gate/gate-hunt.c \
@@ -196,6 +197,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-upgrade.c \
 	%D%/trial/trial-exchange.c %D%/trial/trial-exchange.h \
 	%D%/trial/trial-disks.c %D%/trial/trial-walk.c \
+	%D%/trial/trial-watch.c \
 	%D%/trial/trial-first-start.c \
 	%D%/trial/trial-internal.h \
 	%D%/trial/trial-final-reads.c \

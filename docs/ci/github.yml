@@ -13,6 +13,7 @@ env:
   ORDEAL_SHA256: CHECKSUM
   SYSTEM: ./kv # the directory with your system.yaml
   SUITE: ${{ github.event_name == 'pull_request' && 'ci' || 'nightly' }}
+  STOP: ${{ github.event_name == 'pull_request' && 'yes' || '' }}
   BUDGET: 90m
 jobs:
   gate:
@@ -38,7 +39,7 @@ jobs:
         run: python3 .ci/ordeal-ci.py restore
       - name: Gate
         timeout-minutes: 105 # leaves time for the next steps
-        run: ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" --output runs
+        run: ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" ${STOP:+--stop-on-violation} --output runs
       - name: Summary
         if: always()
         run: cat runs/gates/*/summary.md >>"$GITHUB_STEP_SUMMARY"

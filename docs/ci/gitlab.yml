@@ -8,6 +8,7 @@ ordeal:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       variables:
         SUITE: ci
+        STOP: 'yes'
     - if: $CI_PIPELINE_SOURCE == "schedule"
   timeout: 2h
   variables:
@@ -30,7 +31,7 @@ ordeal:
     - export PATH="$HOME/ordeal/bin:$PATH"
   script:
     - python3 .ci/ordeal-ci.py restore
-    - status=0; ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" --output runs || status=$?
+    - status=0; ordeal gate "$SUITE" --system "$SYSTEM" --provider local --budget "$BUDGET" ${STOP:+--stop-on-violation} --output runs || status=$?
     - test "$CI_PIPELINE_SOURCE" = schedule || exit $status
     - ordeal recover --output runs || true
     - unsaved=0; python3 .ci/ordeal-ci.py save || unsaved=$?

@@ -198,6 +198,8 @@ gate_main(const struct command *self, int argc, char **argv)
          "accepted findings (default: " KNOWN_FILE " beside the system)"},
         {"strict", 0, OPTION_FLAG, &o.strict, NULL,
          "suspects that are not known fail the gate, too"},
+        {"stop-on-violation", 0, OPTION_FLAG, &o.stop, NULL,
+         "end at the first violation that is not known; --resume goes on"},
         {"window", 'w', OPTION_DURATION, &o.window_ns, "DURATION",
          "of every run; shortened windows are no evidence for a release"},
         {"seed", 's', OPTION_UINT, &o.seed, "NUMBER",

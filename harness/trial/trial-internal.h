@@ -32,6 +32,8 @@ void trial_check_own_failure(struct trial *t);
 
 void trial_write_status(struct trial *t, const char *state);
 void trial_status_stop(struct trial *t);
+/* Sets progress.violated if a check is due and finds wrong data. */
+void trial_watch_histories(struct trial *t);
 
 /* The cluster network before and after the load. */
 int trial_network_open(struct trial *t, struct error *err);

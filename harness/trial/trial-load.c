@@ -575,7 +575,8 @@ trial_await_window(struct trial *t, int64_t planned_ns)
     char shown[NEMESIS_CURRENT_MAX] = "";
 
     for (;;) {
-        bool violated = trial_pace_sees_violation(t);
+        bool violated = t->spec.end_on_violation && t->progress.violated &&
+                        plan_fault_count(&t->plan) > 0;
         int64_t deadline_ns = trial_extend_window(t, planned_ns);
         int64_t now_ns = clock_now_ns(clock_monotonic());
 

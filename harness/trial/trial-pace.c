@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
-#include <sys/param.h>
-
-#include "analyzer/analyzer.h"
-#include "analyzer/checkers.h"
 #include "analyzer/service-watch.h"
 #include "harness/trial/trial-pace.h"
 
@@ -12,10 +8,6 @@
  * give the next fault fresh writes to lose. */
 #define PACE_OPERATIONS 32
 #define PACE_WRITES 8
-/* A check reads the whole history, so it gets at most this part of the time. */
-#define PACE_LOOK_PARTS 20
-#define PACE_LOOK_INTERVAL_NS (2 * NS_PER_S)
-#define PACE_LOOK_MAX_NS NS_PER_S
 
 bool
 trial_pace_has_evidence(void *trial, bool first)
@@ -37,42 +29,6 @@ trial_pace_has_evidence(void *trial, bool first)
         enough = service_watch_state(m->records.history_path, true) ==
                  SERVICE_SERVING;
     return enough;
-}
-
-/* An outage or a crash may still be excused, or have further consequences. */
-static bool
-pace_has_wrong_data(const struct trial *t)
-{
-    const struct analyzer_options options = {.deadline_ns = PACE_LOOK_MAX_NS,
-                                             .origin = ORIGIN_RUN,
-                                             .growing = true,
-                                             .jobs = 1};
-    CLEANUP(analysis_free_p) struct analysis *analysis = NULL;
-
-    if (analyzer_run(t->records.history_path, &options, &analysis,
-                     &(struct error){0}) < 0)
-        return false;
-    FOR_EACH (f, analysis->whole->findings)
-        if (checker_is(f->checker, CHECKER_DATA))
-            return true;
-    return false;
-}
-
-bool
-trial_pace_sees_violation(struct trial *t)
-{
-    int64_t began_ns = clock_now_ns(clock_monotonic()), took_ns;
-    bool found = false;
-
-    if (!t->spec.end_on_violation || plan_fault_count(&t->plan) == 0 ||
-        began_ns < t->pace.look_ns)
-        return false;
-    for (const struct trial *m = t; m != NULL && !found; m = m->next)
-        found = pace_has_wrong_data(m);
-    took_ns = clock_now_ns(clock_monotonic()) - began_ns;
-    t->pace.look_ns =
-        began_ns + MAX(PACE_LOOK_INTERVAL_NS, PACE_LOOK_PARTS * took_ns);
-    return found;
 }
 
 int64_t

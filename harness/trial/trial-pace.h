@@ -8,9 +8,6 @@
  * system that does not recover keeps the whole gap, so its outage shows as it
  * would otherwise.
  *
- * With 'end_on_violation', the histories are checked in a small part of the
- * time. Only the check after the run decides the verdict.
- *
  * Threads: the nemesis asks for evidence; the rest is the owner's.
  */
 #ifndef ORDEAL_HARNESS_TRIAL_TRIAL_PACE_H
@@ -20,9 +17,6 @@
 
 /* For nemesis_options.has_evidence. */
 bool trial_pace_has_evidence(void *trial, bool first);
-
-/* Returns whether the window should end because a response was wrong. */
-bool trial_pace_sees_violation(struct trial *t);
 
 /* Notes how far the plan is ahead at this moment of the window. */
 void trial_pace_note_advance(struct trial_pace *p, int64_t at_ns,

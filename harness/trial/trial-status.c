@@ -183,6 +183,7 @@ live_look(struct trial_status *live)
     t->progress.nodes = nodes;
     pthread_mutex_unlock(&t->progress.lock);
     json_decref(old);
+    trial_watch_histories(t);
     trial_write_status(t, "running");
 }
 

@@ -116,11 +116,13 @@ struct trial_progress {
     char phase[32];
     int64_t phase_deadline_ns;
     json_t *nodes;          /* the last status of each: an array, or NULL */
-    json_t *findings;       /* of a session so far: an array, or NULL */
+    json_t *findings;       /* so far: an array, or NULL */
     json_t *withheld;       /* its reasons by checker, or NULL */
     bool in_runtime_dir;    /* status.json goes there until there is a bundle */
     atomic_bool unwritten;  /* status.json could not be written: logged once */
     atomic_bool needs_rest; /* of other lanes, which delay a wait */
+    atomic_bool violated;   /* a history has wrong data (trial-watch.c) */
+    int64_t watch_ns;       /* its next check; the status thread's */
 };
 
 struct trial_advance {
@@ -130,8 +132,7 @@ struct trial_advance {
 /* What may end the load ahead of its plan (trial-pace.h). */
 struct trial_pace {
     uint64_t operations, writes; /* by the last heal; the nemesis thread's */
-    bool stalled;    /* the plan has waited in vain; the same thread's */
-    int64_t look_ns; /* the next check of the history */
+    bool stalled; /* the plan has waited in vain; the same thread's */
     /* How far the plan was ahead of the window, from each moment on. */
     LIST_OF(struct trial_advance) advances;
 };

@@ -14,6 +14,7 @@
 #include <sys/param.h>
 #include <sys/wait.h>
 
+#include "analyzer/checkers.h"
 #include "analyzer/result-service.h"
 #include "artifacts/faults.h"
 #include "base/array.h"
@@ -519,6 +520,19 @@ sim_record_stage(struct sim_trial *t, const struct sim_moment *m,
                line);
 }
 
+/* A run sees wrong data while it goes on. */
+static void
+sim_publish_findings(const struct sim_trial *t)
+{
+    json_auto_t *status =
+        json_pack("{s:s, s:O}", "state", "running", "findings", t->findings);
+
+    if (checker_is(json_get_text(json_array_get(t->findings, 0), "checker"),
+                   CHECKER_DATA))
+        bundle_set_status(t->run.trial->records.bundle, status,
+                          &(struct error){0});
+}
+
 static void
 sim_record(struct sim_trial *t, const struct sim_moment *m)
 {
@@ -560,6 +574,7 @@ sim_record(struct sim_trial *t, const struct sim_moment *m)
                       "checker", m->signature, strcspn(m->signature, ":"),
                       "anomaly", m->anomaly ?: m->signature, "text",
                       m->signature, "time_ns", (json_int_t)m->at_ns));
+        sim_publish_findings(t);
         t->ended_early |= t->options.end_on_violation;
         if (t->options.stop || t->options.end_on_violation)
             t->load_end_ns = m->at_ns;

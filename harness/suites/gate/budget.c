@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/json-get.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/jobs/lanes-auto.h"
 #include "harness/suites/rows/reboots.h"
@@ -12,6 +13,7 @@
 #include "harness/suites/rows/sharing.h"
 
 #define BUDGET_OVERHEAD_NS (10 * NS_PER_S) /* before anything is known */
+#define BUDGET_PACED_SPEEDUP 2             /* of a row that ends on evidence */
 
 static int64_t
 budget_min_ns(const struct gate_row *row)
@@ -161,6 +163,45 @@ budget_fit(const struct gate_state *state, struct gate_row *row,
         row->shortened |= !row->doubled || window_ns < full_ns / 2;
     }
     return true;
+}
+
+/* Only a release needs each directed trial and each repetition, and their whole
+ * windows. */
+static bool
+budget_is_needed(const struct gate_state *state, const struct gate_row *row,
+                 struct strings *seen)
+{
+    bool first = strings_add(seen, row->scenario);
+
+    return row->blocking && !sharing_is_guest(state, row) &&
+           (row->state == ROW_WAITING ? gate_row_is_untried(row)
+                                      : row->skipped == SKIP_LEFT_OUT) &&
+           (state->plan.scope.release || (first && !gate_row_only_adds(row)));
+}
+
+int64_t
+budget_least_ns(const struct gate_state *state, unsigned lanes, bool beside)
+{
+    CLEANUP(strings_release) struct strings seen = {0};
+    int64_t sum_ns = 0, longest_ns = 0, setup_ns = budget_overhead_ns(state);
+
+    /* An assumed set-up is no lower bound. */
+    if (!state->plan.calibration.measured)
+        setup_ns = 0;
+    FOR_EACH (row, state->rows) {
+        int64_t ns = state->plan.scope.release && row->skipped == SKIP_NONE
+                         ? row->window_ns
+                         : budget_min_ns(row);
+
+        if (!budget_is_needed(state, row, &seen))
+            continue;
+        longest_ns = MAX(longest_ns, budget_extended_ns(row, ns) + setup_ns);
+        if (json_get_bool(row->definition, SCENARIO_PACED_KEY))
+            ns /= BUDGET_PACED_SPEEDUP;
+        if (!beside || !row->waits)
+            sum_ns += ns + row->boots_ns + setup_ns;
+    }
+    return MAX(longest_ns, sum_ns / lanes);
 }
 
 int64_t

@@ -36,6 +36,11 @@ int64_t budget_row_ns(const struct gate_state *state,
 bool budget_fit(const struct gate_state *state, struct gate_row *row,
                 const struct budget_time *t);
 
+/* Returns a lower bound for the time of the rows that a pass needs, and that
+ * have not begun. With 'beside', those that mostly wait need no lane. */
+int64_t budget_least_ns(const struct gate_state *state, unsigned lanes,
+                        bool beside);
+
 /* Fits all rows as a gate would. Returns the time that they take. */
 int64_t budget_simulate(struct gate_state *state, int64_t budget_ns,
                         unsigned lanes);

@@ -78,6 +78,7 @@ gate_retest_finished(void *ctx, const struct lane *l)
 {
     (void)l;
     gate_save(ctx);
+    gate_stop_if_violated(ctx);
 }
 
 void

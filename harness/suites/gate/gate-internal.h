@@ -17,10 +17,11 @@ struct gate {
     struct tracker tracker;
     struct counts nights_left_out; /* in a row, by scenario (row-order.h) */
     int64_t opened_ns;             /* wall clock */
+    size_t earlier_count;          /* the trials of its earlier starts */
     int64_t saved_ns;              /* by the pool's clock */
     bool unsaved; /* the ledger has news that the state's view lacks */
     struct gate_live live;
-    bool told_of_signal, reported_early, checked_system;
+    bool told_of_signal, told_of_budget, reported_early, checked_system;
     bool only_reevaluates; /* it had finished, and no row needs a run */
 };
 
@@ -43,6 +44,21 @@ void gate_report_early(struct gate *g);
 
 /* Saves and reports a gate that cannot run its rows, as infra. */
 void gate_give_up(struct gate *g, const struct error *why);
+
+/* ---- gate-alerts.c: what a user should not have to wait for ---- */
+
+/* For pool.sees_violation. */
+void gate_see_violation(void *gate, struct lane *l, const char *signature);
+/* Says so if a calibration has found a violation. */
+void gate_alert_calibration(struct gate *g);
+/* With the option 'stop', stops the pool if a trial that this start of the
+ * gate has run shows a violation that is not known. */
+void gate_stop_if_violated(struct gate *g);
+/* Says once that the budget cannot suffice for a pass, if that is so. */
+void gate_check_budget(struct gate *g);
+
+/* Returns the lanes of its rows, or LANES_AUTO. */
+unsigned gate_lane_count(const struct gate *g);
 
 /* Runs the rows that wait. */
 void gate_run_rows(struct gate *g);

@@ -213,7 +213,9 @@ gate_calibrate(struct gate *g, struct error *err)
 
     if (subjects_open(&all, &target, err) < 0)
         return -1;
+    gate_check_budget(g);
     measured = gate_measure_all(g, &all, err) == 0;
+    gate_alert_calibration(g);
     if (measured && gate_derive_again(g, &all, err) == 0)
         return 0;
     pool_drain(&g->pool);
@@ -318,6 +320,7 @@ gate_open(struct gate *g, struct error *err)
              : gate_open_old(g, o->resume, o->budget_ns, err)) < 0)
         return -1;
     part_seal(&g->state->plan.part, g->dir, &g->known);
+    g->earlier_count = g->pool.ledger.count;
     g->pool.budget_ns = g->state->plan.budget_ns;
     g->state->plan.strict |= o->strict;
     if (gate_state_save(g->dir, g->state, err) < 0 ||

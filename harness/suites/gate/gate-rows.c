@@ -155,6 +155,7 @@ gate_next_row(struct gate *g)
                 l->started_ns + budget_row_ns(g->state, l->ctx) - now_ns, 0);
     while (row != NULL && !budget_fit(g->state, row, &t)) {
         g->unsaved |= gate_state_next(g->state) == NULL;
+        gate_check_budget(g);
         row = gate_waiting_row(g);
     }
     return row;
@@ -341,6 +342,8 @@ gate_finished(void *ctx, const struct lane *l, const struct manifest *manifest)
         gate_save(g);
     FOR_EACH (t, trials)
         gate_announce_end(g, gate_state_row(g->state, t->row), t);
+    if (!passed)
+        gate_stop_if_violated(g);
 }
 
 static void
@@ -375,7 +378,7 @@ gate_tick(void *ctx)
     gate_live_draw(&g->live, &g->pool, counts);
 }
 
-static unsigned
+unsigned
 gate_lane_count(const struct gate *g)
 {
     FOR_EACH (row, g->state->rows) {
@@ -404,7 +407,9 @@ gate_run_rows(struct gate *g)
         lanes_auto_begin_local(&g->pool.governor);
     gate_live_begin(&g->live, g->options->quiet);
     g->live.label = gate_lane_label;
+    gate_stop_if_violated(g);
     gate_announce_duration(g);
+    gate_check_budget(g);
     gate_retest(g, true);
     pool_run(&g->pool, &ops, g);
     if (g->unsaved)

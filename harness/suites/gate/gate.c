@@ -213,10 +213,14 @@ gate_run(const struct gate_options *options, enum run_status *ret,
          struct error *err)
 {
     CLEANUP(gate_close)
-    struct gate g = {.options = options, .opened_ns = clock_wall_ns()};
+    struct gate g = {.options = options,
+                     .opened_ns = clock_wall_ns(),
+                     .live.quiet = options->quiet};
     size_t earlier_count;
 
     pool_init(&g.pool, options->runner);
+    g.pool.sees_violation = gate_see_violation;
+    g.pool.watcher = &g;
     if (gate_open(&g, err) < 0)
         return -1;
     earlier_count = g.pool.ledger.count;

@@ -62,6 +62,7 @@ struct gate_options {
     uint64_t repeat; /* the whole suite so often, each time with new seeds */
     uint64_t seed;   /* GATE_SEED_ANY: the suite's own, else a fresh one */
     bool strict;     /* suspects fail it; a resumed gate stays so */
+    bool stop;       /* at the first violation that is not known */
     bool quiet;      /* no progress */
     bool claims;     /* prints each, not only how many are proven */
     bool as_json;

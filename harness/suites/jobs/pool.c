@@ -368,6 +368,7 @@ pool_start(struct pool *p, const struct job *job)
                               .offset = l->offset});
     l->started_ns = pool_now_ns(p);
     l->ctx = job->ctx;
+    l->violated = false;
     l->weight = 1;
     if (!is_new)
         l->trials_left--;
@@ -442,6 +443,31 @@ pool_end_trial(struct pool *p, struct lane *l, bool ended,
     l->weight = l->trials_left == 0;
 }
 
+/* Returns the status.json of the lane's trial, or NULL. */
+static json_t *
+pool_load_status(const struct lane *l)
+{
+    CLEANUP_FREE char *path = l->trial == NULL || l->bundle == NULL
+                                  ? NULL
+                                  : xasprintf("%s/" BUNDLE_STATUS, l->bundle);
+
+    return path == NULL ? NULL : json_load_file(path, 0, NULL);
+}
+
+static void
+pool_watch(struct pool *p, struct lane *l)
+{
+    json_auto_t *status =
+        p->sees_violation == NULL || l->violated ? NULL : pool_load_status(l);
+    const char *signature = json_get_string(
+        json_array_get(json_object_get(status, "findings"), 0), "signature");
+
+    if (signature == NULL)
+        return;
+    l->violated = true;
+    p->sees_violation(p->watcher, l, signature);
+}
+
 static void
 pool_poll(struct pool *p, struct lane *l, const struct pool_ops *ops, void *ctx)
 {
@@ -459,6 +485,7 @@ pool_poll(struct pool *p, struct lane *l, const struct pool_ops *ops, void *ctx)
     if (l->trial != NULL && (finished || ended))
         pool_end_trial(p, l, ended && (!finished || l->bundle != NULL), ops,
                        ctx);
+    pool_watch(p, l);
     if (ended && l->is_command && ops->exited != NULL)
         ops->exited(ctx, l);
     if (ended)
@@ -471,12 +498,7 @@ static bool
 pool_must_rest(const struct pool *p)
 {
     POOL_EACH_LANE (p, l) {
-        CLEANUP_FREE char *path =
-            l->trial == NULL || l->bundle == NULL
-                ? NULL
-                : xasprintf("%s/" BUNDLE_STATUS, l->bundle);
-        json_auto_t *status =
-            path == NULL ? NULL : json_load_file(path, 0, NULL);
+        json_auto_t *status = pool_load_status(l);
 
         if (json_get_bool(status, "needs_rest"))
             return true;

@@ -38,6 +38,10 @@ struct pool {
     int signals_seen;
     bool stopping;
     struct error failure;
+    /* Called once for a trial that has recorded wrong data while it runs. Only
+     * its record will say whether that stands. Optional. */
+    void (*sees_violation)(void *ctx, struct lane *l, const char *signature);
+    void *watcher;
 };
 
 /* Returns a job's 'further_trials'. Local nodes start fast, and given hosts do

@@ -33,7 +33,7 @@ results_plan_row(const struct gate_row *row, json_t *expectation)
         .aimed = gate_row_must_hit_primary(row),
         .blocking = row->blocking,
         .shortened = row->shortened,
-        .directed = row->source != NULL,
+        .directed = gate_row_only_adds(row),
         .left_out = row->skipped == SKIP_LEFT_OUT,
         .skipped = row->state == ROW_SKIPPED};
 }

@@ -73,6 +73,7 @@ struct gate_row {
     int64_t group; /* the first row that may share its run (sharing.h), or 0 */
     int64_t throughput; /* of its provider, which such a run divides */
     bool faults, blocking, shortened;
+    bool waits;        /* mostly, so it runs beside the others */
     bool doubled;      /* its window, for want of evidence */
     bool no_retry;     /* the budget has no time for one */
     bool calibration;  /* in no plan: it shows a calibration's finding */
@@ -116,6 +117,14 @@ struct gate_attempt *gate_row_add_attempt(struct gate_row *row,
 /* Returns the attempt for the trial, or NULL. */
 struct gate_attempt *gate_row_attempt_of(const struct gate_row *row,
                                          const struct ledger_trial *t);
+
+/* Returns whether it only adds to another row of its workload and class, which
+ * may stand for it under a budget. */
+static inline bool
+gate_row_only_adds(const struct gate_row *row)
+{
+    return row->source != NULL && !row->waits;
+}
 
 /* Returns whether none of its attempts has had a result. */
 bool gate_row_is_untried(const struct gate_row *row);
