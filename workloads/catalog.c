@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "base/collections.h"
 #include "base/program/downstream.h"
 #include "base/program/remembers.h"
 #include "systems/functions.h"
@@ -11,6 +12,7 @@
 #include "workloads/catalog.h"
 #include "workloads/jobs.h"
 #include "workloads/own/own.h"
+#include "workloads/plain.h"
 
 const struct workload_ops *
 workload_stock(const json_t *system_params, const char *name)
@@ -202,15 +204,49 @@ workload_has_effects(const struct system *s, const char *name)
     return true;
 }
 
+bool
+workload_has_own_endpoints(const struct system *s, const char *name)
+{
+    return protocol_name(s->params) == NULL ||
+           requests_declared(s->params) != NULL ||
+           workload_own(s, name) != NULL;
+}
+
 /* Ordeal's own clients give each stock workload its own table or prefix. With
  * declared requests, the user chooses. */
 static bool
 catalog_is_kept_apart(const struct system *s, const char *name)
 {
-    const char *protocol = protocol_name(s->params);
+    return s->promises.independent_workloads ||
+           !workload_has_own_endpoints(s, name);
+}
 
-    return protocol != NULL && requests_declared(s->params) == NULL &&
-           workload_own(s, name) == NULL;
+/* Returns the first key of the workload's own range, or -1 if it has none. All
+ * but 'register' take ever new keys, so no system can have a fixed set of them,
+ * unless its description says so. */
+static int64_t
+catalog_first_key(const struct system *s, const char *name)
+{
+    static const char *const ranged[] = {"register", "kv", "set", "counter",
+                                         "append",   "rw", "log"};
+    static constexpr int64_t range = 100'000'000;
+    bool fixed = json_get_path(own_declaration(s->params, name), "params",
+                               "keys") != NULL;
+
+    for (size_t i = 0; i < ARRAY_LEN(ranged); i++)
+        if (string_is(name, ranged[i]) && workload_own(s, name) == NULL &&
+            (i == 0 || !fixed))
+            return (int64_t)i * range;
+    return -1;
+}
+
+void
+workload_begin_sharing(const struct system *s, struct workload *w)
+{
+    w->shares_system = true;
+    if (!catalog_is_kept_apart(s, w->ops->name) &&
+        catalog_first_key(s, w->ops->name) > 0)
+        plain_move_keys(w, catalog_first_key(s, w->ops->name));
 }
 
 int
@@ -231,11 +267,10 @@ workload_check_sharing(const struct system *s, const char *name,
     else if (retries != NULL && retries->requests > 0)
         why = "the requests of other workloads would use up the deduplication "
               "window ('requests' in 'remembers')";
-    else if (!s->promises.independent_workloads &&
-             !catalog_is_kept_apart(s, name))
-        why =
-            "other workloads may use the same keys; if each has its own data, "
-            "add independent_workloads to 'promises' in system.yaml";
+    else if (!catalog_is_kept_apart(s, name) && catalog_first_key(s, name) < 0)
+        why = "other workloads may use the same objects; if each has its own "
+              "data, "
+              "add independent_workloads to 'promises' in system.yaml";
     else
         return 0;
     return error_set(err, ERROR_CONFIG, "'%s' cannot share a run: %s", name,

@@ -54,6 +54,14 @@ bool workload_has_effects(const struct system *s, const char *name);
 int workload_check_sharing(const struct system *s, const char *name,
                            struct error *err);
 
+/* Tells a new workload that others run beside it. Unless the system keeps them
+ * apart, it gets keys of its own. */
+void workload_begin_sharing(const struct system *s, struct workload *w);
+
+/* Returns whether the system may have code for this workload alone. It has none
+ * if Ordeal's own client speaks a general protocol, such as SQL. */
+bool workload_has_own_endpoints(const struct system *s, const char *name);
+
 /* Makes an operation of a declared workload from a user's words. *ret lives in
  * the arena. CONFIG errors. */
 int workload_own_operation(const json_t *declaration, const char *function,

@@ -31,7 +31,7 @@ fill_key_count(const struct fill *f)
 static int64_t
 fill_key_name(const struct fill *f, const struct fill_key *k)
 {
-    return FILL_FIRST_KEY + (k - f->keys);
+    return f->plain->first_key + FILL_FIRST_KEY + (k - f->keys);
 }
 
 struct fill *

@@ -70,7 +70,8 @@ kv_setup(struct workload *base, struct arena *a, struct workload_step *ret)
     if (action == KV_PUT && workload_omits(base, "put"))
         action = KV_APPEND;
     plain_mutation(p, p->client_count, kv_actions[action], ret);
-    fields_set_int(a, &ret->op.args, "key", p->keys + p->set_up++ / 2);
+    fields_set_int(a, &ret->op.args, "key",
+                   p->first_key + p->keys + p->set_up++ / 2);
     if (action != KV_DELETE)
         fields_set_string(a, &ret->op.args, "value", "x1");
     return true;

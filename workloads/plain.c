@@ -153,6 +153,18 @@ plain_key(struct plain *p, unsigned client)
 }
 
 void
+plain_move_keys(struct workload *w, int64_t first)
+{
+    struct plain *p = (struct plain *)w;
+
+    assert(p->key_writes > 0 && p->first_key == 0);
+    p->first_key = first;
+    p->key_next += first;
+    for (int64_t at = 0; at < p->keys; at++)
+        p->key[at] += first;
+}
+
+void
 plain_replace_key(struct plain *p, int64_t at)
 {
     if (p->base.keeps_keys)
@@ -278,7 +290,7 @@ plain_add_final_key(struct workload *w, int64_t key)
 bool
 plain_sweep_key(struct plain *p, unsigned *cursor, int64_t *ret)
 {
-    int64_t further = *cursor - p->key_next;
+    int64_t further = p->first_key + *cursor - p->key_next;
     int64_t filled = further - (int64_t)json_array_size(p->further_keys);
 
     if (filled >= 0) {
@@ -287,10 +299,10 @@ plain_sweep_key(struct plain *p, unsigned *cursor, int64_t *ret)
         if (key < 0)
             return false;
         *cursor += (unsigned)(key - FILL_FIRST_KEY - filled) + 1;
-        *ret = key;
+        *ret = p->first_key + key;
         return true;
     }
-    *ret = further < 0 ? *cursor
+    *ret = further < 0 ? p->first_key + *cursor
                        : json_integer_value(
                              json_array_get(p->further_keys, (size_t)further));
     (*cursor)++;

@@ -45,6 +45,7 @@ struct plain {
     /* Keys in use, and how often each was written: one that has had its
      * key_writes is replaced by a new one, so that no object grows for ever. */
     int64_t key[PLAIN_KEYS_MAX], written[PLAIN_KEYS_MAX], key_next;
+    int64_t first_key;    /* of plain_move_keys(), or 0 */
     int64_t late_writes;  /* to retired keys */
     json_t *further_keys; /* of plain_add_final_key(): an array, or NULL */
     struct plain_client clients[CLIENT_COUNT_MAX + 1]; /* the last is setup's */
@@ -73,6 +74,10 @@ int64_t plain_key(struct plain *p, unsigned client);
 
 /* The same, to be written; and how often it will have been. */
 int64_t plain_key_to_write(struct plain *p, unsigned client, int64_t *ret);
+
+/* Before its first step: lets the keys of a workload that has 'key_writes'
+ * begin at 'first'. */
+void plain_move_keys(struct workload *w, int64_t first);
 
 /* Puts a new key at this place of 'key'. */
 void plain_replace_key(struct plain *p, int64_t at);

@@ -74,7 +74,8 @@ trial_make_workload(struct trial *t, struct error *err)
                                t->spec.seed, (unsigned)s->client_count, err);
     if (t->workload == NULL)
         return -1;
-    t->workload->shares_system = s->more_count > 0;
+    if (s->more_count > 0)
+        workload_begin_sharing(trial_system(t), t->workload);
     /* A manual trial may still get another workload. */
     if (!t->spec.manual && t->workload->clients_max > 0 &&
         s->client_count > t->workload->clients_max)

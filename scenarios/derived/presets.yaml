@@ -99,8 +99,8 @@ kinds:
 #   optional       Nodes that cannot have it leave no promise untested, unless 'tolerates' names it.
 #   each_role      A sparse suite aims it at each role.
 #   minority       Its row never takes more nodes down.
-#   small_knobs    On local nodes its rows have the least value of each knob, so that its
-#                  faults meet snapshots and compactions.
+#   small_knobs    On local nodes a further row has the least value of each knob, so that
+#                  its faults meet snapshots and compactions.
 classes:
   crash:
     small_knobs: true

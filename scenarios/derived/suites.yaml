@@ -2,13 +2,13 @@
 # The suites that are derived for a system (docs/CI.md). A row has 'rounds'
 # of all faults of its class (0: the first two faults). One that needs time lasts
 # at least 'window': with jobs or a test command, and a release's soak.
-# With 'sparse', only the first workload has a row for each class, and the crash walk
-# is the directed trial short-walk. With 'walk', its parts take at most that long in all.
+# With 'sparse', only the first workload has small knobs and all upgrades, and the crash
+# walk is the directed trial short-walk. With 'walk', its parts take at most that long in all.
 # With 'vary', the duration of each fault is drawn, also from below the failover time.
 # With 'directed', it has all directed trials, and not only the basic ones.
 # 'sequences' names those of sequences.yaml that it has nevertheless.
 ci:
-  description: Each class of faults and each workload once, briefly. For each change.
+  description: Each workload under each class of faults, briefly. For each change.
   sparse: true
   rounds: 0
   sequences: [deposed-primary-clock, torn-writes, late-acknowledgements]

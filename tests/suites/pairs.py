@@ -54,11 +54,13 @@ def scenarios(w: World) -> list[Json]:
 
 def widen(w: World, shares: bool = True) -> None:
     """Gives the system more workloads, a knob and episodes."""
+    fixed = dict.fromkeys(["register", "set", "counter", "kv"], {"params": {"keys": 2}})
     path = w.last("kv/system.yaml")
     path.write_text(path.read_text().replace("[register]", "[register, set, queue, counter, kv]")
                     .replace("exec /data/opt/server", "exec /data/opt/server {batch}")
                     + "knobs: {batch: [100, 10, 1]}\n"
-                    + "promises: [independent_workloads]\n" * shares)
+                    + ("promises: [independent_workloads]" if shares else f"workloads: {fixed}")
+                    + "\n")
     w.keys["episode_ms"] = 3000
 
 

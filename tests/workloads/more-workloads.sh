@@ -24,9 +24,11 @@ cp -R --no-preserve=mode "$ORDEAL_SRCDIR/tests/raft" raft
 check 'workloads of etcd share a run' plan etcd register '[lock, {name: set, clients: 2}]'
 check 'so do those of a protocol' plan nats register '[set]'
 check 'and those that are promised to be independent' plan ./raft register '[kv]'
-check 'a client without that promise' \
-    refused independent_workloads '{name: ./raft, promises: []}' register '[kv]'
-check 'HTTP requests without it' refused independent_workloads consul register '[set]'
+check 'and those with keys of their own' plan '{name: ./raft, promises: []}' register '[kv]'
+check 'a workload without keys, and without that promise' \
+    refused independent_workloads '{name: ./raft, promises: [], capabilities: [register, slots]}' register '[slots]'
+check 'one whose keys are fixed' \
+    refused independent_workloads '{name: ./raft, promises: [], workloads: {kv: {params: {keys: 2}}}}' register '[kv]'
 check 'a window in requests' \
     refused 'deduplication window' '{name: ./raft, remembers: {requests: 500}}' register '[kv]'
 check 'a test command' \

@@ -5,6 +5,7 @@ libordeal_driver_a_SOURCES += harness/run/adhoc-trial.c \
 	%D%/commit-kills.c \
 	%D%/directed.c \
 	%D%/directed.h \
+	%D%/each-action.c \
 	%D%/early-ack.c \
 	%D%/episodic.c \
 	%D%/full-store.c \

@@ -12,6 +12,7 @@
     X(commit_kills)                                                            \
     X(early_ack)                                                               \
     X(stale_standby)                                                           \
+    X(each_action)                                                             \
     X(burst)                                                                   \
     X(knob_values)                                                             \
     X(knob_change)                                                             \

@@ -76,6 +76,8 @@ gate_make_state(struct gate *g, const struct gate_options *o, json_t *derived,
                          "%s%s%s' lists them",
                          o->only, o->suite, derived == NULL ? "" : " --system ",
                          derived == NULL ? "" : o->target.system);
+    plan->scope.cells =
+        derived != NULL && (o->only == NULL || o->nemesis != NULL);
     gate_note_sources(g->state, o->suite);
     commit_note(plan);
     return gate_keep_share(g, o, &m, err);

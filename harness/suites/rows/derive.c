@@ -33,6 +33,7 @@
 #include "workloads/catalog.h"
 
 #define DERIVE_TABLE "scenarios/derived/suites.yaml"
+#define DERIVE_SMALL_KNOBS "small-knobs"
 #define DERIVE_QUIET_NS (2 * NS_PER_S)
 #define DERIVE_CALM_WINDOW_NS (8 * NS_PER_S)
 #define DERIVE_DISK_MIB 256 /* a machine's data disk, by default */
@@ -47,7 +48,7 @@
  * serve for as long as they boot. */
 #define DERIVE_SERVICE_RATIO 2
 
-enum derive_form { FORM_USUAL, FORM_DEFAULTS, FORM_SOAK };
+enum derive_form { FORM_USUAL, FORM_SMALL_KNOBS, FORM_SOAK };
 
 struct derive {
     const struct subject *subject;
@@ -185,15 +186,13 @@ derive_has_small_knobs(const struct derive *d, const char *class)
     return json_object_size(probe) > 0;
 }
 
-/* A release gives half of a class's rounds to the defaults of the knobs. */
+/* The default values of the knobs and the small ones share a class's rounds. */
 static int64_t
 derive_count_rounds(const struct derive *d, const char *class)
 {
     int64_t rounds = json_get_int(d->spec, "rounds");
 
-    return json_get_bool(d->spec, "release") && derive_has_small_knobs(d, class)
-               ? (rounds + 1) / 2
-               : rounds;
+    return derive_has_small_knobs(d, class) ? (rounds + 1) / 2 : rounds;
 }
 
 /* Takes 'schedule'. Returns the row's minimum of evidence. */
@@ -211,9 +210,9 @@ derive_add_faults(struct derive *d, const char *family, const char *class,
     int64_t least_ns = derive_needs_window(d, family) ? d->window_ns : 0;
     int64_t planned = MAX(MAX(count_min, wanted), least_ns / pace->period_ns);
     int64_t window_ns = MAX(derive_window(pace->period_ns, planned), least_ns);
-    CLEANUP_FREE char *name =
-        xasprintf("%s%s", d->form == FORM_SOAK ? "soak" : class,
-                  d->form == FORM_DEFAULTS ? "-defaults" : "");
+    CLEANUP_FREE char *name = xasprintf(
+        "%s%s", d->form == FORM_SMALL_KNOBS ? DERIVE_SMALL_KNOBS "-" : "",
+        d->form == FORM_SOAK ? "soak" : class);
     json_t *row = derive_add(d, family, name, window_ns, planned);
     json_t *evidence = json_get_path(row, "scenario", "evidence");
 
@@ -225,8 +224,10 @@ derive_add_faults(struct derive *d, const char *family, const char *class,
     json_object_set_new(json_object_get(row, "scenario"), "nemesis", schedule);
     json_object_set_new(json_object_get(row, "scenario"), "await_restarts",
                         json_true());
-    if (d->form == FORM_USUAL && derive_has_small_knobs(d, class))
+    if (d->form == FORM_SMALL_KNOBS) {
         sketch_lower_thresholds(json_object_get(row, "scenario"), d->subject);
+        json_object_set_new(row, "source", json_string(DERIVE_SMALL_KNOBS));
+    }
     if (derive_is_paced(d, family, class) && !pace->reboots)
         json_object_set_new(json_object_get(row, "scenario"),
                             SCENARIO_PACED_KEY, json_true());
@@ -532,6 +533,14 @@ derive_note_timeouts(struct derive *d)
 
 /* ---- classes ---- */
 
+/* A sparse suite has more than the cells only for its first workload. */
+static bool
+derive_is_brief(const struct derive *d, const char *family)
+{
+    return json_get_bool(d->spec, "sparse") && !d->everything &&
+           !string_is(family, subject_first_family(d->subject));
+}
+
 /* Puts the first faults of a row in front, and returns their number. */
 static size_t
 derive_start(const struct derive *d, const struct preset_class *class,
@@ -564,7 +573,7 @@ derive_class(struct derive *d, const char *family, const char *name)
 
     if (subject_untested(d->subject, family, name) != NULL)
         return;
-    derive_upgrades(d, family, name, SIZE_MAX);
+    derive_upgrades(d, family, name, derive_is_brief(d, family) ? 1 : SIZE_MAX);
     if (release_declares(d->subject->system, name))
         return;
     json_array_foreach (class->faults, i, entry)
@@ -638,18 +647,16 @@ derive_combined(struct derive *d, const char *family)
     return true;
 }
 
-/* A small value can mask a bug of the default, which is what users run. */
+/* Small values let faults meet snapshots. They can also mask a bug of the
+ * default, which is what users run, so these rows only add to the others. */
 static void
-derive_defaults(struct derive *d, const char *family)
+derive_small_knobs(struct derive *d, const char *family)
 {
-    FOR_EACH (class, d->subject->classes) {
-        if (!json_get_bool(d->spec, "release") ||
-            !derive_has_small_knobs(d, class->name))
-            continue;
-        d->form = FORM_DEFAULTS;
-        derive_class(d, family, class->name);
-        d->form = FORM_USUAL;
-    }
+    d->form = FORM_SMALL_KNOBS;
+    FOR_EACH (class, d->subject->classes)
+        if (derive_has_small_knobs(d, class->name))
+            derive_class(d, family, class->name);
+    d->form = FORM_USUAL;
 }
 
 /* It has the combined faults, or else those of the first class. */
@@ -795,55 +802,47 @@ derive_canary(struct derive *d, const char *family)
 
 /*
  * The first workload under each class; a canary and a combined row for each
- * further one, and then the directed trials; then the rest of the matrix by
- * diagonals, so that any prefix covers workloads and classes evenly. A sparse
- * suite still upgrades each workload once, since each has its own data to
- * migrate.
+ * further one; the rest of the matrix by diagonals, so that any prefix covers
+ * workloads and classes evenly. A pass needs all these, so what only adds to
+ * them and takes long comes last.
  */
 static void
 derive_rows(struct derive *d)
 {
-    json_auto_t *classes = json_array(), *later = json_array();
+    CLEANUP(strings_release) struct strings classes = {0}, later = {0};
     const char *first = subject_first_family(d->subject), *name;
-    bool sparse = json_get_bool(d->spec, "sparse") && !d->everything;
     json_t *item;
-    size_t i;
 
     if (subject_has_canary(d->subject, first))
         derive_canary(d, first);
     FOR_EACH (class, d->subject->classes) {
         if (class->untested == NULL)
-            json_array_append_new(classes, json_string(class->name));
+            strings_append(&classes, class->name);
         derive_class(d, first, class->name);
     }
     derive_basic_trials(d, first);
     json_object_foreach (d->subject->families, name, item) {
         if (name != first && subject_has_canary(d->subject, name))
             derive_canary(d, name);
-        if ((!derive_combined(d, name) || !sparse) && name != first)
-            json_array_append_new(later, json_string(name));
-        else if (name != first &&
-                 subject_untested(d->subject, name, RELEASE_CLASS_UPGRADE) ==
-                     NULL)
-            derive_upgrades(d, name, RELEASE_CLASS_UPGRADE, 1);
-    }
-    json_object_foreach (d->subject->families, name, item)
+        derive_combined(d, name);
         if (name != first)
-            derive_basic_trials(d, name);
-    derive_calm(d, first);
+            strings_append(&later, name);
+    }
+    for (size_t k = 0; k < classes.count; k++)
+        for (size_t i = 0; i < later.count; i++)
+            derive_class(d, later.items[i],
+                         classes.items[(i + k) % classes.count]);
+    json_object_foreach (d->subject->families, name, item)
+        derive_calm(d, name);
+    json_object_foreach (d->subject->families, name, item)
+        if (!derive_is_brief(d, name))
+            derive_small_knobs(d, name);
+    FOR_EACH (family, later)
+        derive_basic_trials(d, family);
     derive_sequences(d, first);
     derive_further_trials(d, false);
     derive_walks(d, first);
     derive_soak(d, first);
-    json_object_foreach (d->subject->families, name, item)
-        derive_defaults(d, name);
-    for (size_t k = 0, count = json_array_size(classes); k < count; k++)
-        json_array_foreach (later, i, item)
-            derive_class(
-                d, json_string_value(item),
-                json_string_value(json_array_get(classes, (i + k) % count)));
-    json_array_foreach (later, i, item)
-        derive_calm(d, json_string_value(item));
     derive_further_trials(d, true);
 }
 

@@ -6,6 +6,7 @@
 #include "harness/run/directed/table.h"
 #include "harness/run/walk.h"
 #include "harness/suites/campaign/roles.h"
+#include "harness/suites/ledger/unproven.h"
 #include "harness/suites/rows/derive.h"
 #include "harness/suites/rows/promises.h"
 #include "harness/suites/rows/providers/subjects.h"
@@ -97,6 +98,27 @@ promises_set_scope(struct gate_state *state, const struct matrix *m)
         scope_add(&state->plan.promises, &all.items[i], NULL);
 }
 
+/* A derived suite has a row for each promised class, but it may have nothing to
+ * combine, and walks with only some workloads. */
+static void
+promises_exempt_rowless(struct gate_state *state)
+{
+    FOR_EACH (p, state->promises)
+        FOR_EACH (cell, p->cells) {
+            bool has_row = false;
+
+            FOR_EACH (row, state->rows)
+                has_row |= promises_row_has_class(row, cell->name) &&
+                           string_is(row->workload, p->workload);
+            if (!has_row && string_is(cell->name, WALK_NAME))
+                string_set(&cell->untestable,
+                           "the workload cannot share the walk");
+            if (!has_row && string_is(cell->name, CLASS_COMBINED))
+                string_set(&cell->untestable,
+                           "no two of its classes can overlap");
+        }
+}
+
 void
 promises_begin_suite(struct gate_state *state, const struct matrix *m)
 {
@@ -123,6 +145,8 @@ promises_begin_suite(struct gate_state *state, const struct matrix *m)
                 if (subject_untested(&all.items[i], p->workload, cell->name) ==
                     NULL)
                     string_set(&cell->untestable, NULL);
+    if (m->derived)
+        promises_exempt_rowless(state);
 }
 
 /* ---- from the rows ---- */
@@ -154,10 +178,27 @@ promises_lacks(const struct exposure_item *item, const char *class)
         return (string_is(class, RELEASE_CLASS_UPGRADE) ||
                 string_is(class, RELEASE_CLASS_ROLLBACK)) &&
                counts_get(&item->by_class, class) == 0;
-    if (!string_is(item->property, EXPOSURE_DURABILITY))
-        return item->owed;
-    return string_is(class, CLASS_POWER) &&
+    return string_is(item->property, EXPOSURE_DURABILITY) &&
+           string_is(class, CLASS_POWER) &&
            counts_get(&item->by_class, class) == 0;
+}
+
+static const char *
+promises_explain_item(const struct exposure_item *item)
+{
+    return item->reason ?: "its faults put no observation at risk";
+}
+
+/* Returns what the faults of the class did not put at risk, or NULL. */
+static const char *
+promises_find_lack(const struct gate_state *state, const struct gate_promise *p,
+                   const char *class)
+{
+    FOR_EACH (item, state->properties)
+        if (string_is(item->workload, p->workload) &&
+            promises_lacks(item, class))
+            return promises_explain_item(item);
+    return NULL;
 }
 
 /* Returns why a passed row proves nothing about the class, or NULL. */
@@ -174,9 +215,11 @@ promises_doubt(const struct gate_state *state, const struct gate_promise *p,
     if (p->canary == CANARY_MISSED)
         return "the workload's canary was not detected";
     FOR_EACH (item, state->properties)
-        if (string_is(item->workload, p->workload) &&
-            promises_lacks(item, class))
-            return item->reason ?: "its faults put no observation at risk";
+        if (string_is(item->workload, p->workload) && item->owed &&
+            (promises_lacks(item, class) ||
+             (property_find(item->property) != PROPERTY_UPGRADE &&
+              !string_is(item->property, EXPOSURE_DURABILITY))))
+            return promises_explain_item(item);
     for (size_t i = 0; i < ARRAY_LEN(depose); i++)
         deposes |= strcmp(class, depose[i]) == 0;
     for (size_t i = 0; i < state->gaps.count; i++)
@@ -193,58 +236,152 @@ promises_row_holds(const struct gate_row *row)
                         : promises_row_has_class(row, CLASS_NONE));
 }
 
-static void
-promises_update_cell(const struct gate_state *state,
-                     const struct gate_promise *p, struct promise_cell *cell)
+/* The paths of an upgrade are the rows of their class. */
+static bool
+promises_row_earns(const struct gate_row *row)
 {
-    const char *why = cell->untestable ?: "no row tests it", *undone = NULL;
-    bool passed = false, violated = false, known = false;
+    return row->source == NULL ||
+           directed_find(row->source) == &directed_upgrade;
+}
+
+/* Adds the main kinds of the row's class that it injects in turn. */
+static void
+promises_add_main_kinds(struct strings *kinds, const struct gate_row *row)
+{
+    const struct presets *presets = presets_get(&(struct error){0});
+    const struct preset_class *class =
+        presets == NULL ? NULL : DICT_GET(presets->classes, row->class);
+    CLEANUP(strings_release) struct strings faults = {0};
+
+    if (class == NULL)
+        return;
+    gate_row_list_faults(row, &faults);
+    FOR_EACH (turn, class->turns)
+        if (turn->main &&
+            strings_have(&faults, json_get_text(turn->entry, "fault")))
+            strings_add(kinds, turn->kind);
+}
+
+/* What the rows of a cell have shown. */
+struct promises_sum {
+    const char *why, *undone;
+    bool earned, added, violated, known;
+    bool has_own_row;
+    struct strings missing; /* main kinds */
+};
+
+static void
+promises_sum_release(struct promises_sum *s)
+{
+    strings_release(&s->missing);
+}
+
+static void
+promises_sum_row(struct promises_sum *s, struct promise_cell *cell,
+                 const struct gate_row *row)
+{
+    const char *why = gate_row_reason(row)[0] != '\0' ? gate_row_reason(row)
+                                                      : "its row has not run";
+    bool earns = promises_row_earns(row), done = row->state == ROW_DONE;
+
+    /* Each path of an upgrade finds bugs that the others cannot. */
+    if (gate_outcome_is(row->outcome, STATUS_INFRA) ||
+        gate_outcome_is(row->outcome, STATUS_UNKNOWN) ||
+        (string_is(cell->name, RELEASE_CLASS_UPGRADE) &&
+         !gate_outcome_is(row->outcome, STATUS_PASSED)))
+        s->undone = why;
+    if (done)
+        row_numbers_add(&cell->rows, row->number);
+    if (done && promises_row_holds(row))
+        *(earns ? &s->earned : &s->added) = true;
+    else if (done && !row->faults && strcmp(cell->name, CLASS_NONE) != 0)
+        why = "its row has no fault";
+    else if (done && gate_outcome_is(row->outcome, STATUS_PASSED))
+        why = "no event set off a fault of its row";
+    s->why = earns || !s->has_own_row ? why : s->why;
+    s->has_own_row |= earns;
+    s->violated |= done && gate_outcome_is(row->outcome, STATUS_VIOLATION);
+    s->known |= done && row->known;
+    if (earns)
+        promises_add_main_kinds(&s->missing, row);
+}
+
+static struct promises_sum
+promises_sum_rows(const struct gate_state *state, const struct ledger *l,
+                  const struct gate_promise *p, struct promise_cell *cell)
+{
+    struct promises_sum s = {.why = cell->untestable ?: "no row tests it"};
 
     row_numbers_release(&cell->rows);
-    FOR_EACH (row, state->rows) {
-        if (!promises_row_has_class(row, cell->name) ||
-            strcmp(row->workload, p->workload) != 0)
-            continue;
-        why = gate_row_reason(row)[0] != '\0' ? gate_row_reason(row)
-                                              : "its row has not run";
-        /* Each path of an upgrade finds bugs that the others cannot. */
-        if (gate_outcome_is(row->outcome, STATUS_INFRA) ||
-            gate_outcome_is(row->outcome, STATUS_UNKNOWN) ||
-            (string_is(cell->name, RELEASE_CLASS_UPGRADE) &&
-             !gate_outcome_is(row->outcome, STATUS_PASSED)))
-            undone = why;
-        if (row->state != ROW_DONE)
-            continue;
-        row_numbers_add(&cell->rows, row->number);
-        if (promises_row_holds(row))
-            passed = true;
-        else if (!row->faults && strcmp(cell->name, CLASS_NONE) != 0)
-            why = "its row has no fault";
-        else if (gate_outcome_is(row->outcome, STATUS_PASSED))
-            why = "no event set off a fault of its row";
-        violated |= gate_outcome_is(row->outcome, STATUS_VIOLATION);
-        known |= row->known;
+    FOR_EACH (row, state->rows)
+        if (promises_row_has_class(row, cell->name) &&
+            string_is(row->workload, p->workload))
+            promises_sum_row(&s, cell, row);
+    FOR_EACH (number, cell->rows) {
+        const struct gate_row *row = gate_state_row(state, *number);
+        const struct ledger_trial *t =
+            ledger_find(l, gate_row_attempt(row)->trial);
+
+        if (t != NULL && promises_row_earns(row) && promises_row_holds(row))
+            promise_remove_confirmed(&s.missing, t);
     }
-    if (undone != NULL)
-        why = undone;
-    else if (passed)
-        why = promises_doubt(state, p, cell->name);
-    cell->state = violated || known ? CELL_VIOLATED
-                  : why == NULL     ? CELL_PROVEN
-                                    : CELL_UNTESTED;
-    cell->known = known && !violated;
-    string_set(&cell->why, cell->state == CELL_UNTESTED ? why : "");
+    return s;
+}
+
+static void
+promises_update_cell(const struct gate_state *state, const struct ledger *l,
+                     const struct gate_promise *p, struct promise_cell *cell)
+{
+    CLEANUP(promises_sum_release)
+    struct promises_sum s = promises_sum_rows(state, l, p, cell);
+    CLEANUP_FREE char *missing =
+        s.missing.count == 0 || !s.earned
+            ? NULL
+            : xasprintf("its row confirmed no fault of the kind '%s'",
+                        s.missing.items[0]);
+    bool passed = s.earned || (s.added && !s.has_own_row);
+    const char *why = s.undone ?: !passed ? s.why
+                      : missing ?: promises_doubt(state, p, cell->name);
+    const char *lack = s.earned ? promises_find_lack(state, p, cell->name)
+                                : "only directed trials or small knobs ran";
+
+    cell->state = s.violated || s.known ? CELL_VIOLATED
+                  : why != NULL         ? CELL_UNTESTED
+                  : lack != NULL        ? CELL_PARTIAL
+                                        : CELL_PROVEN;
+    cell->known = s.known && !s.violated;
+    string_set(&cell->why, cell->state == CELL_VIOLATED ? "" : why ?: lack ?: "");
 }
 
 void
-promises_update(struct gate_state *state)
+promises_update(struct gate_state *state, const struct ledger *l)
 {
     FOR_EACH (p, state->promises) {
         if (p->canary != CANARY_NONE)
             p->canary = promises_canary(state, p->workload);
         FOR_EACH (cell, p->cells)
-            promises_update_cell(state, p, cell);
+            promises_update_cell(state, l, p, cell);
     }
+}
+
+bool
+promises_add_gaps(struct gate_state *state)
+{
+    bool any = false;
+
+    FOR_EACH (p, state->promises)
+        FOR_EACH (cell, p->cells) {
+            CLEANUP_FREE char *name = NULL;
+
+            if (cell->state != CELL_UNTESTED || cell->rows.count == 0)
+                continue;
+            name = state->promises.count == 1
+                       ? xstrdup(cell->name)
+                       : xasprintf("%s (%s)", cell->name, p->workload);
+            gaps_add_unproven(&state->gaps, name, cell->why);
+            any = true;
+        }
+    return any;
 }
 
 /* ---- for people ---- */

@@ -459,7 +459,10 @@ gate_update_results(struct gate_state *state, const struct ledger *l,
         state->hunt == NULL ? NULL : state->hunt->suspect_bundles);
     results_show_outages(state, &v.outages);
     findings_update(state, l, &p.plan, known);
-    promises_update(state);
+    promises_update(state, l);
+    if (v.status == STATUS_PASSED && state->plan.scope.cells &&
+        promises_add_gaps(state))
+        v.status = STATUS_INSUFFICIENT;
     results_list_never_ran(state);
     results_list_unused_faults(state, l);
     return v.status;

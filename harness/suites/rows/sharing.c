@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/json-get.h"
+#include "harness/run/aimed.h"
 #include "harness/run/directed/table.h"
 #include "harness/run/subject/sketch.h"
 #include "harness/run/walk.h"
@@ -96,8 +97,23 @@ sharing_suits_faults(const struct gate_row *row)
         return json_object_get(row->definition, "tamper") == NULL;
     if (t != NULL)
         return (t->traits & DIRECTED_SHARED) != 0;
-    return (gate_row_is_derived(row) || string_is(row->class, WALK_NAME)) &&
-           row->source == NULL && row->class != NULL && row->must == NULL;
+    return (gate_row_is_derived(row) || string_is(row->class, WALK_NAME) ||
+            row->waits) &&
+           row->class != NULL && row->must == NULL;
+}
+
+/* One endpoint may repair a connection to a store that another never would, and
+ * only the first request after a heal shows that. So a workload is alone in the
+ * rows that cut such connections, and keep the caller alive. */
+static bool
+sharing_hides_recovery(const struct gate_row *row, const struct subject *s)
+{
+    const struct subject_class *class = DICT_GET(s->classes, row->class);
+    json_auto_t *stores = aimed_at_stores(s->system, NULL, row->class);
+
+    return class != NULL && class->preset->each_role && row->source == NULL &&
+           json_array_size(stores) > 0 &&
+           workload_has_own_endpoints(s->system, row->workload);
 }
 
 /* Only the leading workload's outages are measured, so a limit for them needs
@@ -118,7 +134,7 @@ sharing_is_possible(const struct gate_row *row, const struct subject *s)
            json_object_get(row->definition, MORE_WORKLOADS_KEY) == NULL &&
            (json_get_number(sketch_workload(row->definition), "rate") > 0 ||
             json_is_true(json_get_path(s->families, row->workload, "timed"))) &&
-           sharing_allows(s, row->workload);
+           sharing_allows(s, row->workload) && !sharing_hides_recovery(row, s);
 }
 
 static json_t *

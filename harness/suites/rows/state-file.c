@@ -13,7 +13,8 @@
 
 const char *const finding_state_names[] = {"new", "expired", "known",
                                            "not seen", NULL};
-const char *const cell_state_names[] = {"untested", "violated", "proven", NULL};
+const char *const cell_state_names[] = {"untested", "violated", "partial",
+                                        "proven", NULL};
 const char *const canary_state_names[] = {"not run", "detected", "missed",
                                           "none", NULL};
 const char *const claim_state_names[] = {"PROVEN", "PARTIAL", "NOT PROVEN",
@@ -187,7 +188,7 @@ static const struct schema pending_schema = SCHEMA(
 
 #define SCHEMA_OF struct gate_scope
 static const struct schema scope_schema = SCHEMA(
-    MEMBER(release), MEMBER(whole));
+    MEMBER(release), MEMBER(whole), MEMBER_SPARSE(cells));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct gate_share
@@ -247,6 +248,7 @@ static const struct schema state_schema = SCHEMA(
     IN(plan.target, nodes, .sparse = true),
     MEMBER_LIST(promises, cells_schema, .sparse = true),
     CUSTOM("roles", plan.roles, roles), IN(plan.scope, whole),
+    IN(plan.scope, cells, .sparse = true),
     IN(plan, hunts, .sparse = true), IN(plan, known_file), IN(plan, untested),
     CUSTOM("calibration", plan.calibration, calibration),
     MEMBER_AT("pending", plan.pending, .kind = SCHEMA_POINTER,

@@ -44,6 +44,7 @@ struct gate_pending {
 struct gate_scope {
     bool release; /* its rows are evidence for a release */
     bool whole;   /* it has all rows of a derived suite */
+    bool cells;   /* it cannot pass while a cell that has rows is untested */
 };
 
 /* What a part tells the merge about the whole gate. */
@@ -111,7 +112,8 @@ struct gate_finding {
     struct strings needs; /* the faults after which it would be known */
 };
 
-enum cell_state { CELL_UNTESTED, CELL_VIOLATED, CELL_PROVEN };
+/* CELL_PARTIAL: its rows have passed, but 'why' names what they lacked. */
+enum cell_state { CELL_UNTESTED, CELL_VIOLATED, CELL_PARTIAL, CELL_PROVEN };
 enum canary_state {
     CANARY_NOT_RUN,
     CANARY_DETECTED,

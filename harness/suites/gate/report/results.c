@@ -145,7 +145,7 @@ static struct strings
 results_list_classes(const struct gate_state *state)
 {
     static const enum cell_state order[] = {CELL_VIOLATED, CELL_PROVEN,
-                                            CELL_UNTESTED};
+                                            CELL_PARTIAL, CELL_UNTESTED};
     struct strings classes = {0};
 
     for (size_t i = 0; i < ARRAY_LEN(order); i++)
@@ -168,10 +168,12 @@ results_add_cell(const struct gate_report *r, struct doc *row,
     if (cell == NULL)
         return;
     tag = doc_add(d, DOC_TAG, "%s",
-                  cell->state == CELL_PROVEN     ? "held"
-                  : cell->state == CELL_UNTESTED ? "untested"
-                  : cell->known                  ? "known"
-                                                 : "VIOLATED");
+                  cell->state == CELL_PROVEN    ? "held"
+                  : cell->state == CELL_PARTIAL ? "partly"
+                  : cell->state == CELL_UNTESTED
+                      ? (cell->untestable != NULL ? "n/a" : "untested")
+                  : cell->known ? "known"
+                                : "VIOLATED");
     if (cell->state == CELL_VIOLATED && !cell->known)
         doc_mark(tag, NULL, "violated");
     string_set(&d->tooltip, cell->why);
@@ -179,7 +181,7 @@ results_add_cell(const struct gate_report *r, struct doc *row,
         const struct gate_row *own = gate_state_row(r->state, *number);
 
         if (cell->state == CELL_UNTESTED || own == NULL || own->known ||
-            (cell->state == CELL_PROVEN
+            (cell->state != CELL_VIOLATED
                  ? promises_row_holds(own)
                  : gate_outcome_is(own->outcome, STATUS_VIOLATION)))
             row_numbers_add(&shown, *number);
