@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "analyzer/result-service.h"
 #include "base/cleanup.h"
@@ -33,15 +34,66 @@ const struct schema class_downtime_schema =
            MEMBER(worst_ns), MEMBER(starved));
 #undef SCHEMA_OF
 
-#define SCHEMA_OF struct result_service
-const struct schema result_service_schema =
-    SCHEMA(MEMBER(load_ns), MEMBER(outage_count), MEMBER(outage_ns),
-           MEMBER_LIST(classes, class_downtime_schema),
-           MEMBER_LIST(outages, result_outage_schema), MEMBER(calm_requests),
-           MEMBER(calm_failures), MEMBER(calm_error),
-           MEMBER_SPARSE(backlog_stall_ns), MEMBER_SPARSE(ticks),
-           MEMBER_SPARSE(ticks_expected), MEMBER_SPARSE(tick_gap_ns));
+#define SCHEMA_OF struct result_longest
+const struct schema result_longest_schema =
+    SCHEMA(MEMBER(uptime_ns), MEMBER(outage_ns), MEMBER_SPARSE(retry_ns),
+           MEMBER_SPARSE(remembers_ns));
 #undef SCHEMA_OF
+
+#define SCHEMA_OF struct result_service
+const struct schema result_service_schema = SCHEMA(
+    MEMBER(load_ns), MEMBER(outage_count), MEMBER(outage_ns),
+    MEMBER_LIST(classes, class_downtime_schema),
+    MEMBER_LIST(outages, result_outage_schema), MEMBER(calm_requests),
+    MEMBER(calm_failures), MEMBER(calm_error), MEMBER_SPARSE(backlog_stall_ns),
+    MEMBER_SPARSE(ticks), MEMBER_SPARSE(ticks_expected),
+    MEMBER_SPARSE(tick_gap_ns), MEMBER_STRUCT(longest, result_longest_schema),
+    MEMBER_SPARSE(starved));
+#undef SCHEMA_OF
+
+void
+result_longest_add(struct result_longest *all, const struct result_longest *one)
+{
+    all->uptime_ns = MAX(all->uptime_ns, one->uptime_ns);
+    all->outage_ns = MAX(all->outage_ns, one->outage_ns);
+    all->retry_ns = MAX(all->retry_ns, one->retry_ns);
+    all->remembers_ns = MAX(all->remembers_ns, one->remembers_ns);
+}
+
+static void
+longest_put_time(struct buf *out, const char *before, int64_t ns)
+{
+    double s = (double)ns / 1e9;
+
+    if (s >= 7200)
+        buf_printf(out, "%s%.0f h", before, s / 3600);
+    else if (s >= 600)
+        buf_printf(out, "%s%.0f min", before, s / 60);
+    else
+        buf_printf(out, "%s%.*f s", before, s < 10, s);
+}
+
+void
+result_longest_put(struct buf *out, const struct result_longest *l)
+{
+    if (l->uptime_ns == 0)
+        return;
+    longest_put_time(out, "uptime ", l->uptime_ns);
+    if (l->outage_ns > 0)
+        longest_put_time(out, ", outage of a node ", l->outage_ns);
+    if (l->retry_ns > 0)
+        longest_put_time(out, ", retry age ", l->retry_ns);
+}
+
+/* Clients retry only in the first part of a window. */
+void
+result_longest_put_gap(struct buf *out, const struct result_longest *l)
+{
+    if (l->retry_ns == 0 || l->retry_ns >= l->remembers_ns / 2)
+        return;
+    longest_put_time(out, "retries older than ", l->retry_ns);
+    longest_put_time(out, ", although 'remembers' promises ", l->remembers_ns);
+}
 
 void
 class_downtime_sum_up(struct class_downtime *c)

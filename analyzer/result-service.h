@@ -57,6 +57,14 @@ struct class_downtime {
     bool starved;                   /* in any of 'times' */
 };
 
+/* How long the slow things lasted that a run, or any of several, has tested. */
+struct result_longest {
+    int64_t uptime_ns; /* of load, in which no process was restarted */
+    int64_t outage_ns; /* of a node that was down, paused or cut off */
+    int64_t retry_ns;  /* from a first attempt to a retry that got a response */
+    int64_t remembers_ns; /* the retry age that the system promises, or 0 */
+};
+
 struct result_service {
     int64_t load_ns;                 /* the length of the load */
     int64_t outage_count, outage_ns; /* as clients saw them, and their sum */
@@ -69,10 +77,22 @@ struct result_service {
     /* The longest time in which accepted jobs waited and no worker called. */
     int64_t backlog_stall_ns;
     int64_t ticks, ticks_expected, tick_gap_ns; /* 0 without a schedule */
+    struct result_longest longest;              /* older releases have none */
+    bool starved; /* the host was, at some time of the load */
 };
 
 extern const struct schema result_service_schema, class_downtime_schema,
-    downtime_schema, result_outage_schema;
+    downtime_schema, result_outage_schema, result_longest_schema;
+
+/* Keeps the longer of each. */
+void result_longest_add(struct result_longest *all,
+                        const struct result_longest *one);
+
+/* Appends "uptime 70 s, outage 35 s, retry age 71 s", or nothing. */
+void result_longest_put(struct buf *out, const struct result_longest *l);
+
+/* Appends which promised retries were not tested, if any. */
+void result_longest_put_gap(struct buf *out, const struct result_longest *l);
 
 /* Sets the median, the worst and 'starved' from the times. */
 void class_downtime_sum_up(struct class_downtime *c);

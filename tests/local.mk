@@ -110,7 +110,7 @@ EXTRA_DIST += %D%/opportunities/worlds.py %D%/histories/etcd-append.ordeal \
 EXTRA_DIST += %D%/imports/stores.py
 EXTRA_DIST += %D%/hosts/nested-host.sh %D%/hosts/nested-init.sh \
 	%D%/hosts/server.py %D%/hosts/slow-clock.c %D%/hosts/stock-limits.c
-EXTRA_DIST += %D%/verdicts/depot.py %D%/verdicts/habits.py %D%/verdicts/try-lock.py
+EXTRA_DIST += %D%/verdicts/small.py %D%/verdicts/depot.py %D%/verdicts/habits.py %D%/verdicts/try-lock.py
 EXTRA_DIST += %D%/addresses/server.py %D%/addresses/system.yaml
 EXTRA_DIST += %D%/crashes/erlang/store.erl %D%/crashes/erlang/system.yaml
 EXTRA_DIST += %D%/crashes/runtimes %D%/crashes/limited.py

@@ -126,6 +126,7 @@ plain_action(struct plain *p, unsigned client)
         strcmp(p->mix.names[action], p->read_action) == 0)
         action = generator_mix_choose(&p->mix, &p->clients[client].rng);
     if (workload_role(&p->base, client, p->client_count) != WORKLOAD_READER &&
+        (!p->base.prefers_read || p->read_action == NULL) &&
         (p->base.deletes || strcmp(p->mix.names[action], "delete") != 0))
         return action;
     action = 0;

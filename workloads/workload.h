@@ -200,6 +200,7 @@ struct workload {
     /* Set by the runner during 'next': the step belongs to this round of a
      * burst, and should conflict with the others of it. 0: it does not. */
     uint64_t burst_round;
+    bool prefers_read; /* likewise: the step should be that of a reader */
     struct fill *fill; /* workloads/fill.h; NULL: it has none */
     /* Nothing changes any more: what is read now is final. */
     bool settled;

@@ -16,6 +16,7 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/recall.c %D%/recall.h \
 	%D%/service.c %D%/service.h \
 	%D%/service-calm.c %D%/service-jobs.c %D%/service-replies.c \
+	%D%/service-longest.c \
 	%D%/service-stalls.c %D%/service-summary.c %D%/service-watch.c \
 	%D%/tokens.c %D%/tokens.h \
 	%D%/table.c %D%/table.h

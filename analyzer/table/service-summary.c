@@ -468,6 +468,10 @@ service_summarize(const struct service_timeline *s)
     r->load_ns = s->to_ns - s->from_ns;
     summary_add_outages(s, r);
     summary_add_requests(s, r);
+    r->longest = service_find_longest(s);
+    r->starved = DISTURBANCE_FIRST(s->table, REACH_STALL,
+                                   .from = moment_at((double)s->from_ns),
+                                   .to = moment_at((double)s->to_ns)) != NULL;
     r->backlog_stall_ns = summary_longest_ns(&s->backlog);
     if (j != NULL && j->promises.every_ns > 0) {
         r->ticks = s->ticks;

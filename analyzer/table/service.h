@@ -270,6 +270,10 @@ struct service_revival service_find_revival(const struct service_timeline *s,
  * explain. */
 bool service_is_significant(const struct service_lane *lane, uint32_t failures);
 
+/* ---- service-longest.c ---- */
+
+struct result_longest service_find_longest(const struct service_timeline *s);
+
 /* ---- service-summary.c ---- */
 
 /* Returns whether the load ends in an outage for which the system answers. */

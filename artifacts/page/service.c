@@ -193,6 +193,8 @@ page_service(struct doc *d, const struct page *p)
         service_add_headline(s, p, p->service->outages.items[0]);
     service_put_sums(
         &doc_mark(doc_add(s, DOC_PARAGRAPH, NULL), NULL, "dim")->text, p);
+    result_longest_put(&doc_fact(s, "longest", NULL)->text,
+                       &p->service->longest);
     both = doc_mark(doc_add(s, DOC_SECTION, NULL), NULL, "beside");
     outage_report(doc_mark(doc_add(both, DOC_SECTION, NULL), NULL, "classes"),
                   &table, NULL);
@@ -216,6 +218,8 @@ page_service_lines(struct doc *d, const struct page *p)
     line = doc_fact(s, "service", NULL);
     result_service_put_failures(&line->text, r->service);
     result_service_put_jobs(&line->text, "; ", r->service);
+    result_longest_put(&doc_fact(s, "longest", NULL)->text,
+                       &r->service->longest);
     if (r->service->outages.count == 0)
         return;
     line = doc_fact(s, "outages", "longest ");

@@ -4,6 +4,7 @@
 #include <libgen.h>
 #include <string.h>
 
+#include "analyzer/result.h"
 #include "artifacts/held.h"
 #include "artifacts/hunt/report.h"
 #include "artifacts/page/timeline.h"
@@ -18,6 +19,8 @@ static struct doc *
 run_add_untested(struct doc *root, const struct page *p)
 {
     struct doc *list = doc_add(root, DOC_SECTION, "Not tested");
+    CLEANUP(result_free_p)
+    struct workload_result *r = manifest_result(p->manifest);
     bool files = p->source->terminal == NULL;
 
     if (files || p->manifest->status == STATUS_PASSED)
@@ -26,6 +29,9 @@ run_add_untested(struct doc *root, const struct page *p)
     if (files || p->manifest->status == STATUS_PASSED)
         FOR_EACH (line, p->manifest->untested)
             doc_item(list, UNTESTED_LABEL, "%s", line);
+    if (p->manifest->status == STATUS_PASSED && r->service != NULL)
+        result_longest_put_gap(&doc_item(list, UNTESTED_LABEL, NULL)->text,
+                               &r->service->longest);
     if (files)
         details_add_gaps(list, p);
     return doc_weigh(doc_mark(list, "untested", NULL), 6, false);

@@ -94,7 +94,7 @@ plan_print_automatic(struct gate_state *state, int64_t retests_ns)
     printf("A gate chooses its lanes. If this host is idle, expect about %u, "
            "and %lld min%s.\n",
            l.allowed,
-           plan_minutes(budget_simulate(state, 0, l.allowed) +
+           plan_minutes(budget_simulate_beside(state, l.allowed) +
                         retests_ns / l.allowed),
            retests_ns > 0 ? " in all" : "");
 }

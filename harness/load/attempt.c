@@ -206,6 +206,19 @@ load_track_doubt(struct delivery *p, bool timed_out)
     p->by->stray |= !p->result.duplicate && window_covers(l, p->op);
 }
 
+static int64_t
+load_timeout_ns(const struct delivery *p, int64_t now_ns)
+{
+    const struct load *l = p->by->load;
+
+    if (p->timeout_ns > 0)
+        return p->timeout_ns;
+    if (!p->patient || !load_faults_active(l))
+        return l->o.attempt_timeout_ns;
+    return l->o.attempt_timeout_ns +
+           MAX(l->o.faults->began_ns + load_longest_fault_ns(l) - now_ns, 0);
+}
+
 /* -1: the history failed, and nothing (more) was sent. */
 int
 load_attempt(struct delivery *p)
@@ -214,8 +227,7 @@ load_attempt(struct delivery *p)
     struct load *l = c->load;
     uint32_t attempt = load_attempt_number(c, p->op->id);
     int64_t started_ns = load_now(l);
-    int64_t timeout_ns =
-        p->timeout_ns > 0 ? p->timeout_ns : l->o.attempt_timeout_ns;
+    int64_t timeout_ns = load_timeout_ns(p, started_ns);
     uint64_t faults_ended = load_faults_ended(l);
     enum event_kind kind;
 

@@ -13,6 +13,31 @@
 /* What clients give back after the window; well below the margin. */
 #define LOAD_LEAVE_NS (5 * NS_PER_S)
 #define LOAD_HEAL_POLL_NS (50 * NS_PER_MS)
+/* One client in so many waits out faults, but not more than the second number.
+ */
+#define LOAD_WAITING_SHARE 4
+#define LOAD_WAITING_MAX 2
+
+/* A timeout that the workload or its user has chosen holds for all clients. */
+static bool
+load_waits_out_faults(const struct load_client *c)
+{
+    const struct load *l = c->load;
+
+    return l->o.workload->attempt_timeout_ns == 0 &&
+           load_longest_fault_ns(l) > l->o.attempt_timeout_ns &&
+           c->index <
+               MIN(l->o.client_count / LOAD_WAITING_SHARE, LOAD_WAITING_MAX);
+}
+
+/* Such a client may get only one response under a fault, and a read shows more
+ * than a write. So the first one reads then. */
+static bool
+load_prefers_read(const struct load_client *c)
+{
+    return c->index == 0 && c->round == 0 && load_waits_out_faults(c) &&
+           load_faults_active(c->load);
+}
 
 static void
 load_send_duplicates(struct delivery *p, unsigned count)
@@ -37,6 +62,7 @@ load_run_step(struct load_client *c, const struct workload_step *step)
                          .route = step->route,
                          .until_ns = load_now(l) + l->o.give_up_ns,
                          .bursts = c->round > 0,
+                         .patient = load_waits_out_faults(c),
                          .windowed = true};
     enum workload_role role =
         workload_role(l->o.workload, c->index, l->o.client_count);
@@ -275,9 +301,11 @@ load_client_main(void *ctx)
         arena_reset(&c->arena);
         pthread_mutex_lock(&l->workload_lock);
         w->burst_round = c->round;
+        w->prefers_read = load_prefers_read(c);
         if (c->round > 0 || !fill_next(w->fill, c->index, &c->arena, &step))
             w->ops->next(w, c->index, &c->arena, &step);
         w->burst_round = 0;
+        w->prefers_read = false;
         pthread_mutex_unlock(&l->workload_lock);
         if (step.awaits_heal && l->o.faults != NULL)
             load_await_heal(c);

@@ -65,8 +65,10 @@ load_faults_observe(struct load_faults *f, const struct event *e)
         return;
     stage = fault_stage_of(&e->fields);
     bit = UINT64_C(1) << ((uint64_t)fields_number(&e->fields, "id") % 64);
-    if (stage == FAULT_STAGE_JOURNALLED)
+    if (stage == FAULT_STAGE_JOURNALLED) {
+        f->began_ns = clock_now_ns(clock_monotonic());
         f->active |= bit;
+    }
     if (stage == FAULT_STAGE_PROVED_HEALED)
         f->ended++;
     if (stage == FAULT_STAGE_PROVED_HEALED || stage == FAULT_STAGE_SKIPPED)

@@ -201,6 +201,7 @@ struct delivery {
     unsigned node;
     bool pinned;           /* the first attempt goes to 'node' */
     bool sticky;           /* so do the others, while a fault is active */
+    bool patient;          /* an attempt under a fault waits for its end */
     bool windowed;         /* ends with the load's window */
     bool doubt;            /* some attempt was unknown */
     bool gives_back, once; /* struct workload_step */
@@ -231,6 +232,12 @@ static inline uint64_t
 load_faults_ended(const struct load *l)
 {
     return l->o.faults == NULL ? 0 : l->o.faults->ended;
+}
+
+static inline int64_t
+load_longest_fault_ns(const struct load *l)
+{
+    return l->o.faults == NULL ? 0 : l->o.faults->longest_ns;
 }
 
 static inline bool

@@ -338,7 +338,8 @@ load_join_threads(struct load *l, int64_t last_ns)
 {
     int64_t left_ns = last_ns - load_now(l);
     int64_t until = clock_wall_ns() + (left_ns > 0 ? left_ns : 0) +
-                    l->o.attempt_timeout_ns + LOAD_JOIN_MARGIN_NS;
+                    l->o.attempt_timeout_ns + load_longest_fault_ns(l) +
+                    LOAD_JOIN_MARGIN_NS;
     const struct timespec ts = {.tv_sec = until / NS_PER_S};
 
     for (unsigned i = 0; i < l->o.client_count; i++) {

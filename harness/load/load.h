@@ -19,7 +19,9 @@
  *
  * Reads and ticks are one attempt each: a repeated read is another operation.
  * Readers and impatient clients (enum workload_role) have a short timeout, and
- * so go on asking while the others wait for a node that hangs.
+ * so go on asking while the others wait for a node that hangs. The first few
+ * clients wait out a fault (load_waits_out_faults()), and so see what a service
+ * answers after its own timeouts.
  *
  * A write is retried after doubt only where the system remembers operation ids,
  * and only while it still does (window.c): never as a second execution.
@@ -51,6 +53,8 @@ struct load_faults {
     _Atomic uint64_t ended, power_cuts;
     _Atomic size_t crashed; /* how many nodes the newest one kills */
     bool upgrades; /* the nodes change their release; set before the load */
+    int64_t longest_ns; /* of those that end by their duration; likewise */
+    _Atomic int64_t began_ns; /* of the newest one, by the monotonic clock */
 };
 
 /* Call it with each event of the history, from any thread. */

@@ -21,7 +21,8 @@
 /* The last quarter of a window is left for the request's way to the node. */
 #define WINDOW_USABLE 0.75
 #define WINDOW_FADING 0.5
-/* Pauses and partitions, with TCP's backoff, delay a request up to so long. */
+/* Pauses and partitions, with TCP's backoff, delay a request up to so long, or
+ * for twice the longest fault. */
 #define WINDOW_SHORT_NS (30 * NS_PER_S)
 
 bool
@@ -111,9 +112,10 @@ window_is_short(struct load *l)
     const struct remembers *r = &l->remembers;
     double per_ns =
         (double)l->mutations / (double)(load_now(l) - l->began_ns + 1);
+    int64_t delay_ns = MAX(WINDOW_SHORT_NS, 2 * load_longest_fault_ns(l));
 
-    return (r->for_ns > 0 && r->for_ns < WINDOW_SHORT_NS) ||
-           (r->requests > 0 && r->requests < per_ns * WINDOW_SHORT_NS);
+    return (r->for_ns > 0 && r->for_ns < delay_ns) ||
+           (r->requests > 0 && r->requests < per_ns * (double)delay_ns);
 }
 
 bool

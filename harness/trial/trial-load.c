@@ -201,9 +201,22 @@ trial_fill(struct trial *t, struct error *err)
     return 0;
 }
 
+static int64_t
+trial_longest_fault_ns(const struct plan *p)
+{
+    int64_t ns = 0;
+
+    for (const struct plan_entry *e = p->entries;
+         e < p->entries + p->entry_count; e++)
+        if (!e->ops->control && !e->to_end && e->until == NULL)
+            ns = MAX(ns, e->duration_ns);
+    return ns;
+}
+
 int
 trial_verify(struct trial *t, struct error *err)
 {
+    t->load_faults.longest_ns = trial_longest_fault_ns(&t->plan);
     trial_status_start(t);
     trial_primaries_start(t);
     trial_lower_minimum(t);

@@ -54,7 +54,7 @@ fixture_print(struct buf *out, const char *dir, size_t width)
 }
 
 /* Without a manifest the trial's driver has died. One with faults in its row
- * has a confirmed one. Trial N starts after N seconds. */
+ * has a confirmed kill and stop. Trial N starts after N seconds. */
 static inline void
 fixture_trial(const struct gate_row *row, const json_t *manifest,
               enum ledger_state state)
@@ -67,6 +67,8 @@ fixture_trial(const struct gate_row *row, const json_t *manifest,
                                  .primary = !fixture.no_primary,
                                  .injected = 1,
                                  .confirmed = 1};
+    struct ledger_fault faults[] = {
+        fault, {.kind = "stop", .injected = 1, .confirmed = 1}};
     struct error err = {0};
     struct ledger_trial t = {
         .id = arena_printf(&a, "%zu", fixture.ledger.count),
@@ -86,8 +88,8 @@ fixture_trial(const struct gate_row *row, const json_t *manifest,
         ledger_trial_read(&t, &loaded, &a);
         t.bundle = bundle;
     }
-    t.faults = &fault;
-    t.fault_count = row->faults;
+    t.faults = faults;
+    t.fault_count = row->faults ? ARRAY_LEN(faults) : 0;
     t.build =
         (struct build){.subject = "s", .parts[BUILD_FILES] = fixture.build};
     CHECK_OK(ledger_append(&fixture.ledger, &t, NULL, &err), &err);

@@ -48,9 +48,9 @@ def derived(w: World, suite: str) -> Json:
     return yaml.safe_load(w.last("suite.yaml").read_text())
 
 
-def assert_whole_table(w: World) -> None:
+def assert_whole_table(w: World, *others: str) -> None:
     trials = started(w)
-    assert table(w) - {source for source, _ in trials} == {"upgrade", "calls"}
+    assert table(w) - {source for source, _ in trials} == {"upgrade", "calls", *others}
     for name, mark in MARKS.items():
         assert any(source == name and mark in json.dumps(one) for source, one in trials), name
 
@@ -79,7 +79,7 @@ def test_a_release_gate_drops_no_trial_silently(w: World) -> None:
 def test_a_hunt_opens_with_each_trial_in_its_default_setting(w: World) -> None:
     describe(w, RICH)
     w.run("hunt ./kv --time 8m", PASSED)
-    assert_whole_table(w)
+    assert_whole_table(w, "each-action")  # a hunt mixes actions into its other trials
     sources = [source for source, _ in started(w)]
     first = dict(reversed(started(w)))
     assert max(map(sources.index, MARKS)) < min(map(sources.index, ("walk", "recording"))), sources
@@ -144,12 +144,12 @@ def test_each_workload_meets_other_knob_values(w: World) -> None:
 def test_only_finds_rows_that_the_suite_leaves_out(w: World) -> None:
     describe(w, RICH)
     for pattern, ids in {"*-counter-power": ["kv-counter-power"],
-                         "kv-*r-pause": ["kv-register-pause"],
+                         "kv-*r-pause": ["kv-register-pause", "kv-counter-pause"],
                          "*-@(register-none|counter-none)": ["kv-register-none", "kv-counter-none"],
                          "*-register-burst": ["kv-register-burst"],
                          "*-large-values": ["kv-register-large-values"]}.items():
-        w.run(f"gate ./kv ci --only '{pattern}'", PASSED)
-        assert [one["id"] for _, one in started(w)] == ids
+        gate = w.run(f"gate ./kv ci --only '{pattern}' --format json", PASSED).json
+        assert [row["scenario"] for row in gate["rows"]] == ids
 
 
 def test_a_run_upgrades_as_a_gate_does(w: World) -> None:

@@ -87,7 +87,7 @@ def test_a_hunt_needs_time_for_each_class(w: World) -> None:
     assert "raise --time" in w.run("hunt ./kv --time 35s --lanes 1", INSUFFICIENT).out
     w.run("hunt ./kv --time 35s --lanes 1 --part 1/1 --output part", PASSED)
     w.run("merge part --output merged", INSUFFICIENT)
-    w.run("hunt ./kv --time 35s --lanes 1 --nemesis crash", PASSED)
+    w.run("hunt ./kv --time 35s --lanes 1 --nemesis kill", PASSED)
 
 
 if __name__ == "__main__":

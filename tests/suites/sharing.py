@@ -12,6 +12,7 @@ from simulated import (INFRA, INSUFFICIENT, KILLED, PASSED, UNKNOWN, VIOLATION, 
 WORKLOADS = ("register", "set", "counter")
 LOST = [bug("set-full: lost", "pause") | {"workload": "set"}]
 SMOKE = "gate ./kv smoke --format json"
+FIXED_KEYS = "workloads: {set: {params: {keys: 2}}, counter: {params: {keys: 2}}}\n"
 
 
 def offer_workloads(w: World, promises: str = "promises: [independent_workloads]\n") -> None:
@@ -40,7 +41,7 @@ def test_workloads_share_a_run_and_keep_their_rows(w: World) -> None:
     assert cells(gate, "pause") == dict.fromkeys(WORKLOADS, "proven")
     junit = w.last("runs/gates/smoke-*/junit.xml").read_text()
     assert all(f"kv-{name}-pause #" in junit for name in WORKLOADS)
-    assert len({one["opportunities"] for one in gate["properties"]}) == 1, gate["properties"]
+    assert len({one["by_class"]["pause"] for one in gate["properties"]}) == 1, gate["properties"]
     w.run(f"{SMOKE} --only kv-set-pause", PASSED)
     assert runs_of(w, "pause")[1:] == [{"set"}]
 
@@ -98,8 +99,8 @@ def test_a_walk_has_all_workloads_that_can_share_it_and_small_knobs(w: World) ->
     assert values["roll-over/1000"] == 50 and 1000000 in values.values(), values
 
 
-def test_without_the_promise_each_runs_alone(w: World) -> None:
-    offer_workloads(w, "")
+def test_with_keys_of_the_user_and_no_promise_each_runs_alone(w: World) -> None:
+    offer_workloads(w, FIXED_KEYS)
     w.run(SMOKE, PASSED)
     assert [len(one) for one in runs_of(w, "pause")] == [1, 1, 1]
 
@@ -167,11 +168,11 @@ def test_a_share_without_a_verdict_is_not_called_interrupted(w: World) -> None:
 
 
 def test_a_cell_counts_only_the_rows_that_hold_it(w: World) -> None:
-    offer_workloads(w, "")
-    out = w.run("gate ./kv nightly", harmless_faults=["pause", "stop"]).out
+    out = w.run("gate ./kv nightly --only '*-@(canary|pause|stalled-threads)'",
+                harmless_faults=["thread-stall", "kill"]).out
     head, line = (re.split(r"  +", one) for one in out.splitlines()
                   if one.startswith(("PROMISE", "register ")))
-    assert line[head.index("pause")] == "held 1", out  # stalled-threads
+    assert line[head.index("pause")] == "held 1", out
 
 
 def test_a_doubt_in_a_shared_run_is_repeated_with_all_its_workloads(w: World) -> None:
@@ -180,7 +181,7 @@ def test_a_doubt_in_a_shared_run_is_repeated_with_all_its_workloads(w: World) ->
     assert {row["status"] for row in gate["rows"]} == {"passed"}
     assert runs_of(w, "crash").count({*WORKLOADS}) == 1 + 3, runs_of(w, "crash")
     w.run(f"{SMOKE} --only '*-crash' --lanes 1", VIOLATION, stalled_trials=[1],
-          bugs=[bug("availability: no-progress", "kill", "pause") | {"workload": "set"}])
+          bugs=[bug("availability: no-progress", "stop", "pause") | {"workload": "set"}])
 
 
 def test_each_part_counts_the_runs_that_it_has(w: World) -> None:
@@ -208,13 +209,13 @@ def test_a_release_has_counts_a_soak_and_both_values_of_knobs(w: World) -> None:
     gate = w.run("gate ./kv release-gate --format json", PASSED).json
     found = {name: (row["definition"].get("paced", False), row["window_ns"] >= 600e9,
                     row["definition"].get("system")) for name, row in rows(gate).items()}
-    assert found["kv-register-crash"] == (True, False, {"knobs": {"snapshot": 10}}), found
-    assert found["kv-register-crash-defaults"] == found["kv-register-pause"] == (True, False, None)
+    assert found["kv-register-small-knobs-crash"] == (True, False, {"knobs": {"snapshot": 10}})
+    assert found["kv-register-crash"] == found["kv-register-pause"] == (True, False, None)
     assert found["kv-register-soak"] == (False, True, None)
-    small, usual = (one for one in w.trials()
-                    if one["scenario"] in ("kv-register-crash", "kv-register-crash-defaults"))
+    trials = {one["scenario"]: one for one in w.trials()}
+    small, usual = trials["kv-register-small-knobs-crash"], trials["kv-register-crash"]
     assert len(small["faults"]) == len(usual["faults"]) >= 5 * 5
-    assert {one["knobs"]["snapshot"][0] for one in (small, usual)} == {10, 1000}
+    assert [one["knobs"]["snapshot"][0] for one in (small, usual)] == [10, 1000]
 
 
 def test_an_explicit_window_is_not_paced(w: World) -> None:
@@ -291,7 +292,7 @@ def test_the_soak_starts_after_the_classes_and_before_rows_that_end_early(w: Wor
 
 
 def test_short_nights_take_turns_through_the_directed_rows(w: World) -> None:
-    offer_workloads(w, "")
+    offer_workloads(w, FIXED_KEYS)
     missing: set[str] | None = None
     for _ in range(4):
         gate = w.run("gate ./kv nightly --budget 11m --lanes 1 --format json", PASSED).json

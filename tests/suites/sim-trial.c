@@ -338,10 +338,29 @@ sim_has_code(const struct sim_trial *t, const char *code)
     return text != NULL && strstr(text, code) != NULL;
 }
 
+/* Measures the first life of the processes, and the longest fault. */
+static struct result_longest
+sim_find_longest(const struct sim_trial *t, int64_t end_ns)
+{
+    struct result_longest l = {.uptime_ns = end_ns - SIM_DEPLOY_NS};
+
+    for (const struct sim_moment *m = t->moments; m < t->moments + t->count;
+         m++) {
+        if (m->step != SIM_INJECT || m->at_ns > end_ns)
+            continue;
+        l.outage_ns = MAX(l.outage_ns, m->fault->duration_ns);
+        if (fault_has(m->fault->ops->name, FAULT_MAY_LOSE_MEMORY))
+            l.uptime_ns = MIN(l.uptime_ns, m->at_ns - SIM_DEPLOY_NS);
+    }
+    l.uptime_ns = MAX(l.uptime_ns, 0);
+    return l;
+}
+
 static void
 sim_draw_bug(struct sim_trial *t, const struct world_bug *bug)
 {
-    struct sim_moment last = {.at_ns = SIM_DEPLOY_NS};
+    struct sim_moment last = {.at_ns =
+                                  SIM_DEPLOY_NS + bug->uptime_ms * NS_PER_MS};
     size_t next = 0, needed = json_array_size(bug->needs);
 
     if (bug->code != NULL && !sim_has_code(t, bug->code))
@@ -350,6 +369,9 @@ sim_draw_bug(struct sim_trial *t, const struct world_bug *bug)
         strcmp(bug->scenario, t->run.scenario->id) != 0)
         return;
     if (bug->workload != NULL && !strings_have(&t->workloads, bug->workload))
+        return;
+    if (sim_find_longest(t, SIM_DEPLOY_NS + t->run.spec.window_ns).uptime_ns <
+        bug->uptime_ms * NS_PER_MS)
         return;
     t->leading = bug->workload ?: t->leading;
     t->all_fail |= bug->all_workloads;
@@ -915,7 +937,9 @@ static json_t *
 sim_service(const struct sim_trial *t)
 {
     struct rng rng = rng_fork(&t->rng, "outages", 0);
-    struct result_service s = {.load_ns = t->load_end_ns - SIM_DEPLOY_NS};
+    struct result_service s = {.load_ns = t->load_end_ns - SIM_DEPLOY_NS,
+                               .longest = sim_find_longest(t, t->load_end_ns),
+                               .starved = world.slowdown > 1};
     json_t *json;
 
     for (const struct sim_moment *m = t->moments; m < t->moments + t->next;
@@ -1041,7 +1065,8 @@ sim_manifest(struct sim_trial *t, enum run_status status, json_t *reasons)
     json_object_set_new(manifest, "evidence",
                         json_pack("[{s:s, s:I, s:b}, {s:s, s:i, s:i, s:b}]",
                                   "name", "operations", "value",
-                                  (json_int_t)(t->load_end_ns / SIM_LATENCY_NS),
+                                  (json_int_t)(t->load_end_ns / SIM_LATENCY_NS /
+                                               world.slowdown),
                                   "ok", true, "name", "changes", "value", 1,
                                   "minimum", 1, "ok", true));
     return manifest;

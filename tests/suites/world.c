@@ -34,6 +34,7 @@ static const char *const world_keys[] = {"seed",
                                          "starved_above",
                                          "starved_outages",
                                          "unfinished_outages",
+                                         "slowdown",
                                          "stalled_trials",
                                          "stall_ends_daemon",
                                          "stall_hides_death",
@@ -58,7 +59,7 @@ world_read(const json_t *file, struct error *err)
     static const char *const bug_keys[] = {
         "signature", "needs",    "scenario",      "probability", "each_time",
         "without",   "lasts_ms", "workload",      "settings",    "anomaly",
-        "code",      "moment",   "all_workloads", NULL};
+        "code",      "moment",   "all_workloads", "uptime_ms",   NULL};
     static const char *const mishaps[] = {
         "none", "interrupt", "kill", "lose-host", "fill-disk", "rebuild", NULL};
     json_t *bug;
@@ -78,6 +79,7 @@ world_read(const json_t *file, struct error *err)
             .each_time = json_get_bool(bug, "each_time"),
             .without = json_object_get(bug, "without"),
             .lasts_ms = json_get_int(bug, "lasts_ms"),
+            .uptime_ms = json_get_int(bug, "uptime_ms"),
             .needs = json_object_get(bug, "needs"),
             .settings = json_object_get(bug, "settings"),
             .moment = json_object_get(bug, "moment"),
@@ -105,6 +107,7 @@ world_read(const json_t *file, struct error *err)
     world.starved_above = json_get_int(file, "starved_above");
     world.starved_outages = json_get_number(file, "starved_outages");
     world.unfinished_outages = json_get_bool(file, "unfinished_outages");
+    world.slowdown = (int64_t)world_number(file, "slowdown", 1);
     world.stalled_trials = json_object_get(file, "stalled_trials");
     world.stall_ends_daemon = json_get_bool(file, "stall_ends_daemon");
     world.stall_hides_death = json_get_bool(file, "stall_hides_death");

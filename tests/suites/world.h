@@ -27,6 +27,7 @@ struct world_bug {
     bool each_time; /* the probability is for each time that it has them */
     const json_t *without;  /* a factor for each condition that a trial lacks */
     int64_t lasts_ms;       /* for the condition "long" */
+    int64_t uptime_ms;      /* it shows after so long without a restart */
     const json_t *settings; /* that it needs, or NULL */
     const char *anomaly;    /* NULL: the signature */
     const json_t *moment;   /* a trigger; for the condition "aimed" */
@@ -69,6 +70,7 @@ extern struct world {
     int64_t starved_above;  /* so many running trials; 0: never */
     double starved_outages; /* the probability for each */
     bool unfinished_outages;
+    int64_t slowdown; /* above 1: the host is starved, and clients do less */
     const json_t *stalled_trials; /* their numbers in the command, from 1 */
     bool stall_ends_daemon, stall_hides_death;
     double lost_node, dead_driver; /* probabilities for each trial */

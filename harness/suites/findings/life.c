@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/faults/fault-traits.h"
 #include "harness/suites/findings/life.h"
 
 /* What a run takes beside its window, to compare scenarios. */
@@ -12,6 +13,8 @@
 /* Rule 7 asks for one pass, or for up to so many within this time. */
 #define LIFE_CHECKS_MAX 4
 #define LIFE_CHECKS_NS (60 * NS_PER_S)
+/* Rule 9's long pass adds so much, which outlasts a timer of a minute. */
+#define LIFE_EXTENSION_NS (70 * NS_PER_S)
 
 /* ---- rule 1 ---- */
 
@@ -169,7 +172,7 @@ failed_builds_release(struct failed_builds *all)
     dict_release(&all->dict);
 }
 
-/* ---- rules 2, 3 and 5 ---- */
+/* ---- rules 2, 3, 5 and 9 ---- */
 
 unsigned
 life_passes_needed(const struct life_scenario *s)
@@ -177,8 +180,8 @@ life_passes_needed(const struct life_scenario *s)
     return fix_passes_at_attempt(&s->rate, s->attempt, TRACKED_PASSES_MAX);
 }
 
-unsigned
-life_checks_missing(const struct life_scenario *s)
+static unsigned
+life_short_checks_missing(const struct life_scenario *s)
 {
     int64_t fitting = LIFE_CHECKS_NS / MAX(s->failure->window_ns, NS_PER_S);
     unsigned checks = fix_passes_at_attempt(
@@ -188,6 +191,36 @@ life_checks_missing(const struct life_scenario *s)
     if (s->stray && s->passed >= needed)
         checks = MAX(checks, MIN(failure_rate_tries(&s->rate), needed));
     return checks - MIN(checks, s->checked);
+}
+
+/* Older releases recorded no uptime, and their findings stay closed. */
+static bool
+life_lacks_long_pass(const struct life_scenario *s)
+{
+    const struct ledger_trial *t = s->failure;
+
+    if (s->outlived || s->stray || t->longest.uptime_ns == 0)
+        return false;
+    for (size_t i = 0; i < t->fault_count; i++)
+        if (fault_has(t->faults[i].kind, FAULT_MAY_LOSE_MEMORY) &&
+            ledger_fault_precedes(&t->faults[i], &t->findings[0]))
+            return false;
+    return true;
+}
+
+unsigned
+life_checks_missing(const struct life_scenario *s)
+{
+    return life_short_checks_missing(s) + life_lacks_long_pass(s);
+}
+
+int64_t
+life_extension_ns(const struct life *life, const struct life_scenario *s)
+{
+    return life->confirming && life_lacks_long_pass(s) &&
+                   life_short_checks_missing(s) == 0
+               ? LIFE_EXTENSION_NS
+               : 0;
 }
 
 static struct life_scenario *
@@ -220,8 +253,10 @@ life_measure_failures(struct life_scenario *s, int64_t count)
 static void
 life_add_scenario(struct life *life, const struct night_runs *r)
 {
-    struct life_scenario s = {
-        .key = r->scenario, .failure = r->trial.record, .failed = true};
+    struct life_scenario s = {.key = r->scenario,
+                              .failure = r->trial.record,
+                              .violated = &r->properties,
+                              .failed = true};
     size_t weakest = 0;
 
     /* A shrunk scenario need not show the other signatures. */
@@ -258,6 +293,7 @@ life_count_failure(struct life *life, const struct night_runs *r)
         return;
     }
     s->failure = r->trial.record;
+    s->violated = &r->properties;
     s->failed = true;
     s->retested |= s->failure->stored != NULL;
     if (s->failure->stored != NULL)
@@ -272,6 +308,25 @@ life_pass_counts(const struct life *life, const struct night_runs *r)
         if (strings_have(&life->checkers, checker))
             return false;
     return true;
+}
+
+static bool
+life_pass_reaches(const struct life_scenario *s, const struct night_runs *r)
+{
+    FOR_EACH (property, *s->violated)
+        if (!strings_have(&r->properties, property))
+            return true;
+    return s->violated->count == 0;
+}
+
+static void
+life_note_long_pass(struct life *life, const struct life_scenario *s,
+                    const struct night_runs *r)
+{
+    if (r->trial.record->window_ns < s->failure->window_ns + LIFE_EXTENSION_NS)
+        return;
+    for (size_t i = 0; i < life->scenario_count; i++)
+        life->scenarios[i].outlived = true;
 }
 
 /* Returns how many passes these are worth. Fewer operations give a bug fewer
@@ -306,7 +361,9 @@ life_count_passes(struct life *life, const struct night *n,
         count = life_weigh_passes(s, r);
         s->checked += count;
         s->replayed |= r->trial.record->purpose == PURPOSE_RETEST;
+        life_note_long_pass(life, s, r);
         if (r->trial.record->status == STATUS_INSUFFICIENT ||
+            !life_pass_reaches(s, r) ||
             fix_missing_fault(&s->rate, r->trial.record) != NULL)
             continue;
         if (failed_builds_have(failed, &r->trial.record->build))
@@ -382,7 +439,7 @@ life_discount_passes(struct life *life, bool measured)
         s->attempt +=
             s->attempt == 0 || (s->retested && !measured) || s->passed > 0;
         s->spare = s->passed = s->checked = 0;
-        s->failed = s->retested = s->replayed = false;
+        s->failed = s->retested = s->replayed = s->outlived = false;
         if (blind && replaceable)
             life_drop_scenario(life, i);
     }
@@ -425,15 +482,17 @@ life_cost(const struct life_scenario *s)
 int64_t
 life_retest_seconds(const struct life *life)
 {
-    int64_t sum = 0;
+    int64_t sum = 0, extension_s = 0;
 
     for (size_t i = 0; i < life->scenario_count; i++) {
         const struct life_scenario *s = &life->scenarios[i];
 
         sum += MAX(life_checks_missing(s) * life_run_seconds(s),
                    i == 0 ? life_cost(s) : 0);
+        if (life_lacks_long_pass(s))
+            extension_s = LIFE_EXTENSION_NS / NS_PER_S;
     }
-    return sum;
+    return sum + extension_s;
 }
 
 static int

@@ -23,6 +23,9 @@
  *    it aside after the passes that would show its fix. The bug may be merged
  *    at any time, so each later build repeats some of them, unless it leaves
  *    the branch's files alone. They close nothing once the branch is merged.
+ * 9. A pass that cannot reach the bug counts for nothing: it must put one of
+ * the violated properties at risk. And a change may only have delayed a timer.
+ * So if no restart preceded a failure, one pass must be much longer than it.
  *
  * Threads: any.
  */
@@ -38,6 +41,7 @@
 struct life_scenario {
     const char *key;
     const struct ledger_trial *failure; /* its last one */
+    const struct strings *violated;     /* the properties of that one */
     struct failure_rate rate;
     struct failure_rate
         settled;           /* its counts after the last night with the bug */
@@ -49,6 +53,7 @@ struct life_scenario {
     unsigned quiet;        /* passes since its own last failure, for rule 5 */
     bool failed, retested; /* since the last night with the bug */
     bool replayed; /* a retest has passed since then; the first has the seed */
+    bool outlived; /* so has a long one of any scenario, for rule 9 */
     bool stray;    /* then 'checked' has only passes of this build */
 };
 
@@ -96,8 +101,12 @@ void lives_release(struct lives *lives);
 /* Returns the passes that show a fix, up to TRACKED_PASSES_MAX. */
 unsigned life_passes_needed(const struct life_scenario *s);
 
-/* Returns the passes that rules 7 and 8 still ask of the scenario. */
+/* Returns the passes that rules 7 to 9 still ask of the scenario. */
 unsigned life_checks_missing(const struct life_scenario *s);
+
+/* Returns by how much the window of the next retest must grow. */
+int64_t life_extension_ns(const struct life *life,
+                          const struct life_scenario *s);
 
 /* Returns about the seconds that the missing passes take in one lane. */
 int64_t life_retest_seconds(const struct life *life);

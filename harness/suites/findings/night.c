@@ -47,7 +47,7 @@ static const struct schema build_schema =
 #define SCHEMA_OF struct night_runs
 static const struct schema runs_schema = SCHEMA(
     MEMBER(count), MEMBER(system), MEMBER(lead), MEMBER(scenario), MEMBER(rate),
-    MEMBER_SPARSE(despite),
+    MEMBER_SPARSE(despite), MEMBER_SPARSE(properties),
     MEMBER_AT("trial", trial, .kind = SCHEMA_CUSTOM, .load = night_load_trial,
               .save = night_save_trial, .release = night_release_trial));
 #undef SCHEMA_OF
@@ -211,6 +211,7 @@ night_runs_cover(const struct night_runs *r, const struct ledger_trial *t)
     if (build_differs(&old->build, &t->build) ||
         old->finding_count != t->finding_count || old->starved != t->starved ||
         (t->starved && old->operations != t->operations) ||
+        (t->finding_count == 0 && old->window_ns != t->window_ns) ||
         (old->status == STATUS_INSUFFICIENT) !=
             (t->status == STATUS_INSUFFICIENT) ||
         !string_is(old->source ?: "", t->source ?: "") ||
@@ -240,6 +241,7 @@ night_reduce(const struct ledger_trial *t, const struct strings *signatures,
         .stored = t->stored,
         .window_ns = t->window_ns,
         .starved = starved,
+        .longest.uptime_ns = signatures->count > 0 ? t->longest.uptime_ns : 0,
         .operations = starved || signatures->count > 0 ? t->operations : 0,
         .faults = t->faults,
         .fault_count = t->fault_count,
@@ -263,15 +265,21 @@ night_add_run(struct night *n, const char *system, const struct ledger_trial *t,
 {
     CLEANUP(arena_release) struct arena a = {0};
     const struct ledger_trial brief = night_reduce(t, signatures, &a);
-    CLEANUP(strings_release) struct strings despite = {0};
+    CLEANUP(strings_release) struct strings despite = {0}, properties = {0};
     json_auto_t *json = NULL;
     struct night_runs *added;
 
     for (size_t i = 0; signatures->count == 0 && i < t->finding_count; i++)
         strings_add(&despite, t->findings[i].checker);
+    for (size_t i = 0; i < t->property_count; i++)
+        if (t->properties[i].state ==
+            (signatures->count == 0 ? PROPERTY_UNTESTED : PROPERTY_VIOLATED))
+            strings_add(&properties, t->properties[i].property);
     FOR_EACH (r, n->runs)
         if (!apart && r->rate == NULL && string_is(r->system, system) &&
             strings_compare(&r->despite, &despite) == 0 &&
+            (r->lead != NULL ||
+             strings_compare(&r->properties, &properties) == 0) &&
             night_runs_cover(r, &brief)) {
             r->count++;
             return NULL;
@@ -282,6 +290,7 @@ night_add_run(struct night *n, const char *system, const struct ledger_trial *t,
     added->lead = signatures->count == 0 ? NULL : xstrdup(signatures->items[0]);
     added->scenario = xstrdup_or_null(t->stored);
     strings_add_all(&added->despite, &despite);
+    strings_add_all(&added->properties, &properties);
     json = ledger_trial_to_json(&brief);
     night_load_trial(json, &added->trial);
     return added;

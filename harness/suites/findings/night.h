@@ -30,6 +30,8 @@ struct night_runs {
     char *scenario; /* the key of its file, or NULL */
     json_t *rate;   /* the failure_rate from a shrink, or NULL */
     struct strings despite; /* of passes: the checkers with known findings */
+    /* Those that a failure violated, or that passes did not put at risk. */
+    struct strings properties;
     /* The first one, with little more than its build, faults and findings. */
     struct night_trial {
         const struct ledger_trial *record;

@@ -108,7 +108,8 @@ budget_share(const struct gate_state *state, const struct budget_time *t)
     FOR_EACH (row, state->rows) {
         int64_t least_ns = budget_extended_ns(row, budget_min_ns(row));
 
-        if (row->state != ROW_WAITING || sharing_is_guest(state, row))
+        if (row->state != ROW_WAITING || sharing_is_guest(state, row) ||
+            (t->beside && row->waits))
             continue;
         if (provider == NULL || !string_is(row->provider, provider))
             setup_ns = budget_setup_ns(state, row);
@@ -149,8 +150,8 @@ budget_fit(const struct gate_state *state, struct gate_row *row,
                        budget_extended_ns(row, min_ns);
     double stretch = 1 + (double)row->boots_per_s_ns / (double)NS_PER_S;
     int64_t most_ns = min_ns + (int64_t)((double)spare_ns / stretch);
-    int64_t window_ns =
-        min_ns + (int64_t)(budget_share(state, t) * (double)(full_ns - min_ns));
+    double share = t->beside && row->waits ? 1 : budget_share(state, t);
+    int64_t window_ns = min_ns + (int64_t)(share * (double)(full_ns - min_ns));
 
     if (spare_ns < 0 || budget_lacks_canary(state, row)) {
         gate_row_skip(row, SKIP_LEFT_OUT, "the budget has no time for it");
@@ -208,7 +209,8 @@ int64_t
 budget_simulate(struct gate_state *state, int64_t budget_ns, unsigned lanes)
 {
     int64_t ends_ns[LANES_MAX] = {0}, last_ns = 0;
-    const struct row_order order = {lanes, budget_ns > 0, NULL};
+    const struct row_order order = {.lanes = lanes,
+                                    .has_budget = budget_ns > 0};
     struct gate_row *row;
 
     while ((row = row_order_next(state, &order)) != NULL) {
@@ -234,6 +236,21 @@ budget_simulate(struct gate_state *state, int64_t budget_ns, unsigned lanes)
         if (started->state == ROW_RUNNING)
             started->state = ROW_WAITING;
     return last_ns;
+}
+
+int64_t
+budget_simulate_beside(struct gate_state *state, unsigned lanes)
+{
+    int64_t longest_ns = 0, others_ns;
+
+    FOR_EACH (row, state->rows) {
+        if (!row->waits || row->state != ROW_WAITING)
+            continue;
+        longest_ns = MAX(longest_ns, budget_row_ns(state, row));
+        row->state = ROW_RUNNING; /* until the simulation has ended */
+    }
+    others_ns = budget_simulate(state, 0, lanes);
+    return MAX(longest_ns, others_ns);
 }
 
 void

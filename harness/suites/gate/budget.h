@@ -18,6 +18,7 @@ struct budget_time {
     int64_t left_ns;   /* until the end of the budget */
     int64_t booked_ns; /* what the rows that run still need, summed */
     unsigned lanes;
+    bool beside; /* the rows that mostly wait need none of them */
 };
 
 /* Gives a new state of a derived suite its calibration, its groups of rows
@@ -44,6 +45,9 @@ int64_t budget_least_ns(const struct gate_state *state, unsigned lanes,
 /* Fits all rows as a gate would. Returns the time that they take. */
 int64_t budget_simulate(struct gate_state *state, int64_t budget_ns,
                         unsigned lanes);
+
+/* The same without a budget, if the rows that mostly wait need no lane. */
+int64_t budget_simulate_beside(struct gate_state *state, unsigned lanes);
 
 /* Lets the rows that an earlier budget left out wait again. */
 void budget_reopen(struct gate_state *state);

@@ -109,8 +109,8 @@ gate_check_budget(struct gate *g)
 
     if (g->pool.budget_ns == 0 || g->told_of_budget)
         return;
-    least_ns = budget_least_ns(g->state, alert_most_lanes(g),
-                               gate_lane_count(g) == LANES_AUTO);
+    least_ns =
+        budget_least_ns(g->state, alert_most_lanes(g), gate_has_spare_lanes(g));
     g->told_of_budget = least_ns > pool_left_ns(&g->pool);
     if (g->told_of_budget)
         gate_live_say(

@@ -59,6 +59,8 @@ void gate_check_budget(struct gate *g);
 
 /* Returns the lanes of its rows, or LANES_AUTO. */
 unsigned gate_lane_count(const struct gate *g);
+/* Returns whether the rows that wait run beside those lanes. */
+bool gate_has_spare_lanes(const struct gate *g);
 
 /* Runs the rows that wait. */
 void gate_run_rows(struct gate *g);

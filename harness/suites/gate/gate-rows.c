@@ -28,6 +28,7 @@
 /* A shorter row gains little from ending at its violation, and its later faults
  * may show other bugs. */
 #define GATE_END_EARLY_WINDOW_NS (30 * NS_PER_S)
+#define GATE_SPARE_LANES_MIN 3
 
 struct gate_trials {
     LIST_OF(const struct ledger_trial);
@@ -43,13 +44,30 @@ gate_save_soon(struct gate *g)
         gate_save(g);
 }
 
+bool
+gate_has_spare_lanes(const struct gate *g)
+{
+    return gate_lane_count(g) == LANES_AUTO && gate_state_is_local(g->state);
+}
+
+/* Clusters that wait still need memory, so they get about as many lanes as the
+ * others. */
+static bool
+gate_has_spare_lane(const struct gate *g)
+{
+    return gate_has_spare_lanes(g) &&
+           pool_count_waiting(&g->pool) <=
+               MAX(g->pool.allowed, GATE_SPARE_LANES_MIN - 1);
+}
+
 /* Once no row waits, the verdict may reopen some. */
 static struct gate_row *
 gate_waiting_row(struct gate *g)
 {
     const struct row_order order = {.lanes = g->pool.allowed,
                                     .has_budget = g->pool.budget_ns > 0,
-                                    .nights_left_out = &g->nights_left_out};
+                                    .nights_left_out = &g->nights_left_out,
+                                    .has_spare_lane = gate_has_spare_lane(g)};
 
     if (g->unsaved && gate_state_next(g->state) == NULL)
         gate_save(g);
@@ -142,7 +160,8 @@ static struct gate_row *
 gate_next_row(struct gate *g)
 {
     struct budget_time t = {.lanes = g->pool.allowed,
-                            .left_ns = pool_left_ns(&g->pool)};
+                            .left_ns = pool_left_ns(&g->pool),
+                            .beside = gate_has_spare_lanes(g)};
     struct gate_row *row = gate_waiting_row(g);
     int64_t now_ns = pool_now_ns(&g->pool);
 
@@ -150,7 +169,7 @@ gate_next_row(struct gate *g)
         return row;
     for (const struct lane *l = g->pool.lanes; l < g->pool.lanes + LANES_MAX;
          l++)
-        if (l->trial != NULL)
+        if (l->trial != NULL && !l->waits)
             t.booked_ns += MAX(
                 l->started_ns + budget_row_ns(g->state, l->ctx) - now_ns, 0);
     while (row != NULL && !budget_fit(g->state, row, &t)) {
@@ -200,6 +219,7 @@ gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
         .seed = arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
         .bug = row->bug,
         .end_on_violation = gate_ends_on_violation(g, row),
+        .waits = row->waits && gate_has_spare_lane(g),
         .window_ns = row->window_ns,
         .target = gate_row_target(g->state, row, g->options->target.uri),
         .further_trials = pool_further_trials(provider_find(row->provider)),

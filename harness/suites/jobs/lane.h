@@ -31,6 +31,7 @@ struct lane {
     unsigned weight;      /* lanes that it stands for; 0 between two trials */
     unsigned trials_left; /* that the process will still take */
     bool is_command, signalled;
+    bool waits;    /* as its job says */
     bool violated; /* its trial has recorded a violation, and may still run */
     const struct ledger_trial *trial; /* that runs now, or NULL */
     char *bundle;                     /* of that trial, once it is known */

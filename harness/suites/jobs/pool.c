@@ -27,6 +27,8 @@
 /* Then a new process takes over: each can open libvirt's driver only about
  * twenty times. */
 #define POOL_MACHINE_TRIALS 16
+/* A job that waits is busy for so long, while its nodes start. */
+#define POOL_START_NS (3 * NS_PER_S)
 
 #define POOL_EACH_LANE(p, l)                                                   \
     for (auto l = &(p)->lanes[0]; l < (p)->lanes + LANES_MAX; l++)
@@ -88,6 +90,28 @@ pool_busy(const struct pool *p)
 
     POOL_EACH_LANE (p, l)
         count += l->weight;
+    return count;
+}
+
+unsigned
+pool_count_waiting(const struct pool *p)
+{
+    unsigned count = 0;
+
+    POOL_EACH_LANE (p, l)
+        count += l->trial != NULL && l->waits;
+    return count;
+}
+
+/* Returns the lanes that count against those that are allowed. */
+static unsigned
+pool_working(const struct pool *p)
+{
+    unsigned count = pool_busy(p);
+
+    POOL_EACH_LANE (p, l)
+        count -= l->trial != NULL && l->waits &&
+                 pool_now_ns(p) - l->started_ns >= POOL_START_NS;
     return count;
 }
 
@@ -368,6 +392,7 @@ pool_start(struct pool *p, const struct job *job)
                               .offset = l->offset});
     l->started_ns = pool_now_ns(p);
     l->ctx = job->ctx;
+    l->waits = job->waits;
     l->violated = false;
     l->weight = 1;
     if (!is_new)
@@ -526,14 +551,14 @@ pool_step(struct pool *p, const struct pool_ops *ops, void *ctx)
         p->lanes_wanted == LANES_AUTO ? p->runner->lane_count : p->lanes_wanted;
     governed = p->allowed == LANES_AUTO;
     if (governed) {
-        lanes_auto_tick(&p->governor, pool_busy(p));
+        lanes_auto_tick(&p->governor, pool_working(p));
         p->allowed = p->governor.allowed;
     }
     if (ops->tick != NULL)
         ops->tick(ctx);
     while (!p->stopping && !signals_came() && p->failure.kind == ERROR_NONE &&
-           pool_busy(p) < p->allowed && pool_find_lane(p, false) != NULL &&
-           (!governed || lanes_auto_admit(&p->governor, pool_busy(p))) &&
+           pool_working(p) < p->allowed && pool_find_lane(p, false) != NULL &&
+           (!governed || lanes_auto_admit(&p->governor, pool_working(p))) &&
            !pool_must_rest(p) && ops->start(ctx))
         continue;
     if (p->failure.kind != ERROR_NONE)

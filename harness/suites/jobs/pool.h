@@ -74,6 +74,7 @@ struct job {
     bool stop;             /* on a violation */
     bool end_on_violation;
     bool record_disks;
+    bool waits; /* mostly: once it has started, another job may have its lane */
     /* Each gets a record of its own, the job's own row first. */
     struct job_share *shares;
     size_t share_count;
@@ -156,6 +157,8 @@ void pool_fail(struct pool *p, const struct error *err);
 void pool_record(struct pool *p, const struct ledger_trial *t);
 
 unsigned pool_busy(const struct pool *p);
+/* Returns how many jobs with 'waits' are running. */
+unsigned pool_count_waiting(const struct pool *p);
 int64_t pool_now_ns(const struct pool *p);
 int64_t pool_spent_ns(const struct pool *p);
 int64_t pool_left_ns(const struct pool *p);

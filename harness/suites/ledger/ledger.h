@@ -17,6 +17,7 @@
 
 #include "analyzer/bug-triggers.h"
 #include "analyzer/properties.h"
+#include "analyzer/result-service.h"
 #include "artifacts/manifest.h"
 #include "base/collections.h"
 #include "base/error.h"
@@ -137,7 +138,8 @@ struct ledger_trial {
     struct build build;
     enum run_status status; /* of the run, whatever is expected or known */
     int64_t operations;
-    bool starved;  /* the host was, at some time */
+    bool starved;                  /* the host was, at some time */
+    struct result_longest longest; /* older releases recorded none */
     int64_t alike; /* in a merge: it stands for so many passed trials; else 0 */
     struct ledger_finding *findings;
     struct report_reason *reasons; /* all but the violations */

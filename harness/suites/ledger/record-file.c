@@ -38,6 +38,11 @@ static const char *const record_states[] = {"started", "interrupted",
 #name, sizeof(#name) - 1, kind, offsetof(struct type, name), words     \
     }
 #define TRIAL(name, kind) FIELD(ledger_trial, name, kind, NULL)
+#define LONGEST(name)                                                          \
+    {                                                                          \
+#name, sizeof(#name) - 1, RECORD_NUMBER,                               \
+            offsetof(struct ledger_trial, longest.name), NULL                  \
+    }
 #define FINDING(name, kind) FIELD(ledger_finding, name, kind, NULL)
 #define SUSPECT(name, kind) FIELD(ledger_suspect, name, kind, NULL)
 #define FAULT(name, kind) FIELD(ledger_fault, name, kind, NULL)
@@ -77,6 +82,10 @@ static const struct record_field record_trial[] = {
     TRIAL(bundle, RECORD_TEXT),
     TRIAL(operations, RECORD_NUMBER),
     TRIAL(starved, RECORD_FLAG),
+    LONGEST(uptime_ns),
+    LONGEST(outage_ns),
+    LONGEST(retry_ns),
+    LONGEST(remembers_ns),
     TRIAL(alike, RECORD_NUMBER),
     TRIAL(class_faults, RECORD_COUNTS),
     TRIAL(outage_limits_ns, RECORD_COUNTS),

@@ -9,7 +9,6 @@
 #include "analyzer/result.h"
 #include "artifacts/bundle.h"
 #include "base/faults/fault-traits.h"
-#include "base/json-get.h"
 #include "base/yaml.h"
 #include "harness/suites/ledger/shares.h"
 #include "harness/suites/ledger/suspects.h"
@@ -244,8 +243,10 @@ ledger_trial_read(struct ledger_trial *t, const struct manifest *manifest,
     t->seed = manifest->seed ?: t->seed;
     if (operations != NULL)
         t->operations = operations->value;
-    /* NEEDSWORK: only analysis.json has this evidence, so it is never found. */
-    t->starved = json_get_path(result->evidence, "host", "starved") != NULL;
+    if (result->service != NULL) {
+        t->starved = result->service->starved;
+        t->longest = result->service->longest;
+    }
     if (own != NULL)
         shares_narrow(t, own, result);
     bundle_read_findings(t, result, a);

@@ -24,6 +24,7 @@
 #include "harness/suites/campaign/roles.h"
 #include "harness/suites/ledger/outages.h"
 #include "harness/suites/rows/derive.h"
+#include "harness/suites/rows/long-outages.h"
 #include "harness/suites/rows/matrix.h"
 #include "harness/suites/rows/reboots.h"
 #include "harness/suites/rows/sharing.h"
@@ -34,10 +35,13 @@
 
 #define DERIVE_TABLE "scenarios/derived/suites.yaml"
 #define DERIVE_SMALL_KNOBS "small-knobs"
+#define DERIVE_LONG_OUTAGE "long-outage"
 #define DERIVE_QUIET_NS (2 * NS_PER_S)
 #define DERIVE_CALM_WINDOW_NS (8 * NS_PER_S)
-#define DERIVE_DISK_MIB 256 /* a machine's data disk, by default */
-#define DERIVE_RATE_MAX 200 /* more costs lanes, and finds little more */
+#define DERIVE_UPTIME_MIN_NS (70 * NS_PER_S) /* that a budget leaves */
+#define DERIVE_WAITING_RATE 20 /* of a row that runs beside the others */
+#define DERIVE_DISK_MIB 256    /* a machine's data disk, by default */
+#define DERIVE_RATE_MAX 200    /* more costs lanes, and finds little more */
 /* A combined row has the first faults of each class, and so many at least. */
 #define DERIVE_COMBINED_RANKS 2
 #define DERIVE_COMBINED_FAULTS_MIN 4
@@ -54,11 +58,12 @@ struct derive {
     const struct subject *subject;
     const struct calibration *calibration;
     const json_t *spec;
-    int64_t window_ns;          /* the least of the suite */
-    int64_t walk_ns;            /* the window of its crash walk; 0: none */
-    int64_t hold_ns, period_ns; /* of a fault */
-    int64_t service_ns;         /* that a row owes for each boot */
-    enum derive_form form;      /* of the row that is being added */
+    int64_t window_ns;            /* the least of the suite */
+    int64_t walk_ns;              /* the window of its crash walk; 0: none */
+    int64_t uptime_ns, outage_ns; /* of the rows that wait */
+    int64_t hold_ns, period_ns;   /* of a fault */
+    int64_t service_ns;           /* that a row owes for each boot */
+    enum derive_form form;        /* of the row that is being added */
     bool roles_reached;
     bool everything; /* also the rows that the suite leaves out */
     const struct kinds *kinds;
@@ -710,18 +715,29 @@ derive_walk(struct derive *d, const char *family)
     }
 }
 
+/* Returns whether it is the first workload, or can share that one's run. */
+static bool
+derive_joins_first(const struct derive *d, const char *family)
+{
+    const char *first = subject_first_family(d->subject);
+
+    return string_is(family, first) ||
+           (!json_is_true(
+                json_get_path(d->subject->families, family, "timed")) &&
+            sharing_allows(d->subject, first) &&
+            sharing_allows(d->subject, family));
+}
+
 /* Each workload has its own data to damage. A walk is too long to repeat, so
  * it has those that can share the run of the first. */
 static void
-derive_walks(struct derive *d, const char *first)
+derive_walks(struct derive *d)
 {
     const char *name;
     json_t *family;
 
     json_object_foreach (d->subject->families, name, family) {
-        if (name != first && (json_get_bool(family, "timed") ||
-                              !sharing_allows(d->subject, first) ||
-                              !sharing_allows(d->subject, name)))
+        if (!derive_joins_first(d, name))
             continue;
         if (json_get_bool(d->spec, "sparse") && !d->everything)
             derive_trial(d, &directed_short_walk, name, false);
@@ -729,16 +745,81 @@ derive_walks(struct derive *d, const char *first)
     }
 }
 
+/* ---- rows that wait ---- */
+
+/* Further local nodes cost little while they wait, but further machines do. */
+static bool
+derive_may_wait(const struct derive *d, const char *family)
+{
+    return derive_is_local(d) || derive_joins_first(d, family);
+}
+
+static void
+derive_let_wait(json_t *row)
+{
+    json_t *workload = sketch_workload(json_object_get(row, "scenario"));
+
+    json_object_set_new(row, MATRIX_WAITS, json_true());
+    if (json_get_number(workload, "rate") > DERIVE_WAITING_RATE)
+        json_object_set_new(workload, "rate",
+                            json_integer(DERIVE_WAITING_RATE));
+}
+
+/* Without faults, each process lives until its timers have fired. */
 static void
 derive_calm(struct derive *d, const char *family)
 {
-    json_t *row = derive_add(d, family, CLASS_NONE,
-                             DERIVE_CALM_WINDOW_NS + d->window_ns / 8, 0);
+    bool waits = derive_may_wait(d, family);
+    json_t *row = derive_add(
+        d, family, CLASS_NONE,
+        waits ? d->uptime_ns : DERIVE_CALM_WINDOW_NS + d->window_ns / 8, 0);
 
     json_object_set_new(row, "class", json_string(CLASS_NONE));
-    json_object_set_new(row, "min_window",
-                        derive_duration(DERIVE_CALM_WINDOW_NS));
+    json_object_set_new(
+        row, "min_window",
+        derive_duration(waits ? DERIVE_UPTIME_MIN_NS : DERIVE_CALM_WINDOW_NS));
+    if (waits)
+        derive_let_wait(row);
 }
+
+static void
+derive_outage(struct derive *d, const char *family, const char *name,
+              json_t *entry)
+{
+    json_t *row = derive_add(d, family, name,
+                             d->outage_ns + derive_window(d->period_ns, 1), 1);
+    json_t *scenario = json_object_get(row, "scenario");
+
+    json_object_set_new(entry, "at", derive_duration(DERIVE_QUIET_NS));
+    json_object_set_new(entry, "duration", derive_duration(d->outage_ns));
+    json_object_set_new(scenario, "nemesis",
+                        json_pack("{s:{s:s}, s:[O]}", "budget", "nodes_down",
+                                  "all", "faults", entry));
+    json_object_set_new(scenario, "await_restarts", json_true());
+    json_object_set_new(
+        row, "class", json_string(fault_class(json_get_text(entry, "fault"))));
+    json_object_set_new(row, "source", json_string(DERIVE_LONG_OUTAGE));
+    json_object_set(row, "min_window", json_object_get(scenario, "window"));
+    derive_let_wait(row);
+}
+
+/* Each workload has its own code for a store that does not answer. */
+static void
+derive_outages(struct derive *d, const char *family)
+{
+    json_auto_t *all = long_outages_of_stores(d->subject, family);
+    const char *name;
+    json_t *entry;
+
+    if (!derive_may_wait(d, family))
+        return;
+    if (string_is(family, subject_first_family(d->subject)))
+        json_object_update_new(all, long_outages_of_peers(d->subject, family));
+    json_object_foreach (all, name, entry)
+        derive_outage(d, family, name, entry);
+}
+
+/* ---- canaries ---- */
 
 /* The copy pauses the nodes, so a failover may precede the doomed writes. */
 static void
@@ -835,13 +916,15 @@ derive_rows(struct derive *d)
     json_object_foreach (d->subject->families, name, item)
         derive_calm(d, name);
     json_object_foreach (d->subject->families, name, item)
+        derive_outages(d, name);
+    json_object_foreach (d->subject->families, name, item)
         if (!derive_is_brief(d, name))
             derive_small_knobs(d, name);
     FOR_EACH (family, later)
         derive_basic_trials(d, family);
     derive_sequences(d, first);
     derive_further_trials(d, false);
-    derive_walks(d, first);
+    derive_walks(d);
     derive_soak(d, first);
     derive_further_trials(d, true);
 }
@@ -863,6 +946,8 @@ derive_suite(const char *suite, const struct subject *s,
 
     if (specs == NULL || params_duration(d.spec, "walk", &d.walk_ns, err) < 0 ||
         params_duration(d.spec, "window", &d.window_ns, err) < 0 ||
+        params_duration(d.spec, "uptime", &d.uptime_ns, err) < 0 ||
+        params_duration(d.spec, "outage", &d.outage_ns, err) < 0 ||
         kinds_open(&kinds, s, c, KINDS_DEFAULT, err) < 0)
         return NULL;
     d.period_ns = calibration_period_ns(

@@ -3,6 +3,7 @@ libordeal_driver_a_SOURCES += \
 	%D%/derive.c %D%/derive.h \
 	%D%/findings.c %D%/findings.h \
 	%D%/import.c \
+	%D%/long-outages.c %D%/long-outages.h \
 	%D%/matrix.h \
 	%D%/matrix-load.c \
 	%D%/promises.c %D%/promises.h \

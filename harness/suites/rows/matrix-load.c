@@ -30,9 +30,9 @@
 #include "workloads/catalog.h"
 
 static const char *const matrix_row_keys[] = {
-    "scenario", "window",         "bug",   "blocking", "min_window",
-    "class",    "canary",         "needs", "may",      "fallback",
-    "source",   FAILURE_RATE_KEY, NULL};
+    "scenario", "window",         "bug",        "blocking", "min_window",
+    "class",    "canary",         "needs",      "may",      "fallback",
+    "source",   FAILURE_RATE_KEY, MATRIX_WAITS, NULL};
 
 /* What a budget leaves of a row without a 'min_window'. */
 #define MATRIX_MIN_WINDOW_NS (60 * NS_PER_S)
@@ -198,14 +198,14 @@ matrix_unavailable(const char *program, const struct scenario *s)
                : xasprintf("the nodes have no program '%s'", program);
 }
 
-/* The faults of a canary, and the steps of a further directed trial, come at
- * fixed times. */
+/* The faults of a canary, a long outage, and the steps of a further directed
+ * trial, come at fixed times. */
 static bool
 matrix_row_keeps_window(const struct matrix_row *row)
 {
     const struct directed_trial *t = directed_find(row->source);
 
-    return row->canary != NULL ||
+    return row->canary != NULL || (row->waits && row->source != NULL) ||
            (t != NULL && (t->traits & DIRECTED_BASIC) == 0 &&
             row->min_window_ns > 0);
 }
@@ -296,6 +296,7 @@ matrix_row_fill(const json_t *run, const struct scenario *s, int64_t window_ns,
                   json_object_size(s->schedule) + json_array_size(s->schedule) +
                           steps_count(s->steps, STEP_FAULT) >
                       0,
+        .waits = json_get_bool(run, MATRIX_WAITS),
         .steps = s->steps != NULL,
         .blocking = blocking == NULL || json_is_true(blocking),
         .blocked = matrix_blocked(s),

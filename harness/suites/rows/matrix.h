@@ -20,6 +20,8 @@
 #define MATRIX_ROWS_MAX 2048
 /* A key of a suite: what it has no row for, each with the reason. */
 #define MATRIX_NOT_TESTED "not_tested"
+/* A key of a row. */
+#define MATRIX_WAITS "waits"
 
 struct matrix_row {
     char *scenario;     /* id or path, as 'ordeal run' takes it */
@@ -38,6 +40,7 @@ struct matrix_row {
     int64_t window_ns, full_window_ns; /* of this row; the scenario's own */
     int64_t min_window_ns; /* to which a budget may shorten it; 0: not at all */
     bool faults;           /* it has a schedule */
+    bool waits;            /* mostly, so it may run beside the others */
     bool steps;            /* its scenario has some */
     bool blocking;         /* anything but 'passed' keeps a release back */
     char *blocked;         /* why it cannot run here, or NULL */

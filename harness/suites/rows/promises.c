@@ -350,7 +350,9 @@ promises_update_cell(const struct gate_state *state, const struct ledger *l,
                   : lack != NULL        ? CELL_PARTIAL
                                         : CELL_PROVEN;
     cell->known = s.known && !s.violated;
-    string_set(&cell->why, cell->state == CELL_VIOLATED ? "" : why ?: lack ?: "");
+    if (why == NULL)
+        why = lack ?: "";
+    string_set(&cell->why, cell->state == CELL_VIOLATED ? "" : why);
 }
 
 void

@@ -418,6 +418,23 @@ results_show_outages(struct gate_state *state, struct outages *o)
     *o = (struct outages){0};
 }
 
+/* Only a row that has passed on the newest build has tested anything. */
+static struct result_longest
+results_find_longest(const struct ledger *l, const struct verdict_plan *plan,
+                     const struct ledger_verdict *v)
+{
+    struct result_longest longest = {0};
+
+    for (size_t i = 0; i < l->count; i++) {
+        const struct verdict_row *row = verdict_row_of(plan, l->trials[i]);
+
+        if (v->counts[i] && row != NULL && row->expectation == NULL &&
+            l->trials[i]->status == STATUS_PASSED)
+            result_longest_add(&longest, &l->trials[i]->longest);
+    }
+    return longest;
+}
+
 enum run_status
 gate_update_results(struct gate_state *state, const struct ledger *l,
                     const struct known *known, int64_t since_ns)
@@ -449,6 +466,7 @@ gate_update_results(struct gate_state *state, const struct ledger *l,
     if (state->hunt != NULL)
         state->hunt->outcome = gate_outcome_of(v.search);
     state->gaps = v.gaps;
+    state->longest = results_find_longest(l, &p.plan, &v);
     exposure_move(&state->properties, &v.exposure);
     state->no_fault_tested = v.faults_asked && !v.faults_tested;
     state->other_build_trials = (int64_t)v.other_build_count;

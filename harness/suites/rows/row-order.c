@@ -61,6 +61,9 @@ order_for_lanes(const struct gate_state *state, unsigned lanes)
 struct gate_row *
 row_order_next(const struct gate_state *state, const struct row_order *o)
 {
+    FOR_EACH (row, state->rows)
+        if (o->has_spare_lane && row->waits && row->state == ROW_WAITING)
+            return row;
     if (state->plan.calibration.scale_ns == 0)
         return gate_state_next(state);
     if (o->has_budget)

@@ -10,6 +10,8 @@
  * Without a budget, a long row starts as soon as the lanes would otherwise end
  * up waiting for it. Once the directed rows are due, it starts with a margin.
  *
+ * In any suite, a row that mostly waits starts first if it needs no lane.
+ *
  * Threads: one.
  */
 #ifndef ORDEAL_HARNESS_GATE_ROW_ORDER_H
@@ -20,6 +22,7 @@
 struct row_order {
     unsigned lanes;
     bool has_budget;
+    bool has_spare_lane;                  /* for a row that mostly waits */
     const struct counts *nights_left_out; /* by scenario; or NULL */
 };
 

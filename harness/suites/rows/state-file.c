@@ -176,7 +176,7 @@ static const struct schema row_schema = SCHEMA(
     MEMBER_SPARSE(known), MEMBER_SPARSE(decisive_attempt),
     MEMBER_SPARSE(setup_ns), MEMBER_SPARSE(boots_ns),
     MEMBER_SPARSE(boots_per_s_ns), MEMBER_SPARSE(group),
-    MEMBER_SPARSE(throughput));
+    MEMBER_SPARSE(throughput), MEMBER_SPARSE(waits));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct gate_pending
@@ -268,6 +268,7 @@ static const struct schema state_schema = SCHEMA(
     CUSTOM("gaps", gaps, gaps), MEMBER(suspects),
     MEMBER_LIST(properties, exposure_item_schema),
     MEMBER_LIST(outages, outage_row_schema, .sparse = true),
+    MEMBER_STRUCT(longest, result_longest_schema),
     MEMBER_LIST(findings, finding_schema), MEMBER(unused_faults),
     MEMBER_TRACKED(tracked), MEMBER_SPARSE(regressions_left_out),
     MEMBER(never_ran), MEMBER(no_fault_tested), MEMBER(other_build_trials),

@@ -36,6 +36,7 @@ gate_state_add_row(struct gate_state *state, const struct matrix_row *m)
         .min_window_ns = m->min_window_ns,
         .tries = m->tries,
         .faults = m->faults,
+        .waits = m->waits,
         .blocking = m->blocking,
         .shortened = matrix_row_shortened(m),
         .state = m->blocked == NULL ? ROW_WAITING : ROW_BLOCKED,

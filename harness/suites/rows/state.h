@@ -188,6 +188,7 @@ struct gate_state {
     struct gaps gaps;
     struct exposure properties;
     struct outage_table outages;
+    struct result_longest longest;
     /* These two are not saved: they come from the record, and go to it. */
     struct outage_norms outage_norms;
     struct counts outage_medians;

@@ -170,6 +170,13 @@ retests_owes(const struct retests *r, const struct life *life,
            c.started == c.undecided;
 }
 
+static int64_t
+retests_window_ns(const struct retesting *x, const struct life *life,
+                  const struct life_scenario *s)
+{
+    return counts_get(&x->windows, s->key) + life_extension_ns(life, s);
+}
+
 /* Returns the scenario of the finding's next retest, or NULL. */
 static const struct life_scenario *
 retests_offer(struct retesting *x, const struct life *life,
@@ -191,11 +198,12 @@ retests_offer(struct retesting *x, const struct life *life,
     if (fix_is_untestable(counted, ended - counted)) {
         for (; s != NULL; s = tracker_scenario(t, life))
             DICT_PUT(t->obstacles, s->key)->text =
-                xstrdup("its runs lack a verdict or their faults, have another "
+                xstrdup("its runs lack a verdict or their faults, cannot reach "
+                        "the bug, have another "
                         "finding, or do too little on this starved host");
         return NULL;
     }
-    return retests_has_time(x->r, counts_get(&x->windows, s->key),
+    return retests_has_time(x->r, retests_window_ns(x, life, s),
                             retests_owes(x->r, life, c) || x->r->only_tested ||
                                 (retest_exceeds_share(life) &&
                                  x->r->of_release && !x->r->only_blocking))
@@ -221,6 +229,8 @@ retests_launch(const struct retesting *x, const struct life *life,
                                 TARGET_LOCAL);
     struct buf line = {.max = SIZE_MAX / 2};
 
+    if (life_extension_ns(life, s) > 0)
+        json_object_del(scenario, SCENARIO_PACED_KEY);
     if (c.started == 0) {
         buf_printf(&line, "retesting the %s finding %s",
                    tracked_state_names[life->state],
@@ -239,7 +249,7 @@ retests_launch(const struct retesting *x, const struct life *life,
                    .definition = scenario,
                    .output = r->output,
                    .seed = same_seed ? s->failure->seed : NULL,
-                   .window_ns = counts_get(&x->windows, s->key),
+                   .window_ns = retests_window_ns(x, life, s),
                    .target = {.uri = local ? NULL : r->uri,
                               .knobs = r->tracker->lives.now->knobs}}) != NULL;
 }

@@ -199,6 +199,7 @@ report_add_end(const struct gate_report *r)
     struct doc *s = doc_add(r->root, DOC_SECTION, "This gate"), *fact;
 
     report_add_totals(r, doc_weigh(s, 1, false));
+    result_longest_put(&doc_fact(s, "longest", NULL)->text, &r->state->longest);
     s = doc_weigh(doc_add(r->root, DOC_SECTION, NULL), 2, false);
     if (hunt != NULL) {
         fact = doc_fact(s, "hunt", "%s", hunt->text ?: "");

@@ -291,6 +291,8 @@ report_add_untested(const struct gate_report *r, struct doc *parent)
 
     promises_put_not_tested(&trials, r->state, "", false);
     doc_items(list, UNTESTED_LABEL, buf_text(&trials));
+    result_longest_put_gap(&doc_item(list, UNTESTED_LABEL, NULL)->text,
+                           &r->state->longest);
     untested_add_assertions(list, &unmet);
 }
 

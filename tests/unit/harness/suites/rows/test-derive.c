@@ -109,7 +109,8 @@ check_plan(const struct subject *s, const json_t *run, const char *window)
           plan.entry_count >=
               (json_get_string(run, "canary") ||
                        json_get_is(run, "source", "sequences") ||
-                       json_get_is(run, "source", "burst")
+                       json_get_is(run, "source", "burst") ||
+                       json_get_is(run, "source", "long-outage")
                    ? 1u
                    : 2u));
     for (size_t i = 0; i < plan.entry_count; i++)
