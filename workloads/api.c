@@ -10,7 +10,7 @@ constexpr int64_t API_CALLS_PER_S = 1000;
 constexpr int64_t API_SHRINK_MS = 30'000;
 /* So many mixes give the clients their reads. */
 constexpr unsigned API_READ_MIXES = 32;
-constexpr size_t API_READS_ENOUGH = 64;
+constexpr size_t API_READS_ENOUGH = 32;
 
 static int
 api_read_calls(const json_t *list, uint64_t *ret, struct error *err)

@@ -115,7 +115,8 @@ opportunities_count_upgrade(struct opportunities *o)
     n->helpers =
         writes->listed
             ? writes->helpers
-            : "own_checker test_command lost_job duplicate_effect job_state";
+            : "own_checker test_command lost_job duplicate_effect job_state "
+              "api_durability";
     if (fields_flag(&note->fields, "identical"))
         opportunities_explain(o, PROPERTY_UPGRADE,
                               "name an older release; a variable counts only "

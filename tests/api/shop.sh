@@ -58,8 +58,15 @@ undeduplicated)
     check_status 'an ignored idempotency key is a violation' 1 run --knob bug=undeduplicated
     check 'with its calls' finds 'api_retries: GET /items/{name} stock' 'POST /items/{name}/restock'
     ;;
+upgrade)
+    sed -n 's/^start: \(.*\){bug}/previous: {start: "\1unlogged"}/p' shop/system.yaml >previous
+    cat previous >>shop/system.yaml
+    sed -i 's/fault: kill/fault: release-upgrade/' kill.yaml
+    check_status 'what an upgrade loses is a violation' 1 run
+    check 'in that field' grep -q 'api_durability: GET /items/{name} note' runs/latest/analysis.json
+    ;;
 dump)
-    sed -i 's|{path: /health}|{path: /digest, commit: /commit, digest: /digest}|' shop/system.yaml
+    sed -i 's|{path: /health}|{path: /digest, role: /role, commit: /commit, digest: /digest}|' shop/system.yaml
     echo 'dump: python3 -B /data/opt/server.py {client_port} /dump' >>shop/system.yaml
     sed -i '/^nemesis/d; s/restarts_ms: 10s/shrink_ms: 0/' kill.yaml
     check_status 'digests differ' 1 run --knob bug=unreplicated

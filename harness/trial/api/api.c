@@ -85,6 +85,28 @@ api_note_operations(struct trial_api *a, struct error *err)
     return 0;
 }
 
+/* The clients' reads measure the service. One that a healthy system answers
+ * with a 500, as some do for a missing object, would pass for an outage. */
+static void
+api_drop_failing_reads(struct trial_api *a)
+{
+    json_t *reads = a->workload->reads;
+    json_auto_t *answered = json_array();
+    json_t *read;
+    size_t i;
+
+    json_array_foreach (reads, i, read) {
+        json_auto_t *response = api_deliver(a, read);
+
+        if (response != nullptr)
+            json_array_append(answered, read);
+    }
+    if (json_array_size(answered) == 0)
+        return;
+    json_array_clear(reads);
+    json_array_extend(reads, answered);
+}
+
 static bool
 api_plans_upgrade(const struct trial *t)
 {
@@ -114,6 +136,7 @@ trial_api_open(struct trial *t, struct error *err)
     w->conducted = true;
     if (api_note_operations(a, err) < 0)
         return -1;
+    api_drop_failing_reads(a);
     system_ask_nodes(trial_system(t), trial_cluster(t),
                      TARGET_STATUS_TIMEOUT_NS, a->statuses);
     while (node_set_count(trial_client_nodes(t)) > 1 &&

@@ -102,8 +102,7 @@ api_may_recover(const struct trial_api *a)
     return faults->active != 0 || a->served != faults->ended + 1;
 }
 
-/* Returns the response, or NULL. */
-static json_t *
+json_t *
 api_deliver(struct trial_api *a, const json_t *call)
 {
     node_set nodes = trial_client_nodes(a->trial);

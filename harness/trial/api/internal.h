@@ -82,6 +82,9 @@ void api_note(struct trial_api *a, struct note *note);
 struct load_answer api_send(struct trial_api *a, const json_t *call,
                             unsigned node);
 
+/* Sends it to a node that accepts it. Returns the new response, or NULL. */
+[[nodiscard]] json_t *api_deliver(struct trial_api *a, const json_t *call);
+
 /* Plays these calls of the mix with that seed. 'origin' may be NULL. */
 struct api_episode *api_play(struct trial_api *a, struct api_episodes *all,
                              int64_t seed, uint64_t calls,

@@ -159,6 +159,7 @@ class Shop:
             return {}
         lines = sorted(f"{k.partition(' ')[2] or 'item'} {k} {v}" for k, v in self.state.items())
         return lines if kind == "dump" else {
+            "role": "primary" if self.node == "n1" else "backup",
             "commit": self.position, "digest": hashlib.sha256(repr(lines).encode()).hexdigest()}
 
     def serve(self, method: str, path: str, body: bytes, key: str) -> Reply:
