@@ -45,7 +45,7 @@ enum rest_stage : uint8_t {
 extern const char *const rest_stage_names[STAGE_NONE];
 
 enum rest_state : uint8_t {
-    DIFFERENCE_UNTRIED,   /* its episode was not replayed */
+    DIFFERENCE_UNTRIED,   /* no replay has served as its control */
     DIFFERENCE_UNSETTLED, /* it lacks a further replay, or the last wait */
     DIFFERENCE_DISMISSED,
     DIFFERENCE_CONFIRMED,

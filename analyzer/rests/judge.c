@@ -89,6 +89,8 @@ judge_disturbed(const struct rest_difference *d, const char **ret_why)
         return judge_dismiss(IGNORED_MOVES, ret_why);
     if ((d->scalar || d->unrepeatable) && d->reproduced[0] < d->replays)
         return judge_dismiss(IGNORED_ARBITRARY, ret_why);
+    if (d->control_ns == 0) /* its replays have served another difference */
+        return DIFFERENCE_UNTRIED;
     if (d->unrepeatable)
         return controlled && d->waited ? DIFFERENCE_CONFIRMED
                                        : DIFFERENCE_UNSETTLED;

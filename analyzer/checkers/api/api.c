@@ -308,6 +308,7 @@ const struct checker_ops checker_api_replicas_ops = {
     .property = {.id = "api_replicas",
                  .text = "same responses on all replicas",
                  .reason = "no replicas were compared",
+                 .remedy = "let each replica answer reads",
                  .flags = API_PROPERTY_FLAGS | PROPERTY_NEEDS_PEERS},
     .anomalies = {{.id = "replicas-differ",
                    .signature = "replicas differ",
@@ -345,6 +346,7 @@ const struct checker_ops checker_api_retries_ops = {
     .property = {.id = "api_retries",
                  .text = "same responses after retries",
                  .reason = "no mutation was sent again",
+                 .remedy = "declare the API's idempotency key",
                  .flags = PROPERTY_OF_DATA | PROPERTY_OPTIONAL |
                           PROPERTY_COUNTED_IN_CHECK},
     .anomalies = {{.id = "retry-has-effect",

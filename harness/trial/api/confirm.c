@@ -261,6 +261,9 @@ api_confirm_replicas(struct trial_api *a)
         CLEANUP(batch_release) struct batch open = {};
         bool works;
 
+        /* A replay across a disturbance may have come first. */
+        if (b.origins.count == 0 && i == 0)
+            b = confirm_choose(a, DIFFERENCE_UNSETTLED, true);
         if (b.origins.count == 0)
             break;
         api_sleep(a, CONFIRM_TICK_NS);
