@@ -332,7 +332,7 @@ const struct checker_ops checker_api_durability_ops = {
     .anomalies = {{.id = "not-durable",
                    .signature = "changed",
                    .name = "state that is not durable",
-                   .rank = RANK_LOSS}},
+                   .rank = RANK_CAUSE}},
     .check = api_durability_check,
 };
 
@@ -352,7 +352,7 @@ const struct checker_ops checker_api_retries_ops = {
     .anomalies = {{.id = "retry-has-effect",
                    .signature = "changed",
                    .name = "duplicate execution",
-                   .rank = RANK_RETRY}},
+                   .rank = RANK_CAUSE}},
     .check = api_retries_check,
 };
 
