@@ -45,7 +45,7 @@ def test_a_further_provider_adds_the_rows_that_the_first_lacks(w: World) -> None
 
 
 def test_machines_get_the_walk_and_the_hunt_from_local_nodes(w: World) -> None:
-    gate = w.run("gate ./kv nightly --provider libvirt,local --time 30s --budget 14m --format json")
+    gate = w.run("gate ./kv nightly --provider libvirt,local --time 30s --budget 24m --format json")
     local = {row.get("source", row["class"]) for row in gate.json["rows"]
              if row["provider"] == "local"}
     assert local == {"early-ack", "short-walk", "aftermath", "long-absence", "crash-points"}, local

@@ -60,7 +60,7 @@ compare() {
     for command in ${commands:-$*}; do
         stop=
         [ "$command" = run ] || stop=--stop-on-violation
-        spawn try "$command" 1 $stop
+        spawn try "$command" 1 ${stop:+"$stop"}
         spawn try "$command" 0
     done
     wait
