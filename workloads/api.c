@@ -44,7 +44,7 @@ api_workload_new(const json_t *params, uint64_t seed, unsigned client_count,
         {"calls_per_s", 1, 1'000'000, &w->calls_per_s},
         {"restarts_ms", 0, 86'400'000, &w->restarts_ms},
         {"shrink_ms", 0, 3'600'000, &w->shrink_ms},
-        {"episode", 0, API_SEED_MAX, &w->episode},
+        {"sequence", 0, API_SEED_MAX, &w->episode},
         {"attempt_timeout_ms", 1, 600'000, &attempt_timeout_ms},
     };
 

@@ -24,7 +24,7 @@ struct api_workload {
     int64_t calls_per_s;
     int64_t restarts_ms; /* -1: a part of the window */
     int64_t shrink_ms;
-    int64_t episode; /* the seed of all episodes; -1: each has its own */
+    int64_t episode; /* "sequence": the seed of all; -1: each has its own */
     uint64_t calls;
 
     struct rng rng;

@@ -23,6 +23,15 @@ struct rest_read {
     struct strings moved; /* the fields that a control has changed */
 };
 
+/* An attempt that awaits its completion; 'episode' is NULL without one. */
+struct rest_attempt {
+    uint32_t process;
+    struct rest_episode *episode;
+    struct rest_operation *operation;
+    struct rest_read *read;
+    bool mutation;
+};
+
 struct rest_progress {
     enum rest_stage stage;
     char *disturbance;
@@ -31,14 +40,7 @@ struct rest_progress {
     uint32_t answering;             /* the nodes that were ever compared */
     DICT_OF(struct rest_read) reads;
 
-    /* The attempt that awaits its completion; 'episode' is NULL without one. */
-    struct {
-        uint32_t process;
-        struct rest_episode *episode;
-        struct rest_operation *operation;
-        struct rest_read *read;
-        bool mutation;
-    } open;
+    struct rest_attempt open;
 };
 
 static inline void

@@ -232,11 +232,10 @@ rests_add_invocation(struct rests *r, const struct event *e)
 
     if (episode == nullptr)
         return;
-    p->open = (typeof(p->open)){
-        .process = e->process,
-        .episode = episode,
-        .operation = DICT_PUT(r->operations, fields_text(&e->fields, "name")),
-        .mutation = fields_flag(&e->fields, "mutation")};
+    p->open = (struct rest_attempt){.process = e->process, .episode = episode};
+    p->open.operation =
+        DICT_PUT(r->operations, fields_text(&e->fields, "name"));
+    p->open.mutation = fields_flag(&e->fields, "mutation");
     p->open.operation->sent++;
     if (n >= 0 && !episode->rested)
         rests_keep_call(episode, e);
@@ -287,7 +286,7 @@ rests_add_answer(struct rest_read *read, const struct event *e)
 static void
 rests_add_completion(struct rests *r, const struct event *e)
 {
-    auto open = r->progress->open;
+    const struct rest_attempt open = r->progress->open;
     const char *error = e->kind == EVENT_OK ? nullptr : e->error ?: "unknown";
 
     if (open.episode == nullptr || open.process != e->process)

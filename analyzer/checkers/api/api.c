@@ -107,7 +107,7 @@ api_add_replay(struct checker_result *entry, const struct checker_ops *ops,
         entry->details = json_pack("{s:{}}", RESTS_REPLAYS);
     json_object_set_new(json_object_get(entry->details, RESTS_REPLAYS),
                         signature,
-                        json_pack("{s:I, s:O}", "episode", (json_int_t)e->seed,
+                        json_pack("{s:I, s:O}", "sequence", (json_int_t)e->seed,
                                   "calls", calls));
 }
 
@@ -291,8 +291,8 @@ api_reach_check(struct checker_run *run)
     run->finding.entry.details = json_pack(
         "{s:s, s:I, s:I, s:I, s:o, s:O*, s:o}", "note", buf_text(&note),
         "operations", (json_int_t)count, "succeeded", (json_int_t)reached,
-        "episodes", (json_int_t)r->episodes.count, "never_succeeded", unreached,
-        "left_out", left_out, "ignored", ignored);
+        "sequences", (json_int_t)r->episodes.count, "never_succeeded",
+        unreached, "left_out", left_out, "ignored", ignored);
 }
 
 #define API_PROPERTY_FLAGS                                                     \

@@ -215,9 +215,9 @@ api_remembers(const struct trial_api *a)
 {
     const struct remembers *stated = trial_system(a->trial)->promises.retries;
 
-    return stated == nullptr
-               ? (struct remembers){.requests = 2 * API_KEYS_ASSUMED}
-               : *stated;
+    if (stated != nullptr)
+        return *stated;
+    return (struct remembers){.requests = 2 * API_KEYS_ASSUMED};
 }
 
 unsigned
