@@ -264,8 +264,9 @@ yaml_pair(struct yaml_source *s, const yaml_event_t *key_event, json_t *object,
         return false;
     }
     value = yaml_node(s, &event);
-    if (s->anchors == NULL && json_is_string(value) &&
-        yaml_is_capital_boolean(key, &event)) {
+    if ((s->anchors == NULL || s->is_schema) &&
+        event.type == YAML_SCALAR_EVENT && json_is_string(value) &&
+        yaml_is_capital_boolean(s->is_schema ? "" : key, &event)) {
         json_decref(value);
         value = json_boolean(event.data.scalar.value[0] == 'T');
     }

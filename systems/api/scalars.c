@@ -72,10 +72,13 @@ scalars_bound(const json_t *schema, const char *key, const char *exclusive,
     const json_t *strict = json_object_get(schema, exclusive);
     const json_t *bound =
         json_is_number(strict) ? strict : json_object_get(schema, key);
+    const char *text = json_string_value(bound); /* some generators quote it */
+    char *end = NULL;
+    double value = text == NULL ? json_number_value(bound) : strtod(text, &end);
 
-    if (!json_is_number(bound))
+    if (text == NULL ? !json_is_number(bound) : end == text || isnan(value))
         return otherwise;
-    return fmax(-9e15, fmin(9e15, json_number_value(bound))) +
+    return fmax(-9e15, fmin(9e15, value)) +
            (bound == strict || json_is_true(strict) ? step : 0);
 }
 
