@@ -61,7 +61,7 @@ run_guest_add_need(const struct key_value *v, void *needs)
         list = "images";
     else if (k->build == KEY_BUILD_COPIED)
         list = "copied";
-    else if (k->build == KEY_BUILD_USED)
+    else if (k->build == KEY_BUILD_USED && !json_is_object(v->value))
         list = "used";
     else if (k->build == KEY_BUILD_CREDENTIAL && v->place != AT_SECRET)
         list = "credentials"; /* a secret reaches the guest as a variable */

@@ -304,11 +304,13 @@ draw_gather(struct drawing *d, const struct shape *s, unsigned depth,
 static bool
 draw_wins_oneof(const struct shape *s, size_t at, uint64_t lot)
 {
-    size_t before = 0, count = 0;
+    size_t before = 0, count = 1;
 
     for (size_t i = 0; i < s->count; i++) {
-        count += s->members[i].oneof == s->members[at].oneof;
-        before = i == at ? count - 1 : before;
+        bool is_rival = i != at && s->members[i].oneof == s->members[at].oneof;
+
+        count += is_rival;
+        before += is_rival && i < at;
     }
     return lot % count == before;
 }

@@ -7,6 +7,7 @@ volatile:
   - '* config.metadata._nats*'
   - '* pause_remaining'
   - '* num_waiting'
+  - consumer.info created
   - '* delivered.last_active'
   - '* ack_floor.last_active'
 values:

@@ -23,7 +23,8 @@ left_out:
   FCALL*: it needs a function
 volatile:
   - XINFO STREAM radix-tree-*
-  - XINFO STREAM iids-*
+  - XINFO STREAM iids-added
+  - XINFO STREAM iids-duplicates
   - XINFO CONSUMERS *.idle
   - XINFO CONSUMERS *.inactive
 values:
@@ -119,8 +120,8 @@ values:
   max-deleted-id: ['{entry}']
   min-idle-time: [0, 0, 1000000000]
   ms: [0, 1000]
-  duration: [86400, 80000]
-  maxsize: [100, 1, 2]
+  idmp-duration: [86400, 80000]
+  idmp-maxsize: [100, 1, 2]
   threshold: [2, 1, 5, 0]
   entries-added: [10, 100]
 

@@ -40,7 +40,8 @@ def offset_of(entry: str) -> int:
 
 
 def is_definite(reply: Any) -> bool:
-    return isinstance(reply, Refusal) and str(reply).partition(" ")[0] in {*DEFINITE, "MOVED", "ASK"}
+    code = str(reply).partition(" ")[0] if isinstance(reply, Refusal) else ""
+    return code in DEFINITE or code in ("MOVED", "ASK")
 
 
 def plain(reply: Any) -> Any:

@@ -117,8 +117,9 @@ def check_grpc() -> None:
             yield b""
         return parse
 
-    peer = Peer({"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo": reflect, **{
-        f"/test.Peer/{one.name}": parser(one) for one in POOL.FindServiceByName("test.Peer").methods}})
+    methods = POOL.FindServiceByName("test.Peer").methods
+    peer = Peer({"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo": reflect,
+                 **{f"/test.Peer/{one.name}": parser(one) for one in methods}})
     reflected, given = (send({"protocol": {"name": "grpc", **more}, "api": {"allow": ["test.*"]}},
                              int(str(peer.node["port"])), 4)
                         for more in ({}, {"schema": PROTO}))
