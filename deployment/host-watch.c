@@ -20,8 +20,6 @@
 #define WATCH_DENSE_SAMPLES 600
 /* An emulator uses up the slack that timeouts have on real hardware. */
 #define WATCH_STARVED_RUNNABLE_EMULATED 3.0
-/* Run delays cost a read for each thread, and need a host without idle time. */
-#define WATCH_BUSY_IDLE 0.1
 #define WATCH_MEMORY_LOW_MIB 64
 #define WATCH_REASON_MAX 160
 
@@ -42,6 +40,7 @@ struct host_watch {
 struct watch_sample {
     struct host_load load;
     int64_t late_ns;   /* this thread woke late, in all */
+    int64_t stall_ns;  /* and at most at once */
     int64_t waited_ns; /* for a CPU: the longest of the run's threads */
     double own;        /* runnable tasks per CPU that are the system's */
 };
@@ -52,7 +51,8 @@ watch_percent(double share)
     return (long long)(100 * MIN(share, 1.0) + 0.5);
 }
 
-/* Writes why the host was starved, or "". */
+/* Writes why the host was starved, or "". With idle CPUs, only a standstill or
+ * a lack of memory counts. */
 static void
 watch_explain(const struct host_watch *w, const struct watch_sample *s,
               char ret[static WATCH_REASON_MAX])
@@ -62,6 +62,8 @@ watch_explain(const struct host_watch *w, const struct watch_sample *s,
     /* Subtracts the system's own load. Both counts are approximate. */
     bool by_others = s->own < w->runnable_max / 2 ||
                      l->runnable - s->own >= MAX(w->runnable_max, s->own / 2);
+    bool busy = host_load_busy(l);
+    int64_t stall_ns = busy ? s->late_ns : s->stall_ns;
 
     ret[0] = '\0';
     if (w->strict)
@@ -69,8 +71,7 @@ watch_explain(const struct host_watch *w, const struct watch_sample *s,
     if (l->suspended_ns > 0)
         snprintf(ret, WATCH_REASON_MAX, "it was suspended for %.0f s",
                  (double)l->suspended_ns / 1e9);
-    else if (by_others && l->idle < WATCH_BUSY_IDLE &&
-             l->runnable >= w->runnable_max)
+    else if (by_others && busy && l->runnable >= w->runnable_max)
         snprintf(ret, WATCH_REASON_MAX, "%.0f runnable tasks per CPU",
                  l->runnable);
     else if (by_others &&
@@ -78,10 +79,10 @@ watch_explain(const struct host_watch *w, const struct watch_sample *s,
         snprintf(ret, WATCH_REASON_MAX,
                  "a thread of the run waited for a CPU %lld %% of the time",
                  watch_percent((double)s->waited_ns / span));
-    else if (by_others && (double)s->late_ns / span >= HOST_STARVED_SHARE)
+    else if (by_others && (double)stall_ns / span >= HOST_STARVED_SHARE)
         snprintf(ret, WATCH_REASON_MAX, "the driver was stalled for %.1f s",
-                 (double)s->late_ns / 1e9);
-    else if (l->withheld >= HOST_STARVED_SHARE)
+                 (double)stall_ns / 1e9);
+    else if (busy && l->withheld >= HOST_STARVED_SHARE)
         snprintf(ret, WATCH_REASON_MAX,
                  "%lld %% of the CPU time was stolen or throttled",
                  watch_percent(l->withheld));
@@ -124,7 +125,7 @@ watch_lost_ns(const struct host_watch *w, const struct watch_sample *s,
     const struct host_load *l = &s->load;
     double share = 1 - (1 - watch_queued_share(w, s, starved)) * MAX(s->own, 1);
 
-    if (w->strict || !(starved || l->idle < WATCH_BUSY_IDLE))
+    if (w->strict || !(starved || host_load_busy(l)))
         return 0;
     share = MAX(MAX(share, l->withheld), MAX(l->memory_pressure, 0));
     return MIN(
@@ -201,17 +202,19 @@ watch_measure(struct host_watch *w, bool was_full)
 
     w->due_ns = end_ns;
     do {
-        int64_t due_ns = clock_now_ns(clock) + WATCH_TICK_NS;
+        int64_t due_ns = clock_now_ns(clock) + WATCH_TICK_NS, late_ns;
 
         clock->sleep_until_ns(clock, due_ns);
-        s.late_ns += clock_now_ns(clock) - due_ns;
+        late_ns = clock_now_ns(clock) - due_ns;
+        s.late_ns += late_ns;
+        s.stall_ns = MAX(s.stall_ns, late_ns);
         host_meter_tick(&w->meter);
         own_processes_look();
         watch_pass_failure(w);
     } while (clock_now_ns(clock) < end_ns && !atomic_load(&w->stopping) &&
              (was_full || !watch_is_full(w->meter.dir)));
     s.load = host_meter_read(&w->meter);
-    if (s.load.idle < WATCH_BUSY_IDLE)
+    if (host_load_busy(&s.load)) /* it costs a read for each thread */
         s.waited_ns = run_delay_longest_ns(&w->delay);
     else
         run_delay_release(&w->delay);

@@ -198,6 +198,8 @@ host_count(const struct host_meter *m)
         host_text(m, m->cpu_group, "cpu.stat", text);
         c.periods = host_after(text, "nr_periods ");
         c.throttled_periods = host_after(text, "nr_throttled ");
+        c.throttled_ns = MAX(host_after(text, "throttled_usec ") * NS_PER_US,
+                             host_after(text, "throttled_time "));
         c.used_ns = MAX(host_after(text, "usage_usec ") * NS_PER_US,
                         host_number(m, m->cpu_group, "cpuacct.usage", ""));
     }
@@ -247,6 +249,23 @@ host_pressure(int64_t before_us, int64_t after_us, int64_t span_ns)
     return host_share((after_us - before_us) * NS_PER_US, span_ns);
 }
 
+/* A throttled period was usable for quota / CPUs of its length at least. That
+ * bound is loose on a large host, so the time in the queue counts if known. */
+static double
+host_throttled(const struct host_counters *was, const struct host_counters *now,
+               double quota)
+{
+    int64_t waited_ns = now->throttled_ns - was->throttled_ns;
+    double most = host_share(now->throttled_periods - was->throttled_periods,
+                             now->periods - was->periods) *
+                  (1 - quota / now->cpu_count);
+
+    if (now->throttled_ns < 0)
+        return most;
+    return MIN(most,
+               host_share(waited_ns, waited_ns + now->used_ns - was->used_ns));
+}
+
 static void
 host_read_cpu(const struct host_meter *m, const struct host_counters *now,
               struct host_load *l)
@@ -264,15 +283,10 @@ host_read_cpu(const struct host_meter *m, const struct host_counters *now,
     if (quota > 0 && quota < l->cpus) {
         double used = host_share(now->used_ns - was->used_ns,
                                  (int64_t)(quota * (double)l->span_ns));
-        double throttled =
-            host_share(now->throttled_periods - was->throttled_periods,
-                       now->periods - was->periods);
 
         if (l->idle != HOST_UNKNOWN)
             l->idle = MIN(l->idle * l->cpus / quota, 1 - MAX(used, 0.0));
-        /* A throttled period was usable for quota / CPUs of its length at
-         * least. */
-        l->withheld = MAX(l->withheld, throttled * (1 - quota / l->cpus));
+        l->withheld = MAX(l->withheld, host_throttled(was, now, quota));
         l->cpus = quota;
     }
     l->runnable = HOST_UNKNOWN;
@@ -367,11 +381,16 @@ host_meter_read(struct host_meter *m)
 }
 
 bool
+host_load_busy(const struct host_load *l)
+{
+    return l->idle < HOST_SATURATED_IDLE;
+}
+
+bool
 host_load_starved(const struct host_load *l)
 {
-    return (l->runnable >= HOST_STARVED_RUNNABLE &&
-            l->idle < HOST_SATURATED_IDLE) ||
-           l->withheld >= HOST_STARVED_SHARE ||
+    return (host_load_busy(l) && (l->runnable >= HOST_STARVED_RUNNABLE ||
+                                  l->withheld >= HOST_STARVED_SHARE)) ||
            l->memory_pressure >= HOST_STARVED_SHARE;
 }
 

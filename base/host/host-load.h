@@ -47,7 +47,8 @@ struct host_counters {
     int64_t at_ns, suspended_ns, oom_kills;
     int64_t ticks, idle_ticks, steal_ticks; /* of the CPUs in the affinity */
     int64_t other_ticks, other_idle_ticks;  /* of the other CPUs */
-    int64_t used_ns, periods, throttled_periods; /* of the cgroup */
+    /* Of the cgroup. */
+    int64_t used_ns, periods, throttled_periods, throttled_ns;
     int64_t cpu_wait_us, memory_wait_us, io_wait_us;
     unsigned cpu_count, other_cpu_count;
 };
@@ -74,6 +75,9 @@ struct host_load host_meter_read(struct host_meter *m);
 /* Returns how many CPUs the affinity and the quota allow, rounded up. 'root' is
  * as for a meter. */
 unsigned host_cpu_count(const char *root);
+
+/* Whether it had no idle time to speak of. Only then can it lack CPU time. */
+bool host_load_busy(const struct host_load *l);
 
 /* Whether the host was starved of CPU or memory during the interval. */
 bool host_load_starved(const struct host_load *l);

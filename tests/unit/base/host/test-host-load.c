@@ -5,6 +5,7 @@
 #include <libgen.h>
 
 #include "base/arena.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/host/host-load.h"
 #include "tests/lib/tap.h"
@@ -73,6 +74,9 @@ test_busy_is_not_starved(void)
     put_cpus(245, 75, 80, 1);
     l = host_meter_read(&m);
     CHECK(l.withheld == 0.8 && host_load_starved(&l));
+    put_cpus(250, 115, 135, 1);
+    l = host_meter_read(&m);
+    CHECK(l.withheld == 0.55 && l.idle == 0.4 && !host_load_starved(&l));
 }
 
 static void
@@ -112,6 +116,40 @@ test_limits_of_a_container(void)
     CHECK_INT(host_cpu_count(root), 2);
 }
 
+/* Returns the load of a container with a tenth of a CPU, all of whose periods
+ * were throttled. */
+static struct host_load
+throttled_load(const char *counters)
+{
+    CLEANUP_FREE char *stat =
+        xasprintf("nr_periods 2\nnr_throttled 2\n%s", counters);
+    struct host_meter m;
+
+    put_cpus(0, 0, 0, 1);
+    put("proc/self/cgroup", "0::/small\n");
+    put("sys/fs/cgroup/small/cpu.max", "10000 100000\n");
+    put("sys/fs/cgroup/small/cpu.stat",
+        "nr_periods 0\nnr_throttled 0\nusage_usec 0\nthrottled_usec 0\n");
+    host_meter_init(&m, NULL, root);
+    m.last.at_ns -= 1000 * NS_PER_S;
+    put_cpus(5, 95, 0, 1);
+    put("sys/fs/cgroup/small/cpu.stat", stat);
+    return host_meter_read(&m);
+}
+
+static void
+test_a_quota_starves_only_what_waits_for_it(void)
+{
+    struct host_load l;
+
+    l = throttled_load("usage_usec 20000\nthrottled_usec 180000\n");
+    CHECK(l.idle > 0.9 && !host_load_starved(&l));
+    l = throttled_load("usage_usec 200000000\nthrottled_usec 10000000\n");
+    CHECK(l.idle == 0 && l.withheld < 0.1 && !host_load_starved(&l));
+    l = throttled_load("usage_usec 200000000\nthrottled_usec 900000000\n");
+    CHECK(host_load_starved(&l));
+}
+
 static void
 test_this_host(void)
 {
@@ -135,6 +173,7 @@ main(void)
     RUN(test_without_sources);
     RUN(test_busy_is_not_starved);
     RUN(test_limits_of_a_container);
+    RUN(test_a_quota_starves_only_what_waits_for_it);
     RUN(test_this_host);
     dir_remove(root, &err);
     return tap_done();
