@@ -410,10 +410,16 @@ struct board_point
 board_count(struct board *b, enum file_operation operation, const char *path,
             bool multi_sector)
 {
+    /* Most calls are on the file of the last one. */
+    static thread_local char last[PATH_MAX], mask[FILE_PATTERN_MAX];
     char file[FILE_PATTERN_MAX];
     struct board_class *c;
 
-    file_mask(path, file);
+    if (strcmp(path, last) != 0) {
+        file_mask(path, mask);
+        snprintf(last, sizeof(last), "%s", path);
+    }
+    memcpy(file, mask, sizeof(file));
     if (board_is_random(b, operation, path, file)) {
         size_t len = board_directory_length(file);
 

@@ -100,6 +100,8 @@ void mtime_add(const struct tree *t, struct tree_file *f, struct timespec time);
 void mtime_commit(const struct tree *t, struct tree_file *f, uint64_t before);
 /* Gives the live file the last of its times. */
 void mtime_store(const struct tree_file *f);
+/* Corrects the live file's times by one that it lacks. */
+void mtime_show(const struct tree_file *f, struct stat *st);
 
 /* Breaks the tree if 'rc' is negative. Returns 0 or -EIO. */
 int commit_result(struct tree *t, int rc);

@@ -8,12 +8,14 @@
 
 #include "devices/datafs/changes.h"
 
+/* After an fstat(2), the host would journal an exact time for the next write.
+ */
 int64_t
 contents_size(int fd)
 {
-    struct stat st;
+    off_t size = lseek(fd, 0, SEEK_END);
 
-    return fd < 0 || fstat(fd, &st) < 0 ? 0 : st.st_size;
+    return size < 0 ? 0 : size;
 }
 
 int

@@ -14,6 +14,7 @@
 #include "base/log-template.h"
 #include "devices/datafs/coverage.h"
 #include "devices/datafs/intercept.h"
+#include "devices/datafs/requests.h"
 
 #define INTERCEPT_POLL_NS                                                      \
     (2 * NS_PER_MS) /* for the end of a waiting caller                         \
@@ -29,6 +30,8 @@ intercept_read_stat(int proc, long thread, struct proc_stat *ret)
 {
     char path[24];
 
+    /* This waits for an execve(2), which may wait for a request. */
+    requests_hand_over();
     snprintf(path, sizeof(path), "%ld", thread);
     return proc_stat_read_at(proc, path, ret);
 }
@@ -253,6 +256,7 @@ visit_wait(struct visit *v, int64_t least_ns)
     struct board *b = v->intercept->board;
     int64_t start_ns = clock_now_ns(clock_monotonic()), waited_ns = 0;
 
+    requests_hand_over();
     for (;;) {
         uint32_t seen = b->changes;
         bool blocked = visit_is_blocked(v, waited_ns, false) ||

@@ -28,7 +28,6 @@ struct intercept_call {
     pid_t caller; /* a thread in the node; 0: the kernel or the driver */
     struct tree_file *file; /* for an operation on a name, its directory */
     bool mapped;            /* the kernel writes back a mapped page */
-    char path[PATH_MAX], to[PATH_MAX]; /* 'to' is a rename's; else "" */
     bool multi_sector;
     int64_t latency_ns; /* before the operation */
     int fd;             /* a write's file, and the bytes that it wrote */
@@ -36,6 +35,8 @@ struct intercept_call {
     /* intercept_before() sets these. */
     struct board_point point;
     bool installs;
+    /* These come last, so that they need not be zeroed. */
+    char path[PATH_MAX], to[PATH_MAX]; /* 'to' is a rename's; else "" */
 };
 
 /* Returns whether the call adds to the installation, which is durable at once:

@@ -80,17 +80,45 @@ mtime_store(const struct tree_file *f)
         mtime_write(f->live, f->mtimes[f->mtime_count - 1].time);
 }
 
-int
-tree_set_mtime(struct tree *t, struct tree_file *f, struct timespec time)
+void
+mtime_show(const struct tree_file *f, struct stat *st)
+{
+    if (!f->mtime_unwritten)
+        return;
+    st->st_mtim = f->mtimes[f->mtime_count - 1].time;
+    if (st->st_ctim.tv_sec < st->st_mtim.tv_sec ||
+        (st->st_ctim.tv_sec == st->st_mtim.tv_sec &&
+         st->st_ctim.tv_nsec < st->st_mtim.tv_nsec))
+        st->st_ctim = st->st_mtim;
+}
+
+static int
+mtime_set(struct tree *t, struct tree_file *f, struct timespec time, bool defer)
 {
     int rc;
 
     pthread_mutex_lock(&t->lock);
-    rc = t->off ? -EIO : mtime_write(f->live, time);
+    defer &= t->broken == 0;
+    rc = t->off ? -EIO : defer ? 0 : mtime_write(f->live, time);
+    if (rc == 0)
+        f->mtime_unwritten = defer;
     if (rc == 0 && t->broken == 0) {
         mtime_add(t, f, time);
         f->sync_transaction = t->transaction;
     }
     pthread_mutex_unlock(&t->lock);
     return rc;
+}
+
+int
+tree_set_mtime(struct tree *t, struct tree_file *f, struct timespec time)
+{
+    return mtime_set(t, f, time, false);
+}
+
+/* The host would journal the inode for each write. */
+int
+tree_note_mtime(struct tree *t, struct tree_file *f, struct timespec time)
+{
+    return mtime_set(t, f, time, true);
 }

@@ -51,7 +51,8 @@ file_is_beside_programs(const char *path)
 bool
 file_is_log(const char *path)
 {
-    return fnmatch("log/*.@(log|out|err)?([!a-z]*)", path,
+    return strncmp(path, "log/", strlen("log/")) == 0 &&
+           fnmatch("log/*.@(log|out|err)?([!a-z]*)", path,
                    FNM_EXTMATCH | FNM_PATHNAME) == 0;
 }
 
@@ -63,7 +64,7 @@ file_is_own(const char *path)
 
     return strcmp(path, "opt") == 0 || strcmp(path, "core") == 0 ||
            strcmp(path, "log") == 0 || file_is_log(path) ||
-           file_is_below(globs, path) ||
+           (strchr("co.", path[0]) != NULL && file_is_below(globs, path)) ||
            (file_is_beside_programs(path) && file_is_runtime(path));
 }
 

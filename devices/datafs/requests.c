@@ -5,9 +5,11 @@
 #include <errno.h>
 #include <fuse_lowlevel.h>
 #include <linux/fuse.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "devices/datafs/requests.h"
 
 #define REQUESTS_THREADS_MAX 64 /* each call that waits holds one */
@@ -16,8 +18,12 @@
 struct requests {
     struct fuse_session *session;
     const struct intercept *intercept;
-    atomic_int threads, idle;
+    sem_t lead; /* its holder reads the requests */
+    int threads;
+    atomic_int idle; /* of those, waiting for the lead; or less than none */
 };
+
+static thread_local struct requests *requests_led;
 
 /* After ENOSYS the kernel would not send such a request again. */
 static void
@@ -54,6 +60,9 @@ requests_answer(const struct requests *r, const struct fuse_buf *request)
 {
     const struct fuse_in_header *in = request->mem;
 
+    /* A read may wait for the host's disk, and a sync for further requests. */
+    if (in->opcode == FUSE_READ || in->opcode == FUSE_IOCTL)
+        requests_hand_over();
     if (in->opcode == REQUESTS_TMPFILE)
         requests_refuse(r, in, "open(O_TMPFILE)");
     else if (in->opcode == FUSE_SETXATTR)
@@ -67,34 +76,50 @@ requests_thread(void *ctx)
 {
     struct requests *r = ctx;
     struct fuse_buf request = {0};
-    pthread_t thread;
 
     for (;;) {
-        int size = fuse_session_receive_buf(r->session, &request);
+        int size;
 
+        if (requests_led == NULL) {
+            while (sem_wait(&r->lead) < 0)
+                ;
+            requests_led = r;
+        }
+        size = fuse_session_receive_buf(r->session, &request);
         if (size == -EINTR)
             continue;
         if (size <= 0)
             break;
-        if (--r->idle == 0 && r->threads < REQUESTS_THREADS_MAX) {
-            r->idle++;
-            if (pthread_create(&thread, NULL, requests_thread, r) == 0)
-                r->threads++;
-            else
-                r->idle--;
-        }
         requests_answer(r, &request);
-        r->idle++;
+        if (requests_led == NULL)
+            r->idle++;
     }
     return NULL;
 }
 
 void
+requests_hand_over(void)
+{
+    struct requests *r = TAKE(requests_led);
+    pthread_t thread;
+
+    if (r == NULL)
+        return;
+    if (r->idle <= 0 && r->threads < REQUESTS_THREADS_MAX &&
+        pthread_create(&thread, NULL, requests_thread, r) == 0)
+        r->threads++;
+    else
+        r->idle--;
+    sem_post(&r->lead);
+}
+
+void
 requests_serve(struct fuse_session *session, const struct intercept *i)
 {
-    static struct requests r = {.threads = 1, .idle = 1};
+    static struct requests r = {.threads = 1};
 
     r.session = session;
     r.intercept = i;
+    sem_init(&r.lead, 0, 1);
     requests_thread(&r);
 }

@@ -75,7 +75,10 @@ serve_stamp(struct disk_event e)
 
         if (f == NULL)
             continue;
-        tree_set_mtime(&tree, f, e.mtime);
+        if (e.kind == DISK_WRITE)
+            tree_note_mtime(&tree, f, e.mtime);
+        else
+            tree_set_mtime(&tree, f, e.mtime);
         tree_forget(&tree, f, 1);
     }
     return e;
@@ -132,9 +135,15 @@ serve_describe(struct intercept_call *ret, fuse_req_t req,
                enum file_operation operation, struct tree_file *f,
                const char *name)
 {
-    *ret = (struct intercept_call){
-        .operation = operation, .file = f, .caller = fuse_req_ctx(req)->pid};
-    tree_path(&tree, f, name, ret->path);
+    memset(ret, 0, offsetof(struct intercept_call, path));
+    ret->to[0] = '\0';
+    ret->operation = operation;
+    ret->file = f;
+    ret->caller = fuse_req_ctx(req)->pid;
+    if (name == NULL)
+        tree_own_path(&tree, f, ret->path);
+    else
+        tree_path(&tree, f, name, ret->path);
     serve_end_installation();
 }
 

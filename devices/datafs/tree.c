@@ -111,7 +111,10 @@ file_unref(struct tree *t, struct tree_file *f, uint64_t references)
         at = &(*at)->next;
     *at = f->next;
     blocks_reset(&f->blocks, 0);
+    if (f->mtime_unwritten)
+        mtime_store(f);
     free(f->mtimes);
+    free(f->path);
     close(f->live);
     stable_file_release(f);
     ranges_clear(&f->dirty);
@@ -134,6 +137,7 @@ tree_stat(struct tree *t, const struct tree_file *f, struct stat *ret)
 
     pthread_mutex_lock(&t->lock);
     rc = undo_stat(f, ret);
+    mtime_show(f, ret);
     pthread_mutex_unlock(&t->lock);
     return rc;
 }
@@ -170,6 +174,20 @@ tree_path(const struct tree *t, const struct tree_file *f, const char *name,
         snprintf(ret + len, PATH_MAX - len, "%s", len == 0 ? "." : "");
     else
         snprintf(ret + len, PATH_MAX - len, "%s%s", len == 0 ? "" : "/", name);
+}
+
+void
+tree_own_path(struct tree *t, struct tree_file *f, char ret[static PATH_MAX])
+{
+    pthread_mutex_lock(&t->lock);
+    if (f->path == NULL || f->path_renames != t->renames) {
+        tree_path(t, f, NULL, ret);
+        free(f->path);
+        f->path = xstrdup(ret);
+        f->path_renames = t->renames;
+    }
+    memcpy(ret, f->path, strlen(f->path) + 1);
+    pthread_mutex_unlock(&t->lock);
 }
 
 /* ---- open, close ---- */
@@ -425,6 +443,7 @@ file_rename(struct tree *t, struct tree_change *c)
     if (renameat2(c->parent->live, c->name, c->to->live, c->to_name, c->flags) <
         0)
         return -errno;
+    t->renames++;
     c->barrier =
         (c->flags & RENAME_EXCHANGE) != 0 ||
         ((replaces || c->to != c->parent) && file_is_directory(c->file));

@@ -81,6 +81,9 @@ struct tree_file {
     uint64_t sync_transaction, datasync_transaction;
     struct tree_mtime *mtimes; /* the durable one, then the pending ones */
     size_t mtime_count;
+    bool mtime_unwritten; /* the live file lacks the last one */
+    char *path;           /* tree_path() of it at 'path_renames', or NULL */
+    uint64_t path_renames;
     _Atomic enum tree_rewrite rewrite;
     /* For the server: it was opened in a mode that allows a shared mapping,
      * and the thread whose O_DSYNC write was flushed last. */
@@ -95,6 +98,7 @@ struct tree {
     struct tree_file *root, *buckets[TREE_BUCKETS];
     struct tree_change *first, **last; /* not stable yet, oldest first */
     uint64_t change_count;
+    uint64_t renames;
     uint64_t serial;      /* of the last change */
     uint64_t transaction; /* the running one, from 1 */
     int64_t held_bytes;   /* of the changes' contents */
@@ -121,6 +125,10 @@ void tree_set_model(struct tree *t, enum disk_model model);
  * relative to the root. An unlinked file keeps its last path. */
 void tree_path(const struct tree *t, const struct tree_file *f,
                const char *name, char ret[static PATH_MAX]);
+
+/* The same for 'f' itself, and quick. Not for callers that have the lock. */
+void tree_own_path(struct tree *t, struct tree_file *f,
+                   char ret[static PATH_MAX]);
 
 int tree_stat(struct tree *t, const struct tree_file *f, struct stat *ret);
 int64_t tree_unflushed_sectors(struct tree *t, const struct tree_file *f);
@@ -152,6 +160,8 @@ int tree_resize(struct tree *t, struct tree_file *f, int64_t size);
 int tree_chmod(struct tree *t, struct tree_file *f, mode_t mode);
 /* A cut keeps only the times that were set here, or that a lookup found. */
 int tree_set_mtime(struct tree *t, struct tree_file *f, struct timespec time);
+/* The same after a write. Only tree_stat() has the exact time at once. */
+int tree_note_mtime(struct tree *t, struct tree_file *f, struct timespec time);
 int tree_allocate(struct tree *t, struct tree_file *f, int mode, int64_t offset,
                   int64_t length);
 int tree_write(struct tree *t, struct tree_file *f, const char *data,
