@@ -238,7 +238,7 @@ local_become(struct remote *r, const char *command, struct error *err)
 
 /* Reads a file as the node's disk has it. */
 static int
-local_read_disk(struct remote *r, const char *path, uint64_t resolve,
+local_read_disk(const struct remote *r, const char *path, uint64_t resolve,
                 struct buf *ret, struct error *err)
 {
     const struct open_how how = {.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC,
@@ -262,6 +262,15 @@ local_read_disk(struct remote *r, const char *path, uint64_t resolve,
                   : error_errno(err, ERROR_ENVIRONMENT, errno, "'%s'", path);
 }
 
+int
+local_read_data(const struct remote *r, const char *path, struct buf *ret,
+                struct error *err)
+{
+    if (r->ops != &remote_local_ops || strncmp(path, "/data/", 6) != 0)
+        return error_set(err, ERROR_CONFIG, "'%s' is on no local disk", path);
+    return local_read_disk(r, path, RESOLVE_NO_SYMLINKS, ret, err);
+}
+
 static int
 local_get(struct remote *r, const char *path, const char *local,
           size_t max_bytes, struct error *err)
@@ -276,8 +285,7 @@ local_get(struct remote *r, const char *path, const char *local,
                    : copy_save(&data, local, err);
     /* A log needs no program, unless a link may lead off the disk. */
     if (strncmp(path, LOCAL_LOGS, strlen(LOCAL_LOGS)) == 0 &&
-        local_read_disk(r, path, RESOLVE_NO_SYMLINKS, &data,
-                        &(struct error){0}) == 0)
+        local_read_data(r, path, &data, &(struct error){0}) == 0)
         return copy_save(&data, local, err);
     return copy_get(r, path, local, max_bytes, err);
 }

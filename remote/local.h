@@ -26,6 +26,11 @@ bool local_find_process(const char *dir, pid_t *ret);
 pid_t local_spawn(const struct remote *r, const char *const argv[], int input,
                   int output);
 
+/* Reads a file below /data without a program. It fails for other remotes, and
+ * for a path with a link. */
+int local_read_data(const struct remote *r, const char *path, struct buf *ret,
+                    struct error *err);
+
 /* Returns 1 if the driver could do the program's work without starting it, and
  * 0 if it must be run.  'first' is the node's first process. */
 int local_exec_direct(const struct remote *r, pid_t first,

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "devices/datafs/board.h"
+#include "remote/local.h"
 #include "systems/service.h"
 
 #define SERVICE_TAIL_TIMEOUT_NS (120 * NS_PER_S)
@@ -122,6 +123,26 @@ service_exec(const struct system_node *n, const char *const argv[],
                      argv[0], argv[1], result->status, buf_text(&result->err));
 }
 
+/* Does the same as service_take_words() for a restart on a local node. */
+static bool
+service_read_words(const struct system_node *n, const struct service *s,
+                   struct buf *ret)
+{
+    CLEANUP(buf_release) struct buf words = {.max = SERVICE_WORDS_BYTES_MAX};
+    struct error first = {0};
+
+    if (local_read_data(n->remote, s->new_file, &words, &first) == 0 ||
+        first.code != ENOENT ||
+        local_read_data(n->remote, s->words, &words, &(struct error){0}) < 0 ||
+        words.truncated)
+        return false;
+    *ret = words;
+    words = (struct buf){0};
+    ret->max++;
+    buf_append(ret, "", 1);
+    return true;
+}
+
 /* Prints the words, a NUL, and the words that only the first start adds.
  * Afterwards this start is no longer the first. */
 static int
@@ -134,6 +155,8 @@ service_take_words(const struct system_node *n, const struct service *s,
     const char *const argv[] = {"sh",     "-c",        script, "words",
                                 s->words, s->new_file, NULL};
 
+    if (service_read_words(n, s, &ret->out))
+        return 0;
     if (remote_exec(n->remote, argv, NULL, ret, err) < 0)
         return -1;
     if (ret->status == 0 && strlen(buf_text(&ret->out)) < ret->out.len)

@@ -3,6 +3,8 @@
  * partition: packets between nodes are dropped by nftables in the guests, in
  * one table of the run's own ("inet ordeal_RUN"), on the cluster interface.
  * Partitions that overlap have a table and a timer each ("ordeal_RUN_2").
+ * Where the nodes end with the driver, its switch has the same rules and
+ * counters instead, which costs no program in a node.
  *
  *   shape     cut
  *   isolate   each target from every other node, both directions
@@ -34,6 +36,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/arena.h"
 #include "base/json-get.h"
@@ -50,6 +53,7 @@
 #define PARTITION_RULES_MAX (2 * NODE_COUNT_MAX * NODE_COUNT_MAX)
 #define PARTITION_POLL_NS (200 * NS_PER_MS)
 #define PARTITION_TIMER_MAX 24
+#define PARTITION_GRACE_NS (100 * NS_PER_MS) /* a usual heartbeat interval */
 
 /* $2 the table.  Adding it first makes the deletion succeed always. */
 static const char partition_timer[] = GUEST_TIMER_WAIT
@@ -88,8 +92,15 @@ struct partition {
     struct partition_rule rules[PARTITION_RULES_MAX];
     unsigned rule_count;
     struct probe_stirring stirring;
-    bool hit; /* a quick proof saw a dropped packet */
+    bool hit;               /* a quick proof saw a dropped packet */
+    unsigned switch_ids[2]; /* of the rules that count and that drop; or 0 */
 };
+
+static bool
+partition_is_switched(const struct fault_world *w)
+{
+    return w->fabric != NULL && fault_nodes_end_with_driver(w);
+}
 
 /* ---- what to cut ---- */
 
@@ -302,7 +313,57 @@ partition_available(const struct fault_world *w)
 {
     static const char *const argv[] = {"nft", "list", "tables", NULL};
 
-    return w->system->peer_port != 0 && guest_each_runs(w, argv);
+    return w->system->peer_port != 0 &&
+           (partition_is_switched(w) || guest_each_runs(w, argv));
+}
+
+/* ---- rules in the switch ---- */
+
+static void
+partition_switch_remove(const struct fault *f)
+{
+    struct partition *p = f->state;
+
+    for (size_t i = 0; i < ARRAY_LEN(p->switch_ids); i++)
+        if (p->switch_ids[i] != 0)
+            switch_rule_remove(f->world->fabric, p->switch_ids[i],
+                               SWITCH_CLEAR);
+}
+
+static int
+partition_switch_add(struct fault *f, bool drop, struct error *err)
+{
+    struct partition *p = f->state;
+    struct link_set links = {{0}};
+    bool any = false;
+
+    for (unsigned i = 0; i < p->rule_count; i++) {
+        const struct partition_rule *r = &p->rules[i];
+
+        if (r->drop != drop)
+            continue;
+        link_set_add(&links, r->input ? r->peer : r->node,
+                     r->input ? r->node : r->peer);
+        any = true;
+    }
+    return !any ? 0
+                : switch_rule_add(f->world->fabric, &links,
+                                  &(struct link_rule){.drop = drop},
+                                  &p->switch_ids[drop], err);
+}
+
+/* Returns -1 if the switch does not have the rule. */
+static int64_t
+partition_switch_packets(const struct fault *f, const struct partition_rule *r)
+{
+    unsigned id = ((const struct partition *)f->state)->switch_ids[r->drop];
+    struct link_rule_stats stats;
+
+    return id != 0 && switch_rule_stats(f->world->fabric, id,
+                                        r->input ? r->peer : r->node,
+                                        r->input ? r->node : r->peer, &stats)
+               ? (int64_t)stats.matched
+               : -1;
 }
 
 /* ---- loading and deleting the table ---- */
@@ -432,6 +493,8 @@ partition_renew(struct fault *f, struct error *err)
 {
     const struct partition *p = f->state;
 
+    if (partition_is_switched(f->world))
+        return 0;
     return guest_timers_renew(f, partition_nodes(p, false), p->timer, err);
 }
 
@@ -451,6 +514,12 @@ partition_inject(struct fault *f, struct error *err)
                          "shape %s with 'target: all' cuts nothing",
                          partition_shapes[p->shape]);
     /* Those that only count come first: they are to see the cut begin. */
+    if (partition_is_switched(f->world)) {
+        partition_switch_remove(f);
+        return partition_switch_add(f, false, err) < 0
+                   ? -1
+                   : partition_switch_add(f, true, err);
+    }
     if ((!f->no_timer && fanout(all, partition_arm, f, err) < 0) ||
         fanout(all & ~drops, partition_load, f, err) < 0)
         return -1;
@@ -467,6 +536,10 @@ partition_heal(struct fault *f, struct error *err)
                                   .self_healed = f->self_healed};
 
     partition_plan(f);
+    if (partition_is_switched(f->world)) {
+        partition_switch_remove(f);
+        return 0;
+    }
     return fanout(partition_undo_nodes(f), partition_unload_node, &undo, err);
 }
 
@@ -544,10 +617,12 @@ partition_count_node(struct fault *f, unsigned node, bool after,
     struct partition *p = f->state;
     const char *const argv[] = {"nft",  "-j",     "list", "table",
                                 "inet", p->table, NULL};
-    json_t *listing;
+    bool switched = partition_is_switched(f->world);
+    json_t *listing =
+        switched ? NULL
+                 : partition_nft_json(&f->world->remotes[node], argv, err);
 
-    listing = partition_nft_json(&f->world->remotes[node], argv, err);
-    if (listing == NULL)
+    if (!switched && listing == NULL)
         return -1;
     for (unsigned i = 0; i < p->rule_count; i++) {
         struct partition_rule *r = &p->rules[i];
@@ -557,7 +632,8 @@ partition_count_node(struct fault *f, unsigned node, bool after,
             continue;
         partition_rule_name(r, name, sizeof(name));
         *(after ? &r->packets_after : &r->packets_before) =
-            partition_packets(listing, name);
+            switched ? partition_switch_packets(f, r)
+                     : partition_packets(listing, name);
     }
     json_decref(listing);
     return 0;
@@ -603,17 +679,21 @@ partition_judge_counters(struct fault *f)
     return p->hit ? proof : proof_merge(proof, PROOF_INCONCLUSIVE);
 }
 
-/* Reading the counters costs more than making traffic, so that comes first. */
+/* Reading a node's counters costs more than making traffic, so that comes
+ * first. */
 static int
 partition_look_at_counters(struct fault *f, enum proof *ret, struct error *err)
 {
     struct partition *p = f->state;
+    bool switched = partition_is_switched(f->world);
 
-    if (!p->hit)
+    if (!p->hit && !switched)
         probe_stir(f, &p->stirring);
     if (fanout(partition_nodes(p, false), partition_count_after, f, err) < 0)
         return -1;
     *ret = partition_judge_counters(f);
+    if (!p->hit && switched)
+        probe_stir(f, &p->stirring);
     return 0;
 }
 
@@ -622,9 +702,17 @@ partition_prove_effect(struct fault *f, enum proof *ret, struct error *err)
 {
     node_set nodes = partition_nodes(f->state, false);
     enum proof probes = PROOF_INCONCLUSIVE;
+    int64_t now_ns = clock_now_ns(f->world->clock);
 
+    /* The system's own traffic gets the first third of a short fault. */
+    if (partition_is_switched(f->world))
+        ((struct partition *)f->state)->stirring.next_ns =
+            now_ns + MIN(PARTITION_GRACE_NS, (f->due_ns - now_ns) / 3);
     if (f->quick)
-        return fault_prove_in_time(f, PROBE_HIT_TIMEOUT_NS, PARTITION_POLL_NS,
+        return fault_prove_in_time(f, PROBE_HIT_TIMEOUT_NS,
+                                   partition_is_switched(f->world)
+                                       ? PROBE_HIT_POLL_NS
+                                       : PARTITION_POLL_NS,
                                    partition_look_at_counters, ret, err);
     if (fanout(nodes, partition_count_before, f, err) < 0 ||
         probe_prove_cut(f, partition_drops, &probes, err) < 0 ||
@@ -649,6 +737,13 @@ partition_search_node(void *ctx, unsigned node, struct error *err)
     json_t *listing, *item;
     size_t i;
 
+    if (partition_is_switched(search->fault->world)) {
+        for (i = 0; i < p->rule_count; i++)
+            search->present[node] |=
+                p->rules[i].node == node &&
+                partition_switch_packets(search->fault, &p->rules[i]) >= 0;
+        return 0;
+    }
     listing =
         partition_nft_json(&search->fault->world->remotes[node], argv, err);
     if (listing == NULL)
@@ -722,7 +817,7 @@ static const struct fault_parameter partition_parameters[] = {
 
 const struct fault_ops fault_partition_ops = {
     .name = "partition",
-    .description = "nftables drop packets between nodes, by shape",
+    .description = "packets between nodes are dropped, by shape",
     .hides = FAULT_HIDES_NETWORK,
     .takes_nodes_down = true,
     .cuts_nodes_apart = true,

@@ -10,6 +10,8 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -18,9 +20,11 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/log.h"
+#include "base/process.h"
 #include "base/program/remembers.h"
 #include "base/text/quantity.h"
 #include "devices/wallclock/wallclock.h"
+#include "remote/local.h"
 #include "systems/downstream/links.h"
 #include "systems/interlock.h"
 #include "systems/knobs.h"
@@ -216,6 +220,15 @@ program_install_service(const struct system_node *n, struct error *err)
     return service_install(n, n->service, &words, &none, err);
 }
 
+/* Returns where a local node notes its last program_restore(), or NULL. */
+static char *
+program_restored_link(const struct system_node *n)
+{
+    return n->cluster->shared_dir[0] == '\0'
+               ? NULL
+               : xasprintf("%s/restored", service_node(n)->endpoint.directory);
+}
+
 static int
 program_install(const struct system_node *n, const struct system_options *o,
                 struct error *err)
@@ -224,7 +237,10 @@ program_install(const struct system_node *n, const struct system_options *o,
                                        PROGRAM_DATA, NULL};
     const json_t *params = n->system->params;
     bool previous = o->previous && n->system->releases != NULL;
+    CLEANUP_FREE char *restored = program_restored_link(n);
 
+    if (restored != NULL)
+        unlink(restored);
     if (o->bug != NULL)
         return error_set(err, ERROR_CONFIG, "it has no planted bugs ('%s')",
                          o->bug);
@@ -349,15 +365,48 @@ program_init(const struct system_node *n, bool of_cluster, struct error *err)
     return program_exec(n, "init", once, path, err);
 }
 
+/* Describes all that decides what a local node needs before a start: its boot,
+ * its release, and the addresses. Returns NULL for other nodes. */
+static char *
+program_describe_boot(const struct system_node *n)
+{
+    struct buf text = {.max = SIZE_MAX / 2};
+    uint64_t ticks;
+    pid_t first;
+
+    if (n->cluster->shared_dir[0] == '\0' ||
+        !local_find_process(service_node(n)->endpoint.directory, &first) ||
+        !process_start_ticks(first, &ticks))
+        return NULL;
+    buf_printf(&text, "%d %" PRIu64 " %d", (int)first, ticks,
+               n->system->is_previous);
+    for (unsigned i = 0; i < n->cluster->node_count; i++)
+        buf_printf(&text, " %s", node_address(&n->cluster->nodes[i]));
+    return buf_take(&text);
+}
+
+/* A link holds the description, because it is written at once without a flush.
+ */
 int
 program_restore(const struct system_node *n, struct error *err)
 {
+    CLEANUP_FREE char *boot = program_describe_boot(n);
+    CLEANUP_FREE char *link = program_restored_link(n);
+    char noted[PATH_MAX] = "";
+    bool restored = boot != NULL && readlink(link, noted, PATH_MAX - 1) > 0 &&
+                    strcmp(noted, boot) == 0;
+
     /* The node may have begun with the data of another cluster. */
-    if ((n->cluster->shared_dir[0] != '\0' &&
+    if ((n->cluster->shared_dir[0] != '\0' && !restored &&
          program_put_binary(n, n->system->params, err) < 0) ||
-        container_restore(n, err) < 0 || downstream_start_relay(n, err) < 0)
+        container_restore(n, err) < 0 || downstream_start_relay(n, err) < 0 ||
+        (!restored && environment_put(n, false, err) < 0))
         return -1;
-    return environment_put(n, false, err);
+    if (boot != NULL && !restored) {
+        unlink(link);
+        (void)!symlink(boot, link);
+    }
+    return 0;
 }
 
 static int
