@@ -122,6 +122,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/run/adhoc.c %D%/run/adhoc.h %D%/run/adhoc-nemesis.c \
 	%D%/run/call-faults.c %D%/run/call-faults.h \
 	%D%/run/aimed.c %D%/run/aimed.h \
+	%D%/run/hurry.c %D%/run/hurry.h \
 	%D%/run/default-seed.c %D%/run/default-seed.h \
 	%D%/run/guest.c %D%/run/guest.h %D%/run/run-guest.c \
 	%D%/run/walk.c %D%/run/walk.h \
@@ -207,6 +208,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-network.c \
 	%D%/trial/trial-overtime.c %D%/trial/trial-overtime.h \
 	%D%/trial/trial-pace.c %D%/trial/trial-pace.h \
+	%D%/trial/trial-rate.c %D%/trial/trial-rate.h \
 	%D%/trial/trial-own.c \
 	%D%/trial/trial-primaries.c \
 	%D%/trial/api/confirm.c %D%/trial/api/episodes.c \

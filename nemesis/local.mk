@@ -36,6 +36,7 @@ libordeal_nemesis_a_SOURCES = \
 	%D%/process/members.c \
 	%D%/nemesis.c %D%/nemesis.h %D%/nemesis-internal.h \
 	%D%/nemesis-aim.c %D%/nemesis-hand.c %D%/nemesis-operator.c \
+	%D%/nemesis-evidence.c \
 	%D%/nemesis-pace.c %D%/nemesis-reboot.c \
 	%D%/nemesis-record.c %D%/nemesis-recover.c \
 	%D%/nemesis-due.c %D%/nemesis-end.c %D%/nemesis-steps.c \

@@ -199,7 +199,7 @@ due_try(struct nemesis *n, struct nemesis_pending *p)
         return p->due_ns;
     }
     if (nemesis_last_heal_ns(n) - now_ns <
-        (e->to_end || e->until != NULL ? 0 : e->duration_ns / 2)) {
+        (e->to_end || plan_awaits_end(e) ? 0 : e->duration_ns / 2)) {
         due_skip(n, p, "too little of the window is left");
         return 0;
     }

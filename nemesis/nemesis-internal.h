@@ -3,6 +3,7 @@
  * The state that the parts of the nemesis share (nemesis/nemesis*.c only):
  *   nemesis.c           the scheduler, and the workers that run steps
  *   nemesis-triggers.c  events start and end faults
+ *   nemesis-evidence.c  the events that say when a fault is done
  *   nemesis-walk.c      the crash walk
  *   nemesis-due.c       faults that are due and wait for their targets
  *   nemesis-aim.c       targets and budgets
@@ -145,6 +146,13 @@ struct nemesis_outcome {
     char *why_not;
 };
 
+/* The wait for an event of "evidence". */
+struct nemesis_evidence {
+    uint64_t changes; /* of the nemesis, when it began */
+    int64_t since_ns; /* clients' operations count from then on; 0: not yet */
+    int64_t look_ns;  /* the next look is not earlier */
+};
+
 struct nemesis {
     struct nemesis_options options;
     struct fault_world world; /* the owner's, with 'others' and 'view' */
@@ -192,8 +200,9 @@ struct nemesis {
     int64_t look_ns;       /* the next look at the service is not earlier */
     uint64_t calm_changes; /* 'changes' when the current gap began */
     int64_t calm_look_ns;  /* the next look at that gap's evidence */
-    node_set returned;     /* from the latest outage */
-    node_set suspect;      /* durable state broken, not proven whole */
+    struct nemesis_evidence evidence;
+    node_set returned;              /* from the latest outage */
+    node_set suspect;               /* durable state broken, not proven whole */
     uint64_t floor[NODE_COUNT_MAX]; /* of a suspect: proven at this commit */
     node_set healed;                /* suspects whose fault is healed */
     /* By hand: entries and undo records of all, in order. */
@@ -251,7 +260,24 @@ void nemesis_pace_heal(struct nemesis *n, const struct nemesis_active *a);
 /* Notes how long the heal took that is now proven. */
 void nemesis_pace_measure(struct nemesis *n, const struct nemesis_active *a);
 
+/* Returns when the next timed fault is due, or a trigger begins to listen. */
+int64_t nemesis_next_fault_ns(const struct nemesis *n);
+/* Returns whether all nodes respond, and no request has failed for a moment. It
+ * releases 'state' meanwhile. */
+bool nemesis_has_recovered(struct nemesis *n);
+
+/* ---- nemesis-evidence.c ---- */
+
+/* Returns when to look again. */
+int64_t nemesis_evidence_tick(struct nemesis *n);
+
 /* ---- nemesis-triggers.c ---- */
+
+/* Returns whether an event of that source could start a fault now. */
+bool nemesis_triggers_await(struct nemesis *n, const struct trigger_source *s);
+/* Returns whether the plan waits for other events than the ends of faults at
+ * their effect. Needs no lock. */
+bool nemesis_has_events(const struct nemesis *n);
 
 void nemesis_triggers_init(struct nemesis *n);
 void nemesis_triggers_release(struct nemesis *n);

@@ -17,8 +17,8 @@
  *
  * With 'has_evidence', a gap between faults also ends early, and so does the
  * window after the last one. Part of each gap stays, because replicas catch up
- * unseen, and the plan has scaled its gaps to the system. A plan with triggers
- * keeps its times.
+ * unseen, and the plan has scaled its gaps to the system. A plan with other
+ * triggers than "evidence" keeps its times.
  *
  * Failure modes: after a restart that exceeds the system's recovery time, the
  * plan waits for none. The checkers decide about that node. A VM also gets
@@ -179,12 +179,11 @@ pace_nodes_respond(struct nemesis *n)
     return listen;
 }
 
-/* Returns when the next timed fault is due, or a trigger begins to listen. */
-static int64_t
-pace_next_fault_ns(const struct nemesis *n, int64_t now_ns)
+int64_t
+nemesis_next_fault_ns(const struct nemesis *n)
 {
     const struct plan *plan = n->options.plan;
-    int64_t next_ns = INT64_MAX;
+    int64_t now_ns = nemesis_now_ns(n), next_ns = INT64_MAX;
 
     for (unsigned i = 0; i < n->pending_count; i++)
         if (n->pending[i].entry->on == NULL)
@@ -228,8 +227,7 @@ static void
 pace_postpone(struct nemesis *n, int64_t ahead_ns)
 {
     int64_t now_ns = nemesis_now_ns(n);
-    int64_t delay_ns =
-        MAX(now_ns + ahead_ns - pace_next_fault_ns(n, now_ns), 0);
+    int64_t delay_ns = MAX(now_ns + ahead_ns - nemesis_next_fault_ns(n), 0);
 
     for (unsigned i = 0; i < n->active_count; i++)
         if (pace_holds_control(n, n->active[i]))
@@ -313,16 +311,31 @@ pace_await_restart(struct nemesis *n)
 }
 
 static bool
-pace_is_recovering(struct nemesis *n)
+pace_is_recovering(struct nemesis *n, bool at_once)
 {
     int64_t began_ns = nemesis_now_ns(n);
-    bool at_once = n->has_stepped, recovering;
+    bool recovering;
 
     pthread_mutex_unlock(&n->state);
     recovering = n->options.is_recovering(n->options.recovering_ctx, at_once);
     pthread_mutex_lock(&n->state);
     n->look_ns = began_ns + PACE_LOOK_PARTS * (nemesis_now_ns(n) - began_ns);
     return recovering;
+}
+
+/* The look before the next planned fault is due all the same. */
+bool
+nemesis_has_recovered(struct nemesis *n)
+{
+    int64_t look_ns = n->look_ns;
+    bool recovered =
+        (n->restarting == 0 || pace_nodes_respond(n)) &&
+        (n->options.is_recovering == NULL || !pace_is_recovering(n, true));
+
+    n->look_ns = look_ns;
+    if (recovered)
+        n->restarting = 0;
+    return recovered;
 }
 
 /* No stall shows while another fault is active. */
@@ -342,7 +355,7 @@ pace_await_workers(struct nemesis *n)
     due_ns = MAX(n->healed_ns + PACE_POLL_NS, n->workers_look_ns);
     if (calm && now_ns < due_ns)
         return due_ns;
-    if (!calm || !pace_is_recovering(n)) {
+    if (!calm || !pace_is_recovering(n, n->has_stepped)) {
         atomic_store(&n->awaits_workers, false);
         return INT64_MAX;
     }
@@ -362,7 +375,7 @@ pace_await_service(struct nemesis *n)
     for (unsigned i = 0; i < n->active_count; i++)
         if (!n->active[i]->gone)
             return INT64_MAX;
-    next_ns = pace_next_fault_ns(n, now_ns);
+    next_ns = nemesis_next_fault_ns(n);
     if (next_ns == INT64_MAX || next_ns == n->served_for_ns)
         return INT64_MAX;
     if (now_ns < next_ns - PACE_POLL_NS)
@@ -374,7 +387,7 @@ pace_await_service(struct nemesis *n)
             pace_postpone(n, n->healed_ns + PACE_GAP_MIN_NS - now_ns);
             return n->healed_ns + PACE_POLL_NS;
         }
-        n->recovering = pace_is_recovering(n);
+        n->recovering = pace_is_recovering(n, n->has_stepped);
     }
     if (n->recovering) {
         pace_postpone(n, PACE_SERVE_NS);
@@ -408,7 +421,7 @@ pace_has_evidence(struct nemesis *n, bool first)
 static int64_t
 pace_gap_end_ns(const struct nemesis *n)
 {
-    return MIN(pace_next_fault_ns(n, nemesis_now_ns(n)),
+    return MIN(nemesis_next_fault_ns(n),
                n->start_ns + n->options.plan->window_ns);
 }
 
@@ -417,7 +430,7 @@ pace_advance(struct nemesis *n)
 {
     int64_t now_ns = nemesis_now_ns(n), gain_ns;
 
-    if (n->options.has_evidence == NULL || n->chain_count > 0 ||
+    if (n->options.has_evidence == NULL || nemesis_has_events(n) ||
         !pace_is_calm(n))
         return INT64_MAX;
     if (n->calm_changes != n->changes) {
@@ -445,11 +458,28 @@ pace_advance(struct nemesis *n)
     return 0;
 }
 
+static void
+pace_show(struct nemesis *n)
+{
+    int64_t changed_ns = n->healed_ns, next_ns = nemesis_next_fault_ns(n);
+
+    for (unsigned i = 0; i < n->active_count; i++)
+        if (!n->active[i]->entry->ops->control)
+            changed_ns = MAX(changed_ns, MAX(n->active[i]->inject_ns,
+                                             n->active[i]->heal_ns));
+    pthread_mutex_lock(&n->lock);
+    n->summary.changed_ns = changed_ns;
+    n->summary.next_ns = next_ns;
+    pthread_mutex_unlock(&n->lock);
+}
+
 int64_t
 nemesis_pace(struct nemesis *n)
 {
     int64_t next_ns = pace_await_restart(n);
 
+    pace_show(n);
+    next_ns = nemesis_min(next_ns, nemesis_evidence_tick(n));
     next_ns = nemesis_min(next_ns, pace_advance(n));
     next_ns = nemesis_min(next_ns, pace_await_workers(n));
     return nemesis_min(next_ns, pace_await_service(n));

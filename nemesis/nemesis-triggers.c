@@ -558,6 +558,33 @@ nemesis_triggers_wait(struct nemesis *n)
     return waits;
 }
 
+bool
+nemesis_triggers_await(struct nemesis *n, const struct trigger_source *s)
+{
+    int64_t now_ns = nemesis_now_ns(n);
+    bool awaits = false;
+
+    pthread_mutex_lock(&n->lock);
+    for (unsigned i = 0; i < n->trigger_count; i++) {
+        const struct nemesis_trigger *t = &n->triggers[i];
+
+        awaits |= triggers_is_open(n, t, now_ns) &&
+                  triggers_has_begun(n, t, now_ns) &&
+                  t->cursor.chain->trigger.links[t->cursor.link].source == s;
+    }
+    pthread_mutex_unlock(&n->lock);
+    return awaits;
+}
+
+bool
+nemesis_has_events(const struct nemesis *n)
+{
+    for (size_t i = 0; i < n->chain_count; i++)
+        if (json_object_get(n->chains[i]->json, TRIGGER_EVIDENCE) == NULL)
+            return true;
+    return n->trigger_count > 0;
+}
+
 void
 nemesis_await_until(struct nemesis *n, struct nemesis_active *a)
 {

@@ -75,7 +75,13 @@ struct nemesis_options {
      * 'first' is set in the first call after each heal. It is called without a
      * lock. NULL: the plan keeps its gaps. */
     bool (*has_evidence)(void *ctx, bool first);
-    void *recovering_ctx; /* of all three */
+    /* For the trigger "evidence". The first returns whether the clients have
+     * read and written since the last call with 'first', and as much as they
+     * usually do in 'worth_ns'. The second returns whether the events are
+     * wanted now. Both are quick. NULL: the events do not come. */
+    bool (*has_served)(void *ctx, bool first, int64_t worth_ns);
+    bool (*may_hurry)(void *ctx);
+    void *recovering_ctx; /* of all these */
     const json_t
         *skipped_points; /* names or operations of crash points; or NULL */
     /* What came of a fault of the plan, for people, as soon as that is known:
@@ -99,6 +105,8 @@ struct nemesis_summary {
     int64_t slow_restart_ns; /* the longest; 0: none was slow */
     int64_t postponed_ns;    /* restarts have extended the window by so much */
     int64_t advanced_ns;     /* evidence has shortened it by so much */
+    /* When a fault last began or ended, and when the next is due. */
+    int64_t changed_ns, next_ns;
 };
 
 /*

@@ -279,7 +279,7 @@ run_main(const struct command *self, int argc, char **argv)
         {"clients", 'c', OPTION_STRING, &clients, "NUMBER",
          "concurrent clients; 2n: two for each node"},
         {"rate", 'r', OPTION_STRING, &rate, "NUMBER",
-         "operations per second over all clients, 0: no limit"},
+         "fixed operations per second over all clients, 0: no limit"},
         {"bug", 'b', OPTION_STRING, &o->bug, "NAME",
          "plant a bug in the replicas (ordeal-replica --list-bugs)"},
         {"output", 'o', OPTION_STRING, &o->output, "DIR",

@@ -219,6 +219,22 @@ load_timeout_ns(const struct delivery *p, int64_t now_ns)
            MAX(l->o.faults->began_ns + load_longest_fault_ns(l) - now_ns, 0);
 }
 
+static void
+load_track_strain(const struct delivery *p, bool began_calm, int64_t took_ns)
+{
+    struct load *l = p->by->load;
+    bool strained = load_is_strained(p);
+
+    l->strained += strained;
+    if (!began_calm || load_faults_active(l) || !p->windowed || p->bursts)
+        return;
+    l->calm_strained += strained;
+    if (p->result.kind != EVENT_OK)
+        return;
+    l->calm_served_ns += took_ns;
+    l->calm_served++;
+}
+
 /* -1: the history failed, and nothing (more) was sent. */
 int
 load_attempt(struct delivery *p)
@@ -245,6 +261,8 @@ load_attempt(struct delivery *p)
         load_track_doubt(p, load_now(l) - started_ns >=
                                 MIN(timeout_ns, LOAD_STALLED_NS));
     burst_observe(p, load_now(l) - started_ns);
+    load_track_strain(p, faults_ended == load_faults_ended(l),
+                      load_now(l) - started_ns);
     provoke_interpret(p);
     kind = expiry_outcome(p);
     if (load_record_completion(p, attempt, kind) < 0)

@@ -120,11 +120,8 @@ void
 burst_observe(const struct delivery *p, int64_t took_ns)
 {
     struct load *l = p->by->load;
-    const struct attempt_result *r = &p->result;
 
     if (p->bursts &&
-        (took_ns > l->o.attempt_timeout_ns / 2 || r->http_status == 429 ||
-         r->http_status == 503 || r->memory_full ||
-         (r->kind == EVENT_UNKNOWN && !p->hangs_up && !r->duplicate)))
+        (took_ns > l->o.attempt_timeout_ns / 2 || load_is_strained(p)))
         l->burst.strained = true;
 }

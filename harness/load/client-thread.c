@@ -132,9 +132,10 @@ load_interval_ns(struct load *l)
 {
     double rate = load_allowed_rate(l, l->rate);
 
-    return rate <= 0 ? 0
-                     : (int64_t)((double)(l->o.client_count - l->waiting) /
-                                 rate * (double)NS_PER_S);
+    if (rate <= 0 || throttle_floods(l->throttle))
+        return 0;
+    return (int64_t)((double)(l->o.client_count - l->waiting) / rate *
+                     (double)NS_PER_S);
 }
 
 void
@@ -183,7 +184,8 @@ load_pace(struct load_client *c)
             /* What an outage kept from being sent is not sent in a burst
              * after it. */
             c->last_ns = c->due_ns < now - NS_PER_S ? now : c->due_ns;
-            l->throttled += load_allowed_rate(l, rate) < rate;
+            l->throttled +=
+                interval_ns > 0 && load_allowed_rate(l, rate) < rate;
             return;
         }
         load_sleep(l, changes, c->due_ns);

@@ -146,7 +146,9 @@ struct load {
     struct burst burst;
     struct throttle *throttle; /* or NULL */
     _Atomic uint64_t throttled;
-    _Atomic uint64_t rate_limited; /* attempts */
+    _Atomic uint64_t rate_limited;                         /* attempts */
+    _Atomic uint64_t strained, calm_served, calm_strained; /* governor.h */
+    _Atomic int64_t calm_served_ns;
     struct spread readers, writers;
     struct exchange *exchange; /* sees each attempt, or NULL */
     struct endpoints endpoints;
@@ -251,6 +253,17 @@ load_is_in_progress(const struct attempt_result *r)
 {
     return r->kind == EVENT_FAIL && r->error != NULL &&
            strcmp(r->error, REMEMBERS_IN_PROGRESS) == 0;
+}
+
+/* Returns whether the last attempt may have met an overloaded system. */
+static inline bool
+load_is_strained(const struct delivery *p)
+{
+    const struct attempt_result *r = &p->result;
+
+    return r->http_status == LOAD_RATE_LIMITED || r->http_status == 503 ||
+           r->memory_full ||
+           (r->kind == EVENT_UNKNOWN && !p->hangs_up && !r->duplicate);
 }
 
 enum ending {

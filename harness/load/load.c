@@ -300,6 +300,31 @@ load_rate(struct load *l)
 }
 
 void
+load_set_flood(struct load *l, bool on)
+{
+    throttle_set_flood(l->throttle, on);
+    load_wake_clients(l);
+}
+
+bool
+load_has_job_backlog(struct load *l)
+{
+    return throttle_has_backlog(l->throttle);
+}
+
+void
+load_add_counts(struct load *l, struct governor_counts *sum)
+{
+    for (unsigned i = 0; i < EVENT_KIND_COUNT; i++)
+        sum->attempts += l->attempts[i];
+    sum->strained += l->strained;
+    sum->rate_limited += l->rate_limited;
+    sum->calm_served += l->calm_served;
+    sum->calm_strained += l->calm_strained;
+    sum->calm_served_ns += l->calm_served_ns;
+}
+
+void
 load_abort(struct load *l)
 {
     atomic_store(&l->aborted, true);

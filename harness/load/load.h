@@ -36,6 +36,7 @@
 #define ORDEAL_HARNESS_LOAD_LOAD_H
 
 #include "base/buf.h"
+#include "harness/load/governor.h"
 #include "workloads/workload.h"
 
 /* Operations given up and not resolved; more are counted, not kept. */
@@ -129,6 +130,10 @@ void load_set_rate(struct load *l, double rate);
 double load_rate(struct load *l);
 /* Begins or ends a burst (burst.h), if the workload can have one. */
 void load_set_burst(struct load *l, bool on);
+/* Begins or ends a flood of jobs (throttle.h). From any thread, as are: */
+void load_set_flood(struct load *l, bool on);
+bool load_has_job_backlog(struct load *l);
+void load_add_counts(struct load *l, struct governor_counts *sum);
 
 /* Ends everything early, sweeps and resolving too, for good. */
 void load_abort(struct load *l);

@@ -11,5 +11,6 @@ libordeal_driver_a_SOURCES += \
 	%D%/deliver.c %D%/probe.c %D%/resolve.c \
 	%D%/route.c %D%/sweep.c %D%/fill.c \
 	%D%/burst.c %D%/burst.h %D%/throttle.c %D%/throttle.h \
+	%D%/governor.c %D%/governor.h \
 	%D%/provoke.c %D%/window.c \
 	%D%/tamper.c %D%/tamper.h

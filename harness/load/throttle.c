@@ -21,6 +21,15 @@
 #define THROTTLE_RATE_MIN 2
 #define THROTTLE_JOBS_MAX 4096
 
+/* A flood is the work of so many periods of THROTTLE_WORK_NS, or of one if the
+ * ticks of a schedule may wait behind it. */
+constexpr unsigned FLOOD_PERIODS = 4;
+constexpr unsigned FLOOD_JOBS_MAX = 5000;
+/* A system may refuse a few jobs for other reasons, or for one full queue. */
+constexpr unsigned FLOOD_REFUSALS_IN_A_ROW = 16;
+/* A system that makes so many calls at once has no queue to fill. */
+constexpr unsigned FLOOD_CALLS_MAX = 256;
+
 struct throttle_job {
     uint64_t hash;
     bool started;
@@ -34,7 +43,12 @@ struct throttle {
     struct clock *clock;
     atomic_uint waiting, allowed;
 
+    atomic_uint flood_left; /* changes under the lock */
+
     pthread_mutex_t lock;
+    bool accepted;      /* a job of these clients */
+    unsigned done_most; /* in any THROTTLE_WORK_NS */
+    unsigned flood_refusals, flood_calls;
     uint64_t count; /* the ring has the newest ones */
     struct throttle_job jobs[THROTTLE_JOBS_MAX];
 };
@@ -76,6 +90,10 @@ throttle_record(struct throttle *t, const char *name, bool started)
         t->jobs[t->count++ % THROTTLE_JOBS_MAX] = now;
     t->waiting = waiting;
     t->allowed = THROTTLE_FEW_JOBS + done;
+    t->done_most = MAX(t->done_most, done);
+    t->accepted |= !started;
+    if (started && ++t->flood_calls == FLOOD_CALLS_MAX)
+        t->flood_left = 0;
     pthread_mutex_unlock(&t->lock);
 }
 
@@ -118,6 +136,41 @@ throttle_free(struct throttle *t)
 }
 
 void
+throttle_set_flood(struct throttle *t, bool on)
+{
+    unsigned periods;
+
+    if (t == NULL)
+        return;
+    periods = t->promises.every_ns > 0 ? 1 : FLOOD_PERIODS;
+    pthread_mutex_lock(&t->lock);
+    t->flood_left =
+        on && t->accepted ? MIN(periods * t->done_most, FLOOD_JOBS_MAX) : 0;
+    t->flood_refusals = t->flood_calls = 0;
+    pthread_mutex_unlock(&t->lock);
+}
+
+bool
+throttle_floods(const struct throttle *t)
+{
+    return t != NULL && t->flood_left > 0;
+}
+
+static void
+throttle_follow_flood(struct throttle *t, const struct attempt_result *r,
+                      bool accepted)
+{
+    pthread_mutex_lock(&t->lock);
+    t->flood_refusals = accepted ? 0 : t->flood_refusals + 1;
+    if (r->kind == EVENT_UNKNOWN ||
+        t->flood_refusals == FLOOD_REFUSALS_IN_A_ROW)
+        t->flood_left = 0;
+    else if (accepted && t->flood_left > 0)
+        t->flood_left--;
+    pthread_mutex_unlock(&t->lock);
+}
+
+void
 throttle_observe(struct throttle *t, const struct operation *op,
                  const struct attempt_result *r)
 {
@@ -125,9 +178,13 @@ throttle_observe(struct throttle *t, const struct operation *op,
         t == NULL ? NULL : downstream_job_field(&t->promises, op->function);
     char text[ID128_TEXT_SIZE];
     const char *name;
+    bool accepted;
 
-    if (field == NULL || r->kind != EVENT_OK ||
-        !response_wrote(NULL, &r->fields))
+    if (field == NULL)
+        return;
+    accepted = r->kind == EVENT_OK && response_wrote(NULL, &r->fields);
+    throttle_follow_flood(t, r, accepted);
+    if (!accepted)
         return;
     name = downstream_job_name(&op->args, op->id, field, text)
                ?: downstream_job_name(&r->fields, op->id, field, text);

@@ -16,6 +16,7 @@
 #include "harness/run/aimed.h"
 #include "harness/run/call-faults.h"
 #include "harness/run/directed/table.h"
+#include "harness/run/hurry.h"
 #include "harness/run/walk.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/scenario-compose.h"
@@ -68,6 +69,7 @@ struct adhoc_schedule {
     json_t *untested; /* default faults that host or provider cannot inject */
     struct buf *dropped;  /* what a standard run has no time for */
     const json_t *exempt; /* the classes that the workload need not survive */
+    bool hurries;         /* a standard run's faults end on evidence */
 };
 
 /* A system that names no primary gets the same faults on any nodes. */
@@ -453,6 +455,22 @@ adhoc_fit_kinds(const struct adhoc_schedule *s, int64_t length_ns)
     }
 }
 
+/* A shortened interval has no time to spare. A further fault would extend the
+ * window of machines. */
+static void
+adhoc_hurry(const struct adhoc_schedule *s, json_t *mix, int64_t length_ns)
+{
+    json_t *faults = json_object_get(mix, "faults");
+    int64_t interval_ns = 0;
+
+    duration_parse(json_get_text(mix, "interval"), &interval_ns);
+    if (!s->hurries || interval_ns < ADHOC_INTERVAL_NS / 2 ||
+        (s->provider->traits & NODE_MACHINE) != 0)
+        return;
+    hurry_end_at_effect(faults, interval_ns / 2);
+    hurry_fill_gaps(faults, length_ns);
+}
+
 /*
  * Returns the usual faults of a run without --nemesis. It looks for early
  * acknowledgements until its mix begins. A window that is long enough ends with
@@ -486,6 +504,7 @@ adhoc_standard(const struct adhoc_schedule *s, const struct adhoc *a)
     if (mix_ns == a->window_ns)
         adhoc_fit_kinds(s, mix_ns);
     mix = adhoc_mix(s, adhoc_interval_ns(a, s->system), mix_ns);
+    adhoc_hurry(s, mix, mix_ns);
     json_array_append_new(phases, mix);
     if (mix_ns == a->window_ns && json_array_size(cuts) == 0)
         return json_incref(mix);
@@ -749,6 +768,10 @@ adhoc_add_nemesis(json_t *root, const struct adhoc *a,
     buf_puts(&s.id, json_get_string(root, "id"));
     if (words == NULL) {
         buf_puts(&s.id, "-standard");
+        s.hurries = a->interval_ns == 0 &&
+                    workload_can_burst(system, a->workload) &&
+                    hurry_suits(system, a->workload,
+                                json_object_get(table, a->workload));
         adhoc_add_main_kinds(&s, &s.presets->run.standard);
     } else if ((word = adhoc_next_word(&rest)) == NULL) {
         result = error_set(err, ERROR_CONFIG, "name a fault, or 'none'");

@@ -143,6 +143,7 @@ adhoc_complete(json_t *root, json_t *untested, const struct adhoc *a,
     json_object_set_new(root, "id",
                         json_sprintf("%s-%s", s->system, a->workload));
     workload_adapt_preset(system, json_object_get(root, "workload"));
+    json_object_set_new(root, SCENARIO_ADAPTIVE_KEY, json_true());
     if (workload_has_effects(system, a->workload))
         json_object_set_new(root, "backpressure", json_true());
     /* One run of a test command may take the whole window. */

@@ -21,6 +21,8 @@
 /* A redelivery needs this long after the lease, or a share of the lease. */
 #define CALL_REDELIVERY_NS (3 * NS_PER_S)
 #define CALL_REDELIVERY_SHARE 4
+/* A flood begins so long after its fault, and ends so long before the heal. */
+#define CALL_FLOOD_MARGIN_NS (100 * NS_PER_MS)
 
 struct call_choice {
     const struct system *system;
@@ -81,7 +83,9 @@ call_add(struct call_choice *c, const json_t *row, json_t *keys)
                             .entry = TAKE(entry),
                             .period_ns = period_ns,
                             .idle_ns = idle_ns,
-                            .last = json_get_bool(row, "each_store")};
+                            .last = json_get_bool(row, "each_store") ||
+                                    json_get_bool(row, "backlog"),
+                            .backlog = json_get_bool(row, "backlog")};
 }
 
 static void
@@ -182,11 +186,24 @@ call_faults_release(struct call_faults *all)
     }
 }
 
+json_t *
+call_faults_flood(const struct call_fault *f, int64_t at_ns)
+{
+    int64_t hold_ns = call_read_ns(f->entry, "duration");
+
+    return json_pack(
+        "{s:s, s:s, s:o, s:o, s:b}", "fault", "load", "rate", "backlog", "at",
+        quantity_of_ns(at_ns + CALL_FLOOD_MARGIN_NS), "duration",
+        quantity_of_ns(hold_ns - 2 * CALL_FLOOD_MARGIN_NS), "optional", true);
+}
+
 static json_t *
 call_phase(const struct call_fault *f)
 {
     json_t *faults = json_pack("[O]", f->entry);
 
+    if (f->backlog)
+        json_array_append_new(faults, call_faults_flood(f, 0));
     if (f->idle_ns > 0)
         json_array_insert_new(
             faults, 0,

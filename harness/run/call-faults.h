@@ -19,7 +19,7 @@
 #define CALL_FAULTS_CLASS "downstream"
 #define CALL_FAULTS_MAX 16
 /* Enough for two faults that outlast a lease of 30 s. */
-#define CALL_FAULTS_USUAL_NS (120 * NS_PER_S)
+#define CALL_FAULTS_USUAL_NS (125 * NS_PER_S)
 /* A silence reaches so far into its fault, which may be late: a single job
  * would wake the workers. */
 #define CALL_SILENCE_OVERLAP_NS (3 * NS_PER_S)
@@ -32,6 +32,7 @@ struct call_fault {
     int64_t idle_ns; /* its "at", if the workers shall be idle by then */
     /* A later restart of the workers would hide that they never resumed. */
     bool last;
+    bool backlog; /* clients flood the system meanwhile */
 };
 
 struct call_faults {
@@ -46,6 +47,10 @@ struct call_faults {
 struct call_faults call_faults_of(const struct system *s, unsigned node_count,
                                   const char *workload, int64_t budget_ns);
 void call_faults_release(struct call_faults *all);
+
+/* Returns the control that floods the system during a fault with 'backlog',
+ * which begins at 'at_ns'. */
+json_t *call_faults_flood(const struct call_fault *f, int64_t at_ns);
 
 /* Returns a schedule with the faults of a class, or with NULL of all classes.
  * The phase 'other' (borrowed, or NULL) comes before the last faults. */

@@ -77,8 +77,9 @@ run_apply_options(struct run *r, struct error *err)
     if (clients > CLIENT_COUNT_MAX)
         return error_set(err, ERROR_CONFIG, "--clients: at most %d",
                          CLIENT_COUNT_MAX);
-    load_changed = (clients != 0 && clients != s->client_count) ||
-                   (o->rate >= 0 && islessgreater(o->rate, s->rate));
+    load_changed =
+        (clients != 0 && clients != s->client_count) ||
+        (o->rate >= 0 && (s->adaptive_rate || islessgreater(o->rate, s->rate)));
     if (clients != 0)
         s->client_count = clients;
     if (o->liveness != NULL) {
@@ -91,8 +92,10 @@ run_apply_options(struct run *r, struct error *err)
     if (params_word("--disk-model", o->disk_model, DISK_MODEL_NAMES,
                     &s->disk_model, err) < 0)
         return -1;
-    if (o->rate >= 0)
+    if (o->rate >= 0) {
         s->rate = o->rate;
+        s->adaptive_rate = false;
+    }
     r->spec = (struct trial_spec){
         .quiet = o->quiet && o->by_hand == NULL && !terminal_is_verbose(),
         .scenario = s,

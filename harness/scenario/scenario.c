@@ -783,6 +783,7 @@ scenario_read(struct scenario *s, json_t *root, const char *file,
     s->node_count = scenario_take_uint(&r, "nodes", 3, 1, NODE_COUNT_MAX);
     s->window_ns = s->steps ? steps_duration_ns(s->steps) : 60 * NS_PER_S;
     s->window_ns = scenario_take_duration(&r, "window", s->window_ns);
+    s->adaptive_rate = scenario_take_flag(&r, SCENARIO_ADAPTIVE_KEY);
     s->backpressure = scenario_take_flag(&r, "backpressure");
     s->await_restarts = scenario_take_flag(&r, "await_restarts");
     s->paced = scenario_take_flag(&r, SCENARIO_PACED_KEY);

@@ -18,6 +18,7 @@
 #define SCENARIO_SYSTEM_DEFAULT "replica"
 
 #define SCENARIO_PACED_KEY "paced"
+#define SCENARIO_ADAPTIVE_KEY "adaptive_rate"
 
 /* Least evidence for 'passed', for the scenario's own window. */
 struct scenario_evidence {
@@ -66,6 +67,7 @@ struct scenario {
     struct scenario_workload *more;
     size_t more_count;
     int64_t window_ns;
+    bool adaptive_rate;   /* the rates are only where the load begins */
     bool backpressure;    /* a backlog of jobs lowers the rate */
     bool await_restarts;  /* slow restarts extend the window */
     bool paced;           /* evidence shortens the gaps between its faults */

@@ -6,7 +6,6 @@
 #include "config.h"
 
 #include <inttypes.h>
-#include <math.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -25,6 +24,7 @@
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
 #include "harness/trial/trial-pace.h"
+#include "harness/trial/trial-rate.h"
 #include "harness/trial/trial-responses.h"
 #include "nemesis/node/fanout.h"
 #include "systems/program/program.h"
@@ -208,7 +208,7 @@ trial_longest_fault_ns(const struct plan *p)
 
     for (const struct plan_entry *e = p->entries;
          e < p->entries + p->entry_count; e++)
-        if (!e->ops->control && !e->to_end && e->until == NULL)
+        if (!e->ops->control && !e->to_end && !plan_awaits_end(e))
             ns = MAX(ns, e->duration_ns);
     return ns;
 }
@@ -258,23 +258,6 @@ trial_marked(void *ctx, const char *text)
 {
     (void)ctx;
     log_info("fault", "%s", text);
-}
-
-static void
-trial_set_rate(void *ctx, double rate)
-{
-    struct trial *t = ctx;
-    bool bursts = rate == CONTROL_RATE_BURST;
-
-    pthread_mutex_lock(&t->progress.lock);
-    for (struct trial *m = t; m != NULL && m->load != NULL; m = m->next) {
-        load_set_burst(m->load, bursts);
-        load_set_rate(m->load, isnan(rate) || bursts ? m->spec.scenario->rate
-                               : isinf(rate)         ? 0
-                               : rate > 0            ? rate
-                                                     : LOAD_SILENT);
-    }
-    pthread_mutex_unlock(&t->progress.lock);
 }
 
 static void
@@ -335,7 +318,7 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
                                     .harm_program = d->harm_path,
                                     .provider = &d->provider,
                                     .sampled = trial_primaries_see,
-                                    .set_rate = trial_set_rate,
+                                    .set_rate = trial_rate_control,
                                     .end_window = trial_end_window,
                                     .starting = trial_note_start,
                                     .ctx = t,
@@ -352,6 +335,8 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
     options.extension_ns = SERVICE_EXTENSION_NS;
     if (t->spec.scenario->paced && !t->spec.manual)
         options.has_evidence = trial_pace_has_evidence;
+    options.has_served = trial_pace_has_served;
+    options.may_hurry = trial_pace_may_hurry;
     options.recovering_ctx = t;
     options.journal = t->records.journal;
     options.history = t->records.history;
@@ -586,7 +571,9 @@ trial_await_window(struct trial *t, int64_t planned_ns)
 {
     int64_t began_ns = planned_ns - t->spec.window_ns;
     char shown[NEMESIS_CURRENT_MAX] = "";
+    CLEANUP(trial_rate_end) struct trial_rate rate;
 
+    trial_rate_begin(&rate, t);
     for (;;) {
         bool violated = t->spec.end_on_violation && t->progress.violated &&
                         plan_fault_count(&t->plan) > 0;
@@ -600,6 +587,7 @@ trial_await_window(struct trial *t, int64_t planned_ns)
             return now_ns;
         }
         trial_show_fault(t, shown);
+        trial_rate_step(&rate);
         clock_sleep_ns(clock_monotonic(),
                        MIN(deadline_ns - now_ns, TRIAL_POLL_NS));
         trial_network_poll(t);

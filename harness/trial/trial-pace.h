@@ -15,7 +15,9 @@
 
 #include "harness/trial/trial.h"
 
-/* For nemesis_options.has_evidence. */
+/* For struct nemesis_options. */
+bool trial_pace_has_served(void *trial, bool first, int64_t worth_ns);
+bool trial_pace_may_hurry(void *trial);
 bool trial_pace_has_evidence(void *trial, bool first);
 
 /* Notes how far the plan is ahead at this moment of the window. */

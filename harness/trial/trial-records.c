@@ -303,6 +303,8 @@ trial_name_load(const struct scenario *s, json_t *root)
                                                (json_int_t)s->client_count,
                                                "rate", s->rate));
     json_object_set_new(root, "workload", workload);
+    if (!s->adaptive_rate)
+        json_object_del(root, SCENARIO_ADAPTIVE_KEY);
 }
 
 char *

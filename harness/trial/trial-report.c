@@ -431,8 +431,10 @@ trial_repeat_options(const struct trial *t, struct arena *a, const char **words)
     words[count++] = "--clients";
     words[count++] =
         arena_printf(a, "%" PRIu64, t->spec.scenario->client_count);
-    words[count++] = "--rate";
-    words[count++] = arena_printf(a, "%g", t->spec.scenario->rate);
+    if (!t->spec.scenario->adaptive_rate) {
+        words[count++] = "--rate";
+        words[count++] = arena_printf(a, "%g", t->spec.scenario->rate);
+    }
     if (o->system_option != NULL) {
         CLEANUP_FREE char *file = strchr(o->system_option, '/') == NULL
                                       ? NULL

@@ -132,7 +132,9 @@ struct trial_advance {
 /* What may end the load ahead of its plan (trial-pace.h). */
 struct trial_pace {
     uint64_t operations, writes; /* by the last heal; the nemesis thread's */
-    bool stalled; /* the plan has waited in vain; the same thread's */
+    bool stalled;    /* the plan has waited in vain; the same thread's */
+    bool controlled; /* the plan has set the rates; under the progress' lock */
+    atomic_bool has_spare_cpu;
     /* How far the plan was ahead of the window, from each moment on. */
     LIST_OF(struct trial_advance) advances;
 };

@@ -22,7 +22,8 @@ control_load_setup(struct fault *f, struct error *err)
     } words[] = {{"usual", NAN},
                  {"none", 0},
                  {"max", INFINITY},
-                 {"burst", CONTROL_RATE_BURST}};
+                 {"burst", CONTROL_RATE_BURST},
+                 {"backlog", CONTROL_RATE_BACKLOG}};
     const json_t *given = json_object_get(f->params, "rate");
     double *rate = f->state;
 
@@ -34,10 +35,10 @@ control_load_setup(struct fault *f, struct error *err)
     *rate = json_number_value(given);
     if (*rate >= CONTROL_RATE_MIN)
         return 0;
-    return error_key(
-        err, "rate",
-        "rate: must be 'usual', 'none', 'max', 'burst' or a positive number of "
-        "operations per second");
+    return error_key(err, "rate",
+                     "rate: must be 'usual', 'none', 'max', 'burst', 'backlog' "
+                     "or a positive "
+                     "number of operations per second");
 }
 
 static int
@@ -72,8 +73,8 @@ control_prove(struct fault *f, enum fault_phase phase, enum proof *ret,
 
 static const struct fault_parameter control_load_parameters[] = {
     {"rate", PARAMETER_OWN,
-     .help = "The clients' operations per second, or 'none', 'max', 'usual' or "
-             "'burst'."},
+     .help = "The clients' operations per second, or 'none', 'max', 'usual', "
+             "'burst' or 'backlog'."},
     {0},
 };
 

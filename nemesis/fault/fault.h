@@ -69,7 +69,7 @@ struct fault_world {
     /* Gets each status that the view samples, in any thread. May be NULL. */
     void (*sampled)(void *ctx, unsigned node, const struct system_status *s);
     /* For controls, from any thread. A rate is in operations per second, 0 for
-     * silence, INFINITY or CONTROL_RATE_BURST; NAN restores the scenario's. */
+     * silence, INFINITY or a CONTROL_RATE_*; NAN restores the scenario's. */
     void (*set_rate)(void *ctx, double rate);
     void (*end_window)(void *ctx);
     /* The node is up, and a heal begins to start its services. May be NULL. */
@@ -79,6 +79,7 @@ struct fault_world {
 };
 
 #define CONTROL_RATE_BURST (-1.0)
+#define CONTROL_RATE_BACKLOG (-2.0)
 
 /* Where in the drawing above a fault is; moved on by the wrappers. */
 enum fault_state {

@@ -97,6 +97,7 @@ static const struct trigger_source *const registry_sources[] = {
     &trigger_source_call,
     &trigger_source_crash_point,
     &trigger_source_episode,
+    &trigger_source_evidence,
     NULL,
 };
 /* clang-format on */

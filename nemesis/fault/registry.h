@@ -87,11 +87,16 @@ extern const struct trigger_source trigger_source_file;
 extern const struct trigger_source trigger_source_early_ack;
 extern const struct trigger_source trigger_source_crash_point;
 extern const struct trigger_source trigger_source_episode;
+extern const struct trigger_source trigger_source_evidence;
 
 /* The words of "event", in the order of enum event_kind; NULL at the end. */
 extern const char *const trigger_outcomes[];
 #define TRIGGER_DEFAULT_STEP "injected"
 /* The event of "system" that every system with a status has. */
 #define TRIGGER_NEW_PRIMARY "new-primary"
+/* The key and the events of nemesis/nemesis-evidence.c. */
+#define TRIGGER_EVIDENCE "evidence"
+#define TRIGGER_EFFECT "effect"
+#define TRIGGER_RECOVERY "recovery"
 
 #endif

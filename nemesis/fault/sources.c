@@ -2,7 +2,7 @@
 /*
  * The trigger sources whose events reach the nemesis anyway: client attempts,
  * steps of faults, status changes, the system's own events, the episodes of a
- * crash walk, and log lines.
+ * crash walk, evidence, and log lines.
  */
 #include "config.h"
 
@@ -190,6 +190,23 @@ const struct trigger_source trigger_source_episode = {
     .keys = FAULT_KEYS("episode", "crash", "crashes", "repeats", "warm_up",
                        "aftermath", "renames_first"),
     .check = source_episode_check,
+    .matches = source_name_matches,
+};
+
+/* ---- evidence ---- */
+
+static int
+source_evidence_check(const json_t *spec, struct error *err)
+{
+    static const char *const events[] = {TRIGGER_EFFECT, TRIGGER_RECOVERY,
+                                         NULL};
+
+    return source_check_word(spec, TRIGGER_EVIDENCE, events, err);
+}
+
+const struct trigger_source trigger_source_evidence = {
+    .keys = FAULT_KEYS(TRIGGER_EVIDENCE),
+    .check = source_evidence_check,
     .matches = source_name_matches,
 };
 

@@ -66,7 +66,7 @@ overlap_add(struct overlap *o, const struct plan *p, const struct plan_entry *e)
 int64_t
 plan_end_ns(const struct plan_entry *e)
 {
-    return e->at_ns + (e->until != NULL ? NS_PER_MS : e->duration_ns);
+    return e->at_ns + (plan_awaits_end(e) ? NS_PER_MS : e->duration_ns);
 }
 
 static struct overlap

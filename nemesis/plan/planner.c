@@ -22,6 +22,7 @@
 
 #include "base/compare.h"
 #include "base/params.h"
+#include "nemesis/fault/registry.h"
 #include "nemesis/plan/budget.h"
 #include "nemesis/plan/schedule-internal.h"
 
@@ -43,6 +44,13 @@ plan_limit(const struct plan *p, const struct fault_ops *ops)
     if (ops->breaks_durability && p->durability_max < limit)
         limit = p->durability_max;
     return limit;
+}
+
+bool
+plan_awaits_end(const struct plan_entry *e)
+{
+    return e->until != NULL &&
+           json_object_get(e->until, TRIGGER_EVIDENCE) == NULL;
 }
 
 unsigned
@@ -198,7 +206,7 @@ planner_set_times(const struct plan *plan, struct plan_entry *e, int64_t at_ns,
     e->duration_ns = duration_ns;
     if (e->to_end)
         e->duration_ns = round_ms((double)(plan->window_ns - at_ns));
-    else if (e->until != NULL && at_ns + duration_ns > until_ns)
+    else if (plan_awaits_end(e) && at_ns + duration_ns > until_ns)
         e->duration_ns = round_ms((double)(until_ns - at_ns));
     return at_ns + NS_PER_MS <= until_ns &&
            (e->to_end || at_ns + e->duration_ns <= until_ns);
@@ -211,7 +219,7 @@ planner_note_unfit(struct plan *plan, const struct plan_entry *e, int64_t at_ns,
 {
     bool in_phase = until_ns < plan->window_ns - PLAN_HEAL_RESERVE_NS;
     int64_t end_ns =
-        at_ns + (e->to_end || e->until != NULL ? NS_PER_MS : duration_ns);
+        at_ns + (e->to_end || plan_awaits_end(e) ? NS_PER_MS : duration_ns);
 
     if (plan->unfit[0] != '\0')
         return;

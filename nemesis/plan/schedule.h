@@ -116,6 +116,10 @@ plan_target_count(const struct plan *p)
 int plan_check_system(const struct plan *p, const struct system *s,
                       struct error *err);
 
+/* Returns whether the entry's duration is only a limit for its "until". A fault
+ * that ends at its effect is planned with its whole duration. */
+bool plan_awaits_end(const struct plan_entry *e);
+
 /* Returns the entry's parameter FAULT_SERVICE, or NULL. */
 const char *plan_service(const struct plan_entry *e);
 

@@ -37,6 +37,8 @@ calls:
   - {kind: downstream-error, period: 2s, short: 1s, entry: {fault: downstream-error, status: 429, at: 0s, duration: 1500ms}}
   # Few calls wait, so that a worker is free to take their jobs.
   - {kind: downstream-slow, period: 3s, outlasts_lease: true, entry: {fault: downstream-slow, rate: 0.01, at: 0s, duration: 2s}}
+  # All calls wait, and clients fill the queues. It comes last, so that the workers catch up undisturbed.
+  - {kind: downstream-slow, period: 5s, backlog: true, entry: {fault: downstream-slow, target: all, rate: 1, attempts: 1000, at: 0s, duration: 4s}}
 
 # By class of fault. A later write may hide the loss, so one crash is not enough.
 early_acks:

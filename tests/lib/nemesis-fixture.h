@@ -22,6 +22,8 @@ struct nemesis_fixture {
     struct nemesis *nemesis;
     unsigned harm_count, unjournalled_count, down_max;
     int64_t (*lost_ns)(void *fixture);
+    bool (*has_served)(void *fixture, bool first, int64_t worth_ns);
+    bool (*may_hurry)(void *fixture);
     void (*stepped)(void *fixture, enum fault_stage stage);
     struct error err;
 };
@@ -101,6 +103,8 @@ fixture_open(struct nemesis_fixture *f)
         .history = f->history,
         .faults = &f->faults,
         .lost_ns = f->lost_ns,
+        .has_served = f->has_served,
+        .may_hurry = f->may_hurry,
         .recovering_ctx = f,
         .stepped = f->stepped,
         .ctx = f,

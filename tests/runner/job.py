@@ -95,7 +95,9 @@ class Job:
         dropped = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "XDG_RUNTIME_DIR")
         return {
             **{name: value for name, value in os.environ.items() if name not in dropped},
-            **({"ORDEAL_NIGHTLY": "1"} if self.row.tier in ("nightly", "search") else {}),
+            # The rows of the quick tiers keep to the cores that they have booked.
+            **({"ORDEAL_NIGHTLY": "1"} if self.row.tier in ("nightly", "search")
+               else {"ORDEAL_CPU_PERCENT": "0"}),
             "ORDEAL_SRCDIR": str(self.source),
             "ORDEAL_BUILDDIR": str(self.build),
             "ORDEAL_VERBOSE": "1",

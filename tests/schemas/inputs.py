@@ -283,9 +283,10 @@ def check_scenario_keys() -> None:
 
     sizes = in_source("nodes/provider.h", r"#define NODE_SIZE_KEYS")
     paced = in_source("harness/scenario/scenario.h", r"#define SCENARIO_PACED_KEY \S+")
+    adaptive = in_source("harness/scenario/scenario.h", r"#define SCENARIO_ADAPTIVE_KEY \S+")
     secrets = in_source("harness/scenario/system-secrets.h", r"#define SYSTEM_SECRETS_KEY \S+")
     check("scenario", lambda more: scenario(**more),
-          taken=taken_by("read", r"take_\w+") | sizes | paced | secrets)
+          taken=taken_by("read", r"take_\w+") | sizes | paced | adaptive | secrets)
     check("evidence", lambda more: scenario(evidence=more), taken=taken_by("read_evidence"))
     check("links", lambda more: scenario(links=more), taken=taken_by("read_links"))
     parameters = {key for path in glob.glob("workloads/**/*.[ch]", root_dir=SOURCE, recursive=True)

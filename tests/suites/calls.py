@@ -29,7 +29,8 @@ def test_a_run_begins_calm_and_outlasts_the_lease(w: World) -> None:
     plan = planned(w, "")
     assert re.search(r"^ +2 +at +16\.0 s +downstream-drop-response all", plan, re.M), plan
     assert "pause event for 37.5 s, on call effect" in plan
-    assert re.search(r"load .*none.*\n.*kill all of db for 37\.5 s\n.*usual.*\s*$", plan), plan
+    assert re.search(r"load .*none.*\n.*kill all of db for 37\.5 s\n"
+                     r".*downstream-slow all rate=1 .*\n.*backlog.*\n.*usual.*\s*$", plan), plan
 
 
 def test_the_silence_before_an_outage_reaches_into_it(w: World) -> None:

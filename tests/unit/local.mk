@@ -246,6 +246,10 @@ test_engine_lease_LDADD = $(ORDEAL_REPLICA_LIBS)
 test_replica_log_SOURCES = %D%/replica/test-replica-log.c
 test_replica_log_LDADD = $(ORDEAL_REPLICA_LIBS)
 
+UNIT_TESTS += test-governor
+test_governor_SOURCES = %D%/harness/load/test-governor.c
+test_governor_LDADD = $(test_load_LDADD)
+
 UNIT_TESTS += test-load
 test_load_SOURCES = %D%/harness/load/test-load.c tests/lib/fake-system.h
 test_load_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_WORKLOADS_LIBS) $(ORDEAL_SYSTEMS_LIBS) \

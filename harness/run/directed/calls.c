@@ -110,6 +110,9 @@ calls_plan_single_fault(struct directed_plan *p,
                       sketch_duration((f->idle_ns + CALL_SILENCE_OVERLAP_NS) /
                                       NS_PER_MS)),
             p->rng);
+    if (f->backlog)
+        json_array_append_new(sketch_faults(p->scenario),
+                              call_faults_flood(f, faults->calm_ns));
     return kinds_add_fault(k, p->scenario, f->kind, calls_delay(f, calm_ms),
                            p->rng);
 }

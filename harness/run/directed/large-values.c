@@ -64,6 +64,7 @@ large_values_plan(struct directed_plan *p)
     rate = MIN(rate, json_get_int(workload, "rate") ?: rate);
     json_object_set_new(workload, "rate",
                         json_integer(MAX(rate, LARGE_RATE_MIN)));
+    json_object_del(p->scenario, SCENARIO_ADAPTIVE_KEY); /* it limits bytes */
     return true;
 }
 

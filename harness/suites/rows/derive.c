@@ -18,6 +18,7 @@
 #include "base/yaml.h"
 #include "harness/run/aimed.h"
 #include "harness/run/directed/table.h"
+#include "harness/run/hurry.h"
 #include "harness/run/subject/episodes.h"
 #include "harness/run/subject/sketch.h"
 #include "harness/run/walk.h"
@@ -129,6 +130,7 @@ derive_add(struct derive *d, const char *family, const char *name,
     json_object_del(scenario, "provider");
     json_object_del(scenario, "nodes");
     derive_rate(d, json_object_get(scenario, "workload"));
+    json_object_set_new(scenario, SCENARIO_ADAPTIVE_KEY, json_true());
     json_object_set_new(scenario, "window",
                         derive_duration(derive_whole_seconds(window_ns)));
     json_object_set_new(
@@ -164,17 +166,16 @@ derive_needs_window(const struct derive *d, const char *family)
            workload_has_effects(d->subject->system, family);
 }
 
-/* Clients cannot see when a TTL has run out, or when an operator or a new
- * member is done. A limit for outages assumes that all replicas are ready. */
+/* Clients cannot see when a new member is done. */
 static bool
 derive_is_paced(const struct derive *d, const char *family, const char *class)
 {
     const struct subject *s = d->subject;
     const struct subject_class *own = DICT_GET(s->classes, class);
 
-    return !derive_needs_window(d, family) && s->system->keeper == NULL &&
-           json_object_get(s->system->params, OUTAGE_LIMIT) == NULL &&
-           !json_is_true(json_get_path(s->families, family, "timed")) &&
+    return d->form != FORM_SOAK &&
+           hurry_suits(s->system, family,
+                       json_object_get(s->families, family)) &&
            (own == NULL || !own->preset->alone);
 }
 
@@ -593,6 +594,8 @@ derive_class(struct derive *d, const char *family, const char *name)
         count_min = derive_spread(d, class->preset, faults);
     count_min += derive_start(d, class->preset, faults);
     pace = derive_pace(d, faults);
+    if (derive_is_paced(d, family, name) && !pace.reboots)
+        hurry_end_at_effect(faults, roundup(d->hold_ns, 100 * NS_PER_MS));
     schedule = derive_track(faults, pace.period_ns);
     if (!class->preset->minority || subject_node_count(d->subject) < 3)
         json_object_set_new(schedule, "budget",

@@ -589,6 +589,100 @@ test_bad_triggers_say_what_is_wrong(void)
     }
 }
 
+static bool serves, hurries;
+
+static bool
+has_served(void *ctx, bool first, int64_t worth_ns)
+{
+    return serves && worth_ns == 0;
+}
+
+static bool
+may_hurry(void *ctx)
+{
+    return hurries;
+}
+
+static void
+run_on_evidence(struct nemesis_fixture *f, const char *faults)
+{
+    CLEANUP_FREE char *schedule = xasprintf(
+        "{'start_after':'0s','budget':{'nodes_down':'all'},'faults':[%s]}",
+        faults);
+
+    setup(f, schedule);
+    f->has_served = has_served;
+    f->may_hurry = may_hurry;
+    fixture_open(f);
+    nemesis_run(f->nemesis);
+}
+
+/* Returns for how many eighths of its duration a kill has lasted. */
+static int64_t
+kill_until_effect(const char *target)
+{
+    CLEANUP_FREE char *kill =
+        xasprintf("{'fault':'kill','target':'%s','at':'0s','duration':'40s',"
+                  "'until':{'evidence':'effect'}}",
+                  target);
+    struct nemesis_fixture f;
+    int64_t ns;
+
+    run_on_evidence(&f, kill);
+    CHECK_INT(summary(&f).confirmed, 1);
+    ns = f.fake->clock.now_ns;
+    fixture_teardown(&f);
+    return ns / (5 * NS_PER_S);
+}
+
+static void
+test_a_fault_ends_at_its_effect(void)
+{
+    serves = hurries = true;
+    CHECK_INT(kill_until_effect("all"), 2);
+    CHECK_INT(kill_until_effect("primary"), 4);
+    CHECK_INT(kill_until_effect("one-backup"), 8);
+    serves = false;
+    CHECK_INT(kill_until_effect("primary"), 8);
+    hurries = false;
+    CHECK_INT(kill_until_effect("all"), 8);
+}
+
+static char *
+fill_a_gap(void)
+{
+    struct nemesis_fixture f;
+    char *text;
+
+    run_on_evidence(
+        &f, "{'fault':'kill','target':'n1','at':'0s','duration':'1s'},"
+            "{'fault':'kill','target':'n1','at':'5500ms','duration':'end'},"
+            "{'fault':'kill','target':'n2','duration':'500ms','optional':true,"
+            "'on':{'evidence':'recovery','nth':1,'every':2,'limit':9}},"
+            "{'fault':'pause','target':'n3','duration':'500ms','optional':true,"
+            "'on':{'evidence':'recovery','nth':2,'every':2,'limit':9}}");
+    text = story(&f);
+    CHECK_OK(nemesis_heal_all(f.nemesis, 2 * WINDOW_NS, &f.err), &f.err);
+    fixture_teardown(&f);
+    return text;
+}
+
+static void
+test_short_faults_fill_a_gap_while_the_system_serves(void)
+{
+    CLEANUP_FREE char *filled = NULL, *stalled = NULL, *busy = NULL;
+
+    serves = hurries = true;
+    CHECK_STR(filled = fill_a_gap(), "+kill@n1 -kill@n1 +kill@n2 -kill@n2 "
+                                     "+pause@n3 -pause@n3 +kill@n2 -kill@n2 "
+                                     "+pause@n3 -pause@n3 +kill@n1");
+    serves = false;
+    CHECK_STR(stalled = fill_a_gap(), "+kill@n1 -kill@n1 +kill@n1");
+    serves = true;
+    hurries = false;
+    CHECK_STR(busy = fill_a_gap(), stalled);
+}
+
 int
 main(void)
 {
@@ -610,5 +704,7 @@ main(void)
     RUN(test_a_plan_keeps_and_prints_all_keys);
     RUN(test_overlap_is_counted_at_each_moment);
     RUN(test_bad_triggers_say_what_is_wrong);
+    RUN(test_a_fault_ends_at_its_effect);
+    RUN(test_short_faults_fill_a_gap_while_the_system_serves);
     return tap_done();
 }

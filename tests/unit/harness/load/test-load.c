@@ -1042,6 +1042,67 @@ test_only_a_backlog_lowers_the_rate(void)
     CHECK(waiting < 100);
 }
 
+struct flood {
+    struct clock_virtual time;
+    struct downstream *service;
+    struct throttle *throttle;
+    int64_t submitted;
+};
+
+static void
+flood_submit(struct flood *f, enum event_kind kind, bool runs)
+{
+    CLEANUP(arena_release) struct arena a = {0};
+    struct operation op = {.function = "submit"};
+    struct downstream_call call = {
+        .fields = {.step = "",
+                   .job = arena_printf(&a, "%d", (int)f->submitted)}};
+
+    fields_set_int(&a, &op.args, "job", f->submitted++);
+    throttle_observe(f->throttle, &op, &(struct attempt_result){.kind = kind});
+    if (!runs)
+        return;
+    downstream_begin(f->service, &call);
+    downstream_end(f->service, &call, DOWNSTREAM_ANSWERED);
+}
+
+/* Workers have done 'speed' jobs a second. Then 'room' jobs are accepted, and
+ * the others end as 'kind'. Returns how many the flood submits. */
+static int64_t
+run_flood(int speed, int64_t room, enum event_kind kind, bool runs)
+{
+    json_auto_t *params = json_pack("{s:{s:s}}", "downstream", "job", "/job");
+    struct flood f = {0};
+    int64_t count = 0;
+
+    clock_virtual_init(&f.time, 0);
+    f.service =
+        downstream_new(json_object_get(params, "downstream"), &f.time.clock);
+    f.throttle = throttle_new(f.service, params, &f.time.clock);
+    for (int i = 0; i < 6 * speed; i++) {
+        flood_submit(&f, EVENT_OK, true);
+        clock_sleep_ns(&f.time.clock, NS_PER_S / speed);
+    }
+    throttle_set_flood(f.throttle, true);
+    for (; throttle_floods(f.throttle); count++)
+        flood_submit(&f, count < room ? EVENT_OK : kind, runs);
+    throttle_free(f.throttle);
+    downstream_free(f.service);
+    return count;
+}
+
+static void
+test_a_flood_ends_at_refusals_or_at_its_bound(void)
+{
+    CHECK_INT(run_flood(0, INT64_MAX, EVENT_OK, false), 0);
+    CHECK_INT(run_flood(2, INT64_MAX, EVENT_OK, false), 40);
+    CHECK_INT(run_flood(20, INT64_MAX, EVENT_OK, false), 400);
+    CHECK_INT(run_flood(400, INT64_MAX, EVENT_OK, false), 5000);
+    CHECK_INT(run_flood(20, 200, EVENT_FAIL, false), 216);
+    CHECK_INT(run_flood(20, 200, EVENT_UNKNOWN, false), 201);
+    CHECK_INT(run_flood(20, INT64_MAX, EVENT_OK, true), 256);
+}
+
 int
 main(void)
 {
@@ -1072,5 +1133,6 @@ main(void)
     RUN(test_a_burst_ignores_the_rate_and_uses_two_keys);
     RUN(test_a_fill_is_read_back_and_hardly_changed);
     RUN(test_only_a_backlog_lowers_the_rate);
+    RUN(test_a_flood_ends_at_refusals_or_at_its_bound);
     return tap_done();
 }
