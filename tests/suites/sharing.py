@@ -295,7 +295,7 @@ def test_short_nights_take_turns_through_the_directed_rows(w: World) -> None:
     offer_workloads(w, FIXED_KEYS)
     missing: set[str] | None = None
     for _ in range(4):
-        gate = w.run("gate ./kv nightly --budget 11m --lanes 1 --format json", PASSED).json
+        gate = w.run("gate ./kv nightly --budget 17m --lanes 1 --format json", PASSED).json
         left_out = {name for name, row in rows(gate).items() if row["state"] == "skipped"}
         assert left_out
         missing = left_out if missing is None else missing & left_out

@@ -180,7 +180,7 @@ def an_unreadable_gate_withdraws_a_yes(w: World) -> None:
     expect(w, "Not yet", "Not yet", says="A later gate or hunt cannot be read")
     w.run("gate ci --system ./kv", 1, bugs=[STALE])
     w.last("runs/gates/ci-*/gate.json").write_text("{")
-    expect(w, "Not yet", "No", "open", "run")
+    expect(w, "Not yet", "No", "open", "run", "run")  # a short pause, and a long one
 
 
 def pages_and_terminal_agree_on_what_was_not_tested(w: World) -> None:
