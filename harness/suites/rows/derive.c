@@ -763,6 +763,7 @@ derive_let_wait(json_t *row)
     json_t *workload = sketch_workload(json_object_get(row, "scenario"));
 
     json_object_set_new(row, MATRIX_WAITS, json_true());
+    json_object_del(json_object_get(row, "scenario"), SCENARIO_ADAPTIVE_KEY);
     if (json_get_number(workload, "rate") > DERIVE_WAITING_RATE)
         json_object_set_new(workload, "rate",
                             json_integer(DERIVE_WAITING_RATE));
