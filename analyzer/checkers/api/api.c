@@ -361,6 +361,8 @@ const struct checker_ops checker_api_reach_ops = {
     .description =
         "says which operations never succeeded, and what was ignored",
     .model = RESTS_MODEL,
+    .expects = "Each operation of the API succeeds at least once; the verdict "
+               "names the others, and does not fail for them.",
     .applies = api_has_begun,
     .never_invalid = true,
     .kind = CHECKER_DATA,
