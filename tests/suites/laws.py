@@ -234,8 +234,9 @@ def merged_parts_equal_the_whole_gate(w: World, rng: Random) -> None:
 @law
 def merged_hunts_equal_their_joined_ledgers(w: World, rng: Random) -> None:
     draw_bugs(w, rng, 1)
+    hunt = "hunt ./kv --nemesis kill,pause"  # too short for each main kind of a class
     for i in 1, 2:
-        w.run(f"{HUNT} --time 40s --no-shrink --part {i}/2 --output part{i}")
+        w.run(f"{hunt} --time 40s --no-shrink --part {i}/2 --output part{i}")
     merged = w.run(f"merge {rng.choice(['part1 part2', 'part2 part1'])} {JSON}")
     assert_truthful(w, merged, w.trials())
     ledger = w.last("part1/hunts/*/ledger.jsonl")

@@ -248,10 +248,12 @@ static void
 hunt_note_sharing(struct hunt *h)
 {
     struct error why = {0};
-    bool apart = h->swarm.families.count > 1 &&
-                 workload_check_sharing(h->subject.system,
-                                        h->swarm.families.items[0], &why) < 0;
+    size_t sharing = 0;
+    bool apart;
 
+    FOR_EACH (name, h->swarm.families)
+        sharing += workload_check_sharing(h->subject.system, name, &why) == 0;
+    apart = h->swarm.families.count > 1 && sharing < 2;
     string_set(&h->state.not_shared, apart ? why.text : NULL);
 }
 
