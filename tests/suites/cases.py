@@ -302,7 +302,7 @@ def wrong_data_withdraws_the_claims_that_it_left_undecided(w: World) -> None:
 def each_workload_has_its_own_aimed_rows_and_claims(w: World) -> None:
     path = w.last("kv/system.yaml")
     text = path.read_text() + "remembers: {for: 1h, functions: [write, counter.add]}\n"
-    text += "workloads: {register: {params: {keys: 2}}, set: {params: {keys: 2}}}\n"  # none share
+    text += "workloads: {counter: {params: {keys: 2}}, set: {params: {keys: 2}}}\n"  # none share
     for order in "register, set, counter", "counter, set, register":
         path.write_text(text.replace("[register]", f"[{order}]"))
         gate = w.run("gate ./kv --nemesis crash --format json", PASSED).json
