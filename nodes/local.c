@@ -277,11 +277,14 @@ local_stop(struct local *l, unsigned node)
 
 /* What the node finds when it starts first. */
 static int
-local_take_data(const struct local *l, const char *name, const char *to,
+local_make_data(const struct local *l, const char *name, const char *to,
                 struct error *err)
 {
-    CLEANUP_FREE char *from = xasprintf("%s/%s/data", l->begin_with, name);
+    CLEANUP_FREE char *from = NULL;
 
+    if (l->begin_with == NULL)
+        return dir_make(to, 0755, err);
+    from = xasprintf("%s/%s/data", l->begin_with, name);
     return datafs_copy_tree(from, to, err);
 }
 
@@ -305,8 +308,7 @@ local_describe_node(struct local *l, unsigned index, struct error *err)
     l->cluster->node_count = index + 1;
     if (dir_make(dir, 0700, err) < 0)
         return -1;
-    return l->begin_with == NULL ? dir_make(data, 0755, err)
-                                 : local_take_data(l, n->name, data, err);
+    return local_make_data(l, n->name, data, err);
 }
 
 /* ---- the cluster ---- */
@@ -475,7 +477,8 @@ local_reset(struct provider *p, bool (*cancelled)(void), struct error *err)
 
         l->cut_count[i] = 0;
         if (dir_remove(dir, err) < 0 || dir_make(dir, 0700, err) < 0 ||
-            dir_make(data, 0755, err) < 0 || local_start(l, i, err) < 0)
+            local_make_data(l, p->cluster.nodes[i].name, data, err) < 0 ||
+            local_start(l, i, err) < 0)
             return -1;
     }
     return 0;

@@ -13,11 +13,12 @@ char *
 run_order_line(const struct run_order *o)
 {
     json_auto_t *json = json_pack(
-        "{s:s, s:s, s:s?, s:s?, s:s?, s:s?, s:s?, s:I, s:O*, s:I}", "scenario",
-        o->scenario, "stem", o->stem, "seed", o->seed, "bug", o->bug, "output",
-        o->output, "system", o->target.system, "provider", o->target.provider,
-        "nodes", (json_int_t)o->target.node_count, "knobs", o->target.knobs,
-        "window_ns", (json_int_t)o->window_ns);
+        "{s:s, s:s, s:s?, s:s?, s:s?, s:s?, s:s?, s:I, s:O*, s:I, s:b}",
+        "scenario", o->scenario, "stem", o->stem, "seed", o->seed, "bug",
+        o->bug, "output", o->output, "system", o->target.system, "provider",
+        o->target.provider, "nodes", (json_int_t)o->target.node_count, "knobs",
+        o->target.knobs, "window_ns", (json_int_t)o->window_ns,
+        "end_on_violation", o->end_on_violation);
 
     return json_dumps(json, JSON_COMPACT);
 }
@@ -42,6 +43,7 @@ run_order_apply(const char *line, struct run_options *o)
     o->target.provider =
         json_get_string(order, "provider") ?: o->target.provider;
     o->window_ns = json_get_int(order, "window_ns");
+    o->end_on_violation = json_get_bool(order, "end_on_violation");
     return TAKE(order);
 }
 

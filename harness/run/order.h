@@ -2,7 +2,7 @@
 /*
  * An order is a line for 'ordeal run -' that stands for a process of its own:
  * it has the options in which the trials of a gate differ, and the files for
- * its output. Its trial gets the machines of the last one only if their reset
+ * its output. Its trial gets the nodes of the last one only if their reset
  * leaves nothing of it. Any other line is the name of a scenario.
  *
  * Threads: one.
@@ -18,6 +18,7 @@ struct run_order {
     const char *seed, *bug, *output; /* or NULL */
     struct target target;            /* its URI is that of the process */
     int64_t window_ns;
+    bool end_on_violation;
 };
 
 /* Returns the line without its end, or NULL if a text is not UTF-8. To free. */

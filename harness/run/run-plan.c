@@ -240,7 +240,8 @@ run_check_host(const struct run *r, struct error *err)
                          "no '%s': the reference replica runs on nodes of this "
                          "host's architecture only",
                          replica);
-    if (r->deployment.has_nodes ||
+    /* Machines that exist have taken what the checks ask for. */
+    if ((r->deployment.has_nodes && (spec->provider->traits & NODE_MACHINE)) ||
         readiness_quick(spec->provider, spec->params, err) == 0)
         return run_check_rights(r, err) < 0 ? -1 : run_check_machines(r, err);
     if (r->options->target.provider == NULL &&

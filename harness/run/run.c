@@ -10,6 +10,7 @@
 #include "base/json-get.h"
 #include "base/rng.h"
 #include "base/signals.h"
+#include "base/text/terminal.h"
 #include "harness/run/default-seed.h"
 #include "harness/run/order.h"
 #include "harness/run/progress.h"
@@ -282,11 +283,12 @@ run_queue(const struct run_options *options, FILE *queue,
     enum run_status worst = STATUS_PASSED;
     CLEANUP_FREE char *line = NULL;
     json_auto_t *nodes = NULL;
+    bool ends = false;
     size_t size = 0;
     int result = 0;
 
     signals_catch();
-    while (result == 0 && run_next_line(queue, &line, &size)) {
+    while (result == 0 && !ends && run_next_line(queue, &line, &size)) {
         CLEANUP_FREE char *gate = NULL;
         json_auto_t *order = NULL;
 
@@ -299,6 +301,10 @@ run_queue(const struct run_options *options, FILE *queue,
         if (result == 0 && line[0] != '\0' &&
             (result = run_queued(&r, &nodes, order != NULL, ret, err)) == 0)
             ret->status = worst = run_status_worst(worst, ret->status);
+        /* On a full disk, its pool may wait for the end of the process. */
+        ends = order != NULL && r.trial != NULL &&
+               (trial_worst(r.trial) == STATUS_INFRA ||
+                ferror(terminal_unfiltered()));
         trial_free(TAKE(r.trial));
     }
     deployment_close(&r.deployment);

@@ -222,7 +222,7 @@ gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
         .waits = row->waits && gate_has_spare_lane(g),
         .window_ns = row->window_ns,
         .target = gate_row_target(g->state, row, g->options->target.uri),
-        .further_trials = pool_further_trials(provider_find(row->provider)),
+        .further_trials = pool_further_rows(provider_find(row->provider)),
         .ctx = row};
 }
 

@@ -245,6 +245,14 @@ pool_further_trials(const struct provider_ops *provider)
                : 0;
 }
 
+unsigned
+pool_further_rows(const struct provider_ops *provider)
+{
+    return provider != NULL && provider->host_count == NULL
+               ? POOL_MACHINE_TRIALS - 1
+               : 0;
+}
+
 /* Returns a process that waits for a trial, if that is wanted; else a free
  * lane.
  */
@@ -320,13 +328,15 @@ pool_order(const struct job *job, const char *stem, const char *scenario)
 {
     if (job->further_trials == 0 || job->stem == NULL)
         return NULL;
-    return run_order_line(&(struct run_order){.scenario = scenario,
-                                              .stem = stem,
-                                              .seed = job->seed,
-                                              .bug = job->bug,
-                                              .output = job->output,
-                                              .target = job->target,
-                                              .window_ns = job->window_ns});
+    return run_order_line(
+        &(struct run_order){.scenario = scenario,
+                            .stem = stem,
+                            .seed = job->seed,
+                            .bug = job->bug,
+                            .output = job->output,
+                            .target = job->target,
+                            .window_ns = job->window_ns,
+                            .end_on_violation = job->end_on_violation});
 }
 
 /* Writes the scenario, and starts the process unless the lane has one. */

@@ -44,9 +44,11 @@ struct pool {
     void *watcher;
 };
 
-/* Returns a job's 'further_trials'. Local nodes start fast, and given hosts do
- * not boot, so neither are reused. */
+/* Returns a job's 'further_trials'. Given hosts do not boot, and the local
+ * trials of a hunt differ in their options, so neither are reused. */
 unsigned pool_further_trials(const struct provider_ops *provider);
+/* The same for the rows of a gate, which reuse local nodes too. */
+unsigned pool_further_rows(const struct provider_ops *provider);
 
 /* A row of a gate whose workload runs beside others (ledger/shares.h). */
 struct job_share {
