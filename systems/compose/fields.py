@@ -27,7 +27,7 @@ UNKNOWN = Rule("", UNTESTED, "Ordeal does not know this field")
 NO_API = "there is no API server"
 NO_DEVICES = "a container has no privileges and no devices"
 ONE_NETWORK = "all nodes share one network"
-ONE_USER = "a container has one user, who owns all files"
+ONE_USER = "a container has one user, who may read and write all files"
 PLACED = "each pod has a node of its own"
 DESCRIBES = "it only describes the object"
 UNCONFINED = "a container is not confined"
@@ -62,7 +62,7 @@ KINDS = [
     Rule("Ingress.*|.*Route|Gateway.*", HARMLESS, OUTSIDE),
     Rule("(Service|Pod)Monitor|PrometheusRule|Probe|Grafana.*|VM.*Scrape|.*Monitoring", HARMLESS,
          "it only watches the pods"),
-    Rule("StorageClass|PriorityClass|PersistentVolume|PodSecurityPolicy|ResourceQuota", HARMLESS,
+    Rule("StorageClass|PriorityClass|PersistentVolume|PodSecurityPolicy", HARMLESS,
          "each pod has a node and new volumes of its own"),
     Rule(".*NetworkPolicy", UNTESTED, "all pods reach one another"),
     Rule("HorizontalPodAutoscaler|ScaledObject", UNTESTED,
@@ -75,7 +75,8 @@ KUBERNETES: Tables = {
     "ConfigMap": [Rule(f"{IDENTITY} data binaryData immutable", IMITATED)],
     "Secret": [Rule(f"{IDENTITY} data stringData immutable type", IMITATED)],
     "ObjectMeta": [
-        Rule("name generateName namespace labels annotations", IMITATED),
+        Rule("name generateName namespace", IMITATED),
+        Rule("labels annotations", IMITATED, "no webhook injects containers for them"),
         Rule("uid resourceVersion generation creationTimestamp deletionTimestamp selfLink "
              "deletionGracePeriodSeconds ownerReferences finalizers managedFields", HARMLESS,
              DESCRIBES)],
@@ -84,13 +85,15 @@ KUBERNETES: Tables = {
              "volumeClaimTemplates:PersistentVolumeClaim", IMITATED),
         Rule("podManagementPolicy", IMITATED,
              "with OrderedReady, each new pod waits until all before it are ready"),
-        Rule("updateStrategy revisionHistoryLimit minReadySeconds", HARMLESS, NO_ROLLOUT),
+        Rule("updateStrategy revisionHistoryLimit", HARMLESS, NO_ROLLOUT),
+        Rule("minReadySeconds", UNTESTED, "the next pod does not wait so long", ("0",)),
         Rule("persistentVolumeClaimRetentionPolicy", HARMLESS, "the set is never scaled down")],
     "StatefulSetOrdinals": [Rule("start", IMITATED)],
     "DeploymentSpec": [
         Rule("replicas selector template:PodTemplateSpec", IMITATED, "each new pod has a new name"),
-        Rule("strategy minReadySeconds revisionHistoryLimit paused progressDeadlineSeconds",
-             HARMLESS, NO_ROLLOUT),
+        Rule("strategy minReadySeconds revisionHistoryLimit progressDeadlineSeconds", HARMLESS,
+             NO_ROLLOUT),
+        Rule("paused", UNTESTED, "its pods are created all the same"),
         Rule("scheduling", HARMLESS, PLACED)],
     **{f"{kind}Spec": [Rule("replicas selector template:PodTemplateSpec", IMITATED),
                        Rule("minReadySeconds", HARMLESS, NO_ROLLOUT)]
@@ -123,7 +126,8 @@ KUBERNETES: Tables = {
         Rule("shareProcessNamespace", IMITATED, "the containers always see one another"),
         Rule("affinity nodeSelector nodeName tolerations topologySpreadConstraints schedulerName "
              "priorityClassName priority preemptionPolicy overhead os schedulingGroup "
-             "evictionResponders hostNetwork hostPID hostIPC", HARMLESS, PLACED),
+             "evictionResponders hostPID hostIPC", HARMLESS, PLACED),
+        Rule("hostNetwork", UNTESTED, "a pod has its own name, and not that of its node"),
         Rule("imagePullSecrets", HARMLESS, PULLED),
         Rule("runtimeClassName", UNTESTED, UNCONFINED),
         Rule("hostUsers", UNTESTED, UNCONFINED, ("true",)),
@@ -138,7 +142,7 @@ KUBERNETES: Tables = {
     "PodSecurityContext": [
         Rule("runAsUser runAsGroup", IMITATED),
         Rule("fsGroup fsGroupChangePolicy supplementalGroups supplementalGroupsPolicy runAsNonRoot",
-             HARMLESS, ONE_USER),
+             UNTESTED, ONE_USER),
         Rule("seLinuxOptions seLinuxChangePolicy seccompProfile appArmorProfile", UNTESTED,
              UNCONFINED),
         Rule("windowsOptions", HARMLESS, "nodes run Linux"),
@@ -146,14 +150,16 @@ KUBERNETES: Tables = {
     "Container": [
         Rule("name image command args workingDir env:EnvVar envFrom:EnvFromSource "
              "ports:ContainerPort volumeMounts:VolumeMount resources:ResourceRequirements "
-             "startupProbe:Probe readinessProbe:Probe livenessProbe:Probe lifecycle:Lifecycle "
+             "startupProbe:Probe readinessProbe:Probe lifecycle:Lifecycle "
              "securityContext:SecurityContext", IMITATED),
+        Rule("livenessProbe:Probe", UNTESTED, "it restarts its container, but without back-off "
+             "and without a finding (see kubelet.log); a pause stops it too"),
         Rule("restartPolicy", IMITATED, "Always makes an init container a sidecar"),
         Rule("restartPolicyRules", UNTESTED, "once all pods are ready, an exit is a finding"),
         Rule("resizePolicy", HARMLESS, "no pod is resized"),
         Rule("imagePullPolicy", HARMLESS, PULLED),
-        Rule("terminationMessagePath terminationMessagePolicy stdin stdinOnce tty", HARMLESS,
-             NO_TERMINAL),
+        Rule("stdin stdinOnce", IMITATED, "it stays open, and nothing attaches"),
+        Rule("terminationMessagePath terminationMessagePolicy tty", HARMLESS, NO_TERMINAL),
         Rule("volumeDevices hostCgroupNamespace", REFUSED, NO_DEVICES)],
     "ContainerPort": [Rule("name containerPort protocol", IMITATED),
                       Rule("hostPort hostIP", UNTESTED, "a node has only the container's port")],
@@ -182,7 +188,7 @@ KUBERNETES: Tables = {
              "terminationGracePeriodSeconds", IMITATED),
         Rule("periodSeconds", IMITATED, "until a probe passes, it is repeated each second"),
         Rule("timeoutSeconds", IMITATED, "with one more second to start the probe")],
-    "ExecAction": [Rule("command", IMITATED)],
+    "ExecAction": [Rule("command", IMITATED, "the container's process stands for PID 1 in it")],
     "HTTPGetAction": [
         Rule("path port host httpHeaders:HTTPHeader", IMITATED),
         Rule("scheme protocol", UNTESTED, "with TLS or HTTP/2, a probe only connects",
@@ -198,7 +204,7 @@ KUBERNETES: Tables = {
     "SleepAction": [Rule("seconds", IMITATED)],
     "SecurityContext": [
         Rule("runAsUser runAsGroup capabilities:Capabilities", IMITATED),
-        Rule("runAsNonRoot allowPrivilegeEscalation", HARMLESS, ONE_USER),
+        Rule("runAsNonRoot allowPrivilegeEscalation", UNTESTED, ONE_USER),
         Rule("windowsOptions", HARMLESS, "nodes run Linux"),
         Rule("readOnlyRootFilesystem seLinuxOptions seccompProfile appArmorProfile", UNTESTED,
              UNCONFINED),
@@ -212,13 +218,13 @@ KUBERNETES: Tables = {
         Rule("emptyDir:EmptyDirVolumeSource", IMITATED, "it survives a reboot, but no deletion"),
         Rule("persistentVolumeClaim:PersistentVolumeClaimVolumeSource", IMITATED,
              "it begins empty; one that pods share is refused"),
-        Rule("hostPath:HostPathVolumeSource", IMITATED,
-             "it begins empty, and a pod never leaves its node; system directories are refused"),
+        Rule("hostPath:HostPathVolumeSource", UNTESTED,
+             "it begins empty, and no pod moves to a node that lacks its files"),
         Rule("nfs csi image gitRepo iscsi fc rbd cephfs glusterfs flexVolume cinder flocker "
              "gcePersistentDisk awsElasticBlockStore azureFile azureDisk vsphereVolume quobyte "
              "photonPersistentDisk portworxVolume scaleIO storageos", REFUSED,
              "a node cannot mount it; use a claim")],
-    "EmptyDirVolumeSource": [Rule("medium", IMITATED), Rule("mode", HARMLESS, ONE_USER),
+    "EmptyDirVolumeSource": [Rule("medium", IMITATED), Rule("mode", UNTESTED, ONE_USER),
                              Rule("sizeLimit", UNTESTED, "nothing evicts a pod that exceeds it")],
     "EphemeralVolumeSource": [Rule("volumeClaimTemplate:PersistentVolumeClaimTemplate", IMITATED)],
     "PersistentVolumeClaimTemplate": [
@@ -228,18 +234,19 @@ KUBERNETES: Tables = {
         Rule("type", REFUSED, "a node has no such file", ("DirectoryOrCreate", "Directory"))],
     "PersistentVolumeClaimVolumeSource": [Rule("claimName readOnly", IMITATED)],
     "FilesSource": [Rule("name secretName items:KeyToPath defaultMode optional", IMITATED),
-                    Rule("defaultUser", HARMLESS, ONE_USER)],
+                    Rule("defaultUser", UNTESTED, ONE_USER)],
     "KeyToPath": [Rule("key path mode fieldRef:ObjectFieldSelector "
                        "resourceFieldRef:ResourceFieldSelector", IMITATED),
-                  Rule("user", HARMLESS, ONE_USER)],
+                  Rule("user", UNTESTED, ONE_USER)],
     "ProjectedVolumeSource": [Rule("sources:VolumeProjection defaultMode", IMITATED),
-                              Rule("defaultUser", HARMLESS, ONE_USER)],
+                              Rule("defaultUser", UNTESTED, ONE_USER)],
     "VolumeProjection": [
         Rule("configMap:FilesSource secret:FilesSource downwardAPI:FilesSource", IMITATED),
         Rule("serviceAccountToken", UNTESTED, f"the file is missing, because {NO_API}"),
         Rule("clusterTrustBundle podCertificate", REFUSED, "nothing issues certificates")],
     "PersistentVolumeClaimSpec": [
-        Rule("accessModes", IMITATED),
+        Rule("accessModes", UNTESTED, "a claim is writable unless it is mounted readOnly",
+             ("ReadWriteOnce", "ReadWriteOncePod", "ReadWriteMany")),
         Rule("resources selector volumeName storageClassName volumeAttributesClassName", HARMLESS,
              "a claim is a new directory on the node's disk"),
         Rule("volumeMode", REFUSED, NO_DEVICES, ("Filesystem",)),
@@ -300,7 +307,7 @@ COMPOSE: Tables = {
         Rule("stop_grace_period", UNTESTED, "a fault's timeout applies, unless you set "
              "'grace_period'"),
         Rule("init", HARMLESS, "Ordeal reaps orphans, and the entrypoint is never PID 1"),
-        Rule("group_add", HARMLESS, ONE_USER),
+        Rule("group_add", UNTESTED, ONE_USER),
         Rule("logging attach stdin_open tty", HARMLESS, NO_TERMINAL),
         Rule("labels label_file annotations develop", HARMLESS, LABELS),
         Rule("credential_spec isolation", HARMLESS, "nodes run Linux"),
@@ -319,8 +326,8 @@ COMPOSE: Tables = {
                      Rule("devices generic_resources", REFUSED, NO_DEVICES)],
     "healthcheck": [
         Rule("test disable", IMITATED),
-        Rule("interval retries timeout start_period start_interval", HARMLESS,
-             "the test is repeated each second, until it succeeds")],
+        Rule("interval retries timeout start_period start_interval", UNTESTED,
+             "the test is repeated each second until it succeeds, so no container is unhealthy")],
     "dependency": [Rule("condition required", IMITATED),
                    Rule("restart", HARMLESS, "only Compose's own commands use it")],
     "port": [Rule("name target protocol app_protocol", IMITATED),
@@ -341,8 +348,8 @@ COMPOSE: Tables = {
              "a volume that several nodes share is refused, unless a job fills it for them"),
         Rule("consistency bind", HARMLESS, "a bind mount is a copy on the node"),
         Rule("volume tmpfs image", UNTESTED, "a mount has no options but read_only")],
-    "grant": [Rule("source target", IMITATED), Rule("uid gid mode", HARMLESS, ONE_USER)],
-    "volume": [Rule("name driver external labels", HARMLESS, NEW_VOLUMES),
+    "grant": [Rule("source target", IMITATED), Rule("uid gid mode", UNTESTED, ONE_USER)],
+    "volume": [Rule("name", IMITATED), Rule("driver external labels", HARMLESS, NEW_VOLUMES),
                Rule("driver_opts", UNTESTED, "a volume is a new directory on the node's disk")],
     "file": [
         Rule("file content", IMITATED),

@@ -19,15 +19,16 @@ from known import VOTERS
 from mounts import HOST_DIRECTORIES
 from names import HOST, forms, publishes
 from objects import WRITTEN, at, maps
-from probes import quote
-from project import CHANGED, REFUSED, UNTESTED, WARNING, Json, mapping, sequence, text, valid_name
+from probes import POD, quote
+from project import (CHANGED, REFUSED, UNTESTED, WARNING, Json, is_true, mapping, sequence, text,
+                     valid_name)
 from topology import RESERVED
 from translate import IDLE, image_path
 from unread import OF_MANIFESTS
 from values import REFERENCE, literal
 
 # As in systems/kubelet/pod.h and systems/oci/enter.h.
-POD, HOSTS, CREATED = "/run/ordeal/pod", "/run/ordeal/pod.hosts", "/data/opt/pod.created"
+HOSTS, CREATED = "/run/ordeal/pod.hosts", "/data/opt/pod.created"
 POD_ID = "/data/opt/pod.id"
 READY_PORT = 64998
 KUBELET = "kubelet"  # the service
@@ -80,9 +81,11 @@ class Kubelet:
         elif kind == "hostPath" and (host == "//" or host.startswith((*HOST_DIRECTORIES, "/etc/"))):
             self.pod.note(REFUSED, f"hostPath: a node cannot mount the host's {host[:-1]}")
         elif kind == "hostPath":
-            self.pod.note(UNTESTED, "hostPath: no pod moves to a node that lacks its files")
             name = self.stores.setdefault(os.path.normpath(host), name)
         elif claim := text(at(volume, "persistentVolumeClaim.claimName")):
+            if ("PersistentVolumeClaim", self.pod.namespace, claim) not in self.cluster.objects:
+                self.pod.note(CHANGED, f"claimName: {claim} is not among the manifests, so it is "
+                              "a new claim")
             name = self.stores.setdefault(claim, name)
         elif kind not in OF_MANIFESTS["Volume"]:
             self.pod.note(REFUSED, f"volumes: Ordeal does not know the type '{kind}' of '{name}'")
@@ -106,10 +109,12 @@ class Kubelet:
                 commands.append(f"[ -e {path} ] || {{ mkdir -p {path}; sync; }}")
             elif inner:
                 commands.append(f"[ -e {path} ] || mkdir -p {path}")
-        # Kubernetes does not keep the VOLUME of an image.
+        # The VOLUME of an image belongs to one container, and each start makes a new one.
         for number, target in enumerate(mapping(one.config.get("Volumes"))):
             if os.path.normpath(target) not in targets:
-                volumes.append(f"{ON_DISK}/.{self.names[one]}-{number}:{literal(target)}")
+                place = f"{ON_DISK}/.{self.names[one]}-{number}"
+                volumes.append(f"{place}:{literal(target)}")
+                commands.append(f"rm -rf {place}")
         volumes += [f"{source}:{target}" for source, target in (
             (HOSTS, "/etc/hosts"), (RESOLVER, "/etc/resolv.conf")) if target not in targets]
         if limit := self.memory_limit(one):
@@ -148,7 +153,7 @@ class Kubelet:
         filled = [place for name, place in self.directories.items() if name in self.pod.files]
         domain = self.cluster.domain
         search = f"{self.pod.namespace}.svc.{domain} svc.{domain} {domain}"
-        lines = [" ".join([f"rm -rf {HOSTS} {RESOLVER} {ON_DISK}/.?*-*", *filled]),
+        lines = [" ".join([f"rm -rf {HOSTS} {RESOLVER}", *filled]),
                  " ".join(["mkdir -p", POD, *self.directories.values()]),
                  f"printf '%s\\n' {quote(f'search {search}')} 'nameserver 127.0.0.1' "
                  f"'options ndots:5' >{RESOLVER}"]
@@ -237,6 +242,8 @@ class Kubelet:
     def start(self, one: Container, directories: list[str]) -> str:
         name, forget = self.names[one], f"ordeal-enter --forget {self.names[one]}"
         lines = ["set -e", f"ordeal-kubelet turn {name}", *directories]
+        if is_true(one.spec.get("stdin")):  # it stays open, and nobody writes to it
+            lines.append(f"mkfifo {POD}/$$.in; exec <>{POD}/$$.in; rm {POD}/$$.in")
         if not one.runs_once:
             return "\n".join([*lines, forget, f"echo $$ >{POD}/{name}.began", f"exec in-{name}"])
         lines += [f"[ -e {POD}/{name} ] ||" + f" [ -e {DONE} ] ||" * one.job,

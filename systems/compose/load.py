@@ -206,3 +206,13 @@ class Loader:
         """Merges the file over the earlier ones."""
         self.include(path, 0)
         drop_marks(self.project)
+
+    def unite_volumes(self) -> None:
+        """Volumes with the same 'name' are one."""
+        names = {key: text(mapping(volume).get("name"))
+                 for key, volume in mapping(self.project.get("volumes")).items()}
+        first = {name: key for key, name in reversed(names.items()) if name}
+        for service in mapping(self.project.get("services")).values():
+            for mount in map(mapping, mapping(mapping(service).get("volumes")).values()):
+                if name := names.get(text(mount.get("source"))):
+                    mount["source"] = first[name]

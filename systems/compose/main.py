@@ -89,6 +89,7 @@ def read(request: Json) -> Json:
     loader = Loader(variables, directory)
     for path in files_of(request, notes):
         loader.add(path)
+    loader.unite_volumes()
     services = mapping(loader.project.get("services"))
     profiles = ",".join(request["profiles"] or [variables.get("COMPOSE_PROFILES") or ""])
     select(services, profiles.split(","), notes)

@@ -6,7 +6,7 @@ import re
 from collections import Counter
 
 from caller import Refusal
-from cluster import Cluster, Pod, has_cluster_ip
+from cluster import LABEL, Cluster, Pod, has_cluster_ip
 from objects import WRITTEN, at, maps, name_of
 from project import REFUSED, UNTESTED, WARNING, Json, is_true, mapping, sequence, text
 
@@ -80,13 +80,18 @@ def dials(pod: Pod, name: str, rest: str = r"(:\d|\.[a-z$])") -> bool:
 
 def check_ports(cluster: Cluster, service: Json, behind: Pod, users: list[Pod]) -> None:
     name = name_of(service)
+    declared = [number for one in behind.containers for number in one.ports]
     for port in maps(at(service, "spec.ports")):
         outer, inner = text(port.get("port")), target_port(port, behind)
+        target = inner or text(port.get("targetPort"))
+        if declared and inner not in declared and port.get("protocol") in (None, "TCP"):
+            cluster.note(UNTESTED, f"targetPort: no container declares {target}, and clients "
+                         "connect to the pods directly", name)
         if str(inner) != outer and any(
                 not dials(pod, name, r"[\w.-]*:\d")
                 or dials(pod, name, rf"[\w.-]*:{re.escape(outer)}\b") for pod in users):
             cluster.note(REFUSED, f"Service {name}: nothing forwards its port {outer} to "
-                         f"{inner}; make them equal")
+                         f"{target}; make them equal")
 
 
 def add_guards(service: Json, behind: list[Pod], users: list[Pod]) -> None:
@@ -115,6 +120,11 @@ def add_services(cluster: Cluster, pods: list[Pod]) -> list[Pod]:
         if users and not behind:
             cluster.note(REFUSED, f"Service {name}: it leads to no pod of the manifests; nodes "
                          "reach only one another")
+        for other in sorted({found for pod in pods if name in pod.main.settings for found in
+                             re.findall(rf"(?<![\w-]){re.escape(name)}\.({LABEL})\.svc\b",
+                                        pod.main.settings)} - {cluster.space_of(service)}):
+            cluster.note(REFUSED, f"Service {name}: pods look for it in the namespace {other}, "
+                         f"but it is in {cluster.space_of(service)}")
         if counts[name] > 1:
             cluster.note(REFUSED, f"Service {name}: it is in several namespaces, which share their "
                          "host names here")
@@ -126,6 +136,9 @@ def add_services(cluster: Cluster, pods: list[Pod]) -> list[Pod]:
         # Through a Service of them all, replicas only find someone to join.
         if any(not (pod.main.job or pod.main.helper or pod in behind) for pod in users):
             pinned += behind
+        if any(dials(pod, name, r"(?![\w-])") for pod in pods):
+            cluster.note(UNTESTED, "clusterIP: its name leads to all ports of its pods, and from "
+                         "their replicas also to unready ones", name)
         if users and len(behind) > 1:
             cluster.note(UNTESTED, "clusterIP: a pod reaches another pod of the Service only when "
                          "it resolves the name again", name)

@@ -98,6 +98,8 @@ def objects_in(path: str) -> list[Json]:
             raise Refusal(f"{path}: a {kind[:64]} needs 'apiVersion' and 'metadata.name'")
         elif kind:
             found.append(item)
+        elif "apiVersion" in item and name_of(item):
+            raise Refusal(f"{path}: the object {name_of(item)[:64]} needs a 'kind'")
     return found
 
 

@@ -209,7 +209,8 @@ def find_pods(cluster: Cluster) -> list[Pod]:
                           f"{topology.NODES_MAX} nodes")
     if all(pod.kind == "Job" for pod in pods):
         causes = [line for line in cluster.note_lines() if line.startswith(REFUSED)]
-        raise Refusal("; ".join(["the manifests have no StatefulSet, Deployment or Pod to run",
+        raise Refusal("; ".join(["the manifests have no StatefulSet, Deployment or Pod that keeps "
+                                 "running",
                                  *causes[:2]]))
     return pods
 

@@ -101,7 +101,8 @@ def runs_a_tool(service: Service) -> bool:
             rf"{found[0].programs}(?![:@.-])|entrypoint|run\.sh|\bexec\b|\$\{{?@",
             f"{service.command}\n{service.scripts}"):
         return True
-    return bool(re.search(known.TOOLS, service.command)) and not starts
+    last = re.split(r"[;&\n]\s*exec +", service.command)[-1]  # the rest only prepares it
+    return bool(re.search(known.TOOLS, last)) and not starts
 
 
 def is_job(service: Service) -> bool:

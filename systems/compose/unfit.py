@@ -7,6 +7,7 @@ import unread
 from cluster import Cluster, Container, Pod, may_create
 from fields import HARMLESS, IMITATED, KINDS, KUBERNETES, WORKLOADS
 from objects import OWN_FILE, at, maps, name_of
+from probes import PID_1
 from project import DROPPED, REFUSED, UNTESTED, WARNING, Json, mapping, sequence, text
 
 BUILT_IN = r"|apps|batch|policy|autoscaling|extensions|.*\.k8s\.io"
@@ -116,6 +117,8 @@ def note_needs(pod: Pod) -> None:
             calls = True
             pod.note(REFUSED, f"container {one.label}: it calls the API server "
                      f"({found[0].split()[0]}), and there is none")
+        if re.search(PID_1, without_prose(one.own_settings)):
+            pod.note(WARNING, f"container {one.label}: it uses PID 1, which here is not its own")
         if re.search(FIXED_ADDRESS, settings):
             pod.note(WARNING, f"container {one.label}: its settings have a fixed IP address, which "
                      "no pod has; use a name")
@@ -142,7 +145,14 @@ def as_run(pod: Pod) -> Json:
             "spec": {**outer, "template": {**mapping(outer.get("template")), "spec": spec}}}
 
 
+def note_injections(pod: Pod) -> None:
+    for key, value in (pod.labels | mapping(pod.metadata.get("annotations"))).items():
+        if re.search(r"inject(ion)?$", key) and text(value).lower() not in ("false", "disabled"):
+            pod.note(UNTESTED, f"{key[:64]}: no webhook injects containers")
+
+
 def note_pod(pod: Pod) -> None:
     note_needs(pod)
+    note_injections(pod)
     unread.check(pod.cluster, name_of(pod.workload), unread.OF_MANIFESTS, pod.workload["kind"],
                  as_run(pod))

@@ -95,6 +95,7 @@ struct peer {
     const char *role;
     const char *guarded; /* ports that it serves only while ready, or NULL */
     bool precedes;       /* it must be ready before this pod is created */
+    bool may_be_new;     /* this kubelet runs for the first time */
 
     char address[INET_ADDRSTRLEN];
     enum pod_state state;

@@ -4,7 +4,8 @@
  *
  * Failure modes: a silent peer keeps its state, because a partition between
  * pods does not reach the API server. A peer that refuses the connection has
- * been killed or stopped: its pod exists, and is not ready.
+ * been killed or stopped: its pod exists, and is not ready. But when the
+ * cluster first starts, it may not have begun yet.
  */
 #include "config.h"
 
@@ -73,6 +74,12 @@ peers_listen(uint16_t port)
 void
 peers_open(struct peers *p, int64_t now_ns)
 {
+    bool is_first = !path_exists(KUBELET_BEGUN);
+
+    for (unsigned i = 0; i < p->count; i++)
+        p->all[i].may_be_new = is_first;
+    if (is_first)
+        file_write_atomic(KUBELET_BEGUN, "", 0, 0644, &(struct error){});
     p->state_listener = peers_listen(KUBELET_STATE_PORT);
     p->ready_listener = -1;
     p->begun_ns = p->closed_ns = now_ns;
@@ -118,6 +125,14 @@ peers_read_addresses(struct peers *p)
 }
 
 static void
+peer_note_refusal(struct peer *one)
+{
+    if (one->state != POD_ABSENT)
+        one->state = one->state == POD_UNKNOWN && one->may_be_new ? POD_ABSENT
+                                                                  : POD_EXISTS;
+}
+
+static void
 peer_dial(struct peer *one, int64_t now_ns)
 {
     struct sockaddr_in to = {.sin_family = AF_INET,
@@ -132,7 +147,7 @@ peer_dial(struct peer *one, int64_t now_ns)
         errno == EINPROGRESS)
         return;
     if (errno == ECONNREFUSED)
-        one->state = POD_EXISTS;
+        peer_note_refusal(one);
     peer_hang_up(one);
 }
 
@@ -147,7 +162,7 @@ peer_follow(struct peer *one, int64_t now_ns)
         one->answered = true;
     } else if (len == 0 || errno != EAGAIN) {
         if (len < 0 && errno == ECONNREFUSED)
-            one->state = POD_EXISTS;
+            peer_note_refusal(one);
         peer_hang_up(one);
     }
     if (!one->answered && now_ns - one->dialled_ns >=

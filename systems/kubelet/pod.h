@@ -8,6 +8,7 @@
 #define KUBELET_PROGRAM "ordeal-kubelet"
 #define KUBELET_DIR "/run/ordeal/pod"           /* until a boot or a deletion */
 #define KUBELET_CREATED "/data/opt/pod.created" /* until a deletion */
+#define KUBELET_BEGUN "/data/opt/pod.begun"     /* as long as the node */
 #define KUBELET_HOSTS "/run/ordeal/pod.hosts"
 
 /* It is open while the pod gets requests. */

@@ -89,7 +89,7 @@ pods_project() {
     echo 'multi on' >"$pods_name/root/etc/host.conf"
     ln -s redis-check-rdb "$pods_name/root/usr/bin/redis-server"
     tar -C "$pods_name/root" -cf layer.tar .
-    image_save "$pods_name/image.tar" "{\"Entrypoint\":[\"$pods_entrypoint\"]}" layer.tar
+    image_save "$pods_name/image.tar" "{\"Entrypoint\":[\"$pods_entrypoint\"],\"Volumes\":{\"/own\":{}}}" layer.tar
     rm -rf "$pods_name/root" layer.tar
     cp "$ORDEAL_SRCDIR/tests/images/kubernetes/$pods_name.yaml" "$pods_name"
     echo "images: {$pods_name: ./image.tar}" >"$pods_name/ordeal.yaml"

@@ -53,6 +53,15 @@ check 'an emptyDir for data is named' \
 check 'what is dropped is listed' edited etcd "s/^      initContainers:/      nodeName: a\n&/
     $(object policy/v1 PodDisruptionBudget most '')" 0 '^dropped nodeName' '!untested' \
     '^dropped PodDisruptionBudget .most.'
+check 'an object without a kind is refused' edited etcd "$(object v1 '""' lost '')" 64 "lost needs a 'kind'"
+check 'a probe without a handler is refused' edited etcd 's/^\( *\)readinessProbe:/\1livenessProbe: {periodSeconds: 3}\n&/' 64 \
+    'livenessProbe .*no handler'
+check 'an injected sidecar is not tested' edited etcd 's|metadata: {labels: {|&sidecar.istio.io/inject: "true", |' 0 \
+    'sidecar.istio.io/inject.*no webhook'
+check 'nor is a Service that leads to another port' edited etcd \
+    "$(object v1 Service front 'selector: {app: etcd}, ports: [{port: 2379, targetPort: 2370}]')" 0 'no container declares 2370'
+check 'peers in another namespace are refused' edited etcd 's/--listen-peer-urls/--join=peers.prod.svc &/' 64 \
+    'Service peers: pods look for it in the namespace prod'
 check 'a custom resource is refused' edited etcd "$(object db.example/v1 Cluster main '')" 64 \
     '^refused Cluster .main.: it is a custom resource of db.example'
 check 'so is a call to the API server' edited etcd 's/peer() {/& kubectl get pods;/' 64 \

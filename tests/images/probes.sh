@@ -88,10 +88,11 @@ pods)
 
     name=$(inside n3 'echo $POD')
     check "a Deployment's pod has a generated name" comes 'app-[0-9a-f]{10}-[b-d2-9]{5}' n3 hostname
+    check "its image's VOLUME takes a file" comes kept n3 'echo kept >/own/file; cat /own/file'
     "$ordeal" fault inject kill --target n3 >/dev/null && "$ordeal" fault heal all >/dev/null
-    check '... which a kill keeps' comes "$name" n3 'hostname -f'
+    check 'a kill keeps the name, and empties that VOLUME' comes "$name,0" n3 'hostname -f; ls /own | wc -l'
     "$ordeal" fault inject stop --target n3 >/dev/null && "$ordeal" fault heal all >/dev/null
-    check '... and a deletion changes' comes new n3 "[ \$POD = \$(hostname -f) -a \$POD != $name ] && echo new"
+    check 'a deletion changes the name' comes new n3 "[ \$POD = \$(hostname -f) -a \$POD != $name ] && echo new"
     check_status 'it goes down' 0 "$ordeal" down
     ;;
 esac

@@ -211,6 +211,27 @@ moved_ports_and_tmpfs(void)
 }
 
 static void
+volumes_with_one_name_are_shared(void)
+{
+    import("services:\n"
+           "  a: {image: redis, volumes: ['x:/data']}\n"
+           "  b: {image: redis, volumes: ['y:/data']}\n"
+           "volumes: {x: {name: one}, y: {name: one}}\n");
+    NOTED("2 containers share 'x'");
+}
+
+static void
+a_daemon_that_waits_with_a_tool_is_no_job(void)
+{
+    import("services:\n"
+           "  db: {image: redis}\n"
+           "  app: {image: x, command: sh -c 'redis-cli -h db ping; exec app'}\n"
+           "  fill: {image: x, command: sh -c 'exec redis-cli -h db ping'}\n");
+    check_key("app", "job", "");
+    check_key("fill", "job", "true");
+}
+
+static void
 several_files(void)
 {
     put("base.yaml", "services: {a: {image: x, command: [a, b], expose: [1], "
@@ -356,6 +377,8 @@ main(void)
     RUN(variables);
     RUN(services);
     RUN(moved_ports_and_tmpfs);
+    RUN(volumes_with_one_name_are_shared);
+    RUN(a_daemon_that_waits_with_a_tool_is_no_job);
     RUN(several_files);
     RUN(refusals);
     RUN(text_stays_text);

@@ -39,7 +39,7 @@ spec:
           ports: [{containerPort: 7000}]
           lifecycle:
             postStart: {exec: {command: [sh, -c, 'sleep 1; echo hook >>/state/diary; ! rm /state/fail']}}
-            preStop: {exec: {command: [sh, -c, 'echo preStop >>/state/diary']}}
+            preStop: {exec: {command: [sh, -c, 'grep -q httpd /proc/1/cmdline && echo preStop >>/state/diary']}}
           readinessProbe:
             {exec: {command: [test, '!', -e, /state/unready]}, periodSeconds: 1, timeoutSeconds: 60, failureThreshold: 1}
           livenessProbe:
@@ -62,3 +62,9 @@ spec:
           env:
             - {name: BACKEND, value: 'front:7000'}
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+          # The cluster comes up only if 304 is a success, and if the shell's input stays open.
+          readinessProbe: {httpGet: {port: 7002}, timeoutSeconds: 60}
+        - name: unchanged
+          image: probes
+          command: [nc, -ll, -p, '7002', -e, sh, -c, 'grep -q "^.$"; printf "HTTP/1.1 304 Same\r\n\r\n"']
+        - {name: shell, image: probes, command: [sh], stdin: true}
