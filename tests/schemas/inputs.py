@@ -292,7 +292,7 @@ def check_scenario_keys() -> None:
     parameters = {key for path in glob.glob("workloads/**/*.[ch]", root_dir=SOURCE, recursive=True)
                   for key in re.findall(r'\{[\s\\]*"(\w+)", -?\d+, [^{}"]*, &',
                                         read(path))}
-    parameters |= {"name", "weights", "level"} | taken_by("read_load")
+    parameters |= {"name", "weights", "level", "calls"} | taken_by("read_load")
     check("workload", lambda more: scenario(workload={"name": "register", **more}),
           taken=parameters)
     point("scenarios: stock workloads take only those",
