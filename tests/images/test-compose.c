@@ -225,8 +225,8 @@ a_daemon_that_waits_with_a_tool_is_no_job(void)
 {
     import("services:\n"
            "  db: {image: redis}\n"
-           "  app: {image: x, command: sh -c 'redis-cli -h db ping; exec app'}\n"
-           "  fill: {image: x, command: sh -c 'exec redis-cli -h db ping'}\n");
+           "  app: {image: x, command: sh -c 'redis-cli -h db; exec app'}\n"
+           "  fill: {image: x, command: sh -c 'exec redis-cli -h db'}\n");
     check_key("app", "job", "");
     check_key("fill", "job", "true");
 }

@@ -111,8 +111,8 @@ run(struct sender *s, struct cluster *c, unsigned mixes, uint64_t seed,
                         "family", op->family, "mutation", op->mutation, "keyed",
                         op->keyed, "left_out", op->left_out));
     }
-    if (mixes > 0 && !(s->client = system_client_new(s->system, c,
-                                                     API_CAPABILITY, 0, err)))
+    if (mixes > 0 &&
+        !(s->client = system_client_new(s->system, c, API_CAPABILITY, 0, err)))
         return -1;
     for (unsigned i = 0; i < mixes; i++) {
         CLEANUP_FREE char *prefix = xasprintf("api%05u", (unsigned)seed + i);

@@ -246,7 +246,8 @@ declared_next(struct workload *w, unsigned client, struct arena *a,
               struct workload_step *ret)
 {
     struct declared *d = (struct declared *)w;
-    bool reader = w->prefers_read ||
+    bool reader =
+        w->prefers_read ||
         workload_role(w, client, d->own.client_count) == WORKLOAD_READER;
     json_auto_t *operation = NULL;
 
