@@ -3,8 +3,8 @@
  * partition: packets between nodes are dropped by nftables in the guests, in
  * one table of the run's own ("inet ordeal_RUN"), on the cluster interface.
  * Partitions that overlap have a table and a timer each ("ordeal_RUN_2").
- * Where the nodes end with the driver, its switch has the same rules and
- * counters instead, which costs no program in a node.
+ * One that needs no timer has the same rules and counters in the driver's
+ * switch instead, which costs no program in a node.
  *
  *   shape     cut
  *   isolate   each target from every other node, both directions
@@ -97,9 +97,9 @@ struct partition {
 };
 
 static bool
-partition_is_switched(const struct fault_world *w)
+partition_is_switched(const struct fault *f)
 {
-    return w->fabric != NULL && fault_nodes_end_with_driver(w);
+    return f->world->fabric != NULL && f->no_timer;
 }
 
 /* ---- what to cut ---- */
@@ -314,7 +314,8 @@ partition_available(const struct fault_world *w)
     static const char *const argv[] = {"nft", "list", "tables", NULL};
 
     return w->system->peer_port != 0 &&
-           (partition_is_switched(w) || guest_each_runs(w, argv));
+           ((w->fabric != NULL && fault_nodes_end_with_driver(w)) ||
+            guest_each_runs(w, argv));
 }
 
 /* ---- rules in the switch ---- */
@@ -493,7 +494,7 @@ partition_renew(struct fault *f, struct error *err)
 {
     const struct partition *p = f->state;
 
-    if (partition_is_switched(f->world))
+    if (partition_is_switched(f))
         return 0;
     return guest_timers_renew(f, partition_nodes(p, false), p->timer, err);
 }
@@ -514,7 +515,7 @@ partition_inject(struct fault *f, struct error *err)
                          "shape %s with 'target: all' cuts nothing",
                          partition_shapes[p->shape]);
     /* Those that only count come first: they are to see the cut begin. */
-    if (partition_is_switched(f->world)) {
+    if (partition_is_switched(f)) {
         partition_switch_remove(f);
         return partition_switch_add(f, false, err) < 0
                    ? -1
@@ -536,7 +537,7 @@ partition_heal(struct fault *f, struct error *err)
                                   .self_healed = f->self_healed};
 
     partition_plan(f);
-    if (partition_is_switched(f->world)) {
+    if (partition_is_switched(f)) {
         partition_switch_remove(f);
         return 0;
     }
@@ -617,7 +618,7 @@ partition_count_node(struct fault *f, unsigned node, bool after,
     struct partition *p = f->state;
     const char *const argv[] = {"nft",  "-j",     "list", "table",
                                 "inet", p->table, NULL};
-    bool switched = partition_is_switched(f->world);
+    bool switched = partition_is_switched(f);
     json_t *listing =
         switched ? NULL
                  : partition_nft_json(&f->world->remotes[node], argv, err);
@@ -685,7 +686,7 @@ static int
 partition_look_at_counters(struct fault *f, enum proof *ret, struct error *err)
 {
     struct partition *p = f->state;
-    bool switched = partition_is_switched(f->world);
+    bool switched = partition_is_switched(f);
 
     if (!p->hit && !switched)
         probe_stir(f, &p->stirring);
@@ -705,14 +706,13 @@ partition_prove_effect(struct fault *f, enum proof *ret, struct error *err)
     int64_t now_ns = clock_now_ns(f->world->clock);
 
     /* The system's own traffic gets the first third of a short fault. */
-    if (partition_is_switched(f->world))
+    if (partition_is_switched(f))
         ((struct partition *)f->state)->stirring.next_ns =
             now_ns + MIN(PARTITION_GRACE_NS, (f->due_ns - now_ns) / 3);
     if (f->quick)
         return fault_prove_in_time(f, PROBE_HIT_TIMEOUT_NS,
-                                   partition_is_switched(f->world)
-                                       ? PROBE_HIT_POLL_NS
-                                       : PARTITION_POLL_NS,
+                                   partition_is_switched(f) ? PROBE_HIT_POLL_NS
+                                                            : PARTITION_POLL_NS,
                                    partition_look_at_counters, ret, err);
     if (fanout(nodes, partition_count_before, f, err) < 0 ||
         probe_prove_cut(f, partition_drops, &probes, err) < 0 ||
@@ -737,7 +737,7 @@ partition_search_node(void *ctx, unsigned node, struct error *err)
     json_t *listing, *item;
     size_t i;
 
-    if (partition_is_switched(search->fault->world)) {
+    if (partition_is_switched(search->fault)) {
         for (i = 0; i < p->rule_count; i++)
             search->present[node] |=
                 p->rules[i].node == node &&
