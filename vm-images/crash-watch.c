@@ -258,7 +258,7 @@ crash_watch_wait(struct crash_watch *w, int fd, int64_t timeout_ns)
     struct member *members = w->family.members;
     CLEANUP_FREE struct pollfd *many =
         calloc(w->family.count + 1, sizeof(*many));
-    struct pollfd one, *fds = many ?: &one;
+    struct pollfd one = {}, *fds = many ?: &one;
     size_t count = many == NULL ? 0 : w->family.count;
     int64_t until_ns = clock_now_ns(clock_monotonic()) + timeout_ns;
 

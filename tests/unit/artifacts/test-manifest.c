@@ -190,25 +190,28 @@ test_a_log_keeps_what_it_writes(void)
     CHECK_INT(log.lines.items[1]->result, FAULT_RESULT_INCONCLUSIVE);
 }
 
+struct pair {
+    enum fault_result first, second;
+    bool flag;
+};
+
+#define SCHEMA_OF struct pair
+static const struct schema pair_schema =
+    SCHEMA(MEMBER(flag), MEMBER_WORD(second, fault_result_names),
+           MEMBER_WORD(first, fault_result_names));
+#undef SCHEMA_OF
+
 /* An enum of one byte leaves its neighbours alone. */
 static void
 test_small_enums(void)
 {
-    struct pair {
-        enum fault_result first, second;
-        bool flag;
-    } pair = {0};
-#define SCHEMA_OF struct pair
-    const struct schema schema =
-        SCHEMA(MEMBER(flag), MEMBER_WORD(second, fault_result_names),
-               MEMBER_WORD(first, fault_result_names));
-#undef SCHEMA_OF
+    struct pair pair = {0};
     const char *expected =
         "{'flag':true,'second':'mismatch','first':'confirmed'}";
     CLEANUP_FREE char *text = quoted(expected);
 
-    CHECK_INT(schema_load_text(&schema, text, &pair), SCHEMA_WHOLE);
-    check_saved(schema_save(&schema, &pair), expected);
+    CHECK_INT(schema_load_text(&pair_schema, text, &pair), SCHEMA_WHOLE);
+    check_saved(schema_save(&pair_schema, &pair), expected);
 }
 
 int
