@@ -122,7 +122,7 @@ with_map() {
 }
 check 'a layer without tests fails' with_map '/^| `base`/d' 'no row for base'
 check 'a folder of tests that the map lacks fails' with_map 's/`lib`//' 'does not name lib'
-check 'a path that is gone fails' with_map '/^| `base`/s/`parsers`/`gone`/' 'there is no tests/gone'
+check 'a path that is gone fails' with_map 's/`commands`/`gone`/' 'there is no tests/gone'
 
 # with_overrun FILE: a copy of that source, with the real headers, passes until an overrun is added.
 with_overrun() (
