@@ -5,6 +5,8 @@ Each law notices a falsified result. With arguments, ORDEAL_SEED draws the sampl
 import copy
 import itertools
 import os
+import re
+import subprocess
 import sys
 from collections.abc import Callable
 from dataclasses import replace
@@ -87,8 +89,11 @@ def check_obstacles(runner: rounds.Runner) -> None:
 
 def check_lease(directory: Path) -> None:
     params = yaml.safe_load((directory / "runs/latest/scenario.yaml").read_text())["workload"]
+    history = subprocess.run([ORDEAL, "history", "cat", directory / "runs/latest"], check=True,
+                             capture_output=True, text=True).stdout
+    sent = set(re.findall(r"invoke +acquire .* ttl_ms=(\d+)", history))
     check("a default run has the system's TTL, and late holders",
-          (params["ttl_ms"], params["late_percent"] > 0), (1200, True))
+          (sent, params["late_percent"] > 0), ({"1200"}, True))
 
 
 def check_falsified(correct: Observation, broken: Observation, obstructed: Observation) -> None:
