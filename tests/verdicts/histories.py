@@ -352,13 +352,18 @@ def lost_leases() -> Iterator[Point]:
             ("http_409", "nothing", "broken"), ("http_409", "a kill", "excused"),
             ("http_409", "a downstream fault", "broken"), ("http_409", "its TTL", "met"),
             ("http_409", "as many renewals as any", "met"),
+            ("http_409", "a renewal that got it from a backup", "met"),
             ("http_429", "nothing", "met"), ("no_leader", "nothing", "met")):
-        h = History("lease")
+        h = History("lease", **RETRIES if "backup" in between else {})
         for owner in 1, 2:
             lease = {"lock": owner, "owner": owner}
             h.done("acquire", lease | {"ttl_ms": 4000})
             if owner == 1 or "renewals" in between:
                 h.done("renew", lease)
+        for number, outcome in enumerate(("fail", "ok") if "backup" in between else (), 1):
+            same = {"process": 99, "node": "n1", "op": f"{1 << 64:032x}", "attempt": number}
+            h.record("invoke", "renew", {"lock": 1, "owner": 1, "mutation": True}, **same)
+            h.record(outcome, "renew", {}, **same, **{"error": error} if outcome == "fail" else {})
         if between in ("a kill", "a downstream fault"):
             h.fault("kill" if between == "a kill" else "downstream-error")
         h.ms += 4000 * (between == "its TTL")

@@ -40,6 +40,20 @@ lease_error(const struct table *t, uint32_t op)
     return t->attempts.error[t->operations.attempt_last[op]];
 }
 
+/* A renewal that succeeded was not denied by the errors before that. */
+static void
+leases_note_retried(struct leases *all, uint32_t op)
+{
+    const struct table *t = all->table;
+    uint32_t from = attempt_first(t, op);
+
+    for (uint32_t a = from; a != TABLE_NONE; a = attempt_next(t, a))
+        for (; t->attempts.outcome[a] == OUTCOME_OK && from != a;
+             from = attempt_next(t, from))
+            all->transient[t->attempts.error[from]] |=
+                t->attempts.outcome[from] == OUTCOME_FAIL;
+}
+
 static void
 leases_follow(struct leases *all, struct lease *l, uint32_t op)
 {
@@ -63,6 +77,8 @@ leases_follow(struct leases *all, struct lease *l, uint32_t op)
     l->refused = TABLE_NONE;
     l->doubt = TABLE_NONE;
     l->proof = op;
+    if (!l->released)
+        leases_note_retried(all, op);
     l->renewals += !l->released;
     all->renewals_max = MAX(all->renewals_max, l->renewals);
 }
