@@ -132,7 +132,7 @@ rate_observe(struct trial_rate *r)
     in.near_fault = now_ns - faults.changed_ns < RATE_NEAR_NS ||
                     llabs(faults.next_ns - now_ns) < RATE_NEAR_NS;
     if (now_ns - r->measured_ns >= GOVERNOR_SAMPLE_NS) {
-        in.busy = MIN(1 - host_meter_read(&r->meter).idle, 1.0);
+        in.busy = fmin(1 - host_meter_read(&r->meter).idle, 1);
         r->measured_ns = now_ns;
     }
     return in;

@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# A stored rate is measured again, and an explicit one is kept. test-governor has the rules.
+# capacity.sh [idle]: a stored rate is measured again, and an explicit one is kept. With 'idle', the
+# load takes the CPU time that is free. test-governor has the rules.
 set -u
 # shellcheck source=tests/lib/tap.sh disable=SC1091
 . "${ORDEAL_SRCDIR:?}/tests/lib/tap.sh"
@@ -30,6 +31,20 @@ kept() {
         "$1/runs/latest/scenario.yaml"
 }
 
+idle() {
+    scenario
+    sed -i 's/rate: 3/rate: 40/' case.yaml
+    export ORDEAL_CPU_PERCENT=90
+    seeded run run case.yaml
+}
+
+if [ "${1-}" = idle ]; then
+    start idle
+    wait
+    check 'the usual rate rises on an idle host' \
+        grep 'followed the capacity: 40 to' idle/runs/latest/summary.md
+    done_testing
+fi
 for name in stored explicit; do start $name; done
 wait
 check 'a stored scenario passes' exits stored/run 0
