@@ -38,8 +38,9 @@ payments:
     payments/checker.py: its invariant (docs/WORKLOADS.md)
 wallet:
   python:
-    wallet/app.py: an HTTP service with two bugs (docs/TUTORIAL.md)
-    wallet/schema.sql: its table
+    wallet/app.py: an HTTP service with three bugs (docs/TUTORIAL.md)
+    wallet/openapi.yaml: its API
+    wallet/schema.sql: its tables
 booking:
   python:
     booking/system.yaml: its roles, its HTTP requests and a switch for bugs (docs/WORKLOADS.md)

@@ -4,7 +4,7 @@ nobase_dist_pkgdata_DATA = docs/schemas/scenario.json docs/schemas/system.json \
 	%D%/examples.yaml %D%/client.py %D%/server.py %D%/system.yaml \
 	%D%/booking/api.py %D%/booking/schema.sql \
 	%D%/booking/system.yaml \
-	%D%/wallet/app.py %D%/wallet/schema.sql \
+	%D%/wallet/app.py %D%/wallet/openapi.yaml %D%/wallet/schema.sql \
 	%D%/embedded/server.py %D%/embedded/store.py %D%/embedded/system.yaml \
 	%D%/protocols/etcd.yaml %D%/protocols/mysql.yaml %D%/protocols/nats.yaml \
 	%D%/protocols/postgres.yaml %D%/protocols/redis.yaml \

@@ -25,12 +25,13 @@ END
         "any(f['fault'] == '$3' and f['effect'] == f['heal'] == 'confirmed' for f in j['faults'])"
 }
 
-# Its gate takes minutes, and runs in the shard 'manuals'.
+# Its run of the whole API and its gate take minutes, and run in the shard 'manuals'.
 case_tutorial() {
     need local-nodes fuse package:postgresql package:python3-psycopg2
     # shellcheck source=tests/lib/page.sh
     . "$ORDEAL_SRCDIR/tests/lib/page.sh"
-    follow TUTORIAL 'ordeal gate .'
+    follow TUTORIAL 'ordeal run . --time 20s   # exit status 1
+ordeal gate .'
 }
 
 case_etcd() {

@@ -20,6 +20,7 @@ for page; do
     follow "$page"
     case $page in
     TUTORIAL)
+        check 'a crash loses a label' violated api_durability runs/wallet-api-standard/2*
         check 'the power cut loses a write' violated lost_write runs/wallet-counter-power-cut/2*
         check 'a retry counts twice' violated duplicate_execution runs/wallet-counter-control/2*
         ;;

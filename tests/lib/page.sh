@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
 # 'follow CHAPTER[/ANCHOR]' runs the commands of a chapter of the manual, or of one section, in a
-# directory of $work, and stays where they end. A second argument is a line to leave out.
+# directory of $work, and stays where they end. A second argument has lines to leave out.
 # Source it after tap.sh.
 work=${work:?}
 

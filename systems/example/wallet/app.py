@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A wallet service. It reads PORT and DATABASE_URL from the environment.
 
-    POST /wallets/7/topups   {"amount": 5}, with an optional header Idempotency-Key
-    GET  /wallets/7          {"balance": 5}
-    GET  /health
+openapi.yaml describes its API.
 """
 
 import json
@@ -28,6 +26,16 @@ def balance(sql: Any, wallet: int) -> int:
     return int(sql.fetchone()[0])
 
 
+def set_label(sql: Any, wallet: int, text: str) -> None:
+    sql.execute("INSERT INTO labels VALUES (%s, %s)"
+                " ON CONFLICT (wallet) DO UPDATE SET text = excluded.text", [wallet, text])
+
+
+def label(sql: Any, wallet: int) -> str:
+    sql.execute("SELECT text FROM labels WHERE wallet = %s", [wallet])
+    return str(sql.fetchone()[0]) if sql.rowcount else ""
+
+
 class Handler(BaseHTTPRequestHandler):
     """Each client's connection has its own connection to the database."""
 
@@ -46,6 +54,11 @@ class Handler(BaseHTTPRequestHandler):
             return 201, {}
         if found := re.fullmatch(r"GET /wallets/(\d+)", request):
             return 200, {"balance": balance(sql, int(found[1]))}
+        if found := re.fullmatch(r"PUT /wallets/(\d+)/label", request):
+            set_label(sql, int(found[1]), str(body["text"]))
+            return 200, {}
+        if found := re.fullmatch(r"GET /wallets/(\d+)/label", request):
+            return 200, {"text": label(sql, int(found[1]))}
         if request == "GET /health":
             sql.execute("SELECT")
             return 200, {}
@@ -65,7 +78,7 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(data)
 
-    do_POST = do_GET
+    do_POST = do_PUT = do_GET
 
     def handle(self) -> None:
         with suppress(OSError):  # The client is gone.
