@@ -66,7 +66,7 @@ couchdb: # a cookie, and a revision for each write
         delete: {method: DELETE, path: '/db/{key}?rev={version}', mismatch: [409]}
 medusa: # a stock
   finds: double_allocation
-  workloads: {reservations: {params: {stock: 3}}}
+  workloads: {reservations: {params: {stock: 3, ttl_ms: 0}}}
   protocol:
     setup: [{each: resource, path: /items, json: {quantity: 3}, captures: {item: /id}}]
     requests:
