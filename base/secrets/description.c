@@ -19,7 +19,7 @@
 static constexpr size_t DESCRIPTION_BYTES_MAX = 1 << 20;
 /* The values below these keys say where a credential is, or what its type is.
  */
-#define DESCRIPTION_PLACES "@(secret|captures|result|operations|directory)"
+#define DESCRIPTION_PLACES "@(secret|captures|result|directory)"
 
 struct description {
     char *shipped; /* the text of a shipped system.yaml, or NULL */

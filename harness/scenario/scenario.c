@@ -18,6 +18,7 @@
 #include "base/output.h"
 #include "base/paths.h"
 #include "base/suggest.h"
+#include "base/text/redact.h"
 #include "base/yaml.h"
 #include "harness/scenario/catalog.h"
 #include "harness/scenario/failure-rate.h"
@@ -29,6 +30,7 @@
 #include "harness/scenario/system-secrets.h"
 #include "harness/scenario/yaml-line.h"
 #include "nodes/provider.h"
+#include "systems/program/environment.h"
 
 #define SCENARIO_CHANGES_MAX 8
 #define SCENARIO_KEYS_MAX 40 /* of one map */
@@ -638,6 +640,34 @@ scenario_load_changed(const char *file, unsigned depth, struct error *err)
     return params;
 }
 
+/* What a file would say: JSON is YAML. */
+static char *
+scenario_write(const char *comment, const json_t *root)
+{
+    CLEANUP_FREE char *json = json_dumps(root, JSON_INDENT(2));
+
+    return xasprintf("%s%s\n", comment, json);
+}
+
+/* Only its system tells which of the file's texts are declared secrets. */
+static void
+scenario_hide_declared(struct scenario *s)
+{
+    CLEANUP_FREE char *text = xstrdup(s->text ?: "");
+    json_auto_t *root = NULL;
+
+    environment_hide(s->system_params);
+    if (!redact_declared(text, strlen(text)))
+        return;
+    root = yaml_load_file(s->path, &(struct error){0});
+    if (!system_secrets_hide(root, s->path))
+        return;
+    free(s->text);
+    s->text = scenario_write("", root);
+    /* Plans then get the same stars. */
+    scenario_secrets_restore(root, s->path, &(struct error){0});
+}
+
 int
 scenario_use_system(struct scenario *s, const char *name, struct error *err)
 {
@@ -662,6 +692,7 @@ scenario_use_system(struct scenario *s, const char *name, struct error *err)
     s->system_path = TAKE(file);
     json_decref(s->declared_knobs);
     s->declared_knobs = json_deep_copy(json_object_get(params, "knobs"));
+    scenario_hide_declared(s);
     return 0;
 }
 
@@ -712,6 +743,7 @@ scenario_read_system(struct scenario *s, struct error *err)
               scenario_describes_workloads(own)))
         json_object_set_new(own, "client", json_string(""));
     json_decref(own);
+    scenario_hide_declared(s);
 }
 
 static int
@@ -821,15 +853,6 @@ scenario_file(const char *dir, const char *name)
         return xstrdup(name);
     CLEANUP_FREE char *relative = xasprintf("%s/%s.yaml", dir, name);
     return paths_data(relative);
-}
-
-/* What a file would say: JSON is YAML. */
-static char *
-scenario_write(const char *comment, const json_t *root)
-{
-    CLEANUP_FREE char *json = json_dumps(root, JSON_INDENT(2));
-
-    return xasprintf("%s%s\n", comment, json);
 }
 
 /* Reads the file at s->path into s->text. */

@@ -19,6 +19,23 @@
 static json_t *restored_texts;
 static pthread_mutex_t restored_lock = PTHREAD_MUTEX_INITIALIZER;
 
+/* A bare name is one of Ordeal's words, even if a secret is spelled alike. */
+bool
+system_secrets_spelled_out(const json_t *json)
+{
+    CLEANUP_FREE char *text = xstrdup(json_string_value(json) ?: "");
+    bool found = !redact_is_name(text) && redact_declared(text, strlen(text));
+    const char *key;
+    json_t *inner;
+    size_t i;
+
+    json_object_foreach ((json_t *)json, key, inner)
+        found |= system_secrets_spelled_out(inner);
+    json_array_foreach (json, i, inner)
+        found |= system_secrets_spelled_out(inner);
+    return found;
+}
+
 static bool
 system_secrets_hide_system(json_t *scenario, const char *file)
 {
@@ -30,7 +47,7 @@ system_secrets_hide_system(json_t *scenario, const char *file)
         json_object_get(system, SYSTEM_SECRETS_KEY) != NULL)
         return false;
     redact_keep(json_get_text(system, "name"));
-    if (!secrets_add_description(system))
+    if (!secrets_add_description(system) && !system_secrets_spelled_out(system))
         return false;
     masked = secrets_mask_description(system);
     json_redact(masked); /* a command may repeat one without its name */
@@ -270,8 +287,9 @@ rest_hide(json_t *scenario, const char *file, bool system_has_one)
     json_auto_t *rest = rest_of(scenario), *before = json_deep_copy(rest);
     json_auto_t *root = NULL, *pairs = NULL;
 
-    if (!(secrets_add_description(rest) || system_has_one) || real == NULL ||
-        json_object_get(scenario, SYSTEM_SECRETS_KEY) != NULL)
+    if (!(secrets_add_description(rest) || system_has_one ||
+          system_secrets_spelled_out(rest)) ||
+        real == NULL || json_object_get(scenario, SYSTEM_SECRETS_KEY) != NULL)
         return false;
     root = yaml_load_file(real, &(struct error){0});
     pairs = rest_pairs(root);

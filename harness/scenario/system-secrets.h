@@ -20,8 +20,12 @@
  */
 bool system_secrets_hide(json_t *scenario, const char *file);
 
-/* Undoes that in a system whose paths are resolved. CONFIG: the file is gone,
- * or no longer has them. */
+/* Whether one of its texts has the value of a declared secret. Those are known
+ * only once a system is loaded. */
+bool system_secrets_spelled_out(const json_t *json);
+
+/* Undoes the masking in a system whose paths are resolved. CONFIG: the file is
+ * gone, or no longer has them. */
 int system_secrets_restore(json_t *system, struct error *err);
 
 /* Likewise for the other keys of a scenario in 'file', which may be NULL. */

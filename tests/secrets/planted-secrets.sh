@@ -329,6 +329,29 @@ mv acts.yaml moved.yaml
 check_status 'without the file, repro.sh refuses' 64 "$acts/repro.sh"
 check 'and names that file' grep "stars for passwords.*acts.yaml" err
 
+# ---- a declared secret that a fault spells out, and a password in an operation ----
+
+sed "s/^id: .*/id: spelled/; s/event: ok, nth: 30/fault: one, step: healed/; /^  faults:/a\\
+${fault%%heal:*} heal: 'rm -f /tmp/in', act: 'echo $API_TOKEN | cksum >/tmp/in', at: 1s, label: one}" cut.yaml >spelled.yaml
+got_token() { grep -q "$(echo "$API_TOKEN" | cksum)" runs/latest/faults.jsonl; }
+check_status 'a scenario that spells out a declared secret loses writes' 1 "$ordeal" run ./spelled.yaml
+check 'its command gets it' got_token
+check 'no result has it' is_clean runs/spelled out err
+check_status 'its repro.sh works' 1 runs/latest/repro.sh --plan runs/latest/plan.json
+check 'and gets it back' got_token
+{ printf 'id: spelled\nruns:\n- scenario:\n'; sed 's/^/    /' spelled.yaml; } >suite.yaml
+check_status 'a suite that spells it out loses writes' 1 "$ordeal" gate ./suite.yaml --output gated
+check 'no result has it' is_clean gated out err
+cp kv/system.yaml kv.yaml
+cat >>kv/system.yaml <<'END'
+workloads:
+  logins: {model: none, operations: {read: {mutation: false, args: {key: 1, password: PLANTED-argument}}}}
+END
+check_status 'a workload has a password among its arguments' 0 "$ordeal" run ./kv --provider local \
+    --workload logins --nemesis none --time 1s --output logins
+check 'no result has it' is_clean logins out err
+mv kv.yaml kv/system.yaml
+
 sed -i 's|^install: .*|install: echo "id 1 $(cat /data/opt/pw)" >{data}/derived.conf|' kv/system.yaml
 check_status 'a node writes a private line into its data' 1 "$ordeal" run ./cut.yaml --record-disks
 check 'the state is saved' "$ordeal" crash-states runs/latest --save

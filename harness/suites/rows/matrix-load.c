@@ -21,6 +21,7 @@
 #include "harness/scenario/scenario.h"
 #include "harness/scenario/steps.h"
 #include "harness/scenario/system-path.h"
+#include "harness/scenario/system-secrets.h"
 #include "harness/scenario/yaml-line.h"
 #include "harness/suites/ledger/build.h"
 #include "harness/suites/ledger/exposure.h"
@@ -730,6 +731,12 @@ matrix_load(const struct matrix_options *o, struct matrix *ret,
         o = &as_written;
     if (matrix_load_suite(o, ret, err) < 0)
         return -1;
+    /* Now the secrets of its systems are known, and they get their stars. */
+    if (system_secrets_spelled_out(ret->object)) {
+        matrix_release(ret);
+        if (matrix_load_suite(o, ret, err) < 0)
+            return -1;
+    }
     matrix_block_unready(ret);
     return 0;
 }
