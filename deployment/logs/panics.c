@@ -566,6 +566,25 @@ const struct log_syntax log_syntax_supervisor = {
     .begin = supervisor_begin,
     .next = supervisor_next};
 
+/* ---- ordeal-kubelet ---- */
+
+/* The probe's own output follows the colon, and differs each time. */
+static bool
+kubelet_begin(struct log_draft *d, const char *line)
+{
+    if (!log_starts(line, "WARNING container "))
+        return false;
+    panic_open(d, "probe", strchr(line, ' ') + 1);
+    d->report.text[strcspn(d->report.text, ":")] = '\0';
+    d->report.excusable = true;
+    return true;
+}
+
+const struct log_syntax log_syntax_kubelet = {
+    .cues = {LOG_WORDS(" is restarted, because its liveness probe failed")},
+    .begin = kubelet_begin,
+    .next = supervisor_next};
+
 bool
 log_begins_panic(const char *line)
 {

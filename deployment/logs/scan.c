@@ -42,7 +42,8 @@ struct log_scan {
 static const struct log_syntax *const scan_syntaxes[] = {
     &log_syntax_python, &log_syntax_node,   &log_syntax_java,
     &log_syntax_rust,   &log_syntax_go,     &log_syntax_erlang,
-    &log_syntax_elixir, &log_syntax_native, &log_syntax_supervisor};
+    &log_syntax_elixir, &log_syntax_native, &log_syntax_supervisor,
+    &log_syntax_kubelet};
 
 /* A group for each syntax, by its index, and these. */
 #define SCAN_ALARMING (1u << ARRAY_LEN(scan_syntaxes))

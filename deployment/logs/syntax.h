@@ -60,7 +60,7 @@ struct log_syntax {
 
 extern const struct log_syntax log_syntax_native, log_syntax_go,
     log_syntax_rust, log_syntax_erlang, log_syntax_elixir, log_syntax_python,
-    log_syntax_java, log_syntax_node, log_syntax_supervisor;
+    log_syntax_java, log_syntax_node, log_syntax_supervisor, log_syntax_kubelet;
 
 /* Whether the line begins a report of C, C++, Go, Rust or Erlang. */
 bool log_begins_panic(const char *line);

@@ -152,8 +152,8 @@ KUBERNETES: Tables = {
              "ports:ContainerPort volumeMounts:VolumeMount resources:ResourceRequirements "
              "startupProbe:Probe readinessProbe:Probe lifecycle:Lifecycle "
              "securityContext:SecurityContext", IMITATED),
-        Rule("livenessProbe:Probe", UNTESTED, "it restarts its container, but without back-off "
-             "and without a finding (see kubelet.log); a pause stops it too"),
+        Rule("livenessProbe:Probe", UNTESTED, "it restarts its container without back-off, and "
+             "a pause stops it too"),
         Rule("restartPolicy", IMITATED, "Always makes an init container a sidecar"),
         Rule("restartPolicyRules", UNTESTED, "once all pods are ready, an exit is a finding"),
         Rule("resizePolicy", HARMLESS, "no pod is resized"),

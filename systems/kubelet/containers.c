@@ -135,6 +135,7 @@ container_end(struct container *c)
     c->stage = CONTAINER_DOWN;
 }
 
+/* The driver reads this line (deployment/logs/panics.c). */
 static void
 container_restart(struct container *c, const char *what, const char *why)
 {

@@ -47,6 +47,11 @@ mistakes)
     ends "data under the name of a Deployment's pod are lost" 1 loading/named.yaml stop
     variant empty 's/persistentVolumeClaim.*/emptyDir: {}}]/'
     ends 'data on an emptyDir survive a reboot' 0 loading/empty.yaml power-cut
+    # Its probe fails once the load has written a key.
+    variant sick 's#resources:.*#livenessProbe: {periodSeconds: 1, failureThreshold: 1, exec: {command: [sh, -c, "[ $(redis-cli dbsize) = 0 ]"]}}#'
+    check_status 'a pod that fails its liveness probe without a fault is a violation' 1 \
+        "$ordeal" run loading/sick.yaml --workload register --rate 20 --time 8s --nemesis none
+    check '... for that reason' grep 'its liveness probe failed' out
     variant hook 's|resources:.*|lifecycle: {postStart: {exec: {command: [/missing]}}}|'
     check_status 'a pod whose postStart fails never serves' 3 "$ordeal" run loading/hook.yaml
     check '... for that reason' grep 'postStart hook failed: .*/missing' err

@@ -40,7 +40,7 @@ static bool
 fatal_log_may_be_timeout(const struct remark *log)
 {
     return fields_flag(&log->fields, "excusable") &&
-           strcmp(fields_text(&log->fields, "kind"), "exception") == 0;
+           strcmp(fields_text(&log->fields, "kind"), "panic") != 0;
 }
 
 /* A thread that dies after each start looks like a victim of each next fault.
