@@ -5,6 +5,7 @@
  *   store-bench serve           registers over HTTP: GET /KEY, PUT /KEY/VALUE,
  *                               POST /KEY/EXPECTED/VALUE
  *   store-bench serve forgetful the same, but it loses every tenth write
+ *   store-bench grpc            the same over gRPC; bench-width has the schema
  *   store-bench client          their client program; a key lives on one node
  *   store-bench log MB          prints so much log
  *   store-bench time FILE ...   runs a command, and writes the CPU seconds of
@@ -26,10 +27,12 @@
 
 enum { PORT = 7000, KEYS = 1 << 16, NODES_MAX = 32, EVENTS_MAX = 64 };
 
+static long long values[KEYS]; /* plus 1; 0: absent */
+static bool forgetful;
+
 static bool
-store_answer(int fd, bool forgetful)
+store_answer(int fd)
 {
-    static long long values[KEYS]; /* plus 1; 0: absent */
     static unsigned write_count;
     char text[2048], body[32] = "";
     long long key = 0, first = 0, second = 0, *value;
@@ -55,8 +58,76 @@ store_answer(int fd, bool forgetful)
                    status, strlen(body), body) > 0;
 }
 
+/* ---- as little of HTTP/2 as one client with one stream at a time needs ----
+ */
+
+enum { DATA, HEADERS, SETTINGS = 4, PING = 6, WINDOW_UPDATE = 8 };
+enum { END_STREAM = 1, ACK = 1, END_HEADERS = 4, FRAME_HEAD = 9 };
+
+static char *
+store_frame(char *at, int type, int flags, const char *stream, const void *body,
+            size_t len)
+{
+    at = mempcpy(at, (char[]){0, 0, (char)len, (char)type, (char)flags}, 5);
+    return mempcpy(mempcpy(at, stream, 4), body, len);
+}
+
+/* Each field is a fixed64: the key, the value, and the expected value. */
+static char *
+store_call(char *at, const char *stream, const char *message, size_t len)
+{
+    static const char head[] = "\x88\x0f\x10\x10"
+                               "application/grpc";
+    char trailer[] = "\0\x0bgrpc-status\x02"
+                     "00",
+         reply[14] = {[4] = 9, [5] = 1 << 3 | 1};
+    long long fields[4] = {0, 0, -1, -1}, *value, read;
+
+    for (size_t i = 5; i + 9 <= len; i += 9)
+        memcpy(&fields[message[i] >> 3 & 3], message + i + 1, 8);
+    value = &values[(unsigned long long)fields[1] % KEYS];
+    if (fields[2] < 0 && *value == 0)
+        trailer[15] = '5'; /* NOT_FOUND */
+    else if (fields[3] >= 0 && *value != fields[3] + 1)
+        trailer[14] = '1'; /* ABORTED */
+    else if (fields[2] >= 0)
+        *value = fields[2] + 1;
+    read = *value - 1;
+    memcpy(reply + 6, &read, 8);
+    at = store_frame(at, HEADERS, END_HEADERS, stream, head, sizeof(head) - 1);
+    at = store_frame(at, DATA, 0, stream, reply, sizeof(reply));
+    return store_frame(at, HEADERS, END_HEADERS | END_STREAM, stream, trailer,
+                       sizeof(trailer) - 1);
+}
+
+/* The client writes whole frames, which are short. */
+static bool
+store_answer_grpc(int fd)
+{
+    static const char connection[4], window[4] = {0x70};
+    char in[2048], out[32 * sizeof(in)], *end = out, *at = in;
+    ssize_t len = read(fd, in, sizeof(in));
+
+    if (len >= 24 && memcmp(in, "PRI ", 4) == 0) {
+        end = store_frame(end, SETTINGS, 0, connection, "", 0);
+        end = store_frame(end, WINDOW_UPDATE, 0, connection, window, 4);
+        at += 24;
+    }
+    for (size_t size; in + len - at >= FRAME_HEAD; at += FRAME_HEAD + size) {
+        size = (unsigned char)at[1] * 256u + (unsigned char)at[2];
+        if (size > (size_t)(in + len - at - FRAME_HEAD))
+            return false;
+        if (at[3] == DATA && size > 0)
+            end = store_call(end, at + 5, at + FRAME_HEAD, size);
+        else if ((at[3] == SETTINGS || at[3] == PING) && at[4] != ACK)
+            end = store_frame(end, at[3], ACK, connection, at + FRAME_HEAD,
+                              at[3] == PING ? size : 0);
+    }
+    return len > 0 && (end == out || write(fd, out, (size_t)(end - out)) > 0);
+}
+
 static int
-store_serve(bool forgetful)
+store_serve(bool (*answer)(int fd))
 {
     const struct sockaddr_in any = {.sin_family = AF_INET,
                                     .sin_port = htons(PORT)};
@@ -76,7 +147,7 @@ store_serve(bool forgetful)
             if (e.data.fd == listener) {
                 e.data.fd = accept(listener, NULL, NULL);
                 epoll_ctl(all, EPOLL_CTL_ADD, e.data.fd, &e);
-            } else if (!store_answer(e.data.fd, forgetful)) {
+            } else if (!answer(e.data.fd)) {
                 close(e.data.fd);
             }
         }
@@ -211,6 +282,9 @@ main(int argc, char **argv)
     if (argc > 2 && strcmp(argv[1], "log") == 0)
         return store_log(strtoll(argv[2], NULL, 10));
     signal(SIGPIPE, SIG_IGN);
-    return argc > 1 && strcmp(argv[1], "serve") == 0 ? store_serve(argc > 2)
+    forgetful = argc > 2;
+    if (argc > 1 && strcmp(argv[1], "grpc") == 0)
+        return store_serve(store_answer_grpc);
+    return argc > 1 && strcmp(argv[1], "serve") == 0 ? store_serve(store_answer)
                                                      : store_client();
 }
