@@ -8,6 +8,7 @@ if artifacts/outbound.h lets it leave.
 """
 import ast
 import fnmatch
+import glob
 import json
 import os
 import re
@@ -334,9 +335,17 @@ class Needs:
         if "protocol" in params:
             protocol = params["protocol"]
             name = protocol["name"] if isinstance(protocol, dict) else protocol
-            with open(f"{shipped}/protocols/{name}_client.py", "rb") as stream:
-                self.read_imports(stream.read())
+            self._add_client(f"{shipped}/protocols/{name}_client.py")
+        if any(word.endswith(".proto") for word in listed["used"]):
+            self._add_programs("protoc", None)
+            self.candidates |= set(glob.glob("/usr/include/google/protobuf/*.proto"))
         self.settle()
+
+    def _add_client(self, path: str) -> None:
+        """The driver itself sends declared requests."""
+        if os.path.exists(path):
+            with open(path, "rb") as stream:
+                self.read_imports(stream.read())
 
     def _add_use(self, word: str, base: str) -> None:
         path = os.path.join(base, os.path.expanduser(word))

@@ -113,6 +113,16 @@ echo "install: python3 -c 'b = b\"x\" * (4 << 30)'" >>hungry/system.yaml
 check 'a guest without memory is infra' says 3 'ran out of its [0-9]+ MiB' run ./hungry
 check 'and leaves no bundle' [ ! -e "$ORDEAL_OUTPUT/current" ]
 
+# ---- declared requests ----
+
+for protocol in http grpc; do
+    [ $protocol = http ] ||
+        have gRPC package:protobuf-compiler package:python3-grpcio package:python3-protobuf || continue
+    "$ordeal" system new "by-$protocol" --protocol $protocol >/dev/null
+    check "requests in $protocol run" says 0 '^passed' run "./by-$protocol" --workload register
+    check 'and replay' says 0 'files are identical' "$ordeal" replay
+done
+
 # ---- a container image, and a client that needs a package ----
 
 if have 'a container image' package:redis-tools; then
