@@ -80,7 +80,7 @@ watch_explain(const struct host_watch *w, const struct watch_sample *s,
                  "a thread of the run waited for a CPU %lld %% of the time",
                  watch_percent((double)s->waited_ns / span));
     else if (by_others && (double)stall_ns / span >= HOST_STARVED_SHARE)
-        snprintf(ret, WATCH_REASON_MAX, "the driver was stalled for %.1f s",
+        snprintf(ret, WATCH_REASON_MAX, "the driver was frozen for %.1f s",
                  (double)stall_ns / 1e9);
     else if (busy && l->withheld >= HOST_STARVED_SHARE)
         snprintf(ret, WATCH_REASON_MAX,

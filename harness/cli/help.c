@@ -337,7 +337,7 @@ help_put_word(const char *word, struct buf *out)
         *c = *c == '-' || *c == '_' ? ' ' : *c;
     json_object_foreach (words, name, row) {
         CLEANUP_FREE char *forms = xasprintf(
-            "@(%s?(s)|%s)", name, json_get_string(row, "also") ?: name);
+            "?(no )@(%s?(s)|%s)", name, json_get_string(row, "also") ?: name);
 
         if (fnmatch(forms, spaced, FNM_EXTMATCH | FNM_CASEFOLD) != 0)
             continue;

@@ -107,17 +107,32 @@ main_find_command(struct suggestion *s)
     return NULL;
 }
 
-static int
-main_explain(char *word)
+/* Explains a term of several words, such as "lost write". The caller frees. */
+static char *
+main_explain_term(char **words)
 {
+    CLEANUP(buf_release) struct buf term = {.max = SIZE_MAX / 2};
+
+    for (size_t i = 0; words[i] != NULL; i++)
+        buf_printf(&term, "%s%s", i == 0 ? "" : " ", words[i]);
+    return help_explain(&(struct suggestion){.word = buf_text(&term)});
+}
+
+/* 'words' ends with NULL. */
+static int
+main_explain(char **words)
+{
+    char *word = words[0];
     struct suggestion s = {.word = word, .guesses = "commands"};
     struct suggestion topic = {.word = word, .parts = true};
     const struct command *command = main_find_command(&s);
-    CLEANUP_FREE char *text = command == NULL ? help_explain(&topic) : NULL;
+    CLEANUP_FREE char *text = NULL;
     char help[] = "--help";
 
     if (command != NULL)
         return command->run(command, 2, (char *[]){word, help, NULL});
+    text = (words[1] != NULL ? main_explain_term(words) : NULL)
+               ?: help_explain(&topic);
     if (text != NULL) {
         terminal_print(stdout, text, 4);
         return 0;
@@ -206,7 +221,7 @@ main_run(int argc, char **argv)
 
     if (first + 1 < argc && strcmp(argv[first], "help") == 0 &&
         argv[first + 1][0] != '-' && strcmp(argv[first + 1], "help") != 0)
-        return main_explain(argv[first + 1]);
+        return main_explain(argv + first + 1);
     if (first >= argc || strcmp(argv[first], "--help") == 0 ||
         strcmp(argv[first], "-h") == 0 || strcmp(argv[first], "help") == 0) {
         main_help();

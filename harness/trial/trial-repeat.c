@@ -106,7 +106,7 @@ trial_save_repeat(struct trial *t, int64_t from_ns, int64_t to_ns,
     json_object_set_new(scenario, "window", repeat_duration(window_ns));
     saved = plan_secrets_hide(plan_to_json(&plan));
     trial_remark(t, "the bundle's " BUNDLE_REPEAT
-                    "/scenario.yaml has that stall as a planned pause; run it "
+                    "/scenario.yaml has that freeze as a planned pause; run it "
                     "on a quiet host to settle the doubt");
     trial_repeat_remarks(t, t->verdict.remark_count - 1);
     if (bundle_add_json(t->records.bundle, BUNDLE_REPEAT "/plan.json", saved,

@@ -208,6 +208,7 @@ for command in list system explain; do
     points "'ordeal help ./kv'" "$command" ./kv
 done
 points "'fault inject net-drop'" fault net-drop
+check 'for a property as a verdict spells it' prints 0 '^lost write: ' help no lost write
 check 'for a term' prints 0 WORKLOADS.md help idempotency
 points INSTALL.md help apparmor
 points "'ordeal run'" check ./kv

@@ -175,8 +175,8 @@ doubts_describe(const struct doubt *d)
         return xasprintf(
             "the host does not explain this: %s",
             d->remains
-                ?: "a daemon ended during a stall, but outlived the same pause "
-                   "in each repeat; its log may say why");
+                ?: "a daemon ended while the host was frozen, but outlived the "
+                   "same pause in each repeat; its log may say why");
     ledger_trial_list_excused(d->trial, &signatures);
     return xasprintf("in doubt: the host may explain %s; %u of the %d repeats "
                      "that must pass in a row did",
