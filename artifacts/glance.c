@@ -203,7 +203,7 @@ struct glance_lines {
 static size_t
 glance_count_rows(const char *line, size_t width)
 {
-    return MAX(1, howmany(strlen(line), width));
+    return width == 0 ? 1 : MAX(1, howmany(strlen(line), width));
 }
 
 /* Returns the part with the most lines for its weight, or 'count'. A part keeps
@@ -268,17 +268,43 @@ glance_wrap(struct strings *rows, const char *start, const char *end,
             size_t width, size_t indent)
 {
     CLEANUP_FREE char *own = xasprintf("%.*s", (int)(end - start), start);
-    CLEANUP_FREE char *text = terminal_wrapped(own, width, indent);
+    CLEANUP_FREE char *text =
+        width == 0 ? xstrdup(own) : terminal_wrapped(own, width, indent);
 
     for (char *rest = text; rest != NULL && *rest != '\0';)
         strings_append(rows, strsep(&rest, "\n"));
 }
 
+/* Keeps the first row of each entry. Returns how many rows that saves. */
+static size_t
+glance_shorten_entries(struct glance_lines *lines, size_t width)
+{
+    size_t saved = 0;
+
+    for (size_t i = lines->shown; i-- > 1;) {
+        CLEANUP_FREE char *marked = NULL, *cut = NULL;
+
+        if (lines->all.items[i][0] != ' ')
+            continue;
+        saved += glance_count_rows(lines->all.items[i], width);
+        free(list_remove(&lines->all.list, i));
+        lines->shown--;
+        if (lines->all.items[i - 1][0] == ' ')
+            continue;
+        marked = xasprintf("%s" GLANCE_ELLIPSIS, lines->all.items[i - 1]);
+        cut = terminal_cut(marked, width);
+        string_set(&lines->all.items[i - 1], cut);
+    }
+    return saved;
+}
+
 void
 glance_fit(struct buf *out, const struct glance_part *parts, size_t count,
-           size_t width, size_t indent)
+           struct glance_space space)
 {
     CLEANUP_FREE struct glance_lines *lines = xcalloc(count, sizeof(*lines));
+    const size_t most = space.is_brief ? GLANCE_BRIEF_ROWS : GLANCE_ROWS;
+    const size_t width = space.width, indent = space.indent;
     size_t rows = 0, i;
 
     for (i = 0; i < count; i++) {
@@ -292,12 +318,14 @@ glance_fit(struct buf *out, const struct glance_part *parts, size_t count,
             rows += glance_count_rows(line, width);
         lines[i].shown = lines[i].all.count;
     }
-    for (i = 0; i < count && rows > GLANCE_ROWS; i++)
+    for (i = 0; i < count && rows > most; i++)
         while (parts[i].optional && lines[i].shown > 0)
             rows -=
                 glance_count_rows(lines[i].all.items[--lines[i].shown], width);
-    while (rows > GLANCE_ROWS &&
-           (i = glance_choose_cut(parts, lines, count)) < count)
+    for (i = 0; i < count && rows > most; i++)
+        if (space.is_brief && parts[i].rest_label != NULL)
+            rows -= glance_shorten_entries(&lines[i], width);
+    while (rows > most && (i = glance_choose_cut(parts, lines, count)) < count)
         do
             rows -=
                 glance_count_rows(lines[i].all.items[--lines[i].shown], width);

@@ -14,6 +14,8 @@
 
 /* A screen of 24 rows also shows the next prompt. */
 #define GLANCE_ROWS 23
+/* A pass asks nothing of its reader, but to know what it left untested. */
+#define GLANCE_BRIEF_ROWS 10
 
 /* Appends those three lines, and one for the other violated properties. */
 void glance_put_anomalies(struct buf *out, const struct workload_result *r,
@@ -36,9 +38,17 @@ struct glance_part {
     const char *rest_label;
 };
 
+struct glance_space {
+    size_t width; /* 0: lines are not wrapped */
+    size_t indent;
+    /* It has GLANCE_BRIEF_ROWS, and a list shortens its entries to one row
+     * before it loses any. */
+    bool is_brief;
+};
+
 /* Appends the parts, wrapped and cut to GLANCE_ROWS. A part that is cut ends
  * with "...". */
 void glance_fit(struct buf *out, const struct glance_part *parts, size_t count,
-                size_t width, size_t indent);
+                struct glance_space space);
 
 #endif

@@ -268,20 +268,25 @@ held_report(struct doc *parent, const json_t *properties,
 {
     CLEANUP(buf_release) struct buf claims = {.max = DOC_BYTES_MAX};
     CLEANUP(result_free_p) struct workload_result *r = NULL;
-    struct doc *glance;
+    struct doc *glance, *held;
 
     if (json_array_size(properties) == 0)
         return;
     r = held_load(properties);
-    glance = doc_only(doc_add(parent, DOC_LINES, "anomalies\n"), DOC_SCREEN);
+    glance = doc_only(
+        doc_add(parent, DOC_LINES, "%s", parent->is_brief ? "" : "anomalies\n"),
+        DOC_SCREEN);
     glance_put_anomalies(&doc_weigh(glance, HELD_SCREEN_WEIGHT, false)->text, r,
                          layout.width);
     glance->whole = true;
     glance = doc_only(doc_add(parent, DOC_LINES, NULL), DOC_SCREEN);
-    glance_put_others(&doc_weigh(glance, HELD_SCREEN_WEIGHT, false)->text, r,
-                      layout.width, (int)layout.indent);
+    doc_weigh(glance, parent->is_brief ? HELD_BRIEF_WEIGHT : HELD_SCREEN_WEIGHT,
+              false);
+    glance_put_others(&glance->text, r, layout.width, (int)layout.indent);
     held_put_claims(&claims, properties, "\n");
-    doc_items(doc_only(doc_add(parent, DOC_SECTION, NULL), DOC_LOG), "held",
+    held = doc_only(doc_add(parent, DOC_SECTION, NULL), DOC_LOG);
+    held->rest_label = "held";
+    doc_items(doc_weigh(held, HELD_BRIEF_WEIGHT, false), "held",
               buf_text(&claims));
 }
 

@@ -8,6 +8,9 @@
 
 #include "artifacts/doc/doc.h"
 
+/* In a brief report, what has held gives way before what was not tested. */
+#define HELD_BRIEF_WEIGHT 2
+
 /* Appends what has held. Several workloads get a list each, with 'between'
  * between them. */
 void held_put_claims(struct buf *out, const json_t *properties,

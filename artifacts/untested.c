@@ -313,7 +313,8 @@ untested_report(struct doc *parent, const json_t *result)
     FOR_EACH (item, list->parts)
         doc_only(item, DOC_ALL);
     list->rest_label = UNTESTED_LABEL;
-    return doc_weigh(list, untested_leads(result) ? 12 : 2, false);
+    return doc_weigh(list, untested_leads(result) || parent->is_brief ? 12 : 2,
+                     false);
 }
 
 void

@@ -112,9 +112,10 @@ doc_link(struct doc *parent, const char *target, const char *fmt, ...)
 }
 
 struct doc *
-doc_sentence(struct doc *root, const char *text)
+doc_sentence(struct doc *root, const char *text, bool optional)
 {
-    struct doc *first = doc_add(root, DOC_PARAGRAPH, NULL);
+    struct doc *first =
+        doc_weigh(doc_add(root, DOC_PARAGRAPH, NULL), 0, optional);
     size_t len = utf8_cut(text, strlen(text), DOC_SENTENCE_MAX);
 
     return doc_add(doc_mark(first, "decision", NULL), DOC_STRONG, "%.*s%s",

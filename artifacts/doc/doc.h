@@ -75,6 +75,8 @@ struct doc {
     unsigned weight;
     bool optional, whole;
     const char *rest_label; /* borrowed */
+    /* Of a root: a pass. It gets GLANCE_BRIEF_ROWS, in a pipe too. */
+    bool is_brief;
 };
 
 /* Returns a root: a section whose line is the report's title. */
@@ -92,8 +94,9 @@ struct doc *doc_item(struct doc *parent, const char *label, const char *fmt,
 struct doc *doc_link(struct doc *parent, const char *target, const char *fmt,
                      ...) PRINTF_LIKE(3, 4);
 /* Appends the report's first sentence, which says what happened, and returns
- * its span. A screen shows it whole, so a long text is cut. */
-struct doc *doc_sentence(struct doc *root, const char *text);
+ * its span. A screen shows it whole, so a long text is cut; an optional one,
+ * only if all else fits. */
+struct doc *doc_sentence(struct doc *root, const char *text, bool optional);
 /* Appends a text from a user, which is a link if it is an http(s) URL. */
 void doc_web_link(struct doc *parent, const char *text);
 /* Appends a link to each of these files that 'dir' has. */

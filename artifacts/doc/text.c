@@ -149,6 +149,7 @@ doc_write_text(struct buf *out, const struct doc *root,
     struct doc_list blocks = doc_blocks(root, layout.medium);
     CLEANUP_FREE struct glance_part *parts =
         xcalloc(blocks.count + 1, sizeof(*parts));
+    bool is_fitted = layout.medium == DOC_SCREEN || root->is_brief;
 
     for (size_t i = 0; i < blocks.count; i++) {
         const struct doc *block = blocks.items[i];
@@ -161,15 +162,17 @@ doc_write_text(struct buf *out, const struct doc *root,
         text_put_block(&w, block, 0);
         parts[i].whole_len = block->whole ? w.out->len : w.commands_end;
     }
-    if (layout.medium == DOC_SCREEN)
-        glance_fit(out, parts, blocks.count, layout.width, layout.indent);
+    if (is_fitted)
+        glance_fit(
+            out, parts, blocks.count,
+            (struct glance_space){layout.width, layout.indent, root->is_brief});
     for (size_t i = 0; i < blocks.count; i++) {
         const char *text = buf_text(&parts[i].text);
         CLEANUP_FREE char *wrapped = NULL;
 
-        if (layout.medium == DOC_LOG && layout.width > 0)
+        if (!is_fitted && layout.width > 0)
             wrapped = terminal_wrapped(text, layout.width, layout.indent);
-        if (layout.medium == DOC_LOG)
+        if (!is_fitted)
             buf_puts(out, wrapped ?: text);
         buf_release(&parts[i].text);
     }

@@ -19,6 +19,7 @@
 #include "artifacts/untested.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
+#include "base/text/terminal.h"
 
 #define HUNT_PATH_BYTES                                                        \
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/"
@@ -164,7 +165,7 @@ hunt_add_opening(struct doc *root, const json_t *hunt, const char *dir)
     struct buf *line;
 
     hunt_report_put_sentence(hunt, &sentence);
-    doc_sentence(root, buf_text(&sentence));
+    doc_sentence(root, buf_text(&sentence), root->is_brief);
     /* A search that finds nothing has proven nothing. */
     if (!string_is(status, "passed")) {
         doc_mark(doc_add(root, DOC_PLAIN, "%s", status), NULL, class);
@@ -199,7 +200,7 @@ hunt_add_coverage(struct doc *root, const json_t *hunt)
     const json_t *item;
     size_t i;
 
-    hunt_report_add_coverage(doc_weigh(s, 1, false), hunt);
+    hunt_report_add_coverage(doc_weigh(s, 1, root->is_brief), hunt);
     fold = doc_add(s, DOC_FOLD,
                    "Events at which no fault was aimed, except by the walk");
     events = doc_buf(doc_only(fold, DOC_PAGE), DOC_LINES);
@@ -218,6 +219,9 @@ hunt_report_new(const json_t *hunt, const char *dir, struct doc_layout layout)
     struct doc *root = doc_new(), *s;
     struct buf *last;
 
+    root->is_brief = string_is(status, "passed") &&
+                     json_array_size(json_object_get(hunt, "findings")) == 0 &&
+                     !tracked_any_blocks(&tracked) && !terminal_is_verbose();
     hunt_add_opening(root, hunt, dir);
     if (untested_leads(hunt))
         hunt_report_add_untested(root, hunt);

@@ -211,7 +211,7 @@ page_service_lines(struct doc *d, const struct page *p)
 {
     CLEANUP(result_free_p)
     struct workload_result *r = manifest_result(p->manifest);
-    struct doc *s = doc_weigh(doc_add(d, DOC_SECTION, NULL), 3, false), *line;
+    struct doc *s = doc_weigh(doc_add(d, DOC_SECTION, NULL), 0, true), *line;
 
     if (r->service == NULL || p->manifest->status != STATUS_PASSED)
         return;

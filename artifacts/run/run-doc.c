@@ -14,11 +14,13 @@
 #include "base/paths.h"
 #include "base/text/quote.h"
 
-/* A terminal lists it only for a pass, which claims something. */
+/* A terminal lists it only for a pass, which claims something. Returns the
+ * place for entries that files lack: they lead, so that they are never cut. */
 static struct doc *
 run_add_untested(struct doc *root, const struct page *p)
 {
     struct doc *list = doc_add(root, DOC_SECTION, "Not tested");
+    struct doc *first = doc_add(list, DOC_SECTION, NULL);
     CLEANUP(result_free_p)
     struct workload_result *r = manifest_result(p->manifest);
     bool files = p->source->terminal == NULL;
@@ -34,15 +36,12 @@ run_add_untested(struct doc *root, const struct page *p)
                                &r->service->longest);
     if (files)
         details_add_gaps(list, p);
-    return doc_weigh(doc_mark(list, "untested", NULL), 6, false);
-}
-
-static void
-run_add_untested_faults(struct doc *list, const struct page *p)
-{
     FOR_EACH (item, p->manifest->untested_faults)
         doc_item(list, "note", "%s was not tested (%s): %s", item->fault,
                  item->remedy, item->reason);
+    list->rest_label = root->is_brief ? UNTESTED_LABEL : NULL;
+    doc_weigh(doc_mark(list, "untested", NULL), root->is_brief ? 12 : 6, false);
+    return first;
 }
 
 static void
@@ -78,6 +77,7 @@ run_doc_new(const struct run_source *source)
     bool files = source->terminal == NULL;
     CLEANUP(page_release) struct page p;
 
+    d.root->is_brief = source->brief;
     page_init(&p, source);
     verdict_add_title(d.root, &p);
     if (files)
@@ -95,7 +95,6 @@ run_doc_new(const struct run_source *source)
         verdict_add_proof(d.root, &p);
     }
     d.untested = run_add_untested(d.root, &p);
-    run_add_untested_faults(d.untested, &p);
     d.notes = doc_weigh(doc_add(d.root, DOC_SECTION, NULL), 3, false);
     verdict_add_hints(d.notes, &p);
     suspects_report(d.root, source->suspects ?: p.manifest->analysis.suspects);

@@ -33,6 +33,7 @@ struct run_source {
     /* NULL builds the report for files. A terminal needs less of the bundle. */
     const struct doc_layout *terminal;
     bool verbose;
+    bool brief; /* the terminal gets a pass in few lines */
 };
 
 /* The owner of a run adds what only it knows to the last three. */

@@ -105,8 +105,11 @@ verdict_add_checks(struct doc *root, const struct page *p)
         !(passed || p->manifest->status == STATUS_VIOLATION))
         return;
     glance_put_anomalies(&lines->text, r, verdict_width(p));
-    if (passed)
-        glance_put_others(&lines->text, r, verdict_width(p), RUN_INDENT);
+    if (!passed)
+        return;
+    lines = doc_only(doc_add(root, DOC_LINES, NULL), DOC_SCREEN);
+    glance_put_others(&doc_weigh(lines, HELD_BRIEF_WEIGHT, false)->text, r,
+                      verdict_width(p), RUN_INDENT);
 }
 
 static void
@@ -185,6 +188,7 @@ void
 verdict_add_held(struct doc *root, const struct page *p)
 {
     CLEANUP(buf_release) struct buf claims = {.max = DOC_BYTES_MAX};
+    struct doc *held, *load;
 
     if (p->lead.checker == NULL)
         held_report_checks(root, p->properties);
@@ -193,11 +197,12 @@ verdict_add_held(struct doc *root, const struct page *p)
     held_put_claims(&claims, p->properties, "\n");
     buf_puts(&claims, "; ");
     verdict_put_load(&claims, p);
-    doc_items(
-        doc_only(doc_add(root, DOC_SECTION, NULL), DOC_LOG | DOC_MARKDOWN),
-        "held", buf_text(&claims));
-    verdict_put_load(&doc_only(doc_fact(root, "load", NULL), DOC_SCREEN)->text,
-                     p);
+    held = doc_only(doc_add(root, DOC_SECTION, NULL), DOC_LOG | DOC_MARKDOWN);
+    held->rest_label = "held";
+    doc_items(doc_weigh(held, HELD_BRIEF_WEIGHT, false), "held",
+              buf_text(&claims));
+    load = doc_only(doc_fact(root, "load", NULL), DOC_SCREEN);
+    verdict_put_load(&doc_weigh(load, 0, true)->text, p);
 }
 
 /* ---- why ---- */

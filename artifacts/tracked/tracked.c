@@ -71,6 +71,15 @@ tracked_find_recurrence(const struct tracked *t, const char *signature)
     return NULL;
 }
 
+bool
+tracked_any_blocks(const struct tracked *t)
+{
+    FOR_EACH (f, t->findings)
+        if (tracked_blocks(f))
+            return true;
+    return false;
+}
+
 enum run_status
 tracked_finding_status(const struct tracked_finding *f)
 {

@@ -89,6 +89,8 @@ tracked_blocks(const struct tracked_finding *f)
     return f->state <= TRACKED_OPEN;
 }
 
+bool tracked_any_blocks(const struct tracked *t);
+
 /* Returns the open or returned finding with that signature if an earlier night
  * has shown it too, or NULL. */
 const struct tracked_finding *tracked_find_recurrence(const struct tracked *t,

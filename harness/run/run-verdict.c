@@ -159,7 +159,7 @@ run_add_next(struct doc *d, const struct run *r, const char *bundle)
     struct doc *line =
         doc_only(doc_fact(d, "next", NULL),
                  status == STATUS_PASSED ? DOC_SCREEN : DOC_TEXT);
-    struct buf *out = doc_buf(line, DOC_COMMAND);
+    struct buf *out = doc_buf(doc_weigh(line, 0, d->is_brief), DOC_COMMAND);
 
     if (status == STATUS_DIRTY) {
         buf_puts(out, "ordeal recover");
@@ -177,12 +177,18 @@ run_add_next(struct doc *d, const struct run *r, const char *bundle)
     }
 }
 
+static bool
+run_has_strict_suspects(const struct run *r, const json_t *suspects)
+{
+    return r->options->strict && json_array_size(suspects) > 0;
+}
+
 static void
 run_add_end(struct doc *d, const struct run *r, const struct run_source *source)
 {
     bool found = source->manifest->analysis.diagnosis != NULL;
 
-    if (r->options->strict && json_array_size(source->suspects) > 0 &&
+    if (run_has_strict_suspects(r, source->suspects) &&
         trial_worst(r->trial) != STATUS_VIOLATION)
         doc_fact(d, "strict", "suspects make the exit status 1");
     if (r->expectation != NULL)
@@ -190,7 +196,6 @@ run_add_end(struct doc *d, const struct run *r, const struct run_source *source)
     doc_only(doc_fact(d, "bundle", "%s", source->dir), DOC_LOG);
     doc_only(doc_fact(d, "report", "%s/" PAGE_FILE, source->path),
              found ? DOC_TEXT : DOC_SCREEN);
-    run_add_next(d, r, source->dir);
 }
 
 /* Reasons may follow the manifest, and a run may have none. */
@@ -217,6 +222,9 @@ run_print_report(const struct run *r, const json_t *suspects)
     const struct doc_layout layout = {
         screen ? DOC_SCREEN : DOC_LOG,
         screen ? width : terminal_columns(STDOUT_FILENO), RUN_INDENT};
+    bool passed = trial_worst(r->trial) == STATUS_PASSED;
+    bool brief = passed && !terminal_is_verbose() &&
+                 !run_has_strict_suspects(r, suspects);
     json_auto_t *none = json_array();
     const struct run_source source = {.dir = dir,
                                       .manifest = run_final_manifest(r),
@@ -224,14 +232,16 @@ run_print_report(const struct run *r, const json_t *suspects)
                                       .path = screen ? run_shorten_path(r, dir)
                                                      : dir,
                                       .terminal = &layout,
-                                      .verbose = terminal_is_verbose()};
+                                      .verbose = terminal_is_verbose(),
+                                      .brief = brief};
     CLEANUP(run_doc_release) struct run_doc d = run_doc_new(&source);
     CLEANUP(buf_release) struct buf out = {.max = REPORT_TEXT_BYTES_MAX};
 
-    if (trial_worst(r->trial) == STATUS_PASSED)
+    if (passed)
         run_add_untested(d.untested, r);
     run_add_notes(d.notes, r);
     run_add_end(d.end, r, &source);
+    run_add_next(d.root, r, dir);
     doc_write_text(&out, d.root, layout);
     fputs(buf_text(&out), stdout);
     fflush(stdout);
@@ -241,7 +251,7 @@ void
 run_print_verdict(const struct run *r, const json_t *suspects)
 {
     enum run_status status = trial_worst(r->trial);
-    bool strict = r->options->strict && json_array_size(suspects) > 0;
+    bool strict = run_has_strict_suspects(r, suspects);
 
     if (!r->options->as_json) {
         run_print_report(r, suspects);

@@ -91,9 +91,9 @@ start hunt "hunt replica --bug double-allocation --lanes 1 --time 1s --no-shrink
 
 check 'a run wraps at spaces' shown run
 sed -n '/^passed/,/^END/p' run | tr -s ' \n' ' ' >result
-check 'a pass leads with the three anomalies, and ends with the next command' grep -E \
-    'duplicate execution .* double allocation none in [0-9]+ .* stale read none .* held .* and [0-9]+ more load [0-9]+ successful operations under pause \(1\) service .* outside faults.* not tested: .*durability: no crash hit all nodes; .*report .* next ordeal gate' result
-check 'on one screen' [ "$(sed -n '/^passed/,/^END/p' run | wc -l)" -le 24 ]
+check 'a pass leads with the three anomalies, and says what it left out' grep -E \
+    'duplicate execution .* double allocation none in [0-9]+ .* stale read none .* held .* and [0-9]+ more .*not tested: .*durability: no crash hit all nodes.* report .*report.html' result
+check 'in ten lines' [ "$(sed -n '/^passed/,/^END/p' run | grep -vc ^END)" -le 10 ]
 check 'and no evidence' lacks 'at least|skipped' result
 check '--quiet prints no faults' lacks '^fault:' run
 

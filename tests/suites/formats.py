@@ -155,6 +155,16 @@ def test_a_screen_has_whole_entries_and_counts_the_rest(w: World) -> None:
     assert rest and screen == piped[:-int(rest[1])], (screen, piped)
 
 
+def test_a_pass_fits_ten_lines_and_says_what_it_left_out(w: World) -> None:
+    w.keys |= {"at_risk": {"stale_read": {}, "lost_write": {}}}
+    for words in "gate ./kv", "hunt ./kv --time 20m":
+        for terminal in False, True:
+            out = w.run(f"{words} --quiet", PASSED, terminal=terminal, verbose=False).out
+            summary = w.last(f"runs/{words[:4]}s/*/summary.md").read_text()
+            assert len(out.splitlines()) <= 10 and "report.html" in out, out
+            assert ("\nnot tested: " in out) == ("Not tested" in summary), out
+
+
 def test_each_workload_without_a_result_is_in_the_list(w: World) -> None:
     path = w.home / "kv/system.yaml"
     path.write_text(path.read_text().replace("[register]", "[register, set]"))

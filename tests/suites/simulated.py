@@ -91,7 +91,7 @@ class World:
         return json.loads(self.last(pattern).read_text())
 
     def run(self, words: str, *statuses: int, where: str = ".", terminal: bool = False,
-            **keys: Json) -> Result:
+            verbose: bool = True, **keys: Json) -> Result:
         """The keys change the world for this command. Its status must be one of those given."""
         self.write("world.yaml", self.keys | keys)
         environment = {name: value for name, value in os.environ.items()
@@ -99,11 +99,11 @@ class World:
         environment |= {"ORDEAL_WORLD": f"{self.home}/world.yaml",
                         "ORDEAL_SSH": f"{self.home}/ssh.yaml",
                         "ORDEAL_KUBEVIRT": f"{self.home}/kubevirt.yaml",
-                        "ORDEAL_CACHE_DIR": f"{self.home}/cache"}
+                        "ORDEAL_CACHE_DIR": f"{self.home}/cache",
+                        "ORDEAL_VERBOSE": str(int(verbose and not terminal))}
         program = [str(PROGRAM)]
         if terminal:
             program[:0] = sys.executable, str(HERE / "../lib/in_terminal.py"), "80", "24"
-            environment.pop("ORDEAL_VERBOSE", None)
         done = subprocess.run([*program, *shlex.split(words)], cwd=self.home / where,
                               env=environment, stdin=subprocess.DEVNULL, capture_output=True,
                               text=True, timeout=300)

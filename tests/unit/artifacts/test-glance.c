@@ -86,7 +86,8 @@ test_any_length_fits(void)
         buf_puts(&parts[1].text, "optional\n");
         buf_puts(&parts[2].text, "suspect\n");
         buf_puts(&parts[3].text, "report\nnext\n");
-        glance_fit(&out, parts, ARRAY_LEN(parts), 80, 8);
+        glance_fit(&out, parts, ARRAY_LEN(parts),
+                   (struct glance_space){80, 8, false});
         for (size_t i = 0; i < ARRAY_LEN(parts); i++)
             buf_release(&parts[i].text);
         for (const char *at = out.data; *at != '\0';
@@ -102,11 +103,47 @@ test_any_length_fits(void)
     }
 }
 
+/* Each entry needs two rows of a terminal, and one of a pipe. */
+static void
+test_a_pass_names_or_counts_each_entry(void)
+{
+    for (size_t width = 0; width <= 40; width += 40)
+        for (size_t count = 1; count < 20; count++) {
+            struct glance_part parts[] = {
+                {.optional = true}, {.weight = 1, .rest_label = "gap"}, {}};
+            size_t rows = 0, named = 0, counted = 0;
+            TEXT(out);
+
+            for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+                parts[i].text.max = out.max;
+            buf_puts(&parts[0].text, "load\n");
+            for (size_t i = 0; i < count; i++)
+                buf_puts(&parts[1].text,
+                         "gap     name: a reason that is long; and a remedy\n");
+            buf_puts(&parts[2].text, "report\n");
+            glance_fit(&out, parts, ARRAY_LEN(parts),
+                       (struct glance_space){width, 8, true});
+            for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+                buf_release(&parts[i].text);
+            for (const char *at = out.data; *at != '\0';
+                 at = strchr(at, '\n') + 1) {
+                named +=
+                    strncmp(at, "gap     name", strlen("gap     name")) == 0;
+                sscanf(at, "gap see the report for %zu", &counted);
+                rows++;
+            }
+            CHECK(rows <= GLANCE_BRIEF_ROWS);
+            CHECK(named + counted == count);
+            CHECK(named == (count <= 9 ? count : 8));
+        }
+}
+
 int
 main(void)
 {
     RUN(test_evidence_adds_up);
     RUN(test_no_claim_exceeds_the_result);
     RUN(test_any_length_fits);
+    RUN(test_a_pass_names_or_counts_each_entry);
     return tap_done();
 }

@@ -169,10 +169,14 @@ report_add_opening(const struct gate_report *r)
             ? NULL
             : tracked_find_recurrence(&r->state->tracked, signature);
     CLEANUP(buf_release) struct buf sentence = {.max = DOC_BYTES_MAX};
+    /* The last line has all that it says of other passes. */
+    bool optional = r->root->is_brief && !r->state->plan.scope.release &&
+                    r->state->plan.part.count == 0;
     struct doc *next;
 
     report_put_sentence(&sentence, r);
-    buf_printf(&doc_sentence(r->root, buf_text(&sentence))->text, "%s%s",
+    buf_printf(&doc_sentence(r->root, buf_text(&sentence), optional)->text,
+               "%s%s",
                earlier != NULL && earlier->state == TRACKED_RETURNED
                    ? " This bug was fixed once, and has returned."
                    : "",

@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/paths.h"
+#include "base/text/terminal.h"
 #include "harness/scenario/steps.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/report/report.h"
@@ -156,7 +157,8 @@ report_add_outages(const struct gate_report *r)
             DICT_PUT(pages, class->class)->text =
                 xasprintf("%s/" PAGE_FILE, gate_row_attempt(row)->bundle);
     }
-    outage_report(doc_weigh(s, 1, false), &r->state->outages, &pages);
+    outage_report(doc_weigh(s, 1, r->root->is_brief), &r->state->outages,
+                  &pages);
     FOR_EACH (page, pages)
         free(page->text);
     dict_release(&pages.dict);
@@ -198,7 +200,7 @@ report_add_end(const struct gate_report *r)
     const struct gate_hunt *hunt = r->state->hunt;
     struct doc *s = doc_add(r->root, DOC_SECTION, "This gate"), *fact;
 
-    report_add_totals(r, doc_weigh(s, 1, false));
+    report_add_totals(r, doc_weigh(s, 1, r->root->is_brief));
     result_longest_put(&doc_fact(s, "longest", NULL)->text, &r->state->longest);
     s = doc_weigh(doc_add(r->root, DOC_SECTION, NULL), 2, false);
     if (hunt != NULL) {
@@ -241,6 +243,16 @@ report_release(struct gate_report *r)
     json_decref(TAKE(r->hunt));
 }
 
+/* Returns whether it is a pass without a finding to show. */
+static bool
+report_is_brief(const struct gate_source *s)
+{
+    return gate_outcome_is(s->state->outcome, STATUS_PASSED) &&
+           s->state->findings.count == 0 &&
+           !tracked_any_blocks(&s->state->tracked) && !s->claims &&
+           !terminal_is_verbose();
+}
+
 struct doc *
 gate_report_new(const struct gate_source *s)
 {
@@ -249,6 +261,7 @@ gate_report_new(const struct gate_source *s)
     bool passed = gate_outcome_is(s->state->outcome, STATUS_PASSED);
 
     r.root = doc_new();
+    r.root->is_brief = report_is_brief(s);
     report_add_title(&r);
     report_add_opening(&r);
     if (untested_leads(r.saved))
