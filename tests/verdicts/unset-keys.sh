@@ -105,7 +105,8 @@ locks() {
 holds() {
     window=8s
     alone fixed-ttl "$seats"
-    check 'a fixed TTL is measured' ends 0 'expired after [01]\.[0-9] s'
+    check 'a fixed TTL passes' ends 0 passed
+    check 'and is measured' grep 'expired after [01]\.[0-9] s' runs/latest/summary.md
     alone short-ttl "$seats"
     check 'a very short one asks for the key' ends 2 "add 'ttl_ms: 0' to the 'params' of the workload 'reservations'"
     alone forgets-holds "$seats"
