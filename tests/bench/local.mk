@@ -227,6 +227,13 @@ bench-catch: all
 	$(srcdir)/%D%/bench-catch ./ordeal$(EXEEXT) $(BENCH_CATCH)
 EXTRA_DIST += %D%/bench-catch
 
+# 'make bench-api [BENCH_API="calm 600"]': the workload api on real servers.
+BENCH_API = bugs
+.PHONY: bench-api
+bench-api: all
+	$(srcdir)/%D%/bench-api ./ordeal$(EXEEXT) bench-api.runs $(BENCH_API)
+EXTRA_DIST += %D%/bench-api
+
 # 'make bench-pairs': whether a hunt on etcd covers its basic pairs; ten minutes.
 .PHONY: bench-pairs
 bench-pairs: all

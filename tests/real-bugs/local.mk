@@ -27,6 +27,11 @@ EXTRA_DIST += %D%/scripts/bullmq-half-open.js \
 	%D%/scripts/pouchdb-create-crash.sh \
 	%D%/scripts/prefect-double-release.sh \
 	%D%/scripts/prefect-leaked-slot.sh \
+	%D%/scripts/etcd-api.sh \
+	%D%/scripts/nats-restarts.py \
+	%D%/scripts/redis-idle-claim.sh \
+	%D%/scripts/redis-rewrite-pending.sh \
+	%D%/scripts/redis-two-replies.sh \
 	%D%/scripts/redis-torn-multi.sh \
 	%D%/scripts/redis.sh \
 	%D%/scripts/unsynced-write.sh \
