@@ -377,3 +377,70 @@ isolation:
     workload: bank
     breaks: isolation
     always: true
+
+rare-operations:
+  note-not-logged:
+    does: The replay of the WAL skips notes.
+    report: https://github.com/input-output-hk/iodb/issues/17
+    workload: api
+    breaks: api_durability
+    always: false
+    needs: restarts
+  untag-not-logged:
+    does: The replay of the WAL skips the removal of a tag.
+    report: https://github.com/input-output-hk/iodb/issues/17
+    workload: api
+    breaks: api_durability
+    always: false
+    needs: restarts
+  limit-not-logged:
+    does: The replay of the WAL drops one optional setting of an update.
+    report: https://github.com/input-output-hk/iodb/issues/17
+    workload: api
+    breaks: api_durability
+    always: false
+    needs: restarts
+  archive-not-replicated:
+    does: Followers do not archive.
+    report: https://github.com/etcd-io/etcd/issues/18667
+    workload: api
+    breaks: api_replicas
+    always: true
+  colour-not-replicated:
+    does: Followers drop one optional setting of an update.
+    report: https://github.com/etcd-io/etcd/issues/18667
+    workload: api
+    breaks: api_replicas
+    always: true
+  removal-not-replicated:
+    does: Followers keep a removed item.
+    report: https://github.com/etcd-io/etcd/issues/18667
+    workload: api
+    breaks: api_replicas
+    always: true
+  tags-not-in-snapshot:
+    does: A snapshot lacks the tags.
+    report: https://github.com/weaveworks/weave/issues/678
+    workload: api
+    breaks: api_durability
+    always: true
+    needs: restarts
+  archive-not-in-snapshot:
+    does: A snapshot lacks the flag of an archived item.
+    report: https://github.com/weaveworks/weave/issues/678
+    workload: api
+    breaks: api_durability
+    always: true
+    needs: restarts
+  restock-not-deduplicated:
+    does: A restock ignores its idempotency key.
+    report: https://github.com/yugabyte/yugabyte-db/issues/399
+    workload: api
+    breaks: api_retries
+    always: true
+  copy-not-deduplicated:
+    does: A copy ignores its idempotency key.
+    report: https://github.com/yugabyte/yugabyte-db/issues/399
+    workload: api
+    breaks: api_retries
+    always: true

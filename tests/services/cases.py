@@ -15,7 +15,10 @@ def load(name: str) -> Json:
 
 
 SYSTEM = load("system.yaml")
-WORKLOADS = list(SYSTEM["protocol"]["requests"])
+DECLARED = list(SYSTEM["protocol"]["requests"])
+WORKLOADS = [*DECLARED, "api"]
+API = {"protocol": {"requests": None, "openapi": "service/openapi.yaml"},
+       "api": {"fail": [429, 503]}}
 BUGS = {name: bug | {"area": area, "set": label}
         for label, file in (("development", "bugs.yaml"), ("held-out", "held-out.yaml"))
         for area, bugs in load(file).items() for name, bug in bugs.items()}
@@ -85,6 +88,8 @@ def system_of(case: Case) -> Json:
     system = merge(system, {"env": {"BUG": case.bug}, "workloads": others})
     if "protocol" in system:
         system = merge(system, {"protocol": {"requests": others}})
+    if case.workload == "api":
+        system = merge(system, API)
     if case.workload == "set" and bug.get("area") != "retries":
         # A set cannot show a duplicate, so retries would test nothing.
         system.pop("remembers", None)

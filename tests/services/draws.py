@@ -12,7 +12,7 @@ from cases import NO_BUG, Json
 TABLE = cases.load("features.yaml")
 SHAPES: dict[str, Json] = TABLE["shapes"]
 FEATURES: dict[str, Json] = TABLE["features"]
-ENDPOINTS = [*cases.WORKLOADS, *TABLE["endpoints"]]
+ENDPOINTS = [*cases.DECLARED, *TABLE["endpoints"]]
 BUGS: dict[str, Json] = {name: {"always": True} | cases.BUGS.get(name, {}) | bug
                          for name, bug in TABLE["bugs"].items()}
 MODES = ("run", "gate")

@@ -70,7 +70,8 @@ def collect_truth(path: Path) -> Iterator[str]:
 
 def write_system(directory: Path, system: Json, known: list[Json] | None) -> None:
     (directory / "service").mkdir(parents=True)
-    for source in (HERE / "caching_client.py", *HERE.glob("service/*.py")):
+    for source in (HERE / "caching_client.py", HERE / "service/openapi.yaml",
+                   *HERE.glob("service/*.py")):
         shutil.copyfile(source, directory / source.relative_to(HERE))
     without_anchors = json.loads(json.dumps(system))
     (directory / "system.yaml").write_text(yaml.safe_dump(without_anchors, sort_keys=False))

@@ -3,6 +3,7 @@ EXTRA_DIST += %D%/README.md %D%/bench.py %D%/bugs.yaml %D%/busy.py \
 	%D%/caching_client.py %D%/cases.py %D%/description.py %D%/draws.py %D%/features.yaml \
 	%D%/held-out.yaml %D%/launch.py %D%/laws.py %D%/observation.py \
 	%D%/rounds.py %D%/score.py %D%/setups.yaml %D%/system.yaml %D%/triggers.py \
+	%D%/service/catalog.py %D%/service/openapi.yaml \
 	%D%/service/api.py %D%/service/endpoints.py %D%/service/gateway.py \
 	%D%/service/machine.py %D%/service/network.py %D%/service/raft.py \
 	%D%/service/outbox.py \

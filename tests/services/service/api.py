@@ -56,7 +56,7 @@ class Api:
             reply(BROKEN, None)
         elif self.is_stuck(command) or (not reads and self.is_stalled()):
             reply(NOT_LEADER, None)
-        elif reads and self.skips_quorum():
+        elif command["f"] == "catalog_lookup" or (reads and self.skips_quorum()):
             reply(*self.machine.execute(command))
         elif not self.is_serving():
             dropped = command["f"] == "slots_free" and not self.raft.leader and bug("free-dropped")

@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import json
 
-from endpoints import ABORTED, Endpoints, Refusal
+import catalog
+from endpoints import ABORTED, Refusal
 from switches import Handling, bug, log_truth, oddity, planted
 
 TYPE_CHECKING = False
@@ -23,10 +24,10 @@ KEY_TTL_S = 6
 
 
 def is_read(command: Json) -> bool:
-    return bool(command["f"].endswith(("_read", "_get", "_poll", "_watch", "_state")))
+    return bool(command["f"].endswith(("_read", "_get", "_lookup", "_poll", "_watch", "_state")))
 
 
-class Machine(Endpoints):
+class Machine(catalog.Catalog):
     def __init__(self) -> None:
         super().__init__()
         self.keys: Json = {}  # the arguments, the response and the time of each idempotency key
@@ -43,6 +44,7 @@ class Machine(Endpoints):
             self.keys = {}
         if self.data.get("slots") and bug("slots-not-in-snapshot"):
             self.data["slots"] = []
+        catalog.damage_snapshot(self.data)
 
     def execute(self, command: Json) -> tuple[int, Any]:
         """Returns the HTTP status and the value."""
@@ -57,7 +59,8 @@ class Machine(Endpoints):
     def execute_once(self, command: Json) -> tuple[int, Any]:
         key, args = command.get("key", ""), command.get("args", {})
         if self.has_key(key) and not bug("keys-ignored") and not (
-                command.get("key_was_new") and bug("key-check-race")):
+                command.get("key_was_new") and bug("key-check-race")
+                or catalog.ignores_key(command)):
             first_args, status, value, _ = self.keys[key]
             if first_args != args and not bug("reused-key-accepted"):
                 return KEY_REUSED, None

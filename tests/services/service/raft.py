@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 from time import monotonic
 
+import catalog
 from machine import Machine
 from storage import Storage
 from switches import BUG, Handling, bug, oddity
@@ -227,6 +228,10 @@ class Raft:
                     and bug("deletes-not-replayed")):
                 entry = {"f": "remember",
                          "args": {"key": entry["key"] or "", "record": [entry["args"], 200, None]}}
+            if self.commit <= self.recovered:
+                entry = catalog.damage(entry, catalog.UNLOGGED)
+            elif self.role != "leader":
+                entry = catalog.damage(entry, catalog.UNREPLICATED)
             response = self.machine.execute(entry)
             with Handling(entry):
                 if self.commit <= self.recovered and entry.get("key") and bug("keys-not-replayed"):
