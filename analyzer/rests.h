@@ -22,6 +22,7 @@
 #include "base/buf.h"
 #include "base/collections.h"
 #include "base/history.h"
+#include "base/limits.h"
 
 #define RESTS_MODEL "api"
 
@@ -56,18 +57,21 @@ struct rest_answer {
     uint32_t event;
     unsigned node;
     int64_t time_ns;
+    bool broken; /* an internal error */
 };
 
 struct rest_call {
     json_t *call;
     uint32_t event;
+    bool settled; /* it has had a response */
+    struct rest_answer answer;
 };
 
 struct rest_difference {
     struct rest_episode *episode;
     struct rest_field *field;
     enum rest_stage stage;
-    json_t *read;
+    json_t *read; /* or the mutation whose retry has named another object */
     /* Those of two replicas, or the earlier and the later one. */
     struct rest_answer answers[2];
     json_t *values[2]; /* at the field; NULL: absent */
@@ -78,6 +82,7 @@ struct rest_difference {
 
     /* What the whole replays of its episode have shown for this read. */
     unsigned replays, disturbed_replays, reproduced[2];
+    uint32_t disturbed_stage; /* its copies in one stage count once */
     bool in_control;
     int64_t control_ns; /* the greatest age at which a control was unchanged */
 };
@@ -89,6 +94,7 @@ struct rest_episode {
     bool rested;                 /* a stage has read it */
     bool replay_rested;          /* and one has read a whole replay of it */
     bool resent;                 /* a mutation was sent again since */
+    bool resent_early;           /* before the first stage of its last rest */
     int64_t seed;
     LIST_OF(struct rest_call) calls; /* dropped once they cannot matter */
     unsigned accepted;               /* mutations */
@@ -104,6 +110,8 @@ struct rest_field {
     const char *name; /* "OPERATION FIELD" */
     struct rest_operation *operation;
     bool agreed;               /* all replicas once had one value there */
+    bool varies;               /* between objects or episodes */
+    bool moves;                /* between two reads of one object */
     int64_t differed;          /* in so many comparisons of replicas */
     unsigned kept[STAGE_NONE]; /* differences of original episodes */
     const char *ignored;       /* why some difference was, or NULL */
@@ -113,6 +121,10 @@ struct rest_operation {
     const char *name;
     int64_t sent, succeeded, compared;
     struct counts errors;
+    uint32_t serving;               /* the nodes that have in this stage */
+    json_t *served[NODE_COUNT_MAX]; /* the last read that succeeded there */
+    struct rest_answer first;       /* of a read */
+    const char *first_prefix;
 };
 
 /* An episode whose accepted mutations a stage has put to the test. */
@@ -139,6 +151,11 @@ void rests_add(struct rests *r, const struct event *e);
 /* Returns whether the event is one of the notes above. */
 [[nodiscard]] bool rests_is_note(const struct event *e);
 
+/* Returns whether a failed attempt has met an internal error, or the server has
+ * hung up. Unlike a refusal, that may be all that is left of an object. */
+[[nodiscard]] bool rests_is_broken(const char *error,
+                                   const struct fields *result);
+
 enum rest_need : uint8_t {
     READ_IS_DONE,
     READ_DIFFERS_ONCE, /* a second response will show what changes by itself */
@@ -150,6 +167,10 @@ enum rest_need : uint8_t {
 [[nodiscard]] enum rest_need
 rests_look(struct rests *r, const json_t *read,
            bool (*matters)(void *ctx, const struct rest_field *f), void *ctx);
+
+/* Returns whether some response has depended on the calls before it. If none
+ * has, equal responses prove nothing. */
+[[nodiscard]] bool rests_see_calls(const struct rests *r);
 
 /* Returns the episode's difference in that field and stage, or NULL. */
 [[nodiscard]] const struct rest_difference *
@@ -164,6 +185,14 @@ rests_find(const struct rest_episode *e, const struct rest_field *f,
 [[nodiscard]] enum rest_state rests_judge(const struct rest_difference *d,
                                           const char **ret_why);
 
+/* Returns whether a fault has cost it a call, or the like, so that a replay may
+ * well give other values. */
+[[nodiscard]] bool rests_is_flawed(const struct rest_episode *e);
+
+/* Returns whether it is dismissed for a reason that holds for its whole field.
+ */
+[[nodiscard]] bool rests_dismiss_field(const struct rest_difference *d);
+
 /* Returns the same difference in the shortest replay that has it, or 'd'. */
 [[nodiscard]] const struct rest_difference *
 rests_find_shortest(const struct rest_difference *d);
@@ -173,6 +202,7 @@ constexpr size_t RESTS_ONE_CAUSE_CALLS = 8;
 
 struct rest_finding {
     const struct rest_difference *original, *shortest;
+    unsigned episodes;   /* that differ in its field */
     struct strings also; /* other fields in which the same calls show */
 };
 
@@ -187,6 +217,8 @@ void rest_findings_release(struct rest_findings *all);
 
 /* Appends a value, shortened to fit into a line. */
 void rests_put_json(const json_t *value, struct buf *out);
+/* Appends the operation and its arguments, in one line. */
+void rests_put_call(const json_t *call, struct buf *out);
 /* Appends the read, the field and its two values, in one line. */
 void rests_describe(const struct rest_difference *d, struct buf *out);
 

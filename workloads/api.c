@@ -44,6 +44,7 @@ api_workload_new(const json_t *params, uint64_t seed, unsigned client_count,
         {"calls_per_s", 1, 1'000'000, &w->calls_per_s},
         {"restarts_ms", 0, 86'400'000, &w->restarts_ms},
         {"shrink_ms", 0, 3'600'000, &w->shrink_ms},
+        {"part_percent", 1, 100, &w->part_percent},
         {"sequence", 0, API_SEED_MAX, &w->episode},
         {"attempt_timeout_ms", 1, 600'000, &attempt_timeout_ms},
     };
@@ -53,6 +54,7 @@ api_workload_new(const json_t *params, uint64_t seed, unsigned client_count,
                                .calls_per_s = API_CALLS_PER_S,
                                .restarts_ms = -1,
                                .shrink_ms = API_SHRINK_MS,
+                               .part_percent = 100,
                                .episode = -1};
     json_object_del(numbers, "calls");
     if (api_read_calls(json_object_get(params, "calls"), &w->calls, err) < 0 ||

@@ -14,6 +14,8 @@
 static_assert(API_MIX_CALLS < 64);
 constexpr uint64_t API_ALL_CALLS = (UINT64_C(1) << API_MIX_CALLS) - 1;
 constexpr int64_t API_SEED_MAX = INT64_C(1) << 48;
+/* The restarts after the window take this part of its length. */
+constexpr int64_t API_WINDOW_PARTS = 3;
 
 struct api_workload {
     struct workload base;
@@ -24,6 +26,7 @@ struct api_workload {
     int64_t calls_per_s;
     int64_t restarts_ms; /* -1: a part of the window */
     int64_t shrink_ms;
+    int64_t part_percent;
     int64_t episode; /* "sequence": the seed of all; -1: each has its own */
     uint64_t calls;
 

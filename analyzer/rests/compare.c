@@ -5,6 +5,7 @@
  */
 #include "config.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <sys/param.h>
 
@@ -15,6 +16,17 @@
 /* Of one field and stage. Each may cost the driver a replay. */
 constexpr unsigned COMPARE_KEPT_MAX = 48;
 constexpr size_t COMPARE_FIELDS_MAX = 100'000;
+constexpr size_t COMPARE_WORD_MAX = 64;
+/* Smaller values, such as the name of a leader, do return by chance. */
+constexpr size_t COMPARE_UNIQUE_BYTES = 16;
+constexpr double COMPARE_UNIQUE_NUMBER = 1e9;
+
+#define COMPARE_UNDER_WAY                                                      \
+    "building creating indexing inprogress pending processing provisioning "   \
+    "queued running starting"
+#define COMPARE_FINISHED                                                       \
+    "available complete completed done failed finished ready succeeded "       \
+    "success"
 
 /* A field in which two answers to a read differ. */
 struct sighting {
@@ -85,7 +97,7 @@ compare_is_declared(const struct rests *r, const struct rest_field *f)
             continue;
         *path++ = '\0';
         if (compare_matches(operation, f->operation->name) &&
-            (strcmp(path, "body") == 0 ||
+            (strcmp(path, DIFF_BODY) == 0 ||
              compare_matches(path, rest_field_path(f)) ||
              compare_matches(inner, rest_field_path(f))))
             return true;
@@ -117,6 +129,31 @@ compare_is_same_read(const struct rest_difference *d,
            json_get_int(d->read, "n") == json_get_int(read->call, "n");
 }
 
+/* Returns whether the text's letters, in lower case, are one of the words. */
+static bool
+compare_is_among(const char *text, size_t len, const char *words)
+{
+    CLEANUP_FREE char *list = xasprintf(" %s ", words);
+    char word[COMPARE_WORD_MAX + 3] = " ", *end = word + 1;
+
+    for (size_t i = 0; i < len && len <= COMPARE_WORD_MAX; i++)
+        if (isalpha((unsigned char)text[i]))
+            *end++ = (char)tolower((unsigned char)text[i]);
+    *end = ' ';
+    return end > word + 1 && strstr(list, word) != nullptr;
+}
+
+/* A restart may finish a job that would outlast any control. */
+static bool
+compare_has_finished(const struct sighting *s)
+{
+    return compare_is_among(json_string_value(s->values[0]),
+                            json_string_length(s->values[0]),
+                            COMPARE_UNDER_WAY) &&
+           compare_is_among(json_string_value(s->values[1]),
+                            json_string_length(s->values[1]), COMPARE_FINISHED);
+}
+
 static const char *
 compare_explain(const struct rests *r, const struct rest_read *read,
                 const struct sighting *s)
@@ -126,7 +163,7 @@ compare_explain(const struct rests *r, const struct rest_read *read,
     if (compare_is_declared(r, s->field))
         return IGNORED_DECLARED;
     FOR_EACH (path, read->moved)
-        if (diff_fields_overlap(path, s->name))
+        if (diff_affects(path, s->name))
             return IGNORED_MOVES;
     FOR_EACH (d, read->episode->differences)
         if (!replicas && d->stage == STAGE_BEFORE && d->field == s->field &&
@@ -135,6 +172,8 @@ compare_explain(const struct rests *r, const struct rest_read *read,
     if (compare_moves(read, s->answers[1]->node, s->name) ||
         (replicas && compare_moves(read, s->answers[0]->node, s->name)))
         return IGNORED_MOVES;
+    if (!replicas && compare_has_finished(s))
+        return IGNORED_FINISHED;
     if (replicas && s->scalar && !s->field->agreed &&
         s->field->differed >= RESTS_LOCAL_MIN)
         return IGNORED_LOCAL;
@@ -178,6 +217,15 @@ compare_pair(struct rests *r, const struct rest_read *read,
     }
 }
 
+/* An internal error counts only from a node that serves that operation. */
+static bool
+compare_has_answer(const struct rest_read *read, unsigned node)
+{
+    return read->nodes[node].last.response != nullptr &&
+           (!read->nodes[node].last.broken ||
+            (read->operation->serving >> node & 1) != 0);
+}
+
 /* Returns the answer that the node's last one must equal, or NULL. After a
  * failover, that may be the answer of the former primary. */
 static const struct rest_answer *
@@ -192,7 +240,8 @@ compare_find_reference(const struct rest_progress *p,
         const struct rest_answer *a =
             replicas ? &read->nodes[i].last : &read->nodes[i].earlier;
 
-        if (a->response != nullptr && p->shards[i] == p->shards[node])
+        if ((replicas ? compare_has_answer(read, i) : a->response != nullptr) &&
+            p->shards[i] == p->shards[node])
             return a;
     }
     return nullptr;
@@ -205,9 +254,9 @@ compare_read(struct rests *r, const struct rest_read *read)
 
     for (unsigned i = 0; i < NODE_COUNT_MAX; i++) {
         const struct rest_answer *reference =
-            read->nodes[i].last.response == nullptr
-                ? nullptr
-                : compare_find_reference(r->progress, read, i);
+            compare_has_answer(read, i)
+                ? compare_find_reference(r->progress, read, i)
+                : nullptr;
 
         if (reference != nullptr)
             compare_pair(r, read, reference, &read->nodes[i].last, &all);
@@ -238,38 +287,74 @@ rests_look(struct rests *r, const json_t *call,
 
 /* ---- what is kept ---- */
 
+static bool
+compare_contains(const json_t *outer, const json_t *value)
+{
+    const char *key;
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (outer, i, item)
+        if (compare_contains(item, value))
+            return true;
+    json_object_foreach ((json_t *)outer, key, item)
+        if (compare_contains(item, value))
+            return true;
+    return json_equal(outer, value);
+}
+
+/* Returns whether the value has gone back to one that an earlier call of the
+ * episode got. No replay repeats a token or a time, and none of them returns by
+ * chance. */
+static bool
+compare_is_undone(const struct rest_episode *e, json_t *const values[static 2])
+{
+    bool older = false;
+
+    if (json_string_length(values[1]) < COMPARE_UNIQUE_BYTES &&
+        json_number_value(values[1]) < COMPARE_UNIQUE_NUMBER)
+        return false;
+    FOR_EACH (c, e->calls) {
+        if (compare_contains(c->answer.response, values[0]))
+            return older;
+        older |= compare_contains(c->answer.response, values[1]);
+    }
+    return false;
+}
+
 static void
-compare_keep(struct rests *r, const struct rest_read *read,
-             const struct sighting *s, bool waited)
+compare_keep(struct rests *r, enum rest_stage stage,
+             const struct rest_read *read, const struct sighting *s,
+             bool waited)
 {
     const struct rest_progress *p = r->progress;
     struct rest_episode *e = read->episode;
     struct rest_difference *d = nullptr;
 
     FOR_EACH (old, e->differences)
-        if (old->field == s->field && old->stage == p->stage &&
+        if (old->field == s->field && old->stage == stage &&
             compare_is_same_read(old, read))
             d = old;
     if (d == nullptr) {
-        if (e->origin == nullptr &&
-            s->field->kept[p->stage] >= COMPARE_KEPT_MAX)
+        if (e->origin == nullptr && s->field->kept[stage] >= COMPARE_KEPT_MAX)
             return;
-        s->field->kept[p->stage] += e->origin == nullptr;
+        s->field->kept[stage] += e->origin == nullptr;
         d = LIST_NEW(e->differences);
         *d = (struct rest_difference){.episode = e,
                                       .field = s->field,
-                                      .stage = p->stage,
+                                      .stage = stage,
                                       .read = json_incref(read->call),
                                       .unrepeatable = p->unrepeatable};
-        if (p->stage != STAGE_BEFORE)
-            d->disturbance = xstrdup(p->disturbance);
+        if (stage != STAGE_BEFORE)
+            d->disturbance = xstrdup(p->disturbance ?: "");
     }
     for (unsigned i = 0; i < 2; i++) {
         rest_answer_set(&d->answers[i], s->answers[i]);
         json_decref(d->values[i]);
         d->values[i] = json_incref(s->values[i]);
     }
-    d->scalar = s->scalar;
+    d->scalar =
+        s->scalar && (stage != STAGE_AFTER || !compare_is_undone(e, d->values));
     d->waited = waited;
 }
 
@@ -307,7 +392,7 @@ compare_note_agreed(void *ctx, const char *path)
     struct rest_field *f = compare_field(a->rests, a->read->operation, path);
 
     FOR_EACH (s, *a->sightings)
-        if (diff_fields_overlap(s->name, path) || string_is(s->name, "status"))
+        if (diff_affects(s->name, path))
             return;
     if (f != nullptr)
         f->agreed = true;
@@ -392,15 +477,108 @@ compare_with_origin(const struct rests *r, const struct rest_read *read)
             d->reproduced[1] += compare_reproduces(read, d, 1);
         } else if (r->progress->stage == STAGE_CONTROL) {
             FOR_EACH (path, read->moved)
-                d->in_control |=
-                    diff_fields_overlap(path, rest_field_path(d->field));
+                d->in_control |= diff_affects(path, rest_field_path(d->field));
             d->control_ns =
                 MAX(d->control_ns, compare_answered_ns(read) - e->ended_ns);
         } else if (r->progress->stage == d->stage &&
                    (d->stage != STAGE_RESENT || e->resent)) {
-            d->disturbed_replays++;
+            d->disturbed_replays += d->disturbed_stage != r->progress->stages;
+            d->disturbed_stage = r->progress->stages;
         }
     }
+}
+
+/* ---- the responses to retries ---- */
+
+/* Returns whether the field has the id of the object that the call makes. */
+static bool
+compare_is_id(const char *path, const json_t *call)
+{
+    const char *dot = strrchr(path, '.'), *noun = json_get_text(call, "noun");
+    const char *name = dot == nullptr ? path : dot + 1;
+    CLEANUP_FREE char *wrappers = xasprintf("data result value %s", noun);
+    CLEANUP_FREE char *ids = xasprintf("id uuid %sid", noun);
+
+    return compare_is_among(name, strlen(name), ids) &&
+           (dot == nullptr ||
+            compare_is_among(path, (size_t)(dot - path), wrappers));
+}
+
+/* No read names the object that a second execution has made. A 202 may name
+ * the request's own job. */
+void
+rests_compare_retry(struct rests *r, const struct rest_attempt *retry,
+                    const struct rest_answer *answer)
+{
+    const struct rest_call *first = retry->call;
+    CLEANUP(diff_release) struct diff diff = {};
+
+    if (first->answer.response == nullptr ||
+        json_get_int(answer->response, "status") == 202)
+        return;
+    diff = diff_responses(first->answer.response, answer->response);
+    FOR_EACH (place, diff) {
+        struct rest_field *f =
+            place->scalar && compare_is_id(place->name, first->call)
+                ? compare_field(r, retry->operation, place->name)
+                : nullptr;
+
+        if (f != nullptr && compare_is_declared(r, f))
+            f->ignored = IGNORED_DECLARED;
+        else if (f != nullptr)
+            compare_keep(r, STAGE_RESENT,
+                         &(struct rest_read){.call = first->call,
+                                             .episode = retry->episode,
+                                             .operation = retry->operation},
+                         &(struct sighting){
+                             .field = f,
+                             .answers = {&first->answer, answer},
+                             .values = {place->values[0], place->values[1]}},
+                         true);
+    }
+}
+
+/* ---- whether reads see the calls ---- */
+
+/* Notes the fields in which the response differs from the operation's first. */
+static void
+compare_with_first(struct rests *r, const struct rest_read *read)
+{
+    struct rest_operation *op = read->operation;
+    json_auto_t *first = nullptr;
+    CLEANUP(diff_release) struct diff d = {};
+    const json_t *response;
+
+    for (unsigned i = 0; op->first.response == nullptr && i < NODE_COUNT_MAX;
+         i++) {
+        if (!read->nodes[i].last.broken)
+            rest_answer_set(&op->first, &read->nodes[i].last);
+        op->first_prefix = read->episode->name;
+    }
+    response = read->nodes[op->first.node].last.response;
+    if (op->first.response == nullptr || response == nullptr ||
+        read->nodes[op->first.node].last.broken ||
+        json_equal(response, op->first.response))
+        return;
+    first = compare_rename(op->first.response, op->first_prefix,
+                           read->episode->name);
+    d = diff_responses(first, response);
+    FOR_EACH (place, d) {
+        struct rest_field *f = compare_field(r, op, place->name);
+
+        r->progress->status_varies |= string_is(place->name, DIFF_STATUS);
+        if (f != nullptr)
+            f->varies = true;
+    }
+}
+
+bool
+rests_see_calls(const struct rests *r)
+{
+    FOR_EACH (f, r->fields)
+        if (f->varies && !f->moves)
+            return true;
+    return r->progress->status_varies;
 }
 
 /* ---- the stage ---- */
@@ -416,13 +594,16 @@ compare_conclude(struct rests *r, struct rest_read *read, bool waited)
         compare_drop_converged(read, &all);
         compare_count_agreement(r, read, &all);
     }
+    if (stage == STAGE_BEFORE && !r->progress->status_varies)
+        compare_with_first(r, read);
     FOR_EACH (s, all) {
+        s->field->moves |= string_is(s->ignored ?: "", IGNORED_MOVES);
         if (stage == STAGE_CONTROL)
             strings_add(&read->moved, s->name);
         if (s->ignored != nullptr || stage == STAGE_CONTROL)
             s->field->ignored = s->ignored ?: IGNORED_MOVES;
         else if (!s->once)
-            compare_keep(r, read, s, waited);
+            compare_keep(r, stage, read, s, waited);
     }
     compare_with_origin(r, read);
     return all.has_data;

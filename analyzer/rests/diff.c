@@ -16,9 +16,6 @@ constexpr size_t DIFF_PAIRED_MAX = 48;
 /* A key with so many digits is an id or a name, and not part of a schema. */
 constexpr unsigned DIFF_KEY_DIGITS = 4;
 
-#define DIFF_BODY "body"
-#define DIFF_STATUS "status"
-
 struct diff_path {
     char text[DIFF_FIELD_MAX];
     unsigned depth;
@@ -44,6 +41,9 @@ diff_descend(const struct diff_path *from, const char *key)
 
     if (key == nullptr || diff_key_is_data(key))
         key = "*";
+    if (len == 0 &&
+        (strcmp(key, DIFF_BODY) == 0 || strcmp(key, DIFF_STATUS) == 0))
+        len = (size_t)snprintf(p.text, sizeof(p.text), DIFF_BODY);
     if (len > 0 && len + 1 < sizeof(p.text))
         p.text[len++] = '.';
     for (; *key != '\0' && len + 1 < sizeof(p.text); key++)
@@ -280,17 +280,18 @@ diff_field_contains(const char *outer, const char *inner)
 }
 
 bool
-diff_fields_overlap(const char *a, const char *b)
+diff_affects(const char *changed, const char *field)
 {
-    return diff_field_contains(a, b) || diff_field_contains(b, a);
+    if (strcmp(changed, DIFF_STATUS) == 0 || strcmp(field, DIFF_STATUS) == 0)
+        return strcmp(changed, DIFF_STATUS) == 0;
+    return diff_field_contains(changed, field);
 }
 
 bool
 diff_touches(const struct diff *d, const char *field)
 {
     FOR_EACH (f, *d)
-        if (diff_fields_overlap(f->name, field) ||
-            (!f->scalar && strcmp(f->name, DIFF_STATUS) == 0))
+        if (diff_affects(f->name, field))
             return true;
     return false;
 }

@@ -11,17 +11,26 @@
  * fault may have caused it.
  *
  * Across a disturbance, a control must not show it although it lasts as long.
- * Two replays must show it, and one of them after the time to settle. An
- * upgrade happens only once, so there the replay must give the old answer.
+ * Two replays must show it, and one of them after the time to settle. Others
+ * may fail to, since a snapshot can hide what the log lacks. An upgrade happens
+ * only once, so there the replay must give the old answer.
+ *
+ * A retry that names another object needs no control, but a replay that does so
+ * too.
  */
 #include "config.h"
 
+#include "analyzer/rests/diff.h"
 #include "analyzer/rests/progress.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 
 constexpr unsigned JUDGE_REPEATS = 2;
-constexpr size_t JUDGE_VALUE_MAX = 240;
+/* So many replays without it dismiss a difference, and one more after a repeat.
+ */
+constexpr unsigned JUDGE_MISSES = 2;
+constexpr size_t JUDGE_VALUE_MAX = 300;
+constexpr size_t JUDGE_STRING_MAX = 72;
 
 const struct rest_difference *
 rests_find(const struct rest_episode *e, const struct rest_field *f,
@@ -96,14 +105,32 @@ judge_disturbed(const struct rest_difference *d, const char **ret_why)
                                        : DIFFERENCE_UNSETTLED;
     if (controlled && repeats.count >= JUDGE_REPEATS && repeats.waited)
         return DIFFERENCE_CONFIRMED;
-    return repeats.count < d->disturbed_replays
+    return d->disturbed_replays >=
+                   repeats.count + JUDGE_MISSES + (repeats.count > 0)
                ? judge_dismiss(IGNORED_ONCE, ret_why)
                : DIFFERENCE_UNSETTLED;
+}
+
+static enum rest_state
+judge_retried(const struct rest_difference *d, const char **ret_why)
+{
+    unsigned resent = 0;
+
+    FOR_EACH (replay, d->episode->replays)
+        resent += !replay->partial && replay->resent;
+    if (judge_count_repeats(d).count > 0)
+        return DIFFERENCE_CONFIRMED;
+    if (resent >= JUDGE_MISSES)
+        return judge_dismiss(IGNORED_ONCE, ret_why);
+    return d->episode->replay_rested ? DIFFERENCE_UNSETTLED
+                                     : DIFFERENCE_UNTRIED;
 }
 
 enum rest_state
 rests_judge(const struct rest_difference *d, const char **ret_why)
 {
+    if (json_get_bool(d->read, "mutation"))
+        return judge_retried(d, ret_why);
     if (d->stage == STAGE_BEFORE && d->scalar && !d->field->agreed &&
         d->field->differed >= RESTS_LOCAL_MIN)
         return judge_dismiss(IGNORED_LOCAL, ret_why);
@@ -114,6 +141,35 @@ rests_judge(const struct rest_difference *d, const char **ret_why)
         return DIFFERENCE_UNTRIED;
     return d->stage == STAGE_BEFORE ? judge_replicas(d, ret_why)
                                     : judge_disturbed(d, ret_why);
+}
+
+bool
+rests_is_flawed(const struct rest_episode *e)
+{
+    FOR_EACH (c, e->calls)
+        if (!c->settled && json_get_bool(c->call, "mutation"))
+            return true;
+    return e->resent_early;
+}
+
+/* An expiry and a lost object look the same, so an absence speaks only for
+ * itself. So does a value that all episodes share, since another may have
+ * written it. */
+bool
+rests_dismiss_field(const struct rest_difference *d)
+{
+    CLEANUP_FREE char *request =
+        json_dumps(json_object_get(d->read, "request"), JSON_COMPACT);
+    bool own = json_object_get(d->read, "links") != nullptr ||
+               strstr(request ?: "", d->episode->name) != nullptr;
+    const char *why;
+
+    if (rests_judge(d, &why) != DIFFERENCE_DISMISSED || !d->scalar)
+        return false;
+    if (string_is(why, IGNORED_ARBITRARY))
+        return (own || d->stage == STAGE_BEFORE) &&
+               !rests_is_flawed(d->episode);
+    return !string_is(why, IGNORED_ONCE);
 }
 
 /* What shows without any call was left by earlier episodes, so then a shorter
@@ -147,6 +203,8 @@ judge_order_findings(const void *a, const void *b)
 
     if (x_calls != y_calls)
         return x_calls < y_calls ? -1 : 1;
+    if (x->episodes != y->episodes)
+        return x->episodes > y->episodes ? -1 : 1;
     return strcmp(x->original->field->name, y->original->field->name);
 }
 
@@ -166,6 +224,32 @@ judge_add_finding(struct rest_findings *all, const struct rest_difference *d)
         (struct rest_finding){.original = d, .shortest = shortest};
 }
 
+/* Returns whether few calls show both, or no episode has 'f' without 'cause'.
+ */
+static bool
+judge_has_cause(const struct rests *r, const struct rest_finding *f,
+                const struct rest_finding *cause)
+{
+    const struct rest_episode *shortest = cause->shortest->episode;
+    enum rest_stage stage = f->original->stage;
+    const char *why;
+
+    if (shortest->calls.count <= RESTS_ONE_CAUSE_CALLS &&
+        rests_find(shortest, f->original->field, stage) != nullptr)
+        return true;
+    FOR_EACH (e, r->episodes) {
+        const struct rest_difference *d =
+            rests_find(e, f->original->field, stage);
+
+        if (d != nullptr &&
+            rests_find(e, cause->original->field, stage) == nullptr &&
+            (e->origin != nullptr ||
+             rests_judge(d, &why) != DIFFERENCE_DISMISSED))
+            return false;
+    }
+    return true;
+}
+
 struct rest_findings
 rests_list_findings(const struct rests *r, enum rest_stage stage)
 {
@@ -177,15 +261,15 @@ rests_list_findings(const struct rests *r, enum rest_stage stage)
             if (e->origin == nullptr && d->stage == stage &&
                 rests_judge(d, &why) == DIFFERENCE_CONFIRMED)
                 judge_add_finding(&all, d);
+    FOR_EACH (f, all)
+        FOR_EACH (e, r->episodes)
+            f->episodes += rests_find(e, f->original->field, stage) != nullptr;
     list_sort(&all.list, judge_order_findings);
     FOR_EACH (f, all) {
         struct rest_finding *same = nullptr;
 
         FOR_EACH (cause, causes)
-            if (same == nullptr &&
-                cause->shortest->episode->calls.count <=
-                    RESTS_ONE_CAUSE_CALLS &&
-                rests_find(cause->shortest->episode, f->original->field, stage))
+            if (same == nullptr && judge_has_cause(r, f, cause))
                 same = cause;
         if (same == nullptr)
             *LIST_NEW(causes) = *f;
@@ -206,18 +290,76 @@ rest_findings_release(struct rest_findings *all)
     list_release(&all->list);
 }
 
+/* Returns a copy in which no long string crowds out the other values. */
+static json_t *
+judge_shorten(const json_t *value)
+{
+    const char *text = json_string_value(value), *key;
+    json_t *copy = json_copy((json_t *)value), *item;
+    size_t i, len = JUDGE_STRING_MAX / 2;
+
+    json_array_foreach (value, i, item)
+        json_array_set_new(copy, i, judge_shorten(item));
+    json_object_foreach ((json_t *)value, key, item)
+        json_object_set_new(copy, key, judge_shorten(item));
+    if (json_string_length(value) <= JUDGE_STRING_MAX)
+        return copy;
+    while (len > 0 && (text[len] & 0xc0) == 0x80)
+        len--;
+    json_decref(copy);
+    return json_sprintf("%.*s... (%zu bytes)", (int)len, text,
+                        json_string_length(value));
+}
+
 void
 rests_put_json(const json_t *value, struct buf *out)
 {
+    json_auto_t *shortened = json_is_string(value)
+                                 ? json_incref((json_t *)value)
+                                 : judge_shorten(value);
     CLEANUP_FREE char *text =
-        json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY | JSON_ENSURE_ASCII |
-                              JSON_REAL_PRECISION(15));
+        json_dumps(shortened, JSON_COMPACT | JSON_ENCODE_ANY |
+                                  JSON_ENSURE_ASCII | JSON_REAL_PRECISION(15));
 
     if (text == nullptr)
         buf_puts(out, "nothing");
     else
         buf_printf(out, "%.*s%s", (int)JUDGE_VALUE_MAX, text,
                    strlen(text) > JUDGE_VALUE_MAX ? "..." : "");
+}
+
+/* The name says as much as a subject, and often has the method and the path. */
+void
+rests_put_call(const json_t *call, struct buf *out)
+{
+    json_auto_t *request = json_copy(json_object_get(call, "request"));
+    const json_t *command = json_object_get(request, "command");
+    const char *name = json_get_text(call, "name"), *key;
+    json_t *value;
+    void *next;
+
+    json_object_del(request, "subject");
+    json_object_foreach_safe(request, next, key,
+                             value) if (json_string_length(value) > 2 &&
+                                        strstr(name, json_string_value(value)))
+        json_object_del(request, key);
+    if (command == nullptr) {
+        text_plain(out, name, strlen(name));
+        buf_puts(out, " ");
+    }
+    rests_put_json(command ?: request, out);
+}
+
+static void
+judge_put_side(const struct rest_difference *d, unsigned side, struct buf *out)
+{
+    const json_t *response = d->answers[side].response;
+
+    if (string_is(rest_field_path(d->field), DIFF_STATUS) &&
+        json_object_get(response, "error") == nullptr)
+        buf_puts(out, "success with ");
+    rests_put_json(d->values[side], out);
+    buf_printf(out, " on n%u", d->answers[side].node + 1);
 }
 
 void
@@ -229,10 +371,9 @@ rests_describe(const struct rest_difference *d, struct buf *out)
     text_plain(out, name, strlen(name));
     buf_printf(out, " differs in '%s'%s: ", rest_field_path(d->field),
                lists ? ", by these items" : "");
-    rests_put_json(d->values[0], out);
-    buf_printf(out, " on n%u, but ", d->answers[0].node + 1);
-    rests_put_json(d->values[1], out);
-    buf_printf(out, " on n%u", d->answers[1].node + 1);
+    judge_put_side(d, 0, out);
+    buf_puts(out, ", but ");
+    judge_put_side(d, 1, out);
     if (d->disturbance == nullptr)
         return;
     buf_puts(out, " after ");

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "analyzer/rests.h"
-#include "base/limits.h"
 
 /* A scalar that has differed so often, and never agreed, needs no replay. */
 constexpr int64_t RESTS_LOCAL_MIN = 12;
@@ -29,15 +28,18 @@ struct rest_attempt {
     struct rest_episode *episode;
     struct rest_operation *operation;
     struct rest_read *read;
+    struct rest_call *call; /* of the episode */
     bool mutation;
 };
 
 struct rest_progress {
     enum rest_stage stage;
+    uint32_t stages; /* that have begun */
     char *disturbance;
     bool unrepeatable;
     int64_t shards[NODE_COUNT_MAX]; /* replicas have the same number */
     uint32_t answering;             /* the nodes that were ever compared */
+    bool status_varies; /* some operation was both answered and rejected */
     DICT_OF(struct rest_read) reads;
 
     struct rest_attempt open;
@@ -59,6 +61,10 @@ void rest_difference_free(struct rest_difference *d);
 /* Keeps the differences of the stage that ends. */
 void rests_compare(struct rests *r, bool waited);
 
+/* Keeps a difference if the retry's response names another object. */
+void rests_compare_retry(struct rests *r, const struct rest_attempt *retry,
+                         const struct rest_answer *answer);
+
 /* Returns whether the field has differed between nodes in each comparison. */
 [[nodiscard]] bool rest_field_is_local(const struct rest_field *f, bool scalar);
 
@@ -75,6 +81,7 @@ rest_field_path(const struct rest_field *f)
 #define IGNORED_ORDER "only the order differs"
 #define IGNORED_ARBITRARY "the same calls give other values"
 #define IGNORED_DIVERGED "replicas differed before"
+#define IGNORED_FINISHED "work was under way"
 #define IGNORED_ONCE "did not repeat"
 
 #endif

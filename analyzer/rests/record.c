@@ -55,6 +55,7 @@ rests_drop_calls(struct rest_episode *e)
 {
     FOR_EACH (c, e->calls) {
         json_decref(c->call);
+        json_decref(c->answer.response);
         free(c);
     }
     list_release(&e->calls.list);
@@ -93,8 +94,12 @@ rests_free(struct rests *r)
         for (unsigned i = 0; i < STAGE_NONE; i++)
             free(e->scripts[i]);
     }
-    FOR_EACH (op, r->operations)
+    FOR_EACH (op, r->operations) {
         counts_release(&op->errors);
+        json_decref(op->first.response);
+        for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
+            json_decref(op->served[i]);
+    }
     FOR_EACH (c, r->comparisons)
         free(c);
     list_release(&r->comparisons.list);
@@ -126,6 +131,7 @@ rests_begin_episode(struct rests *r, const struct event *e)
     struct rest_episode *episode, *old;
 
     r->progress->stage = STAGE_NONE;
+    r->progress->open.call = nullptr;
     rests_drop_reads(r->progress);
     if (prefix[0] == '\0' || DICT_GET(r->episodes, prefix) != nullptr)
         return;
@@ -150,6 +156,7 @@ rests_begin_stage(struct rests *r, const struct event *e)
     const struct value *shards = fields_get(&e->fields, "shards");
     struct rest_progress *p = r->progress;
 
+    p->stages++;
     p->stage = rests_find_stage(fields_text(&e->fields, "name"));
     string_set(&p->disturbance, fields_text(&e->fields, "disturbance"));
     p->unrepeatable = fields_flag(&e->fields, "unrepeatable");
@@ -161,10 +168,15 @@ rests_begin_stage(struct rests *r, const struct event *e)
                            : 0;
     if (p->stage == STAGE_BEFORE)
         rests_drop_reads(p);
+    FOR_EACH (op, r->operations)
+        op->serving = 0;
     FOR_EACH (read, p->reads)
         for (unsigned i = 0; i < NODE_COUNT_MAX; i++) {
+            const struct rest_answer *last = &read->nodes[i].last;
+
             /* A node that missed a stage has an answer that is too old. */
-            rest_answer_set(&read->nodes[i].earlier, &read->nodes[i].last);
+            rest_answer_set(&read->nodes[i].earlier,
+                            last->broken ? &(struct rest_answer){} : last);
             rest_answer_set(&read->nodes[i].previous, &(struct rest_answer){});
             rest_answer_set(&read->nodes[i].last, &(struct rest_answer){});
         }
@@ -239,6 +251,10 @@ rests_add_invocation(struct rests *r, const struct event *e)
     p->open.operation->sent++;
     if (n >= 0 && !episode->rested)
         rests_keep_call(episode, e);
+    if (n >= 0 && (!episode->rested || fields_flag(&e->fields, "keyed")))
+        FOR_EACH (c, episode->calls)
+            if (json_get_int(c->call, "n") == n)
+                p->open.call = c;
     if (n >= 0 || p->open.mutation || p->stage == STAGE_NONE)
         return;
     name = rest_read_name(episode->name, n);
@@ -265,22 +281,59 @@ rests_count_error(struct rest_operation *op, const char *error)
         counts_add(&op->errors, text, 1);
 }
 
+bool
+rests_is_broken(const char *error, const struct fields *result)
+{
+    int64_t status = fields_number(result, "status");
+
+    /* The small ones are gRPC's UNKNOWN, INTERNAL and DATA_LOSS. */
+    return string_is(error ?: "", "reset") || status == 500 || status == 2 ||
+           status == 13 || status == 15;
+}
+
+/* A backup may reject the read of an absent object itself, and fail all others.
+ * So between replicas only a success shows that a node serves the operation. */
 static void
-rests_add_answer(struct rest_read *read, const struct event *e)
+rests_note_service(const struct rests *r, const struct rest_read *read,
+                   const struct rest_answer *answer)
+{
+    struct rest_operation *op = read->operation;
+    bool succeeded = json_object_get(answer->response, "error") == nullptr;
+
+    if (succeeded || (!answer->broken && r->progress->stage != STAGE_BEFORE))
+        op->serving |= 1u << answer->node;
+    if (succeeded) {
+        json_decref(op->served[answer->node]);
+        op->served[answer->node] = json_incref(read->call);
+    }
+}
+
+static void
+rests_add_answer(struct rests *r, const struct rest_attempt *open,
+                 const struct event *e)
 {
     unsigned long number = e->node != nullptr && e->node[0] == 'n'
                                ? strtoul(e->node + 1, 0, 10)
                                : 0;
-    json_auto_t *response = nullptr;
+    json_auto_t *response = any_json_from_fields(&e->fields);
     unsigned node = (unsigned)number - 1;
+    const struct rest_answer answer = {response, (uint32_t)e->index, node,
+                                       e->time_ns, e->kind != EVENT_OK};
+    struct rest_read *read = open->read;
 
     if (number == 0 || number > NODE_COUNT_MAX)
         return;
-    response = any_json_from_fields(&e->fields);
-    rest_answer_set(&read->nodes[node].previous, &read->nodes[node].last);
-    rest_answer_set(
-        &read->nodes[node].last,
-        &(struct rest_answer){response, (uint32_t)e->index, node, e->time_ns});
+    if (answer.broken)
+        json_object_set_new(response, "error", json_string(e->error ?: ""));
+    if (read != nullptr) {
+        rests_note_service(r, read, &answer);
+        rest_answer_set(&read->nodes[node].previous, &read->nodes[node].last);
+        rest_answer_set(&read->nodes[node].last, &answer);
+    } else if (open->episode->rested) {
+        rests_compare_retry(r, open, &answer);
+    } else {
+        rest_answer_set(&open->call->answer, &answer);
+    }
 }
 
 static void
@@ -300,12 +353,19 @@ rests_add_completion(struct rests *r, const struct event *e)
         open.operation->succeeded++;
     open.episode->resent |=
         open.mutation && open.episode->rested && e->kind == EVENT_OK;
+    open.episode->resent_early |=
+        r->progress->stage == STAGE_BEFORE && open.episode->resent;
+    if (open.call != nullptr && !open.episode->rested)
+        open.call->settled =
+            e->kind == EVENT_OK || rests_is_broken(nullptr, &e->fields);
     if (open.mutation && !open.episode->rested) {
         open.episode->accepted += error == nullptr;
         open.episode->ended_ns = e->time_ns;
     }
-    if (open.read != nullptr && e->kind == EVENT_OK)
-        rests_add_answer(open.read, e);
+    if (open.read != nullptr
+            ? e->kind == EVENT_OK || rests_is_broken(error, &e->fields)
+            : open.call != nullptr && error == nullptr)
+        rests_add_answer(r, &open, e);
 }
 
 void

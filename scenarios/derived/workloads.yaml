@@ -7,6 +7,7 @@
 # Its 'workload' overrides parameters. 'weak_canary' replaces it for a system
 # that names its isolation level. A hunt shares its trials by 'weight' (1),
 # and draws no rate above 'rate_max'. In one with 'lasting', no later write hides a loss.
+# Half of a hunt's trials have the parameters under 'varied'.
 # One with 'timed' waits for TTLs, so its rows keep the gaps between their faults.
 register:
   weight: 3
@@ -68,7 +69,9 @@ api:
   weight: 4
   promise: replicas, restarts and retries change no response
   workload: {name: api, clients: 2, rate: 20}
-  canary: false
+  episodes: false # left to other workloads, which can share those trials
+  varied: [{part_percent: [40, 70]}]
+  canary: false # a trial is insufficient unless its reads show its mutations
 reservation_contention: {promise: a resource has one lease, timed: true}
 locked_register: {promise: no update under a lock is lost, timed: true}
 lock:

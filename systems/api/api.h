@@ -130,9 +130,8 @@ void api_learn(struct api_memory *m, const json_t *call,
  *   EVENT_UNKNOWN  no response, or one that leaves the effect open (a 5xx)
  *
  * A second response to one request is EVENT_UNKNOWN with 'forbidden' and the
- * error API_EXTRA_RESPONSE.
+ * error "extra_response to COMMAND".
  */
-#define API_EXTRA_RESPONSE "extra_response"
 
 /* Fills all but the id. The arguments are the call, as any-json.h writes it. */
 [[nodiscard]] int api_call_to_operation(struct arena *a, const json_t *call,

@@ -7,11 +7,14 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <sys/param.h>
 
 #include "systems/api/grammar.h"
 #include "systems/requests/request.h"
 
 constexpr unsigned COMMANDS_DEPTH_MAX = 12;
+/* A command with many options needs more calls to combine them. */
+constexpr unsigned COMMANDS_TOKENS_IN_WEIGHT = 5;
 
 /* The items of an entry of COMMAND. */
 enum : size_t {
@@ -103,6 +106,20 @@ commands_argument(struct api *api, const json_t *argument, unsigned depth)
     return outer;
 }
 
+static unsigned
+commands_count_tokens(const json_t *parent, unsigned depth)
+{
+    unsigned count = json_get_string(parent, "token") != NULL;
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach (json_object_get(parent, "arguments"), i, one)
+        count += depth < COMMANDS_DEPTH_MAX
+                     ? commands_count_tokens(one, depth + 1)
+                     : 0;
+    return count;
+}
+
 static const char *
 commands_danger(const json_t *doc, const json_t *info)
 {
@@ -141,6 +158,7 @@ commands_add(struct api *api, const json_t *doc, const json_t *info,
     const char *group = json_get_text(doc, "group");
     struct shape *words = shape_new(api, SHAPE_WORDS);
     struct grammar_operation *op;
+    unsigned more;
 
     for (char *c = name; *c != '\0'; c++)
         *c = *c == '|' ? ' ' : (char)toupper((unsigned char)*c);
@@ -167,7 +185,9 @@ commands_add(struct api *api, const json_t *doc, const json_t *info,
         pattern_finds(
             PATTERN("^(?:[A-Z]{0,3}|\\w+[ .])(?:ADD|SET|PUSH|CREATE)\\z"),
             name);
-    op->weight = 2 * op->creates;
+    more = MIN(commands_count_tokens(doc, 0) / COMMANDS_TOKENS_IN_WEIGHT, 3u);
+    if (op->is.mutation && (op->creates || more > 0))
+        op->weight = 1 + op->creates + more;
     op->deletes = pattern_finds(
         PATTERN("^(?:DEL|UNLINK|RENAME(?:NX)?)\\z|DESTROY"), name);
     if (json_array_has(json_array_get(info, INFO_TIPS),

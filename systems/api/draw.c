@@ -201,7 +201,8 @@ draw_sequence(struct drawing *d, const struct shape *s, const char *name)
                                              : rng_below(&d->rng, 4);
 
         /* Options of commands often exclude each other. */
-        if (m->is_optional && !draw_wants_option(d, m->name, 2 * option_count))
+        if (m->is_optional &&
+            !draw_wants_option(d, m->name, option_count * 3 / 2))
             continue;
         while (count-- > 0) {
             json_t *item = draw_shape(d, m->shape, name);

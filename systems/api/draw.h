@@ -61,4 +61,9 @@ json_t *scalars_draw(struct drawing *d, const json_t *schema, const char *name);
 /* Returns the call's idempotency key. */
 json_t *scalars_key(struct drawing *d, bool is_integer);
 
+/* ---- spell.c ---- */
+
+/* Returns a text that may well match the regular expression. */
+const char *spell_pattern(struct mempool *p, const char *source, uint64_t seed);
+
 #endif

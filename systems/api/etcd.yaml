@@ -17,7 +17,7 @@ values:
   flag: [true, true, true, false]
   seldom: [false, false, false, true]
   small: [1, 2, 3, 0]
-  revision: {from: revision, choice: [0]}
+  revision: {from: revision, choice: [0, 1, 9000000000000]} # the latest, the first, a future one
   bound: {from: revision, choice: [0, 1]}
   # Servers choose the ids of leases, so that no call can name that of another workload.
   lease: {from: ID, choice: ['0']}

@@ -8,7 +8,7 @@
  *   json-schema.c  the shapes of OpenAPI and gRPC
  *   guess.c        what an operation's name says about it
  *   mix.c          which operations a mix has, and their order
- *   draw.c, scalars.c      from shapes to a call
+ *   draw.c, scalars.c, spell.c     from shapes to a call
  *   memory.c       links
  *   call.c, line.c         a call for a client, and for a shell
  */

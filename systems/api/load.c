@@ -134,7 +134,7 @@ load_openapi(struct loading *l, struct error *err)
             (body = load_ask(
                  l, json_pack("{s:s, s:s}", "method", "GET", "path", path),
                  err)) == NULL)
-            return -1;
+            return path == NULL ? -1 : error_wrap(err, "GET %s", path);
         return openapi_read(l->api, path, NULL, text_of(p, body), base, err);
     }
     path = file[0] == '/'

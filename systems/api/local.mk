@@ -15,4 +15,4 @@ libordeal_systems_a_SOURCES += \
 	%D%/mix.c \
 	%D%/names.c %D%/names.h \
 	%D%/openapi.c \
-	%D%/scalars.c
+	%D%/scalars.c %D%/spell.c

@@ -7,6 +7,7 @@ volatile:
   - '* config.metadata._nats*'
   - '* pause_remaining'
   - '* num_waiting'
+  - stream.info state.lost # what a start has repaired; a lost message shows in other fields
   - consumer.info created
   - '* delivered.last_active'
   - '* ack_floor.last_active'

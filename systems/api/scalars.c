@@ -126,7 +126,10 @@ scalars_boundary(const struct scalar *s, double low, double high)
 static json_t *
 scalars_number(const struct scalar *s, bool is_integer)
 {
-    double step = is_integer ? 1 : 0.5;
+    double range =
+        scalars_bound(s->schema, "maximum", "exclusiveMaximum", 0, 9e15) -
+        scalars_bound(s->schema, "minimum", "exclusiveMinimum", 0, -9e15);
+    double step = is_integer ? 1 : fmin(0.5, range / 4);
     double low = scalars_bound(s->schema, "minimum", "exclusiveMinimum", step,
                                s->format[0] == 'u' ? 0 : -9e15);
     double high = scalars_bound(s->schema, "maximum", "exclusiveMaximum", -step,
@@ -191,10 +194,10 @@ scalars_formatted(const struct scalar *s)
         return mempool_printf(p, "%u000s", 10 + s->pick);
     if (strcmp(s->format, "email") == 0 || names_share(words, "email emails"))
         return mempool_printf(p, "%s@ordeal.invalid", name);
-    if (strcmp(s->format, "ipv4") == 0 || names_share(words, "ip"))
-        return mempool_printf(p, "192.0.2.%u", 1 + s->pick);
     if (strcmp(s->format, "ipv6") == 0)
         return mempool_printf(p, "2001:db8::%u", 1 + s->pick);
+    if (strcmp(s->format, "ipv4") == 0 || names_share(words, "ip"))
+        return mempool_printf(p, "192.0.2.%u", 1 + s->pick);
     if (text_begins(s->format, "ur") ||
         names_share(words, "url urls uri uris webhook website"))
         return mempool_printf(p, "http://%s.invalid/", name);
@@ -220,7 +223,8 @@ scalars_example(const struct scalar *s)
                : text;
 }
 
-/* Returns the first spelling that fits the pattern, or else 'text'. */
+/* Returns the first spelling that fits the pattern, or else 'text'. An example
+ * is the same in all mixes, so it comes last. */
 static const char *
 scalars_match(const struct scalar *s, const char *text, int64_t low,
               int64_t high)
@@ -230,7 +234,7 @@ scalars_match(const struct scalar *s, const char *text, int64_t low,
                                             "123456789", "abcdef123456789"};
     static const unsigned char lengths[] = {8,  6,  5,  4,  3,  2, 10,
                                             12, 16, 24, 32, 40, 64};
-    const char *source = json_get_string(s->schema, "pattern");
+    const char *source = json_get_string(s->schema, "pattern"), *spelled;
     const struct pattern *pattern =
         source == NULL || strlen(source) > SCALARS_TEXT_MAX
             ? NULL
@@ -247,7 +251,10 @@ scalars_match(const struct scalar *s, const char *text, int64_t low,
         if (pattern_finds(pattern, one))
             return one;
     }
-    return scalars_example(s) ?: text;
+    spelled = spell_pattern(&s->d->pool, source, scalars_hash(s->d, s->pick));
+    s->d->cost += strlen(source) + strlen(spelled) / 64;
+    return pattern_finds(pattern, spelled) ? spelled
+                                           : scalars_example(s) ?: text;
 }
 
 static const char *

@@ -415,9 +415,10 @@ etcd_ready(const struct system *system, const struct cluster *c,
 }
 
 static const char *const etcd_capabilities[] = {
-    "register", "lock", "lease", "locked_register", "append",  "set",
-    "watch",    "bank", "queue", "unique_ids",      "counter", "slots",
-    "kv",       "rw",   NULL};
+    "register", "lock",       "lease",   "locked_register",
+    "append",   "set",        "watch",   "bank",
+    "queue",    "unique_ids", "counter", "slots",
+    "kv",       "rw",         "api",     NULL};
 
 /* Its clients are those of "protocol: etcd". */
 static struct client *

@@ -6,7 +6,7 @@
 name: nats-synced
 description: NATS JetStream with an fsync before each acknowledgement
 protocol: {name: nats, stream: r, create: false}
-capabilities: [set]
+capabilities: [set, api]
 packages: [nats-server]
 files: {/data/opt/start-nats: ../nats/start.sh}
 ports: [4222]

@@ -4,7 +4,7 @@
 name: nats
 description: NATS JetStream with its default fsync interval
 protocol: {name: nats, stream: r, create: false}
-capabilities: [register, set, log]
+capabilities: [register, set, log, api]
 packages: [nats-server]
 files: {/data/opt/start-nats: start.sh}
 ports: [4222]

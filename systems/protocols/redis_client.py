@@ -154,7 +154,7 @@ class Protocol(Client):
             with suppress(OSError):  # the server may refuse the ECHO too, or answer it later
                 if not is_definite(second) and mark in (server.any_reply() for _ in range(16)):
                     self.facts["violation"] = True
-                    raise Indeterminate("extra_response")
+                    raise Indeterminate(f"extra_response to {args['command'][0]}")
             server.link.close()
         if is_definite(reply):
             raise reply

@@ -3,7 +3,7 @@
 name: redis-cluster
 description: Redis Cluster with three shards and asynchronous replication
 protocol: {name: redis, topology: cluster, shard_slots: [0, 5461, 10923]}
-capabilities: [register, set, kv, counter]
+capabilities: [register, set, kv, counter, api]
 deletes: true
 packages: [redis-tools]  # has the server, too; redis-server would start one here
 files: {/data/opt/migrate-slots: ../valkey-cluster/migrate-slots.sh}

@@ -6,7 +6,7 @@
 name: redis
 description: Redis with Sentinel and asynchronous replication
 protocol: redis
-capabilities: [register, kv, log]
+capabilities: [register, kv, log, api]
 deletes: true
 packages: [redis-tools]  # has the server, too; redis-server would start one here
 files: {/data/opt/start-redis: start.sh}

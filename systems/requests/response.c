@@ -189,8 +189,9 @@ response_put_messages(struct mempool *p, const json_t *document,
     size_t i;
 
     json_object_foreach ((json_t *)document, key, item)
-        if (text_is_among(text_lower(p, text_span(key)),
-                          "code error errors title message detail reason"))
+        if (text_is_among(
+                text_lower(p, text_span(key)),
+                "code error errors title message detail reason loc msg"))
             response_put_messages(p, item, out, count);
     json_array_foreach (document, i, item)
         response_put_messages(p, item, out, count);

@@ -6,6 +6,7 @@
 #include "config.h"
 
 #include "systems/requests/engine-internal.h"
+#include "systems/requests/signs.h"
 #include "systems/requests/url.h"
 
 constexpr size_t WHOLE_ERROR_BYTES_MAX = 160;
@@ -39,12 +40,24 @@ whole_valid_text(struct mempool *p, const char *text, size_t len)
     return mempool_string(p, buf_text(&valid), valid.len);
 }
 
+/* Some APIs reject with a 200. An object may have a field "error" too. */
+static bool
+whole_is_rejection(struct response *r, const json_t *body)
+{
+    return r->got.status >= 300 ||
+           json_is_false(json_object_get(body, "success")) ||
+           json_is_false(json_object_get(body, "ok")) ||
+           (json_object_size(body) == 1 &&
+            json_array_size(signs_of_errors(r, NULL)) > 0);
+}
+
 static json_t *
 whole_result(struct engine *e, struct response *r)
 {
     struct mempool *p = &e->now.pool;
     struct span body = {buf_text(&r->got.body), r->got.body.len};
     const char *error = response_error(r, "");
+    json_t *json = text_parse_json(p, body);
     json_t *headers = mempool_json(
         p, json_pack("{s:s*, s:s*}", "etag", response_header(r, "etag"),
                      "location", response_header(r, "location")));
@@ -52,11 +65,9 @@ whole_result(struct engine *e, struct response *r)
     return mempool_json(
         p,
         json_pack("{s:i, s:O, s:O*, s:O*}", "status", r->got.code, "body",
-                  text_parse_json(p, body)
-                      ?: whole_valid_text(p, body.text, body.len),
-                  "headers", json_object_size(headers) > 0 ? headers : NULL,
-                  "error",
-                  r->got.status < 300
+                  json ?: whole_valid_text(p, body.text, body.len), "headers",
+                  json_object_size(headers) > 0 ? headers : NULL, "error",
+                  !whole_is_rejection(r, json)
                       ? NULL
                       : whole_valid_text(
                             p, error, strnlen(error, WHOLE_ERROR_BYTES_MAX))));

@@ -8,7 +8,7 @@
 name: valkey-cluster
 description: Valkey Cluster with three shards and asynchronous replication
 protocol: {name: redis, topology: cluster, shard_slots: [0, 5461, 10923]}
-capabilities: [register, set, kv, counter]
+capabilities: [register, set, kv, counter, api]
 deletes: true
 packages: [valkey-server]
 files: {/data/opt/migrate-slots: migrate-slots.sh}

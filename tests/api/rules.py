@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import host  # noqa: E402
 
 ORDEAL = os.path.join(os.environ["ORDEAL_BUILDDIR"], "ordeal")
-GONE = object()  # a 404
+GONE, BROKEN = object(), object()  # a 404 and a 500
 
 
 def encode(fields: dict[str, Any]) -> dict[str, Any]:
@@ -37,10 +37,13 @@ class History:
     def note(self, name: str, fields: dict[str, Any]) -> None:
         self.add("note", name, fields)
 
-    def call(self, name: str, n: int, body: Any, node: int = 1) -> None:
+    def call(self, name: str, n: int, body: Any, node: int = 1, **more: Any) -> None:
         where = {"process": 0, "attempt": 1, "node": f"n{node}"}
         self.add("invoke", "call", encode({"prefix": self.prefix, "n": n, "name": name,
-                                           "mutation": n >= 0, "request": {"n": n}}), **where)
+                                           "mutation": n >= 0, "request": {"n": n}} | more),
+                 **where)
+        if body is BROKEN:
+            return self.add("fail", "call", {"status": 500}, error="http_500", **where)
         self.add("ok", "call", {"status": 404, "error": "http_404: no item 17"} if body is GONE
                  else encode({"status": 200, "body": body}), **where)
 
@@ -54,13 +57,15 @@ class History:
         return self.prefix
 
     def stage(self, name: str, *nodes: Any, waited: bool = False, after_s: float = 0,
-              **more: Any) -> None:
+              serves: Any = False, **more: Any) -> None:
         """Each node gives its body twice, or the two bodies of a tuple."""
         self.now_ns += int(after_s * 1e9)
         self.note("api_stage", {"name": name, "disturbance": "kill of n1"} | more)
         for turn in range(2):
             for node, body in enumerate(nodes, 1):
                 self.call("get", -1, body[turn] if isinstance(body, tuple) else body, node)
+        if serves:
+            self.call("get", -2, GONE if serves is True else serves, len(nodes))
         self.note("api_stage_end", {"waited": waited})
 
 
@@ -80,19 +85,20 @@ def replicas(a: Any, b: Any, *, first: tuple[Any, Any] = ({"v": 0}, {"v": 0}),
 
 
 def restart(before: Any, after: Any, *replays: tuple[Any, Any, Any], control_s: float = 9,
-            waited: bool = True, stage: str = "after", **more: Any) -> History:
+            waited: bool = True, stage: str = "after", serves: bool = False,
+            **more: Any) -> History:
     """A replay has its bodies before, in the control, and after."""
     h = History()
     origin = h.episode()
     h.stage("before", before)
-    h.stage(stage, after, after_s=3, waited=bool(more), **more)
+    h.stage(stage, after, after_s=3, waited=bool(more), serves=serves, **more)
     for first, control, last in replays or [(before, before, after)] * 2:
         h.episode(origin)
         h.stage("before", first)
         h.stage("control", control, after_s=control_s)
         if not more:
             h.call("put", 0, {})
-            h.stage(stage, last, waited=waited)
+            h.stage(stage, last, waited=waited, serves=serves)
     return h
 
 
@@ -102,6 +108,53 @@ def shrunk(shows_without_calls: bool) -> History:
         h.episode("api000001", calls)
         h.stage("before", {"v": 1})
         h.stage("after", GONE if calls or shows_without_calls else {"v": 1})
+    return h
+
+
+def retried(first: Any, second: Any, replays: int = 1) -> History:
+    """No read shows what the retry has made."""
+    h = History()
+    for origin in ["", *["api000001"] * replays]:
+        h.episode(origin)
+        h.call("put", 3, first, keyed=True, noun="order")
+        h.stage("before", V0)
+        h.call("put", 3, second, keyed=True, noun="order")
+        h.stage("resent", V0)
+    return h
+
+
+def rotated(returned: list[str]) -> History:
+    """Each episode has its own tokens. The restart brings back the first."""
+    h = History()
+    for origin in "", "api000001", "api000001":
+        h.episode(origin)
+        tokens = {name: {"v": name * 20 + str(h.episodes)} for name in "ab"}
+        for n, name in enumerate(returned, 3):
+            h.call("put", n, tokens[name])
+        h.stage("before", tokens["b"])
+        h.stage("control", tokens["b"], after_s=9 if origin else 0)
+        h.stage("after", tokens["a"], waited=True)
+    return h
+
+
+def unshrunk(apart: bool) -> History:
+    """Two fields differ after many calls."""
+    h = History()
+    for origin, after in ("", {}), ("api000001", {}), ("api000001", {}), ("", {"aa": 1}):
+        if apart or not after:
+            h.episode(origin, calls=20)
+            h.stage("before", {"aa": 1, "bb": 1})
+            h.stage("control", {"aa": 1, "bb": 1}, after_s=9 if origin else 0)
+            h.stage("after", after, waited=True)
+    return h
+
+
+def constant(*bodies: Any) -> History:
+    h = History()
+    for body in bodies:
+        h.episode()
+        h.stage("before", body)
+        h.stage("after", body)
     return h
 
 
@@ -144,7 +197,30 @@ CASES: list[tuple[str, History, list[str] | str]] = [
     ("a control that is too short", restart(V1, GONE, control_s=1), "unknown"),
     ("a recovery that had no time", restart(V1, GONE, waited=False), "unknown"),
     ("a single repeat", restart(V1, V0, (V1, V1, V0)), "unknown"),
-    ("a late effect", restart(GONE, V1, (V1, V1, V1)), "did not repeat"),
+    ("a late effect", restart(GONE, V1, *[(V1, V1, V1)] * 2), "did not repeat"),
+    ("a loss that a snapshot sometimes hides",
+     restart(V1, V0, *[(V1, V1, V1), (V1, V1, V0)] * 2), [CHANGES + "v"]),
+    ("a lost object whose body changes by itself",
+     restart("1", GONE, *[("2", "3", GONE)] * 2), [CHANGES + "status"]),
+    ("a lost list whose items have clocks",
+     restart([V0], [], *[([V1], [V2], [])] * 2), [CHANGES + "body"]),
+    ("a token that returns", rotated(["a", "b"]), [CHANGES + "v"]),
+    ("a token that no call got", rotated(["b"]), "the same calls give other values"),
+    ("an object that one replica cannot read", replicas(V1, BROKEN, serves=V2),
+     [DIVERGES + "status"]),
+    ("a backup that fails all reads of data", replicas(V1, BROKEN, serves=True), []),
+    ("a body's own status", restart({"status": 1}, {"status": 0}), [CHANGES + "body.status"]),
+    ("an object that cannot be read again", restart(V1, BROKEN, serves=True), [CHANGES + "status"]),
+    ("a node that has only internal errors", restart(V1, BROKEN), []),
+    ("a job that a restart finishes", restart({"v": "IN_PROGRESS"}, {"v": "done"}),
+     "work was under way"),
+    ("two fields that always differ together", unshrunk(False), [CHANGES + "aa"]),
+    ("a retry that makes another object", retried({"order_id": 1}, {"order_id": 2}),
+     ["api_retries: put order_id"]),
+    ("the same without a replay", retried({"id": 1}, {"id": 2}, 0), "unknown"),
+    ("a retry with its own request id",
+     retried({"id": 1, "request": {"id": 1}, "request_id": 1},
+             {"id": 1, "request": {"id": 2}, "request_id": 2}), []),
     ("a term", restart(V1, V2, (V2, V2, V3)), "the same calls give other values"),
     ("a leader", restart(V1, V2, (V1, V1, V2), (V2, V2, V1)), "the same calls give other values"),
     ("a retry that takes effect", restart(V1, V2, stage="resent"), ["api_retries: get v"]),
@@ -210,6 +286,11 @@ def main(work: str) -> None:
          lambda: 'api: {volatile: ["get aa", "get bb"]}' in text(restart({"aa": 1, "bb": 1}, {}))),
         ("the reach has the most frequent errors", lambda: reach()["never_succeeded"] == {
             "rare": "http_404: no item #", "undrawn": "not drawn"} and reach()["succeeded"] == 2),
+        ("reads that never change prove nothing",
+         lambda: [entry(check(work, constant(*bodies)), "api_durability")["verdict"] == "valid"
+                  for bodies in ((V0, V0), (V0, V1), (V0, GONE))] == [False, True, True]),
+        ("a field that also differs alone is no part of another's finding",
+         lambda: "bb" in check(work, unshrunk(True))["findings"][0]["signature"]),
         ("damaged histories crash nothing", lambda: survives_damage(work)),
     ]
     print(f"1..{len(CASES) + len(points)}")

@@ -12,7 +12,7 @@ id: kill
 system: ./shop
 provider: local
 window: 4s
-workload: {name: api, clients: 1, rate: 10, calls_per_s: 300, restarts_ms: 10s}
+workload: {name: api, clients: 1, rate: 10, calls_per_s: 300, restarts_ms: 10s, shrink_ms: 4m}
 nemesis: {budget: {nodes_down: all}, faults: [{fault: kill, target: all, at: 1s, duration: 100ms}]}
 END
 
@@ -68,7 +68,7 @@ upgrade)
 dump)
     sed -i 's|{path: /health}|{path: /digest, role: /role, commit: /commit, digest: /digest}|' shop/system.yaml
     echo 'dump: python3 -B /data/opt/server.py {client_port} /dump' >>shop/system.yaml
-    sed -i '/^nemesis/d; s/restarts_ms: 10s/shrink_ms: 0/' kill.yaml
+    sed -i '/^nemesis/d; s/restarts_ms: 10s, shrink_ms: 4m/shrink_ms: 0/' kill.yaml
     check_status 'digests differ' 1 run --knob bug=unreplicated
     check 'the finding has the lines that do' \
         grep -q 'only n1 has: archived api' runs/latest/analysis.json

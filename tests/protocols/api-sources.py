@@ -158,7 +158,7 @@ def check_redis() -> None:
     expect("a second response is a violation, and the next call gets its own",
            {(one["call"]["name"], one["outcome"], one.get("error"), one["forbidden"],
              json.dumps(one.get("response", {}).get("body"))) for one in calls},
-           {("TWICE", "unknown", "extra_response", True, "null"),
+           {("TWICE", "unknown", "extra_response to TWICE", True, "null"),
             ("WRONG", "ok", None, False, '{"error": "ERR no"}'),
             ("FOLLOWER", "fail", "not_primary", False, "null"),
             ("MEMBERS", "ok", None, False, json.dumps(["\\xff", "\0"]))})

@@ -70,10 +70,12 @@ def ten_minutes_on_etcd_cover_the_basic_pairs(w: World) -> None:
     met = true_pairs(w.trials())
     episodes = [name for name in hunt["pairs"]["values"] if name.startswith("episode")]
     assert len(episodes) >= 17 and len(hunt["workloads"]) >= 14, episodes
-    wanted = [*itertools.product(episodes, (f"workload {name}" for name in hunt["workloads"])),
+    wanted = [*itertools.product(episodes, (f"workload {name}" for name in hunt["workloads"]
+                                            if name != "api")),
               *itertools.product((f"nodes {count}" for count in (1, 2, 3, 5, 6, 7)), CRASHES)]
     missing = [pair for pair in wanted if frozenset(pair) not in met]
     assert missing == [("episode stall", "workload lock")], missing  # it is exempt from slow disks
+    assert any(one["name"] == "api" for t in w.trials()[:12] for one in t["workloads"])
     for t in w.trials():
         if any(one["name"] == "lock" for one in t["workloads"]):
             assert not any(re.match("clock|disk|io", f["fault"]) for f in t["faults"])

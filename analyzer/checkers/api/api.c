@@ -16,31 +16,13 @@
 constexpr size_t API_CALLS_LISTED = 12;
 /* The verdict names so many of each list, and analysis.json has all. */
 constexpr size_t API_NAMED_MAX = 3;
-constexpr size_t API_REASON_MAX = 60;
+constexpr size_t API_REASON_MAX = 90;
 
 static void
 api_put_plain(struct buf *out, const char *before, const char *text)
 {
     buf_puts(out, before);
     text_plain(out, text, strlen(text));
-}
-
-static void
-api_put_call(struct buf *out, const char *before, const json_t *call)
-{
-    json_auto_t *request = json_copy(json_object_get(call, "request"));
-    const char *name = json_get_text(call, "name"), *key;
-    json_t *value;
-    void *next;
-
-    /* The name often has the method and the path. */
-    json_object_foreach_safe(request, next, key,
-                             value) if (json_string_length(value) > 2 &&
-                                        strstr(name, json_string_value(value)))
-        json_object_del(request, key);
-    api_put_plain(out, before, name);
-    buf_puts(out, " ");
-    rests_put_json(request, out);
 }
 
 static void
@@ -71,9 +53,12 @@ api_witness(const struct checker_ops *ops, const struct rest_finding *f)
     if (!listed)
         buf_printf(&text, "\nit follows the %zu calls with the prefix %s",
                    e->calls.count, e->name);
-    for (size_t i = 0; listed && i < e->calls.count; i++)
-        api_put_call(&text, "\n  ", e->calls.items[i]->call);
-    api_put_call(&text, "\n  the read: ", d->read);
+    for (size_t i = 0; listed && i < e->calls.count; i++) {
+        buf_puts(&text, "\n  ");
+        rests_put_call(e->calls.items[i]->call, &text);
+    }
+    buf_puts(&text, "\n  the read: ");
+    rests_put_call(d->read, &text);
     if (e->scripts[d->stage] != nullptr)
         api_put_plain(&text, "\nscript in the bundle: ", e->scripts[d->stage]);
     api_put_acceptance(&text, f);
@@ -140,13 +125,13 @@ api_check_stage(struct checker_run *run, const struct checker_ops *ops,
     struct rest_findings all = rests_list_findings(r, stage);
     const struct rest_difference *open = api_find_undecided(r, stage);
     CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
-    bool compared = false;
+    bool blind = all.count == 0 && !rests_see_calls(r), compared = false;
 
     FOR_EACH (c, r->comparisons) {
-        compared |= c->stage == stage;
-        if (c->stage == stage)
-            opportunities_add(run->opportunities, run->property, c->from,
-                              c->to);
+        if (c->stage != stage || blind)
+            continue;
+        compared = true;
+        opportunities_add(run->opportunities, run->property, c->from, c->to);
     }
     FOR_EACH (f, all) {
         const struct result_witness *w =
@@ -163,7 +148,8 @@ api_check_stage(struct checker_run *run, const struct checker_ops *ops,
                         buf_text(&text));
     }
     if (!compared)
-        checker_not_applicable(run, "%s", lack);
+        checker_not_applicable(
+            run, "%s", blind ? "no read showed an effect of a mutation" : lack);
 }
 
 extern const struct checker_ops checker_api_replicas_ops,
@@ -281,11 +267,11 @@ api_reach_check(struct checker_run *run)
 
     buf_printf(&note, "%zu of %zu operations of the API succeeded", reached,
                count);
-    if (json_object_size(left_out) > 0)
-        buf_printf(&note, ", besides %zu left out", json_object_size(left_out));
     api_put_list(&note, "; never succeeded: ", unreached);
+    api_put_list(&note, "; left out unless 'api.allow' names them: ", left_out);
     api_put_list(&note, "; ignored: ", ignored);
-    if (json_object_size(left_out) > 0 || count - reached > API_NAMED_MAX ||
+    if (json_object_size(left_out) > API_NAMED_MAX ||
+        count - reached > API_NAMED_MAX ||
         json_object_size(ignored) > API_NAMED_MAX)
         buf_puts(&note, "; analysis.json lists all");
     run->finding.entry.details = json_pack(

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 libordeal_driver_a_SOURCES += harness/run/adhoc-trial.c \
+	%D%/api-restarts.c \
 	%D%/burst.c \
 	%D%/calls.c \
 	%D%/commit-kills.c \

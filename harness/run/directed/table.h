@@ -14,6 +14,7 @@
     X(stale_standby)                                                           \
     X(each_action)                                                             \
     X(burst)                                                                   \
+    X(api_restarts)                                                            \
     X(knob_values)                                                             \
     X(knob_change)                                                             \
     X(large_values)                                                            \

@@ -11,9 +11,13 @@
 #include "harness/suites/rows/reboots.h"
 #include "harness/suites/rows/row-order.h"
 #include "harness/suites/rows/sharing.h"
+#include "workloads/api.h"
 
 #define BUDGET_OVERHEAD_NS (10 * NS_PER_S) /* before anything is known */
-#define BUDGET_PACED_SPEEDUP 2             /* of a row that ends on evidence */
+#define BUDGET_REPLAYS_NS                                                      \
+    (10 * NS_PER_S)            /* of an API's harmless differences             \
+                                */
+#define BUDGET_PACED_SPEEDUP 2 /* of a row that ends on evidence */
 
 static int64_t
 budget_min_ns(const struct gate_row *row)
@@ -53,11 +57,20 @@ budget_calibrate(struct gate_state *state, const struct subjects *all)
                                      &all->calibrations[i]);
 }
 
-/* Returns the window with the boots that extend it. */
+/* The workload "api" repeats a row's restarts after the window. */
+static int64_t
+budget_rests_ns(const struct gate_row *row, int64_t window_ns)
+{
+    return row->faults && string_is(row->workload, workload_api_ops.name)
+               ? window_ns / API_WINDOW_PARTS + BUDGET_REPLAYS_NS
+               : 0;
+}
+
+/* Returns the window with the boots and the rests that extend it. */
 static int64_t
 budget_extended_ns(const struct gate_row *row, int64_t window_ns)
 {
-    return window_ns + row->boots_ns +
+    return window_ns + budget_rests_ns(row, window_ns) + row->boots_ns +
            (window_ns - budget_min_ns(row)) / NS_PER_S * row->boots_per_s_ns;
 }
 
@@ -148,7 +161,9 @@ budget_fit(const struct gate_state *state, struct gate_row *row,
     int64_t full_ns = row->window_ns, min_ns = budget_min_ns(row);
     int64_t spare_ns = t->left_ns - budget_setup_ns(state, row) -
                        budget_extended_ns(row, min_ns);
-    double stretch = 1 + (double)row->boots_per_s_ns / (double)NS_PER_S;
+    double stretch = (double)(budget_extended_ns(row, min_ns + NS_PER_S) -
+                              budget_extended_ns(row, min_ns)) /
+                     (double)NS_PER_S;
     int64_t most_ns = min_ns + (int64_t)((double)spare_ns / stretch);
     double share = t->beside && row->waits ? 1 : budget_share(state, t);
     int64_t window_ns = min_ns + (int64_t)(share * (double)(full_ns - min_ns));
@@ -200,7 +215,7 @@ budget_least_ns(const struct gate_state *state, unsigned lanes, bool beside)
         if (json_get_bool(row->definition, SCENARIO_PACED_KEY))
             ns /= BUDGET_PACED_SPEEDUP;
         if (!beside || !row->waits)
-            sum_ns += ns + row->boots_ns + setup_ns;
+            sum_ns += ns + budget_rests_ns(row, ns) + row->boots_ns + setup_ns;
     }
     return MAX(longest_ns, sum_ns / lanes);
 }

@@ -241,6 +241,10 @@ space_episode_allows(const struct swarm *s, const struct episode *episode,
     json_t *step;
     size_t i;
 
+    if (v->dimension == PAIR_WORKLOAD && s->families.count > 1 &&
+        json_is_false(
+            json_get_path(s->subject->families, v->value, "episodes")))
+        return false;
     json_array_foreach (episode->steps, i, step) {
         const struct kind *kind =
             space_kind_of(s, json_get_string(step, "fault"), step);

@@ -51,6 +51,9 @@ swarm_draw_workload(const struct swarm *s, const char *family,
         template_vary_workload(&s->kinds, workload, s->tables.workload, 0.5,
                                rng);
     }
+    template_vary_workload(
+        &s->kinds, workload,
+        json_get_path(s->subject->families, family, "varied"), 0.5, rng);
     if (habit != NULL)
         template_change_workload(
             &s->kinds, workload,

@@ -15,8 +15,6 @@ constexpr size_t API_REST_EPISODES = 12;
 /* A slow system gets fewer before each disturbance, but not less than these. */
 constexpr int64_t API_ROUND_NS = 2 * NS_PER_S;
 constexpr size_t API_ROUND_EPISODES = 3;
-/* The rounds after the window take this part of its length. */
-constexpr int64_t API_WINDOW_PARTS = 3;
 /* So many kinds of fault get a round even if that time is over. */
 constexpr size_t API_KINDS_MIN = 3;
 constexpr int64_t API_CONVERGE_NS = 2 * NS_PER_S;
@@ -52,6 +50,7 @@ api_begin_round(struct trial_api *a, struct api_episodes *all,
     while (all->count < most && a->workload->episode < 0 && !api_is_over(a) &&
            (all->count < API_ROUND_EPISODES ||
             clock_now_ns(clock_monotonic()) - a->round_ns < API_ROUND_NS));
+    a->round_episodes = all->count;
     api_ask(a, &(struct api_stage){STAGE_BEFORE, all,
                                    .patience_ns = API_CONVERGE_NS});
 }
@@ -63,6 +62,7 @@ api_note_operations(struct trial_api *a, struct error *err)
 {
     const struct api *api = a->workload->api;
     json_auto_t *names = json_array(), *left_out = json_object();
+    json_auto_t *reads = json_object();
     json_auto_t *all =
         json_pack("{s:O, s:O, s:O*}", "operations", names, "left_out", left_out,
                   "volatile", api_volatile_fields(api));
@@ -72,11 +72,13 @@ api_note_operations(struct trial_api *a, struct error *err)
         const struct api_operation *op = api_operation_at(api, i);
 
         if (op->left_out != nullptr)
-            json_object_set_new(left_out, op->name, json_string(op->left_out));
+            json_object_set_new(op->mutation ? left_out : reads, op->name,
+                                json_string(op->left_out));
         else
             json_array_append_new(names, json_string(op->name));
         a->has_keys |= op->keyed && op->left_out == nullptr;
     }
+    json_object_update(left_out, reads); /* the verdict names the first few */
     if (any_json_to_fields(&note.arena, all, &note.fields, err) < 0) {
         arena_release(&note.arena);
         return error_wrap(err, "the names of the API's operations");
@@ -130,6 +132,7 @@ trial_api_open(struct trial *t, struct error *err)
     *a = (struct trial_api){.trial = t,
                             .workload = w,
                             .rests = rests_new(),
+                            .culprits = json_object(),
                             .writer = node_set_at(trial_client_nodes(t), 0)};
     a->rng = api_seeds(a, "api-shrink");
     seeds = api_seeds(a, "api-first");
@@ -176,6 +179,8 @@ api_main(void *ctx)
         if (all.count == API_REST_EPISODES)
             api_episode_free(list_remove(&all.list, 0));
         api_play_new(a, &all, &seeds, a->workload->calls);
+        if (api_is_over(a)) /* it may lack calls that a replay has */
+            api_episode_free(list_remove(&all.list, all.count - 1));
         if (a->trial->load_faults.active != 0 || api_is_over(a))
             continue;
         api_rest_in_window(a, &all);
@@ -281,14 +286,45 @@ api_run_rounds(struct trial_api *a)
     }
 }
 
+/* The few calls of a given sequence may well leave nothing behind. */
 static void
-api_require_mutations(struct trial_api *a)
+api_require_effects(struct trial_api *a)
 {
+    bool accepted = false;
+
     FOR_EACH (e, a->rests->episodes)
-        if (e->accepted > 0)
-            return;
-    a->workload->base.vacuous = "the system accepted no mutation of its API; "
-                                "the note below has the errors";
+        accepted |= e->accepted > 0;
+    if (!accepted)
+        a->workload->base.vacuous = "the system accepted no mutation of its "
+                                    "API; the note below has the errors. If "
+                                    "they are 404, set 'api: {base_path: ...}'";
+    else if (a->workload->episode < 0 && !api_is_over(a) &&
+             !rests_see_calls(a->rests))
+        a->workload->base.vacuous =
+            "no read of the API showed an effect of a mutation, so nothing "
+            "was compared; the note below has the errors, and 'ordeal history "
+            "cat' the responses";
+}
+
+static void
+api_compare_healed(struct trial_api *a)
+{
+    struct rng seeds = api_seeds(a, "api-healed");
+
+    if (a->trial->nemesis != nullptr)
+        a->healed_ns = clock_now_ns(clock_monotonic());
+    if (a->before_upgrade.count > 0)
+        api_end_upgrade(a);
+    else /* a slow system may not have finished one in the window */
+        api_play_new(a, &a->unrested, &seeds, a->workload->calls);
+    if (a->unrested.count > 0)
+        api_rest_in_window(a, &a->unrested);
+    api_confirm_replicas(a);
+    api_confirm_disturbed(a, &(struct api_disturbance){.resends = true});
+    if (a->before_upgrade.count == 0) {
+        api_run_rounds(a);
+        api_confirm_replicas(a);
+    }
 }
 
 bool
@@ -299,21 +335,10 @@ trial_api_finish(struct trial *t)
 
     if (a == nullptr)
         return true;
-    api_require_mutations(a);
-    if (t->verdict.failed || !api_await_service(a))
-        return true;
-    if (t->nemesis != nullptr)
-        a->healed_ns = clock_now_ns(clock_monotonic());
-    if (a->before_upgrade.count > 0)
-        api_end_upgrade(a);
-    if (a->unrested.count > 0)
-        api_rest_in_window(a, &a->unrested);
-    api_confirm_replicas(a);
-    api_confirm_disturbed(a, &(struct api_disturbance){.resends = true});
-    if (a->before_upgrade.count == 0) {
-        api_run_rounds(a);
-        api_confirm_replicas(a);
-    }
+    a->failed |= t->verdict.failed;
+    if (!a->failed && api_await_service(a))
+        api_compare_healed(a);
+    api_require_effects(a);
     api_write_scripts(a);
     return api_close_nemesis(a);
 }
@@ -329,6 +354,7 @@ trial_api_free(struct trial *t)
     api_episodes_release(&a->before_upgrade);
     api_episodes_release(&a->unrested);
     counts_release(&a->tries);
+    json_decref(a->culprits);
     strings_release(&a->shrunk);
     rests_free(a->rests);
     free(TAKE(t->api));

@@ -14,9 +14,12 @@
 constexpr size_t CONFIRM_EPISODES_MAX = 8; /* of a batch */
 constexpr unsigned CONFIRM_BATCHES_MAX = 8;
 constexpr size_t CONFIRM_SUSPECTS_MAX = 64; /* in a rest of the window */
-/* An expiry and a lost object look the same, so a dismissed absence is tried
- * again in other episodes. A changed scalar is tried once. */
-constexpr int64_t CONFIRM_TRIES_MAX = 3;
+/* A field is tried so often, unless one difference speaks for all of it. A
+ * flawed episode counts for less. */
+constexpr int64_t CONFIRM_TRY = 2;
+constexpr int64_t CONFIRM_FLAWED_TRY = 1;
+constexpr int64_t CONFIRM_TRIES_MAX = 3 * CONFIRM_TRY;
+constexpr unsigned CONFIRM_LAST_REPLAYS_MAX = 4; /* that the judge may need */
 /* In this time a clock of whole seconds ticks, and a write-behind flushes. */
 constexpr int64_t CONFIRM_TICK_NS = 1100 * NS_PER_MS;
 /* The last wait, where the system has shown that it works. */
@@ -29,6 +32,7 @@ struct batch {
     LIST_OF(const struct rest_episode) origins;
     struct strings fields;
     bool resends;    /* one of the differences follows retries */
+    bool missed;     /* a replay has not shown one of them */
     int64_t span_ns; /* the longest from a first call to a difference */
 };
 
@@ -64,7 +68,7 @@ confirm_is_due(const struct trial_api *a, const struct rest_difference *d,
            confirm_state(d) == state &&
            (replicas || d->episode->began_ns >= a->round_ns) &&
            (state != DIFFERENCE_UNTRIED ||
-            counts_get(&a->tries, name) < (d->scalar ? 1 : CONFIRM_TRIES_MAX));
+            counts_get(&a->tries, name) < CONFIRM_TRIES_MAX);
 }
 
 /* The system must remember the keys of all episodes that are sent again. */
@@ -81,27 +85,35 @@ batch_add(const struct trial_api *a, struct batch *b,
     if (b->origins.count + !known > MIN(most, CONFIRM_EPISODES_MAX))
         return;
     b->resends = resends;
+    b->missed |= d->disturbed_replays > rests_count_repeats(d);
     if (!known)
         LIST_ADD(b->origins, d->episode);
     strings_add(&b->fields, d->field->name);
     b->span_ns = MAX(b->span_ns, d->answers[1].time_ns - d->episode->began_ns);
 }
 
-/* Takes one episode for each field first, and then more of those in which
- * something is absent. */
+/* Takes one episode for each field first, if possible without flaw, and then
+ * more of those in which something is absent. The latest has written what all
+ * episodes share. */
 static struct batch
 confirm_choose(const struct trial_api *a, enum rest_state state, bool replicas)
 {
+    size_t count = a->rests->episodes.count;
     struct batch b = {};
 
-    for (unsigned pass = 0; pass < 2; pass++)
-        FOR_EACH (e, a->rests->episodes)
+    for (unsigned pass = 0; pass < 3; pass++)
+        for (size_t i = 0; i < count; i++) {
+            const struct rest_episode *e =
+                a->rests->episodes.items[replicas ? i : count - 1 - i];
+
             FOR_EACH (d, e->differences)
                 if (e->origin == nullptr &&
                     confirm_is_due(a, d, state, replicas) &&
-                    (pass == 0 ? !strings_have(&b.fields, d->field->name)
-                               : !d->scalar && !replicas))
+                    (pass > 0 || !rests_is_flawed(e)) &&
+                    (pass < 2 ? !strings_have(&b.fields, d->field->name)
+                              : !d->scalar && !replicas))
                     batch_add(a, &b, d);
+        }
     return b;
 }
 
@@ -115,11 +127,14 @@ confirm_count_tries(struct trial_api *a, const struct batch *b)
         FOR_EACH (d, origin->differences) {
             CLEANUP_FREE char *name = confirm_name_tries(d);
 
-            if (confirm_state(d) == DIFFERENCE_CONFIRMED)
+            if (confirm_state(d) == DIFFERENCE_CONFIRMED ||
+                rests_dismiss_field(d))
                 counts_add(&a->tries, name, CONFIRM_TRIES_MAX);
             else if (confirm_state(d) != DIFFERENCE_UNTRIED &&
                      strings_add(&counted, name))
-                counts_add(&a->tries, name, 1);
+                counts_add(&a->tries, name,
+                           rests_is_flawed(origin) ? CONFIRM_FLAWED_TRY
+                                                   : CONFIRM_TRY);
         }
 }
 
@@ -133,11 +148,18 @@ confirm_list_reads(const struct trial_api *a, size_t most)
     FOR_EACH (e, a->rests->episodes) {
         const json_t *last = nullptr;
 
-        FOR_EACH (d, e->differences)
-            if (e->origin == nullptr && d->stage == STAGE_BEFORE &&
-                confirm_state(d) < DIFFERENCE_DISMISSED && d->read != last &&
-                json_array_size(reads) < most)
-                json_array_append(reads, (json_t *)(last = d->read));
+        FOR_EACH (d, e->differences) {
+            if (e->origin != nullptr || d->stage != STAGE_BEFORE ||
+                confirm_state(d) >= DIFFERENCE_DISMISSED || d->read == last ||
+                json_array_size(reads) >= most)
+                continue;
+            json_array_append(reads, (json_t *)(last = d->read));
+            /* An internal error counts only beside a success. */
+            for (unsigned i = 0; i < 2; i++)
+                if (d->answers[i].broken)
+                    json_array_append(
+                        reads, d->field->operation->served[d->answers[i].node]);
+        }
     }
     return reads;
 }
@@ -328,8 +350,16 @@ confirm_replay(struct trial_api *a, const struct batch *b,
     CLEANUP(api_episodes_release) struct api_episodes all = {};
     int64_t until_ns;
 
-    FOR_EACH (origin, b->origins)
+    /* It may show only where a snapshot has followed, or where none has. So
+     * copies take the places of all episodes of the round. */
+    for (size_t i = MAX(b->origins.count,
+                        b->missed && !b->resends ? a->round_episodes : 0);
+         i-- > 0;) {
+        const struct rest_episode *origin =
+            b->origins.items[i % b->origins.count];
+
         api_play(a, &all, origin->seed, a->workload->calls, origin);
+    }
     until_ns =
         clock_now_ns(clock_monotonic()) + (last ? 0 : b->span_ns * 9 / 8);
     api_ask(a, &(struct api_stage){STAGE_BEFORE, &all,
@@ -352,14 +382,18 @@ api_confirm_disturbed(struct trial_api *a, struct api_disturbance *d)
     for (unsigned i = 0; i < CONFIRM_BATCHES_MAX && !api_is_over(a); i++) {
         CLEANUP(batch_release)
         struct batch b = confirm_choose(a, DIFFERENCE_UNTRIED, false);
-        CLEANUP(batch_release) struct batch open = {};
 
         if (b.origins.count == 0)
             break;
         confirm_replay(a, &b, d, false);
-        open = confirm_choose(a, DIFFERENCE_UNSETTLED, false);
-        if (d != nullptr && open.origins.count > 0)
-            confirm_replay(a, &open, d, true);
+        for (unsigned k = 0; d != nullptr && k < CONFIRM_LAST_REPLAYS_MAX;
+             k++) {
+            CLEANUP(batch_release)
+            struct batch open = confirm_choose(a, DIFFERENCE_UNSETTLED, false);
+
+            if (open.origins.count > 0 && !api_is_over(a))
+                confirm_replay(a, &open, d, true);
+        }
         confirm_count_tries(a, &b);
     }
     if (d != nullptr)

@@ -7,6 +7,7 @@
 
 #include <sys/param.h>
 
+#include "base/hash.h"
 #include "base/json-get.h"
 #include "base/program/remembers.h"
 #include "base/signals.h"
@@ -19,6 +20,7 @@ constexpr int64_t API_SLOWER_UNDER_FAULTS = 8;
 constexpr double API_WINDOW_USABLE = 0.5;
 /* Without 'remembers', a system need not keep more keys than these. */
 constexpr unsigned API_KEYS_ASSUMED = 100;
+constexpr size_t API_CULPRITS_MAX = 3;
 
 bool
 api_is_over(const struct trial_api *a)
@@ -102,6 +104,44 @@ api_may_recover(const struct trial_api *a)
     return faults->active != 0 || a->served != faults->ended + 1;
 }
 
+/* Keeps a call with a forbidden response, or one after which its node refuses
+ * connections although no fault came near. */
+static void
+api_examine_doubt(struct trial_api *a, const json_t *call,
+                  const struct load_answer *answer, uint64_t faults_ended)
+{
+    const struct load_faults *faults = &a->trial->load_faults;
+    const struct rest_episode *e =
+        DICT_GET(a->rests->episodes, json_get_text(call, "prefix"));
+    const char *name = json_get_text(call, "name");
+    bool forbidden = answer->result.forbidden;
+    json_t *calls;
+
+    if (e == nullptr || e->rested || json_object_get(a->culprits, name) ||
+        json_object_size(a->culprits) == API_CULPRITS_MAX)
+        return;
+    if (!forbidden &&
+        (fields_get(&answer->result.fields, "status") != nullptr ||
+         faults->active != 0 ||
+         !string_is(
+             api_send(a, json_array_get(a->workload->reads, 0), answer->node)
+                     .result.error
+                 ?: "",
+             "refused") ||
+         faults->active != 0 || faults->ended != faults_ended))
+        return;
+    calls = json_array();
+    FOR_EACH (c, e->calls)
+        json_array_append(calls, c->call);
+    json_object_set_new(
+        a->culprits, name,
+        json_pack(
+            "{s:o, s:o}", "what",
+            json_sprintf(forbidden ? "n%u broke the protocol" : "n%u went down",
+                         answer->node + 1),
+            "calls", calls));
+}
+
 json_t *
 api_deliver(struct trial_api *a, const json_t *call)
 {
@@ -111,6 +151,7 @@ api_deliver(struct trial_api *a, const json_t *call)
 
     a->mutations += mutation;
     for (unsigned tries = 1;; tries++) {
+        uint64_t faults_ended = a->trial->load_faults.ended;
         const struct load_answer answer = api_send(a, call, a->writer);
         const struct attempt_result *r = &answer.result;
         bool late = clock_now_ns(clock_monotonic()) >= until_ns;
@@ -122,6 +163,8 @@ api_deliver(struct trial_api *a, const json_t *call)
         if (r->kind == EVENT_FAIL && !r->again)
             return nullptr;
         a->writer = node_set_from(nodes, a->writer + 1);
+        if (r->kind == EVENT_UNKNOWN)
+            api_examine_doubt(a, call, &answer, faults_ended);
         if (r->kind == EVENT_UNKNOWN || late)
             return nullptr;
         if (tries % node_set_count(nodes) != 0)
@@ -149,6 +192,18 @@ api_play_call(struct trial_api *a, struct api_episode *e,
         *LIST_NEW(e->keyed) = keyed;
         json_incref(call);
     }
+}
+
+/* Without the operation that ends its system, a trial gets to the others. */
+static bool
+api_is_enabled(const struct trial_api *a, const json_t *call)
+{
+    const char *name = json_get_text(call, "name");
+    struct rng r;
+
+    rng_init(&r, bytes_hash(name, strlen(name), a->trial->spec.seed));
+    return (int64_t)rng_below(&r, 100) < a->workload->part_percent ||
+           a->workload->episode >= 0 || json_get_bool(call, "creates");
 }
 
 struct api_episode *
@@ -179,7 +234,7 @@ api_play(struct trial_api *a, struct api_episodes *all, int64_t seed,
     for (unsigned n = 0; n < API_MIX_CALLS && !api_is_over(a); n++) {
         json_auto_t *drawn = calls >> n & 1 ? api_draw(mix, n) : nullptr;
 
-        if (drawn != nullptr)
+        if (drawn != nullptr && api_is_enabled(a, drawn))
             api_play_call(a, e, memory, drawn);
     }
     e->reads = api_observers(mix, memory);

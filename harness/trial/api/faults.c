@@ -2,8 +2,8 @@
 /*
  * The disturbances between two stages. They repeat faults of the plan, so they
  * ask no more of the system than the trial does. A nemesis of their own injects
- * them after the window: they are in the history and the undo journal, but are
- * no part of the plan or of faults.jsonl.
+ * them after the window: they are recorded as all faults are, but are no part
+ * of the plan.
  */
 #include "config.h"
 
@@ -22,8 +22,6 @@ constexpr int64_t API_ACTION_NS = 300 * NS_PER_MS;
 constexpr int64_t API_SERVICE_POLL_NS = 50 * NS_PER_MS;
 /* Once one node answers, the others that did before get so long. */
 constexpr int64_t API_STRAGGLERS_NS = 3 * NS_PER_S;
-/* Above the ids of any plan, with its triggers. */
-constexpr uint64_t API_FIRST_FAULT_ID = 1'000'000;
 
 static bool
 api_can_repeat(const struct plan_entry *e)
@@ -110,7 +108,10 @@ static void
 api_open_nemesis(struct trial_api *a)
 {
     struct trial *t = a->trial;
+    uint64_t ids = t->plan.entry_count;
 
+    FOR_EACH (line, t->records.faults.lines)
+        ids = MAX(ids, (uint64_t)line->id);
     a->plan = t->plan;
     a->plan.entries = nullptr;
     a->plan.entry_count = a->plan.trigger_count = 0;
@@ -119,7 +120,8 @@ api_open_nemesis(struct trial_api *a)
                                               .plan = &a->plan,
                                               .journal = t->records.journal,
                                               .history = t->records.history,
-                                              .ids_used = API_FIRST_FAULT_ID});
+                                              .faults = &t->records.faults,
+                                              .ids_used = ids});
 }
 
 bool

@@ -49,7 +49,10 @@ struct trial_api {
     uint64_t mutations;
     unsigned writer; /* the node that took the last one */
     uint64_t served; /* 1 + the faults that had ended by then; 0: unknown */
-    bool has_keys;   /* some operation has an idempotency key */
+    /* By operation, the first call that ended a node or broke the protocol:
+     * {"what", "calls": those of its episode up to it}. */
+    json_t *culprits;
+    bool has_keys; /* some operation has an idempotency key */
     struct system_status statuses[NODE_COUNT_MAX]; /* for their shards */
 
     pthread_t thread;
@@ -62,7 +65,8 @@ struct trial_api {
     struct api_episodes before_upgrade;
     struct api_episodes unrested; /* when the window ended */
     int64_t round_ns;             /* the beginning of the current round */
-    struct strings shrunk;        /* "STAGE FIELD" */
+    size_t round_episodes;
+    struct strings shrunk; /* "STAGE FIELD" */
     int64_t shrunk_ns;
     struct counts tries; /* replays for "STAGE FIELD" */
     struct plan plan;    /* without entries, for the nemesis */

@@ -3,8 +3,9 @@
  * One stage of a rest: asks each read at each node, and asks those again that
  * differ, until they agree or the patience is over.
  *
- * Failure modes: a node that times out, or refuses several reads in a row, is
- * left out for the rest of the stage. It may be a backup that serves no reads.
+ * Failure modes: a node that times out is left out for the rest of the stage.
+ * One that refuses an operation several times in a row is no longer asked that:
+ * it may be a backup, which serves only some reads, or none.
  */
 #include "config.h"
 
@@ -23,11 +24,19 @@ constexpr int64_t STAGE_BRIEF_EVENTUAL_NS = 2 * NS_PER_S;
 /* A field with so many open differences is not lagging. */
 constexpr unsigned STAGE_KNOWN = 2;
 
+/* How one node treats one operation. */
+struct stage_service {
+    const char *name;
+    unsigned refusals; /* in a row */
+    bool answered;
+};
+
 struct asking {
     struct trial_api *api;
     const struct api_stage *stage;
     node_set nodes;
-    unsigned refusals[NODE_COUNT_MAX];
+    DICT_OF(struct stage_service) services;
+    bool lost; /* a node that had answered is left out */
 };
 
 int64_t
@@ -69,27 +78,42 @@ stage_count_bytes(const struct fields *result)
                : json_dumpb(response, nullptr, 0, JSON_COMPACT);
 }
 
-/* Adds the size of each node's data to 'bytes', unless that is NULL. */
+/* Adds the size of the node's data to 'bytes', unless that is NULL. */
+static void
+stage_ask_node(struct asking *k, const json_t *read, unsigned node,
+               size_t *bytes)
+{
+    CLEANUP_FREE char *name =
+        xasprintf("%u %s", node, json_get_text(read, "name"));
+    struct stage_service *service = DICT_PUT(k->services, name);
+    struct load_answer answer;
+
+    if (!node_set_has(k->nodes, node) ||
+        service->refusals >= STAGE_REFUSALS_MAX)
+        return;
+    answer = api_send(k->api, read, node);
+    if (answer.result.kind == EVENT_OK && answer.node == node) {
+        *service = (struct stage_service){service->name, .answered = true};
+        k->api->answered |= 1u << node;
+        if (bytes != nullptr)
+            *bytes += stage_count_bytes(&answer.result.fields);
+    } else if (answer.took_ns > STAGE_SLOW_NS) {
+        k->nodes &= ~(1u << node);
+        k->lost |= node_set_has(k->api->answered, node);
+    } else if ((answer.result.again || answer.node != node) &&
+               !rests_is_broken(answer.result.error, &answer.result.fields) &&
+               ++service->refusals == STAGE_REFUSALS_MAX) {
+        k->lost |= service->answered;
+    }
+}
+
 static void
 stage_ask_nodes(struct asking *k, const json_t *read, size_t *bytes)
 {
-    for (unsigned node = 0; node < NODE_COUNT_MAX; node++) {
-        struct load_answer answer;
-
-        if (!node_set_has(k->nodes, node))
-            continue;
-        answer = api_send(k->api, read, node);
-        if (answer.result.kind == EVENT_OK && answer.node == node) {
-            k->refusals[node] = 0;
-            k->api->answered |= 1u << node;
-            if (bytes != nullptr)
-                bytes[node] += stage_count_bytes(&answer.result.fields);
-        } else if (answer.took_ns > STAGE_SLOW_NS ||
-                   ((answer.result.again || answer.node != node) &&
-                    ++k->refusals[node] >= STAGE_REFUSALS_MAX)) {
-            k->nodes &= ~(1u << node);
-        }
-    }
+    for (unsigned node = 0; node < trial_cluster(k->api->trial)->node_count;
+         node++)
+        stage_ask_node(k, read, node,
+                       bytes == nullptr ? nullptr : &bytes[node]);
 }
 
 static bool
@@ -171,9 +195,10 @@ api_ask(struct trial_api *a, const struct api_stage *s)
         stage_ask_nodes(&k, read, nullptr);
     }
     whole = s->stage == STAGE_CONTROL || stage_settle(&k, reads);
+    dict_release(&k.services.dict);
     /* Without its end, a stage counts for nothing. */
     if (!whole || api_is_over(a))
         return;
-    note_bool(&end, "waited", s->last_wait && (a->answered & ~k.nodes) == 0);
+    note_bool(&end, "waited", s->last_wait && !k.lost);
     api_note(a, &end);
 }

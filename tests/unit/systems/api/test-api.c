@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/yaml.h"
 #include "systems/api/call.h"
+#include "systems/api/draw.h"
 #include "systems/api/grammar.h"
 #include "tests/lib/tap.h"
 
@@ -204,6 +205,25 @@ test_requests_fit_their_schema(void)
         has_high |= count == 9;
     }
     CHECK(nests && has_low && has_high);
+}
+
+static void
+test_patterns_are_spelled_out(void)
+{
+    static const char *const sources[] = {
+        "^[A-Z]{3}-\\d{4}$", "^\\d+\\.\\d+\\.\\d+$",
+        "^(?:v|w)[0-9a-f]{2,}(-(rc|beta)\\d)?$", "^#[^\\]g-zG-Z]{6}$",
+        "^(?!x)([a-z]+/){2}\\w*?_$"};
+
+    for (size_t i = 0; i < ARRAY_LEN(sources); i++)
+        CHECK(pattern_finds(pattern_compile(&pool, sources[i], &err),
+                            spell_pattern(&pool, sources[i], i)));
+    /* Every prefix is a malformed or another expression. */
+    for (size_t i = 0; i < ARRAY_LEN(sources); i++)
+        for (size_t len = 0; sources[i][len] != '\0'; len++)
+            CHECK(strlen(spell_pattern(
+                      &pool, mempool_copy(&pool, sources[i], len), len)) < 99);
+    CHECK(strlen(spell_pattern(&pool, "((a{999}){999}){999}", 1)) < 5000);
 }
 
 static void
@@ -545,6 +565,7 @@ main(void)
     RUN(test_dangerous_operations_are_left_out);
     RUN(test_the_user_overrides_guesses);
     RUN(test_requests_fit_their_schema);
+    RUN(test_patterns_are_spelled_out);
     RUN(test_a_prefix_changes_only_names_and_keys);
     RUN(test_links_survive_a_shorter_replay);
     RUN(test_ids_go_to_objects_of_their_kind);

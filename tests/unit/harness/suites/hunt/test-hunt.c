@@ -453,7 +453,7 @@ count_controls(const char *system)
 static void
 test_workloads_share_a_control_if_they_can(void)
 {
-    CHECK_INT(count_controls("etcd"), 1);
+    CHECK_INT(count_controls("etcd"), 2); /* "api" shares none */
     CHECK_INT(count_controls("replica"), 3);
 }
 

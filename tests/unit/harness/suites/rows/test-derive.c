@@ -110,6 +110,7 @@ check_plan(const struct subject *s, const json_t *run, const char *window)
               (json_get_string(run, "canary") ||
                        json_get_is(run, "source", "sequences") ||
                        json_get_is(run, "source", "burst") ||
+                       json_get_is(run, "source", "api-restarts") ||
                        json_get_is(run, "source", "long-outage")
                    ? 1u
                    : 2u));
@@ -148,7 +149,8 @@ test_each_row_has_faults_even_at_its_shortest(void)
             check_plan(&s, run, json_get_string_or(run, "min_window", full));
             canaries += json_get_string(run, "canary") != NULL;
         }
-        CHECK_INT(canaries, json_object_size(s.families));
+        CHECK_INT(canaries + (json_object_get(s.families, "api") != NULL),
+                  json_object_size(s.families));
     }
 }
 
