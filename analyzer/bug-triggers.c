@@ -22,6 +22,8 @@ const char *const bug_moment_names[] = {
     [AT_DROPPED_RESPONSE] = "dropped-response",
     [AT_EFFECT_CRASH] = "effect-crash",
     [AT_EXPIRED_LEASE] = "expired-lease",
+    [AT_REUSE] = "reuse",
+    [AT_EMPTY_RESTART] = "empty-restart",
     [BUG_MOMENTS] = NULL,
 };
 

@@ -39,9 +39,12 @@ enum bug_moment {
     AT_DROPPED_RESPONSE,
     AT_EFFECT_CRASH,
     AT_EXPIRED_LEASE,
+    /* Double allocation. */
+    AT_REUSE,
+    AT_EMPTY_RESTART,
 };
 #define BUG_FAULT_MOMENTS (AT_FAULT_RESTART + 1)
-#define BUG_MOMENTS (AT_EXPIRED_LEASE + 1)
+#define BUG_MOMENTS (AT_EMPTY_RESTART + 1)
 extern const char *const bug_moment_names[]; /* NULL-terminated */
 
 struct bug_trigger {

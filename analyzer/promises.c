@@ -63,5 +63,6 @@ promises_of(const json_t *meta)
         .allocations = reservations ||
                        (run && !own && json_get_is(meta, "model", "slots")),
         .reservations = reservations,
+        .picks = reservations && json_object_get(meta, PROMISES_PICKS) != NULL,
     };
 }

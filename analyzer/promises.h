@@ -18,6 +18,14 @@
 /* The key of the meta that has the system's recovery time. */
 #define PROMISES_RECOVERY "recovery_ns"
 
+/* The meta of slots with holders has this map, which says if they are "fenced".
+ */
+#define PROMISES_PICKS "picks"
+
+/* The key of the meta that says how far apart clocks may be without harm to a
+ * TTL. It is INT64_MAX if there is no limit. */
+#define PROMISES_CLOCK_SKEW "max_clock_skew_ns"
+
 struct promises {
     bool remembers; /* operation ids: retries of one execute once */
     /* It states its window, and duplicate_execution alone compares responses.
@@ -36,6 +44,7 @@ struct promises {
     bool no_model; /* and no model reads them */
     /* Its workload is "slots" or "reservations"; the latter has no model. */
     bool allocations, reservations;
+    bool picks; /* reservations whose resources the system chooses: slots */
 };
 
 /* 'meta' is an object, or NULL. */

@@ -54,6 +54,7 @@ enum key_topic {
     TOPIC_TOKENS = 1 << 3,
     TOPIC_STORES = 1 << 4,
     TOPIC_PRIMARY = 1 << 5,
+    TOPIC_REPEATED_JOBS = 1 << 6, /* its promise is at_least_once */
 };
 
 struct unset_key {
@@ -61,6 +62,7 @@ struct unset_key {
     const char *map;      /* that has it; NULL: the top level */
     const char *workload; /* whose parameter it is, or NULL */
     unsigned topic;       /* 0: 'system test' does not suggest it */
+    bool marked;          /* its map has KEY_UNDECLARED while it is unset */
     bool timed;           /* it decides only whether something took too long */
     const char *strict;   /* as YAML; NULL: find_strict() has it */
     const char *promise;  /* what the strict value says */

@@ -114,6 +114,9 @@ suspects_setting_hint(const char *setting)
                      "'promises' in system.yaml"},
         {"promise", "if a redelivery may repeat an effect, set 'promise' of "
                     "'downstream' to at_least_once in system.yaml"},
+        {"repeats_after",
+         "if that may repeat a job, add it to 'repeats_after' of "
+         "'downstream' in system.yaml"},
         {"lease", "if a redelivery or a retry only takes longer, raise 'lease' "
                   "of 'downstream' in system.yaml"},
         {"fail", "if that response does not mean that nothing happened, do not "

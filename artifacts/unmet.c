@@ -33,12 +33,16 @@ static const char *const unmet_texts[BUG_MOMENTS] = {
     [AT_DROPPED_RESPONSE] = "a call whose response is lost",
     [AT_EFFECT_CRASH] = "a crash between effect and acknowledgement",
     [AT_EXPIRED_LEASE] = "a worker that stalls beyond its 'lease'",
+    [AT_REUSE] = "reuse: nothing was freed and granted again",
+    [AT_EMPTY_RESTART] = "a restart of all nodes while nothing is held",
 };
 
 static const struct unmet_line {
     const char *subject;
     enum bug_moment first, last;
 } unmet_lines[] = {
+    {"double allocation after", AT_REUSE, AT_REUSE},
+    {"fencing tokens after", AT_EMPTY_RESTART, AT_EMPTY_RESTART},
     {"duplicate execution for", AT_RETRY, AT_COMMIT_CRASH},
     {"durability for", AT_HELD_FSYNC, AT_HELD_WRITE},
     {"stale reads from", AT_ISOLATED_READ, AT_ISOLATED_READ},

@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 
+#include "base/json-get.h"
 #include "base/log.h"
 #include "base/yaml.h"
 #include "systems/functions.h"
@@ -39,4 +40,10 @@ functions_of(const char *capability)
 {
     return json_object_get(functions_stock(), capability)
                ?: json_object_get(functions_section("reference"), capability);
+}
+
+bool
+functions_carry(const char *field)
+{
+    return !json_array_has(functions_section("uncarried"), field);
 }

@@ -11,4 +11,8 @@ json_t *functions_stock(void);
 /* Returns the functions of a capability by name, or NULL. */
 json_t *functions_of(const char *capability);
 
+/* Returns whether later requests get this field of a grant's result. Other
+ * names already mean something to the driver or to a checker. */
+bool functions_carry(const char *field);
+
 #endif

@@ -14,6 +14,7 @@
 #   spare      the arguments that a request need not send
 #   advised    those that it should send, though a history can be valid without them
 #   from       the arguments that repeat a field of an earlier result, as [function, field]
+#   grant      it also gets each other field of this function's result, unless that is 'uncarried'
 #   anonymous  its arguments cannot serve as an idempotency key
 #   deferrable a 202 acknowledges it, because no read must show it at once
 #   grows      nothing else removes items from its list, so its pages need not be a snapshot
@@ -66,21 +67,51 @@ stock:
   unique_ids:
     generate: {value: any, anonymous: true, deferrable: true}
   slots:
-    allocate: {value: token, anonymous: true, exhausts: true}
-    free: {args: {value: token}, removes: true, optional: true, advised: [value]}
+    allocate:
+      {args: {holder: 'number?', ttl_ms: 'number?', count: 'number?'}, value: bundle,
+       anonymous: true, exhausts: true}
+    free:
+      {args: {value: bundle, holder: 'number?', id: 'token?', token: 'token?'}, grant: allocate,
+       from: {id: [allocate, id], token: [allocate, token]}, removes: true, refusable: true,
+       optional: true, advised: [value]}
+    renew:
+      {args: {value: bundle, holder: 'number?', id: 'token?', token: 'token?', ttl_ms: 'number?'},
+       grant: allocate, from: {id: [allocate, id], token: [allocate, token]}, refusal: refused,
+       decides: true, optional: extra}
+    confirm:
+      {args: {value: bundle, holder: 'number?', id: 'token?', token: 'token?'}, grant: allocate,
+       from: {id: [allocate, id], token: [allocate, token]}, refusal: refused, decides: true,
+       optional: extra}
+    write:
+      {args: {value: bundle, holder: 'number?', id: 'token?', token: 'token?'}, grant: allocate,
+       from: {id: [allocate, id], token: [allocate, token]}, refusal: refused, decides: true,
+       optional: extra}
     read: {reads: true, value: tokens, optional: extra}
   reservations:
     reserve:
-      {args: {resource: number, holder: number, ttl_ms: 'number?', stock: 'number?'},
+      {args: {resource: number, holder: number, ttl_ms: 'number?', stock: 'number?',
+              resources: 'numbers?'},
        value: 'token?', refusal: refused, decides: true, spare: [holder]}
     confirm:
-      {args: {resource: number, holder: number, reservation: 'token?', token: 'token?'},
-       from: {reservation: [reserve, value], token: [reserve, token]}, refusal: refused,
-       spare: [holder], optional: true}
+      {args: {resource: number, holder: number, reservation: 'token?', token: 'token?',
+              resources: 'numbers?'},
+       grant: reserve, from: {reservation: [reserve, value], token: [reserve, token]},
+       refusal: refused, spare: [holder], optional: true}
     release:
-      {args: {resource: number, holder: number, reservation: 'token?', token: 'token?'},
-       from: {reservation: [reserve, value], token: [reserve, token]}, refusal: refused,
-       spare: [holder], optional: true}
+      {args: {resource: number, holder: number, reservation: 'token?', token: 'token?',
+              resources: 'numbers?'},
+       grant: reserve, from: {reservation: [reserve, value], token: [reserve, token]},
+       refusal: refused, spare: [holder], optional: true}
+    renew:
+      {args: {resource: number, holder: number, reservation: 'token?', token: 'token?',
+              resources: 'numbers?', ttl_ms: 'number?'},
+       grant: reserve, from: {reservation: [reserve, value], token: [reserve, token]},
+       refusal: refused, decides: true, spare: [holder], optional: extra}
+    write:
+      {args: {resource: number, holder: number, reservation: 'token?', token: 'token?',
+              resources: 'numbers?'},
+       grant: reserve, from: {reservation: [reserve, value], token: [reserve, token]},
+       refusal: refused, decides: true, spare: [holder], optional: extra}
     read: {args: {resource: number}, reads: true, value: token, optional: true}
     usage: {args: {resource: number, stock: 'number?'}, reads: true, value: number, optional: extra}
   jobs:
@@ -94,25 +125,28 @@ stock:
     acquire: {args: {lock: number, owner: 'number?', ttl_ms: number}, spare: [lock, ttl_ms]}
     release:
       {args: {lock: number, owner: 'number?', token: 'token?'}, from: {token: [acquire, token]},
-       spare: [lock], removes: true, optional: true}
+       grant: acquire, spare: [lock], removes: true, optional: true}
   lease:
     acquire: {args: {lock: number, owner: number, ttl_ms: number}, spare: [lock, owner, ttl_ms]}
     renew:
       {args: {lock: number, owner: number, token: 'token?'}, from: {token: [acquire, token]},
-       spare: [lock, owner], optional: true}
+       grant: acquire, spare: [lock, owner], optional: true}
     release:
       {args: {lock: number, owner: number, token: 'token?'}, from: {token: [acquire, token]},
-       spare: [lock, owner], removes: true, optional: true}
+       grant: acquire, spare: [lock, owner], removes: true, optional: true}
   locked_register:
     acquire: {args: {lock: number, ttl_ms: number}, spare: [lock, ttl_ms], anonymous: true}
     release:
       {args: {lock: number, token: 'token?'}, from: {token: [acquire, token]}, spare: [lock],
-       removes: true, optional: true}
+       grant: acquire, removes: true, optional: true}
     read: {args: {key: number}, reads: true, alias: get, value: number}
     cas:
       {args: {key: number, expected: nullable, value: number, lock: number, token: 'token?'},
        from: {token: [acquire, token]}, value: 'number?', refusal: mismatch,
        spare: [expected, lock], advised: [key]}
+uncarried:
+  [value, code, request, setup_captures, shard, client, mutation, claim, node, operation, key,
+   expected, lock, owner, holder, resource, resources, stock, count, ttl, ttl_s, ttl_ms]
 # The API of the reference replica (docs/dev/FORMATS.md), for operations by hand only.
 reference:
   block:

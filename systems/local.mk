@@ -21,6 +21,7 @@ libordeal_systems_a_SOURCES = \
 	%D%/interlock.c %D%/interlock.h \
 	%D%/keeper.c %D%/keeper.h \
 	%D%/knobs.c %D%/knobs.h \
+	%D%/leases.h \
 	%D%/layout.c %D%/layout.h \
 	%D%/memory.h \
 	%D%/oci/cache.c %D%/oci/oci.h \

@@ -153,6 +153,10 @@ by_hand_misfit(const char *type, const char *key, const json_t *given)
          "no list as [[\"w\",0,5],[\"r\",0,null]]"},
         {"text", json_is_string(given), "no text, as x1"},
         {"token", json_is_integer(given) || json_is_string(given), "no token"},
+        {"bundle",
+         json_is_integer(given) || json_is_string(given) ||
+             json_array_size(given) > 0,
+         "no slot, nor a list of them"},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(types); i++)

@@ -116,7 +116,7 @@ catalog_stock_new(const struct workload_ops *stock, const struct own_spec *spec,
     w->system_params = s->params;
     if (stock->chooses_ttl != NULL && stock->chooses_ttl(w) &&
         json_object_get(all, "ttl_ms") == NULL)
-        w->unset_param = "ttl_ms";
+        w->unset_params[0] = "ttl_ms";
     return w;
 }
 
@@ -296,5 +296,54 @@ workload_can_burst(const struct system *s, const char *name)
 bool
 workload_omits(const struct workload *w, const char *function)
 {
+    for (unsigned i = 0; i < w->unsupported_count; i++)
+        if (string_is(w->unsupported[i], function))
+            return true;
     return requests_omit(w->system_params, w->ops->capability, function);
+}
+
+void
+workload_note_support(struct workload *w, const struct operation *op,
+                      const struct attempt_result *r)
+{
+    const char *name;
+    json_t *function;
+
+    if (r->kind != EVENT_FAIL || !string_is(r->error, WORKLOAD_UNSUPPORTED) ||
+        w->own != NULL || workload_omits(w, op->function))
+        return;
+    json_object_foreach (functions_of(w->ops->capability), name, function)
+        if (string_is(name, op->function) &&
+            json_object_get(function, "optional") != NULL &&
+            w->unsupported_count < ARRAY_LEN(w->unsupported))
+            w->unsupported[w->unsupported_count++] = name;
+}
+
+bool
+workload_has_grants(const struct system *s, const char *name)
+{
+    const char *function;
+    json_t *one;
+
+    json_object_foreach (functions_of(workload_capability(s, name)), function,
+                         one)
+        if (json_object_get(one, "grant") != NULL &&
+            workload_own(s, name) == NULL)
+            return true;
+    return false;
+}
+
+bool
+workload_can_drain(const struct system *s, const char *name)
+{
+    struct workload *w =
+        workload_has_grants(s, name)
+            ? workload_new(s, name, NULL, 0, 1, &(struct error){0})
+            : NULL;
+    bool can = w != NULL && w->ops->drain != NULL &&
+               !(workload_omits(w, "free") && workload_omits(w, "release"));
+
+    if (w != NULL)
+        w->ops->free(w);
+    return can;
 }

@@ -75,4 +75,10 @@ bool workload_can_burst(const struct system *s, const char *name);
  * if its capabilities keep that out of default runs. */
 bool workload_is_on_request(const struct system *s, const char *name);
 
+/* Returns whether its clients hold something: slots, reservations or locks. */
+bool workload_has_grants(const struct system *s, const char *name);
+
+/* Returns whether they can give all of it back for a silence. */
+bool workload_can_drain(const struct system *s, const char *name);
+
 #endif

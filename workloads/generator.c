@@ -32,6 +32,15 @@ generator_mix_init(struct generator_mix *m, const char *const *names,
     assert(m->sum > 0);
 }
 
+void
+generator_mix_drop(struct generator_mix *m, unsigned i)
+{
+    if (m->weights[i] < m->sum) {
+        m->sum -= m->weights[i];
+        m->weights[i] = 0;
+    }
+}
+
 unsigned
 generator_mix_choose(const struct generator_mix *m, struct rng *rng)
 {

@@ -25,6 +25,9 @@ struct generator_mix {
 void generator_mix_init(struct generator_mix *m, const char *const *names,
                         const int *weights, unsigned count);
 
+/* Takes the weight from one of the mix, unless no other would be left. */
+void generator_mix_drop(struct generator_mix *m, unsigned i);
+
 /* The number of one of the mix. */
 unsigned generator_mix_choose(const struct generator_mix *m, struct rng *rng);
 

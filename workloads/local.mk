@@ -13,6 +13,7 @@ libordeal_workloads_a_SOURCES = \
 	%D%/catalog.c %D%/catalog.h \
 	%D%/generator.c \
 	%D%/generator.h \
+	%D%/grant.c %D%/grant.h \
 	%D%/lock.c %D%/log.c %D%/long-fork.c %D%/monotonic.c \
 	%D%/own/arguments.c %D%/own/check.c %D%/own/command.c \
 	%D%/own/declared.c %D%/own/generated.c %D%/own/own.c %D%/own/own.h \
@@ -25,7 +26,8 @@ libordeal_workloads_a_SOURCES = \
 	%D%/registry.c \
 	%D%/jobs.c %D%/jobs.h \
 	%D%/reservations.c \
-	%D%/set.c %D%/unique-ids.c %D%/counter.c %D%/slots.c %D%/watch.c \
+	%D%/set.c %D%/unique-ids.c %D%/counter.c %D%/watch.c \
+	%D%/slots.c %D%/slots.h %D%/slots-audit.c %D%/slots-held.c \
 	%D%/workload.h
 libordeal_workloads_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 ORDEAL_WORKLOADS_LIBS = libordeal-workloads.a $(ORDEAL_YAML_LIBS)

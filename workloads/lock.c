@@ -24,6 +24,7 @@
 #include "base/collections.h"
 #include "base/program/locks.h"
 #include "systems/program/requests.h"
+#include "workloads/grant.h"
 #include "workloads/plain.h"
 
 /* The share of its TTL for which a lock is kept across a crash. The rest allows
@@ -75,8 +76,7 @@ struct lock_client {
     bool vacant;     /* and wants to find it free when it returns */
     bool returned;   /* it was late, and asks whether that has freed the lock */
     bool unanswered; /* its last acquisition was indeterminate */
-    struct value token;
-    struct arena arena; /* of the token */
+    json_t *grant;   /* the result of its acquisition, or NULL */
 };
 
 struct lock_workload {
@@ -121,8 +121,6 @@ lock_begin(const struct workload_ops *ops, const json_t *params, uint64_t seed,
     w->fenced = 1;
     if (ops == &workload_lease_ops)
         w->late_percent = LOCK_LATE_LEASES_PERCENT;
-    for (unsigned i = 0; i < CLIENT_COUNT_MAX; i++)
-        arena_init(&w->clients[i].arena);
     if (plain_begin(&w->plain, ops, &words, params, seed, client_count, err) <
         0) {
         ops->free(&w->plain.base);
@@ -205,8 +203,7 @@ lock_name(const struct lock_client *c, struct arena *a,
     fields_set_int(a, &ret->op.args, "lock", c->lock);
     if (c->owner != 0)
         fields_set_int(a, &ret->op.args, "owner", c->owner);
-    if (c->token.type != VALUE_NULL)
-        fields_set(a, &ret->op.args, "token", c->token);
+    grant_carry(c->grant, a, &ret->op.args);
 }
 
 static void
@@ -232,7 +229,7 @@ lock_acquire(struct lock_workload *w, unsigned client, int64_t key,
     struct lock_client *c = &w->clients[client];
 
     c->lock = lock_first_key(&w->plain.base) + key;
-    c->token.type = VALUE_NULL;
+    json_decref(TAKE(c->grant));
     plain_mutation(&w->plain, client, "acquire", ret);
     ret->awaits_heal = w->plain.base.ops != &workload_locked_register_ops &&
                        w->plain.client_count >= LOCK_STANDBY_CLIENTS_MIN &&
@@ -448,18 +445,12 @@ lock_sweep(struct workload *base, unsigned *cursor, struct arena *a,
 }
 
 static void
-lock_take_token(struct lock_client *c, const struct attempt_result *r)
+lock_take_grant(struct lock_client *c, const struct attempt_result *r)
 {
-    const struct value *token = fields_get(&r->fields, "token");
-    struct fields one = {0};
-
-    arena_reset(&c->arena);
-    c->token = (struct value){.type = VALUE_NULL};
-    if (token == NULL)
-        return;
-    fields_set(&c->arena, &one, "token", *token);
-    one = fields_copy(&c->arena, &one);
-    c->token = one.items[0].value;
+    json_decref(c->grant);
+    c->grant = fields_to_json(&r->fields);
+    if (json_is_null(json_object_get(c->grant, "token")))
+        json_object_del(c->grant, "token");
 }
 
 static void
@@ -477,7 +468,7 @@ lock_done(struct workload *base, unsigned client, const struct operation *op,
             lock_note_grant(w, c);
         if (!ok)
             return;
-        lock_take_token(c, r);
+        lock_take_grant(c, r);
         c->step = base->ops == &workload_locked_register_ops ? LOCK_READ
                   : base->ops == &workload_lock_ops          ? LOCK_RELEASE
                   : lock_is_awaited(w, c->lock, true)        ? LOCK_RELEASE
@@ -513,7 +504,7 @@ lock_free(struct workload *base)
     struct lock_workload *w = (struct lock_workload *)base;
 
     for (unsigned i = 0; i < CLIENT_COUNT_MAX; i++)
-        arena_release(&w->clients[i].arena);
+        json_decref(w->clients[i].grant);
     free(w);
 }
 

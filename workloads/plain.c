@@ -101,15 +101,10 @@ plain_omits(const struct plain *p, unsigned action)
 static void
 plain_drop_omitted(struct plain *p)
 {
-    struct generator_mix *m = &p->mix;
-
-    for (unsigned i = 0; i < m->count; i++) {
-        if (m->weights[i] < m->sum && plain_omits(p, i)) {
-            m->sum -= m->weights[i];
-            m->weights[i] = 0;
-        }
-    }
-    p->mix_is_final = true;
+    for (unsigned i = 0; i < p->mix.count; i++)
+        if (plain_omits(p, i))
+            generator_mix_drop(&p->mix, i);
+    p->mix_version = 1 + p->base.unsupported_count;
 }
 
 unsigned
@@ -118,7 +113,7 @@ plain_action(struct plain *p, unsigned client)
     unsigned action;
 
     assert(client < p->client_count);
-    if (!p->mix_is_final)
+    if (p->mix_version != 1 + p->base.unsupported_count)
         plain_drop_omitted(p);
     action = generator_mix_choose(&p->mix, &p->clients[client].rng);
     /* A burst has fewer reads. */

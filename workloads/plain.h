@@ -31,7 +31,8 @@ struct plain_client {
 struct plain {
     struct workload base;
     struct generator_mix mix;
-    bool mix_is_final; /* it has no function that the system omits */
+    /* 1 + base.unsupported_count when the omitted functions left the mix. */
+    unsigned mix_version;
     unsigned client_count;
     int64_t set_up; /* how many steps of setup were given out */
     /* Parameters; the workload sets its defaults before plain_begin(). */

@@ -10,6 +10,10 @@
  * has freed a unit. Without such a TTL, a few clients release again at that
  * moment.
  *
+ * With renewals, a few are kept for several TTLs. A stale holder renews and
+ * writes before it releases. A bundle is a resource and those that follow it,
+ * and the clients' book goes by the first.
+ *
  * With a stock, clients keep what they get of the contested resource until it
  * is sold out, so that they race for its last unit.
  *
@@ -32,6 +36,7 @@
 #include "base/json-get.h"
 #include "base/map.h"
 #include "systems/program/requests.h"
+#include "workloads/grant.h"
 #include "workloads/plain.h"
 #include "workloads/supply.h"
 
@@ -59,6 +64,7 @@
 #define RESERVATIONS_FRESH_KEYS 1000
 /* One step in so many reads the usage. */
 #define RESERVATIONS_USAGE_SHARE 5
+#define RESERVATIONS_BUNDLE_MAX 4
 
 enum holding_state { HOLDING_ACTIVE, HOLDING_KEPT, HOLDING_ABANDONED };
 
@@ -66,13 +72,17 @@ enum holding_state { HOLDING_ACTIVE, HOLDING_KEPT, HOLDING_ABANDONED };
 struct holding {
     unsigned client;
     int64_t resource, holder;
-    json_t *grant; /* the result; NULL: the reserve is indeterminate */
+    int64_t width;      /* of its bundle */
+    int64_t renewed_ns; /* when its TTL last began */
+    json_t *grant;      /* the result; NULL: the reserve is indeterminate */
     enum holding_state state;
-    uint64_t kept_until; /* a step */
-    bool confirm_sent;
-    bool in_doubt;        /* a release was indeterminate */
-    bool released;        /* and is to be released again */
-    bool overtaken;       /* its resource is sold out to others */
+    uint64_t kept_until;   /* a step */
+    int64_t kept_until_ns; /* and a time, if it is renewed */
+    bool confirm_sent, wrote;
+    unsigned late;  /* the renewals and writes that it has sent as stale */
+    bool in_doubt;  /* a release was indeterminate */
+    bool released;  /* and is to be released again */
+    bool overtaken; /* its resource is sold out to others */
     struct id128 release; /* the last one that was generated */
 };
 
@@ -81,7 +91,7 @@ enum retest { RETEST_NONE, RETEST_DUE, RETEST_SENT };
 
 struct reservations_workload {
     struct plain plain;
-    int64_t ttl_ms, fenced, stock, usage;
+    int64_t ttl_ms, fenced, stock, usage, bundle, renews, writes;
     struct supply supply;
     struct holding *holdings;
     size_t count, cap;
@@ -107,10 +117,17 @@ struct reservations_workload {
     bool rest_due;
 };
 
-enum { ACTION_RESERVE, ACTION_CONFIRM, ACTION_RELEASE, ACTION_READ };
-static const char *const reservations_actions[] = {"reserve", "confirm",
-                                                   "release", "read"};
-static const int reservations_weights[] = {30, 20, 20, 30};
+enum {
+    ACTION_RESERVE,
+    ACTION_CONFIRM,
+    ACTION_RELEASE,
+    ACTION_READ,
+    ACTION_RENEW,
+    ACTION_WRITE
+};
+static const char *const reservations_actions[] = {
+    "reserve", "confirm", "release", "read", "renew", "write"};
+static const int reservations_weights[] = {30, 20, 20, 30, 15, 10};
 
 static void
 reservations_limit(struct workload *base, int64_t count)
@@ -131,6 +148,9 @@ reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
         {"fenced", 0, 1, &w->fenced},
         {"stock", 1, RESERVATIONS_STOCK_MAX, &w->stock},
         {"usage", 0, 1, &w->usage},
+        {"renews", 0, 1, &w->renews},
+        {"writes", 0, 1, &w->writes},
+        {"bundle", 1, RESERVATIONS_BUNDLE_MAX, &w->bundle},
     };
     const struct plain_words words = {
         reservations_actions, reservations_weights,
@@ -139,15 +159,26 @@ reservations_new(const json_t *params, uint64_t seed, unsigned client_count,
     w->plain.keys =
         MIN(24, RESERVATIONS_UNITS / MAX(json_get_int(params, "stock"), 1));
     w->plain.read_action = "read";
-    w->fenced = w->stock = 1;
+    w->fenced = w->stock = w->bundle = 1;
     if (plain_begin(&w->plain, &workload_reservations_ops, &words, params, seed,
                     client_count, err) < 0) {
         free(w);
         return NULL;
     }
+    if (!w->renews)
+        generator_mix_drop(&w->plain.mix, ACTION_RENEW);
+    if (!w->writes)
+        generator_mix_drop(&w->plain.mix, ACTION_WRITE);
+    if (w->ttl_ms == 0 && w->renews) {
+        error_set(err, ERROR_CONFIG,
+                  "workload 'reservations': 'renew' needs a TTL; send {ttl_ms} "
+                  "with 'reserve', or set the parameter 'ttl_ms'");
+        free(w);
+        return NULL;
+    }
     reservations_limit(&w->plain.base, w->plain.keys);
     if (json_object_get(params, "ttl_ms") == NULL)
-        w->plain.base.unset_param = "ttl_ms";
+        w->plain.base.unset_params[0] = "ttl_ms";
     return &w->plain.base;
 }
 
@@ -169,6 +200,12 @@ reservations_infer_params(const json_t *requests)
                             json_integer(RESERVATIONS_FRESH_KEYS));
     if (json_object_get(requests, "usage") != NULL)
         json_object_set_new(params, "usage", json_integer(1));
+    if (requests_mention(json_object_get(requests, "reserve"), "resources"))
+        json_object_set_new(params, "bundle", json_integer(3));
+    if (json_object_get(requests, "renew") != NULL)
+        json_object_set_new(params, "renews", json_integer(1));
+    if (json_object_get(requests, "write") != NULL)
+        json_object_set_new(params, "writes", json_integer(1));
     return params;
 }
 
@@ -231,7 +268,8 @@ reservations_add_defaults(struct workload *base, struct arena *a,
     struct reservations_workload *w = (struct reservations_workload *)base;
     bool reserves = strcmp(op->function, "reserve") == 0;
 
-    if (reserves && w->ttl_ms > 0 && fields_get(&op->args, "ttl_ms") == NULL)
+    if ((reserves || strcmp(op->function, "renew") == 0) && w->ttl_ms > 0 &&
+        fields_get(&op->args, "ttl_ms") == NULL)
         fields_set_int(a, &op->args, "ttl_ms", w->ttl_ms);
     if ((reserves || strcmp(op->function, "usage") == 0) && w->stock > 1 &&
         fields_get(&op->args, "stock") == NULL)
@@ -239,41 +277,119 @@ reservations_add_defaults(struct workload *base, struct arena *a,
 }
 
 static void
+reservations_name_bundle(const struct reservations_workload *w,
+                         int64_t resource, int64_t width, struct arena *a,
+                         struct workload_step *ret)
+{
+    struct value items[RESERVATIONS_BUNDLE_MAX];
+
+    fields_set_int(a, &ret->op.args, "resource", resource);
+    for (int64_t i = 0; i < width; i++)
+        items[i] = (struct value){.type = VALUE_INT, .integer = resource + i};
+    if (w->bundle > 1)
+        fields_set_list(a, &ret->op.args, "resources", items, (size_t)width);
+}
+
+static int64_t
+reservations_width(const struct operation *op)
+{
+    const struct value *list = fields_get(&op->args, "resources");
+
+    return list == NULL ? 1 : (int64_t)list->list.count;
+}
+
+/* The audit, and a supply for good, ask for one resource at a time. */
+static void
 reservations_reserve(struct reservations_workload *w, unsigned client,
                      int64_t resource, struct arena *a,
                      struct workload_step *ret)
 {
+    bool bundles = !w->auditing && w->retests[resource] == RETEST_NONE &&
+                   reservations_sends(w, ACTION_RELEASE);
+
     plain_mutation(&w->plain, client, "reserve", ret);
-    fields_set_int(a, &ret->op.args, "resource", resource);
+    reservations_name_bundle(
+        w, resource,
+        bundles ? MIN(1 + (int64_t)(ret->op.id.hi % (uint64_t)w->bundle),
+                      w->plain.keys - resource)
+                : 1,
+        a, ret);
     fields_set_int(a, &ret->op.args, "holder", plain_value(&w->plain, client));
     reservations_add_defaults(&w->plain.base, a, &ret->op);
 }
 
-/* Makes the confirm or the release of a reservation. */
+/* Makes a later request of a reservation. */
 static void
 reservations_follow_up(struct reservations_workload *w, struct holding *h,
                        unsigned action, struct arena *a,
                        struct workload_step *ret)
 {
-    static const char *const carried[][2] = {{"value", "reservation"},
-                                             {"token", "token"}};
-
     plain_mutation(&w->plain, h->client, reservations_actions[action], ret);
     ret->races = false; /* the wait could outlast the TTL */
-    fields_set_int(a, &ret->op.args, "resource", h->resource);
+    reservations_name_bundle(w, h->resource, h->width, a, ret);
     fields_set_int(a, &ret->op.args, "holder", h->holder);
-    for (size_t i = 0; i < ARRAY_LEN(carried); i++) {
-        const json_t *json = json_object_get(h->grant, carried[i][0]);
-        struct error ignored = {0};
-        struct value value;
-
-        if (json != NULL && value_from_json(a, json, &value, &ignored) == 0)
-            fields_set(a, &ret->op.args, carried[i][1], value);
-    }
-    if (action == ACTION_CONFIRM)
-        h->confirm_sent = true;
-    else
+    grant_carry_as(h->grant, "value", "reservation", a, &ret->op.args);
+    grant_carry(h->grant, a, &ret->op.args);
+    reservations_add_defaults(&w->plain.base, a, &ret->op);
+    h->confirm_sent |= action == ACTION_CONFIRM;
+    h->wrote |= action == ACTION_WRITE;
+    if (action == ACTION_RENEW)
+        h->renewed_ns = w->plain.base.now_ns;
+    if (action == ACTION_RELEASE)
         h->release = ret->op.id;
+}
+
+/* Returns whether a stale holder of its resource has yet to write, or else
+ * whether the current one has. */
+static bool
+reservations_awaits_write(const struct reservations_workload *w,
+                          const struct holding *h)
+{
+    for (const struct holding *o = w->holdings; o < w->holdings + w->count; o++)
+        if (o->resource == h->resource && o->overtaken != h->overtaken &&
+            o->grant != NULL &&
+            (o->overtaken || (!o->wrote && o->state != HOLDING_ABANDONED)))
+            return true;
+    return false;
+}
+
+/* Makes a renewal or a write, if one is drawn or due. */
+static bool
+reservations_use(struct reservations_workload *w, unsigned client,
+                 unsigned drawn, struct arena *a, struct workload_step *ret)
+{
+    bool renews = reservations_sends(w, ACTION_RENEW);
+    bool writes = reservations_sends(w, ACTION_WRITE);
+
+    for (size_t i = 0; (renews || writes) && i < w->count; i++) {
+        struct holding *h = &w->holdings[i];
+        bool due =
+            h->state == HOLDING_KEPT &&
+            w->plain.base.now_ns - h->renewed_ns > w->ttl_ms * NS_PER_MS / 3;
+        unsigned action;
+
+        if (h->client != client || h->grant == NULL ||
+            h->state == HOLDING_ABANDONED ||
+            (h->overtaken ? w->reuses_ids : !id128_is_zero(h->release)))
+            continue;
+        if (renews &&
+            (h->overtaken ? h->late == 0
+                          : !h->confirm_sent && (due || drawn == ACTION_RENEW)))
+            action = ACTION_RENEW;
+        else if (writes &&
+                 (h->overtaken
+                      ? h->late < 2 && !reservations_awaits_write(w, h)
+                      : drawn == ACTION_WRITE ||
+                            (!h->wrote && reservations_awaits_write(w, h))))
+            action = ACTION_WRITE;
+        else
+            continue;
+        if (h->overtaken)
+            h->late = action == ACTION_RENEW ? 1 : 2;
+        reservations_follow_up(w, h, action, a, ret);
+        return true;
+    }
+    return false;
 }
 
 static void
@@ -385,12 +501,16 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
         return;
     }
     w->steps++;
-    if (action != ACTION_READ && reservations_retest(w, client, a, ret))
+    if (action != ACTION_READ && (reservations_retest(w, client, a, ret) ||
+                                  reservations_use(w, client, action, a, ret)))
         return;
+    if (action >= ACTION_RENEW)
+        action = ACTION_RESERVE;
     for (size_t i = 0; i < w->count; i++) {
         struct holding *h = &w->holdings[i];
 
-        if (h->state == HOLDING_KEPT && h->kept_until <= w->steps)
+        if (h->state == HOLDING_KEPT && h->kept_until <= w->steps &&
+            h->kept_until_ns <= base->now_ns)
             h->state = HOLDING_ACTIVE;
         if (w->stock > 1 && h->resource == w->contested && !w->sold_out &&
             action != ACTION_CONFIRM)
@@ -419,6 +539,23 @@ reservations_next(struct workload *base, unsigned client, struct arena *a,
         reservations_reserve(w, client, aimed ? w->contested : any, a, ret);
         ret->races = aimed;
     }
+}
+
+static bool
+reservations_drain(struct workload *base, unsigned client, struct arena *a,
+                   struct workload_step *ret)
+{
+    struct reservations_workload *w = (struct reservations_workload *)base;
+
+    for (struct holding *h = w->holdings; h < w->holdings + w->count; h++) {
+        if (h->client != client || h->released ||
+            json_object_get(h->grant, "token") == NULL ||
+            reservations_defers(w, h) || !reservations_sends(w, ACTION_RELEASE))
+            continue;
+        reservations_follow_up(w, h, ACTION_RELEASE, a, ret);
+        return true;
+    }
+    return false;
 }
 
 static bool
@@ -617,6 +754,7 @@ reservations_record_grant(struct reservations_workload *w, struct holding *h,
               fields_get(result, "token") == NULL;
     h->release = (struct id128){0, 0};
     h->overtaken = false;
+    h->renewed_ns = w->plain.base.now_ns;
     sold_out = reservations_count_held(w, h->resource) >= w->stock;
     for (struct holding *o = w->holdings; o < w->holdings + w->count; o++) {
         if (!sold_out || o == h || o->resource != h->resource ||
@@ -668,7 +806,9 @@ reservations_record_release(struct reservations_workload *w, struct holding *h,
         return;
     if (h->overtaken && !w->reuses_ids && plain_accepted(r))
         w->retests[h->resource] = RETEST_DUE;
-    w->doubts[h->resource] += first && r->kind != EVENT_OK && h->grant != NULL;
+    for (int64_t i = 0; i < h->width; i++)
+        w->doubts[h->resource + i] +=
+            first && r->kind != EVENT_OK && h->grant != NULL;
     if (first && !h->overtaken && h->grant != NULL && plain_accepted(r) &&
         reservations_releases_again(w)) /* it blocks no resource */
         h->released = reservations_draw_idle(w, h, HOLDING_ABANDONED, 1);
@@ -677,16 +817,35 @@ reservations_record_release(struct reservations_workload *w, struct holding *h,
 }
 
 static void
-reservations_track_doubt(struct reservations_workload *w, struct id128 id,
-                         int64_t resource, bool open)
+reservations_track_doubt(struct reservations_workload *w,
+                         const struct operation *op, bool open)
 {
-    if (open == (map_get(&w->open, id) == 1))
+    unsigned *doubts = &w->doubts[fields_number(&op->args, "resource")];
+
+    if (open == (map_get(&w->open, op->id) == 1))
         return;
-    *map_put(&w->open, id) = open;
-    if (open)
-        w->doubts[resource]++;
+    *map_put(&w->open, op->id) = open;
+    for (int64_t i = 0; i < reservations_width(op); i++)
+        doubts[i] += open ? 1u : -1u;
+}
+
+static void
+reservations_record_renewal(struct reservations_workload *w, struct holding *h,
+                            const struct attempt_result *r)
+{
+    if (r->kind != EVENT_OK || h->overtaken)
+        return;
+    if (!plain_accepted(r)) {
+        h->state = h->state == HOLDING_KEPT ? HOLDING_ACTIVE : h->state;
+        return;
+    }
+    grant_update(h->grant, &r->fields);
+    if (h->state != HOLDING_ACTIVE || !reservations_awaits_ttl(w))
+        return;
+    if (reservations_draw_idle(w, h, HOLDING_KEPT, 0))
+        h->kept_until_ns = w->plain.base.now_ns + 2 * w->ttl_ms * NS_PER_MS;
     else
-        w->doubts[resource]--;
+        reservations_draw_idle(w, h, HOLDING_ABANDONED, 0);
 }
 
 /* Follows a reserve of the contested resource, before its grant is recorded. */
@@ -717,19 +876,21 @@ reservations_done(struct workload *base, unsigned client,
     for (size_t i = 0; i < w->count; i++)
         if (w->holdings[i].holder == holder)
             h = &w->holdings[i];
-    if (accepted)
+    if (accepted && strcmp(op->function, "write") != 0)
         w->changed = resource;
     if (strcmp(op->function, "release") == 0) {
         if (h != NULL && id128_equal(h->release, op->id))
             reservations_record_release(w, h, r);
     } else if (strcmp(op->function, "confirm") == 0) {
-        reservations_track_doubt(w, op->id, resource, open && w->ttl_ms > 0);
+        reservations_track_doubt(w, op, open && w->ttl_ms > 0);
         if (h != NULL && accepted)
             reservations_draw_idle(w, h, HOLDING_KEPT, 0);
-    } else {
+    } else if (strcmp(op->function, "renew") == 0) {
+        if (h != NULL)
+            reservations_record_renewal(w, h, r);
+    } else if (strcmp(op->function, "reserve") == 0) {
         reservations_track_doubt(
-            w, op->id, resource,
-            open && (w->auditing || !reservations_awaits_ttl(w)));
+            w, op, open && (w->auditing || !reservations_awaits_ttl(w)));
         w->refused = w->auditing && !accepted && resource == w->audited;
         if (w->retests[resource] == RETEST_SENT)
             w->retests[resource] = RETEST_NONE;
@@ -739,8 +900,10 @@ reservations_done(struct workload *base, unsigned client,
         if (h == NULL && (accepted || (open && w->fenced && w->bare))) {
             ARRAY_GROW(w->holdings, w->count, w->cap, 32);
             h = &w->holdings[w->count++];
-            *h = (struct holding){
-                .client = client, .resource = resource, .holder = holder};
+            *h = (struct holding){.client = client,
+                                  .resource = resource,
+                                  .holder = holder,
+                                  .width = reservations_width(op)};
         }
         if (accepted) {
             reservations_record_grant(w, h, &r->fields);
@@ -779,6 +942,7 @@ const struct workload_ops workload_reservations_ops = {
     .limit_resources = reservations_limit,
     .setup = plain_no_setup,
     .next = reservations_next,
+    .drain = reservations_drain,
     .done = reservations_done,
     .sweep = reservations_sweep,
     .audit = reservations_audit,

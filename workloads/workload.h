@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A workload is what clients do.  'next' is pure: what it returns depends on
- * its own state and the random stream it is given, never on time or threads.
+ * its own state and the random stream it is given, never on a clock or threads.
  * Results come back through 'done', in the order the runner saw them.
  *
  *   new -> next / done ... -> sweep ... -> free
@@ -76,6 +76,10 @@ struct workload_audit {
 /* The share of mutations that are retried on purpose, under 'remembers'. */
 #define WORKLOAD_DUPLICATE_PERCENT 20
 
+/* The error with which a client says that it lacks an optional function. */
+#define WORKLOAD_UNSUPPORTED "unsupported"
+#define WORKLOAD_UNSUPPORTED_MAX 8
+
 struct fill_ops;
 struct workload;
 
@@ -115,6 +119,10 @@ struct workload_ops {
      * others may wait for it; false: it holds nothing.  NULL: none ever
      * does. */
     bool (*leave)(struct workload *w, unsigned client, struct arena *a,
+                  struct workload_step *ret);
+    /* The same when a silence begins, again and again: a pool with fencing
+     * tokens shall be empty during it. May be NULL. */
+    bool (*drain)(struct workload *w, unsigned client, struct arena *a,
                   struct workload_step *ret);
     /*
      * The ending of an operation, EVENT_UNKNOWN when given up.  Called again
@@ -182,8 +190,15 @@ struct workload {
     const json_t *system_params;
     int64_t value_bytes; /* of its largest values; 0: they are not padded */
     int64_t resources;   /* the values of the argument "resource", from 0 */
-    /* The parameter that the user has not set (analyzer/unset-keys.h). */
-    const char *unset_param;
+    /* Parameters that the user has not set (analyzer/unset-keys.h), or NULL. */
+    const char *unset_params[2];
+    bool picks;  /* the system chooses the resources of its reservations */
+    bool fenced; /* and later requests name more than the resource */
+    /* Set by the runner: the time of the load's last step, or 0 before. */
+    int64_t now_ns;
+    /* The optional functions that a client program has called unsupported. */
+    const char *unsupported[WORKLOAD_UNSUPPORTED_MAX];
+    unsigned unsupported_count;
     bool keys_stated; /* the user has set "keys" */
     bool one_key;     /* all operations use the same object */
     /* The runner may discard steps of 'next', to find one of a certain kind. */
@@ -225,8 +240,14 @@ struct workload {
 enum workload_role workload_role(const struct workload *w, unsigned client,
                                  unsigned client_count);
 
-/* Returns whether the system declares no request for the function. */
+/* Returns whether the system declares no request for the function, or its
+ * client lacks it. */
 bool workload_omits(const struct workload *w, const char *function);
+
+/* Omits an optional function from now on, if the result says that the client
+ * lacks it. */
+void workload_note_support(struct workload *w, const struct operation *op,
+                           const struct attempt_result *r);
 
 const struct workload_ops *workload_find(const char *name); /* NULL: none */
 /* All, NULL-terminated. */

@@ -56,7 +56,9 @@ libordeal_analyzer_a_SOURCES += \
 	%D%/pools/pool-leak.c \
 	%D%/pools/reservation-grants.c \
 	%D%/pools/reservation-reads.c \
+	%D%/pools/reservation-reuse.c \
 	%D%/pools/reservation-usage.c \
+	%D%/pools/reservation-uses.c \
 	%D%/pools/reservations.c %D%/pools/reservations.h \
 	%D%/pools/slot-listings.c \
 	%D%/pools/slot-returns.c \

@@ -199,7 +199,7 @@ stale_read_check(struct checker_run *run)
     free(known.known);
     if (blocks)
         block_values_check(run, false);
-    if (t->promises.reservations) {
+    if (t->promises.reservations && !t->promises.picks) {
         reservations_check_reads(run, FOUND_OWN(WRONG_USAGE));
     } else if (t->promises.allocations) {
         slots_check_listings(run);

@@ -117,6 +117,8 @@ recheck_line(const struct unset_key *k, const json_t *value)
 {
     CLEANUP_FREE char *text = json_dumps(value, JSON_ENCODE_ANY);
 
+    for (char *quote; (quote = strchr(text, '"')) != NULL;)
+        memmove(quote, quote + 1, strlen(quote));
     return json_sprintf("%s: %s", k->name, json_string_value(value) ?: text);
 }
 
@@ -132,7 +134,8 @@ recheck_name_key(const struct recheck *r, const struct unset_key *k,
 
     buf_printf(reason, "add '%s' to ", json_string_value(strict));
     if (k->workload != NULL)
-        buf_printf(reason, "the 'params' of the workload '%s'", k->workload);
+        buf_printf(reason, "the 'params' of the workload '%s'",
+                   r->strict->table->promises.picks ? "slots" : k->workload);
     else if (k->map != NULL)
         buf_printf(reason, "'%s'", k->map);
     else

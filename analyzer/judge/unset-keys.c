@@ -35,6 +35,18 @@ lenient_resume(const struct table *t)
     return c.silence_s > 0 ? json_sprintf("%.0fs", ceil(c.silence_s)) : NULL;
 }
 
+static json_t *
+lenient_repeats(const struct table *t)
+{
+    json_t *all = json_array();
+
+    for (const char *const *word =
+             key_row(AT_DOWNSTREAM, DOWNSTREAM_REPEATS)->words;
+         *word != NULL; word++)
+        json_array_append_new(all, json_string(*word));
+    return all;
+}
+
 /* Two workers that begin a job within this time did not wait for a lease. */
 constexpr int64_t LEASE_TOGETHER_NS = 100 * NS_PER_MS;
 
@@ -195,6 +207,10 @@ const struct unset_key unset_keys[] = {
     {"rebalances", DOWNSTREAM_KEY, .topic = TOPIC_JOBS, .strict = "false",
      .promise = "a worker that ends disturbs only its own jobs",
      .find_lenient = lenient_true},
+    {DOWNSTREAM_REPEATS, DOWNSTREAM_KEY, .topic = TOPIC_REPEATED_JOBS,
+     .marked = true, .strict = "[crash, pause, lost_response]",
+     .promise = "a healthy worker keeps its job however long that takes",
+     .find_lenient = lenient_repeats},
     {"lease", DOWNSTREAM_KEY, .topic = TOPIC_JOBS, .strict = "30s",
      .promise = "a silent worker keeps its job for so long",
      .find_lenient = short_lease, .find_other = long_lease},
@@ -234,7 +250,7 @@ unset_key_is_open(const struct unset_key *k, const json_t *meta)
 {
     const json_t *value = unset_key_value(k, meta);
 
-    return k->map == NULL
+    return k->map == NULL || k->marked
                ? json_string_is(value, KEY_UNDECLARED)
                : value == NULL && json_is_object(json_object_get(meta, k->map));
 }

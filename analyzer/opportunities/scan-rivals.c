@@ -337,7 +337,8 @@ scan_survivors(struct scan *s)
     }
 }
 
-/* Counts the grants during which another slot was certainly held. */
+/* Counts the grants during which another slot was certainly held, if their slot
+ * was reused, or they raced with another grant. */
 void
 scan_grants(struct scan *s)
 {
@@ -346,7 +347,7 @@ scan_grants(struct scan *s)
     CLEANUP_FREE uint32_t *until = xcalloc(c->count + 1ul, sizeof(*until));
     CLEANUP(map_release) struct map next_free = {0};
     CLEANUP(map_release) struct map last_free = {0};
-    uint32_t longest = SCAN_NONE;
+    uint32_t longest = SCAN_NONE, answered = 0, reuses = 0;
 
     for (uint32_t call = c->count; call-- > 0;)
         if (c->function[call] == LOCK_RELEASE)
@@ -361,14 +362,19 @@ scan_grants(struct scan *s)
                 *freed = call;
             continue;
         }
+        reuses += *freed != MAP_NONE;
         if (longest != SCAN_NONE &&
+            (*freed != MAP_NONE || c->invoke[call] < answered) &&
             until[longest] > MAX(c->complete[call], c->complete[longest]))
             rivals_count(s, PROPERTY_DOUBLE_ALLOCATION, call, longest,
                          c->key[longest]);
+        answered = MAX(answered, c->complete[call]);
         if ((*freed == MAP_NONE || c->complete[*freed] < c->invoke[call]) &&
             (longest == SCAN_NONE || until[call] >= until[longest]))
             longest = call;
     }
+    bug_triggers_add(&s->out->of[PROPERTY_DOUBLE_ALLOCATION].triggers, AT_REUSE,
+                     NULL, NULL, reuses);
 }
 
 /* Counts the responses that could have repeated the value of an earlier one. */

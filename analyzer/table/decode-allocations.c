@@ -5,6 +5,8 @@
  */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "analyzer/formats/values.h"
 #include "analyzer/table/table.h"
 #include "base/cleanup.h"
@@ -33,56 +35,105 @@ allocation_intern(struct table *t, const struct value *v)
     return table_intern(t, id);
 }
 
+/* Appends a list's items, or a single value. */
+static struct span
+allocation_push(struct table *t, const struct value *v)
+{
+    bool list = v != NULL && v->type == VALUE_LIST;
+    uint32_t first = t->list_count;
+
+    for (size_t i = 0; i < (list ? v->list.count : 1); i++) {
+        uint32_t id = allocation_intern(t, list ? &v->list.items[i] : v);
+
+        if (id != TABLE_NONE)
+            table_list_push(t, id);
+    }
+    return (struct span){first, t->list_count - first};
+}
+
+static void
+allocation_push_count(struct table *t, const struct event *e, const char *key)
+{
+    table_list_push(
+        t, (uint32_t)MIN(MAX(fields_number(&e->fields, key), 1), INT32_MAX));
+}
+
 int
 decode_allocation_invocation(struct table *t, const struct event *e,
                              struct invocation *ret)
 {
-    int64_t stock = fields_number(&e->fields, "stock");
-    uint32_t resource;
+    const struct value *value = fields_get(&e->fields, "value");
+    bool picks = t->promises.picks;
 
     if (!t->promises.reservations) {
-        ret->holder = allocation_intern(t, fields_get(&e->fields, "value"));
+        ret->holder = allocation_intern(t, value);
         return 0;
     }
-    resource = allocation_intern(t, fields_get(&e->fields, "resource"));
+    t->list_count = ret->resources.first;
+    ret->resources =
+        allocation_push(t, picks ? value
+                                 : fields_get(&e->fields, "resources")
+                                       ?: fields_get(&e->fields, "resource"));
+    allocation_push_count(t, e, "stock");
+    allocation_push_count(t, e, "count");
     ret->holder = allocation_intern(t, fields_get(&e->fields, "holder"));
-    if (resource == TABLE_NONE ||
-        (ret->holder == TABLE_NONE && !function_is_read(ret->function))) {
+    /* An operation by hand need not name a holder. */
+    if (picks && ret->holder == TABLE_NONE &&
+        ret->function == FUNCTION_ALLOCATE)
+        ret->holder = table_intern(t, e->operation);
+    if (!picks &&
+        (ret->resources.count == 0 ||
+         (ret->holder == TABLE_NONE && !function_is_read(ret->function)))) {
         table_cut(t, "event %u: '%.40s' lacks its resource or holder",
                   (uint32_t)e->index, e->function);
         return -1;
     }
-    if (ret->function == FUNCTION_RESERVE)
+    if (!function_is_read(ret->function))
         ret->amount = fields_number(&e->fields, "ttl_ms");
-    ret->resources = (struct span){t->list_count, 1};
-    table_list_push(t, resource);
-    if (stock > 1) {
-        table_list_push(t, table_intern(t, map_key((uint64_t)stock)));
-        ret->resources.count++;
-    }
     return 0;
+}
+
+/* Holders count only if the listing has one for each slot. */
+static struct span
+allocation_push_listing(struct table *t, const struct event *e)
+{
+    struct span slots = allocation_push(t, fields_get(&e->fields, "value"));
+    uint32_t at = t->list_count;
+
+    if (slots.count == 0)
+        return slots;
+    table_list_push(t, 0);
+    if (allocation_push(t, fields_get(&e->fields, "holders")).count ==
+        slots.count)
+        t->lists[at] = slots.count;
+    return slots;
 }
 
 void
 decode_allocation_answer(struct table *t, const struct event *e,
-                         enum function f, struct answer_details *ret)
+                         enum function f, struct answer *answer,
+                         struct answer_details *ret)
 {
     const struct value *value = fields_get(&e->fields, "value");
+    int64_t ttl_ms;
 
+    if ((f == FUNCTION_ALLOCATE || f == FUNCTION_RENEW) &&
+        t->promises.reservations && fields_int(&e->fields, "ttl_ms", &ttl_ms) &&
+        ttl_ms > 0)
+        answer->deadline = table_narrow(t, ttl_ms);
     if (f == FUNCTION_USAGE && value != NULL && value->type == VALUE_INT &&
         value->integer < 0) {
         ret->holder = table_intern(
             t, (struct id128){TABLE_NEGATIVE, (uint64_t)value->integer});
+    } else if (f == FUNCTION_ALLOCATE && t->promises.picks) {
+        ret->resources = allocation_push(t, value);
+        ret->holder = allocation_intern(t, fields_get(&e->fields, "id"));
+    } else if (f == FUNCTION_READ &&
+               (t->promises.picks || !t->promises.reservations)) {
+        if (value != NULL && value->type == VALUE_LIST)
+            ret->resources = allocation_push_listing(t, e);
     } else if (f == FUNCTION_ALLOCATE || f == FUNCTION_RESERVE ||
-               f == FUNCTION_USAGE ||
-               (f == FUNCTION_READ && t->promises.reservations)) {
+               f == FUNCTION_USAGE || f == FUNCTION_READ) {
         ret->holder = allocation_intern(t, value);
-    } else if (f == FUNCTION_READ && value != NULL &&
-               value->type == VALUE_LIST) {
-        ret->resources.first = t->list_count;
-        for (size_t i = 0; i < value->list.count; i++)
-            if (value->list.items[i].type != VALUE_NULL)
-                table_list_push(t, allocation_intern(t, &value->list.items[i]));
-        ret->resources.count = t->list_count - ret->resources.first;
     }
 }

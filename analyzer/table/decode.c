@@ -538,11 +538,11 @@ decode_answer(struct table *t, const struct event *e, enum function f,
     if (t->promises.registers || t->promises.modeled) {
         decode_register_answer(t, e, f, ret);
         if (t->promises.reservations
-                ? f == FUNCTION_RESERVE
+                ? f == FUNCTION_RESERVE || f == FUNCTION_ALLOCATE
                 : f == FUNCTION_ACQUIRE && t->promises.run && !t->promises.own)
             details->created = token_decode(t, e);
         if (t->promises.allocations)
-            decode_allocation_answer(t, e, f, details);
+            decode_allocation_answer(t, e, f, ret, details);
         return 0;
     }
     reading_init(x, t, e, f);

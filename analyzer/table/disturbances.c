@@ -5,7 +5,9 @@
 #include "analyzer/table/notes.h"
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "base/collections.h"
 #include "base/compare.h"
+#include "base/json-get.h"
 #include "base/program/downstream.h"
 
 static const struct moment never = {MOMENT_EVENT, TABLE_NONE, INFINITY};
@@ -290,4 +292,28 @@ uint32_t
 disturbances_last_fault_event(const struct table *t)
 {
     return t->faults.last_event;
+}
+
+/* A deadline may be set under one fault and checked under another, so steps in
+ * both directions add up. A machine that stands still is no skew. */
+const struct fault_record *
+disturbances_first_skew(const struct table *t, unsigned except)
+{
+    int64_t limit_ns = json_get_int(t->meta, PROMISES_CLOCK_SKEW);
+    double ahead_ms = 0, behind_ms = 0;
+
+    FOR_EACH_DISTURBANCE (d, t, REACH_CLOCKS) {
+        double step_ms =
+            (double)fields_number(&d->fault->begun.fields, FAULT_STEP_MS);
+
+        if ((d->traits & except) != 0)
+            continue;
+        ahead_ms = fmax(ahead_ms, step_ms);
+        behind_ms = fmin(behind_ms, step_ms);
+        if (!string_is(fault_class(d->name), "clock") ||
+            (limit_ns != INT64_MAX &&
+             (step_ms == 0 || (ahead_ms - behind_ms) * 1e6 > (double)limit_ns)))
+            return d->fault;
+    }
+    return NULL;
 }

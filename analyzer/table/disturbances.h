@@ -165,6 +165,12 @@ double disturbances_expiry_ns(const struct table *t, enum reach reach);
 /* Returns when the first fault began. */
 struct moment disturbances_first_fault(const struct table *t);
 
+/* Returns the first fault that may end a TTL early, or NULL: it can move a
+ * clock, and further than the system has promised to bear. Faults with any of
+ * the traits 'except' do not count. */
+const struct fault_record *disturbances_first_skew(const struct table *t,
+                                                   unsigned except);
+
 /* Returns the last event of any fault, or 0. */
 uint32_t disturbances_last_fault_event(const struct table *t);
 

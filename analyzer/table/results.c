@@ -97,6 +97,8 @@ results_select(const struct table *t, enum function f, json_t *all)
          *key != NULL; key++)
         if (json_object_get(all, *key) != NULL)
             json_object_set(same, *key, json_object_get(all, *key));
+    if (t->promises.picks && json_object_get(all, "id") != NULL)
+        json_object_set(same, "id", json_object_get(all, "id"));
     return same;
 }
 

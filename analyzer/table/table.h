@@ -700,15 +700,20 @@ void decode_register_answer(struct table *t, const struct event *e,
 /*
  * ---- decode-allocations.c: slots and reservations ----
  *
- * A reservation's operations have 'holder' and one resource; a reserve has its
- * TTL in ms as 'amount', and its fencing token as 'created' of the details. The
- * details' 'holder' is the holder that was read, or the slot that was
- * allocated; their 'resources' are listed slots. A free's slot is its 'holder'.
+ * A reservation's operations have 'holder', their 'resources', and a TTL in ms
+ * as 'amount'. The stock and the size of a bundle follow that span in 'lists'.
+ * A grant has its fencing token as 'created' of the details, its id as their
+ * 'holder', and the TTL that it got as 'deadline'. The details' 'holder' is
+ * also the holder that was read. Their 'resources' are granted or listed slots,
+ * and the number of listed holders and their ids follow them.
+ *
+ * A slot without a holder is the 'holder' of its grant's details and its free.
  */
 int decode_allocation_invocation(struct table *t, const struct event *e,
                                  struct invocation *ret);
 void decode_allocation_answer(struct table *t, const struct event *e,
-                              enum function f, struct answer_details *ret);
+                              enum function f, struct answer *answer,
+                              struct answer_details *ret);
 
 /* A number of a span; one that is not there is -1. */
 int64_t table_number(const struct table *t, struct span span, unsigned i);

@@ -26,6 +26,8 @@
 #define FAULT_AT_EARLY_ACK "at_early_ack"
 /* A downstream call has had its effect, and its response waits for it. */
 #define FAULT_AT_EFFECT "at_effect"
+/* A field of that stage: how far the fault moves a clock, if its entry says. */
+#define FAULT_STEP_MS "step_ms"
 /* This note says that each such "call" has been held since "from_ns". */
 #define FAULT_HOLD_NOTE "hold"
 

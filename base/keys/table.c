@@ -92,8 +92,14 @@ const struct key key_table[] = {
      .help =
          "true: the client offers 'delete' in the workloads register and kv."},
     {"tokens", AT_TOP, KEY_WORD, .words = WORDS("fencing", "handles"),
-     .help = "What the 'token' of a lock, lease or reservation is. fencing: it "
+     .help = "What the 'token' of a lock, lease, slot or reservation is. "
+             "fencing: it "
              "rises with each grant. handles: it only names its grant."},
+    {"max_clock_skew", AT_TOP, KEY_DURATION | KEY_WORD,
+     .words = WORDS("unlimited"), .min = 1, .max = 86400,
+     .help = "How far clocks may step without ending a lease, a reservation or "
+             "a slot before its TTL: 1s or more, or 'unlimited'. Without it, a "
+             "TTL promises nothing after a clock fault."},
     {"value_bytes_max", AT_TOP, KEY_WHOLE, .min = 0, .max = 1000000,
      .help = "The longest text that the client can store in the workloads "
              "register and kv. Hunts then write large values. A protocol other "
@@ -441,6 +447,12 @@ const struct key key_table[] = {
      .words = WORDS("at_least_once", "at_most_once", "exactly_once"),
      .help = "How often each step of an accepted job takes effect: "
              "'at_least_once', 'at_most_once' or 'exactly_once'."},
+    {"repeats_after", AT_DOWNSTREAM, KEY_WORD, .shape = KEY_LIST,
+     .count_max = 4, .example = "[crash, lost_response]",
+     .words = WORDS("crash", "pause", "lost_response", "slow_call"),
+     .help = "Under 'at_least_once': what may make a job run twice. A crash "
+             "always may. While it is unset, a repeat that only a slow call "
+             "explains makes the run 'unknown'."},
     {"lease", AT_DOWNSTREAM, KEY_DURATION, .fallback = "30s",
      .help = "How long the system takes to redeliver the job of a silent "
              "worker. Short leases make short runs. While it is unset, a run "

@@ -15,6 +15,19 @@ const char *const downstream_ends[] = {"answered", "dropped", "hung_up"};
 const char *const downstream_obstacles[] = {"too_large", "no_connection",
                                             "guessed"};
 
+/* A run marks the key as undeclared. A meta without it is of a release in which
+ * each cause could repeat a job. */
+static unsigned
+downstream_repeats_of(const json_t *words)
+{
+    if (!json_is_array(words))
+        return words == NULL ? REPEAT_AFTER_ANY
+                             : REPEAT_AFTER_PAUSE | REPEAT_AFTER_LOST_RESPONSE;
+    return json_array_has(words, "pause") * REPEAT_AFTER_PAUSE |
+           json_array_has(words, "lost_response") * REPEAT_AFTER_LOST_RESPONSE |
+           json_array_has(words, "slow_call") * REPEAT_AFTER_SLOW_CALL;
+}
+
 struct downstream_promises
 downstream_promises_of(const json_t *owner)
 {
@@ -30,6 +43,8 @@ downstream_promises_of(const json_t *owner)
     ret.lease_ns = keys_duration_ns(map, AT_DOWNSTREAM, "lease");
     ret.resume_ns = keys_duration_ns(map, AT_DOWNSTREAM, "resume");
     ret.steps = (unsigned)keys_whole(map, AT_DOWNSTREAM, "steps");
+    ret.repeats =
+        downstream_repeats_of(json_object_get(map, DOWNSTREAM_REPEATS));
     ret.from = json_object_get(map, "from");
     ret.rebalances = keys_flag(map, AT_DOWNSTREAM, "rebalances");
     ret.prefetch = keys_flag(map, AT_DOWNSTREAM, "prefetch");

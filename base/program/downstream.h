@@ -41,8 +41,9 @@
 
 #include "base/history.h"
 
-#define DOWNSTREAM_KEY "downstream"    /* of system.yaml, and of the meta */
-#define DOWNSTREAM_PORTLESS "portless" /* of the meta: such nodes */
+#define DOWNSTREAM_KEY "downstream"        /* of system.yaml, and of the meta */
+#define DOWNSTREAM_PORTLESS "portless"     /* of the meta: such nodes */
+#define DOWNSTREAM_REPEATS "repeats_after" /* a key of that map */
 #define DOWNSTREAM_CALL "call"
 #define DOWNSTREAM_CALL_END "call_end"
 #define DOWNSTREAM_LINK "call_link"
@@ -85,6 +86,14 @@ enum downstream_promise {
     DOWNSTREAM_EXACTLY_ONCE,
 };
 
+/* What may make a job run again under at_least_once, beside a crash. */
+enum downstream_repeat {
+    REPEAT_AFTER_PAUSE = 1 << 0,
+    REPEAT_AFTER_LOST_RESPONSE = 1 << 1,
+    REPEAT_AFTER_SLOW_CALL = 1 << 2,
+    REPEAT_AFTER_ANY = (1 << 3) - 1,
+};
+
 /* An unset key has its strict value here (analyzer/unset-keys.h). */
 struct downstream_promises {
     bool declared; /* the system has a downstream service */
@@ -97,6 +106,7 @@ struct downstream_promises {
     const json_t *from;   /* borrowed, or NULL */
     bool rebalances;      /* the end of a worker disturbs the jobs of others */
     bool dead_letters, exclusive, prefetch;
+    unsigned repeats; /* enum downstream_repeat */
 };
 
 /* 'owner' is a system's parameters or a history's meta, and may be NULL. */

@@ -28,7 +28,10 @@ response_wrote(const char *function, const struct fields *result)
                              strcmp(function, "allocate") == 0)) {
         const struct value *item = fields_get(result, "value");
 
-        return item != NULL && item->type != VALUE_NULL;
+        /* A bundle may be empty. */
+        return item != NULL && item->type != VALUE_NULL &&
+               (item->type != VALUE_LIST || item->list.count > 0 ||
+                strcmp(function, "dequeue") == 0);
     }
     return true;
 }

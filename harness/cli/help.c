@@ -179,6 +179,36 @@ help_put_functions(const struct workload_ops *w, struct buf *out)
     }
 }
 
+/* Quotes each description of a page that declares requests for the workload,
+ * below its heading. */
+static void
+help_put_examples(const char *page, const char *workload, struct buf *out)
+{
+    CLEANUP_FREE char *path = help_locate(page);
+    CLEANUP_FREE char *mark = xasprintf("  requests:\n    %s:\n", workload);
+    CLEANUP_FREE char *text =
+        path == NULL
+            ? NULL
+            : file_read(path, HELP_BYTES_MAX, NULL, &(struct error){0});
+    const char *heading = "";
+    size_t len = out->len;
+
+    for (char *rest = text, *line, *end;
+         (line = strsep(&rest, "\n")) != NULL;) {
+        if (line[0] == '#')
+            heading = line + strspn(line, "# ");
+        if (strcmp(line, "```yaml") != 0 || rest == NULL ||
+            (end = strstr(rest, "```")) == NULL)
+            continue;
+        *end = '\0';
+        if (strstr(rest, mark) != NULL)
+            buf_printf(out, "\n# %s\n%s", heading, rest);
+        rest = end + 1;
+    }
+    if (out->len > len)
+        buf_printf(out, "\nexamples from: %s\n", path);
+}
+
 static void
 help_put_parameters(const struct fault_ops *ops, struct buf *out)
 {
@@ -204,8 +234,11 @@ help_put_row(const json_t *kind, const json_t *row, struct buf *out)
                json_get_text(kind, "description"));
     if (json_get_is(kind, "name", "faults") && fault_find(name) != NULL)
         help_put_parameters(fault_find(name), out);
-    if (json_get_is(kind, "name", "workloads"))
+    if (json_get_is(kind, "name", "workloads")) {
         help_put_functions(workload_find(name), out);
+        help_put_examples("ALLOCATION", name, out);
+        help_put_examples("JOBS", name, out);
+    }
     if (json_get_is(kind, "name", "systems")) {
         help_put_names("workloads", name, out);
         help_put_names("knobs", name, out);

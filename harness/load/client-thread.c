@@ -157,6 +157,42 @@ load_race_delay_ns(struct load *l)
     return interval_ns == 0 ? 0 : interval_ns - load_now(l) % interval_ns;
 }
 
+/* Sends the step that 'make' yields, if any. Returns whether it got a response.
+ */
+static bool
+load_give_back(struct load_client *c,
+               bool (*make)(struct workload *, unsigned, struct arena *,
+                            struct workload_step *))
+{
+    struct load *l = c->load;
+    struct workload_step step;
+    struct delivery p = {.by = c,
+                         .op = &step.op,
+                         .timeout_ns = LOAD_LEAVE_NS,
+                         .until_ns = load_now(l) + LOAD_LEAVE_NS};
+    bool holds;
+
+    if (make == NULL || load_halted(l))
+        return false;
+    arena_reset(&c->arena);
+    pthread_mutex_lock(&l->workload_lock);
+    holds = make(l->o.workload, c->index, &c->arena, &step);
+    pthread_mutex_unlock(&l->workload_lock);
+    if (!holds)
+        return false;
+    p.route = step.route;
+    p.mark = window_open(c, &step.op);
+    expiry_begin(&p, &step);
+    if (load_deliver(&p) == ENDING_RECORDED)
+        atomic_fetch_add(&l->operations, 1);
+    else if (p.doubt && window_covers(l, p.op))
+        load_give_up(&p);
+    else
+        load_retire_in_doubt(&p);
+    load_tell_workload(l, c->index, &step.op, &p.result);
+    return p.result.kind == EVENT_OK;
+}
+
 /* The rate may change meanwhile. */
 static void
 load_pace(struct load_client *c)
@@ -175,6 +211,8 @@ load_pace(struct load_client *c)
             continue;
         }
         if (rate < 0 && !load_over(l)) {
+            if (load_give_back(c, l->o.workload->ops->drain))
+                continue;
             load_keep_silent(l);
             c->last_ns = load_now(l) - load_interval_ns(l);
             continue;
@@ -210,33 +248,7 @@ load_space(struct load_client *c, int64_t spacing_ns)
 void
 load_leave(struct load_client *c)
 {
-    struct load *l = c->load;
-    struct workload *w = l->o.workload;
-    struct workload_step step;
-    struct delivery p = {.by = c,
-                         .op = &step.op,
-                         .timeout_ns = LOAD_LEAVE_NS,
-                         .until_ns = load_now(l) + LOAD_LEAVE_NS};
-    bool holds;
-
-    if (w->ops->leave == NULL || load_halted(l))
-        return;
-    arena_reset(&c->arena);
-    pthread_mutex_lock(&l->workload_lock);
-    holds = w->ops->leave(w, c->index, &c->arena, &step);
-    pthread_mutex_unlock(&l->workload_lock);
-    if (!holds)
-        return;
-    p.route = step.route;
-    p.mark = window_open(c, &step.op);
-    expiry_begin(&p, &step);
-    if (load_deliver(&p) == ENDING_RECORDED)
-        atomic_fetch_add(&l->operations, 1);
-    else if (p.doubt && window_covers(l, p.op))
-        load_give_up(&p);
-    else
-        load_retire_in_doubt(&p);
-    load_tell_workload(l, c->index, &step.op, &p.result);
+    load_give_back(c, c->load->o.workload->ops->leave);
 }
 
 /* Returns whether a crash of all nodes is the only active fault. Under any
@@ -302,6 +314,7 @@ load_client_main(void *ctx)
             continue;
         arena_reset(&c->arena);
         pthread_mutex_lock(&l->workload_lock);
+        w->now_ns = load_now(l);
         w->burst_round = c->round;
         w->prefers_read = load_prefers_read(c);
         if (c->round > 0 || !fill_next(w->fill, c->index, &c->arena, &step))

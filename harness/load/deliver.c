@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/collections.h"
 #include "base/hash.h"
 #include "harness/load/load-internal.h"
 
@@ -11,7 +12,8 @@
 bool
 load_cannot_happen(const struct attempt_result *r)
 {
-    return r->kind == EVENT_FAIL && !r->again;
+    return r->kind == EVENT_FAIL &&
+           (!r->again || string_is(r->error, WORKLOAD_UNSUPPORTED));
 }
 
 int64_t
@@ -123,6 +125,7 @@ load_tell_workload(struct load *l, unsigned client, const struct operation *op,
         !(op->mutation && json_object_get(w->own, "operations") != NULL))
         return;
     pthread_mutex_lock(&l->workload_lock);
+    workload_note_support(w, op, r);
     w->ops->done(w, client, op, r);
     pthread_mutex_unlock(&l->workload_lock);
 }

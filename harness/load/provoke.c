@@ -219,6 +219,11 @@ provoke_can_reuse(const struct operation *old, const struct operation *op)
     /* The workload would never send these again, and so leak what they end. */
     static const char *const final[] = {"free", "release", "confirm"};
 
+    /* Such a request need not send the holder in which it differs. */
+    if (fields_get(&op->args, "holder") != NULL &&
+        strcmp(op->function, "reserve") != 0)
+        return false;
+
     for (size_t i = 0; i < ARRAY_LEN(final); i++)
         if (strcmp(op->function, final[i]) == 0)
             return false;

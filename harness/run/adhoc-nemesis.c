@@ -22,6 +22,7 @@
 #include "harness/scenario/scenario-compose.h"
 #include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/plan-machines.h"
+#include "systems/leases.h"
 #include "systems/release.h"
 #include "workloads/catalog.h"
 
@@ -763,6 +764,8 @@ adhoc_add_nemesis(json_t *root, const struct adhoc *a,
 
     if (s.presets == NULL)
         return -1;
+    leases_narrow_exemptions(system->params,
+                             json_object_get(table, a->workload));
     if (adhoc_walks(a))
         return adhoc_set_walk(root, &s, a, err);
     buf_puts(&s.id, json_get_string(root, "id"));

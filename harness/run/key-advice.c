@@ -9,28 +9,42 @@
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
 #include "systems/stores.h"
+#include "workloads/catalog.h"
 
 #define ADVICE_LINE_WIDTH 22
+
+/* Returns whether a declared request of the workload has a token. */
+static bool
+advice_declares_token(const struct system *s, const char *workload)
+{
+    const char *name;
+    json_t *request;
+
+    json_object_foreach (
+        json_object_get(requests_declared(s->params), workload), name, request)
+        if (requests_have_result(request, "token"))
+            return true;
+    return false;
+}
 
 /* Ordeal's own clients know what their tokens are. */
 static bool
 advice_has_tokens(const struct system *s)
 {
-    static const char *const grants[][2] = {{"lock", "acquire"},
-                                            {"lease", "acquire"},
-                                            {"locked_register", "acquire"},
-                                            {"reservations", "reserve"}};
-
-    for (size_t i = 0; i < ARRAY_LEN(grants); i++) {
-        const json_t *request = requests_effect(json_get_path(
-            requests_declared(s->params), grants[i][0], grants[i][1]));
-
-        if (protocol_name(s->params) == NULL
-                ? system_serves(s, grants[i][0])
-                : json_get_path(request, "result", "token") != NULL)
+    for (const char *const *c = s->capabilities; *c != NULL; c++)
+        if (workload_has_grants(s, *c) &&
+            (protocol_name(s->params) == NULL || advice_declares_token(s, *c)))
             return true;
-    }
     return false;
+}
+
+bool
+key_advice_has_fencing(const struct system *s, const char *workload)
+{
+    return !string_is(s->promises.tokens, "handles") &&
+           (requests_declared(s->params) != NULL
+                ? advice_declares_token(s, workload)
+                : s->promises.tokens != NULL);
 }
 
 static unsigned
@@ -42,8 +56,10 @@ advice_find_topics(const struct system *s)
     unsigned topics = 0;
 
     if (p.declared)
-        topics |= TOPIC_JOBS | (owed ? TOPIC_OWED_JOBS : 0) |
-                  (!owed || p.dead_letters ? TOPIC_LOSSY_JOBS : 0);
+        topics |=
+            TOPIC_JOBS | (owed ? TOPIC_OWED_JOBS : 0) |
+            (p.promise == DOWNSTREAM_AT_LEAST_ONCE ? TOPIC_REPEATED_JOBS : 0) |
+            (!owed || p.dead_letters ? TOPIC_LOSSY_JOBS : 0);
     if (advice_has_tokens(s))
         topics |= TOPIC_TOKENS;
     if (json_array_size(stores) > 0)

@@ -15,4 +15,7 @@
 /* Prints their strict values as YAML, or nothing. */
 void key_advice_print(const struct system *s, FILE *out);
 
+/* Returns whether the workload's grants may have fencing tokens. */
+bool key_advice_has_fencing(const struct system *s, const char *workload);
+
 #endif

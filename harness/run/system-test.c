@@ -24,6 +24,7 @@
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-jobs.h"
 #include "nodes/supervise.h"
+#include "systems/functions.h"
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
 #include "workloads/by-hand.h"
@@ -672,8 +673,24 @@ system_ask_capability(struct system_test *t, const char *capability,
     return 0;
 }
 
-/* Registers are tested without a compare-and-set, too; what else is always
- * refused is missing. */
+/* Returns whether each of the system's stock workloads can do without it. */
+static bool
+system_may_lack(const struct system_test *t, const char *name)
+{
+    bool optional = false;
+
+    for (const char *const *c = t->system->capabilities; *c != NULL; c++) {
+        const json_t *function = json_get_path(functions_stock(), *c, name);
+
+        if (function != NULL && json_object_get(function, "optional") == NULL)
+            return string_is(name, "cas");
+        optional |= function != NULL;
+    }
+    return optional || string_is(name, "cas");
+}
+
+/* A function that is always refused is missing, unless it is optional and has
+ * no declared request. */
 static void
 system_tell_function(struct system_test *t, unsigned i)
 {
@@ -687,6 +704,17 @@ system_tell_function(struct system_test *t, unsigned i)
     else if (ok == 0 && answered == asked && strcmp(name, "cas") == 0)
         system_point(t, true, "'%s': always refused (%s), runs do without it",
                      name, last);
+    else if (ok == 0 && system_may_lack(t, name) &&
+             strstr(last, WORKLOAD_UNSUPPORTED) != NULL)
+        system_point(t, true, "'%s': unsupported, runs do without it", name);
+    else if (ok == 0 && system_may_lack(t, name) &&
+             protocol_name(t->system->params) == NULL)
+        system_point(
+            t, true,
+            "'%s': optional, and it never succeeded (%s); if your "
+            "system lacks it, fail with the error '" WORKLOAD_UNSUPPORTED
+            "', or runs are insufficient",
+            name, last);
     else if (ok > 0 && (asked - answered) * SYSTEM_LATE_MAX <= asked)
         system_point(t, true, "'%s': %u of %u were answered%s%s", name,
                      answered, asked,

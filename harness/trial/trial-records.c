@@ -27,6 +27,7 @@
 #include "harness/trial/trial-internal.h"
 #include "systems/downstream/service.h"
 #include "systems/knobs.h"
+#include "systems/leases.h"
 #include "systems/program/requests.h"
 #include "systems/stores.h"
 
@@ -79,7 +80,10 @@ trial_add_downstream_meta(const struct trial *t, json_t *meta)
         if (!listens)
             json_array_append_new(portless, json_sprintf("n%u", node + 1));
     }
-    json_object_set(meta, DOWNSTREAM_KEY, map);
+    json_object_set_new(meta, DOWNSTREAM_KEY, map = json_copy(map));
+    if (json_object_get(map, DOWNSTREAM_REPEATS) == NULL)
+        json_object_set_new(map, DOWNSTREAM_REPEATS,
+                            json_string(KEY_UNDECLARED));
     json_object_set(meta, DOWNSTREAM_PORTLESS, portless);
 }
 
@@ -95,9 +99,17 @@ trial_add_keys_meta(const struct trial *t, json_t *meta)
     json_object_set_new(meta, "tokens",
                         json_string(s->promises.tokens ?: KEY_UNDECLARED));
     /* A canary's lies would spoil the measurement. */
-    if (t->workload->unset_param != NULL && t->spec.scenario->tamper == NULL)
-        json_object_set_new(meta, t->workload->unset_param,
-                            json_string(KEY_UNDECLARED));
+    for (size_t i = 0; i < ARRAY_LEN(t->workload->unset_params); i++)
+        if (t->workload->unset_params[i] != NULL &&
+            t->spec.scenario->tamper == NULL)
+            json_object_set_new(meta, t->workload->unset_params[i],
+                                json_string(KEY_UNDECLARED));
+    if (t->workload->picks)
+        json_object_set_new(meta, PROMISES_PICKS,
+                            json_pack("{s:b}", "fenced", t->workload->fenced));
+    if (leases_clock_skew_ns(s->params) > 0)
+        json_object_set_new(meta, PROMISES_CLOCK_SKEW,
+                            json_integer(leases_clock_skew_ns(s->params)));
     if (json_object_get(s->params, "client") == NULL)
         return;
     if (patience_grace_ns(t) > 0)

@@ -47,7 +47,7 @@ ttl_is_awaited(struct trial *t)
     return history_sync(t->records.history, &ignored) == 0 &&
            analyzer_run(t->records.history_path, &options, &analysis,
                         &ignored) == 0 &&
-           unset_key_is_awaited(analysis->whole, t->workload->unset_param);
+           unset_key_is_awaited(analysis->whole, t->workload->unset_params[0]);
 }
 
 static void
@@ -108,7 +108,7 @@ trial_measure_ttl(struct trial *t, struct error *err)
     struct workload_step step;
     int64_t end_ns = clock_now_ns(clock) + TTL_WAIT_MAX_NS;
 
-    if (w->ops->hold == NULL || w->unset_param == NULL ||
+    if (w->ops->hold == NULL || w->unset_params[0] == NULL ||
         !t->ending.all_serve || t->ending.troubled || !ttl_is_awaited(t))
         return 0;
     ACTIVITY("measuring how long a hold lasts");

@@ -82,6 +82,16 @@ requests_effect(const json_t *declared)
 }
 
 bool
+requests_have_result(const json_t *declared, const char *field)
+{
+    bool found = json_get_path(declared, "result", field) != NULL;
+
+    for (size_t i = 0; i < json_array_size(declared); i++)
+        found |= requests_have_result(json_array_get(declared, i), field);
+    return found;
+}
+
+bool
 requests_set_up_each(const json_t *params, const char *argument)
 {
     const json_t *setup = json_get_path(params, PROTOCOL_KEY, "setup");

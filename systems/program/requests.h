@@ -24,6 +24,10 @@ const json_t *requests_effect(const json_t *declared);
 /* Returns whether a text in 'json' has {NAME} or {NAME|FILTER}. */
 bool requests_mention(const json_t *json, const char *name);
 
+/* Returns whether a request, or one of a list, has this field under 'result'.
+ */
+bool requests_have_result(const json_t *declared, const char *field);
+
 /* Returns whether a request of 'setup' runs for each value of the argument. The
  * client then has the function REQUESTS_SETUP, which sends only those. */
 bool requests_set_up_each(const json_t *params, const char *argument);

@@ -334,7 +334,10 @@ interpret_refusal(const struct engine *e, const struct request *r)
                                                          : MEANING_NONE;
     if (strcmp(e->now.function, "cas") == 0)
         return MEANING_MISMATCH;
-    return request_declares(r, "refused") ? MEANING_REFUSED : MEANING_NONE;
+    return request_declares(r, "refused") || (names_has(stock, "removes") &&
+                                              request_declares(r, "succeeded"))
+               ? MEANING_REFUSED
+               : MEANING_NONE;
 }
 
 static json_t *
@@ -362,7 +365,8 @@ interpret_negative(struct engine *e, const struct request *r,
     const json_t *stock = e->now.stock;
     struct mempool *p = &e->now.pool;
 
-    if (refusal != MEANING_NONE)
+    if (refusal != MEANING_NONE &&
+        !(reply.meaning == MEANING_ABSENT && names_has(stock, "removes")))
         return interpret_code(e, refusal);
     if (reply.meaning == MEANING_REFUSED && names_has(stock, "exhausts"))
         return mempool_with(p, NULL, "value", json_null());

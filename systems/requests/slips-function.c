@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "systems/functions.h"
 #include "systems/requests/slips-internal.h"
 
 #define SLIPS_SLOTS_HINT                                                       \
@@ -113,6 +114,23 @@ slips_arguments(struct slips *s, const struct slips_function *f)
         SLIPS_BUILT_IN);
 }
 
+/* Returns the fields of the grant's result that the function gets. */
+static json_t *
+slips_carried(struct slips *s, const struct slips_function *f)
+{
+    const struct request *grant =
+        request_find(f->requests, json_get_text(f->declared, "grant"));
+    json_t *names = mempool_json(s->pool, json_object()), *place;
+    const char *name;
+
+    for (size_t i = 0; grant != NULL && i < grant->steps.count; i++)
+        json_object_foreach (
+            json_object_get(grant->steps.at[i].declared, "result"), name, place)
+            if (functions_carry(name))
+                names_add(names, name);
+    return names;
+}
+
 /* Returns whether the request can be filled at all. */
 static bool
 slips_check_known(struct slips *s, const struct slips_function *f)
@@ -123,6 +141,7 @@ slips_check_known(struct slips *s, const struct slips_function *f)
     size_t before = json_array_size(s->found);
     const char *name;
 
+    json_object_update(known, slips_carried(s, f));
     if (reads)
         names_add(known, "claim");
     if (strcmp(f->name, "cas") == 0 ||
@@ -171,8 +190,12 @@ slips_check_sent(struct slips *s, const struct slips_function *f,
     const json_t *type = json_get_path(f->declared, "args", word);
     /* What an earlier response returned, such as a reservation's id, names the
      * object. */
+    bool named = names_has(f->declared, "grant") &&
+                 (names_meet(slips_carried(s, f), sent) ||
+                  (strcmp(word, "value") == 0 && names_has(sent, "holder")));
     bool needed =
-        type != NULL && !slips_may_lack(type) &&
+        type != NULL && !slips_may_lack(type) && !named &&
+        !(strcmp(word, "resource") == 0 && names_has(sent, "resources")) &&
         !json_array_has(json_object_get(f->declared, "spare"), word) &&
         (strcmp(word, "value") == 0 ||
          !names_meet(json_object_get(f->declared, "from"), sent));
@@ -430,12 +453,14 @@ slips_check_reuse(struct slips *s, const struct slips_function *f)
         return;
     REQUEST_EACH (rule, f->request->rules)
         has_response |= rule->meaning == MEANING_REUSED;
-    if (json_object_size(args) > 0 && !has_response)
+    if (json_object_size(args) > 0 && !has_response &&
+        !names_has(f->declared, "exhausts"))
         slips_add(s, true, NULL,
                   "no response is declared for a key with other arguments; "
                   "'reuse: refused' needs "
                   "one, such as 'reused: [422]'");
-    if (text_is_among(f->name, "free release confirm") ||
+    if (text_is_among(f->name, "free release confirm allocate") ||
+        names_has(f->declared, "grant") ||
         names_has(f->request->names, "version"))
         return;
     json_array_foreach (names, i, name) {

@@ -222,21 +222,22 @@ slips_check_token(struct slips *s, json_t *functions,
 }
 
 static void
-slips_check_holder(struct slips *s, const struct request_map *requests)
+slips_check_holder(struct slips *s, const struct request_map *requests,
+                   const char *grant)
 {
-    const struct request *reserve = request_find(requests, "reserve");
+    const struct request *reserve = request_find(requests, grant);
 
     if (reserve == NULL || names_has(reserve->sends, "holder") ||
         names_has(s->in_headers, "holder"))
         return;
     REQUEST_EACH (one, *requests) {
         if (names_has(one->request->sends, "holder") ||
+            slips_has_field(one->request, "holders") ||
             (strcmp(one->name, "read") == 0 &&
              !slips_has_field(reserve, "value"))) {
-            slips_add(
-                s, true, "reserve",
-                "reserve: the request never sends {holder}; '%s' needs it",
-                one->name);
+            slips_add(s, true, grant,
+                      "%s: the request never sends {holder}; '%s' needs it",
+                      grant, one->name);
             return;
         }
     }
@@ -280,7 +281,9 @@ slips_check_workload(struct slips *s, const char *workload,
     }
     slips_check_token(s, functions, requests);
     if (functions == json_object_get(s->stock, "reservations"))
-        slips_check_holder(s, requests);
+        slips_check_holder(s, requests, "reserve");
+    if (functions == json_object_get(s->stock, "slots"))
+        slips_check_holder(s, requests, "allocate");
     json_object_foreach (requests->count > 0 ? missing : functions, name,
                          function)
         slips_add(s, true, NULL, "it must have a request for '%s'", name);

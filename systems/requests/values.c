@@ -136,6 +136,13 @@ values_tokens(struct mempool *p, json_t *value, bool or_text)
     return values_each(p, value, or_text, values_string_or_number);
 }
 
+static json_t *
+values_bundle(struct mempool *p, json_t *value, bool or_text)
+{
+    return json_is_array(value) ? values_tokens(p, value, or_text)
+                                : values_token(p, value, or_text);
+}
+
 const struct value_type *
 values_find_type(const char *name)
 {
@@ -147,6 +154,7 @@ values_find_type(const char *name)
         {"text", "text", values_text},
         {"token", "an id", values_token},
         {"tokens", "a list of ids", values_tokens},
+        {"bundle", "an id", values_bundle},
         {"any", "an id", values_any},
     };
 

@@ -21,7 +21,8 @@ files: {/data/opt/lasting.py: lasting.py}
 start: exec /usr/bin/python3 /data/opt/lasting.py {data}
 ports: [8080]
 env: {PROVIDER: '{downstream.url}', BUG: $1}
-downstream: {lease: 3s, lane: /account, exclusive: true, dead_letters: false, prefetch: false}
+downstream: {lease: 3s, lane: /account, exclusive: true, dead_letters: false, prefetch: false,
+             repeats_after: [crash, pause, lost_response, slow_call]}
 ${3-}
 protocol:
   name: http

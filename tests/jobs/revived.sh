@@ -23,7 +23,8 @@ roles:
   queue: {start: 'exec /usr/bin/python3 /data/opt/revived.py queue {data}', ports: [8080]}
   worker: {start: 'exec /usr/bin/python3 /data/opt/revived.py worker {data}'}
 recovery_s: 6
-downstream: {lease: 3s, dead_letters: false, prefetch: false${2:+, $2}}
+downstream: {lease: 3s, dead_letters: false, prefetch: false${2:+, $2},
+             repeats_after: [crash, pause, lost_response, slow_call]}
 protocol:
   name: http
   requests:

@@ -93,6 +93,38 @@ def repeats() -> None:
     point("a name is shortened plain text", ("\x1b" in text, "ü..." in text), (False, True))
 
 
+def needless() -> None:
+    """Each cause excuses a repeat only if 'repeats_after' has its word."""
+    words = ["crash", "pause", "lost_response", "slow_call"]
+
+    def after(story: Story, allowed: object) -> Story:
+        return story.having(downstream=story.meta["downstream"] | {"repeats_after": allowed})
+
+    for name, word, story in (
+            ("a kill", "crash", lambda: twice().fault(30.1, "kill")),
+            ("a store's power cut", "crash", lambda: twice().fault(30.1, "power-cut", 1, DB)),
+            ("an exit", "crash", lambda: twice().note(30.5, "exit", status=0)),
+            ("a pause", "pause", lambda: twice().fault(30.1, "pause")),
+            ("a partition", "pause", lambda: twice().fault(30.1, "partition")),
+            ("a clock fault", "pause", lambda: twice().fault(30.1, "clock-bump")),
+            ("starvation", "pause", lambda: starved(twice().read(31, 1, None, 1.2))),
+            ("a lost response", "lost_response", lambda: twice(end="dropped")),
+            ("a lost response after a slow call", "lost_response", lambda: twice(
+                end="dropped").call(30.006, 7, took=0.002, held=True, step="mail")),
+            ("a held call", "slow_call", lambda: twice(again=37, took=6, held=True)),
+            ("a timeout", "slow_call", lambda: twice(took=2, held=True, end="hung_up")),
+            ("a long job", "slow_call", lambda: twice(again=37, took=6))):
+        others = [one for one in words if one != word and (
+            one != "slow_call" or "slow" not in name)]
+        point(f"only '{word}' allows a repeat after {name}",
+              [outcome_of(after(story(), one).analyze()) for one in ([word], others, "undeclared")],
+              [VALID, VALID if word == "crash" else DUPLICATE,
+               "unknown" if word == "slow_call" else VALID])
+    point("the unset key is asked for", asked(after(twice(took=3, held=True), "undeclared").analyze()),
+          [f"repeats_after: [{', '.join(some)}]" for some in (words[:3], words)])
+    case("no value allows a repeat without a cause", after(twice(), "undeclared"), DUPLICATE)
+
+
 def buffers() -> None:
     def batches(count: int, victims: int, again_s: float = 0.3, **downstream: Any) -> Story:
         """A worker takes four jobs at once, and the last ones wait for 2.1 s."""
@@ -468,7 +500,7 @@ def exports() -> None:
                 [CHECK, exported.name, "--format=json"], stdout=subprocess.PIPE).stdout)), expected)
 
 
-for group in (repeats, buffers, bystanders, paths, overlaps, exclusive_workers,
+for group in (repeats, needless, buffers, bystanders, paths, overlaps, exclusive_workers,
               dead_letters, queued_jobs, losses, absences, submissions, states, schedules, claims,
               unset_leases, exports):
     group()

@@ -19,7 +19,8 @@ shapes:
     optional: [downstream.dead_letters, downstream.resume, downstream.exclusive, downstream.prefetch, downstream.rebalances]
     system:
       env: {DOWNSTREAM: '{downstream.address} {downstream.port}'}
-      downstream: {lease: 2s, latency: 30ms, dead_letters: false, resume: 0s, exclusive: true, prefetch: false, rebalances: false}
+      downstream: {lease: 2s, latency: 30ms, dead_letters: false, resume: 0s, exclusive: true, prefetch: false, rebalances: false,
+                   repeats_after: [crash, pause, lost_response, slow_call]}
 
 # Every description may leave these keys out. Shapes and features name further ones.
 optional: [tokens, failover, workloads.slots.params.pool_size]

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-EXTRA_DIST += %D%/pools-server.py
+EXTRA_DIST += %D%/gpus-server.py %D%/pools-server.py

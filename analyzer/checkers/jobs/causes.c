@@ -84,6 +84,27 @@ causes_shortest_lease_s(const struct causes *c)
     return MIN(LEASE_LEAST_S, c->lease_s / 2);
 }
 
+static bool
+causes_have_call(const struct causes *c, const struct job_call *call)
+{
+    return (c->kinds & (job_call_failed(call) ? REPEAT_AFTER_LOST_RESPONSE
+                                              : REPEAT_AFTER_SLOW_CALL)) != 0;
+}
+
+/* All that ends no process and loses no data counts as a pause: a live worker
+ * may lose its lease by it. */
+static bool
+causes_have_disturbance(const struct causes *c, const struct disturbance *d)
+{
+    if (d->kind == DISTURBANCE_LINK)
+        return (c->kinds & (REPEAT_AFTER_PAUSE | REPEAT_AFTER_LOST_RESPONSE)) !=
+               0;
+    return (c->kinds & REPEAT_AFTER_PAUSE) != 0 ||
+           (d->kind & (DISTURBANCE_EXIT | DISTURBANCE_FAILOVER)) != 0 ||
+           (d->traits & (FAULT_STOPS | FAULT_RESTARTS | FAULT_MAY_END_DAEMON |
+                         FAULT_MAY_LOSE_FILES | FAULT_MAY_FAIL_WRITES)) != 0;
+}
+
 /* Returns when calls would have resumed after the event if no job had been
  * lost. 'call' is the first one. A job that waited for it shows that the
  * workers were away, but a lost one does not: they may have taken it and
@@ -282,13 +303,15 @@ causes_add_disturbances(struct causes *c)
         first = MIN(first, t->jobs->calls[0].begin);
     from = moment_of(t, first);
     FOR_EACH_DISTURBANCE (d, t, REACH_JOB_FAULT)
-        causes_add_fault(c, d);
+        if (causes_have_disturbance(c, d))
+            causes_add_fault(c, d);
     FOR_EACH_DISTURBANCE (d, t, REACH_STALL, .from = from, .to = to)
-        causes_add_stall(c, d);
+        if (causes_have_disturbance(c, d))
+            causes_add_stall(c, d);
     FOR_EACH_DISTURBANCE (d, t, REACH_EXIT, .from = from, .to = to)
         causes_add_break(c, d, REACH_JOB_EXIT);
     FOR_EACH_DISTURBANCE (d, t, REACH_JOB_UNNOTICED, .from = from)
-        if (d->note->event < to.event)
+        if (d->note->event < to.event && causes_have_disturbance(c, d))
             causes_add_break(c, d, REACH_JOB_UNNOTICED);
 }
 
@@ -332,7 +355,8 @@ causes_add_failure(struct causes *c, const struct job_call *call)
         call->ending == DOWNSTREAM_ANSWERED &&
         causes_of_repeat(c, call, call, call->begin).name == NULL)
         return;
-    if (job_call_failed(call) || call->ending == DOWNSTREAM_HUNG_UP) {
+    if ((job_call_failed(call) || call->ending == DOWNSTREAM_HUNG_UP) &&
+        causes_have_call(c, call)) {
         periods_append(&c->failures, p);
         periods_append(&c->nodes[call->node].failures, p);
     }
@@ -379,21 +403,24 @@ causes_find_calm_s(const struct causes *c)
                 disturbances_expiry_ns(t, REACH_FAULT) / 1e9);
 }
 
-void
-causes_init(struct causes *c, const struct table *t)
+static void
+causes_collect(struct causes *c, const struct table *t, unsigned kinds)
 {
     const struct jobs *j = t->jobs;
 
     *c = (struct causes){.table = t,
+                         .kinds = kinds,
                          .lease_s = (double)j->promises.lease_ns / 1e9,
                          .last_s = -INFINITY,
                          .shortest_wait_s = INFINITY};
     c->nodes = xcalloc(t->name_count, sizeof(*c->nodes));
     causes_find_workers(c);
     causes_add_disturbances(c);
-    causes_add_slow_responses(c);
+    if ((kinds & REPEAT_AFTER_PAUSE) != 0)
+        causes_add_slow_responses(c);
     for (uint32_t i = 0; i < j->call_count; i++)
-        if (job_call_is_slow(&j->calls[i]))
+        if (job_call_is_slow(&j->calls[i]) &&
+            (kinds & REPEAT_AFTER_SLOW_CALL) != 0)
             periods_add(&c->delays, causes_period_of_call(t, &j->calls[i]));
     periods_finish(&c->faults);
     periods_finish(&c->rollbacks);
@@ -408,6 +435,22 @@ causes_init(struct causes *c, const struct table *t)
     for (uint32_t i = 0; i < j->call_count; i++)
         if (job_call_is_slow(&j->calls[i]) || job_call_failed(&j->calls[i]))
             causes_add_failure(c, &j->calls[i]);
+}
+
+void
+causes_init(struct causes *c, const struct table *t)
+{
+    causes_collect(c, t, REPEAT_AFTER_ANY);
+}
+
+void
+causes_init_allowed(struct causes *c, const struct table *t)
+{
+    const struct downstream_promises *p = &t->jobs->promises;
+
+    causes_collect(c, t,
+                   p->promise == DOWNSTREAM_AT_LEAST_ONCE ? p->repeats
+                                                          : REPEAT_AFTER_ANY);
 }
 
 void
@@ -467,7 +510,8 @@ causes_of_own_call(const struct causes *c, const struct job_record *job,
         return NO_CAUSE;
     call = &c->table->jobs->calls[job->troubled];
     /* A worker learns of a failure only when its call ends. */
-    if ((job_call_is_slow(call) ? call->begin : call->end) >= event)
+    if ((job_call_is_slow(call) ? call->begin : call->end) >= event ||
+        !causes_have_call(c, call))
         return NO_CAUSE;
     return causes_period_of_call(c->table, call).cause;
 }
@@ -503,7 +547,8 @@ causes_of_overrun(const struct causes *c, const struct job_call *call,
     /* Half of a declared lease may be the time to notice an expiry. */
     double least_s = c->lease_s / 2;
 
-    if (worked_s - begun_s >= c->lease_s)
+    if (worked_s - begun_s >= c->lease_s &&
+        (c->kinds & REPEAT_AFTER_SLOW_CALL) != 0)
         return (struct cause){.name = "job longer than its lease",
                               .event = call->begin};
     /* A call that is long by itself must fit into the whole lease. */
@@ -542,6 +587,12 @@ causes_of_repeat(const struct causes *c, const struct job_call *first,
     found = cause_or(
         found, periods_meet(&c->nodes[first->node].failures, from_s, to_s));
     found = cause_or(found, causes_of_delay(c, from_s, to_s));
+    /* The job's first troubled call may be of a kind that does not count. */
+    if (found.name == NULL && c->kinds != REPEAT_AFTER_ANY &&
+        latest->begin < event && causes_have_call(c, latest) &&
+        (job_call_is_slow(latest) ||
+         (job_call_failed(latest) && latest->end < event)))
+        found = causes_period_of_call(t, latest).cause;
     return cause_or(found, causes_of_overrun(c, first, worked_s));
 }
 

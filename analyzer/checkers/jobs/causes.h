@@ -41,6 +41,7 @@ struct node_causes {
 struct causes {
     const struct table *table;
     double lease_s;
+    unsigned kinds; /* enum downstream_repeat: those that it has */
     /* The longest time from the end of a fault to a call, in which jobs were
      * lost. */
     double silence_s;
@@ -59,6 +60,8 @@ struct causes {
 };
 
 void causes_init(struct causes *c, const struct table *t);
+/* The same, with only the causes that the system allows to repeat a job. */
+void causes_init_allowed(struct causes *c, const struct table *t);
 /* Measures the waits of jobs, which only causes_overdue() needs. */
 void causes_add_waits(struct causes *c);
 void causes_release(struct causes *c);

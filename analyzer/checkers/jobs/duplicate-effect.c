@@ -22,7 +22,7 @@ struct repeats {
     uint32_t count;
     uint32_t dropped, crashed; /* triggers */
     enum evidence evidence;
-    const struct job_call *first, *second;
+    const struct job_call *first, *latest, *second;
 };
 
 static void
@@ -47,7 +47,25 @@ repeats_add(struct repeats *r, const struct job_call *first,
         return;
     r->evidence = evidence;
     r->first = first;
+    r->latest = latest;
     r->second = second;
+}
+
+/* Returns NULL unless the witness has a cause that the system has ruled out.
+ * The caller frees. */
+static char *
+repeats_explain_needless(const struct repeats *r)
+{
+    CLEANUP(causes_release) struct causes all;
+    struct cause cause;
+
+    causes_init(&all, r->run->table);
+    cause = causes_of_repeat(&all, r->first, r->latest, r->second->begin);
+    return r->evidence != WITHOUT_CAUSE || cause.name == NULL
+               ? NULL
+               : xasprintf("its worker was alive, and '" DOWNSTREAM_REPEATS
+                           "' allows no repeat after a %s",
+                           cause.name);
 }
 
 static void
@@ -55,6 +73,7 @@ repeats_report(const struct repeats *r)
 {
     const struct table *t = r->run->table;
     const struct jobs *j = t->jobs;
+    CLEANUP_FREE char *needless = repeats_explain_needless(r);
 
     checker_violation_at(
         r->run, r->second->begin, TABLE_NONE,
@@ -62,7 +81,8 @@ repeats_report(const struct repeats *r)
         jobs_name(j, r->first->job).s,
         jobs_word(&j->words, j->tasks[r->first->task].step).s,
         describe_call(t, r->first).s, describe_call(t, r->second).s,
-        r->evidence == WITHOUT_CAUSE
+        needless != NULL ? needless
+        : r->evidence == WITHOUT_CAUSE
             ? "no fault, failed call or delay explains a redelivery"
         : j->promises.promise == DOWNSTREAM_AT_MOST_ONCE
             ? "the promise is at_most_once"
@@ -75,7 +95,9 @@ repeats_report(const struct repeats *r)
     witness_call(r->run, r->first);
     witness_call(r->run, r->second);
     r->run->finding.count = r->count;
-    if (r->evidence != WITHOUT_CAUSE)
+    if (needless != NULL)
+        r->run->finding.entry.setting = xstrdup(DOWNSTREAM_REPEATS);
+    else if (r->evidence != WITHOUT_CAUSE)
         r->run->finding.entry.setting = xstrdup("promise");
 }
 
@@ -273,7 +295,7 @@ duplicate_effect_check(struct checker_run *run)
 {
     CLEANUP(causes_release) struct causes causes;
 
-    causes_init(&causes, run->table);
+    causes_init_allowed(&causes, run->table);
     repeats_check(run, &causes, false);
     paths_check(run, &causes);
     repeats_doubt_unnamed(run);

@@ -56,16 +56,10 @@ leak_has_expired(const struct reservations *r, const struct reservation *v,
                  uint32_t event)
 {
     const struct table *t = r->table;
-    int64_t ttl_ns = v->ttl_ns;
-    /* An indeterminate reserve cannot explain refusals for more than a TTL. */
-    uint32_t from =
-        v->granted != TABLE_NONE
-            ? v->granted
-            : t->attempts.invoke[t->operations.attempt_last[v->reserve]];
 
-    return ttl_ns > 0 && from < event && v->confirm == TABLE_NONE &&
+    return v->ttl_ns > 0 && v->renewed < event && v->confirm == TABLE_NONE &&
            !v->reused && r->clocks_moved == TABLE_NONE &&
-           table_time(t, event) - table_time(t, from) > ttl_ns;
+           table_time(t, event) - table_time(t, v->renewed) > v->ttl_ns;
 }
 
 /* Returns whether a resource that had to be free was granted again. */
@@ -94,7 +88,7 @@ leak_refuses_releases(const struct table *t)
     bool refused = false;
 
     for (uint32_t op = 0; op < t->operations.count; op++) {
-        if (t->operations.function[op] != FUNCTION_RELEASE)
+        if (!operation_releases(t, op))
             continue;
         if (operation_accepted(t, op) != NULL)
             return false;
@@ -229,12 +223,16 @@ struct census {
     uint32_t healed;  /* the event of the note "ready", or NONE */
     bool exhausted;   /* before that */
     bool listed;      /* a listing was not empty */
+    bool expires;     /* slots have a TTL */
+    bool single;      /* a grant has one slot, and a slot one holder */
+    struct reservations held; /* zeroed unless slots have holders */
 };
 
 static void
 census_release(struct census *c)
 {
     free(c->slots);
+    reservations_release(&c->held);
 }
 
 static void
@@ -243,14 +241,14 @@ census_add_request(struct census *c, const struct table *t, uint32_t op)
     const struct operations *o = &t->operations;
     uint32_t arrived = 0;
 
-    if (o->function[op] == FUNCTION_FREE && o->holder[op] != TABLE_NONE &&
-        o->outcome[op] != OUTCOME_FAIL) {
+    if (!t->promises.picks && o->function[op] == FUNCTION_FREE &&
+        o->holder[op] != TABLE_NONE && o->outcome[op] != OUTCOME_FAIL) {
         c->certain -= c->slots[o->holder[op]].certain;
         c->slots[o->holder[op]].certain = false;
     }
     if (o->function[op] != FUNCTION_ALLOCATE)
         return;
-    c->pending += operation_is_pending(t, op);
+    c->pending += !t->promises.picks && operation_is_pending(t, op);
     for (uint32_t at = attempt_first(t, op); at != TABLE_NONE;
          at = attempt_next(t, at))
         if (t->attempts.outcome[at] != OUTCOME_FAIL && arrived++ > 0)
@@ -268,8 +266,10 @@ census_add_response(struct census *c, const struct table *t,
 
     c->listed |= o->function[op] == FUNCTION_READ &&
                  answer_details(t, a)->resources.count > 0;
-    c->exhausted |= o->function[op] == FUNCTION_ALLOCATE && !a->found &&
+    c->exhausted |= o->function[op] == FUNCTION_ALLOCATE && !a->wrote &&
                     a->event < c->healed;
+    if (t->promises.picks)
+        return;
     if (o->function[op] == FUNCTION_FREE && a == first &&
         o->holder[op] != TABLE_NONE &&
         (slot = &c->slots[o->holder[op]])->granted < o->invoke[op]) {
@@ -289,14 +289,84 @@ census_add_response(struct census *c, const struct table *t,
     *slot = (struct census_slot){a->event, true, true};
 }
 
+/* Counts the most slots that were certainly held at once: ever, and from the
+ * last heal on. A renewal is left out, because it overlaps its own grant. */
 static void
-census_init(struct census *c, const struct table *t)
+census_count_tenures(struct census *c, const struct table *t)
+{
+    const struct reservations *r = &c->held;
+    CLEANUP_FREE int32_t *changes =
+        xcalloc(t->event_count + 1ul, sizeof(*changes));
+    uint32_t held = 0;
+
+    for (uint32_t i = 0; i < r->tenure_count; i++) {
+        const struct tenure *a = &r->tenures[i];
+
+        if (a->op != a->of->reserve || a->until <= a->from || a->of->contested)
+            continue;
+        changes[a->from]++;
+        changes[MIN(a->until, t->event_count)]--;
+    }
+    for (uint32_t event = 0; event < t->event_count; event++) {
+        held += (uint32_t)changes[event];
+        c->peak = MAX(c->peak, held);
+        if (changes[event] > 0 &&
+            (c->healed == TABLE_NONE || event > c->healed))
+            c->certain = MAX(c->certain, held);
+    }
+}
+
+/* Returns how many slots the allocation may hold unseen at the event. */
+static uint32_t
+census_count_unseen(const struct reservations *r, uint32_t op, uint32_t event)
+{
+    const struct table *t = r->table;
+    const struct reservation unseen = {
+        .confirm = TABLE_NONE,
+        .ttl_ns = MIN(operation_amount(t, op), INT32_MAX) * NS_PER_MS,
+        .renewed = t->attempts.invoke[t->operations.attempt_last[op]]};
+
+    return operation_is_pending(t, op) && !leak_has_expired(r, &unseen, event)
+               ? MIN(operation_count(t, op), UINT16_MAX)
+               : 0;
+}
+
+/* Adds slots with holders, as they are at the event. */
+static void
+census_add_reservations(struct census *c, const struct table *t, uint32_t event)
+{
+    const struct reservations *r = &c->held;
+
+    reservations_init(&c->held, t);
+    census_count_tenures(c, t);
+    for (const struct reservation *v = r->all; v < r->all + r->count; v++) {
+        struct census_slot *slot = &c->slots[v->resource];
+        bool shared = operation_stock(t, v->reserve) > 1;
+        bool possible = v->gone > event && !leak_has_expired(r, v, event);
+
+        c->expires |= v->ttl_ns > 0;
+        c->single &= !shared && operation_count(t, v->reserve) == 1;
+        c->seen += slot->granted == 0;
+        c->reuses |= slot->granted != 0;
+        c->possible += possible && (shared || !slot->possible);
+        c->kept += possible && v->release_sent != TABLE_NONE;
+        slot->possible |= possible;
+        slot->granted = v->granted;
+    }
+    for (uint32_t op = 0; op < t->operations.count; op++)
+        if (operation_asks(t, op))
+            c->pending += census_count_unseen(r, op, event);
+}
+
+static void
+census_init(struct census *c, const struct table *t, const struct audit *audit)
 {
     const struct operations *o = &t->operations;
     const struct remark *ready = table_last_note(t, "ready");
     uint32_t op = 0, i = 0;
 
     *c = (struct census){.slots = xcalloc(t->id_count + 1ul, sizeof(*c->slots)),
+                         .single = true,
                          .healed = ready == NULL ? TABLE_NONE : ready->event};
     while (op < o->count || i < t->answer_count)
         if (i == t->answer_count ||
@@ -304,6 +374,11 @@ census_init(struct census *c, const struct table *t)
             census_add_request(c, t, op++);
         else
             census_add_response(c, t, &t->answers[i++]);
+    if (t->promises.picks)
+        census_add_reservations(c, t,
+                                audit->stuck == TABLE_NONE
+                                    ? audit->note->event
+                                    : o->invoke[audit->stuck]);
 }
 
 /* Returns how many listed slots no client can hold, and describes them. */
@@ -344,9 +419,13 @@ leak_pool_size(const struct table *t, const struct remark *audit)
 
 /* Returns whether slots came back, so that the load has tested the pool. */
 static bool
-leak_check_returns(struct checker_run *run, struct audit *audit)
+leak_check_returns(struct checker_run *run, const struct census *c,
+                   struct audit *audit)
 {
-    const struct slot_returns r = slots_follow_returns(run->table);
+    if (c->expires || !c->single)
+        return false;
+    const struct slot_returns r = slots_follow_returns(
+        run->table, run->table->promises.picks ? &c->held : NULL);
 
     audit->units.met += r.returned;
     if (r.unexplained != TABLE_NONE && audit->stuck == TABLE_NONE)
@@ -368,7 +447,7 @@ leak_check_slots(struct checker_run *run, struct audit *audit)
     CLEANUP(buf_release) struct buf text = {.max = WITNESS_TEXT_MAX};
     CLEANUP(census_release) struct census c;
 
-    census_init(&c, t);
+    census_init(&c, t, audit);
     audit->held = c.certain > 0;
     if (leak_is_refusal(t, audit, FUNCTION_ALLOCATE)) {
         lost = MAX(size, c.peak) - c.possible;
@@ -395,17 +474,26 @@ leak_check_slots(struct checker_run *run, struct audit *audit)
     audit->units = (struct obligations){
         .met = c.certain,
         .broken = MAX(lost - c.pending, 0),
-        .excused =
-            c.listed ? 0 : MIN(MAX(size, c.peak) - c.certain, c.pending)};
-    if (lost > c.pending)
+        .excused = c.listed ? 0
+                            : MIN(MAX(size, c.peak) - c.certain,
+                                  c.expires && lost <= c.pending
+                                      ? INT64_MAX
+                                      : (int64_t)c.pending)};
+    if (lost > c.pending && t->promises.picks && leak_refuses_releases(t))
+        checker_unknown(run, "every free was refused, so either its request "
+                             "or the server is wrong");
+    else if (lost > c.pending)
         leak_report(run, audit, buf_text(&text));
+    else if (c.expires && c.held.clocks_moved != TABLE_NONE)
+        checker_not_applicable(run,
+                               "after a clock fault, no slot has to expire");
     else if (size == 0 && !c.exhausted && !c.listed &&
              !(c.reuses && c.seen <= c.possible + c.pending))
         checker_not_applicable(run, "the pool's size is unknown, and not all "
                                     "slots came back; set 'pool_size', or list "
                                     "its slots with 'read'");
     else if (!(c.exhausted && (size == 0 || c.seen <= size) &&
-               leak_check_returns(run, audit)) &&
+               leak_check_returns(run, &c, audit)) &&
              !c.listed && c.kept + c.pending >= MAX(size, c.peak))
         audit->units = (struct obligations){.excused = MAX(size, c.peak)};
 }
@@ -470,7 +558,7 @@ pool_leak_check(struct checker_run *run)
         for (uint32_t op = 0;
              op < o->count && o->invoke[op] < audit.note->event; op++)
             audit.stuck = op;
-    if (t->promises.reservations)
+    if (t->promises.reservations && !t->promises.picks)
         leak_check_reservations(run, &audit);
     else if (t->promises.allocations)
         leak_check_slots(run, &audit);

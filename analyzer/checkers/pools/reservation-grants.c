@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * double_allocation, of reservations: tenures of different holders do not
- * overlap, a holder can confirm during its tenure, and fencing tokens grow and
- * are checked. A double allocation breaks the other rules too, so they skip its
- * reservations.
+ * double_allocation, of reservations and of slots with holders: tenures of
+ * different holders do not overlap, a holder can confirm during its tenure, and
+ * fencing tokens grow and are checked. A double allocation breaks the other
+ * rules too, so they skip its reservations.
  */
 #include "config.h"
 
@@ -53,9 +53,8 @@ grants_add_stale_release(struct checker_run *run, const struct reservations *r,
 
     for (uint32_t op = LOWER_BOUND(o->count, i, o->invoke[i] < b->from);
          op-- > 0 && o->invoke[op] > o->invoke[a->op];) {
-        const struct answer *accepted = o->function[op] == FUNCTION_RELEASE
-                                            ? operation_accepted(t, op)
-                                            : NULL;
+        const struct answer *accepted =
+            operation_releases(t, op) ? operation_accepted(t, op) : NULL;
 
         if (accepted != NULL && accepted->event > a->from &&
             operation_resource(t, op) == a->of->resource &&
@@ -80,11 +79,11 @@ grants_report_overlap(struct checker_run *run, const struct reservations *r,
     checker_rule(run, FOUND_DOUBLE_ALLOCATION);
     if (!checker_violation_at(
             run, b->from, TABLE_NONE,
-            "resource %s was granted to holder %s by %s, and to holder %s by "
+            "%s %s was granted to holder %s by %s, and to holder %s by "
             "%s; no release%s of the first can lie in between",
-            describe_id(t, b->of->resource).s, describe_id(t, a->of->holder).s,
-            describe_operation(t, a->op).s, describe_id(t, b->of->holder).s,
-            describe_operation(t, b->op).s,
+            reservations_noun(t), describe_id(t, b->of->resource).s,
+            describe_id(t, a->of->holder).s, describe_operation(t, a->op).s,
+            describe_id(t, b->of->holder).s, describe_operation(t, b->op).s,
             a->of->ttl_ns > 0 ? " or expiry" : ""))
         return;
     *stale = grants_add_stale_release(run, r, a, b);
@@ -103,9 +102,9 @@ grants_report_oversold(struct checker_run *run, const struct reservations *r,
     checker_rule(run, FOUND_DOUBLE_ALLOCATION);
     if (!checker_violation_at(
             run, b->from, TABLE_NONE,
-            "resource %s has a stock of %llu, but it was granted to holder %s "
+            "%s %s has a stock of %llu, but it was granted to holder %s "
             "by %s while %u others held it",
-            describe_id(t, b->of->resource).s,
+            reservations_noun(t), describe_id(t, b->of->resource).s,
             (unsigned long long)operation_stock(t, b->of->reserve),
             describe_id(t, b->of->holder).s, describe_operation(t, b->op).s,
             others.count))
@@ -137,11 +136,11 @@ grants_check_token(struct checker_run *run, const struct reservations *r,
                  confirms ? FOUND_STALE_HOLDER : FOUND_OWN(TOKEN_NOT_GROWING));
     if (checker_violation_at(
             run, b->from, TABLE_NONE,
-            "%s of resource %s succeeded with fencing token %s, after %s had "
+            "%s of %s %s succeeded with fencing token %s, after %s had "
             "got token %s",
-            describe_operation(t, b->op).s, describe_id(t, b->of->resource).s,
-            token_format(b->of->token).s, describe_operation(t, a->op).s,
-            token_format(a->of->token).s))
+            describe_operation(t, b->op).s, reservations_noun(t),
+            describe_id(t, b->of->resource).s, token_format(b->of->token).s,
+            describe_operation(t, a->op).s, token_format(a->of->token).s))
         grants_add_witness(run, a, b);
 }
 
@@ -153,19 +152,36 @@ grants_check_refusal(struct checker_run *run, const struct tenure *a)
     uint32_t op = a->of->confirm;
 
     if (op == TABLE_NONE || o->invoke[op] < a->from || o->end[op] >= a->until ||
-        operation_accepted(t, op) != NULL || a->of->reused)
+        operation_accepted(t, op) != NULL || a->of->reused ||
+        a->of->extended == TABLE_NONE)
         return;
     checker_rule(run, FOUND_OWN(LOST_RESERVATION));
     if (checker_violation_at(
             run, o->end[op], TABLE_NONE,
-            "%s was refused, but holder %s had got resource %s by %s, and %s",
+            "%s was refused, but holder %s had got %s %s by %s, and %s",
             describe_operation(t, op).s, describe_id(t, a->of->holder).s,
-            describe_id(t, a->of->resource).s, describe_operation(t, a->op).s,
+            reservations_noun(t), describe_id(t, a->of->resource).s,
+            describe_operation(t, a->op).s,
             a->of->ttl_ns > 0      ? "its TTL had not passed"
             : t->promises.imported ? "it has no 'ttl_ms'"
                                    : "the workload has no 'ttl_ms'"))
         grants_add_witness(run, a,
                            &(struct tenure){.op = op, .from = o->end[op]});
+}
+
+static void
+grants_check_bundle(struct checker_run *run, const struct tenure *a)
+{
+    const struct table *t = run->table;
+
+    if (!a->of->twice || !t->promises.picks || a->op != a->of->reserve ||
+        operation_stock(t, a->op) > 1)
+        return;
+    checker_rule(run, FOUND_DOUBLE_ALLOCATION);
+    if (checker_violation_at(
+            run, a->from, TABLE_NONE, "the bundle of %s has slot %s twice",
+            describe_operation(t, a->op).s, describe_id(t, a->of->resource).s))
+        witness_operation(run, a->op);
 }
 
 /* Returns the tenure that a refused reserve would have overlapped, or NULL. */
@@ -176,8 +192,7 @@ grants_find_defended(const struct reservations *r, uint32_t op)
     const struct operations *o = &t->operations;
     const struct tenure *last;
 
-    if (o->function[op] != FUNCTION_RESERVE || o->outcome[op] != OUTCOME_OK ||
-        operation_accepted(t, op) != NULL)
+    if (o->function[op] != FUNCTION_RESERVE || !operation_is_refused(t, op))
         return NULL;
     if (operation_stock(t, op) > 1 &&
         reservations_count_holders(r, operation_resource(t, op), TABLE_NONE,
@@ -214,17 +229,20 @@ grants_lack_stale_release(const struct reservations *r)
     const struct table *t = r->table;
     const struct operations *o = &t->operations;
     CLEANUP(map_release) struct map stale = {0}; /* the last of each resource */
-    bool releases = false;
+    bool releases = false, picks = t->promises.picks;
 
     for (uint32_t op = 0; op < o->count; op++) {
-        if (o->function[op] == FUNCTION_RELEASE) {
+        /* A request for any slot competes for each. */
+        struct id128 key = map_key(picks ? 0 : operation_resource(t, op));
+
+        if (operation_releases(t, op) && o->resources[op].count > 0) {
             releases = true;
             if (o->outcome[op] == OUTCOME_OK &&
                 grants_is_sold_out(r, op, o->end[op]))
-                *map_put(&stale, map_key(operation_resource(t, op))) = op;
-        } else if (grants_find_defended(r, op) != NULL) {
-            uint32_t release =
-                map_get(&stale, map_key(operation_resource(t, op)));
+                *map_put(&stale, key) = op;
+        } else if (picks ? operation_asks(t, op) && o->outcome[op] == OUTCOME_OK
+                         : grants_find_defended(r, op) != NULL) {
+            uint32_t release = map_get(&stale, key);
 
             if (release != MAP_NONE && o->end[release] < o->invoke[op] &&
                 grants_is_sold_out(r, release, o->end[op]))
@@ -244,8 +262,9 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
     const struct operations *o = &run->table->operations;
     bool exists[2] = {true, false}, tested[2] = {false, false};
     struct strings *untested = xcalloc(1, sizeof(*untested));
+    bool picks = run->table->promises.picks;
 
-    for (uint32_t op = 0; op < o->count; op++) {
+    for (uint32_t op = 0; !picks && op < o->count; op++) {
         const struct tenure *a = grants_find_defended(r, op);
 
         exists[1] |= o->function[op] == FUNCTION_CONFIRM;
@@ -253,7 +272,7 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
             tested[a->of->confirm != TABLE_NONE &&
                    o->invoke[a->of->confirm] < o->end[op]] = true;
     }
-    if (!tested[0] && !tested[1])
+    if (!picks && !tested[0] && !tested[1])
         checker_not_applicable(run,
                                "no reserve met a resource that was certainly "
                                "held%s",
@@ -261,7 +280,7 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
                                    ? ""
                                    : "; lower 'keys', or raise 'ttl_ms'");
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-        if (exists[i] && !tested[i])
+        if (!picks && exists[i] && !tested[i])
             strings_append(untested, kinds[i]);
     if (run->table->promises.run && grants_lack_stale_release(r))
         strings_append(untested, "stale releases");
@@ -340,6 +359,9 @@ grants_count(struct opportunities *out, const struct reservations *r)
         xcalloc(r->tenure_count + 1ul, sizeof(*counted));
 
     opportunities_list(out, PROPERTY_DOUBLE_ALLOCATION, true);
+    reservations_count_reuse(out, r);
+    if (r->table->promises.picks) /* its listings count the writes */
+        return;
     opportunities_explain(out, PROPERTY_DOUBLE_ALLOCATION,
                           r->table->promises.imported
                               ? "record refused reserves, too"
@@ -387,10 +409,14 @@ grants_check(struct checker_run *run)
         }
         if (one->of->contested)
             continue;
+        grants_check_bundle(run, one);
         grants_check_token(run, &r, one);
         grants_check_refusal(run, one);
     }
     grants_check_final_reads(run, &r);
+    f->entry.untested = grants_list_untested(run, &r);
+    reservations_check_uses(run, &r, FOUND_OWN(LOST_RESERVATION),
+                            f->entry.untested);
     if (excuse != NULL && f->verdict == VERDICT_VALID)
         checker_unknown(run,
                         "two reservations overlap unless the unknown fault "
@@ -398,7 +424,6 @@ grants_check(struct checker_run *run)
                         excuse);
     grants_count(run->opportunities, &r);
     f->anomaly = f->rules[f->first_rule].anomaly;
-    f->entry.untested = grants_list_untested(run, &r);
     if (overlaps && ttl_explains && !(has_ttl && stale))
         string_set(&f->entry.setting, "ttl_ms");
 }

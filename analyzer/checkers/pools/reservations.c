@@ -6,6 +6,7 @@
 #include "analyzer/checkers/pools/reservations.h"
 #include "analyzer/table/disturbances.h"
 #include "analyzer/unset-keys.h"
+#include "base/array.h"
 #include "base/compare.h"
 #include "base/json-get.h"
 
@@ -90,6 +91,9 @@ reservations_longest_hold_ns(const struct table *t)
 int64_t
 reservations_least_ttl_ms(const struct table *t)
 {
+    /* A refusal does not say who holds a slot. */
+    if (t->promises.picks)
+        return 2 * RESERVATION_TTL_MIN_NS / NS_PER_MS;
     const struct remark *note = table_last_note(t, HOLD_TIME_NOTE);
     int64_t held_ms =
         note == NULL ? 0 : fields_number(&note->fields, "held_ms");
@@ -105,7 +109,8 @@ reservations_least_ttl_ms(const struct table *t)
 bool
 reservation_may_be_shorter(const struct table *t, uint32_t op, uint32_t event)
 {
-    return t->operations.function[op] == FUNCTION_RESERVE &&
+    return (operation_asks(t, op) ||
+            t->operations.function[op] == FUNCTION_RENEW) &&
            table_time(t, event) - table_time(t, t->operations.invoke[op]) >=
                RESERVATION_TTL_MIN_NS;
 }
@@ -126,6 +131,17 @@ reservations_find(const struct reservations *r, uint32_t resource,
                    all[end - 1]->holder == holder
                ? all[end - 1]
                : NULL;
+}
+
+struct reservation *
+reservations_meant(const struct reservations *r, uint32_t op, uint32_t n)
+{
+    const struct operations *o = &r->table->operations;
+
+    if (n >= o->resources[op].count)
+        return NULL;
+    return reservations_find(r, r->table->lists[o->resources[op].first + n],
+                             o->holder[op], o->invoke[op]);
 }
 
 const struct tenure *
@@ -177,6 +193,7 @@ reservations_classify_reads(struct reservations *r)
 
     for (const struct answer *a = t->answers; a < t->answers + t->answer_count;
          a++) {
+        struct span resources = t->operations.resources[a->operation];
         uint32_t resource = operation_resource(t, a->operation);
         uint32_t shown = answer_details(t, a)->holder;
 
@@ -184,13 +201,17 @@ reservations_classify_reads(struct reservations *r)
             t->operations.function[a->operation] == FUNCTION_USAGE)
             continue;
         if (t->operations.function[a->operation] == FUNCTION_RESERVE) {
-            uint32_t *named =
-                map_put(&r->named, (struct id128){resource, shown});
             uint32_t holder = t->operations.holder[a->operation];
 
-            *named = *named == MAP_NONE || *named == holder
-                         ? holder
-                         : RESERVATION_SEVERAL;
+            for (uint32_t i = 0; i < resources.count; i++) {
+                uint32_t *named = map_put(
+                    &r->named,
+                    (struct id128){t->lists[resources.first + i], shown});
+
+                *named = *named == MAP_NONE || *named == holder
+                             ? holder
+                             : RESERVATION_SEVERAL;
+            }
             continue;
         }
         holders += reservations_find(r, resource, shown, a->event) != NULL;
@@ -211,7 +232,7 @@ reservations_read_holder(const struct reservations *r,
     uint32_t resource = operation_resource(t, read->operation), holder;
 
     *ret = answer_details(t, read)->holder;
-    if (r->reads == READS_SHOW_NEITHER ||
+    if (r->reads == READS_SHOW_NEITHER || t->promises.picks ||
         operation_stock(t, read->operation) > 1)
         return false;
     if (r->reads == READS_SHOW_HOLDERS || *ret == TABLE_NONE)
@@ -227,22 +248,61 @@ reservations_read_holder(const struct reservations *r,
 
 /* ---- reservations ---- */
 
+/* Returns the resources that the request may have got. */
+static struct span
+reservations_asked(const struct table *t, uint32_t op)
+{
+    const struct answer *grant;
+
+    if (!operation_asks(t, op))
+        return (struct span){0};
+    if (!t->promises.picks)
+        return t->operations.resources[op];
+    grant = operation_accepted(t, op);
+    return grant == NULL ? (struct span){0}
+                         : answer_details(t, grant)->resources;
+}
+
+/* A response may grant less time than was asked for. */
+static int64_t
+reservations_ttl_ns(const struct table *t, uint32_t op, int64_t unsent_ms)
+{
+    const struct answer *a = operation_accepted(t, op);
+    int64_t ms = MAX(operation_amount(t, op), 0) ?: unsent_ms;
+
+    if (a != NULL && answer_deadline(t, a) > 0)
+        ms = MIN(ms ?: INT64_MAX, answer_deadline(t, a));
+    return MIN(ms, INT32_MAX) * NS_PER_MS;
+}
+
+/* An indeterminate request cannot explain refusals for more than a TTL. */
+static uint32_t
+reservations_ttl_start(const struct table *t, uint32_t op)
+{
+    const struct answer *a = operation_accepted(t, op);
+
+    return a != NULL ? a->event
+                     : t->attempts.invoke[t->operations.attempt_last[op]];
+}
+
+/* 'newest' has for each resource the index of its last reservation, plus 1. */
 static void
-reservations_add_reserve(struct reservations *r, uint32_t op)
+reservations_add_reserve(struct reservations *r, uint32_t op, uint32_t resource,
+                         uint32_t *newest)
 {
     const struct table *t = r->table;
     const struct answer *grant = operation_accepted(t, op);
     struct reservation v = {
-        .resource = operation_resource(t, op),
+        .resource = resource,
         .holder = t->operations.holder[op],
         .reserve = op,
         .granted = grant == NULL ? TABLE_NONE : grant->event,
         .release_sent = TABLE_NONE,
         .gone = TABLE_NONE,
         .confirm = TABLE_NONE,
-        .ttl_ns = MIN(MAX(operation_amount(t, op), 0) ?: r->unsent_ttl_ms,
-                      INT32_MAX) *
-                  NS_PER_MS,
+        .namesake = r->count,
+        .ambiguous = !r->fenced,
+        .ttl_ns = reservations_ttl_ns(t, op, r->unsent_ttl_ms),
         .token = r->handles ? TOKEN_NONE : token_of(t, grant)};
 
     if (grant == NULL && !operation_is_pending(t, op)) {
@@ -253,10 +313,68 @@ reservations_add_reserve(struct reservations *r, uint32_t op)
                     op;
         return;
     }
+    if (newest[resource] != 0 && r->all[newest[resource] - 1].reserve == op) {
+        r->all[newest[resource] - 1].twice = true;
+        return;
+    }
     if (grant == NULL && map_get(&r->unnamed, map_key(v.resource)) == MAP_NONE)
         *map_put(&r->unnamed, map_key(v.resource)) = t->operations.invoke[op];
     r->sorted[r->count] = &r->all[r->count];
     r->all[r->count++] = v;
+    newest[resource] = r->count;
+}
+
+static void
+reservations_add_reserves(struct reservations *r)
+{
+    const struct table *t = r->table;
+    CLEANUP_FREE uint32_t *newest = xcalloc(t->id_count + 1ul, sizeof(*newest));
+    size_t most = 1;
+
+    for (uint32_t op = 0; op < t->operations.count; op++)
+        most += reservations_asked(t, op).count;
+    r->all = xcalloc(most, sizeof(*r->all));
+    r->sorted = xcalloc(most, sizeof(*r->sorted));
+    for (uint32_t op = 0; op < t->operations.count; op++) {
+        struct span asked = reservations_asked(t, op);
+
+        for (uint32_t i = 0; i < asked.count; i++)
+            reservations_add_reserve(r, op, t->lists[asked.first + i], newest);
+    }
+}
+
+/* A system may give the id of a slot's grant to a later one, as SQLite does.
+ * Without an id, its token names the grant. */
+static void
+reservations_link_namesakes(struct reservations *r)
+{
+    const struct table *t = r->table;
+    CLEANUP(map_release) struct map names = {0};
+
+    for (uint32_t i = 0; i < r->count; i++) {
+        struct reservation *v = &r->all[i], *other;
+        const struct answer_details *d =
+            answer_details(t, operation_accepted(t, v->reserve));
+        uint32_t *last;
+
+        if (d->holder == TABLE_NONE &&
+            (!r->handles || d->created.n == NUMBER_NONE.n))
+            continue;
+        last = map_put(&names,
+                       d->holder != TABLE_NONE
+                           ? map_key(d->holder)
+                           : (struct id128){v->resource + 1ul, d->created.n});
+        if (*last != MAP_NONE) {
+            other = &r->all[*last];
+            v->namesake = other->namesake;
+            other->namesake = i;
+        }
+        *last = i;
+    }
+    for (struct reservation *v = r->all; v < r->all + r->count; v++)
+        for (struct reservation *w = &r->all[v->namesake];
+             !v->ambiguous && w != v; w = &r->all[w->namesake])
+            v->ambiguous = w->reserve != v->reserve;
 }
 
 /* A read that returns a holder proves that its reserve has taken effect. */
@@ -275,22 +393,21 @@ reservations_add_read(struct reservations *r, const struct answer *read)
         v->granted = MIN(v->granted, read->event);
 }
 
-/* Returns the first event at which the reservation may have expired. */
+/* Returns the first event at which the TTL of this request may have passed. */
 static uint32_t
-reservations_expiry(const struct reservations *r, const struct reservation *v)
+reservations_expiry(const struct reservations *r, uint32_t op, int64_t ttl_ns)
 {
     const struct table *t = r->table;
-    int64_t ttl_ns = v->ttl_ns;
     int64_t safe_ns =
         ttl_ns - MIN(MAX(ttl_ns / 10, RESERVATION_SKEW_MIN_NS), ttl_ns / 2);
-    int64_t sent_ns = table_time(t, t->operations.invoke[v->reserve]);
+    int64_t sent_ns = table_time(t, t->operations.invoke[op]);
     uint32_t event;
 
     if (ttl_ns == 0)
         return TABLE_NONE;
     event = LOWER_BOUND(t->event_count, i,
                         table_time(t, (uint32_t)i) - sent_ns < safe_ns);
-    return MIN(event, r->clocks_moved);
+    return MIN(event, r->clocks_excuse);
 }
 
 static int
@@ -311,7 +428,7 @@ reservations_link_holders(struct reservations *r)
     for (struct reservation *v = r->all; v < r->all + r->count; v++) {
         v->previous = reservations_find(
             r, v->resource, v->holder, r->table->operations.invoke[v->reserve]);
-        v->expiry = reservations_expiry(r, v);
+        v->lasts = v->expiry = reservations_expiry(r, v->reserve, v->ttl_ns);
         if (v->previous != NULL)
             v->reused = v->previous->reused = true;
     }
@@ -335,14 +452,16 @@ reservations_inherit(const struct table *t, struct reservation *v)
 }
 
 /* A release need not remove an expired reservation. A late confirm, or a clock
- * that jumps back, can then revive it. */
+ * that jumps back, can then revive it. A renewal may even make it anew. */
 static bool
 reservations_may_revive(const struct reservations *r,
                         const struct reservation *v, uint32_t release)
 {
     const struct operations *o = &r->table->operations;
 
-    if (o->end[release] < v->expiry)
+    if (v->extended > o->invoke[release])
+        return true;
+    if (o->end[release] < v->lasts)
         return false;
     if (v->confirm != TABLE_NONE && o->end[v->confirm] > o->invoke[release])
         return true;
@@ -351,18 +470,51 @@ reservations_may_revive(const struct reservations *r,
             operation_accepted(r->table, v->confirm) == NULL);
 }
 
+/* A release that names no single reservation may end that of another holder, if
+ * its own may be over. 'v' is its own, or NULL. */
 static void
-reservations_add_follow_up(struct reservations *r, uint32_t op)
+reservations_add_blind_release(struct reservations *r, uint32_t op,
+                               uint32_t resource, struct reservation *v)
+{
+    const struct operations *o = &r->table->operations;
+    uint32_t first =
+        LOWER_BOUND(r->count, i, r->sorted[i]->resource < resource);
+
+    if (v != NULL &&
+        (!v->ambiguous || (v->release_sent == TABLE_NONE &&
+                           (v->lasts == TABLE_NONE || o->end[op] < v->lasts))))
+        return;
+    for (uint32_t at = v != NULL && r->fenced ? v->namesake : first;
+         at < r->count;) {
+        bool by_id = v != NULL && r->fenced;
+        struct reservation *w = by_id ? &r->all[at] : r->sorted[at];
+
+        if (by_id ? w == v : w->resource != resource)
+            break;
+        if (w != v && o->invoke[w->reserve] < o->end[op])
+            w->release_sent = MIN(w->release_sent, o->invoke[op]);
+        at = by_id ? w->namesake : at + 1;
+    }
+}
+
+static void
+reservations_add_follow_up(struct reservations *r, uint32_t op,
+                           uint32_t resource)
 {
     const struct table *t = r->table;
     const struct operations *o = &t->operations;
-    uint32_t resource = operation_resource(t, op);
     struct reservation *last =
         reservations_find(r, resource, o->holder[op], o->end[op]);
     struct reservation *v =
         reservations_find(r, resource, o->holder[op], o->invoke[op]);
 
-    if (last == NULL || o->outcome[op] == OUTCOME_FAIL)
+    if (o->outcome[op] == OUTCOME_FAIL)
+        return;
+    if (t->promises.picks && operation_releases(t, op) &&
+        (v != NULL || o->holder[op] == TABLE_NONE) &&
+        !operation_is_refused(t, op))
+        reservations_add_blind_release(r, op, resource, v);
+    if (last == NULL)
         return;
     if (o->function[op] == FUNCTION_CONFIRM) {
         v = v ?: last;
@@ -387,17 +539,54 @@ reservations_add_follow_up(struct reservations *r, uint32_t op)
 
 /* ---- tenures ---- */
 
-/* However early a tenure may end, that is not before its request was sent. */
 static void
 reservations_add_tenure(struct reservations *r, struct reservation *v,
                         uint32_t op, uint32_t from, uint32_t expiry)
 {
+    ARRAY_GROW(r->tenures, r->tenure_count, r->tenure_cap, 64);
     r->tenures[r->tenure_count++] =
-        (struct tenure){.of = v,
-                        .op = op,
-                        .from = from,
-                        .until = MAX(MIN(expiry, v->release_sent),
-                                     r->table->operations.invoke[op])};
+        (struct tenure){.of = v, .op = op, .from = from, .until = expiry};
+}
+
+static void
+reservations_add_renewal(struct reservations *r, struct reservation *v,
+                         uint32_t op)
+{
+    const struct table *t = r->table;
+    const struct answer *a = operation_accepted(t, op);
+    uint32_t expiry;
+
+    if (v == NULL || (a == NULL && !operation_is_pending(t, op)))
+        return;
+    v->extended = MAX(v->extended, a == NULL ? TABLE_NONE : a->event);
+    v->renewed = MAX(v->renewed, reservations_ttl_start(t, op));
+    if (a == NULL || (v->ambiguous && a->event >= v->lasts))
+        return;
+    expiry = reservations_expiry(
+        r, op, reservations_ttl_ns(t, op, v->ttl_ns / NS_PER_MS));
+    v->lasts = MAX(v->lasts, expiry);
+    reservations_add_tenure(r, v, op, a->event, expiry);
+}
+
+/* However early a tenure may end, that is not before its request was sent. A
+ * late request that may have acted on another reservation begins none. */
+static void
+reservations_end_tenures(struct reservations *r)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < r->tenure_count; i++) {
+        struct tenure one = r->tenures[i];
+        const struct reservation *v = one.of;
+
+        if (v->ambiguous && one.op != v->reserve &&
+            one.from >= MIN(v->lasts, v->release_sent))
+            continue;
+        one.until = MAX(MIN(one.until, v->release_sent),
+                        r->table->operations.invoke[one.op]);
+        r->tenures[kept++] = one;
+    }
+    r->tenure_count = kept;
 }
 
 COMPARATOR(tenure_compare, struct tenure, ASC(of->resource) || ASC(from));
@@ -408,6 +597,8 @@ reservations_link_tenures(struct reservations *r)
 {
     struct tenure *oldest = r->tenures; /* that has not ended */
 
+    if (r->tenure_count == 0)
+        return;
     qsort(r->tenures, r->tenure_count, sizeof(*r->tenures), tenure_compare);
     for (struct tenure *b = r->tenures; b < r->tenures + r->tenure_count; b++) {
         uint64_t stock = operation_stock(r->table, b->of->reserve);
@@ -438,53 +629,78 @@ reservations_link_tenures(struct reservations *r)
     }
 }
 
-/* 'clock' is the first fault that can move a clock, or NULL. */
 static void
-reservations_build(struct reservations *r, const struct table *t,
-                   const struct fault_record *clock)
+reservations_add_requests(struct reservations *r)
 {
+    const struct table *t = r->table;
     const struct operations *o = &t->operations;
 
-    *r = (struct reservations){
-        .table = t,
-        .all = xcalloc(o->count + 1ul, sizeof(*r->all)),
-        .sorted = xcalloc(o->count + 1ul, sizeof(*r->sorted)),
-        .tenures = xcalloc(o->count + 1ul, sizeof(*r->tenures)),
-        .handles = !tokens_must_rise(t),
-        .unsent_ttl_ms = MAX(json_get_int(t->meta, "ttl_ms"), 0)
-                             ?: reservations_measured_ttl_ms(t),
-        .clocks_moved = clock == NULL ? TABLE_NONE : clock->begun.event};
     for (uint32_t op = 0; op < o->count; op++)
-        if (o->function[op] == FUNCTION_RESERVE)
-            reservations_add_reserve(r, op);
-    reservations_link_holders(r);
-    reservations_classify_reads(r);
-    for (uint32_t op = 0; op < o->count; op++)
+        for (uint32_t i = 0;
+             o->function[op] == FUNCTION_RENEW && i < o->resources[op].count;
+             i++)
+            reservations_add_renewal(r, reservations_meant(r, op, i), op);
+    for (uint32_t op = 0; op < o->count; op++) {
+        struct span list = o->resources[op];
+
         if (o->function[op] == FUNCTION_READ && o->answer[op] != TABLE_NONE)
             reservations_add_read(r, &t->answers[o->answer[op]]);
         else if (o->function[op] == FUNCTION_CONFIRM ||
-                 o->function[op] == FUNCTION_RELEASE)
-            reservations_add_follow_up(r, op);
+                 operation_releases(t, op))
+            for (uint32_t i = 0; i < list.count; i++)
+                reservations_add_follow_up(r, op, t->lists[list.first + i]);
+    }
+}
+
+/* Faults with any of the traits 'except' are taken to move no clock. */
+static void
+reservations_build(struct reservations *r, const struct table *t,
+                   unsigned except)
+{
+    const struct fault_record *skew = disturbances_first_skew(t, except);
+
+    *r = (struct reservations){
+        .table = t,
+        .handles = !tokens_must_rise(t),
+        .fenced =
+            !json_is_false(json_get_path(t->meta, PROMISES_PICKS, "fenced")),
+        .unsent_ttl_ms = MAX(json_get_int(t->meta, "ttl_ms"), 0)
+                             ?: reservations_measured_ttl_ms(t),
+        .clocks_moved = TABLE_NONE,
+        .clocks_excuse = skew == NULL ? TABLE_NONE : skew->begun.event};
+    FOR_EACH_DISTURBANCE (d, t, REACH_CLOCKS)
+        if ((d->traits & except) == 0)
+            r->clocks_moved = MIN(r->clocks_moved, d->fault->begun.event);
+    reservations_add_reserves(r);
+    reservations_link_holders(r);
+    if (t->promises.picks)
+        reservations_link_namesakes(r);
+    else
+        reservations_classify_reads(r);
+    reservations_add_requests(r);
     for (struct reservation *v = r->all; v < r->all + r->count; v++) {
         const struct answer *confirmed =
             v->confirm == TABLE_NONE ? NULL : operation_accepted(t, v->confirm);
 
         reservations_inherit(t, v);
+        v->renewed =
+            MAX(v->renewed, v->granted != TABLE_NONE
+                                ? v->granted
+                                : reservations_ttl_start(t, v->reserve));
         if (v->granted != TABLE_NONE)
             reservations_add_tenure(r, v, v->reserve, v->granted, v->expiry);
         if (confirmed != NULL)
             reservations_add_tenure(r, v, v->confirm, confirmed->event,
                                     TABLE_NONE);
     }
+    reservations_end_tenures(r);
     reservations_link_tenures(r);
 }
 
 void
 reservations_init(struct reservations *r, const struct table *t)
 {
-    const struct disturbance *d = DISTURBANCE_FIRST(t, REACH_CLOCKS);
-
-    reservations_build(r, t, d == NULL ? NULL : d->fault);
+    reservations_build(r, t, 0);
 }
 
 const char *
@@ -492,15 +708,11 @@ reservations_unknown_excuse(const struct table *t)
 {
     const struct disturbance *unknown =
         DISTURBANCE_FIRST(t, REACH_FAULT, .traits = FAULT_UNKNOWN);
-    const struct fault_record *clock = NULL;
     CLEANUP(reservations_release) struct reservations r = {0};
 
     if (unknown == NULL)
         return NULL;
-    FOR_EACH_DISTURBANCE (d, t, REACH_CLOCKS)
-        if (clock == NULL && !(d->traits & FAULT_UNKNOWN))
-            clock = d->fault;
-    reservations_build(&r, t, clock);
+    reservations_build(&r, t, FAULT_UNKNOWN);
     for (uint32_t i = 0; i < r.tenure_count; i++)
         if (r.tenures[i].conflict != NULL)
             return unknown->name;

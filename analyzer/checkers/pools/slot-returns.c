@@ -27,6 +27,7 @@ struct interval {
 
 struct returns {
     const struct table *table;
+    const struct reservations *held; /* NULL: slots have no holders */
     uint32_t *freed; /* by id: the free that ended its last grant, or NONE */
     struct interval *refusals; /* in the order of their requests */
     uint32_t refusal_count;
@@ -75,6 +76,28 @@ returns_add_grant(struct returns *r, uint32_t op, uint32_t slot)
                                     returns_interval(t, free_op).to_ns);
 }
 
+/* Returns the slot that a response grants or frees, or TABLE_NONE. A stale
+ * holder frees none. */
+static uint32_t
+returns_slot(const struct returns *r, const struct answer *a)
+{
+    const struct table *t = r->table;
+    const struct answer_details *d = answer_details(t, a);
+    bool grants = t->operations.function[a->operation] == FUNCTION_ALLOCATE;
+    const struct reservation *v;
+
+    if (r->held == NULL)
+        return grants ? d->holder : t->operations.holder[a->operation];
+    if (grants)
+        return d->resources.count == 1 ? t->lists[d->resources.first]
+                                       : TABLE_NONE;
+    v = reservations_meant(r->held, a->operation, 0);
+    return v != NULL && v->gone == a->event &&
+                   v->release_sent == t->operations.invoke[a->operation]
+               ? v->resource
+               : TABLE_NONE;
+}
+
 /* A free that overlaps the grant of its slot may have come first. */
 static void
 returns_collect(struct returns *r)
@@ -95,15 +118,14 @@ returns_collect(struct returns *r)
     }
     for (const struct answer *a = t->answers; a < t->answers + t->answer_count;
          a++) {
-        uint32_t op = a->operation, slot = answer_details(t, a)->holder;
+        uint32_t op = a->operation, slot = returns_slot(r, a);
 
         if (a != operation_accepted(t, op))
             continue;
         if (o->function[op] == FUNCTION_ALLOCATE && slot != TABLE_NONE) {
             returns_add_grant(r, op, slot);
             granted[slot] = a->event;
-        } else if (o->function[op] == FUNCTION_FREE &&
-                   (slot = o->holder[op]) != TABLE_NONE &&
+        } else if (o->function[op] == FUNCTION_FREE && slot != TABLE_NONE &&
                    granted[slot] < o->invoke[op]) {
             r->freed[slot] = op;
         }
@@ -133,14 +155,17 @@ returns_list_vanished(const struct returns *r, struct interval *all)
 }
 
 struct slot_returns
-slots_follow_returns(const struct table *t)
+slots_follow_returns(const struct table *t, const struct reservations *held)
 {
     size_t most = t->operations.count + 1ul;
     CLEANUP_FREE uint32_t *freed = xcalloc(t->id_count + 1ul, sizeof(*freed));
     CLEANUP_FREE struct interval *all = xcalloc(3 * most, sizeof(*all));
     struct interval *vanished = all + 2 * most;
-    struct returns r = {
-        .table = t, .freed = freed, .refusals = all, .takers = all + most};
+    struct returns r = {.table = t,
+                        .held = held,
+                        .freed = freed,
+                        .refusals = all,
+                        .takers = all + most};
     struct slot_returns result = {.unexplained = TABLE_NONE};
     uint32_t count;
 

@@ -3,6 +3,10 @@
  * short one for each fault. */
 #include "config.h"
 
+#include <sys/param.h>
+
+#include "analyzer/job-backlog.h"
+#include "base/program/downstream.h"
 #include "harness/run/call-faults.h"
 #include "harness/run/directed/steps.h"
 #include "workloads/catalog.h"
@@ -144,4 +148,48 @@ const struct directed_trial directed_calls = {
     .why_not = calls_why_not,
     .variants = calls_variants,
     .plan = calls_plan,
+};
+
+/* ---- jobs that take longer than the lease ---- */
+
+/* Few calls wait, so that a worker is free to take their jobs. */
+#define LONG_JOBS_RATE 0.05
+#define LONG_JOBS_MARGIN_MS 3000
+
+static const char *
+long_jobs_why_not(const struct directed_context *c)
+{
+    const json_t *params = c->subject->system->params;
+
+    if (calls_why_not(c) != NULL)
+        return calls_why_not(c);
+    return json_get_path(params, DOWNSTREAM_KEY, "lease") == NULL ||
+                   downstream_promises_of(params).lease_ns >
+                       JOB_BACKLOG_WAIT_MAX_NS
+               ? "'downstream' has no 'lease' of at most two minutes"
+               : NULL;
+}
+
+/* The trial has no other fault, which could excuse a repeat. */
+static bool
+long_jobs_plan(struct directed_plan *p)
+{
+    int64_t lease_ms =
+        downstream_promises_of(p->context->subject->system->params).lease_ns /
+        NS_PER_MS;
+    int64_t ms = lease_ms + MAX(LONG_JOBS_MARGIN_MS, lease_ms / 4);
+
+    directed_wait(p, LONG_JOBS_MARGIN_MS);
+    return directed_append(p, "downstream-slow",
+                           json_pack("{s:f, s:o}", "rate", LONG_JOBS_RATE,
+                                     "duration", sketch_duration(ms)));
+}
+
+const struct directed_trial directed_long_jobs = {
+    .name = "long-jobs",
+    .description = "healthy jobs that take longer than the lease",
+    .traits = DIRECTED_BASIC | DIRECTED_EACH_WORKLOAD,
+    .kind = "downstream-slow",
+    .why_not = long_jobs_why_not,
+    .plan = long_jobs_plan,
 };

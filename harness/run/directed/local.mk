@@ -13,6 +13,7 @@ libordeal_driver_a_SOURCES += harness/run/adhoc-trial.c \
 	%D%/knob-change.c \
 	%D%/knob-values.c \
 	%D%/large-values.c \
+	%D%/leases.c \
 	%D%/moves.c \
 	%D%/sequences.c \
 	%D%/sequences.h \

@@ -9,8 +9,11 @@
 #define DIRECTED_TABLE(X)                                                      \
     X(upgrade)                                                                 \
     X(calls)                                                                   \
+    X(long_jobs)                                                               \
     X(commit_kills)                                                            \
     X(early_ack)                                                               \
+    X(empty_restart)                                                           \
+    X(clock_skew)                                                              \
     X(stale_standby)                                                           \
     X(each_action)                                                             \
     X(burst)                                                                   \

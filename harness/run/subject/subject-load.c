@@ -15,6 +15,7 @@
 #include "nemesis/plan/plan-machines.h"
 #include "nodes/machine.h"
 #include "systems/knobs.h"
+#include "systems/leases.h"
 #include "systems/program/requests.h"
 #include "systems/release.h"
 #include "workloads/catalog.h"
@@ -63,6 +64,7 @@ subject_add_family(struct subject *s, const struct workload_ops *ops,
     if (json_is_object(system))
         json_object_set(family, "system", system);
     json_object_update(family, (json_t *)row);
+    leases_narrow_exemptions(s->system->params, family);
     workload_adapt_preset(s->system, json_object_get(family, "workload"));
     return json_object_set_new(s->families, ops->name, family);
 }
@@ -159,6 +161,11 @@ subject_may_choose(const struct subject *s, const char *family,
         (!system_tolerates(s->system, "clock") ||
          (family != NULL &&
           json_get_path(s->families, family, "exempt", "clock") != NULL)))
+        return false;
+    if (fault_has(fault, FAULT_MAY_MOVE_CLOCKS) && family != NULL &&
+        !string_is(fault_class(fault), "clock") &&
+        leases_clock_skew_ns(s->system->params) > 0 &&
+        json_is_true(json_get_path(s->families, family, "timed")))
         return false;
     return ops != &fault_vm_migrate_ops || subject_shares_disks(s);
 }

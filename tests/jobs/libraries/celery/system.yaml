@@ -9,7 +9,7 @@ roles:
   db: {database: redis}
   api: {start: exec /usr/bin/python3 -B /data/opt/app.py, ports: [8080]}
   worker: {count: 2, start: cd /data/opt && exec /usr/bin/python3 -B -m celery -A app worker --concurrency 2}
-downstream: {lease: 110s}   # Kombu looks for expired messages every 100 s
+downstream: {lease: 110s, repeats_after: [crash, pause, lost_response, slow_call]}   # Kombu looks for expired messages every 100 s
 protocol:
   name: http
   requests:

@@ -9,7 +9,7 @@ roles:
   db: {database: postgres}
   api: {after: [db], clients: true, start: exec node /data/opt/binary/app.js api, ports: [8080]}
   worker: {after: [api], count: 2, start: exec node /data/opt/binary/app.js worker}
-downstream: {lease: 6s}
+downstream: {lease: 6s, repeats_after: [crash, pause, lost_response, slow_call]}
 remembers: {for: forever, functions: [submit]}
 protocol:
   name: http

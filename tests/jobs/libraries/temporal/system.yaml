@@ -13,7 +13,7 @@ roles:
     init: until /data/opt/binary/temporal workflow list --address 127.0.0.1:7233; do sleep 1; done
   api: {after: [db], clients: true, start: exec node /data/opt/binary/app.js api, ports: [8080]}
   worker: {after: [api], count: 2, start: exec node /data/opt/binary/app.js worker}
-downstream: {lease: 20s}   # a workflow task waits for its sticky worker, and then has 10 s
+downstream: {lease: 20s, repeats_after: [crash, pause, lost_response, slow_call]}   # a workflow task waits for its sticky worker, and then has 10 s
 remembers: {for: forever, functions: [submit]}
 workloads: {jobs: {params: {attempt_timeout_ms: 10000}}}
 protocol:
