@@ -80,6 +80,7 @@ struct held_workload {
     size_t most;       /* grants at once */
     int64_t expiry_ns; /* no grant is abandoned before this time */
     bool auditing;
+    uint64_t unclaimed; /* abandoned grants whose slots nobody else got */
 };
 
 static const struct workload_ops held_ops;
@@ -271,6 +272,12 @@ held_advance(struct held_workload *w)
     for (size_t i = w->count; i-- > 0;) {
         struct grant *g = &w->grants[i];
 
+        /* Its free would hide that it has not expired. */
+        if (g->state == ABANDONED && held_now_ns(w) >= g->until_ns &&
+            w->unclaimed++ % 2 == 0) {
+            held_forget(w, g);
+            continue;
+        }
         if (g->state == KEPT && held_now_ns(w) >= g->until_ns)
             g->state = LIVE;
         else if ((g->state == ABANDONED || g->state == FREED) &&
@@ -583,6 +590,7 @@ held_draw_idle(struct held_workload *w, struct grant *g)
     if (w->auditing || held_now_ns(w) == 0 || g->state != LIVE || g->succeeds)
         return;
     if (draw == 0 && (awaited || watched) && !g->confirm_sent &&
+        (held_names_grants(w) || !held_sends(w, CONFIRM)) &&
         held_now_ns(w) >= w->expiry_ns &&
         held_count(w, ABANDONED) < (awaited ? MAX(room, 1) : 1)) {
         g->state = ABANDONED;

@@ -195,12 +195,11 @@ certificate_version(const struct calls *c, const struct check_result *r)
                : CERTIFICATE_VERSION;
 }
 
-int
-explain_certificate(const struct calls *c, const struct check_result *r,
-                    const char *history, FILE *out, struct error *err)
+static int
+put_head(FILE *out, int version, const char *history, const char *model,
+         struct error *err)
 {
     struct digest sum = {0};
-    char initial[512];
     uint64_t bytes = 0;
 
     if (file_digest(history, &sum, &bytes, err) < 0)
@@ -208,8 +207,30 @@ explain_certificate(const struct calls *c, const struct check_result *r,
     fprintf(out,
             "{\"ordeal-certificate\": %d,\n \"history\": {\"sha256\": \"%s\", "
             "\"bytes\": %" PRIu64 "},\n \"model\": ",
-            certificate_version(c, r), sum.hex, bytes);
-    put_string(out, c->model->name);
+            version, sum.hex, bytes);
+    put_string(out, model);
+    return 0;
+}
+
+static int
+put_end(FILE *out, struct error *err)
+{
+    fputs("}\n", out);
+    if (fflush(out) != 0 || ferror(out))
+        return error_errno(err, ERROR_ENVIRONMENT, errno,
+                           "certificate: it cannot be written");
+    return 0;
+}
+
+int
+explain_certificate(const struct calls *c, const struct check_result *r,
+                    const char *history, FILE *out, struct error *err)
+{
+    char initial[512];
+
+    if (put_head(out, certificate_version(c, r), history, c->model->name, err) <
+        0)
+        return -1;
     fprintf(out, ",\n \"semantics\": \"%s\"", c->strict ? "strict" : "knossos");
     /* Models that take none keep notes of their own there. */
     if (c->initial != VALUE_ABSENT && c->model->initial != NULL) {
@@ -235,9 +256,28 @@ explain_certificate(const struct calls *c, const struct check_result *r,
     if (c->overdrafts)
         fputs(",\n \"negative-balances\": true", out);
     put_verdict(out, c, r);
-    fputs("}\n", out);
-    if (fflush(out) != 0 || ferror(out))
-        return error_errno(err, ERROR_ENVIRONMENT, errno,
-                           "certificate: it cannot be written");
-    return 0;
+    return put_end(out, err);
+}
+
+int
+explain_checker_certificate(const char *model, enum verdict verdict,
+                            const char *anomaly, const char *history,
+                            const char *path, struct error *err)
+{
+    FILE *out = fopen(path, "we");
+    int rc;
+
+    if (out == NULL)
+        return error_errno(err, ERROR_CONFIG, errno, "'%s'", path);
+    rc = put_head(out, CERTIFICATE_VERSION, history, model, err);
+    if (rc == 0) {
+        fprintf(out, ",\n \"verdict\": \"%s\"", verdict_name(verdict));
+        if (verdict == VERDICT_INVALID) {
+            fputs(",\n \"anomaly\": ", out);
+            put_string(out, anomaly ?: "");
+        }
+        rc = put_end(out, err);
+    }
+    fclose(out);
+    return rc;
 }

@@ -52,6 +52,11 @@ int explain_core_history(const struct calls *c, const struct check_result *r,
                          const char *path, const char *from, FILE *out,
                          const char *format, struct error *err);
 
+/* Writes the certificate of a model that only a checker decides. */
+int explain_checker_certificate(const char *model, enum verdict verdict,
+                                const char *anomaly, const char *history,
+                                const char *path, struct error *err);
+
 /* docs/dev/FORMATS.md. */
 int explain_certificate(const struct calls *c, const struct check_result *r,
                         const char *history, FILE *out, struct error *err);

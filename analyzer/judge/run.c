@@ -16,6 +16,7 @@
 
 #include "analyzer/analysis.h"
 #include "analyzer/checkers/report.h"
+#include "analyzer/explain/explain.h"
 #include "analyzer/formats/formats.h"
 #include "analyzer/imports/import.h"
 #include "analyzer/judge/claims.h"
@@ -274,6 +275,8 @@ run_settle_options(const char *path, struct load *l, struct analyzer_options *o,
     if (t->promises.no_model && o->model != NULL &&
         strcmp(o->model, t->model) == 0)
         o->model = NULL;
+    if (t->promises.reservations && o->model == NULL)
+        o->certificate = NULL; /* run_certify_reservations() writes it */
     if (o->idempotency_key != NULL)
         return error_set(err, ERROR_CONFIG,
                          "%s: Ordeal's own histories have operation ids; leave "
@@ -329,6 +332,32 @@ run_ask_model(const char *path, struct load *l,
     }
     result_add_unknown(result, CHECKER_LINEARIZABLE, why.text);
     return 0;
+}
+
+/* The certificate of reservations covers the checker that has their model. */
+static int
+run_certify_reservations(const char *history, const char *path,
+                         const struct table *t,
+                         const struct workload_result *result,
+                         struct error *err)
+{
+    const struct checker_result *entry =
+        result_checker(result, "double_allocation");
+    enum verdict verdict = VERDICT_UNKNOWN;
+
+    if (entry != NULL && entry->verdict == CHECKED_INVALID)
+        verdict = VERDICT_INVALID;
+    else if (entry != NULL && t->cut == NULL &&
+             (entry->verdict == CHECKED_VALID ||
+              entry->verdict == CHECKED_NOT_APPLICABLE))
+        verdict = VERDICT_VALID;
+    if (verdict != VERDICT_INVALID && result_verdict(result) == VERDICT_INVALID)
+        fputs("ordeal check: the certificate covers only double_allocation, "
+              "which found nothing\n",
+              stderr);
+    return explain_checker_certificate(t->model, verdict,
+                                       entry == NULL ? NULL : entry->anomaly,
+                                       history, path, err);
 }
 
 /* A run in which nothing succeeded has tested nothing. */
@@ -455,6 +484,12 @@ analyzer_run(const char *path, const struct analyzer_options *given,
     if (options->core_wanted && !t->promises.no_model && !t->own_failure &&
         result_verdict(result) == VERDICT_INVALID && result->core == NULL)
         run_add_core(history, t, options, result);
+    if (given->certificate != NULL && options->certificate == NULL &&
+        run_certify_reservations(history, given->certificate, t, result, err) <
+            0) {
+        result_free(result);
+        return -1;
+    }
     findings_add(result, t);
     if (!options->growing && !review.reads_doubted && !t->own_failure)
         findings_add_loss(result, t, history);

@@ -350,6 +350,11 @@ census_add_reservations(struct census *c, const struct table *t, uint32_t event)
         c->reuses |= slot->granted != 0;
         c->possible += possible && (shared || !slot->possible);
         c->kept += possible && v->release_sent != TABLE_NONE;
+        /* A late confirm may have made another holder's grant permanent. */
+        c->pending += v->ambiguous && v->ttl_ns > 0 &&
+                      v->confirm != TABLE_NONE &&
+                      !operation_is_refused(t, v->confirm) &&
+                      t->operations.end[v->confirm] >= v->lasts;
         slot->possible |= possible;
         slot->granted = v->granted;
     }

@@ -479,7 +479,11 @@ reservations_add_blind_release(struct reservations *r, uint32_t op,
     const struct operations *o = &r->table->operations;
     uint32_t first =
         LOWER_BOUND(r->count, i, r->sorted[i]->resource < resource);
+    /* It may have overtaken an earlier one, which is then the late one. */
+    uint32_t end = v == NULL ? o->end[op] : MAX(o->end[op], v->release_end);
 
+    if (v != NULL)
+        v->release_end = end;
     if (v != NULL &&
         (!v->ambiguous || (v->release_sent == TABLE_NONE &&
                            (v->lasts == TABLE_NONE || o->end[op] < v->lasts))))
@@ -491,7 +495,7 @@ reservations_add_blind_release(struct reservations *r, uint32_t op,
 
         if (by_id ? w == v : w->resource != resource)
             break;
-        if (w != v && o->invoke[w->reserve] < o->end[op])
+        if (w != v && o->invoke[w->reserve] < end)
             w->release_sent = MIN(w->release_sent, o->invoke[op]);
         at = by_id ? w->namesake : at + 1;
     }

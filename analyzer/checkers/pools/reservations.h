@@ -27,6 +27,7 @@ struct reservation {
     uint32_t reserve;          /* the operation */
     uint32_t granted;          /* the first response that shows it */
     uint32_t release_sent;     /* the first release that did not fail */
+    uint32_t release_end;      /* the last response to one, or 0 */
     uint32_t gone, gone_by;    /* the response that ends it; its operation */
     uint32_t confirm;          /* the first that did not fail, or NONE */
     __int128 token;            /* TOKEN_NONE: none, or a handle */

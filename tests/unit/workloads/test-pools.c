@@ -6,6 +6,7 @@
  */
 #include "config.h"
 
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "analyzer/analyzer.h"
@@ -44,6 +45,10 @@ enum bug {
     UNDERCOUNTS,
     OVERCOUNTS,
     RACES_LATE, /* after a while, a new grant does not count at once */
+    RENEWS_NOTHING,
+    RENEWS_STALE,
+    WRITES_STALE,
+    REFUSES_RENEWALS,
     EXECUTES_RETRIES,
     HAS_NO_KEYS,
 };
@@ -64,6 +69,12 @@ enum trait {
     COUNTS = 2048,     /* it implements "usage" */
     FOR_GOOD = 4096,   /* it has no "release" */
     REUSES_IDS = 8192, /* a reservation's id is that of its row */
+    HOLDERS = 1 << 14, /* slots have them */
+    RENEWS = 1 << 15,  /* and it has "write" */
+    BUNDLES = 1 << 16,
+    UNFENCED = 1 << 17, /* requests name only the slot */
+    SIZED = 1 << 18,    /* 'pool_size' is set */
+    CONFIRMS = 1 << 19, /* of slots */
 };
 
 struct message {
@@ -87,7 +98,8 @@ struct world {
     struct history_writer *history;
     struct row {
         int64_t holder, former, expires_ns; /* holder 0: free */
-        unsigned granted;                   /* the tick */
+        int64_t id;
+        unsigned granted; /* the tick */
     } rows[RESOURCES];
     int64_t token;
     struct map keys;
@@ -144,6 +156,137 @@ serve_slots(struct world *w, const struct operation *op, struct fields *ret)
         w->rows[slot].granted = w->tick;
         fields_set_int(&w->arena, ret, "value", slot);
     }
+}
+
+static bool
+row_is_held(const struct world *w, const struct row *row)
+{
+    return row->holder != 0 && row->expires_ns > w->now_ns + w->skew_ns;
+}
+
+static int64_t
+row_slot(const struct world *w, const struct row *row)
+{
+    return (row - w->rows) / (w->traits & STOCKED ? STOCK : 1);
+}
+
+static int64_t
+deadline_ns(const struct world *w, const struct operation *op)
+{
+    int64_t ttl_ns = fields_number(&op->args, "ttl_ms") * NS_PER_MS;
+
+    return ttl_ns == 0 || w->bug == NEVER_EXPIRES
+               ? INT64_MAX
+               : w->now_ns + w->skew_ns +
+                     ttl_ns / (w->bug == EXPIRES_EARLY ? 4 : 1);
+}
+
+static bool
+grant_slots(struct world *w, const struct operation *op, struct fields *ret)
+{
+    size_t wanted = (size_t)(fields_number(&op->args, "count") ?: 1), count = 0;
+    struct value slots[RESOURCES];
+    struct row *rows[RESOURCES];
+
+    for (struct row *row = w->rows; row < w->rows + RESOURCES; row++)
+        if (count < wanted &&
+            (!row_is_held(w, row) || (w->bug == GRANTS_TAKEN && one_in(w, 40))))
+            rows[count++] = row;
+    if (count < wanted || stopped(w))
+        return false;
+    w->token += w->bug != REPEATS_TOKENS;
+    for (size_t i = 0; i < count; i++) {
+        int64_t holder = fields_number(&op->args, "holder");
+
+        *rows[i] = (struct row){.holder = holder,
+                                .former = rows[i]->holder ?: rows[i]->former,
+                                .expires_ns = deadline_ns(w, op),
+                                .id = w->traits & REUSES_IDS ? rows[0] - w->rows
+                                                             : holder};
+        slots[i] =
+            (struct value){.type = VALUE_INT, .integer = row_slot(w, rows[i])};
+    }
+    if (w->traits & BUNDLES)
+        fields_set_list(&w->arena, ret, "value", slots, count);
+    else
+        fields_set(&w->arena, ret, "value", slots[0]);
+    fields_set_int(&w->arena, ret, "id", rows[0]->id);
+    fields_set_int(&w->arena, ret, "token", w->token);
+    return true;
+}
+
+static void
+list_slots(struct world *w, struct fields *ret)
+{
+    struct value slots[RESOURCES], holders[RESOURCES];
+    size_t count = 0;
+
+    for (struct row *row = w->rows; row < w->rows + RESOURCES; row++) {
+        bool old = w->bug == READS_OLD && row->former != 0 && one_in(w, 50);
+
+        if (!row_is_held(w, row))
+            continue;
+        slots[count] =
+            (struct value){.type = VALUE_INT, .integer = row_slot(w, row)};
+        holders[count++] = (struct value){
+            .type = VALUE_INT, .integer = old ? row->former : row->holder};
+    }
+    fields_set_list(&w->arena, ret, "value", slots, count);
+    fields_set_list(&w->arena, ret, "holders", holders, count);
+}
+
+/* Returns whether a request acts on the row. */
+static bool
+names_row(const struct world *w, const struct operation *op,
+          const struct row *row)
+{
+    const struct value *value = fields_get(&op->args, "value");
+    bool list = value->type == VALUE_LIST, named = false;
+    enum bug careless = strcmp(op->function, "free") == 0    ? RELEASES_OTHERS
+                        : strcmp(op->function, "renew") == 0 ? RENEWS_STALE
+                        : strcmp(op->function, "write") == 0 ? WRITES_STALE
+                                                             : CONFIRMS_STALE;
+
+    for (size_t i = 0; i < (list ? value->list.count : 1); i++)
+        named |=
+            (list ? &value->list.items[i] : value)->integer == row_slot(w, row);
+    return row_is_held(w, row) &&
+           ((w->traits & UNFENCED) || w->bug == careless
+                ? named
+                : row->id == fields_number(&op->args, "id"));
+}
+
+/* Returns false for a refusal. */
+static bool
+serve_held_slots(struct world *w, const struct operation *op,
+                 struct fields *ret)
+{
+    bool found = false, renews = strcmp(op->function, "renew") == 0;
+
+    if (!op->mutation) {
+        list_slots(w, ret);
+        return true;
+    }
+    if (strcmp(op->function, "allocate") == 0)
+        return grant_slots(w, op, ret);
+    if (renews && w->bug == REFUSES_RENEWALS && one_in(w, 10))
+        return false;
+    for (struct row *row = w->rows; row < w->rows + RESOURCES; row++) {
+        if (!names_row(w, op, row))
+            continue;
+        found = true;
+        if (strcmp(op->function, "confirm") == 0)
+            row->expires_ns = INT64_MAX;
+        else if (renews && w->bug != RENEWS_NOTHING)
+            row->expires_ns = MAX(row->expires_ns, deadline_ns(w, op));
+        else if (strcmp(op->function, "free") != 0)
+            continue;
+        else if (w->bug == LEAKS && row == &w->rows[1])
+            *row = (struct row){.holder = 1, .id = -1, .expires_ns = INT64_MAX};
+        else
+            *row = (struct row){.former = row->holder};
+    }
+    return found;
 }
 
 /* Returns the holder's row of the resource, or else a free one, or any. */
@@ -207,7 +350,7 @@ serve_reservations(struct world *w, const struct operation *op,
         if (stopped(w) ||
             (current != 0 && !(w->bug == GRANTS_TAKEN && one_in(w, 5))))
             return false;
-        *row = (struct row){holder, current, INT64_MAX, w->tick};
+        *row = (struct row){holder, current, INT64_MAX, 0, w->tick};
         if (ttl_ns > 0 && w->bug != NEVER_EXPIRES) /* in whole seconds */
             row->expires_ns =
                 (now_ns + ttl_ns / (w->bug == EXPIRES_EARLY ? 4 : 1)) /
@@ -225,12 +368,43 @@ serve_reservations(struct world *w, const struct operation *op,
             return w->bug == CONFIRMS_STALE && current == 0;
         if (w->bug != EXPIRES_CONFIRMED)
             row->expires_ns = INT64_MAX;
+    } else if (strcmp(op->function, "renew") == 0) {
+        if (current == holder && w->bug != RENEWS_NOTHING)
+            row->expires_ns = MAX(row->expires_ns, now_ns + ttl_ns);
+        return current == holder || w->bug == RENEWS_STALE;
+    } else if (strcmp(op->function, "write") == 0) {
+        return current == holder || w->bug == WRITES_STALE;
     } else if (current != holder && w->bug != RELEASES_OTHERS) {
         return one_in(w, 2); /* an idempotent DELETE says ok */
     } else if (w->bug != LEAKS || !one_in(w, 10)) {
         *row = (struct row){.former = holder};
     }
     return true;
+}
+
+/* All resources of a bundle are in one state, or else it is refused. */
+static bool
+serve_bundle(struct world *w, const struct operation *op, struct fields *ret)
+{
+    const struct value *list = fields_get(&op->args, "resources");
+    struct operation one = *op;
+    struct row before[RESOURCES];
+    bool accepted = true;
+
+    if (list == NULL)
+        return serve_reservations(w, op, ret);
+    memcpy(before, w->rows, sizeof(before));
+    one.args = fields_copy(&w->arena, &op->args);
+    for (size_t i = 0; i < list->list.count; i++) {
+        fields_set(&w->arena, &one.args, "resource", list->list.items[i]);
+        accepted &= serve_reservations(w, &one, ret);
+    }
+    if (!accepted && strcmp(op->function, "release") != 0 &&
+        w->bug != LEAKS_ONE_UNIT) {
+        memcpy(w->rows, before, sizeof(before));
+        *ret = (struct fields){0};
+    }
+    return accepted;
 }
 
 static void
@@ -243,9 +417,10 @@ execute(struct world *w, struct message *m)
     m->result = (struct attempt_result){.kind = EVENT_OK};
     if (known == MAP_NONE ||
         (w->bug == EXECUTES_RETRIES && strcmp(m->op.function, "free") != 0)) {
-        if (w->traits & SLOTS)
+        if ((w->traits & (SLOTS | HOLDERS)) == SLOTS)
             serve_slots(w, &m->op, fields);
-        else if (!serve_reservations(w, &m->op, fields))
+        else if (!(w->traits & SLOTS ? serve_held_slots
+                                     : serve_bundle)(w, &m->op, fields))
             fields_set_string(&w->arena, fields, "code", "refused");
     }
     /* Responses never differ, so only its effect shows a second execution. */
@@ -363,6 +538,7 @@ tick(struct world *w)
     if (retries && w->old.op.mutation && one_in(w, 30)) {
         send_attempt(w, w->old.client, w->old.op, false);
     } else if (!w->busy[client]) {
+        w->workload->now_ns = w->now_ns;
         w->workload->ops->next(w->workload, client, &w->arena, &step);
         send_attempt(w, client, step.op, true);
         if (retries && step.op.mutation && one_in(w, 8))
@@ -406,8 +582,36 @@ audit(struct world *w)
                     repeats == AUDIT_REPEATS || state.gives_up);
     if (state.pool_size > 0)
         fields_set_int(&w->arena, &note.fields, "pool_size", state.pool_size);
+    if (state.slots_seen > 0 && (w->traits & HOLDERS))
+        fields_set_int(&w->arena, &note.fields, "slots_seen", state.slots_seen);
     append(w, &note);
     return fields_flag(&note.fields, "stalled");
+}
+
+static void
+add_features(unsigned traits, json_t *params, json_t *meta)
+{
+    bool renews = traits & RENEWS;
+
+    if (renews)
+        json_object_update_new(params,
+                               json_pack("{s:i, s:i}", "renews",
+                                         (traits & EXPIRES) != 0, "writes", 1));
+    if (traits & BUNDLES)
+        json_object_set_new(params, "bundle", json_integer(3));
+    if (!(traits & HOLDERS))
+        return;
+    json_object_update_new(params,
+                           json_pack("{s:i, s:i, s:i, s:i}", "fenced",
+                                     !(traits & UNFENCED), "confirms",
+                                     (traits & CONFIRMS) != 0, "ttl_ms",
+                                     traits & EXPIRES ? TTL_MS : 0, "pool_size",
+                                     traits & STOCKED ? RESOURCES / STOCK
+                                     : traits & SIZED ? RESOURCES
+                                                      : 0));
+    json_object_update_new(meta,
+                           json_pack("{s:s, s:{s:b}}", "model", "reservations",
+                                     "picks", "fenced", !(traits & UNFENCED)));
 }
 
 /* Returns the analysis of one run. */
@@ -445,6 +649,7 @@ simulate(unsigned traits, enum bug bug, uint64_t seed)
     if (traits & FOR_GOOD)
         json_object_set_new(json_object_get(params, "weights"), "release",
                             json_integer(0));
+    add_features(traits, params, meta);
     w->clock.now_ns = world_now;
     w->now_ns = 1000 * NS_PER_S;
     w->traits = traits;
@@ -461,7 +666,7 @@ simulate(unsigned traits, enum bug bug, uint64_t seed)
     saved_result_of(PATH, &(struct analyzer_options){.origin = ORIGIN_RUN},
                     &result, &err);
     json_object_set(result, "stalled", stalled);
-    ops->free(w->workload);
+    w->workload->ops->free(w->workload);
     map_release(&w->keys);
     arena_release(&w->arena);
     unlink(PATH);
@@ -487,6 +692,87 @@ test_honest_services_pass_without_a_stalled_audit(void)
                        "text"));
         CHECK_STR(json_get_text(result, "verdict"), "valid");
         CHECK(!json_get_bool(result, "stalled"));
+    }
+}
+
+/* Each case draws its features. */
+static void
+test_honest_allocators_pass_with_any_features(void)
+{
+    for (unsigned i = 0; i < test_trials(150); i++) {
+        struct rng rng;
+        unsigned traits;
+
+        rng_init(&rng, test_case_seed(i));
+        traits = (unsigned)rng_below(&rng, 1 << 20) &
+                 (REMEMBERS | EXPIRES | READS | LOSSY | RENEWS | BUNDLES);
+        if (i % 4 > 0)
+            traits |=
+                SLOTS | HOLDERS |
+                ((unsigned)rng_below(&rng, 1 << 20) & (SIZED | CONFIRMS)) |
+                (unsigned[]){
+                    0, 0, 0, JUMPS, STOCKED, UNFENCED, REUSES_IDS}[i % 7];
+        json_auto_t *result = simulate(traits, HONEST, test_case_seed(i));
+
+        if (!json_get_is(result, "verdict", "valid") ||
+            json_get_bool(result, "stalled"))
+            printf("# case %u, traits %#x: %s%s\n", i, traits,
+                   json_get_text(result, "reason"),
+                   json_get_text(
+                       json_array_get(json_object_get(result, "findings"), 0),
+                       "text"));
+        CHECK_STR(json_get_text(result, "verdict"), "valid");
+        CHECK(!json_get_bool(result, "stalled"));
+    }
+}
+
+static void
+test_bugs_of_leases_are_found_by_name(void)
+{
+    static constexpr unsigned LEASES = SLOTS | HOLDERS | EXPIRES | RENEWS;
+    static const struct {
+        unsigned traits;
+        enum bug bug;
+        const char *anomaly;
+    } cases[] = {
+        {LEASES | LOSSY, GRANTS_TAKEN, "double allocation"},
+        {LEASES | BUNDLES, GRANTS_TAKEN, "double allocation"},
+        {LEASES | STOCKED, GRANTS_TAKEN, "double allocation"},
+        {LEASES | UNFENCED, GRANTS_TAKEN, "double allocation"},
+        {LEASES, EXPIRES_EARLY, "double allocation"},
+        {LEASES, RENEWS_NOTHING, "double allocation"},
+        {LEASES, RENEWS_STALE, "double allocation"},
+        {LEASES | CONFIRMS, CONFIRMS_STALE, "double allocation"},
+        {LEASES, RELEASES_OTHERS, "double allocation"},
+        {SLOTS | HOLDERS, RELEASES_OTHERS, "double allocation"},
+        {LEASES, WRITES_STALE, "stale fencing token accepted"},
+        {LEASES, REPEATS_TOKENS, "nonmonotonic fencing token"},
+        {LEASES, REFUSES_RENEWALS, "lost reservation"},
+        {LEASES | READS, READS_OLD, "stale read"},
+        {LEASES | SIZED, NEVER_EXPIRES, "pool leak"},
+        {LEASES | READS, NEVER_EXPIRES, "pool leak"},
+        {LEASES | SIZED | LOSSY, LEAKS, "pool leak"},
+        {LEASES | STOCKED, LEAKS, "pool leak"},
+        {LEASES, LEAKS, "pool leak"},
+        {SLOTS | HOLDERS | SIZED | BUNDLES, LEAKS, "pool leak"},
+        {EXPIRES | RENEWS, RENEWS_NOTHING, "double allocation"},
+        {EXPIRES | RENEWS, RENEWS_STALE, "double allocation"},
+        {EXPIRES | RENEWS, WRITES_STALE, "stale fencing token accepted"},
+        {BUNDLES, LEAKS_ONE_UNIT, "pool leak"},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        unsigned found = 0;
+
+        for (unsigned k = 0; k < 5; k++) {
+            json_auto_t *result =
+                simulate(cases[i].traits, cases[i].bug, test_case_seed(k));
+
+            found += json_array_find(json_object_get(result, "findings"),
+                                     "anomaly", cases[i].anomaly) != NULL;
+        }
+        printf("# case %zu, %s: %u of 5\n", i, cases[i].anomaly, found);
+        CHECK(found >= (cases[i].traits & SLOTS ? 4 : 1));
     }
 }
 
@@ -620,6 +906,8 @@ main(void)
 {
     RUN(test_honest_services_pass_without_a_stalled_audit);
     RUN(test_planted_bugs_are_found_by_name);
+    RUN(test_honest_allocators_pass_with_any_features);
+    RUN(test_bugs_of_leases_are_found_by_name);
     RUN(test_a_reused_id_is_released_only_once);
     RUN(test_results_say_what_was_tested_and_what_to_set);
     return tap_done();
