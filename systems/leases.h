@@ -17,13 +17,4 @@ leases_clock_skew_ns(const json_t *params)
                : keys_duration_ns(params, AT_TOP, LEASES_SKEW_KEY);
 }
 
-/* Removes the class "clock" from the exemptions of a workload's row, if its
- * leases survive any such fault. */
-static inline void
-leases_narrow_exemptions(const json_t *params, json_t *row)
-{
-    if (leases_clock_skew_ns(params) == INT64_MAX)
-        json_object_del(json_object_get(row, "exempt"), "clock");
-}
-
 #endif

@@ -5,6 +5,7 @@
 #include "base/program/downstream.h"
 #include "base/program/remembers.h"
 #include "systems/functions.h"
+#include "systems/leases.h"
 #include "systems/program/padding.h"
 #include "systems/program/protocol.h"
 #include "systems/program/requests.h"
@@ -331,6 +332,31 @@ workload_has_grants(const struct system *s, const char *name)
             workload_own(s, name) == NULL)
             return true;
     return false;
+}
+
+/* Slots with fencing tokens still show whether those rise. */
+void
+workload_settle_clock(const struct system *s, const char *name, json_t *row)
+{
+    struct workload *w;
+
+    if (leases_clock_skew_ns(s->params) == INT64_MAX) {
+        json_object_del(json_object_get(row, "exempt"), "clock");
+        return;
+    }
+    w = workload_has_grants(s, name)
+            ? workload_new(s, name, NULL, 0, 1, &(struct error){0})
+            : NULL;
+    if (w == NULL)
+        return;
+    if (w->ops->needs_clocks != NULL && w->ops->needs_clocks(w) &&
+        !(w->picks && string_is(s->promises.tokens, "fencing")))
+        json_object_set_new(
+            row, "exempt",
+            json_pack("{s:s}", "clock",
+                      "a TTL depends on the clock, unless '" LEASES_SKEW_KEY
+                      "' is unlimited"));
+    w->ops->free(w);
 }
 
 bool

@@ -78,6 +78,11 @@ bool workload_is_on_request(const struct system *s, const char *name);
 /* Returns whether its clients hold something: slots, reservations or locks. */
 bool workload_has_grants(const struct system *s, const char *name);
 
+/* Settles whether the workload's row of derived/workloads.yaml is exempt from
+ * the class "clock". That depends on its TTLs, and on 'max_clock_skew'. */
+void workload_settle_clock(const struct system *s, const char *name,
+                           json_t *row);
+
 /* Returns whether they can give all of it back for a silence. */
 bool workload_can_drain(const struct system *s, const char *name);
 

@@ -218,6 +218,15 @@ reservations_sends(const struct reservations_workload *w, unsigned action)
            !workload_omits(&w->plain.base, reservations_actions[action]);
 }
 
+static bool
+reservations_need_clocks(const struct workload *base)
+{
+    const struct reservations_workload *w =
+        (const struct reservations_workload *)base;
+
+    return w->ttl_ms > 0 && !reservations_sends(w, ACTION_CONFIRM);
+}
+
 /* Returns how many resources clients may have asked for. */
 static int64_t
 reservations_in_play(const struct reservations_workload *w)
@@ -939,6 +948,7 @@ const struct workload_ops workload_reservations_ops = {
     .yields_name = true,
     .infer_params = reservations_infer_params,
     .new_ = reservations_new,
+    .needs_clocks = reservations_need_clocks,
     .limit_resources = reservations_limit,
     .setup = plain_no_setup,
     .next = reservations_next,

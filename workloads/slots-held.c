@@ -33,6 +33,8 @@
 #define HELD_FREE_TRIES 3   /* while the outcome is indeterminate */
 #define HELD_TIDE_ROUNDS 4  /* refusals for each client, before they free */
 #define HELD_GUARD_ROUNDS 3 /* steps of each client, after a stale free */
+/* Such clients reach a deposed primary, and a new one that is still behind. */
+#define HELD_READER_PERCENT 25
 /* A run does not wait again and again for a longer TTL to pass. Up to the
  * second limit, it abandons one grant, which the audit waits for. */
 #define HELD_AWAITED_TTL_MS 10000
@@ -160,6 +162,8 @@ held_new(const json_t *params, uint64_t seed, unsigned client_count,
 
     b->plain.keys = w->bundle = w->stock = 1;
     b->plain.read_action = json_get_int(params, "listing") ? "read" : NULL;
+    if (b->plain.read_action != NULL)
+        b->plain.base.reader_percent = HELD_READER_PERCENT;
     if (plain_begin(&b->plain, &held_ops, &words, params, seed, client_count,
                     err) < 0 ||
         held_check_params(w, err) < 0) {
@@ -762,6 +766,14 @@ held_free(struct workload *base)
     free(w);
 }
 
+static bool
+held_needs_clocks(const struct workload *base)
+{
+    const struct held_workload *w = (const struct held_workload *)base;
+
+    return w->ttl_ms > 0 && !held_sends(w, CONFIRM);
+}
+
 static const struct slots_moves held_moves = {held_allocate, held_give_back};
 
 static const char *const held_checkers[] = {"double_allocation", "stale_read",
@@ -775,6 +787,7 @@ static const struct workload_ops held_ops = {
     .model = "reservations",
     .checkers = held_checkers,
     .new_ = held_new,
+    .needs_clocks = held_needs_clocks,
     .setup = plain_no_setup,
     .next = held_next,
     .leave = held_leave,

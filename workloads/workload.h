@@ -104,6 +104,9 @@ struct workload_ops {
     /* Returns whether the system never gets the 'ttl_ms' on which the verdict
      * depends. May be NULL. */
     bool (*chooses_ttl)(const struct workload *w);
+    /* Returns whether each grant has a TTL, so that a clock fault leaves none
+     * to check. May be NULL. */
+    bool (*needs_clocks)(const struct workload *w);
     /* Lowers 'resources', before 'setup'. NULL: the workload has none. */
     void (*limit_resources)(struct workload *w, int64_t count);
     /* Operations that must be recorded before clients start; false: done. */

@@ -22,7 +22,6 @@
 #include "harness/scenario/scenario-compose.h"
 #include "nemesis/plan/fault-names.h"
 #include "nemesis/plan/plan-machines.h"
-#include "systems/leases.h"
 #include "systems/release.h"
 #include "workloads/catalog.h"
 
@@ -755,17 +754,16 @@ adhoc_add_nemesis(json_t *root, const struct adhoc *a,
                                .blocks = blocks,
                                .id = {.max = ERROR_TEXT_MAX},
                                .untested = untested,
-                               .dropped = &dropped,
-                               .exempt =
-                                   json_get_path(table, a->workload, "exempt")};
+                               .dropped = &dropped};
     CLEANUP_FREE char *words = a->nemesis == NULL ? NULL : xstrdup(a->nemesis);
     char *rest = words, *word = NULL;
     int result = 0;
 
     if (s.presets == NULL)
         return -1;
-    leases_narrow_exemptions(system->params,
-                             json_object_get(table, a->workload));
+    workload_settle_clock(system, a->workload,
+                          json_object_get(table, a->workload));
+    s.exempt = json_get_path(table, a->workload, "exempt");
     if (adhoc_walks(a))
         return adhoc_set_walk(root, &s, a, err);
     buf_puts(&s.id, json_get_string(root, "id"));

@@ -120,7 +120,8 @@ def needless() -> None:
               [outcome_of(after(story(), one).analyze()) for one in ([word], others, "undeclared")],
               [VALID, VALID if word == "crash" else DUPLICATE,
                "unknown" if word == "slow_call" else VALID])
-    point("the unset key is asked for", asked(after(twice(took=3, held=True), "undeclared").analyze()),
+    point("the unset key is asked for",
+          asked(after(twice(took=3, held=True), "undeclared").analyze()),
           [f"repeats_after: [{', '.join(some)}]" for some in (words[:3], words)])
     case("no value allows a repeat without a cause", after(twice(), "undeclared"), DUPLICATE)
 

@@ -51,7 +51,7 @@ def derived(w: World, suite: str) -> Json:
 def assert_whole_table(w: World, *others: str) -> None:
     trials = started(w)
     assert table(w) - {source for source, _ in trials} == {
-        "upgrade", "calls", "api-restarts", *others}
+        "upgrade", "calls", "long-jobs", "empty-restart", "skewed-leases", "api-restarts", *others}
     for name, mark in MARKS.items():
         assert any(source == name and mark in json.dumps(one) for source, one in trials), name
 

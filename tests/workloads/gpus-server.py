@@ -16,7 +16,8 @@ db = sqlite3.connect(os.environ["DATA"] + "/gpus.db", check_same_thread=False,
                      isolation_level=None)
 db.executescript("""
     PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
-    CREATE TABLE IF NOT EXISTS leases (id INTEGER PRIMARY KEY AUTOINCREMENT, gpu, owner, epoch, ttl);
+    CREATE TABLE IF NOT EXISTS leases (
+        id INTEGER PRIMARY KEY AUTOINCREMENT, gpu, owner, epoch, ttl);
     CREATE TABLE IF NOT EXISTS epochs (last);
 """)
 epoch = db.execute("SELECT max(epoch) FROM leases" if BUG == "epoch-from-leases"

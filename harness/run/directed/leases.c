@@ -69,7 +69,7 @@ const struct directed_trial directed_empty_restart = {
 /* ---- clocks, as far as the system promises to bear ---- */
 
 static const char *
-clock_skew_why_not(const struct directed_context *c)
+skewed_leases_why_not(const struct directed_context *c)
 {
     const struct system *s = c->subject->system;
 
@@ -81,8 +81,8 @@ clock_skew_why_not(const struct directed_context *c)
 
 /* Steps in both directions would add up to more than the limit. */
 static void
-clock_skew_variants(const struct directed_context *c,
-                    struct directed_variants *all)
+skewed_leases_variants(const struct directed_context *c,
+                       struct directed_variants *all)
 {
     static const char *const names[] = {"clock-ahead", "clock-behind"};
 
@@ -98,7 +98,7 @@ clock_skew_variants(const struct directed_context *c,
 
 /* A clock that was behind jumps ahead at its heal. */
 static bool
-clock_skew_plan(struct directed_plan *p)
+skewed_leases_plan(struct directed_plan *p)
 {
     const struct directed_context *c = p->context;
     int64_t ns = leases_clock_skew_ns(c->subject->system->params);
@@ -120,11 +120,11 @@ clock_skew_plan(struct directed_plan *p)
     return kinds_check(c->kinds, p->scenario, &(struct error){0}) == 0;
 }
 
-const struct directed_trial directed_clock_skew = {
-    .name = "clock-skew",
+const struct directed_trial directed_skewed_leases = {
+    .name = "skewed-leases",
     .description = "clocks that step as far as leases must bear",
     .traits = DIRECTED_BASIC | DIRECTED_EACH_WORKLOAD,
-    .why_not = clock_skew_why_not,
-    .variants = clock_skew_variants,
-    .plan = clock_skew_plan,
+    .why_not = skewed_leases_why_not,
+    .variants = skewed_leases_variants,
+    .plan = skewed_leases_plan,
 };

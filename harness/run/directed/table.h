@@ -13,7 +13,7 @@
     X(commit_kills)                                                            \
     X(early_ack)                                                               \
     X(empty_restart)                                                           \
-    X(clock_skew)                                                              \
+    X(skewed_leases)                                                           \
     X(stale_standby)                                                           \
     X(each_action)                                                             \
     X(burst)                                                                   \

@@ -64,7 +64,7 @@ subject_add_family(struct subject *s, const struct workload_ops *ops,
     if (json_is_object(system))
         json_object_set(family, "system", system);
     json_object_update(family, (json_t *)row);
-    leases_narrow_exemptions(s->system->params, family);
+    workload_settle_clock(s->system, ops->name, family);
     workload_adapt_preset(s->system, json_object_get(family, "workload"));
     return json_object_set_new(s->families, ops->name, family);
 }

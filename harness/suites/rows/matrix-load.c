@@ -92,6 +92,9 @@ matrix_canary_checkers(const struct scenario *s)
 
     if (stock != NULL && analyzer_model_name(stock->model) == NULL)
         json_array_append_new(any, json_string(stock->checkers[0]));
+    if (stock == &workload_slots_ops) /* they may have holders */
+        json_array_append_new(
+            any, json_string(workload_reservations_ops.checkers[0]));
     if (stock == NULL)
         json_array_append_new(any, json_string("own_checker"));
     for (size_t i = 0; i < ARRAY_LEN(models); i++)
