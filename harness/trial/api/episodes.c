@@ -104,32 +104,46 @@ api_may_recover(const struct trial_api *a)
     return faults->active != 0 || a->served != faults->ended + 1;
 }
 
-/* Keeps a call with a forbidden response, or one after which its node refuses
- * connections although no fault came near. */
+/* Returns a node that refuses connections although no fault came near, or -1.
+ */
+static int
+api_find_down(struct trial_api *a, uint64_t faults_ended)
+{
+    const struct load_faults *faults = &a->trial->load_faults;
+    const json_t *read = json_array_get(a->workload->reads, 0);
+
+    for (unsigned i = 0; i < NODE_COUNT_MAX && faults->active == 0; i++)
+        if (node_set_has(trial_client_nodes(a->trial), i) &&
+            string_is(api_send(a, read, i).result.error ?: "", "refused"))
+            return faults->active == 0 && faults->ended == faults_ended ? (int)i
+                                                                        : -1;
+    return -1;
+}
+
+/* Keeps a call with a forbidden response, and the first that is followed by the
+ * end of a node. A replicated call may end another node than the one it went
+ * to, and the calls after it then fail too. */
 static void
 api_examine_doubt(struct trial_api *a, const json_t *call,
                   const struct load_answer *answer, uint64_t faults_ended)
 {
-    const struct load_faults *faults = &a->trial->load_faults;
     const struct rest_episode *e =
         DICT_GET(a->rests->episodes, json_get_text(call, "prefix"));
     const char *name = json_get_text(call, "name");
     bool forbidden = answer->result.forbidden;
+    int node = (int)answer->node;
     json_t *calls;
 
     if (e == nullptr || e->rested || json_object_get(a->culprits, name) ||
         json_object_size(a->culprits) == API_CULPRITS_MAX)
         return;
-    if (!forbidden &&
-        (fields_get(&answer->result.fields, "status") != nullptr ||
-         faults->active != 0 ||
-         !string_is(
-             api_send(a, json_array_get(a->workload->reads, 0), answer->node)
-                     .result.error
-                 ?: "",
-             "refused") ||
-         faults->active != 0 || faults->ended != faults_ended))
-        return;
+    if (!forbidden) {
+        /* After a fault, a node may still be starting. */
+        if (a->went_down || !a->responded || api_may_recover(a) ||
+            (node = api_find_down(a, faults_ended)) < 0)
+            return;
+        a->went_down = true;
+    }
     calls = json_array();
     FOR_EACH (c, e->calls)
         json_array_append(calls, c->call);
@@ -137,8 +151,8 @@ api_examine_doubt(struct trial_api *a, const json_t *call,
         a->culprits, name,
         json_pack(
             "{s:o, s:o}", "what",
-            json_sprintf(forbidden ? "n%u broke the protocol" : "n%u went down",
-                         answer->node + 1),
+            json_sprintf(forbidden ? "n%d broke the protocol" : "n%d went down",
+                         node + 1),
             "calls", calls));
 }
 
@@ -158,13 +172,16 @@ api_deliver(struct trial_api *a, const json_t *call)
 
         if (late || (mutation && r->kind == EVENT_OK))
             a->served = a->trial->load_faults.ended + 1;
+        a->responded |= mutation && r->kind == EVENT_OK;
         if (r->kind == EVENT_OK)
             return api_read_response(&r->fields);
         if (r->kind == EVENT_FAIL && !r->again)
             return nullptr;
         a->writer = node_set_from(nodes, a->writer + 1);
-        if (r->kind == EVENT_UNKNOWN)
+        if (r->kind == EVENT_UNKNOWN) {
             api_examine_doubt(a, call, &answer, faults_ended);
+            a->responded = false;
+        }
         if (r->kind == EVENT_UNKNOWN || late)
             return nullptr;
         if (tries % node_set_count(nodes) != 0)

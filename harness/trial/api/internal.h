@@ -52,7 +52,9 @@ struct trial_api {
     /* By operation, the first call that ended a node or broke the protocol:
      * {"what", "calls": those of its episode up to it}. */
     json_t *culprits;
-    bool has_keys; /* some operation has an idempotency key */
+    bool went_down;
+    bool responded; /* to a mutation, since the last call in doubt */
+    bool has_keys;  /* some operation has an idempotency key */
     struct system_status statuses[NODE_COUNT_MAX]; /* for their shards */
 
     pthread_t thread;
