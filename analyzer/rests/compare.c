@@ -319,7 +319,7 @@ compare_is_undone(const struct rest_episode *e, json_t *const values[static 2])
             return older;
         older |= compare_contains(c->answer.response, values[1]);
     }
-    return false;
+    return older;
 }
 
 static void

@@ -154,6 +154,7 @@ static void
 rests_begin_stage(struct rests *r, const struct event *e)
 {
     const struct value *shards = fields_get(&e->fields, "shards");
+    const struct rest_answer none = {};
     struct rest_progress *p = r->progress;
 
     p->stages++;
@@ -176,9 +177,9 @@ rests_begin_stage(struct rests *r, const struct event *e)
 
             /* A node that missed a stage has an answer that is too old. */
             rest_answer_set(&read->nodes[i].earlier,
-                            last->broken ? &(struct rest_answer){} : last);
-            rest_answer_set(&read->nodes[i].previous, &(struct rest_answer){});
-            rest_answer_set(&read->nodes[i].last, &(struct rest_answer){});
+                            last->broken ? &none : last);
+            rest_answer_set(&read->nodes[i].previous, &none);
+            rest_answer_set(&read->nodes[i].last, &none);
         }
 }
 

@@ -205,6 +205,7 @@ CASES: list[tuple[str, History, list[str] | str]] = [
     ("a lost list whose items have clocks",
      restart([V0], [], *[([V1], [V2], [])] * 2), [CHANGES + "body"]),
     ("a token that returns", rotated(["a", "b"]), [CHANGES + "v"]),
+    ("one whose successor only reads show", rotated(["a"]), [CHANGES + "v"]),
     ("a token that no call got", rotated(["b"]), "the same calls give other values"),
     ("an object that one replica cannot read", replicas(V1, BROKEN, serves=V2),
      [DIVERGES + "status"]),
