@@ -121,7 +121,7 @@ suspects_setting_hint(const char *setting)
                   "of 'downstream' in system.yaml"},
         {"fail", "if that response does not mean that nothing happened, do not "
                  "declare it as 'fail' or 'refused'"},
-        {"ttl_ms", "if reservations expire by then, set the workload's "
+        {"ttl_ms", "if grants expire by then, set the workload's "
                    "parameter 'ttl_ms' to their TTL"},
         {"value", "no read ever showed a grant; check where 'read' takes its "
                   "'value' from"},

@@ -10,6 +10,7 @@
 #include "analyzer/formats/values.h"
 #include "analyzer/table/table.h"
 #include "base/cleanup.h"
+#include "base/program/downstream.h"
 
 /* Returns the id of a number, or of the hash of another value; TABLE_NONE for
  * null. One response may have "7" where another has 7. */
@@ -93,19 +94,34 @@ decode_allocation_invocation(struct table *t, const struct event *e,
     return 0;
 }
 
+/* A system may wrap a holder in text, as in "host-7". */
+static uint32_t
+allocation_intern_holder(struct table *t, const struct value *v)
+{
+    struct value bare = *v;
+
+    if (v->type == VALUE_STRING)
+        bare.string.text =
+            downstream_number_in(v->string.text, &bare.string.len);
+    if (v->type != VALUE_STRING || bare.string.text == NULL)
+        return allocation_intern(t, v);
+    return table_intern(t, map_key(strtoull(bare.string.text, NULL, 10)));
+}
+
 /* Holders count only if the listing has one for each slot. */
 static struct span
 allocation_push_listing(struct table *t, const struct event *e)
 {
     struct span slots = allocation_push(t, fields_get(&e->fields, "value"));
-    uint32_t at = t->list_count;
+    const struct value *holders = fields_get(&e->fields, "holders");
+    bool paired = holders != NULL && holders->type == VALUE_LIST &&
+                  holders->list.count == slots.count;
 
-    if (slots.count == 0)
-        return slots;
-    table_list_push(t, 0);
-    if (allocation_push(t, fields_get(&e->fields, "holders")).count ==
-        slots.count)
-        t->lists[at] = slots.count;
+    if (slots.count > 0)
+        table_list_push(t, paired ? slots.count : 0);
+    for (uint32_t i = 0; paired && i < slots.count; i++)
+        table_list_push(t,
+                        allocation_intern_holder(t, &holders->list.items[i]));
     return slots;
 }
 

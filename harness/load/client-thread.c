@@ -165,6 +165,7 @@ load_give_back(struct load_client *c,
                             struct workload_step *))
 {
     struct load *l = c->load;
+    CLEANUP(arena_release) struct arena a = {0};
     struct workload_step step;
     struct delivery p = {.by = c,
                          .op = &step.op,
@@ -174,9 +175,8 @@ load_give_back(struct load_client *c,
 
     if (make == NULL || load_halted(l))
         return false;
-    arena_reset(&c->arena);
     pthread_mutex_lock(&l->workload_lock);
-    holds = make(l->o.workload, c->index, &c->arena, &step);
+    holds = make(l->o.workload, c->index, &a, &step);
     pthread_mutex_unlock(&l->workload_lock);
     if (!holds)
         return false;
@@ -191,6 +191,18 @@ load_give_back(struct load_client *c,
         load_retire_in_doubt(&p);
     load_tell_workload(l, c->index, &step.op, &p.result);
     return p.result.kind == EVENT_OK;
+}
+
+/* Waits for the end of a silence, in which a pool may have to be empty. */
+static void
+load_fall_silent(struct load_client *c)
+{
+    struct load *l = c->load;
+
+    while (l->rate < 0 && !load_over(l) &&
+           load_give_back(c, l->o.workload->ops->drain))
+        continue;
+    load_keep_silent(l);
 }
 
 /* The rate may change meanwhile. */
@@ -211,9 +223,7 @@ load_pace(struct load_client *c)
             continue;
         }
         if (rate < 0 && !load_over(l)) {
-            if (load_give_back(c, l->o.workload->ops->drain))
-                continue;
-            load_keep_silent(l);
+            load_fall_silent(c);
             c->last_ns = load_now(l) - load_interval_ns(l);
             continue;
         }
@@ -331,7 +341,7 @@ load_client_main(void *ctx)
         if (step.span_ns > 0 && load_is_outage(l))
             load_work_until(c, began_ns + step.span_ns);
         if (!holds && step.spacing_ns + step.pause_ns > 0)
-            load_keep_silent(l);
+            load_fall_silent(c);
         if (holds || step.spacing_ns + step.pause_ns > 0)
             c->due_ns = load_now(l);
         if (!load_over(l))

@@ -63,6 +63,19 @@ slips_key_with(struct slips *s, const json_t *declared, const char *word)
     return "poll";
 }
 
+static bool
+slips_grant_captures(const struct slips_function *f, const char *name)
+{
+    const struct request *grant =
+        request_find(f->requests, json_get_text(f->declared, "grant"));
+
+    for (size_t i = 0; grant != NULL && i < grant->steps.count; i++)
+        if (json_get_path(grant->steps.at[i].declared, "captures", name) !=
+            NULL)
+            return true;
+    return false;
+}
+
 /* A request of a list also knows what earlier ones have captured. */
 static void
 slips_check_step(struct slips *s, const struct slips_function *f,
@@ -88,7 +101,10 @@ slips_check_step(struct slips *s, const struct slips_function *f,
             continue;
         from = json_array_size(s->found);
         slips_add(s, true, NULL, "{%s} is no argument; %s", name,
-                  slips_suggest(s, name, slips_listed(s, usable)));
+                  slips_grant_captures(f, name)
+                      ? "a capture ends with its operation, so declare it "
+                        "under 'result' too"
+                      : slips_suggest(s, name, slips_listed(s, usable)));
         slips_put_below(s, from, slips_key_with(s, step->declared, name));
     }
     REQUEST_EACH (c, step->captures) {

@@ -123,6 +123,11 @@ def needless() -> None:
     point("the unset key is asked for",
           asked(after(twice(took=3, held=True), "undeclared").analyze()),
           [f"repeats_after: [{', '.join(some)}]" for some in (words[:3], words)])
+    case("a long call is no wait in a buffer",
+         after(twice(again=37, took=6, held=True).having(
+             downstream={"lease": "4s", "prefetch": True}), words[:3]), DUPLICATE)
+    claim("the hint names the key", after(twice(end="dropped"), ["crash"]), DUPLICATE, "setting",
+          "repeats_after")
     case("no value allows a repeat without a cause", after(twice(), "undeclared"), DUPLICATE)
 
 

@@ -227,6 +227,76 @@ def stock() -> Iterator[Point]:
                (leak["state"], units.get("met", 0), units.get("excused", 0)), expected)
 
 
+def leased_slots() -> Iterator[Point]:
+    def pool(**meta: Any) -> History:
+        return History("reservations", picks={"fenced": True}, tokens="fencing", **meta)
+
+    def grant(h: History, holder: int, slot: int = 0, ttl_ms: int = 4000) -> None:
+        h.done("allocate", {"holder": holder} | ({"ttl_ms": ttl_ms} if ttl_ms else {}),
+               {"value": slot, "token": holder})
+
+    def claim(h: History) -> Json:
+        return next(one for one in h.analyze()["properties"]
+                    if one["property"] == "double_allocation")
+
+    def met(h: History, moment: str) -> int:
+        return sum(one["count"] for one in claim(h)["triggers"] if one["moment"] == moment)
+
+    def stepped(limit_ns: int, *steps_ms: int) -> str:
+        h = pool(max_clock_skew_ns=limit_ns)
+        grant(h, 1)
+        for number, step in enumerate(steps_ms):
+            h.record("fault", "clock-bump", {"id": number, "stage": "journalled", "step_ms": step})
+        grant(h, 2)
+        return outcome(h)[0]
+
+    yield "a clock excuses an early expiry only beyond the promise", [
+        stepped(0, 1000), stepped(2 * 10**9, 2000), stepped(2 * 10**9, 3000),
+        stepped(2 * 10**9, 2000, -1000), stepped(2**63 - 1, 600000, -600000)], [
+        "valid", "invalid", "valid", "valid", "invalid"]
+    for after_ms, expected in (50, ("invalid", [])), (900, ("unknown", ["ttl_ms: 800"])):
+        h = pool(ttl_ms="undeclared")
+        grant(h, 1, ttl_ms=0)
+        h.ms += after_ms
+        grant(h, 2, ttl_ms=0)
+        yield f"a slot without 'ttl_ms' is granted again after {after_ms} ms", outcome(h), expected
+    for h in pool(), History("slots"):
+        for holder in 1, 2, 3:
+            grant(h, holder, holder)
+        yield "fresh slots, one after another, are no opportunity", claim(h)["opportunities"], 0
+        h.done("free", {"value": 1, "holder": 1})
+        grant(h, 4, 1)
+        yield "a reused one is", (claim(h)["opportunities"], met(h, "reuse")), (1, 1)
+    for freed in False, True:
+        h = pool()
+        grant(h, 1)
+        if freed:
+            h.done("free", {"value": 0, "holder": 1})
+        h.ms += 5000
+        h.fault("power-cut")
+        grant(h, 2)
+        yield "only a free empties the pool for a restart", met(h, "empty-restart"), freed
+    for restarts in False, True:
+        h = pool()
+        grant(h, 1)
+        h.done("allocate", {"holder": 2}, {"value": None})
+        if restarts:
+            h.fault("kill")
+        h.ms += 2500
+        h.done("renew", {"value": 0, "holder": 1, "ttl_ms": 4000})
+        h.ms += 2800
+        h.done("allocate", {"holder": 3}, {"value": None})
+        yield "a restart may stand in for a renewal", (
+            "renewals past the first TTL" in claim(h)["untested_for"]), restarts
+    for holder, verdict in ("host-2", "valid"), ("host-1", "invalid"), ("me", "unknown"):
+        h = pool()
+        grant(h, 1)
+        h.done("free", {"value": 0, "holder": 1})
+        grant(h, 2)
+        h.done("read", {}, {"value": [0], "holders": [holder]})
+        yield f"a listing with the holder {holder}", outcome(h)[0], verdict
+
+
 def healed() -> History:
     h = History("counter", **RETRIES)
     add(h, 1, 1, "ok")
@@ -473,7 +543,7 @@ def main() -> None:
     points = [*tokens(), *exits(), *takeovers(), *liveness(), *hints(), *accusations(),
               *redeliveries(), *leases(), *real_numbers(), *hidden_duplicates(), *stock(),
               *fitting_retries(), *lost_leases(), *failovers(), *overwritten_losses(),
-              *lost_retries(), *recoveries(), *holds(), *codes()]
+              *lost_retries(), *recoveries(), *holds(), *codes(), *leased_slots()]
     for number, (name, result, expected) in enumerate(points, 1):
         print(f"{'ok' if result == expected else 'not ok'} {number} - {name}")
         if result != expected:

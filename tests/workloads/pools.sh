@@ -77,4 +77,27 @@ check_status 'a gate passes, with its canaries' 0 "$ordeal" gate ./s --lanes 1
 describe race
 check_status 'a hunt finds a race' 1 "$ordeal" hunt ./s --workload reservations --lanes 1 --time 20s --no-shrink
 check 'by its name' grep -q 'double.allocation' out
+
+# The first example of the manual, with its server.
+mkdir gpus
+cp "$ORDEAL_SRCDIR/tests/workloads/gpus-server.py" gpus/
+cat >gpus/system.yaml <<'END'
+name: gpus
+knobs: {bug: none}
+files: {/data/opt/server.py: gpus-server.py}
+env: {DATA: '{data}'}
+start: exec python3 -S /data/opt/server.py {bug}
+nodes: 1
+recovery_s: 5
+max_clock_skew: unlimited
+END
+awk '/^```/ { if (blocks++) exit; next } blocks' "$ORDEAL_SRCDIR/docs/ALLOCATION.md" >>gpus/system.yaml
+echo "      write: {method: POST, path: '/leases/{id}/write', refused: [404]}" >>gpus/system.yaml
+for trial in empty-restart:epoch-from-leases clock-ahead:wall-clock; do
+    check_status "leases pass ${trial%:*}" 0 "$ordeal" run ./gpus --nemesis "${trial%:*}"
+    check_status "which finds ${trial#*:}" 1 "$ordeal" run ./gpus --nemesis "${trial%:*}" --knob "bug=${trial#*:}"
+done
+for bug in stale-free stale-renew stale-write renew-without-effect never-expires; do
+    check_status "a run finds $bug" 1 "$ordeal" run ./gpus --nemesis none --time 30s --rate 200 --stop-on-violation --knob bug=$bug
+done
 done_testing

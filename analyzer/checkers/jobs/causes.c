@@ -444,12 +444,12 @@ causes_init(struct causes *c, const struct table *t)
 }
 
 void
-causes_init_allowed(struct causes *c, const struct table *t)
+causes_init_allowed(struct causes *c, const struct table *t, unsigned more)
 {
     const struct downstream_promises *p = &t->jobs->promises;
 
     causes_collect(c, t,
-                   p->promise == DOWNSTREAM_AT_LEAST_ONCE ? p->repeats
+                   p->promise == DOWNSTREAM_AT_LEAST_ONCE ? p->repeats | more
                                                           : REPEAT_AFTER_ANY);
 }
 
@@ -552,8 +552,12 @@ causes_of_overrun(const struct causes *c, const struct job_call *call,
         return (struct cause){.name = "job longer than its lease",
                               .event = call->begin};
     /* A call that is long by itself must fit into the whole lease. */
-    if (causes_period_of_call(t, call).to_s - begun_s >= c->lease_s / 2)
-        least_s = c->lease_s;
+    if (causes_period_of_call(t, call).to_s - begun_s >= c->lease_s / 2) {
+        if ((c->kinds & REPEAT_AFTER_SLOW_CALL) != 0)
+            least_s = c->lease_s;
+        else /* only its wait counts */
+            worked_s = begun_s;
+    }
     if (t->jobs->promises.prefetch && submitted < call->begin &&
         worked_s - causes_time(t, submitted) >= least_s)
         return (struct cause){.name = "prefetch", .event = submitted};

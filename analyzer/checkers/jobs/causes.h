@@ -60,8 +60,10 @@ struct causes {
 };
 
 void causes_init(struct causes *c, const struct table *t);
-/* The same, with only the causes that the system allows to repeat a job. */
-void causes_init_allowed(struct causes *c, const struct table *t);
+/* The same, with only the causes that the system allows to repeat a job, and
+ * the kinds 'more' (enum downstream_repeat). */
+void causes_init_allowed(struct causes *c, const struct table *t,
+                         unsigned more);
 /* Measures the waits of jobs, which only causes_overdue() needs. */
 void causes_add_waits(struct causes *c);
 void causes_release(struct causes *c);

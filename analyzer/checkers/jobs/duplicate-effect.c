@@ -10,6 +10,7 @@
 #include "analyzer/checkers/jobs/rules.h"
 #include "analyzer/job-backlog.h"
 #include "base/compare.h"
+#include "base/keys/keys.h"
 
 /* The witness is the first repeat of the kind that says most about its bug. */
 enum evidence { NO_REPEAT, NEAR_A_CAUSE, OF_A_TROUBLED_CALL, WITHOUT_CAUSE };
@@ -56,16 +57,23 @@ repeats_add(struct repeats *r, const struct job_call *first,
 static char *
 repeats_explain_needless(const struct repeats *r)
 {
-    CLEANUP(causes_release) struct causes all;
-    struct cause cause;
+    /* The first word is that of a crash, and each other one has a bit. */
+    const char *const *words =
+        key_row(AT_DOWNSTREAM, DOWNSTREAM_REPEATS)->words;
 
-    causes_init(&all, r->run->table);
-    cause = causes_of_repeat(&all, r->first, r->latest, r->second->begin);
-    return r->evidence != WITHOUT_CAUSE || cause.name == NULL
-               ? NULL
-               : xasprintf("its worker was alive, and '" DOWNSTREAM_REPEATS
-                           "' allows no repeat after a %s",
-                           cause.name);
+    for (unsigned i = 0; r->evidence == WITHOUT_CAUSE && words[i + 1] != NULL;
+         i++) {
+        CLEANUP(causes_release) struct causes more;
+        struct cause cause;
+
+        causes_init_allowed(&more, r->run->table, 1u << i);
+        cause = causes_of_repeat(&more, r->first, r->latest, r->second->begin);
+        if (cause.name != NULL)
+            return xasprintf("its worker was alive, so the cause is the %s, "
+                             "and '" DOWNSTREAM_REPEATS "' lacks '%s'",
+                             cause.name, words[i + 1]);
+    }
+    return NULL;
 }
 
 static void
@@ -295,7 +303,7 @@ duplicate_effect_check(struct checker_run *run)
 {
     CLEANUP(causes_release) struct causes causes;
 
-    causes_init_allowed(&causes, run->table);
+    causes_init_allowed(&causes, run->table, 0);
     repeats_check(run, &causes, false);
     paths_check(run, &causes);
     repeats_doubt_unnamed(run);

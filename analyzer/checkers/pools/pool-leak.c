@@ -603,7 +603,7 @@ const struct checker_ops checker_pool_leak_ops = {
     .property = {.id = "pool_leak",
                  .text = "no pool leak",
                  .reason = "the pool was not audited",
-                 .remedy = "see docs/WORKLOADS.md",
+                 .remedy = "see docs/ALLOCATION.md",
                  .flags = PROPERTY_OF_RUN | PROPERTY_MAJOR |
                           PROPERTY_COUNTED_IN_CHECK},
     .check = pool_leak_check,

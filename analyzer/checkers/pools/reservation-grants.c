@@ -404,8 +404,10 @@ grants_check(struct checker_run *run)
                 grants_report_overlap(run, &r, one, &stale);
             overlaps = true;
             has_ttl |= one->of->ttl_ns > 0;
-            ttl_explains &= reservation_may_be_shorter(
-                run->table, one->conflict->op, one->from);
+            ttl_explains &=
+                run->table->operations.function[one->op] != FUNCTION_RENEW &&
+                reservation_may_be_shorter(run->table, one->conflict->op,
+                                           one->from);
         }
         if (one->of->contested)
             continue;

@@ -104,15 +104,24 @@ reuse_count_empty_restarts(struct opportunities *out,
                            const struct reservations *r)
 {
     CLEANUP_FREE uint32_t *ends = xcalloc(r->count + 1ul, sizeof(*ends));
+    /* By resource: the event of its next grant, plus 1. */
+    CLEANUP_FREE uint32_t *replaced =
+        xcalloc(r->table->id_count + 1ul, sizeof(*replaced));
     uint32_t count = 0;
 
+    /* An expired one may still be stored, until another holder replaces it. */
+    for (uint32_t i = r->count; i-- > 0;) {
+        const struct reservation *v = &r->all[i];
+
+        ends[i] = MIN(v->gone, replaced[v->resource] - 1);
+        if (v->granted != TABLE_NONE)
+            replaced[v->resource] = v->granted + 1;
+    }
     for (uint32_t i = 0; i < r->count; i++) {
         const struct reservation *v = &r->all[i];
         const struct tenure *former = reuse_find_former(r, v);
-        uint32_t end =
-            v->confirm == TABLE_NONE ? MIN(v->gone, v->lasts) : v->gone;
 
-        ends[i] = MAX(i == 0 ? 0 : ends[i - 1], end);
+        ends[i] = MAX(i == 0 ? 0 : ends[i - 1], ends[i]);
         count +=
             former != NULL && v->token > TOKEN_OPAQUE &&
             reuse_spans_empty_restart(&out->risks, r, ends, former->from,

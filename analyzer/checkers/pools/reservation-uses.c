@@ -123,6 +123,33 @@ uses_is_overtaken(const struct reservations *r, const struct reservation *v,
     return last != NULL && o->invoke[last->of->reserve] > v->granted;
 }
 
+/* Returns whether a grant was held well past its first TTL, by renewals alone:
+ * a restart or a failover may begin each TTL again. */
+static bool
+renewals_were_needed(const struct reservations *r)
+{
+    const struct table *t = r->table;
+
+    for (uint32_t i = 0; i < r->tenure_count; i++) {
+        const struct tenure *a = &r->tenures[i];
+        const struct reservation *v = a->of;
+        double due_ns;
+
+        if (t->operations.function[a->op] != FUNCTION_RENEW ||
+            v->granted == TABLE_NONE || a->until <= a->from)
+            continue;
+        due_ns = (double)table_time(t, v->granted) + 1.25 * (double)v->ttl_ns;
+        if ((double)table_time(t, MIN(a->until, t->event_count - 1)) > due_ns &&
+            (v->confirm == TABLE_NONE ||
+             (double)table_time(t, t->operations.invoke[v->confirm]) >
+                 due_ns) &&
+            DISTURBANCE_FIRST(t, REACH_LEASE, .from = moment_of(t, v->granted),
+                              .to = moment_at(due_ns)) == NULL)
+            return true;
+    }
+    return false;
+}
+
 /* Returns the reservation for which a write has to be fenced, or NULL. */
 static const struct reservation *
 writes_find_writer(const struct reservations *r, uint32_t op, uint32_t n)
@@ -237,6 +264,8 @@ reservations_check_uses(struct checker_run *run, const struct reservations *r,
         return;
     if (!stale_renewal)
         strings_append(untested, "stale renewals");
+    if (!renewals_were_needed(r))
+        strings_append(untested, "renewals past the first TTL");
     n.of = of = xcalloc(r->count + 1ul, sizeof(*of));
     renewals_follow(&n, false, lost);
     renewals_follow(&n, true, lost);
