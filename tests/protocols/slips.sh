@@ -99,7 +99,8 @@ release: {@}, read: {@, value: /v}}|; s|@|path: '/{resource}'|g" reservations
 slip 64 4 'a secret is .{secret:KEY}' "s|text/plain|'Bearer \${KEY}'|"
 slip 64 14 "did you mean 'order'" 's/{order}/{ordre}/' shop
 slip 64 12 'free: path: {box} is no argument' '11s|value: /id|value: /slot, result: {id: /id}|; 12s/{value}/{box}/' slots
-slip 64 12 "declare it under 'result' too" '11s|value: /id|value: /id, captures: {box: /box}|; 12s/{value}/{box}/' slots
+slip 64 12 "declare it under 'result' too" "11s|allocate: .*|allocate: [{path: /boxes, captures: {box: /id}}, \
+{path: '/{box}', effect: true, value: /id}]|; 12s/{value}/{box}/" slots
 slip 64 12 '{id} is never known' '12s/{value}/{id}/' slots
 slip 64 10 '{token} is never known' "11,12d; s|slots:|lock: {acquire: {path: '/{owner}'}, release: {path: '/{token}'}}|" lock
 slip 64 7 ':key is no placeholder' 's/{key}/:key/; 10,15d'

@@ -288,6 +288,17 @@ def leased_slots() -> Iterator[Point]:
         h.done("allocate", {"holder": 3}, {"value": None})
         yield "a restart may stand in for a renewal", (
             "renewals past the first TTL" in claim(h)["untested_for"]), restarts
+    for wait_ms in 100, 5000:
+        h = pool(max_clock_skew_ns=10**9)
+        grant(h, 1)
+        h.done("confirm", {"value": 0, "holder": 1})
+        h.fault("kill")
+        h.ms += wait_ms
+        h.done("allocate", {"holder": 2}, {"value": None})
+        untested = claim(h)["untested_for"]
+        yield "a confirm must outlast a crash, and a promised skew must occur", [
+            "confirmed slots a TTL after a crash" in untested, "skewed clocks" in untested], [
+            wait_ms < 4000, True]
     for holder, verdict in ("host-2", "valid"), ("host-1", "invalid"), ("me", "unknown"):
         h = pool()
         grant(h, 1)

@@ -252,6 +252,47 @@ grants_lack_stale_release(const struct reservations *r)
     return releases;
 }
 
+/* Returns whether a node crashed, but no confirmed slot was then held for a
+ * TTL. A system that forgets a confirm at a restart begins the TTL again. */
+static bool
+grants_lack_confirm_past_crash(const struct risks *risks,
+                               const struct reservations *r)
+{
+    const struct table *t = r->table;
+    uint32_t last = t->event_count - 1;
+    bool lacks = false;
+
+    for (const struct risk *f = risks->items; f < risks->items + risks->count;
+         f++)
+        for (uint32_t i = 0; f->crashed != 0 && i < r->tenure_count; i++) {
+            const struct tenure *a = &r->tenures[i];
+
+            if (t->operations.function[a->op] != FUNCTION_CONFIRM ||
+                a->of->ttl_ns == 0)
+                continue;
+            if (a->from < f->injected &&
+                (double)table_time(t, MIN(a->until, last)) >
+                    (double)table_time(t, MIN(f->healed, last)) +
+                        (double)a->of->ttl_ns)
+                return false;
+            lacks = true;
+        }
+    return lacks;
+}
+
+/* Returns whether TTLs are promised to survive a skew that no fault caused. */
+static bool
+grants_lack_skew(const struct reservations *r)
+{
+    if (r->clocks_moved != TABLE_NONE ||
+        json_get_int(r->table->meta, PROMISES_CLOCK_SKEW) <= 0)
+        return false;
+    for (uint32_t i = 0; i < r->count; i++)
+        if (r->all[i].ttl_ns > 0)
+            return true;
+    return false;
+}
+
 /* A service may protect only confirmed reservations, or only the others, and
  * its release may ignore the holder. Returns which of these went untested. */
 static struct strings *
@@ -284,6 +325,10 @@ grants_list_untested(struct checker_run *run, const struct reservations *r)
             strings_append(untested, kinds[i]);
     if (run->table->promises.run && grants_lack_stale_release(r))
         strings_append(untested, "stale releases");
+    if (picks && grants_lack_confirm_past_crash(&run->opportunities->risks, r))
+        strings_append(untested, "confirmed slots a TTL after a crash");
+    if (grants_lack_skew(r))
+        strings_append(untested, "skewed clocks");
     return untested;
 }
 
