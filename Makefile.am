@@ -34,6 +34,7 @@ include remote/local.mk
 include devices/fabric/local.mk
 include devices/platter/local.mk
 include devices/datafs/local.mk
+include devices/tracer/local.mk
 include devices/wallclock/local.mk
 include nodes/local.mk
 include harness/suites/findings/local.mk

@@ -45,6 +45,7 @@ ORDEAL_NEED([UV], [libuv >= 1.43], [libuv1-dev])
 ORDEAL_NEED([MHD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
 ORDEAL_NEED([SQLITE], [sqlite3 >= 3.37], [libsqlite3-dev])
 ORDEAL_NEED([ARCHIVE], [libarchive >= 3.6], [libarchive-dev])
+ORDEAL_NEED([DW], [libdw >= 0.186], [libdw-dev])
 ORDEAL_NEED([FUSE], [fuse3 >= 3.10], [libfuse3-dev])
 
 dnl ORDEAL_WANT(VARIABLE, PKG-CONFIG SPEC, DEBIAN PACKAGE, OPTION, PURPOSE): a

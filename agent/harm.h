@@ -12,6 +12,7 @@
  *   clock | clock-set RAW_NS REALTIME_NS | clock-spare SERVICES
  *   load NAME                       what the processes of a held harm take
  *   stalled NAME                    which thread a held harm has stalled
+ *   trace REQUEST                   of devices/tracer/tracer.h
  *   spin MS                         how long so much processor time takes
  *   follow MS [sample]              what is new in the logs (follow.h)
  *   relay                           the way to the downstream service (relay.h)
@@ -132,6 +133,7 @@ int harm_clock_set(int64_t raw_ns, int64_t realtime_ns, struct error *err);
 int harm_load_look(const char *name, struct error *err);
 /* Waits a moment for a stall if the holder runs. */
 int harm_stall_look(const char *name, struct error *err);
+int harm_trace(const char *request, struct error *err);
 int harm_spin(int64_t ms, struct error *err);
 /* Whether a write there ends within a second. */
 int harm_probe_write(const char *dir, struct error *err);

@@ -17,6 +17,7 @@ ordeal_harm_SOURCES = \
 	%D%/sample.c \
 	%D%/stall.c \
 	base/host/disk-usage.c base/rng.c remote/mux.c \
+	$(TRACER) \
 	$(GUEST_BASE)
 ordeal_harm_CFLAGS = $(GUEST_COMPILE)
 ordeal_harm_LDFLAGS = $(GUEST_LINK)

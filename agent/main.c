@@ -121,6 +121,8 @@ main_verb(const char *verb, char *words[], int count, struct error *err)
         return harm_load_look(words[0], err);
     if (strcmp(verb, "stalled") == 0 && count == 1 && main_name(words[0]))
         return harm_stall_look(words[0], err);
+    if (strcmp(verb, "trace") == 0 && count == 1)
+        return harm_trace(words[0], err);
     if (strcmp(verb, "spin") == 0 && count == 1 && main_int(words[0], &a))
         return harm_spin(a, err);
     if (strcmp(verb, "follow") == 0 && (count == 1 || count == 2) &&

@@ -1,29 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Stalls one thread of a daemon at a time, with ptrace.
+ * Draws one thread of a daemon at a time, and has the node's tracer stall it.
  *
- *   resting -> approaching -> (stopping) -> stalled -> resting
- *
- * A thread mostly waits for work, and a stall there shows little. So it first
- * runs on to a drawn entry or exit of a system call. One that makes too few
- * calls is stopped wherever it is.
- *
- * Failure modes: the kernel resumes a thread whose tracer ends, so there is
- * nothing to undo. Stops are read with WNOWAIT, which leaves a signal with its
- * thread even then. No thread is single-stepped: its SIGTRAP would outlive a
- * killed tracer.
+ * Failure modes: the tracer resumes the thread when this holder ends, and the
+ * kernel does when the tracer ends. So there is nothing to undo.
  */
 #include "config.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/ptrace.h>
-#include <sys/wait.h>
 #include <time.h>
 
 #include "agent/harm.h"
@@ -31,14 +20,14 @@
 #include "base/clock.h"
 #include "base/host/proc-stat.h"
 #include "base/rng.h"
+#include "devices/tracer/tracer.h"
 
 #define STALL_THREADS_MAX 4096
 #define STALL_DEPTH_MAX 64 /* of a process tree */
 /* Entries and exits of system calls: about those of one request. */
 #define STALL_STOPS_MAX 24
-#define STALL_APPROACH_NS (50 * NS_PER_MS)
-/* A killed thread stays a zombie until its tracer has seen that. */
 #define STALL_POLL_NS (10 * NS_PER_MS)
+#define STALL_REPLY_NS (5 * NS_PER_S)
 #define STALL_HALVINGS 5 /* from the longest stall to the shortest */
 /* Of the draws; the others may also hit a thread that seldom wakes up. */
 #define STALL_ACTIVE_SHARE 0.8
@@ -46,7 +35,7 @@
 #define STALL_LOOK_NS (400 * NS_PER_MS)
 
 struct stall_thread {
-    pid_t id, tracer;
+    pid_t id;
     char state;
     uint64_t switches;
 };
@@ -56,18 +45,14 @@ struct stall_threads {
     size_t count;
 };
 
-enum stall_stage { RESTING, APPROACHING, STOPPING, STALLED };
-
 struct stall {
     struct rng rng;
     struct stall_threads now, before; /* at the last two draws */
-    enum stall_stage stage;
-    int64_t due_ns, length_ns; /* of the stage, and of the stall */
+    int tracer;
+    bool busy;         /* the tracer has a thread */
+    int64_t length_ns; /* of its stall */
     pid_t thread;
     pid_t idle; /* only its stall has woken it since the last draw */
-    unsigned stops_left;
-    int signo; /* that the thread was about to get, or 0 */
-    sigset_t child;
 };
 
 /* ---- the threads ---- */
@@ -88,8 +73,6 @@ stall_read_thread(pid_t id, struct stall_thread *ret)
 
         if (strncmp(line, "State:\t", strlen("State:\t")) == 0)
             ret->state = value[1];
-        else if (strncmp(line, "TracerPid:", strlen("TracerPid:")) == 0)
-            ret->tracer = (pid_t)strtol(value, NULL, 10);
         else if (strstr(line, "_ctxt_switches:") != NULL)
             ret->switches += strtoull(value, NULL, 10);
     }
@@ -201,101 +184,47 @@ stall_draw_thread(struct stall *s, const struct harm_note *note)
 
 /* ---- the holder ---- */
 
-static void
-stall_enter(struct stall *s, enum stall_stage stage, int64_t ns)
-{
-    s->stage = stage;
-    s->due_ns = harm_clock_ns(CLOCK_MONOTONIC) + ns;
-}
-
-/* Returns 0, or the errno of ptrace. */
+/* Returns 0, the errno of ptrace, or -1 if there is no tracer. */
 static int
-stall_seize(struct harm *h)
+stall_begin(struct harm *h)
 {
     struct stall *s = h->state;
     uint64_t half_ns = (uint64_t)(h->args[0] * NS_PER_MS) >>
                        (1 + rng_below(&s->rng, STALL_HALVINGS));
+    int code;
 
     s->thread = stall_draw_thread(s, &h->note);
     s->idle = 0;
     s->length_ns = (int64_t)(half_ns + rng_below(&s->rng, half_ns + 1));
-    s->stops_left = (unsigned)rng_below(&s->rng, STALL_STOPS_MAX);
-    stall_enter(s, RESTING, STALL_POLL_NS);
-    if (ptrace(PTRACE_SEIZE, s->thread, 0L, (long)PTRACE_O_TRACESYSGOOD) < 0)
-        return errno;
-    ptrace(PTRACE_INTERRUPT, s->thread, 0L, 0L);
-    stall_enter(s, APPROACHING, STALL_APPROACH_NS);
-    return 0;
-}
-
-/* Reacts to a stop or to the end of the thread. */
-static void
-stall_observe(struct harm *h)
-{
-    struct stall *s = h->state;
-    siginfo_t info = {0};
-    int status;
-
-    if (waitid(P_ALL, 0, &info,
-               WEXITED | WSTOPPED | WNOHANG | WNOWAIT | __WALL) < 0) {
-        stall_enter(s, RESTING, 0);
-        return;
+    if (s->tracer < 0)
+        s->tracer = tracer_connect(true);
+    if (!tracer_send(s->tracer, "stall %d %u %" PRId64, (int)s->thread,
+                     (unsigned)rng_below(&s->rng, STALL_STOPS_MAX),
+                     s->length_ns) ||
+        tracer_receive(s->tracer, &code, sizeof(code), STALL_REPLY_NS) <= 0) {
+        cleanup_close_p(&s->tracer);
+        return s->tracer = -1;
     }
-    if (info.si_pid == 0)
-        return;
-    s->thread = info.si_pid; /* an exec changes it */
-    if (info.si_code != CLD_TRAPPED) {
-        waitpid(s->thread, NULL, WNOHANG | __WALL);
-        stall_enter(s, RESTING, 0);
-        return;
-    }
-    if (s->stage == STALLED)
-        return;
-    status = info.si_status;
-    s->signo = status < NSIG ? status : 0;
-    if (s->stage == APPROACHING && s->signo == 0 &&
-        (status & 0x7f) == SIGTRAP && s->stops_left-- > 0) {
-        ptrace(PTRACE_SYSCALL, s->thread, 0L, 0L);
-        return;
-    }
-    h->note.steps++;
-    stall_enter(s, STALLED, s->length_ns);
-}
-
-/* A thread that waits for a disk stops late. One that was killed cannot be
- * detached, and reports its end instead. */
-static void
-stall_end_stage(struct harm *h)
-{
-    struct stall *s = h->state;
-
-    if (s->stage == RESTING) {
-        stall_seize(h);
-    } else if (s->stage != STALLED) {
-        s->idle = s->thread;
-        ptrace(PTRACE_INTERRUPT, s->thread, 0L, 0L);
-        stall_enter(s, STOPPING, STALL_POLL_NS);
-    } else if (ptrace(PTRACE_DETACH, s->thread, 0L, (long)s->signo) == 0) {
-        stall_enter(s, RESTING,
-                    MAX(s->length_ns / STALL_REST_PARTS, STALL_POLL_NS));
-    } else {
-        stall_enter(s, STOPPING, STALL_POLL_NS);
-    }
+    s->busy = code == 0;
+    return code;
 }
 
 static int64_t
 stall_step(struct harm *h)
 {
     struct stall *s = h->state;
-    int64_t left_ns = s->due_ns - harm_clock_ns(CLOCK_MONOTONIC);
-    struct timespec wait = {.tv_nsec = MIN(left_ns, STALL_POLL_NS)};
+    int news = TRACER_STALL_ENDED;
 
-    if (left_ns <= 0)
-        stall_end_stage(h);
-    else
-        sigtimedwait(&s->child, NULL, &wait);
-    if (s->stage != RESTING)
-        stall_observe(h);
+    if (!s->busy)
+        return stall_begin(h) == 0 ? 0 : STALL_POLL_NS;
+    if (tracer_receive(s->tracer, &news, sizeof(news), STALL_POLL_NS) < 0)
+        return 0;
+    if (news == TRACER_STALL_ENDED) {
+        s->busy = false;
+        return MAX(s->length_ns / STALL_REST_PARTS, STALL_POLL_NS);
+    }
+    s->idle = news == TRACER_STALLED_IDLE ? s->thread : 0;
+    h->note.steps++;
     return 0;
 }
 
@@ -314,12 +243,9 @@ stall_act(struct harm *h, struct error *err)
     struct stall *s = h->state = xcalloc(1, sizeof(*s));
 
     rng_init(&s->rng, (uint64_t)h->args[1]);
-    signal(SIGCHLD, SIG_DFL);
-    sigemptyset(&s->child);
-    sigaddset(&s->child, SIGCHLD);
-    sigprocmask(SIG_BLOCK, &s->child, NULL);
+    s->tracer = -1;
     for (int tries = 0; tries < 8; tries++)
-        if (stall_seize(h) != EPERM)
+        if (stall_begin(h) != EPERM)
             return 0;
     return error_set(err, ERROR_ENVIRONMENT,
                      "ptrace is not permitted; check kernel.yama.ptrace_scope "
@@ -344,6 +270,49 @@ const struct harm_kind harm_stall = {
 
 /* ---- the proof ---- */
 
+/* Returns the length of the tracer's reply, or at most 0. */
+static ssize_t
+stall_ask(const char *request, char ret[static TRACER_MESSAGE_MAX])
+{
+    CLEANUP_CLOSE int fd = tracer_connect(false);
+    ssize_t len =
+        fd >= 0 && tracer_send(fd, "%s", request)
+            ? tracer_receive(fd, ret, TRACER_MESSAGE_MAX - 1, STALL_REPLY_NS)
+            : 0;
+
+    ret[MAX(len, 0)] = '\0';
+    return len;
+}
+
+int
+harm_trace(const char *request, struct error *err)
+{
+    char reply[TRACER_MESSAGE_MAX];
+
+    if (stall_ask(request, reply) <= 0)
+        return error_set(err, ERROR_ENVIRONMENT, "no tracer answers");
+    puts(reply);
+    return 0;
+}
+
+/* A breakpoint stops a thread too, so the tracer says which one it means. */
+static pid_t
+stall_find_stalled(const struct stall_threads *all)
+{
+    char reply[TRACER_MESSAGE_MAX];
+    struct stall_thread now;
+    int id = 0;
+
+    if (stall_ask("stalled", reply) <= 0 ||
+        sscanf(reply, "{\"thread\":%d", &id) != 1)
+        return 0;
+    for (size_t i = 0; i < all->count; i++)
+        if (all->items[i].id == id && stall_read_thread(id, &now) &&
+            now.state == 't')
+            return id;
+    return 0;
+}
+
 int
 harm_stall_look(const char *name, struct error *err)
 {
@@ -359,9 +328,7 @@ harm_stall_look(const char *name, struct error *err)
     for (;; nanosleep(&pause, NULL)) {
         running = process_is_alive(note.pid, note.start_ticks);
         stall_list(&note, all);
-        for (size_t i = 0; i < all->count; i++)
-            if (all->items[i].state == 't' && all->items[i].tracer == note.pid)
-                stalled = all->items[i].id;
+        stalled = stall_find_stalled(all);
         if (stalled != 0 || !running || all->count == 0 ||
             harm_clock_ns(CLOCK_MONOTONIC) >= deadline_ns)
             break;

@@ -65,6 +65,7 @@ faults_fold_place(struct bundle_fault *f, const struct fault_line *line)
     string_set(&f->service, line->service ?: f->service);
     string_set(&f->role, line->role ?: f->role);
     string_set(&f->shard, line->shard ?: f->shard);
+    string_set(&f->held, line->held ?: f->held);
     /* The undo journal does not know who was primary. */
     if (line->stage != FAULT_STAGE_RECOVERED)
         f->primary = line->primary;
@@ -160,6 +161,7 @@ faults_release(struct bundle_faults *faults)
 {
     FOR_EACH (f, *faults) {
         free(f->label);
+        free(f->held);
         json_decref(f->params);
         json_decref(f->evidence);
     }
@@ -215,7 +217,8 @@ faults_place(const struct bundle_fault *fault)
 {
     const char *const parts[][2] = {{"service", fault->service},
                                     {"role", fault->role},
-                                    {"shard", fault->shard}};
+                                    {"shard", fault->shard},
+                                    {"at", fault->held}};
     CLEANUP(buf_release) struct buf text = {.max = 1024};
 
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)

@@ -29,6 +29,7 @@ struct bundle_fault {
     int64_t proved_ns, proved_before_heal_ns, proved_healed_ns;
     json_t *evidence; /* of the proof at 'proved_ns', or NULL */
     bool self_healed;
+    char *held;
 
     /* Only plan.json has these, which trial_bundle_load() reads. */
     char *label;
@@ -64,8 +65,8 @@ faults_find(const struct bundle_faults *faults, int64_t id);
 /* Appends "n1, n2 (role db), the primary then". */
 void faults_put_nodes(struct buf *out, const struct bundle_fault *fault);
 
-/* Returns " (service x, role y, shard z)" with what the fault has of these, or
- * "". The caller frees it, and escapes it. */
+/* Returns " (service x, role y, shard z, at function f)" with what the fault
+ * has of these, or "". The caller frees it, and escapes it. */
 [[nodiscard]] char *faults_place(const struct bundle_fault *fault);
 
 /* ---- what the nodes of a crash did just before it ---- */

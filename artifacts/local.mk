@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libordeal-artifacts.a
 libordeal_artifacts_a_SOURCES = \
 	%D%/bundle.c %D%/bundle.h \
+	%D%/functions.c %D%/functions.h \
 	%D%/diagnosis/blame.c \
 	%D%/diagnosis/diagnosis.c %D%/diagnosis/diagnosis.h \
 	%D%/diagnosis/exchange.c %D%/diagnosis/inquiry.h \
@@ -56,7 +57,8 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/watch.c %D%/watch.h
 libordeal_artifacts_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) \
 	$(CRYPTO_CFLAGS)
-ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a $(ORDEAL_ANALYZER_LIBS)
+ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a $(ORDEAL_FUNCTIONS_LIBS) \
+	$(ORDEAL_ANALYZER_LIBS)
 
 # What the report's page brings along, as strings.
 PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/timeline.js \

@@ -60,6 +60,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/hunt/shrinks.c \
 	%D%/suites/hunt/sizes.c \
 	%D%/suites/hunt/sources/blackout.c \
+	%D%/suites/hunt/sources/holds.c \
 	%D%/suites/hunt/sources/calls.c \
 	%D%/suites/hunt/sources/control.c \
 	%D%/suites/hunt/sources/pair-trials.c \
@@ -229,6 +230,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/trial/trial-settle.c \
 	%D%/trial/trial-status.c \
 	%D%/trial/trial-stop.c \
+	%D%/trial/functions/functions.c %D%/trial/functions/functions.h \
 	%D%/trial/trial.c %D%/trial/trial.h
 libordeal_driver_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(YAML_CFLAGS) $(ARCHIVE_CFLAGS) \
 	-DORDEAL_DATADIR='"$(pkgdatadir)"' -DORDEAL_BINDIR='"$(bindir)"'
@@ -468,7 +470,7 @@ nobase_dist_doc_DATA = \
 	analyzer/checkers/README.md analyzer/checkers/jobs/README.md \
 	analyzer/engines/README.md analyzer/formats/README.md analyzer/imports/README.md \
 	analyzer/models/README.md artifacts/README.md devices/datafs/README.md \
-	devices/fabric/README.md devices/platter/README.md \
+	devices/fabric/README.md devices/platter/README.md devices/tracer/README.md \
 	harness/load/README.md nodes/README.md harness/replay/README.md \
 	harness/suites/README.md harness/suites/findings/README.md \
 	harness/suites/gate/README.md kubevirt/README.md nemesis/README.md \

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 noinst_LIBRARIES += libordeal-nemesis.a
 libordeal_nemesis_a_SOURCES = \
+	%D%/node/traced.c %D%/node/traced.h \
+	%D%/process/function-trigger.c %D%/process/function-trigger.h \
 	%D%/node/boot.c %D%/node/boot.h \
 	%D%/process/clock-faults.c \
 	%D%/process/action.c \
@@ -89,4 +91,5 @@ libordeal_nemesis_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
 ORDEAL_NEMESIS_LIBS = libordeal-nemesis.a libordeal-fabric.a \
 	libordeal-systems.a $(ORDEAL_REQUESTS_LIBS) \
 	libordeal-provider.a libordeal-platter.a \
-	libordeal-datafs.a $(ARCHIVE_LIBS) $(MHD_LIBS) $(ORDEAL_YAML_LIBS)
+	libordeal-datafs.a $(ORDEAL_FUNCTIONS_LIBS) \
+	$(ARCHIVE_LIBS) $(MHD_LIBS) $(ORDEAL_YAML_LIBS)

@@ -57,9 +57,10 @@ struct nemesis_cursor {
 /* A call that a trigger source holds; guarded by 'lock'. */
 struct nemesis_hold {
     struct trigger_call call;
-    unsigned users; /* faults that are not active yet */
+    unsigned users; /* faults that still need it */
     bool killed;
     int64_t until_ns;
+    char function[NEMESIS_CAUSE_MAX]; /* or "" */
 };
 
 /* A fault that is due, or will be in a moment. */
@@ -79,7 +80,9 @@ struct nemesis_active {
     const struct plan_entry *entry;
     struct fault fault;
     json_t *undo;
-    node_set hosts; /* the nodes inside which it acts */
+    node_set hosts;                  /* the nodes inside which it acts */
+    char held_at[NEMESIS_CAUSE_MAX]; /* the hold's function */
+    bool keeps_hold;                 /* until its heal */
     struct nemesis_hold *hold;
     bool primary; /* the primary was hit */
     /* Of its targets when it began, joined by ", "; "": none. */
@@ -168,6 +171,7 @@ struct nemesis {
     int64_t start_ns;
     struct nemesis_chain **chains; /* the distinct triggers */
     size_t chain_count;
+    void **shared; /* for each of trigger_sources() */
 
     pthread_mutex_t state;
     char why[NEMESIS_CAUSE_MAX]; /* why the last fault could not begin */

@@ -389,6 +389,7 @@ nemesis_record_line(struct nemesis *n, const struct nemesis_step *s,
     line.primary = a->primary;
     line.role = a->roles[0] == '\0' ? NULL : (char *)a->roles;
     line.shard = a->shards[0] == '\0' ? NULL : (char *)a->shards;
+    line.held = a->held_at[0] == '\0' ? NULL : (char *)a->held_at;
     line.service = (char *)plan_service(s->entry);
     if (s->result != FAULT_RESULT_NONE)
         line.evidence = a->fault.evidence;

@@ -16,6 +16,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/arena.h"
 #include "base/json-get.h"
@@ -153,6 +154,8 @@ nemesis_admit(struct nemesis *n, struct nemesis_pending *p, node_set targets,
         return NULL;
     }
     a->hold = TAKE(p->hold);
+    if (a->hold != NULL)
+        memcpy(a->held_at, a->hold->function, sizeof(a->held_at));
     a->undo = fault_undo_record(&a->fault);
     node_set_from_json(n->world.cluster, json_object_get(a->undo, "nodes"),
                        &a->hosts, &err);
@@ -209,9 +212,15 @@ step_inject(struct nemesis *n, struct nemesis_active *a)
     struct trigger_call call = {.node = 0};
     struct nemesis_lap lap;
     struct error err = {0};
+    bool lasts = a->hold != NULL &&
+                 a->hold->call.wait->source->holds_until_healed &&
+                 ops->takes_nodes_down &&
+                 node_set_has(a->fault.targets, a->hold->call.node);
 
-    if ((ops->takes & FAULT_TAKES_PROCESS) && !ops->signals)
+    if ((ops->takes & FAULT_TAKES_PROCESS) && !ops->signals &&
+        !(lasts && ops->adopts_thread))
         nemesis_let_go(n, &a->hold, false);
+    a->keeps_hold = lasts;
     if (a->hold != NULL) {
         call = a->hold->call;
         a->fault.held = &call;
@@ -225,7 +234,8 @@ step_inject(struct nemesis *n, struct nemesis_active *a)
     a->starved = nemesis_was_starved(n, lap);
     a->primary &= !a->fault.missed_primary;
     a->fault.held = NULL;
-    nemesis_let_go(n, &a->hold, step_killed_caller(n, a, call.node));
+    if (!a->injected || !lasts)
+        nemesis_let_go(n, &a->hold, step_killed_caller(n, a, call.node));
     if (ops->hides & (FAULT_HIDES_SERVICE | FAULT_HIDES_GUEST))
         view_forget(n->world.view, a->fault.targets);
     if (a->injected)
@@ -363,8 +373,10 @@ static bool
 step_heal_and_prove(struct nemesis *n, struct nemesis_active *a)
 {
     struct error err = {0};
+    int result = nemesis_call(n, a, fault_heal, &err);
 
-    if (nemesis_call(n, a, fault_heal, &err) < 0) {
+    nemesis_let_go(n, &a->hold, false);
+    if (result < 0) {
         a->heal = PROOF_MISMATCH;
         if (a->unhealed[0] == '\0' || !signals_overdue())
             snprintf(a->unhealed, sizeof(a->unhealed), "%.300s", err.text);

@@ -159,6 +159,15 @@ cursor_advance(struct nemesis *n, struct nemesis_cursor *c,
 
 /* ---- events ---- */
 
+static void
+firing_copy_ascii(char ret[static NEMESIS_CAUSE_MAX], const char *text)
+{
+    snprintf(ret, NEMESIS_CAUSE_MAX, "%s", text);
+    for (; *ret != '\0'; ret++)
+        if (*ret < ' ' || *ret > '~')
+            *ret = '?';
+}
+
 /* A log line may hold secrets, so the pattern stands for it. */
 static void
 firing_describe(const struct nemesis *n, const struct firing *f,
@@ -180,10 +189,7 @@ firing_describe(const struct nemesis *n, const struct firing *f,
                    n->world.cluster->nodes[__builtin_ctz(e->nodes)].name);
     if (e->source == &trigger_source_event)
         buf_printf(&text, " by process %" PRIu32, e->process);
-    snprintf(ret, NEMESIS_CAUSE_MAX, "%s", buf_text(&text));
-    for (; *ret != '\0'; ret++)
-        if (*ret < ' ' || *ret > '~')
-            *ret = '?';
+    firing_copy_ascii(ret, buf_text(&text));
 }
 
 /* The trigger's next fault is due. */
@@ -213,6 +219,8 @@ firing_start(struct nemesis *n, struct nemesis_trigger *t,
         f->hold = xcalloc(1, sizeof(*f->hold));
         f->hold->call = *f->call;
         f->hold->until_ns = f->now_ns + TRIGGER_HOLD_MAX_NS;
+        if (l->source == &trigger_source_function)
+            firing_copy_ascii(f->hold->function, f->event->name);
     }
     f->hold->users++;
     shot->hold = f->hold;
@@ -346,8 +354,9 @@ nemesis_let_go(struct nemesis *n, struct nemesis_hold **hold, bool killed)
     free(h);
 }
 
-/* Returns whether the next event of this wait would count. */
-static bool
+/* Returns the cursor for which the next event of this wait would count, or
+ * NULL. */
+static const struct nemesis_cursor *
 triggers_await(const struct nemesis *n, const struct trigger_wait *w)
 {
     int64_t now_ns = nemesis_now_ns(n);
@@ -359,15 +368,35 @@ triggers_await(const struct nemesis *n, const struct trigger_wait *w)
             triggers_has_begun(n, t, now_ns) &&
             &t->cursor.chain->waits[t->cursor.link] == w &&
             now_ns >= t->cursor.from_ns)
-            return n->active_count < n->options.plan->concurrent_max;
+            return n->active_count < n->options.plan->concurrent_max
+                       ? &t->cursor
+                       : NULL;
     }
     for (unsigned i = 0; i < n->active_count; i++) {
         const struct nemesis_cursor *c = &n->active[i]->until;
 
         if (c->chain != NULL && &c->chain->waits[c->link] == w)
-            return true;
+            return c;
     }
-    return false;
+    return NULL;
+}
+
+static node_set
+triggers_find_awaited(struct trigger_wait *w)
+{
+    struct nemesis *n = w->ctx;
+    const struct nemesis_cursor *c;
+    node_set nodes = 0;
+
+    pthread_mutex_lock(&n->lock);
+    if (atomic_load(&n->armed) && (c = triggers_await(n, w)) != NULL) {
+        const struct trigger_link *l = &c->chain->trigger.links[c->link];
+
+        nodes =
+            l->where == TRIGGER_ANYWHERE ? ~(node_set)0 : cursor_nodes(n, c, l);
+    }
+    pthread_mutex_unlock(&n->lock);
+    return nodes;
 }
 
 static void
@@ -381,7 +410,8 @@ triggers_show(struct nemesis *n, const struct event *event, unsigned node)
                 continue;
             pthread_mutex_lock(&n->lock);
             if (atomic_load(&n->armed) && n->chains[i]->armed[k])
-                w->source->observe(w, event, node, triggers_await(n, w));
+                w->source->observe(w, event, node,
+                                   triggers_await(n, w) != NULL);
             pthread_mutex_unlock(&n->lock);
         }
 }
@@ -437,6 +467,17 @@ nemesis_note_status(void *ctx, unsigned node, const char *change)
 
 /* ---- the triggers of a plan ---- */
 
+/* Returns its place in trigger_sources(); NULL gives their number. */
+static size_t
+triggers_number_source(const struct trigger_source *s)
+{
+    size_t i = 0;
+
+    while (trigger_sources()[i] != s)
+        i++;
+    return i;
+}
+
 static struct nemesis_chain *
 triggers_chain(struct nemesis *n, const json_t *json)
 {
@@ -452,13 +493,16 @@ triggers_chain(struct nemesis *n, const json_t *json)
     for (unsigned i = 0; i < c->trigger.count; i++) {
         const struct trigger_link *l = &c->trigger.links[i];
 
-        c->waits[i] = (struct trigger_wait){.source = l->source,
-                                            .world = &n->world,
-                                            .spec = l->spec,
-                                            .history = n->options.history,
-                                            .passive = l->source->arm == NULL,
-                                            .fire = triggers_fire,
-                                            .ctx = n};
+        c->waits[i] = (struct trigger_wait){
+            .source = l->source,
+            .world = &n->world,
+            .spec = l->spec,
+            .history = n->options.history,
+            .passive = l->source->arm == NULL,
+            .fire = triggers_fire,
+            .awaited = triggers_find_awaited,
+            .ctx = n,
+            .shared = &n->shared[triggers_number_source(l->source)]};
     }
     n->chains = xrealloc(n->chains, (n->chain_count + 1) * sizeof(c));
     return n->chains[n->chain_count++] = c;
@@ -469,6 +513,7 @@ nemesis_triggers_init(struct nemesis *n)
 {
     const struct plan *plan = n->options.plan;
 
+    n->shared = xcalloc(triggers_number_source(NULL), sizeof(*n->shared));
     n->trigger_count = plan->trigger_count;
     n->triggers = xcalloc(n->trigger_count + 1, sizeof(*n->triggers));
     for (size_t i = 0; i < plan->entry_count; i++) {
@@ -497,6 +542,10 @@ nemesis_triggers_release(struct nemesis *n)
     for (size_t i = 0; i < n->chain_count; i++)
         free(n->chains[i]);
     free(n->chains);
+    for (size_t i = 0; n->shared != NULL && trigger_sources()[i] != NULL; i++)
+        if (n->shared[i] != NULL)
+            trigger_sources()[i]->free_shared(n->shared[i]);
+    free(n->shared);
     message_log_free(n->messages);
 }
 

@@ -142,6 +142,8 @@ nemesis_tend(struct nemesis *n, struct nemesis_active *a, int64_t *next_ns)
         a->fault.due_ns = nemesis_min(a->fault.due_ns, a->due_ns);
     }
     pthread_mutex_unlock(&n->lock);
+    if (a->keeps_hold)
+        return;
     if (a->hold != NULL && a->hold->until_ns <= nemesis_now_ns(n))
         nemesis_let_go(n, &a->hold, false);
     if (a->hold != NULL)
@@ -242,11 +244,14 @@ nemesis_main(void *ctx)
     for (unsigned i = 0; i < n->active_count; i++) {
         struct nemesis_active *a = n->active[i];
 
-        nemesis_let_go(n, &a->hold, false);
+        if (!a->keeps_hold)
+            nemesis_let_go(n, &a->hold, false);
         a->forced = !a->begun || (!nemesis_reboot_holds(n, a) &&
                                   (!a->entry->to_end || a->due_ns < INT64_MAX));
     }
     nemesis_end_forced(n);
+    for (unsigned i = 0; i < n->active_count; i++)
+        nemesis_let_go(n, &n->active[i]->hold, false);
     pthread_mutex_unlock(&n->state);
     return NULL;
 }

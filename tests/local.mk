@@ -114,5 +114,7 @@ EXTRA_DIST += %D%/verdicts/small.py %D%/verdicts/depot.py %D%/verdicts/habits.py
 EXTRA_DIST += %D%/addresses/server.py %D%/addresses/system.yaml
 EXTRA_DIST += %D%/crashes/erlang/store.erl %D%/crashes/erlang/system.yaml
 EXTRA_DIST += %D%/crashes/runtimes %D%/crashes/limited.py
+EXTRA_DIST += %D%/functions/lib.sh %D%/functions/system.yaml %D%/functions/server.c \
+	%D%/functions/server.go %D%/functions/server.rs
 EXTRA_DIST += %D%/stalls/server.py %D%/stalls/system.yaml
 EXTRA_DIST += %D%/retries/client.py %D%/retries/service.py

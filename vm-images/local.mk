@@ -8,6 +8,7 @@ GUEST_BASE = \
 	base/arena.c base/buf.c base/clock.c \
 	base/error.c base/file.c base/host/proc-stat.c
 SUPERVISOR = \
+	$(TRACER) \
 	%D%/crash-watch.c %D%/crash-watch.h \
 	%D%/exit-status.c %D%/exit-status.h \
 	%D%/process-roles.c %D%/process-roles.h \

@@ -24,9 +24,11 @@
 #include <sys/wait.h>
 
 #include "base/clock.h"
+#include "devices/tracer/tracer.h"
 #include "vm-images/crash-watch.h"
 #include "vm-images/exit-status.h"
 #include "vm-images/service-output.h"
+#include "vm-images/svc-wire.h"
 
 #define SHIM_INTERVAL_NS (200 * NS_PER_MS)
 #define SHIM_KILL_INTERVAL_NS (20 * NS_PER_MS)
@@ -43,13 +45,18 @@
 /* Further orphans get no SIGTERM, only SIGKILL. */
 #define SHIM_ORPHANS_MAX 1024
 
+/* The tracer may be reading a program from a slow disk. */
+#define SHIM_FOLLOW_NS (5 * NS_PER_S)
+
 #define SHIM_DONE_FD (STDERR_FILENO + 1)
+#define SHIM_TRACER_FD (SHIM_DONE_FD + 1)
 
 struct shim {
     const struct shim_options *options;
     struct shim_state *state;
     struct crash_watch watch;
     bool main_ended, graceful;
+    bool traced; /* and SHIM_TRACER_FD leads to the tracer */
     int64_t ended_ns;
     int loadavg_fd;
     int children_fd; /* reads SIGCHLD */
@@ -72,6 +79,20 @@ shim_main_ended(const struct shim_options *options, struct shim_state *state,
     state->wait_status = wait_status;
 }
 
+/* The tracer's connection closes before the kernel kills its processes, so this
+ * line precedes those of their ends. */
+static void
+shim_check_tracer(struct shim *s)
+{
+    int late;
+
+    if (!s->traced ||
+        tracer_receive(SHIM_TRACER_FD, &late, sizeof(late), 0) != 0)
+        return;
+    s->traced = false;
+    s->options->say("service %s: " SVC_LOST "tracer", s->options->name);
+}
+
 static void
 shim_report_end(void *ctx, const struct crash_end *end)
 {
@@ -79,11 +100,12 @@ shim_report_end(void *ctx, const struct crash_end *end)
                                         [END_SERVER] = "",
                                         [END_WORKER] = ", a worker",
                                         [END_COMMAND] = ", a command"};
-    const struct shim *s = ctx;
+    struct shim *s = ctx;
     const struct tree_process *p = end->process;
     char how[32] = "status unknown", ports[8 * PORTS_MAX + 8] = "";
     int status = end->wait_status, len = 0;
 
+    shim_check_tracer(s);
     /* Some helpers abort by design when the main process is gone.  A kill
      * leaves them no time for that. */
     if (p->pid == s->state->main.pid ||
@@ -111,6 +133,7 @@ shim_reap_main(struct shim *s)
 
     if (s->main_ended || waitpid(s->state->main.pid, &status, WNOHANG) <= 0)
         return;
+    shim_check_tracer(s);
     s->main_ended = true;
     s->graceful = !WIFSIGNALED(status) || WTERMSIG(status) == SIGTERM;
     s->ended_ns = clock_now_ns(clock_monotonic());
@@ -234,6 +257,29 @@ shim_protect(void)
     }
 }
 
+/* Returns whether the tracer may have attached. Without it the service runs all
+ * the same. */
+static bool
+shim_follow(int tracer, pid_t pid)
+{
+    int code = 0;
+
+    return tracer >= 0 && tracer_send(tracer, "follow %d", (int)pid) &&
+           tracer_receive(tracer, &code, sizeof(code), SHIM_FOLLOW_NS) != 0 &&
+           code == 0;
+}
+
+/* Keeps the two descriptors under their fixed numbers, and closes the rest. */
+static void
+shim_keep_only(int done_fd, int tracer)
+{
+    tracer = fcntl(tracer, F_DUPFD, SHIM_TRACER_FD + 1);
+    dup2(done_fd, SHIM_DONE_FD);
+    if (dup2(tracer, SHIM_TRACER_FD) < 0)
+        close(SHIM_TRACER_FD);
+    closefrom(SHIM_TRACER_FD + 1);
+}
+
 /* Exits with errno if the main process cannot be forked. */
 static void
 shim_run(const struct shim_options *options, struct shim_state *state,
@@ -241,23 +287,31 @@ shim_run(const struct shim_options *options, struct shim_state *state,
 {
     struct shim s = {.options = options, .state = state};
     struct service_output output;
+    int tracer, attached[2];
     sigset_t set;
     pid_t pid;
 
     sigfillset(&set);
     sigprocmask(SIG_SETMASK, &set, NULL);
     setsid();
+    tracer = tracer_is_wanted() ? tracer_connect(true) : -1;
     if (service_output_open(options->log, &output, &state->output) < 0 ||
+        pipe2(attached, O_CLOEXEC) < 0 ||
         prctl(PR_SET_CHILD_SUBREAPER, 1) < 0 || (pid = fork()) < 0)
         _exit(errno);
-    if (pid == 0)
+    if (pid == 0) {
+        close(attached[1]);
+        if (tracer >= 0)
+            (void)!read(attached[0], &(char){0}, 1);
         options->exec(options->ctx, output.write_fd);
+    }
     state->main.pid = pid;
     tree_process_read(pid, &state->main);
     (void)!write(ready_fd, "", 1);
     options->say("service %s: started, pid %d", options->name, (int)pid);
-    dup2(output.done_fd, SHIM_DONE_FD);
-    closefrom(SHIM_DONE_FD + 1);
+    s.traced = shim_follow(tracer, pid);
+    close(attached[1]);
+    shim_keep_only(output.done_fd, tracer);
     shim_protect();
     crash_watch_init(&s.watch, pid, shim_report_end, &s);
     sigemptyset(&set);

@@ -18,7 +18,8 @@
  * Only then can a trigger hold a daemon at the write of a line. */
 #define SVC_DIRECT_LOG "/data/.ordeal-direct-log"
 
-/* On the console, "service NAME: lost its shim" or "... its log forwarder". */
+/* On the console: "service NAME: lost its shim", "... its log forwarder" or
+ * "... its tracer". */
 #define SVC_LOST "lost its "
 
 /* A command line of a daemon; far above any, below a socket's buffer. */

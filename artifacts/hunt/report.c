@@ -8,6 +8,7 @@
 
 #include "artifacts/bundle.h"
 #include "artifacts/caveats.h"
+#include "artifacts/functions.h"
 #include "artifacts/held.h"
 #include "artifacts/hunt/pair-table.h"
 #include "artifacts/hunt/pictures.h"
@@ -240,6 +241,7 @@ hunt_report_new(const json_t *hunt, const char *dir, struct doc_layout layout)
     if (!untested_leads(hunt))
         hunt_report_add_untested(root, hunt);
     pair_report_add_untried(root, hunt);
+    functions_report(root, dir);
     held_report_table(root, properties);
     doc_only(doc_fact(root, "report", "%s/" PAGE_FILE, dir), DOC_TEXT);
     last = &doc_only(doc_add(root, DOC_PARAGRAPH, NULL), DOC_TEXT)->text;

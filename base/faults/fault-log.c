@@ -10,8 +10,9 @@ static const struct schema line_schema = SCHEMA(
     MEMBER_INT(time_ns), MEMBER_INT(id), MEMBER(fault),
     MEMBER_WORD(stage, fault_stage_names), MEMBER(target), MEMBER(params),
     MEMBER_POINTER(nodes, strings_schema), MEMBER(primary), MEMBER(role),
-    MEMBER(shard), MEMBER(service), MEMBER_WORD(result, fault_result_names),
-    MEMBER(evidence), MEMBER(proven_ms), MEMBER(late_us), MEMBER(last_calls),
+    MEMBER(shard), MEMBER(service), MEMBER(held),
+    MEMBER_WORD(result, fault_result_names), MEMBER(evidence),
+    MEMBER(proven_ms), MEMBER(late_us), MEMBER(last_calls),
     MEMBER(last_messages), MEMBER(cause), MEMBER(error));
 #undef SCHEMA_OF
 

@@ -25,6 +25,7 @@ struct fault_line {
     struct strings *nodes;
     bool primary;
     char *role, *shard, *service;
+    char *held; /* the function at which its trigger has held a thread */
     /* Of a proof. Each kind of fault has its own keys of evidence. */
     enum fault_result result;
     json_t *evidence;

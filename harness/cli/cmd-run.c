@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "artifacts/functions.h"
 #include "base/activity.h"
 #include "base/arena.h"
 #include "base/clock.h"
@@ -253,6 +254,8 @@ run_command_start(struct run_command *c, uint64_t seed)
     if (status == 0)
         status =
             supervise_main(queue ? run_command_queue : run_command_child, c);
+    if (c->options.functions != NULL && !queue)
+        functions_save(c->options.functions);
     strings_release(&c->workloads);
     return status;
 }
@@ -304,6 +307,8 @@ run_main(const struct command *self, int argc, char **argv)
          "what a power cut of a local node keeps (default: the scenario's)"},
         {"record-disks", 0, OPTION_FLAG, &o->record_disks, NULL,
          "record what local nodes write and flush, for 'ordeal crash-states'"},
+        {"functions", 0, OPTION_STRING, &o->functions, "DIR",
+         "add the functions that ran to DIR, which gets a list and lcov.info"},
         {"stop-on-violation", 0, OPTION_FLAG, &o->stop, NULL,
          "check while clients run, and pause all nodes at the first "
          "violation; --keep leaves them paused for inspection"},

@@ -104,6 +104,7 @@ run_apply_options(struct run *r, struct error *err)
         .manual = o->by_hand != NULL || s->steps != NULL,
         .bug = o->bug,
         .record_disks = o->record_disks,
+        .functions = o->functions,
         .stop = o->stop,
         .end_on_violation = o->end_on_violation,
         .keep_memory = o->keep_memory,

@@ -60,6 +60,7 @@ struct run_options {
     const char *liveness;   /* "healed", "quorum"; NULL: the scenario's */
     const char *disk_model; /* NULL: the scenario's */
     bool record_disks;      /* for 'ordeal crash-states' */
+    const char *functions;  /* the record that gets those that ran, or NULL */
     bool quiet;             /* no progress */
     bool as_json;           /* tell begin and end as lines of JSON */
     bool strict;       /* a suspect that is not known makes the exit status 1 */

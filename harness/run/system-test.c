@@ -23,6 +23,7 @@
 #include "harness/trial/trial-exchange.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-jobs.h"
+#include "nemesis/plan/plan-machines.h"
 #include "nodes/supervise.h"
 #include "systems/functions.h"
 #include "systems/program/protocol.h"
@@ -837,6 +838,17 @@ system_check_requests(const struct system_test *t, struct error *err)
     return 0;
 }
 
+static void
+system_note_clock(const struct system_test *t)
+{
+    struct error err = {0};
+
+    if (system_tolerates(t->system, "clock") &&
+        plan_check_local_clock(t->system, &err) < 0)
+        printf("note     %s\n", err.text);
+    fflush(stdout);
+}
+
 static const char *
 system_conclusion(const struct system_test *t)
 {
@@ -903,6 +915,7 @@ system_test(const struct target *target, struct error *err)
     if (t.scenario != NULL && target_apply(&chosen, t.scenario, err) == 0)
         t.system = parts_system(t.scenario, err);
     if (t.system != NULL && system_check_requests(&t, err) == 0) {
+        system_note_clock(&t);
         t.node_count = (unsigned)t.scenario->node_count;
         status = supervise_main(system_test_main, &t);
     }

@@ -6,6 +6,7 @@
 #include "deployment/note.h"
 #include "devices/datafs/board.h"
 #include "harness/trial/trial-internal.h"
+#include "nemesis/fault/registry.h"
 #include "vm-images/svc-wire.h"
 
 /* A trigger can hold a daemon at a log line only without a pipe between them.
@@ -17,7 +18,7 @@ trial_disks_choose_output(struct trial *t, struct error *err)
     bool wanted = false;
 
     for (size_t i = 0; i < t->plan.entry_count; i++)
-        wanted |= trigger_awaits_log(t->plan.entries[i].on);
+        wanted |= trigger_awaits(t->plan.entries[i].on, &trigger_source_log);
     if (!wanted || (t->deployment->spec.provider->traits & NODE_FILES) == 0)
         return 0;
     for (unsigned i = 0; i < trial_cluster(t)->node_count; i++)

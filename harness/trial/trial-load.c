@@ -20,6 +20,7 @@
 #include "deployment/monitor.h"
 #include "deployment/note.h"
 #include "harness/trial/api/api.h"
+#include "harness/trial/functions/functions.h"
 #include "harness/trial/trial-exchange.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-overtime.h"
@@ -316,6 +317,7 @@ trial_open_nemesis(struct trial *t, struct nemesis_options options)
                                     .remotes = t->remotes,
                                     .clock = clock_monotonic(),
                                     .harm_program = d->harm_path,
+                                    .function_record = t->spec.functions,
                                     .provider = &d->provider,
                                     .sampled = trial_primaries_see,
                                     .set_rate = trial_rate_control,
@@ -601,6 +603,7 @@ trial_phase_load(struct trial *t, struct error *err)
 
     if (session_begin_load(trial_system(t), trial_cluster(t), err) < 0)
         return -1;
+    trial_functions_begin_load(t);
     trial_network_poll(t);
     if (t->nemesis != NULL)
         nemesis_open_window(t->nemesis);

@@ -31,6 +31,7 @@
 #include "harness/scenario/expectation.h"
 #include "harness/scenario/failure.h"
 #include "harness/scenario/steps.h"
+#include "harness/trial/functions/functions.h"
 #include "harness/trial/trial-internal.h"
 #include "nodes/runtime-dir.h"
 #include "systems/downstream/service.h"
@@ -145,6 +146,7 @@ trial_phase_collect(struct trial *t, struct error *err)
                                 : monitor_finish(d->monitor, nodes, err);
     trial_check_own_failure(t);
     monitor_free(TAKE(d->monitor));
+    trial_functions_collect(t);
     trial_network_collect(t);
     if ((trial_is_session(t) && trial_collect_session_logs(t, &ignored) < 0) ||
         trial_collect_clients(t, &ignored) < 0 ||

@@ -18,6 +18,7 @@
 #include "deployment/monitor.h"
 #include "deployment/note.h"
 #include "harness/trial/api/api.h"
+#include "harness/trial/functions/functions.h"
 #include "harness/trial/trial-internal.h"
 #include "harness/trial/trial-pace.h"
 #include "harness/trial/trial-restart.h"
@@ -419,7 +420,7 @@ static int
 trial_phase_provision(struct trial *t, struct error *err)
 {
     if (trial_record_disks(t, err) < 0 || trial_provision(t, err) < 0 ||
-        trial_disks_open(t, err) < 0 ||
+        trial_disks_open(t, err) < 0 || trial_functions_open(t, err) < 0 ||
         (t->records.history == NULL && trial_open_scratch(t, NULL, err) < 0))
         return -1;
     return trial_network_open(t, err);

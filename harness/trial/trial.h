@@ -49,7 +49,8 @@ struct trial_spec {
     bool manual;        /* no plan: the owner injects faults and sends steps */
     const char *bug;    /* planted in the reference replica, or NULL */
     bool record_disks;  /* for 'ordeal crash-states'; needs new nodes */
-    bool stop;          /* all nodes freeze at the first violation */
+    const char *functions; /* the record that gets those that ran, or NULL */
+    bool stop;             /* all nodes freeze at the first violation */
     bool end_on_violation; /* the window does (trial-pace.h) */
     bool keep_memory;      /* of frozen machines, in the bundle */
     bool quiet;            /* faults are not logged as they happen */
@@ -159,6 +160,12 @@ struct trial {
      * trial that owns the list, and may be this one. */
     struct trial *first, *next;
     unsigned first_client; /* as in struct load_options */
+
+    struct {
+        bool measures;
+        node_set primaries; /* when the load began */
+        int64_t serving_ns[NODE_COUNT_MAX];
+    } functions;
 
     struct trial_records records;
     struct trial_verdict verdict;

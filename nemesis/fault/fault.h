@@ -53,6 +53,8 @@ struct fault_world {
     /* Host path of ordeal-harm, for guests of this architecture.  NULL: none.
      */
     const char *harm_program;
+    /* Has the tables of programs (devices/tracer/record.h), or is NULL. */
+    const char *function_record;
     /* Port i is node i.  NULL: the cluster network is not our switch. */
     struct fabric_switch *fabric;
     /* It was a switch of a driver that is dead: no node reaches another, and no
@@ -221,6 +223,8 @@ struct fault_ops {
     /* It takes the process by a signal alone, so its inject does not wait for a
      * daemon that a trigger holds in a call. */
     bool signals;
+    /* A thread that its trigger holds is all its harm. */
+    bool adopts_thread;
     /* A control steers the run and harms nothing. It is scheduled like a fault,
      * but takes no node and does not count as evidence. */
     bool control;

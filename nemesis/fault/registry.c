@@ -98,6 +98,7 @@ static const struct trigger_source *const registry_sources[] = {
     &trigger_source_crash_point,
     &trigger_source_episode,
     &trigger_source_evidence,
+    &trigger_source_function, /* after "event", which has that key too */
     NULL,
 };
 /* clang-format on */

@@ -85,6 +85,7 @@ extern const struct trigger_source trigger_source_disk;
 extern const struct trigger_source trigger_source_call;
 extern const struct trigger_source trigger_source_file;
 extern const struct trigger_source trigger_source_early_ack;
+extern const struct trigger_source trigger_source_function;
 extern const struct trigger_source trigger_source_crash_point;
 extern const struct trigger_source trigger_source_episode;
 extern const struct trigger_source trigger_source_evidence;

@@ -57,7 +57,10 @@ struct trigger_wait {
     bool passive;
     enum trigger_answer (*fire)(struct trigger_wait *w, unsigned node,
                                 const char *cause, uint64_t call);
-    void *ctx; /* of fire */
+    /* Returns the nodes at which the next event would count. Any thread. */
+    node_set (*awaited)(struct trigger_wait *w);
+    void *ctx;     /* of these two */
+    void **shared; /* by all waits of the source; NULL at first */
 };
 
 /* 'cause' describes the event for the record: "rename of a.snap".  'call' is
@@ -75,6 +78,9 @@ struct trigger_source {
     const char *const *keys;
     /* The history's flag for a fault that its held call waits for, or NULL. */
     const char *held_flag;
+    /* A fault that takes the event's node down keeps the call until its heal.
+     * With any other, no checker would know that the node is impaired. */
+    bool holds_until_healed;
     /* ERROR_CONFIG: a value of its own keys is invalid; the system or the
      * provider cannot produce the event. */
     int (*check)(const json_t *spec, struct error *err);
@@ -98,6 +104,7 @@ struct trigger_source {
                     bool killed);
     /* No trigger_fire() may run after it returns. */
     void (*disarm)(struct trigger_wait *w);
+    void (*free_shared)(void *shared);
 };
 
 /* The call that is held while a fault's inject runs (fault.held). */

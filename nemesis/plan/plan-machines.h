@@ -15,6 +15,10 @@
 int plan_probe(const struct system *system, json_t *entry, unsigned node_count,
                struct plan *ret, struct error *err);
 
+/* ERROR_CONFIG: clock faults of local nodes would miss the system's 'binary'.
+ */
+int plan_check_local_clock(const struct system *system, struct error *err);
+
 /* ERROR_CONFIG names the first fault that they cannot have. 'settings' may be
  * NULL. Wrong settings are left to the provider's own checks. */
 int plan_check_machines(const struct plan *p, const struct system *system,

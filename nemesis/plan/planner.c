@@ -315,10 +315,10 @@ planner_add_triggers(struct planner *p)
             struct rng rng = rng_fork(&p->root, "plan-on", t->first + k);
             unsigned limit = trigger_of(e->fault.on).limit;
 
-            if (t->from_ns >= t->until_ns) {
+            if (e->at_ns >= t->until_ns) {
                 if (e->fault.required)
-                    planner_note_unfit(&p->plan, &e->fault, t->from_ns,
-                                       NS_PER_MS, t->until_ns);
+                    planner_note_unfit(&p->plan, &e->fault, e->at_ns, NS_PER_MS,
+                                       t->until_ns);
                 continue;
             }
             p->plan.trigger_count++;
@@ -327,7 +327,7 @@ planner_add_triggers(struct planner *p)
                  shot++) {
                 struct plan_entry *slot = planner_append(p, &e->fault);
 
-                slot->at_ns = t->from_ns;
+                slot->at_ns = e->at_ns;
                 slot->until_ns = t->until_ns;
                 slot->duration_ns = entry_draw_duration(e, &rng);
                 if (slot->to_end)

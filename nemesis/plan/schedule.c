@@ -105,9 +105,9 @@ schedule_read_patience(const json_t *json, struct plan_entry *e,
 static enum track_kind
 entry_kind(const json_t *entry)
 {
-    if (json_object_get(entry, "at") != NULL)
-        return TRACK_AT;
-    return json_object_get(entry, "on") != NULL ? TRACK_ON : TRACK_MIX;
+    if (json_object_get(entry, "on") != NULL)
+        return TRACK_ON;
+    return json_object_get(entry, "at") != NULL ? TRACK_AT : TRACK_MIX;
 }
 
 /* Fills *e, which must be released also on failure; its durations are the
@@ -189,9 +189,8 @@ schedule_read_at(struct planner *p, const struct block *b, const json_t *entry,
     const json_t *at = json_object_get(entry, "at");
     size_t count = json_is_array(at) ? json_array_size(at) : 1;
 
-    if (json_object_get(entry, "on") != NULL ||
-        json_object_get(entry, "weight") != NULL)
-        return error_key(err, "at", "at: leave out 'on' and 'weight'");
+    if (json_object_get(entry, "weight") != NULL)
+        return error_key(err, "at", "at: leave out 'weight'");
     if (count > SCHEDULE_LIST_MAX)
         return error_key(err, "at", "at: more than %d times",
                          SCHEDULE_LIST_MAX);
@@ -208,6 +207,19 @@ schedule_read_at(struct planner *p, const struct block *b, const json_t *entry,
                 "at must be a duration like \"12s\", or a list of them");
         e->at_ns += b->begin_ns;
     }
+    return 0;
+}
+
+/* With "on", "at" is the time from which the trigger listens. */
+static int
+schedule_read_listening(const struct block *b, int64_t from_ns,
+                        const json_t *entry, struct schedule_entry *e,
+                        struct error *err)
+{
+    e->at_ns = from_ns - b->begin_ns;
+    if (params_duration(entry, "at", &e->at_ns, err) < 0)
+        return -1;
+    e->at_ns += b->begin_ns;
     return 0;
 }
 
@@ -261,6 +273,8 @@ schedule_read_list(struct planner *p, const struct block *b,
         } else {
             e = schedule_add_entry(p, duration_ns, err);
             result = e == NULL ? -1 : schedule_read_entry(p, entry, e, err);
+            if (result == 0 && kind == TRACK_ON)
+                result = schedule_read_listening(b, from_ns, entry, e, err);
         }
         if (result < 0)
             return schedule_wrap_item(err, "faults", index);

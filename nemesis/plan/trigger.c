@@ -241,12 +241,12 @@ trigger_awaits_first_start(const json_t *json)
 }
 
 bool
-trigger_awaits_log(const json_t *json)
+trigger_awaits(const json_t *json, const struct trigger_source *source)
 {
     const struct trigger t = trigger_of(json);
 
     for (unsigned i = 0; i < t.count; i++)
-        if (json_object_get(t.links[i].spec, "log") != NULL)
+        if (t.links[i].source == source)
             return true;
     return false;
 }

@@ -62,8 +62,8 @@ trigger_last_link(json_t *on)
 
 /* Returns whether a link has "during: first-start". NULL is fine. */
 bool trigger_awaits_first_start(const json_t *json);
-/* Returns whether a link waits for a log line. NULL is fine. */
-bool trigger_awaits_log(const json_t *json);
+/* Returns whether a link waits for an event of the source. NULL is fine. */
+bool trigger_awaits(const json_t *json, const struct trigger_source *source);
 
 /* Appends "5 ms after fault kill healed at n2". */
 void trigger_describe(const json_t *json, struct buf *out);

@@ -324,8 +324,8 @@ clock_check_daemon(const struct daemon *d, struct error *err)
             buf_text(&result.err));
     return error_set(err, ERROR_ENVIRONMENT,
                      "node '%s': process '%.*s' reads this host's clock, "
-                     "because it is linked "
-                     "statically or drops LD_PRELOAD; use virtual machines",
+                     "because it drops LD_PRELOAD, or is a static program "
+                     "that the tracer cannot reach; use virtual machines",
                      d->label, (int)strcspn(buf_text(&result.out), "\n"),
                      buf_text(&result.out));
 }

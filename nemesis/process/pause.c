@@ -94,8 +94,10 @@ pause_look(struct fault *f, const struct daemon *d, bool want_stopped,
         return -1;
     same = guest_process_is(&look, before);
     state[0] = look.exists ? look.state : '-';
-    /* svc knows whether a process that waits in the kernel will stop. */
-    stopped = look.state == 'T' || (look.state == 'D' && now.stopped);
+    /* svc knows whether a process that waits in the kernel will stop, and
+     * whether a traced one is paused. */
+    stopped = look.state == 'T' ||
+              ((look.state == 'D' || look.state == 't') && now.stopped);
     json_object_set_new(
         f->evidence, d->label,
         json_pack("{s:i, s:b, s:s, s:i, s:i}", "pid", (int)before->pid, "same",

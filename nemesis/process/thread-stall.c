@@ -3,8 +3,9 @@
  * thread-stall: one thread of the daemon at a time is stopped for a moment
  * while the others run, as after a page fault or a preemption.
  *
- * Happy path: ordeal-harm traces the threads (agent/stall.c). The proof
- * finds one in a tracing stop in /proc, and none after the heal.
+ * Happy path: ordeal-harm draws the threads (agent/stall.c). The proof
+ * finds one in a tracing stop in /proc, and none after the heal. With the
+ * trigger "function", the one thread that it holds is stalled throughout.
  *
  * Failure modes: the inject fails where ptrace is forbidden. A daemon that dies
  * meanwhile is started again by the heal, and the history has its exit.
@@ -19,6 +20,7 @@
 #include "nemesis/node/daemon.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/held.h"
+#include "nemesis/process/function-trigger.h"
 
 #define STALL_POLL_NS (100 * NS_PER_MS)
 
@@ -26,6 +28,8 @@ struct thread_stall {
     struct daemon_fault daemon; /* first, for nemesis/node/daemon.h */
     int64_t longest_ns;
     node_set died;
+    node_set aimed; /* the node of 'held', or none */
+    struct trigger_call held;
 };
 
 static int
@@ -67,13 +71,41 @@ stall_inject_node(void *ctx, unsigned node, struct error *err)
 static int
 stall_inject(struct fault *f, struct error *err)
 {
+    struct thread_stall *s = f->state;
+
+    if (f->held != NULL) {
+        s->held = *f->held;
+        s->aimed = (node_set)1 << s->held.node;
+    }
     if (daemon_remember(f, err) < 0)
         return -1;
-    return fanout(f->targets, stall_inject_node, f, err);
+    return fanout(f->targets & ~s->aimed, stall_inject_node, f, err);
+}
+
+/* A tracer that does not answer after a reboot holds nothing. */
+static int
+stall_look_aimed(struct fault *f, enum proof *ret, struct error *err)
+{
+    const struct thread_stall *s = f->state;
+    bool healed = f->phase == FAULT_HEALED;
+    struct error ignored = {0};
+    json_t *seen =
+        function_trigger_look(f->world, &s->held, healed ? &ignored : err);
+
+    if (seen == NULL && !healed)
+        return -1;
+    if (json_get_int(seen, "thread") != 0)
+        *ret = healed ? PROOF_MISMATCH : PROOF_CONFIRMED;
+    else
+        *ret = healed ? PROOF_CONFIRMED : PROOF_INCONCLUSIVE;
+    json_object_set_new(f->evidence,
+                        f->world->cluster->nodes[s->held.node].name, seen);
+    return 0;
 }
 
 static int
-stall_look(struct fault *f, unsigned node, enum proof *ret, struct error *err)
+stall_look_drawn(struct fault *f, unsigned node, enum proof *ret,
+                 struct error *err)
 {
     const char *const words[] = {"stalled", f->ops->name, NULL};
     json_t *seen = held_call(f->world, node, words, err);
@@ -90,6 +122,14 @@ stall_look(struct fault *f, unsigned node, enum proof *ret, struct error *err)
                          : PROOF_MISMATCH;
     json_object_set_new(f->evidence, f->world->cluster->nodes[node].name, seen);
     return 0;
+}
+
+static int
+stall_look(struct fault *f, unsigned node, enum proof *ret, struct error *err)
+{
+    return node_set_has(((const struct thread_stall *)f->state)->aimed, node)
+               ? stall_look_aimed(f, ret, err)
+               : stall_look_drawn(f, node, ret, err);
 }
 
 static int
@@ -120,7 +160,7 @@ stall_heal(struct fault *f, struct error *err)
     enum proof ignored;
 
     s->died = 0;
-    if (held_stop(f, f->targets, err) < 0 ||
+    if (held_stop(f, f->targets & ~s->aimed, err) < 0 ||
         daemon_look_each(f, stall_note_death, &ignored, err) < 0)
         return -1;
     return s->died == 0 ? 0 : daemon_bring_back(f, s->died, err);
@@ -138,6 +178,7 @@ const struct fault_ops fault_thread_stall_ops = {
     .description = "one thread at a time stops briefly while the others run",
     .hides = FAULT_HIDES_SERVICE,
     .takes = FAULT_TAKES_PROCESS,
+    .adopts_thread = true,
     .needs = FAULT_NEEDS_PROCESS,
     .takes_nodes_down = true,
     .parameters = stall_parameters,

@@ -38,8 +38,7 @@
 #define PROGRAM_COPY_TIMEOUT_NS (300 * NS_PER_S)
 #define PROGRAM_COPY_MIB_NS (3 * NS_PER_S) /* emulated machines, busy host */
 
-/* Where a file of the user's is: beside the description. */
-static char *
+char *
 program_file(const json_t *params, const char *path)
 {
     const char *directory = json_get_string(params, "directory");

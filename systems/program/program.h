@@ -208,4 +208,7 @@ bool program_status_is_over_limit(const struct cluster *c);
 /* Ends the programs that answered; the next question starts a new one. */
 void program_end_status(const struct cluster *c);
 
+/* Returns where a file of the user's is: beside the description. To free. */
+char *program_file(const json_t *params, const char *path);
+
 #endif

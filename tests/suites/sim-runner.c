@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
 #include <string.h>
@@ -19,6 +20,7 @@
 #include "artifacts/bundle.h"
 #include "base/json-get.h"
 #include "base/signals.h"
+#include "devices/tracer/record.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/target-options.h"
 #include "harness/run/order.h"
@@ -80,6 +82,7 @@ sim_parse_run(struct sim_process *p, const char *const *words)
         {"output", 0, OPTION_STRING, &o->output, "", ""},
         {"format", 0, OPTION_FORMAT, &o->as_json, "", ""},
         {"record-disks", 0, OPTION_FLAG, &o->record_disks, NULL, ""},
+        {"functions", 0, OPTION_STRING, &o->functions, "", ""},
         {"sweep", 0, OPTION_FLAG, &p->sweeps, NULL, ""},
         {"save", 0, OPTION_FLAG, &p->saves, NULL, ""},
         {"time", 0, OPTION_DURATION, &(int64_t){0}, "", ""},
@@ -111,6 +114,9 @@ sim_start_trial(struct sim_process *p)
     CLEANUP_CLOSE int log = -1;
     struct error err = {0};
 
+    if (p->options.functions != NULL)
+        function_record_join(
+            dirname(arena_strdup(&p->arena, p->options.functions)), ".");
     p->trial = sim_trial_start(&p->options, p->output, &p->machines, &err);
     p->options.scenario = NULL;
     if (p->trial != NULL)

@@ -13,6 +13,7 @@
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/signals.h"
+#include "devices/tracer/record.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/jobs/work-dir.h"
@@ -113,7 +114,9 @@ gate_hunt_run(struct gate *g, struct gate_hunt *hunt)
     order.part.of_gate = true;
     if (path_exists(plan->known_file) && strcmp(plan->known_file, beside) != 0)
         order.known = plan->known_file;
+    function_record_join(order.dir, g->dir);
     failed = g->options->hunt(&order, &failure) < 0;
+    function_record_join(g->dir, order.dir);
     if (gate_hunt_join(g, order.dir, &unread) < 0 && !failed)
         failure = unread;
     if (failure.kind != ERROR_NONE)

@@ -218,6 +218,7 @@ gate_job(const struct gate *g, struct gate_row *row, struct arena *a)
         .output = g->options->output,
         .seed = arena_printf(a, "%" PRIu64, gate_row_seed(g->state, row)),
         .bug = row->bug,
+        .measures = true,
         .end_on_violation = gate_ends_on_violation(g, row),
         .waits = row->waits && gate_has_spare_lane(g),
         .window_ns = row->window_ns,

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "artifacts/functions.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/print.h"
@@ -92,6 +93,7 @@ gate_write_reports(const struct gate *g, struct error *err)
                                        .claims = g->options->claims};
     struct error why = {0};
 
+    functions_save_campaign(g->dir);
     gate_junit(&cases, &source);
     gate_metrics(&samples, g->state);
     if (gate_write(junit, &cases, err) < 0 ||

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "artifacts/functions.h"
 #include "base/json-get.h"
 #include "base/log.h"
 #include "base/print.h"
@@ -201,6 +202,7 @@ hunt_conclude(struct hunt *h, struct error *err)
                          : HUNT_FINISHED;
     hunt_track(h, TRACK_ALL);
     hunt_track(h, TRACK_END);
+    functions_save_campaign(h->pool.dir);
     hunt_save_all(h);
     gate_live_end(&h->live);
     if (h->options->as_json)

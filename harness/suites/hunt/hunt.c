@@ -41,6 +41,7 @@ hunt_job(const struct hunt *h)
     return (struct job){
         .purpose = PURPOSE_SEARCH,
         .output = h->pool.dir,
+        .measures = true,
         .bug = h->state.options.swarm.bug,
         .target = {.provider = h->state.provider, .uri = h->state.options.uri}};
 }

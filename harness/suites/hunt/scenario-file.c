@@ -45,6 +45,14 @@ hunt_put_fault(struct buf *out, const json_t *entry)
         buf_printf(out, " %s", json_get_string(on, "crash_point"));
         return;
     }
+    if (json_object_get(on, "event") == NULL &&
+        json_get_string(on, "function") != NULL) {
+        buf_printf(out, " %s%s",
+                   json_object_get(on, "unlock") != NULL ? "an unlock in " : "",
+                   json_get_text(on, "function"));
+        if (json_get_string(on, "defined_in") != NULL)
+            buf_printf(out, " (%s)", json_get_text(on, "defined_in"));
+    }
     if (json_object_get(on, "early_ack") != NULL)
         buf_puts(out, " an early acknowledgement");
     buf_puts(out, json_object_get(on, "event") != NULL ? " event" : "");

@@ -16,6 +16,7 @@
 #include "base/rng.h"
 #include "base/signals.h"
 #include "base/text/redact.h"
+#include "devices/tracer/record.h"
 #include "harness/run/order.h"
 #include "harness/suites/jobs/settle.h"
 #include "harness/suites/jobs/work-dir.h"
@@ -310,14 +311,17 @@ job_add_options(const struct job *job, json_t *words)
 }
 
 static json_t *
-pool_words(const struct job *job)
+pool_words(const struct pool *p, const struct job *job)
 {
+    CLEANUP_FREE char *record =
+        job->measures ? xasprintf("%s/" FUNCTION_RECORD, p->dir) : NULL;
     json_t *words =
         job->purpose == PURPOSE_STATES
             ? json_pack("[s, s]", "crash-states", "-")
             : json_pack("[s, s, s, s]", "run", "-", "--quiet", "--verbose");
 
     lane_add_option(words, "format", "json");
+    lane_add_option(words, "functions", record);
     job_add_options(job, words);
     return words;
 }
@@ -353,7 +357,7 @@ pool_prepare(struct pool *p, struct lane *l, const struct job *job,
     if (l->pid != 0)
         return job->stem == NULL ? 0 : lane_move(l, stem, err);
     if (job->body != NULL ? lane_fork(l, job->body, job->ctx, err) < 0
-                          : lane_spawn(l, p->runner, pool_words(job), stem,
+                          : lane_spawn(l, p->runner, pool_words(p, job), stem,
                                        job->tied, err) < 0)
         return -1;
     l->keep_files = job->stem != NULL;

@@ -76,6 +76,7 @@ struct job {
     bool stop;             /* on a violation */
     bool end_on_violation;
     bool record_disks;
+    bool measures; /* its functions, into the record in the pool's directory */
     bool waits; /* mostly: once it has started, another job may have its lane */
     /* Each gets a record of its own, the job's own row first. */
     struct job_share *shares;

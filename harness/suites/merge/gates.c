@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "devices/tracer/record.h"
 #include "harness/suites/gate/gate.h"
 #include "harness/suites/merge/merge-internal.h"
 
@@ -60,6 +61,7 @@ gates_add_part(struct merge *m, struct merge_part *p, struct gate_state *state)
     state->regressions_left_out =
         MAX(state->regressions_left_out, p->gate->regressions_left_out);
     state->spent_ns += p->gate->spent_ns;
+    function_record_join(m->dir, p->dir);
 }
 
 static int

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "devices/tracer/record.h"
 #include "harness/suites/hunt/sources/source.h"
 #include "harness/suites/merge/hunts.h"
 
@@ -102,6 +103,7 @@ merge_join_sources(struct hunt *h, const struct merge_part *p,
         .catalogue = whole && result == SCHEMA_WHOLE ? &catalogue : NULL};
 
     sources_join(h, &part);
+    function_record_join(h->pool.dir, p->dir);
     return whole && (result == SCHEMA_WHOLE || result == SCHEMA_UNREADABLE);
 }
 

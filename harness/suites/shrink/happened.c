@@ -8,6 +8,7 @@
 #include "base/text/quantity.h"
 #include "harness/suites/shrink/happened.h"
 #include "harness/suites/shrink/smaller.h"
+#include "nemesis/fault/registry.h"
 #include "nemesis/net/message-log.h"
 
 /* A node takes 64 triggers on file operations. */
@@ -151,7 +152,8 @@ happened_add(struct happened *h, const struct happened_run *run,
 
 /* ---- aims ---- */
 
-/* A crash point and an early acknowledgement are as exact as an aim. */
+/* A crash point, an early acknowledgement and a function are as exact as an
+ * aim. */
 static bool
 happened_is_exact(const struct plan_entry *e)
 {
@@ -159,7 +161,8 @@ happened_is_exact(const struct plan_entry *e)
 
     return strcmp(e->ops->name, "crash-point") == 0 ||
            json_object_get(link, "crash_point") != NULL ||
-           json_object_get(link, "early_ack") != NULL;
+           json_object_get(link, "early_ack") != NULL ||
+           trigger_awaits(e->on, &trigger_source_function);
 }
 
 static json_t *

@@ -8,6 +8,7 @@
 #include "harness/suites/shrink/plain.h"
 #include "harness/suites/shrink/smaller.h"
 #include "harness/suites/shrink/strength.h"
+#include "nemesis/fault/registry.h"
 
 #define PLAIN_BURST_NS (5 * NS_PER_S)
 #define PLAIN_BURST_OPERATIONS 20 /* between two of its faults */
@@ -27,7 +28,7 @@ plain_is_aimed(const struct plan_entry *e)
     for (size_t i = 0; i < ARRAY_LEN(sources); i++)
         if (json_object_get(trigger_last_link(e->on), sources[i]) != NULL)
             return true;
-    return false;
+    return trigger_awaits(e->on, &trigger_source_function);
 }
 
 size_t *
@@ -87,8 +88,16 @@ plain_aim(struct plan *plan, struct plan_entry *e, json_t *on, bool loads)
 static void
 plain_burst(struct plan *plan, struct plan_entry *e, const json_t *early_ack)
 {
+    int64_t length_ns = MAX(PLAIN_BURST_NS, 2 * e->duration_ns);
+
+    /* Calls of a function pace it too, and its hold may need a second fault. */
+    if (early_ack == NULL && trigger_awaits(e->on, &trigger_source_function)) {
+        e->until_ns += length_ns;
+        return;
+    }
     plan->concurrent_max = 1;
-    e->until_ns = e->at_ns + MAX(PLAIN_BURST_NS, 2 * e->duration_ns);
+    e->until_ns = e->at_ns + length_ns;
+    json_decref(e->on);
     e->on = json_deep_copy(early_ack);
     /* A primary whose call is held may not answer a status query. */
     if (e->on != NULL && strcmp(e->target, "primary") == 0)

@@ -304,6 +304,17 @@ tell_message(struct buf *out, const json_t *spec)
 }
 
 static void
+tell_function(struct buf *out, const json_t *spec)
+{
+    buf_printf(out, "%s %s",
+               json_object_get(spec, "unlock") != NULL ? "releases a lock in"
+                                                       : "enters",
+               json_get_text(spec, "function"));
+    if (json_get_string(spec, "defined_in") != NULL)
+        buf_printf(out, " (%s)", json_get_text(spec, "defined_in"));
+}
+
+static void
 tell_event(struct buf *out, const struct trigger_link *l)
 {
     const char *source = l->source->keys[0];
@@ -316,9 +327,12 @@ tell_event(struct buf *out, const struct trigger_link *l)
         tell_file(out, l->spec);
     else if (json_get_is(l->spec, "net", "message"))
         tell_message(out, l->spec);
+    else if (strcmp(source, "function") == 0)
+        tell_function(out, l->spec);
     else
         tell_value(out, source, json_get_text(l->spec, source));
-    if (json_get_string(l->spec, "function") != NULL)
+    if (strcmp(source, "event") == 0 &&
+        json_get_string(l->spec, "function") != NULL)
         buf_printf(out, " to %s", json_get_text(l->spec, "function"));
     if (json_get_string(l->spec, "during") != NULL) {
         buf_puts(out, " ");

@@ -10,5 +10,3 @@ ports: [7000]
 start:                           # in the foreground; {NAME} is filled in
   - exec server {address} {client_port} {data}/log
   - each: '{address}'
-# All fault classes but 'clock': local nodes cannot change the clock of a static program.
-tolerates: [crash, partition, pause, power, network, disk]

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "artifacts/caveats.h"
+#include "artifacts/functions.h"
 #include "artifacts/held.h"
 #include "artifacts/page/page.h"
 #include "artifacts/suspects.h"
@@ -281,6 +282,7 @@ gate_report_new(const struct gate_source *s)
     report_add_outages(&r);
     if (!untested_leads(r.saved))
         report_add_untested(&r, r.root);
+    functions_report(r.root, s->dir);
     if (passed)
         report_add_candidate(&r);
     report_add_all_rows(&r);

@@ -63,6 +63,9 @@ constexpr unsigned SWEEP_EXTRA_LANES = 1;
 /* The basic pairs are few, and leave their share once they are covered. */
 constexpr double SHARE_BASIC_PAIRS = 0.25;
 
+/* A program has more functions than a hunt can hold, so later hunts go on. */
+constexpr double SHARE_HOLDS = 0.2;
+
 /* The walk has more points than a hunt can visit, so it needs a limit unless
  * no fault can be drawn. The first sweeps and the basic pairs run episodes too;
  * without half of its share, they would leave no lane to the other trials. */
@@ -112,6 +115,8 @@ struct source_row {
                   .expires = true}})                                           \
     X(pairs, .waits = PHASE_OPENING | PHASE_FIRST_SEARCHES | PHASE_ONLY_WALK,  \
       .shares = {{.fraction = SHARE_BASIC_PAIRS}})                             \
+    X(holds, .waits = PHASE_OPENING | PHASE_ONLY_WALK,                         \
+      .shares = {{.fraction = SHARE_HOLDS}})                                   \
     X(walk, .waits = PHASE_OPENING, .unless = PHASE_ONLY_WALK,                 \
       .shares = {{SHARE_WALK_ALONE, .during = PHASE_NO_KINDS},                 \
                  {SHARE_WALK_CROWDED,                                          \
