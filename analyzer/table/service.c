@@ -174,6 +174,25 @@ service_find_pace(struct service_timeline *s)
     s->least_ns = MAX(SERVICE_LEAST_NS, SERVICE_LEAST_TIMES * usual_ns);
 }
 
+/* A write that is refused only after a long wait has met an outage. A function
+ * that others contend for may wait by design. */
+static void
+service_find_late_refusals(struct service_timeline *s)
+{
+    const struct table *t = s->table;
+
+    for (uint32_t at = s->first; at < s->end; at++) {
+        struct service_request *r = &s->requests[at];
+
+        if (r->reply == REPLY_DECLINED &&
+            !s->functions[r->function].refusable &&
+            service_time(t, t->attempts.complete[at]) -
+                    service_time(t, t->attempts.invoke[at]) >=
+                MAX(s->least_ns, SERVICE_SILENCE_NS))
+            r->reply = REPLY_TIMED_OUT;
+    }
+}
+
 /* ---- lanes ---- */
 
 static uint32_t
@@ -459,6 +478,7 @@ service_timeline_of_shard(const struct table *t, const char *shard)
     if (end_event != 0) {
         service_add_lane(s, (struct service_lane){.kind = LANE_WRITES});
         service_find_pace(s);
+        service_find_late_refusals(s);
         service_find_calm(s);
         if (s->recovery_ns > 0)
             service_add_key_lanes(s);

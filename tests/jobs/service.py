@@ -68,6 +68,11 @@ def stalls() -> None:
     case("of one key", revived(key=2), PARTIAL)
     case("of one node", revived(node="n2"), ON_NODE)
     case("in which requests time out", revived(TIMEOUT), NO_PROGRESS)
+    for took, expected in (8, NO_PROGRESS), (0.002, "unknown"):
+        story = run(down(15, 35, ("fail", "http_409", took), function="write"), 50,
+                    functions=("write",))
+        del story.meta["own"]
+        case(f"or are refused as declared, after {took} s", story, expected)
     case("or wait for longer than it lasts", run(
         lambda at, *_: ("ok", "", 30 - at) if 10 <= at < 30 else None, idle=range(11, 30)),
         NO_PROGRESS)
