@@ -140,6 +140,11 @@ generator_params(const char *workload, const json_t *params,
         }
         while (i < known_count && strcmp(known[i].key, key) != 0)
             i++;
+        if (i == known_count &&
+            (strcmp(key, "rate") == 0 || strcmp(key, "clients") == 0))
+            return error_key(err, key,
+                             "%s: set '%s' with --%s, or in a scenario",
+                             workload, key, key);
         if (i == known_count) {
             for (i = 0; i < known_count; i++)
                 suggest_consider(&close, known[i].key);
