@@ -399,13 +399,11 @@ adhoc_filter(const struct adhoc_schedule *s, json_t *entries)
 }
 
 /* Returns a phase in which each kind of fault hits the roles that the mix may
- * miss, or NULL. The mix begins with the primary, or with a role that serves
- * clients. */
+ * miss, or NULL. The mix surely hits only the primary. */
 static json_t *
 adhoc_role_phase(const struct adhoc_schedule *s, int64_t length_ns)
 {
-    node_set reached = aimed_primary_candidates(s->system)
-                           ?: layout_clients(&s->system->layout, s->node_count);
+    node_set reached = aimed_primary_candidates(s->system);
     json_auto_t *faults = json_array();
     int64_t period_ns = 0;
     json_t *entry;
@@ -417,10 +415,13 @@ adhoc_role_phase(const struct adhoc_schedule *s, int64_t length_ns)
         json_array_foreach (s->kinds, i, entry) {
             const char *class =
                 fault_names_class(json_get_text(entry, "fault"));
-            json_auto_t *each = adhoc_filter(
-                s, aimed_at_roles(s->system, entry, class, reached, most));
+            bool stops = json_get_is(entry, "fault", "stop");
+            json_auto_t *each =
+                adhoc_filter(s, stops ? aimed_at_callers(s->system, entry)
+                                      : aimed_at_roles(s->system, entry, class,
+                                                       reached, most));
 
-            if (json_object_get(entry, "target") == NULL)
+            if (stops || json_object_get(entry, "target") == NULL)
                 json_array_extend(faults, each);
         }
         if (json_array_size(faults) == 0)
@@ -542,7 +543,7 @@ adhoc_drop_phase(const struct adhoc_schedule *s)
 }
 
 /* Returns the faults that wait for a timer of the system: a pause of each
- * store, and a step back of the clock, so that a schedule's tick comes early.
+ * store, and a step back of the clock over a schedule's last tick.
  */
 static json_t *
 adhoc_slow_faults(const struct adhoc_schedule *s, const char *workload)
@@ -550,6 +551,7 @@ adhoc_slow_faults(const struct adhoc_schedule *s, const char *workload)
     int64_t every_ns = downstream_promises_of(s->system->params).every_ns;
     json_auto_t *pause = json_pack("{s:s, s:o}", "fault", "pause", "duration",
                                    quantity_of_ns(ADHOC_STORE_PAUSE_NS));
+    int64_t step_ns = MIN(every_ns, ADHOC_TICK_WAIT_NS_MAX) + NS_PER_S;
     struct adhoc_schedule own = *s;
 
     own.kinds =
@@ -560,10 +562,10 @@ adhoc_slow_faults(const struct adhoc_schedule *s, const char *workload)
         adhoc_must_survive(s, "clock"))
         adhoc_add_main_kind(
             &own, DICT_GET(s->presets->classes, "clock"),
-            json_pack("{s:s, s:s, s:s, s:o}", "fault", "clock-bump", "target",
-                      "all", "step", "-1s", "duration",
-                      quantity_of_ns(MIN(every_ns, ADHOC_TICK_WAIT_NS_MAX) +
-                                     NS_PER_S)));
+            json_pack("{s:s, s:s, s:o, s:o}", "fault", "clock-bump", "target",
+                      "all", "step",
+                      json_sprintf("-%lldms", (long long)(step_ns / NS_PER_MS)),
+                      "duration", quantity_of_ns(step_ns)));
     return own.kinds;
 }
 

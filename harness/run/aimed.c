@@ -176,6 +176,25 @@ aimed_at_stores(const struct system *s, const json_t *model, const char *class)
     return entries;
 }
 
+json_t *
+aimed_at_callers(const struct system *s, const json_t *model)
+{
+    const struct layout *l = &s->layout;
+    node_set all = layout_targets(l, l->node_count), callers = 0;
+    json_t *entries = json_array();
+
+    for (unsigned i = 0; i < l->role_count; i++)
+        if (system_tolerates(&s->parts[i], "crash") &&
+            (l->roles[i].port == 0 ||
+             (l->roles[i].nodes & layout_clients(l, l->node_count)) != 0))
+            callers |= l->roles[i].nodes & all;
+    if (callers != 0 && callers != all)
+        aimed_append_copy(
+            entries, model,
+            json_pack("{s:o}", "target", aimed_target(l, callers)));
+    return entries;
+}
+
 node_set
 aimed_primary_candidates(const struct system *s)
 {

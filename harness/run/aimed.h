@@ -37,6 +37,10 @@ json_t *aimed_at_roles(const struct system *s, const json_t *model,
 json_t *aimed_at_stores(const struct system *s, const json_t *model,
                         const char *class);
 
+/* A copy of 'model' that hits one node of each group that is no store, if there
+ * is a store. Shutdown code can do harm only while its store is up. */
+json_t *aimed_at_callers(const struct system *s, const json_t *model);
+
 /* Returns the nodes of the roles that can name a primary. */
 node_set aimed_primary_candidates(const struct system *s);
 

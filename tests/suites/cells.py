@@ -87,14 +87,15 @@ def test_small_knobs_only_add(w: World) -> None:
     assert cells(gate)["register", "crash"] == "partial"
 
 
-def test_ci_runs_each_action_with_a_workload_that_allows_it(w: World) -> None:
+def test_ci_runs_each_action_with_each_workload_that_allows_it(w: World) -> None:
     offer(w, "register", "set", "counter")
     w.append("kv/system.yaml",
              "actions: {snapshot: 'true', trim: {run: 'true', except: [register]}}\n")
     gate = w.run(CI, PASSED).json
     planned = {row["workload"]: [one.get("name") for one in row["definition"]["nemesis"]["faults"]]
                for row in gate["rows"] if row.get("source") == "each-action"}
-    assert planned == {"register": ["snapshot", None], "set": ["snapshot", "trim", None]}, planned
+    assert planned == {"register": ["snapshot", None], "set": ["snapshot", "trim", None],
+                       "counter": ["snapshot", "trim", None]}, planned
 
 
 def test_workloads_with_keys_share_runs_without_a_promise(w: World) -> None:
@@ -106,12 +107,28 @@ def test_workloads_with_keys_share_runs_without_a_promise(w: World) -> None:
 def test_no_workload_repairs_the_way_to_a_store_for_another(w: World) -> None:
     w.write("kv/system.yaml", SERVICE | {"promises": ["independent_workloads"]})
     w.run(CI)
-    for name in "crash", "pause", "partition":
+    for name in "crash", "pause", "partition", "outage-db-killed", "outage-db-paused":
         assert runs_of(w, name) == [{"register"}, {"counter"}], name
     assert runs_of(w, "clock") == [{"register", "counter"}]
 
 
+def test_a_caller_stops_while_its_store_is_up(w: World) -> None:
+    w.write("kv/system.yaml", SERVICE)
+    rows = {row["scenario"]: row["definition"] for row in w.run(CI).json["rows"]}
+    first = rows["kv-counter-crash"]["nemesis"]["flip_flop"]["faults"][:2]
+    assert [(one["fault"], one["target"]) for one in first] == [
+        ("stop", "all"), ("stop", "one of api")], first
+    plan = w.run("plan ./kv --workload counter").out
+    for fault in "stop", "kill", "pause":
+        assert f"{fault} one of api" in plan, plan
+
+
 # Slow things
+
+def test_a_crash_follows_the_timers(w: World) -> None:
+    w.run("gate ./kv --only '*-after-timers'", VIOLATION,
+          bugs=[bug(LOST, "kill") | {"uptime_ms": 60000}])
+
 
 def test_each_suite_outlasts_a_timer(w: World) -> None:
     for suite, seconds in ("ci", 60), ("smoke", 60), ("nightly", 300), ("release-gate", 600):
@@ -131,7 +148,7 @@ def test_each_store_and_peer_has_a_long_outage(w: World) -> None:
 
 def test_rows_that_wait_run_beside_the_others(w: World) -> None:
     w.tolerate("crash, pause, partition, power, clock, network")
-    others = w.run("gate ./kv --only '!(*-none|*-outage-*)' --lanes 1", PASSED).seconds
+    others = w.run("gate ./kv --only '!(*-none|*-outage-*|*-after-timers)' --lanes 1", PASSED).seconds
     assert w.run("gate ./kv", PASSED, lanes=1).seconds < others + 10
     assert w.run("gate ./kv --lanes 1", PASSED).seconds > others + 70 + 35
 

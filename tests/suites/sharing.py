@@ -238,10 +238,11 @@ def test_ci_has_short_sequences_and_a_walk_that_a_budget_may_drop(w: World) -> N
     assert "late-acknowledgements" not in w.run("plan ./kv ci", PASSED).out
     w.tolerate("crash, partition, pause, power, clock, network")
     bugs = [bug("linearizable: stale read") | {"scenario": "kv-register-deposed-primary-clock"}]
-    whole = w.run("gate ./kv ci --lanes 1 --output whole", VIOLATION, bugs=bugs).seconds
+    whole = w.run("gate ./kv ci --lanes 1 --only '!(*-after-timers)' --output whole", VIOLATION,
+                  bugs=bugs).seconds
     gate = w.run(f"gate ./kv ci --lanes 1 --budget {whole * 0.85:.0f}s --format json", PASSED).json
     assert {row.get("source") for row in gate["rows"] if row["state"] == "skipped"} == {
-        "sequences", "short-walk"}
+        "sequences", "short-walk", "after-timers"}
 
 
 def test_a_plan_estimates_the_lanes_that_a_gate_chooses(w: World) -> None:

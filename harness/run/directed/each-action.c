@@ -23,34 +23,6 @@ each_action_why_not(const struct directed_context *c)
     return "the system has no 'actions'";
 }
 
-/* Returns the first workload that the action does not except, or NULL. */
-static const char *
-each_action_first_workload(const struct kinds *k, const char *name)
-{
-    const char *workload;
-    json_t *unused;
-
-    json_object_foreach (k->subject->families, workload, unused)
-        if (each_action_suits(k, workload, name))
-            return workload;
-    return NULL;
-}
-
-/* A workload is needed only for an action that the earlier ones cannot have. */
-static void
-each_action_variants(const struct directed_context *c,
-                     struct directed_variants *all)
-{
-    bool needed = false;
-
-    FOR_EACH (name, c->kinds->enabled)
-        needed |=
-            string_is(each_action_first_workload(c->kinds, name), c->workload);
-    directed_add_variant(
-        c, all,
-        (struct directed_variant){.name = "each-action", .extra = !needed});
-}
-
 static bool
 each_action_plan(struct directed_plan *p)
 {
@@ -71,8 +43,8 @@ each_action_plan(struct directed_plan *p)
 const struct directed_trial directed_each_action = {
     .name = "each-action",
     .description = "each declared action under load, and then a crash",
-    .traits = DIRECTED_BASIC | DIRECTED_EACH_WORKLOAD | DIRECTED_MIXED_IN,
+    .traits = DIRECTED_BASIC | DIRECTED_EACH_WORKLOAD | DIRECTED_SHARED |
+              DIRECTED_MIXED_IN,
     .why_not = each_action_why_not,
-    .variants = each_action_variants,
     .plan = each_action_plan,
 };

@@ -37,6 +37,7 @@
 #define DERIVE_TABLE "scenarios/derived/suites.yaml"
 #define DERIVE_SMALL_KNOBS "small-knobs"
 #define DERIVE_LONG_OUTAGE "long-outage"
+#define DERIVE_LATE_CRASH_NS (63 * NS_PER_S) /* after a timer of a minute */
 #define DERIVE_QUIET_NS (2 * NS_PER_S)
 #define DERIVE_CALM_WINDOW_NS (8 * NS_PER_S)
 #define DERIVE_UPTIME_MIN_NS (70 * NS_PER_S) /* that a budget leaves */
@@ -556,10 +557,16 @@ derive_start(const struct derive *d, const struct preset_class *class,
     json_t *entry;
     size_t i;
 
-    FOR_EACH (turn, class->turns)
-        if (turn->gate == PRESET_FIRST &&
-            subject_node_count(d->subject) >= turn->min_nodes)
-            json_array_append_new(first, json_deep_copy(turn->entry));
+    FOR_EACH (turn, class->turns) {
+        json_auto_t *apart = NULL;
+
+        if (turn->gate != PRESET_FIRST ||
+            subject_node_count(d->subject) < turn->min_nodes)
+            continue;
+        apart = aimed_at_callers(d->subject->system, turn->entry);
+        json_array_append_new(first, json_deep_copy(turn->entry));
+        json_array_extend(first, apart);
+    }
     subject_filter_entries(d->subject, first);
     json_array_foreach (first, i, entry)
         json_array_insert(faults, i, entry);
@@ -787,22 +794,27 @@ derive_calm(struct derive *d, const char *family)
 }
 
 static void
-derive_outage(struct derive *d, const char *family, const char *name,
-              json_t *entry)
+derive_one_fault(struct derive *d, const char *family, const char *name,
+                 json_t *entry, int64_t at_ns, int64_t duration_ns)
 {
     json_t *row = derive_add(d, family, name,
-                             d->outage_ns + derive_window(d->period_ns, 1), 1);
+                             at_ns - DERIVE_QUIET_NS + duration_ns +
+                                 derive_window(d->period_ns, 1),
+                             1);
     json_t *scenario = json_object_get(row, "scenario");
 
-    json_object_set_new(entry, "at", derive_duration(DERIVE_QUIET_NS));
-    json_object_set_new(entry, "duration", derive_duration(d->outage_ns));
+    json_object_set_new(entry, "at", derive_duration(at_ns));
+    json_object_set_new(entry, "duration", derive_duration(duration_ns));
     json_object_set_new(scenario, "nemesis",
                         json_pack("{s:{s:s}, s:[O]}", "budget", "nodes_down",
                                   "all", "faults", entry));
     json_object_set_new(scenario, "await_restarts", json_true());
     json_object_set_new(
         row, "class", json_string(fault_class(json_get_text(entry, "fault"))));
-    json_object_set_new(row, "source", json_string(DERIVE_LONG_OUTAGE));
+    json_object_set_new(row, "source",
+                        json_string(at_ns > DERIVE_QUIET_NS
+                                        ? ROW_AFTER_TIMERS
+                                        : DERIVE_LONG_OUTAGE));
     json_object_set(row, "min_window", json_object_get(scenario, "window"));
     derive_let_wait(row);
 }
@@ -820,7 +832,20 @@ derive_outages(struct derive *d, const char *family)
     if (string_is(family, subject_first_family(d->subject)))
         json_object_update_new(all, long_outages_of_peers(d->subject, family));
     json_object_foreach (all, name, entry)
-        derive_outage(d, family, name, entry);
+        derive_one_fault(d, family, name, entry, DERIVE_QUIET_NS, d->outage_ns);
+}
+
+/* Timers write snapshots and cut logs, and only a restart shows what they have
+ * left. It could also mend what they broke in memory, so the calm row has none.
+ */
+static void
+derive_late_crash(struct derive *d, const char *family)
+{
+    json_auto_t *entry = long_outages_final_crash(d->subject, family);
+
+    if (entry != NULL && derive_may_wait(d, family))
+        derive_one_fault(d, family, ROW_AFTER_TIMERS, entry,
+                         DERIVE_LATE_CRASH_NS, NS_PER_S);
 }
 
 /* ---- canaries ---- */
@@ -928,6 +953,8 @@ derive_rows(struct derive *d)
         derive_basic_trials(d, family);
     derive_sequences(d, first);
     derive_further_trials(d, false);
+    json_object_foreach (d->subject->families, name, item)
+        derive_late_crash(d, name);
     derive_walks(d);
     derive_soak(d, first);
     derive_further_trials(d, true);

@@ -9,6 +9,15 @@
 #include "harness/suites/rows/long-outages.h"
 #include "nemesis/fault/fault.h"
 
+static bool
+outages_allow(const struct subject *s, const char *family, json_t *entry)
+{
+    const char *class = fault_class(json_get_text(entry, "fault"));
+
+    return subject_untested(s, family, class) == NULL &&
+           subject_check_entry(s, entry, &(struct error){0}) == 0;
+}
+
 /* Returns whether it has added the entry. */
 static bool
 outages_add(json_t *all, const struct subject *s, const char *family,
@@ -21,8 +30,7 @@ outages_add(json_t *all, const struct subject *s, const char *family,
                   : fault_has(fault, FAULT_PARTITIONS) ? "isolated"
                                                        : "killed");
 
-    return subject_untested(s, family, fault_class(fault)) == NULL &&
-           subject_check_entry(s, entry, &(struct error){0}) == 0 &&
+    return outages_allow(s, family, entry) &&
            json_object_set(all, name, entry) == 0;
 }
 
@@ -89,4 +97,19 @@ long_outages_of_peers(const struct subject *s, const char *family)
         outages_add_peer(all, s, family, &s->system->parts[i], r->group);
     }
     return all;
+}
+
+/* A power cut would cost machines a boot. */
+json_t *
+long_outages_final_crash(const struct subject *s, const char *family)
+{
+    json_auto_t *cut = json_pack("{s:s, s:s, s:s}", "fault", "power-cut",
+                                 "target", "all", "policy", "drop");
+    json_auto_t *kill =
+        json_pack("{s:s, s:s}", "fault", "kill", "target", "all");
+
+    if ((s->provider->traits & NODE_MACHINE) == 0 &&
+        outages_allow(s, family, cut))
+        return TAKE(cut);
+    return outages_allow(s, family, kill) ? TAKE(kill) : NULL;
 }

@@ -18,4 +18,8 @@
 [[nodiscard]] json_t *long_outages_of_peers(const struct subject *s,
                                             const char *family);
 
+/* Returns such an entry that crashes all nodes, or NULL. */
+[[nodiscard]] json_t *long_outages_final_crash(const struct subject *s,
+                                               const char *family);
+
 #endif

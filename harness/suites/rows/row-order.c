@@ -16,7 +16,8 @@ row_order_is_depth(const struct gate_row *row)
 {
     const struct directed_trial *t = directed_find(row->source);
 
-    return t != NULL && (t->traits & DIRECTED_BASIC) == 0;
+    return t != NULL ? (t->traits & DIRECTED_BASIC) == 0
+                     : row->waits && gate_row_only_adds(row);
 }
 
 static struct gate_row *

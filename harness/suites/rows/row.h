@@ -16,6 +16,8 @@
 #include "base/collections.h"
 #include "harness/suites/ledger/ledger.h"
 
+#define ROW_AFTER_TIMERS "after-timers" /* a source of rows */
+
 /* Zeroed: there is none yet. */
 struct gate_outcome {
     bool ended;
@@ -123,7 +125,8 @@ struct gate_attempt *gate_row_attempt_of(const struct gate_row *row,
 static inline bool
 gate_row_only_adds(const struct gate_row *row)
 {
-    return row->source != NULL && !row->waits;
+    return row->source != NULL &&
+           (!row->waits || string_is(row->source, ROW_AFTER_TIMERS));
 }
 
 /* Returns whether none of its attempts has had a result. */

@@ -111,8 +111,8 @@ sharing_hides_recovery(const struct gate_row *row, const struct subject *s)
     const struct subject_class *class = DICT_GET(s->classes, row->class);
     json_auto_t *stores = aimed_at_stores(s->system, NULL, row->class);
 
-    return class != NULL && class->preset->each_role && row->source == NULL &&
-           json_array_size(stores) > 0 &&
+    return class != NULL && class->preset->each_role &&
+           (row->source == NULL || row->waits) && json_array_size(stores) > 0 &&
            workload_has_own_endpoints(s->system, row->workload);
 }
 

@@ -111,6 +111,7 @@ check_plan(const struct subject *s, const json_t *run, const char *window)
                        json_get_is(run, "source", "sequences") ||
                        json_get_is(run, "source", "burst") ||
                        json_get_is(run, "source", "api-restarts") ||
+                       json_get_is(run, "source", "after-timers") ||
                        json_get_is(run, "source", "long-outage")
                    ? 1u
                    : 2u));
