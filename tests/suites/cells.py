@@ -12,6 +12,12 @@ LOST = "linearizable: lost write"
 CI = "gate ./kv ci --format json"
 RELEASE = "gate ./rows.yaml --system ./kv --format json"
 # Simulated faults reach no role, so its gates do not pass.
+def test_a_lease_with_tokens_meets_a_restart_while_nobody_holds_it(w: World) -> None:
+    offer(w, "lease")
+    w.append("kv/system.yaml", "tokens: fencing\n")
+    assert "kv-lease-empty-restart" in w.run("plan ./kv ci", PASSED).out
+
+
 SERVICE = {"name": "kv", "client": "false", "capabilities": ["register", "counter"],
            "tolerates": ["crash", "pause", "partition", "clock"],
            "roles": {"db": {"start": "db", "ports": [1]},

@@ -25,7 +25,7 @@ empty_restart_why_not(const struct directed_context *c)
     return key_advice_has_fencing(s, c->workload) &&
                    workload_can_drain(s, c->workload)
                ? NULL
-               : "the workload has no pool with fencing tokens";
+               : "the workload holds nothing with fencing tokens";
 }
 
 /* An action, such as a snapshot, may drop the last trace of the old tokens. */
@@ -36,6 +36,12 @@ empty_restart_plan(struct directed_plan *p)
     int64_t from_ms, reserve_ms = PLAN_HEAL_RESERVE_NS / NS_PER_MS;
     json_t *crash;
 
+    /* A late holder of a lease would sleep through the silence. */
+    if (string_is(workload_capability(p->context->subject->system,
+                                      p->context->workload),
+                  "lease"))
+        json_object_set_new(sketch_workload(p->scenario), "late_percent",
+                            json_integer(0));
     directed_wait(p, LEASES_REUSE_MS);
     from_ms = sketch_window_ms(p->scenario) - reserve_ms;
     directed_wait(p, LEASES_DRAIN_MS);
