@@ -213,8 +213,8 @@ container_follow_probes(struct container *c, int64_t now_ns)
         printf("container %s is not ready: %s\n", c->name, r->task.said);
         memcpy(c->reason, r->task.said, sizeof(c->reason));
     }
-    /* Only its heal ends a pause. */
-    if (container_process_state(c->pid) == 'T')
+    /* Only its heal ends a pause. A traced process shows it as 't'. */
+    if (strchr("Tt", container_process_state(c->pid)) != nullptr)
         task_cancel(&c->liveness.task);
     else if (probe_follow(&c->liveness, now_ns))
         container_restart(c, "liveness probe", c->liveness.task.said);

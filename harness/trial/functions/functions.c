@@ -41,8 +41,7 @@ functions_find_obstacle(const struct trial *t)
 {
     if (string_is(getenv("ORDEAL_FUNCTIONS"), "0"))
         return "ORDEAL_FUNCTIONS is 0";
-    /* NEEDSWORK: a pod's liveness probe knows a pause by the state T, but a
-     * traced process has the state t. */
+    /* NEEDSWORK: no test traces the containers of a pod. */
     if (pods_find(trial_system(t), trial_cluster(t)) != 0)
         return "the system runs in pods";
     return NULL;
