@@ -36,7 +36,7 @@ test_remote_ssh_LDADD = $(ORDEAL_PROVIDER_LIBS)
 
 UNIT_TESTS += test-scenario
 test_scenario_SOURCES = %D%/harness/scenario/test-scenario.c
-test_scenario_LDADD = $(ORDEAL_DRIVER_LIBS) $(ORDEAL_BASE_LIBS)
+test_scenario_LDADD = $(ordeal_LDADD)
 UNIT_TESTS += test-expectation
 test_expectation_SOURCES = %D%/harness/scenario/test-expectation.c
 test_expectation_LDADD = $(ordeal_LDADD) $(ORDEAL_REPLICA_LIBS)
