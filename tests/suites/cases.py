@@ -143,7 +143,7 @@ def a_violation_outlives_its_gate_and_its_bundle(w: World) -> None:
 def a_nightly_fails_with_the_finding_of_its_hunt(w: World) -> None:
     """Only a hunt's trials show the bug. The name of the output is no pattern."""
     w.keys["bugs"] = [bug(STALE) | {"scenario": "trial"}]
-    result = w.run("gate nightly --system ./kv --time 10s --budget 8m --output job[1]", VIOLATION)
+    result = w.run("gate nightly --system ./kv --time 10s --budget 10m --output job[1]", VIOLATION)
     assert_has(result.out, "^hunt  .*finding.*stale read")
     gate = w.load("job*/gates/*/gate.json")
     assert "violation" not in [one.get("status") for one in gate["rows"]]
