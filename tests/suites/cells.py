@@ -12,12 +12,6 @@ LOST = "linearizable: lost write"
 CI = "gate ./kv ci --format json"
 RELEASE = "gate ./rows.yaml --system ./kv --format json"
 # Simulated faults reach no role, so its gates do not pass.
-def test_a_lease_with_tokens_meets_a_restart_while_nobody_holds_it(w: World) -> None:
-    offer(w, "lease")
-    w.append("kv/system.yaml", "tokens: fencing\n")
-    assert "kv-lease-empty-restart" in w.run("plan ./kv ci", PASSED).out
-
-
 SERVICE = {"name": "kv", "client": "false", "capabilities": ["register", "counter"],
            "tolerates": ["crash", "pause", "partition", "clock"],
            "roles": {"db": {"start": "db", "ports": [1]},
@@ -118,6 +112,12 @@ def test_no_workload_repairs_the_way_to_a_store_for_another(w: World) -> None:
     assert runs_of(w, "clock") == [{"register", "counter"}]
 
 
+def test_a_lease_with_tokens_meets_a_restart_while_nobody_holds_it(w: World) -> None:
+    offer(w, "lease")
+    w.append("kv/system.yaml", "tokens: fencing\n")
+    assert "kv-lease-empty-restart" in w.run("plan ./kv ci", PASSED).out
+
+
 def test_a_caller_stops_while_its_store_is_up(w: World) -> None:
     w.write("kv/system.yaml", SERVICE)
     rows = {row["scenario"]: row["definition"] for row in w.run(CI).json["rows"]}
@@ -154,7 +154,8 @@ def test_each_store_and_peer_has_a_long_outage(w: World) -> None:
 
 def test_rows_that_wait_run_beside_the_others(w: World) -> None:
     w.tolerate("crash, pause, partition, power, clock, network")
-    others = w.run("gate ./kv --only '!(*-none|*-outage-*|*-after-timers)' --lanes 1", PASSED).seconds
+    others = w.run("gate ./kv --only '!(*-none|*-outage-*|*-after-timers)' --lanes 1",
+                   PASSED).seconds
     assert w.run("gate ./kv", PASSED, lanes=1).seconds < others + 10
     assert w.run("gate ./kv --lanes 1", PASSED).seconds > others + 70 + 35
 

@@ -259,8 +259,9 @@ reservations_asked(const struct table *t, uint32_t op)
     if (!t->promises.picks)
         return t->operations.resources[op];
     grant = operation_accepted(t, op);
-    return grant == NULL ? (struct span){0}
-                         : answer_details(t, grant)->resources;
+    if (grant == NULL)
+        return (struct span){0};
+    return answer_details(t, grant)->resources;
 }
 
 /* A response may grant less time than was asked for. */
