@@ -36,7 +36,7 @@ def test_a_further_provider_adds_the_rows_that_the_first_lacks(w: World) -> None
     both = w.run(f"{BOTH} --format json", PASSED).json
     assert providers(both) == providers(alone) | {
         "local-kv-register-power": "local", "local-kv-register-early-ack-power": "local",
-        "local-kv-register-short-walk": "local"}
+        "local-kv-register-short-walk": "local", "local-kv-register-after-timers": "local"}
     assert both["promises"][0]["cells"]["power"]["state"] == "proven"
     for row in both["rows"]:
         saved = w.load(f"runs/gates/*/row-{row['number']:03}.yaml")
