@@ -117,6 +117,23 @@ def retried_cas(first: Any, second: Any) -> list[str]:
     return signatures("".join(json.dumps(line) + "\n" for line in lines))
 
 
+def late_original(outcome: str) -> list[str]:
+    """An add is retried, a read is right, and the next one has the amount twice."""
+    meta = {"system": "s", "scenario": "s", "model": "counter", "remembers": True,
+            "stale_reads": False}
+    lines: list[Any] = [{"ordeal-history": 1, "meta": meta}]
+    for attempt, end in enumerate([outcome, "ok"], 1):
+        same = {"time": len(lines), "process": attempt, "op": f"{1:032x}", "attempt": attempt,
+                "f": "add"}
+        lines += [{**same, "type": "invoke", "fields": {"key": 0, "value": 5, "mutation": True}},
+                  {**same, "type": end, "fields": {}}]
+    for value in 5, 10:
+        same = {"time": len(lines), "process": 0, "f": "read"}
+        lines += [{**same, "type": "invoke", "fields": {"key": 0, "mutation": False}},
+                  {**same, "type": "ok", "fields": {"value": value}}]
+    return signatures("".join(json.dumps(line) + "\n" for line in lines))
+
+
 def register_steps(steps: str) -> str:
     """Returns the history of sequential steps: w5 writes 5, d deletes, r5 reads 5, r reads nil,
     and a number retries the step with that index."""
@@ -165,6 +182,10 @@ for point, (name, result) in enumerate(RESULTS.items(), len(CASES) + 1):
 point += 1
 unused = check(World("counter", "", SEED).history({"reuse": "refused"}))["checkers"][0]["untested"]
 print(f"{'ok' if unused == ['reused keys'] else 'not ok'} {point} - 'reuse' needs a reused key")
+for outcome, expected in ("unknown", EFFECTS["twice"]), ("ok", []):
+    point += 1
+    found = late_original(outcome)
+    print(f"{'ok' if found == expected else 'not ok'} {point} - a late original, {outcome}")
 for first, second, expected in (
         ({"code": "ok"}, {"code": "value_mismatch", "value": 2}, ["duplicate_execution"]),
         ({"code": "value_mismatch", "value": 1}, {"code": "value_mismatch"}, []),

@@ -19,6 +19,8 @@
 #include "analyzer/table/disturbances.h"
 
 #define AMOUNTS_NAMED_MAX 8
+/* An abandoned attempt is suspected for so long after its retry. */
+constexpr int64_t AMOUNTS_LATE_NS = 5 * NS_PER_S;
 
 /* A read out of bounds, and the retry that explains it. */
 struct shift {
@@ -27,10 +29,25 @@ struct shift {
     uint32_t count;
     uint32_t since; /* no shift had happened before this event */
     bool restarted; /* since then, so a recovery may have replayed any change */
+    bool late;      /* only an abandoned attempt can have acted since then */
     enum anomaly rule;
     unsigned
         alone; /* retries that explain it singly; 0: only several together */
 };
+
+/* Returns whether an attempt may have taken effect since the last right read.
+ */
+static bool
+amounts_may_act(const struct effects *e, const struct shift *of,
+                struct sendings s)
+{
+    const struct table *t = e->run->table;
+
+    return s.last_end >= of->since ||
+           (of->late && s.in_doubt &&
+            table_time(t, of->since) - table_time(t, s.last_end) <
+                AMOUNTS_LATE_NS);
+}
 
 /* Returns by how much a wrong retry of the change would have moved the read in
  * the direction of its error, or 0. */
@@ -44,7 +61,7 @@ amounts_shift_by(const struct effects *e, const struct shift *of,
     int64_t shift = twice ? x->amount : -x->amount;
 
     if (x->read || (shift > 0) != (sum_excess(read) > 0) || s.count < 2 ||
-        (twice ? s.last_end < of->since
+        (twice ? !amounts_may_act(e, of, s)
                : x->end < of->since || x->end > read->begin ||
                      !effects_retry_explains_lack(e, x->call, read->call)))
         return 0;
@@ -136,6 +153,11 @@ amounts_find_shift(const struct effects *e, const struct sum_entry *x,
         if (best.cause == NULL || s.alone)
             best = s;
     }
+    if (best.cause == NULL) {
+        best = (struct shift){
+            .read = first, .rule = FOUND_EFFECT_TWICE, .late = true};
+        amounts_explain(e, x, count, since, &best);
+    }
     return best;
 }
 
@@ -153,9 +175,8 @@ amounts_is_suspect(const struct effects *e, const struct shift *s,
         return false;
     return x == s->cause || !e->fresh_reads ||
            (llabs(shift) <= llabs(sum_excess(read)) + read->high - read->low &&
-            (s->restarted ||
-             MAX(x->end, effects_sendings(e, x->call, read->end).last_end) >=
-                 s->since));
+            (s->restarted || x->end >= s->since ||
+             amounts_may_act(e, s, effects_sendings(e, x->call, read->end))));
 }
 
 /* Returns whether the retry alone explains the read. Its effect stays, so later

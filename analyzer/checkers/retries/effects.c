@@ -60,6 +60,7 @@ effects_sendings(const struct effects *e, uint32_t call, uint32_t before)
         if (++s.count > 1 && answered && !acked)
             s.acked_retry = a->invoke[at];
         acked |= answered;
+        s.in_doubt |= !answered;
         if (s.count == 2)
             s.second_invoke = a->invoke[at];
         s.last_invoke = a->invoke[at];

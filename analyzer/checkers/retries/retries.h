@@ -22,6 +22,7 @@ struct sendings {
     /* The invocation of the first acknowledged attempt, if that is a retry; or
      * TABLE_NONE. */
     uint32_t acked_retry;
+    bool in_doubt; /* an attempt has no response, and may act after its end */
 };
 
 struct effects {
