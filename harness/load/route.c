@@ -65,7 +65,8 @@ load_first_node(struct load_client *c, enum route route)
     struct load *l = c->load;
     int primary = atomic_load(&l->primary); /* none where any node serves */
 
-    if (route == ROUTE_PRIMARY && primary < 0 && l->o.workload->stay)
+    if (route == ROUTE_PRIMARY && l->o.workload->stay &&
+        !l->o.system->promises.one_primary)
         return node_set_at(l->nodes, c->index);
     if (route == ROUTE_ANY || primary < 0)
         return node_set_at(l->nodes,

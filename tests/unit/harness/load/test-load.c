@@ -209,6 +209,28 @@ fate_only_the_primary_answers(const struct operation *op, unsigned node,
     return node == fake.primary ? FAKE_ANSWER : FAKE_NOT_PRIMARY;
 }
 
+static enum fake_fate
+fate_only_the_last_answers(const struct operation *, unsigned node, uint64_t)
+{
+    return node == 2 ? FAKE_ANSWER : FAKE_NOT_READY;
+}
+
+static void
+test_a_client_that_stays_finds_the_primary_by_reads(void)
+{
+    struct load_sweep_result sweep;
+    struct error err = {0};
+    struct fixture f;
+
+    setup(&f, 1, 0, NULL);
+    f.workload->stay = true;
+    fake.fate = fate_only_the_last_answers;
+    CHECK_OK(load_sweep(f.load, in_ms(60000), &sweep, &err), &err);
+    CHECK(sweep.read > 0);
+    CHECK_INT(sweep.missed, 0);
+    teardown(&f);
+}
+
 static void
 test_redirects_are_followed(void)
 {
@@ -1108,6 +1130,7 @@ main(void)
 {
     RUN(test_every_attempt_is_recorded);
     RUN(test_unknown_attempts_are_retried_with_their_id);
+    RUN(test_a_client_that_stays_finds_the_primary_by_reads);
     RUN(test_redirects_are_followed);
     RUN(test_two_primaries_owe_no_reads_after_the_heal);
     RUN(test_a_survey_finds_the_nodes_that_owe_reads);
