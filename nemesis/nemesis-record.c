@@ -15,7 +15,6 @@
 #include "base/faults/fault-timeline.h"
 #include "base/faults/fault-traits.h"
 #include "base/log.h"
-#include "base/text/quantity.h"
 #include "nemesis/fault/file-calls.h"
 #include "nemesis/fault/registry.h"
 #include "nemesis/nemesis-internal.h"
@@ -299,20 +298,6 @@ nemesis_record_coverage(struct arena *a, struct fields *fields,
     fields_set_list(a, fields, "escaped_files", paths, count);
 }
 
-static void
-nemesis_record_step(struct arena *a, struct fields *fields,
-                    const struct fault *f)
-{
-    const json_t *step = json_object_get(f->params, "step");
-    int64_t ns;
-
-    if (step != NULL && fault_has(f->ops->name, FAULT_MAY_MOVE_CLOCKS))
-        fields_set_int(a, fields, FAULT_STEP_MS,
-                       quantity_duration(step, &ns)
-                           ? ns / NS_PER_MS
-                           : (int64_t)json_number_value(step));
-}
-
 /* *ret_time_ns: the moment on the history's clock. */
 static int
 nemesis_record_history(struct nemesis *n, const struct nemesis_step *s,
@@ -336,7 +321,9 @@ nemesis_record_history(struct nemesis *n, const struct nemesis_step *s,
         const struct nemesis_hold *hold = s->active->hold;
 
         nemesis_record_may_exit(&a, &event.fields, &s->active->fault);
-        nemesis_record_step(&a, &event.fields, &s->active->fault);
+        if (s->active->fault.step_ms != 0)
+            fields_set_int(&a, &event.fields, FAULT_STEP_MS,
+                           s->active->fault.step_ms);
         if (hold != NULL && hold->call.wait->source->held_flag != NULL)
             fields_set_bool(&a, &event.fields,
                             hold->call.wait->source->held_flag, true);

@@ -8,6 +8,9 @@
  */
 #include "config.h"
 
+#include <math.h>
+
+#include "analyzer/table/disturbances.h"
 #include "analyzer/table/jobs.h"
 #include "analyzer/table/service.h"
 
@@ -39,6 +42,23 @@ jobs_list_oldest(struct service_timeline *s)
     return oldest;
 }
 
+int64_t
+service_ticks_due_ns(const struct table *t, int64_t time_ns)
+{
+    int64_t due_ns = 0;
+
+    FOR_EACH_DISTURBANCE (d, t, REACH_CLOCKS) {
+        int64_t step_ms = fields_number(&d->fault->begun.fields, FAULT_STEP_MS);
+        uint32_t healed = MIN(d->at[STAGE_HEALED].event, t->event_count - 1);
+
+        if (step_ms != 0 && service_time(t, d->fault->begun.event) < time_ns)
+            due_ns = MAX(due_ns, service_time(t, healed) +
+                                     (int64_t)fmin(fabs((double)step_ms), 1e9) *
+                                         NS_PER_MS);
+    }
+    return due_ns;
+}
+
 void
 service_find_job_gaps(struct service_timeline *s)
 {
@@ -60,6 +80,8 @@ service_find_job_gaps(struct service_timeline *s)
         gap.to_ns = service_time(t, c->begin);
         gap.ended = true;
         gap.from_ns = MAX(gap.from_ns, is_tick ? s->from_ns : oldest[i]);
+        if (is_tick)
+            gap.from_ns = MAX(gap.from_ns, service_ticks_due_ns(t, gap.to_ns));
         if (gap.worked && (is_tick || service_gap_ns(&gap) >= s->least_ns))
             service_gaps_add(is_tick ? &s->schedule : &s->backlog, gap);
         s->ticks += is_tick && job->first_call == i &&

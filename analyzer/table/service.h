@@ -186,6 +186,9 @@ int64_t service_resumed_ns(const struct service_timeline *s, int64_t from_ns);
 void service_find_replies(struct service_timeline *s);
 void service_keep_shard(struct service_timeline *s, const char *shard);
 void service_find_calm(struct service_timeline *s);
+/* Returns from when ticks are owed again, after the clock steps before that
+ * time. A scheduler that has seen a later time waits until it comes again. */
+int64_t service_ticks_due_ns(const struct table *t, int64_t time_ns);
 void service_find_job_gaps(struct service_timeline *s);
 
 /* ---- service-calm.c ---- */

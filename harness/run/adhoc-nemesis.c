@@ -46,8 +46,6 @@
 
 /* A store's pause outlasts the usual timeouts of its callers, up to 10 s. */
 #define ADHOC_STORE_PAUSE_NS (11 * NS_PER_S)
-/* The clock stays behind until a tick has come, but at most so long. */
-#define ADHOC_TICK_WAIT_NS_MAX (60 * NS_PER_S)
 #define ADHOC_SLOW_GAP_NS (2 * NS_PER_S)
 #define ADHOC_SLOW_SHARE 4 /* of a user's window */
 
@@ -548,17 +546,16 @@ adhoc_drop_phase(const struct adhoc_schedule *s)
 static json_t *
 adhoc_slow_faults(const struct adhoc_schedule *s, const char *workload)
 {
-    int64_t every_ns = downstream_promises_of(s->system->params).every_ns;
+    int64_t step_ns = aimed_tick_step_ns(s->system);
     json_auto_t *pause = json_pack("{s:s, s:o}", "fault", "pause", "duration",
                                    quantity_of_ns(ADHOC_STORE_PAUSE_NS));
-    int64_t step_ns = MIN(every_ns, ADHOC_TICK_WAIT_NS_MAX) + NS_PER_S;
     struct adhoc_schedule own = *s;
 
     own.kinds =
         adhoc_must_survive(s, "pause")
             ? adhoc_filter(s, aimed_at_stores(s->system, pause, "pause"))
             : json_array();
-    if (every_ns > 0 && workload_has_effects(s->system, workload) &&
+    if (step_ns > 0 && workload_has_effects(s->system, workload) &&
         adhoc_must_survive(s, "clock"))
         adhoc_add_main_kind(
             &own, DICT_GET(s->presets->classes, "clock"),

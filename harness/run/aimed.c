@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include <sys/param.h>
+
 #include "base/buf.h"
 #include "base/collections.h"
 #include "base/json-get.h"
+#include "base/program/downstream.h"
 #include "base/program/remembers.h"
 #include "base/yaml.h"
 #include "harness/run/aimed.h"
@@ -11,6 +14,8 @@
 #include "systems/functions.h"
 #include "systems/program/requests.h"
 #include "workloads/catalog.h"
+
+constexpr int64_t AIMED_TICK_NS_MAX = 60 * NS_PER_S;
 
 static void
 aimed_append(json_t *entries, const char *section, const char *list)
@@ -193,6 +198,14 @@ aimed_at_callers(const struct system *s, const json_t *model)
             entries, model,
             json_pack("{s:o}", "target", aimed_target(l, callers)));
     return entries;
+}
+
+int64_t
+aimed_tick_step_ns(const struct system *s)
+{
+    int64_t every_ns = downstream_promises_of(s->params).every_ns;
+
+    return every_ns <= 0 ? 0 : MIN(every_ns, AIMED_TICK_NS_MAX) + NS_PER_S;
 }
 
 node_set

@@ -41,6 +41,11 @@ json_t *aimed_at_stores(const struct system *s, const json_t *model,
  * is a store. Shutdown code can do harm only while its store is up. */
 json_t *aimed_at_callers(const struct system *s, const json_t *model);
 
+/* Returns how far a clock must go back to cross a schedule's last tick; 0 if
+ * there is no schedule. After a longer step, the schedule may be silent for as
+ * long. */
+int64_t aimed_tick_step_ns(const struct system *s);
+
 /* Returns the nodes of the roles that can name a primary. */
 node_set aimed_primary_candidates(const struct system *s);
 

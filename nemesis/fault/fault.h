@@ -98,6 +98,7 @@ struct fault {
     node_set targets; /* resolved when injected */
     json_t *evidence; /* object filled by prove; what it saw */
     void *state;      /* ops->state_size bytes, zeroed before setup */
+    int64_t step_ms;  /* by which it moves a clock, from setup on; or 0 */
     /* Time from arming, or the last renewal, to the guest's own heal. */
     int64_t lease_ns;
     /* The nodes end with the driver, so timers that heal are not needed. */

@@ -107,6 +107,7 @@ clock_step(struct fault *f, unsigned doublings, int64_t *ret_ns,
     /* Less could not be told from a slow answer. */
     if (fabs(ms) < 1000.0)
         return error_key(err, "step", "step: less than 1000 ms");
+    f->step_ms = (int64_t)ms;
     *ret_ns = (int64_t)(ms * (double)NS_PER_MS);
     return 0;
 }

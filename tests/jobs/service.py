@@ -265,6 +265,9 @@ def jobs() -> None:
          queue().note(2, "call_link", up=False).note(39, "call_link", up=True), VALID)
     case("a schedule that a restart revives", ticks().fault(29, "kill"), "schedule: stopped")
     case("which had not recovered from a fault", ticks().fault(6.5, "kill"), "schedule: stopped")
+    for step_ms, expected in (24000, VALID), (2000, "schedule: stopped"):
+        case(f"a schedule that waits after a clock's step of {step_ms} ms",
+             ticks().fault(5, "clock-bump", step_ms=step_ms), expected)
     case("a few skipped ticks", ticks(20), VALID)
     case("ticks behind a backlog", ticks().submit(5, 2).call(29.5, 2), VALID)
     for name, story in ("workers", queue()), ("a schedule", ticks(40)):

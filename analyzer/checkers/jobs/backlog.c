@@ -8,6 +8,7 @@
 #include "analyzer/checkers/jobs/rules.h"
 #include "analyzer/job-backlog.h"
 #include "analyzer/table/load.h"
+#include "analyzer/table/service.h"
 
 /* One tick may have been queued before the schedule stopped, so a second one is
  * awaited if that is cheap. */
@@ -55,6 +56,12 @@ backlog_deadline(struct checker_run *run, const struct causes *c,
     const char **remedy = &run->opportunities->of[run->property].remedy;
     double patience_s = backlog_patience_s(c, ticks);
 
+    if (note != NULL && ticks)
+        patience_s +=
+            fmax((double)(service_ticks_due_ns(run->table, note->time_ns) -
+                          remark_began_ns(note)) /
+                     1e9,
+                 0);
     if (note == NULL) {
         *remedy = "let the run reach its final reads";
         checker_not_applicable(run, "the run did not wait for the workers");

@@ -252,8 +252,11 @@ derive_add_faults(struct derive *d, const char *family, const char *class,
 static json_t *
 derive_entry(const struct derive *d, const json_t *entry)
 {
+    int64_t step_ns = aimed_tick_step_ns(d->subject->system);
     json_t *copy = json_deep_copy(entry);
 
+    if (step_ns > 0 && json_get_is(copy, "fault", "clock-bump"))
+        json_object_set_new(copy, "step", json_integer(-step_ns / NS_PER_MS));
     if (json_object_get(copy, "duration") == NULL)
         json_object_set_new(copy, "duration",
                             json_get_bool(d->spec, "vary")
