@@ -78,7 +78,7 @@ decode_allocation_invocation(struct table *t, const struct event *e,
     allocation_push_count(t, e, "stock");
     allocation_push_count(t, e, "count");
     ret->holder = allocation_intern(t, fields_get(&e->fields, "holder"));
-    /* An operation by hand need not name a holder. */
+    /* An operation of a manual session need not name a holder. */
     if (picks && ret->holder == TABLE_NONE &&
         ret->function == FUNCTION_ALLOCATE)
         ret->holder = table_intern(t, e->operation);

@@ -40,7 +40,7 @@ tracer_dial(void)
     return fcntl(fd, F_DUPFD_CLOEXEC, 0);
 }
 
-/* The socket listens before the fork, so nobody waits for the tracer. */
+/* The socket listens before the fork, so no client waits for the tracer. */
 static void
 tracer_start(void)
 {
