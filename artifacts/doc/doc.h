@@ -75,7 +75,7 @@ struct doc {
     unsigned weight;
     bool optional, whole;
     const char *rest_label; /* borrowed */
-    /* Of a root: a pass. It gets GLANCE_BRIEF_ROWS, in a pipe too. */
+    /* The root of a pass sets it, and gets GLANCE_BRIEF_ROWS even in a pipe. */
     bool is_brief;
 };
 
